@@ -48,7 +48,31 @@ constexpr std::array<std::string_view, std::variant_size_v<shard::Payload>> kNam
     "begin to count bucket",
     "end count of bucket",
     "set tags",
+    "batch",
+    "prepare transaction",
+    "decide transaction",
+    "finish transaction",
+    "forget transactions",
+    "fence",
+    "configure bucket",
+    "set object lock",
+    "set access control list",
+    "put policy",
+    "delete policy",
+    "create group",
+    "delete group",
+    "attach policy",
+    "change group of user",
+    "trim feed of",
+    "expire objects",
+    "lease feed",
+    "acknowledge feed of",
+    "build index",
+    "drop index",
+    "release held bodies",
+    "restore users",
 };
+static_assert(!kNames.back().empty(), "every kind of command needs a name");
 
 template <typename Command>
 std::string object_of(const Command& c) {

@@ -1,9 +1,9 @@
 #include "replica/applier.h"
 
-#include "shard/feed_rows.h"
 #include "shard/large_rows.h"
 #include "shard/parts.h"
 #include "shard/query.h"
+#include "shard/upkeep.h"
 
 namespace drumlin::replica {
 namespace {
@@ -139,21 +139,17 @@ void Applier::in_job(const std::function<Status()>& work) {
   if (!status.ok()) kv_is_broken(services_, status);
 }
 
-shard::Leftovers Applier::leftovers() {
+Applier::Leftovers Applier::leftovers(const shard::FeedLimits& limits) {
   const auto view = services_.kv.snapshot(kv::Access::kBlocking);
   const shard::Keys now = keys();
-  Result<shard::Leftovers> found = Status(Code::kCancelled);
   const WallTime date = time().date;
-  services_.runtime.offload([&] {
-    found = shard::leftovers(*view, now);
-    if (!found.ok()) return;
-    auto feeds = shard::feeds_to_trim(*view, now, services_.options.feeds, date);
-    if (feeds.ok()) {
-      found->feeds = std::move(*feeds);
-    } else {
-      found = feeds.status();
-    }
-  });
+  const auto find = [&]() -> Result<Leftovers> {
+    DRUMLIN_ASSIGN(shard::Leftovers bodies, shard::leftovers(*view, now));
+    DRUMLIN_ASSIGN(auto upkeep, shard::upkeep_of(*view, now, limits, date));
+    return Leftovers{std::move(bodies), std::move(upkeep)};
+  };
+  Result<Leftovers> found = Status(Code::kCancelled);
+  services_.runtime.offload([&] { found = find(); });
   if (found.ok()) return std::move(*found);
   if (!can_go_on(services_, found.status())) kv_is_broken(services_, found.status());
   return {};

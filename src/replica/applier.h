@@ -58,7 +58,11 @@ class Applier {
   // The keys under which the kv has the state.
   const shard::Keys& keys() const { return shard_->keys(); }
   // As shard::Shard's. Yields, and halts the node if the kv fails.
-  shard::Leftovers leftovers();  // empty if their rows are damaged and the node can go on
+  struct Leftovers : shard::Leftovers {
+    std::vector<shard::Payload> upkeep;  // see shard/upkeep.h
+  };
+  Leftovers leftovers(
+      const shard::FeedLimits& limits);  // empty if their rows are damaged and the node can go on
 
   // Answers from the state that is applied when the query runs. May yield. Errors of
   // shard::Shard::query; kCorrupt if the body is damaged; kTimeout if the query has not begun by

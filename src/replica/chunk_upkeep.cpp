@@ -164,7 +164,10 @@ void ChunkUpkeep::end_leftovers(Cancellation& stop) {
       if (stop.cancelled()) return;
       if (group->core().role() != raft::Role::kLeader) continue;
       const auto shard = static_cast<uint32_t>(id.value());
-      const shard::Leftovers left = group->applier().leftovers();
+      shard::FeedLimits limits = services_.options.feeds;
+      // Deletes must free a full disk, even if the next backup then has to copy everything again.
+      if (space_.level() != Space::Level::kPlenty) limits.held_bytes = 0;
+      const Applier::Leftovers left = group->applier().leftovers(limits);
       std::vector<shard::Payload> ends;
       for (const auto& open : left.drafts) {
         if (abandoned(shard, open)) ends.emplace_back(shard::DropBody{open.number});
@@ -178,17 +181,17 @@ void ChunkUpkeep::end_leftovers(Cancellation& stop) {
         (void)group->propose(shard::encode(command),
                              after(services_.runtime.clock(), kProposalTime));
       }
-      for (const shard::TrimFeed& feed : left.feeds)
-        trim(*group, feed, stop);
+      for (const shard::Payload& removal : left.upkeep)
+        trim(*group, removal, stop);
     }
   }
 }
 
 // Piece by piece, so that each entry is applied quickly.
-void ChunkUpkeep::trim(Group& group, const shard::TrimFeed& feed, Cancellation& stop) {
+void ChunkUpkeep::trim(Group& group, const shard::Payload& removal, Cancellation& stop) {
   for (bool more = true; more && !stop.cancelled();) {
     shard::Command command;
-    command.payload = feed;
+    command.payload = removal;
     const auto reply =
         group.propose(shard::encode(command), after(services_.runtime.clock(), kProposalTime));
     const auto done = reply.ok() ? shard::decode_reply(*reply) : reply.status();

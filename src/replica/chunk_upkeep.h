@@ -59,7 +59,7 @@ class ChunkUpkeep final : public BodyKeeper {
   void look_over_next();
   void remove_due(const Cancellation& stop);
   void end_leftovers(Cancellation& stop);
-  void trim(Group& group, const shard::TrimFeed& feed, Cancellation& stop);
+  void trim(Group& group, const shard::Payload& removal, Cancellation& stop);
   bool abandoned(uint32_t shard, const shard::Leftovers::OpenDraft& open);
 
   Services& services_;

@@ -34,6 +34,7 @@ Group::Group(Services& services, Loop& loop, GroupId id, std::unique_ptr<raft::R
                      "drumlin_lock_wait_seconds",
                      "How long requests have waited for keys that transactions had locked."),
                  [this]() -> const shard::Locks& { return applier_->transactions(); }),
+      pause_(services.runtime),
       applied_(services.runtime.scheduler(), services.runtime.clock()),
       objects_written_(services.observer.metrics.counter(
           "drumlin_objects_written_total",
@@ -55,6 +56,7 @@ Result<std::string> Group::propose(std::string command, Instant deadline) {
   }
   for (;;) {
     if (place) DRUMLIN_TRY(place->wait(deadline));
+    if (pause_.active() && !shard::is_finish(command)) pause_.wait(deadline);
     Blob sent;
     auto reply = propose_once(std::move(command), deadline, sent);
     if (!reply.ok() || !shard::was_locked(*reply)) {
@@ -121,6 +123,7 @@ Result<LogIndex> Group::read_barrier(Instant deadline) {
 
 Result<QueryReply> Group::query(const QueryRequest& request, Instant deadline) {
   if (stopped_ || core_->role() != raft::Role::kLeader) return not_leader(core_->leader());
+  if (const auto pause = shard::pause_in(request.query)) pause_.set(*pause);
   if (const auto node = shard::node_to_tell(request.query)) {
     to_tell_.insert(NodeId(*node));
     return query_feed(request, deadline);
@@ -467,6 +470,7 @@ void Group::stop() {
   auditor_.stop();
   migrator_.stop();
   waiters_.stop();
+  pause_.set(Duration(0));
   lock_line_.interrupt();
   applied_.notify_all();
 }

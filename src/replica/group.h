@@ -21,6 +21,7 @@
 #include "replica/snapshots.h"
 #include "replica/waiters.h"
 #include "replica/wire.h"
+#include "replica/write_pause.h"
 
 namespace drumlin::replica {
 
@@ -126,6 +127,7 @@ class Group {
   Snapshots snapshots_;
   Waiters waiters_;
   LockLine lock_line_;
+  WritePause pause_;
   WaitQueue applied_;  // readers wait here for applied() to advance
   observe::Counter& objects_written_;
   observe::Counter& objects_deleted_;

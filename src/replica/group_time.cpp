@@ -22,6 +22,7 @@ WallTime Group::stamp() const {
 
 void Group::expire_objects() {
   if (stopped_ || core_->role() != raft::Role::kLeader || expiring_ > applied()) return;
+  if (pause_.active()) return;
   const WallTime due = applier_->next_expiry();
   if (due == WallTime::max() || due > std::max(stamp(), applier_->time().instant)) return;
   const auto proposed = propose_own(shard::ExpireObjects());

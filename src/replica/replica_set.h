@@ -101,6 +101,11 @@ class ReplicaSet : public rpc::Handler, private Loop {
   }
 
   bool holds(uint32_t shard) const { return groups_.contains(GroupId(shard)); }
+  // The highest feature level that a node serves; nullopt: it has not said so yet.
+  std::optional<uint32_t> level_of(NodeId node) const {
+    if (node == services_.options.self) return services_.options.known_level;
+    return services_.level_of ? services_.level_of(node) : std::nullopt;
+  }
   NodeId leader(uint32_t shard) const;  // as far as this node knows; 0: unknown
   std::vector<ShardStatus> status() const;
   Group* group(uint32_t shard);

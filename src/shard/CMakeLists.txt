@@ -5,4 +5,6 @@ drumlin_room(
           query.cpp read/buckets.cpp read/objects.cpp read/uploads.cpp read/users.cpp sessions.cpp shard.cpp state.cpp
           whose.cpp versions.cpp apply/kept_versions.cpp read/versions.cpp object_lock.cpp apply/user_policies.cpp
           apply/expiry.cpp apply/feed.cpp read/feed.cpp feed.cpp
+          consumers.cpp apply/consumers.cpp read/consumers.cpp indexes.cpp index_rows.cpp apply/indexes.cpp read/indexes.cpp
+          apply/backups.cpp read/backups.cpp upkeep.cpp
   DEPS base bodies/keys kv/api txn)

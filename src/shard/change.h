@@ -36,6 +36,8 @@ struct Change {
   std::optional<ObjectRecord> after;
   std::optional<NamedVersion> named = {};  // if the bucket has versions: the one that it is about
   Aspect aspect = Aspect::kAll;
+  // The delete marker that was added, or the older version that was described.
+  std::optional<ObjectRecord> kept = {};
 };
 
 }  // namespace drumlin::shard

@@ -6,6 +6,7 @@
 
 #include "base/codec.h"
 #include "shard/apply/usage.h"
+#include "shard/index_rows.h"
 #include "shard/large_codec.h"
 #include "shard/read_value.h"
 #include "shard/transactions_codec.h"
@@ -29,9 +30,10 @@ class Owners {
       if (owners_.contains(number)) say("a draft is somebody's already: body", number);
       return {};
     }));
-    DRUMLIN_TRY(
-        each_row<ObjectRecord>(view_, keys_.all_objects(),
-                               [&](auto, const ObjectRecord& object) { return add(object.body); }));
+    for (const std::string& rows : {keys_.all_objects(), keys_.all_held()}) {
+      DRUMLIN_TRY(each_row<ObjectRecord>(
+          view_, rows, [&](auto, const ObjectRecord& object) { return add(object.body); }));
+    }
     DRUMLIN_TRY(
         each_row<KeptVersion>(view_, keys_.all_versions(), [&](auto, const KeptVersion& kept) {
           return kept.marker ? Status() : add(kept.object.body);
@@ -136,6 +138,9 @@ Result<std::string> check_rows(const kv::View& view, const Keys& keys) {
   }
   if (wrong.empty()) {
     DRUMLIN_ASSIGN(wrong, check_expiries(view, keys));
+  }
+  if (wrong.empty()) {
+    DRUMLIN_ASSIGN(wrong, check_indexes(view, keys));
   }
   return wrong.empty() ? check_usage(view, keys) : wrong;
 }

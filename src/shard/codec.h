@@ -1,5 +1,5 @@
 // Codec: one list of fields per value serves both directions, so that encoder and decoder cannot
-// drift apart. Internal to the room.
+// drift apart. For this room, and for backups, which store its records.
 //
 // A value is a format version, the fields that it has had since the first release, and added
 // fields:
@@ -395,12 +395,14 @@ void fields(A& a, ObjectAttributes& v) {
   a.added(4, v.acl, kAccessLists);
   a.added(5, v.seal, kAccessLists);
   a.added(6, v.ttl_ms, kChangeFeeds);
+  a.added(7, v.terms, kCapture);
 }
 template <typename A>
 void fields(A& a, ObjectRecord& v) {
   a(v.attributes, v.size, v.version, v.modified, v.body);
   a.added(1, v.id, kConfiguration);
   a.added(2, v.expires, kChangeFeeds);
+  a.added(3, v.rank, kCapture);
 }
 template <typename A>
 void fields(A& a, NamedVersion& v) {
@@ -448,12 +450,19 @@ void fields(A& a, FeedState& v) {
   a(v.until, v.since, v.bytes);
 }
 template <typename A>
+void fields(A& a, CaptureState& v) {
+  a(v.consumed, v.count, v.backed_up, v.saved);
+}
+template <typename A>
 void fields(A& a, BucketRow& v) {
   a(v.incarnation, v.epoch, v.state);
   a.added(1, v.usage);
   a.added(2, v.versioning, kConfiguration);
   a.added(3, v.retention, kConfiguration);
   a.added(4, v.feed, kChangeFeeds);
+  a.added(5, v.capture, kCapture);
+  a.added(6, v.indexed, kCapture);
+  a.added(7, v.rank_offset, kCapture);
 }
 template <typename A>
 void fields(A& a, ListedVersion& v) {

@@ -5,9 +5,12 @@
 #include <type_traits>
 #include <utility>
 
+#include "shard/backups_codec.h"
 #include "shard/codec.h"
+#include "shard/consumers_codec.h"
 #include "shard/features.h"
 #include "shard/feed_codec.h"
+#include "shard/indexes_codec.h"
 #include "shard/large_codec.h"
 #include "shard/transactions_codec.h"
 #include "shard/users_codec.h"
@@ -92,6 +95,8 @@ void fields(A& a, Row& v) {
   a.required(128, "versioning", v.versioning, kConfiguration);
   a.required(129, "retention", v.retention, kConfiguration);
   a.added(2, v.feed_until, kChangeFeeds);
+  a.added(3, v.consumers, kCapture);
+  a.added(4, v.indexes, kCapture);
 }
 template <typename A>
 void fields(A& a, SetLock& v) {
@@ -104,6 +109,7 @@ void fields(A& a, SetAcl& v) {
 template <typename A>
 void fields(A& a, Configure& v) {
   a(v.name, v.incarnation, v.epoch, v.item, v.value);
+  a.added(1, v.declares, kCapture);
 }
 template <typename A>
 void fields(A& a, Audit& v) {
@@ -310,6 +316,10 @@ std::optional<Audit> audit_in(std::string_view encoded) {
   const auto command = decode_command(encoded);
   if (!command.ok()) return std::nullopt;
   return std::get<Audit>(command->payload);
+}
+
+bool is_finish(std::string_view encoded) {
+  return encoded.size() > kKindAt && static_cast<uint8_t>(encoded[kKindAt]) == kKindOf<Finish>;
 }
 
 std::vector<LargeBody> chunks_in(std::string_view encoded) {

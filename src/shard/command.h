@@ -18,7 +18,11 @@
 #include <vector>
 
 #include "base/status.h"
+#include "shard/backups.h"
+#include "shard/consumers.h"
 #include "shard/features.h"
+#include "shard/feed.h"
+#include "shard/indexes.h"
 #include "shard/large.h"
 #include "shard/transactions.h"
 #include "shard/types.h"
@@ -181,6 +185,7 @@ struct Configure {
   uint64_t epoch = 0;
   std::string item;
   std::string value;
+  bool declares = false;  // consumers or an index; needs feature level 8. kTooLarge: too many
 };
 
 // The row of a bucket in one of its partitions.
@@ -193,6 +198,8 @@ struct InstallRow {
   Versioning versioning = Versioning::kNever;
   Retention retention = {};
   WallTime feed_until{};  // as FeedState::until
+  std::vector<std::string> consumers = {};
+  std::vector<IndexSpec> indexes = {};
 };
 struct CloseRowIfEmpty : InstallRow {};
 struct ReopenRow : InstallRow {};
@@ -267,7 +274,8 @@ using Payload =
                  BeginUpload, PutPart, CompleteUpload, AbortUpload, Redescribe, CorrectTime,
                  RaiseLevel, BeginCount, EndCount, SetTags, Batch, Prepare, Decide, Finish, Forget,
                  Fence, Configure, SetLock, SetAcl, PutPolicy, DeletePolicy, CreateGroup,
-                 DeleteGroup, AttachPolicy, JoinGroup, TrimFeed, ExpireObjects>;
+                 DeleteGroup, AttachPolicy, JoinGroup, TrimFeed, ExpireObjects, LeaseFeed, AckFeed,
+                 BuildIndex, DropIndex, ReleaseHeld, RestoreUsers>;
 
 struct Command {
   WallTime log_time{};
@@ -307,6 +315,8 @@ bool takes_space(std::string_view encoded);
 uint32_t level_of(std::string_view encoded);
 // If the command is one. Made by encode(), of any release.
 std::optional<Audit> audit_in(std::string_view encoded);
+// Whether the command is a Finish. Made by encode(), of any release.
+bool is_finish(std::string_view encoded);
 // The large bodies whose chunks a replica must have before the command is in its log.
 // Made by encode(), of any release.
 std::vector<LargeBody> chunks_in(std::string_view encoded);

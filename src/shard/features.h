@@ -20,7 +20,7 @@
 namespace drumlin::shard {
 
 // What each level has brought, in words for people.
-inline constexpr std::array<std::string_view, 8> kFeatures = {
+inline constexpr std::array<std::string_view, 9> kFeatures = {
     "the first release",
     "feature levels",
     "object tags",
@@ -29,6 +29,7 @@ inline constexpr std::array<std::string_view, 8> kFeatures = {
     "access control lists, encryption and lifecycle rules",
     "policies of users and groups",
     "change feeds and times to live",
+    "consumers, indexes and backups",
 };
 inline constexpr uint32_t kObjectTags = 2;
 inline constexpr uint32_t kTransactions = 3;
@@ -36,6 +37,7 @@ inline constexpr uint32_t kConfiguration = 4;
 inline constexpr uint32_t kAccessLists = 5;
 inline constexpr uint32_t kUserPolicies = 6;
 inline constexpr uint32_t kChangeFeeds = 7;
+inline constexpr uint32_t kCapture = 8;
 inline constexpr uint32_t kNewestLevel = kFeatures.size() - 1;
 
 // Why a node that knows levels up to `known` cannot serve a shard at `level`.

@@ -4,6 +4,7 @@
 #include <chrono>
 #include <map>
 
+#include <algorithm>
 #include "shard/feed_codec.h"
 #include "shard/feed_rows.h"
 #include "shard/read_value.h"
@@ -21,6 +22,17 @@ WallTime feed_until(std::string_view setting) {
   return WallTime(std::chrono::seconds(seconds));
 }
 
+bool is_trimmed(const Event& oldest, const BucketRow& row, const ConsumerList& consumers,
+                const TrimFeed& trim) {
+  const bool awaited =
+      std::any_of(consumers.each.begin(), consumers.each.end(),
+                  [&](const Consumer& each) { return each.acked.serial < oldest.serial; });
+  // Without `consumer_bytes` the command was made before the first consumer came.
+  if (awaited) return trim.consumer_bytes != 0 && row.feed.bytes > trim.consumer_bytes;
+  const bool only_for_consumers = oldest.serial != 0 && !row.feed.records(oldest.time);
+  return only_for_consumers || oldest.time < trim.before || row.feed.bytes > trim.most_bytes;
+}
+
 Result<std::vector<TrimFeed>> feeds_to_trim(const kv::View& view, const Keys& keys,
                                             const FeedLimits& limits, WallTime now) {
   std::vector<TrimFeed> out;
@@ -30,9 +42,9 @@ Result<std::vector<TrimFeed>> feeds_to_trim(const kv::View& view, const Keys& ke
     DRUMLIN_TRY(events->status());
     return out;
   }
-  std::map<uint64_t, std::pair<std::string, FeedState>> known;  // by incarnation
+  std::map<uint64_t, std::pair<std::string, BucketRow>> known;  // by incarnation
   DRUMLIN_TRY(each_row<BucketRow>(view, keys.row(""), [&](Reader name, const BucketRow& row) {
-    known[row.incarnation] = {std::string(name.rest()), row.feed};
+    known[row.incarnation] = {std::string(name.rest()), row};
     return Status();
   }));
   const WallTime before = now - limits.age;
@@ -42,8 +54,12 @@ Result<std::vector<TrimFeed>> feeds_to_trim(const kv::View& view, const Keys& ke
     const auto bucket = known.find(incarnation);
     if (bucket == known.end()) {
       out.push_back({{}, incarnation, before, limits.bytes});
-    } else if (oldest.time < before || bucket->second.second.bytes > limits.bytes) {
-      out.push_back({bucket->second.first, incarnation, before, limits.bytes});
+    } else {
+      const auto& [name, row] = bucket->second;
+      DRUMLIN_ASSIGN(const ConsumerList consumers, read_consumers(view, keys, incarnation));
+      TrimFeed trim{name, incarnation, before, limits.bytes};
+      if (row.capture.consumed) trim.consumer_bytes = limits.consumer_bytes;
+      if (is_trimmed(oldest, row, consumers, trim)) out.push_back(std::move(trim));
     }
     events->seek(Keys::after_prefix(keys.events(incarnation)));
   }

@@ -50,11 +50,16 @@ struct Event {
   WallTime time{};
   std::string transaction;  // the events of a transaction have its id, in all shards
   std::optional<FormerObject> before;
+  uint64_t serial = 0;  // counts the events of the partition while it has consumers; else 0
+  // For backups: the version or delete marker as the change left it. After kVersionDeleted, the
+  // version that became the present object.
+  std::optional<ObjectRecord> image = {};
   bool operator==(const Event&) const = default;
 };
 
 // Removes the oldest events while they are older than `before`, or the rest has more than
 // `most_bytes`. kCut: there are more to remove. All events of a bucket that is gone are removed.
+// Events that a consumer has not acknowledged stay until the rest has more than `consumer_bytes`.
 struct TrimFeed {
   static constexpr bool kGrows = false;
   static constexpr uint32_t kLevel = kChangeFeeds;
@@ -62,12 +67,15 @@ struct TrimFeed {
   uint64_t incarnation = 0;
   WallTime before{};
   uint64_t most_bytes = 0;
+  uint64_t consumer_bytes = 0;
 };
 
 // How long, and how many bytes of, events are kept in a partition.
 struct FeedLimits {
   Duration age = 24h;
   uint64_t bytes = 64u << 20;
+  uint64_t consumer_bytes = 1u << 30;  // while a consumer has not acknowledged them
+  uint64_t held_bytes = 4ull << 30;    // of bodies that are held for backups (backups.h)
 };
 
 // Query: the events of entries after `after`, in order. An entry's events are never divided between

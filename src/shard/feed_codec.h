@@ -17,10 +17,13 @@ void fields(A& a, FormerObject& v) {
 template <typename A>
 void fields(A& a, Event& v) {
   a(v.what, v.by, v.key, v.version, v.named, v.etag, v.size, v.time, v.transaction, v.before);
+  a.added(1, v.serial, kCapture);
+  a.added(2, v.image, kCapture);
 }
 template <typename A>
 void fields(A& a, TrimFeed& v) {
   a(v.bucket, v.incarnation, v.before, v.most_bytes);
+  a.added(1, v.consumer_bytes, kCapture);
 }
 template <typename A>
 void fields(A& a, ReadFeed& v) {

@@ -79,6 +79,21 @@ std::string Keys::event(uint64_t incarnation, uint64_t index, uint32_t number) c
   return out;
 }
 
+std::string Keys::index_entries(uint64_t incarnation, uint64_t id) const {
+  std::string out = numbered(0x2c, incarnation);
+  Writer(out).u64_be(id);
+  return out;
+}
+
+std::string Keys::held(uint64_t incarnation, const BodyId& body) const {
+  std::string out = numbered(0x2d, incarnation);
+  Writer writer(out);
+  writer.u64_be(body.index);
+  writer.u8(static_cast<uint8_t>(body.kind));
+  writer.u32_be(body.ordinal);
+  return out;
+}
+
 std::string Keys::expiry(WallTime at, uint64_t incarnation, std::string_view key) const {
   std::string out = numbered(0x29, static_cast<uint64_t>(unix_nanos(at)));
   Writer(out).u64_be(incarnation);

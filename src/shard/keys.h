@@ -27,6 +27,10 @@
 //     0x27 null version incarnation u64be | key        -> rank of that one, if it is kept
 //     0x28 event        incarnation u64be | index u64be | number u32be   of a bucket's feed (feed.h)
 //     0x29 expiry       time u64be | incarnation u64be | key   of an object with a time to live -> bucket
+//     0x2a consumers    incarnation u64be              their cursors and leases (consumers.h)
+//     0x2b indexes      incarnation u64be              their definitions and progress (indexes.h)
+//     0x2c index entry  incarnation u64be | id u64be | term | key
+//     0x2d held body    incarnation u64be | index u64be | kind u8 | ordinal u32be     (backups.h)
 //     0x30 body         see bodies/keys/piece_key.h
 //
 // Generation 0 is no state. It has a record 0x01: which generation the shard is now (see
@@ -111,6 +115,13 @@ class Keys {
   std::string event(uint64_t incarnation, uint64_t index, uint32_t number) const;
   std::string expiries() const { return with_class(0x29); }
   std::string expiry(WallTime at, uint64_t incarnation, std::string_view key) const;
+  std::string consumers(uint64_t incarnation) const { return numbered(0x2a, incarnation); }
+  std::string all_indexes() const { return with_class(0x2b); }
+  std::string indexes(uint64_t incarnation) const { return numbered(0x2b, incarnation); }
+  std::string all_index_entries() const { return with_class(0x2c); }
+  std::string index_entries(uint64_t incarnation, uint64_t id) const;
+  std::string all_held() const { return with_class(0x2d); }
+  std::string held(uint64_t incarnation, const BodyId& body) const;
   const std::string& all() const { return prefix_; }
 
   // The first key after all that begin with `prefix`; empty if there is none.

@@ -21,7 +21,6 @@
 
 #include "base/status.h"
 #include "base/time.h"
-#include "shard/feed.h"
 #include "shard/types.h"
 
 namespace drumlin::shard {
@@ -58,7 +57,11 @@ struct ObjectPart {
   uint64_t size = 0;         // that clients see
   uint32_t chunk_bytes = 0;  // as stored
   Pairs checksums;
+  // Of an encrypted part from a backup: the number of the body that its nonces were made of.
+  uint64_t sealed_as = 0;
   bool operator==(const ObjectPart&) const = default;
+
+  uint64_t nonce() const { return sealed_as != 0 ? sealed_as : body; }
 };
 
 // Stored.
@@ -185,7 +188,6 @@ struct Leftovers {
   };
   std::vector<OpenDraft> drafts;
   std::vector<AbortUpload> uploads;  // of buckets that are gone
-  std::vector<TrimFeed> feeds;       // that have more than they may keep
 };
 
 }  // namespace drumlin::shard

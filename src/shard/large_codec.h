@@ -16,6 +16,7 @@ void fields(A& a, LargeBody& v) {
 template <typename A>
 void fields(A& a, ObjectPart& v) {
   a(v.number, v.body, v.size, v.chunk_bytes, v.checksums);
+  a.required(128, "sealed as", v.sealed_as, kCapture);
 }
 template <typename A>
 void fields(A& a, ObjectParts& v) {

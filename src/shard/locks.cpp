@@ -191,7 +191,8 @@ class Claims {
         if (command.request) by_name_[lock_name(command.request)] = true;
       }
     } else if constexpr (std::is_base_of_v<Put, T> || std::is_base_of_v<Delete, T> ||
-                         std::is_same_v<T, SetTags>) {
+                         std::is_same_v<T, SetTags> || std::is_same_v<T, SetLock> ||
+                         std::is_same_v<T, SetAcl>) {
       add(command.incarnation, command.key, true);
     } else if constexpr (std::is_same_v<T, CloseRowIfEmpty>) {
       whole_bucket_ = Claim{lock_name(command.incarnation, {}), true, true};

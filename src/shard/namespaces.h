@@ -20,6 +20,11 @@ inline bool is_namespace(std::string_view bucket) {
   return bucket.starts_with(kNamespaceMark);
 }
 
+// Namespaces that the cluster uses itself. No client can create them, and lists leave them out.
+inline bool is_internal(std::string_view bucket) {
+  return bucket.starts_with("~.");
+}
+
 // The name of its bucket.
 inline std::string bucket_of_namespace(std::string_view name) {
   return std::string(kNamespaceMark).append(name);

@@ -2,8 +2,11 @@
 
 #include <vector>
 
+#include "shard/backups_codec.h"
 #include "shard/codec.h"
+#include "shard/consumers_codec.h"
 #include "shard/feed_codec.h"
+#include "shard/indexes_codec.h"
 #include "shard/large_codec.h"
 #include "shard/namespaces.h"
 #include "shard/transactions_codec.h"
@@ -15,6 +18,7 @@ template <typename A>
 void fields(A& a, GetObject& v) {
   a(v.bucket, v.incarnation, v.epoch, v.key);
   a.required(128, "version", v.id, kConfiguration);
+  a.required(129, "held body", v.held, kCapture);
 }
 template <typename A>
 void fields(A& a, ListPartition::Versions& v) {
@@ -24,6 +28,7 @@ template <typename A>
 void fields(A& a, ListPartition& v) {
   a(v.bucket, v.incarnation, v.epoch, v.prefix, v.delimiter, v.after, v.after_is_prefix, v.limit);
   a.required(128, "versions", v.versions, kConfiguration);
+  a.required(129, "search", v.search, kCapture);
 }
 template <typename A>
 void fields(A& a, GetBucket& v) {
@@ -264,14 +269,30 @@ Result<std::optional<ObjectRecord>> object_in_reply(std::string_view reply) {
   return std::move(decoded.object);
 }
 
-std::optional<uint64_t> node_to_tell(std::string_view query) {
-  if (query.size() < 2 || static_cast<uint8_t>(query[1]) != Query(ReadFeed()).index()) {
-    return std::nullopt;
-  }
-  const auto decoded = decode_query(query);
+namespace {
+
+// Decodes the query only if it is a T.
+template <typename T>
+std::optional<T> query_as(std::string_view query) {
+  if (query.size() < 2 || static_cast<uint8_t>(query[1]) != Query(T()).index()) return std::nullopt;
+  auto decoded = decode_query(query);
   if (!decoded.ok()) return std::nullopt;
-  const uint64_t node = std::get<ReadFeed>(*decoded).tell;
+  return std::get<T>(std::move(*decoded));
+}
+
+}  // namespace
+
+std::optional<uint64_t> node_to_tell(std::string_view query) {
+  uint64_t node = 0;
+  if (const auto feed = query_as<ReadFeed>(query)) node = feed->tell;
+  if (const auto consumers = query_as<ReadConsumers>(query)) node = consumers->tell;
   return node != 0 ? std::optional(node) : std::nullopt;
+}
+
+std::optional<Duration> pause_in(std::string_view query) {
+  const auto get = query_as<GetPosition>(query);
+  if (!get || !get->pause_ms) return std::nullopt;
+  return std::chrono::milliseconds(*get->pause_ms);
 }
 
 bool is_for_several(std::string_view query) {

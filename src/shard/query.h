@@ -21,6 +21,7 @@ struct GetObject {
   uint64_t epoch = 0;
   std::string key;
   std::optional<uint64_t> id = {};  // that version; else the present object
+  std::optional<BodyId> held = {};  // if this body is held (backups.h), the answer is about it
 };
 struct GetObjectReply {
   Code code = Code::kOk;  // kAborted with kStaleBucket
@@ -57,6 +58,10 @@ struct ListPartition {
     bool operator==(const Versions&) const = default;
   };
   std::optional<Versions> versions = {};
+  // The objects that lie in all of these ranges, in the order of the first. Then `after` and the keys
+  // of items are entries of that index. To bound the work, every 100th entry that does not match is
+  // an item too, with `common_prefix`. kFailedPrecondition: an index is not ready.
+  std::vector<IndexRange> search = {};
 };
 struct ListPartitionReply {
   Code code = Code::kOk;
@@ -139,7 +144,8 @@ struct GetOutcomeReply {
 };
 
 using Query = std::variant<GetObject, ListPartition, GetBucket, ListBuckets, GetUsers, ListUploads,
-                           ListParts, GetUsage, GetObjects, GetOutcome, ReadFeed>;
+                           ListParts, GetUsage, GetObjects, GetOutcome, ReadFeed, ReadConsumers,
+                           GetIndexes, GetPosition>;
 
 std::string encode_query(const Query& query);
 Result<Query> decode_query(std::string_view bytes);
@@ -172,5 +178,7 @@ Result<std::optional<ObjectRecord>> object_in_reply(std::string_view reply);
 bool is_for_several(std::string_view query);  // GetObjects
 // The node that wants to be told of the next event: ReadFeed::tell.
 std::optional<uint64_t> node_to_tell(std::string_view query);
+// GetPosition::pause_ms.
+std::optional<Duration> pause_in(std::string_view query);
 
 }  // namespace drumlin::shard

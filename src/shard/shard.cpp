@@ -8,6 +8,7 @@
 #include "bodies/keys/piece_key.h"
 #include "shard/apply/apply.h"
 #include "shard/apply/feed.h"
+#include "shard/apply/indexes.h"
 #include "shard/apply/usage.h"
 #include "shard/read/read.h"
 #include "shard/state_hash.h"
@@ -33,6 +34,12 @@ bool is_outcome(const Payload& payload, const Reply& reply) {
   // A transaction has its outcome when its anchor has decided.
   if (std::holds_alternative<Prepare>(payload)) return false;
   return !std::holds_alternative<Decide>(payload) || reply.detail == Detail::kAnswered;
+}
+
+// Releases before level 8 applied these two to a locked key, and all replicas must agree.
+bool obeys_locks(const Payload& payload, uint32_t level) {
+  return level >= kCapture ||
+         !(std::holds_alternative<SetLock>(payload) || std::holds_alternative<SetAcl>(payload));
 }
 
 }  // namespace
@@ -115,7 +122,8 @@ Result<std::string> Shard::perform(Context& c, kv::Batch& batch, const Command& 
   state.rows += outcomes_.purge(state.time.instant, keys_, batch);
   const RequestDigest request = request_of(command.payload);
   if (auto known = outcomes_.answered(request, state.time.instant)) return std::move(*known);
-  if (!locks_.free() && locks_.refuse(claims_of(command.payload))) {
+  if (!locks_.free() && obeys_locks(command.payload, state.level) &&
+      locks_.refuse(claims_of(command.payload))) {
     const auto* const prepare = std::get_if<Prepare>(&command.payload);
     const bool gives_up = prepare != nullptr && !prepare->waits;
     return encode(refused(gives_up ? Detail::kConflict : Detail::kLocked));
@@ -125,6 +133,7 @@ Result<std::string> Shard::perform(Context& c, kv::Batch& batch, const Command& 
       std::visit([&](const auto& payload) { return shard::apply(c, payload); }, command.payload));
   DRUMLIN_TRY(count_changes(c));
   DRUMLIN_TRY(record_events(c));
+  DRUMLIN_TRY(index_changes(c));
   DRUMLIN_ASSIGN(const uint64_t added, c.rows.flush(batch));
   state.rows += added;
   std::string encoded = encode(reply);

@@ -32,7 +32,15 @@ struct LargePiece {
   uint32_t number = 0;  // of the part that it was; 0: the object came in one piece
   Pairs checksums;      // of the part
   LargeBody body;
+  uint64_t sealed_as = 0;  // as ObjectPart::sealed_as
   bool operator==(const LargePiece&) const = default;
+};
+
+// A version from a backup, which keeps its id. The versions of a key are restored oldest first.
+struct RestoredVersion {
+  uint64_t rank = 0;  // also its id, unless it is the "null" version
+  bool null = false;
+  bool operator==(const RestoredVersion&) const = default;
 };
 
 struct Operation {
@@ -52,6 +60,8 @@ struct Operation {
   std::string_view body;                            // kPut; not owned
   std::vector<LargePiece> large = {};               // kPut: instead of `body`
   std::optional<WallTime> modified = std::nullopt;  // kPut: the object keeps this date
+  // In a Batch: kPut, or kDelete for a delete marker. Does nothing if the key has that version.
+  std::optional<RestoredVersion> restored = {};
 };
 
 // Of each operation, in their order.

@@ -29,11 +29,17 @@ namespace drumlin::shard {
 template <typename A>
 void fields(A& a, LargePiece& v) {
   a(v.number, v.checksums, v.body);
+  a.added(1, v.sealed_as, kCapture);
+}
+template <typename A>
+void fields(A& a, RestoredVersion& v) {
+  a(v.rank, v.null);
 }
 template <typename A>
 void fields(A& a, Operation& v) {
   a(v.kind, v.bucket, v.incarnation, v.epoch, v.key, v.when, v.attributes, v.body, v.large,
     v.modified);
+  a.added(1, v.restored, kCapture);
 }
 template <typename A>
 void fields(A& a, OperationResult& v) {

@@ -87,6 +87,9 @@ struct ObjectAttributes {
   // How its bytes are encrypted (seal/seal.h). Empty: they are not.
   std::string seal = {};
   uint64_t ttl_ms = 0;  // after which it is deleted; 0: never
+  // Indexed fields of a JSON value, by JSON pointer (indexes.h). They belong to the bytes.
+  Pairs terms = {};
+  bool operator==(const ObjectAttributes&) const = default;
 };
 
 // Among the headers of an object the one that listings show, too. It is not there for STANDARD.
@@ -109,7 +112,16 @@ struct ObjectRecord {
   // Names this version among those of its key (versions.h). 0: it is the "null" version.
   uint64_t id = 0;
   WallTime expires{};  // by LogTime::instant; the beginning of time: never
+  uint64_t rank = 0;   // of a "null" version, if it is not `version`: see rank_of()
+  bool operator==(const ObjectRecord&) const = default;
 };
+
+// Versions of a key come in descending order of it. The present object has the one that it will be kept
+// with, so a list can go on behind it whatever has become of it.
+inline uint64_t rank_of(const ObjectRecord& object) {
+  if (object.id != 0) return object.id;
+  return object.rank != 0 ? object.rank : object.version;
+}
 
 // Whether a bucket keeps what is overwritten and deleted.
 enum class Versioning : uint8_t { kNever = 0, kEnabled = 1, kSuspended = 2 };
@@ -246,6 +258,15 @@ struct FeedState {
   bool records(WallTime instant) const { return until > instant; }
 };
 
+// What every write must know about the consumers of a partition: see consumers.h.
+struct CaptureState {
+  bool consumed = false;   // there are consumers, so changes are recorded and numbered
+  uint64_t count = 0;      // Event::serial of the latest event
+  bool backed_up = false;  // one of the consumers is a backup (backups.h)
+  uint64_t saved = 0;      // the lowest Consumer::saved of the backups
+  bool operator==(const CaptureState&) const = default;
+};
+
 // A partition's copy, checked by every put.
 struct BucketRow {
   uint64_t incarnation = 0;
@@ -255,6 +276,13 @@ struct BucketRow {
   Versioning versioning = Versioning::kNever;
   Retention retention = {};
   FeedState feed = {};
+  CaptureState capture = {};
+  bool indexed = false;  // it has indexes (indexes.h)
+  // Added to the index of an entry to give the rank of a new version. Versions that were restored
+  // from a backup keep the ids of another log, and new ones must rank above them.
+  uint64_t rank_offset = 0;
+
+  bool records(WallTime instant) const { return capture.consumed || feed.records(instant); }
 };
 
 // In lists of versions, besides what all items have.

@@ -89,4 +89,12 @@ struct GetUsersReply {
   std::vector<GroupRecord> groups;
 };
 
+// Command: the table of a backup. Users keep their ids, which access control lists and policies
+// name. kFailedPrecondition: there are other users.
+struct RestoreUsers {
+  static constexpr bool kGrows = true;
+  static constexpr uint32_t kLevel = kCapture;
+  GetUsersReply table;
+};
+
 }  // namespace drumlin::shard

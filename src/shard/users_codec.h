@@ -13,6 +13,8 @@ struct UserRef {
 struct UsersMeta {
   uint64_t version = 0;  // index of the last change
   uint64_t count = 0;    // of users
+  // Added to the index of an entry to give ids and versions above those of a restored table.
+  uint64_t offset = 0;
 };
 
 constexpr bool is_valid(UserState s) {
@@ -26,6 +28,7 @@ void fields(A& a, UserRef& v) {
 template <typename A>
 void fields(A& a, UsersMeta& v) {
   a(v.version, v.count);
+  a.added(1, v.offset, kCapture);
 }
 template <typename A>
 void fields(A& a, AccessKey& v) {
@@ -102,6 +105,11 @@ void fields(A& a, AttachPolicy& v) {
 template <typename A>
 void fields(A& a, JoinGroup& v) {
   a(v.group, v.user, v.member);
+}
+
+template <typename A>
+void fields(A& a, RestoreUsers& v) {
+  a(v.table);
 }
 
 }  // namespace drumlin::shard

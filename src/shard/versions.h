@@ -5,8 +5,9 @@
 // Older versions and delete markers have rows of their own. If the latest version is a marker, there
 // is no present object.
 //
-// A version's id is the index of the entry that made it. Versions that were written while the bucket
-// kept none share the id 0, "null", so a key has one of these at most. Internal to the room.
+// A version's id is the index of the entry that made it, plus BucketRow::rank_offset. Versions that
+// were written while the bucket kept none share the id 0, "null", so a key has one of these at most.
+// Internal to the room.
 #pragma once
 
 #include <cstdint>
@@ -47,11 +48,5 @@ Result<std::optional<FoundVersion>> latest_kept(const kv::View& view, const Keys
 // Empty if no key has a present object beside a marker that is later, or two "null" versions, else what
 // is wrong. Blocks for the disk. kCorrupt, kIo.
 Result<std::string> check_versions(const kv::View& view, const Keys& keys);
-
-// Versions of a key come in descending order of it. The present object has the one that it will be kept
-// with, so a list can go on behind it whatever has become of it.
-inline uint64_t rank_of(const ObjectRecord& object) {
-  return object.id != 0 ? object.id : object.version;
-}
 
 }  // namespace drumlin::shard

@@ -33,6 +33,11 @@ class Search {
                              : add(kept.object.body,
                                    bucket + "/" + std::string(name) + ", an earlier version");
         }));
+    DRUMLIN_TRY(
+        each_row<ObjectRecord>(view_, keys_.all_held(), [&](Reader key, const ObjectRecord& held) {
+          return add(held.body,
+                     bucket_of(key.u64_be()) + ", a deleted object that waits for a backup");
+        }));
     std::map<uint64_t, std::string> uploads;
     DRUMLIN_TRY(
         each_row<Upload>(view_, keys_.all_uploads(), [&](Reader key, const Upload&) -> Status {

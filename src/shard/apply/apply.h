@@ -5,7 +5,8 @@
 //   users.cpp    users and keys                     log.cpp      commands about the log itself
 //   usage.cpp    what buckets hold                  transactions.cpp  several objects at once
 //   kept_versions.cpp  what buckets keep of objects      feed.cpp  events for clients that follow
-//   expiry.cpp   times to live
+//   expiry.cpp   times to live                      consumers.cpp  their cursors and leases
+//   indexes.cpp  entries of indexes                 backups.cpp  held bodies, restores
 //
 // A function either fails (kWouldBlock, kCorrupt, kIo), and then the entry is applied again or not
 // at all, or returns the reply; a refusal of the command is a reply, too. All replicas apply the
@@ -78,6 +79,13 @@ Result<Reply> apply(Context& c, const BeginCount& begin);
 Result<Reply> apply(Context& c, const EndCount& end);
 Result<Reply> apply(Context& c, const TrimFeed& trim);
 Result<Reply> apply(Context& c, const ExpireObjects& expire);
+
+Result<Reply> apply(Context& c, const LeaseFeed& lease);
+Result<Reply> apply(Context& c, const AckFeed& ack);
+Result<Reply> apply(Context& c, const BuildIndex& build);
+Result<Reply> apply(Context& c, const DropIndex& drop);
+Result<Reply> apply(Context& c, const ReleaseHeld& command);
+Result<Reply> apply(Context& c, const RestoreUsers& restore);
 
 template <int N>
 Result<Reply> apply(Context& /*c*/, const Retired<N>& /*retired*/) {

@@ -158,6 +158,12 @@ Result<Reply> apply(Context& c, const Configure& configure) {
   std::erase_if(found->configuration,
                 [&](const auto& item) { return item.first == configure.item; });
   if (!configure.value.empty()) found->configuration.emplace_back(configure.item, configure.value);
+  if (configure.declares &&
+      (consumers_of(*found).size() > kMaxConsumers || indexes_of(*found).size() > kMaxIndexes)) {
+    Reply reply = with(Code::kTooLarge);
+    reply.message = "a bucket has at most 64 consumers and 20 indexes: delete one first";
+    return reply;
+  }
   found->epoch += 1;
   found->state = BucketState::kReopening;
   write_record(c, *found);

@@ -5,6 +5,7 @@
 
 #include "shard/apply/apply.h"
 #include "shard/feed_codec.h"
+#include "shard/feed_rows.h"
 
 namespace drumlin::shard {
 namespace {
@@ -44,8 +45,7 @@ Status record_events(Context& c) {
   for (const Change& change : c.applied.changes) {
     if (change.key.empty()) continue;
     DRUMLIN_ASSIGN(auto row, c.bucket_row(change.bucket));
-    if (!row || row->incarnation != change.incarnation ||
-        !row->feed.records(c.state.time.instant)) {
+    if (!row || row->incarnation != change.incarnation || !row->records(c.state.time.instant)) {
       continue;
     }
     Event event;
@@ -66,6 +66,8 @@ Status record_events(Context& c) {
       const ObjectRecord& was = *change.before;
       event.before = FormerObject{was.version, was.id, was.attributes.etag, was.size};
     }
+    if (row->capture.consumed) event.serial = ++row->capture.count;
+    if (row->capture.backed_up) event.image = change.kept ? change.kept : change.after;
     std::string value = encode_value(event);
     row->feed.bytes += value.size();
     c.rows.insert(c.keys.event(change.incarnation, c.index(), number++), std::move(value));
@@ -78,20 +80,24 @@ Status record_events(Context& c) {
 Result<Reply> apply(Context& c, const TrimFeed& trim) {
   DRUMLIN_ASSIGN(auto row, c.bucket_row(trim.bucket));
   const bool current = row && row->incarnation == trim.incarnation;
+  DRUMLIN_ASSIGN(const ConsumerList consumers, read_consumers(c.rows, c.keys, trim.incarnation));
   const std::string rows = c.keys.events(trim.incarnation);
   std::vector<std::pair<std::string, std::string>> old;
   Reply reply;
   const auto cursor = c.rows.cursor(rows, Keys::after_prefix(rows));
   for (; cursor->valid(); cursor->next()) {
     DRUMLIN_ASSIGN(const Event event, decode_value<Event>(cursor->value(), "event"));
-    if (current && event.time >= trim.before && row->feed.bytes <= trim.most_bytes) break;
+    if (current && !is_trimmed(event, *row, consumers, trim)) break;
     if (old.size() == kTrimmedAtOnce) {
       reply.detail = Detail::kCut;
       break;
     }
     if (current) {
       row->feed.bytes -= cursor->value().size();
-      row->feed.since = Reader(cursor->key().substr(rows.size())).u64_be();
+      const uint64_t index = Reader(cursor->key().substr(rows.size())).u64_be();
+      // An event of before a pause in recording must not hide that pause. Level 7 did so, and all
+      // replicas of a shard must agree.
+      if (index > row->feed.since || c.state.level < kCapture) row->feed.since = index;
     }
     old.emplace_back(cursor->key(), cursor->value());
   }

@@ -1,5 +1,6 @@
 #include "shard/apply/kept_versions.h"
 
+#include "shard/apply/backups.h"
 #include "shard/apply/expiry.h"
 
 namespace drumlin::shard {
@@ -21,7 +22,7 @@ void add_kept(Context& c, const ObjectName& name, const KeptVersion& kept) {
 
 Status drop_kept(Context& c, const ObjectName& name, const FoundVersion& found) {
   const ObjectRecord& object = found.version.object;
-  if (!found.version.marker) DRUMLIN_TRY(release(c, {object.size, object.body}));
+  if (!found.version.marker) DRUMLIN_TRY(retire(c, name, object));
   c.rows.remove(row_of(c, name, *found.rank));
   if (object.id == 0) c.rows.remove(c.keys.null_version(name.incarnation, name.key));
   return {};
@@ -36,12 +37,12 @@ Result<Versioning> versioning_of(const Context& c, const std::string& bucket) {
 
 std::optional<NamedVersion> named_by(const WrittenAs& as, bool marker) {
   if (as.versioning == Versioning::kNever) return std::nullopt;
-  return NamedVersion{as.versioning == Versioning::kEnabled ? as.version : 0, marker};
+  return NamedVersion{as.id(), marker};
 }
 
 Result<uint64_t> make_way(Context& c, const ObjectName& name, const FoundObject& before,
                           const WrittenAs& as) {
-  const uint64_t id = as.versioning == Versioning::kEnabled ? as.version : 0;
+  const uint64_t id = as.id();
   // Two versions would have the same id if both are "null", or if a batch writes the key twice. Then the
   // later one replaces the earlier one. No client has read the earlier one of a batch.
   const bool replaces = before && before->id == id;
@@ -52,20 +53,22 @@ Result<uint64_t> make_way(Context& c, const ObjectName& name, const FoundObject&
   }
   if (!before) return id;
   if (as.versioning == Versioning::kNever || replaces) {
-    DRUMLIN_TRY(release(c, {before->size, before->body}));
+    DRUMLIN_TRY(retire(c, name, *before));
   } else {
     add_kept(c, name, {*before, false});
   }
   return id;
 }
 
-void add_marker(Context& c, const ObjectName& name, uint64_t id, uint64_t version) {
+ObjectRecord add_marker(Context& c, const ObjectName& name, uint64_t id, const WrittenAs& as) {
   KeptVersion marker;
   marker.marker = true;
   marker.object.id = id;
-  marker.object.version = version;
-  marker.object.modified = c.date();
+  marker.object.version = as.version;
+  if (id == 0) marker.object.rank = as.rank;
+  marker.object.modified = as.marked.value_or(c.date());
   add_kept(c, name, marker);
+  return marker.object;
 }
 
 Result<std::optional<NamedVersion>> remove_version(Context& c, const ObjectName& name,
@@ -87,7 +90,7 @@ Result<std::optional<NamedVersion>> remove_version(Context& c, const ObjectName&
     }
   } else {
     before = std::move(found->version.object);
-    DRUMLIN_TRY(release(c, {before->size, before->body}));
+    DRUMLIN_TRY(retire(c, name, *before));
     c.rows.remove(c.keys.object(name.incarnation, name.key));
     c.state.last_delete = c.index();
   }

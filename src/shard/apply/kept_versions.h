@@ -17,7 +17,7 @@ std::optional<NamedVersion> named_by(const WrittenAs& as, bool marker);
 // writes or removes the row of the present object. Returns the id of what takes its place.
 Result<uint64_t> make_way(Context& c, const ObjectName& name, const FoundObject& before,
                           const WrittenAs& as);
-void add_marker(Context& c, const ObjectName& name, uint64_t id, uint64_t version);
+ObjectRecord add_marker(Context& c, const ObjectName& name, uint64_t id, const WrittenAs& as);
 
 // Removes one version for good. The latest of the others is present then, if it is no marker.
 // Nothing: there is no such version.

@@ -30,6 +30,11 @@ bool matches_something(const Precondition& when) {
          !when.versions.empty();
 }
 
+// A "null" version must not move in lists of versions when its attributes change.
+void keep_rank(const Context& c, ObjectRecord& object, uint64_t rank) {
+  if (object.id == 0 && c.state.level >= kCapture) object.rank = rank;
+}
+
 WallTime whole_seconds(WallTime time) {
   return WallTime(std::chrono::floor<std::chrono::seconds>(time.time_since_epoch()));
 }
@@ -87,9 +92,11 @@ Reply judge(const Context& c, const Precondition& when, const Found& found) {
                              : unmet(Code::kFailedPrecondition, found->version);
 }
 
-Result<WrittenAs> written_now(const Context& c, const std::string& bucket) {
-  DRUMLIN_ASSIGN(const Versioning versioning, versioning_of(c, bucket));
-  return WrittenAs{c.index(), versioning};
+Result<WrittenAs> written_at(const Context& c, const std::string& bucket, uint64_t version) {
+  DRUMLIN_ASSIGN(const auto row, c.bucket_row(bucket));
+  if (!row) return WrittenAs{version};
+  return WrittenAs{version, row->versioning,
+                   row->rank_offset != 0 ? version + row->rank_offset : 0};
 }
 
 bool may_change(const ObjectRecord& object, Versioning versioning) {
@@ -120,6 +127,7 @@ Status write_object(Context& c, const ObjectName& name, Found before, ObjectAttr
   record.body = stored.body;
   record.version = as.version;
   record.id = id;
+  if (id == 0) record.rank = as.rank;
   record.modified = stored.modified.value_or(c.date());
   record.expires = expiry_of(c, record.attributes, stored.modified);
   c.write(c.keys.object(name.incarnation, name.key), record);
@@ -130,7 +138,8 @@ Status write_object(Context& c, const ObjectName& name, Found before, ObjectAttr
 Status remove_object(Context& c, const ObjectName& name, Found before, const WrittenAs& as) {
   c.state.last_delete = c.index();
   DRUMLIN_ASSIGN(const uint64_t id, make_way(c, name, before, as));
-  if (as.versioning != Versioning::kNever) add_marker(c, name, id, as.version);
+  Found kept;
+  if (as.versioning != Versioning::kNever) kept = add_marker(c, name, id, as);
   const auto marker = named_by(as, true);
   if (!before && !marker) return {};
   if (before) {
@@ -139,12 +148,14 @@ Status remove_object(Context& c, const ObjectName& name, Found before, const Wri
   }
   const auto what = before ? Change::What::kObjectDeleted : Change::What::kMarkerAdded;
   c.applied.changes.push_back({what, name.bucket, name.incarnation, name.key, c.index(),
-                               std::move(before), std::nullopt, marker});
+                               std::move(before), std::nullopt, marker, Change::Aspect::kAll,
+                               std::move(kept)});
   return {};
 }
 
 void describe_object(Context& c, const ObjectName& name, ObjectRecord before, ObjectRecord after,
                      std::optional<NamedVersion> named, Change::Aspect aspect) {
+  if (named) keep_rank(c, after, rank_of(before));
   c.write(c.keys.object(name.incarnation, name.key), after);
   track_expiry(c, name, &before, &after);
   const uint64_t version = after.version;
@@ -248,6 +259,7 @@ Result<Reply> apply(Context& c, const Redescribe& redescribe) {
     ObjectRecord record = *before;
     record.attributes = redescribe.attributes;
     record.attributes.seal = before->attributes.seal;  // of the bytes, which stay
+    record.attributes.terms = before->attributes.terms;
     record.modified = c.date();
     record.expires = expiry_of(c, record.attributes);
     record.version = c.index();
@@ -284,6 +296,7 @@ Result<Reply> edit_object(Context& c, const Set& set, Change::Aspect aspect, Edi
   Reply reply = done(c.index());
   if (versioning != Versioning::kNever) reply.named = NamedVersion{record.id, false};
   if (found->rank) {
+    keep_rank(c, record, *found->rank);
     c.write(c.keys.version(set.incarnation, set.key, *found->rank), KeptVersion{record, false});
     c.applied.changes.push_back({Change::What::kVersionDescribed,
                                  set.bucket,
@@ -293,7 +306,8 @@ Result<Reply> edit_object(Context& c, const Set& set, Change::Aspect aspect, Edi
                                  {},
                                  {},
                                  reply.named,
-                                 aspect});
+                                 aspect,
+                                 record});
   } else {
     describe_object(c, ObjectName::of(set), std::move(found->version.object), std::move(record),
                     reply.named, aspect);

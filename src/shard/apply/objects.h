@@ -35,9 +35,20 @@ struct Stored {
 struct WrittenAs {
   uint64_t version = 0;
   Versioning versioning = Versioning::kNever;
+  uint64_t rank = 0;                    // in a restored bucket; 0: `version` is the rank
+  std::optional<WallTime> marked = {};  // the date of a restored delete marker
+
+  // As ObjectRecord::id.
+  uint64_t id() const {
+    if (versioning != Versioning::kEnabled) return 0;
+    return rank != 0 ? rank : version;
+  }
 };
+Result<WrittenAs> written_at(const Context& c, const std::string& bucket, uint64_t version);
 // With this entry.
-Result<WrittenAs> written_now(const Context& c, const std::string& bucket);
+inline Result<WrittenAs> written_now(const Context& c, const std::string& bucket) {
+  return written_at(c, bucket, c.index());
+}
 
 Result<FoundObject> read_object(const Context& c, const ObjectName& name);
 

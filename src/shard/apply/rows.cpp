@@ -1,6 +1,8 @@
 // Commands on the bucket rows of partitions, which every write of an object checks. They follow the
 // catalogue's record (buckets.cpp).
 #include "shard/apply/apply.h"
+#include "shard/apply/consumers.h"
+#include "shard/apply/indexes.h"
 #include "shard/codec.h"
 
 namespace drumlin::shard {
@@ -58,9 +60,11 @@ Result<Reply> apply(Context& c, const ReopenRow& reopen) {
     found->retention = reopen.retention;
     if (reopen.feed_until != WallTime()) {
       // What has changed since the feed ended is not in it.
-      if (!found->feed.records(c.state.time.instant)) found->feed.since = c.index();
+      if (!found->records(c.state.time.instant)) found->feed.since = c.index();
       found->feed.until = reopen.feed_until;
     }
+    DRUMLIN_TRY(declare_consumers(c, *found, reopen.consumers));
+    DRUMLIN_TRY(declare_indexes(c, *found, reopen.indexes));
     c.write_bucket_row(reopen.bucket, *found);
     return only(Code::kOk);
   }
@@ -75,6 +79,8 @@ Result<Reply> apply(Context& c, const RemoveRow& remove) {
   }
   if (found->state == RowState::kClosed) {
     found->state = RowState::kTombstone;
+    DRUMLIN_TRY(declare_consumers(c, *found, {}));
+    DRUMLIN_TRY(declare_indexes(c, *found, {}));
     c.write_bucket_row(remove.bucket, *found);
     c.rows.remove(c.keys.dependencies(remove.incarnation));
   }

@@ -5,6 +5,7 @@
 #include <set>
 
 #include "shard/apply/apply.h"
+#include "shard/apply/backups.h"
 #include "shard/apply/kept_versions.h"
 #include "shard/apply/large_bodies.h"
 #include "shard/apply/objects.h"
@@ -57,10 +58,11 @@ Result<Stored> take_large(Context& c, const Operation& op) {
     DRUMLIN_ASSIGN(const bool taken, take_draft(c, body));
     DRUMLIN_CHECK(taken, "body ", body.number, " comes twice");
     const uint64_t size = body.clear_size(!op.attributes.seal.empty());
-    list.parts.push_back({piece.number, body.number, size, body.chunk_bytes, piece.checksums});
+    list.parts.push_back(
+        {piece.number, body.number, size, body.chunk_bytes, piece.checksums, piece.sealed_as});
     stored.size += size;
   }
-  if (op.large.size() == 1 && op.large.front().number == 0) {
+  if (op.large.size() == 1 && op.large.front().number == 0 && op.large.front().sealed_as == 0) {
     stored.body = {c.keys.shard(), op.large.front().body.number, BodyKind::kLarge, 0};
   } else {
     stored.body = c.new_list_of_parts();
@@ -90,6 +92,7 @@ void describe(Context& c, const ObjectName& name, ObjectRecord before,
   ObjectRecord after = before;
   after.attributes = attributes;
   after.attributes.seal = before.attributes.seal;  // of the bytes, which stay
+  after.attributes.terms = before.attributes.terms;
   after.modified = c.date();
   after.version = as.version;
   const auto named = as.versioning == Versioning::kNever
@@ -100,6 +103,11 @@ void describe(Context& c, const ObjectName& name, ObjectRecord before,
 
 Status carry_out(Context& c, const Operation& op, Judged& judged) {
   if (op.kind == Operation::Kind::kCheck) return {};
+  if (op.restored) {
+    DRUMLIN_ASSIGN(const auto as, restored_as(c, op));
+    if (!as) return {};
+    judged.as = *as;
+  }
   judged.result.version = c.index();
   judged.result.named = named_by(judged.as, op.kind == Operation::Kind::kDelete);
   if (op.kind == Operation::Kind::kDelete) {
@@ -160,7 +168,8 @@ Result<std::optional<Prepared>> take_prepared(Context& c, const txn::Transaction
 
 Status write_one(Context& c, const PreparedWrite& write, uint64_t version) {
   const ObjectName name = ObjectName::of(write);
-  const WrittenAs as{version, write.versioning};
+  DRUMLIN_ASSIGN(WrittenAs as, written_at(c, write.bucket, version));
+  as.versioning = write.versioning;
   DRUMLIN_ASSIGN(FoundObject before, read_object(c, name));
   switch (write.kind) {
     case Operation::Kind::kPut:

@@ -65,7 +65,7 @@ Result<std::optional<UserRecord>> read_user(const Context& c, const std::string&
 
 Result<Reply> users_changed(Context& c, int users) {
   DRUMLIN_ASSIGN(UsersMeta meta, read_users_meta(c));
-  meta.version = c.index();
+  meta.version = c.index() + meta.offset;
   meta.count += static_cast<uint64_t>(static_cast<int64_t>(users));
   c.write(c.keys.users_meta(), meta);
   Reply reply;
@@ -94,7 +94,7 @@ Result<Reply> apply(Context& c, const CreateUser& create) {
                       "there are " + std::to_string(kMaxUsers) + " users, as many as there may be");
   }
   UserRecord made;
-  made.id = c.index();
+  made.id = c.index() + meta.offset;
   made.name = create.user;
   made.created = c.date();
   c.write(c.keys.user(made.id), made);

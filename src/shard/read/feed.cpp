@@ -29,7 +29,7 @@ Result<std::string> answer(const Source& from, const ReadFeed& read) {
     reply.detail = Detail::kStaleBucket;
     return encode(reply);
   }
-  reply.records = row->feed.records(from.state.time.instant);
+  reply.records = row->records(from.state.time.instant);
   reply.since = row->feed.since;
   if (row->state == RowState::kTombstone) reply.detail = Detail::kRowClosed;
   reply.through = from.state.applied.value();
@@ -57,6 +57,7 @@ Result<std::string> answer(const Source& from, const ReadFeed& read) {
       continue;
     }
     bytes += cursor->value().size();
+    event.image.reset();
     reply.items.push_back({index, std::move(event)});
   }
   DRUMLIN_TRY(cursor->status());

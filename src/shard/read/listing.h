@@ -27,4 +27,7 @@ size_t bytes_of(const ListedKey& item);
 Result<bool> list_versions(const Source& from, const ListPartition& request,
                            std::vector<ListedKey>& out);
 
+// Fills `code`, `detail` and `items`. REQUIRES: the request has `search`.
+Status search(const Source& from, const ListPartition& request, ListPartitionReply& out);
+
 }  // namespace drumlin::shard

@@ -174,6 +174,12 @@ Result<std::string> answer(const Source& from, const GetObject& get) {
     reply.code = Code::kAborted;
     return encode(reply);
   }
+  if (get.held) {
+    DRUMLIN_ASSIGN(reply.object,
+                   read_value<ObjectRecord>(from.view, from.keys.held(get.incarnation, *get.held),
+                                            "held body"));
+    if (reply.object) return encode(reply);
+  }
   if (get.id) {
     DRUMLIN_ASSIGN(auto found,
                    find_version(from.view, from.keys, get.incarnation, get.key, *get.id));
@@ -209,6 +215,10 @@ Result<std::string> answer(const Source& from, const ListPartition& list) {
                  read_value<Dependencies>(from.view, from.keys.dependencies(list.incarnation),
                                           "dependencies of a bucket"));
   if (needs) reply.needs = std::move(needs->each);
+  if (!list.search.empty()) {
+    DRUMLIN_TRY(search(from, list, reply));
+    return encode(reply);
+  }
   if (list.versions) {
     DRUMLIN_ASSIGN(const bool all, list_versions(from, list, reply.items));
     if (!all) reply.detail = Detail::kCut;

@@ -39,6 +39,9 @@ Result<std::string> answer(const Source& from, const ListUploads& list);
 Result<std::string> answer(const Source& from, const ListParts& list);
 Result<std::string> answer(const Source& from, const GetUsage& get);
 Result<std::string> answer(const Source& from, const ReadFeed& read);
+Result<std::string> answer(const Source& from, const ReadConsumers& read);
+Result<std::string> answer(const Source& from, const GetIndexes& get);
+Result<std::string> answer(const Source& from, const GetPosition& get);
 
 // Whether a reader who knows (incarnation, epoch) may read: kNone, kRowClosed, or kStaleBucket, and
 // then there is nothing to read. A row that has yet to hear of the reader's epoch has the same

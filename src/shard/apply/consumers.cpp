@@ -1,0 +1,93 @@
+#include "shard/apply/consumers.h"
+#include <algorithm>
+#include <chrono>
+#include "shard/apply/apply.h"
+#include "shard/apply/objects.h"
+#include "shard/consumers_codec.h"
+#include "shard/feed_rows.h"
+
+namespace drumlin::shard {
+namespace {
+
+Consumer* find_consumer(ConsumerList& list, std::string_view name) {
+  const auto found = std::find_if(list.each.begin(), list.each.end(),
+                                  [&](const Consumer& each) { return each.name == name; });
+  return found == list.each.end() ? nullptr : &*found;
+}
+
+CaptureState capture_of(const ConsumerList& list, uint64_t count) {
+  CaptureState out{!list.each.empty(), count, false, 0};
+  for (const Consumer& each : list.each) {
+    if (!each.name.starts_with(kBackupConsumer)) continue;
+    out.saved = out.backed_up ? std::min(out.saved, each.saved) : each.saved;
+    out.backed_up = true;
+  }
+  return out;
+}
+
+}  // namespace
+
+Status declare_consumers(Context& c, BucketRow& row, const std::vector<std::string>& names) {
+  if (names.empty() && !row.capture.consumed) return {};
+  DRUMLIN_ASSIGN(ConsumerList before, read_consumers(c.rows, c.keys, row.incarnation));
+  ConsumerList list;
+  for (const std::string& name : names) {
+    const Consumer* const known = find_consumer(before, name);
+    list.each.push_back(
+        known != nullptr ? *known : Consumer{name, row.epoch, {c.index(), row.capture.count}});
+  }
+  if (!row.records(c.state.time.instant)) row.feed.since = c.index();
+  row.capture = capture_of(list, row.capture.count);
+  const std::string key = c.keys.consumers(row.incarnation);
+  names.empty() ? c.rows.remove(key) : c.write(key, list);
+  return {};
+}
+
+Result<Reply> apply(Context& c, const LeaseFeed& lease) {
+  DRUMLIN_ASSIGN(ConsumerList list, read_consumers(c.rows, c.keys, lease.incarnation));
+  Consumer* const consumer = find_consumer(list, lease.consumer);
+  if (consumer == nullptr) return reply_of(Code::kNotFound, Detail::kNone, c.index());
+  if (consumer->leased_until > c.state.time.instant) {
+    return reply_of(Code::kFailedPrecondition, Detail::kNone, c.index());
+  }
+  if (consumer->lease != 0) probe(c.probes, "consumer.lease_expired");
+  consumer->lease = c.index();
+  consumer->leased_until = c.state.time.instant + std::chrono::milliseconds(lease.ms);
+  c.write(c.keys.consumers(lease.incarnation), list);
+  return reply_of(Code::kOk, Detail::kNone, c.index());
+}
+
+Result<Reply> apply(Context& c, const AckFeed& ack) {
+  DRUMLIN_ASSIGN(auto row, c.bucket_row(ack.bucket));
+  DRUMLIN_ASSIGN(ConsumerList list, read_consumers(c.rows, c.keys, ack.incarnation));
+  Consumer* const consumer = find_consumer(list, ack.consumer);
+  if (!row || row->incarnation != ack.incarnation || consumer == nullptr ||
+      consumer->id != ack.id) {
+    return reply_of(Code::kNotFound, Detail::kNone, c.index());
+  }
+  if (ack.through.serial > row->capture.count || ack.through.index > c.index()) {
+    return reply_of(Code::kInvalidArgument, Detail::kNone, c.index());
+  }
+  if (ack.through.serial > consumer->acked.serial) {
+    consumer->acked = ack.through;
+    consumer->failures = 0;
+    consumer->error.clear();
+  }
+  consumer->saved = std::max(consumer->saved, ack.saved);
+  if (ack.lease != 0 && ack.lease == consumer->lease) {
+    consumer->lease = 0;
+    consumer->leased_until = c.state.time.instant + std::chrono::milliseconds(ack.hold_ms);
+    consumer->error = ack.error;
+    if (!ack.error.empty()) ++consumer->failures;
+    // Wakes the workers that wait for this partition.
+    c.applied.has_events = consumer->acked.serial < row->capture.count;
+  }
+  c.write(c.keys.consumers(ack.incarnation), list);
+  if (const CaptureState now = capture_of(list, row->capture.count); now != row->capture) {
+    row->capture = now;
+    c.write_bucket_row(ack.bucket, *row);
+  }
+  return reply_of(Code::kOk, Detail::kNone, c.index());
+}
+
+}  // namespace drumlin::shard

@@ -1,0 +1,189 @@
+// Cursors and leases of consumers, and what a partition keeps for them.
+#include <gtest/gtest.h>
+
+#include "shard/check_rows.h"
+#include "shard/upkeep.h"
+#include "tests/shard/replica.h"
+
+namespace drumlin::shard::test {
+namespace {
+
+struct ConsumersTest : ::testing::Test {
+  void SetUp() override {
+    r.run(RaiseLevel{kNewestLevel, "a name"});
+    r.open_row();
+  }
+  void declare(std::vector<std::string> names, WallTime watched = {},
+               Versioning versioning = Versioning::kNever) {
+    ASSERT_EQ(
+        r.run(
+             ReopenRow{
+                 {"b", kIncarnation, ++epoch, false, versioning, {}, watched, std::move(names)}},
+             {}, now)
+            .code,
+        Code::kOk);
+  }
+  Reply write(const std::string& key) {
+    return r.run(put(key, "body", kIncarnation, epoch), {}, now);
+  }
+  std::string ask(const Query& query) const {
+    return r.shard.query(r.kv, encode_query(query)).value();
+  }
+  ReadConsumersReply read(const std::string& name, std::optional<FeedCursor> after = {}) const {
+    return decode_read_consumers_reply(
+               ask(ReadConsumers{"b", kIncarnation, epoch, name, 100, after}))
+        .value();
+  }
+  Reply lease() { return r.run(LeaseFeed{kIncarnation, "g", 1000}, {}, now); }
+  Code ack(const std::string& name, FeedCursor through, uint64_t lease = 0, uint64_t saved = 0) {
+    const uint64_t id = read(name).consumers.at(0).consumer.id;
+    return r.run(AckFeed{"b", kIncarnation, name, id, lease, through, 0, {}, saved}, {}, now).code;
+  }
+  // The number of bodies that were deleted.
+  size_t upkeep(const FeedLimits& limits = {}) {
+    size_t bodies = 0;
+    const auto commands = upkeep_of(r.kv, r.shard.keys(), limits, now);
+    for (const Payload& each : commands.value()) {
+      r.run(each, {}, now);
+      bodies += r.applied.bodies.size();
+    }
+    return bodies;
+  }
+  Operation operation(const std::string& key) const {
+    return {Operation::Kind::kPut, "b", kIncarnation, epoch, key, {}, {}, "body"};
+  }
+
+  Replica r;
+  uint64_t epoch = 1;
+  WallTime now = at(0) + 1h;
+};
+
+TEST_F(ConsumersTest, ALateAcknowledgementCountsButLeavesTheNextLease) {
+  declare({"g"});
+  write("k");
+  const uint64_t first = lease().version;
+  EXPECT_EQ(lease().code, Code::kFailedPrecondition);
+  now += 1s;
+  const Reply second = lease();
+  EXPECT_EQ(second.code, Code::kOk);
+  EXPECT_EQ(ack("g", read("g").through, first), Code::kOk);
+  EXPECT_TRUE(read("g").items.empty());
+  EXPECT_EQ(lease().code, Code::kFailedPrecondition);
+  EXPECT_EQ(ack("g", {}, second.version), Code::kOk);
+  EXPECT_TRUE(read("g").items.empty());
+  EXPECT_EQ(lease().code, Code::kOk);
+  EXPECT_EQ(ack("g", {1, 2}), Code::kInvalidArgument);
+}
+
+TEST_F(ConsumersTest, ACursorCanLieWithinAnEntry) {
+  declare({"g"});
+  const uint64_t entry = r.run(Batch{{operation("a"), operation("b")}, false, {}}).version;
+  ack("g", {entry, 1});
+  upkeep();
+  ASSERT_EQ(read("g").items.size(), 1u);
+  EXPECT_EQ(read("g").items[0].event.key, "b");
+  EXPECT_EQ(read("g").missed, 0u);
+}
+
+TEST_F(ConsumersTest, EventsStayForTheSlowestConsumerUpToTheLimit) {
+  declare({"fast", "slow"});
+  write("a");
+  write("b");
+  ack("fast", read("fast").through);
+  now += 1000h;
+  upkeep({1s, 1});
+  EXPECT_EQ(read("slow").items.size(), 2u);
+  upkeep({1s, 1, 1});
+  EXPECT_EQ(read("slow").missed, 2u);
+  write("c");
+  EXPECT_EQ(read("slow").missed, 2u);
+  EXPECT_EQ(read("fast").missed, 0u);
+  ack("slow", read("slow").through);
+  EXPECT_EQ(read("slow").missed, 0u);
+}
+
+TEST_F(ConsumersTest, AcknowledgedEventsStayOnlyForWatchers) {
+  declare({"g"}, now + 1h);
+  write("watched");
+  ack("g", read("g").through);
+  upkeep();
+  EXPECT_EQ(read("g", FeedCursor()).items.size(), 1u);
+  now += 25h;
+  write("not watched");
+  ack("g", read("g").through);
+  upkeep();
+  EXPECT_TRUE(read("g", FeedCursor()).items.empty());
+}
+
+TEST_F(ConsumersTest, TrimmingDoesNotHideAPauseInRecording) {
+  declare({}, now + 1h);
+  write("recorded");
+  now += 30h;
+  const uint64_t lost = write("not recorded").version;
+  declare({}, now + 1h);
+  upkeep();
+  EXPECT_GE(decode_read_feed_reply(ask(ReadFeed{"b", kIncarnation, 0, 0, {}, 0}))->since, lost);
+}
+
+TEST_F(ConsumersTest, BodiesAreHeldUntilEveryBackupHasThem) {
+  declare({"backup:1", "backup:2"});
+  write("k");
+  const uint64_t second = write("k").version;
+  EXPECT_EQ(r.applied.bodies.size(), 1u);
+  const BodyId body = read("backup:1").items.at(0).event.image->body;
+  EXPECT_EQ(
+      decode_get_object_reply(ask(GetObject{"b", kIncarnation, epoch, "k", 0, body}))->object->body,
+      body);
+  ack("backup:1", {}, 0, second);
+  EXPECT_EQ(upkeep(), 0u);
+  ack("backup:2", {}, 0, second);
+  EXPECT_EQ(upkeep(), 1u);
+  write("k");
+  EXPECT_EQ(r.applied.bodies.size(), 2u) << "a saved body goes at once";
+  write("k");
+  declare({});
+  EXPECT_EQ(upkeep(), 1u);
+}
+
+TEST_F(ConsumersTest, APreparedWriteLocksItsKeyAndIsNotSettled) {
+  const uint64_t version = write("k").version;
+  r.run(Prepare{{1, 1, 1, 1}, {}, {operation("k")}, false, {}});
+  EXPECT_EQ(r.run(SetAcl{"b", kIncarnation, epoch, "k", {}, "public-read", version}).detail,
+            Detail::kLocked);
+  EXPECT_EQ(r.run(SetLock{"b", kIncarnation, epoch, "k", {}, true, {}}).detail, Detail::kLocked);
+  EXPECT_EQ(decode_log_position(ask(GetPosition{}))->settled, version);
+}
+
+TEST_F(ConsumersTest, NewVersionsRankAboveRestoredOnes) {
+  declare({}, {}, Versioning::kSuspended);
+  Operation restored = operation("k");
+  restored.restored = RestoredVersion{1'000'000, false};
+  r.run(Batch{{restored, restored}, false, {}});
+  EXPECT_EQ(r.applied.changes.size(), 1u);
+  write("k");
+  declare({}, {}, Versioning::kEnabled);
+  const uint64_t second = write("k").named->id;
+  const uint64_t third = write("k").named->id;
+  ListPartition all{"b", kIncarnation, epoch, {}, {}, {}};
+  all.versions.emplace();
+  std::vector<uint64_t> ids;
+  for (const ListedKey& item : r.list(all).items)
+    ids.push_back(item.of->id);
+  EXPECT_EQ(ids, (std::vector<uint64_t>{third, second, 0, 1'000'000}));
+  EXPECT_EQ(check_rows(r.kv, r.shard.keys()).value(), "");
+}
+
+TEST_F(ConsumersTest, NewUsersNeverGetTheIdOfARestoredOrDeletedOne) {
+  const RestoreUsers restore{
+      {500, std::vector<UserRecord>{{4, "old", UserState::kActive, {}, {}, {}, {}}}, {}, {}}};
+  EXPECT_EQ(r.run(restore).code, Code::kOk);
+  r.run(CreateUser{"new"});
+  EXPECT_EQ(r.run(restore).code, Code::kOk);
+  const auto users = *decode_get_users_reply(ask(GetUsers{}))->users;
+  ASSERT_EQ(users.size(), 2u);
+  EXPECT_GT(users[1].id, 500u);
+  EXPECT_EQ(r.run(RestoreUsers{{400, {}, {}, {}}}).code, Code::kFailedPrecondition);
+}
+
+}  // namespace
+}  // namespace drumlin::shard::test
