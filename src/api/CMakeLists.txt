@@ -7,5 +7,6 @@ drumlin_room(
     answers.cpp buckets.cpp caller.cpp disks.cpp handler.cpp kv.cpp kv_keys.cpp kv_values.cpp
     operation_json.cpp operations.cpp change_json.cpp changes.cpp transaction_steps.cpp
     users.cpp users_json.cpp users_policies.cpp ${CMAKE_CURRENT_BINARY_DIR}/openapi.cpp
+    backup.cpp bucket_query.cpp consumers.cpp search.cpp watch_stream.cpp
   DEPS base runtime observe http auth shard feed store
   LIBS Boost::json)

@@ -8,8 +8,10 @@
 #include <vector>
 
 #include "api/answers.h"
+#include "api/bucket_query.h"
 #include "api/caller.h"
 #include "api/change_json.h"
+#include "api/watch_stream.h"
 #include "base/uri.h"
 #include "feed/position.h"
 #include "observe/log.h"
@@ -117,19 +119,7 @@ Result<store::Changes> next(const KvCall& call, const Followed& followed, Durati
 }
 
 void refuse(const KvCall& call, const Followed& followed, const Status& why) {
-  const std::string& bucket = followed.read.bucket;
-  const bool is_namespace = shard::is_namespace(bucket);
-  const std::string named = is_namespace ? "namespace " + quoted(shard::namespace_of_bucket(bucket))
-                                         : "bucket " + quoted(bucket);
-  if (why.is(Code::kNotFound)) {
-    return answer_error(call.exchange, 404, is_namespace ? "NoSuchNamespace" : "NoSuchBucket",
-                        "there is no " + named);
-  }
-  if (why.is(Code::kPermissionDenied)) {
-    return answer_error(call.exchange, 403, "Forbidden",
-                        "you may not follow the changes of the " + named);
-  }
-  answer_failure(call.exchange, why);
+  refuse_for_bucket(call, followed.read.bucket, why, "follow the changes of");
 }
 
 bool wanted(const Followed& followed, const feed::Change& change) {
@@ -164,32 +154,6 @@ void pull(const KvCall& call, Followed followed) {
   }
 }
 
-class EventStream {
- public:
-  explicit EventStream(const KvCall& call) : exchange_(call.exchange) {}
-
-  bool begin() {
-    http::ResponseHead head = head_of(200, "text/event-stream");
-    head.headers.append("Cache-Control", "no-store");
-    return exchange_.begin_chunked(head).ok();
-  }
-  void add(std::string_view event, const std::string& data) {
-    text_ += "event: " + std::string(event) + "\ndata: " + data + "\n\n";
-  }
-  // The cursor goes with the last event, so that a client that has received a part of them gets all
-  // of them again.
-  bool send(const feed::Position& position) {
-    const std::string id = "id: " + feed::to_text(position) + "\n";
-    const size_t last = text_.rfind("event: ");
-    last == std::string::npos ? text_ = id + "\n" : text_.insert(last, id);
-    return exchange_.write(std::exchange(text_, {})).ok();
-  }
-
- private:
-  http::Exchange& exchange_;
-  std::string text_;
-};
-
 // Whether the caller's key is still good. What it may do is asked with each request.
 bool still_known(KvCall& call) {
   const auto now = find_caller(call.exchange.head(), call.settings.root, call.store,
@@ -204,9 +168,9 @@ void watch(KvCall& call, Followed followed) {
   if (!last_seen.empty() && !read_cursor(call, last_seen, followed)) return;
   auto answer = next(call, followed, Duration(0));
   if (!answer.ok()) return refuse(call, followed, answer.status());
-  EventStream stream(call);
-  if (!stream.begin()) return;
-  Instant sent{};
+  const auto stream = WatchStream::open(call);
+  if (stream == nullptr) return;
+  Instant sent = call.runtime.clock().now() - kHeartbeat;
   int failures = 0;
   for (;;) {
     const Instant now = call.runtime.clock().now();
@@ -214,14 +178,14 @@ void watch(KvCall& call, Followed followed) {
       failures = 0;
       followed.read.after = answer->position;
       bool any = answer->gap;
-      if (answer->gap) stream.add("missed", "{\"missed\":true}");
+      if (answer->gap) stream->add("missed", "{\"missed\":true}");
       for (const feed::Change& change : answer->changes) {
         if (!wanted(followed, change)) continue;
-        stream.add(kind_name(change.event->what), line_of(followed, change));
+        stream->add(kind_name(change.event->what), line_of(followed, change));
         any = true;
       }
       if (any || now - sent >= kHeartbeat) {
-        if (!stream.send(answer->position)) return;  // the client is gone
+        stream->add_cursor(feed::to_text(answer->position));
         sent = now;
       }
     } else {
@@ -229,16 +193,18 @@ void watch(KvCall& call, Followed followed) {
       if (!passes || ++failures > kPatience) {
         const json::object end{{"error", words_of(answer.code()).code},
                                {"message", observe::json_safe(answer.status().message())}};
-        stream.add("end", json::serialize(end));
-        if (!stream.send(*followed.read.after)) return;
+        stream->add("end", json::serialize(end));
+        stream->add_cursor(feed::to_text(*followed.read.after));
+        if (!stream->flush()) return;
         break;
       }
       (void)call.runtime.sleep_for(kStep / 4);
     }
+    if (!stream->flush()) return;  // the client is gone
     if (call.exchange.stopping() || !still_known(call)) break;
     answer = next(call, followed, kStep);
   }
-  call.exchange.finish().ignore();
+  stream->finish();
 }
 
 }  // namespace

@@ -1,7 +1,7 @@
 // Following the changes of a bucket or namespace:
 //
 //   GET /v1/changes   what has changed since a cursor, as JSON Lines
-//   GET /v1/watch     the same without an end, as Server-Sent Events
+//   GET /v1/watch     the same without an end, as Server-Sent Events or over a WebSocket
 //
 // Callers and their rights are as in kv.h: s3:ListenBucketNotification, or kv:WatchNamespace.
 // docs/CHANGES.md is the manual.

@@ -10,6 +10,7 @@
 #include "auth/access.h"
 #include "auth/authorization.h"
 #include "auth/basic.h"
+#include "base/uri.h"
 
 namespace drumlin::api {
 namespace {
@@ -18,6 +19,7 @@ constexpr std::string_view kSegments = "/v1/segments";
 constexpr std::string_view kShards = "/v1/shards/";
 constexpr std::string_view kAcceptLoss = "/accept-loss";
 constexpr std::string_view kMetrics = "/metrics";
+constexpr std::string_view kUndelivered = "/v1/undelivered";
 
 // What a request needs to be allowed: to read, and by another method.
 struct Needed {
@@ -35,6 +37,7 @@ constexpr Needed kNeeded[] = {
     {"/v1/verify", "drumlin:GetStatus", "drumlin:Verify"},
     {kSegments, "drumlin:GetStatus", "drumlin:CompactSegments"},
     {"/v1/replace", "drumlin:ReplaceDisks", "drumlin:ReplaceDisks"},
+    {kUndelivered, "drumlin:ListUndelivered", "drumlin:ChangeUndelivered"},
     {kShards, "drumlin:AcceptLoss", "drumlin:AcceptLoss"},
 };
 
@@ -56,6 +59,27 @@ std::optional<uint32_t> waste_in(std::string_view target) {
   const auto [end, error] = std::from_chars(number.data(), number.data() + number.size(), out);
   const bool sound = error == std::errc() && end == number.data() + number.size();
   return sound && out >= 1 && out <= 50 ? std::optional(out) : std::nullopt;
+}
+
+void handle_undelivered(http::Exchange& exchange, const AskNode& node) {
+  const std::string& method = exchange.head().method;
+  if (method != "GET" && method != "POST" && method != "DELETE") {
+    return answer_error(exchange, 405, "MethodNotAllowed", "only GET, POST and DELETE",
+                        "GET, POST, DELETE");
+  }
+  Undelivered request;
+  if (method == "POST") request.task = Undelivered::Task::kResend;
+  if (method == "DELETE") request.task = Undelivered::Task::kDiscard;
+  const auto query = parse_query(cut(exchange.head().target, '?').second);
+  const auto known = [](const auto& each) {
+    return each.first == "bucket" || each.first == "after";
+  };
+  if (!query || !std::all_of(query->begin(), query->end(), known)) {
+    return answer_error(exchange, 400, "BadRequest", "known: bucket=B and after=NEXT");
+  }
+  for (const auto& [name, value] : *query)
+    (name == "bucket" ? request.bucket : request.after) = value;
+  answer_with(exchange, node(std::move(request)));
 }
 
 }  // namespace
@@ -96,7 +120,8 @@ void Handler::handle(http::Exchange& exchange) {
                  "this token, auth.metrics_token, is for GET /metrics and nothing else");
   } else if (kv_ != nullptr && KvApi::is_for(path)) {
     kv_->handle(exchange, path);
-  } else if (!of_users && !of_shards && !of_verify && !of_segments && !of_disks && !reads) {
+  } else if (!of_users && !of_shards && !of_verify && !of_segments && !of_disks &&
+             path != kUndelivered && !reads) {
     answer_error(exchange, 405, "MethodNotAllowed", "only GET and HEAD", "GET, HEAD");
   } else if (path == "/health/live") {
     answer(exchange, 200, kJson, "{\"live\":true}\n");
@@ -123,6 +148,8 @@ void Handler::handle(http::Exchange& exchange) {
     verify(exchange);
   } else if (of_disks) {
     handle_disks(exchange, path, node_);
+  } else if (path == kUndelivered) {
+    handle_undelivered(exchange, node_);
   } else if (of_segments) {
     segments(exchange, path);
   } else if (path == kMetrics) {
@@ -141,7 +168,7 @@ void Handler::handle(http::Exchange& exchange) {
         "known: /health/live, /health/ready, /metrics, /v1/status, /v1/migrations, /v1/buckets, "
         "/v1/users, /v1/groups, /v1/policies, "
         "/v1/kv, /v1/batch, /v1/transactions, /v1/changes, /v1/watch, /v1/openapi.json, /v1/keys, "
-        "/v1/verify, "
+        "/v1/consumers, /v1/undelivered, /v1/indexes, /v1/search, /v1/verify, "
         "/v1/segments, /v1/replace, /v1/copies, "
         "/v1/shards/N/accept-loss");
   }

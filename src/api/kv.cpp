@@ -7,11 +7,14 @@
 #include <utility>
 
 #include "api/answers.h"
+#include "api/backup.h"
 #include "api/buckets.h"
 #include "api/caller.h"
 #include "api/changes.h"
+#include "api/consumers.h"
 #include "api/kv_call.h"
 #include "api/operations.h"
+#include "api/search.h"
 #include "base/uri.h"
 #include "base/utf8.h"
 #include "observe/log.h"
@@ -26,10 +29,6 @@ constexpr std::string_view kRoot = "/v1/kv";
 constexpr size_t kLoggedPath =
     1200;  // bytes: a namespace and the longest key; strangers can send more
 constexpr uint32_t kPartitions[] = {1, 4, 16, 64, 256};
-
-void refuse_method(const KvCall& call, std::string_view allowed) {
-  answer_error(call.exchange, 405, "MethodNotAllowed", "only " + std::string(allowed), allowed);
-}
 
 json::object object_of(const shard::BucketRecord& bucket, const store::UserTable& users) {
   return {{"name", shard::namespace_of_bucket(bucket.name)},
@@ -167,8 +166,9 @@ bool valid_key(const KvCall& call) {
 }
 
 constexpr std::string_view kOperations[] = {
-    "None",     "ListNamespaces", "GetNamespace", "CreateNamespace", "DeleteNamespace", "ListKeys",
-    "GetValue", "PutValue",       "DeleteValue",  "Operations",      "Changes"};
+    "None",     "ListNamespaces", "GetNamespace", "CreateNamespace", "DeleteNamespace",
+    "ListKeys", "GetValue",       "PutValue",     "DeleteValue",     "Operations",
+    "Changes",  "Consumers",      "Search",       "Backup",          "ChangeTtl"};
 
 }  // namespace
 
@@ -183,9 +183,17 @@ enum class KvApi::Operation : unsigned char {
   kGetValue,
   kPutValue,
   kDeleteValue,
-  kSeveral,  // operations.h
-  kChanges,  // changes.h
+  kSeveral,   // operations.h
+  kChanges,   // changes.h
+  kGroups,    // consumers.h
+  kSearches,  // search.h
+  kBackup,
+  kChangeTtl,
 };
+
+void KvCall::refuse_method(std::string_view allowed) const {
+  answer_error(exchange, 405, "MethodNotAllowed", "only " + std::string(allowed), allowed);
+}
 
 void KvCall::refuse(const Status& failed) const {
   if (failed.is(Code::kNotFound)) {
@@ -210,7 +218,8 @@ KvApi::KvApi(Runtime& runtime, observe::Observer observer, store::Store& store, 
                kOperations) {}
 
 bool KvApi::is_for(std::string_view path) {
-  return is_for_operations(path) || is_for_changes(path) ||
+  return is_for_operations(path) || is_for_changes(path) || is_for_consumers(path) ||
+         is_for_search(path) || path == kBackupPath ||
          (path.starts_with(kRoot) && (path.size() == kRoot.size() || path[kRoot.size()] == '/'));
 }
 
@@ -255,17 +264,27 @@ KvApi::Operation KvApi::serve(http::Exchange& exchange, std::string_view path, s
   if (!who) return kNone;
   user = who->name;
   KvCall call{runtime_, store_, settings_, exchange, std::move(*who), {}, {}, {}};
+  if (call.who.rights || !path.starts_with(kRoot)) call.context = context_of(call);
   if (is_for_operations(path)) {
-    call.context = context_of(call);
     handle_operations(call, path);
     return kSeveral;
   }
   if (is_for_changes(path)) {
-    call.context = context_of(call);
     handle_changes(call, path);
     return kChanges;
   }
-  if (call.who.rights) call.context = context_of(call);
+  if (is_for_consumers(path)) {
+    handle_consumers(call, path);
+    return kGroups;
+  }
+  if (is_for_search(path)) {
+    handle_search(call, path);
+    return kSearches;
+  }
+  if (path == kBackupPath) {
+    handle_backup(call);
+    return kBackup;
+  }
   path.remove_prefix(std::min(path.size(), kRoot.size() + 1));
   const auto [encoded_name, encoded_key] = cut(path, '/');
   const auto name = percent_decode(encoded_name, false);
@@ -283,6 +302,12 @@ KvApi::Operation KvApi::serve(http::Exchange& exchange, std::string_view path, s
     case kNone:
     case kSeveral:
     case kChanges:
+    case kGroups:
+    case kSearches:
+    case kBackup:
+      break;
+    case kChangeTtl:
+      change_ttl(call);
       break;
     case kListNamespaces:
       list_namespaces(call);
@@ -324,9 +349,10 @@ KvApi::Operation KvApi::choose(const KvCall& call, bool of_a_key) {
     if (reads) return kGetValue;
     if (method == "PUT") return kPutValue;
     if (method == "DELETE") return kDeleteValue;
+    if (method == "PATCH") return kChangeTtl;
   } else if (call.name.empty()) {
     if (reads) return kListNamespaces;
-    refuse_method(call, "GET, HEAD");
+    call.refuse_method("GET, HEAD");
     return kNone;
   } else {
     if (reads) return asks_more ? kListKeys : kGetNamespace;
@@ -337,7 +363,7 @@ KvApi::Operation KvApi::choose(const KvCall& call, bool of_a_key) {
       return kNone;
     }
   }
-  refuse_method(call, "GET, HEAD, PUT, DELETE");
+  call.refuse_method(of_a_key ? "GET, HEAD, PUT, PATCH, DELETE" : "GET, HEAD, PUT, DELETE");
   return kNone;
 }
 

@@ -9,8 +9,10 @@
 //          with values=true                                                      and kv:GetValue
 //   GET    /v1/kv/NAMESPACE/KEY           and HEAD                               kv:GetValue
 //   PUT    /v1/kv/NAMESPACE/KEY                                                  kv:PutValue
+//   PATCH  /v1/kv/NAMESPACE/KEY?ttl=MS    another time to live, or "none"        kv:PutValue
 //   DELETE /v1/kv/NAMESPACE/KEY                                                  kv:DeleteValue
 //   /v1/batch, /v1/transactions: see operations.h; /v1/changes, /v1/watch: see changes.h
+//   /v1/consumers: see consumers.h; /v1/indexes, /v1/search: see search.h; /v1/backup: see backup.h
 //
 // The last column has the actions that auth::authorize() decides about. Callers are root and users,
 // by HTTP Basic. A namespace is a bucket (shard/namespaces.h), so all requests are as linearizable

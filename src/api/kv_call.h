@@ -57,12 +57,14 @@ struct KvCall {
   }
   // The answer if the store has refused, in words about namespaces.
   void refuse(const Status& failed) const;
+  void refuse_method(std::string_view allowed) const;
 };
 
 // kv_values.cpp: one key.
 void get_value(const KvCall& call, bool with_body);
 void put_value(const KvCall& call);
 void delete_value(const KvCall& call);
+void change_ttl(const KvCall& call);
 
 // kv_keys.cpp: GET of a namespace with parameters.
 void list_keys(const KvCall& call);

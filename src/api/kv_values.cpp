@@ -1,4 +1,4 @@
-// GET, HEAD, PUT and DELETE of one key.
+// GET, HEAD, PUT, PATCH and DELETE of one key.
 #include <algorithm>
 #include <charconv>
 #include <string>
@@ -29,6 +29,11 @@ std::string etag_of(uint64_t version) {
 void refuse_condition(const KvCall& call) {
   answer_error(call.exchange, 412, "PreconditionFailed",
                "the key is not as If-Match, If-None-Match or If-Unmodified-Since demands");
+}
+
+void refuse_key(const KvCall& call) {
+  answer_error(call.exchange, 404, "NoSuchKey",
+               "the namespace \"" + call.name + "\" has no key \"" + call.key + "\"");
 }
 
 void answer_done(const KvCall& call, uint64_t version, bool with_etag) {
@@ -168,10 +173,7 @@ void get_value(const KvCall& call, bool with_body) {
     got = call.ask("kv:GetValue", get);
   }
   if (!got.ok()) return call.refuse(got.status());
-  if (!got->found) {
-    return answer_error(call.exchange, 404, "NoSuchKey",
-                        "the namespace \"" + call.name + "\" has no key \"" + call.key + "\"");
-  }
+  if (!got->found) return refuse_key(call);
   memory->shrink(got->body.size());
   const shard::ObjectRecord& value = got->object;
   const http::Headers& conditions = call.exchange.head().headers;
@@ -231,6 +233,35 @@ void put_value(const KvCall& call) {
 
 void delete_value(const KvCall& call) {
   carry_out(call, "kv:DeleteValue", store::DeleteObject{call.bucket, call.key, {}}, {});
+}
+
+void change_ttl(const KvCall& call) {
+  const http::RequestHead& request = call.exchange.head();
+  const bool removes = cut(request.target, '?').second == "ttl=none";
+  const uint64_t ttl = ttl_in(request.target).value_or(0);
+  if (ttl == 0 && !removes) {
+    return answer_error(call.exchange, 400, "BadRequest",
+                        "wanted: ?ttl=MILLISECONDS, from 1 to 3153600000000, or ?ttl=none");
+  }
+  http::Headers conditions = request.headers;
+  conditions.remove("If-Modified-Since");  // is for GET and HEAD
+  for (int round = 0; round < kRounds; ++round) {
+    auto got = call.ask("kv:PutValue", store::GetObject{call.bucket, call.key});
+    if (!got.ok()) return call.refuse(got.status());
+    if (!got->found) return refuse_key(call);
+    if (http::evaluate(conditions, std::to_string(got->version), got->object.modified) !=
+        http::Condition::kHolds) {
+      return refuse_condition(call);
+    }
+    got->object.attributes.ttl_ms = ttl;
+    const auto written = call.ask(
+        "kv:PutValue",
+        store::Redescribe{call.bucket, call.key, got->object.attributes, got->version, {}});
+    if (!written.ok()) return call.refuse(written.status());
+    if (written->outcome == store::Written::Outcome::kDone)
+      return answer_done(call, written->version, true);
+  }
+  call.refuse({Code::kExhausted, "others change this key all the time: try again later"});
 }
 
 }  // namespace drumlin::api

@@ -44,10 +44,17 @@ struct GetCopies {};
 
 // What an upgrade still has to do to the data of this node, or would do. Yields.
 struct GetMigrations {};
+// Messages that webhooks have refused: see notify::Webhooks::undelivered().
+struct Undelivered {
+  enum class Task : uint8_t { kList, kResend, kDiscard };
+  Task task = Task::kList;
+  std::string bucket = {};
+  std::string after = {};
+};
 
 using NodeRequest =
     std::variant<GetReady, GetMetrics, GetStatus, AcceptLoss, Verify, GetVerified, GetSegments,
-                 CompactSegments, ReplaceDisks, GetCopies, GetMigrations>;
+                 CompactSegments, ReplaceDisks, GetCopies, GetMigrations, Undelivered>;
 using AskNode = std::function<Result<std::string>(NodeRequest)>;
 
 }  // namespace drumlin::api

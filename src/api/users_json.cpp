@@ -12,7 +12,7 @@ std::string line(const boost::json::value& value) {
 
 Result<std::string> read_body(http::Exchange& exchange, size_t most) {
   std::string body;
-  char piece[1024];
+  char piece[16 << 10];
   for (;;) {
     DRUMLIN_ASSIGN(const size_t n, exchange.read_body(piece));
     if (n == 0) return body;

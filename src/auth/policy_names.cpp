@@ -15,6 +15,7 @@ constexpr uint16_t kOldAndNewTags = kKeysOfOldTags | kKeysOfNewTags;
 // Behind the first ascending by name, for the search.
 constexpr std::array kPolicyActions = {
     PolicyActionRow{"s3:", ActsOn::kAny},
+    PolicyActionRow{"kv:ConsumeChanges", ActsOn::kNamespace},
     PolicyActionRow{"kv:CreateNamespace", ActsOn::kNamespace},
     PolicyActionRow{"kv:DeleteNamespace", ActsOn::kNamespace},
     PolicyActionRow{"kv:DeleteValue", ActsOn::kValue},
@@ -22,10 +23,13 @@ constexpr std::array kPolicyActions = {
     PolicyActionRow{"kv:GetValue", ActsOn::kValue},
     PolicyActionRow{"kv:ListKeys", ActsOn::kNamespace},
     PolicyActionRow{"kv:ListNamespaces", ActsOn::kNamespace},
+    PolicyActionRow{"kv:PutIndex", ActsOn::kNamespace},
     PolicyActionRow{"kv:PutValue", ActsOn::kValue},
+    PolicyActionRow{"kv:SearchNamespace", ActsOn::kNamespace},
     PolicyActionRow{"kv:WatchNamespace", ActsOn::kNamespace},
     PolicyActionRow{"s3:AbortMultipartUpload", ActsOn::kObject},
     PolicyActionRow{"s3:BypassGovernanceRetention", ActsOn::kObject, kKeysOfLocks},
+    PolicyActionRow{"s3:ConsumeChanges", ActsOn::kBucket},
     PolicyActionRow{"s3:CreateBucket", ActsOn::kAccount, kKeysOfAcls | kKeysOfCreation},
     PolicyActionRow{"s3:DeleteBucket", ActsOn::kBucket},
     PolicyActionRow{"s3:DeleteBucketPolicy", ActsOn::kBucket},
@@ -84,6 +88,7 @@ constexpr std::array kPolicyActions = {
     PolicyActionRow{"s3:PutAnalyticsConfiguration", ActsOn::kBucket},
     PolicyActionRow{"s3:PutBucketAcl", ActsOn::kBucket, kKeysOfAcls},
     PolicyActionRow{"s3:PutBucketCORS", ActsOn::kBucket},
+    PolicyActionRow{"s3:PutBucketIndex", ActsOn::kBucket},
     PolicyActionRow{"s3:PutBucketLogging", ActsOn::kBucket},
     PolicyActionRow{"s3:PutBucketNotification", ActsOn::kBucket},
     PolicyActionRow{"s3:PutBucketObjectLockConfiguration", ActsOn::kBucket},
@@ -114,6 +119,7 @@ constexpr std::array kPolicyActions = {
     PolicyActionRow{"s3:ReplicateObject", ActsOn::kObject, kKeysOfWrites},
     PolicyActionRow{"s3:ReplicateTags", ActsOn::kObject},
     PolicyActionRow{"s3:RestoreObject", ActsOn::kObject},
+    PolicyActionRow{"s3:SearchBucket", ActsOn::kBucket},
 };
 static_assert(kPolicyActions.size() <= kMaxPolicyActions);
 static_assert(std::is_sorted(kPolicyActions.begin() + 1, kPolicyActions.end(),

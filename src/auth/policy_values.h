@@ -1,4 +1,4 @@
-// Values that conditions compare otherwise than as texts. Internal to the room.
+// Values that conditions compare otherwise than as texts.
 #pragma once
 
 #include <array>

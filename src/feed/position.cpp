@@ -44,7 +44,11 @@ std::string to_text(const Position& position) {
   put_number(out, position.told.size());
   for (const uint64_t told : position.told)
     put_number(out, told);
-  out.u32(checksum(bytes));
+  return to_token(std::move(bytes));
+}
+
+std::string to_token(std::string bytes) {
+  Writer(bytes).u32(checksum(bytes));
   std::string text = base64_encode(bytes);
   text.resize(text.find_last_not_of('=') + 1);
   std::replace(text.begin(), text.end(), '+', '-');
@@ -52,7 +56,7 @@ std::string to_text(const Position& position) {
   return text;
 }
 
-std::optional<Position> parse_position(std::string_view text) {
+std::optional<std::string> from_token(std::string_view text) {
   if (text.size() > kMostText) return std::nullopt;
   std::string padded(text);
   std::replace(padded.begin(), padded.end(), '-', '+');
@@ -62,8 +66,14 @@ std::optional<Position> parse_position(std::string_view text) {
   if (!base64_decode(padded, bytes) || bytes.size() < sizeof(uint32_t)) return std::nullopt;
   const size_t end = bytes.size() - sizeof(uint32_t);
   const std::string_view covered = std::string_view(bytes).substr(0, end);
-  Reader in(covered);
   if (Reader(std::string_view(bytes).substr(end)).u32() != checksum(covered)) return std::nullopt;
+  return std::string(covered);
+}
+
+std::optional<Position> parse_position(std::string_view text) {
+  const auto bytes = from_token(text);
+  if (!bytes) return std::nullopt;
+  Reader in(*bytes);
   if (in.u8() != kVersion) return std::nullopt;
   Position out;
   const auto incarnation = take_number(in);

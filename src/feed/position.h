@@ -16,9 +16,13 @@ struct Position {
   bool operator==(const Position&) const = default;
 };
 
-// Letters, digits, "-" and "_".
-std::string to_text(const Position& position);
+// Bytes and their checksum as letters, digits, "-" and "_".
+std::string to_token(std::string bytes);
 // nullopt if the text is malformed, or its checksum does not fit.
+std::optional<std::string> from_token(std::string_view text);
+
+// A position as such a token.
+std::string to_text(const Position& position);
 std::optional<Position> parse_position(std::string_view text);
 
 }  // namespace drumlin::feed

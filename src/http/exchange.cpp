@@ -128,6 +128,24 @@ Status Exchange::begin_chunked(ResponseHead head) {
   return compose(head, std::nullopt);
 }
 
+Status Exchange::upgrade(const Headers& headers) {
+  if (phase_ != Phase::kWaiting) return {Code::kFailedPrecondition, "already responded"};
+  phase_ = Phase::kBegun;
+  status_ = 101;
+  close_ = true;
+  append_status_line(out_, status_);
+  append_headers(out_, headers);
+  append_header(out_, "Connection", "Upgrade");
+  out_.append("\r\n");
+  std::string_view head = out_;
+  return send({&head, 1});
+}
+
+Result<size_t> Exchange::read_upgraded(std::span<char> into, Instant deadline) {
+  stream_.set_read_deadline(deadline);
+  return stream_.read_some(into);
+}
+
 Status Exchange::write(std::string_view bytes) {
   if (phase_ == Phase::kBroken) return {Code::kClosed, "connection broken"};
   if (phase_ != Phase::kBegun) return {Code::kFailedPrecondition, "write outside a response"};

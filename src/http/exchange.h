@@ -82,6 +82,12 @@ class Exchange {
   Status flush();                        // the head, if it has not left yet
   Status finish();                       // kFailedPrecondition if bytes are missing
 
+  // Answers 101, after which the connection speaks another protocol until the handler returns: write()
+  // sends bytes as they are.
+  Status upgrade(const Headers& headers);
+  // As Stream::read_some(), after upgrade().
+  Result<size_t> read_upgraded(std::span<char> into, Instant deadline);
+
   // Part of the response has (or may have) left; no other can be given.
   bool responded() const { return sent_; }
   // The server wants connections to end. Answers without an end must look.

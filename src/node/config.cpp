@@ -5,6 +5,7 @@
 #include "base/codec.h"
 #include "base/digest.h"
 #include "bodies/log/compress.h"
+#include "notify/targets.h"
 #include "observe/log.h"
 #include "rpc/frame.h"
 #include "wal/wal.h"
@@ -223,6 +224,18 @@ Status validate_sizes(const Config& config) {
   return validate_replica_sizes(config.limits);
 }
 
+Status validate_changes(const Config& config) {
+  if (config.changes_kept < 1s) return bad("changes.keep_ms must be at least 1000");
+  if (config.consumer_bytes == 0) return bad("changes.consumer_bytes must not be 0");
+  if (config.webhook_attempts == 0) return bad("notifications.attempts must be at least 1");
+  if (config.webhook_retry < 10ms || config.webhook_retry > 1h)
+    return bad("notifications.retry_ms must be from 10 to 3600000");
+  DRUMLIN_TRY(
+      notify::parse_targets(config.webhooks).status().with_context("notifications.webhooks"));
+  return notify::check_networks(config.private_networks)
+      .with_context("notifications.private_networks");
+}
+
 }  // namespace
 
 bool is_loopback(const std::string& host) {
@@ -285,7 +298,7 @@ Status Config::validate() {
   }
   DRUMLIN_TRY(validate_sizes(*this));
   if (lifecycle_day < 100ms) return bad("lifecycle.day_ms must be at least 100");
-  if (changes_kept < 1s) return bad("changes.keep_ms must be at least 1000");
+  DRUMLIN_TRY(validate_changes(*this));
   observe::Level level;
   if (!observe::parse_level(log_level, level)) {
     return bad("log.level must be debug, info, warn or error, not \"" + log_level + "\"");

@@ -154,6 +154,14 @@ struct Config {
   // a partition of a bucket.
   Duration changes_kept = 24h;
   uint64_t changes_bytes = 64u << 20;
+  uint64_t consumer_bytes = 1u << 30;  // as shard::FeedLimits
+  uint64_t backup_bytes = 4ull << 30;
+  // See notify/webhooks.h.
+  std::vector<std::string> webhooks;
+  std::vector<std::string> private_networks;
+  std::string webhook_ca_file = "/etc/ssl/certs/ca-certificates.crt";
+  uint32_t webhook_attempts = 10;
+  Duration webhook_retry = 1s;
   std::string log_level = "info";
   uint32_t log_lines_per_s = 1000;  // per level; 0: no limit
 

@@ -3,6 +3,8 @@
 
 #include <variant>
 
+#include <algorithm>
+#include <boost/json/serialize.hpp>
 #include "node/parts.h"
 #include "node/readiness.h"
 #include "node/status.h"
@@ -10,7 +12,27 @@
 
 namespace drumlin::node {
 
+Status Node::Parts::read_webhooks() {
+  DRUMLIN_ASSIGN(auto targets, notify::parse_targets(config.webhooks));
+  const bool https = std::ranges::any_of(targets, &notify::Target::https);
+  webhook_settings = {std::move(targets),      config.private_networks, nullptr,
+                      config.webhook_attempts, config.webhook_retry,    config.region,
+                      config.access_key};
+  if (!https) return {};
+  const std::string& path = config.webhook_ca_file;
+  Result<std::string> text = Status(Code::kCancelled);
+  runtime.offload([&] { text = hooks.read_file(path); });
+  auto context = text.ok()
+                     ? tls::Context::client(runtime, {*text, path}, tls::Context::Trust::kIssuer)
+                     : text.status();
+  if (!context.ok()) return context.status().with_context("notifications.ca_file");
+  webhook_settings.tls = std::move(*context);
+  return {};
+}
+
 void Node::Parts::start_listeners() {
+  webhooks = std::make_unique<notify::Webhooks>(runtime, observer, *router, webhook_settings);
+  webhooks->start();
   s3 = std::make_unique<s3::S3Handler>(runtime, observer, *router, s3_settings());
   gauges = std::make_unique<Gauges>(*this);
   api = std::make_unique<api::Handler>(
@@ -62,6 +84,8 @@ s3::Settings Node::Parts::s3_settings() const {
   out.tls = tls != nullptr;
   out.domains = config.domains;
   out.website_domains = config.website_domains;
+  for (const notify::Target& target : webhook_settings.targets)
+    out.webhooks.push_back(target.name);
   out.body_bytes_per_user = config.limits.user_body_bytes();
   out.max_requests = config.limits.max_requests;
   out.request_timeout = config.limits.request_timeout;
@@ -156,6 +180,15 @@ Result<std::string> Node::Parts::answer(const api::GetMigrations& /*request*/) {
   });
   DRUMLIN_TRY(read);
   return migrations_json({config.feature_level, shards.size(), below, buckets});
+}
+
+Result<std::string> Node::Parts::answer(const api::Undelivered& request) {
+  using Task = notify::Webhooks::Task;
+  Task task = Task::kList;
+  if (request.task == api::Undelivered::Task::kResend) task = Task::kResend;
+  if (request.task == api::Undelivered::Task::kDiscard) task = Task::kDiscard;
+  DRUMLIN_ASSIGN(const auto page, webhooks->undelivered(task, request.bucket, request.after));
+  return boost::json::serialize(page) + "\n";
 }
 
 }  // namespace drumlin::node

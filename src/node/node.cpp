@@ -37,7 +37,8 @@ replica::Options replica_options(const Config& config) {
   out.reader_patience = config.timers.reader_patience;
   out.draft_patience = config.timers.draft_patience;
   out.leftovers = config.timers.leftovers;
-  out.feeds = {config.changes_kept, config.changes_bytes};
+  out.feeds = {config.changes_kept, config.changes_bytes, config.consumer_bytes,
+               config.backup_bytes};
   out.scrub = config.timers.scrub;
   out.scrub_bytes_per_s = config.limits.scrub_bytes_per_s;
   out.uncommitted_bytes = config.limits.uncommitted_bytes;
@@ -116,6 +117,7 @@ Status Node::Parts::bind(Cancellation& stop) {
     tls = std::make_unique<TlsIdentity>(runtime, observer, config, hooks.read_file);
     DRUMLIN_TRY(tls->load());
   }
+  DRUMLIN_TRY(read_webhooks());
   auto found = runtime.network().resolve(config.listen, after(runtime.clock(), kOwnName), &stop);
   if (!found.ok()) return found.status().with_context("node.listen");
   std::vector<std::string>& addresses = *found;
@@ -473,6 +475,7 @@ Status Node::Parts::stop_in_order() {
   observer.log.info("node", "stopping");
   s3_server->stop();
   api_server->stop();
+  webhooks->stop();
   const Instant limit = after(runtime.clock(), config.limits.stop_timeout);
   if (!s3_server->settle(limit).ok() || !api_server->settle(limit).ok()) {
     observer.log.warn("node", "requests were cut off",

@@ -17,6 +17,7 @@
 #include "node/replacement.h"
 #include "node/storage.h"
 #include "node/tls_identity.h"
+#include "notify/webhooks.h"
 #include "placement/planner.h"
 #include "replica/replica_set.h"
 #include "router/router.h"
@@ -61,6 +62,7 @@ struct Node::Parts {
   void await_fibers();
 
   // fronts.cpp
+  Status read_webhooks();
   void start_listeners();
   s3::Settings s3_settings() const;
   Status no_segments() const;
@@ -75,6 +77,7 @@ struct Node::Parts {
   Result<std::string> answer(const api::ReplaceDisks& request);
   Result<std::string> answer(const api::GetCopies& request);
   Result<std::string> answer(const api::GetMigrations& request);
+  Result<std::string> answer(const api::Undelivered& request);
 
   Runtime& runtime;
   Config config;
@@ -108,6 +111,8 @@ struct Node::Parts {
   seal::Ring ring;  // of the configuration
   std::unique_ptr<router::Router> router;
   std::unique_ptr<s3::S3Handler> s3;
+  notify::WebhookSettings webhook_settings;
+  std::unique_ptr<notify::Webhooks> webhooks;
   std::unique_ptr<Gauges> gauges;
   std::unique_ptr<api::Handler> api;
   std::unique_ptr<http::Server> s3_server;

@@ -168,6 +168,11 @@ Histogram& Metrics::latency(const std::string& name, const std::string& help,
   return registry_->add(registry_->histograms, name, help, labels, kSeconds);
 }
 
+void Metrics::remove_gauges(const std::string& name) {
+  const Turn turn(registry_->busy);
+  if (Family<Gauge>* const family = find(registry_->gauges, name)) family->series.clear();
+}
+
 void Metrics::read_gauges(const GaugeReader& reader) const {
   const Turn turn(registry_->busy);
   for (const Family<Gauge>& family : registry_->gauges) {

@@ -75,6 +75,8 @@ class Metrics {
   Gauge& gauge(const std::string& name, const std::string& help, const Labels& labels = {});
   // Buckets in seconds from 50 us to 10 s.
   Histogram& latency(const std::string& name, const std::string& help, const Labels& labels = {});
+  // Removes the gauges of that name, for labels that come and go. References to them dangle.
+  void remove_gauges(const std::string& name);
   // Calls `reader` for each gauge with its present value. It may not call anything here.
   using GaugeReader =
       std::function<void(const std::string& name, const Labels& labels, double value)>;

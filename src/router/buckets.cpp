@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "router/seals.h"
 #include "runtime/fan_out.h"
 #include "shard/namespaces.h"
 #include "shard/placement.h"
@@ -52,6 +51,11 @@ Status no_such_bucket(std::string_view name) {
 }
 
 }  // namespace
+
+bool is_declaration(const store::Configure& request) {
+  return !request.value.empty() &&
+         (shard::declares_consumers(request.item) || request.item.starts_with(shard::kIndexItem));
+}
 
 Result<Reply> Buckets::catalogue(shard::Command command, Instant deadline) {
   return shards_.write(kCatalogue, std::move(command), deadline);
@@ -168,7 +172,7 @@ Result<store::BucketListing> Buckets::list(const store::ListBuckets& request, co
     query.after = std::move(reply.next);
     for (BucketRecord& bucket : reply.records) {
       if (shard::is_namespace(bucket.name) != request.namespaces) return out;
-      if (bucket.name == kKeysBucket || !visible(bucket.state) ||
+      if (shard::is_internal(bucket.name) || !visible(bucket.state) ||
           !call.may_use(bucket, nullptr).ok()) {
         continue;
       }
@@ -184,14 +188,15 @@ Result<store::BucketListing> Buckets::list(const store::ListBuckets& request, co
   }
 }
 
-Result<std::vector<BucketRecord>> Buckets::with_setting(std::string_view item, Instant deadline) {
+Result<std::vector<BucketRecord>> Buckets::find(
+    const std::function<bool(const BucketRecord&)>& wanted, Instant deadline) {
   std::vector<BucketRecord> out;
   shard::ListBuckets query;
   for (;;) {
     query.limit = shard::kMaxListedBuckets;
     DRUMLIN_ASSIGN(auto reply, page(query, deadline));
     for (BucketRecord& bucket : reply.records) {
-      if (bucket.state != BucketState::kActive || bucket.setting(item).empty()) continue;
+      if (!visible(bucket.state) || !wanted(bucket)) continue;
       out.push_back(std::move(bucket));
     }
     if (!reply.more) return out;
@@ -292,10 +297,11 @@ Result<BucketRecord> Buckets::set(const store::Configure& request, Instant deadl
       continue;
     }
     if (now.setting(request.item) == request.value) return now;
-    DRUMLIN_ASSIGN(const Reply begun,
-                   catalogue(command_of(shard::Configure{now.name, now.incarnation, now.epoch,
-                                                         request.item, request.value}),
-                             deadline));
+    DRUMLIN_ASSIGN(
+        const Reply begun,
+        catalogue(command_of(shard::Configure{now.name, now.incarnation, now.epoch, request.item,
+                                              request.value, is_declaration(request)}),
+                  deadline));
     if (begun.code == Code::kAborted || begun.code == Code::kNotFound) continue;
     DRUMLIN_TRY(status_of(begun));
     DRUMLIN_CHECK(begun.bucket.has_value());
@@ -384,7 +390,8 @@ Status Buckets::finish_reopen(const BucketRecord& bucket, Instant deadline) {
                    shard::ReopenRow reopen{
                        {bucket.name, bucket.incarnation, bucket.epoch, false, bucket.versioning(),
                         shard::retention_in(bucket.setting(shard::kObjectLockItem)),
-                        shard::feed_until(bucket.setting(shard::kFeedItem))}};
+                        shard::feed_until(bucket.setting(shard::kFeedItem)),
+                        shard::consumers_of(bucket), shard::indexes_of(bucket)}};
                    return take_step(shard, command_of(std::move(reopen)), deadline);
                  }));
   for (const Reply& row : rows) {

@@ -29,6 +29,9 @@
 
 namespace drumlin::router {
 
+// Whether the request declares consumers or an index.
+bool is_declaration(const store::Configure& request);
+
 class Buckets {
  public:
   Buckets(Runtime& runtime, observe::Observer observer, ShardClient& shards, Settings settings = {})
@@ -48,8 +51,9 @@ class Buckets {
   // Who may use a bucket.
   Policies& policies() { return policies_; }
 
-  // All buckets that have this setting. Yields.
-  Result<std::vector<shard::BucketRecord>> with_setting(std::string_view item, Instant deadline);
+  // All buckets and namespaces that are `wanted`, internal ones included. Yields.
+  Result<std::vector<shard::BucketRecord>> find(
+      const std::function<bool(const shard::BucketRecord&)>& wanted, Instant deadline);
 
   // Returns the bucket record for object requests, from the cache if possible. It may be outdated;
   // then the partition answers "stale", and the caller repeats the lookup with fresh = true.

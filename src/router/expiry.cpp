@@ -87,8 +87,12 @@ void Expiry::run(Cancellation& stop) {
 }
 
 Status Expiry::walk_all(Cancellation& stop) {
-  DRUMLIN_ASSIGN(const auto buckets, buckets_.with_setting(shard::kLifecycleItem,
-                                                           after(runtime_.clock(), kForOneStep)));
+  const auto has_rules = [](const shard::BucketRecord& bucket) {
+    return bucket.state == shard::BucketState::kActive &&
+           !bucket.setting(shard::kLifecycleItem).empty();
+  };
+  DRUMLIN_ASSIGN(const auto buckets,
+                 buckets_.find(has_rules, after(runtime_.clock(), kForOneStep)));
   for (const shard::BucketRecord& bucket : buckets) {
     for (uint32_t i = 0; i < bucket.partitions; ++i) {
       const uint32_t shard = shard::shard_of_partition(bucket.name, i, shards_.shards());
@@ -225,7 +229,7 @@ Status Expiry::remove(Walk& walk, const shard::ListedKey& item, std::optional<ui
 }
 
 Result<shard::Reply> Expiry::write(const Walk& walk, shard::Command command) {
-  if (!walk.bucket.setting(shard::kFeedItem).empty()) {
+  if (shard::may_record(walk.bucket)) {
     command.author.means = shard::Author::Means::kRule;
   }
   return shards_.write(walk.shard, command, after(runtime_.clock(), kForOneStep));

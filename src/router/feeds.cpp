@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "router/ask_shard.h"
 #include "runtime/fan_out.h"
 #include "shard/placement.h"
 #include "shard/query.h"
@@ -65,11 +66,8 @@ Feeds::Feeds(Runtime& runtime, NodeId self, ShardClient& shards, replica::Replic
 
 Result<shard::ReadFeedReply> Feeds::ask(uint32_t shard, const shard::ReadFeed& question,
                                         Instant deadline) {
-  replica::QueryRequest query;
-  query.shard = shard;
-  query.query = shard::encode_query(question);
-  DRUMLIN_ASSIGN(const auto answer, shards_.read(std::move(query), deadline));
-  return shard::decode_read_feed_reply(answer.reply);
+  DRUMLIN_ASSIGN(const auto answer, ask_shard(shards_, shard, question, deadline));
+  return shard::decode_read_feed_reply(answer);
 }
 
 // Where each partition is now.

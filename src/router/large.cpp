@@ -128,7 +128,7 @@ Result<Blob> Router::read_sealed(const store::ReadBody& request, const Call& cal
       {request.shard, part.body, number}, 0, size + shard::kSealTagBytes};
   DRUMLIN_ASSIGN(const Blob bytes,
                  chunks_.read(shards_.leader(request.shard), wanted, call.deadline));
-  const auto opened = seal::decrypt_chunk(request.data_key, part.body, number, bytes.view());
+  const auto opened = seal::decrypt_chunk(request.data_key, part.nonce(), number, bytes.view());
   if (!opened) return Status(Code::kCorrupt, "a chunk does not fit the tag that it ends with");
   return Blob(opened->substr(within, request.count));
 }

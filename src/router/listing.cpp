@@ -38,6 +38,7 @@ Result<Router::ListedPart> Router::list_partition(const shard::BucketRecord& buc
   list.after_is_prefix = request.after_is_prefix;
   list.limit = static_cast<uint32_t>(limit);
   list.versions = request.versions;
+  list.search = request.search;
   replica::QueryRequest query;
   query.shard = shard::shard_of_partition(bucket.name, partition, shards_.shards());
   query.query = shard::encode_query(list);

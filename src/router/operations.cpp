@@ -87,6 +87,7 @@ Result<Router::Parts> Router::parts_of(const std::vector<store::Operation>& oper
     part.places.push_back(i);
     if (part.author.user.empty()) part.author = author_in(record->second, own);
     shard::ObjectAttributes attributes = asked.attributes;
+    attributes.terms = terms_in(shard::indexes_of(record->second), asked.body.view());
     // An object that is moved, or described, stays whose it was.
     if (asked.kind == store::Operation::Kind::kPut && !asked.modified) {
       DRUMLIN_TRY(buckets_.policies().own(record->second, own, attributes));

@@ -51,18 +51,23 @@ Router::Router(Runtime& runtime, observe::Observer observer, Origin origin,
       seals_(runtime, *this, settings.ring, settings.encrypts),
       expiry_(runtime, observer, origin.node, shards_, local, buckets_, settings.lifecycle_day),
       feeds_(runtime, origin.node, shards_, local, buckets_, settings.feed_age),
+      consumers_(runtime, observer, origin.node, shards_, local),
+      indexes_(runtime, observer, shards_),
       body_bytes_(runtime.scheduler(), runtime.clock(), settings.body_bytes,
                   settings.body_bytes_per_user) {}
 
 void Router::start() {
   runtime_.spawn("bucket sweep", [this] { sweep_loop(); });
   runtime_.spawn("lifecycle", [this] { expiry_.run(stopping_); });
+  runtime_.spawn("consumers and indexes", [this] { tend_declarations(); });
   transactions_.start();
 }
 
 void Router::stop() {
   stopping_.cancel();
   feeds_.stop();
+  consumers_.stop();
+  indexes_.stop();
   transactions_.stop();
   shards_.stop();
   chunks_.stop();
@@ -106,10 +111,6 @@ Result<Done> Router::on(store::DeleteBucket& request, const Call& call) {
 
 Result<shard::BucketRecord> Router::on(store::GetBucket& request, const Call& call) {
   return lookup_for(request.bucket, {}, call, /*fresh=*/true);
-}
-
-Result<shard::BucketRecord> Router::on(store::Configure& request, const Call& call) {
-  return buckets_.configure(request, call);
 }
 
 Result<store::BucketListing> Router::on(store::ListBuckets& request, const Call& call) {
@@ -157,7 +158,7 @@ Status Router::still_there(const shard::BucketRecord& bucket, Instant deadline) 
 
 shard::Author author_in(const shard::BucketRecord& bucket, const Call& call,
                         shard::Author::Means means) {
-  if (bucket.setting(shard::kFeedItem).empty()) return {};
+  if (!shard::may_record(bucket)) return {};
   return {call.access.who.name, means};
 }
 
@@ -240,6 +241,7 @@ Result<Written> Router::on(store::PutObject& request, const Call& call) {
     DRUMLIN_TRY(buckets_.policies().own(record, call, put->attributes));
     DRUMLIN_TRY(seals_.seal(record, request.encryption, seal, request.body, call.deadline));
     put->body = request.body.view();
+    put->attributes.terms = terms_in(shard::indexes_of(record), put->body);
     put->bucket = record.name;
     put->incarnation = record.incarnation;
     put->epoch = record.epoch;

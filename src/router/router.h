@@ -13,8 +13,10 @@
 #include "router/body_budget.h"
 #include "router/buckets.h"
 #include "router/chunk_client.h"
+#include "router/consumers.h"
 #include "router/expiry.h"
 #include "router/feeds.h"
+#include "router/indexes.h"
 #include "router/seals.h"
 #include "router/shard_client.h"
 #include "router/sources.h"
@@ -36,7 +38,10 @@ class Router : public store::Store {
   void start();
   void stop();
   // As replica::Services::on_news.
-  void on_news(uint32_t shard) { feeds_.on_news(shard); }
+  void on_news(uint32_t shard) {
+    feeds_.on_news(shard);
+    consumers_.on_news(shard);
+  }
 
   // Memory that requests have taken for bodies and listings.
   size_t body_bytes_in_use() const { return body_bytes_.in_use(); }
@@ -55,7 +60,6 @@ class Router : public store::Store {
   Result<store::Done> on(store::CreateBucket& request, const store::Call& call);
   Result<store::Done> on(store::DeleteBucket& request, const store::Call& call);
   Result<shard::BucketRecord> on(store::GetBucket& request, const store::Call& call);
-  Result<shard::BucketRecord> on(store::Configure& request, const store::Call& call);
   Result<store::BucketListing> on(store::ListBuckets& request, const store::Call& call);
   Result<store::UsageListing> on(store::ListUsage& request, const store::Call& call);  // usage.cpp
   Result<store::Written> on(store::PutObject& request, const store::Call& call);
@@ -86,6 +90,14 @@ class Router : public store::Store {
   Result<store::GotObjects> on(store::GetObjects& request, const store::Call& call);
   Result<store::FoundTransaction> on(store::FindTransaction& request, const store::Call& call);
   Result<store::Changes> on(store::ReadChanges& request, const store::Call& call);
+  // capture.cpp
+  Result<shard::BucketRecord> on(store::Configure& request, const store::Call& call);
+  Result<store::Deliveries> on(store::PullChanges& request, const store::Call& call);
+  Result<store::Done> on(store::AckChanges& request, const store::Call& call);
+  Result<store::ConsumerListing> on(store::ListConsumers& request, const store::Call& call);
+  Result<store::BucketListing> on(store::FindConsumed& request, const store::Call& call);
+  Result<shard::IndexList> on(store::ListIndexes& request, const store::Call& call);
+  Result<Blob> on(store::BackupStep& request, const store::Call& call);
   // open_transactions.cpp
   Result<store::OpenTransactions> on(store::ListTransactions& request, const store::Call& call);
   // fronts.cpp
@@ -121,6 +133,10 @@ class Router : public store::Store {
   Status seal_all(std::vector<store::Operation>& all, const store::Call& call);
 
   void sweep_loop();
+  void tend_declarations();
+  Status all_can_capture() const;
+  Result<shard::BucketRecord> consumed(const std::string& bucket, const std::string& consumer,
+                                       const store::Call& call, bool fresh);
   // What becomes of a call if the object itself decides whether it has access (auth/access.h).
   // kJudgedLater: by the caller of the function, once it has the object.
   enum class ByObject : uint8_t { kDenied, kJudgedLater };
@@ -209,6 +225,8 @@ class Router : public store::Store {
   Seals seals_;
   Expiry expiry_;
   Feeds feeds_;
+  Consumers consumers_;
+  Indexes indexes_;
   BodyBudget body_bytes_;
   Cancellation stopping_;
 };

@@ -164,6 +164,19 @@ Status Sources::take_bytes(Operation& to, store::GotObject& got) {
   }
   if (got.parts.empty()) {
     to.body = std::move(got.body);
+  } else if (value) {
+    // Values are always inline: the key-value API and indexes read no chunks.
+    std::string bytes;
+    for (const shard::ObjectPart& part : got.parts) {
+      for (uint64_t at = 0; at < part.size;) {
+        DRUMLIN_ASSIGN(
+            const Blob piece,
+            store_.ask(store::ReadBody{got.shard, part, at, part.size - at, got.data_key}, call()));
+        bytes.append(piece.view());
+        at += piece.size();
+      }
+    }
+    to.body = Blob(std::move(bytes));
   } else {
     for (const shard::ObjectPart& part : got.parts) {
       store::LargePiece piece{part.number, part.checksums, {}};

@@ -5,6 +5,8 @@
 #include <functional>
 #include <string_view>
 
+#include <memory>
+#include <vector>
 #include "runtime/runtime.h"
 
 namespace drumlin {
@@ -16,5 +18,14 @@ namespace drumlin {
 // step's: let `step` own what its destructors touch.
 void fan_out(Runtime& runtime, std::string_view name, size_t n, size_t most,
              std::function<void(size_t)> step);
+
+// The same for steps that return a Status or Result: all of these, in order.
+template <typename Step>
+auto results_of(Runtime& runtime, std::string_view name, size_t n, size_t most, Step step) {
+  using Each = decltype(step(size_t{0}));
+  const auto out = std::make_shared<std::vector<Each>>(n, Status(Code::kCancelled));
+  fan_out(runtime, name, n, most, [out, step](size_t i) { (*out)[i] = step(i); });
+  return std::move(*out);
+}
 
 }  // namespace drumlin

@@ -30,6 +30,7 @@ struct Settings {
   bool tls = false;                               // clients come by https
   std::vector<std::string> domains = {};          // a Host BUCKET.DOMAIN names a bucket
   std::vector<std::string> website_domains = {};  // the same, of its website
+  std::vector<std::string> webhooks = {};         // names that notification rules may use
 
   // Of an object that comes in one request.
   uint64_t max_object_bytes() const { return large_bodies ? max_put_bytes : max_body_bytes; }

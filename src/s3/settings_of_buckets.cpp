@@ -9,6 +9,7 @@
 #include "s3/encryption.h"
 #include "s3/lifecycle.h"
 #include "s3/log_target.h"
+#include "s3/notification.h"
 #include "s3/object_lock.h"
 #include "s3/operations.h"
 #include "s3/tags.h"
@@ -20,7 +21,6 @@ namespace drumlin::s3 {
 namespace {
 
 constexpr size_t kFewElements = 16;
-constexpr size_t kManyElements = 4096;
 
 std::string as_it_is(std::string_view kept) {
   return std::string(kept);
@@ -77,15 +77,6 @@ Outcome<std::string> read_payment(std::string_view document) {
   return payer;
 }
 
-// https://docs.aws.amazon.com/AmazonS3/latest/API/API_PutBucketNotificationConfiguration.html
-// Nobody is told of events. A document without any, by which clients end notifications, changes nothing.
-Outcome<std::string> read_notification(std::string_view document) {
-  const auto root = read_xml(document, "NotificationConfiguration", kManyElements);
-  if (!root) return ErrorCode::kMalformedXml;
-  if (root->children.empty()) return std::string();
-  return not_implemented("Notification of events");
-}
-
 std::string show_payment(std::string_view kept) {
   XmlDocument document("RequestPaymentConfiguration", kNamespace);
   document.root().text("Payer", kept);
@@ -96,7 +87,8 @@ constexpr std::array kSettings = {
     BucketSetting{shard::kAclItem, "s3:PutBucketAcl", 200, nullptr, nullptr, read_bucket_acl},
     BucketSetting{kCorsItem, "s3:PutBucketCORS", 200, read_cors, as_it_is},
     BucketSetting{kLoggingItem, "s3:PutBucketLogging", 200, nullptr, show_logging, read_logging},
-    BucketSetting{"notification", "s3:PutBucketNotification", 200, read_notification, nullptr},
+    BucketSetting{shard::kNotificationItem, "s3:PutBucketNotification", 200, nullptr,
+                  show_notification, read_notification},
     BucketSetting{shard::kObjectLockItem, "s3:PutBucketObjectLockConfiguration", 200,
                   read_lock_configuration, show_lock_configuration},
     BucketSetting{shard::kEncryptionItem, "s3:PutEncryptionConfiguration", 200, read_encryption,

@@ -252,6 +252,23 @@ constexpr SettingHelp kHelp[] = {
     {"changes.partition_bytes",
      "Space for these changes in each of the 16 partitions of a bucket. The oldest are removed "
      "first."},
+    {"changes.consumer_bytes",
+     "The same space while a [consumer group](CHANGES.md#consumer-groups), a webhook or a backup "
+     "has not acknowledged the changes. A change takes about 200 bytes and its key."},
+    {"changes.backup_bytes",
+     "Space in each partition of a bucket for objects that were overwritten or deleted before a "
+     "[backup](BACKUP.md) has copied them."},
+    {"notifications.webhooks",
+     "The [webhooks](WEBHOOKS.md) that buckets may notify, each as `\"NAME URL [secret=SECRET] "
+     "[token=TOKEN]\"`. The same on all nodes."},
+    {"notifications.private_networks",
+     "Private addresses that the host names of webhooks may have, such as `[\"10.0.0.0/8\"]`."},
+    {"notifications.ca_file", "PEM file with the issuers of the certificates of `https` webhooks."},
+    {"notifications.attempts",
+     "Attempts after which a message that its webhook refuses is set aside. At least 1."},
+    {"notifications.retry_ms",
+     "Pause after the first failure of a message, from 10 to 3600000. It doubles up to 64 times "
+     "this value."},
     {"log.level",
      "`\"debug\"`, `\"info\"`, `\"warn\"` or `\"error\"`. `\"debug\"` logs every S3 request."},
     {"log.lines_per_s",

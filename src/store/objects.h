@@ -232,6 +232,14 @@ struct ListObjects {
   size_t limit = 1000;
   // All versions of each key, the latest first; it may go on within the key `after`.
   std::optional<shard::ListPartition::Versions> versions = {};
+  std::vector<shard::IndexRange> search = {};  // as shard::ListPartition::search
+};
+
+// The indexes of a bucket. One is `ready` if it is so in all partitions. Configure creates and
+// deletes them.
+struct ListIndexes {
+  using Answer = shard::IndexList;
+  std::string bucket;
 };
 
 }  // namespace drumlin::store

@@ -17,6 +17,7 @@
 
 #include "store/call.h"
 #include "store/changes.h"
+#include "store/consumers.h"
 #include "store/front.h"
 #include "store/objects.h"
 #include "store/open_transactions.h"
@@ -29,15 +30,17 @@ namespace drumlin::store {
 using Request =
     std::variant<GetObject, PutObject, DeleteObject, SetTags, SetLock, SetAcl, ListObjects,  //
                  CheckBucket, CreateBucket, DeleteBucket, GetBucket, Configure, ListBuckets,
-                 ListUsage,                                                                  //
-                 BeginBody, StoreChunk, FinishBody, ReadBody, PutLarge, Redescribe,          //
-                 BeginUpload, PutPart, CompleteUpload, AbortUpload, ListParts, ListUploads,  //
-                 GetUsers, ChangeUsers, TakeMemory, GetTime, GetBucketItem,                  //
-                 Transact, RunBatch, GetObjects, FindTransaction, ListTransactions, ReadChanges>;
-using Answer = std::variant<Done, GotObject, Written, Listing, shard::BucketRecord, BucketListing,
-                            UsageListing, BegunBody, Blob, BegunUpload, PartListing, UploadListing,
-                            UserTablePtr, WallTime, BucketItem, Transacted, GotObjects,
-                            FoundTransaction, OpenTransactions, Changes>;
+                 ListUsage,                                                                       //
+                 BeginBody, StoreChunk, FinishBody, ReadBody, PutLarge, Redescribe,               //
+                 BeginUpload, PutPart, CompleteUpload, AbortUpload, ListParts, ListUploads,       //
+                 GetUsers, ChangeUsers, TakeMemory, GetTime, GetBucketItem,                       //
+                 Transact, RunBatch, GetObjects, FindTransaction, ListTransactions, ReadChanges,  //
+                 PullChanges, AckChanges, ListConsumers, FindConsumed, BackupStep, ListIndexes>;
+using Answer =
+    std::variant<Done, GotObject, Written, Listing, shard::BucketRecord, BucketListing,
+                 UsageListing, BegunBody, Blob, BegunUpload, PartListing, UploadListing,
+                 UserTablePtr, WallTime, BucketItem, Transacted, GotObjects, FoundTransaction,
+                 OpenTransactions, Changes, Deliveries, ConsumerListing, shard::IndexList>;
 
 // Need no answer, and do not yield.
 using Notice = std::variant<EndBody, ReturnMemory>;

@@ -1,0 +1,88 @@
+#include "api/bucket_query.h"
+#include <fmt/format.h>
+#include <algorithm>
+#include <charconv>
+#include "api/answers.h"
+#include "api/users_json.h"
+
+namespace drumlin::api {
+
+std::optional<BucketQuery> BucketQuery::of(const KvCall& call,
+                                           std::initializer_list<std::string_view> known) {
+  const auto refuse = [&](const std::string& why) {
+    answer_error(call.exchange, 400, "BadRequest", why);
+    return std::nullopt;
+  };
+  auto query = parse_query(cut(call.exchange.head().target, '?').second);
+  if (!query)
+    return refuse("the query has a \"%\" without two hexadecimal digits: write %25 for it");
+  BucketQuery out(call);
+  size_t named = 0;
+  for (const auto& [name, value] : *query) {
+    if (name == "bucket" || name == "namespace") {
+      if (!value.empty())
+        out.bucket_ = name == "bucket" ? value : shard::bucket_of_namespace(value);
+      ++named;
+    } else if (std::find(known.begin(), known.end(), name) == known.end()) {
+      return refuse(fmt::format("unknown parameter \"{}\"; known: bucket or namespace{}{}", name,
+                                known.size() > 0 ? ", " : "", fmt::join(known, ", ")));
+    }
+  }
+  if (named != 1 || out.bucket_.empty() || shard::is_internal(out.bucket_))
+    return refuse("wanted: one bucket=B or namespace=N");
+  out.parameters_ = std::move(*query);
+  return out;
+}
+
+std::string BucketQuery::text(std::string_view name) const {
+  for (const auto& [each, value] : parameters_) {
+    if (each == name) return value;
+  }
+  return {};
+}
+
+std::optional<uint32_t> BucketQuery::number(std::string_view name, uint32_t usual, uint32_t least,
+                                            uint32_t most) const {
+  const std::string digits = text(name);
+  if (digits.empty()) return usual;
+  uint32_t out = 0;
+  const char* const end = digits.data() + digits.size();
+  const auto read = std::from_chars(digits.data(), end, out);
+  if (read.ec == std::errc() && read.ptr == end && out >= least && out <= most) return out;
+  answer_error(call_.exchange, 400, "BadRequest",
+               fmt::format("{} is a number from {} to {}", name, least, most));
+  return std::nullopt;
+}
+
+void refuse_for_bucket(const KvCall& call, const std::string& bucket, const Status& why,
+                       std::string_view deed) {
+  const bool is_namespace = shard::is_namespace(bucket);
+  const std::string named = is_namespace
+                                ? "namespace " + api::quoted(shard::namespace_of_bucket(bucket))
+                                : "bucket " + api::quoted(bucket);
+  if (why.is(Code::kNotFound)) {
+    return answer_error(call.exchange, 404, is_namespace ? "NoSuchNamespace" : "NoSuchBucket",
+                        "there is no " + named);
+  }
+  if (why.is(Code::kPermissionDenied)) {
+    return answer_error(call.exchange, 403, "Forbidden",
+                        fmt::format("you may not {} the {}", deed, named));
+  }
+  answer_refusal(call.exchange, why, "Conflict");
+}
+
+bool check_name(const KvCall& call, std::string_view name) {
+  constexpr size_t kLongest = 64;
+  if (!name.empty() && name.size() <= kLongest && percent_encode(name, false) == name) return true;
+  answer_error(call.exchange, 400, "InvalidName",
+               "a name has 1 to 64 letters, digits, \"-\", \"_\" or \".\"");
+  return false;
+}
+
+std::optional<std::string_view> path_below(std::string_view root, std::string_view path) {
+  if (path == root) return std::string_view();
+  if (!path.starts_with(root) || path[root.size()] != '/') return std::nullopt;
+  return path.substr(root.size() + 1);
+}
+
+}  // namespace drumlin::api

@@ -1,0 +1,32 @@
+// PartitionWriter: writes saved versions into one partition of a bucket. Internal to the room.
+#pragma once
+
+#include <vector>
+#include "backup/files.h"
+#include "backup/node.h"
+
+namespace drumlin::backup {
+
+class PartitionWriter {
+ public:
+  // References outlive it.
+  PartitionWriter(Node& node, Medium& medium, Partition to)
+      : node_(node), medium_(medium), to_(std::move(to)) {}
+
+  // The versions of a key oldest first. Small ones are collected until flush(). Both yield.
+  Status add(SavedVersion saved);
+  Status flush();
+
+ private:
+  Status write_large(const SavedVersion& saved);
+  Result<shard::LargeBody> write_part(const SavedVersion& saved, const shard::ObjectPart& part,
+                                      size_t& extent);
+
+  Node& node_;
+  Medium& medium_;
+  const Partition to_;
+  std::vector<SavedVersion> small_;
+  uint64_t bytes_ = 0;
+};
+
+}  // namespace drumlin::backup

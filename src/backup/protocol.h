@@ -1,0 +1,187 @@
+// What the programs that save and restore a cluster ask of a node.
+//
+// A backup is a scan that may be inconsistent, and a log of changes that makes it consistent:
+//
+//   Enrol        the backup becomes a consumer of a bucket (shard/backups.h)
+//   Scan         copies all versions, while clients write
+//   TakeCut      a position in the log of every shard, all of one moment (router/cut.h)
+//   ReadLog      copies the changes from the enrolment, or the last cut, up to this cut
+//   Confirm      the partitions may forget these changes
+//
+// Encrypted objects travel as they are stored. Every request may be sent again, to any node.
+// kAborted: the cluster does not have what this backup needs any more; it must enrol again.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <variant>
+#include <vector>
+#include "shard/consumers.h"
+#include "shard/transactions.h"
+#include "shard/users.h"
+
+namespace drumlin::backup {
+
+struct Nothing {};
+
+struct Partition {
+  std::string bucket;
+  uint64_t incarnation = 0;
+  uint32_t number = 0;
+};
+
+// A version of a key as a scan found it, or a change of one.
+struct Version {
+  enum class What : uint8_t { kObject = 0, kMarker = 1, kDescribed = 2, kRemoved = 3 };
+  What what = What::kObject;
+  std::string key;
+  shard::ObjectRecord object;                 // kRemoved: only `id`
+  std::string body = {};                      // kObject: if it is inline
+  std::vector<shard::ObjectPart> parts = {};  // else
+  // Of a change:
+  WallTime time{};
+  uint64_t serial = 0;     // shard::Event::serial
+  std::string batch = {};  // changes that were made together have the same one
+};
+
+struct Cut {
+  WallTime time{};
+  std::vector<uint64_t> applied;  // by shard, as shard::LogPosition
+  std::vector<uint64_t> settled;
+  std::vector<shard::BucketRecord> buckets;
+  shard::GetUsersReply users;
+};
+struct TakeCut {
+  using Answer = Cut;
+  bool only_catalogue = false;  // no positions, and no write is held back
+};
+
+struct Enrolment {
+  uint64_t id = 0;                         // of the consumer
+  std::vector<shard::FeedCursor> cursors;  // by partition
+};
+// Ends an earlier enrolment of the same backup.
+struct Enrol {
+  using Answer = Enrolment;
+  std::string bucket;
+  uint64_t incarnation = 0;
+  std::string backup;
+};
+struct Withdraw {
+  using Answer = Nothing;
+  std::string bucket;
+  std::string backup;
+};
+
+struct Scanned {
+  std::vector<Version> versions;
+  std::string last_key;  // empty: the scan has ended
+  uint64_t last_rank = 0;
+};
+struct Scan {
+  using Answer = Scanned;
+  Partition partition;
+  std::string after_key = {};
+  uint64_t after_rank = 0;
+};
+
+struct Logged {
+  std::vector<Version> changes;  // none: the cut is reached
+  shard::FeedCursor through;
+};
+struct ReadLog {
+  using Answer = Logged;
+  Partition partition;
+  std::string backup;
+  uint64_t id = 0;  // Enrolment::id
+  shard::FeedCursor after;
+  uint64_t until = 0;  // Cut::applied
+};
+
+struct Chunk {
+  std::string bytes;
+};
+struct ReadChunk {
+  using Answer = Chunk;
+  Partition partition;
+  uint64_t body = 0;
+  uint32_t number = 0;
+  uint64_t size = 0;
+};
+
+struct Confirm {
+  using Answer = Nothing;
+  Partition partition;
+  std::string backup;
+  uint64_t id = 0;
+  shard::FeedCursor through;
+  uint64_t settled = 0;
+};
+
+// -- Restoring. kFailedPrecondition: it would overwrite something.
+
+// This item of a bucket's configuration names the restore that fills it, followed by kRestored when
+// that has ended.
+inline constexpr std::string_view kRestoreItem = "restore";
+inline constexpr std::string_view kRestored = " done";
+
+struct WriteUsers {
+  using Answer = Nothing;
+  shard::GetUsersReply table;
+};
+
+// Creates the bucket with owner and versioning, or accepts one that is empty or of the same restore.
+struct BeginBucket {
+  using Answer = shard::BucketRecord;
+  shard::BucketRecord bucket;
+  std::string restore;
+};
+struct SetItem {
+  using Answer = Nothing;
+  std::string bucket;
+  std::string item;
+  std::string value;
+};
+
+struct Draft {
+  uint64_t body = 0;
+};
+struct BeginDraft {
+  using Answer = Draft;
+  Partition partition;
+};
+struct WriteChunk {
+  using Answer = Nothing;
+  Partition partition;
+  uint64_t body = 0;
+  uint32_t number = 0;
+  std::string label;  // see kv::Batch
+  std::string bytes;
+};
+struct FinishDraft {
+  using Answer = Nothing;
+  Partition partition;
+  shard::LargeBody body;
+};
+
+// Versions that the partition has already are skipped. kAborted: a draft is gone.
+struct WriteVersions {
+  using Answer = Nothing;
+  struct Item {
+    Version version;                       // kObject or kMarker
+    std::vector<shard::LargePiece> large;  // instead of its parts
+  };
+  Partition partition;
+  std::vector<Item> items;  // those of a key oldest first
+};
+
+// The index is the kind on the wire: append only.
+using Request =
+    std::variant<TakeCut, Enrol, Withdraw, Scan, ReadLog, ReadChunk, Confirm, WriteUsers,
+                 BeginBucket, SetItem, BeginDraft, WriteChunk, FinishDraft, WriteVersions>;
+
+std::string encode(const Request& request);
+// kInvalidArgument.
+Result<Request> decode_request(std::string_view bytes);
+
+}  // namespace drumlin::backup

@@ -1,0 +1,42 @@
+// Computes the state of a partition from the versions and changes in a backup. Without I/O.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+#include "backup/files.h"
+
+namespace drumlin::backup {
+
+// Each change says all about one version, so it does not matter whether the scan had seen it.
+class Replay {
+ public:
+  void apply(SavedVersion change);
+  // Ascending by key; the versions of a key oldest first.
+  std::vector<SavedVersion> take() &&;
+
+ private:
+  std::map<std::pair<std::string, uint64_t>, SavedVersion> versions_;  // by key and id
+};
+
+// Which of the changes between two cuts belong to a moment between them: those up to that time, the
+// rest of their transactions, and all earlier changes of the keys that these write. The clocks of
+// shards differ, and a transaction ends in each at another time, so the time alone would divide it.
+class Moment {
+ public:
+  explicit Moment(WallTime time) : time_(time) {}
+
+  // Call it for all changes, again and again, until it has returned false for all of them.
+  bool extend(const std::string& bucket, const Version& change);
+  bool includes(const std::string& bucket, const Version& change) const;
+
+ private:
+  const WallTime time_;
+  std::set<std::string> batches_;
+  // The serial of the last included change, by bucket and key.
+  std::map<std::pair<std::string, std::string>, uint64_t> last_;
+};
+
+}  // namespace drumlin::backup

@@ -1,0 +1,306 @@
+#include "backup/restore.h"
+#include <fmt/format.h>
+#include <algorithm>
+#include "backup/partition_writer.h"
+#include "backup/replay.h"
+#include "observe/log.h"
+#include "runtime/fan_out.h"
+#include "shard/namespaces.h"
+#include "shard/placement.h"
+
+namespace drumlin::backup {
+namespace {
+
+struct BucketPlan {
+  std::string source;                      // its name in the backup
+  shard::BucketRecord record;              // as it is to be
+  std::vector<std::vector<Extent>> pages;  // of each partition, up to the cut, the latest first
+  bool has_scan = false;
+  const SavedBucket* next = nullptr;  // with changes that may belong to the moment
+};
+
+// The last cut up to that time.
+Result<uint64_t> cut_before(Medium& medium, uint64_t cuts, WallTime at) {
+  DRUMLIN_ASSIGN(const Manifest first, read_manifest(medium, 1));
+  DRUMLIN_ASSIGN(const Manifest last, read_manifest(medium, cuts));
+  // Times are shown in whole milliseconds.
+  if (at < first.time || at >= last.time + 1ms) {
+    return Status(Code::kInvalidArgument,
+                  fmt::format("the backup covers {} to {}, not {}: choose a time between them, or "
+                              "a cut by its number",
+                              observe::rfc3339(first.time), observe::rfc3339(last.time),
+                              observe::rfc3339(at)));
+  }
+  uint64_t low = 1;
+  for (uint64_t high = cuts; low < high;) {
+    const uint64_t middle = (low + high + 1) / 2;
+    DRUMLIN_ASSIGN(const Manifest manifest, read_manifest(medium, middle));
+    manifest.time <= at ? low = middle : high = middle - 1;
+  }
+  return low;
+}
+
+// The user of the cluster with the name that the owner had; else root.
+uint64_t owner_among(const shard::GetUsersReply& now, const shard::GetUsersReply& saved,
+                     uint64_t owner) {
+  if (!now.users || !saved.users) return shard::kRootUser;
+  const auto was = std::ranges::find(*saved.users, owner, &shard::UserRecord::id);
+  if (was == saved.users->end()) return shard::kRootUser;
+  const auto is = std::ranges::find(*now.users, was->name, &shard::UserRecord::name);
+  return is == now.users->end() ? shard::kRootUser : is->id;
+}
+
+class Restorer {
+ public:
+  Restorer(Node& node, Medium& medium, const RestoreOptions& options)
+      : node_(node), medium_(medium), options_(options), moment_(options.at.value_or(WallTime())) {}
+
+  Result<Restored> run() {
+    DRUMLIN_TRY(read_cuts());
+    DRUMLIN_ASSIGN(const Cut target, node_.ask(TakeCut{/*only_catalogue=*/true}));
+    DRUMLIN_TRY(plan_buckets(target));
+    DRUMLIN_TRY(collect_pages());
+    if (next_) DRUMLIN_TRY(plan_moment());
+    // A bucket that is in the way stops the restore before any user or object is written.
+    for (const BucketPlan& plan : plans_) {
+      if (std::ranges::count(target.buckets, plan.record.name, &shard::BucketRecord::name) == 0)
+        continue;
+      DRUMLIN_TRY(node_.ask(BeginBucket{plan.record, mark_of(plan)})
+                      .status()
+                      .with_context(display_name(plan.record.name)));
+    }
+    if (whole() && cut_.users.version > 0) DRUMLIN_TRY(node_.ask(WriteUsers{cut_.users}).status());
+    for (const BucketPlan& plan : plans_)
+      DRUMLIN_TRY(write_bucket(plan).with_context(display_name(plan.record.name)));
+    return out_;
+  }
+
+ private:
+  bool whole() const { return options_.only.empty(); }
+  void report(const std::string& line) const {
+    if (options_.report) options_.report(line);
+  }
+
+  Status read_cuts() {
+    DRUMLIN_ASSIGN(const std::string backup, read_name(medium_));
+    DRUMLIN_ASSIGN(const uint64_t cuts, count_cuts(medium_));
+    if (cuts == 0)
+      return {Code::kInvalidArgument, "the backup has no cut: its first run has not ended"};
+    if (options_.cut > cuts)
+      return {Code::kInvalidArgument, fmt::format("the backup has the cuts 1 to {}", cuts)};
+    out_.cut = options_.cut != 0 ? options_.cut : cuts;
+    if (options_.at) {
+      DRUMLIN_ASSIGN(out_.cut, cut_before(medium_, cuts, *options_.at));
+    }
+    DRUMLIN_ASSIGN(cut_, read_manifest(medium_, out_.cut));
+    out_.time = options_.at.value_or(cut_.time);
+    if (out_.time > cut_.time && out_.cut < cuts) {
+      DRUMLIN_ASSIGN(next_, read_manifest(medium_, out_.cut + 1));
+    }
+    name_ = fmt::format("{} {} {}", backup, out_.cut, unix_nanos(out_.time));
+    return {};
+  }
+
+  Status plan_buckets(const Cut& target) {
+    for (const auto& [source, name] : options_.only) {
+      if (cut_.find(source) == nullptr)
+        return {Code::kInvalidArgument, fmt::format("cut {} has no {}: choose another cut",
+                                                    cut_.number, display_name(source))};
+    }
+    // The key comes first, because objects are checked against it. It never changes, but may have been
+    // made between the cut and the moment.
+    if (const SavedBucket* const keys = (next_ ? *next_ : cut_).find(kOwnKeys)) {
+      plans_.push_back({keys->record.name, keys->record, {}});
+      if (next_) add_pages(*keys, plans_.back());
+    }
+    for (const SavedBucket& saved : cut_.buckets) {
+      const std::string& source = saved.record.name;
+      if (source == kOwnKeys || (!whole() && !options_.only.contains(source))) continue;
+      BucketPlan& plan = plans_.emplace_back(BucketPlan{source, saved.record, {}});
+      if (whole()) continue;
+      plan.record.name = options_.only.at(source);
+      plan.record.owner = owner_among(target.users, cut_.users, saved.record.owner);
+    }
+    return {};
+  }
+
+  static void add_pages(const SavedBucket& saved, BucketPlan& plan) {
+    plan.pages.resize(saved.partitions.size());
+    for (size_t i = 0; i < saved.partitions.size(); ++i) {
+      const std::vector<Extent>& pages = saved.partitions[i].pages;
+      plan.pages[i].insert(plan.pages[i].end(), pages.rbegin(), pages.rend());
+    }
+    plan.has_scan = saved.full;
+  }
+
+  // Goes back through the cuts to the scan of each bucket.
+  Status collect_pages() {
+    for (uint64_t number = cut_.number; !std::ranges::all_of(plans_, &BucketPlan::has_scan);
+         --number) {
+      DRUMLIN_ASSIGN(const Manifest manifest, read_manifest(medium_, number));
+      for (BucketPlan& plan : plans_) {
+        if (plan.has_scan) continue;
+        const SavedBucket* const saved = manifest.find(plan.source);
+        if (saved == nullptr || saved->record.created != plan.record.created) {
+          return {Code::kCorrupt,
+                  fmt::format("cut {} is of another backup than cut {}", number, cut_.number)};
+        }
+        add_pages(*saved, plan);
+      }
+    }
+    return {};
+  }
+
+  Status plan_moment() {
+    for (const SavedBucket& saved : next_->buckets) {
+      const shard::BucketRecord& record = saved.record;
+      if (whole() && record.name != kOwnKeys && cut_.find(record.name) == nullptr &&
+          record.created <= out_.time) {
+        report(fmt::format("{} is left out: the backup has it only from cut {} on",
+                           display_name(record.name), next_->number));
+      }
+    }
+    for (BucketPlan& plan : plans_) {
+      if (plan.source == kOwnKeys) continue;
+      const SavedBucket* const next = next_->find(plan.source);
+      if (next == nullptr || next->record.created != plan.record.created) {
+        report(fmt::format("{} is restored as of cut {}: it was gone before the next cut",
+                           display_name(plan.source), cut_.number));
+      } else if (next->full) {
+        return {Code::kInvalidArgument,
+                fmt::format("the backup lacks the changes of {} between the cuts {} and {}: "
+                            "restore one of these",
+                            display_name(plan.source), cut_.number, next_->number)};
+      } else {
+        plan.next = next;
+      }
+    }
+    for (bool grown = true; std::exchange(grown, false);) {
+      for (BucketPlan& plan : plans_) {
+        if (plan.next != nullptr) DRUMLIN_TRY(extend_moment(plan, grown));
+      }
+    }
+    return {};
+  }
+
+  Status extend_moment(BucketPlan& plan, bool& grown) {
+    for (const SavedPartition& partition : plan.next->partitions) {
+      for (const Extent& extent : partition.pages) {
+        DRUMLIN_ASSIGN(const Page page, read_page(medium_, extent));
+        for (const SavedVersion& change : page.versions) {
+          if (!moment_.extend(plan.source, change.version)) continue;
+          grown = true;
+          const bool versioned =
+              change.version.object.id != 0 || change.version.what == Version::What::kMarker;
+          if (versioned && plan.record.versioning() == shard::Versioning::kNever) {
+            plan.record.configuration.emplace_back(
+                shard::kVersioningItem, plan.next->record.setting(shard::kVersioningItem));
+          }
+        }
+      }
+    }
+    return {};
+  }
+
+  Result<std::vector<SavedVersion>> versions_of(const BucketPlan& plan, size_t partition) {
+    std::vector<Extent> pages(plan.pages[partition].rbegin(), plan.pages[partition].rend());
+    const size_t of_cut = pages.size();
+    if (plan.next != nullptr)
+      std::ranges::copy(plan.next->partitions.at(partition).pages, std::back_inserter(pages));
+    Replay replay;
+    for (size_t i = 0; i < pages.size(); ++i) {
+      DRUMLIN_ASSIGN(Page page, read_page(medium_, pages[i]));
+      for (SavedVersion& change : page.versions) {
+        if (i < of_cut || moment_.includes(plan.source, change.version))
+          replay.apply(std::move(change));
+      }
+    }
+    return std::move(replay).take();
+  }
+
+  Status write_partition(const BucketPlan& plan, size_t partition, const shard::BucketRecord& to) {
+    DRUMLIN_ASSIGN(auto versions, versions_of(plan, partition));
+    std::map<uint32_t, PartitionWriter> writers;  // the bucket may have fewer partitions now
+    for (size_t i = 0; i < versions.size(); ++i) {
+      const std::string& key = versions[i].version.key;
+      shard::ObjectRecord& object = versions[i].version.object;
+      // An older version is the present object for a moment, and must not expire then.
+      const bool latest = i + 1 == versions.size() || versions[i + 1].version.key != key;
+      const bool expires = latest && object.expires != WallTime();
+      object.attributes.ttl_ms =
+          expires
+              ? static_cast<uint64_t>(std::max<int64_t>(1, to_ms(object.expires - object.modified)))
+              : 0;
+      if (!whole()) {
+        object.attributes.owner.reset();
+        object.attributes.acl.clear();
+      }
+      if (plan.source != kOwnKeys) {
+        ++out_.versions;
+        out_.bytes += object.size;
+        if (options_.copied_bytes != nullptr) *options_.copied_bytes = out_.bytes;
+      }
+      const uint32_t number = shard::partition_of(key, to.partitions);
+      auto& writer =
+          writers.try_emplace(number, node_, medium_, Partition{to.name, to.incarnation, number})
+              .first->second;
+      DRUMLIN_TRY(writer.add(std::move(versions[i])));
+    }
+    for (auto& [number, writer] : writers)
+      DRUMLIN_TRY(writer.flush());
+    return {};
+  }
+
+  bool restores(const std::string& item) const {
+    if (item == shard::kFeedItem || item == kRestoreItem ||
+        item.starts_with(shard::kBackupConsumer))
+      return false;
+    const bool names_others = item == shard::kPolicyItem || item == shard::kAclItem ||
+                              item == "logging" || shard::declares_consumers(item);
+    return whole() || !names_others;
+  }
+
+  // The configuration comes last, so that lifecycle rules, default retentions and notifications do not
+  // act on the restore.
+  Status write_bucket(const BucketPlan& plan) {
+    DRUMLIN_ASSIGN(const shard::BucketRecord to,
+                   node_.ask(BeginBucket{plan.record, mark_of(plan)}));
+    if (to.setting(kRestoreItem).ends_with(kRestored)) {
+      report(display_name(to.name) + " was restored before, and is left as it is");
+      return {};
+    }
+    Status failed;
+    fan_out(node_.runtime(), "restore", plan.pages.size(), options_.parallel, [&](size_t i) {
+      const Status done = failed.ok() ? write_partition(plan, i, to) : Status();
+      if (failed.ok()) failed = done;
+    });
+    if (!failed.ok() || plan.source == kOwnKeys) return failed;
+    for (const auto& [item, value] : plan.record.configuration) {
+      if (restores(item)) DRUMLIN_TRY(node_.ask(SetItem{to.name, item, value}).status());
+    }
+    ++out_.buckets;
+    return node_.ask(SetItem{to.name, std::string(kRestoreItem), mark_of(plan).append(kRestored)})
+        .status();
+  }
+
+  // For kRestoreItem.
+  std::string mark_of(const BucketPlan& plan) const { return plan.source + " " + name_; }
+
+  Node& node_;
+  Medium& medium_;
+  const RestoreOptions& options_;
+  std::string name_;  // of the backup and the moment
+  Manifest cut_;
+  std::optional<Manifest> next_;
+  Moment moment_;
+  std::vector<BucketPlan> plans_;
+  Restored out_;
+};
+
+}  // namespace
+
+Result<Restored> restore(Node& node, Medium& medium, const RestoreOptions& options) {
+  return Restorer(node, medium, options).run();
+}
+
+}  // namespace drumlin::backup

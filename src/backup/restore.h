@@ -1,0 +1,37 @@
+// Writes a cut of a backup, or a moment between two cuts, into a cluster of any shape.
+//
+// It never overwrites: a bucket must not exist, or be empty. The same call continues a restore that
+// was interrupted. Memory holds the list of versions of `parallel` partitions.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+#include "backup/files.h"
+#include "backup/node.h"
+
+namespace drumlin::backup {
+
+struct RestoreOptions {
+  uint64_t cut = 0;                 // 0: the latest
+  std::optional<WallTime> at = {};  // instead of a cut
+  // Only these buckets, each under a name of its own. Users are then not restored, so the buckets
+  // come back private, and without consumers. Empty: the whole cluster.
+  std::map<std::string, std::string> only = {};
+  size_t parallel = 4;
+  Report report = {};
+  uint64_t* copied_bytes = nullptr;  // kept up to date, for a display of progress
+};
+struct Restored {
+  uint64_t cut = 0;  // the last one that was restored completely
+  WallTime time{};
+  uint64_t buckets = 0;
+  uint64_t versions = 0;
+  uint64_t bytes = 0;
+};
+
+// Yields. kInvalidArgument: the backup does not cover what is asked for. kFailedPrecondition: the
+// cluster has such buckets or users. kCorrupt.
+Result<Restored> restore(Node& node, Medium& medium, const RestoreOptions& options);
+
+}  // namespace drumlin::backup

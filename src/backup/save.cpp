@@ -1,0 +1,248 @@
+#include "backup/save.h"
+#include <fmt/format.h>
+#include <algorithm>
+#include <map>
+#include "runtime/fan_out.h"
+#include "shard/namespaces.h"
+#include "shard/placement.h"
+
+namespace drumlin::backup {
+namespace {
+
+// A bucket that was created during the scan of the others needs its own scan, and then another cut.
+constexpr int kMostCuts = 20;
+
+uint64_t random_number(Runtime& runtime) {
+  std::string bytes(sizeof(uint64_t), '\0');
+  runtime.secure_random(bytes);
+  return Reader(bytes).u64();
+}
+
+bool is_enrolled(const shard::BucketRecord& bucket, const std::string& backup) {
+  return !bucket.setting(std::string(shard::kBackupConsumer) + backup).empty();
+}
+
+class Saver {
+ public:
+  Saver(Node& node, Medium& medium, const SaveOptions& options, std::string name, Manifest before)
+      : node_(node),
+        medium_(medium),
+        options_(options),
+        name_(std::move(name)),
+        packs_(medium, random_number(node.runtime())) {
+    manifest_.number = before.number + 1;
+    manifest_.time = before.time;
+    manifest_.only = options.only.empty() ? before.only : options.only;
+    for (SavedBucket& bucket : before.buckets) {
+      bucket.full = false;
+      for (SavedPartition& partition : bucket.partitions)
+        partition.pages.clear();
+      buckets_[bucket.record.name] = bucket;
+    }
+  }
+
+  Result<Manifest> run() {
+    DRUMLIN_ASSIGN(cut_, node_.ask(TakeCut{/*only_catalogue=*/true}));
+    for (const std::string& name : options_.only) {
+      const bool exists = std::ranges::count(cut_.buckets, name, &shard::BucketRecord::name) > 0;
+      if (!exists && !buckets_.contains(name))
+        return Status(Code::kNotFound, "there is no " + display_name(name));
+    }
+    for (int round = 0; round < kMostCuts; ++round) {
+      DRUMLIN_TRY(scan_new_buckets());
+      DRUMLIN_ASSIGN(cut_, node_.ask(TakeCut{}));
+      DRUMLIN_ASSIGN(const bool complete, copy_changes());
+      if (complete) return finish();
+    }
+    return Status(Code::kUnavailable,
+                  "buckets are created, or their changes dropped, faster than they can be copied: "
+                  "name the buckets to save, or raise changes.backup_bytes");
+  }
+
+ private:
+  bool wanted(const std::string& bucket) const {
+    if (shard::is_internal(bucket)) return bucket == kOwnKeys;
+    return manifest_.only.empty() || std::ranges::count(manifest_.only, bucket) > 0;
+  }
+
+  // Null: it needs a scan. The date tells a bucket from one of another cluster.
+  SavedBucket* saved(const shard::BucketRecord& record) {
+    const auto found = buckets_.find(record.name);
+    const bool same = found != buckets_.end() &&
+                      found->second.record.incarnation == record.incarnation &&
+                      found->second.record.created == record.created;
+    return same ? &found->second : nullptr;
+  }
+
+  uint32_t shard_of(const Partition& of) const {
+    return shard::shard_of_partition(of.bucket, of.number,
+                                     static_cast<uint32_t>(cut_.applied.size()));
+  }
+
+  using Step = Status (Saver::*)(const Partition&, SavedBucket&);
+  Status each_partition(SavedBucket& bucket, Step step) {
+    Status failed;
+    fan_out(node_.runtime(), "backup", bucket.partitions.size(), options_.parallel, [&](size_t i) {
+      if (!failed.ok()) return;
+      const Status done = (this->*step)(
+          {bucket.record.name, bucket.record.incarnation, static_cast<uint32_t>(i)}, bucket);
+      if (failed.ok()) failed = done;
+    });
+    return failed.with_context(display_name(bucket.record.name));
+  }
+
+  Status scan_new_buckets() {
+    for (const shard::BucketRecord& record : cut_.buckets) {
+      if (!wanted(record.name) || saved(record) != nullptr) continue;
+      const auto enrolment = node_.ask(Enrol{record.name, record.incarnation, name_});
+      if (enrolment.is(Code::kAborted)) continue;  // the next cut shows whether it still exists
+      DRUMLIN_TRY(enrolment.status());
+      SavedBucket bucket{record, enrolment->id, true};
+      for (const shard::FeedCursor& cursor : enrolment->cursors)
+        bucket.partitions.push_back({cursor});
+      const Status scanned = each_partition(bucket, &Saver::scan);
+      if (scanned.is(Code::kAborted)) continue;
+      DRUMLIN_TRY(scanned);
+      buckets_[record.name] = std::move(bucket);
+    }
+    return {};
+  }
+
+  // False: a bucket of the cut needs a scan first.
+  Result<bool> copy_changes() {
+    for (const shard::BucketRecord& record : cut_.buckets) {
+      if (wanted(record.name) && saved(record) == nullptr) return false;
+    }
+    bool complete = true;
+    for (const shard::BucketRecord& record : cut_.buckets) {
+      if (!wanted(record.name)) continue;
+      const Status copied = each_partition(*saved(record), &Saver::copy_log);
+      if (copied.ok()) continue;
+      if (!copied.is(Code::kAborted)) return copied;
+      if (options_.report) options_.report(copied.message() + "; it is copied completely again");
+      buckets_.erase(record.name);
+      complete = false;
+    }
+    return complete;
+  }
+
+  Status scan(const Partition& from, SavedBucket& bucket) {
+    for (Scan request{from};;) {
+      DRUMLIN_ASSIGN(Scanned page, node_.ask(request));
+      if (page.last_key.empty()) return {};
+      DRUMLIN_TRY(store(from, std::move(page.versions), bucket.partitions[from.number]));
+      request.after_key = page.last_key;
+      request.after_rank = page.last_rank;
+    }
+  }
+
+  Status copy_log(const Partition& from, SavedBucket& bucket) {
+    SavedPartition& partition = bucket.partitions[from.number];
+    for (;;) {
+      DRUMLIN_ASSIGN(Logged page, node_.ask(ReadLog{from, name_, bucket.id, partition.cursor,
+                                                    cut_.applied[shard_of(from)]}));
+      if (page.changes.empty()) return {};
+      DRUMLIN_TRY(store(from, std::move(page.changes), partition));
+      partition.cursor = page.through;
+    }
+  }
+
+  Status confirm(const Partition& of, SavedBucket& bucket) {
+    return node_
+        .ask(Confirm{of, name_, bucket.id, bucket.partitions[of.number].cursor,
+                     cut_.settled[shard_of(of)]})
+        .status();
+  }
+
+  Status store_bytes(std::string_view bytes, SavedVersion& to) {
+    DRUMLIN_ASSIGN(const Extent extent, packs_.add(bytes));
+    to.bytes.push_back(extent);
+    manifest_.bytes += bytes.size();
+    if (options_.copied_bytes != nullptr) *options_.copied_bytes = manifest_.bytes;
+    return {};
+  }
+
+  Status store(const Partition& from, std::vector<Version> versions, SavedPartition& to) {
+    Page page;
+    for (Version& each : versions) {
+      const std::string body = std::exchange(each.body, {});
+      SavedVersion& saved = page.versions.emplace_back(SavedVersion{std::move(each), {}});
+      if (!body.empty()) DRUMLIN_TRY(store_bytes(body, saved));
+      for (const shard::ObjectPart& part : saved.version.parts) {
+        uint32_t number = 0;
+        for (const uint64_t size :
+             chunk_sizes(part, !saved.version.object.attributes.seal.empty())) {
+          DRUMLIN_ASSIGN(const Chunk chunk, node_.ask(ReadChunk{from, part.body, number++, size}));
+          DRUMLIN_TRY(store_bytes(chunk.bytes, saved));
+        }
+      }
+    }
+    manifest_.records += page.versions.size();
+    DRUMLIN_ASSIGN(const Extent extent, packs_.add(page));
+    to.pages.push_back(extent);
+    return {};
+  }
+
+  Result<Manifest> finish() {
+    manifest_.time = std::max(manifest_.time, cut_.time);  // restores search the cuts by time
+    manifest_.users = cut_.users;
+    for (const shard::BucketRecord& record : cut_.buckets) {
+      if (wanted(record.name)) manifest_.buckets.emplace_back(*saved(record)).record = record;
+    }
+    DRUMLIN_TRY(packs_.flush());
+    DRUMLIN_TRY(write_manifest(medium_, manifest_));
+    const Status released = release();
+    if (!released.ok() && options_.report) {
+      options_.report("the cut is saved, but the cluster keeps its changes until the next one: " +
+                      released.message());
+    }
+    return manifest_;
+  }
+
+  Status release() {
+    for (const shard::BucketRecord& record : cut_.buckets) {
+      if (wanted(record.name)) {
+        DRUMLIN_TRY(each_partition(*saved(record), &Saver::confirm));
+      } else if (is_enrolled(record, name_)) {
+        DRUMLIN_TRY(node_.ask(Withdraw{record.name, name_}).status());
+      }
+    }
+    return {};
+  }
+
+  Node& node_;
+  Medium& medium_;
+  const SaveOptions& options_;
+  const std::string name_;
+  PackWriter packs_;
+  Manifest manifest_;
+  Cut cut_;
+  std::map<std::string, SavedBucket> buckets_;
+};
+
+}  // namespace
+
+Result<Manifest> save(Node& node, Medium& medium, const SaveOptions& options) {
+  auto name = read_name(medium);
+  if (name.is(Code::kNotFound)) {
+    name = fmt::format("{:016x}", random_number(node.runtime()));
+    DRUMLIN_TRY(write_name(medium, *name));
+  }
+  DRUMLIN_TRY(name.status());
+  DRUMLIN_ASSIGN(const uint64_t cuts, count_cuts(medium));
+  DRUMLIN_ASSIGN(Manifest before, cuts > 0 ? read_manifest(medium, cuts) : Manifest());
+  return Saver(node, medium, options, *name, std::move(before)).run();
+}
+
+Result<size_t> withdraw(Node& node, const std::string& backup) {
+  DRUMLIN_ASSIGN(const Cut now, node.ask(TakeCut{/*only_catalogue=*/true}));
+  size_t buckets = 0;
+  for (const shard::BucketRecord& record : now.buckets) {
+    if (!is_enrolled(record, backup)) continue;
+    DRUMLIN_TRY(node.ask(Withdraw{record.name, backup}).status());
+    ++buckets;
+  }
+  return buckets;
+}
+
+}  // namespace drumlin::backup

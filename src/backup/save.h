@@ -1,0 +1,25 @@
+// Adds cuts to a backup: see protocol.h. All functions yield.
+#pragma once
+
+#include <string>
+#include <vector>
+#include "backup/files.h"
+#include "backup/node.h"
+
+namespace drumlin::backup {
+
+struct SaveOptions {
+  std::vector<std::string> only = {};  // buckets; empty: as in the cut before, at first all
+  size_t parallel = 4;                 // partitions
+  Report report = {};
+  uint64_t* copied_bytes = nullptr;  // kept up to date, for a display of progress
+};
+
+// Copies a bucket completely the first time, and afterwards its changes. If it fails or is
+// interrupted, the backup stays as it was. Returns the manifest of the new cut.
+Result<Manifest> save(Node& node, Medium& medium, const SaveOptions& options);
+
+// The cluster stops keeping changes for the backup of that name. Returns the number of buckets.
+Result<size_t> withdraw(Node& node, const std::string& backup);
+
+}  // namespace drumlin::backup

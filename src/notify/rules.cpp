@@ -1,0 +1,78 @@
+// Stored as lines: the names of the webhooks, then a rule on each line in the form of a query string.
+#include "notify/rules.h"
+#include <fmt/format.h>
+#include <algorithm>
+#include <set>
+#include "base/uri.h"
+#include "notify/record.h"
+
+namespace drumlin::notify {
+namespace {
+
+constexpr std::string_view kEventsThatHappen[] = {
+    "s3:ObjectCreated:Put",          "s3:ObjectCreated:Post",
+    "s3:ObjectCreated:Copy",         "s3:ObjectCreated:CompleteMultipartUpload",
+    "s3:ObjectRemoved:Delete",       "s3:ObjectRemoved:DeleteMarkerCreated",
+    "s3:LifecycleExpiration:Delete", "s3:LifecycleExpiration:DeleteMarkerCreated",
+    "s3:ObjectTagging:Put",          "s3:ObjectAcl:Put"};
+// Beginnings of names. `mc event add` asks for s3:ObjectAccessed:* unless it is told otherwise.
+constexpr std::string_view kOtherEvents[] = {
+    "s3:ObjectAccessed:",    "s3:ObjectRestore:",
+    "s3:Replication:",       "s3:ReducedRedundancyLostObject",
+    "s3:IntelligentTiering", "s3:LifecycleTransition",
+    "s3:ObjectTransition:",  "s3:ObjectTagging:Delete"};
+
+}  // namespace
+
+std::string_view Rule::webhook() const {
+  std::string_view name = arn;
+  if (!name.starts_with("arn:") || std::count(name.begin(), name.end(), ':') < 5) return {};
+  if (is_minio()) name = name.substr(0, name.rfind(':'));
+  return name.substr(name.rfind(':') + 1);
+}
+
+bool Rule::matches(const shard::Event& event) const {
+  return event.key.starts_with(prefix) && event.key.ends_with(suffix) &&
+         is_wanted(events, event_name(event));
+}
+
+bool is_event_name(std::string_view name) {
+  const std::vector<std::string> wanted{std::string(name)};
+  return name.starts_with("s3:") &&
+         (std::ranges::any_of(kEventsThatHappen,
+                              [&](std::string_view each) { return is_wanted(wanted, each); }) ||
+          std::ranges::any_of(kOtherEvents,
+                              [&](std::string_view each) { return name.starts_with(each); }));
+}
+
+std::string encode_rules(const std::vector<Rule>& rules) {
+  std::set<std::string_view> webhooks;
+  std::string lines;
+  for (const Rule& rule : rules) {
+    webhooks.insert(rule.webhook());
+    lines += fmt::format("\nkind={}&id={}&arn={}&prefix={}&suffix={}", rule.kind,
+                         percent_encode(rule.id), percent_encode(rule.arn),
+                         percent_encode(rule.prefix), percent_encode(rule.suffix));
+    for (const std::string& event : rule.events)
+      lines += "&event=" + percent_encode(event);
+  }
+  return fmt::format("{}{}", fmt::join(webhooks, " "), lines);
+}
+
+std::vector<Rule> decode_rules(std::string_view setting) {
+  std::vector<Rule> out;
+  for (setting = cut(setting, '\n').second; !setting.empty(); setting = cut(setting, '\n').second) {
+    Rule& rule = out.emplace_back();
+    for (const auto& [name, value] : parse_query(cut(setting, '\n').first).value_or(Parameters())) {
+      if (name == "kind") rule.kind = value;
+      if (name == "id") rule.id = value;
+      if (name == "arn") rule.arn = value;
+      if (name == "prefix") rule.prefix = value;
+      if (name == "suffix") rule.suffix = value;
+      if (name == "event") rule.events.push_back(value);
+    }
+  }
+  return out;
+}
+
+}  // namespace drumlin::notify

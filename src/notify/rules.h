@@ -1,0 +1,36 @@
+// The notification configuration of a bucket: which events go to which webhook.
+// https://docs.aws.amazon.com/AmazonS3/latest/API/API_PutBucketNotificationConfiguration.html
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+#include "shard/feed.h"
+
+namespace drumlin::notify {
+
+struct Rule {
+  std::string kind;  // as in the document: "Queue", "Topic" or "CloudFunction"
+  std::string id;
+  std::string arn;
+  std::vector<std::string> events;
+  std::string prefix;
+  std::string suffix;
+  bool operator==(const Rule&) const = default;
+
+  // The name of the webhook: "arn:minio:sqs:REGION:NAME:webhook", or the last part of another ARN.
+  // Empty: `arn` is no ARN.
+  std::string_view webhook() const;
+  // Receivers that were written for MinIO expect its form of the message.
+  bool is_minio() const { return arn.starts_with("arn:minio:"); }
+  bool matches(const shard::Event& event) const;
+};
+
+// Whether S3 or MinIO has an event of that name. Some never happen here, such as s3:Replication:*.
+bool is_event_name(std::string_view name);
+
+// For shard::kNotificationItem. Empty if there are no rules.
+std::string encode_rules(const std::vector<Rule>& rules);
+std::vector<Rule> decode_rules(std::string_view setting);
+
+}  // namespace drumlin::notify

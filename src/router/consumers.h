@@ -1,0 +1,64 @@
+// Consumers: hands the changes of a bucket to the workers of its consumers (store/consumers.h).
+//
+// The node keeps nothing that matters: cursors and leases are in the partitions, so a worker may pull
+// from one node and acknowledge at another.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+#include "replica/replica_set.h"
+#include "router/shard_client.h"
+#include "store/consumers.h"
+
+namespace drumlin::router {
+
+class Consumers {
+ public:
+  // References outlive it.
+  Consumers(Runtime& runtime, observe::Observer observer, NodeId self, ShardClient& shards,
+            replica::ReplicaSet& local);
+
+  // All of these yield. kAborted: the record is outdated. kUnavailable: also if a partition has not
+  // reached the feature level.
+  Result<store::Deliveries> pull(const shard::BucketRecord& bucket,
+                                 const store::PullChanges& request, Instant deadline);
+  Status ack(const shard::BucketRecord& bucket, const store::AckChanges& request, Instant deadline);
+  Result<store::ConsumerListing> list(const shard::BucketRecord& bucket, Instant deadline);
+  // Asks one partition.
+  Result<shard::ReadConsumersReply> read(const shard::ReadConsumers& query, uint32_t partition,
+                                         Instant deadline);
+
+  // Sets the gauges of the lag to those of these buckets. Yields.
+  void measure(const std::vector<shard::BucketRecord>& buckets, Instant deadline);
+
+  // As Feeds::on_news().
+  void on_news(uint32_t shard);
+  void stop() { stopping_.cancel(); }
+
+ private:
+  struct Share {
+    uint32_t partition = 0;
+    uint32_t limit = 0;
+  };
+  Result<std::vector<Share>> choose(const shard::BucketRecord& bucket,
+                                    const store::PullChanges& request, Instant deadline);
+  Result<store::Delivery> take(const shard::BucketRecord& bucket, const store::PullChanges& request,
+                               Share share, Instant deadline);
+  uint32_t shard_of(const std::string& bucket, uint32_t partition) const;
+  uint64_t news_of(const shard::BucketRecord& bucket) const;
+
+  Runtime& runtime_;
+  const observe::Observer observer_;
+  const NodeId self_;
+  ShardClient& shards_;
+  replica::ReplicaSet& local_;
+  Rng turns_;
+  std::vector<uint64_t> news_;  // how often there were some, by shard
+  WaitQueue heard_;
+  std::map<std::string, Instant> resting_;  // consumers that have caught up, by bucket and name
+  Cancellation stopping_;
+};
+
+}  // namespace drumlin::router

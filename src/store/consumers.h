@@ -1,0 +1,84 @@
+// Requests of consumers: shard/consumers.h says what they are. Configure creates and deletes them.
+// kNotFound: no such bucket. kFailedPrecondition: it has no such consumer.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+#include "feed/window.h"
+#include "shard/consumers.h"
+#include "store/objects.h"
+
+namespace drumlin::store {
+
+// What a worker needs to acknowledge changes of one partition.
+struct Receipt {
+  uint32_t partition = 0;
+  uint64_t id = 0;  // of the consumer
+  uint64_t lease = 0;
+  shard::FeedCursor through;
+  Duration hold{};         // as shard::AckFeed::hold_ms
+  std::string error = {};  // as shard::AckFeed::error
+};
+
+// The next changes of a partition, which is leased to the caller.
+struct Delivery {
+  std::vector<feed::Change> changes;
+  Receipt receipt;        // for all of them
+  uint64_t missed = 0;    // changes before them that were removed for lack of space
+  uint32_t failures = 0;  // of the first change
+};
+struct Deliveries {
+  shard::BucketRecord bucket;
+  std::vector<Delivery> each;  // none: nothing came in time
+};
+// Leases partitions that have changes, until these are about `limit` together. A partition that
+// cannot be reached does not hold up the others.
+struct PullChanges {
+  using Answer = Deliveries;
+  std::string bucket;
+  std::string consumer;
+  size_t limit = 1000;
+  Duration lease = 30s;
+  Duration wait{};
+  bool led_here = false;  // only partitions that this node leads
+};
+
+// Idempotent. After an error some of the receipts may have been applied.
+struct AckChanges {
+  using Answer = Done;
+  std::string bucket;
+  std::string consumer;
+  uint64_t incarnation = 0;
+  std::vector<Receipt> receipts;
+};
+
+// A consumer in all partitions of its bucket.
+struct ConsumerState {
+  std::string name;
+  uint64_t lag = 0;        // changes that are not acknowledged
+  Duration age{};          // of the oldest of them
+  uint32_t leased = 0;     // partitions
+  std::string error = {};  // of a partition whose next change has failed
+};
+struct ConsumerListing {
+  shard::BucketRecord bucket;
+  std::vector<ConsumerState> each;  // by name
+};
+struct ListConsumers {
+  using Answer = ConsumerListing;
+  std::string bucket;
+};
+
+// All buckets and namespaces that have consumers. For root.
+struct FindConsumed {
+  using Answer = BucketListing;
+};
+
+// One step of a backup or restore, encoded as backup/protocol.h says. For root.
+struct BackupStep {
+  using Answer = Blob;
+  Blob request;
+};
+
+}  // namespace drumlin::store

@@ -1,0 +1,82 @@
+// Files of a backup, and the choice of changes for a moment. Whole backups are tested by
+// tests/clients/backup_test.py and in the simulator.
+#include <gtest/gtest.h>
+
+#include <map>
+
+#include "backup/replay.h"
+
+namespace drumlin::backup {
+namespace {
+
+struct Files final : Medium {
+  Status create(const std::string& name, std::string_view bytes) override {
+    return all.emplace(name, bytes).second ? Status() : Status(Code::kAlreadyExists);
+  }
+  Result<std::string> read(const std::string& name, uint64_t offset, uint64_t size) override {
+    if (!all.contains(name)) return Status(Code::kNotFound);
+    return all[name].substr(offset, size);
+  }
+  std::map<std::string, std::string> all;
+};
+
+TEST(BackupFiles, AMissingManifestDoesNotHideLaterCuts) {
+  Files files;
+  Manifest manifest;
+  for (manifest.number = 1; manifest.number <= 20; ++manifest.number) {
+    EXPECT_EQ(count_cuts(files).value(), manifest.number - 1);
+    EXPECT_TRUE(write_manifest(files, manifest).ok());
+    EXPECT_TRUE(write_manifest(files, manifest).is(Code::kAlreadyExists));
+  }
+  for (uint64_t lost = 1; lost < 20; ++lost) {
+    Files others = files;
+    others.all.erase(std::next(others.all.begin(), static_cast<std::ptrdiff_t>(lost) - 1));
+    EXPECT_EQ(count_cuts(others).value(), 20u);
+    EXPECT_TRUE(read_manifest(others, lost).is(Code::kCorrupt));
+  }
+}
+
+TEST(BackupFiles, EveryFlippedByteIsFound) {
+  Files files;
+  PackWriter packs(files, 7);
+  const Page page{{{{}, {packs.add("one").value(), packs.add("two").value()}}}};
+  Manifest manifest;
+  manifest.number = 1;
+  manifest.buckets.emplace_back().partitions.push_back({{}, {packs.add(page).value()}});
+  ASSERT_TRUE(packs.flush().ok() && write_manifest(files, manifest).ok());
+  const auto check = [&]() -> Status {
+    DRUMLIN_ASSIGN(const Manifest read, read_manifest(files, 1));
+    return verify(files, read);
+  };
+  EXPECT_TRUE(check().ok());
+  for (auto& [name, bytes] : files.all) {
+    for (char& byte : bytes) {
+      byte ^= 1;
+      EXPECT_TRUE(check().is(Code::kCorrupt)) << name;
+      byte ^= 1;
+    }
+  }
+}
+
+TEST(Moments, HaveWholeTransactionsAndWhatTheseOverwrote) {
+  const auto change = [](const char* key, uint64_t serial, Duration time, const char* batch) {
+    return Version{Version::What::kObject, key, {}, {}, {}, WallTime(time), serial, batch};
+  };
+  // The shard of "c" has a clock that is behind.
+  const std::vector<Version> changes = {
+      change("a", 1, 11s, "first"), change("b", 2, 11s, "first"), change("b", 3, 12s, "second"),
+      change("c", 1, 9s, "second"), change("a", 4, 13s, "third"), change("d", 1, 11s, "other")};
+  Moment moment{WallTime(10s)};
+  for (size_t round = 0; round < changes.size(); ++round) {
+    for (const Version& each : changes)
+      moment.extend("b", each);
+  }
+  for (const Version& each : changes) {
+    EXPECT_FALSE(moment.extend("b", each));
+    EXPECT_EQ(moment.includes("b", each), each.batch == "first" || each.batch == "second")
+        << each.batch;
+  }
+}
+
+}  // namespace
+}  // namespace drumlin::backup
