@@ -100,8 +100,9 @@ drumlin_room(
           workload/workload.cpp
           workload/uploads.cpp workload/witness.cpp workload/witness_uploads.cpp workload/archive.cpp workload/bank.cpp
           workload/api_client.cpp workload/coins.cpp workload/ephemera.cpp workload/visitors.cpp workload/followers.cpp
+    capture/backups.cpp capture/capture.cpp capture/consumers.cpp capture/ledger.cpp
   DEPS
-    base runtime observe raft wal kv/rocksdb shard replica placement http auth node rpc sim_runtime
+    backup base runtime observe raft wal kv/rocksdb shard replica placement http auth node rpc sim_runtime
     sim_rocksdb
     sim_plan sim_check sim_bodies sim_consensus sim_log sim_permits sim_schedule sim_transactions
     sim_referee

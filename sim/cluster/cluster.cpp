@@ -67,6 +67,11 @@ node::Config make_config(const Plan& plan, uint32_t node) {
   config.limits.append_inflight_messages = plan.inflight_messages;
   if (plan.buckets_per_user != 0) config.limits.buckets_per_user = plan.buckets_per_user;
   config.limits.request_timeout = 4s;
+  if (plan.ledger_steps > 0) {
+    config.webhooks = {"receiver http://" + std::string(kWebhookReceiver)};
+    config.webhook_attempts = UINT32_MAX;  // the receiver accepts every message in the end
+    config.webhook_retry = 50ms;
+  }
   if (plan.tight != 0) {
     // Those that let others wait. Clients are never refused for them alone.
     config.limits.body_bytes_in_flight = 8u << 20;

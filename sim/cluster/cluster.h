@@ -25,6 +25,7 @@ namespace drumlin::sim {
 
 inline constexpr std::string_view kAccessKey = "SIMULATOR";
 inline constexpr std::string_view kSecretKey = "simulated-secret";
+inline constexpr std::string_view kWebhookReceiver = "10.0.1.1:80";  // the first simulated client
 inline constexpr uint16_t kS3Port = 9000;
 inline constexpr uint16_t kApiPort = 9001;
 

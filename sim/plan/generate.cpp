@@ -325,6 +325,9 @@ Plan generate(uint64_t seed, const Scenario& asked) {
   // Releases of before cannot read such objects, and refuse to write them.
   plan.encrypted = root.stream("encrypted").chance(1, 3) && plan.old_nodes == 0 ? 1 : 0;
   draw_aims(root.stream("aims"), asked, plan);
+  if (plan.budget != 0 && !plan.ops.empty() && plan.buckets_per_user == 0 && plan.old_nodes == 0 &&
+      plan.revisions == 0)
+    plan.ledger_steps = 30;
   return plan;
 }
 

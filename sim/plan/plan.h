@@ -233,6 +233,7 @@ struct Plan {
   // The only node that keeps its disk at the very end: it creates a new cluster with the others
   // (node/new_cluster.h). 0: none. At most three nodes.
   uint32_t survivor = 0;
+  uint32_t ledger_steps = 0;  // see sim/capture/capture.h
   // Bit set: nodes that support only the feature level of the first release until they are upgraded
   // (shard/features.h).
   uint32_t old_nodes = 0;

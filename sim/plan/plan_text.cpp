@@ -174,7 +174,7 @@ struct PlanNumber {
   std::string_view name;
   uint32_t Plan::*field;
 };
-constexpr std::array<PlanNumber, 40> kPlanNumbers = {
+constexpr std::array<PlanNumber, 41> kPlanNumbers = {
     {{"nodes", &Plan::nodes},
      {"shards", &Plan::shards},
      {"buckets", &Plan::buckets},
@@ -205,6 +205,7 @@ constexpr std::array<PlanNumber, 40> kPlanNumbers = {
      {"revisions", &Plan::revisions},
      {"encrypted", &Plan::encrypted},
      {"tight", &Plan::tight},
+     {"ledger_steps", &Plan::ledger_steps},
      {"buggify", &Plan::buggify},
      {"names", &Plan::names},
      {"client_skew_s", &Plan::client_skew_s},
@@ -336,7 +337,8 @@ bool sane(const Plan& plan) {
       plan.slow_clients <= plan.clients && plan.transfers <= 10'000 && plan.revisions <= 10'000 &&
       plan.comeback <= 1 &&
       (plan.survivor == 0 || (plan.survivor <= plan.nodes && plan.nodes <= 3)) && plan.names <= 1 &&
-      plan.users <= 16 && plan.core < (1u << plan.nodes) && plan.old_nodes < (1u << plan.nodes) &&
+      plan.users <= 16 && plan.ledger_steps <= 500 && plan.core < (1u << plan.nodes) &&
+      plan.old_nodes < (1u << plan.nodes) &&
       (plan.buckets_per_user == 0 || plan.buckets_per_user >= plan.own_buckets());
   const bool ops = std::all_of(plan.ops.begin(), plan.ops.end(), [&](const Op& op) {
     return op.client < plan.clients && op.node >= 1 && op.node <= plan.nodes &&

@@ -8,6 +8,7 @@
 #include <boost/json.hpp>
 #include <memory>
 
+#include "sim/capture/capture.h"
 #include "sim/check/states.h"
 #include "sim/run/faults.h"
 #include "sim/run/refusals.h"
@@ -34,6 +35,7 @@ class OneRun {
         cluster_(*world_, plan_, verdict_, options.log),
         history_(verdict_, cluster_.raft(), plan.shards,
                  cluster_.config(1).limits.buckets_per_user),
+        capture_(*world_, plan_, cluster_, verdict_),
         workload_(*world_, plan_, cluster_, history_, verdict_),
         bank_(*world_, plan_, cluster_, verdict_),
         archive_(*world_, plan_, cluster_, verdict_),
@@ -114,6 +116,7 @@ class OneRun {
     ephemera_.start();
     visitors_.start();
     followers_.start();
+    capture_.start();
     const Instant end = world_->now() + std::chrono::milliseconds(plan_.duration_ms);
     until([&] { return clients_done(); }, end);
     workload_.stop();
@@ -122,11 +125,12 @@ class OneRun {
     ephemera_.stop();
     visitors_.stop();
     followers_.stop();
+    capture_.stop();
   }
 
   bool clients_done() const {
     return workload_.done() && bank_.done() && archive_.done() && ephemera_.done() &&
-           visitors_.done() && followers_.done();
+           visitors_.done() && followers_.done() && capture_.done();
   }
 
   Cluster::Nodes core() const {
@@ -263,6 +267,7 @@ class OneRun {
     archive_.read_back();
     ephemera_.read_back();
     followers_.read_back();
+    capture_.read_back();
     return owed(
                "read_back", [&] { return clients_done(); }, nodes) &&
            converge(nodes);
@@ -356,6 +361,7 @@ class OneRun {
   std::unique_ptr<World> world_;
   Cluster cluster_;
   History history_;
+  Capture capture_;
   Workload workload_;
   Bank bank_;
   Archive archive_;

@@ -47,11 +47,14 @@ class PersistentClient {
   uint32_t node_;
 };
 
+inline bool may_strike(const Plan& plan, FaultKind kind) {
+  return plan.has(kind) || std::any_of(plan.aims.begin(), plan.aims.end(),
+                                       [&](const Aim& aim) { return aim.kind == kind; });
+}
+
 // Then dates may lie minutes away from those of the world.
 inline bool has_clock_faults(const Plan& plan) {
-  return plan.has(FaultKind::kClock) ||
-         std::any_of(plan.aims.begin(), plan.aims.end(),
-                     [](const Aim& aim) { return aim.kind == FaultKind::kClock; });
+  return may_strike(plan, FaultKind::kClock);
 }
 
 // Whether the answer says something about what was asked for.

@@ -1,0 +1,62 @@
+// Ledger: a history of writes that is known exactly, against which consumers, webhooks, searches and
+// backups are judged.
+//
+// One writer makes one transaction after the other, over a namespace and a bucket. Step N also creates
+// the key "step/N", on the condition that it is absent: so a step can be repeated until it is answered
+// and happens once, and any copy of the data shows which steps it has. The size of a value tells the
+// step that wrote it.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+#include "base/time.h"
+
+namespace drumlin::sim {
+
+inline constexpr char kLedger[] = "ledger";               // the name of both
+inline constexpr char kLedgerSource[] = "object source";  // large; steps copy it
+inline constexpr uint32_t kLedgerKeys = 4;                // of each
+
+struct Ledger {
+  using Content = std::map<std::string, std::string>;  // by key
+  using Sizes = std::map<std::string, uint64_t>;
+  struct Step {
+    Content writes;  // an empty value deletes
+    WallTime begun{};
+    WallTime answered = WallTime::max();
+  };
+
+  static bool in_bucket(const std::string& key) { return key.starts_with("object"); }
+  static std::string marker(size_t step) { return "step/" + std::to_string(step); }
+  static Sizes sizes_of(const Content& content);
+
+  size_t answered() const;  // steps
+  // The steps whose markers a copy has.
+  std::set<size_t> steps_in(const Sizes& copy) const;
+  // What these steps leave.
+  Content content(const std::set<size_t>& of) const;
+  Content content() const;  // of all steps
+
+  std::vector<Step> steps;  // all but the last are answered
+};
+
+// What one consumer has been told of the ledger's namespace, or of its bucket.
+class Heard {
+ public:
+  Heard(const Ledger& ledger, bool of_bucket) : ledger_(ledger), of_bucket_(of_bucket) {}
+  // `order` grows with each change of the key; `size` is 0 for a delete. A change may come again, but
+  // a new one must be the next of its key. Returns what is wrong, or nothing.
+  std::string hear(const std::string& key, uint64_t order, uint64_t size);
+  bool all() const;
+
+ private:
+  const Ledger& ledger_;
+  const bool of_bucket_;
+  std::map<std::string, std::map<uint64_t, uint64_t>> sizes_;  // by key and order
+  size_t changes_ = 0;
+};
+
+}  // namespace drumlin::sim
