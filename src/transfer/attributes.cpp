@@ -1,0 +1,100 @@
+#include "transfer/attributes.h"
+
+#include <algorithm>
+
+#include "auth/canonical.h"
+#include "base/uri.h"
+#include "transfer/text.h"
+#include "transfer/xml.h"
+
+namespace drumlin::transfer {
+
+bool is_attribute(std::string_view name) {
+  static constexpr std::string_view kNames[] = {"cache-control",
+                                                "content-disposition",
+                                                "content-encoding",
+                                                "content-language",
+                                                "content-type",
+                                                "expires",
+                                                "x-amz-storage-class",
+                                                "x-amz-website-redirect-location",
+                                                "x-amz-server-side-encryption-aws-kms-key-id",
+                                                kEncryption,
+                                                kTags,
+                                                kLegalHold,
+                                                kLockMode,
+                                                kLockDate,
+                                                kExpiry};
+  return name.starts_with("x-amz-meta-") ||
+         std::find(std::begin(kNames), std::end(kNames), name) != std::end(kNames);
+}
+
+std::string value_of(const Attributes& attributes, const std::string& name) {
+  const auto found = attributes.find(name);
+  return found == attributes.end() ? std::string() : found->second;
+}
+
+Attributes attributes_of(const http::Headers& headers, WallTime now) {
+  Attributes out;
+  for (const http::Header header : headers) {
+    const std::string name = auth::lower(header.name);
+    if (!is_attribute(name) || name == kTags) continue;
+    if (name == kLegalHold && header.value != "ON") continue;
+    if (name == "x-amz-storage-class" && header.value == "STANDARD") continue;
+    const auto [at, added] = out.emplace(name, header.value);
+    if (!added) at->second.append(",").append(header.value);
+  }
+  if (const auto until = parse_time(value_of(out, kLockDate)); until && *until <= now) {
+    out.erase(kLockMode);
+    out.erase(kLockDate);
+  }
+  return out;
+}
+
+Attributes without_lock(Attributes attributes) {
+  for (const char* name : {kLegalHold, kLockMode, kLockDate})
+    attributes.erase(name);
+  return attributes;
+}
+
+std::string metadata_fingerprint(const Attributes& attributes) {
+  std::string out = fingerprint({});
+  for (const auto& [name, value] : attributes) {
+    if (name.starts_with(kEncryption) || name == kLockMode || name == kLockDate) continue;
+    if (name == kExpiry || (value.empty() && !name.starts_with("x-amz-meta-"))) continue;
+    // Servers differ in the type that they give to an object without one.
+    if (name == "content-type" && value.ends_with("/octet-stream")) continue;
+    // Some servers store this encoding of the request; Drumlin does not.
+    if (name == "content-encoding" && value == "aws-chunked") continue;
+    out = fingerprint({out, name, value});
+  }
+  return out;
+}
+
+Result<std::string> parse_tagging(std::string_view document) {
+  DRUMLIN_ASSIGN(const Xml tagging, parse_xml(document, "Tagging"));
+  std::map<std::string, std::string> sorted;
+  for (const Xml& tag : tagging.items("TagSet"))
+    sorted[tag.get("Key")] = tag.get("Value");
+  std::string out;
+  for (const auto& [name, value] : sorted) {
+    if (!out.empty()) out += '&';
+    out += percent_encode(name, false) + "=" + percent_encode(value, false);
+  }
+  return out;
+}
+
+std::string tagging_document(std::string_view tags) {
+  std::string set;
+  for (const auto& [name, value] : parse_query(tags).value_or(Parameters()))
+    set += xml_element("Tag", xml_text("Key", name) + xml_text("Value", value));
+  return xml_element("Tagging", xml_element("TagSet", set));
+}
+
+std::string bare_etag(std::string_view etag) {
+  if (etag.starts_with('"')) etag.remove_prefix(1);
+  if (etag.ends_with('"')) etag.remove_suffix(1);
+  return std::string(etag);
+}
+
+}  // namespace drumlin::transfer

@@ -1,0 +1,249 @@
+#include "transfer/client.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+#include "auth/sigv4.h"
+#include "base/digest.h"
+#include "base/uri.h"
+#include "tls/stream.h"
+#include "transfer/format.h"
+#include "transfer/text.h"
+#include "transfer/workers.h"
+#include "transfer/xml.h"
+
+namespace drumlin::transfer {
+namespace {
+
+constexpr size_t kMaxResponseBytes = 32 << 20;
+constexpr Duration kRequestTimeout = 120s;
+constexpr size_t kSlowestUpload = 64 << 10;  // bytes a second
+constexpr Duration kFirstPause = 100ms;
+constexpr Duration kLongestPause = 6s;
+
+Code code_of(int status) {
+  switch (status) {
+    case 401:
+    case 403:
+      return Code::kPermissionDenied;
+    case 404:
+      return Code::kNotFound;
+    case 405:
+    case 501:
+      return Code::kUnsupported;
+    case 409:
+      return Code::kAlreadyExists;
+    case 412:
+      return Code::kFailedPrecondition;
+    case 413:
+    case 416:
+      return Code::kTooLarge;
+    case 200:  // with an error document
+    case 500:
+      return Code::kIo;
+    case 408:
+    case 429:
+    case 502:
+    case 503:
+    case 504:
+      return Code::kUnavailable;
+    case 507:
+      return Code::kNoSpace;
+    default:
+      return Code::kInvalidArgument;
+  }
+}
+
+bool succeeded(const Request& request, const Response& response) {
+  if (response.head.status / 100 != 2) return false;
+  // CompleteMultipartUpload can fail after it has sent the status 200.
+  return request.method != "POST" || !parse_xml(response.body, "Error").ok();
+}
+
+Status refusal(const std::string& url, const Response& response) {
+  const int status = response.head.status;
+  Code code = code_of(status);
+  std::string reason = response.body.substr(0, 300);
+  if (reason.empty()) reason = http::reason_phrase(status);
+  if (const auto error = parse_xml(response.body, "Error"); error.ok()) {
+    reason = fmt::format("{}: {}", error->get("Code"), error->get("Message"));
+    if (error->get("Code") == "RequestTimeout") code = Code::kUnavailable;
+  } else if (const auto object = parse_json_object(response.body); object.ok()) {
+    const auto message = text_field(*object, "message");
+    if (message.ok() && !message->empty())
+      reason = fmt::format("{}: {}", http::reason_phrase(status), *message);
+  }
+  return {code, fmt::format("{} answers {} {}", url, status, printable(reason))};
+}
+
+// The region that a refusal asks for; empty if it names none.
+std::string wanted_region(const Response& response) {
+  if (response.head.status != 400) return {};
+  const auto error = parse_xml(response.body, "Error");
+  if (error.ok() && !error->get("Region").empty()) return error->get("Region");
+  return std::string(response.head.headers.get("x-amz-bucket-region"));
+}
+
+}  // namespace
+
+Result<Url> parse_url(std::string_view text) {
+  const Status wrong(Code::kInvalidArgument,
+                     "an endpoint is http://HOST[:PORT] or https://HOST[:PORT], without "
+                     "credentials, bucket or path");
+  const bool https = text.starts_with("https://");
+  if (!https && !text.starts_with("http://")) return wrong;
+  text.remove_prefix(https ? 8 : 7);
+  if (text.ends_with('/')) text.remove_suffix(1);
+  auto endpoint = Endpoint::parse(text);
+  if (!endpoint.ok()) endpoint = Endpoint::parse(std::string(text) + (https ? ":443" : ":80"));
+  if (!endpoint.ok()) return wrong;
+  return Url{*endpoint, https};
+}
+
+void add_parameter(std::string& query, std::string_view name, std::string_view value) {
+  if (value.empty()) return;
+  if (!query.empty()) query += '&';
+  query.append(name).append("=").append(percent_encode(value, /*keep_slash=*/false));
+}
+
+Client::Client(Runtime& runtime, Remote remote)
+    : runtime_(runtime),
+      remote_(std::move(remote)),
+      jitter_(runtime.random().stream("transfer back-off")) {}
+
+std::string Client::host() const {
+  const std::string text = remote_.endpoint.to_string();
+  const bool default_port = remote_.endpoint.port == (remote_.tls ? 443 : 80);
+  return default_port ? text.substr(0, text.rfind(':')) : text;
+}
+
+std::string Client::url() const {
+  return fmt::format("{}://{}", remote_.tls ? "https" : "http", host());
+}
+
+void Client::add_request_id(http::Headers& headers) {
+  std::array<char, 16> id{};
+  runtime_.secure_random(id);
+  headers.set("x-drumlin-request-id", hex(std::string_view(id.data(), id.size())));
+}
+
+Result<std::unique_ptr<Stream>> Client::connect(Instant deadline) {
+  auto stream = runtime_.network().connect(remote_.endpoint, deadline);
+  if (!stream.ok() || !remote_.tls) return stream;
+  tls::StreamOptions options;
+  options.handshake_deadline = deadline;
+  return tls::client_stream(runtime_, remote_.tls, remote_.endpoint.host, std::move(*stream),
+                            std::move(options));
+}
+
+http::RequestHead Client::signed_head(const Request& request, std::string_view body_sha256) const {
+  http::RequestHead head;
+  head.method = request.method;
+  if (!is_s3()) head.target = request.bucket.empty() ? "/v1/kv" : "/v1/kv/";
+  head.target += percent_encode(request.bucket, /*keep_slash=*/false);
+  if (!request.key.empty()) head.target += '/' + percent_encode(request.key);
+  if (!request.query.empty()) head.target += '?' + request.query;
+  head.headers = request.headers;
+  head.headers.set("Host", host());
+  const auth::Credentials& keys = remote_.credentials;
+  if (!is_s3()) {
+    head.headers.set("Authorization",
+                     "Basic " + base64_encode(keys.access_key + ":" + keys.secret_key));
+    return head;
+  }
+  if (!remote_.session_token.empty()) {
+    head.headers.set("x-amz-security-token", remote_.session_token);
+  }
+  std::vector<auth::HeaderView> views;
+  for (const http::Header header : head.headers)
+    views.push_back({header.name, header.value});
+  const auth::Signed signature = auth::sign({head.method, head.target, views}, keys, remote_.region,
+                                            runtime_.clock().wall(), body_sha256);
+  head.headers.append("x-amz-date", signature.amz_date);
+  head.headers.append("x-amz-content-sha256", signature.content_sha256);
+  head.headers.append("Authorization", signature.authorization);
+  return head;
+}
+
+Result<Response> Client::attempt(const Request& request, std::string_view body_sha256) {
+  if (idle_.empty()) {
+    idle_.push_back(std::make_unique<http::Client>(
+        runtime_, remote_.endpoint, http::ClientLimits{},
+        [this](const Endpoint&, Instant deadline) { return connect(deadline); }));
+  }
+  std::unique_ptr<http::Client> connection = std::move(idle_.back());
+  idle_.pop_back();
+  const Duration timeout =
+      kRequestTimeout + std::chrono::seconds(request.body.size() / kSlowestUpload);
+  auto response = connection->request(signed_head(request, body_sha256), request.body,
+                                      after(runtime_.clock(), timeout), kMaxResponseBytes);
+  idle_.push_back(std::move(connection));
+  return response;
+}
+
+Result<Response> Client::send(const Request& request) {
+  std::string body_sha256;
+  compute(runtime_, request.body.size(), [&] { body_sha256 = hex(sha256(request.body)); });
+  Duration pause = kFirstPause;
+  for (int attempts = 1;; ++attempts) {
+    const std::string region = remote_.region;
+    auto response = attempt(request, body_sha256);
+    Status failure;
+    if (response.ok()) {
+      answered_ = true;
+      if (succeeded(request, *response)) return response;
+      failure = refusal(url(), *response);
+      if (const std::string wanted = wanted_region(*response);
+          !wanted.empty() && wanted != region) {
+        remote_.region = wanted;
+      } else if (!failure.is(Code::kUnavailable) && !failure.is(Code::kIo)) {
+        return failure;
+      }
+    } else if (response.is(Code::kTooLarge)) {
+      return Status(Code::kInvalidArgument, url() + " sends more than 32 MiB in one answer");
+    } else {
+      failure = {Code::kUnavailable,
+                 fmt::format("no answer from {} ({}): check that the server runs, and its address, "
+                             "protocol and certificate",
+                             url(), response.status().message())};
+    }
+    if (attempts >= remote_.attempts || (!answered_ && attempts >= 3)) return failure;
+    DRUMLIN_TRY(runtime_.sleep_for(jitter_.duration_between(pause / 2, pause)));
+    pause = std::min(2 * pause, kLongestPause);
+  }
+}
+
+Status Client::put_document(const std::string& bucket, const std::string& key,
+                            const std::string& query, std::string_view document) {
+  const std::string digest = base64_encode(as_view(md5(document)));
+  return send({"PUT", bucket, key, query, {{"Content-MD5", digest}}, document}).status();
+}
+
+Status Client::ensure_bucket(const std::string& bucket, const std::string& query) {
+  // Creating a bucket that exists would reset its access control list.
+  const Request probe{"GET", bucket, "", is_s3() ? "max-keys=1" : "limit=1"};
+  const auto found = send(probe);
+  if (!found.is(Code::kNotFound)) return found.status();
+  std::string body;
+  if (is_s3() && remote_.region != "us-east-1") {
+    body = xml_element("CreateBucketConfiguration", xml_text("LocationConstraint", remote_.region));
+  }
+  const auto created = send({"PUT", bucket, "", query, {}, body});
+  return created.is(Code::kAlreadyExists) && send(probe).ok() ? Status() : created.status();
+}
+
+Result<std::unique_ptr<Stream>> Client::open_stream(const Request& request) {
+  const Instant deadline = after(runtime_.clock(), http::ClientLimits{}.connect_timeout);
+  DRUMLIN_ASSIGN(std::unique_ptr<Stream> stream, connect(deadline));
+  const http::RequestHead head = signed_head(request, hex(sha256("")));
+  std::string text = fmt::format("{} {} HTTP/1.1\r\n", head.method, head.target);
+  http::append_headers(text, head.headers);
+  stream->set_write_deadline(deadline);
+  DRUMLIN_TRY(stream->write_all(text + "\r\n"));
+  return stream;
+}
+
+}  // namespace drumlin::transfer

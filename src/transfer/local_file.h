@@ -1,0 +1,63 @@
+// LocalFile: a file or pipe of the user, which is read from its start and written at its end.
+// Commands get one from server/local_files.h; tests and simulations use MemoryFile.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "base/status.h"
+
+namespace drumlin::transfer {
+
+// All calls may yield; one fiber at a time. Errors name the file.
+class LocalFile {
+ public:
+  virtual ~LocalFile() = default;
+  // The next bytes, in a piece of any size; empty at the end.
+  virtual Result<std::string> read() = 0;
+  // Once this returns, the bytes survive the end of the process.
+  virtual Status append(std::string_view bytes) = 0;
+  virtual Status truncate(uint64_t size) = 0;
+  // Makes the content survive a power failure. Does nothing for a pipe.
+  virtual Status sync() = 0;
+};
+
+class MemoryFile final : public LocalFile {
+ public:
+  explicit MemoryFile(std::string content = {}, size_t piece_bytes = 64 << 10)
+      : content_(std::move(content)), piece_bytes_(piece_bytes) {}
+  Result<std::string> read() override;
+  Status append(std::string_view bytes) override;
+  Status truncate(uint64_t size) override;
+  Status sync() override { return {}; }
+  const std::string& content() const { return content_; }
+
+ private:
+  std::string content_;
+  size_t piece_bytes_;
+  size_t position_ = 0;
+};
+
+// Buffered reading. A returned view lasts until the next call.
+class FileReader {
+ public:
+  explicit FileReader(LocalFile& file) : file_(file) {}
+  // `size` bytes; fewer only at the end of the file. peek() does not consume them.
+  Result<std::string_view> peek(size_t size);
+  Result<std::string_view> take(size_t size);
+  // The next line with its '\n', which the last one may lack; empty at the end. kCorrupt if it has
+  // more than `most` bytes.
+  Result<std::string_view> take_line(size_t most);
+  uint64_t offset() const { return offset_; }  // bytes consumed
+
+ private:
+  LocalFile& file_;
+  std::string buffer_;
+  size_t begin_ = 0;
+  uint64_t offset_ = 0;
+  bool ended_ = false;
+};
+
+}  // namespace drumlin::transfer

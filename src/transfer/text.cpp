@@ -1,0 +1,52 @@
+#include "transfer/text.h"
+
+#include <charconv>
+
+#include "auth/canonical.h"
+#include "base/digest.h"
+#include "base/utf8.h"
+
+namespace drumlin::transfer {
+
+std::optional<uint64_t> parse_number(std::string_view text, int base) {
+  uint64_t value = 0;
+  const char* const end = text.data() + text.size();
+  const auto read = std::from_chars(text.data(), end, value, base);
+  if (read.ec != std::errc() || read.ptr != end) return std::nullopt;
+  return value;
+}
+
+std::optional<WallTime> parse_time(std::string_view text) {
+  if (!text.ends_with('Z')) return std::nullopt;
+  std::string compact(text.substr(0, text.find_first_of(".Z")));
+  std::erase_if(compact, [](char c) { return c == '-' || c == ':'; });
+  return auth::parse_amz_date(compact + "Z");
+}
+
+std::string printable(std::string_view text) {
+  const bool utf8 = valid_utf8(text);
+  std::string out;
+  for (const char& c : text) {
+    const auto byte = static_cast<unsigned char>(c);
+    if (byte < 0x20 || byte == 0x7f || (byte > 0x7f && !utf8)) {
+      out.append("\\x").append(hex(std::string_view(&c, 1)));
+    } else {
+      out += c;
+    }
+  }
+  return out;
+}
+
+std::string display_name(std::string_view container, std::string_view key) {
+  const bool both = !container.empty() && !key.empty();
+  return '"' + printable(container) + (both ? "/" : "") + printable(key) + '"';
+}
+
+std::string fingerprint(std::initializer_list<std::string_view> parts) {
+  std::string all;
+  for (const std::string_view part : parts)
+    all.append(std::to_string(part.size())).append(":").append(part);
+  return hex(sha256(all)).substr(0, 32);
+}
+
+}  // namespace drumlin::transfer

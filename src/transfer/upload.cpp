@@ -1,0 +1,171 @@
+#include "transfer/upload.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "base/digest.h"
+#include "transfer/listing.h"
+#include "transfer/text.h"
+#include "transfer/workers.h"
+#include "transfer/xml.h"
+
+namespace drumlin::transfer {
+namespace {
+
+constexpr uint64_t kMinPart = 5 << 20;
+constexpr uint64_t kDefaultPart = 16 << 20;
+constexpr uint64_t kMaxPart = 64 << 20;
+constexpr uint64_t kMaxParts = 10'000;
+
+// Cuts a body into parts.
+class PartReader {
+ public:
+  PartReader(const Body& body, uint64_t size) : body_(body), left_(size) {}
+  bool done() const { return left_ == 0; }
+
+  Result<std::string> next(uint64_t most) {
+    const Status wrong_size(Code::kCorrupt, "the content does not have the announced size");
+    const size_t size = std::min(most, left_);
+    std::string part;
+    part.reserve(std::min(size, kMaxPart));
+    while (part.size() < size) {
+      DRUMLIN_TRY(fill());
+      if (piece_.empty()) return wrong_size;
+      const size_t n = std::min(size - part.size(), piece_.size());
+      part.append(piece_, 0, n);
+      piece_.erase(0, n);
+    }
+    left_ -= size;
+    if (done()) {
+      DRUMLIN_TRY(fill());
+      if (!piece_.empty()) return wrong_size;
+    }
+    return part;
+  }
+
+ private:
+  Status fill() {
+    if (!piece_.empty()) return {};
+    DRUMLIN_ASSIGN(piece_, body_());
+    return {};
+  }
+
+  const Body& body_;
+  uint64_t left_;
+  std::string piece_;
+};
+
+// 0: one request.
+uint64_t part_size(const ObjectInfo& info) {
+  const uint64_t least = info.size / kMaxParts + 1;
+  const uint64_t wanted = info.part_bytes;
+  if (wanted <= kMaxPart && (wanted == info.size || wanted >= std::max(kMinPart, least))) {
+    return wanted;
+  }
+  return info.size <= kMaxPart ? 0 : std::max(kDefaultPart, least);
+}
+
+void add_attributes(Client& client, const Attributes& attributes, Request& request) {
+  for (const auto& [name, value] : attributes) {
+    if (name != kExpiry) request.headers.append(name, value);
+  }
+  const auto expiry = parse_time(value_of(attributes, kExpiry));
+  if (!expiry) return;
+  // Rounded up twice, as parse_time() and the division drop fractions: a copy never ends early.
+  const WallTime now = client.runtime().clock().wall();
+  const int64_t seconds = (std::max(*expiry, now) - now) / 1s + 2;
+  if (client.is_s3()) {
+    request.headers.append("x-drumlin-ttl", std::to_string(seconds));
+  } else {
+    add_parameter(request.query, "ttl", std::to_string(seconds * 1000));
+  }
+}
+
+std::string md5_of(Client& client, std::string_view bytes) {
+  Md5Digest digest{};
+  compute(client.runtime(), bytes.size(), [&] { digest = md5(bytes); });
+  return std::string(as_view(digest));
+}
+
+Result<Uploaded> commit(Client& client, const Upload& what, Request& request,
+                        const std::string& etag) {
+  if (what.replaces && what.replaces->empty()) {
+    request.headers.set("If-None-Match", "*");
+  } else if (what.replaces) {
+    request.headers.set("If-Match", '"' + *what.replaces + '"');
+  }
+  if (what.before_commit) DRUMLIN_TRY(what.before_commit(etag));
+  DRUMLIN_ASSIGN(const Response response, client.send(request));
+  const http::Headers& headers = response.head.headers;
+  Uploaded out{bare_etag(headers.get("ETag")),
+               std::string(headers.find("x-amz-version-id").value_or(kNullVersion))};
+  if (request.method == "POST") {
+    DRUMLIN_ASSIGN(const Xml result, parse_xml(response.body, "CompleteMultipartUploadResult"));
+    out.etag = bare_etag(result.get("ETag"));
+  }
+  return out;
+}
+
+Result<Uploaded> send_parts(Client& client, const Upload& what, PartReader& parts,
+                            const std::string& upload_id) {
+  if (what.on_multipart) DRUMLIN_TRY(what.on_multipart(upload_id));
+  std::string query;
+  add_parameter(query, "uploadId", upload_id);
+  std::string list;
+  std::string digests;
+  size_t count = 0;
+  while (!parts.done()) {
+    DRUMLIN_ASSIGN(const std::string part, parts.next(part_size(what.info)));
+    const std::string digest = md5_of(client, part);
+    const std::string number = std::to_string(++count);
+    Request request{"PUT", what.bucket, what.key, query + "&partNumber=" + number, {}, part};
+    request.headers.set("Content-MD5", base64_encode(digest));
+    DRUMLIN_ASSIGN(const Response response, client.send(request));
+    list += xml_element("Part", xml_text("PartNumber", number) +
+                                    xml_text("ETag", response.head.headers.get("ETag")));
+    digests += digest;
+  }
+  const std::string document = xml_element("CompleteMultipartUpload", list);
+  Request complete{"POST", what.bucket, what.key, query, {}, document};
+  return commit(client, what, complete, fmt::format("{}-{}", hex(md5(digests)), count));
+}
+
+}  // namespace
+
+Result<Uploaded> upload(Client& client, const Upload& what, const Body& body) {
+  // Without a key the request would concern the bucket.
+  if (what.key.empty()) return Status(Code::kInvalidArgument, "a key cannot be empty");
+  PartReader parts(body, what.info.size);
+  Request request{"PUT", what.bucket, what.key};
+  add_attributes(client, what.info.attributes, request);
+  if (part_size(what.info) == 0) {
+    DRUMLIN_ASSIGN(const std::string bytes, parts.next(what.info.size));
+    const std::string digest = md5_of(client, bytes);
+    request.body = bytes;
+    request.headers.set("Content-MD5", base64_encode(digest));
+    client.add_request_id(request.headers);
+    return commit(client, what, request, hex(digest));
+  }
+  if (!client.is_s3()) return Status(Code::kTooLarge, "too large for a namespace: use a bucket");
+  request.method = "POST";
+  request.query = "uploads=";
+  DRUMLIN_ASSIGN(const Response response, client.send(request));
+  DRUMLIN_ASSIGN(const Xml created, parse_xml(response.body, "InitiateMultipartUploadResult"));
+  const std::string upload_id = created.get("UploadId");
+  if (upload_id.empty()) return Status(Code::kCorrupt, "the server's answer has no UploadId");
+  auto result = send_parts(client, what, parts, upload_id);
+  // The first error is the one to report.
+  if (!result.ok()) abort_upload(client, {what.bucket, what.key}, upload_id).ignore();
+  return result;
+}
+
+Status abort_upload(Client& client, const ObjectName& name, const std::string& upload_id) {
+  DRUMLIN_CHECK(!upload_id.empty(), "the request would delete the object");
+  Request request{"DELETE", name.bucket, name.key};
+  add_parameter(request.query, "uploadId", upload_id);
+  const auto response = client.send(request);
+  return response.is(Code::kNotFound) ? Status() : response.status();
+}
+
+}  // namespace drumlin::transfer

@@ -1,0 +1,42 @@
+// Writes an object of any size, or a value of the key-value API, from a stream.
+//
+// Objects above 64 MiB, and those with info.part_bytes, are sent as multipart uploads, one part at
+// a time. One part is in memory: at most 64 MiB, or 1/10,000 of the object if that is more.
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <string>
+
+#include "transfer/download.h"
+
+namespace drumlin::transfer {
+
+struct Upload {
+  std::string bucket;
+  std::string key;
+  // Its size and attributes. With the part_bytes of its original a copy keeps the ETag.
+  ObjectInfo info;
+  // The ETag that the present object must have; empty: there must be none. Nothing: no condition.
+  std::optional<std::string> replaces = {};
+  // Both hooks are optional and may yield. An error of theirs ends the upload.
+  // Called when a multipart upload exists, so that the caller can abort it after a crash.
+  std::function<Status(const std::string& upload_id)> on_multipart = {};
+  // Called before the request that makes the object visible, with the ETag of the bytes.
+  std::function<Status(const std::string& etag)> before_commit = {};
+};
+
+struct Uploaded {
+  std::string etag;
+  std::string version;  // kNullVersion in a bucket without versioning
+};
+
+// Reads `body` to its end before the object becomes visible, so an error of the body, also at its
+// end, writes nothing. kCorrupt if its length is not info.size. Otherwise the errors of Client;
+// kFailedPrecondition or kNotFound if `replaces` does not hold. Yields.
+Result<Uploaded> upload(Client& client, const Upload& what, const Body& body);
+
+// OK also if the upload has ended. Yields.
+Status abort_upload(Client& client, const ObjectName& name, const std::string& upload_id);
+
+}  // namespace drumlin::transfer
