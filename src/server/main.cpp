@@ -1,4 +1,4 @@
-// drumlin: the daemon and the admin commands. The one file that includes CLI11: it declares the commands, and hands
+// drumlin: the daemon and the admin commands. Only this file and cli_*.cpp use CLI11: it declares the commands, and hands
 // what was typed to the files that do the work.
 #include <CLI/CLI.hpp>
 #include <cstdio>
@@ -13,6 +13,7 @@
 #include "server/admin_transactions.h"
 #include "server/admin_user_policies.h"
 #include "server/admin_users.h"
+#include "server/cli_transfer.h"
 #include "server/command.h"
 #include "server/completion.h"
 #include "server/config_file.h"
@@ -438,6 +439,15 @@ void add_watch(CLI::App& app, Typed& typed, WatchCommand& own) {
   });
 }
 
+void add_transfer(CLI::App& app, Typed& typed) {
+  CLI::App& out =
+      add_question(app, "export", "write buckets and namespaces as tar or JSON Lines", typed);
+  does(out, typed, declare_export(out));
+  CLI::App& in =
+      add_question(app, "import", "read an archive, or copy buckets from another S3 server", typed);
+  does(in, typed, declare_import(in));
+}
+
 void add_force_new_cluster(CLI::App& app, Typed& typed, bool& accept_loss) {
   CLI::App* const command = app.add_subcommand("force-new-cluster",
                                                "a majority of the disks is gone for good: make "
@@ -546,6 +556,7 @@ int say_commands(const Reached& at) {
         "  drumlin admin status  ask a running node how it is\n"
         "  drumlin kv            read and write small values from the shell\n"
         "  drumlin watch         print the changes of a bucket as they happen\n"
+        "  drumlin import        move data in, from an archive or another S3 server\n"
         "  drumlin --help        all commands\n",
         kVersion);
     return kUsage;
@@ -635,6 +646,7 @@ int main(int argc, char** argv) {
   add_kv(app, typed, kv);
   WatchCommand watch;
   add_watch(app, typed, watch);
+  add_transfer(app, typed);
   bool accept_loss = false;
   add_force_new_cluster(app, typed, accept_loss);
   add_inspect(app, typed, inspect);
