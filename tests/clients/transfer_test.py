@@ -1,0 +1,341 @@
+"""`drumlin export` and `drumlin import`, between a source that speaks TLS and a target that does not."""
+
+import concurrent.futures
+import datetime
+import hashlib
+import io
+import os
+import pathlib
+import random
+import shutil
+import signal
+import subprocess
+import tarfile
+import tempfile
+import time
+import unittest
+from collections.abc import Callable
+from typing import Any
+
+from world import BINARY, World, WorldTest
+
+MIB = 1 << 20
+ODD_KEYS = ["..", "../../up", "/lead", "trail/", "a", "a/b", "a//b", "k" * 1024, "ü漢 +%41?&#", "line\nbreak", " "]
+METADATA = {"ContentType": "text/plain", "CacheControl": "max-age=5", "Metadata": {"color": "dark  blue"},
+            "Tagging": "a=b%20c&empty="}
+COMPARED = ["ETag", "ContentType", "CacheControl", "Metadata", "ObjectLockMode", "ObjectLockRetainUntilDate",
+            "ObjectLockLegalHoldStatus", "ServerSideEncryption"]
+LIFECYCLE = {"Rules": [{"ID": "old", "Status": "Enabled", "Filter": {"Prefix": "tmp/"}, "Expiration": {"Days": 9}}]}
+
+
+def etags(s3: Any, bucket: str) -> dict[str, str]:
+    pages = s3.get_paginator("list_objects_v2").paginate(Bucket=bucket)
+    return {item["Key"]: item["ETag"] for page in pages for item in page.get("Contents", [])}
+
+
+def histories(s3: Any, bucket: str) -> list[tuple[Any, ...]]:
+    """All versions and markers in their order. One for each page, because boto3 separates the two kinds."""
+    found: list[tuple[Any, ...]] = []
+    for page in s3.get_paginator("list_object_versions").paginate(Bucket=bucket, PaginationConfig={"PageSize": 1}):
+        found += [(marker["Key"], "marker") for marker in page.get("DeleteMarkers", [])]
+        for version in page.get("Versions", []):
+            name = {"Bucket": bucket, "Key": version["Key"], "VersionId": version["VersionId"]}
+            got = s3.get_object(**name)
+            tags = {tag["Key"]: tag["Value"] for tag in s3.get_object_tagging(**name)["TagSet"]}
+            found.append((version["Key"], hashlib.sha256(got["Body"].read()).hexdigest(), tags,
+                          [got.get(field) for field in COMPARED]))
+    return found
+
+
+def lines(count: int, value: str) -> bytes:
+    return "".join(f'{{"key": "{i % 50}/{i}", "value": "{value} {i}"}}\n' for i in range(count)).encode()
+
+
+def versioning(s3: Any, bucket: str, status: str = "Enabled") -> None:
+    s3.put_bucket_versioning(Bucket=bucket, VersioningConfiguration={"Status": status})
+
+
+class TransferTest(WorldTest):
+    """`world` and `s3` are the source."""
+
+    TLS = True
+    SETTINGS = {"cluster.shards": "4"}
+    target: World
+    copy: Any
+
+    @classmethod
+    def setUpClass(cls) -> None:
+        super().setUpClass()
+        cls.target = cls.enterClassContext(World(settings=cls.SETTINGS, tls=False))
+        cls.copy = cls.target.s3()
+
+    def setUp(self) -> None:
+        self.directory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+
+    def start(self, world: World, *arguments: str, stdin: Any = subprocess.PIPE) -> subprocess.Popen[bytes]:
+        process = self.enterContext(subprocess.Popen(
+            [BINARY, *arguments, "--config", world.nodes[0].config], stdin=stdin, stdout=subprocess.PIPE,
+            stderr=subprocess.PIPE, cwd=self.directory, env=self.world.environment()))
+        self.addCleanup(process.kill)
+        return process
+
+    def finish(self, process: subprocess.Popen[bytes], stdin: bytes = b"", code: int = 0, says: str = "") -> bytes:
+        output, messages = process.communicate(stdin, timeout=300)
+        self.assertEqual(process.returncode, code, messages.decode())
+        self.assertIn(says, messages.decode())
+        return output
+
+    def at_source(self, *arguments: str, **more: Any) -> bytes:
+        return self.finish(self.start(self.world, *arguments), **more)
+
+    def at_target(self, *arguments: str, **more: Any) -> bytes:
+        return self.finish(self.start(self.target, *arguments), **more)
+
+    def start_move(self, bucket: str, *flags: str) -> subprocess.Popen[bytes]:
+        return self.start(self.target, "import", "--from-s3", self.world.nodes[0].s3, "--bucket", bucket, *flags)
+
+    def move(self, bucket: str, *flags: str, **more: Any) -> None:
+        self.finish(self.start_move(bucket, *flags), **more)
+
+    def wait_until(self, condition: Callable[[], Any]) -> None:
+        for _ in range(6000):
+            if condition():
+                return
+            time.sleep(0.02)
+        self.fail("the condition never held")
+
+    def wait_following(self, process: subprocess.Popen[bytes]) -> None:
+        assert process.stderr
+        self.assertTrue(any(b"following the source" in line for line in process.stderr))
+
+    def content(self, bucket: str, key: str) -> bytes:
+        return bytes(self.copy.get_object(Bucket=bucket, Key=key)["Body"].read())
+
+    def assert_same(self, bucket: str) -> None:
+        self.assertEqual(histories(self.copy, bucket), histories(self.s3, bucket))
+
+    def fill(self, bucket: str, keys: list[str]) -> None:
+        for key in keys:
+            self.s3.put_object(Bucket=bucket, Key=key, Body=key.encode(), **METADATA)
+        self.s3.put_object(Bucket=bucket, Key="empty", Body=b"")
+        self.s3.upload_fileobj(io.BytesIO(random.Random(1).randbytes(17 * MIB)), bucket, "parts")
+
+
+class Archives(TransferTest):
+    def test_pipe_in_both_formats(self) -> None:
+        bucket = self.bucket()
+        self.fill(bucket, ODD_KEYS)
+        expected = histories(self.s3, bucket)
+        for form in ("tar", "jsonl"):
+            export = self.start(self.world, "export", bucket, "--format", form)
+            self.finish(self.start(self.target, "import", "--into", form, stdin=export.stdout), says="13 written")
+            self.finish(export, says="exported 13 keys")
+            self.assertEqual(histories(self.copy, form), expected)
+        self.at_target("import", stdin=self.at_source("export", bucket + "/a/"))
+        self.assertEqual(list(etags(self.copy, bucket)), ["a//b", "a/b"])
+
+    def test_gnu_tar_extracts_an_export(self) -> None:
+        bucket = self.bucket()
+        for key in ODD_KEYS:
+            self.s3.put_object(Bucket=bucket, Key=key, Body=key.encode())
+        done = subprocess.run(["tar", "-x", "--touch"], input=self.at_source("export", bucket), cwd=self.directory,
+                              capture_output=True, timeout=60, check=False)
+        self.assertEqual((done.returncode, done.stderr), (0, b""))
+        self.assertEqual((self.directory / bucket / "a").read_bytes(), b"a")
+        files = [path.read_bytes().decode() for path in self.directory.rglob("*") if path.is_file()]
+        self.assertCountEqual(files, ODD_KEYS)
+
+    def test_ordinary_tars(self) -> None:
+        deep = "d" * 90 + "/" + "ü" * 40
+        (self.directory / deep).parent.mkdir()
+        (self.directory / deep).write_bytes(b"deep")
+        (self.directory / "file").write_bytes(b"file")
+        os.link(self.directory / "file", self.directory / "hard")
+        os.symlink("file", self.directory / "soft")
+        commands = [["tar", "--format", form] for form in ("gnu", "pax", "ustar")]
+        commands += [["bsdtar"]] if shutil.which("bsdtar") else []
+        archives = [subprocess.check_output([*tar, "-cf", "-", "."], cwd=self.directory) for tar in commands]
+        with tarfile.open(fileobj=(written := io.BytesIO()), mode="w") as python:
+            python.add(self.directory, ".")
+        for i, archive in enumerate([*archives, written.getvalue()]):
+            self.at_target("import", "--into", f"tar{i}/in/", stdin=archive, says='soft" is skipped')
+            self.assertEqual({key: self.content(f"tar{i}", key) for key in etags(self.copy, f"tar{i}")},
+                             {"in/" + deep: b"deep", "in/file": b"file", "in/hard": b"file"})
+        self.at_target("import", stdin=archives[0], code=1, says="--into BUCKET")
+        self.at_target("import", stdin=b"\x1f\x8b\x08", code=1, says="gzip -dc")
+
+    def test_namespaces(self) -> None:
+        self.at_source("export", "--kv", "settings", code=1, says='there is no namespace "settings"')
+        self.at_source("kv", "create", "settings", "--partitions", "1")
+        by_hand = b'\xef\xbb\xbf{"key": "../x/", "value_base64": "AP8="}\r\n\r\n' + lines(1100, "v")
+        self.at_source("import", "--into", "settings", "--kv", stdin=by_hand)
+        self.at_source("kv", "put", "settings", "session", "token", "--ttl", "3600000")
+        archive = self.at_source("export", "--kv", "settings")
+        self.at_target("import", stdin=archive, says="1102 written")
+        self.at_target("import", stdin=archive, says="1102 unchanged")
+        self.assertEqual(self.at_target("kv", "get", "settings", "../x/"), b"\0\xff")
+        self.assertIn(b'"partitions":1,', self.at_target("kv", "namespaces", "--json"))
+        self.assertIn(b"x-drumlin-expires", self.at_target("export", "--format", "jsonl"))
+
+    def test_damage_and_resuming(self) -> None:
+        bucket = self.bucket()
+        self.fill(bucket, ["a", "z"])
+        self.copy.create_bucket(Bucket=bucket)
+        versioning(self.copy, bucket)
+        whole = self.at_source("export", bucket)
+        damaged = whole[:MIB] + b"damage" + whole[MIB + 6:]
+        self.at_target("import", stdin=damaged, code=1, says='parts" does not match its checksum')
+        self.assertEqual(list(etags(self.copy, bucket)), ["a", "empty"])
+        self.assertNotIn("Uploads", self.copy.list_multipart_uploads(Bucket=bucket))
+        (self.directory / "out.tar").write_bytes(whole[:MIB])
+        self.at_target("import", "out.tar", code=1, says="truncated")
+        self.at_source("export", bucket, "-o", "out.tar", code=1, says="--resume")
+        self.at_source("export", "other", "-o", "out.tar", "--resume", code=1, says="cannot resume")
+        self.at_source("export", bucket, "-o", "out.tar", "--resume")
+        self.assertTrue((self.directory / "out.tar").read_bytes() == whole)
+        self.at_target("import", "out.tar", says="2 unchanged")
+        self.assert_same(bucket)
+
+    def test_existing_objects_are_kept(self) -> None:
+        self.at_target("import", "--into", "kept", stdin=lines(1, "old"))
+        self.at_target("import", "--into", "kept", stdin=lines(2, "new"), code=1, says="--overwrite")
+        self.assertEqual(self.content("kept", "0/0"), b"old 0")
+        self.at_target("import", "--into", "kept", "--overwrite", stdin=lines(2, "new"), says="1 unchanged")
+        self.assertEqual(self.content("kept", "0/0"), b"new 0")
+
+
+class FromS3(TransferTest):
+    def test_versions_and_markers(self) -> None:
+        bucket = self.bucket()
+        self.fill(bucket, ODD_KEYS)
+        versioning(self.s3, bucket)
+        for body in (b"1", None, None, b"1", b"1", b"2", None):
+            if body:
+                last = self.s3.put_object(Bucket=bucket, Key="a", Body=body)["VersionId"]
+            else:
+                self.s3.delete_object(Bucket=bucket, Key="a")
+        self.move(bucket, "--verify", "content", says="all 20 versions of 13 keys")
+        self.assert_same(bucket)
+        (self.directory / "drumlin-import.state").unlink()
+        self.move(bucket, says=" 0 versions copied")
+        self.s3.delete_object(Bucket=bucket, Key="a", VersionId=last)
+        self.s3.delete_object_tagging(Bucket=bucket, Key="a", VersionId="null")
+        versioning(self.s3, bucket, "Suspended")
+        self.s3.put_object(Bucket=bucket, Key="empty", Body=b"replaced")
+        self.move(bucket, code=1, says="--delete")
+        self.move(bucket, "--delete", says="2 deleted")
+        self.assert_same(bucket)
+
+    def test_locks_and_configuration(self) -> None:
+        name = {"Bucket": "locked"}
+        self.s3.create_bucket(**name, ObjectLockEnabledForBucket=True)
+        until = datetime.datetime.now(datetime.timezone.utc).replace(microsecond=0) + datetime.timedelta(days=1)
+        self.s3.put_object(**name, Key="free", Body=b"1")
+        self.s3.put_object(**name, Key="held", Body=b"2", ObjectLockMode="COMPLIANCE", ObjectLockRetainUntilDate=until,
+                           ObjectLockLegalHoldStatus="ON")
+        self.s3.put_object_lock_configuration(**name, ObjectLockConfiguration={
+            "ObjectLockEnabled": "Enabled", "Rule": {"DefaultRetention": {"Mode": "GOVERNANCE", "Days": 2}}})
+        self.s3.put_bucket_tagging(**name, Tagging={"TagSet": [{"Key": "team", "Value": "a"}]})
+        self.s3.put_bucket_lifecycle_configuration(**name, LifecycleConfiguration=LIFECYCLE)
+        self.s3.put_bucket_policy(**name, Policy='''{"Version": "2012-10-17", "Statement": [{"Effect": "Deny",
+            "Principal": "*", "Action": "s3:PutObject", "Resource": "arn:aws:s3:::locked/*"}]}''')
+        self.move("locked")
+        self.assert_same("locked")
+        self.s3.put_bucket_tagging(**name, Tagging={"TagSet": [{"Key": "team", "Value": "b"}]})
+        self.s3.put_object_legal_hold(**name, Key="free", LegalHold={"Status": "ON"})
+        self.s3.put_object_retention(**name, Key="free", Retention={"Mode": "GOVERNANCE", "RetainUntilDate": until})
+        self.move("locked", says="2 updated")
+        self.assert_same("locked")
+        for call, field in (("object_lock_configuration", "ObjectLockConfiguration"), ("bucket_tagging", "TagSet"),
+                            ("bucket_lifecycle_configuration", "Rules"), ("bucket_policy", "Policy")):
+            self.assertEqual(*(getattr(s3, "get_" + call)(**name)[field] for s3 in (self.copy, self.s3)))
+
+    def test_data_of_the_target_is_kept(self) -> None:
+        bucket = self.bucket()
+        for key in ("changed", "deleted", "tagged"):
+            self.s3.put_object(Bucket=bucket, Key=key, Body=b"source")
+        self.move(bucket)
+        ours = ("changed", "deleted", "both", "own")
+        for key in ours:
+            self.copy.put_object(Bucket=bucket, Key=key, Body=b"target")
+        tags = [{"Key": "set", "Value": "here"}]
+        self.copy.put_object_tagging(Bucket=bucket, Key="tagged", Tagging={"TagSet": tags})
+        self.s3.put_object(Bucket=bucket, Key="both", Body=b"source")
+        self.s3.delete_object(Bucket=bucket, Key="deleted")
+        self.s3.put_bucket_lifecycle_configuration(Bucket=bucket, LifecycleConfiguration=LIFECYCLE)
+        self.move(bucket, "--delete", code=1, says="4 of the differences")
+        self.assertEqual([self.content(bucket, key) for key in ours], [b"target"] * 4)
+        self.assertEqual(self.copy.get_object_tagging(Bucket=bucket, Key="tagged")["TagSet"], tags)
+        self.assert_error("NoSuchLifecycleConfiguration", 404, self.copy.get_bucket_lifecycle_configuration,
+                          Bucket=bucket)
+        self.move(bucket, "--delete", "--overwrite", says="2 other keys")
+        self.assertEqual([self.content(bucket, key) for key in ours], [b"source", b"target"] * 2)
+
+    def test_kills_duplicate_no_version(self) -> None:
+        bucket = self.bucket()
+        versioning(self.s3, bucket)
+        self.at_source("import", "--into", bucket, "--overwrite", stdin=(lines(150, "a") + lines(150, "b")) * 3)
+        versioning(self.s3, bucket, "Suspended")
+        state = self.directory / "drumlin-import.state"
+        for records in (100, 600, 1100, 1600):
+            def progressed(wanted: int = records) -> bool:
+                return state.exists() and state.read_bytes().count(b"\n") > wanted
+            process = self.start_move(bucket, "--follow")
+            self.wait_until(progressed)
+            process.kill()
+            process.wait()
+        self.move(bucket, says="all 900 versions of 150 keys")
+        self.assertEqual(*([(v["Key"], v["ETag"]) for v in s3.list_object_versions(Bucket=bucket)["Versions"]]
+                           for s3 in (self.copy, self.s3)))
+        self.assertEqual(self.copy.get_bucket_versioning(Bucket=bucket)["Status"], "Suspended")
+
+    def test_notifications_arrive_between_passes(self) -> None:
+        bucket = self.bucket()
+        process = self.start_move(bucket, "--follow", "--interval", "86400")
+        self.wait_following(process)
+        self.move(bucket, code=1, says="in use by another process")
+        self.wait_until(lambda: self.s3.put_object(Bucket=bucket, Key="a b/ü+") and etags(self.copy, bucket))
+        process.send_signal(signal.SIGINT)
+        self.finish(process, says="verified")
+
+    def test_ten_thousand_objects_under_writes(self) -> None:
+        bucket = self.bucket()
+        self.at_source("import", "--into", bucket, "--parallel", "48", stdin=lines(10_000, "first"))
+        process = self.start_move(bucket, "--follow", "--delete", "--interval", "1", "--parallel", "48",
+                                  "--verify", "listing")
+        chance = random.Random(2)
+
+        def change() -> None:
+            i = chance.randrange(11_000)
+            if chance.random() < 0.3:
+                self.s3.delete_object(Bucket=bucket, Key=f"{i % 50}/{i}")
+            else:
+                self.s3.put_object(Bucket=bucket, Key=f"{i % 50}/{i}", Body=chance.randbytes(20))
+
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            following = pool.submit(self.wait_following, process)
+            for _ in range(100_000):
+                change()
+                if following.done():
+                    break
+            else:
+                process.kill()
+            following.result()
+        for _ in range(200):
+            change()
+        process.terminate()
+        self.finish(process, says="verified")
+        self.assertEqual(etags(self.copy, bucket).items() ^ etags(self.s3, bucket).items(), set())
+
+    def test_bad_input(self) -> None:
+        self.at_target("import", "--from-s3", "127.0.0.1", code=1, says="http://HOST")
+        self.at_target("import", "--from-s3", self.target.nodes[0].s3, code=1, says="the same server")
+        self.at_target("import", "--follow", code=2, says="--from-s3")
+        self.move("missing", "--follow", code=1, says="NoSuchBucket")
+        self.assert_error("404", 404, self.copy.head_bucket, Bucket="missing")
+        self.move(self.bucket())
+        self.at_source("import", "--from-s3", self.target.nodes[0].s3, code=1, says="--state")
+
+
+if __name__ == "__main__":
+    unittest.main()
