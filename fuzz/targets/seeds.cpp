@@ -1,6 +1,7 @@
 // fuzz_seeds DIR: writes DIR/<target>/seed-*, the first inputs of the targets of binary formats, with
 // the encoders of this build. The texts among the seeds are written here, too, so that all of them
 // can be made anew when a format changes.
+#include <fmt/format.h>
 #include <openssl/evp.h>
 
 #include <algorithm>
@@ -27,6 +28,7 @@
 #include "s3/list_token.h"
 #include "shard/command.h"
 #include "shard/query.h"
+#include "tests/transfer/archives.h"
 #include "tests/wal/machine.h"
 #include "wal/format.h"
 #include "wal/hardstate.h"
@@ -547,6 +549,23 @@ void tls_identities(Seeds& seeds) {
   seeds.add("tls_server", "bent-answer", "\x01\x01\x40\x05\x10\x01\xf1\x07\x20"s);
 }
 
+void transfers(Seeds& seeds) {
+  const auto items = transfer::test::sample_items();
+  seeds.add("archive", "tar", transfer::test::write_archive(transfer::Format::kTar, items));
+  seeds.add("archive", "jsonl", transfer::test::write_archive(transfer::Format::kJsonLines, items));
+  seeds.add("archive", "by-hand",
+            "{\"key\":\"a\",\"size\":2,\"value\":\"1\"}\r\n{\"value\":\"2\"}");
+  seeds.add("journal", "torn", fmt::format("drumlin journal 1\na b {:08x}\nc", crc32c("a b")));
+  seeds.add("s3_answers", "versions",
+            "<ListVersionsResult><EncodingType>url</EncodingType><IsTruncated>true</IsTruncated>"
+            "<NextKeyMarker>a+b</NextKeyMarker><Version><Key>a+b</Key><Size>1</Size></Version>"
+            "<DeleteMarker><Key>a%20b</Key></DeleteMarker></ListVersionsResult>");
+  seeds.add("s3_answers", "tags", transfer::tagging_document("a=b&c=%26"));
+  seeds.add("s3_answers", "event", R"({"Records":[{"s3":{"object":{"key":"a%2Fb"}}}]})");
+  seeds.add("s3_answers", "time", "2026-12-21T22:40:00.123Z");
+  seeds.add("s3_answers", "url", "https://[::1]:9000/");
+}
+
 }  // namespace
 }  // namespace drumlin::fuzz
 
@@ -567,5 +586,6 @@ int main(int argc, char** argv) {
   storage(seeds);
   admin(seeds);
   tls_identities(seeds);
+  transfers(seeds);
   return 0;
 }

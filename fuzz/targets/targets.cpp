@@ -32,6 +32,9 @@ std::span<const Named> all_targets() {
       {"admin_api", admin_api},
       {"tls_files", tls_files},
       {"tls_server", tls_server},
+      {"archive", archive},
+      {"journal", journal},
+      {"s3_answers", s3_answers},
   };
   return kAll;
 }

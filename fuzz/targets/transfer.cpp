@@ -1,0 +1,80 @@
+// What `drumlin import` reads: archives, its state file, and the answers of another S3 server.
+#include <fmt/format.h>
+
+#include "base/check.h"
+#include "fuzz/targets/targets.h"
+#include "tests/transfer/archives.h"
+#include "transfer/hints.h"
+#include "transfer/journal.h"
+#include "transfer/listing.h"
+#include "transfer/tar.h"
+#include "transfer/text.h"
+
+namespace drumlin::fuzz {
+namespace {
+
+// Corrects the checksums of tar headers, so that mutations reach the code behind that check.
+std::string with_tar_checksums(std::string bytes) {
+  for (size_t at = 0; at + transfer::kTarBlock <= bytes.size(); at += transfer::kTarBlock) {
+    if (bytes.compare(at + 257, 5, "ustar") != 0) continue;
+    bytes.replace(at + 148, 8, 8, ' ');
+    unsigned sum = 0;
+    for (const char c : bytes.substr(at, transfer::kTarBlock))
+      sum += static_cast<unsigned char>(c);
+    bytes.replace(at + 148, 6, fmt::format("{:06o}", sum));
+  }
+  return bytes;
+}
+
+}  // namespace
+
+void archive(std::string_view input) {
+  using transfer::test::read_archive;
+  const std::string bytes = with_tar_checksums(std::string(input));
+  auto whole = read_archive(bytes);
+  DRUMLIN_CHECK(whole.status.ok() || is_verdict(whole.status) || bytes.empty());
+  const auto in_pieces = read_archive(bytes, 1 + bytes.size() % 97);
+  DRUMLIN_CHECK(in_pieces.items == whole.items);
+  DRUMLIN_CHECK_EQ(in_pieces.status.to_string(), whole.status.to_string());
+  // The names in an ordinary tar need not be UTF-8.
+  std::erase_if(whole.items, [](const auto& item) { return item.entry.container.empty(); });
+  for (const auto format : {transfer::Format::kTar, transfer::Format::kJsonLines}) {
+    const auto again = read_archive(transfer::test::write_archive(format, whole.items));
+    DRUMLIN_CHECK(again.status.ok() && again.items == whole.items, again.status.to_string());
+  }
+}
+
+void journal(std::string_view input) {
+  transfer::MemoryFile file{std::string(input)};
+  const auto values = transfer::recover_journal(file);
+  if (!values.ok()) {
+    DRUMLIN_CHECK(is_verdict(values.status()) && file.content() == input);
+    return;
+  }
+  transfer::MemoryFile reopened(file.content(), 3);
+  DRUMLIN_CHECK(*transfer::recover_journal(reopened) == *values);
+  DRUMLIN_CHECK(reopened.content() == file.content() && file.content().ends_with('\n'));
+}
+
+void s3_answers(std::string_view input) {
+  // An empty key would turn a request for an object into one for its bucket.
+  if (const auto page = transfer::parse_listing(input); page.ok()) {
+    std::string_view previous;
+    for (const transfer::Version& version : page->versions) {
+      DRUMLIN_CHECK(!version.key.empty() && !version.id.empty() && previous <= version.key);
+      previous = version.key;
+    }
+  }
+  for (const std::string& key : transfer::parse_notification(input))
+    DRUMLIN_CHECK(!key.empty());
+  if (const auto tags = transfer::parse_tagging(input); tags.ok()) {
+    DRUMLIN_CHECK_EQ(*transfer::parse_tagging(transfer::tagging_document(*tags)), *tags);
+  }
+  if (const auto url = transfer::parse_url(input); url.ok()) {
+    DRUMLIN_CHECK(transfer::parse_url("http://" + url->endpoint.to_string())->endpoint ==
+                  url->endpoint);
+  }
+  (void)transfer::parse_time(input);
+}
+
+}  // namespace drumlin::fuzz
