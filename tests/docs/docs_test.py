@@ -23,7 +23,7 @@ ROOT_FILES = ("README.md", "CONTRIBUTING.md", "CHANGELOG.md", "LICENSE", "CMakeL
 # What operators read.
 GUIDES = tuple(f"docs/{name}.md" for name in (
     "OPERATING", "CONFIGURING", "SETTINGS", "API", "METRICS", "DATA", "INSTALLING", "S3", "KEY_VALUE", "USERS",
-    "LIMITS", "COMPATIBILITY"))
+    "LIMITS", "COMPATIBILITY", "MOVING"))
 FENCE = re.compile(r"^(?:    |```)")
 LINK = re.compile(r"\[[^\]]*\]\(([^)\s]+)\)")
 CODE = re.compile(r"`([^`\n]+)`")
@@ -144,7 +144,8 @@ class Tree:
     def daemon_flags(self):
         """Each is on one of their pages, be it in an example."""
         named = {flag for page in GUIDES for flag in re.findall(r"--[a-z-]+", self.read(page))}
-        for flag in sorted(set(re.findall(r'"(--[a-z-]+)"', self.read("src/server/main.cpp"))) - named):
+        declared = self.read("src/server/main.cpp") + self.read("src/server/cli_transfer.cpp")
+        for flag in sorted(set(re.findall(r'"(--[a-z-]+)"', declared)) - named):
             yield f"{' '.join(GUIDES)}: flag {flag} is not described"
 
     def metrics(self):
