@@ -229,7 +229,7 @@ class FromS3(TransferTest):
     def test_locks_and_configuration(self) -> None:
         name = {"Bucket": "locked"}
         self.s3.create_bucket(**name, ObjectLockEnabledForBucket=True)
-        until = datetime.datetime.now(datetime.timezone.utc).replace(microsecond=0) + datetime.timedelta(days=1)
+        until = datetime.datetime.now(datetime.UTC).replace(microsecond=0) + datetime.timedelta(days=1)
         self.s3.put_object(**name, Key="free", Body=b"1")
         self.s3.put_object(**name, Key="held", Body=b"2", ObjectLockMode="COMPLIANCE", ObjectLockRetainUntilDate=until,
                            ObjectLockLegalHoldStatus="ON")
