@@ -119,7 +119,20 @@ Outcome<Caller> Callers::admit(auth::Principal principal, const Asking& asking, 
   }
   // One that is not there is the operation's to tell.
   if (!may.ok() && !may.is(Code::kNotFound)) return from_store(may);
+  if (may.ok() && asking.operation == Operation::kDeleteObject) {
+    // For discreet(). After the delete a failure of this question could not be reported.
+    may = may_list(target.bucket, access, deadline);
+    if (!may.ok() && !may.is(Code::kPermissionDenied) && !may.is(Code::kNotFound))
+      return from_store(may);
+    caller.could_list = may.ok();
+  }
   return caller;
+}
+
+Status Callers::may_list(const std::string& bucket, const auth::Access& of, Instant deadline) {
+  return store_
+      .ask(store::CheckBucket{bucket, {}}, {deadline, {of.who, "s3:ListBucket", {}, of.in}})
+      .status();
 }
 
 Outcome<Response> Callers::discreet(Outcome<Response> outcome, const Caller& caller,
@@ -129,14 +142,14 @@ Outcome<Response> Callers::discreet(Outcome<Response> outcome, const Caller& cal
                                         outcome.error().code == ErrorCode::kNoSuchVersion;
   if (!tells) return outcome;
   std::string bucket = asking.target.bucket;
-  auth::Access list{caller.access.who, "s3:ListBucket", {}, caller.access.in};
+  auth::Access list = caller.access;
   if (const auto source = asking.headers.find("x-amz-copy-source")) {
     const Outcome<Target> from = parse_copy_source(*source);
     if (from.ok()) bucket = from->bucket;
     list.in.expected_owner.reset();
   }
-  const Status may = store_.ask(store::CheckBucket{bucket, {}}, {deadline, list}).status();
-  if (may.ok()) return outcome;
+  const Status may = may_list(bucket, list, deadline);
+  if (may.ok() || (caller.could_list && !may.is(Code::kPermissionDenied))) return outcome;
   if (!outcome.ok()) return from_store(may);
   outcome->headers.remove(kVersionHeader);
   return outcome;

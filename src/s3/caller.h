@@ -53,6 +53,7 @@ class Callers {
                              Instant deadline);
 
  private:
+  Status may_list(const std::string& bucket, const auth::Access& of, Instant deadline);
   std::optional<std::string> lasting_secret_of(std::string_view access_key, Instant deadline,
                                                Found& found);
   // A parsed policy of a session.

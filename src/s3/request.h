@@ -55,6 +55,7 @@ struct Request {
 // Who a request is from, and what it asks to do.
 struct Caller {
   auth::Access access;
+  bool could_list = false;  // the bucket, before its DeleteObject
 
   uint64_t user() const { return access.who.user; }
   const std::string& name() const { return access.who.name; }
