@@ -1,4 +1,5 @@
 #include "router/consumers.h"
+#include <fmt/format.h>
 #include <algorithm>
 #include "router/ask_shard.h"
 #include "runtime/fan_out.h"
@@ -12,6 +13,7 @@ constexpr size_t kConsumedAtOnce = 16;  // partitions
 // that under load one delivery has many changes.
 constexpr Duration kRest = 200ms;
 constexpr Duration kForProgress = 1s;  // after which a partition is left for the next pull
+constexpr size_t kMostSeenLeases = 100'000;
 constexpr char kLagGauge[] = "drumlin_consumer_lag_changes";
 constexpr char kAgeGauge[] = "drumlin_consumer_lag_seconds";
 
@@ -64,6 +66,18 @@ Result<shard::ReadConsumersReply> Consumers::read(const shard::ReadConsumers& qu
   return reply;
 }
 
+// Whether this node has seen the same lease for as long as it can last.
+bool Consumers::has_outwaited(const std::string& name,
+                              const shard::ReadConsumersReply::Progress& leased) {
+  if (leases_.size() >= kMostSeenLeases) leases_.clear();
+  SeenLease& seen = leases_[name];
+  if (seen.turn != leased.consumer.turn) {
+    seen = {leased.consumer.turn,
+            after(runtime_.clock(), std::chrono::milliseconds(leased.left_ms))};
+  }
+  return runtime_.clock().now() > seen.end;
+}
+
 // The partitions that have changes and are not leased. Begins at a random one, so that none starves.
 Result<std::vector<Consumers::Share>> Consumers::choose(const shard::BucketRecord& bucket,
                                                         const store::PullChanges& request,
@@ -94,8 +108,13 @@ Result<std::vector<Consumers::Share>> Consumers::choose(const shard::BucketRecor
     }
     const auto& progress = replies[i]->consumers.front();
     const uint64_t share = std::min(left, progress.lag);
-    if (share == 0 || progress.free_at > now) continue;
-    out.push_back({partitions[i], static_cast<uint32_t>(share)});
+    const bool outwaited =
+        progress.free_at != WallTime() &&
+        has_outwaited(fmt::format("{}/{}/{}", bucket.name, request.consumer, partitions[i]),
+                      progress);
+    if (share == 0 || (progress.free_at > now && !outwaited)) continue;
+    out.push_back(
+        {partitions[i], static_cast<uint32_t>(share), outwaited ? progress.consumer.turn : 0});
     left -= share;
   }
   if (out.empty()) DRUMLIN_TRY(failed);
@@ -107,7 +126,7 @@ Result<store::Delivery> Consumers::take(const shard::BucketRecord& bucket,
                                         const store::PullChanges& request, Share share,
                                         Instant deadline) {
   const shard::LeaseFeed lease{bucket.incarnation, request.consumer,
-                               static_cast<uint32_t>(to_ms(request.lease))};
+                               static_cast<uint32_t>(to_ms(request.lease)), share.outwaited};
   const uint32_t shard = shard_of(bucket.name, share.partition);
   DRUMLIN_ASSIGN(const shard::Reply leased, shards_.write(shard, command_of(lease), deadline));
   if (leased.code != Code::kOk) return Status(Code::kFailedPrecondition);

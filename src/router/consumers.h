@@ -41,7 +41,9 @@ class Consumers {
   struct Share {
     uint32_t partition = 0;
     uint32_t limit = 0;
+    uint64_t outwaited = 0;  // see shard::LeaseFeed
   };
+  bool has_outwaited(const std::string& name, const shard::ReadConsumersReply::Progress& leased);
   Result<std::vector<Share>> choose(const shard::BucketRecord& bucket,
                                     const store::PullChanges& request, Instant deadline);
   Result<store::Delivery> take(const shard::BucketRecord& bucket, const store::PullChanges& request,
@@ -58,6 +60,11 @@ class Consumers {
   std::vector<uint64_t> news_;  // how often there were some, by shard
   WaitQueue heard_;
   std::map<std::string, Instant> resting_;  // consumers that have caught up, by bucket and name
+  struct SeenLease {
+    uint64_t turn = 0;
+    Instant end{};
+  };
+  std::map<std::string, SeenLease> leases_;  // by bucket, consumer and partition
   Cancellation stopping_;
 };
 

@@ -47,6 +47,7 @@ struct Consumer {
   FeedCursor acked;
   uint64_t lease = 0;       // index of the latest LeaseFeed; 0 after its AckFeed
   WallTime leased_until{};  // by LogTime::instant
+  uint64_t turn = 0;        // index of the entry that has set `leased_until`
   uint32_t failures = 0;    // of the next event
   std::string error = {};   // of the last failure
   uint64_t saved = 0;       // a backup has the bodies up to this ObjectRecord::version
@@ -62,6 +63,9 @@ struct LeaseFeed {
   uint64_t incarnation = 0;
   std::string consumer;
   uint32_t ms = 0;
+  // A Consumer::turn whose time is over by the sender's steady clock. Log time alone is not enough:
+  // it stands still after the clocks were set back.
+  uint64_t outwaited = 0;
 };
 
 // Moves the cursor forward, also after the lease has expired, and ends the lease if it is the latest
@@ -94,9 +98,10 @@ struct ReadConsumers {
 struct ReadConsumersReply {
   struct Progress {
     Consumer consumer;
-    uint64_t lag = 0;    // events that are not acknowledged
-    WallTime oldest{};   // the time of the first of them
-    WallTime free_at{};  // the end of the lease as a date; the beginning of time: not leased
+    uint64_t lag = 0;      // events that are not acknowledged
+    WallTime oldest{};     // the time of the first of them
+    WallTime free_at{};    // the end of the lease as a date; the beginning of time: not leased
+    uint64_t left_ms = 0;  // of the lease, at most
   };
   Code code = Code::kOk;  // kAborted: the reader's record is outdated; kUnsupported: feature level
   std::vector<Progress> consumers;

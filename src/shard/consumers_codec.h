@@ -12,7 +12,7 @@ void fields(A& a, FeedCursor& v) {
 }
 template <typename A>
 void fields(A& a, Consumer& v) {
-  a(v.name, v.id, v.acked, v.lease, v.leased_until, v.failures, v.error, v.saved);
+  a(v.name, v.id, v.acked, v.lease, v.leased_until, v.turn, v.failures, v.error, v.saved);
 }
 template <typename A>
 void fields(A& a, ConsumerList& v) {
@@ -20,7 +20,7 @@ void fields(A& a, ConsumerList& v) {
 }
 template <typename A>
 void fields(A& a, LeaseFeed& v) {
-  a(v.incarnation, v.consumer, v.ms);
+  a(v.incarnation, v.consumer, v.ms, v.outwaited);
 }
 template <typename A>
 void fields(A& a, AckFeed& v) {
@@ -32,7 +32,7 @@ void fields(A& a, ReadConsumers& v) {
 }
 template <typename A>
 void fields(A& a, ReadConsumersReply::Progress& v) {
-  a(v.consumer, v.lag, v.oldest, v.free_at);
+  a(v.consumer, v.lag, v.oldest, v.free_at, v.left_ms);
 }
 template <typename A>
 void fields(A& a, ReadConsumersReply& v) {

@@ -75,6 +75,13 @@ TEST_F(ConsumersTest, ALateAcknowledgementCountsButLeavesTheNextLease) {
   EXPECT_EQ(ack("g", {1, 2}), Code::kInvalidArgument);
 }
 
+TEST_F(ConsumersTest, ALeaseCanEndWhileLogTimeStandsStill) {
+  declare({"g"});
+  const LeaseFeed next{kIncarnation, "g", 1000, lease().version};
+  EXPECT_EQ(r.run(next, {}, now - 1h).code, Code::kOk);
+  EXPECT_EQ(r.run(next, {}, now - 1h).code, Code::kFailedPrecondition);
+}
+
 TEST_F(ConsumersTest, ACursorCanLieWithinAnEntry) {
   declare({"g"});
   const uint64_t entry = r.run(Batch{{operation("a"), operation("b")}, false, {}}).version;

@@ -47,11 +47,11 @@ Result<Reply> apply(Context& c, const LeaseFeed& lease) {
   DRUMLIN_ASSIGN(ConsumerList list, read_consumers(c.rows, c.keys, lease.incarnation));
   Consumer* const consumer = find_consumer(list, lease.consumer);
   if (consumer == nullptr) return reply_of(Code::kNotFound, Detail::kNone, c.index());
-  if (consumer->leased_until > c.state.time.instant) {
+  if (consumer->leased_until > c.state.time.instant && lease.outwaited != consumer->turn) {
     return reply_of(Code::kFailedPrecondition, Detail::kNone, c.index());
   }
   if (consumer->lease != 0) probe(c.probes, "consumer.lease_expired");
-  consumer->lease = c.index();
+  consumer->lease = consumer->turn = c.index();
   consumer->leased_until = c.state.time.instant + std::chrono::milliseconds(lease.ms);
   c.write(c.keys.consumers(lease.incarnation), list);
   return reply_of(Code::kOk, Detail::kNone, c.index());
@@ -76,6 +76,7 @@ Result<Reply> apply(Context& c, const AckFeed& ack) {
   consumer->saved = std::max(consumer->saved, ack.saved);
   if (ack.lease != 0 && ack.lease == consumer->lease) {
     consumer->lease = 0;
+    consumer->turn = c.index();
     consumer->leased_until = c.state.time.instant + std::chrono::milliseconds(ack.hold_ms);
     consumer->error = ack.error;
     if (!ack.error.empty()) ++consumer->failures;

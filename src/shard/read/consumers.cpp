@@ -46,7 +46,10 @@ Result<std::string> answer(const Source& from, const ReadConsumers& read) {
     if (!read.consumer.empty() && consumer.name != read.consumer) continue;
     ReadConsumersReply::Progress progress{consumer, row.capture.count - consumer.acked.serial};
     const Duration leased = consumer.leased_until - from.state.time.instant;
-    if (leased > Duration(0)) progress.free_at = from.state.time.date + leased;
+    if (leased > Duration(0)) {
+      progress.free_at = from.state.time.date + leased;
+      progress.left_ms = static_cast<uint64_t>(to_ms(leased));
+    }
     if (read.consumer.empty()) {
       ReadConsumersReply next;
       DRUMLIN_TRY(read_events(from, row, consumer.acked, 1, next));
