@@ -14,6 +14,11 @@ if(CMAKE_BUILD_TYPE STREQUAL RelWithDebInfo)
   set(DRUMLIN_TEST_FLAGS -O1)  # what tests themselves do is quick; compiling them is half of a build
 endif()
 
+# GCC collects its garbage too often for files that include Boost: this saves about a tenth of a build.
+if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
+  add_compile_options(--param=ggc-min-heapsize=786432)
+endif()
+
 # Compiled files name their sources relative to the tree, and the cache is told so: a clone in another folder and
 # another preset with the same flags then share its entries.
 # The second path is the first as ccache writes it: objects are the same with and without it.
