@@ -14,6 +14,7 @@
 
 #include "auth/basic.h"
 #include "auth/sigv4.h"
+#include "backup/protocol.h"
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/digest.h"
@@ -549,6 +550,16 @@ void tls_identities(Seeds& seeds) {
   seeds.add("tls_server", "bent-answer", "\x01\x01\x40\x05\x10\x01\xf1\x07\x20"s);
 }
 
+void captures(Seeds& seeds) {
+  seeds.add("capture", "frames", "\x89\x82maskhi\x88\x80mask");
+  seeds.add("capture", "webhook", "a https://h.example:1/p?q secret=whsec_a2V5 token=t");
+  seeds.add("capture", "json", R"({"a": [-1.5e3, "x\u0000"], "b": {"c": true}})");
+  backup::WriteVersions write{{"b", 1, 2}, {}};
+  write.items.push_back(
+      {{backup::Version::What::kObject, "k", {}, "body"}, {{1, {}, {9, 1, 4, {7}}, 3}}});
+  seeds.add("capture", "restore", backup::encode(write));
+}
+
 void transfers(Seeds& seeds) {
   const auto items = transfer::test::sample_items();
   seeds.add("archive", "tar", transfer::test::write_archive(transfer::Format::kTar, items));
@@ -587,5 +598,6 @@ int main(int argc, char** argv) {
   admin(seeds);
   tls_identities(seeds);
   transfers(seeds);
+  captures(seeds);
   return 0;
 }

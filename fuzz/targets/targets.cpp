@@ -35,6 +35,7 @@ std::span<const Named> all_targets() {
       {"archive", archive},
       {"journal", journal},
       {"s3_answers", s3_answers},
+      {"capture", capture},
   };
   return kAll;
 }

@@ -47,6 +47,7 @@ void tls_server(std::string_view input);
 void archive(std::string_view input);
 void journal(std::string_view input);
 void s3_answers(std::string_view input);
+void capture(std::string_view input);
 
 // How a decoder refuses bytes that it cannot take.
 inline bool is_verdict(const Status& status) {

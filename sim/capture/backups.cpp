@@ -128,9 +128,8 @@ void Capture::restore(Client& client) {
   if (cut + 1 < cuts_.size() && cuts_[cut + 1].continues &&
       cuts_[cut + 1].steps > cuts_[cut].steps) {
     // When the client of a transaction has its answer, some shards have yet to write it.
-    const WallTime at =
-        ledger_.steps[rng.between(cuts_[cut].steps, cuts_[cut + 1].steps - 1)].answered -
-        rng.duration_between(0ms, 3ms);
+    const size_t step = rng.between(cuts_[cut].steps, cuts_[cut + 1].steps - 1);
+    const WallTime at = ledger_.steps[step].answered - rng.duration_between(0ms, 3ms);
     if (at > cuts_[cut].time && at < cuts_[cut + 1].time) options.at = at;
   }
   backup::Node node = node_for(client);

@@ -70,10 +70,9 @@ json::object change_json(std::string_view bucket, const feed::Change& change, bo
                    {"time", observe::rfc3339(event.time)},
                    {"by", observe::json_safe(event.by.user)},
                    {"means", means_name(event.by.means)}};
-  if (!event.etag.empty()) {
-    out["etag"] = event.etag;
-    out["size"] = event.size;
-  }
+  if (!event.etag.empty()) out["etag"] = event.etag;
+  // Values have no ETag.
+  if (!event.etag.empty() || event.what == ChangeKind::kWritten) out["size"] = event.size;
   if (event.named) {
     out["version_id"] = store::version_text(event.named->id);
     if (event.named->marker) out["delete_marker"] = true;

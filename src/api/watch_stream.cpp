@@ -57,7 +57,7 @@ std::unique_ptr<WatchStream> WatchStream::open(const KvCall& call) {
     answer_failure(exchange, handshake);
     return nullptr;
   }
-  http::WebSocket socket(exchange, call.runtime.clock());
+  auto socket = http::WebSocket(exchange, call.runtime.clock());
   if (!socket.accept().ok()) return nullptr;
   return std::make_unique<SocketStream>(std::move(socket));
 }

@@ -1,4 +1,5 @@
 #include "observe/request_metrics.h"
+#include <algorithm>
 
 namespace drumlin::observe {
 
@@ -21,7 +22,7 @@ RequestMetrics::RequestMetrics(Metrics& metrics, const Names& names,
 
 void RequestMetrics::record(size_t operation, int status, Duration took) {
   const Instruments& instruments = instruments_[operation];
-  instruments.by_class.at(static_cast<size_t>(status) / 100)->Increment();
+  instruments.by_class.at(static_cast<size_t>(std::max(status, 200)) / 100)->Increment();
   instruments.latency->Observe(to_seconds(took));
 }
 

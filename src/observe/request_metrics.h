@@ -24,7 +24,7 @@ class RequestMetrics {
   RequestMetrics(Metrics& metrics, const Names& names,
                  std::span<const std::string_view> operations);
 
-  // REQUIRES: 200 <= status < 600.
+  // 101, the answer to a WebSocket, counts as 2xx. REQUIRES: status < 600.
   void record(size_t operation, int status, Duration took);
 
  private:

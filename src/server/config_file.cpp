@@ -114,6 +114,19 @@ Setting list(std::string name, std::vector<std::string>& field) {
           false, true};
 }
 
+void add_changes(node::Config& c, std::vector<Setting>& out) {
+  out.push_back(milliseconds("changes.keep_ms", c.changes_kept));
+  out.push_back(number("changes.partition_bytes", c.changes_bytes));
+  out.push_back(number("changes.consumer_bytes", c.consumer_bytes));
+  out.push_back(number("changes.backup_bytes", c.backup_bytes));
+  out.push_back(list("notifications.webhooks", c.webhooks));
+  out.back().secret = true;
+  out.push_back(list("notifications.private_networks", c.private_networks));
+  out.push_back(text("notifications.ca_file", c.webhook_ca_file));
+  out.push_back(number("notifications.attempts", c.webhook_attempts));
+  out.push_back(milliseconds("notifications.retry_ms", c.webhook_retry));
+}
+
 void add_timers(node::Config& c, std::vector<Setting>& out) {
   out.push_back(milliseconds("timers.tick_ms", c.timers.tick));
   out.push_back(number("timers.heartbeat_ticks", c.timers.heartbeat_ticks));
@@ -221,16 +234,7 @@ std::vector<Setting> settings_of(Settings& s) {
   out.push_back(text("encryption.key_file", c.key_file));
   out.push_back(yes_or_no("encryption.by_default", c.encrypts));
   out.push_back(milliseconds("lifecycle.day_ms", c.lifecycle_day));
-  out.push_back(milliseconds("changes.keep_ms", c.changes_kept));
-  out.push_back(number("changes.partition_bytes", c.changes_bytes));
-  out.push_back(number("changes.consumer_bytes", c.consumer_bytes));
-  out.push_back(number("changes.backup_bytes", c.backup_bytes));
-  out.push_back(list("notifications.webhooks", c.webhooks));
-  out.back().secret = true;
-  out.push_back(list("notifications.private_networks", c.private_networks));
-  out.push_back(text("notifications.ca_file", c.webhook_ca_file));
-  out.push_back(number("notifications.attempts", c.webhook_attempts));
-  out.push_back(milliseconds("notifications.retry_ms", c.webhook_retry));
+  add_changes(c, out);
   out.push_back(text("log.level", c.log_level));
   out.push_back(number("log.lines_per_s", c.log_lines_per_s));
   return out;

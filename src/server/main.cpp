@@ -13,6 +13,7 @@
 #include "server/admin_transactions.h"
 #include "server/admin_user_policies.h"
 #include "server/admin_users.h"
+#include "server/cli_capture.h"
 #include "server/cli_transfer.h"
 #include "server/command.h"
 #include "server/completion.h"
@@ -448,6 +449,17 @@ void add_transfer(CLI::App& app, Typed& typed) {
   does(in, typed, declare_import(in));
 }
 
+void add_capture(CLI::App& app, CLI::App& admin, Typed& typed) {
+  const auto add = [&](CLI::App& group, const char* name, const char* help, auto declare) {
+    CLI::App& command = add_question(group, name, help, typed);
+    does(command, typed, declare(command));
+  };
+  add(app, "backup", "copy the running cluster as it is at one moment", declare_backup);
+  add(app, "restore", "bring back a backup, or any moment that it covers", declare_restore);
+  add(admin, "consumers", "how far groups, webhooks and backups are behind", declare_consumers);
+  add(admin, "undelivered", "messages that webhooks have refused", declare_undelivered);
+}
+
 void add_force_new_cluster(CLI::App& app, Typed& typed, bool& accept_loss) {
   CLI::App* const command = app.add_subcommand("force-new-cluster",
                                                "a majority of the disks is gone for good: make "
@@ -647,6 +659,7 @@ int main(int argc, char** argv) {
   WatchCommand watch;
   add_watch(app, typed, watch);
   add_transfer(app, typed);
+  add_capture(app, *admin, typed);
   bool accept_loss = false;
   add_force_new_cluster(app, typed, accept_loss);
   add_inspect(app, typed, inspect);

@@ -16,7 +16,7 @@ from world import World, WorldTest
 
 # What needs a fault: full disks, nodes that are away or old, a delete at the same moment.
 NEED_A_FAULT = {500, 501, 503, 507}
-NEED_A_RACE = {(name, 409) for name in ("putValue", "deleteValue", "runBatch", "runTransaction")}
+NEED_A_RACE = {(name, 409) for name in ("putValue", "deleteValue", "changeTtl", "runBatch", "runTransaction")}
 
 Json = dict[str, typing.Any]
 Key = tuple[str, str]
@@ -216,6 +216,15 @@ class OpenApiTest(WorldTest):
         mine_only = json.loads(self.expect(200, "listNamespaces", mine, prefix="t", after="a", limit=5).body)
         self.assertEqual([each["name"] for each in mine_only["namespaces"]], ["things"])
         self.expect(400, "listNamespaces", mine, limit=1001)
+
+        for ttl in (3600000, "none"):
+            version = self.expect(204, "changeTtl", mine, **one, ttl=ttl).headers["ETag"]
+            now = self.expect(200, "getValue", mine, **one, If_Match=version)
+            self.assertEqual((now.body, "X-Drumlin-Expires" in now.headers), (b"value", ttl != "none"))
+        self.expect(412, "changeTtl", mine, **one, ttl=1, If_Match=first)
+        self.expect(400, "changeTtl", mine, **one)
+        self.expect(403, "changeTtl", other, **one, ttl=1)
+        self.expect(404, "changeTtl", mine, **at, key="none", ttl=1)
 
         self.several(mine, other)
 

@@ -1,0 +1,17 @@
+// Files of a client command that are written once, by any path. Both calls block; errors name the file.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include "base/status.h"
+
+namespace drumlin::host {
+
+// Creates the file (0600) and its directories, durably. It never exists in part. kAlreadyExists.
+Status publish_file(const std::string& path, std::string_view bytes);
+
+// Fewer bytes only at the end of the file. kNotFound.
+Result<std::string> read_file_range(const std::string& path, uint64_t offset, uint64_t size);
+
+}  // namespace drumlin::host

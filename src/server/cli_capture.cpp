@@ -1,0 +1,85 @@
+#include "server/cli_capture.h"
+#include <memory>
+#include "server/admin_consumers.h"
+#include "server/backup_restore.h"
+
+namespace drumlin::server {
+namespace {
+
+constexpr const char* kBackupExamples =
+    "Examples:\n"
+    "  drumlin backup /mnt/backup              everything at first, then the changes\n"
+    "  drumlin backup /mnt/backup --every 60\n"
+    "  AWS_ACCESS_KEY_ID=... AWS_SECRET_ACCESS_KEY=... \\\n"
+    "    drumlin backup s3://backups/drumlin --s3 https://s3.example.com\n";
+
+constexpr const char* kRestoreExamples =
+    "Examples:\n"
+    "  drumlin restore /mnt/backup             the latest cut, into a new cluster\n"
+    "  drumlin restore /mnt/backup --at 2026-12-24T18:30Z --bucket photos=photos-before\n";
+
+void add_place_flags(CLI::App& command, BackupPlace& own, const char* names) {
+  command.add_option("PLACE", own.place, "a directory, or s3://BUCKET/PREFIX")
+      ->required()
+      ->type_name("");
+  add_remote_flags(command, "--s3", "the S3 server that has the backup", own.remote);
+  command.add_option("--bucket", own.buckets, "only this one; can be repeated")
+      ->type_name(names)
+      ->allow_extra_args(false);
+  command.add_option("--kv", own.namespaces, "the same for a namespace of the key-value API")
+      ->type_name(names)
+      ->allow_extra_args(false);
+  command.add_option("--parallel", own.parallel, "partitions at a time; default: 4")
+      ->type_name("N")
+      ->check(CLI::Range(1, 16).description(""));
+}
+
+}  // namespace
+
+CommandAction declare_backup(CLI::App& command) {
+  const auto own = std::make_shared<BackupCommand>();
+  command.footer(kBackupExamples);
+  add_place_flags(command, *own, "NAME");
+  CLI::Option* const every =
+      command.add_option("--every", own->every_seconds, "add cuts until SIGINT or SIGTERM")
+          ->type_name("SECONDS")
+          ->check(CLI::Range(1, 604800).description(""));
+  CLI::Option* const stop =
+      command.add_flag("--stop", own->stop, "the cluster stops keeping changes for this backup")
+          ->excludes(every);
+  command.add_flag("--list", own->list, "print the cuts")->excludes(every, stop);
+  command.add_flag("--verify", own->verify, "read all files and compare their checksums")
+      ->excludes(every, stop);
+  return [own](const Settings& settings) { return run_backup(settings, *own); };
+}
+
+CommandAction declare_restore(CLI::App& command) {
+  const auto own = std::make_shared<RestoreCommand>();
+  command.footer(kRestoreExamples);
+  add_place_flags(command, *own, "NAME[=NEW]");
+  CLI::Option* const cut =
+      command.add_option("--cut", own->cut, "see `drumlin backup --list`; default: the latest")
+          ->type_name("N")
+          ->check(CLI::Range(1, 99999999).description(""));
+  command.add_option("--at", own->at, "any moment between the first cut and the latest")
+      ->type_name("TIME")
+      ->excludes(cut);
+  return [own](const Settings& settings) { return run_restore(settings, *own); };
+}
+
+CommandAction declare_consumers(CLI::App& command) {
+  const CLI::Option* const json = command.add_flag("--json")->description("as the API answers it");
+  return
+      [json](const Settings& settings) { return run_admin_consumers(settings, json->count() > 0); };
+}
+
+CommandAction declare_undelivered(CLI::App& command) {
+  const auto own = std::make_shared<UndeliveredCommand>();
+  command.add_option("BUCKET", own->bucket, "default: all")->type_name("");
+  CLI::Option* const resend = command.add_flag("--resend", own->resend, "send them again");
+  command.add_flag("--discard", own->discard, "delete them")->excludes(resend);
+  command.add_flag("--json", own->json, "a line of JSON for each, with the whole message");
+  return [own](const Settings& settings) { return run_admin_undelivered(settings, *own); };
+}
+
+}  // namespace drumlin::server

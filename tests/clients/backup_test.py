@@ -1,0 +1,211 @@
+"""`drumlin backup` and `drumlin restore` between real clusters."""
+
+import concurrent.futures
+import datetime
+import hashlib
+import json
+import pathlib
+import random
+import subprocess
+import tempfile
+import threading
+import time
+import typing
+import unittest
+
+from with_api import Json, WithApi, call_api, eventually
+from world import BINARY, World
+
+CUSTOMER = {"SSECustomerAlgorithm": "AES256", "SSECustomerKey": b"k" * 32}
+LARGE = random.Random(1).randbytes(2_500_000)
+OTHER_SHAPE = {"cluster.shards": "5", "storage.chunk_bytes": "65536", "storage.kv": "rocksdb"}
+
+
+def plain(answer: Json) -> Json:
+    return {name: value for name, value in answer.items() if name != "ResponseMetadata"}
+
+
+def content(world: World, bucket: str, access: bool = True) -> list[Json]:
+    """All that S3 tells of all versions."""
+    s3 = world.s3()
+    listing = s3.list_object_versions(Bucket=bucket)
+    for version in listing.get("Versions", []):
+        name = {"Bucket": bucket, "Key": version["Key"], "VersionId": version["VersionId"]}
+        got = s3.get_object(**name, ChecksumMode="ENABLED", **(CUSTOMER if "customer" in version["Key"] else {}))
+        version["expires"] = got["ResponseMetadata"]["HTTPHeaders"].get("x-drumlin-expires")
+        version.update(plain(got), Body=hashlib.sha256(got["Body"].read()).hexdigest())
+        version["tags"] = s3.get_object_tagging(**name)["TagSet"]
+        version["acl"] = access and s3.get_object_acl(**name)["Grants"]
+    return listing.get("Versions", []) + listing.get("DeleteMarkers", [])
+
+
+def values(world: World, namespace: str) -> dict[str, str]:
+    lines = call_api(world, "GET", f"/v1/kv/{namespace}?values=true&format=jsonl")[1].splitlines()
+    return {each["key"]: each["value"] for each in map(json.loads, lines[:-1])}
+
+
+class Backups(WithApi):
+    NODES = 3
+    SETTINGS = {"limits.least_part_bytes": "0", "timers.leftovers_ms": "200", "changes.backup_bytes": "12000000"}
+
+    def setUp(self) -> None:
+        super().setUp()
+        self.place = self.enterContext(tempfile.TemporaryDirectory()) + "/my backup"
+
+    def drumlin(self, command: str, *flags: str, world: World | None = None, code: int = 0) -> str:
+        done = subprocess.run([BINARY, command, self.place, *flags, "--config", (world or self.world).nodes[0].config],
+                              capture_output=True, text=True, timeout=180, env=self.world.environment(), check=False)
+        self.assertEqual(done.returncode, code, done.stderr)
+        return done.stdout + done.stderr
+
+    def put(self, key: str, body: bytes = b"body", **more: typing.Any) -> str:
+        return self.alice.put_object(**{"Bucket": self.name, "Key": key, "Body": body, **more}).get("VersionId", "null")
+
+    def versioning(self, status: str) -> None:
+        self.alice.put_bucket_versioning(Bucket=self.name, VersioningConfiguration={"Status": status})
+
+    def write_all_kinds(self, prefix: str) -> None:
+        self.put(prefix + "../ü &", Metadata={"a": "b"}, Tagging="t=1", ContentType="text/x", ACL="public-read")
+        self.put(prefix + "empty", b"")
+        for body in (b"small secret", LARGE):
+            self.put(f"{prefix}plain{len(body)}", body)
+            self.put(f"{prefix}sealed{len(body)}", body, ServerSideEncryption="AES256")
+            self.put(f"{prefix}customer{len(body)}", body, **CUSTOMER)
+        upload = {"Bucket": self.name, "Key": prefix + "parts"}
+        upload["UploadId"] = self.alice.create_multipart_upload(**upload, ServerSideEncryption="AES256")["UploadId"]
+        parts = [{"PartNumber": number, "ETag": self.alice.upload_part(**upload, PartNumber=number, Body=body)["ETag"]}
+                 for number, body in ((1, LARGE), (4, b"tail"), (5, b""))]
+        self.alice.complete_multipart_upload(**upload, MultipartUpload={"Parts": parts})
+        self.api(200, "POST", "/v1/batch", json.dumps({"operations": [
+            {"bucket": self.name, "key": prefix + "ttl", "value": "x", "ttl": 3600000}]}).encode())
+
+    def test_a_cluster_of_another_shape_equals_the_cut(self) -> None:
+        locked = self.name + "-locked"
+        self.alice.create_bucket(Bucket=locked, ObjectLockEnabledForBucket=True)
+        self.put("free", Bucket=locked)
+        self.alice.put_object_lock_configuration(Bucket=locked, ObjectLockConfiguration={
+            "ObjectLockEnabled": "Enabled", "Rule": {"DefaultRetention": {"Mode": "COMPLIANCE", "Days": 1}}})
+        held = self.put("held", Bucket=locked, ObjectLockLegalHoldStatus="ON")
+        self.put("k", b"null")
+        self.versioning("Enabled")
+        ids = [self.put("k", bytes([number])) for number in range(40)]
+        self.write_all_kinds("scanned/")
+        self.drumlin("backup")
+        self.write_all_kinds("logged/")
+        self.alice.delete_object(Bucket=self.name, Key="k", VersionId=ids[-1])
+        self.alice.delete_object(Bucket=self.name, Key="k")
+        for version in (ids[0], "null"):
+            self.alice.put_object_tagging(Bucket=self.name, Key="k", VersionId=version,
+                                          Tagging={"TagSet": [{"Key": "old", "Value": "yes"}]})
+        self.versioning("Suspended")
+        self.alice.delete_object(Bucket=self.name, Key="scanned/empty")
+        self.versioning("Enabled")
+        self.api(204, "PUT", "/v1/indexes/a", bucket=self.name, field="meta:a")
+        self.admin("groups", "create", "staff")
+        self.assertRegex(self.drumlin("backup"), "cut 2 .* 0 copied in full")
+        saved = {bucket: content(self.world, bucket) for bucket in (self.name, locked)}
+        self.put("after the cut")
+        self.assertIn("all checksums match", self.drumlin("backup", "--verify"))
+        with World(1, OTHER_SHAPE) as new:
+            self.drumlin("restore", world=new)
+            self.assertEqual({bucket: content(new, bucket) for bucket in saved}, saved)
+            for path in ("/v1/users", "/v1/groups", "/v1/policies"):
+                self.assertEqual(call_api(new, "GET", path), call_api(self.world, "GET", path))
+            eventually(lambda: b"logged/" in call_api(new, "GET", f"/v1/search?bucket={self.name}&where=a=b",
+                                                      key=self.keys["alice"])[1])
+            self.assert_error("AccessDenied", 403, new.s3().delete_object, Bucket=locked, Key="held", VersionId=held)
+            later = [new.s3().put_object(Bucket=self.name, Key="k", Body=b"")["VersionId"] for _ in range(2)]
+            self.assertIn("was restored before", self.drumlin("restore", world=new))
+            listed = new.s3().list_object_versions(Bucket=self.name, Prefix="k")["Versions"]
+            self.assertEqual([each["VersionId"] for each in reversed(listed)], ["null", *ids[:-1], *later])
+        with World(1) as foreign:
+            foreign.s3().create_bucket(Bucket="own")
+            foreign.s3().put_object(Bucket="own", Key="k", Body=b"x", ServerSideEncryption="AES256")
+            self.assertIn("encryption keys", self.drumlin("restore", "--bucket", self.name, world=foreign, code=1))
+        self.drumlin("backup", "--stop")
+        self.assertNotIn(self.name, self.admin("consumers"))
+
+    def test_a_moment_is_right_to_the_change(self) -> None:
+        self.root.create_bucket(Bucket=self.name + "-backups")
+        self.place, remote = f"s3://{self.name}-backups/a b", ("--s3", self.world.nodes[1].s3)
+        self.drumlin("backup", "--bucket", self.name, *remote)
+        moments = []
+        for body in (b"one", LARGE, b"three", None):
+            self.put("k", body) if body else self.alice.delete_object(Bucket=self.name, Key="k")
+            moments.append((datetime.datetime.now().astimezone().isoformat(), content(self.world, self.name, False)))
+            time.sleep(0.01)  # a moment is a millisecond long
+        self.drumlin("backup", *remote)
+        for number, (at, then) in enumerate(moments):
+            self.drumlin("restore", "--at", at, "--bucket", f"{self.name}={self.name}-{number}", *remote)
+            self.assertEqual(content(self.world, f"{self.name}-{number}", False), then)
+        self.assertIn("the backup covers", self.drumlin("restore", "--at", "2001-01-01T00:00Z", *remote, code=1))
+
+    def test_cuts_under_load_are_states_that_the_cluster_had(self) -> None:
+        self.api(201, "PUT", "/v1/kv/" + self.name)
+        done = threading.Event()
+
+        def write(writer: int) -> None:
+            for step in range(100_000):
+                keys = [f"{writer}/step/{step}"] + [f"{writer}/last/{copy}" for copy in range(writer)]
+                self.api(200, "POST", "/v1/transactions", json.dumps({
+                    "namespace": self.name, "writes": [{"key": key, "value": str(step)} for key in keys]}).encode())
+                if done.is_set():
+                    return
+
+        with concurrent.futures.ThreadPoolExecutor(4) as pool:
+            writers = [pool.submit(write, writer) for writer in range(4)]
+            try:
+                eventually(lambda: all(f"{writer}/step/5" in values(self.world, self.name) for writer in range(4)))
+                for _ in range(4):
+                    self.drumlin("backup", "--kv", self.name)
+            finally:
+                done.set()
+            for each in writers:
+                each.result()
+        for cut in range(1, 5):
+            self.drumlin("restore", "--cut", str(cut), "--kv", f"{self.name}={self.name}-{cut}")
+            found, expected = values(self.world, f"{self.name}-{cut}"), {}
+            for writer in range(4):
+                steps = max(6, sum(key.startswith(f"{writer}/step/") for key in found))
+                expected.update({f"{writer}/step/{step}": str(step) for step in range(steps)})
+                expected.update({f"{writer}/last/{copy}": str(steps - 1) for copy in range(writer)})
+            self.assertEqual(found, expected)
+
+    def test_a_backup_that_has_fallen_behind_copies_everything_again(self) -> None:
+        self.drumlin("backup", "--bucket", self.name)
+        for _ in range(20):
+            for number in range(7):
+                self.put("k", LARGE[number:])
+            between = datetime.datetime.now().astimezone().isoformat()
+            time.sleep(0.5)  # for the leader to release the bodies
+            if "changes.backup_bytes" in self.drumlin("backup"):
+                break
+        only = ("--bucket", f"{self.name}={self.name}-copy")
+        self.assertIn("lacks the changes", self.drumlin("restore", "--at", between, *only, code=1))
+        self.drumlin("restore", *only)
+        self.assertEqual(content(self.world, self.name + "-copy"), content(self.world, self.name))
+
+    def test_damage_and_mistakes_are_named(self) -> None:
+        self.assertIn("there is no backup", self.drumlin("restore", code=1))
+        self.assertIn('no bucket "nothing"', self.drumlin("backup", "--bucket", "nothing", code=1))
+        self.put("k", b"the only body")
+        self.drumlin("backup", "--bucket", self.name)
+        self.put("k", b"newer")
+        self.assertIn("exists and is in use", self.drumlin("restore", code=1))
+        self.assertEqual(self.read(self.alice, "k"), b"newer")
+        self.assertIn("with its zone", self.drumlin("restore", "--at", "yesterday", code=1))
+        self.assertIn("no valid name", self.drumlin("restore", "--bucket", self.name + "=A", code=1))
+        only = ("--bucket", f"{self.name}={self.name}-copy")
+        pack = next(pathlib.Path(self.place, "packs").iterdir())
+        good = pack.read_bytes()
+        for bad in (good.replace(b"only body", b"ONLY body"), good[:5]):
+            pack.write_bytes(bad)
+            self.assertIn(pack.name, self.drumlin("backup", "--verify", code=1))
+            self.assertIn("is damaged", self.drumlin("restore", *only, code=1))
+        pack.write_bytes(good)
+        self.drumlin("restore", *only)
+        self.assertEqual(self.alice.get_object(Bucket=self.name + "-copy", Key="k")["Body"].read(), b"the only body")
+
+
+if __name__ == "__main__":
+    unittest.main()
