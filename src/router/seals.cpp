@@ -10,6 +10,8 @@ namespace drumlin::router {
 namespace {
 
 constexpr std::string_view kOwnKey = "cluster";  // its name in seals, and of the object that has it
+// Seal::wrapper if the key server has wrapped the data key. No name in a ring has a blank.
+constexpr std::string_view kByServer = "on the key server";
 
 store::Call as_root(auth::Action action, Instant deadline) {
   return {deadline, {auth::Principal::root(), action}};
@@ -82,6 +84,22 @@ Result<std::string> Seals::wrapping_key(const seal::Seal& seal,
   return key.ok() ? std::move(key) : Result<std::string>(lost(key.status()));
 }
 
+Result<Seals::Sealing> Seals::begin_on_server(seal::Seal seal, Instant deadline) {
+  if (seal.name.empty()) seal.name = server_->default_key();
+  DRUMLIN_ASSIGN(seal::KeyServer::DataKey key, server_->generate(seal.name, deadline));
+  seal.wrapper = kByServer;
+  seal.wrapped = std::move(key.wrapped);
+  return Sealing{std::move(key.plain), encode(seal)};
+}
+
+Result<std::string> Seals::open_on_server(const seal::Seal& seal, Instant deadline) {
+  if (server_ != nullptr) return server_->unwrap(seal.name, seal.wrapped, deadline);
+  return Status(
+      Code::kFailedPrecondition,
+      "the key \"" + seal.name +
+          "\" of this object is on a key server: set encryption.transit_url on all nodes");
+}
+
 Result<Seals::Sealing> Seals::begin(const shard::BucketRecord& bucket, const seal::Wish& wish,
                                     Instant deadline) {
   const seal::Wish wanted = wish.kind ? wish : usual_wish(bucket, encrypts_);
@@ -91,6 +109,9 @@ Result<Seals::Sealing> Seals::begin(const shard::BucketRecord& bucket, const sea
   seal.name = wanted.name;
   seal.context = wanted.context;
   seal.has_bucket_key = wanted.has_bucket_key;
+  if (seal.kind == seal::Kind::kNamed && server_ != nullptr) {
+    return begin_on_server(std::move(seal), deadline);
+  }
   if (seal.kind == seal::Kind::kCustomer) {
     seal.wrapper = seal::key_digest(wanted.customer_key);
   } else {
@@ -125,6 +146,7 @@ Status Seals::seal(const shard::BucketRecord& bucket, const seal::Wish& wish, st
 
 Result<std::string> Seals::open(const seal::Seal& seal, std::string_view customer_key,
                                 Instant deadline) {
+  if (seal.wrapper == kByServer) return open_on_server(seal, deadline);
   const bool by_customer = seal.kind == seal::Kind::kCustomer;
   if (by_customer &&
       (customer_key.size() != kAeadKeyBytes || seal::key_digest(customer_key) != seal.wrapper)) {

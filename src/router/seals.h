@@ -3,6 +3,9 @@
 // The key ring comes from the node's configuration. Without one the cluster makes a key of its own when
 // the first object is to be encrypted, and keeps it in the bucket "~.keys", which no API can name. Such
 // a key protects the disks that do not hold that bucket, and lets clients that ask for encryption work.
+//
+// With a key server, that wraps the data keys of new SSE-KMS objects. The seal of each object says what
+// wrapped its key, so objects from before stay readable.
 #pragma once
 
 #include <string>
@@ -10,6 +13,7 @@
 
 #include "base/blob.h"
 #include "runtime/runtime.h"
+#include "seal/key_server.h"
 #include "seal/ring.h"
 #include "seal/seal.h"
 #include "store/store.h"
@@ -21,16 +25,22 @@ inline constexpr std::string_view kKeysBucket = "~.keys";
 
 class Seals {
  public:
-  // `encrypts`: what objects are when neither they nor their bucket say anything. References outlive it.
-  Seals(Runtime& runtime, store::Store& store, seal::Ring ring, bool encrypts)
-      : runtime_(runtime), store_(store), ring_(std::move(ring)), encrypts_(encrypts) {}
+  // `encrypts`: what objects are when neither they nor their bucket say anything. `server` may be null.
+  // It and the references outlive this object.
+  Seals(Runtime& runtime, store::Store& store, seal::Ring ring, seal::KeyServer* server,
+        bool encrypts)
+      : runtime_(runtime),
+        store_(store),
+        ring_(std::move(ring)),
+        server_(server),
+        encrypts_(encrypts) {}
 
   // A new object, or one that has begun.
   struct Sealing {
     std::string data_key;  // empty: the object is not encrypted
     std::string seal;      // shard::ObjectAttributes::seal
   };
-  // All yield. kUnavailable; kFailedPrecondition: the ring lacks the key.
+  // All yield. kUnavailable; kFailedPrecondition: the ring or the key server lacks the key.
   Result<Sealing> begin(const shard::BucketRecord& bucket, const seal::Wish& wish,
                         Instant deadline);
   // For another part of the object. kPermissionDenied: the client's key is another one.
@@ -43,12 +53,15 @@ class Seals {
 
  private:
   Status load(Instant deadline);
+  Result<Sealing> begin_on_server(seal::Seal seal, Instant deadline);
+  Result<std::string> open_on_server(const seal::Seal& seal, Instant deadline);
   Result<std::string> wrapping_key(const seal::Seal& seal, std::string_view customer_key) const;
   std::string random(size_t bytes);
 
   Runtime& runtime_;
   store::Store& store_;
   seal::Ring ring_;  // in the end with the cluster's own key
+  seal::KeyServer* const server_;
   const bool encrypts_;
   bool loaded_ = false;
 };

@@ -1,0 +1,5 @@
+drumlin_room(
+  NAME transit
+  SOURCES client.cpp
+  DEPS base runtime observe http tls seal
+  LIBS fmt::fmt Boost::json)

@@ -1,0 +1,37 @@
+// A seal::KeyServer that uses the transit secrets engine of Vault or OpenBao.
+// https://developer.hashicorp.com/vault/api-docs/secret/transit
+//
+// New data keys come from `datakey/plaintext/KEY`, which, unlike `encrypt`, never creates a key from a
+// misspelled name. `decrypt/KEY` unwraps them. No key is cached, so a key that is deleted or denied on
+// the server stops working at once.
+//
+// The token is read from its file again when the server denies a request, so an agent can replace it.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "base/status.h"
+#include "observe/log.h"
+#include "runtime/runtime.h"
+#include "seal/key_server.h"
+
+namespace drumlin::transit {
+
+// The settings encryption.transit_*.
+struct Options {
+  std::string url;  // of the engine: "https://HOST:8200/v1/transit"
+  std::string token_file;
+  std::string ca_file;  // for https
+  std::string default_key;
+  // May block: it is called in offload jobs.
+  std::function<Result<std::string>(const std::string& path)> read_file;
+};
+
+// Checks the options and reads the files; errors name the setting. Does not contact the server, so a
+// node starts while that is down. Yields. References must outlive the result.
+Result<std::unique_ptr<seal::KeyServer>> open_client(Runtime& runtime, observe::Log& log,
+                                                     Options options);
+
+}  // namespace drumlin::transit

@@ -1,0 +1,202 @@
+"""SSE-KMS with a key server, against a mock of the transit engine on loopback.
+
+https://developer.hashicorp.com/vault/api-docs/secret/transit
+"""
+
+import base64
+import http.server
+import json
+import os
+import pathlib
+import shutil
+import ssl
+import subprocess
+import tempfile
+import threading
+import typing
+import unittest
+
+import botocore.exceptions
+from with_users import WithUsers
+from world import BINARY, cluster
+
+
+class Transit(http.server.ThreadingHTTPServer):
+    def __init__(self) -> None:
+        super().__init__(("127.0.0.1", 0), Handler)
+        self.token = "first"
+        self.keys: dict[str, dict[str, str]] = {}  # by name: the plaintext of each ciphertext
+        self.paths: list[str] = []
+        self.forced: tuple[int, object] | None = None  # the answer to all requests; status 0: none
+        self.closes = False  # each connection after its answer, without saying so
+
+    def answer(self, path: str, token: str, body: dict[str, str]) -> tuple[int, object]:
+        self.paths.append(path)
+        operation, _, name = path.removeprefix("/v1/transit/").rpartition("/")
+        if self.forced:
+            return self.forced
+        if token != self.token:
+            return 403, {"errors": ["permission denied"]}
+        if name not in self.keys:
+            return 400, {"errors": ["encryption key not found"]}
+        if operation == "datakey/plaintext":
+            wrapped = "vault:v1:" + os.urandom(30).hex()
+            self.keys[name][wrapped] = base64.b64encode(os.urandom(32)).decode()
+            return 200, {"data": {"plaintext": self.keys[name][wrapped], "ciphertext": wrapped}}
+        if operation == "decrypt" and body["ciphertext"] in self.keys[name]:
+            return 200, {"data": {"plaintext": self.keys[name][body["ciphertext"]]}}
+        return 400, {"errors": ["cipher: message authentication failed"]}
+
+
+class Handler(http.server.BaseHTTPRequestHandler):
+    protocol_version = "HTTP/1.1"
+    disable_nagle_algorithm = True
+    server: Transit
+
+    def do_POST(self) -> None:
+        request = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
+        status, document = self.server.answer(self.path, self.headers["X-Vault-Token"], request)
+        self.close_connection = status == 0 or self.server.closes
+        if status != 0:
+            body = json.dumps(document).encode()
+            self.send_response_only(status)
+            self.send_header("Content-Length", str(len(body)))
+            self.end_headers()
+            self.wfile.write(body)
+
+
+class KeyServerOverTls(WithUsers):
+    NODES = 3
+    transit: Transit
+    folder: pathlib.Path
+
+    @classmethod
+    def setUpClass(cls) -> None:
+        cls.folder = pathlib.Path(tempfile.mkdtemp(prefix="drumlin-transit-"))
+        cls.addClassCleanup(shutil.rmtree, cls.folder)
+        certificate, key = cluster.load_or_make_certificate(cls.folder)
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        context.load_cert_chain(certificate, key)
+        cls.transit = Transit()
+        cls.transit.socket = context.wrap_socket(cls.transit.socket, server_side=True)
+        threading.Thread(target=cls.transit.serve_forever, daemon=True).start()
+        cls.addClassCleanup(cls.transit.server_close)
+        cls.addClassCleanup(cls.transit.shutdown)
+        (cls.folder / "token").write_text("first\n")
+        cls.SETTINGS = {"encryption.transit_url": f"https://127.0.0.1:{cls.transit.server_port}/v1/transit",
+                        "encryption.transit_token_file": str(cls.folder / "token"),
+                        "encryption.transit_ca_file": certificate}
+        super().setUpClass()
+
+    def setUp(self) -> None:
+        super().setUp()
+        self.transit.keys = {"drumlin": {}, "sales": {}}
+        self.transit.paths, self.transit.forced, self.transit.closes = [], None, False
+        self.once = self.client("alice", tries=1)
+
+    def put(self, key: str, body: bytes = b"text", key_id: str = "sales") -> None:
+        self.once.put_object(Bucket=self.name, Key=key, Body=body, ServerSideEncryption="aws:kms", SSEKMSKeyId=key_id)
+
+    def fails(self, pattern: str) -> typing.ContextManager[object]:
+        return self.assertRaisesRegex(botocore.exceptions.ClientError, pattern)
+
+    def test_each_object_has_a_data_key_and_any_node_reads_it(self) -> None:
+        for size in (0, 100, (3 << 20) + 5):
+            body = os.urandom(size)
+            self.put("a", body)
+            self.assertEqual(self.read(self.client("alice", node=1), "a"), body)
+        self.assertEqual(len(self.transit.keys["sales"]), 3)
+
+    def test_an_upload_without_a_key_id_uses_the_default_key(self) -> None:
+        at = {"Bucket": self.name, "Key": "a"}
+        upload = self.alice.create_multipart_upload(**at, ServerSideEncryption="aws:kms")["UploadId"]
+        etag = self.client("alice", node=2).upload_part(**at, UploadId=upload, PartNumber=1, Body=b"part")["ETag"]
+        self.alice.complete_multipart_upload(**at, UploadId=upload,
+                                             MultipartUpload={"Parts": [{"PartNumber": 1, "ETag": etag}]})
+        answer = self.alice.get_object(**at)
+        self.assertEqual((answer["Body"].read(), answer["SSEKMSKeyId"]), (b"part", "drumlin"))
+
+    def test_a_lost_key_is_named(self) -> None:
+        self.put("a")
+        lost = self.transit.keys.pop("sales")
+        with self.fails('KMS.NotFoundException.*no key "sales"'):
+            self.read(self.once, "a")
+        for size in (1, 2 << 20):
+            with self.fails('KMS.NotFoundException.*no key "sales"'):
+                self.put("a", bytes(size))
+        self.transit.keys["sales"] = lost
+        self.assertEqual(self.read(self.once, "a"), b"text")
+
+    def test_a_failing_server_affects_only_the_bytes_of_its_objects(self) -> None:
+        self.put("a")
+        for status, document, told in ((0, None, "cannot be reached"), (503, {"errors": ["sealed"]}, "unsealed"),
+                                       (200, "a web page", "no data key"),
+                                       (200, {"data": {"plaintext": "AAAA", "ciphertext": "x"}}, "no data key")):
+            self.transit.forced = (status, document)
+            with self.fails(f"ServiceUnavailable.*the key server .*{told}"):
+                self.read(self.once, "a")
+            with self.fails(f"ServiceUnavailable.*the key server .*{told}"):
+                self.put("a", b"other")
+        self.assertEqual(self.alice.head_object(Bucket=self.name, Key="a")["ContentLength"], 4)
+        self.alice.put_object(Bucket=self.name, Key="b", Body=b"b", ServerSideEncryption="AES256")
+        self.assertEqual(self.read(self.alice, "b"), b"b")
+
+    def test_a_closed_connection_is_replaced(self) -> None:
+        self.transit.closes = True
+        self.put("a")
+        self.assertEqual(self.read(self.once, "a"), b"text")
+
+    def test_a_new_token_needs_no_restart(self) -> None:
+        self.put("a")
+        self.transit.token = "second"
+        with self.fails("denies.*encryption.transit_token_file"):
+            self.read(self.once, "a")
+        (self.folder / "token").write_text("second")
+        self.assertEqual(self.read(self.once, "a"), b"text")
+
+    def test_key_ids_that_are_no_names_do_not_reach_the_server(self) -> None:
+        for key_id in ("..", "a/b", "a?b", "a%2Fb", "a" * 257):
+            with self.fails("InvalidArgument.*key ids"):
+                self.put("a", key_id=key_id)
+        self.assertEqual(self.transit.paths, [])
+
+    def test_a_default_with_a_wrong_key_can_be_removed_through_another_node(self) -> None:
+        rule = {"ApplyServerSideEncryptionByDefault": {"SSEAlgorithm": "aws:kms", "KMSMasterKeyID": "typo"}}
+        self.alice.put_bucket_encryption(Bucket=self.name, ServerSideEncryptionConfiguration={"Rules": [rule]})
+        with self.fails('no key "typo"'):
+            self.once.put_object(Bucket=self.name, Key="a")
+        self.client("alice", node=1).delete_bucket_encryption(Bucket=self.name)
+        self.assertNotIn("ServerSideEncryption", self.once.put_object(Bucket=self.name, Key="a"))
+
+    def test_objects_from_before_the_server_stay_readable(self) -> None:
+        self.put("new")
+        config = pathlib.Path(self.world.nodes[0].config)
+        whole = config.read_text()
+        try:
+            self.restart_with("".join(line for line in whole.splitlines(True) if "transit_" not in line))
+            self.put("old")
+            with self.fails("KMS.NotFoundException.*set encryption.transit_url"):
+                self.read(self.once, "new")
+        finally:
+            self.restart_with(whole)
+        self.assertEqual((self.read(self.alice, "old"), self.read(self.alice, "new")), (b"text", b"text"))
+
+    def restart_with(self, config: str) -> None:
+        self.world.cluster.stop()
+        pathlib.Path(self.world.nodes[0].config).write_text(config)
+        self.world.cluster.start()
+
+    def test_a_wrong_setting_is_named_at_the_start(self) -> None:
+        for name, value in (("url", "127.0.0.1:8200"), ("url", "https://127.0.0.1:8200"), ("url", ""),
+                            ("token_file", ""), ("token_file", self.folder / "missing"),
+                            ("token_file", self.folder / "tls.pem"), ("ca_file", ""),
+                            ("ca_file", self.folder / "token"), ("key", "a/b")):
+            done = subprocess.run([BINARY, "server", "--config", self.world.nodes[0].config, "--data",
+                                   self.folder / "data", "--set", f"encryption.transit_{name}={value}"],
+                                  capture_output=True, text=True, timeout=60, check=False)
+            self.assertNotEqual(done.returncode, 0)
+            self.assertIn(f"encryption.transit_{name}", done.stderr)
+
+
+if __name__ == "__main__":
+    unittest.main()
