@@ -14,7 +14,7 @@ enable_testing()
 # Bottom to top; a room may only depend on rooms listed before it.
 set(DRUMLIN_ROOMS
   base runtime observe raft wal kv bodies rpc txn shard auth seal lifecycle feed store replica placement router
-  http tls notify s3 api node host server)
+  http tls transit notify s3 api node host server)
 foreach(room IN LISTS DRUMLIN_ROOMS)
   if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/src/${room}/CMakeLists.txt)
     add_subdirectory(src/${room})

@@ -284,6 +284,9 @@ Status Config::validate() {
     return bad("storage.compression works with storage.kv = \"segment\" only");
   }
   DRUMLIN_TRY(validate_sizes(*this));
+  if (transit_url.empty() && !transit_token_file.empty()) {
+    return bad("encryption.transit_token_file needs encryption.transit_url");
+  }
   if (lifecycle_day < 100ms) return bad("lifecycle.day_ms must be at least 100");
   if (changes_kept < 1s) return bad("changes.keep_ms must be at least 1000");
   observe::Level level;

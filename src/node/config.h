@@ -148,6 +148,11 @@ struct Config {
   uint64_t reserve_bytes = 0;
   // Path of the key ring on this machine (seal/ring.h); empty: the cluster keeps a key of its own.
   std::string key_file;
+  // The key server for SSE-KMS (transit/client.h); without a URL there is none.
+  std::string transit_url;
+  std::string transit_token_file;
+  std::string transit_ca_file;
+  std::string transit_key = "drumlin";
   bool encrypts = false;         // objects whose bucket has no default of its own
   Duration lifecycle_day = 24h;  // how long a day of lifecycle rules is
   // Of changes that clients follow (shard/feed.h): how long they are kept, and how many bytes of them in

@@ -7,6 +7,7 @@
 
 #include "node/parts.h"
 #include "node/readiness.h"
+#include "transit/client.h"
 
 namespace drumlin::node {
 namespace {
@@ -108,10 +109,19 @@ Status Node::Parts::read_ring() {
   return {};
 }
 
+Status Node::Parts::open_key_server() {
+  if (config.transit_url.empty()) return {};
+  transit::Options options{config.transit_url, config.transit_token_file, config.transit_ca_file,
+                           config.transit_key, hooks.read_file};
+  DRUMLIN_ASSIGN(key_server, transit::open_client(runtime, log, std::move(options)));
+  return {};
+}
+
 // Runs before anything on the disk is changed, so that a port in use or a bad certificate does not
 // raise the boot counter.
 Status Node::Parts::bind(Cancellation& stop) {
   DRUMLIN_TRY(read_ring());
+  DRUMLIN_TRY(open_key_server());
   if (!config.tls_certificate.empty()) {
     tls = std::make_unique<TlsIdentity>(runtime, observer, config, hooks.read_file);
     DRUMLIN_TRY(tls->load());
@@ -374,7 +384,7 @@ Status Node::Parts::open_disk(Cancellation& stop) {
       router::Settings{config.limits.buckets_per_user, config.limits.remembered_buckets,
                        config.chunk_bytes, config.limits.body_bytes_in_flight,
                        config.limits.user_body_bytes(), ring, config.encrypts, config.lifecycle_day,
-                       config.changes_kept});
+                       config.changes_kept, key_server.get()});
   return {};
 }
 

@@ -23,6 +23,7 @@
 #include "rpc/peer.h"
 #include "rpc/server.h"
 #include "s3/handler.h"
+#include "seal/key_server.h"
 #include "seal/ring.h"
 #include "wal/hardstate.h"
 #include "wal/superblock.h"
@@ -37,6 +38,7 @@ struct Node::Parts {
   Status run(Cancellation& stop);
   Status bind(Cancellation& stop);
   Status read_ring();
+  Status open_key_server();
   Status bind_to(const std::string& address);
   Status open_disk(Cancellation& stop);
   bool alone() const { return config.replication() < 2; }  // no other node has the data in our kv
@@ -105,7 +107,8 @@ struct Node::Parts {
   std::unique_ptr<Agreement> agreement;
   std::unique_ptr<Questions> questions;
   std::unique_ptr<rpc::Server> peer_server;
-  seal::Ring ring;  // of the configuration
+  seal::Ring ring;                              // of the configuration
+  std::unique_ptr<seal::KeyServer> key_server;  // null: none is configured
   std::unique_ptr<router::Router> router;
   std::unique_ptr<s3::S3Handler> s3;
   std::unique_ptr<Gauges> gauges;

@@ -5,6 +5,7 @@
 #include <cstdint>
 
 #include "base/time.h"
+#include "seal/key_server.h"
 #include "seal/ring.h"
 
 namespace drumlin::router {
@@ -21,6 +22,8 @@ struct Settings {
   bool encrypts = false;         // objects whose bucket does not say anything else
   Duration lifecycle_day = 24h;  // how long a day of lifecycle rules is
   Duration feed_age = 24h;       // how long clients that follow a bucket may stay away
+  // For SSE-KMS; must outlive the router. Null: the ring is used.
+  seal::KeyServer* key_server = nullptr;
 };
 
 }  // namespace drumlin::router

@@ -3,6 +3,7 @@
 #include <array>
 
 #include "s3/xml.h"
+#include "seal/key_server.h"
 
 namespace drumlin::s3 {
 namespace {
@@ -254,6 +255,7 @@ Error meaning_of(const Status& status) {
 Error from_store(const Status& status) {
   Error error = meaning_of(status);
   error.why = status.message();
+  if (seal::is_key_server_error(status)) error.message = status.message();
   return error;
 }
 

@@ -219,6 +219,10 @@ std::vector<Setting> settings_of(Settings& s) {
   out.push_back(milliseconds("limits.stop_timeout_ms", c.limits.stop_timeout));
   add_timers(c, out);
   out.push_back(text("encryption.key_file", c.key_file));
+  out.push_back(text("encryption.transit_url", c.transit_url));
+  out.push_back(text("encryption.transit_token_file", c.transit_token_file));
+  out.push_back(text("encryption.transit_ca_file", c.transit_ca_file));
+  out.push_back(text("encryption.transit_key", c.transit_key));
   out.push_back(yes_or_no("encryption.by_default", c.encrypts));
   out.push_back(milliseconds("lifecycle.day_ms", c.lifecycle_day));
   out.push_back(milliseconds("changes.keep_ms", c.changes_kept));

@@ -242,6 +242,14 @@ constexpr SettingHelp kHelp[] = {
      "each, with a name and the output of `openssl rand -base64 32`. The first is for new objects, "
      "the others must stay for older ones. The same on all nodes. Empty: the cluster makes a key, "
      "and keeps it with its catalogue."},
+    {"encryption.transit_url",
+     "Address of the transit engine of a [key server](S3.md#key-server) for SSE-KMS, such as "
+     "`https://HOST:8200/v1/transit`. Set it on all nodes. Empty: SSE-KMS uses the key ring."},
+    {"encryption.transit_token_file",
+     "Path of a file with the token for that server. Read again when the server denies a request."},
+    {"encryption.transit_ca_file",
+     "Path of a PEM file with the issuer of that server's certificate. Required for https."},
+    {"encryption.transit_key", "The key on that server for SSE-KMS objects without a key id."},
     {"encryption.by_default", "Encrypt the objects of buckets that have no default of their own."},
     {"lifecycle.day_ms",
      "Length of a day of [lifecycle rules](S3.md#lifecycle-rules). Shorter ones are for tests. The "

@@ -13,6 +13,7 @@ endfunction()
 foreach(name IN ITEMS boto3 awscli bad_input conditional startup names failover run admin users bench tls limits log damage engines full disks large java minio_js s3fs signing replace monitoring odd_node openapi kv transactions rename versions object_lock post_form policy acl encryption lifecycle outsiders cors virtual_host website user_policies access_log browser go changes ttl)
   clients_test(${name} ${name})
 endforeach()
+clients_test(transit transit)
 # What these need may not be there: /dev/fuse, packages of Java, Chromium, Go.
 set_tests_properties(clients_s3fs clients_java clients_browser clients_go PROPERTIES SKIP_RETURN_CODE 77)
 # The same over TLS.
