@@ -170,10 +170,9 @@ class KeyServerOverTls(WithUsers):
 
     def test_objects_from_before_the_server_stay_readable(self) -> None:
         self.put("new")
-        config = pathlib.Path(self.world.nodes[0].config)
-        whole = config.read_text()
+        whole = self.world.cluster.settings
         try:
-            self.restart_with("".join(line for line in whole.splitlines(True) if "transit_" not in line))
+            self.restart_with({name: value for name, value in whole.items() if "transit_" not in name})
             self.put("old")
             with self.fails("KMS.NotFoundException.*set encryption.transit_url"):
                 self.read(self.once, "new")
@@ -181,9 +180,9 @@ class KeyServerOverTls(WithUsers):
             self.restart_with(whole)
         self.assertEqual((self.read(self.alice, "old"), self.read(self.alice, "new")), (b"text", b"text"))
 
-    def restart_with(self, config: str) -> None:
+    def restart_with(self, settings: dict[str, str]) -> None:
         self.world.cluster.stop()
-        pathlib.Path(self.world.nodes[0].config).write_text(config)
+        self.world.cluster.settings = settings
         self.world.cluster.start()
 
     def test_a_wrong_setting_is_named_at_the_start(self) -> None:
