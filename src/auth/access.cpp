@@ -169,13 +169,18 @@ Result<bool> by_policy(const Principal& who, Action action, const Resource& on,
   }
   if (on.key.empty() && is_object_action(action.name())) return true;
   const BucketPolicy& policy = *on.rules->policy;
+  using enum PolicyDecision::Effect;
+  // Writes are judged without their object, so its tags are required only if they can matter.
+  const bool needs_grant = !who.is_root() && (!owns || on.rules->ownership == Ownership::kWriter);
+  const auto by_tags = [&](PolicyDecision::Effect effect) {
+    return about_object && policy.asks_about(PolicyKey::kExistingObjectTag, action.name(), effect);
+  };
   Told told;
-  DRUMLIN_TRY(told.read(on, in, about_object && policy.asks_about(PolicyKey::kExistingObjectTag),
+  DRUMLIN_TRY(told.read(on, in, by_tags(kDeny) || (needs_grant && by_tags(kAllow)),
                         policy.asks_about(PolicyKey::kResourceAccount)));
   // An operation on an object may also need an action on the bucket.
   const std::string_view key = is_object_action(action.name()) ? on.key : std::string_view();
   const PolicyDecision decision = policy.evaluate(action.name(), key, *told.context);
-  using enum PolicyDecision::Effect;
   if (decision.effect == kDeny && !(who.is_root() && is_about_policies(action))) {
     return denied(who, action, on, "of the bucket's policy, " + policy.explain(decision));
   }

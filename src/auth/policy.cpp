@@ -152,6 +152,17 @@ bool BucketPolicy::asks_about(PolicyKey key) const {
   return ask_about(*statements_, key);
 }
 
+bool BucketPolicy::asks_about(PolicyKey key, std::string_view action,
+                              PolicyDecision::Effect effect) const {
+  const size_t number = policy_action(action);
+  const bool allows = effect == PolicyDecision::Effect::kAllow;
+  return std::any_of(statements_->begin(), statements_->end(), [&](const PolicyStatement& each) {
+    return each.allows == allows && each.actions[number] &&
+           std::any_of(each.conditions.begin(), each.conditions.end(),
+                       [&](const PolicyCondition& condition) { return condition.key() == key; });
+  });
+}
+
 std::vector<std::string> BucketPolicy::named_users() const {
   std::vector<std::string> out;
   for (const PolicyStatement& each : *statements_)

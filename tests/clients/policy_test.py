@@ -147,6 +147,21 @@ class PolicyOnOneNode(WithUsers):
             else:
                 self.denied(self.bob.put_object_tagging, Key="tagged/x", Tagging=tagging)
 
+    def test_a_grant_by_tags_takes_nothing_from_the_owner(self) -> None:
+        def by_tag(effect: str) -> None:
+            self.alice.put_bucket_policy(Bucket=self.name, Policy=json.dumps({"Statement": {
+                "Effect": effect, "Principal": "*", "Action": "s3:GetObject", "Resource": f"arn:aws:s3:::{self.name}/*",
+                "Condition": {"StringEquals": {"s3:ExistingObjectTag/open": "yes"}}}}))
+
+        by_tag("Allow")
+        etag = self.alice.put_object(Bucket=self.name, Key="a", Body=b"a", Tagging="open=yes")["ETag"]
+        self.assertEqual(self.read(self.anyone, "a"), b"a")
+        self.alice.put_object(Bucket=self.name, Key="a", Body=b"b", IfMatch=etag)
+        self.denied(self.anyone.get_object, Key="a")
+        by_tag("Deny")
+        self.alice.put_object(Bucket=self.name, Key="a", Body=b"a", Tagging="open=yes")
+        self.denied(self.alice.get_object, Key="a")
+
     def test_no_way_round_the_policy(self) -> None:
         """Bob may write everywhere, and read public/ alone."""
         everything = ["s3:PutObject", "s3:DeleteObject"]
