@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <map>
 #include <numeric>
+#include <set>
 
 #include "router/router.h"
 #include "runtime/fan_out.h"
@@ -116,11 +117,14 @@ Result<std::vector<shard::LargePiece>> Router::large_of(const store::Operation& 
 
 // What buckets or requests want encrypted. Pieces of large bodies are by now.
 Status Router::seal_all(std::vector<store::Operation>& all, const store::Call& call) {
+  std::set<std::string_view> refreshed;
   for (store::Operation& each : all) {
     const bool plain = each.kind == store::Operation::Kind::kPut && each.large.empty() &&
                        each.attributes.seal.empty() && !shard::is_namespace(each.bucket);
     if (!plain) continue;
-    const auto record = buckets_.lookup(each.bucket, /*fresh=*/false, call.deadline);
+    // Bodies are not encrypted again if a partition finds the cached record outdated.
+    const bool fresh = refreshed.insert(each.bucket).second;
+    const auto record = buckets_.lookup(each.bucket, fresh, call.deadline);
     if (record.is(Code::kNotFound)) continue;  // the request will be told
     DRUMLIN_TRY(record.status());
     DRUMLIN_TRY(

@@ -88,9 +88,11 @@ uint32_t Router::shard_of(const shard::BucketRecord& bucket, std::string_view ke
 Result<Done> Router::on(store::CheckBucket& request, const Call& call) {
   DRUMLIN_ASSIGN(const auto record, lookup_for(request.bucket, request.key, call, /*fresh=*/false,
                                                ByObject::kJudgedLater));
-  if (!request.acl.empty()) {
-    DRUMLIN_TRY(buckets_.policies().takes(record, request.acl));
-  }
+  if (request.acl.empty() || buckets_.policies().takes(record, request.acl).ok()) return Done{};
+  // The cached record may be outdated, and no partition is asked that would say so.
+  DRUMLIN_ASSIGN(const auto now, lookup_for(request.bucket, request.key, call, /*fresh=*/true,
+                                            ByObject::kJudgedLater));
+  DRUMLIN_TRY(buckets_.policies().takes(now, request.acl));
   return Done{};
 }
 
@@ -233,13 +235,16 @@ Result<Written> Router::on(store::PutObject& request, const Call& call) {
   }
   put->key = std::move(request.key);
   put->attributes = std::move(request.attributes);
-  put->body = request.body.view();
+  const std::string given_seal = put->attributes.seal;
   const auto means = request.terms.means;
   const auto write = [&](const shard::BucketRecord& record) -> Result<Written> {
     std::string& seal = put->attributes.seal;
     DRUMLIN_TRY(buckets_.policies().own(record, call, put->attributes));
-    DRUMLIN_TRY(seals_.seal(record, request.encryption, seal, request.body, call.deadline));
-    put->body = request.body.view();
+    // An earlier attempt may have followed an outdated default of the bucket.
+    seal = given_seal;
+    Blob body = request.body;
+    DRUMLIN_TRY(seals_.seal(record, request.encryption, seal, body, call.deadline));
+    put->body = body.view();
     put->bucket = record.name;
     put->incarnation = record.incarnation;
     put->epoch = record.epoch;

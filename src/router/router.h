@@ -219,7 +219,9 @@ Result<T> Router::with_bucket(std::string_view bucket, std::string_view key,
   DRUMLIN_ASSIGN(const shard::BucketRecord record,
                  lookup_for(bucket, key, call, /*fresh=*/false, by_object));
   Result<T> answer = use(record);
-  if (!answer.is(Code::kAborted)) return answer;
+  if (answer.ok()) return answer;
+  // The bucket's default encryption may name another key by now.
+  if (!answer.is(Code::kAborted) && !seal::is_key_server_error(answer.status())) return answer;
   // The cached record may be of a deleted bucket, or the bucket is being changed.
   const auto fresh = newer(record, key, call, by_object);
   if (fresh.is(Code::kAborted)) return answer;

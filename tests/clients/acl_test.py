@@ -210,6 +210,13 @@ class AclOnOneNode(WithUsers):
 class AclOnThreeNodes(AclOnOneNode):
     NODES = 3
 
+    def test_a_block_ends_on_all_nodes(self) -> None:
+        self.alice.put_public_access_block(Bucket=self.name, PublicAccessBlockConfiguration={"BlockPublicAcls": True})
+        self.denied(self.alice.put_object, Key="a", ACL="public-read")
+        self.client("alice", node=1).delete_public_access_block(Bucket=self.name)
+        self.alice.put_object(Bucket=self.name, Key="a", Body=b"a", ACL="public-read")
+        self.assertEqual(self.read(self.anyone, "a"), b"a")
+
 
 if __name__ == "__main__":
     unittest.main()

@@ -7,11 +7,13 @@ https://docs.aws.amazon.com/AmazonS3/latest/userguide/ServerSideEncryptionCustom
 
 import base64
 import hashlib
+import json
 import os
 import shutil
 import tempfile
 import typing
 import unittest
+import urllib.request
 
 from with_users import WithUsers
 
@@ -152,6 +154,26 @@ class EncryptionOnOneNode(WithUsers):
 
 class EncryptionOnThreeNodes(EncryptionOnOneNode):
     NODES = 3
+
+    def set_default_elsewhere(self, key_id: str) -> None:
+        rule = {"ApplyServerSideEncryptionByDefault": {"SSEAlgorithm": "aws:kms", "KMSMasterKeyID": key_id}}
+        self.client("alice", node=1).put_bucket_encryption(**self.at,
+                                                           ServerSideEncryptionConfiguration={"Rules": [rule]})
+
+    def test_a_new_default_holds_for_the_next_put(self) -> None:
+        for key_id in ("first", "second"):
+            self.set_default_elsewhere(key_id)
+            self.s3.put_object(**self.at, Key="a", Body=b"text")
+            answer = self.s3.get_object(**self.at, Key="a")
+            self.assertEqual((answer["SSEKMSKeyId"], answer["Body"].read()), (key_id, b"text"))
+
+    def test_a_new_default_holds_for_the_next_transaction(self) -> None:
+        self.set_default_elsewhere("first")
+        basic = base64.b64encode(":".join(self.keys["alice"]).encode()).decode()
+        body = json.dumps({"writes": [{"bucket": self.name, "key": "a", "value": "text"}]})
+        self.world.open(urllib.request.Request(self.world.nodes[0].api + "/v1/transactions", data=body.encode(),
+                                               headers={"Authorization": "Basic " + basic})).close()
+        self.assertEqual(self.s3.head_object(**self.at, Key="a").get("SSEKMSKeyId"), "first")
 
 
 class EncryptionWithAKeyFile(WithUsers):
