@@ -157,6 +157,45 @@ void draw_divergence(Rng& rng, uint64_t nodes, Schedule& out) {
   out.emplace_back("heal");
 }
 
+// A leader appends entries while another node is isolated. Returns that node.
+std::string draw_straggler(Rng& rng, uint64_t nodes, Schedule& out) {
+  const uint64_t straggler = rng.between(1, nodes);
+  std::string election = "elect " + std::to_string(straggler % nodes + 1);
+  out.emplace_back("heal");
+  for (uint64_t id = 1; id <= nodes; ++id) {
+    out.push_back("restart " + std::to_string(id));
+    election += " " + std::to_string(id);
+  }
+  out.push_back(election);
+  out.emplace_back("stabilize");
+  out.push_back("isolate " + std::to_string(straggler));
+  for (uint64_t n = rng.between(1, 3); n > 0; --n)
+    out.push_back("propose leader x" + std::to_string(out.size()));
+  return std::to_string(straggler);
+}
+
+// A replica loses entries that not all have, and an election follows before it has them back.
+void draw_loss(Rng& rng, uint64_t nodes, Schedule& out) {
+  const std::string straggler = draw_straggler(rng, nodes, out);
+  const std::string loser = std::to_string(rng.between(1, nodes));
+  for (uint64_t id = 1; id <= nodes; ++id) {
+    if (std::to_string(id) != loser) out.push_back("deliver " + std::to_string(id) + "->" + loser);
+  }
+  constexpr std::array kHow = {"", " torn", " known"};
+  out.insert(out.end(), {"persist " + loser, "crash " + loser,
+                         "rot " + loser + " last=4" + rng.pick(kHow), "restart " + loser, "heal"});
+  const std::string candidate = rng.chance(2, 3) ? straggler : loser;
+  out.push_back("elect " + candidate + any_voters(rng, nodes));
+}
+
+// The leader truncates its log beyond the end of a follower's.
+void draw_snapshot(Rng& rng, uint64_t nodes, Schedule& out) {
+  draw_straggler(rng, nodes, out);
+  out.insert(out.end(), {"stabilize", "compact leader 1000", "heal", "tick leader 4", "stabilize",
+                         "tick leader 4", "stabilize"});
+  if (rng.chance(1, 2)) out.emplace_back("snapshot leader fail");
+}
+
 }  // namespace
 
 Schedule draw_schedule(Rng rng) {
@@ -165,8 +204,13 @@ Schedule draw_schedule(Rng rng) {
   const Mood& mood = rng.pick(kMoods);
   Schedule out = {cluster_line(rng, nodes)};
   const bool diverges = nodes > 1 && rng.chance(1, 2);
+  const auto now_and_then = [&](Kind kind) {
+    return nodes > 1 && rng.chance(mood.at(static_cast<size_t>(kind)), 500);
+  };
   for (uint64_t commands = rng.log_uniform(16, 255); commands > 0; --commands) {
     if (diverges && rng.chance(1, 20)) draw_divergence(rng, nodes, out);
+    if (now_and_then(Kind::kRot)) draw_loss(rng, nodes, out);
+    if (now_and_then(Kind::kSnapshot)) draw_snapshot(rng, nodes, out);
     out.push_back(draw_command(rng, mood, nodes, out.size()));
   }
   return out;

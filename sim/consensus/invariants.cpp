@@ -85,6 +85,7 @@ void Invariants::output(NodeId id, const Output& output) {
 
 void Invariants::promise(NodeId id, const Message& m) {
   const HardState& state = cluster_.node(id).disk.state;
+  const Damage& damage = cluster_.node(id).disk.damage;
   require(m.from == id && m.to != id, "a message with wrong sender: ", Line{m});
   if (is_pre_vote(m)) return;
   require(state.term >= m.term, "said before the term is durable: ", Line{m});
@@ -94,11 +95,15 @@ void Invariants::promise(NodeId id, const Message& m) {
     case MessageType::kVote:
       require(state == HardState{m.term, id}, "said before the vote is durable: ", Line{m});
       check_vote(id, m.term, id);
+      require(!damage.certain, id, " has lost entries, and is a candidate: ", Line{m});
+      candidate_logs_[{id, m.term}] = {m.log_term, m.index};
       break;
     case MessageType::kVoteReply:
       if (m.reject) break;
       require(state == HardState{m.term, m.to}, "said before the vote is durable: ", Line{m});
       check_vote(id, m.term, m.to);
+      require(candidate_logs_[{m.to, m.term}] >= std::pair(damage.known_term, damage.known_index),
+              id, " votes for a log that lacks entries that it has lost: ", Line{m});
       break;
     case MessageType::kAppend:
       check_entries(m);
@@ -278,6 +283,11 @@ void Invariants::check_progress(NodeId id) {
         !newest || unaware || progress.match < raft.log().start() ||
             holds(cluster_.node(peer).disk.log, progress.match, raft.log().term_at(progress.match)),
         id, " believes ", peer, " to have ", progress.match);
+    const auto& snapshots = cluster_.node(id).snapshots;
+    const bool sending = std::any_of(snapshots.begin(), snapshots.end(),
+                                     [to = peer](const auto& each) { return each.peer == to; });
+    require(sending || progress.state != Progress::State::kSnapshot, id,
+            " waits for a snapshot that is not being sent to ", peer);
     size_t bytes = 0;
     for (const Progress::InFlight& sent : progress.in_flight)
       bytes += sent.bytes;

@@ -12,6 +12,9 @@
 //   reads                 at or beyond all that was committed when the read came, confirmed by a
 //                         majority since then; each answered once, and outstanding only at a leader
 //   disks                 only a follower has a disk whose writes hang
+//   losses                a replica that has lost entries is no candidate, and does not vote for a
+//                         log that ends before the end that it knows its own had
+//   snapshots             a leader waits only for snapshots that are being sent
 //   progress              match < next; a match is on that disk; the window's account adds up
 #pragma once
 
@@ -79,6 +82,7 @@ class Invariants : public Watcher {
   std::map<NodeId, Seen> seen_;
   std::map<Term, NodeId> leaders_;
   std::map<std::pair<NodeId, Term>, NodeId> votes_;
+  std::map<std::pair<NodeId, Term>, std::pair<Term, LogIndex>> candidate_logs_;  // their ends
   std::map<std::pair<LogIndex, Term>, Known> entries_;
   std::vector<Entry> committed_;
   std::vector<Term> committed_in_;  // by the leader of this term
