@@ -38,7 +38,7 @@ endforeach()
 
 drumlin_room(
   NAME sim_plan
-  SOURCES plan/draw_faults.cpp plan/generate.cpp plan/plan_text.cpp
+  SOURCES plan/draw_faults.cpp plan/generate.cpp plan/plan_text.cpp plan/themes.cpp
   DEPS base placement
   LIBS fmt::fmt)
 
@@ -98,6 +98,7 @@ drumlin_room(
           workload/access.cpp workload/large.cpp
           workload/conditional.cpp workload/keys.cpp workload/s3_client.cpp workload/slow_stream.cpp workload/tags.cpp
           workload/workload.cpp
+          workload/bucket_model.cpp workload/curator.cpp
           workload/uploads.cpp workload/witness.cpp workload/witness_uploads.cpp workload/archive.cpp workload/bank.cpp
           workload/api_client.cpp workload/coins.cpp workload/ephemera.cpp workload/visitors.cpp workload/followers.cpp
   DEPS

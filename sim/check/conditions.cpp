@@ -17,6 +17,19 @@ bool met_by(const shard::Precondition& when, const std::optional<History::Value>
          std::find(when.etags.begin(), when.etags.end(), value->etag) != when.etags.end();
 }
 
+// Whether an object is absent in its timeline because one of its versions was deleted. Timelines have no
+// versions, so they do not know which one is present then.
+bool ends_with_deleted_version(const std::map<LogIndex, std::optional<History::Value>>& states,
+                               const std::map<LogIndex, RaftChecker::Applied>& log) {
+  for (auto it = states.rbegin(); it != states.rend() && !it->second; ++it) {
+    const auto command = shard::decode_command(log.at(it->first).command);
+    if (!command.ok() || std::holds_alternative<shard::SetTags>(command->payload)) continue;
+    const auto* del = std::get_if<shard::DeleteIf>(&command->payload);
+    return del != nullptr && del->id.has_value();
+  }
+  return false;
+}
+
 }  // namespace
 
 void History::deleted(const Start& start, std::string_view bucket, std::string_view key,
@@ -105,6 +118,9 @@ void History::check_condition(uint32_t shard, LogIndex index, const shard::Comma
   verdict_.evaluated("condition");
   const auto* states =
       put != nullptr ? timeline(put->bucket, put->key) : timeline(del->bucket, del->key);
+  // Curator judges these.
+  if (states != nullptr && ends_with_deleted_version(*states, raft_.history(GroupId(shard))))
+    return;
   const std::optional<Value> met =
       states == nullptr || states->empty() ? std::nullopt : states->rbegin()->second;
   const bool holds = met_by(put != nullptr ? put->when : del->when, met, put != nullptr);

@@ -11,6 +11,7 @@
 #include "node/parts.h"
 #include "shard/apply/usage.h"
 #include "shard/check_rows.h"
+#include "shard/read_value.h"
 #include "sim/rocksdb/rocksdb.h"
 
 namespace drumlin::sim {
@@ -92,6 +93,18 @@ std::map<GroupId, std::vector<NodeId>> voters_of(const placement::ShardTable& ta
   std::map<GroupId, std::vector<NodeId>> out;
   for (size_t s = 0; s < table.shards(); ++s)
     out.emplace(GroupId(s), table.replicas[s]);
+  return out;
+}
+
+// The name of a bucket that is being created, configured or deleted; empty if there is none.
+std::string bucket_in_change(const kv::View& view, const shard::Keys& keys) {
+  std::string out;
+  const auto look = [&](auto, const shard::BucketRecord& bucket) -> Status {
+    if (bucket.state != shard::BucketState::kActive) out = bucket.name;
+    return {};
+  };
+  // Damage from `rot` is reported by the next reader.
+  shard::each_row<shard::BucketRecord>(view, keys.records(), look).ignore();
   return out;
 }
 
@@ -559,6 +572,8 @@ std::string Cluster::untidy(Slot& slot) {
     if (census->drafts > 0) return say("drafts that nobody writes:", census->drafts);
     const size_t open = applier.transactions().size();
     if (open > 0) return say("transactions that nobody ends:", open);
+    const std::string bucket = shard == 0 ? bucket_in_change(*view, applier.keys()) : "";
+    if (!bucket.empty()) return say("an unfinished change of bucket " + bucket);
     const auto uncounted = shard::next_uncounted(*view, applier.keys(), {});
     if (applier.level() > 0 && uncounted.ok() && *uncounted) return say("does not count a bucket");
     const auto owners = shard::check_rows(*view, applier.keys());

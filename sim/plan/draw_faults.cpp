@@ -22,6 +22,16 @@ size_t count_in(uint32_t set, const std::vector<NodeId>& voters) {
   }));
 }
 
+bool wants(const Scenario& scenario, std::string_view family) {
+  return ("," + scenario.faults + ",").find("," + std::string(family) + ",") != std::string::npos;
+}
+
+void insert(Plan& plan, const Fault& fault) {
+  const auto after = std::upper_bound(plan.faults.begin(), plan.faults.end(), fault.at_ms,
+                                      [](uint32_t ms, const Fault& f) { return ms < f.at_ms; });
+  plan.faults.insert(after, fault);
+}
+
 namespace {
 
 struct Family {
@@ -56,10 +66,6 @@ constexpr std::array<Family, 26> kFamilies = {{{"crash", FaultKind::kCrash, 1, 1
                                                {"clog", FaultKind::kClog, 1, 1},
                                                {"partition", FaultKind::kPartition, 2, 1},
                                                {"one_way", FaultKind::kOneWay, 2, 1}}};
-
-bool wants(const Scenario& scenario, std::string_view family) {
-  return ("," + scenario.faults + ",").find("," + std::string(family) + ",") != std::string::npos;
-}
 
 class FaultDrawer {
  public:
@@ -426,12 +432,6 @@ bool may_diverge(const Plan& plan, const std::vector<NodeId>& voters, NodeId nod
     return takes && NodeId(fault.a) != node &&
            std::find(voters.begin(), voters.end(), NodeId(fault.a)) != voters.end();
   });
-}
-
-void insert(Plan& plan, const Fault& fault) {
-  const auto after = std::upper_bound(plan.faults.begin(), plan.faults.end(), fault.at_ms,
-                                      [](uint32_t ms, const Fault& f) { return ms < f.at_ms; });
-  plan.faults.insert(after, fault);
 }
 
 }  // namespace

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstddef>
+#include <string_view>
 #include <vector>
 
 #include "base/rng.h"
@@ -14,6 +15,10 @@ namespace drumlin::sim {
 placement::ShardTable table_of(const Plan& plan);
 // How many of the voters are in a set of nodes, as bits.
 size_t count_in(uint32_t set, const std::vector<NodeId>& voters);
+// Whether the scenario's faults include this name.
+bool wants(const Scenario& scenario, std::string_view family);
+// Adds a fault in the order of time.
+void insert(Plan& plan, const Fault& fault);
 
 // Draws a set of nodes, as bits, that has a majority of the voters of every shard.
 uint32_t draw_core(Rng rng, const Plan& plan);

@@ -4,6 +4,7 @@
 #include "base/rng.h"
 #include "sim/plan/draw_faults.h"
 #include "sim/plan/plan.h"
+#include "sim/plan/themes.h"
 
 namespace drumlin::sim {
 namespace {
@@ -80,6 +81,7 @@ void draw_large(Rng& rng, const Plan& plan, Op& op) {
   if (op.kind != OpKind::kPut || plan.kv == KvEngine::kMemory) return;
   if (roll < 20) op.kind = OpKind::kUpload;
   if (roll >= 20 && roll < 32) op.kind = OpKind::kCopy;
+  if (roll >= 28 && roll < 32) op.number = op.key;  // onto itself, which takes another path
 }
 
 // Turns some puts and reads into those of tags. Also from a stream of its own.
@@ -128,6 +130,7 @@ void draw_rarer(Rng& rng, const Plan& plan, Op& op) {
 
 constexpr uint32_t kTransfers = 24;
 constexpr uint32_t kRevisions = 40;
+constexpr uint32_t kCuratorSteps = 40;
 constexpr uint32_t kBurst = 5;  // operations of each client
 
 void draw_ops(Rng rng, const Scenario& scenario, Plan& plan) {
@@ -230,11 +233,11 @@ uint32_t draw_scrub(Rng rng) {
   return slow ? drawn : Plan().scrub_kib;
 }
 
-// Half of the plans have no effective limit; in the others an owner can have some of the buckets
+// Most plans have no effective limit; in the others an owner can have some of the buckets
 // that come and go, but never all of them.
 uint32_t draw_buckets_per_user(Rng rng, const Scenario& scenario, const Plan& plan) {
   if (scenario.buckets_per_user != 0) return scenario.buckets_per_user;
-  const bool bounded = rng.chance(1, 2);
+  const bool bounded = rng.chance(2, 5);
   const uint32_t churn = 4 / std::max(1u, plan.users);
   const auto more = static_cast<uint32_t>(rng.between(1, std::max(2u, churn) - 1));
   return bounded ? plan.own_buckets() + more : 0;
@@ -262,11 +265,26 @@ void draw_engine(Rng rng, const Scenario& scenario, Plan& plan) {
   }
 }
 
+// The clients with buckets of their own.
+void draw_other_clients(const Rng& root, Theme theme, Plan& plan) {
+  if (plan.budget == 0 || plan.ops.empty()) return;
+  if (theme == Theme::kTransactions) {
+    plan.transfers = 3 * kTransfers;
+    return;
+  }
+  if (root.stream("bank").chance(1, 2)) plan.transfers = kTransfers;
+  // The limit applies to root too, so the following clients would not get their buckets.
+  if (plan.buckets_per_user != 0) return;
+  if (root.stream("archive").chance(1, 2)) plan.revisions = kRevisions;
+  if (plan.old_nodes == 0) plan.curator_steps = kCuratorSteps;
+}
+
 }  // namespace
 
 Plan generate(uint64_t seed, const Scenario& asked) {
   const Rng root(seed);
-  const Scenario scenario = with_focus(root.stream("aims"), asked);
+  const Theme theme = draw_theme(root.stream("theme"), asked);
+  const Scenario scenario = with_focus(root.stream("aims"), with_theme(theme, asked));
   Rng rng = root.stream("plan");
   Plan plan;
   plan.seed = seed;
@@ -298,10 +316,6 @@ Plan generate(uint64_t seed, const Scenario& asked) {
   plan.schedules = scenario.schedules;
   plan.tight = root.stream("tight").chance(1, 3) ? 1 : 0;
   plan.slow_clients = root.stream("slow clients").chance(1, 3) ? 1 : 0;
-  const bool trades = root.stream("bank").chance(1, 2) && scenario.budget != 0;
-  plan.transfers = trades && scenario.ops > 0 ? kTransfers : 0;
-  const bool revises = root.stream("archive").chance(1, 2) && scenario.budget != 0;
-  plan.revisions = revises && scenario.ops > 0 ? kRevisions : 0;
   const auto points = static_cast<uint32_t>(rng.chance(1, 4) ? 0 : rng.between(5, 60));
   plan.buggify = scenario.buggify != Scenario::kDrawn ? scenario.buggify
                  : scenario.fault_every_ms == 0       ? 0
@@ -309,11 +323,13 @@ Plan generate(uint64_t seed, const Scenario& asked) {
   plan.reserve_kib = draw_reserve(root.stream("reserve"), scenario, plan);
   plan.wal_queue_kib = draw_wal_queue(root.stream("wal queue"), scenario);
   plan.buckets_per_user = draw_buckets_per_user(root.stream("buckets per user"), scenario, plan);
+  if (theme == Theme::kTransactions) plan.buckets_per_user = scenario.buckets_per_user;
   draw_chunks(root.stream("chunks"), scenario, plan);
   plan.wal_spares = static_cast<uint32_t>(root.stream("spares").below(4));
   plan.core = draw_core(root.stream("core"), plan);
   draw_ops(root.stream("ops"), scenario, plan);
   draw_faults(root.stream("faults"), scenario, plan);
+  draw_theme_faults(root.stream("theme faults"), theme, plan);
   plan.audit_ms = static_cast<uint32_t>(root.stream("audit").log_uniform(300, 5000));
   draw_new_disk(root.stream("new disk"), scenario, plan);
   draw_divergence(root.stream("diverge"), scenario, plan);
@@ -325,6 +341,7 @@ Plan generate(uint64_t seed, const Scenario& asked) {
   // Releases of before cannot read such objects, and refuse to write them.
   plan.encrypted = root.stream("encrypted").chance(1, 3) && plan.old_nodes == 0 ? 1 : 0;
   draw_aims(root.stream("aims"), asked, plan);
+  draw_other_clients(root, theme, plan);
   return plan;
 }
 

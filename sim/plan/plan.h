@@ -236,6 +236,7 @@ struct Plan {
   // Bit set: nodes that support only the feature level of the first release until they are upgraded
   // (shard/features.h).
   uint32_t old_nodes = 0;
+  uint32_t curator_steps = 0;  // see sim/workload/curator.h
   std::vector<Op> ops;
   std::vector<Fault> faults;
   std::vector<Aim> aims;
@@ -296,7 +297,7 @@ struct Scenario {
       "slow_disk,stall,rot,rollback,replace,new_disk,survivor,partition,one_way,cut,cut_clients,"
       "half_open,"
       "refuse,"
-      "latency,reset,corrupt,partial_io,clog,aim,name_lost,name_slow,move,diverge";
+      "latency,reset,corrupt,partial_io,clog,aim,theme,name_lost,name_slow,move,diverge";
 
   // One "key = value" of a scenario file or of --set. kInvalidArgument.
   Status set(std::string_view key, std::string_view value);

@@ -174,7 +174,7 @@ struct PlanNumber {
   std::string_view name;
   uint32_t Plan::*field;
 };
-constexpr std::array<PlanNumber, 40> kPlanNumbers = {
+constexpr std::array<PlanNumber, 41> kPlanNumbers = {
     {{"nodes", &Plan::nodes},
      {"shards", &Plan::shards},
      {"buckets", &Plan::buckets},
@@ -203,6 +203,7 @@ constexpr std::array<PlanNumber, 40> kPlanNumbers = {
      {"slow_clients", &Plan::slow_clients},
      {"transfers", &Plan::transfers},
      {"revisions", &Plan::revisions},
+     {"curator_steps", &Plan::curator_steps},
      {"encrypted", &Plan::encrypted},
      {"tight", &Plan::tight},
      {"buggify", &Plan::buggify},
@@ -334,7 +335,7 @@ bool sane(const Plan& plan) {
       plan.buggify <= 100 && plan.schedules <= 1'000'000 && plan.client_skew_s <= 600 &&
       plan.odd_keys <= 1 && plan.budget <= 1 && plan.tight <= 1 &&
       plan.slow_clients <= plan.clients && plan.transfers <= 10'000 && plan.revisions <= 10'000 &&
-      plan.comeback <= 1 &&
+      plan.curator_steps <= 500 && plan.comeback <= 1 &&
       (plan.survivor == 0 || (plan.survivor <= plan.nodes && plan.nodes <= 3)) && plan.names <= 1 &&
       plan.users <= 16 && plan.core < (1u << plan.nodes) && plan.old_nodes < (1u << plan.nodes) &&
       (plan.buckets_per_user == 0 || plan.buckets_per_user >= plan.own_buckets());
@@ -487,7 +488,8 @@ Status Scenario::set(std::string_view key, std::string_view value) {
       const std::string_view name = rest.substr(0, rest.find(','));
       FaultKind kind{};
       // These are not faults at a given time: a way to end the run, and Plan::aims.
-      if (name != "survivor" && name != "aim" && !value_of(fault_names(), name, kind))
+      if (name != "survivor" && name != "aim" && name != "theme" &&
+          !value_of(fault_names(), name, kind))
         return bad("unknown fault");
       rest.remove_prefix(std::min(name.size() + 1, rest.size()));
     }

@@ -14,6 +14,7 @@
 #include "sim/run/schedules.h"
 #include "sim/workload/archive.h"
 #include "sim/workload/bank.h"
+#include "sim/workload/curator.h"
 #include "sim/workload/ephemera.h"
 #include "sim/workload/followers.h"
 #include "sim/workload/visitors.h"
@@ -37,6 +38,7 @@ class OneRun {
         workload_(*world_, plan_, cluster_, history_, verdict_),
         bank_(*world_, plan_, cluster_, verdict_),
         archive_(*world_, plan_, cluster_, verdict_),
+        curator_(*world_, plan_, cluster_, verdict_),
         ephemera_(*world_, plan_, cluster_, verdict_),
         visitors_(*world_, plan_, cluster_, verdict_),
         followers_(*world_, plan_, cluster_, verdict_),
@@ -111,6 +113,7 @@ class OneRun {
     workload_.start();
     bank_.start();
     archive_.start();
+    curator_.start();
     ephemera_.start();
     visitors_.start();
     followers_.start();
@@ -119,6 +122,7 @@ class OneRun {
     workload_.stop();
     bank_.stop();
     archive_.stop();
+    curator_.stop();
     ephemera_.stop();
     visitors_.stop();
     followers_.stop();
@@ -126,7 +130,7 @@ class OneRun {
 
   bool clients_done() const {
     return workload_.done() && bank_.done() && archive_.done() && ephemera_.done() &&
-           visitors_.done() && followers_.done();
+           visitors_.done() && curator_.done() && followers_.done();
   }
 
   Cluster::Nodes core() const {
@@ -241,8 +245,10 @@ class OneRun {
     const bool corrected = faults_.clocks_corrected() && known;
     if (!plan_.has(FaultKind::kFull) && !corrected) return true;
     if (corrected) {
+      // The first release cannot correct a date that a majority of the clocks has put into the future.
+      const bool can_correct = plan_.old_nodes == 0 || cluster_.serves_all_features();
       world_->run_for(kTimeHeals);
-      history_.expect_right_times(world_->true_time());
+      if (can_correct) history_.expect_right_times(world_->true_time());
     }
     workload_.write_again();
     return owed(
@@ -261,6 +267,7 @@ class OneRun {
     workload_.read_back();
     bank_.read_back();
     archive_.read_back();
+    curator_.read_back();
     ephemera_.read_back();
     followers_.read_back();
     return owed(
@@ -359,6 +366,7 @@ class OneRun {
   Workload workload_;
   Bank bank_;
   Archive archive_;
+  Curator curator_;
   Ephemera ephemera_;
   Visitors visitors_;
   Followers followers_;

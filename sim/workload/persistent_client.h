@@ -37,6 +37,9 @@ class PersistentClient {
     }
   }
 
+  // The next request goes to a random node first.
+  void choose_node() { node_ = static_cast<uint32_t>(rng.below(cluster_.nodes())); }
+
   Runtime& runtime;
   Rng rng;
   S3Client s3;

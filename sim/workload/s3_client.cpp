@@ -146,6 +146,12 @@ S3Answer S3Client::call(const Endpoint& node, std::string_view method, const std
   return ask(node, std::move(head), {}, {});
 }
 
+S3Answer S3Client::get_anonymously(const Endpoint& node, const std::string& target) {
+  http::RequestHead head;
+  head.target = target;
+  return send(node, std::move(head), {});
+}
+
 S3Answer S3Client::post(const Endpoint& node, const std::string& target, std::string_view body) {
   http::RequestHead head;
   head.method = "POST";

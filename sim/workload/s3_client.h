@@ -48,6 +48,8 @@ class S3Client {
   S3Answer post(const Endpoint& node, const std::string& target, std::string_view body);
   S3Answer call(const Endpoint& node, std::string_view method, const std::string& target,
                 http::Headers headers = {});
+  // Without a signature. The witness does not hear it.
+  S3Answer get_anonymously(const Endpoint& node, const std::string& target);
 
   // A request to a node's API, with root's credentials. `outcome` and `code` are not reliable here.
   S3Answer api(const Endpoint& node, std::string_view method, const std::string& target,

@@ -1,0 +1,32 @@
+// Themes: half of the plans concentrate on one subject; part of generate().
+//
+// Some states need several circumstances at once, such as a short log, a long absence and a crash during
+// the snapshot that follows. Independent draws rarely combine them. A theme sets such sizes, unless the
+// scenario does, and adds such sequences of faults to the others. They keep to the damage budget.
+#pragma once
+
+#include <cstdint>
+
+#include "base/rng.h"
+#include "sim/plan/plan.h"
+
+namespace drumlin::sim {
+
+enum class Theme : uint8_t {
+  kNone,
+  kSnapshots,     // short logs, long absences, crashes when a snapshot is installed
+  kRecovery,      // short logs and many starts, above all of a node that has lost data
+  kOldDisk,       // a node that returns on an old copy of its disk, while nodes restart
+  kSpace,         // a small reserve, and a disk that stays nearly full
+  kClocks,        // clocks that are wrong together, or cut off from the others
+  kBuckets,       // deletions and listings of buckets, with most rare branches
+  kTransactions,  // many transactions on few shards, with most rare branches
+};
+
+// kNone unless the scenario's faults include "theme".
+Theme draw_theme(Rng rng, const Scenario& scenario);
+Scenario with_theme(Theme theme, Scenario scenario);
+// REQUIRES: draw_faults() has run.
+void draw_theme_faults(Rng rng, Theme theme, Plan& plan);
+
+}  // namespace drumlin::sim
