@@ -16,7 +16,8 @@ class ThemeFaults {
     const uint32_t victim = node();
     for (uint32_t at = between(500, 2000); at + 4000 < plan_.duration_ms;) {
       const uint32_t away = between(1500, 4000);
-      rng_.chance(1, 2) ? isolate(at, 1u << (victim - 1), away) : restart(at, victim, away);
+      const FaultKind cut = rng_.chance(1, 4) ? FaultKind::kOneWay : FaultKind::kPartition;
+      rng_.chance(1, 2) ? isolate(at, 1u << (victim - 1), away, cut) : restart(at, victim, away);
       at += away + between(1000, 3000);
     }
     for (uint32_t shard = 0; shard < std::min(3u, plan_.shards); ++shard) {
@@ -111,8 +112,8 @@ class ThemeFaults {
     add(at, FaultKind::kPower, victim, between(1, 20));
     add(at + away, FaultKind::kRestart, victim);
   }
-  void isolate(uint32_t at, uint32_t nodes, uint32_t away) {
-    add(at, FaultKind::kPartition, nodes);
+  void isolate(uint32_t at, uint32_t nodes, uint32_t away, FaultKind cut = FaultKind::kPartition) {
+    add(at, cut, nodes);
     add(at + away, FaultKind::kHeal);
   }
 

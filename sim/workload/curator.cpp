@@ -14,7 +14,7 @@ constexpr std::string_view kOpenTag =
     "<Tagging><TagSet><Tag><Key>open</Key><Value>yes</Value></Tag></TagSet></Tagging>";
 
 S3Answer ask_any_node(PersistentClient& client, std::string_view method, const std::string& target,
-                      const http::Headers& headers = {}, std::string_view body = {}) {
+                      const http::Headers& headers = http::Headers(), std::string_view body = "") {
   client.choose_node();
   return client.insist([&](const Endpoint& node) {
     if (body.empty()) return client.s3.call(node, method, target, headers);

@@ -27,7 +27,10 @@ TEST(Plan, TheSameSeedDrawsTheSamePlanAndAnotherAnother) {
 TEST(Plan, OperationsDoNotDependOnTheFaultsDrawn) {
   Scenario calm;
   calm.fault_every_ms = 0;
-  EXPECT_EQ(generate(3, calm).ops, generate(3, Scenario{}).ops);
+  Scenario faulty;
+  faulty.faults = "crash,power,partition,full";  // aims and themes choose operations too
+  EXPECT_EQ(generate(3, calm).ops, generate(3, faulty).ops);
+  EXPECT_FALSE(generate(3, faulty).faults.empty());
   EXPECT_TRUE(generate(3, calm).faults.empty());
 }
 
@@ -179,7 +182,7 @@ TEST(Plan, DisksGetFullAtOnceOrByWhatIsWritten) {
   size_t with_the_reserve = 0;
   for (uint64_t seed = 1; seed <= 200; ++seed) {
     const Plan plan = generate(seed, Scenario());
-    ASSERT_GE(plan.reserve_kib, 2 * plan.kv_buffer_kib);
+    ASSERT_TRUE(plan.kv == KvEngine::kMemory || plan.reserve_kib >= 2 * plan.kv_buffer_kib);
     for (const Fault& fault : plan.faults) {
       if (fault.kind != FaultKind::kFull) continue;
       at_once += fault.b < plan.reserve_kib / 2 ? 1 : 0;
@@ -190,6 +193,22 @@ TEST(Plan, DisksGetFullAtOnceOrByWhatIsWritten) {
   EXPECT_GT(at_once, 20u);
   EXPECT_GT(short_of_space, 20u);
   EXPECT_GT(with_the_reserve, 20u);
+}
+
+TEST(Plan, ThemesKeepWhatAScenarioSets) {
+  Scenario fixed;
+  fixed.nodes_min = fixed.nodes_max = 2;
+  fixed.shards_min = fixed.shards_max = 9;
+  fixed.wal_segment_kib = 100;
+  fixed.buggify = 0;
+  fixed.kv = KvEngine::kFile;
+  for (uint64_t seed = 1; seed <= 100; ++seed) {
+    const Plan plan = generate(seed, fixed);
+    EXPECT_EQ(std::tuple(plan.nodes, plan.shards, plan.wal_segment_kib, plan.buggify, plan.kv),
+              std::tuple(2u, 9u, 100u, 0u, KvEngine::kFile))
+        << "seed " << seed;
+    EXPECT_TRUE(Plan::decode(plan.encode()).ok()) << "seed " << seed;
+  }
 }
 
 TEST(Plan, ThirdNumbersOfFaultsMayBeLeftOut) {
