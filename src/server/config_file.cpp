@@ -127,6 +127,15 @@ void add_timers(node::Config& c, std::vector<Setting>& out) {
   out.push_back(milliseconds("timers.scrub_ms", c.timers.scrub));
 }
 
+void add_encryption(node::Config& c, std::vector<Setting>& out) {
+  out.push_back(text("encryption.key_file", c.key_file));
+  out.push_back(text("encryption.transit_url", c.transit_url));
+  out.push_back(text("encryption.transit_token_file", c.transit_token_file));
+  out.push_back(text("encryption.transit_ca_file", c.transit_ca_file));
+  out.push_back(text("encryption.transit_key", c.transit_key));
+  out.push_back(yes_or_no("encryption.by_default", c.encrypts));
+}
+
 std::vector<Setting> settings_of(Settings& s) {
   node::Config& c = s.config;
   std::vector<Setting> out;
@@ -218,12 +227,7 @@ std::vector<Setting> settings_of(Settings& s) {
   out.push_back(number("limits.least_part_bytes", c.limits.least_part_bytes));
   out.push_back(milliseconds("limits.stop_timeout_ms", c.limits.stop_timeout));
   add_timers(c, out);
-  out.push_back(text("encryption.key_file", c.key_file));
-  out.push_back(text("encryption.transit_url", c.transit_url));
-  out.push_back(text("encryption.transit_token_file", c.transit_token_file));
-  out.push_back(text("encryption.transit_ca_file", c.transit_ca_file));
-  out.push_back(text("encryption.transit_key", c.transit_key));
-  out.push_back(yes_or_no("encryption.by_default", c.encrypts));
+  add_encryption(c, out);
   out.push_back(milliseconds("lifecycle.day_ms", c.lifecycle_day));
   out.push_back(milliseconds("changes.keep_ms", c.changes_kept));
   out.push_back(number("changes.partition_bytes", c.changes_bytes));
