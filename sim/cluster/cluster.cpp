@@ -573,7 +573,10 @@ std::string Cluster::untidy(Slot& slot) {
     const size_t open = applier.transactions().size();
     if (open > 0) return say("transactions that nobody ends:", open);
     const std::string bucket = shard == 0 ? bucket_in_change(*view, applier.keys()) : "";
-    if (!bucket.empty()) return say("an unfinished change of bucket " + bucket);
+    // A change waits for the feature level of each partition, which may wait for a node that stays away.
+    if (!bucket.empty() && serves_all_features()) {
+      return say("an unfinished change of bucket " + bucket);
+    }
     const auto uncounted = shard::next_uncounted(*view, applier.keys(), {});
     if (applier.level() > 0 && uncounted.ok() && *uncounted) return say("does not count a bucket");
     const auto owners = shard::check_rows(*view, applier.keys());
