@@ -297,6 +297,9 @@ Status Config::validate() {
     return bad("storage.compression works with storage.kv = \"segment\" only");
   }
   DRUMLIN_TRY(validate_sizes(*this));
+  if (transit_url.empty() && !transit_token_file.empty()) {
+    return bad("encryption.transit_token_file needs encryption.transit_url");
+  }
   if (lifecycle_day < 100ms) return bad("lifecycle.day_ms must be at least 100");
   DRUMLIN_TRY(validate_changes(*this));
   observe::Level level;

@@ -15,6 +15,7 @@ foreach(name IN ITEMS boto3 awscli bad_input conditional startup names failover 
 endforeach()
 clients_test(transfer_archives transfer Archives)
 clients_test(transfer_from_s3 transfer FromS3)
+clients_test(transit transit)
 # What these need may not be there: /dev/fuse, packages of Java, Chromium, Go.
 set_tests_properties(clients_s3fs clients_java clients_browser clients_go PROPERTIES SKIP_RETURN_CODE 77)
 # The same over TLS.
