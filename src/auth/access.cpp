@@ -10,6 +10,7 @@ namespace drumlin::auth {
 namespace {
 
 constexpr std::string_view kOfNodes = "drumlin:";
+constexpr std::string_view kInternalNamespaces = "~.";  // see shard/namespaces.h
 constexpr Action kCreateBucket = "s3:CreateBucket";
 constexpr Action kCreateNamespace = "kv:CreateNamespace";
 constexpr Action kGetMetrics = "drumlin:GetMetrics";
@@ -203,6 +204,9 @@ Result<std::optional<uint64_t>> only_owner(const Principal& who, const Circumsta
 Status authorize(const Principal& who, Action action, const Resource& on, const Circumstances& in) {
   if (action.name().starts_with(kOfNodes)) {
     return may_use_node(who, action) ? Status() : denied(who, action, on, "it is not root");
+  }
+  if (on.bucket.starts_with(kInternalNamespaces) && !who.is_root()) {
+    return denied(who, action, on, "the cluster uses this namespace itself");
   }
   if (!on.owner) {
     const auto owner = only_owner(who, in);

@@ -1,14 +1,14 @@
 """Consumer groups, and watching over a WebSocket."""
 
-import base64
 import concurrent.futures
 import json
 import typing
 import unittest
+import urllib.request
 
 import websockets.exceptions
 import websockets.sync.client
-from with_api import Json, WithApi, eventually
+from with_api import Json, WithApi, basic, call_api, eventually
 
 
 class Groups(WithApi):
@@ -104,9 +104,9 @@ class Groups(WithApi):
         self.ack(receipt, 404)
 
 
-class Sockets(WithApi):
+class OneNode(WithApi):
     def connect(self, query: str = "", user: str = "alice", **headers: str) -> typing.Any:
-        headers["Authorization"] = "Basic " + base64.b64encode(":".join(self.keys[user]).encode()).decode()
+        headers["Authorization"] = basic(self.keys[user])
         url = self.world.nodes[0].api.replace("http", "ws", 1) + f"/v1/watch?bucket={self.name}{query}"
         return websockets.sync.client.connect(url, additional_headers=headers, proxy=None,
                                               ssl=self.world.cluster.trust() if self.world.cluster.ca else None)
@@ -126,6 +126,28 @@ class Sockets(WithApi):
             with self.assertRaisesRegex(websockets.exceptions.ConnectionClosedError, "1003"):
                 for _ in range(5):
                     socket.recv(30)
+
+    def test_a_key_cannot_break_the_stream_of_events(self) -> None:
+        cursor = self.api(200, "GET", "/v1/changes", bucket=self.name)[0]["next"]
+        self.alice.put_object(Bucket=self.name, Key="event: party", Body=b"")
+        request = urllib.request.Request(f"{self.world.nodes[0].api}/v1/watch?bucket={self.name}&after={cursor}",
+                                         headers={"Authorization": basic(self.keys["alice"])})
+        with self.world.open(request) as stream:
+            data = next(line for line in stream if line.startswith(b"data: "))
+        self.assertEqual(json.loads(data[6:])["key"], "event: party")
+
+    def test_no_policy_opens_the_namespaces_of_the_cluster(self) -> None:
+        self.alice.put_object(Bucket=self.name, Key="k", Body=b"x", ServerSideEncryption="AES256")
+        self.admin("users", "create", "carol")
+        key = json.loads(call_api(self.world, "POST", "/v1/users/carol/keys", b"")[1])
+        carol = (key["access_key"], key["secret_key"])
+        call_api(self.world, "PUT", "/v1/policies/values", json.dumps({"Version": "2012-10-17", "Statement": [
+            {"Effect": "Allow", "Action": "kv:*", "Resource": "*"}]}).encode())
+        call_api(self.world, "PUT", "/v1/users/carol/policies/values")
+        call_api(self.world, "PUT", "/v1/kv/of-root")
+        eventually(lambda: call_api(self.world, "GET", "/v1/kv/of-root", key=carol)[0] == 200)
+        for method in ("GET", "DELETE"):
+            self.assertEqual(call_api(self.world, method, "/v1/kv/.keys/cluster", key=carol)[0], 403)
 
     def test_other_users_and_other_origins_are_refused(self) -> None:
         for arguments in ({"user": "bob"}, {"Origin": "https://elsewhere.example"}):

@@ -14,12 +14,16 @@ from world import World
 Json = dict[str, typing.Any]
 
 
+def basic(key: tuple[str, str]) -> str:
+    return "Basic " + base64.b64encode(":".join(key).encode()).decode()
+
+
 def call_api(world: World, method: str, target: str, body: bytes | None = None, key: tuple[str, str] | None = None,
              node: int = 0, **headers: str) -> tuple[int, bytes]:
     """Status and body. Without a key as root."""
     key = key or (world.cluster.keys["access_key"], world.cluster.keys["secret_key"])
     request = urllib.request.Request(world.nodes[node].api + target, method=method, data=body, headers={
-        "Authorization": "Basic " + base64.b64encode(":".join(key).encode()).decode(), **headers})
+        "Authorization": basic(key), **headers})
     try:
         with world.open(request) as answer:
             return answer.status, answer.read()
