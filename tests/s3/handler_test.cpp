@@ -428,6 +428,17 @@ TEST_F(S3Test, NotAllowedSaysWhatIs) {
   EXPECT_EQ(refused("PUT", "/"), "405 MethodNotAllowed PUT SERVICE: GET");
 }
 
+TEST_F(S3Test, ADeleteTellsItsVersionThoughTheCatalogueFailsMeanwhile) {
+  call("PUT", "/bucket");
+  store.on_delete = [&](std::string_view) {
+    store.checks_fail = Status(Code::kUnavailable);
+    return Status();
+  };
+  const Answer answer = call("DELETE", "/bucket/key");
+  EXPECT_EQ(brief(answer), "204");
+  EXPECT_TRUE(answer.head.headers.has("x-drumlin-version"));
+}
+
 TEST_F(S3Test, TroubleInTheStore) {
   const auto with = [&](Code code, std::string method, std::string target) {
     store.fail = Status(code, "secret detail");

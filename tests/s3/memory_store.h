@@ -36,6 +36,7 @@ class MemoryStore final : public store::Store {
   }
 
   Result<store::Done> on(store::CheckBucket& request, const store::Call& call) {
+    DRUMLIN_TRY(checks_fail);
     DRUMLIN_TRY(fail);
     if (!check_nothing) DRUMLIN_TRY(find(request.bucket, call).status());
     return store::Done{};
@@ -274,6 +275,7 @@ class MemoryStore final : public store::Store {
   std::vector<uint64_t> dropped;
 
   Status fail;
+  Status checks_fail;  // only CheckBucket
   std::map<std::string, std::vector<shard::ObjectPart>>
       large;                                      // "bucket/key": the body is elsewhere
   std::function<void(uint64_t max_body)> on_get;  // before each GetObject
