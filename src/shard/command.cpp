@@ -292,6 +292,11 @@ bool takes_space(std::string_view encoded) {
   DRUMLIN_CHECK_GE(encoded.size(), kFixedBytes);
   const auto kind = static_cast<uint8_t>(encoded[kKindAt]);
   if (kind >= kGrows.size()) return true;  // what a later release sends may be large
+  if (kind == kKindOf<Configure>) {
+    // Deleting a consumer or an index frees space.
+    const auto command = decode_command(encoded);
+    return !command.ok() || !std::get<Configure>(command->payload).value.empty();
+  }
   if (kind != kKindOf<Batch> && kind != kKindOf<Prepare>) return kGrows[kind];
   const auto command = decode_command(encoded);
   const auto any_put = [](const auto& operations) {

@@ -82,6 +82,11 @@ TEST_F(ConsumersTest, ALeaseCanEndWhileLogTimeStandsStill) {
   EXPECT_EQ(r.run(next, {}, now - 1h).code, Code::kFailedPrecondition);
 }
 
+TEST_F(ConsumersTest, CanBeDeletedOnAFullDisk) {
+  EXPECT_TRUE(takes_space(encode(command_of(Configure{"b", 1, 1, "group:g", "/", true}))));
+  EXPECT_FALSE(takes_space(encode(command_of(Configure{"b", 1, 1, "group:g", ""}))));
+}
+
 TEST_F(ConsumersTest, ACursorCanLieWithinAnEntry) {
   declare({"g"});
   const uint64_t entry = r.run(Batch{{operation("a"), operation("b")}, false, {}}).version;
