@@ -344,6 +344,10 @@ Plan generate(uint64_t seed, const Scenario& asked) {
   plan.encrypted = root.stream("encrypted").chance(1, 3) && plan.old_nodes == 0 ? 1 : 0;
   draw_aims(root.stream("aims"), asked, plan);
   draw_other_clients(root, theme, plan);
+  if (scenario.ledger_steps != 0 && plan.budget != 0) {
+    plan.ledger_steps = scenario.ledger_steps;
+    plan.buckets_per_user = plan.old_nodes = 0;
+  }
   return plan;
 }
 

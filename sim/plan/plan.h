@@ -289,6 +289,7 @@ struct Scenario {
   uint32_t puts = kDrawn, gets = kDrawn, heads = kDrawn, deletes = kDrawn, listings = kDrawn,
            conditional = kDrawn, bucket_churn = kDrawn;
   uint32_t schedules = 100;   // as in Plan
+  uint32_t ledger_steps = 0;  // in every plan; 0: in some
   uint32_t bursts = 0;        // 1: all clients work at once, and then pause together
   uint32_t buggify = kDrawn;  // percent of active points
   uint32_t names = kDrawn;    // as in Plan

@@ -426,7 +426,7 @@ Result<Plan> Plan::decode(std::string_view text) {
 }
 
 Status Scenario::set(std::string_view key, std::string_view value) {
-  const std::array<std::pair<std::string_view, uint32_t*>, 34> numbers = {
+  const std::array<std::pair<std::string_view, uint32_t*>, 35> numbers = {
       {{"nodes_min", &nodes_min},
        {"nodes_max", &nodes_max},
        {"shards_min", &shards_min},
@@ -459,6 +459,7 @@ Status Scenario::set(std::string_view key, std::string_view value) {
        {"bucket_churn", &bucket_churn},
        {"bursts", &bursts},
        {"schedules", &schedules},
+       {"ledger_steps", &ledger_steps},
        {"buggify", &buggify},
        {"names", &names}}};
   const auto bad = [&](std::string_view why) {
