@@ -4,11 +4,14 @@ from __future__ import annotations
 
 import asyncio
 import base64
+import concurrent.futures
+import contextlib
 import json
 import statistics
+import threading
 import time
 import urllib.parse
-from collections.abc import AsyncIterator, Callable
+from collections.abc import AsyncIterator, Callable, Iterator
 from typing import Any
 
 SPACE = "bench-watch"
@@ -108,6 +111,28 @@ async def replay(world: Any, entries: int) -> dict[str, Any]:
         read += len(lines) - 1
         cursor = json.loads(lines[-1])["next"]
     return {"changes": read, "per_second": read / (time.monotonic() - begun)}
+
+
+@contextlib.contextmanager
+def consuming(world: Any, namespace: str) -> Iterator[None]:
+    """Meanwhile a worker of a group pulls and acknowledges all changes."""
+    ended = threading.Event()
+
+    async def work() -> None:
+        api = Api(world.nodes[0], world.keys)
+        await api.ask("PUT", f"/v1/consumers/bench?namespace={namespace}")
+        while not ended.is_set():
+            lines = await api.ask("POST", f"/v1/consumers/bench/pull?namespace={namespace}&wait=1")
+            receipt = json.loads(lines.splitlines()[-1])["receipt"]
+            await api.ask("POST", f"/v1/consumers/bench/ack?namespace={namespace}&receipt={receipt}")
+
+    with concurrent.futures.ThreadPoolExecutor(1) as pool:
+        worker = pool.submit(asyncio.run, work())
+        try:
+            yield
+        finally:
+            ended.set()
+        worker.result()
 
 
 def run(world: Any, watchers: int, seconds: float, entries: int, say: Callable[[str], None]) -> dict[str, Any]:
