@@ -56,6 +56,8 @@ class Opening {
     options.directory = "bodies";
     options.home = bodies::PieceHomes{
         config_.chunk_bytes, config_.chunk_bytes == Config().chunk_bytes, shard::body_name};
+    options.tidy_rows =
+        runtime_.buggify("file.early_tidying", options.tidy_rows, uint64_t{1}, uint64_t{16});
     options.discard = anew_;
     options.probes = runtime_.probes();
     DRUMLIN_ASSIGN(auto files,
