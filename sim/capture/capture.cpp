@@ -155,7 +155,7 @@ bool Capture::send_step(Client& client) {
   return false;
 }
 
-// Declares the index if there is none. False: no complete answer.
+// Declares the index if it is missing. Returns false without a complete answer.
 bool Capture::search(Client& client) {
   const uint64_t least = client.api.rng.below(kRanks / 2);
   const std::string target =

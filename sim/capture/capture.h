@@ -1,9 +1,9 @@
 // Capture: the clients of a ledger (ledger.h), and their checkers.
 //
 //   capture.cpp    the writer. "index": a search between two steps finds exactly what is stored
-//   consumers.cpp  "consumer": two workers of a group, which sometimes die, get every change in order,
-//                  none that was acknowledged, and none that is leased. "webhook": so does a receiver
-//                  that fails in all ways
+//   consumers.cpp  "consumer": two workers of a group, which sometimes die, get every change in
+//                  order, none that was acknowledged, and none that is leased. "webhook": so does a
+//                  receiver that fails in all ways
 //   backups.cpp    "backup": every cut is the state after a step of its time, also if runs are
 //                  interrupted. A restore gives that state; of a moment, whole transactions
 #pragma once

@@ -1,10 +1,10 @@
-// Ledger: a history of writes that is known exactly, against which consumers, webhooks, searches and
-// backups are judged.
+// Ledger: a history of writes that is known exactly, against which consumers, webhooks, searches
+// and backups are judged.
 //
-// One writer makes one transaction after the other, over a namespace and a bucket. Step N also creates
-// the key "step/N", on the condition that it is absent: so a step can be repeated until it is answered
-// and happens once, and any copy of the data shows which steps it has. The size of a value tells the
-// step that wrote it.
+// One writer makes one transaction after the other, over a namespace and a bucket. Step N also
+// creates the key "step/N", on the condition that it is absent: so a step can be repeated until it
+// is answered and happens once, and any copy of the data shows which steps it has. The size of a
+// value tells the step that wrote it.
 #pragma once
 
 #include <cstdint>

@@ -101,7 +101,7 @@ std::map<GroupId, std::vector<NodeId>> voters_of(const placement::ShardTable& ta
   return out;
 }
 
-// The name of a bucket that is being created, configured or deleted; empty if there is none.
+// The name of a bucket that is being created, configured or deleted, or an empty string.
 std::string bucket_in_change(const kv::View& view, const shard::Keys& keys) {
   std::string out;
   const auto look = [&](auto, const shard::BucketRecord& bucket) -> Status {

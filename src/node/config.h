@@ -148,7 +148,7 @@ struct Config {
   uint64_t reserve_bytes = 0;
   // Path of the key ring on this machine (seal/ring.h); empty: the cluster keeps a key of its own.
   std::string key_file;
-  // The key server for SSE-KMS (transit/client.h); without a URL there is none.
+  // The key server for SSE-KMS (transit/client.h); an empty URL disables it.
   std::string transit_url;
   std::string transit_token_file;
   std::string transit_ca_file;
