@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include <array>
 #include <boost/json.hpp>
 
 #include "auth/basic.h"
@@ -56,6 +57,11 @@ struct FakeNode {
   }
   Result<std::string> answer(const GetCopies& /*request*/) const { return task + "\n"; }
   static Result<std::string> answer(const GetMigrations& /*request*/) { return std::string("{}"); }
+  Result<std::string> answer(const Undelivered& request) {
+    constexpr std::array kTasks = {"list", "resend", "discard"};
+    task = kTasks.at(static_cast<size_t>(request.task));
+    return task + " " + request.bucket + " " + request.after;
+  }
 
   std::string why_not_ready;
   std::string task;  // the last one that was begun
@@ -168,6 +174,17 @@ TEST_F(ApiTest, LostDisksAreReplaced) {
   EXPECT_EQ(error_of(refused), "Refused");
   EXPECT_EQ(call("POST", "/v1/replace?nodes=2,3&accept-loss", kGood).body, "replace 2 3\n");
   EXPECT_EQ(call("GET", "/v1/copies", kGood).body, "replace 2 3\n");
+}
+
+TEST_F(ApiTest, UndeliveredMessagesAreListedResentAndDiscarded) {
+  EXPECT_EQ(call("GET", "/v1/undelivered").head.status, 401);
+  EXPECT_EQ(call("PUT", "/v1/undelivered", kGood).head.status, 405);
+  EXPECT_EQ(call("DELETE", "/v1/undelivered?buckets=photos", kGood).head.status, 400);
+  EXPECT_EQ(node.task, "");
+  EXPECT_EQ(call("GET", "/v1/undelivered?bucket=photos&after=a%2Bb", kGood).body,
+            "list photos a+b");
+  EXPECT_EQ(call("POST", "/v1/undelivered?bucket=photos", kGood).body, "resend photos ");
+  EXPECT_EQ(call("DELETE", "/v1/undelivered", kGood).body, "discard  ");
 }
 
 TEST_F(ApiTest, HealthNeedsNoCredentials) {
