@@ -101,7 +101,8 @@ drumlin_room(
           workload/bucket_model.cpp workload/curator.cpp
           workload/uploads.cpp workload/witness.cpp workload/witness_uploads.cpp workload/archive.cpp workload/bank.cpp
           workload/api_client.cpp workload/coins.cpp workload/ephemera.cpp workload/visitors.cpp workload/followers.cpp
-    capture/backups.cpp capture/capture.cpp capture/consumers.cpp capture/ledger.cpp
+    capture/backups.cpp capture/capture.cpp capture/consumers.cpp
+          capture/follower.cpp capture/ledger.cpp
   DEPS
     backup base runtime observe raft wal kv/rocksdb shard replica placement http auth node rpc sim_runtime
     sim_rocksdb

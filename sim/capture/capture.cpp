@@ -86,6 +86,7 @@ bool Capture::open(Client& client) {
   by_s3("/ledger/object%20source", source_);
   if (client.api.rng.chance(1, 2)) by_s3("/ledger?versioning", kVersioning);
   by_s3("/ledger?notification", kNotification);
+  begin_to_follow(client);
   return !stopped_;
 }
 
@@ -95,6 +96,7 @@ void Capture::write(Client& client) {
   spawn(&Capture::work);
   spawn(&Capture::work);
   spawn(&Capture::back_up);
+  if (follower_) spawn(&Capture::follow);
   Rng& rng = client.api.rng;
   while (writing()) {
     // Most steps follow each other at once, so that cuts and builds of the index meet some.
@@ -199,6 +201,8 @@ void Capture::settle(Client& client) {
     (void)runtime.sleep_for(500ms);
   while (!by_workers_.all())
     pull(client);
+  while (follower_ && !follower_->missed && !follower_->heard.all())
+    read_changes(client);
   while (!by_webhook_.all())
     (void)runtime.sleep_for(200ms);
   // A group that is behind would keep the nodes from coming to rest.

@@ -4,11 +4,15 @@
 //   consumers.cpp  "consumer": two workers of a group, which sometimes die, get every change in
 //                  order, none that was acknowledged, and none that is leased. "webhook": so does a
 //                  receiver that fails in all ways
+//   follower.cpp   "feed": a client with a cursor gets every change in order, and those of a
+//                  transaction together
 //   backups.cpp    "backup": every cut is the state after a step of its time, also if runs are
 //                  interrupted. A restore gives that state; of a moment, whole transactions
 #pragma once
 
 #include <map>
+#include <optional>
+#include <set>
 #include <string>
 #include <vector>
 #include "backup/files.h"
@@ -52,6 +56,10 @@ class Capture {
   void receive();
   Status answer_webhook(Stream& stream, http::MessageReader& reader, Rng& rng);
 
+  void begin_to_follow(Client& client);
+  void follow(Client& client);
+  void read_changes(Client& client);
+
   backup::Node node_for(Client& client);
   void back_up(Client& client);
   bool save(Client& client);
@@ -77,6 +85,15 @@ class Capture {
   };
   std::map<std::pair<std::string, uint64_t>, Delivered> delivered_;  // by key and version
   std::vector<std::string> receipts_;                                // that were acknowledged
+
+  struct Follower {
+    std::string kind;  // of what it follows: "bucket" or "namespace"
+    Heard heard;
+    std::string cursor;
+    std::set<std::string> transactions;  // that it has heard of
+    bool missed = false;
+  };
+  std::optional<Follower> follower_;
 
   std::map<std::string, std::string> files_;  // of the backup
   struct SavedCut {

@@ -1,4 +1,4 @@
 drumlin_room(
   NAME feed
-  SOURCES position.cpp window.cpp
+  SOURCES merge.cpp position.cpp window.cpp
   DEPS base shard)

@@ -44,6 +44,10 @@ std::string to_text(const Position& position) {
   put_number(out, position.told.size());
   for (const uint64_t told : position.told)
     put_number(out, told);
+  for (const auto& [partition, index] : position.ahead) {
+    put_number(out, partition);
+    put_number(out, index - position.told[partition]);
+  }
   return to_token(std::move(bytes));
 }
 
@@ -85,7 +89,15 @@ std::optional<Position> parse_position(std::string_view text) {
     if (!told) return std::nullopt;
     out.told.push_back(*told);
   }
-  return in.done() ? std::optional(std::move(out)) : std::nullopt;
+  while (!in.done()) {
+    const auto partition = take_number(in);
+    const auto distance = take_number(in);
+    if (!partition || !distance || *partition >= out.told.size()) return std::nullopt;
+    const uint64_t index = out.told[*partition] + *distance;
+    if (index <= out.told[*partition]) return std::nullopt;
+    out.ahead.emplace(*partition, index);
+  }
+  return out;
 }
 
 }  // namespace drumlin::feed

@@ -4,8 +4,10 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 namespace drumlin::feed {
@@ -13,6 +15,8 @@ namespace drumlin::feed {
 struct Position {
   uint64_t incarnation = 0;    // of the bucket
   std::vector<uint64_t> told;  // of each partition: all entries up to this one
+  // Later entries that were told with the rest of their transaction: partition and index.
+  std::set<std::pair<uint32_t, uint64_t>> ahead = {};
   bool operator==(const Position&) const = default;
 };
 

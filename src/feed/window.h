@@ -1,5 +1,5 @@
 // Window: the latest events of one partition of a bucket, in memory, for all of a node's clients that
-// follow it. merge() makes one stream out of several partitions.
+// follow it.
 #pragma once
 
 #include <cstddef>
@@ -9,7 +9,6 @@
 #include <string_view>
 #include <vector>
 
-#include "feed/position.h"
 #include "shard/feed.h"
 
 namespace drumlin::feed {
@@ -22,21 +21,26 @@ struct Change {
 
 // What a reader can be told of one partition: all changes after the entry that it knows, up to `through`.
 struct Told {
-  std::deque<Change> changes;
+  std::vector<Change> changes;
   uint64_t through = 0;
-};
+  uint64_t open = 0;  // as ReadFeedReply::open
+  bool more = false;  // later changes can be read at once
 
-// Takes at most `limit` changes out of what the partitions tell, but never divides those of an entry,
-// and moves the position behind them. Those of a partition stay in their order; between partitions the
-// earlier one comes first.
-std::vector<Change> merge(std::vector<Told> partitions, size_t limit, Position& position);
+  // Whether the transaction that this entry has prepared had ended at `through`.
+  bool has_ended(uint64_t prepared) const {
+    return prepared <= through && (open == 0 || prepared < open);
+  }
+  // Adds what the partition tells of the time after `through`.
+  void append(Told later);
+};
 
 class Window {
  public:
   static constexpr size_t kMostChanges = 2000;
 
   // Knows nothing of before the entry `from`, nor of after it. Before the first call it covers nothing.
-  void begin(uint64_t from);
+  // `open`: as ReadFeedReply::open.
+  void begin(uint64_t from, uint64_t open = 0);
   // The answer to a question about what comes after through().
   void add(shard::ReadFeedReply reply);
 
@@ -52,6 +56,7 @@ class Window {
   std::deque<Change> changes_;
   uint64_t from_ = 0;
   uint64_t through_ = 0;
+  uint64_t open_ = 0;
   bool begun_ = false;
 };
 

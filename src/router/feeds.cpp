@@ -1,8 +1,10 @@
 #include "router/feeds.h"
 
 #include <algorithm>
+#include <numeric>
 #include <utility>
 
+#include "feed/merge.h"
 #include "router/ask_shard.h"
 #include "runtime/fan_out.h"
 #include "shard/placement.h"
@@ -23,6 +25,12 @@ constexpr Duration kFeedPause = 200ms;  // after a failure
 constexpr Duration kUnused = 30s;       // after which a tail ends
 constexpr Duration kShortWait = 50ms;   // of a reader, for a tail that has not begun
 constexpr size_t kPartitionsAtOnce = 16;
+// A reader looks further for the rest of a transaction: at first by so many changes of a partition,
+// then by twice as many. After so many rounds, or with so many changes in memory, it divides the
+// transaction.
+constexpr size_t kLeastFurther = 16;
+constexpr int kMostRoundsFurther = 20;
+constexpr size_t kMostHeld = 20'000;
 
 }  // namespace
 
@@ -31,6 +39,7 @@ struct Feeds::Tail {
   Tail(const shard::BucketRecord& of, Scheduler& scheduler, Clock& clock)
       : bucket(of), windows(of.partitions), news(scheduler, clock) {}
   const shard::BucketRecord bucket;
+  std::vector<uint32_t> shards;       // by partition
   std::vector<feed::Window> windows;  // by partition
   WaitQueue news;
   Instant used{};
@@ -148,13 +157,12 @@ Result<store::Changes> Feeds::read(const shard::BucketRecord& record,
   reading.out.owner = bucket.owner;
   for (;;) {
     reading.tail->used = runtime_.clock().now();
-    DRUMLIN_TRY(collect(reading));
+    DRUMLIN_TRY(next_changes(reading));
     if (reading.out.gap) {
       DRUMLIN_ASSIGN(store::Changes out, begin_now(bucket, deadline));
       out.gap = true;
       return out;
     }
-    reading.out.changes = feed::merge(std::move(reading.told), request.limit, reading.out.position);
     if (!reading.out.changes.empty()) return std::move(reading.out);
     if (reading.tail->deleted()) return Status(Code::kNotFound, "the bucket was deleted");
     if (runtime_.clock().now() >= patience || reading.tail->over) return std::move(reading.out);
@@ -166,17 +174,47 @@ Result<store::Changes> Feeds::read(const shard::BucketRecord& record,
   }
 }
 
-// Fills `told`, or says that there is a gap.
-Status Feeds::collect(Reading& reading) {
-  const uint32_t partitions = reading.bucket.partitions;
-  reading.told.assign(partitions, {});
+// Fills `out` with the changes that can be told now, or says that there is a gap.
+Status Feeds::next_changes(Reading& reading) {
+  reading.told.assign(reading.bucket.partitions, {});
   reading.asked = false;
-  const std::vector<uint64_t>& known = reading.out.position.told;
+  std::vector<uint32_t> wanted(reading.bucket.partitions);
+  std::iota(wanted.begin(), wanted.end(), 0);
+  size_t limit = reading.request.limit;
+  for (int round = 0; !wanted.empty(); ++round) {
+    DRUMLIN_TRY(collect(reading, wanted, limit));
+    if (reading.out.gap) break;
+    size_t held = 0;
+    for (const feed::Told& told : reading.told)
+      held += told.changes.size();
+    const bool divide = round >= kMostRoundsFurther || held >= kMostHeld;
+    feed::Merged merged = feed::merge(reading.told, reading.tail->shards, reading.request.limit,
+                                      divide, reading.out.position);
+    reading.out.changes = std::move(merged.changes);
+    wanted.clear();
+    for (const uint32_t i : merged.awaited) {
+      runtime_.probe("feed.transaction_awaited");
+      if (!reading.told[i].more) {
+        // The leader sends no news if the transaction ends there without an event.
+        on_news(reading.tail->shards[i]);
+      } else if (reading.out.changes.empty()) {
+        wanted.push_back(i);
+      }
+    }
+    limit = std::clamp<size_t>(2 * limit, kLeastFurther, shard::kMaxEvents);
+  }
+  return {};
+}
+
+// Adds about `most` changes of these partitions to `told`, or says that there is a gap.
+Status Feeds::collect(Reading& reading, const std::vector<uint32_t>& partitions, size_t most) {
+  std::vector<uint64_t> known = reading.out.position.told;
   std::vector<uint32_t> behind;
-  for (uint32_t i = 0; i < partitions; ++i) {
+  for (const uint32_t i : partitions) {
+    known[i] = std::max(known[i], reading.told[i].through);
     const feed::Window& window = reading.tail->windows[i];
     if (window.covers(known[i])) {
-      reading.told[i] = window.after(known[i], reading.request.prefix, reading.request.limit);
+      reading.told[i].append(window.after(known[i], reading.request.prefix, most));
     } else {
       behind.push_back(i);
     }
@@ -191,9 +229,9 @@ Status Feeds::collect(Reading& reading) {
   const auto shared = std::make_shared<Shared>();
   const shard::BucketRecord& bucket = reading.bucket;
   // Together more than are wanted, as not all have as many.
-  const auto limit = static_cast<uint32_t>(1 + 2 * reading.request.limit / behind.size());
+  const auto limit = static_cast<uint32_t>(1 + 2 * most / behind.size());
   for (const uint32_t i : behind) {
-    shared->questions.emplace_back(shard::shard_of_partition(bucket.name, i, shards_.shards()),
+    shared->questions.emplace_back(reading.tail->shards[i],
                                    shard::ReadFeed{bucket.name, bucket.incarnation, known[i], limit,
                                                    reading.request.prefix, 0});
   }
@@ -208,7 +246,7 @@ Status Feeds::collect(Reading& reading) {
     DRUMLIN_TRY(reply.status());
     if (reply->code != Code::kOk) return {reply->code, "the bucket has changed"};
     if (reply->since > known[behind[i]] || !reply->records) reading.out.gap = true;
-    reading.told[behind[i]] = feed::told_by(std::move(*reply));
+    reading.told[behind[i]].append(feed::told_by(std::move(*reply)));
   }
   return {};
 }
@@ -219,6 +257,7 @@ Feeds::TailPtr Feeds::tail_of(const shard::BucketRecord& bucket) {
   known = std::make_shared<Tail>(bucket, runtime_.scheduler(), runtime_.clock());
   known->used = runtime_.clock().now();
   for (uint32_t i = 0; i < bucket.partitions; ++i) {
+    known->shards.push_back(shard::shard_of_partition(bucket.name, i, shards_.shards()));
     ++known->fibers;
     runtime_.spawn("feed tail", [this, tail = known, i] {
       follow(tail, i);
@@ -252,7 +291,7 @@ void Feeds::await_news(uint32_t shard) {
 void Feeds::follow(const TailPtr& tail, uint32_t partition) {
   const shard::BucketRecord& bucket = tail->bucket;
   feed::Window& window = tail->windows[partition];
-  const uint32_t shard = shard::shard_of_partition(bucket.name, partition, shards_.shards());
+  const uint32_t shard = tail->shards[partition];
   const auto unused = [&] { return runtime_.clock().now() - tail->used > kUnused; };
   while (!tail->over && !unused() && !stopping_.cancelled()) {
     const uint64_t known = news_[shard];
@@ -270,7 +309,7 @@ void Feeds::follow(const TailPtr& tail, uint32_t partition) {
     const bool more = reply->more;
     // Readers who miss something are told so by the partition.
     if (!window.begun() || reply->since > window.through() || !reply->records) {
-      window.begin(reply->through);
+      window.begin(reply->through, reply->open);
     } else {
       window.add(std::move(*reply));
     }

@@ -50,7 +50,8 @@ class Feeds {
   Result<store::Changes> begin_now(const shard::BucketRecord& bucket, Instant deadline);
   Result<shard::ReadFeedReply> ask(uint32_t shard, const shard::ReadFeed& question,
                                    Instant deadline);
-  Status collect(Reading& reading);
+  Status next_changes(Reading& reading);
+  Status collect(Reading& reading, const std::vector<uint32_t>& partitions, size_t most);
   TailPtr tail_of(const shard::BucketRecord& bucket);
   void follow(const TailPtr& tail, uint32_t partition);
   void await_news(uint32_t shard);

@@ -16,6 +16,7 @@
 
 #include "base/time.h"
 #include "shard/features.h"
+#include "shard/transactions.h"
 #include "shard/types.h"
 
 namespace drumlin::shard {
@@ -54,6 +55,10 @@ struct Event {
   // For backups: the version or delete marker as the change left it. After kVersionDeleted, the
   // version that became the present object.
   std::optional<ObjectRecord> image = {};
+  // For readers that keep a transaction together: all its participants, and Locks::oldest() of this
+  // shard before the entry.
+  std::vector<Promise> prepared = {};
+  uint64_t open = 0;
   bool operator==(const Event&) const = default;
 };
 
@@ -104,6 +109,8 @@ struct ReadFeedReply {
   uint64_t through = 0;  // all that has happened up to this entry has been told
   bool more = false;     // there are later events already
   std::vector<Item> items;
+  // Transactions that were prepared before this entry had ended at `through`. 0: all had.
+  uint64_t open = 0;
 };
 inline constexpr uint32_t kMaxEvents = 1000;         // of an answer, but for the rest of an entry
 inline constexpr size_t kMaxEventBytes = 512 << 10;  // the same

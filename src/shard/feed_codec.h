@@ -3,6 +3,7 @@
 
 #include "shard/codec.h"
 #include "shard/feed.h"
+#include "shard/transactions_codec.h"
 
 namespace drumlin::shard {
 
@@ -19,6 +20,8 @@ void fields(A& a, Event& v) {
   a(v.what, v.by, v.key, v.version, v.named, v.etag, v.size, v.time, v.transaction, v.before);
   a.added(1, v.serial, kCapture);
   a.added(2, v.image, kCapture);
+  a.added(3, v.prepared, kCapture);
+  a.added(4, v.open, kCapture);
 }
 template <typename A>
 void fields(A& a, TrimFeed& v) {
@@ -36,6 +39,7 @@ void fields(A& a, ReadFeedReply::Item& v) {
 template <typename A>
 void fields(A& a, ReadFeedReply& v) {
   a(v.code, v.detail, v.records, v.since, v.through, v.more, v.items);
+  a.added(1, v.open, kCapture);
 }
 
 }  // namespace drumlin::shard

@@ -124,6 +124,14 @@ std::optional<uint64_t> Locks::first_writer(const Claim& claim) const {
   return out;
 }
 
+uint64_t Locks::oldest() const {
+  uint64_t out = 0;
+  for (const auto& [id, entry] : prepared_) {
+    if (out == 0 || entry.index < out) out = entry.index;
+  }
+  return out;
+}
+
 std::vector<txn::TransactionId> Locks::holders_of(const Claim& claim) const {
   std::vector<txn::TransactionId> out;
   for (const auto& [id, entry] : prepared_) {

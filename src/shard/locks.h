@@ -42,6 +42,8 @@ class Locks {
   // Null: not locked, or not exclusively.
   const Holder* writer_of(std::string_view name) const;
   bool prepared(const txn::TransactionId& id) const { return prepared_.contains(id); }
+  // The entry that prepared the oldest transaction that has not ended; 0: there is none.
+  uint64_t oldest() const;
 
   // For those who look after transactions whose coordinator is gone.
   struct Open {

@@ -14,7 +14,8 @@
 namespace drumlin::store {
 
 struct Changes {
-  // Changes of one key come in the order in which they happened. Those of one entry are together.
+  // Changes of one key come in the order in which they happened. Those of one entry or
+  // transaction are together: see feed/merge.h.
   std::vector<feed::Change> changes;
   feed::Position position;  // for the next request
   // What followed the position that was asked for is not kept any more, so the caller has missed

@@ -2,6 +2,7 @@
 
 import base64
 import collections.abc
+import concurrent.futures
 import json
 import signal
 import subprocess
@@ -115,6 +116,30 @@ class ChangesOnOneNode(WithUsers):
             self.alice.delete_bucket(Bucket=self.name)
             last = [event["event"] for event in events if "event" in event]
         self.assertEqual(last, ["deleted"] * 3 + ["end"])
+
+    def test_the_changes_of_a_transaction_come_together(self) -> None:
+        _, cursor = self.pull()
+        key = base64.b64encode(":".join(self.keys["alice"]).encode()).decode()
+
+        def commit(number: int) -> None:
+            writes = [{"bucket": self.name, "key": f"{number}/{part}", "value": "v"} for part in range(6)]
+            request = urllib.request.Request(
+                self.world.nodes[number % self.NODES].api + "/v1/transactions", json.dumps({"writes": writes}).encode(),
+                {"Authorization": "Basic " + key, "Content-Type": "application/json"})
+            urllib.request.urlopen(request, timeout=30, context=self.world.cluster.trust()).close()
+
+        heard = []
+        with concurrent.futures.ThreadPoolExecutor(8) as pool:
+            commits = pool.map(commit, range(80))
+            for _ in range(400):
+                page, cursor = self.pull(cursor, limit="1", wait="1")
+                numbers = {each["key"].partition("/")[0] for each in page}
+                self.assertIn((len(page), len(numbers)), [(0, 0), (6, 1)], page)
+                heard += [int(each) for each in numbers]
+                if len(heard) == 80:
+                    break
+            list(commits)
+        self.assertEqual(sorted(heard), list(range(80)))
 
     def test_who_may_follow(self) -> None:
         self.assertIn("may not follow", self.refused(403, f"/v1/changes?bucket={self.name}", "bob"))

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "base/rng.h"
+#include "feed/merge.h"
 #include "feed/position.h"
 #include "feed/window.h"
 
@@ -84,7 +85,8 @@ TEST(Window, ReadersOfAnySpeedSeeEveryChangeOnceAndInOrder) {
         told.push_back(windows[p].covers(known) ? windows[p].after(known, reader.prefix, limit)
                                                 : told_by(partitions[p].after(known, limit)));
       }
-      for (const Change& change : merge(std::move(told), limit, reader.position)) {
+      const std::vector<uint32_t> shards{0, 1, 2};
+      for (const Change& change : merge(told, shards, limit, false, reader.position).changes) {
         const std::string& key = change.event->key;
         if (!key.starts_with(reader.prefix)) continue;  // partitions of this test do not filter
         const size_t partition = change.event->size;

@@ -56,6 +56,10 @@ Status record_events(Context& c) {
     event.named = change.named;
     event.time = c.date();
     event.transaction = c.transaction;
+    if (c.state.level >= kCapture) {
+      event.prepared = c.participants;
+      event.open = c.locks.oldest();
+    }
     // What a version that is deleted was lies with the versions: `before` and `after` are about others.
     const bool of_present = change.what != Change::What::kVersionDeleted;
     if (of_present && change.after) {

@@ -206,6 +206,7 @@ Status depend_on(Context& c, uint64_t incarnation, const std::vector<Promise>& p
 }
 
 Status write_all(Context& c, const Prepared& prepared, const std::vector<Promise>& by_all) {
+  c.participants = by_all;
   std::set<uint64_t> buckets;
   for (const PreparedWrite& write : prepared.writes) {
     DRUMLIN_TRY(write_one(c, write, prepared.index));

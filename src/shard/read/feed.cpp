@@ -31,8 +31,10 @@ Result<std::string> answer(const Source& from, const ReadFeed& read) {
   }
   reply.records = row->records(from.state.time.instant);
   reply.since = row->feed.since;
-  if (row->state == RowState::kTombstone) reply.detail = Detail::kRowClosed;
+  const bool deleted = row->state == RowState::kTombstone;
+  if (deleted) reply.detail = Detail::kRowClosed;
   reply.through = from.state.applied.value();
+  reply.open = deleted ? 0 : from.locks.oldest();
   if (read.limit == 0 || read.after < row->feed.since) return encode(reply);
   const std::string rows = from.keys.events(read.incarnation);
   const auto cursor = from.view.cursor(from.keys.event(read.incarnation, read.after + 1, 0),
@@ -41,17 +43,20 @@ Result<std::string> answer(const Source& from, const ReadFeed& read) {
   size_t bytes = 0;
   size_t passed_over = 0;
   uint64_t last = read.after;
+  uint64_t open_at_last = 0;
   for (; cursor->valid(); cursor->next()) {
     const uint64_t index = Reader(cursor->key().substr(rows.size())).u64_be();
     const bool full =
         reply.items.size() >= most || bytes >= kMaxEventBytes || passed_over >= kMostPassedOver;
     if (full && index != last) {
+      reply.open = open_at_last;
       reply.more = true;
       reply.through = last;
       break;
     }
     last = index;
     DRUMLIN_ASSIGN(Event event, decode_value<Event>(cursor->value(), "event"));
+    open_at_last = event.open;
     if (!event.key.starts_with(read.prefix)) {
       ++passed_over;
       continue;
