@@ -24,7 +24,8 @@ PolicyMatch yes_if(const std::optional<T>& found, const T& wanted) {
   return found == wanted ? PolicyMatch::kYes : PolicyMatch::kNo;
 }
 
-// Keys whose fixed values keep a policy from being public.
+// Keys whose fixed values keep a policy from being public. The id of a KMS key is none of them:
+// here every caller can name every key.
 // https://docs.aws.amazon.com/AmazonS3/latest/userguide/access-control-block-public-access.html
 bool tells_caller(std::string_view key) {
   static constexpr std::string_view kTelling[] = {
@@ -34,7 +35,7 @@ bool tells_caller(std::string_view key) {
       "aws:sourceowner",       "aws:sourcevpc",
       "aws:sourcevpce",        "aws:userid",
       "aws:username",          "s3:dataaccesspointaccount",
-      "s3:dataaccesspointarn", "s3:x-amz-server-side-encryption-aws-kms-key-id",
+      "s3:dataaccesspointarn",
   };
   return std::find(std::begin(kTelling), std::end(kTelling), key) != std::end(kTelling);
 }

@@ -92,6 +92,13 @@ void PolicyContext::add_new_tag(std::string_view key, std::string_view value) {
   add(PolicyKey::kRequestObjectTagKeys, std::string(key));
 }
 
+void PolicyContext::add_retention(WallTime until, WallTime now) {
+  const auto seconds = std::chrono::floor<std::chrono::seconds>(until.time_since_epoch());
+  add(PolicyKey::kRetainUntil, iso_time(std::chrono::sys_seconds(seconds)));
+  add(PolicyKey::kRetentionDays,
+      std::to_string(std::chrono::ceil<std::chrono::days>(until - now).count()));
+}
+
 std::optional<PolicyKeyName> policy_key(std::string_view name) {
   const std::string_view before = name.substr(0, name.find('/'));
   const bool has_tag = before.size() < name.size();

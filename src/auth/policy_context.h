@@ -35,17 +35,29 @@ enum class PolicyKey : uint8_t {
   kAuthType,
   kContentSha256,
   kCopySource,
+  kCustomerAlgorithm,
   kDelimiter,
   kExistingObjectTag,  // one for each tag
+  kGrantFullControl,
+  kGrantRead,
+  kGrantReadAcp,
+  kGrantWrite,
+  kGrantWriteAcp,
   kIfMatch,
   kIfNoneMatch,
+  kKmsKeyId,
+  kLegalHold,
   kLocationConstraint,
+  kLockMode,
   kMaxKeys,
   kMetadataDirective,
-  kObjectLock,  // all keys about locks; no request tells them
+  kObjectOwnership,
   kPrefix,
+  kRedirectLocation,
   kRequestObjectTag,      // one for each tag
   kRequestObjectTagKeys,  // the only one with several values
+  kRetainUntil,
+  kRetentionDays,
   kServerSideEncryption,
   kSignatureAge,
   kSignatureVersion,
@@ -92,6 +104,12 @@ class PolicyContext {
   void add(PolicyKeyName name, std::string value);
   void add_time(WallTime now);                                     // kCurrentTime and kEpochTime
   void add_new_tag(std::string_view key, std::string_view value);  // of the object to be written
+  // kRetainUntil, and kRetentionDays, in which a day that has begun counts as a whole one.
+  void add_retention(WallTime until, WallTime now);
+
+  bool has(PolicyKey key) const {
+    return values({key, {}}, [](std::string_view) { return false; });
+  }
 
   // Calls `each(value)` while it returns true. False: there was no value.
   template <typename Each>

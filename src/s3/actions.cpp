@@ -121,10 +121,8 @@ auth::Access access_for(auth::Principal who, Operation operation, const Target& 
                       operation != Operation::kUploadPartCopy;
   if (writes && !headers.get(kTaggingHeader).empty()) out.also.push_back("s3:PutObjectTagging");
   if (writes && has_acl(headers)) out.also.push_back("s3:PutObjectAcl");
-  if (writes && headers.has("x-amz-object-lock-mode")) out.also.push_back("s3:PutObjectRetention");
-  if (writes && headers.has("x-amz-object-lock-legal-hold")) {
-    out.also.push_back("s3:PutObjectLegalHold");
-  }
+  if (writes && headers.has(kModeHeader)) out.also.push_back("s3:PutObjectRetention");
+  if (writes && headers.has(kHoldHeader)) out.also.push_back("s3:PutObjectLegalHold");
   return out;
 }
 

@@ -3,6 +3,7 @@
 #include "s3/acl.h"
 #include "s3/body.h"
 #include "s3/operations.h"
+#include "s3/request_context.h"
 #include "s3/settings_of_buckets.h"
 #include "s3/tags.h"
 #include "s3/xml.h"
@@ -22,18 +23,26 @@ Check check_location(std::string_view location, std::string_view region) {
       .with("LocationConstraint", std::string(location));
 }
 
-// An empty body is a bucket where we are; a location must be our region. The tags that the bucket is to
-// have.
-Outcome<shard::Pairs> read_configuration(std::string_view body, std::string_view region) {
-  if (body.find_first_not_of(" \t\r\n") == std::string_view::npos) return shard::Pairs();
+struct NewBucket {
+  std::string location;  // empty: none is named
+  shard::Pairs tags;
+};
+
+// An empty body is a bucket where we are; a location must be our region.
+Outcome<NewBucket> read_configuration(std::string_view body, std::string_view region) {
+  NewBucket out;
+  if (body.find_first_not_of(" \t\r\n") == std::string_view::npos) return out;
   const auto root = read_xml(body, "CreateBucketConfiguration", kMaxConfigurationElements);
   const auto location = read_xml_child(body, "CreateBucketConfiguration", "LocationConstraint");
   if (!root.has_value() || !location.has_value()) return ErrorCode::kMalformedXml;
   DRUMLIN_S3_TRY(check_location(*location, region));
+  out.location = *location;
   for (const XmlElement& child : root->children) {
-    if (child.name == "Tags") return tags_in(child, kMostBucketTags);
+    if (child.name != "Tags") continue;
+    DRUMLIN_S3_ASSIGN(out.tags, tags_in(child, kMostBucketTags));
+    break;
   }
-  return shard::Pairs();
+  return out;
 }
 
 // What the request says of a new bucket, in the order in which it is set.
@@ -89,14 +98,8 @@ Outcome<Response> create_again(const Context& context, const Request& request,
   return created(name);
 }
 
-}  // namespace
-
-Outcome<Response> create_bucket(Context& context, const Request& request) {
-  DRUMLIN_S3_ASSIGN(const BodyPlan plan, plan_body(request, kMaxConfigurationBytes, false));
-  DRUMLIN_S3_ASSIGN(const auto memory, acquire_body_bytes(context, plan.size, context.deadline()));
-  DRUMLIN_S3_ASSIGN(const Body body, read_body(context, request, plan));
-  DRUMLIN_S3_ASSIGN(const shard::Pairs tags,
-                    read_configuration(body.bytes, context.settings.region));
+Outcome<Response> create_with(const Context& context, const Request& request,
+                              const shard::Pairs& tags) {
   DRUMLIN_S3_ASSIGN(const auto settings, first_settings(context, request.head.headers, tags));
   const std::string& name = request.target.bucket;
   const Status status = context.ask(store::CreateBucket{name}).status();
@@ -114,6 +117,23 @@ Outcome<Response> create_bucket(Context& context, const Request& request) {
     if (!set.ok()) return bucket_error(set.status(), name);
   }
   return created(name);
+}
+
+}  // namespace
+
+Outcome<Response> create_bucket(Context& context, const Request& request) {
+  DRUMLIN_S3_ASSIGN(const BodyPlan plan, plan_body(request, kMaxConfigurationBytes, false));
+  DRUMLIN_S3_ASSIGN(const auto memory, acquire_body_bytes(context, plan.size, context.deadline()));
+  DRUMLIN_S3_ASSIGN(const Body body, read_body(context, request, plan));
+  DRUMLIN_S3_ASSIGN(const NewBucket wanted,
+                    read_configuration(body.bytes, context.settings.region));
+  Caller caller = context.caller;
+  if (!wanted.location.empty()) {
+    auto& keys = caller.access.in.context;
+    keys = with_value(keys, auth::PolicyKey::kLocationConstraint, wanted.location);
+  }
+  return create_with({context.runtime, context.store, context.settings, caller}, request,
+                     wanted.tags);
 }
 
 Outcome<Response> head_bucket(Context& context, const Request& request) {

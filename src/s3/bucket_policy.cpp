@@ -57,10 +57,6 @@ Outcome<std::string> read_bucket_policy(const Context& context, const Request& r
   std::string detail;
   const auto policy = auth::BucketPolicy::parse(document, request.target.bucket, &detail);
   if (!policy.ok()) return malformed_policy(policy.status().message(), std::move(detail));
-  // They have values that are not known when a request is judged. To ignore them could open something.
-  if (policy->asks_about(auth::PolicyKey::kObjectLock)) {
-    return not_implemented("A condition key s3:object-lock-*");
-  }
   DRUMLIN_S3_TRY(check_principals(context, *policy));
   if (policy->is_public()) {
     const auto bucket = context.ask(store::GetBucket{request.target.bucket});

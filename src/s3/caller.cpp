@@ -109,8 +109,10 @@ Outcome<Caller> Callers::admit(auth::Principal principal, const Asking& asking, 
   };
   // The source may lie in another bucket, which has a policy.
   if (access.who.rights || asking.headers.has("x-amz-copy-source")) with_context();
-  // Tags that a policy asks about come with the body. The request is judged when it is done.
-  const bool later = asking.operation == Operation::kPutObjectTagging;
+  // Tags and locks that a policy asks about come with the body. The request is judged when that is read.
+  const bool later = asking.operation == Operation::kPutObjectTagging ||
+                     asking.operation == Operation::kPutObjectRetention ||
+                     asking.operation == Operation::kPutObjectLegalHold;
   const store::CheckBucket check{target.bucket, later ? std::string() : target.key};
   Status may = store_.ask(check, {deadline, access}).status();
   if (may.is(Code::kUnavailable) && !access.in.context) {

@@ -87,17 +87,18 @@ Outcome<seal::Wish> encryption_of(const http::Headers& headers) {
   seal::Wish out;
   DRUMLIN_S3_ASSIGN(out.customer_key, customer_key_of(headers));
   const auto method = headers.find(kHeader);
+  const bool names_key = headers.has(kKeyIdHeader) || headers.has(kContextHeader);
   if (!out.customer_key.empty()) {
-    if (method) {
+    // An ignored key id would satisfy a policy that requires this key.
+    if (method || names_key) {
       return wrong_customer_key(
           "Server Side Encryption with Customer provided key is incompatible with the encryption "
           "method specified",
-          kHeader, *method);
+          kHeader, method.value_or(kKms));
     }
     out.kind = Kind::kCustomer;
     return out;
   }
-  const bool names_key = headers.has(kKeyIdHeader) || headers.has(kContextHeader);
   if (method == kAes) out.kind = Kind::kRing;
   if (method == kKms) out.kind = Kind::kNamed;
   if (method && !out.kind) {

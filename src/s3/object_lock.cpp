@@ -8,6 +8,7 @@
 #include "s3/body.h"
 #include "s3/object_get.h"
 #include "s3/operations.h"
+#include "s3/request_context.h"
 #include "s3/version_id.h"
 #include "s3/xml.h"
 
@@ -16,19 +17,12 @@ namespace {
 
 using Mode = shard::ObjectLock::Mode;
 
-constexpr std::string_view kModeHeader = "x-amz-object-lock-mode";
-constexpr std::string_view kUntilHeader = "x-amz-object-lock-retain-until-date";
-constexpr std::string_view kHoldHeader = "x-amz-object-lock-legal-hold";
 constexpr std::string_view kGovernance = "GOVERNANCE";
 constexpr std::string_view kCompliance = "COMPLIANCE";
 constexpr uint64_t kMaxLockDocument = 64 << 10;
 constexpr size_t kMaxLockElements = 16;
 constexpr uint32_t kMostDays = 36500;
 constexpr uint32_t kMostYears = 100;
-
-std::string_view name_of(Mode mode) {
-  return mode == Mode::kCompliance ? kCompliance : kGovernance;
-}
 
 std::optional<Mode> mode_in(std::string_view text) {
   if (text == kGovernance) return Mode::kGovernance;
@@ -38,19 +32,17 @@ std::optional<Mode> mode_in(std::string_view text) {
 
 // Of the retention that a request asks for.
 Outcome<WallTime> until_in(Context& context, std::string_view text) {
-  const auto seconds = auth::policy_date(text);
-  if (!seconds || *seconds < 0 || *seconds > 9e9) {
+  const auto until = retention_date(text);
+  if (!until) {
     return invalid_argument("The retain until date must be provided in ISO 8601 format",
                             kUntilHeader, text);
   }
-  const WallTime until(
-      std::chrono::duration_cast<Duration>(std::chrono::duration<double>(*seconds)));
   const auto now = context.ask(store::GetTime{});
   if (!now.ok()) return from_store(now.status());
-  if (until <= *now) {
+  if (*until <= *now) {
     return invalid_argument("The retain until date must be in the future!", kUntilHeader, text);
   }
-  return until;
+  return *until;
 }
 
 std::string time_text(WallTime time) {
@@ -76,11 +68,29 @@ Outcome<std::optional<XmlElement>> read_lock_document(Context& context, const Re
   return read_xml(body.bytes, root, kMaxLockElements);
 }
 
-Outcome<Response> set_lock(Context& context, const Request& request, bool of_hold,
+// The caller with the condition keys of the lock in its document. Only now can it be judged for the
+// object: Callers::admit() could not.
+Outcome<Caller> admit_lock(const Context& context, const Target& target, bool of_hold,
                            const shard::ObjectLock& lock) {
+  const auto now = context.ask(store::GetTime{});
+  if (!now.ok()) return from_store(now.status());
+  Caller out = context.caller;
+  auto& keys = out.access.in.context;
+  keys = of_hold ? with_value(keys, auth::PolicyKey::kLegalHold, lock.hold ? "ON" : "OFF")
+                 : with_retention(keys, lock, *now);
+  const auto may = context.store.ask(store::CheckBucket{target.bucket, target.key},
+                                     {context.deadline(), out.access});
+  if (!may.ok()) return bucket_error(may.status(), target.bucket);
+  return out;
+}
+
+Outcome<Response> set_lock(const Context& before, const Request& request, bool of_hold,
+                           const shard::ObjectLock& lock) {
+  const Target& target = request.target;
+  DRUMLIN_S3_ASSIGN(const Caller caller, admit_lock(before, target, of_hold, lock));
+  Context context{before.runtime, before.store, before.settings, caller};
   DRUMLIN_S3_TRY(must_have_lock(context, request));
   DRUMLIN_S3_ASSIGN(const auto version, version_asked(request));
-  const Target& target = request.target;
   const auto written = context.ask(store::SetLock{target.bucket, target.key, version, of_hold, lock,
                                                   bypasses_governance(request.head.headers)});
   if (!written.ok()) return bucket_error(written.status(), target.bucket);
@@ -119,6 +129,16 @@ Response lock_document(const XmlDocument& document) {
 
 }  // namespace
 
+std::string_view lock_mode_name(Mode mode) {
+  return mode == Mode::kCompliance ? kCompliance : kGovernance;
+}
+
+std::optional<WallTime> retention_date(std::string_view text) {
+  const auto seconds = auth::policy_date(text);
+  if (!seconds || *seconds < 0 || *seconds > 9e9) return std::nullopt;
+  return WallTime(std::chrono::duration_cast<Duration>(std::chrono::duration<double>(*seconds)));
+}
+
 Outcome<shard::ObjectLock> lock_of(Context& context, const Request& request) {
   const http::Headers& headers = request.head.headers;
   const auto mode = headers.find(kModeHeader);
@@ -148,7 +168,7 @@ Outcome<shard::ObjectLock> lock_of(Context& context, const Request& request) {
 
 void add_lock(const shard::ObjectLock& lock, http::Headers& headers) {
   if (lock.mode != Mode::kNone) {
-    headers.append(kModeHeader, name_of(lock.mode));
+    headers.append(kModeHeader, lock_mode_name(lock.mode));
     headers.append(kUntilHeader, time_text(lock.until));
   }
   if (lock.hold) headers.append(kHoldHeader, "ON");
@@ -241,7 +261,7 @@ Outcome<Response> get_object_retention(Context& context, const Request& request)
   DRUMLIN_S3_ASSIGN(const shard::ObjectLock lock, lock_now(context, request));
   if (lock.mode == Mode::kNone) return no_lock();
   XmlDocument document("Retention", kNamespace);
-  document.root().text("Mode", name_of(lock.mode));
+  document.root().text("Mode", lock_mode_name(lock.mode));
   document.root().time("RetainUntilDate", lock.until);
   return lock_document(document);
 }

@@ -4,6 +4,7 @@
 // Internal to the room.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -12,6 +13,13 @@
 namespace drumlin::s3 {
 
 inline constexpr std::string_view kBypassHeader = "x-amz-bypass-governance-retention";
+inline constexpr std::string_view kModeHeader = "x-amz-object-lock-mode";
+inline constexpr std::string_view kUntilHeader = "x-amz-object-lock-retain-until-date";
+inline constexpr std::string_view kHoldHeader = "x-amz-object-lock-legal-hold";
+
+std::string_view lock_mode_name(shard::ObjectLock::Mode mode);  // REQUIRES: it is not kNone
+// Nothing: it is no date, or out of range.
+std::optional<WallTime> retention_date(std::string_view text);
 
 // What a write asks for. Its bucket must have object lock then: kInvalidRequest.
 Outcome<shard::ObjectLock> lock_of(Context& context, const Request& request);

@@ -1,10 +1,13 @@
 #include "s3/request_context.h"
 
 #include <algorithm>
+#include <span>
 #include <string>
 #include <utility>
 
+#include "s3/object_lock.h"
 #include "s3/tags.h"
+#include "s3/website.h"
 
 namespace drumlin::s3 {
 namespace {
@@ -29,6 +32,61 @@ constexpr OfHeader kOfHeaders[] = {
     {"x-amz-server-side-encryption", PolicyKey::kServerSideEncryption},
     {"x-amz-storage-class", PolicyKey::kStorageClass},
 };
+
+// These are refused with operations that do not act on them.
+constexpr OfHeader kOfGrants[] = {
+    {"x-amz-grant-full-control", PolicyKey::kGrantFullControl},
+    {"x-amz-grant-read", PolicyKey::kGrantRead},
+    {"x-amz-grant-read-acp", PolicyKey::kGrantReadAcp},
+    {"x-amz-grant-write", PolicyKey::kGrantWrite},
+    {"x-amz-grant-write-acp", PolicyKey::kGrantWriteAcp},
+};
+constexpr OfHeader kOfWrites[] = {
+    {kHoldHeader, PolicyKey::kLegalHold},
+    {kModeHeader, PolicyKey::kLockMode},
+    {kRedirectHeader, PolicyKey::kRedirectLocation},
+    {"x-amz-server-side-encryption-aws-kms-key-id", PolicyKey::kKmsKeyId},
+    {"x-amz-server-side-encryption-customer-algorithm", PolicyKey::kCustomerAlgorithm},
+};
+constexpr OfHeader kOfNewBuckets[] = {{"x-amz-object-ownership", PolicyKey::kObjectOwnership}};
+
+// An empty header asks for nothing, so it must not satisfy a policy that requires the header.
+void add_headers(std::span<const OfHeader> table, const http::Headers& headers,
+                 PolicyContext& out) {
+  for (const OfHeader& each : table) {
+    const std::string_view value = headers.get(each.name);
+    if (!value.empty()) out.add(each.key, std::string(value));
+  }
+}
+
+bool writes_object(Operation operation) {
+  switch (operation) {
+    case Operation::kPutObject:
+    case Operation::kPostObject:
+    case Operation::kCopyObject:
+    case Operation::kCreateUpload:
+    case Operation::kUploadPart:
+    case Operation::kUploadPartCopy:
+    case Operation::kCompleteUpload:
+      return true;
+    default:
+      return false;
+  }
+}
+
+void add_write(const Asking& asking, PolicyContext& out) {
+  add_headers(kOfWrites, asking.headers, out);
+  // With a malformed date the write will be refused.
+  if (const auto until = retention_date(asking.headers.get(kUntilHeader))) {
+    out.add_retention(*until, asking.now);
+  }
+}
+
+void add_lock_keys(const shard::ObjectLock& lock, WallTime now, PolicyContext& out) {
+  if (lock.mode == shard::ObjectLock::Mode::kNone) return;
+  out.add(PolicyKey::kLockMode, std::string(lock_mode_name(lock.mode)));
+  out.add_retention(lock.until, now);
+}
 
 void add_list(const Asking& asking, PolicyContext& out) {
   const Query& query = asking.target.query;
@@ -75,6 +133,10 @@ std::shared_ptr<const PolicyContext> policy_context(const Asking& asking,
   for (const OfHeader& each : kOfHeaders) {
     if (const auto value = asking.headers.find(each.name)) out->add(each.key, std::string(*value));
   }
+  add_headers(kOfGrants, asking.headers, *out);
+  if (writes_object(asking.operation)) add_write(asking, *out);
+  if (asking.operation == Operation::kCreateBucket)
+    add_headers(kOfNewBuckets, asking.headers, *out);
   if (const auto source = asking.headers.find("x-amz-copy-source")) add_source(*source, *out);
   if (const auto version = asking.target.query.find("versionId")) {
     out->add(PolicyKey::kVersionId, std::string(*version));
@@ -100,12 +162,26 @@ std::shared_ptr<const PolicyContext> with_new_tags(
   return out;
 }
 
+std::shared_ptr<const PolicyContext> with_retention(
+    const std::shared_ptr<const PolicyContext>& context, const shard::ObjectLock& lock,
+    WallTime now) {
+  if (!context) return context;
+  auto out = std::make_shared<PolicyContext>(*context);
+  add_lock_keys(lock, now, *out);
+  return out;
+}
+
+std::shared_ptr<const PolicyContext> with_value(const std::shared_ptr<const PolicyContext>& context,
+                                                PolicyKey key, std::string_view value) {
+  if (!context) return context;
+  auto out = std::make_shared<PolicyContext>(*context);
+  out->add(key, std::string(value));
+  return out;
+}
+
 std::shared_ptr<const PolicyContext> with_version(
     const std::shared_ptr<const PolicyContext>& context, std::optional<std::string_view> id) {
-  if (!context || !id) return context;
-  auto out = std::make_shared<PolicyContext>(*context);
-  out->add(PolicyKey::kVersionId, std::string(*id));
-  return out;
+  return id ? with_value(context, PolicyKey::kVersionId, *id) : context;
 }
 
 }  // namespace drumlin::s3

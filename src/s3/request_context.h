@@ -28,6 +28,16 @@ std::shared_ptr<const auth::PolicyContext> policy_context(const Asking& asking,
 std::shared_ptr<const auth::PolicyContext> with_new_tags(
     const std::shared_ptr<const auth::PolicyContext>& context, const shard::Pairs& tags);
 
+// The same with the retention of this lock, if it has one.
+std::shared_ptr<const auth::PolicyContext> with_retention(
+    const std::shared_ptr<const auth::PolicyContext>& context, const shard::ObjectLock& lock,
+    WallTime now);
+
+// The same with one more value.
+std::shared_ptr<const auth::PolicyContext> with_value(
+    const std::shared_ptr<const auth::PolicyContext>& context, auth::PolicyKey key,
+    std::string_view value);
+
 // The same about an object of a request that names several, or about the source of a copy. Nothing: no
 // version of it is named.
 std::shared_ptr<const auth::PolicyContext> with_version(

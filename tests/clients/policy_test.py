@@ -233,11 +233,6 @@ class PolicyOnOneNode(WithUsers):
                 self.put(statement)
             self.assertEqual(caught.exception.response["Error"]["Code"], "MalformedPolicy")
             self.assertEqual(caught.exception.response["Error"]["Message"], message)
-        lock = self.statement("s3:PutObjectRetention", self.arn("*"),
-                              StringEquals={"s3:object-lock-mode": "GOVERNANCE"})
-        with self.assertRaises(botocore.exceptions.ClientError) as caught:
-            self.put(lock)
-        self.assertEqual(caught.exception.response["Error"]["Code"], "NotImplemented")
         self.assertEqual(self.alice.get_bucket_policy(**where)["Policy"], text)
 
     def test_simulate(self) -> None:

@@ -65,6 +65,18 @@ class UserPoliciesTest(Policies):
         self.denied(self.bob.create_bucket, Bucket=own + "-2")
         self.assertEqual([each["Name"] for each in self.bob.list_buckets()["Buckets"]], [self.name])
 
+    def test_conditions_on_a_new_bucket(self) -> None:
+        """https://docs.aws.amazon.com/AmazonS3/latest/userguide/ensure-object-ownership.html"""
+        wanted = {"s3:x-amz-object-ownership": "BucketOwnerEnforced", "s3:LocationConstraint": REGION}
+        self.give("creator", allow("s3:CreateBucket", "*", Condition={"StringEquals": wanted}),
+                  allow("s3:PutBucketOwnershipControls", "*"))
+        new = {"Bucket": self.name + "-new"}
+        here = {"CreateBucketConfiguration": {"LocationConstraint": REGION}}
+        self.denied(self.bob.create_bucket, **new, **here, ObjectOwnership="ObjectWriter")
+        self.denied(self.bob.create_bucket, **new, ObjectOwnership="BucketOwnerEnforced")
+        self.bob.create_bucket(**new, **here, ObjectOwnership="BucketOwnerEnforced")
+        self.root.delete_bucket(**new)
+
     def test_a_denial_wins_over_all_that_allows(self) -> None:
         self.alice.put_object(Bucket=self.name, Key="a", Body=b"hers")
         self.alice.put_object(Bucket=self.name, Key="secret", Body=b"hers")

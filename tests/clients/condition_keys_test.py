@@ -1,0 +1,130 @@
+"""Condition keys that describe what a request writes, wherever the request carries their values.
+
+https://docs.aws.amazon.com/service-authorization/latest/reference/list_amazons3.html
+"""
+
+import datetime
+import json
+import typing
+import unittest
+import urllib.error
+import urllib.request
+
+from with_users import WithUsers
+
+Statement = dict[str, typing.Any]
+DAYS = "s3:object-lock-remaining-retention-days"
+KEY_ID = "s3:x-amz-server-side-encryption-aws-kms-key-id"
+CUSTOMER = {"SSECustomerAlgorithm": "AES256", "SSECustomerKey": "k" * 32}
+
+
+def later(**time: int) -> datetime.datetime:
+    return datetime.datetime.now(datetime.UTC).replace(microsecond=0) + datetime.timedelta(**time)
+
+
+def retention(mode: str = "GOVERNANCE", **time: int) -> dict[str, typing.Any]:
+    return {"Mode": mode, "RetainUntilDate": later(**time)}
+
+
+def lock(mode: str = "GOVERNANCE", **time: int) -> dict[str, typing.Any]:
+    return {"ObjectLockMode": mode, "ObjectLockRetainUntilDate": later(**time)}
+
+
+class ConditionKeysTest(WithUsers):
+    def setUp(self) -> None:
+        super().setUp()
+        self.name += "-locked"
+        self.alice.create_bucket(Bucket=self.name, ObjectLockEnabledForBucket=True)
+        self.at = {"Bucket": self.name, "Key": "k"}
+        self.alice.put_object(**self.at, Body=b"x")
+
+    def statement(self, effect: str, action: str | list[str], **condition: typing.Any) -> Statement:
+        """A denial binds everybody; a grant is for bob."""
+        return {"Effect": effect, "Principal": "*" if effect == "Deny" else {"AWS": "arn:aws:iam:::user/bob"},
+                "Action": action, "Resource": f"arn:aws:s3:::{self.name}/*", "Condition": condition}
+
+    def policy(self, *statements: Statement) -> None:
+        self.alice.put_bucket_policy(Bucket=self.name,
+                                     Policy=json.dumps({"Version": "2012-10-17", "Statement": statements}))
+
+    def status_of(self, request: urllib.request.Request) -> int:
+        try:
+            with self.world.open(request) as answer:
+                return answer.status
+        except urllib.error.HTTPError as error:
+            return error.code
+
+    def by_form(self, fields: dict[str, str]) -> int:
+        form = self.alice.generate_presigned_post(self.name, "k", Fields=dict(fields),
+                                                  Conditions=[{name: value} for name, value in fields.items()])
+        body = "".join(f'--edge\r\nContent-Disposition: form-data; name="{name}"\r\n\r\n{value}\r\n'
+                       for name, value in {**form["fields"], "file": "x"}.items()) + "--edge--\r\n"
+        return self.status_of(urllib.request.Request(form["url"], body.encode(),
+                                                     {"Content-Type": "multipart/form-data; boundary=edge"}))
+
+    def by_query(self, fields: dict[str, str]) -> int:
+        client = self.client("alice")
+        client.meta.events.register("before-sign.s3.PutObject", lambda request, **_: request.params.update(fields))
+        url = client.generate_presigned_url("put_object", Params=self.at)
+        return self.status_of(urllib.request.Request(url, b"x", {"Content-Type": "text/plain"}, method="PUT"))
+
+    def test_the_longest_retention(self) -> None:
+        """https://docs.aws.amazon.com/AmazonS3/latest/userguide/object-lock-managing.html"""
+        self.policy(self.statement("Deny", "s3:PutObjectRetention", NumericGreaterThan={DAYS: "10"}))
+        self.denied(self.alice.put_object_retention, Key="k", Retention=retention(days=10, hours=1))
+        self.alice.put_object_retention(**self.at, Retention=retention(days=9, hours=23))
+        for call, more in ((self.alice.put_object, {}), (self.alice.create_multipart_upload, {}),
+                           (self.alice.copy_object, {"CopySource": self.at, "MetadataDirective": "REPLACE"})):
+            self.denied(call, Key="k", **more, **lock(days=11))
+            call(**self.at, **more, **lock(days=9))
+        for days, statuses in ((11, (403, 403)), (9, (204, 200))):
+            fields = {"x-amz-object-lock-mode": "GOVERNANCE",
+                      "x-amz-object-lock-retain-until-date": later(days=days).strftime("%Y-%m-%dT%H:%M:%SZ")}
+            self.assertEqual((self.by_form(fields), self.by_query(fields)), statuses)
+
+    def test_a_grant_can_depend_on_the_document(self) -> None:
+        self.policy(self.statement("Allow", "s3:PutObjectRetention", StringEquals={"s3:object-lock-mode": "GOVERNANCE"},
+                                   DateLessThan={"s3:object-lock-retain-until-date": later(days=5).isoformat()}),
+                    self.statement("Allow", "s3:PutObjectLegalHold", StringEquals={"s3:object-lock-legal-hold": "ON"}))
+        for refused in (retention("COMPLIANCE", days=1), retention(days=6), {}):
+            self.denied(self.bob.put_object_retention, Key="k", Retention=refused)
+        self.bob.put_object_retention(**self.at, Retention=retention(days=1))
+        self.bob.put_object_legal_hold(**self.at, LegalHold={"Status": "ON"})
+        self.denied(self.bob.put_object_legal_hold, Key="k", LegalHold={"Status": "OFF"})
+        self.denied(self.anyone.put_object_legal_hold, Key="k", LegalHold={"Status": "ON"})
+
+    def test_a_denial_by_each_header(self) -> None:
+        bob = "id=" + self.bob.list_buckets()["Owner"]["ID"]
+        for key, value, asked in (
+                ("object-lock-legal-hold", "ON", {"ObjectLockLegalHoldStatus": "ON"}),
+                ("object-lock-mode", "COMPLIANCE", lock("COMPLIANCE", days=1)),
+                ("x-amz-grant-full-control", bob, {"GrantFullControl": bob}),
+                ("x-amz-grant-read", bob, {"GrantRead": bob}),
+                ("x-amz-grant-read-acp", bob, {"GrantReadACP": bob}),
+                ("x-amz-grant-write-acp", bob, {"GrantWriteACP": bob}),
+                ("x-amz-server-side-encryption-customer-algorithm", "AES256", CUSTOMER),
+                ("x-amz-website-redirect-location", "/other", {"WebsiteRedirectLocation": "/other"})):
+            with self.subTest(key):
+                self.policy(self.statement("Deny", "s3:PutObject", StringEquals={"s3:" + key: value}))
+                self.denied(self.alice.put_object, Key="k", **asked)
+                self.denied(self.alice.create_multipart_upload, Key="k", **asked)
+                self.alice.put_object(**self.at)
+        self.policy(self.statement("Deny", "s3:PutObjectAcl", Null={"s3:x-amz-grant-write": "false"}))
+        self.denied(self.alice.put_object_acl, Key="k", GrantWrite=bob)
+        self.alice.put_object_acl(**self.at, GrantRead=bob)
+
+    def test_a_key_can_be_required(self) -> None:
+        """https://docs.aws.amazon.com/AmazonS3/latest/userguide/UsingKMSEncryption.html#require-sse-kms"""
+        self.policy(self.statement("Deny", "s3:PutObject", StringNotEquals={KEY_ID: "payroll"}))
+        self.alice.put_object(**self.at, ServerSideEncryption="aws:kms", SSEKMSKeyId="payroll")
+        self.denied(self.alice.put_object, Key="k", ServerSideEncryption="aws:kms", SSEKMSKeyId="other")
+        self.denied(self.alice.put_object, Key="k")
+        self.assert_error("InvalidArgument", 400, self.alice.put_object, **self.at, SSEKMSKeyId="payroll", **CUSTOMER)
+
+    def test_a_key_id_does_not_keep_a_policy_from_being_public(self) -> None:
+        self.policy({**self.statement("Allow", "s3:PutObject", StringEquals={KEY_ID: "payroll"}), "Principal": "*"})
+        self.assertTrue(self.alice.get_bucket_policy_status(Bucket=self.name)["PolicyStatus"]["IsPublic"])
+
+
+if __name__ == "__main__":
+    unittest.main()
