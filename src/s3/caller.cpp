@@ -5,6 +5,7 @@
 
 #include "auth/rights.h"
 #include "s3/actions.h"
+#include "s3/upload.h"
 #include "store/known_key.h"
 
 namespace drumlin::s3 {
@@ -119,6 +120,9 @@ Outcome<Caller> Callers::admit(auth::Principal principal, const Asking& asking, 
     with_context();
     may = store_.ask(check, {deadline, access}).status();
   }
+  if (may.is(Code::kPermissionDenied) && access.in.context && continues_upload(asking.operation)) {
+    may = admit_by_upload(std::move(may), asking, deadline, access);
+  }
   // One that is not there is the operation's to tell.
   if (!may.ok() && !may.is(Code::kNotFound)) return from_store(may);
   if (may.ok() && asking.operation == Operation::kDeleteObject) {
@@ -129,6 +133,20 @@ Outcome<Caller> Callers::admit(auth::Principal principal, const Asking& asking, 
     caller.could_list = may.ok();
   }
   return caller;
+}
+
+Status Callers::admit_by_upload(Status denied, const Asking& asking, Instant deadline,
+                                auth::Access& access) {
+  const Target& target = asking.target;
+  const auto upload = parse_upload_id(target.query.get("uploadId"));
+  if (!upload) return denied;
+  // The node reads it for itself: the caller learns nothing but the decision.
+  const store::Call own{deadline, {auth::Principal::root(), "drumlin:Serve"}};
+  const auto known = store_.ask(store::ListParts{target.bucket, target.key, *upload}, own);
+  if (!known.ok()) return known.status();
+  if (!known->found) return denied;
+  access.in.context = with_upload(*access.in.context, known->upload.attributes, asking.now);
+  return store_.ask(store::CheckBucket{target.bucket, target.key}, {deadline, access}).status();
 }
 
 Status Callers::may_list(const std::string& bucket, const auth::Access& of, Instant deadline) {

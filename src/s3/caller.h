@@ -54,6 +54,10 @@ class Callers {
 
  private:
   Status may_list(const std::string& bucket, const auth::Access& of, Instant deadline);
+  // Judges a request that `denied` refuses once more, with the condition keys of its upload, which are
+  // added to `access`. Parts cannot repeat the headers that a policy requires of a write.
+  Status admit_by_upload(Status denied, const Asking& asking, Instant deadline,
+                         auth::Access& access);
   std::optional<std::string> lasting_secret_of(std::string_view access_key, Instant deadline,
                                                Found& found);
   // A parsed policy of a session.

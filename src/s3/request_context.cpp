@@ -5,6 +5,8 @@
 #include <string>
 #include <utility>
 
+#include "auth/acl.h"
+#include "s3/encryption.h"
 #include "s3/object_lock.h"
 #include "s3/tags.h"
 #include "s3/website.h"
@@ -48,6 +50,11 @@ constexpr OfHeader kOfWrites[] = {
     {"x-amz-server-side-encryption-aws-kms-key-id", PolicyKey::kKmsKeyId},
     {"x-amz-server-side-encryption-customer-algorithm", PolicyKey::kCustomerAlgorithm},
 };
+// What only the first request of an upload says. A client's own key comes with each request.
+constexpr OfHeader kOfEncryption[] = {
+    {"x-amz-server-side-encryption", PolicyKey::kServerSideEncryption},
+    {"x-amz-server-side-encryption-aws-kms-key-id", PolicyKey::kKmsKeyId},
+};
 constexpr OfHeader kOfNewBuckets[] = {{"x-amz-object-ownership", PolicyKey::kObjectOwnership}};
 
 // An empty header asks for nothing, so it must not satisfy a policy that requires the header.
@@ -60,18 +67,9 @@ void add_headers(std::span<const OfHeader> table, const http::Headers& headers,
 }
 
 bool writes_object(Operation operation) {
-  switch (operation) {
-    case Operation::kPutObject:
-    case Operation::kPostObject:
-    case Operation::kCopyObject:
-    case Operation::kCreateUpload:
-    case Operation::kUploadPart:
-    case Operation::kUploadPartCopy:
-    case Operation::kCompleteUpload:
-      return true;
-    default:
-      return false;
-  }
+  return operation == Operation::kPutObject || operation == Operation::kPostObject ||
+         operation == Operation::kCopyObject || operation == Operation::kCreateUpload ||
+         continues_upload(operation);
 }
 
 void add_write(const Asking& asking, PolicyContext& out) {
@@ -86,6 +84,14 @@ void add_lock_keys(const shard::ObjectLock& lock, WallTime now, PolicyContext& o
   if (lock.mode == shard::ObjectLock::Mode::kNone) return;
   out.add(PolicyKey::kLockMode, std::string(lock_mode_name(lock.mode)));
   out.add_retention(lock.until, now);
+}
+
+// Lists that add nothing are not stored, so an upload without one may have begun with either name.
+void add_canned_acl(const shard::ObjectAttributes& upload, PolicyContext& out) {
+  if (auth::is_canned_acl(upload.acl, false)) out.add(PolicyKey::kAcl, upload.acl);
+  if (!upload.acl.empty()) return;
+  out.add(PolicyKey::kAcl, "private");
+  if (!upload.owner) out.add(PolicyKey::kAcl, "bucket-owner-full-control");
 }
 
 void add_list(const Asking& asking, PolicyContext& out) {
@@ -122,6 +128,11 @@ void add_source(std::string_view header, PolicyContext& out) {
 }
 
 }  // namespace
+
+bool continues_upload(Operation operation) {
+  return operation == Operation::kUploadPart || operation == Operation::kUploadPartCopy ||
+         operation == Operation::kCompleteUpload;
+}
 
 std::shared_ptr<const PolicyContext> policy_context(const Asking& asking,
                                                     const auth::Principal& who,
@@ -168,6 +179,22 @@ std::shared_ptr<const PolicyContext> with_retention(
   if (!context) return context;
   auto out = std::make_shared<PolicyContext>(*context);
   add_lock_keys(lock, now, *out);
+  return out;
+}
+
+std::shared_ptr<const PolicyContext> with_upload(const PolicyContext& context,
+                                                 const shard::ObjectAttributes& upload,
+                                                 WallTime now) {
+  auto out = std::make_shared<PolicyContext>(context);
+  http::Headers encryption;
+  add_encryption(upload.seal, encryption);
+  for (const OfHeader& each : kOfEncryption) {
+    const auto value = encryption.find(each.name);
+    if (value && !context.has(each.key)) out->add(each.key, std::string(*value));
+  }
+  if (!context.has(PolicyKey::kAcl)) add_canned_acl(upload, *out);
+  add_lock_keys(upload.lock, now, *out);
+  if (upload.lock.hold) out->add(PolicyKey::kLegalHold, "ON");
   return out;
 }
 

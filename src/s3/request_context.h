@@ -20,6 +20,9 @@ struct Asking {
   WallTime now;
 };
 
+// UploadPart, UploadPartCopy and CompleteMultipartUpload.
+bool continues_upload(Operation operation);
+
 std::shared_ptr<const auth::PolicyContext> policy_context(const Asking& asking,
                                                           const auth::Principal& who,
                                                           const Settings& settings);
@@ -32,6 +35,12 @@ std::shared_ptr<const auth::PolicyContext> with_new_tags(
 std::shared_ptr<const auth::PolicyContext> with_retention(
     const std::shared_ptr<const auth::PolicyContext>& context, const shard::ObjectLock& lock,
     WallTime now);
+
+// The same with the encryption, the canned access control list and the lock of the upload that the
+// request continues. Keys that the request has itself keep their values.
+std::shared_ptr<const auth::PolicyContext> with_upload(const auth::PolicyContext& context,
+                                                       const shard::ObjectAttributes& upload,
+                                                       WallTime now);
 
 // The same with one more value.
 std::shared_ptr<const auth::PolicyContext> with_value(

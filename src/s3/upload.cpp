@@ -75,8 +75,6 @@ std::string upload_id(uint64_t upload) {
   return fmt::format("u{:016x}", upload);
 }
 
-namespace {
-
 std::optional<uint64_t> parse_upload_id(std::string_view text) {
   uint64_t upload = 0;
   if (text.empty()) return std::nullopt;
@@ -84,8 +82,6 @@ std::optional<uint64_t> parse_upload_id(std::string_view text) {
   if (parsed.ec != std::errc() || upload_id(upload) != text) return std::nullopt;
   return upload;
 }
-
-}  // namespace
 
 Error no_such_upload(const Request& request) {
   return Error(ErrorCode::kNoSuchUpload)

@@ -28,6 +28,7 @@ struct UploadChecksum {
 // The one that a request names. kNoSuchUpload if it cannot be one.
 Outcome<uint64_t> upload_of(const Request& request);
 std::string upload_id(uint64_t upload);
+std::optional<uint64_t> parse_upload_id(std::string_view text);
 Error no_such_upload(const Request& request);
 
 // 1 to 10,000. kInvalidArgument.

@@ -125,6 +125,29 @@ class ConditionKeysTest(WithUsers):
         self.policy({**self.statement("Allow", "s3:PutObject", StringEquals={KEY_ID: "payroll"}), "Principal": "*"})
         self.assertTrue(self.alice.get_bucket_policy_status(Bucket=self.name)["PolicyStatus"]["IsPublic"])
 
+    def finish(self, client: typing.Any, upload: str, **more: typing.Any) -> None:
+        at = {**self.at, "UploadId": upload}
+        client.upload_part(**at, PartNumber=1, Body=b"x")
+        etag = client.upload_part_copy(**at, PartNumber=1, CopySource=self.at)["CopyPartResult"]["ETag"]
+        client.complete_multipart_upload(**at, MultipartUpload={"Parts": [{"PartNumber": 1, "ETag": etag}]}, **more)
+
+    def test_parts_have_the_keys_of_their_upload(self) -> None:
+        """https://docs.aws.amazon.com/AmazonS3/latest/API/API_UploadPart.html: only the first request names them."""
+        for key, value, asked in (
+                ("s3:x-amz-server-side-encryption", "AES256", {"ServerSideEncryption": "AES256"}),
+                (KEY_ID, "payroll", {"ServerSideEncryption": "aws:kms", "SSEKMSKeyId": "payroll"}),
+                ("s3:x-amz-acl", "public-read", {"ACL": "public-read"}),
+                ("s3:object-lock-mode", "GOVERNANCE", lock(days=1))):
+            with self.subTest(key):
+                self.alice.delete_bucket_policy(Bucket=self.name)
+                plain = self.alice.create_multipart_upload(**self.at)["UploadId"]
+                self.policy(self.statement("Deny", "s3:PutObject", StringNotEquals={key: value}))
+                self.denied(self.alice.create_multipart_upload, Key="k")
+                self.denied(self.alice.upload_part, Key="k", UploadId=plain, PartNumber=1, Body=b"x")
+                upload = self.alice.create_multipart_upload(**self.at, **asked)["UploadId"]
+                self.denied(self.bob.upload_part, Key="k", UploadId=upload, PartNumber=1, Body=b"x")
+                self.finish(self.alice, upload)
+
 
 if __name__ == "__main__":
     unittest.main()
