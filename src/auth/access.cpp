@@ -134,6 +134,15 @@ struct Told {
     context = &*more;
     return {};
   }
+
+  // Every write creates an object, through whichever API, unless its request says otherwise.
+  // REQUIRES: read() has succeeded.
+  void assume_creation() {
+    if (context->has(PolicyKey::kObjectCreation)) return;
+    if (!more) more.emplace(*context);
+    more->add(PolicyKey::kObjectCreation, "true");
+    context = &*more;
+  }
 };
 
 // Whether the caller's own policies allow it; what they deny is an error.
@@ -150,6 +159,8 @@ Result<bool> by_rights(const Principal& who, Action action, const Resource& on,
   Told told;
   DRUMLIN_TRY(told.read(on, in, about_object && rights.ask_about(PolicyKey::kExistingObjectTag),
                         rights.ask_about(PolicyKey::kResourceAccount)));
+  if (action == "s3:PutObject" && rights.ask_about(PolicyKey::kObjectCreation))
+    told.assume_creation();
   std::string path(on.bucket);
   if (of_keys) path.append("/").append(on.key);
   auto allowed = rights.allow(action.name(), path, *told.context);
@@ -181,6 +192,8 @@ Result<bool> by_policy(const Principal& who, Action action, const Resource& on,
                         policy.asks_about(PolicyKey::kResourceAccount)));
   // An operation on an object may also need an action on the bucket.
   const std::string_view key = is_object_action(action.name()) ? on.key : std::string_view();
+  if (action == "s3:PutObject" && policy.asks_about(PolicyKey::kObjectCreation))
+    told.assume_creation();
   const PolicyDecision decision = policy.evaluate(action.name(), key, *told.context);
   if (decision.effect == kDeny && !(who.is_root() && is_about_policies(action))) {
     return denied(who, action, on, "of the bucket's policy, " + policy.explain(decision));

@@ -51,6 +51,7 @@ enum class PolicyKey : uint8_t {
   kLockMode,
   kMaxKeys,
   kMetadataDirective,
+  kObjectCreation,  // if absent, authorize() takes it as true for s3:PutObject
   kObjectOwnership,
   kPrefix,
   kRedirectLocation,

@@ -25,6 +25,7 @@ enum PolicyKeyGroup : uint16_t {
   kKeysOfLocks = 1 << 6,
   kKeysOfCreation = 1 << 7,
   kKeysOfJobs = 1 << 8,  // no action here takes them
+  kKeysOfMatches = 1 << 9,
 };
 
 struct PolicyKeyRow {
@@ -34,7 +35,7 @@ struct PolicyKeyRow {
   bool tagged = false;  // "/" and the key of a tag follow
 };
 std::span<const PolicyKeyRow> policy_keys();
-// The group of a key that policy_key() knows.
+// The groups of a key that policy_key() knows.
 uint16_t policy_key_group(std::string_view name);
 
 enum class PolicyTarget : uint8_t {

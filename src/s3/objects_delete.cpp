@@ -31,6 +31,7 @@ struct Entry {
   std::string key;
   std::optional<uint64_t> version = {};  // which one is meant; else the present object
   std::string version_id = {};           // as the client names it
+  std::optional<std::string> etag = {};  // of its condition, as the client names it
   std::optional<shard::NamedVersion> deleted = {};
   store::WriteTerms terms;
   std::optional<Error> error;
@@ -58,6 +59,7 @@ Outcome<Entry> read_object(const XmlElement& object) {
       if (!entry.version) entry.error = ErrorCode::kNoSuchVersion;
     } else if (child.name == "ETag") {
       etag = child.text;
+      entry.etag = child.text;
     } else if (child.name == "Size") {
       size = child.text;
     } else if (child.name == "LastModifiedTime") {
@@ -104,10 +106,12 @@ struct Work {
     if (entry.version) {
       own.access.in.context = with_version(own.access.in.context, version_text(*entry.version));
     }
-    // Whether a condition holds tells something of the object.
-    if (entry.terms.when.any()) {
-      own.access.also.insert(own.access.also.end(), {read_action(false), "s3:ListBucket"});
+    if (entry.etag) {
+      own.access.in.context =
+          with_value(own.access.in.context, auth::PolicyKey::kIfMatch, *entry.etag);
     }
+    // Whether a condition holds tells something of the object.
+    if (entry.terms.when.any()) own.access.also.push_back(read_action(false));
     const auto written = store.ask(
         store::DeleteObject{bucket, entry.key, entry.terms, entry.version, bypasses}, own);
     if (!written.ok()) {

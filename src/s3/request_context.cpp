@@ -27,7 +27,6 @@ constexpr OfHeader kOfHeaders[] = {
     {"Referer", PolicyKey::kReferer},
     {"User-Agent", PolicyKey::kUserAgent},
     {"If-Match", PolicyKey::kIfMatch},
-    {"If-None-Match", PolicyKey::kIfNoneMatch},
     {"x-amz-acl", PolicyKey::kAcl},
     {"x-amz-content-sha256", PolicyKey::kContentSha256},
     {"x-amz-metadata-directive", PolicyKey::kMetadataDirective},
@@ -74,6 +73,10 @@ bool writes_object(Operation operation) {
 
 void add_write(const Asking& asking, PolicyContext& out) {
   add_headers(kOfWrites, asking.headers, out);
+  if (asking.operation == Operation::kCreateUpload || asking.operation == Operation::kUploadPart ||
+      asking.operation == Operation::kUploadPartCopy) {
+    out.add(PolicyKey::kObjectCreation, "false");
+  }
   // With a malformed date the write will be refused.
   if (const auto until = retention_date(asking.headers.get(kUntilHeader))) {
     out.add_retention(*until, asking.now);
@@ -144,6 +147,9 @@ std::shared_ptr<const PolicyContext> policy_context(const Asking& asking,
   for (const OfHeader& each : kOfHeaders) {
     if (const auto value = asking.headers.find(each.name)) out->add(each.key, std::string(*value));
   }
+  // Amazon takes only "*", so policies that forbid overwriting only ask whether the key has a value. A
+  // list of ETags, which is taken here, must not satisfy them.
+  if (asking.headers.get("If-None-Match") == "*") out->add(PolicyKey::kIfNoneMatch, "*");
   add_headers(kOfGrants, asking.headers, *out);
   if (writes_object(asking.operation)) add_write(asking, *out);
   if (asking.operation == Operation::kCreateBucket)

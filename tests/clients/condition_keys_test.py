@@ -3,6 +3,7 @@
 https://docs.aws.amazon.com/service-authorization/latest/reference/list_amazons3.html
 """
 
+import base64
 import datetime
 import json
 import typing
@@ -125,11 +126,11 @@ class ConditionKeysTest(WithUsers):
         self.policy({**self.statement("Allow", "s3:PutObject", StringEquals={KEY_ID: "payroll"}), "Principal": "*"})
         self.assertTrue(self.alice.get_bucket_policy_status(Bucket=self.name)["PolicyStatus"]["IsPublic"])
 
-    def finish(self, client: typing.Any, upload: str, **more: typing.Any) -> None:
+    def finish(self, client: typing.Any, upload: str) -> None:
         at = {**self.at, "UploadId": upload}
         client.upload_part(**at, PartNumber=1, Body=b"x")
         etag = client.upload_part_copy(**at, PartNumber=1, CopySource=self.at)["CopyPartResult"]["ETag"]
-        client.complete_multipart_upload(**at, MultipartUpload={"Parts": [{"PartNumber": 1, "ETag": etag}]}, **more)
+        client.complete_multipart_upload(**at, MultipartUpload={"Parts": [{"PartNumber": 1, "ETag": etag}]})
 
     def test_parts_have_the_keys_of_their_upload(self) -> None:
         """https://docs.aws.amazon.com/AmazonS3/latest/API/API_UploadPart.html: only the first request names them."""
@@ -147,6 +148,42 @@ class ConditionKeysTest(WithUsers):
                 upload = self.alice.create_multipart_upload(**self.at, **asked)["UploadId"]
                 self.denied(self.bob.upload_part, Key="k", UploadId=upload, PartNumber=1, Body=b"x")
                 self.finish(self.alice, upload)
+
+    def test_conditional_writes_can_be_required(self) -> None:
+        """https://docs.aws.amazon.com/AmazonS3/latest/userguide/conditional-writes-enforce.html"""
+        self.policy(self.statement("Allow", "s3:PutObject", Null={"s3:if-none-match": "false"}),
+                    self.statement("Allow", "s3:PutObject", Bool={"s3:ObjectCreationOperation": "false"}))
+        self.denied(self.bob.put_object, Key="new")
+        self.denied(self.bob.put_object, Key="k", IfNoneMatch='"another"')
+        self.bob.put_object(Bucket=self.name, Key="new", IfNoneMatch="*")
+        at = {"Key": "parts", "UploadId": self.bob.create_multipart_upload(Bucket=self.name, Key="parts")["UploadId"]}
+        etag = self.bob.upload_part(Bucket=self.name, **at, PartNumber=1, Body=b"x")["ETag"]
+        parts = {"MultipartUpload": {"Parts": [{"PartNumber": 1, "ETag": etag}]}}
+        self.denied(self.bob.complete_multipart_upload, **at, **parts)
+        self.bob.complete_multipart_upload(Bucket=self.name, **at, **parts, IfNoneMatch="*")
+
+    def test_all_other_writes_create_objects(self) -> None:
+        self.policy(self.statement("Deny", "s3:PutObject", Bool={"s3:ObjectCreationOperation": "true"}))
+        self.denied(self.alice.put_object, Key="new")
+        self.denied(self.alice.copy_object, Key="new", CopySource=self.at)
+        self.assertEqual(self.by_form({}), 403)
+        basic = base64.b64encode(":".join(self.keys["alice"]).encode()).decode()
+        body = json.dumps({"writes": [{"bucket": self.name, "key": "new", "value": "text"}]})
+        self.assertEqual(self.status_of(urllib.request.Request(
+            self.world.nodes[0].api + "/v1/transactions", body.encode(), {"Authorization": "Basic " + basic})), 403)
+        self.alice.create_multipart_upload(**self.at)
+
+    def test_conditional_deletes_can_be_required(self) -> None:
+        """https://docs.aws.amazon.com/AmazonS3/latest/userguide/conditional-delete-enforce.html"""
+        self.policy(self.statement("Allow", "s3:DeleteObject", Null={"s3:if-match": "false"}),
+                    self.statement("Allow", "s3:GetObject"))
+        etag = self.alice.put_object(Bucket=self.name, Key="other", Body=b"x")["ETag"]
+        self.denied(self.bob.delete_object, Key="k")
+        answer = self.bob.delete_objects(Bucket=self.name,
+                                         Delete={"Objects": [{"Key": "k"}, {"Key": "other", "ETag": etag}]})
+        self.assertEqual([(each["Key"], each["Code"]) for each in answer["Errors"]], [("k", "AccessDenied")])
+        self.assertEqual([each["Key"] for each in answer["Deleted"]], ["other"])
+        self.bob.delete_object(**self.at, IfMatch=etag)
 
 
 if __name__ == "__main__":
