@@ -163,7 +163,10 @@ std::shared_ptr<const PolicyContext> policy_context(const Asking& asking,
                      asking.operation == Operation::kListObjectVersions;
   if (lists) add_list(asking, *out);
   add_signature(asking, *out);
-  if (const auto tags = tags_of(asking.headers); tags.ok()) {
+  // Without REPLACE a copy ignores the tags of its request.
+  const bool ignores_tags = asking.operation == Operation::kCopyObject &&
+                            asking.headers.get(kTaggingDirective) != "REPLACE";
+  if (const auto tags = tags_of(asking.headers); tags.ok() && !ignores_tags) {
     for (const auto& [key, value] : *tags)
       out->add_new_tag(key, value);
   }

@@ -185,6 +185,13 @@ class ConditionKeysTest(WithUsers):
         self.assertEqual([each["Key"] for each in answer["Deleted"]], ["other"])
         self.bob.delete_object(**self.at, IfMatch=etag)
 
+    def test_tags_that_a_copy_ignores_have_no_value(self) -> None:
+        """https://docs.aws.amazon.com/AmazonS3/latest/API/API_CopyObject.html: x-amz-tagging needs REPLACE."""
+        self.policy(self.statement("Deny", "s3:PutObject", Null={"s3:RequestObjectTag/team": "true"}))
+        copy = {"Key": "copy", "CopySource": self.at, "Tagging": "team=a"}
+        self.denied(self.alice.copy_object, **copy)
+        self.alice.copy_object(Bucket=self.name, **copy, TaggingDirective="REPLACE")
+
 
 if __name__ == "__main__":
     unittest.main()
