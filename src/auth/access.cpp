@@ -276,6 +276,8 @@ Status authorize(const Access& access, const Resource& on) {
     const ObjectRules written{access.who.user, nobody ? "WRITE_ACP:all" : "", nullptr};
     Resource own = on;
     if (access.action == "s3:PutObject" && action == "s3:PutObjectAcl") own.object = &written;
+    // The settings of a new bucket are judged as if its creator had it already.
+    if (access.action == kCreateBucket && !own.owner) own.owner = access.who.user;
     DRUMLIN_TRY(authorize(access.who, action, own, access.in));
   }
   return {};

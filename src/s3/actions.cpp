@@ -1,6 +1,7 @@
 #include "s3/actions.h"
 
 #include <utility>
+#include <vector>
 
 #include "s3/acl.h"
 #include "s3/object_lock.h"
@@ -94,6 +95,16 @@ bool asks_about_object(const http::Headers& headers) {
          headers.has("x-amz-if-match-last-modified-time");
 }
 
+// A new bucket's settings need the permissions that would change them later.
+void add_first_settings(const http::Headers& headers, std::vector<auth::Action>& also) {
+  if (has_acl(headers) && headers.get("x-amz-acl") != "private") also.push_back("s3:PutBucketAcl");
+  if (headers.has("x-amz-object-ownership")) also.push_back("s3:PutBucketOwnershipControls");
+  if (http::iequals(headers.get("x-amz-bucket-object-lock-enabled"), "true")) {
+    also.push_back("s3:PutBucketObjectLockConfiguration");
+    also.push_back("s3:PutBucketVersioning");
+  }
+}
+
 }  // namespace
 
 auth::Action read_action(bool by_version) {
@@ -111,6 +122,7 @@ auth::Access access_for(auth::Principal who, Operation operation, const Target& 
     out.also.push_back(target.query.has("versionId") ? auth::Action("s3:GetObjectVersionAttributes")
                                                      : auth::Action("s3:GetObjectAttributes"));
   }
+  if (operation == Operation::kCreateBucket) add_first_settings(headers, out.also);
   // Under its new key the object may be open to more callers.
   if (operation == Operation::kRenameObject) out.also = {delete_action(false), read_action(false)};
   if (changes_objects(out.action) && asks_about_object(headers)) {

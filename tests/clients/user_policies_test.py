@@ -77,6 +77,17 @@ class UserPoliciesTest(Policies):
         self.bob.create_bucket(**new, **here, ObjectOwnership="BucketOwnerEnforced")
         self.root.delete_bucket(**new)
 
+    def test_settings_of_a_new_bucket_need_their_permissions(self) -> None:
+        """https://docs.aws.amazon.com/AmazonS3/latest/API/API_CreateBucket.html"""
+        self.give("plain", allow("s3:CreateBucket", "*"), allow("s3:PutBucket*", arn("*-free")))
+        for number, setting in enumerate(({"ACL": "public-read"}, {"ObjectOwnership": "ObjectWriter"},
+                                          {"ObjectLockEnabledForBucket": True})):
+            name = f"{self.name}-{number}"
+            self.denied(self.bob.create_bucket, Bucket=name, **setting)
+            for bucket, asked in ((name, {"ACL": "private"}), (name + "-free", setting)):
+                self.bob.create_bucket(Bucket=bucket, **asked)
+                self.root.delete_bucket(Bucket=bucket)
+
     def test_a_denial_wins_over_all_that_allows(self) -> None:
         self.alice.put_object(Bucket=self.name, Key="a", Body=b"hers")
         self.alice.put_object(Bucket=self.name, Key="secret", Body=b"hers")
