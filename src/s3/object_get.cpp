@@ -276,7 +276,7 @@ Outcome<Response> answer(Context& context, const Request& request, bool with_bod
   add_validators(got.object, response.headers);
   add_stored(request, got.object, response.headers);
   add_version(request, got.named, response.headers);
-  add_lock(got.object.attributes.lock, response.headers);
+  DRUMLIN_S3_TRY(add_lock(context, request.target, got.object.attributes.lock, response.headers));
   add_encryption(got.object.attributes.seal, response.headers);
   add_expiry(got.expiry, response.headers);
   if (got.object.expires != WallTime()) {

@@ -116,6 +116,15 @@ Outcome<shard::ObjectLock> lock_now(Context& context, const Request& request) {
   return got->object.attributes.lock;
 }
 
+Outcome<bool> may_also(const Context& context, const Target& target, auth::Action action) {
+  store::Call call = context.call();
+  call.access.action = action;
+  call.access.also.clear();
+  const auto may = context.store.ask(store::CheckBucket{target.bucket, target.key}, call);
+  if (may.ok() || may.is(Code::kPermissionDenied)) return may.ok();
+  return bucket_error(may.status(), target.bucket);
+}
+
 Error no_lock() {
   return ErrorCode::kNoSuchObjectLockConfiguration;
 }
@@ -166,12 +175,20 @@ Outcome<shard::ObjectLock> lock_of(Context& context, const Request& request) {
   return out;
 }
 
-void add_lock(const shard::ObjectLock& lock, http::Headers& headers) {
+Check add_lock(const Context& context, const Target& target, const shard::ObjectLock& lock,
+               http::Headers& headers) {
   if (lock.mode != Mode::kNone) {
-    headers.append(kModeHeader, lock_mode_name(lock.mode));
-    headers.append(kUntilHeader, time_text(lock.until));
+    DRUMLIN_S3_ASSIGN(const bool may, may_also(context, target, "s3:GetObjectRetention"));
+    if (may) {
+      headers.append(kModeHeader, lock_mode_name(lock.mode));
+      headers.append(kUntilHeader, time_text(lock.until));
+    }
   }
-  if (lock.hold) headers.append(kHoldHeader, "ON");
+  if (lock.hold || lock.hold_was_set) {
+    DRUMLIN_S3_ASSIGN(const bool may, may_also(context, target, "s3:GetObjectLegalHold"));
+    if (may) headers.append(kHoldHeader, lock.hold ? "ON" : "OFF");
+  }
+  return good();
 }
 
 bool bypasses_governance(const http::Headers& headers) {

@@ -23,7 +23,9 @@ std::optional<WallTime> retention_date(std::string_view text);
 
 // What a write asks for. Its bucket must have object lock then: kInvalidRequest.
 Outcome<shard::ObjectLock> lock_of(Context& context, const Request& request);
-void add_lock(const shard::ObjectLock& lock, http::Headers& headers);
+// What the caller may know of the lock of the object that it reads. Yields if there is one.
+Check add_lock(const Context& context, const Target& target, const shard::ObjectLock& lock,
+               http::Headers& headers);
 bool bypasses_governance(const http::Headers& headers);
 Error locked_error();
 

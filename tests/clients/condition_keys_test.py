@@ -192,6 +192,15 @@ class ConditionKeysTest(WithUsers):
         self.denied(self.alice.copy_object, **copy)
         self.alice.copy_object(Bucket=self.name, **copy, TaggingDirective="REPLACE")
 
+    def test_a_reader_sees_a_lock_only_with_the_permission(self) -> None:
+        """https://docs.aws.amazon.com/AmazonS3/latest/API/API_HeadObject.html"""
+        self.alice.put_object(**self.at, **lock(days=1), ObjectLockLegalHoldStatus="ON")
+        for actions, shown in (([], []), (["s3:GetObjectLegalHold"], ["ObjectLockLegalHoldStatus"]),
+                               (["s3:GetObjectRetention"], ["ObjectLockMode", "ObjectLockRetainUntilDate"])):
+            self.policy(self.statement("Allow", ["s3:GetObject", *actions]))
+            for call in (self.bob.head_object, self.bob.get_object):
+                self.assertEqual(sorted(name for name in call(**self.at) if name.startswith("ObjectLock")), shown)
+
 
 if __name__ == "__main__":
     unittest.main()

@@ -69,6 +69,8 @@ class ObjectLockTest(WorldTest):
         self.refused(404, "NoSuchObjectLockConfiguration", self.s3.get_object_retention, **this)
         self.refused(403, "AccessDenied", self.s3.delete_object, **this, BypassGovernanceRetention=True)
         self.s3.put_object_legal_hold(**this, LegalHold={"Status": "OFF"})
+        # https://docs.aws.amazon.com/AmazonS3/latest/API/API_HeadObject.html: absent only if there never was a hold.
+        self.assertEqual(self.s3.head_object(**this)["ObjectLockLegalHoldStatus"], "OFF")
         self.s3.delete_object(**this)
 
     def test_what_is_refused(self) -> None:
