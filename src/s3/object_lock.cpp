@@ -17,6 +17,8 @@ namespace {
 
 using Mode = shard::ObjectLock::Mode;
 
+// Event holds are refused: to ignore one would leave an object without the protection that was asked for.
+constexpr std::string_view kEventHoldPrefix = "x-amz-object-lock-event-hold";
 constexpr std::string_view kGovernance = "GOVERNANCE";
 constexpr std::string_view kCompliance = "COMPLIANCE";
 constexpr uint64_t kMaxLockDocument = 64 << 10;
@@ -153,6 +155,11 @@ Outcome<shard::ObjectLock> lock_of(Context& context, const Request& request) {
   const auto mode = headers.find(kModeHeader);
   const auto until = headers.find(kUntilHeader);
   const auto hold = headers.find(kHoldHeader);
+  for (const http::Header& header : headers) {
+    const bool of_event = http::iequals(
+        std::string_view(header.name).substr(0, kEventHoldPrefix.size()), kEventHoldPrefix);
+    if (of_event && header.value != "OFF") return header_not_implemented(header.name);
+  }
   shard::ObjectLock out;
   if (mode.has_value() != until.has_value()) {
     return Error(ErrorCode::kInvalidRequest,
@@ -217,6 +224,8 @@ Outcome<std::string> read_lock_configuration(std::string_view document) {
       } else if (unit.empty() && (field.name == "Days" || field.name == "Years")) {
         unit = field.name;
         count = field.text;
+      } else if (field.name == "DefaultEventHold") {
+        return not_implemented("The element " + field.name);
       } else {
         return ErrorCode::kMalformedXml;
       }
@@ -264,6 +273,8 @@ Outcome<Response> put_object_retention(Context& context, const Request& request)
       lock.mode = *mode;
     } else if (child.name == "RetainUntilDate") {
       until = child.text;
+    } else if (child.name.starts_with("EventHold") && child.text != "OFF") {
+      return not_implemented("The element " + child.name);
     }
   }
   // An empty document takes the retention away.

@@ -73,6 +73,19 @@ class ObjectLockTest(WorldTest):
         self.assertEqual(self.s3.head_object(**this)["ObjectLockLegalHoldStatus"], "OFF")
         self.s3.delete_object(**this)
 
+    def test_events_hold_nothing(self) -> None:
+        """https://docs.aws.amazon.com/AmazonS3/latest/API/API_PutObjectRetention.html"""
+        until = later(days=1)
+        lock = {"ObjectLockMode": "GOVERNANCE", "ObjectLockRetainUntilDate": until}
+        self.refused(501, "NotImplemented", self.s3.put_object, Key="k", **lock, ObjectLockEventHold="ON",
+                     ObjectLockEventHoldDurationDays=30)
+        self.put(**lock, ObjectLockEventHold="OFF")
+        self.refused(501, "NotImplemented", self.s3.put_object_retention, Key="k", Retention={
+            "Mode": "GOVERNANCE", "RetainUntilDate": until, "EventHold": "ON", "EventHoldDuration": {"Days": 30}})
+        self.refused(501, "NotImplemented", self.s3.put_object_lock_configuration, ObjectLockConfiguration={
+            "ObjectLockEnabled": "Enabled",
+            "Rule": {"DefaultRetention": {"Mode": "GOVERNANCE", "DefaultEventHold": {"Days": 30}}}})
+
     def test_what_is_refused(self) -> None:
         plain = self.bucket()
         self.refused(400, "InvalidRequest", self.s3.put_object, Bucket=plain, Key="k", ObjectLockLegalHoldStatus="ON")
