@@ -4,6 +4,7 @@
 #include <optional>
 
 #include "auth/acl.h"
+#include "s3/acl.h"
 #include "s3/operations.h"
 #include "s3/xml.h"
 
@@ -35,9 +36,7 @@ Outcome<std::string> read_ownership(const Context& context, const Request& reque
   const auto bucket = context.ask(store::GetBucket{request.target.bucket});
   if (!bucket.ok()) return bucket_error(bucket.status(), request.target.bucket);
   // Its list would have no effect any more without a word.
-  if (!bucket->setting(shard::kAclItem).empty()) {
-    return ErrorCode::kInvalidBucketAclWithObjectOwnership;
-  }
+  if (is_shared(*bucket)) return ErrorCode::kInvalidBucketAclWithObjectOwnership;
   return name;
 }
 

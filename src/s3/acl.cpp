@@ -21,6 +21,7 @@ using auth::AclPermission;
 
 constexpr std::string_view kAclHeader = "x-amz-acl";
 constexpr std::string_view kGrantPrefix = "x-amz-grant-";
+constexpr std::string_view kToBucketOwner = "bucket-owner-full-control";
 constexpr std::string_view kXsi = "http://www.w3.org/2001/XMLSchema-instance";
 constexpr uint64_t kMaxAclDocument = 64 << 10;
 constexpr size_t kMaxAclElements = 1000;
@@ -178,10 +179,22 @@ Error acl_refused(const Status& status, std::string_view bucket) {
   return bucket_error(status, bucket);
 }
 
+bool is_enforced(std::string_view ownership) {
+  return auth::ownership_named(ownership) == auth::Ownership::kEnforced;
+}
+
+// The one list that a bucket without lists takes, by its canned name if it was spelt out.
+std::string by_canned_name(std::string acl, uint64_t bucket_owner) {
+  const AclGrant all{AclPermission::kFullControl, AclGrant::To::kUser, bucket_owner};
+  if (acl == auth::acl_text({all})) return std::string(kToBucketOwner);
+  return acl;
+}
+
 struct FoundAcl {
   store::GotObject got;
   uint64_t owner = 0;
   uint64_t bucket_owner = 0;
+  bool enforced = false;  // the bucket's owner owns it, whatever list and owner it has stored
 };
 
 Outcome<FoundAcl> find_object(const Context& context, const Request& request,
@@ -190,12 +203,25 @@ Outcome<FoundAcl> find_object(const Context& context, const Request& request,
   auto got = context.ask(store::GetObject{target.bucket, target.key, false, {}, 0, version});
   if (!got.ok()) return bucket_error(got.status(), target.bucket);
   if (!got->found) return missing(request, *got);
-  const auto owner = got->object.attributes.owner;
+  const auto ownership = context.store.ask(
+      store::GetBucketItem{target.bucket, std::string(shard::kOwnershipItem), /*now=*/true},
+      store::for_front(context.deadline()));
+  if (!ownership.ok()) return bucket_error(ownership.status(), target.bucket);
+  const bool enforced = is_enforced(ownership->value);
   const uint64_t bucket_owner = got->bucket_owner;
-  return FoundAcl{std::move(*got), owner.value_or(bucket_owner), bucket_owner};
+  const uint64_t owner =
+      enforced ? bucket_owner : got->object.attributes.owner.value_or(bucket_owner);
+  return FoundAcl{std::move(*got), owner, bucket_owner, enforced};
 }
 
 }  // namespace
+
+bool is_shared(const shard::BucketRecord& bucket) {
+  const auto grants = auth::acl_grants(bucket.setting(shard::kAclItem), bucket.owner, bucket.owner);
+  return std::any_of(grants.begin(), grants.end(), [&](const AclGrant& each) {
+    return each.to != AclGrant::To::kUser || each.user != bucket.owner;
+  });
+}
 
 bool is_acl_header(std::string_view name) {
   return http::iequals(name, kAclHeader) ||
@@ -238,6 +264,12 @@ Outcome<std::string> acl_of_new_object(const Context& context, const Request& re
   if (acl.empty()) return acl;
   const Target& target = request.target;
   const auto taken = context.ask(store::CheckBucket{target.bucket, target.key, acl});
+  if (taken.is(Code::kFailedPrecondition)) {
+    const auto bucket = context.ask(store::GetBucket{target.bucket});
+    if (!bucket.ok()) return bucket_error(bucket.status(), target.bucket);
+    acl = by_canned_name(std::move(acl), bucket->owner);
+    if (acl == kToBucketOwner) return acl;
+  }
   if (!taken.ok()) return acl_refused(taken.status(), target.bucket);
   return acl;
 }
@@ -258,14 +290,17 @@ Outcome<std::string> read_bucket_acl(const Context& context, const Request& requ
 }
 
 Response show_bucket_acl(const Context& context, const shard::BucketRecord& bucket) {
-  return show_acl(context, bucket.setting(shard::kAclItem), bucket.owner, bucket.owner);
+  const bool enforced = is_enforced(bucket.setting(shard::kOwnershipItem));
+  const std::string_view acl = enforced ? std::string_view() : bucket.setting(shard::kAclItem);
+  return show_acl(context, acl, bucket.owner, bucket.owner);
 }
 
 Outcome<Response> get_object_acl(Context& context, const Request& request) {
   DRUMLIN_S3_ASSIGN(const auto version, version_asked(request));
   DRUMLIN_S3_ASSIGN(const FoundAcl found, find_object(context, request, version));
-  Response response =
-      show_acl(context, found.got.object.attributes.acl, found.owner, found.bucket_owner);
+  const std::string_view stored = found.got.object.attributes.acl;
+  Response response = show_acl(context, found.enforced ? std::string_view() : stored, found.owner,
+                               found.bucket_owner);
   add_version(request, found.got.named, response.headers);
   return response;
 }
@@ -284,6 +319,7 @@ Outcome<Response> put_object_acl(Context& context, const Request& request) {
     if (acl.empty()) {
       DRUMLIN_S3_ASSIGN(acl, read_acl_document(context, body.bytes, found.owner));
     }
+    if (found.enforced) acl = by_canned_name(std::move(acl), found.bucket_owner);
     const auto& object = found.got.object;
     const auto set = context.ask(store::SetAcl{target.bucket, target.key, version, std::move(acl),
                                                object.attributes, object.version});

@@ -19,6 +19,9 @@ Outcome<std::string> read_bucket_acl(const Context& context, const Request& requ
                                      std::string_view document);
 Response show_bucket_acl(const Context& context, const shard::BucketRecord& bucket);
 
+// Whether a bucket's list grants something to anybody but its owner.
+bool is_shared(const shard::BucketRecord& bucket);
+
 bool is_acl_header(std::string_view name);
 bool has_acl(const http::Headers& headers);
 

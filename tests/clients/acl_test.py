@@ -157,6 +157,21 @@ class AclOnOneNode(WithUsers):
         self.assert_error("InvalidBucketAclWithObjectOwnership", 400, self.alice.create_bucket,
                           Bucket=self.name + "-2", ACL="public-read", ObjectOwnership="BucketOwnerEnforced")
 
+    def test_without_lists_the_owner_of_the_bucket_has_full_control(self) -> None:
+        """https://docs.aws.amazon.com/AmazonS3/latest/userguide/object-ownership-error-responses.html
+        https://docs.aws.amazon.com/AmazonS3/latest/API/API_CreateBucket.html, x-amz-object-ownership"""
+        at = {"Bucket": self.name, "Key": "k"}
+        self.alice.put_bucket_acl(Bucket=self.name, GrantWrite=f'id={self.ids["bob"]}')
+        self.bob.put_object(**at, ACL="public-read")
+        self.alice.put_bucket_acl(Bucket=self.name, GrantFullControl=f'id={self.ids["alice"]}')
+        self.own("BucketOwnerEnforced")
+        acl = self.alice.get_object_acl(**at)
+        self.assertEqual((acl["Owner"]["ID"], self.grants(acl)), (self.ids["alice"], [("alice", "FULL_CONTROL")]))
+        self.alice.put_object_acl(**at, AccessControlPolicy={"Owner": acl["Owner"], "Grants": acl["Grants"]})
+        self.alice.put_object(**at, GrantFullControl=f'id={self.ids["alice"]}')
+        self.assert_error("AccessControlListNotSupported", 400, self.alice.put_object, **at,
+                          GrantFullControl=f'id={self.ids["bob"]}')
+
     def test_public_access_can_be_blocked(self) -> None:
         self.assert_error("NoSuchPublicAccessBlockConfiguration", 404, self.alice.get_public_access_block,
                           Bucket=self.name)
