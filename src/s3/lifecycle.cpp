@@ -19,7 +19,8 @@ using lifecycle::Rule;
 
 constexpr size_t kMaxLifecycleElements = 40'000;
 constexpr size_t kMostRules = 1000;
-constexpr size_t kMostIdBytes = 255;
+constexpr int kMostIdCharacters = 255;
+constexpr uint32_t kMostKeptVersions = 100;
 constexpr int64_t kDaySeconds = 86'400;
 constexpr std::string_view kLeastHeader = "x-amz-transition-default-minimum-object-size";
 constexpr std::string_view kLeastOfAll = "all_storage_classes_128K";
@@ -57,6 +58,10 @@ Check read_condition(const XmlElement& element, lifecycle::Filter& out) {
     const XmlElement* const key = element_in(element, "Key");
     const XmlElement* const value = element_in(element, "Value");
     if (key == nullptr || value == nullptr) return ErrorCode::kMalformedXml;
+    const auto same = [&](const auto& tag) { return tag.first == key->text; };
+    if (std::any_of(out.tags.begin(), out.tags.end(), same)) {
+      return Error(ErrorCode::kInvalidRequest, "Duplicate Tag Keys are not allowed.");
+    }
     out.tags.emplace_back(key->text, value->text);
     return good();
   }
@@ -77,8 +82,15 @@ Check read_filter(const XmlElement& filter, lifecycle::Filter& out) {
   if (filter.children.empty()) return good();
   const XmlElement& only = filter.children.front();
   if (only.name != "And") return read_condition(only, out);
-  for (const XmlElement& each : only.children)
+  for (const XmlElement& each : only.children) {
+    // Only tags may be repeated: a second prefix or size would replace the first.
+    if (each.name != "Tag" && element_in(only, each.name) != &each) return ErrorCode::kMalformedXml;
     DRUMLIN_S3_TRY(read_condition(each, out));
+  }
+  if (out.larger_than && out.smaller_than && *out.larger_than >= *out.smaller_than) {
+    return Error(ErrorCode::kInvalidRequest,
+                 "'ObjectSizeGreaterThan' must be less than 'ObjectSizeLessThan'.");
+  }
   return good();
 }
 
@@ -113,6 +125,9 @@ Check read_noncurrent(const XmlElement& element, Rule& rule) {
       DRUMLIN_S3_ASSIGN(rule.noncurrent_days, number_in<uint32_t>(field, 1));
     } else if (field.name == "NewerNoncurrentVersions") {
       DRUMLIN_S3_ASSIGN(rule.keeps, number_in<uint32_t>(field, 1));
+      if (rule.keeps > kMostKeptVersions) {
+        return Error(ErrorCode::kInvalidArgument, "'NewerNoncurrentVersions' must not exceed 100");
+      }
     } else {
       return ErrorCode::kMalformedXml;
     }
@@ -158,8 +173,13 @@ Outcome<Rule> read_rule(const XmlElement& element) {
     return Error(ErrorCode::kInvalidRequest,
                  "At least one action needs to be specified in a rule.");
   }
-  if (out.id.size() > kMostIdBytes) {
+  const auto begins_character = [](char c) { return (c & 0xc0) != 0x80; };
+  if (std::count_if(out.id.begin(), out.id.end(), begins_character) > kMostIdCharacters) {
     return Error(ErrorCode::kInvalidArgument, "ID length should not exceed allowed limit of 255");
+  }
+  if (out.keeps > 0 && element_in(element, "Filter") == nullptr) {
+    return Error(ErrorCode::kInvalidRequest,
+                 "'NewerNoncurrentVersions' needs a Filter in its rule.");
   }
   if (!out.filter.tags.empty() && (out.upload_days || out.lonely_markers)) {
     return Error(ErrorCode::kInvalidRequest,

@@ -117,6 +117,23 @@ class LifecycleOnOneNode(WithUsers):
             self.assertEqual([answer["TransitionDefaultMinimumObjectSize"] for answer in (put, got)], [expected] * 2)
             self.assertEqual(got["Rules"], rules["Rules"])
 
+    def test_limits_of_filters_and_kept_versions(self) -> None:
+        """https://docs.aws.amazon.com/AmazonS3/latest/userguide/intro-lifecycle-rules.html
+        https://docs.aws.amazon.com/AmazonS3/latest/API/API_NoncurrentVersionExpiration.html"""
+        def keeps(versions: int) -> Rule:
+            return {"NoncurrentVersionExpiration": {"NoncurrentDays": 1, "NewerNoncurrentVersions": versions}}
+
+        twice = [{"Key": "a", "Value": "1"}, {"Key": "a", "Value": "2"}]
+        for rule, code in (
+                ({"Filter": {"And": {"Tags": twice}}, **keeps(1)}, "InvalidRequest"),
+                ({"Filter": {"And": {"ObjectSizeGreaterThan": 9, "ObjectSizeLessThan": 9}}, **keeps(1)},
+                 "InvalidRequest"),
+                ({"Prefix": "a", **keeps(1)}, "InvalidRequest"),
+                ({"Filter": {"Prefix": "a"}, **keeps(101)}, "InvalidArgument")):
+            self.assert_error(code, 400, self.s3.put_bucket_lifecycle_configuration, **self.at,
+                              LifecycleConfiguration={"Rules": [{"Status": "Enabled", **rule}]})
+        self.rules({"ID": "\u00e4" * 255, **keeps(100)})
+
     def test_wrong_documents(self) -> None:
         self.assert_error("NoSuchLifecycleConfiguration", 404, self.s3.get_bucket_lifecycle_configuration, **self.at)
         good = {"ID": "a", "Status": "Enabled", "Filter": {"Prefix": ""}, "Expiration": {"Days": 1}}
