@@ -373,7 +373,7 @@ Outcome<Response> copy_object(Context& context, const Request& request) {
   response.headers.append(kVersionHeader, std::to_string(done.version));
   add_version(request, done.named, response.headers);
   add_source_version(from_version, response.headers);
-  add_encryption(in_place ? old_seal : done.seal, response.headers);
+  add_new_encryption(in_place ? old_seal : done.seal, response.headers);
   if (known) add_expiry(now->expiry, response.headers);
   return response;
 }

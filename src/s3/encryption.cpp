@@ -179,6 +179,13 @@ void add_encryption(std::string_view text, http::Headers& headers) {
   }
 }
 
+void add_new_encryption(std::string_view text, http::Headers& headers) {
+  if (text.empty()) return;
+  add_encryption(text, headers);
+  const auto seal = seal::decode(text);
+  if (seal.ok() && !seal->context.empty()) headers.append(kContextHeader, seal->context);
+}
+
 // https://docs.aws.amazon.com/AmazonS3/latest/API/API_PutBucketEncryption.html
 Outcome<std::string> read_encryption(std::string_view document) {
   const auto root = read_xml(document, "ServerSideEncryptionConfiguration", kMaxEncryptionElements);

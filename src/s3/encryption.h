@@ -33,6 +33,8 @@ store::BeginBody part_draft(const Target& target, uint32_t number, const std::st
 
 // What answers tell of an encrypted object. Does nothing without a seal.
 void add_encryption(std::string_view seal, http::Headers& headers);
+// The same for the request that has named it, which also gets the encryption context back.
+void add_new_encryption(std::string_view seal, http::Headers& headers);
 
 // A bucket's default: as router/seals.cpp reads it.
 Outcome<std::string> read_encryption(std::string_view document);

@@ -129,7 +129,7 @@ Outcome<Response> create_upload(Context& context, const Request& request) {
   document.root().text("Key", target.key);
   document.root().text("UploadId", upload_id(begun->upload));
   Response response = xml_answer(document);
-  add_encryption(begun->seal, response.headers);
+  add_new_encryption(begun->seal, response.headers);
   add_abort(begun->abort, response.headers);
   if (checksum.kind.has_value()) {
     response.headers.append("x-amz-checksum-algorithm", checksum_element(*checksum.kind).substr(8));

@@ -113,6 +113,14 @@ class EncryptionOnOneNode(WithUsers):
             self.s3.copy_object(**self.at, Key="from", **source, **customer("n"))
             self.check("from", body[:size], customer("n"), {"SSECustomerAlgorithm": "AES256"})
 
+    def test_a_write_gets_its_context_back(self) -> None:
+        """https://docs.aws.amazon.com/AmazonS3/latest/API/API_PutObject.html, and likewise the other two."""
+        context = base64.b64encode(b'{"team": "a"}').decode()
+        wish = {**self.at, "ServerSideEncryption": "aws:kms", "SSEKMSEncryptionContext": context}
+        for answer in (self.s3.put_object(**wish, Key="a"), self.s3.create_multipart_upload(**wish, Key="b"),
+                       self.s3.copy_object(**wish, Key="c", CopySource=f"{self.name}/a")):
+            self.assertEqual(answer.get("SSEKMSEncryptionContext"), context)
+
     def test_parts(self) -> None:
         parts = [self.body(5 * MIB), self.body(77)]
         for wish, asked in (({"ServerSideEncryption": "AES256"}, {}), (customer("k"), customer("k"))):
