@@ -129,6 +129,15 @@ std::optional<Outcome<Response>> early_answer(const Request& request, const stor
   Response response;
   response.status = 304;
   add_validators(object, response.headers);
+  // A cache renews its copy by these: RFC 9110, 15.4.5.
+  for (const auto& [name, value] : object.attributes.headers) {
+    if (name == "Cache-Control" || name == "Expires") response.headers.append(name, value);
+  }
+  for (const Override& each : kOverrides) {
+    const std::string_view value = request.target.query.get(each.parameter);
+    const bool for_caches = each.header == "Cache-Control" || each.header == "Expires";
+    if (for_caches && !value.empty()) response.headers.set(each.header, value);
+  }
   return response;
 }
 

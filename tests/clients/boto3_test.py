@@ -147,6 +147,14 @@ class Objects(WorldTest):
         self.assert_error("PreconditionFailed", 412, get, **where, IfUnmodifiedSince=past)
         self.assert_error("304", 304, get, **where, IfNoneMatch=etag)
 
+    def test_not_modified_says_how_long_to_cache(self):
+        """https://docs.aws.amazon.com/AmazonS3/latest/API/API_GetObject.html refers to RFC 7232; see its 4.1."""
+        where = {"Bucket": self.bucket(), "Key": "k"}
+        etag = self.s3.put_object(**where, Body=b"v", CacheControl="max-age=60")["ETag"]
+        for more, expected in (({}, "max-age=60"), ({"ResponseCacheControl": "no-cache"}, "no-cache")):
+            answer = self.assert_error("304", 304, self.s3.get_object, **where, IfNoneMatch=etag, **more)
+            self.assertEqual(answer["ResponseMetadata"]["HTTPHeaders"].get("cache-control"), expected)
+
     def test_checksums(self):
         bucket = self.bucket()
         for name in ("CRC32", "SHA1", "SHA256"):
