@@ -18,13 +18,29 @@ constexpr int kSourceRounds = 20;
 constexpr size_t kBatchesAtOnce = 16;
 constexpr uint64_t kBodiesAtOnce = 2u << 20;  // bytes that one query reads
 constexpr uint64_t kMostBodies = 32u << 20;   // bytes in an answer, after which no query begins
+// Copies and indexed fields make a command larger than its request. It becomes one entry of a log,
+// which must fit into a frame between nodes (64 MiB).
+constexpr size_t kMostWrittenBytes = 48u << 20;
 
 // The operations of one shard, with the place of each in the request.
 struct Part {
   std::vector<shard::Operation> operations;
   std::vector<size_t> places;
   shard::Author author = {};
+  size_t bytes = 0;  // of the operations, about
 };
+
+size_t size_of_pairs(const shard::Pairs& pairs) {
+  size_t out = 0;
+  for (const auto& [name, value] : pairs)
+    out += name.size() + value.size();
+  return out;
+}
+
+size_t size_of_attributes(const shard::ObjectAttributes& of) {
+  return size_of_pairs(of.headers) + size_of_pairs(of.user) + size_of_pairs(of.tags) +
+         size_of_pairs(of.terms) + of.acl.size() + of.seal.size();
+}
 
 bool stale(const shard::OperationResult& result) {
   return result.code == Code::kAborted && result.detail != shard::Detail::kNone;
@@ -73,6 +89,7 @@ Result<Router::Parts> Router::parts_of(const std::vector<store::Operation>& oper
                                        const store::Call& call, bool fresh) {
   Parts out;
   std::map<std::string, shard::BucketRecord> records;
+  size_t indexed = 0;  // bytes, for all shards
   for (size_t i = 0; i < operations.size(); ++i) {
     const store::Operation& asked = operations[i];
     const store::Call own{call.deadline, store::access_of(asked, call.access)};
@@ -89,6 +106,13 @@ Result<Router::Parts> Router::parts_of(const std::vector<store::Operation>& oper
     if (part.author.user.empty()) part.author = author_in(record->second, own);
     shard::ObjectAttributes attributes = asked.attributes;
     attributes.terms = terms_in(shard::indexes_of(record->second), asked.body.view());
+    indexed += size_of_pairs(attributes.terms);
+    part.bytes += asked.key.size() + asked.body.size() + size_of_attributes(attributes);
+    if (part.bytes > kMostWrittenBytes || indexed > kMostWrittenBytes) {
+      return Status(Code::kTooLarge,
+                    "with copies and indexed fields the request writes more than 48 MiB: send "
+                    "several");
+    }
     // An object that is moved, or described, stays whose it was.
     if (asked.kind == store::Operation::Kind::kPut && !asked.modified) {
       DRUMLIN_TRY(buckets_.policies().own(record->second, own, attributes));

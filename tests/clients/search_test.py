@@ -103,6 +103,18 @@ class Search(WithApi):
         eventually(lambda: call_api(self.world, "GET", f"/v1/kv/{self.name}/text")[0] == 404)
         self.assertEqual(self.find("n=3"), [])
 
+    def test_a_request_that_would_not_fit_an_entry_of_the_log_is_refused(self) -> None:
+        self.api(201, "PUT", "/v1/kv/" + self.name, partitions=1)
+        self.at = {"namespace": self.name}
+        self.api(204, "PUT", f"/v1/kv/{self.name}/source", b"x" * 1_000_000)
+        copies = [{"key": f"k{number}", "copy_from": {"key": "source"}} for number in range(70)]
+        self.api(413, "POST", "/v1/transactions", json.dumps({**self.at, "writes": copies}).encode())
+        for number in range(20):
+            self.ask(204, "PUT", f"/v1/indexes/i{number}", field="json:/text")
+        writes = [{"key": f"k{number}", "value": json.dumps({"text": "x" * 1030})} for number in range(3400)]
+        for _ in range(self.NODES):  # one of them leads the partition
+            self.api(413, "POST", "/v1/batch", json.dumps({**self.at, "operations": writes}).encode())
+
     def test_refusals(self) -> None:
         self.index("size", "size")
         for field in ("", "colour", "meta:", "json:/a", "size:big"):
