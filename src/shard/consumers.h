@@ -26,7 +26,7 @@ inline constexpr std::string_view kBackupConsumer = "backup:";
 // declares the consumer kWebhookConsumer + name.
 inline constexpr std::string_view kNotificationItem = "notification";
 inline constexpr std::string_view kWebhookConsumer = "webhook:";
-inline constexpr size_t kMaxConsumers = 64;  // of a bucket
+inline constexpr size_t kMaxConsumers = 64;  // of a bucket, and as many backups
 
 bool declares_consumers(std::string_view item);
 std::vector<std::string> consumers_of(const BucketRecord& bucket);

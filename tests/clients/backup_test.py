@@ -206,6 +206,11 @@ class Backups(WithApi):
         self.drumlin("restore", *only)
         self.assertEqual(self.alice.get_object(Bucket=self.name + "-copy", Key="k")["Body"].read(), b"the only body")
 
+    def test_groups_leave_room_for_a_backup(self) -> None:
+        for number in range(65):
+            self.api(204 if number < 64 else 409, "PUT", f"/v1/consumers/g{number}", bucket=self.name)
+        self.drumlin("backup", "--bucket", self.name)
+
 
 if __name__ == "__main__":
     unittest.main()

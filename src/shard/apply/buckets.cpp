@@ -6,6 +6,16 @@
 namespace drumlin::shard {
 namespace {
 
+// Backups count apart, so that the groups of one user cannot keep the cluster from being saved.
+bool declares_too_much(const BucketRecord& bucket) {
+  size_t backups = 0;
+  size_t others = 0;
+  for (const std::string& name : consumers_of(bucket))
+    ++(name.starts_with(kBackupConsumer) ? backups : others);
+  return backups > kMaxConsumers || others > kMaxConsumers ||
+         indexes_of(bucket).size() > kMaxIndexes;
+}
+
 Reply with(Code code, std::optional<BucketRecord> bucket = std::nullopt) {
   Reply reply;
   reply.code = code;
@@ -158,8 +168,7 @@ Result<Reply> apply(Context& c, const Configure& configure) {
   std::erase_if(found->configuration,
                 [&](const auto& item) { return item.first == configure.item; });
   if (!configure.value.empty()) found->configuration.emplace_back(configure.item, configure.value);
-  if (configure.declares &&
-      (consumers_of(*found).size() > kMaxConsumers || indexes_of(*found).size() > kMaxIndexes)) {
+  if (configure.declares && declares_too_much(*found)) {
     Reply reply = with(Code::kTooLarge);
     reply.message = "a bucket has at most 64 consumers and 20 indexes: delete one first";
     return reply;
