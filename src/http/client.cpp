@@ -125,6 +125,10 @@ Result<Client::Response> Client::attempt(Attempt& attempt) {
   if (connection_ == connection) connection_.reset();
   (void)connection->writers.wait();  // they send from our caller's memory
   if (status.ok()) return response;
+  if (limits_.head_is_enough && attempt.answered) {
+    response.body.clear();
+    return response;
+  }
   if (status.is(Code::kTooLarge)) return status;
   attempt.lost = !connection->closed && (status.is(Code::kClosed) || status.is(Code::kIo));
   return Status(connection->sent > 0 ? Code::kOutcomeUnknown : Code::kUnavailable,

@@ -26,6 +26,8 @@ struct ClientLimits {
   size_t head_bytes = 32 << 10;  // of a response
   Duration connect_timeout = 5s;
   Duration continue_timeout = 1s;  // wait for "100 Continue" before sending the body regardless
+  // An answer whose body is too large, late or cut off is a success, with an empty body.
+  bool head_is_enough = false;
 };
 
 class Client {

@@ -56,9 +56,10 @@ Result<http::Client::Response> Sender::post(const http::RequestHead& head, std::
   auto connection = std::ranges::find(connections_, false, &Connection::busy);
   if (connection == connections_.end()) {
     const auto how = [this](const Endpoint& /*to*/, Instant deadline) { return connect(deadline); };
+    http::ClientLimits limits;
+    limits.head_is_enough = true;  // only the status counts
     connection = connections_.insert(
-        connection,
-        {std::make_unique<http::Client>(runtime_, target_.endpoint, http::ClientLimits(), how)});
+        connection, {std::make_unique<http::Client>(runtime_, target_.endpoint, limits, how)});
   }
   http::Client& client = *connection->client;
   connection->busy = true;
@@ -94,9 +95,7 @@ Status Sender::send(std::string_view id, std::string_view body) {
   const bool accepted = status / 100 == 2;
   (accepted ? delivered_ : failed_).Increment();
   if (accepted) return {};
-  if (!response.ok())
-    return {response.is(Code::kTooLarge) ? Code::kRefused : Code::kUnavailable,
-            response.status().message()};
+  if (!response.ok()) return {Code::kUnavailable, response.status().message()};
   return {is_outage(status) ? Code::kUnavailable : Code::kRefused,
           fmt::format("the receiver has answered {}{}", status,
                       status / 100 == 3 ? ", and redirects are not followed" : "")};

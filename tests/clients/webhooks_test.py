@@ -36,7 +36,8 @@ class Receiver(http.server.BaseHTTPRequestHandler):
                            "status": status})
         self.send_response(status)
         self.send_header("Location", "/redirected")
-        self.send_header("Content-Length", "0")
+        self.close_connection = what[0] == "cut off"  # before the body that it has announced
+        self.send_header("Content-Length", str(what[1] if self.close_connection else 0))
         self.end_headers()
 
     def log_message(self, *unused: typing.Any) -> None:
@@ -137,6 +138,13 @@ class Webhooks(WithApi):
         self.assertIn("1 of 2 messages have failed again", failed.exception.stderr)
         self.assertEqual(self.posts()[-1]["body"], self.posts(400)[0]["body"])
         self.assertIn("1 messages discarded", self.admin("undelivered", self.name, "--discard"))
+        self.assertEqual(self.admin("undelivered", self.name), "0 messages\n")
+
+    def test_the_body_of_an_answer_does_not_matter(self) -> None:
+        self.notify()
+        for size in (10, 1_100_000):
+            self.put("cut off", size)
+        self.assertEqual(self.delivered(), [("cut off", 10), ("cut off", 1_100_000)])
         self.assertEqual(self.admin("undelivered", self.name), "0 messages\n")
 
     def test_only_configured_addresses_are_used(self) -> None:
