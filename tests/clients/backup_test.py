@@ -122,6 +122,10 @@ class Backups(WithApi):
             foreign.s3().create_bucket(Bucket="own")
             foreign.s3().put_object(Bucket="own", Key="k", Body=b"x", ServerSideEncryption="AES256")
             self.assertIn("encryption keys", self.drumlin("restore", "--bucket", self.name, world=foreign, code=1))
+        with World(1) as used:
+            subprocess.run([BINARY, "admin", "groups", "create", "staff", "--config", used.nodes[0].config],
+                           check=True, capture_output=True, timeout=60)
+            self.assertIn("has a group or policy", self.drumlin("restore", world=used, code=1))
         self.drumlin("backup", "--stop")
         self.assertNotIn(self.name, self.admin("consumers"))
 

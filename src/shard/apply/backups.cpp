@@ -50,6 +50,18 @@ Result<Reply> apply(Context& c, const RestoreUsers& restore) {
     return refused_as(Code::kFailedPrecondition,
                       "the cluster has users: restore into a new cluster");
   }
+  std::vector<std::string> rows;
+  for (const PolicyRecord& policy : restore.table.policies)
+    rows.push_back(c.keys.policy(policy.name));
+  for (const GroupRecord& group : restore.table.groups)
+    rows.push_back(c.keys.group(group.name));
+  for (const std::string& row : rows) {
+    DRUMLIN_ASSIGN(const auto there, c.rows.get(row));
+    if (!there) continue;
+    return refused_as(Code::kFailedPrecondition,
+                      "the cluster has a group or policy with the name of one in the backup: "
+                      "restore into a new cluster");
+  }
   const auto users = restore.table.users.value_or(std::vector<UserRecord>());
   for (const UserRecord& user : users) {
     c.write(c.keys.user(user.id), user);
