@@ -12,6 +12,10 @@ constexpr int kDraftAttempts = 3;              // a node that restarts drops its
 }  // namespace
 
 Status PartitionWriter::add(SavedVersion saved) {
+  // No list of parts is saved for an empty object. Its ETag says how many there were.
+  const shard::ObjectRecord& object = saved.version.object;
+  if (object.body.kind == shard::BodyKind::kParts && object.size == 0)
+    saved.version.parts.emplace_back().number = 1;
   const bool large = !saved.version.parts.empty();
   const uint64_t size = saved.version.object.size;
   if (large || small_.size() == kRestoredAtOnce || bytes_ + size > kRestoredBytes)

@@ -129,6 +129,15 @@ class Backups(WithApi):
         self.drumlin("backup", "--stop")
         self.assertNotIn(self.name, self.admin("consumers"))
 
+    def test_an_empty_object_keeps_its_parts(self) -> None:
+        upload = {"Bucket": self.name, "Key": "k"}
+        upload["UploadId"] = self.alice.create_multipart_upload(**upload)["UploadId"]
+        parts = [{"PartNumber": 1, "ETag": self.alice.upload_part(**upload, PartNumber=1, Body=b"")["ETag"]}]
+        self.alice.complete_multipart_upload(**upload, MultipartUpload={"Parts": parts})
+        self.drumlin("backup", "--bucket", self.name)
+        self.drumlin("restore", "--bucket", f"{self.name}={self.name}-copy")
+        self.assertEqual(self.alice.head_object(Bucket=self.name + "-copy", Key="k", PartNumber=1)["PartsCount"], 1)
+
     def test_a_moment_is_right_to_the_change(self) -> None:
         self.root.create_bucket(Bucket=self.name + "-backups")
         self.place, remote = f"s3://{self.name}-backups/a b", ("--s3", self.world.nodes[1].s3)
