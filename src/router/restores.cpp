@@ -42,6 +42,11 @@ Result<backup::Nothing> serve(const BackupCall& c, const backup::WriteUsers& req
 
 Result<shard::BucketRecord> serve(const BackupCall& c, const backup::BeginBucket& request) {
   const shard::BucketRecord& saved = request.bucket;
+  const auto there = c.buckets.get(saved.name, c.call.deadline);
+  if (there.ok() && there->owner != saved.owner) {
+    return Status(Code::kFailedPrecondition,
+                  "it exists with another owner: delete it, or restore it under another name");
+  }
   const Status made = create_for_restore(c, saved);
   if (!made.is(Code::kAlreadyExists)) DRUMLIN_TRY(made);
   DRUMLIN_ASSIGN(shard::BucketRecord now, c.buckets.get(saved.name, c.call.deadline));
