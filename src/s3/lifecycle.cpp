@@ -20,7 +20,6 @@ using lifecycle::Rule;
 constexpr size_t kMaxLifecycleElements = 40'000;
 constexpr size_t kMostRules = 1000;
 constexpr int kMostIdCharacters = 255;
-constexpr uint32_t kMostKeptVersions = 100;
 constexpr int64_t kDaySeconds = 86'400;
 constexpr std::string_view kLeastHeader = "x-amz-transition-default-minimum-object-size";
 constexpr std::string_view kLeastOfAll = "all_storage_classes_128K";
@@ -125,9 +124,6 @@ Check read_noncurrent(const XmlElement& element, Rule& rule) {
       DRUMLIN_S3_ASSIGN(rule.noncurrent_days, number_in<uint32_t>(field, 1));
     } else if (field.name == "NewerNoncurrentVersions") {
       DRUMLIN_S3_ASSIGN(rule.keeps, number_in<uint32_t>(field, 1));
-      if (rule.keeps > kMostKeptVersions) {
-        return Error(ErrorCode::kInvalidArgument, "'NewerNoncurrentVersions' must not exceed 100");
-      }
     } else {
       return ErrorCode::kMalformedXml;
     }
@@ -176,10 +172,6 @@ Outcome<Rule> read_rule(const XmlElement& element) {
   const auto begins_character = [](char c) { return (c & 0xc0) != 0x80; };
   if (std::count_if(out.id.begin(), out.id.end(), begins_character) > kMostIdCharacters) {
     return Error(ErrorCode::kInvalidArgument, "ID length should not exceed allowed limit of 255");
-  }
-  if (out.keeps > 0 && element_in(element, "Filter") == nullptr) {
-    return Error(ErrorCode::kInvalidRequest,
-                 "'NewerNoncurrentVersions' needs a Filter in its rule.");
   }
   if (!out.filter.tags.empty() && (out.upload_days || out.lonely_markers)) {
     return Error(ErrorCode::kInvalidRequest,

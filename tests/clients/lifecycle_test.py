@@ -127,12 +127,10 @@ class LifecycleOnOneNode(WithUsers):
         for rule, code in (
                 ({"Filter": {"And": {"Tags": twice}}, **keeps(1)}, "InvalidRequest"),
                 ({"Filter": {"And": {"ObjectSizeGreaterThan": 9, "ObjectSizeLessThan": 9}}, **keeps(1)},
-                 "InvalidRequest"),
-                ({"Prefix": "a", **keeps(1)}, "InvalidRequest"),
-                ({"Filter": {"Prefix": "a"}, **keeps(101)}, "InvalidArgument")):
+                 "InvalidRequest")):
             self.assert_error(code, 400, self.s3.put_bucket_lifecycle_configuration, **self.at,
                               LifecycleConfiguration={"Rules": [{"Status": "Enabled", **rule}]})
-        self.rules({"ID": "\u00e4" * 255, **keeps(100)})
+        self.rules({"ID": "\u00e4" * 255, **keeps(101)})  # more than Amazon takes
 
     def test_wrong_documents(self) -> None:
         self.assert_error("NoSuchLifecycleConfiguration", 404, self.s3.get_bucket_lifecycle_configuration, **self.at)
