@@ -20,7 +20,7 @@ class Search(WithApi):
         self.at = {"namespace": self.name}
 
     def ask(self, status: int, method: str, path: str, **parameters: typing.Any) -> typing.Any:
-        return (self.api(status, method, path, **{**self.at, **parameters}) or [None])[0]
+        return next(iter(self.api(status, method, path, **{**self.at, **parameters})), None)
 
     def index(self, name: str, field: str, **parameters: str) -> None:
         self.ask(204, "PUT", "/v1/indexes/" + name, field=field, **parameters)
