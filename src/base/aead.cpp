@@ -5,6 +5,7 @@
 #include <memory>
 
 #include "base/check.h"
+#include "base/codec.h"
 
 namespace drumlin {
 namespace {
@@ -75,6 +76,34 @@ std::optional<std::string> aead_open(std::string_view key, std::string_view nonc
     return std::nullopt;
   }
   return out;
+}
+
+struct Gmac::Impl {
+  CipherContext context;
+};
+
+Gmac::Gmac(std::string_view key)
+    : impl_(std::make_unique<Impl>(
+          Impl{begin_cipher(key, std::string(kAeadNonceBytes, '\0'), {}, true)})) {}
+Gmac::~Gmac() = default;
+
+std::string Gmac::of(uint64_t number, std::initializer_list<std::string_view> pieces) {
+  EVP_CIPHER_CTX* const context = impl_->context.get();
+  char nonce[kAeadNonceBytes] = {};
+  store_le(nonce, number);
+  bool ok = EVP_CipherInit_ex2(context, nullptr, nullptr,
+                               octets(std::string_view(nonce, sizeof nonce)), 1, nullptr) == 1;
+  int length = 0;
+  for (const std::string_view piece : pieces) {
+    if (piece.empty()) continue;  // OpenSSL may take a null pointer for the end of the message
+    ok = ok && EVP_CipherUpdate(context, nullptr, &length, octets(piece),
+                                static_cast<int>(piece.size())) == 1;
+  }
+  std::string tag(kAeadTagBytes, '\0');
+  ok = ok && EVP_CipherFinal_ex(context, octets(tag), &length) == 1 &&
+       EVP_CIPHER_CTX_ctrl(context, EVP_CTRL_AEAD_GET_TAG, kAeadTagBytes, octets(tag)) == 1;
+  DRUMLIN_CHECK(ok, "AES-256-GCM cannot authenticate");
+  return tag;
 }
 
 }  // namespace drumlin

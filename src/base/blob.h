@@ -12,16 +12,29 @@ namespace drumlin {
 class Blob {
  public:
   Blob() = default;  // empty
-  explicit Blob(std::string bytes)
-      : bytes_(bytes.empty() ? nullptr : std::make_shared<const std::string>(std::move(bytes))) {}
+  explicit Blob(std::string bytes) : size_(bytes.size()) {
+    if (bytes.empty()) return;
+    const auto owner = std::make_shared<const std::string>(std::move(bytes));
+    data_ = {owner, owner->data()};
+  }
+  // `owner` keeps `bytes` alive, and does not change them any more.
+  Blob(const std::shared_ptr<const void>& owner, std::string_view bytes)
+      : data_(owner, bytes.data()), size_(bytes.size()) {}
 
-  std::string_view view() const { return bytes_ ? std::string_view(*bytes_) : std::string_view(); }
-  size_t size() const { return bytes_ ? bytes_->size() : 0; }
-  bool empty() const { return !bytes_; }
+  std::string_view view() const {
+    return data_ ? std::string_view(data_.get(), size_) : std::string_view();
+  }
+  size_t size() const { return view().size(); }
+  bool empty() const { return size() == 0; }
   bool operator==(const Blob& other) const { return view() == other.view(); }
 
+  // A blob with these bytes. If they are most of this blob's, it shares them. Else it has a copy, so
+  // that a few bytes never keep many in memory.
+  Blob share(std::string_view part) const;
+
  private:
-  std::shared_ptr<const std::string> bytes_;
+  std::shared_ptr<const char> data_;
+  size_t size_ = 0;
 };
 
 }  // namespace drumlin

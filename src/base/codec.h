@@ -6,6 +6,7 @@
 // once at the end, with done(), which also refuses trailing bytes.
 #pragma once
 
+#include <bit>
 #include <cstdint>
 #include <cstring>
 #include <string>
@@ -15,6 +16,11 @@ namespace drumlin {
 
 template <typename T>
 inline void store_le(char* out, T value) {
+  // g++ 12 does not make one instruction of the loop.
+  if constexpr (std::endian::native == std::endian::little) {
+    std::memcpy(out, &value, sizeof value);
+    return;
+  }
   for (size_t i = 0; i < sizeof(T); ++i) {
     out[i] = static_cast<char>(static_cast<uint64_t>(value) >> (8 * i));
   }
@@ -22,6 +28,10 @@ inline void store_le(char* out, T value) {
 template <typename T>
 inline T load_le(const char* in) {
   uint64_t value = 0;
+  if constexpr (std::endian::native == std::endian::little) {
+    std::memcpy(&value, in, sizeof(T));
+    return static_cast<T>(value);
+  }
   for (size_t i = 0; i < sizeof(T); ++i) {
     value |= static_cast<uint64_t>(static_cast<unsigned char>(in[i])) << (8 * i);
   }

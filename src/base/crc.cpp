@@ -11,7 +11,6 @@
 #include "base/crc.h"
 
 #include <array>
-#include <bit>
 #include <cstring>
 
 #include "base/codec.h"
@@ -27,12 +26,8 @@
 namespace drumlin::crc {
 namespace {
 
-// load_le() as one instruction, which g++ 12 does not make of its loop.
 uint64_t word(const char* at) {
-  if constexpr (std::endian::native != std::endian::little) return load_le<uint64_t>(at);
-  uint64_t out;
-  std::memcpy(&out, at, sizeof out);
-  return out;
+  return load_le<uint64_t>(at);
 }
 
 // -- in plain C++ ---------------------------------------------------------------------------------

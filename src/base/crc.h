@@ -4,6 +4,7 @@
 // A state is the register of the shift circuit, so callers invert before the first piece and after the last.
 #pragma once
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <string_view>
@@ -32,5 +33,33 @@ std::vector<Way> ways();
 // By the fastest.
 uint32_t update_crc32(std::string_view bytes, uint32_t state);
 uint32_t update_crc32c(std::string_view bytes, uint32_t state);
+
+// The product of two polynomials modulo a CRC's, all reflected like Polynomial.
+template <typename T>
+constexpr T multiply(T a, T b, T polynomial) {
+  T product = 0;
+  for (int bit = 8 * static_cast<int>(sizeof(T)) - 1; bit >= 0; --bit) {
+    product ^= ((a >> bit) & 1) != 0 ? b : 0;
+    b = (b >> 1) ^ ((b & 1) != 0 ? polynomial : 0);
+  }
+  return product;
+}
+
+// What so many zero bytes make of a state, without reading any. CRCs are linear, so this joins them:
+// crc(a + b) == shifted(crc(a), b.size()) ^ crc(b). For CRCs of 32 and 64 bits.
+template <auto kPolynomial>
+auto shifted(decltype(kPolynomial) state, uint64_t bytes) {
+  using T = decltype(kPolynomial);
+  static constexpr auto kPowers = [] {  // x^(8 * 2^i)
+    std::array<T, 64> out{T{1} << (8 * sizeof(T) - 9)};
+    for (size_t i = 1; i < out.size(); ++i)
+      out[i] = multiply(out[i - 1], out[i - 1], kPolynomial);
+    return out;
+  }();
+  for (size_t i = 0; bytes != 0; bytes >>= 1, ++i) {
+    if ((bytes & 1) != 0) state = multiply(kPowers[i], state, kPolynomial);
+  }
+  return state;
+}
 
 }  // namespace drumlin::crc

@@ -45,6 +45,11 @@ uint32_t crc32c(std::string_view bytes, uint32_t seed) {
   return ~crc::update_crc32c(bytes, ~seed);
 }
 
+uint32_t crc32c_reseeded(uint32_t known, uint32_t known_seed, uint32_t seed, uint64_t size) {
+  constexpr auto kPolynomial = static_cast<uint32_t>(crc::Polynomial::kCastagnoli);
+  return known ^ crc::shifted<kPolynomial>(known_seed ^ seed, size);
+}
+
 uint32_t crc32(std::string_view bytes, uint32_t seed) {
   return ~crc::update_crc32(bytes, ~seed);
 }

@@ -15,6 +15,8 @@ namespace drumlin {
 // CRC-32C (Castagnoli), as in iSCSI: crc32c("123456789") == 0xe3069283. `seed` chains calls:
 // crc32c(b, crc32c(a)) == crc32c(a + b).
 uint32_t crc32c(std::string_view bytes, uint32_t seed = 0);
+// crc32c(bytes, seed), from `known` == crc32c(bytes, known_seed) and the number of the bytes.
+uint32_t crc32c_reseeded(uint32_t known, uint32_t known_seed, uint32_t seed, uint64_t size);
 // CRC-32 as in zlib and S3's x-amz-checksum-crc32: crc32("123456789") == 0xcbf43926. Chains likewise.
 uint32_t crc32(std::string_view bytes, uint32_t seed = 0);
 // XXH3-64. Seed 0 is what places keys on shards: frozen, vectors under test.

@@ -4,6 +4,7 @@
 #include <array>
 
 #include "auth/canonical.h"
+#include "base/crc.h"
 #include "base/digest.h"
 
 namespace drumlin::s3 {
@@ -174,30 +175,6 @@ std::string Checksummer::finish() {
 
 namespace {
 
-// Polynomials over GF(2) modulo the CRC's, the highest power in the lowest bit, as the CRCs have it (see zlib's
-// crc32_combine). `poly` without its leading term.
-template <typename T>
-T multiply(T a, T b, T poly) {
-  T product = 0;
-  for (int bit = 8 * static_cast<int>(sizeof(T)) - 1; bit >= 0; --bit) {
-    if ((a >> bit) & 1) product ^= b;
-    b = (b & 1) != 0 ? static_cast<T>((b >> 1) ^ poly) : static_cast<T>(b >> 1);
-  }
-  return product;
-}
-
-// What so many zero bytes make of a CRC.
-template <typename T>
-T shifted(T crc, uint64_t bytes, T poly) {
-  constexpr int kTop = 8 * static_cast<int>(sizeof(T)) - 1;
-  T power = T{1} << (kTop - 8);  // x^8
-  for (; bytes != 0; bytes >>= 1) {
-    if ((bytes & 1) != 0) crc = multiply(power, crc, poly);
-    power = multiply(power, power, poly);
-  }
-  return crc;
-}
-
 template <typename T>
 T from_big_endian(std::string_view raw) {
   T out = 0;
@@ -206,10 +183,11 @@ T from_big_endian(std::string_view raw) {
   return out;
 }
 
-template <typename T>
-std::string combine(std::string_view a, std::string_view b, uint64_t b_bytes, T poly) {
-  return big_endian(
-      static_cast<T>(shifted(from_big_endian<T>(a), b_bytes, poly) ^ from_big_endian<T>(b)));
+template <auto kPolynomial>
+std::string combine(std::string_view a, std::string_view b, uint64_t b_bytes) {
+  using T = decltype(kPolynomial);
+  return big_endian(crc::shifted<kPolynomial>(from_big_endian<T>(a), b_bytes) ^
+                    from_big_endian<T>(b));
 }
 
 }  // namespace
@@ -217,9 +195,9 @@ std::string combine(std::string_view a, std::string_view b, uint64_t b_bytes, T 
 std::string combine_crcs(ChecksumKind kind, std::string_view a, std::string_view b,
                          uint64_t b_bytes) {
   DRUMLIN_CHECK(is_crc(kind));
-  if (kind == ChecksumKind::kCrc32) return combine<uint32_t>(a, b, b_bytes, 0xedb88320u);
-  if (kind == ChecksumKind::kCrc32c) return combine<uint32_t>(a, b, b_bytes, 0x82f63b78u);
-  return combine<uint64_t>(a, b, b_bytes, kCrc64Polynomial);
+  if (kind == ChecksumKind::kCrc32) return combine<0xedb88320U>(a, b, b_bytes);
+  if (kind == ChecksumKind::kCrc32c) return combine<0x82f63b78U>(a, b, b_bytes);
+  return combine<kCrc64Polynomial>(a, b, b_bytes);
 }
 
 std::optional<ChecksumKind> checksum_kind(std::string_view name) {
