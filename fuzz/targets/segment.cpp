@@ -29,10 +29,9 @@ void as_made(Source source) {
     const std::string key = source.string(40);
     const std::string data = source.string(100);
     const size_t at = file.size();
-    std::string record;
     const auto codec = static_cast<bodies::Codec>(source.byte() % (bodies::kLastCodec + 1));
-    const Place place = bodies::append_record(record, header, at, key, data, codec);
-    file += record;
+    const auto [head, padding, place] = bodies::make_record(header, at, key, data, codec);
+    file.append(head).append(data).append(padding);
     counts.resize(at + bodies::kRecordHeaderBytes + key.size() + data.size(), true);
     counts.resize(file.size(), false);
     DRUMLIN_CHECK(file.substr(place.offset, place.length) == data);

@@ -7,6 +7,7 @@
 #include <sys/uio.h>
 
 #include <algorithm>
+#include <climits>
 
 #include "host/data_dir.h"
 #include "host/error.h"
@@ -102,6 +103,27 @@ Status BlockingPosixFile::write_at(uint64_t offset, std::string_view bytes) {
     if (n < 0) return error("write", errno);
     if (n == 0) return error("write", EIO);
     done += static_cast<size_t>(n);
+  }
+  return {};
+}
+
+Status BlockingPosixFile::write_pieces(uint64_t offset, std::span<const std::string_view> pieces) {
+  std::vector<iovec> parts;
+  for (const std::string_view piece : pieces) {
+    // pwritev only reads; iovec has no const.
+    if (!piece.empty()) parts.push_back({const_cast<char*>(piece.data()), piece.size()});
+  }
+  for (std::span<iovec> rest = parts; !rest.empty();) {
+    const int count = static_cast<int>(std::min<size_t>(rest.size(), IOV_MAX));
+    const ssize_t n = retry_interrupted(
+        [&] { return ::pwritev(fd_.get(), rest.data(), count, to_offset(offset)); });
+    if (n <= 0) return error("write", n < 0 ? errno : EIO);
+    auto done = static_cast<size_t>(n);
+    offset += done;
+    for (; !rest.empty() && done >= rest.front().iov_len; rest = rest.subspan(1))
+      done -= rest.front().iov_len;
+    if (done == 0) continue;
+    rest.front() = {static_cast<char*>(rest.front().iov_base) + done, rest.front().iov_len - done};
   }
   return {};
 }

@@ -85,7 +85,16 @@ class DiskCalls {
   virtual Result<DiskSpace> space() = 0;
 };
 
-class BlockingFile : public FileCalls {};
+class BlockingFile : public FileCalls {
+ public:
+  // write_at() of the pieces one after the other. An implementation may save joining them.
+  virtual Status write_pieces(uint64_t offset, std::span<const std::string_view> pieces) {
+    std::string joined;
+    for (const std::string_view piece : pieces)
+      joined += piece;
+    return write_at(offset, joined);
+  }
+};
 class BlockingDisk : public DiskCalls<BlockingFile> {};
 
 class File : public FileCalls {

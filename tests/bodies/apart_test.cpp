@@ -150,6 +150,38 @@ TEST_F(Apart, ABodyOfWhichOnlyTheFirstPieceIsCached) {
   EXPECT_TRUE(read->view() == body);
 }
 
+// These pieces are read straight into the answer, and only the segment's checksum is computed.
+TEST_F(Apart, DamageInLaterPiecesOfABodyIsFound) {
+  kv.reset();
+  kv = keep_apart(std::make_unique<Borrowed>(*below, below_on_snapshot), segments,
+                  {"segment", [](std::string_view /*key*/) { return true; }});
+  constexpr size_t kPiece = KvBodyStore::kPieceBytes;
+  const std::string body = noise(3 * kPiece + 600, 1);
+  const BodyKey id{1, 1, 1, 0};
+  KvBodyStore bodies;
+  kv::Batch batch;
+  ASSERT_TRUE(bodies.put(id, body, batch).ok());
+  ASSERT_TRUE(kv->write(batch, Access::kBlocking).ok());
+  const auto read = [&] {
+    return bodies.read(id, 5, body.size(), *kv->snapshot(Access::kBlocking));
+  };
+  for (const size_t piece : {size_t{1}, size_t{3}}) {
+    const kv::Batch::Change& row = batch.changes()[piece];
+    std::string& file = *disk.files.begin()->second;
+    const size_t value = file.find(*row.value);
+    for (const size_t at : {value, value + 11, value + 12, value + row.value->size() - 1}) {
+      file[at] = static_cast<char>(file[at] ^ 4);
+      EXPECT_TRUE(read().is(Code::kCorrupt)) << piece << ", " << at - value;
+      EXPECT_EQ(kv->upkeep().take_damaged(), std::vector<std::string>{row.key});
+      file[at] = static_cast<char>(file[at] ^ 4);
+    }
+  }
+  EXPECT_TRUE(read().value().view() == body.substr(5));
+  // Sound for the segment, but of another place in the body.
+  ASSERT_TRUE(put(batch.changes()[2].key, *batch.changes()[1].value).ok());
+  EXPECT_TRUE(read().is(Code::kCorrupt));
+}
+
 TEST_F(Apart, AFlippedBitIsNeverServed) {
   ASSERT_TRUE(put("b1", noise(600, 1)).ok());
   std::string& file = *disk.files.begin()->second;

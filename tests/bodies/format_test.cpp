@@ -19,9 +19,9 @@ std::string file_of(const std::vector<std::string>& values, std::vector<Place>& 
                     Codec codec = Codec::kNone) {
   std::string file = encode(kHeader);
   for (const std::string& value : values) {
-    std::string record;
-    places.push_back(append_record(record, kHeader, file.size(), kKey, value, codec));
-    file += record;
+    const Record record = make_record(kHeader, file.size(), kKey, value, codec);
+    places.push_back(record.place);
+    file.append(record.head).append(value).append(record.padding);
   }
   return file;
 }

@@ -149,6 +149,22 @@ TEST_F(DiskTest, BlockingFace) {
       [&](Runtime& runtime) { runtime.offload([&] { check_all(runtime.disk().blocking()); }); });
 }
 
+TEST_F(DiskTest, WritesMorePiecesThanOneSystemCallTakes) {
+  std::string all;
+  for (int i = 0; i < 3000; ++i)
+    all += std::to_string(i) + ",";
+  std::vector<std::string_view> pieces;
+  for (size_t at = 0; at < all.size(); at += pieces.back().size())
+    pieces.push_back(std::string_view(all).substr(at, pieces.size() % 7));
+  with_disk([&](Runtime& runtime) {
+    runtime.offload([&] {
+      const auto file = runtime.disk().blocking().open("f", OpenMode::kCreate).value();
+      EXPECT_TRUE(file->write_pieces(3, pieces).ok());
+      EXPECT_EQ(read(*file, 3, 2 * all.size()), all);
+    });
+  });
+}
+
 TEST_F(DiskTest, TheFacesSeeTheSameFiles) {
   with_disk([](Runtime& runtime) {
     auto file = runtime.disk().open("f", OpenMode::kCreate);

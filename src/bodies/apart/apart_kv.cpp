@@ -45,7 +45,8 @@ struct Reading {
     return values->is_row(value) ? judge(key, reader->read(key, value, access))
                                  : Result<std::string>(std::move(value));
   }
-  Result<std::string> judge(std::string_view key, Result<std::string> read) const {
+  template <typename T>
+  Result<T> judge(std::string_view key, Result<T> read) const {
     if (read.is(Code::kNotFound)) read = Status(Code::kCorrupt, read.status().message());
     if (read.is(Code::kCorrupt)) damage->note(key);
     return read;
@@ -79,6 +80,11 @@ class ApartCursor final : public kv::Cursor {
     }
     value_ = std::move(*read);
     return *value_;
+  }
+  Result<kv::Copied> copy_value(std::span<char> into) const override {
+    if (!reading_.values->is_row(below_->value())) return below_->copy_value(into);
+    return reading_.judge(
+        key(), reading_.reader->read_into(key(), below_->value(), reading_.access, into));
   }
   Status status() const override { return failed_.ok() ? below_->status() : failed_; }
 

@@ -43,6 +43,12 @@ class Values {
     // kCorrupt, kIo, kWouldBlock.
     virtual Result<std::string> read(std::string_view key, std::string_view row,
                                      kv::Access access) const = 0;
+    // The same as kv::Cursor::copy_value() does it. Override it to save the copy.
+    virtual Result<kv::Copied> read_into(std::string_view key, std::string_view row,
+                                         kv::Access access, std::span<char> into) const {
+      DRUMLIN_ASSIGN(const std::string value, read(key, row, access));
+      return kv::copy(value, into);
+    }
   };
 
   // Access to the kv with the rows, for tidy().

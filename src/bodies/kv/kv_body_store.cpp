@@ -1,6 +1,8 @@
 #include "bodies/kv/kv_body_store.h"
 
 #include <algorithm>
+#include <array>
+#include <optional>
 
 #include "base/check.h"
 #include "base/codec.h"
@@ -26,40 +28,53 @@ uint64_t pieces(uint64_t size) {
   return size == 0 ? 1 : (size - 1) / kPiece + 1;
 }
 
-// Covers the key without its generation, because a snapshot copies the rows to another generation.
-uint32_t checksum(std::string_view key, std::string_view value) {
-  const uint32_t seed =
-      crc32c(key.substr(PieceKey::kGenerationEnd), crc32c(key.substr(0, PieceKey::kShardEnd)));
-  return crc32c(value.substr(kChecksumBytes), seed);
+// Of a piece's checksum. Covers the key without its generation, because a snapshot copies the rows to
+// another generation.
+uint32_t seed_of(std::string_view key) {
+  return crc32c(key.substr(PieceKey::kGenerationEnd), crc32c(key.substr(0, PieceKey::kShardEnd)));
 }
 
-struct Piece {
-  uint64_t size = 0;  // size of the whole body
-  std::string_view bytes;
-};
-
-Result<Piece> open(const BodyKey& id, uint64_t piece, std::string_view value) {
+// Returns the size of the whole body. `crc`: that of the whole value, if the engine has computed it.
+// The piece's checksum follows from it without a second pass over the bytes.
+Result<uint64_t> check(const BodyKey& id, uint64_t piece, std::string_view value,
+                       std::optional<uint32_t> crc) {
   Reader reader(value);
   const uint32_t expected = reader.u32();
-  Piece out;
-  out.size = reader.u64();
-  out.bytes = reader.rest();
-  if (!reader.ok() || checksum(key_of(id, piece), value) != expected) {
+  const uint64_t size = reader.u64();
+  const auto checksum = [&] {
+    const uint32_t seed = seed_of(key_of(id, piece));
+    const std::string_view covered = value.substr(kChecksumBytes);
+    if (!crc) return crc32c(covered, seed);
+    return crc32c_reseeded(*crc, crc32c(value.substr(0, kChecksumBytes)), seed, covered.size());
+  };
+  if (!reader.ok() || checksum() != expected) {
     return Status(Code::kCorrupt, name(id, piece) + " does not match its checksum");
   }
   const uint64_t begin = piece * kPiece;
-  if (begin > out.size || out.bytes.size() != std::min(kPiece, out.size - begin)) {
+  if (begin > size || reader.remaining() != std::min(kPiece, size - begin)) {
     return Status(Code::kCorrupt, name(id, piece) + " has the wrong length");
   }
-  return out;
+  return size;
 }
 
-// Appends the part of the piece that lies in [first, end).
-void append(const Piece& piece, uint64_t number, uint64_t first, uint64_t end, std::string& out) {
-  const uint64_t begin = number * kPiece;
-  const uint64_t from = std::max(first, begin) - begin;
-  const uint64_t to = std::min(end - begin, uint64_t{piece.bytes.size()});
-  out.append(piece.bytes.substr(from, to - from));
+// Reads the piece at the cursor so that its bytes follow those of the piece before. `room` begins with
+// the last of those: the header is read over them, and they are put back.
+Status read_behind(const kv::Cursor& cursor, const BodyKey& id, uint64_t piece, uint64_t size,
+                   std::span<char> room) {
+  if (!cursor.valid()) DRUMLIN_TRY(cursor.status());
+  if (!cursor.valid() || cursor.key() != key_of(id, piece)) {
+    return {Code::kCorrupt, name(id, piece) + " is missing"};
+  }
+  std::array<char, KvBodyStore::kHeaderBytes> covered{};
+  std::copy_n(room.begin(), covered.size(), covered.begin());
+  const Result<kv::Copied> copied = cursor.copy_value(room);
+  if (copied.is(Code::kTooLarge))
+    return {Code::kCorrupt, name(id, piece) + " has the wrong length"};
+  DRUMLIN_TRY(copied.status());
+  DRUMLIN_ASSIGN(const uint64_t of, check(id, piece, {room.data(), copied->size}, copied->crc));
+  if (of != size) return {Code::kCorrupt, name(id, piece) + " is of a body of another size"};
+  std::copy(covered.begin(), covered.end(), room.begin());
+  return {};
 }
 
 }  // namespace
@@ -79,7 +94,7 @@ Status KvBodyStore::put(const BodyKey& id, std::string_view bytes, kv::Batch& ba
     writer.u32(0);
     writer.u64(bytes.size());
     writer.raw(part);
-    store_le(value.data(), checksum(key, value));
+    store_le(value.data(), crc32c(std::string_view(value).substr(kChecksumBytes), seed_of(key)));
     batch.put(key, std::move(value));
   }
   return {};
@@ -109,36 +124,30 @@ Result<Blob> KvBodyStore::read(const BodyKey& id, uint64_t first, uint64_t count
     DRUMLIN_ASSIGN(value, view.get(key_of(id, number)));
   }
   if (!value) return Status(Code::kNotFound, name(id, number) + " is not there");
-  DRUMLIN_ASSIGN(Piece piece, open(id, number, *value));
-  const uint64_t size = piece.size;
+  DRUMLIN_ASSIGN(const uint64_t size, check(id, number, *value, std::nullopt));
   if (first >= size || count == 0) return Blob();
   if (number != first / kPiece) {
     return Status(Code::kCorrupt, name(id, first / kPiece) + " is missing");
   }
 
   const uint64_t end = first + std::min(count, size - first);
-  std::string out;
-  out.reserve(end - first);
-  append(piece, number, first, end, out);
   const uint64_t last = (end - 1) / kPiece;
-  if (number == last) return Blob(std::move(out));
+  const uint64_t begin = number * kPiece;
+  const uint64_t skipped = kHeaderBytes + first - begin;
+  if (number == last) {
+    const Blob whole(std::move(*value));
+    return whole.share(whole.view().substr(skipped, end - first));
+  }
 
+  Buffer buffer = buffers_.take(kHeaderBytes + std::min(size, (last + 1) * kPiece) - begin);
+  value->copy(buffer.bytes().data(), value->size());
   const auto cursor = view.cursor(key_of(id, number + 1), key_of(id, last).append(1, '\0'));
   for (++number; number <= last; ++number, cursor->next()) {
-    if (!cursor->valid()) DRUMLIN_TRY(cursor->status());
-    if (!cursor->valid() || cursor->key() != key_of(id, number)) {
-      return Status(Code::kCorrupt, name(id, number) + " is missing");
-    }
-    const std::string_view bytes = cursor->value();
-    // Stored by another engine, and could not be read.
-    if (!cursor->valid()) return cursor->status();
-    DRUMLIN_ASSIGN(piece, open(id, number, bytes));
-    if (piece.size != size) {
-      return Status(Code::kCorrupt, name(id, number) + " is of a body of another size");
-    }
-    append(piece, number, first, end, out);
+    DRUMLIN_TRY(
+        read_behind(*cursor, id, number, size, buffer.bytes().subspan(number * kPiece - begin)));
   }
-  return Blob(std::move(out));
+  const Blob all = std::move(buffer).into_blob();
+  return all.share(all.view().substr(skipped, end - first));
 }
 
 }  // namespace drumlin::bodies

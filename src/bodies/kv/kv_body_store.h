@@ -15,11 +15,12 @@
 //   8 MiB      6.5 ms   6.0 ms    6.2 ms    6.0 ms  4.4 ms
 #pragma once
 
+#include "base/buffer_pool.h"
 #include "bodies/api/body_store.h"
 
 namespace drumlin::bodies {
 
-// Stateless: one object serves all shards of a node. As thread-safe as the kv.
+// One object serves all shards of a node. As thread-safe as the kv.
 class KvBodyStore final : public BodyStore {
  public:
   static constexpr uint64_t kPieceBytes = 64 * 1024;
@@ -33,6 +34,9 @@ class KvBodyStore final : public BodyStore {
   Result<bool> has(const BodyKey& id, const kv::View& view) const override;
   Result<Blob> read(const BodyKey& id, uint64_t first, uint64_t count,
                     const kv::View& view) const override;
+
+ private:
+  BufferPool buffers_;  // for reads
 };
 
 }  // namespace drumlin::bodies

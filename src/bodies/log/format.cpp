@@ -89,29 +89,30 @@ std::optional<Place> decode_place(std::string_view value) {
   return place;
 }
 
-Place append_record(std::string& out, const FileHeader& header, uint64_t base, std::string_view key,
-                    std::string_view data, Codec codec) {
+Record make_record(const FileHeader& header, uint64_t offset, std::string_view key,
+                   std::string_view data, Codec codec) {
+  static constexpr char kZeros[kAlignment] = {};
   DRUMLIN_CHECK_LE(key.size(), kMaxKeyBytes);
-  const size_t start = out.size();
-  DRUMLIN_CHECK_LE(base + start + record_bytes(key.size(), data.size()), uint64_t{UINT32_MAX});
-  Writer writer(out);
+  const uint64_t bytes = record_bytes(key.size(), data.size());
+  DRUMLIN_CHECK_LE(offset + bytes, uint64_t{UINT32_MAX});
+  Record out;
+  Place& place = out.place;
+  place.segment = header.number;
+  place.length = place.full_length = static_cast<uint32_t>(data.size());
+  place.crc = place.full_crc = crc32c(data);
+  place.codec = codec;
+  out.head.reserve(kRecordHeaderBytes + key.size());
+  Writer writer(out.head);
   writer.u32(0);  // checksum, filled in below
-  writer.u32(crc32c(data));
-  writer.u32(static_cast<uint32_t>(data.size()));
+  writer.u32(place.crc);
+  writer.u32(place.length);
   writer.u16(static_cast<uint16_t>(key.size()));
   writer.u16(static_cast<uint16_t>(codec));
   writer.raw(key);
-  store_le(out.data() + start,
-           crc32c(std::string_view(out).substr(start + 4), seed_of(header, base + start)));
-  Place place;
-  place.segment = header.number;
-  place.offset = static_cast<uint32_t>(base + out.size());
-  place.length = place.full_length = static_cast<uint32_t>(data.size());
-  place.crc = place.full_crc = load_le<uint32_t>(out.data() + start + 4);
-  place.codec = codec;
-  writer.raw(data);
-  out.resize(start + record_bytes(key.size(), data.size()), '\0');
-  return place;
+  store_le(out.head.data(), crc32c(std::string_view(out.head).substr(4), seed_of(header, offset)));
+  place.offset = static_cast<uint32_t>(offset + out.head.size());
+  out.padding = {kZeros, bytes - out.head.size() - data.size()};
+  return out;
 }
 
 Result<RecordHeader> decode_record_header(std::string_view bytes, const FileHeader& header,

@@ -59,9 +59,15 @@ std::optional<Place> decode_place(std::string_view value);
 inline uint64_t record_bytes(uint64_t key, uint64_t data) {
   return (kRecordHeaderBytes + key + data + kAlignment - 1) / kAlignment * kAlignment;
 }
-// Appends a record to `out`, which begins at offset `base` of the segment.
-Place append_record(std::string& out, const FileHeader& header, uint64_t base, std::string_view key,
-                    std::string_view data, Codec codec);
+// A record is its head, its data and its padding.
+struct Record {
+  std::string head;
+  std::string_view padding;
+  Place place;
+};
+// For a record at this offset of the segment.
+Record make_record(const FileHeader& header, uint64_t offset, std::string_view key,
+                   std::string_view data, Codec codec);
 
 struct RecordHeader {
   uint32_t crc = 0;  // of the data

@@ -34,6 +34,15 @@ class SegmentReader final : public Values::Reader {
     auto value = decompress(place.codec, data, place.full_length);
     return value.ok() ? std::move(value) : value.status().with_context(where(place));
   }
+  Result<kv::Copied> read_into(std::string_view key, std::string_view row, Access access,
+                               std::span<char> into) const override {
+    const Place place = decode_place(row).value();
+    if (place.codec != Codec::kNone || place.length > into.size()) {
+      return Reader::read_into(key, row, access, into);
+    }
+    DRUMLIN_TRY(segments_.read_into(*files_, place, access, into.first(place.length)));
+    return kv::Copied{place.length, place.crc};
+  }
 
  private:
   const Segments& segments_;

@@ -127,20 +127,26 @@ Status Segments::append(std::span<const Value> values, kv::Access access,
     end_file();
     DRUMLIN_TRY(begin_file());
   }
-  std::string out;
-  out.reserve(bytes);
   const uint64_t base = last_->bytes;
+  std::vector<Record> records;
+  records.reserve(values.size());  // `pieces` points into them
+  std::vector<std::string_view> pieces;
   places.clear();
-  for (const Value& value : values)
-    places.push_back(append_record(out, last_->header, base, value.key, value.data, value.codec));
-  const Status written = last_file_->write_at(base, out);
+  for (uint64_t at = base; const Value& value : values) {
+    const Record& record =
+        records.emplace_back(make_record(last_->header, at, value.key, value.data, value.codec));
+    pieces.insert(pieces.end(), {record.head, value.data, record.padding});
+    places.push_back(record.place);
+    at += record_bytes(value.key.size(), value.data.size());
+  }
+  const Status written = last_file_->write_pieces(base, pieces);
   if (!written.ok()) {
     // The disk may be full, and a part of it written. If this fails, too, the next append takes its place.
     last_file_->truncate(base).ignore();
     return written;
   }
-  last_->bytes = base + out.size();
-  written_ += out.size();
+  last_->bytes = base + bytes;
+  written_ += bytes;
   return {};
 }
 
@@ -165,18 +171,24 @@ Status Segments::sync() {
 
 Result<std::string> Segments::read(const Files& files, const Place& place,
                                    kv::Access access) const {
-  const auto it = files.find(place.segment);
-  if (it == files.end()) return Status(Code::kNotFound, where(place) + ": the file is missing");
-  DRUMLIN_ASSIGN(const auto file, open_.get(it->second, access));
   std::string bytes(place.length, '\0');
-  if (access == kv::Access::kNonBlocking) {
-    if (!file->read_cached(place.offset, bytes)) return later("not in the page cache");
-  } else {
-    DRUMLIN_TRY(read_whole(*file, place.offset, bytes).with_context(where(place)));
-  }
-  if (crc32c(bytes) != place.crc)
-    return Status(Code::kCorrupt, where(place) + ": checksum of a value");
+  DRUMLIN_TRY(read_into(files, place, access, bytes));
   return bytes;
+}
+
+Status Segments::read_into(const Files& files, const Place& place, kv::Access access,
+                           std::span<char> into) const {
+  const auto it = files.find(place.segment);
+  if (it == files.end()) return {Code::kNotFound, where(place) + ": the file is missing"};
+  DRUMLIN_ASSIGN(const auto file, open_.get(it->second, access));
+  if (access == kv::Access::kNonBlocking) {
+    if (!file->read_cached(place.offset, into)) return later("not in the page cache");
+  } else if (const Status read = read_whole(*file, place.offset, into); !read.ok()) {
+    return read.with_context(where(place));
+  }
+  if (crc32c({into.data(), into.size()}) != place.crc)
+    return {Code::kCorrupt, where(place) + ": checksum of a value"};
+  return {};
 }
 
 uint64_t Segments::free_bytes() const {

@@ -66,6 +66,9 @@ class Segments {
   // Reads the stored bytes without decompressing them. kNotFound: the segment does not exist.
   // kCorrupt: the bytes do not match the checksum, or cannot be read.
   Result<std::string> read(const Files& files, const Place& place, kv::Access access) const;
+  // The same. REQUIRES: `into` has the length of the place.
+  Status read_into(const Files& files, const Place& place, kv::Access access,
+                   std::span<char> into) const;
 
   // Bytes that existed at the start, and all that were appended since. Never decreases.
   uint64_t written() const { return written_; }

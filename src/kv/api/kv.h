@@ -13,17 +13,30 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
 
+#include "base/digest.h"
 #include "base/status.h"
 #include "kv/api/upkeep.h"
 
 namespace drumlin::kv {
 
 enum class Access : unsigned char { kNonBlocking, kBlocking };
+
+// A value in the caller's memory.
+struct Copied {
+  size_t size = 0;
+  uint32_t crc = 0;  // crc32c() of the value
+};
+inline Result<Copied> copy(std::string_view value, std::span<char> into) {
+  if (value.size() > into.size()) return Status(Code::kTooLarge, "a value is longer than expected");
+  value.copy(into.data(), value.size());
+  return Copied{value.size(), crc32c(value)};
+}
 
 // A position in the keys of a range, in ascending byte order. Keys and values are valid until the
 // next call on the cursor.
@@ -37,6 +50,13 @@ class Cursor {
   // An engine may read it only now: empty if that fails, and then valid() is false and status()
   // says why.
   virtual std::string_view value() const = 0;
+  // Puts the value at the beginning of `into`. An engine may read it there from its file, and tell
+  // the checksum that it has verified. kTooLarge, and the errors of status().
+  virtual Result<Copied> copy_value(std::span<char> into) const {
+    const std::string_view bytes = value();
+    if (!valid()) return status();
+    return copy(bytes, into);
+  }
   virtual Status status() const = 0;  // kWouldBlock, kCorrupt, kIo
 };
 
