@@ -12,6 +12,10 @@ namespace {
 
 // From here on hashing costs much more than a hop to another thread.
 constexpr size_t kOffloadBytes = 256 << 10;
+// The MD5 of smaller bodies costs little more than their way through the queue.
+constexpr size_t kQueuedMd5Bytes = 48 << 10;
+// Room for the framing of the usual chunks, so that a small body is read at once.
+constexpr size_t kFramingBytes = 1024;
 
 template <typename Job>
 void run_cpu(Runtime& runtime, size_t bytes, Job job) {
@@ -121,14 +125,14 @@ struct BodyReader::Work {
   bool ended = false;   // of what is framed
   Check outcome = good();
 
-  std::string piece;  // that is being hashed
-  Hasher md5{Hasher::Kind::kMd5};
+  std::optional<Hasher> md5;
   std::optional<Hasher> sha256;
   std::optional<Checksummer> checksum;
 
   void decode() { outcome = decoder->feed(framed, decoded); }
-  void hash() {
-    md5.update(piece);
+  bool hashes() const { return md5 || sha256 || checksum; }
+  void hash(std::string_view piece) {
+    if (md5.has_value()) md5->update(piece);
     if (sha256.has_value()) sha256->update(piece);
     if (checksum.has_value()) checksum->update(piece);
   }
@@ -141,6 +145,12 @@ BodyReader::BodyReader(Context& context, const Request& request, const BodyPlan&
       plan_(plan),
       work_(std::make_shared<Work>()),
       left_(plan.size) {
+  if (plan.size >=
+      context.runtime.buggify("s3.all_md5_queued", kQueuedMd5Bytes, size_t{0}, size_t{1})) {
+    md5_.emplace(context.intake.md5);
+  } else {
+    work_->md5.emplace(Hasher::Kind::kMd5);
+  }
   if (plan.streaming) work_->decoder.emplace(form_of(request, plan));
   if (request.auth.payload == auth::PayloadKind::kExact) {
     work_->sha256.emplace(Hasher::Kind::kSha256);
@@ -171,43 +181,42 @@ Check BodyReader::read_framed(size_t capacity) {
   return work.outcome;
 }
 
-Outcome<std::string> BodyReader::next_decoded(uint64_t most) {
+Outcome<Blob> BodyReader::next_decoded(uint64_t most) {
   Work& work = *work_;
-  work.decoded.reserve(most);
+  work.decoded.reserve(most + kFramingBytes);
   while (work.decoded.size() < most && !work.ended) {
-    // Room for the framing of the usual chunks, so that a small body is read at once.
-    const uint64_t wanted = most - work.decoded.size() + 1024;
+    const uint64_t wanted = most - work.decoded.size() + kFramingBytes;
     DRUMLIN_S3_TRY(read_framed(std::min<uint64_t>(kOffloadBytes, wanted)));
   }
   if (work.decoded.size() < most) return ErrorCode::kIncompleteBody;
   std::string rest = work.decoded.substr(most);
   std::string out = std::exchange(work.decoded, std::move(rest));
   out.resize(most);
-  return out;
+  return Blob(std::move(out));
 }
 
-Outcome<std::string> BodyReader::next(uint64_t most) {
-  most = std::min(most, left_);
-  std::string out;
-  if (plan_.streaming) {
-    DRUMLIN_S3_ASSIGN(out, next_decoded(most));
-  } else {
-    out.resize(most);
-    for (size_t have = 0; have < out.size();) {
-      const auto n = request_.body.read(std::span(out).subspan(have));
-      if (!n.ok()) return read_error(n.status());
-      if (*n == 0 && !request_.body.tells_its_end()) return ErrorCode::kIncompleteBody;
-      if (*n == 0) {  // the end, before all that could have come
-        out.resize(have);
-        most = left_ = have;
-      }
-      have += *n;
-    }
+Outcome<Blob> BodyReader::next_plain(uint64_t most) {
+  Buffer buffer = context_.intake.buffers.take(most);
+  size_t have = 0;
+  while (have < most) {
+    const auto n = request_.body.read(buffer.bytes().subspan(have));
+    if (!n.ok()) return read_error(n.status());
+    if (*n == 0 && !request_.body.tells_its_end()) return ErrorCode::kIncompleteBody;
+    if (*n == 0) most = left_ = have;  // the end, before all that could have come
+    have += *n;
   }
-  left_ -= most;
-  work_->piece = std::move(out);
-  run_cpu(context_.runtime, most, [w = work_] { w->hash(); });
-  return std::move(work_->piece);
+  return std::move(buffer).into_blob(have);
+}
+
+Outcome<Blob> BodyReader::next(uint64_t most) {
+  most = std::min(most, left_);
+  DRUMLIN_S3_ASSIGN(Blob piece, plan_.streaming ? next_decoded(most) : next_plain(most));
+  left_ -= piece.size();
+  if (md5_.has_value()) md5_->add(piece);
+  if (work_->hashes()) {
+    run_cpu(context_.runtime, piece.size(), [w = work_, piece] { w->hash(piece.view()); });
+  }
+  return piece;
 }
 
 // At once, or in the trailer.
@@ -243,7 +252,7 @@ Outcome<Digests> BodyReader::finish() {
   }
   if (request_.body.tells_its_end()) DRUMLIN_S3_TRY(expect_end());
   DRUMLIN_S3_ASSIGN(const std::optional<Checksum> expected, promised());
-  const std::string md5 = work.md5.finish();
+  const std::string md5 = md5_ ? std::string(as_view(md5_->finish())) : work.md5->finish();
   if (work.sha256.has_value()) {
     const std::string sha256 = hex(work.sha256->finish());
     if (sha256 != request_.auth.payload_sha256) {
@@ -271,7 +280,8 @@ Outcome<Digests> BodyReader::finish() {
 Outcome<Body> read_body(Context& context, const Request& request, const BodyPlan& plan) {
   BodyReader reader(context, request, plan);
   Body out;
-  DRUMLIN_S3_ASSIGN(out.bytes, reader.next(plan.size));
+  DRUMLIN_S3_ASSIGN(out.blob, reader.next(plan.size));
+  out.bytes = out.blob.view();
   DRUMLIN_S3_ASSIGN(out.digests, reader.finish());
   return out;
 }

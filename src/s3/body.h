@@ -32,7 +32,8 @@ struct Digests {
   std::optional<Checksum> checksum;  // as promised, and confirmed; else what was asked for
 };
 struct Body {
-  std::string bytes;
+  Blob blob;
+  std::string_view bytes;  // of the blob
   Digests digests;
 };
 
@@ -53,13 +54,14 @@ class BodyReader {
 
   // The next `most` bytes, fewer only at the end. Yields. kIncompleteBody, kRequestTimeout, and
   // what AwsChunkedDecoder says.
-  Outcome<std::string> next(uint64_t most);
+  Outcome<Blob> next(uint64_t most);
   // After plan.size bytes. Yields. As next(), and kBadDigest, kXAmzContentSha256Mismatch.
   Outcome<Digests> finish();
 
  private:
   struct Work;
-  Outcome<std::string> next_decoded(uint64_t most);
+  Outcome<Blob> next_plain(uint64_t most);
+  Outcome<Blob> next_decoded(uint64_t most);
   Check read_framed(size_t capacity);
   Check expect_end();
   Outcome<std::optional<Checksum>> promised() const;
@@ -67,7 +69,8 @@ class BodyReader {
   Context& context_;
   const Request& request_;
   const BodyPlan& plan_;
-  std::shared_ptr<Work> work_;  // with the offload jobs, which may outlive this fiber
+  std::shared_ptr<Work> work_;           // with the offload jobs, which may outlive this fiber
+  std::optional<Md5Queue::Stream> md5_;  // of a large body; else Work has the digest
   uint64_t left_;
 };
 

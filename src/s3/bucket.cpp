@@ -132,8 +132,7 @@ Outcome<Response> create_bucket(Context& context, const Request& request) {
     auto& keys = caller.access.in.context;
     keys = with_value(keys, auth::PolicyKey::kLocationConstraint, wanted.location);
   }
-  return create_with({context.runtime, context.store, context.settings, caller}, request,
-                     wanted.tags);
+  return create_with(context.as(caller), request, wanted.tags);
 }
 
 Outcome<Response> head_bucket(Context& context, const Request& request) {

@@ -187,6 +187,7 @@ S3Handler::S3Handler(Runtime& runtime, observe::Observer observer, store::Store&
       cors_(store),
       website_(store),
       verifier_{settings_.region, nullptr, settings_.presigned_v2},
+      intake_{{}, Md5Queue(runtime)},
       requests_(runtime.scheduler(), runtime.clock(), settings_.max_requests),
       ids_(runtime.random().stream("s3.request_ids")),
       metrics_(observer.metrics, {"drumlin_s3_requests_total", "drumlin_s3_request_seconds", "S3"},
@@ -306,7 +307,7 @@ Outcome<Response> S3Handler::serve_form(PostedForm& form, const std::string& buc
                     callers_.admit(std::move(principal), asking,
                                    after(runtime_.clock(), settings_.request_timeout)));
   inform(caller, asking);
-  Context context{runtime_, store_, settings_, caller};
+  Context context{runtime_, store_, settings_, caller, intake_};
   return run(trace.operation, context, {form.head(), form.target(), verified, form, &form});
 }
 
@@ -353,7 +354,7 @@ Outcome<Response> S3Handler::perform(auth::Principal who, Operation operation,
   // know more of the request: then it is tried again. What has a body can be read once only, and tells
   // everything at once.
   if (request.head.has_body()) inform(caller, asking);
-  Context context{runtime_, store_, settings_, caller};
+  Context context{runtime_, store_, settings_, caller, intake_};
   Outcome<Response> outcome = run(operation, context, request);
   const bool unavailable = !outcome.ok() && outcome.error().code == ErrorCode::kServiceUnavailable;
   if (unavailable && !caller.access.in.context) {

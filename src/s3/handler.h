@@ -92,7 +92,8 @@ class S3Handler {
   Cors cors_;
   Website website_;
   const auth::Verifier verifier_;  // each request brings its lookup
-  Semaphore requests_;             // being served
+  const Intake intake_;
+  Semaphore requests_;  // being served
   Rng ids_;
   observe::RequestMetrics metrics_;
   AccessLog access_log_;

@@ -118,10 +118,10 @@ Check DraftWriter::finish() {
 
 Outcome<Digests> DraftWriter::take(BodyReader& reader, uint64_t size) {
   for (uint64_t left = size; left > 0;) {
-    DRUMLIN_S3_ASSIGN(std::string bytes, reader.next(std::min<uint64_t>(left, chunk_bytes())));
+    DRUMLIN_S3_ASSIGN(Blob bytes, reader.next(std::min<uint64_t>(left, chunk_bytes())));
     if (bytes.empty()) break;  // less has come than could have
     left -= bytes.size();
-    DRUMLIN_S3_TRY(add(Blob(std::move(bytes))));
+    DRUMLIN_S3_TRY(add(std::move(bytes)));
   }
   DRUMLIN_S3_ASSIGN(Digests digests, reader.finish());
   DRUMLIN_S3_TRY(finish());

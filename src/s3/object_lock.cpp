@@ -90,7 +90,7 @@ Outcome<Response> set_lock(const Context& before, const Request& request, bool o
                            const shard::ObjectLock& lock) {
   const Target& target = request.target;
   DRUMLIN_S3_ASSIGN(const Caller caller, admit_lock(before, target, of_hold, lock));
-  Context context{before.runtime, before.store, before.settings, caller};
+  Context context = before.as(caller);
   DRUMLIN_S3_TRY(must_have_lock(context, request));
   DRUMLIN_S3_ASSIGN(const auto version, version_asked(request));
   const auto written = context.ask(store::SetLock{target.bucket, target.key, version, of_hold, lock,

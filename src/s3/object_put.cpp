@@ -45,7 +45,7 @@ struct Putting {
     DRUMLIN_S3_ASSIGN(Body body, read_body(context, request, plan));
     describe(std::move(body.digests));
     return context.ask(store::PutObject{request.target.bucket, request.target.key,
-                                        std::move(attributes), Blob(std::move(body.bytes)), terms,
+                                        std::move(attributes), std::move(body.blob), terms,
                                         encryption});
   }
 

@@ -12,9 +12,11 @@
 #include "auth/access.h"
 #include "auth/sigv4.h"
 #include "base/blob.h"
+#include "base/buffer_pool.h"
 #include "http/message.h"
 #include "runtime/runtime.h"
 #include "s3/errors.h"
+#include "s3/md5_queue.h"
 #include "s3/settings.h"
 #include "s3/uri.h"
 #include "store/memory.h"
@@ -61,13 +63,21 @@ struct Caller {
   const std::string& name() const { return access.who.name; }
 };
 
+// What all uploads of a node share.
+struct Intake {
+  BufferPool buffers;
+  Md5Queue md5;
+};
+
 // What operations need of the node.
 struct Context {
   Runtime& runtime;
   store::Store& store;
   const Settings& settings;
   const Caller& caller;
+  const Intake& intake;
 
+  Context as(const Caller& other) const { return {runtime, store, settings, other, intake}; }
   Instant deadline() const { return after(runtime.clock(), settings.request_timeout); }
   store::Call call() const { return {deadline(), caller.access}; }
   // The store, on the caller's behalf. Yields.
