@@ -105,10 +105,20 @@ std::string rfc3339(WallTime time) {
   const auto day = floor<days>(point);
   const year_month_day date{day};
   const hh_mm_ss clock{floor<milliseconds>(point - day)};
-  return fmt::format("{:04}-{:02}-{:02}T{:02}:{:02}:{:02}.{:03}Z", static_cast<int>(date.year()),
-                     static_cast<unsigned>(date.month()), static_cast<unsigned>(date.day()),
-                     clock.hours().count(), clock.minutes().count(), clock.seconds().count(),
-                     clock.subseconds().count());
+  // Without fmt, which took a tenth of the time of a listing. WallTime has only years of four digits.
+  std::string out = "0000-00-00T00:00:00.000Z";
+  const auto put = [&out](size_t last, auto number) {
+    for (; number > 0; number /= 10)
+      out[last--] = static_cast<char>('0' + number % 10);
+  };
+  put(3, static_cast<int>(date.year()));
+  put(6, static_cast<unsigned>(date.month()));
+  put(9, static_cast<unsigned>(date.day()));
+  put(12, clock.hours().count());
+  put(15, clock.minutes().count());
+  put(18, clock.seconds().count());
+  put(22, clock.subseconds().count());
+  return out;
 }
 
 }  // namespace drumlin::observe

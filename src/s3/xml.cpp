@@ -94,7 +94,7 @@ void XmlNode::time(std::string_view name, WallTime value) const {
 }
 
 void XmlNode::set_text(std::string_view value) const {
-  unwrap(node_).append_child(pugi::node_pcdata).set_value(std::string(value).c_str());
+  unwrap(node_).append_child(pugi::node_pcdata).set_value(value.data(), value.size());
 }
 
 void XmlNode::attribute(std::string_view name, std::string_view value) const {

@@ -9,6 +9,8 @@
 namespace drumlin::shard {
 namespace {
 
+constexpr size_t kUsualListed = 100;  // a partition's share of a full page
+
 // One pass over a partition's keys that fit the request.
 class Lister {
  public:
@@ -18,6 +20,7 @@ class Lister {
   // Whether it went as far as the request says; else a bound of the shard came first.
   Result<bool> run(kv::Cursor& cursor, const std::string& base, std::vector<ListedKey>& out) {
     size_t bytes = 0;
+    out.reserve(std::min<size_t>(request_.limit, kUsualListed));
     while (cursor.valid() && out.size() < request_.limit) {
       if (out.size() == kMaxListedKeys || bytes >= most_bytes_) return false;
       const std::string_view key = cursor.key().substr(key_at_);
