@@ -74,8 +74,8 @@ BENCHMARK(encode_batch)
     ->Args({16, 4096});
 
 void decode_batch(benchmark::State& state) {
-  const std::string bytes = replica::encode_batch(
-      batch_of(static_cast<size_t>(state.range(0)), static_cast<size_t>(state.range(1))));
+  const Blob bytes(replica::encode_batch(
+      batch_of(static_cast<size_t>(state.range(0)), static_cast<size_t>(state.range(1)))));
   for (auto _ : state)
     DRUMLIN_CHECK(replica::decode_batch(bytes, NodeId(1), NodeId(2)).ok());
 }
@@ -120,7 +120,7 @@ class Loopback final : public Stream {
 // Written with checksum and MAC, read and checked again.
 void frame_round_trip(benchmark::State& state) {
   const std::string key = state.range(1) != 0 ? std::string(32, 'k') : std::string();
-  rpc::FrameStream frames(std::make_unique<Loopback>(), key, key);
+  rpc::FrameStream frames(std::make_unique<Loopback>(), key, key, 4);
   std::vector<rpc::Frame> out(1);
   out[0].payload.assign(static_cast<size_t>(state.range(0)), 'p');
   for (auto _ : state) {

@@ -28,7 +28,7 @@ struct Read {
 };
 
 Read read_all(std::string_view bytes, std::string_view steps, const std::string& key) {
-  FrameStream stream(std::make_unique<MemoryStream>(bytes, steps), "", key);
+  FrameStream stream(std::make_unique<MemoryStream>(bytes, steps), "", key, rpc::kProtocolMax);
   Read out;
   for (;;) {
     Result<Frame> frame = stream.read();
@@ -44,7 +44,7 @@ Read read_all(std::string_view bytes, std::string_view steps, const std::string&
 std::string written(const std::vector<Frame>& frames, const std::string& key) {
   auto memory = std::make_unique<MemoryStream>("");
   const MemoryStream& sink = *memory;
-  FrameStream stream(std::move(memory), key, "");
+  FrameStream stream(std::move(memory), key, "", rpc::kProtocolMax);
   DRUMLIN_CHECK_OK(stream.write(frames));
   return sink.written();
 }
@@ -99,7 +99,11 @@ void stable(const Result<T>& decoded, Result<T> (*decode)(std::string_view)) {
 }
 
 Result<std::vector<replica::GroupMessage>> decode_batch(std::string_view bytes) {
-  return replica::decode_batch(bytes, NodeId(2), NodeId(1));
+  return replica::decode_batch(Blob(std::string(bytes)), NodeId(2), NodeId(1));
+}
+
+Result<replica::QueryReply> decode_query_reply(std::string_view bytes) {
+  return replica::decode_query_reply(Blob(std::string(bytes)));
 }
 
 // Memory goes with the bytes that came, whatever numbers stand in them.
@@ -174,7 +178,7 @@ void replica_wire(std::string_view input) {
   if (which == 0) raft_messages(bytes);
   if (which == 1) stable(replica::decode_propose(bytes), replica::decode_propose);
   if (which == 2) stable(replica::decode_query(bytes), replica::decode_query);
-  if (which == 3) stable(replica::decode_query_reply(bytes), replica::decode_query_reply);
+  if (which == 3) stable(decode_query_reply(bytes), decode_query_reply);
   if (which == 4) stable(replica::decode_audited(bytes), replica::decode_audited);
 }
 

@@ -246,7 +246,7 @@ void peers(Seeds& seeds) {
   for (const std::string& key : {std::string(), std::string(32, 'k')}) {
     auto memory = std::make_unique<MemoryStream>("");
     const MemoryStream& sink = *memory;
-    rpc::FrameStream stream(std::move(memory), key, "");
+    rpc::FrameStream stream(std::move(memory), key, "", rpc::kProtocolMax);
     DRUMLIN_CHECK_OK(stream.write(frames));
     seeds.add("peer_frames", key.empty() ? "plain" : "secret",
               (key.empty() ? "\x00"s : "\x02"s) + "\x02\x05\x11" + sink.written());

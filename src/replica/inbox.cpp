@@ -34,14 +34,14 @@ void Inbox::on_message(NodeId from, uint8_t kind, std::string payload) {
       return;
     case kRaftControl:
     case kRaftBulk:
-      take_raft(from, payload);
+      take_raft(from, Blob(std::move(payload)));
       return;
     default:  // from a later version, which must work without an answer
       return;
   }
 }
 
-void Inbox::take_raft(NodeId from, std::string_view payload) {
+void Inbox::take_raft(NodeId from, const Blob& payload) {
   const Services& services = parts_.services;
   auto batch = decode_batch(payload, from, services.options.self);
   if (!batch.ok()) {
@@ -101,7 +101,7 @@ Result<std::string> Inbox::on_request(NodeId from, uint8_t kind, std::string pay
     case kSnapshot:
       return take_snapshot(from, payload);
     case kStoreChunk:
-      return store_chunk(payload);
+      return store_chunk(Blob(std::move(payload)));
     case kFinishBody:
       return finish_body(payload);
     case kReadChunk:
@@ -151,7 +151,7 @@ Result<std::string> Inbox::take_snapshot(NodeId from, std::string_view payload) 
   return encode(reply);
 }
 
-Result<std::string> Inbox::store_chunk(std::string_view payload) {
+Result<std::string> Inbox::store_chunk(const Blob& payload) {
   DRUMLIN_ASSIGN(const StoreChunk chunk, decode_store_chunk(payload));
   DRUMLIN_TRY(parts_.chunks.store(chunk.id, chunk.crc, chunk.bytes, chunk.label));
   return std::string();

@@ -41,14 +41,14 @@ class Inbox final : public rpc::Handler {
 
  private:
   Group* find(GroupId group) const;
-  void take_raft(NodeId from, std::string_view payload);
+  void take_raft(NodeId from, const Blob& payload);
   void take_audited(NodeId from, std::string_view payload);
   void keep_what_must_be(raft::Message& message) const;
   void drop_undecodable(NodeId from, const Status& why);
   Result<std::string> propose(std::string_view payload);
   Result<std::string> query(std::string_view payload);
   Result<std::string> take_snapshot(NodeId from, std::string_view payload);
-  Result<std::string> store_chunk(std::string_view payload);
+  Result<std::string> store_chunk(const Blob& payload);
   Result<std::string> finish_body(std::string_view payload);
   Result<std::string> read_chunk(std::string_view payload);
   Result<std::string> read_row(std::string_view payload);

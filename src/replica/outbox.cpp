@@ -5,8 +5,9 @@
 namespace drumlin::replica {
 namespace {
 
-// A frame of the bulk lane is sent when it exceeds this size.
-constexpr size_t kBulkFrameBytes = 4u << 20;
+// A frame of the bulk lane is sent when it exceeds this size. So a large entry is most of its frame,
+// and the follower keeps the frame instead of a copy (Blob::share()).
+constexpr size_t kBulkFrameBytes = 256u << 10;
 
 }  // namespace
 

@@ -74,7 +74,7 @@ uint32_t words_of(std::span<const GroupMessage> batch) {
 
 // `room`: how many more messages and entries the received bytes can hold. A list of structs without
 // content takes no space on the wire, but memory here; each of our structs takes at least a word.
-Status read(wire::RaftMessage::Reader in, size_t& room, GroupMessage& out) {
+Status read(wire::RaftMessage::Reader in, const Blob& frame, size_t& room, GroupMessage& out) {
   if (in.getType() < static_cast<uint8_t>(MessageType::kPreVote) ||
       in.getType() > static_cast<uint8_t>(MessageType::kHeartbeatReply)) {
     return malformed("raft message type");
@@ -104,7 +104,7 @@ Status read(wire::RaftMessage::Reader in, size_t& room, GroupMessage& out) {
       return malformed("raft entry kind");
     }
     m.entries.push_back(Entry{Term(entry.getTerm()), index, static_cast<EntryKind>(entry.getKind()),
-                              Blob(std::string(bytes_of(entry.getData())))});
+                              frame.share(bytes_of(entry.getData()))});
   }
   return {};
 }
@@ -142,7 +142,8 @@ std::vector<std::string> encode_batches(std::span<const GroupMessage> messages) 
   return out;
 }
 
-Result<std::vector<GroupMessage>> decode_batch(std::string_view bytes, NodeId from, NodeId to) {
+Result<std::vector<GroupMessage>> decode_batch(const Blob& frame, NodeId from, NodeId to) {
+  const std::string_view bytes = frame.view();
   std::vector<GroupMessage> out;
   DRUMLIN_TRY(rpc::parse<wire::RaftBatch>(bytes, [&](wire::RaftBatch::Reader root) -> Status {
     size_t room = bytes.size() / sizeof(uint64_t);
@@ -155,7 +156,7 @@ Result<std::vector<GroupMessage>> decode_batch(std::string_view bytes, NodeId fr
       out.emplace_back();
       out.back().message.from = from;
       out.back().message.to = to;
-      const Status status = read(message, room, out.back());
+      const Status status = read(message, frame, room, out.back());
       if (!status.ok()) return status;
     }
     return {};
@@ -231,11 +232,11 @@ std::string encode(const QueryReply& reply) {
   return rpc::flatten(builder);
 }
 
-Result<QueryReply> decode_query_reply(std::string_view bytes) {
+Result<QueryReply> decode_query_reply(const Blob& frame) {
   QueryReply out;
-  DRUMLIN_TRY(rpc::parse<wire::QueryReply>(bytes, [&](wire::QueryReply::Reader root) {
+  DRUMLIN_TRY(rpc::parse<wire::QueryReply>(frame.view(), [&](wire::QueryReply::Reader root) {
     out.reply = bytes_of(root.getReply());
-    out.body = Blob(std::string(bytes_of(root.getBody())));
+    out.body = frame.share(bytes_of(root.getBody()));
     out.first = root.getFirst();
     out.unsatisfiable = root.getUnsatisfiable();
     out.body_left_out = root.getBodyLeftOut();
@@ -322,16 +323,17 @@ std::string encode_chunk(const ChunkId& id, uint32_t crc, std::string_view bytes
   return rpc::flatten(builder);
 }
 
-Result<StoreChunk> decode_store_chunk(std::string_view bytes) {
+Result<StoreChunk> decode_store_chunk(const Blob& frame) {
   StoreChunk out;
-  DRUMLIN_TRY(rpc::parse<wire::StoreChunk>(bytes, [&](wire::StoreChunk::Reader root) -> Status {
-    out.id = {root.getShard(), root.getBody(), root.getNumber()};
-    out.crc = root.getCrc();
-    out.bytes = Blob(std::string(bytes_of(root.getBytes())));
-    out.label = bytes_of(root.getLabel());
-    if (out.id.body == 0 || out.bytes.empty()) return malformed("chunk");
-    return {};
-  }));
+  DRUMLIN_TRY(
+      rpc::parse<wire::StoreChunk>(frame.view(), [&](wire::StoreChunk::Reader root) -> Status {
+        out.id = {root.getShard(), root.getBody(), root.getNumber()};
+        out.crc = root.getCrc();
+        out.bytes = frame.share(bytes_of(root.getBytes()));
+        out.label = bytes_of(root.getLabel());
+        if (out.id.body == 0 || out.bytes.empty()) return malformed("chunk");
+        return {};
+      }));
   return out;
 }
 

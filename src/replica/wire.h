@@ -1,6 +1,6 @@
 // Wire: the messages that nodes exchange about shards, as bytes (messages.capnp) and as values. No
 // call yields; the decoders return kCorrupt for anything that a peer of this version would not
-// send.
+// send. Those that take a Blob let a large body share it.
 #pragma once
 
 #include <compare>
@@ -71,7 +71,7 @@ std::string encode_batch(std::span<const GroupMessage> batch);
 // Encodes the messages in order, in as many frames as necessary.
 std::vector<std::string> encode_batches(std::span<const GroupMessage> messages);
 // Sets `from` and `to`, which are not sent, as the connection determines them.
-Result<std::vector<GroupMessage>> decode_batch(std::string_view bytes, NodeId from, NodeId to);
+Result<std::vector<GroupMessage>> decode_batch(const Blob& frame, NodeId from, NodeId to);
 
 // A proposal to the leader of a shard. The reply is the encoded result of shard::Shard::apply.
 struct ProposeRequest {
@@ -104,7 +104,7 @@ struct QueryReply {
   bool body_left_out = false;  // it is longer than max_body
 };
 std::string encode(const QueryReply& reply);
-Result<QueryReply> decode_query_reply(std::string_view bytes);
+Result<QueryReply> decode_query_reply(const Blob& frame);
 
 // One part of a snapshot: see snapshots.h.
 struct SnapshotPart {
@@ -148,7 +148,7 @@ struct StoreChunk {
   Blob bytes;
   std::string label;  // see kv::Batch
 };
-Result<StoreChunk> decode_store_chunk(std::string_view bytes);
+Result<StoreChunk> decode_store_chunk(const Blob& frame);
 struct ReadChunk {
   ChunkId id;
   uint64_t first = 0;

@@ -9,6 +9,8 @@ namespace {
 // another leads after an election timeout. If answers take longer at the moment, patience.h gives
 // later attempts more time. A repeated attempt only costs a log entry, as the command's number is
 // the same.
+// An entry must fit into a frame to the followers, together with those before it.
+constexpr size_t kMostCommandBytes = rpc::kMaxFramePayloadBytes - (8 << 20);
 constexpr Duration kAttemptMin = 600ms;
 constexpr Duration kAttemptMax = 5s;
 constexpr Duration kPauseMin = 10ms;
@@ -214,9 +216,8 @@ Result<shard::Reply> ShardClient::write_as(uint32_t shard, const shard::Session&
 
 Result<shard::Reply> ShardClient::send(uint32_t shard, const shard::Command& command,
                                        Instant deadline) {
-  const std::string bytes = shard::encode(command);
   const auto attempt = [&](NodeId node, Instant limit) -> Result<shard::Reply> {
-    const auto answer = propose_at(node, shard, bytes, limit);
+    const auto answer = propose_at(node, shard, shard::encode(command), limit);
     // The answer was too large for a frame, but the write was carried out.
     if (answer.is(Code::kTooLarge)) return Status(Code::kOutcomeUnknown, answer.status().message());
     if (!answer.ok()) return answer.status();
@@ -238,17 +239,20 @@ Result<replica::QueryReply> ShardClient::read(replica::QueryRequest request, Ins
       [&](NodeId node, Instant limit) { return query_at(node, request, limit); });
 }
 
-Result<std::string> ShardClient::propose_at(NodeId node, uint32_t shard, const std::string& command,
+Result<std::string> ShardClient::propose_at(NodeId node, uint32_t shard, std::string command,
                                             Instant deadline) {
   // Before that, another disk may have used the same node and boot counter. Shards would then take
   // our commands for repetitions, and answer them without executing them.
   if (!local_.admitted()) return Status(Code::kUnavailable, "this node does not take part yet");
-  if (node == origin_.node) return local_.propose(shard, command, deadline);
+  if (command.size() > kMostCommandBytes) {
+    return Status(Code::kInvalidArgument, "the request writes too much to one shard: send several");
+  }
+  if (node == origin_.node) return local_.propose(shard, std::move(command), deadline);
   // The command contains the object's body, so no copy of it may stay in memory while the call
   // waits.
   const auto encoded = [&] {
     return replica::encode(
-        replica::ProposeRequest{shard, command, deadline - runtime_.clock().now()});
+        replica::ProposeRequest{shard, std::move(command), deadline - runtime_.clock().now()});
   };
   return peers_.at(node)->call(replica::kPropose, encoded(), deadline);
 }
@@ -258,9 +262,9 @@ Result<replica::QueryReply> ShardClient::query_at(NodeId node, const replica::Qu
   if (node == origin_.node) return local_.query(request, deadline);
   replica::QueryRequest timed = request;
   timed.timeout = deadline - runtime_.clock().now();
-  DRUMLIN_ASSIGN(const std::string reply,
+  DRUMLIN_ASSIGN(std::string reply,
                  peers_.at(node)->call(replica::kQuery, replica::encode(timed), deadline));
-  return replica::decode_query_reply(reply);
+  return replica::decode_query_reply(Blob(std::move(reply)));
 }
 
 bool ShardClient::reaches(NodeId node, uint64_t boot) const {

@@ -5,6 +5,7 @@
 #include <capnp/message.h>
 #include <capnp/serialize.h>
 #include <kj/exception.h>
+#include <kj/io.h>
 
 #include <cstdint>
 #include <cstring>
@@ -18,9 +19,15 @@ namespace drumlin::rpc {
 
 // The message as one contiguous string (segment table and segments).
 inline std::string flatten(capnp::MessageBuilder& message) {
-  const auto words = capnp::messageToFlatArray(message);
-  const auto bytes = words.asBytes();
-  return {reinterpret_cast<const char*>(bytes.begin()), bytes.size()};
+  struct Appender final : kj::OutputStream {
+    void write(const void* bytes, size_t size) override {
+      out.append(static_cast<const char*>(bytes), size);
+    }
+    std::string out;
+  } appender;
+  appender.out.reserve(capnp::computeSerializedSizeInWords(message) * sizeof(capnp::word));
+  capnp::writeMessage(appender, message);
+  return std::move(appender.out);
 }
 
 inline std::string_view bytes_of(capnp::Data::Reader data) {

@@ -9,8 +9,10 @@ namespace drumlin::rpc {
 namespace {
 
 constexpr uint32_t kMagic = 0x32467244;  // "DrF2"
+constexpr uint16_t kFirstProtocolWithGmac = 4;
 
-void encode_header(const Frame& frame, char* out) {
+// All but the checksum of the payload. Returns that of the header.
+uint32_t encode_header(const Frame& frame, char* out) {
   store_le(out, kMagic);
   store_le(out + 4, static_cast<uint32_t>(frame.payload.size()));
   out[8] = static_cast<char>(frame.type);
@@ -19,25 +21,36 @@ void encode_header(const Frame& frame, char* out) {
   store_le(out + 12, frame.call);
   const uint32_t checksum = crc32c({out, 20});
   store_le(out + 20, checksum);
-  store_le(out + 24, crc32c(frame.payload, checksum));
+  return checksum;
 }
 
 }  // namespace
 
-FrameStream::FrameStream(std::unique_ptr<Stream> stream, std::string_view send_key,
-                         std::string_view receive_key)
-    : stream_(std::move(stream)) {
-  if (!send_key.empty()) send_mac_.emplace(send_key);
-  if (!receive_key.empty()) receive_mac_.emplace(receive_key);
+FrameStream::Guard::Guard(std::string_view key, uint16_t protocol) {
+  if (key.empty()) return;
+  if (protocol >= kFirstProtocolWithGmac) {
+    gmac_.emplace(key);
+  } else {
+    hmac_.emplace(key);
+  }
 }
 
-std::string FrameStream::mac(HmacSha256& keyed, uint64_t number, std::string_view header,
-                             std::string_view payload) {
+uint32_t FrameStream::Guard::checksum(uint32_t of_header, std::string_view payload) const {
+  return gmac_ ? of_header : crc32c(payload, of_header);
+}
+
+std::string FrameStream::Guard::next_mac(std::string_view header, std::string_view payload) {
+  const uint64_t number = frames_++;
+  if (gmac_) return gmac_->of(number, {header, payload});
   char bytes[sizeof(number)];
   store_le(bytes, number);
-  const Sha256Digest digest = keyed.of({{bytes, sizeof(bytes)}, header, payload});
+  const Sha256Digest digest = hmac_->of({{bytes, sizeof(bytes)}, header, payload});
   return std::string(as_view(digest).substr(0, kFrameMacBytes));
 }
+
+FrameStream::FrameStream(std::unique_ptr<Stream> stream, std::string_view send_key,
+                         std::string_view receive_key, uint16_t protocol)
+    : stream_(std::move(stream)), sending_(send_key, protocol), receiving_(receive_key, protocol) {}
 
 Status FrameStream::write(std::span<const Frame> frames) {
   struct Extra {
@@ -49,15 +62,15 @@ Status FrameStream::write(std::span<const Frame> frames) {
   pieces.reserve(frames.size() * 3);
   for (size_t i = 0; i < frames.size(); ++i) {
     DRUMLIN_CHECK_LE(frames[i].payload.size(), size_t{kMaxFramePayloadBytes});
-    encode_header(frames[i], extras[i].header);
+    const uint32_t checksum = encode_header(frames[i], extras[i].header);
+    store_le(extras[i].header + 24, sending_.checksum(checksum, frames[i].payload));
     const std::string_view header(extras[i].header, kFrameHeaderBytes);
     pieces.push_back(header);
     pieces.push_back(frames[i].payload);
-    if (send_mac_) {
-      extras[i].mac = mac(*send_mac_, sent_, header, frames[i].payload);
+    if (sending_.has_mac()) {
+      extras[i].mac = sending_.next_mac(header, frames[i].payload);
       pieces.push_back(extras[i].mac);
     }
-    ++sent_;
   }
   return stream_->write_all(pieces);
 }
@@ -106,19 +119,17 @@ Result<Frame> FrameStream::read() {
   Frame frame;
   frame.payload.resize(size);
   DRUMLIN_TRY(read_exact(frame.payload));
-  if (crc32c(frame.payload, checksum) != load_le<uint32_t>(header + 24)) {
+  if (receiving_.checksum(checksum, frame.payload) != load_le<uint32_t>(header + 24)) {
     return Status(Code::kCorrupt, "frame checksum");
   }
-  if (receive_mac_) {
+  if (receiving_.has_mac()) {
     char tag[kFrameMacBytes];
     DRUMLIN_TRY(read_exact(tag));
-    if (!constant_time_equal(
-            {tag, kFrameMacBytes},
-            mac(*receive_mac_, received_, {header, kFrameHeaderBytes}, frame.payload))) {
+    if (!constant_time_equal({tag, kFrameMacBytes},
+                             receiving_.next_mac({header, kFrameHeaderBytes}, frame.payload))) {
       return Status(Code::kCorrupt, "frame MAC");
     }
   }
-  ++received_;
   const auto type = static_cast<uint8_t>(header[8]);
   if (type < 1 || type > 3) return Status(Code::kCorrupt, "frame type");
   frame.type = static_cast<FrameType>(type);

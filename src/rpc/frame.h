@@ -8,13 +8,14 @@
 //   10     2   code of a reply (drumlin::Code), else 0
 //   12     8   call id of a request and of its reply, else 0
 //   20     4   CRC-32C of bytes 0..19
-//   24     4   CRC-32C of bytes 0..19 and the payload
+//   24     4   CRC-32C of bytes 0..19 and the payload; with GMAC of bytes 0..19 alone
 //   28     n   payload
-//   28+n   16  MAC (only with a secret): HMAC-SHA256(key of the direction,
-//              frame number | bytes 0..27 | payload), cut to 16 bytes.
-//              The frame number makes replay and reordering fail.
+//   28+n   16  MAC (only with a secret) over bytes 0..27 and the payload, with the key of the
+//              direction and the number of the frame, which makes replay and reordering fail.
+//              Protocol 3: HMAC-SHA256 over number and bytes, cut to 16 bytes.
+//              From protocol 4 on: GMAC, with the number as its nonce.
 //
-// The checksum detects damage, the MAC forged frames; either failure ends the connection.
+// The checksum detects damage, the MAC also forged frames; either failure ends the connection.
 #pragma once
 
 #include <cstdint>
@@ -26,6 +27,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/aead.h"
 #include "base/digest.h"
 #include "base/status.h"
 #include "runtime/clock.h"
@@ -74,9 +76,9 @@ struct Frame {
 // reads. All calls yield.
 class FrameStream {
  public:
-  // Without MACs if the keys are empty.
+  // Without MACs if the keys are empty. Else they have 32 bytes, and serve no other connection.
   FrameStream(std::unique_ptr<Stream> stream, std::string_view send_key,
-              std::string_view receive_key);
+              std::string_view receive_key, uint16_t protocol);
 
   // Sends all frames in one gather write.
   Status write(std::span<const Frame> frames);
@@ -92,8 +94,21 @@ class FrameStream {
   Stream& stream() { return *stream_; }
 
  private:
-  static std::string mac(HmacSha256& keyed, uint64_t number, std::string_view header,
-                         std::string_view payload);
+  // What protects the frames of one direction.
+  class Guard {
+   public:
+    Guard(std::string_view key, uint16_t protocol);
+    uint32_t checksum(uint32_t of_header, std::string_view payload) const;
+    bool has_mac() const { return hmac_ || gmac_; }
+    // Once for each frame, in their order.
+    std::string next_mac(std::string_view header, std::string_view payload);
+
+   private:
+    std::optional<HmacSha256> hmac_;
+    std::optional<Gmac> gmac_;
+    uint64_t frames_ = 0;
+  };
+
   Status read_exact(std::span<char> into);
   Result<size_t> read_some(std::span<char> into);
   std::unique_ptr<Stream> stream_;
@@ -102,10 +117,8 @@ class FrameStream {
   std::vector<char> buffer_;  // bytes read ahead: [begin_, end_)
   size_t begin_ = 0;
   size_t end_ = 0;
-  std::optional<HmacSha256> send_mac_;
-  std::optional<HmacSha256> receive_mac_;
-  uint64_t sent_ = 0;
-  uint64_t received_ = 0;
+  Guard sending_;
+  Guard receiving_;
 };
 
 }  // namespace drumlin::rpc

@@ -26,7 +26,7 @@ namespace drumlin::rpc {
 
 // Oldest and newest supported version. Nodes one version apart can communicate.
 inline constexpr uint16_t kProtocolMin = 3;
-inline constexpr uint16_t kProtocolMax = 3;
+inline constexpr uint16_t kProtocolMax = 4;
 
 enum class Lane : uint8_t {
   kControl = 0,  // heartbeats, votes: small, must not wait

@@ -249,8 +249,8 @@ Status Peer::run_connection(LaneState& state, Lane lane) {
   observer_.trace("peer.connected", node_.value(), static_cast<uint64_t>(lane));
 
   // Shared, because the connection must outlive both of its fibers.
-  auto frames = std::make_shared<FrameStream>(std::move(stream), std::move(session.send_key),
-                                              std::move(session.receive_key));
+  auto frames = std::make_shared<FrameStream>(std::move(stream), session.send_key,
+                                              session.receive_key, session.version);
   state.broken = false;
   state.heard = state.stated_at = runtime_.clock().now();
   state.stated = {};

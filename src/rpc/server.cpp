@@ -38,7 +38,7 @@ struct Server::Connection {
       : who(session.peer),
         peer(session.peer.node),
         lane(session.lane),
-        frames(std::move(stream), std::move(session.send_key), std::move(session.receive_key)),
+        frames(std::move(stream), session.send_key, session.receive_key, session.version),
         work(runtime.scheduler(), runtime.clock()),
         room(runtime.scheduler(), runtime.clock()) {}
 

@@ -25,6 +25,13 @@ using raft::MessageType;
 const NodeId kFrom{1};
 const NodeId kTo{2};
 
+Result<std::vector<GroupMessage>> batch_in(std::string_view bytes, NodeId from, NodeId to) {
+  return decode_batch(Blob(std::string(bytes)), from, to);
+}
+Result<QueryReply> reply_in(std::string_view bytes) {
+  return decode_query_reply(Blob(std::string(bytes)));
+}
+
 GroupMessage append() {
   Message m;
   m.type = MessageType::kAppend;
@@ -116,15 +123,15 @@ TEST(WireGolden, Requests) {
 
 TEST(Wire, BatchOfManyGroupsRoundTrips) {
   const std::vector<GroupMessage> sent{append(), reply(), append()};
-  const auto got = decode_batch(encode_batch(sent), kFrom, kTo).value();
+  const auto got = batch_in(encode_batch(sent), kFrom, kTo).value();
   ASSERT_EQ(got.size(), 3u);
   for (size_t i = 0; i < 3; ++i)
     EXPECT_TRUE(same(got[i], sent[i])) << i;
-  EXPECT_TRUE(decode_batch(batch_of({}), kFrom, kTo).value().empty());
+  EXPECT_TRUE(batch_in(batch_of({}), kFrom, kTo).value().empty());
 }
 
 TEST(Wire, FromAndToAreTheConnections) {
-  const auto got = decode_batch(batch_of({reply()}), NodeId(8), NodeId(9)).value();
+  const auto got = batch_in(batch_of({reply()}), NodeId(8), NodeId(9)).value();
   EXPECT_EQ(got[0].message.from, NodeId(8));
   EXPECT_EQ(got[0].message.to, NodeId(9));
 }
@@ -154,7 +161,7 @@ TEST(Wire, AnyMessageRoundTrips) {
                            *rc::gen::arbitrary<bool>() ? EntryKind::kNoop : EntryKind::kCommand,
                            Blob(*rc::gen::arbitrary<std::string>())});
     }
-    const auto out = decode_batch(batch_of({in}), kFrom, kTo);
+    const auto out = batch_in(batch_of({in}), kFrom, kTo);
     RC_ASSERT(out.ok());
     RC_ASSERT(out->size() == 1 && same((*out)[0], in));
   });
@@ -164,12 +171,12 @@ TEST(Wire, UnknownTypesAndKindsAreMalformed) {
   for (const int type : {0, 9, 255}) {
     GroupMessage bad = reply();
     bad.message.type = static_cast<MessageType>(type);
-    EXPECT_TRUE(decode_batch(batch_of({bad}), kFrom, kTo).is(Code::kCorrupt)) << type;
+    EXPECT_TRUE(batch_in(batch_of({bad}), kFrom, kTo).is(Code::kCorrupt)) << type;
   }
   for (const int kind : {0, 3}) {
     GroupMessage bad = append();
     bad.message.entries[0].kind = static_cast<EntryKind>(kind);
-    EXPECT_TRUE(decode_batch(batch_of({bad}), kFrom, kTo).is(Code::kCorrupt)) << kind;
+    EXPECT_TRUE(batch_in(batch_of({bad}), kFrom, kTo).is(Code::kCorrupt)) << kind;
   }
 }
 
@@ -221,7 +228,7 @@ TEST(Wire, QueriesAndRangesRoundTrip) {
 }
 
 TEST(Wire, QueryReplyRoundTrips) {
-  const auto got = decode_query_reply(encode(QueryReply{"r", Blob("body"), 5, true, true})).value();
+  const auto got = reply_in(encode(QueryReply{"r", Blob("body"), 5, true, true})).value();
   EXPECT_EQ(got.reply, "r");
   EXPECT_EQ(got.body.view(), "body");
   EXPECT_EQ(got.first, 5u);
@@ -314,7 +321,7 @@ TEST(WireBatches, AreSplitIntoFrames) {
   ASSERT_EQ(frames.size(), 3u);
   for (const std::string& frame : frames) {
     EXPECT_LE(frame.size(), size_t{rpc::kMaxFramePayloadBytes});
-    for (const GroupMessage& got : decode_batch(frame, kFrom, kTo).value())
+    for (const GroupMessage& got : batch_in(frame, kFrom, kTo).value())
       EXPECT_EQ(got.message.round, next++) << "in order";
   }
   EXPECT_EQ(next, sent.size());
@@ -322,7 +329,7 @@ TEST(WireBatches, AreSplitIntoFrames) {
 
 TEST(WireDamage, NeverCrashes) {
   damage(batch_of({append(), reply()}),
-         [](std::string_view bytes) { return decode_batch(bytes, kFrom, kTo); });
+         [](std::string_view bytes) { return batch_in(bytes, kFrom, kTo); });
   damage(encode(ProposeRequest{7, command(), 1500ms}),
          [](std::string_view bytes) { return decode_propose(bytes); });
   QueryRequest query;
@@ -330,7 +337,7 @@ TEST(WireDamage, NeverCrashes) {
   query.range = {5, 9};
   damage(encode(query), [](std::string_view bytes) { return decode_query(bytes); });
   damage(encode(QueryReply{"reply", Blob("body"), 5, true, false}),
-         [](std::string_view bytes) { return decode_query_reply(bytes); });
+         [](std::string_view bytes) { return reply_in(bytes); });
   damage(encode(part()), [](std::string_view bytes) { return decode_snapshot_part(bytes); });
   damage(encode(SnapshotReply{22, LogIndex(9)}),
          [](std::string_view bytes) { return decode_snapshot_reply(bytes); });
@@ -340,7 +347,7 @@ TEST(WireDamage, NeverCrashes) {
 
 TEST(WireDamage, AListThatClaimsMoreThanCameCostsNoMemory) {
   // One segment of three words: the root, a list, its tag of a million structs without content.
-  const auto claimed = decode_batch(
+  const auto claimed = batch_in(
       from_hex("0000000003000000 0000000000000100 0100000007000000 fcff3f0000000000"), kFrom, kTo);
   EXPECT_TRUE(claimed.is(Code::kCorrupt));
   EXPECT_NE(claimed.status().message().find("number of raft messages"), std::string::npos)
@@ -356,15 +363,16 @@ TEST(WireDamage, MoreMessagesThanAFrameMayCarryAreRefused) {
       messages[i].setType(static_cast<uint8_t>(MessageType::kHeartbeat));
     return rpc::flatten(builder);
   };
-  EXPECT_EQ(decode_batch(many(kMaxBatchMessages), kFrom, kTo)->size(), kMaxBatchMessages);
-  const auto refused = decode_batch(many(kMaxBatchMessages + 1), kFrom, kTo);
+  EXPECT_EQ(batch_in(many(kMaxBatchMessages), kFrom, kTo)->size(), kMaxBatchMessages);
+  const auto refused = batch_in(many(kMaxBatchMessages + 1), kFrom, kTo);
   EXPECT_TRUE(refused.is(Code::kCorrupt));
   EXPECT_NE(refused.status().message().find("number of raft messages"), std::string::npos);
 }
 
 TEST(WireDamage, UnalignedBytesAreReadAsWell) {
   const std::string shifted = "x" + batch_of({append()});
-  EXPECT_TRUE(decode_batch(std::string_view(shifted).substr(1), kFrom, kTo).ok());
+  const Blob whole(shifted);
+  EXPECT_TRUE(decode_batch(whole.share(whole.view().substr(1)), kFrom, kTo).ok());
 }
 
 }  // namespace

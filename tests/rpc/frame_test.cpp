@@ -17,7 +17,9 @@ using drumlin::test::each_truncation;
 using drumlin::test::from_hex;
 using drumlin::test::to_hex;
 
-const std::string kKey = "key-of-direction";
+const std::string kKey = "key-of-direction, of 32 bytes...";
+constexpr uint16_t kWithHmac = 3;
+constexpr uint16_t kWithGmac = 4;
 
 Frame request() {
   return {FrameType::kRequest, 3, Code::kOk, 5, "hi"};
@@ -26,11 +28,12 @@ Frame refusal() {
   return {FrameType::kReply, 4, Code::kNotLeader, 5, ""};
 }
 
-std::string bytes_of_frames(const std::vector<Frame>& frames, const std::string& key) {
+std::string bytes_of_frames(const std::vector<Frame>& frames, const std::string& key,
+                            uint16_t protocol = kWithGmac) {
   World world;
   Pipes pipes(world);
   world.run([&] {
-    FrameStream stream(std::move(pipes.near), key, key);
+    FrameStream stream(std::move(pipes.near), key, key, protocol);
     ASSERT_TRUE(stream.write(frames).ok());
     pipes.near = nullptr;
   });
@@ -42,13 +45,14 @@ struct Read {
   Status end;
 };
 // Reads until the first error; the bytes are all there is.
-Read read_all_frames(const std::string& bytes, const std::string& key, size_t max_read = SIZE_MAX) {
+Read read_all_frames(const std::string& bytes, const std::string& key, size_t max_read = SIZE_MAX,
+                     uint16_t protocol = kWithGmac) {
   World world;
   Pipes pipes(world);
   pipes.there->max_read = max_read;
   Read out;
   world.run([&] {
-    FrameStream stream(std::move(pipes.far), key, key);
+    FrameStream stream(std::move(pipes.far), key, key, protocol);
     if (!bytes.empty()) Pipes::feed(*pipes.there, bytes);
     pipes.near->shutdown_write();
     for (;;) {
@@ -73,9 +77,18 @@ TEST(FrameBytes, Golden) {
             "447246320000000003040800050000000000000051956dbb51956dbb");
 }
 
-TEST(FrameBytes, GoldenWithMac) {
-  // The second frame's MAC is over number 1.
+// The tags are those of Python's cryptography.AESGCM.
+TEST(FrameBytes, GoldenWithGmac) {
   EXPECT_EQ(to_hex(bytes_of_frames({request(), refusal()}, kKey)),
+            "4472463202000000020300000500000000000000369b53c7369b53c76869"
+            "e465f044b65ef2e260b1a9cc6db0fd76"
+            "447246320000000003040800050000000000000051956dbb51956dbb"
+            "c344b50de4f01d4178f40c471f49c5bb");
+}
+
+TEST(FrameBytes, GoldenWithHmac) {
+  // The second frame's MAC is over number 1.
+  EXPECT_EQ(to_hex(bytes_of_frames({request(), refusal()}, "key-of-direction", kWithHmac)),
             "4472463202000000020300000500000000000000369b53c70c0a3dd76869"
             "6fba193c37b14bf812472c3a1f27c85a"
             "447246320000000003040800050000000000000051956dbb51956dbb"
@@ -159,18 +172,23 @@ TEST(Frames, LimitsOfTheHeader) {
 }
 
 TEST(FrameMac, StrangersReplayAndReorderingAreRefused) {
-  const std::string one = bytes_of_frames({request()}, kKey);
-  const std::string both = bytes_of_frames({request(), refusal()}, kKey);
-  const std::string second = both.substr(one.size());
-
-  EXPECT_TRUE(read_all_frames(one, "another key").end.is(Code::kCorrupt));
-  EXPECT_TRUE(read_all_frames(bytes_of_frames({request()}, "") + std::string(16, '\0'), kKey)
-                  .end.is(Code::kCorrupt))
-      << "no MAC";
-  EXPECT_TRUE(read_all_frames(second, kKey).end.is(Code::kCorrupt)) << "the first is missing";
-  const Read replayed = read_all_frames(one + one, kKey);
-  EXPECT_EQ(replayed.frames.size(), 1u);
-  EXPECT_TRUE(replayed.end.is(Code::kCorrupt));
+  for (const uint16_t protocol : {kWithHmac, kWithGmac}) {
+    SCOPED_TRACE(protocol);
+    const auto read = [&](const std::string& bytes, const std::string& key = kKey) {
+      return read_all_frames(bytes, key, SIZE_MAX, protocol);
+    };
+    const std::string one = bytes_of_frames({request()}, kKey, protocol);
+    const std::string both = bytes_of_frames({request(), refusal()}, kKey, protocol);
+    EXPECT_EQ(read(both).frames.size(), 2u);
+    EXPECT_TRUE(read(one, std::string(32, 'x')).end.is(Code::kCorrupt));
+    EXPECT_TRUE(
+        read(bytes_of_frames({request()}, "") + std::string(16, '\0')).end.is(Code::kCorrupt))
+        << "no MAC";
+    EXPECT_TRUE(read(both.substr(one.size())).end.is(Code::kCorrupt)) << "the first is missing";
+    const Read replayed = read(one + one);
+    EXPECT_EQ(replayed.frames.size(), 1u);
+    EXPECT_TRUE(replayed.end.is(Code::kCorrupt));
+  }
 }
 
 TEST(Frames, AnyFramesRoundTrip) {

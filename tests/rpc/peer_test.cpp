@@ -357,7 +357,7 @@ TEST_F(CallsTest, CountForThePeerWhateverTheirConnection) {
       auto session = dial_handshake(world, *stream, who, members, NodeId(2), 1);
       DRUMLIN_CHECK_OK(session.status());
       return std::make_unique<FrameStream>(std::move(stream), session->send_key,
-                                           session->receive_key);
+                                           session->receive_key, session->version);
     };
     const auto ask = [&](FrameStream& frames) {
       const Frame asked{FrameType::kRequest, kEcho, Code::kOk, 1, "x"};
@@ -514,7 +514,8 @@ struct DeafTest : PeerTest {
       ASSERT_TRUE(session.ok()) << session.status().to_string();
       auto& pipes = static_cast<PipeStream&>(*stream);
       pipes.in().capacity = 1;
-      FrameStream frames(std::move(stream), session->send_key, session->receive_key);
+      FrameStream frames(std::move(stream), session->send_key, session->receive_key,
+                         session->version);
       std::vector<Frame> asked;
       for (size_t i = 0; i < requests; ++i)
         asked.push_back({FrameType::kRequest, kEcho, Code::kOk, i, std::string(reply_bytes, 'x')});
