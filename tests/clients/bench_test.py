@@ -9,8 +9,9 @@ import subprocess
 import sys
 import tempfile
 import unittest
+import unittest.mock
 
-from world import BENCH_CLIENT, BINARY, ROOT, cluster
+from world import BENCH_CLIENT, BINARY, ROOT, World, cluster
 
 PERCENTILES = ("p50", "p90", "p99", "p99.9", "max")
 
@@ -67,6 +68,20 @@ class Bench(unittest.TestCase):
                             "--nodes", "1", "--seconds", "0.5", "--warm-up", "0.1")
         self.assertEqual([cell["server"] for cell in report["against"]], ["old", "new", "new", "old"])
         self.assertIn("medians", self.output)
+
+    def test_a_peer_in_turns(self) -> None:
+        cell = ("--op", "get", "--bytes", "1k", "--connections", "2", "--rounds", "2", "--seconds", "0.5", "--warm-up", "0.1")
+        with World(1) as peer:
+            keys = peer.cluster.keys
+            with unittest.mock.patch.dict(os.environ, AWS_ACCESS_KEY_ID=keys["access_key"],
+                                          AWS_SECRET_ACCESS_KEY=keys["secret_key"]):
+                report = self.bench("peers", peer.nodes[0].s3, *cell)["peers"]
+                self.bench("peers", "https://127.0.0.1:1", *cell, code=1)
+        self.assertIn("without TLS", self.output)
+        self.assertEqual([each["server"] for each in report], ["peer", "drumlin", "drumlin", "peer"])
+        for each in report:
+            self.assertEqual(each["errors"], {})
+            self.assertGreater(each["server_cpu_us_per_op"], 0)
 
     def test_errors_are_told(self):
         report = self.bench("load", "--nodes", "1", "--op", "put", "--bytes", "9m", "--connections", "1",
