@@ -8,6 +8,8 @@
 namespace drumlin::replica {
 namespace {
 
+constexpr size_t kMostBytesOnReactor = 256 << 10;
+
 bodies::BodyKey key_of(const shard::BodyId& id, uint32_t generation) {
   return {id.shard, generation, id.index, id.ordinal};
 }
@@ -80,6 +82,8 @@ Status Applier::load(const kv::View& view) {
 Status Applier::try_apply(const raft::Entry& entry, std::string& reply) {
   DRUMLIN_CHECK(!locked());
   if (services_.runtime.buggify("kv.write_would_block")) return {Code::kWouldBlock, "buggify"};
+  // The store would refuse it on the reactor, but only after the body was copied into the batch.
+  if (entry.data.size() > kMostBytesOnReactor) return {Code::kWouldBlock, "a large entry"};
   const Status status = apply_on(FewReads(services_.kv), kv::Access::kNonBlocking, entry, reply);
   if (status.is(Code::kWouldBlock)) return status;
   DRUMLIN_TRY(or_broken(status));

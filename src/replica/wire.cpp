@@ -124,12 +124,12 @@ size_t entry_bytes(const raft::Message& message) {
 
 std::string encode_batch(std::span<const GroupMessage> batch) {
   DRUMLIN_CHECK_LE(batch.size(), kMaxBatchMessages);
-  capnp::MallocMessageBuilder builder(words_of(batch));
+  rpc::StringBuilder builder(words_of(batch));
   auto root = builder.initRoot<wire::RaftBatch>();
   auto messages = root.initMessages(static_cast<uint32_t>(batch.size()));
   for (uint32_t i = 0; i < messages.size(); ++i)
     fill(messages[i], batch[i]);
-  return rpc::flatten(builder);
+  return std::move(builder).finish();
 }
 
 std::vector<std::string> encode_batches(std::span<const GroupMessage> messages) {
@@ -165,12 +165,12 @@ Result<std::vector<GroupMessage>> decode_batch(const Blob& frame, NodeId from, N
 }
 
 std::string encode(const ProposeRequest& request) {
-  capnp::MallocMessageBuilder builder(kSmallWords + words_of(request.command));
+  rpc::StringBuilder builder(kSmallWords + words_of(request.command));
   auto root = builder.initRoot<wire::ProposeRequest>();
   root.setShard(request.shard);
   root.setCommand(as_data(request.command));
   root.setTimeoutMs(milliseconds_of(request.timeout));
-  return rpc::flatten(builder);
+  return std::move(builder).finish();
 }
 
 Result<ProposeRequest> decode_propose(std::string_view bytes) {
@@ -186,7 +186,7 @@ Result<ProposeRequest> decode_propose(std::string_view bytes) {
 }
 
 std::string encode(const QueryRequest& request) {
-  capnp::MallocMessageBuilder builder(kSmallWords + words_of(request.query));
+  rpc::StringBuilder builder(kSmallWords + words_of(request.query));
   auto root = builder.initRoot<wire::QueryRequest>();
   root.setShard(request.shard);
   root.setQuery(as_data(request.query));
@@ -198,7 +198,7 @@ std::string encode(const QueryRequest& request) {
   root.setTimeoutMs(milliseconds_of(request.timeout));
   root.setMaxBody(request.max_body);
   root.setLevel(request.level);
-  return rpc::flatten(builder);
+  return std::move(builder).finish();
 }
 
 Result<QueryRequest> decode_query(std::string_view bytes) {
@@ -221,15 +221,14 @@ Result<QueryRequest> decode_query(std::string_view bytes) {
 }
 
 std::string encode(const QueryReply& reply) {
-  capnp::MallocMessageBuilder builder(kSmallWords + words_of(reply.reply) +
-                                      words_of(reply.body.view()));
+  rpc::StringBuilder builder(kSmallWords + words_of(reply.reply) + words_of(reply.body.view()));
   auto root = builder.initRoot<wire::QueryReply>();
   root.setReply(as_data(reply.reply));
   root.setBody(as_data(reply.body.view()));
   root.setFirst(reply.first);
   root.setUnsatisfiable(reply.unsatisfiable);
   root.setBodyLeftOut(reply.body_left_out);
-  return rpc::flatten(builder);
+  return std::move(builder).finish();
 }
 
 Result<QueryReply> decode_query_reply(const Blob& frame) {
@@ -249,7 +248,7 @@ std::string encode(const SnapshotPart& part) {
   uint32_t words = kSmallWords;
   for (const SnapshotPart::Row& row : part.rows)
     words += 2 + words_of(row.key) + words_of(row.value);
-  capnp::MallocMessageBuilder builder(words);
+  rpc::StringBuilder builder(words);
   auto root = builder.initRoot<wire::SnapshotPart>();
   root.setShard(part.shard);
   root.setTerm(part.term.value());
@@ -264,7 +263,7 @@ std::string encode(const SnapshotPart& part) {
     rows[i].setKey(as_data(part.rows[i].key));
     rows[i].setValue(as_data(part.rows[i].value));
   }
-  return rpc::flatten(builder);
+  return std::move(builder).finish();
 }
 
 Result<SnapshotPart> decode_snapshot_part(std::string_view bytes) {
@@ -293,11 +292,11 @@ Result<SnapshotPart> decode_snapshot_part(std::string_view bytes) {
 }
 
 std::string encode(const SnapshotReply& reply) {
-  capnp::MallocMessageBuilder builder(kSmallWords);
+  rpc::StringBuilder builder(kSmallWords);
   auto root = builder.initRoot<wire::SnapshotReply>();
   root.setReceived(reply.received);
   root.setInstalled(reply.installed.value());
-  return rpc::flatten(builder);
+  return std::move(builder).finish();
 }
 
 Result<SnapshotReply> decode_snapshot_reply(std::string_view bytes) {
@@ -312,7 +311,7 @@ Result<SnapshotReply> decode_snapshot_reply(std::string_view bytes) {
 
 std::string encode_chunk(const ChunkId& id, uint32_t crc, std::string_view bytes,
                          std::string_view label) {
-  capnp::MallocMessageBuilder builder(kSmallWords + words_of(bytes) + words_of(label));
+  rpc::StringBuilder builder(kSmallWords + words_of(bytes) + words_of(label));
   auto root = builder.initRoot<wire::StoreChunk>();
   root.setShard(id.shard);
   root.setBody(id.body);
@@ -320,7 +319,7 @@ std::string encode_chunk(const ChunkId& id, uint32_t crc, std::string_view bytes
   root.setCrc(crc);
   root.setBytes(as_data(bytes));
   root.setLabel(as_data(label));
-  return rpc::flatten(builder);
+  return std::move(builder).finish();
 }
 
 Result<StoreChunk> decode_store_chunk(const Blob& frame) {
@@ -338,14 +337,14 @@ Result<StoreChunk> decode_store_chunk(const Blob& frame) {
 }
 
 std::string encode(const ReadChunk& request) {
-  capnp::MallocMessageBuilder builder(kSmallWords);
+  rpc::StringBuilder builder(kSmallWords);
   auto root = builder.initRoot<wire::ReadChunk>();
   root.setShard(request.id.shard);
   root.setBody(request.id.body);
   root.setNumber(request.id.number);
   root.setFirst(request.first);
   root.setCount(request.count);
-  return rpc::flatten(builder);
+  return std::move(builder).finish();
 }
 
 Result<ReadChunk> decode_read_chunk(std::string_view bytes) {
@@ -360,12 +359,12 @@ Result<ReadChunk> decode_read_chunk(std::string_view bytes) {
 }
 
 std::string encode(const RowRequest& request) {
-  capnp::MallocMessageBuilder builder(kSmallWords + words_of(request.key));
+  rpc::StringBuilder builder(kSmallWords + words_of(request.key));
   auto root = builder.initRoot<wire::ReadRow>();
   root.setShard(request.shard);
   root.setChunk(request.chunk);
   root.setKey(as_data(request.key));
-  return rpc::flatten(builder);
+  return std::move(builder).finish();
 }
 
 Result<RowRequest> decode_row_request(std::string_view bytes) {
@@ -380,12 +379,12 @@ Result<RowRequest> decode_row_request(std::string_view bytes) {
 }
 
 std::string encode(const Audited& audited) {
-  capnp::MallocMessageBuilder builder(kSmallWords);
+  rpc::StringBuilder builder(kSmallWords);
   auto root = builder.initRoot<wire::Audited>();
   root.setShard(audited.shard);
   root.setIndex(audited.index.value());
   root.setHash(audited.hash);
-  return rpc::flatten(builder);
+  return std::move(builder).finish();
 }
 
 Result<Audited> decode_audited(std::string_view bytes) {

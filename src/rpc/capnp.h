@@ -7,12 +7,14 @@
 #include <kj/exception.h>
 #include <kj/io.h>
 
+#include <algorithm>
 #include <cstdint>
 #include <cstring>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "base/codec.h"
 #include "base/status.h"
 
 namespace drumlin::rpc {
@@ -29,6 +31,35 @@ inline std::string flatten(capnp::MessageBuilder& message) {
   capnp::writeMessage(appender, message);
   return std::move(appender.out);
 }
+
+// Builds a message of up to so many words in the string that is sent, which saves flatten() a copy. A
+// larger message works too.
+class StringBuilder final : public capnp::MessageBuilder {
+ public:
+  explicit StringBuilder(size_t words) : words_(std::max<size_t>(words, kLeastWords)) {}
+
+  kj::ArrayPtr<capnp::word> allocateSegment(unsigned least) override {
+    std::string& segment = segments_.emplace_back();
+    const size_t words = std::max<size_t>(least, words_);
+    segment.resize((1 + words) * sizeof(capnp::word));  // the first word is for the segment table
+    return {reinterpret_cast<capnp::word*>(segment.data()) + 1, words};
+  }
+
+  std::string finish() && {
+    if (segments_.size() != 1) return flatten(*this);
+    const size_t words = getSegmentsForOutput()[0].size();
+    std::string out = std::move(segments_.front());
+    store_le(out.data() + sizeof(uint32_t), static_cast<uint32_t>(words));
+    out.resize((1 + words) * sizeof(capnp::word));
+    return out;
+  }
+
+ private:
+  static constexpr size_t kLeastWords =
+      4;  // so that the string is on the heap, aligned and never moved
+  const size_t words_;
+  std::vector<std::string> segments_;
+};
 
 inline std::string_view bytes_of(capnp::Data::Reader data) {
   return {reinterpret_cast<const char*>(data.begin()), data.size()};
