@@ -49,10 +49,11 @@ def find(url: str, pids: list[int] | None) -> Peer:
         raise PeerError(f"{url} is no address of a server ({error}): write it as http://127.0.0.1:9000") from error
     if parts.scheme != "http" or not host.is_loopback:
         raise PeerError(f"{url}: the peer must run on this machine without TLS, as in http://127.0.0.1:9000")
-    keys = {"access_key": os.environ.get("AWS_ACCESS_KEY_ID", ""), "secret_key": os.environ.get("AWS_SECRET_ACCESS_KEY", "")}
+    keys = {"access_key": os.environ.get("AWS_ACCESS_KEY_ID", ""),
+            "secret_key": os.environ.get("AWS_SECRET_ACCESS_KEY", "")}
     if not all(keys.values()):
         raise PeerError("set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY to the keys of the peer")
     pids = pids or listeners(port)
     if not pids:
-        raise PeerError(f"no process of this user listens on port {port}: start the peer, or name its processes with --pids")
+        raise PeerError(f"no process of this user listens on port {port}: start the peer, or name it with --pids")
     return Peer(f"{host}:{port}", keys, pids)

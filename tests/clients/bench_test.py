@@ -70,7 +70,8 @@ class Bench(unittest.TestCase):
         self.assertIn("medians", self.output)
 
     def test_a_peer_in_turns(self) -> None:
-        cell = ("--op", "get", "--bytes", "1k", "--connections", "2", "--rounds", "2", "--seconds", "0.5", "--warm-up", "0.1")
+        cell = ("--op", "get", "--bytes", "1k", "--connections", "2", "--rounds", "2", "--seconds", "0.5",
+                "--warm-up", "0.1")
         with World(1) as peer:
             keys = peer.cluster.keys
             with unittest.mock.patch.dict(os.environ, AWS_ACCESS_KEY_ID=keys["access_key"],

@@ -191,7 +191,7 @@ TEST(Merge, AnUnfinishedTransactionDoesNotLetCursorsGrowWithoutBound) {
     cluster.write(0, {"0/a"}, part);
     cluster.write(1, {"1/a"}, part);
     reader.read(cluster, 1000);
-    EXPECT_EQ(reader.heard.contains("0/stuck"), i + 1 >= kMostAhead) << i;
+    EXPECT_EQ(reader.heard.contains("0/stuck"), i >= kMostAhead) << i;
   }
   EXPECT_EQ(reader.heard, cluster.written);
   EXPECT_LE(reader.most_ahead, kMostAhead);

@@ -221,7 +221,8 @@ class Cluster {
     std::string reply;
     const raft::Entry entry{Term(1), applier.applied() + 1, raft::EntryKind::kCommand,
                             Blob(request.command)};
-    DRUMLIN_CHECK_OK(applier.try_apply(entry, reply));
+    const Status at_once = applier.try_apply(entry, reply);
+    DRUMLIN_CHECK_OK(at_once.is(Code::kWouldBlock) ? applier.apply(entry, reply) : at_once);
     if (lost_replies > 0) {
       --lost_replies;
       return Status(Code::kOutcomeUnknown, "the reply is lost");

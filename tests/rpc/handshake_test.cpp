@@ -319,14 +319,14 @@ TEST(HandshakeVersions, AreNegotiated) {
   World world;
   EXPECT_EQ(answer_to(world, {}), "welcome");
   EXPECT_EQ(answer_to(world, {3, 7}), "welcome") << "a later node that still speaks ours";
-  EXPECT_EQ(answer_to(world, {4, 7}),
-            "no common protocol version: it speaks 4 to 7, this node 3 to 3. Run the same release "
+  EXPECT_EQ(answer_to(world, {5, 7}),
+            "no common protocol version: it speaks 5 to 7, this node 3 to 4. Run the same release "
             "on both");
   EXPECT_EQ(answer_to(world, {1, 1}),
-            "no common protocol version: it speaks 1 to 1, this node 3 to 3. Run the same release "
+            "no common protocol version: it speaks 1 to 1, this node 3 to 4. Run the same release "
             "on both");
   EXPECT_EQ(answer_to(world, {0, 0}),
-            "no common protocol version: it speaks 0 to 0, this node 3 to 3. Run the same release "
+            "no common protocol version: it speaks 0 to 0, this node 3 to 4. Run the same release "
             "on both");
   EXPECT_EQ(answer_to(world, {3, 3, "short"}), "bad nonce");
 }
@@ -359,7 +359,7 @@ TEST(HandshakeVersions, AnAcceptorCannotChooseWhatWasNotOffered) {
     dialed = dial_handshake(world, *pipes.near, one, first, NodeId(2), 0);
   });
   EXPECT_TRUE(dialed.is(Code::kRefused));
-  EXPECT_NE(dialed.status().message().find("protocol version 4"), std::string::npos)
+  EXPECT_NE(dialed.status().message().find("protocol version 5"), std::string::npos)
       << dialed.status().message();
 }
 
@@ -454,14 +454,40 @@ Recorded record() {
 TEST(HandshakeBytes, Golden) {
   const Recorded recorded = record();
   EXPECT_EQ(to_hex(recorded.dialer),
-            "a80000001d2256180000000014000000000000000a00030003000300010000000100000000000000"
+            "a8000000a0c243040000000014000000000000000a00030003000400010000000100000000000000"
             "0200000000000000011000000000000011000000000000000120000000000000e803000000000000"
             "640000000000000085030000000000005b0000000000000009000000820000001500000082000000"
             "0900000015000000c1c1c1c1c1c1c1c1c1c1c1c1c1c1c1c101300000000000000140000000000000"
-            "7878787878787878787878787878787840000000d72f2c3600000000070000000000000001000100"
-            "010000000000000001000000020100007e510098114e299238edb47b86f554c205e8fab28ba29fcf"
-            "b1547905aa2ce469");
+            "78787878787878787878787878787878400000000e7f40ae00000000070000000000000001000100"
+            "01000000000000000100000002010000781fa6f75d05252729e63cae79531cb54200c5ffa132913b"
+            "f6878535820752f8");
   EXPECT_EQ(to_hex(recorded.acceptor),
+            "a8000000367138930000000014000000000000000800030001000400000000000210000000000000"
+            "12000000000000000220000000000000d007000000000000c8000000000000008603000000000000"
+            "5c000000000000001100000082000000150000000201000001000000150000000230000000000000"
+            "0240000000000000787878787878787878787878787878780de12b8a1964c1789e05ccae76f3fea3"
+            "523e624705bc4eeb96d380baebe9116320000000b1742cb600000000030000000000000001000100"
+            "01000000000000000000000000000000");
+}
+
+// Both directions as releases with protocol 3 wrote them.
+TEST(HandshakeBytes, AnEarlierReleaseGetsTheAnswersThatItKnows) {
+  World world;
+  Pipes pipes(world);
+  world.run([&] {
+    Pipes::feed(
+        *pipes.there,
+        from_hex("a80000001d2256180000000014000000000000000a00030003000300010000000100000000000000"
+                 "0200000000000000011000000000000011000000000000000120000000000000e803000000000000"
+                 "640000000000000085030000000000005b0000000000000009000000820000001500000082000000"
+                 "0900000015000000c1c1c1c1c1c1c1c1c1c1c1c1c1c1c1c101300000000000000140000000000000"
+                 "7878787878787878787878787878787840000000d72f2c3600000000070000000000000001000100"
+                 "010000000000000001000000020100007e510098114e299238edb47b86f554c205e8fab28ba29fcf"
+                 "b1547905aa2ce469"));
+    Notes second(NodeId(2));
+    EXPECT_EQ(accept_handshake(world, *pipes.far, identity_of(2), second).value().version, 3);
+  });
+  EXPECT_EQ(to_hex(Pipes::drain(*pipes.back)),
             "a800000015b838af0000000014000000000000000800030001000300000000000210000000000000"
             "12000000000000000220000000000000d007000000000000c8000000000000008603000000000000"
             "5c000000000000001100000082000000150000000201000001000000150000000230000000000000"
