@@ -3,7 +3,9 @@
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <sys/epoll.h>
+#include <sys/mman.h>
 #include <sys/uio.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <array>
@@ -12,6 +14,7 @@
 #include "host/address.h"
 #include "host/error.h"
 #include "host/fd.h"
+#include "runtime/stack.h"
 #include "runtime/sync.h"
 
 namespace drumlin::host {
@@ -26,6 +29,13 @@ constexpr size_t kBytesPerTurn = 256 * 1024;
 
 bool would_block(int error) {
   return error == EAGAIN || error == EWOULDBLOCK;
+}
+
+// The stack begins at a page, with the guard page.
+void release_unused_stack(const Fiber& fiber) {
+  const auto page = static_cast<size_t>(::sysconf(_SC_PAGESIZE));
+  const std::span<char> unused = unused_stack(fiber);
+  (void)::madvise(unused.data(), unused.size() / page * page, MADV_DONTNEED);
 }
 
 Status closed_by_us() {
@@ -144,7 +154,10 @@ class SocketStream final : public Stream {
       if (n > 0 && static_cast<size_t>(n) < into.size()) socket.read_came_short();
       return n;
     };
-    return until_done(socket, socket.readable_, state->read_deadline, attempt);
+    Result<size_t> read = until_done(socket, socket.readable_, state->read_deadline, attempt);
+    // The connection is idle, as thousands may be: it must not keep the stack of its last request.
+    if (read.is(Code::kTimeout)) release_unused_stack(*socket.reactor().scheduler().current());
+    return read;
   }
 
   Result<size_t> write_some(std::span<const std::string_view> pieces) override {

@@ -11,6 +11,7 @@
 #include <exception>
 
 #include "base/check.h"
+#include "runtime/stack.h"
 
 #if defined(__SANITIZE_ADDRESS__)
 #define DRUMLIN_ASAN 1
@@ -118,6 +119,10 @@ class Fiber {
 #endif
   }
 
+  char* stack_bottom() const {
+    return static_cast<char*>(const_cast<void*>(notes_.bottom));
+  }
+
   // On the reactor's stack: run until the fiber suspends, parks or exits.
   void enter() {
 #ifdef DRUMLIN_TSAN
@@ -182,6 +187,13 @@ class Fiber {
   ExceptionState exceptions_;
   bool exit_ = false;
 };
+
+std::span<char> unused_stack(const Fiber& fiber) {
+  constexpr std::ptrdiff_t kMargin = 1024;
+  const std::ptrdiff_t below =
+      static_cast<char*>(__builtin_frame_address(0)) - fiber.stack_bottom();
+  return {fiber.stack_bottom(), static_cast<size_t>(std::max(below, kMargin) - kMargin)};
+}
 
 Domain::~Domain() {
   DRUMLIN_CHECK(fibers_.empty(), name_, " still has fibers");
