@@ -10,6 +10,7 @@
 
 #include "sim/capture/capture.h"
 #include "sim/check/states.h"
+#include "sim/run/drafts.h"
 #include "sim/run/faults.h"
 #include "sim/run/refusals.h"
 #include "sim/run/schedules.h"
@@ -381,6 +382,7 @@ class OneRun {
   Instant stuck_from_ = kNever;  // since when no progress is required any more
   FaultDriver faults_;
   States states_;
+  Drafts drafts_{*world_, cluster_};
   Refusals onlooker_;
   Rng calm_;
 };

@@ -145,8 +145,11 @@ S3Answer Workload::remove_many(Client& client, const Op& op, const Endpoint& nod
     }
     body += fmt::format("<Object><Key>{}</Key>", xml_escape(key));
     if (op.kind == OpKind::kDeleteManyIf) {
-      const std::string target = fmt::format("/{}/{}", bucket, uri_encode(key, true));
-      const Fact fact = fact_about(target, op.key + i);
+      // Half of the requests demand the same of all keys.
+      const bool alike = client.puts % 2 == 0 && !keys.empty();
+      const std::string target =
+          fmt::format("/{}/{}", bucket, uri_encode(alike ? keys.front() : key, true));
+      const Fact fact = fact_about(target, alike ? op.key : op.key + i);
       if (!fact.etag.empty()) body += fmt::format("<ETag>{}</ETag>", fact.etag);
       if (fact.size) body += fmt::format("<Size>{}</Size>", *fact.size);
       if (!fact.modified.empty())
@@ -156,7 +159,11 @@ S3Answer Workload::remove_many(Client& client, const Op& op, const Endpoint& nod
     keys.push_back(std::move(key));
   }
   const History::Start start = history_.begin();
-  S3Answer answer = client.s3->post(node, fmt::format("/{}?delete", bucket), body + "</Delete>");
+  // SDKs send such an id with every request.
+  const http::Headers id{
+      {"amz-sdk-invocation-id", fmt::format("d{}-{}", client.number, client.puts++)}};
+  S3Answer answer =
+      client.s3->post(node, fmt::format("/{}?delete", bucket), body + "</Delete>", id);
   note_bucket(start, op, answer);
   if (!answer.ok()) {
     for (const std::string& key : keys)

@@ -152,11 +152,14 @@ S3Answer S3Client::get_anonymously(const Endpoint& node, const std::string& targ
   return send(node, std::move(head), {});
 }
 
-S3Answer S3Client::post(const Endpoint& node, const std::string& target, std::string_view body) {
+S3Answer S3Client::post(const Endpoint& node, const std::string& target, std::string_view body,
+                        http::Headers headers) {
   http::RequestHead head;
   head.method = "POST";
   head.target = target;
-  head.headers = {{"Host", node.to_string()}, {"Content-MD5", base64_encode(as_view(md5(body)))}};
+  head.headers = std::move(headers);
+  head.headers.append("Host", node.to_string());
+  head.headers.append("Content-MD5", base64_encode(as_view(md5(body))));
   sign(head, keys, runtime_.clock().wall(), hex(as_view(sha256(body))));
   return ask(node, std::move(head), body, body);
 }

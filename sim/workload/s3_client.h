@@ -45,7 +45,8 @@ class S3Client {
   S3Answer put(const Endpoint& node, const std::string& target, std::string_view body,
                std::string_view id, Encoding encoding, const http::Headers& more = {});
   // Sends the body's MD5, for the operations that require a digest.
-  S3Answer post(const Endpoint& node, const std::string& target, std::string_view body);
+  S3Answer post(const Endpoint& node, const std::string& target, std::string_view body,
+                http::Headers headers = {});
   S3Answer call(const Endpoint& node, std::string_view method, const std::string& target,
                 http::Headers headers = {});
   // Without a signature. The witness does not hear it.
