@@ -8,7 +8,7 @@ namespace drumlin::sim {
 namespace {
 
 constexpr size_t kPiece = 4096;
-constexpr Duration kPause = 250ms;
+constexpr Duration kPiecePause = 250ms;
 
 class SlowStream final : public Stream {
  public:
@@ -18,14 +18,14 @@ class SlowStream final : public Stream {
   // Pieces that are smaller come without a pause: heads of requests and answers.
   Result<size_t> read_some(std::span<char> into) override {
     DRUMLIN_ASSIGN(const size_t n, stream_->read_some(into.first(std::min(into.size(), kPiece))));
-    if (n == kPiece) runtime_.sleep_for(kPause).ignore();
+    if (n == kPiece) runtime_.sleep_for(kPiecePause).ignore();
     return n;
   }
   Result<size_t> write_some(std::span<const std::string_view> pieces) override {
     const auto first = std::find_if(pieces.begin(), pieces.end(),
                                     [](std::string_view piece) { return !piece.empty(); });
     const std::array<std::string_view, 1> piece = {first->substr(0, kPiece)};
-    if (piece[0].size() == kPiece) runtime_.sleep_for(kPause).ignore();
+    if (piece[0].size() == kPiece) runtime_.sleep_for(kPiecePause).ignore();
     return stream_->write_some(piece);
   }
   void set_read_deadline(Instant deadline) override { stream_->set_read_deadline(deadline); }
