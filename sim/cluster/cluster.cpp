@@ -273,8 +273,15 @@ void Cluster::diverge(uint32_t node, uint32_t shard) {
 }
 
 void Cluster::limit_disk(uint32_t node, uint64_t bytes) {
-  if (bytes >= config(node).reserve_bytes / 2) verdict_.evaluated("room");
-  machine(node).disk().limit_free(bytes);
+  using Superblock = wal::SuperblockStore;
+  SimDisk& disk = machine(node).disk();
+  if (bytes >= config(node).reserve_bytes / 2) {
+    verdict_.evaluated("room");
+    // A new node cannot do without its superblock, which is larger than the reserves of some plans.
+    if (disk.cache_read(Superblock::kPath, 0, 1).empty())
+      bytes += Superblock::kCopies * Superblock::kCopyBytes;
+  }
+  disk.limit_free(bytes);
 }
 
 void Cluster::disk_full(const Slot& slot, uint64_t left) {

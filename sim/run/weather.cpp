@@ -192,7 +192,9 @@ void Weather::rot_one(Machine& machine, uint32_t node, Rng& rng,
 
 SimNetwork::Hosts Weather::clients() const {
   SimNetwork::Hosts out;
-  for (uint32_t c = 1; c <= plan_.clients + 1; ++c)
+  // Those of the plan, the one that reads back, and before them the receiver of a ledger's webhook.
+  const uint32_t hosts = plan_.clients + (plan_.ledger_steps > 0 ? 2 : 1);
+  for (uint32_t c = 1; c <= hosts; ++c)
     out.push_back("10.0.1." + std::to_string(c));
   return out;
 }
