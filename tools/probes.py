@@ -44,6 +44,9 @@ RARE = {
     "chunks.removed_later", "state.elected_over_a_longer_older_log", "state.elected_over_ten_more_older_entries",
     "state.snapshot_over_other_entries", "state.start_with_ten_uncommitted", "state.ten_entries_overwritten",
     "state.thirty_entries_overwritten",
+    "buggify.replica.log_pressed", "buggify.router.slow_index_step", "buggify.router.slow_position",
+    "buggify.router.small_backup_pages", "buggify.router.small_index_steps", "feed.transaction_awaited",
+    "node.copies_complete", "router.chunk_to_one_behind", "s3.md5_shared",
     "s3.request_too_skewed", "superblock.repaired", "wal.read_before_written", "wal.unfinished_file_made_again",
 }
 

@@ -1,6 +1,7 @@
 #include "s3/md5_queue.h"
 
 #include <algorithm>
+#include <chrono>
 #include <deque>
 #include <vector>
 
@@ -33,6 +34,7 @@ struct Md5Queue::Shared {
   // On a fiber, until no message is ready.
   void work() {
     while (!ready.empty()) {
+      runtime.buggify_delay("s3.slow_md5", std::chrono::milliseconds(20));  // pieces gather
       const auto end =
           ready.begin() + static_cast<std::ptrdiff_t>(std::min(kMd5Lanes, ready.size()));
       const Messages now(ready.begin(), end);
