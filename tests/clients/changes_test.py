@@ -3,6 +3,8 @@
 import base64
 import collections.abc
 import concurrent.futures
+import contextlib
+import http.client
 import json
 import signal
 import subprocess
@@ -206,6 +208,45 @@ class ChangesOnThreeNodes(ChangesOnOneNode):
             changes, cursor = self.pull(cursor, wait="5")
             heard += [each["key"] for each in changes]
         self.assertEqual(sorted(heard), sorted(written))
+
+    def watch(self, cursor: str, node: int, count: int) -> list[Change]:
+        """The first `count` changes. A broken stream is resumed on the next node."""
+        changes: list[Change] = []
+        deadline = time.monotonic() + 120
+        while time.monotonic() < deadline:
+            with contextlib.suppress(OSError, http.client.HTTPException), self.open_api(
+                    f"/v1/watch?bucket={self.name}", node=node % self.NODES, **{"Last-Event-ID": cursor}) as stream:
+                for event in self.events(stream):
+                    self.assertNotEqual(event.get("event"), "missed")
+                    cursor = event.get("id", cursor)
+                    if event.get("event") == "written":
+                        changes.append(json.loads(event["data"]))
+                    if len(changes) == count:
+                        return changes
+                    if time.monotonic() > deadline:
+                        break
+            node += 1
+            time.sleep(0.1)
+        self.fail(f"only {len(changes)} of {count} changes came")
+
+    def test_64_watchers_see_every_change_once_while_leaders_are_killed(self) -> None:
+        _, cursor = self.pull()
+        writers = [self.client("alice", node, tries=8) for node in range(self.NODES)]
+        with concurrent.futures.ThreadPoolExecutor(64) as pool:
+            watchers = [pool.submit(self.watch, cursor, number, 180) for number in range(64)]
+            for size in range(180):  # the size of an object tells which write it is
+                victim = self.world.nodes[size // 60]
+                if size % 60 == 20:
+                    victim.signal(signal.SIGKILL)
+                    victim.wait_dead(20)
+                if size % 60 == 40:
+                    victim.start()
+                writers[(size // 60 + 1) % self.NODES].put_object(Bucket=self.name, Key=f"k{size % 7}", Body=b"x" * size)
+            for watcher in watchers:
+                changes = watcher.result()
+                for key in range(7):
+                    sizes = [each["size"] for each in changes if each["key"] == f"k{key}"]
+                    self.assertEqual(sizes, list(range(key, 180, 7)))
 
 
 class MinioListens(unittest.TestCase):
