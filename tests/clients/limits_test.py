@@ -79,17 +79,23 @@ class Crowd(WorldTest):
                 answer += part
         return answer
 
-    def ask_each(self, connections):
+    def ask_each(self, connections, tries=5):
         """One request on each, answered on each; nobody has signed anything."""
         for connection in connections:
             connection.sendall(b"GET /limits/alive HTTP/1.1\r\nHost: x\r\n\r\n")
+        slowed = []  # a request that waits for its turn for a second is refused, as on a busy machine
         for connection in connections:
             answer = b""
             while b"</Error>" not in answer:
                 part = connection.recv(4096)
                 self.assertNotEqual(part, b"", "closed instead of answered")
                 answer += part
+            if b"<Code>SlowDown</Code>" in answer and tries > 1:
+                slowed.append(connection)
+                continue
             self.assertTrue(answer.startswith(b"HTTP/1.1 403 "), answer)
+        if slowed:
+            self.ask_each(slowed, tries - 1)
 
     def wait_until_left(self):
         """Until the node has closed what its clients have: the stacks of two crowds at once are no leak."""
