@@ -255,7 +255,7 @@ PARTS = {
                      suites("release", labelled("package"), "of packages")),
     "upgrade": Part(390, "a cluster of the first release, upgraded node by node under load",
                     suites("release", labelled("upgrade"), "of upgrades")),
-    "lint": Part(60, "clang-tidy over all that is newer than its first commit", steps("lint", "tools/lint")),
+    "lint": Part(210, "clang-tidy over all that is newer than its first commit", steps("lint", "tools/lint")),
 }
 
 

@@ -90,6 +90,7 @@ DRUMLIN_MD5_INLINE void transpose(V* rows, std::index_sequence<kLane...> /*lanes
 template <typename V>
 DRUMLIN_MD5_INLINE void md5_lanes(Md5Lane::State* const* states, const char* const* bytes,
                                   size_t blocks) {
+  // NOLINTNEXTLINE(bugprone-sizeof-expression): V is uint32_t in the kernel with one lane
   constexpr size_t kLanes = sizeof(V) / sizeof(uint32_t);
   uint32_t by_lane[4][kLanes];
   for (size_t i = 0; i < 4 * kLanes; ++i)

@@ -241,7 +241,8 @@ class ChangesOnThreeNodes(ChangesOnOneNode):
                     victim.wait_dead(20)
                 if size % 60 == 40:
                     victim.start()
-                writers[(size // 60 + 1) % self.NODES].put_object(Bucket=self.name, Key=f"k{size % 7}", Body=b"x" * size)
+                writer = writers[(size // 60 + 1) % self.NODES]
+                writer.put_object(Bucket=self.name, Key=f"k{size % 7}", Body=b"x" * size)
             for watcher in watchers:
                 changes = watcher.result()
                 for key in range(7):

@@ -80,8 +80,9 @@ class UserPoliciesTest(Policies):
     def test_settings_of_a_new_bucket_need_their_permissions(self) -> None:
         """https://docs.aws.amazon.com/AmazonS3/latest/API/API_CreateBucket.html"""
         self.give("plain", allow("s3:CreateBucket", "*"), allow("s3:PutBucket*", arn("*-free")))
-        for number, setting in enumerate(({"ACL": "public-read"}, {"ObjectOwnership": "ObjectWriter"},
-                                          {"ObjectLockEnabledForBucket": True})):
+        settings: list[dict[str, object]] = [
+            {"ACL": "public-read"}, {"ObjectOwnership": "ObjectWriter"}, {"ObjectLockEnabledForBucket": True}]
+        for number, setting in enumerate(settings):
             name = f"{self.name}-{number}"
             self.denied(self.bob.create_bucket, Bucket=name, **setting)
             for bucket, asked in ((name, {"ACL": "private"}), (name + "-free", setting)):
