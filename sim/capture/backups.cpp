@@ -10,6 +10,7 @@ namespace drumlin::sim {
 namespace {
 
 constexpr Duration kBackupPatience = 5s;
+constexpr Duration kHangingStep = 200ms;
 constexpr Duration kMomentTolerance = 2s;  // between the clocks of the nodes and the true time
 
 // Files in memory. `fails` interrupts the program that uses them.
@@ -52,11 +53,16 @@ backup::Node Capture::node_for(Client& client) {
           kBackupPatience};
 }
 
-// Each run begins while a step is under way.
+// Each run begins while a step is under way, and at once if a step hangs: its transaction may be half done.
 void Capture::back_up(Client& client) {
   while (writing()) {
-    const size_t step = ledger_.steps.size() + client.api.rng.between(1, 8);
-    while (writing() && ledger_.steps.size() < step)
+    const size_t seen = ledger_.steps.size();
+    const size_t step = seen + client.api.rng.between(1, 8);
+    const auto hangs = [&] {
+      return ledger_.steps.size() > std::max(seen, ledger_.answered()) &&
+             world_.true_time() - ledger_.steps.back().begun > kHangingStep;
+    };
+    while (writing() && ledger_.steps.size() < step && !hangs())
       (void)client.api.runtime.sleep_for(10ms);
     if (!stopped_) save(client);
   }

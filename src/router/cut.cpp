@@ -47,8 +47,10 @@ bool is_cut(const Positions& before, const Positions& now) {
 Result<Positions> collect_paused(Runtime& runtime, ShardClient& shards,
                                  const std::function<Status()>& between, Duration pause) {
   const Instant end = after(runtime.clock(), pause);
+  // A new leader knows nothing of the pause, so a cut must be consistent without it.
+  const auto pause_ms = runtime.buggify("router.cut_without_pause") ? 0 : to_ms(pause);
   DRUMLIN_ASSIGN(Positions before,
-                 collect_positions(runtime, shards, {static_cast<uint32_t>(to_ms(pause))}, end));
+                 collect_positions(runtime, shards, {static_cast<uint32_t>(pause_ms)}, end));
   while (runtime.clock().now() < end) {
     DRUMLIN_TRY(between());
     DRUMLIN_ASSIGN(Positions now, collect_positions(runtime, shards, {}, end));
