@@ -157,6 +157,7 @@ Result<store::Changes> Feeds::read(const shard::BucketRecord& record,
   reading.out.owner = bucket.owner;
   for (;;) {
     reading.tail->used = runtime_.clock().now();
+    const feed::Position before = reading.out.position;
     DRUMLIN_TRY(next_changes(reading));
     if (reading.out.gap) {
       DRUMLIN_ASSIGN(store::Changes out, begin_now(bucket, deadline));
@@ -164,6 +165,14 @@ Result<store::Changes> Feeds::read(const shard::BucketRecord& record,
       return out;
     }
     if (!reading.out.changes.empty()) return std::move(reading.out);
+    const feed::Position& position = reading.out.position;
+    if (position.told != before.told && std::ranges::any_of(reading.told, &feed::Told::more)) {
+      // What was read had been delivered ahead of its turn, or has another prefix. Only the first is
+      // bounded, so a reader that does not wait gets an empty page after the second.
+      if (position.ahead.size() < before.ahead.size() || runtime_.clock().now() < patience)
+        continue;
+      return std::move(reading.out);
+    }
     if (reading.tail->deleted()) return Status(Code::kNotFound, "the bucket was deleted");
     if (runtime_.clock().now() >= patience || reading.tail->over) return std::move(reading.out);
     // While partitions were asked, the tail may have learned of changes.

@@ -1,0 +1,44 @@
+// Reading the changes of a bucket through the router.
+#include <gtest/gtest.h>
+
+#include "tests/router/cluster.h"
+
+namespace drumlin::router::test {
+namespace {
+
+TEST(Feeds, EntriesThatWereDeliveredAheadMakeNoEmptyPage) {
+  Cluster c;
+  c.run([&] {
+    const auto client = c.client();
+    const shard::RaiseLevel raise{shard::kNewestLevel, "a name"};
+    for (uint32_t s = 0; s < kShards; ++s)
+      ASSERT_TRUE(client->write(s, command_of(raise), c.in(5s)).ok());
+    const auto router = c.router();
+    ASSERT_TRUE(router->create_bucket("bbb", c.in(5s)).ok());
+    const auto read = [&](std::optional<feed::Position> after, size_t limit) {
+      return router->ask(store::ReadChanges{"bbb", "", std::move(after), limit}, c.in(5s)).value();
+    };
+    feed::Position position = read(std::nullopt, 1).position;
+    constexpr size_t kWrites = 10;
+    for (size_t i = 0; i < kWrites; ++i)
+      ASSERT_TRUE(router->put_object("bbb", "key", {}, Blob(std::string("v")), {}, c.in(5s)).ok());
+    const store::Changes all = read(position, 1000);
+    ASSERT_EQ(all.changes.size(), kWrites);
+
+    // Only the partition of the key has changes. All but the last count as delivered.
+    for (uint32_t partition = 0; partition < position.told.size(); ++partition) {
+      if (all.position.told[partition] - position.told[partition] < kWrites) continue;
+      for (size_t i = 0; i + 1 < kWrites; ++i)
+        position.ahead.emplace(partition, all.changes[i].index);
+    }
+    ASSERT_EQ(position.ahead.size(), kWrites - 1);
+    const store::Changes last = read(position, 1);
+    ASSERT_EQ(last.changes.size(), 1u);
+    EXPECT_EQ(last.changes[0].index, all.changes.back().index);
+    router->stop();
+    ASSERT_TRUE(c.world.sleep_for(10s).ok());  // until the fibers that follow the partitions end
+  });
+}
+
+}  // namespace
+}  // namespace drumlin::router::test
