@@ -64,8 +64,8 @@ class Bench(unittest.TestCase):
         self.assertGreater(report["ledger"]["acknowledged"], 0)
 
     def test_two_servers_in_turns(self):
-        report = self.bench("against", BINARY, "--versions", "--op", "put", "--bytes", "1k", "--connections", "2", "--rounds", "2",
-                            "--nodes", "1", "--seconds", "0.5", "--warm-up", "0.1")
+        report = self.bench("against", BINARY, "--versions", "--op", "put", "--bytes", "1k", "--connections", "2",
+                            "--rounds", "2", "--nodes", "1", "--seconds", "0.5", "--warm-up", "0.1")
         self.assertEqual([cell["server"] for cell in report["against"]], ["old", "new", "new", "old"])
         self.assertIn("medians", self.output)
 
