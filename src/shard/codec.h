@@ -69,6 +69,7 @@ constexpr bool is_valid(Code c) {
 class Encoder {
  public:
   // Leaves out added fields of a higher level than `most`: for a reader of an earlier release.
+  // With 0 all are left out, because the first release takes any for damage.
   explicit Encoder(std::string& out, uint32_t most = UINT32_MAX) : writer_(out), most_(most) {}
   template <typename... T>
   void operator()(T&... fields) {
@@ -76,7 +77,7 @@ class Encoder {
   }
   template <typename T>
   void added(uint8_t number, T& field, uint32_t level = 0) {
-    if (field == T() || level > most_) return;
+    if (field == T() || level > most_ || most_ == 0) return;
     head(number);
     value(field, level);
   }

@@ -104,6 +104,7 @@ TEST(Levels, AnEarlierReleaseGetsAnswersThatItCanRead) {
   listed.items.emplace_back().key = "k";
   const std::string without = encode(listed);
   listed.items[0].storage_class = "GLACIER";
+  listed.items[0].checksum = "CRC32";  // an added field without a level
   const std::string list = encode_query(ListPartition{"b", 5, 6, "", "", "", false, 9});
   EXPECT_EQ(reply_for_level(0, list, encode(listed)).value(), without);
   EXPECT_EQ(reply_for_level(1, list, encode(listed)).value(), encode(listed));
