@@ -45,7 +45,7 @@ constexpr T multiply(T a, T b, T polynomial) {
   return product;
 }
 
-// What so many zero bytes make of a state, without reading any. CRCs are linear, so this joins them:
+// The state after a run of zero bytes, computed from its length. CRCs are linear, so this joins them:
 // crc(a + b) == shifted(crc(a), b.size()) ^ crc(b). For CRCs of 32 and 64 bits.
 template <auto kPolynomial>
 auto shifted(decltype(kPolynomial) state, uint64_t bytes) {

@@ -25,9 +25,9 @@ constexpr Duration kFeedPause = 200ms;  // after a failure
 constexpr Duration kUnused = 30s;       // after which a tail ends
 constexpr Duration kShortWait = 50ms;   // of a reader, for a tail that has not begun
 constexpr size_t kPartitionsAtOnce = 16;
-// A reader looks further for the rest of a transaction: at first by so many changes of a partition,
-// then by twice as many. After so many rounds, or with so many changes in memory, it divides the
-// transaction.
+// A reader looks for the rest of a transaction in kLeastFurther more changes of a partition, and in
+// twice as many each round. After kMostRoundsFurther rounds, or with kMostHeld changes in memory, it
+// divides the transaction.
 constexpr size_t kLeastFurther = 16;
 constexpr int kMostRoundsFurther = 20;
 constexpr size_t kMostHeld = 20'000;

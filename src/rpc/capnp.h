@@ -32,7 +32,7 @@ inline std::string flatten(capnp::MessageBuilder& message) {
   return std::move(appender.out);
 }
 
-// Builds a message of up to so many words in the string that is sent, which saves flatten() a copy. A
+// Builds a message of the expected size in the string that is sent, which saves flatten() a copy. A
 // larger message works too.
 class StringBuilder final : public capnp::MessageBuilder {
  public:
