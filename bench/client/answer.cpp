@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <charconv>
-#include <cstring>
 #include <optional>
 
 namespace drumlin::bench {
@@ -137,8 +136,7 @@ void AnswerReader::take_body(std::string_view bytes) {
       status_ == request_->status && request_->mark.empty() && !request_->any_body;
   if (compared && equal_) {
     const std::string_view wanted = request_->expected;
-    equal_ = got_ + bytes.size() <= wanted.size() &&
-             std::memcmp(bytes.data(), wanted.data() + got_, bytes.size()) == 0;
+    equal_ = got_ <= wanted.size() && wanted.substr(got_, bytes.size()) == bytes;
   } else if (!compared) {
     text_.append(bytes);
   }
