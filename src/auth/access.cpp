@@ -237,9 +237,7 @@ Status authorize(const Principal& who, Action action, const Resource& on, const 
     return denied(who, action, on, "the bucket has another owner than was expected");
   }
   const BucketRules& rules = on.rules == nullptr ? kNoRules : *on.rules;
-  const bool of_object = is_object_action(action.name());
-  const ByList* const by_object =
-      of_object && !on.key.empty() ? find_action(kByObject, action) : nullptr;
+  const ByList* const by_object = on.key.empty() ? nullptr : find_action(kByObject, action);
   DRUMLIN_ASSIGN(const bool granted, by_rights(who, action, on, in, by_object != nullptr));
   const bool owns = who.is_root() || granted || owns_as(who, *on.owner);
   if (owns && rules.policy == nullptr && rules.ownership != Ownership::kWriter) return {};

@@ -1,10 +1,10 @@
 #include "auth/canonical.h"
 
 #include <algorithm>
-#include <cstdio>
 #include <utility>
 
 #include "base/uri.h"
+#include "base/utc.h"
 
 namespace drumlin::auth {
 namespace {
@@ -12,6 +12,8 @@ namespace {
 char lower_char(char c) {
   return c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c;
 }
+
+constexpr size_t kUsualBytes = 256;  // of signed headers: saves growing the text step by step
 
 bool is_space(char c) {
   return c == ' ' || c == '\t';
@@ -25,8 +27,13 @@ bool names_equal(std::string_view given, std::string_view name) {
 }
 
 void append_folded(std::string& out, std::string_view value) {
+  value = trim(value);
+  if (value.find(' ') == std::string_view::npos && value.find('\t') == std::string_view::npos) {
+    out.append(value);
+    return;
+  }
   bool gap = false;
-  for (char c : trim(value)) {
+  for (char c : value) {
     if (is_space(c)) {
       gap = true;
       continue;
@@ -50,6 +57,7 @@ std::optional<std::string> canonical_headers(std::span<const HeaderView> headers
                                              std::span<const std::string_view> signed_headers,
                                              bool folded, std::string_view host = {}) {
   std::string out;
+  out.reserve(kUsualBytes);
   for (std::string_view name : signed_headers) {
     bool found = false;
     for (const HeaderView& header : headers) {
@@ -180,25 +188,17 @@ std::vector<std::string> header_forms(std::span<const HeaderView> headers,
 
 std::string canonical_request(const CanonicalRequest& request) {
   std::string out;
+  out.reserve(request.path.size() + request.query.size() + request.headers.size() + kUsualBytes);
   for (std::string_view part :
        {request.method, request.path, request.query, request.headers, request.signed_headers}) {
     out.append(part).append("\n");
   }
-  return out.append(request.payload);
+  out.append(request.payload);
+  return out;
 }
 
 std::string format_amz_date(WallTime time) {
-  using namespace std::chrono;  // NOLINT(google-build-using-namespace)
-  const auto whole = floor<seconds>(time.time_since_epoch());
-  const auto day = floor<days>(whole);
-  const year_month_day date{sys_days(day)};
-  const hh_mm_ss clock(whole - day);
-  char text[48];
-  std::snprintf(text, sizeof(text), "%04d%02u%02uT%02d%02d%02dZ", static_cast<int>(date.year()),
-                static_cast<unsigned>(date.month()), static_cast<unsigned>(date.day()),
-                static_cast<int>(clock.hours().count()), static_cast<int>(clock.minutes().count()),
-                static_cast<int>(clock.seconds().count()));
-  return text;
+  return format_utc("%Y%m%dT%H%M%SZ", time);
 }
 
 std::optional<WallTime> parse_amz_date(std::string_view text) {

@@ -5,25 +5,13 @@
 
 #include "auth/canonical.h"
 #include "auth/policy_names.h"
+#include "base/utc.h"
 
 namespace drumlin::auth {
 namespace {
 
-std::string two_digits(unsigned value) {
-  return {static_cast<char>('0' + value / 10 % 10), static_cast<char>('0' + value % 10)};
-}
-
-// As "2013-05-24T00:00:00Z".
-std::string iso_time(std::chrono::sys_seconds time) {
-  const auto day = std::chrono::floor<std::chrono::days>(time);
-  const std::chrono::year_month_day date(day);
-  const std::chrono::hh_mm_ss clock(time - day);
-  return std::to_string(static_cast<int>(date.year())) + "-" +
-         two_digits(static_cast<unsigned>(date.month())) + "-" +
-         two_digits(static_cast<unsigned>(date.day())) + "T" +
-         two_digits(static_cast<unsigned>(clock.hours().count())) + ":" +
-         two_digits(static_cast<unsigned>(clock.minutes().count())) + ":" +
-         two_digits(static_cast<unsigned>(clock.seconds().count())) + "Z";
+std::string iso_time(WallTime time) {
+  return format_utc("%Y-%m-%dT%H:%M:%SZ", time);
 }
 
 std::string_view type_of(PolicyCaller::Kind kind) {
@@ -72,7 +60,7 @@ PolicyContext::PolicyContext(PolicyCaller caller) : caller_(std::move(caller)) {
   }
   if (!caller_.id.empty()) add(PolicyKey::kUserId, caller_.id);
   if (!caller_.account.empty()) add(PolicyKey::kPrincipalAccount, caller_.account);
-  if (!caller_.arn().empty()) add(PolicyKey::kPrincipalArn, caller_.arn());
+  if (std::string arn = caller_.arn(); !arn.empty()) add(PolicyKey::kPrincipalArn, std::move(arn));
   if (!caller_.name.empty()) add(PolicyKey::kUsername, caller_.name);
 }
 
@@ -83,7 +71,7 @@ void PolicyContext::add(PolicyKeyName name, std::string value) {
 
 void PolicyContext::add_time(WallTime now) {
   const auto seconds = std::chrono::floor<std::chrono::seconds>(now.time_since_epoch());
-  add(PolicyKey::kCurrentTime, iso_time(std::chrono::sys_seconds(seconds)));
+  add(PolicyKey::kCurrentTime, iso_time(now));
   add(PolicyKey::kEpochTime, std::to_string(seconds.count()));
 }
 
@@ -93,8 +81,7 @@ void PolicyContext::add_new_tag(std::string_view key, std::string_view value) {
 }
 
 void PolicyContext::add_retention(WallTime until, WallTime now) {
-  const auto seconds = std::chrono::floor<std::chrono::seconds>(until.time_since_epoch());
-  add(PolicyKey::kRetainUntil, iso_time(std::chrono::sys_seconds(seconds)));
+  add(PolicyKey::kRetainUntil, iso_time(until));
   add(PolicyKey::kRetentionDays,
       std::to_string(std::chrono::ceil<std::chrono::days>(until - now).count()));
 }

@@ -167,9 +167,12 @@ std::optional<AuthError> check_coverage(const RequestView& request, const Claim&
 
 std::string string_to_sign(std::string_view amz_date, std::string_view scope,
                            std::string_view canonical) {
-  std::string out(kAlgorithm);
-  out.append("\n").append(amz_date).append("\n").append(scope).append("\n");
-  return out.append(hex(sha256(canonical)));
+  const std::string digest = hex(sha256(canonical));
+  std::string out;
+  out.reserve(kAlgorithm.size() + amz_date.size() + scope.size() + digest.size() + 3);
+  out.append(kAlgorithm).append("\n").append(amz_date).append("\n").append(scope).append("\n");
+  out.append(digest);
+  return out;
 }
 
 // The signature that the client made, if it is of one of the first `most` forms of each part; else nothing. Either the

@@ -39,6 +39,41 @@ Digest one_shot(Hasher::Kind kind, std::string_view bytes) {
   return out;
 }
 
+// The key of an HMAC-SHA-256 as its two hashes begin with it (RFC 2104).
+class Pads {
+ public:
+  explicit Pads(std::string_view key) {
+    if (key.size() > pad_.size()) {
+      const Sha256Digest digest = sha256(key);
+      std::copy(digest.begin(), digest.end(), pad_.begin());
+    } else {
+      std::copy(key.begin(), key.end(), pad_.begin());
+    }
+  }
+  ~Pads() { OPENSSL_cleanse(pad_.data(), pad_.size()); }
+  Pads(const Pads&) = delete;
+  Pads& operator=(const Pads&) = delete;
+
+  // Each is called once, in this order.
+  void begin_inner(EVP_MD_CTX* ctx) { begin(ctx, 0x36); }
+  void begin_outer(EVP_MD_CTX* ctx) { begin(ctx, 0x36 ^ 0x5c); }
+
+ private:
+  void begin(EVP_MD_CTX* ctx, unsigned char mask) {
+    for (unsigned char& byte : pad_)
+      byte ^= mask;
+    DRUMLIN_CHECK(EVP_DigestInit_ex(ctx, fetched(Hasher::Kind::kSha256), nullptr) == 1);
+    DRUMLIN_CHECK(EVP_DigestUpdate(ctx, pad_.data(), pad_.size()) == 1);
+  }
+  std::array<unsigned char, 64> pad_{};
+};
+
+void finish_sha256(EVP_MD_CTX* ctx, Sha256Digest& out) {
+  unsigned int size = 0;
+  DRUMLIN_CHECK(EVP_DigestFinal_ex(ctx, out.data(), &size) == 1);
+  DRUMLIN_CHECK_EQ(size, out.size());
+}
+
 }  // namespace
 
 uint32_t crc32c(std::string_view bytes, uint32_t seed) {
@@ -67,7 +102,18 @@ Md5Digest md5(std::string_view bytes) {
 }
 
 Sha256Digest hmac_sha256(std::string_view key, std::string_view bytes) {
-  return HmacSha256(key).of({bytes});
+  // Not by HmacSha256, whose three contexts pay only if the key is used again.
+  const std::unique_ptr<EVP_MD_CTX, decltype(&EVP_MD_CTX_free)> ctx(EVP_MD_CTX_new(),
+                                                                    &EVP_MD_CTX_free);
+  Pads pads(key);
+  Sha256Digest out;
+  pads.begin_inner(ctx.get());
+  DRUMLIN_CHECK(EVP_DigestUpdate(ctx.get(), bytes.data(), bytes.size()) == 1);
+  finish_sha256(ctx.get(), out);
+  pads.begin_outer(ctx.get());
+  DRUMLIN_CHECK(EVP_DigestUpdate(ctx.get(), out.data(), out.size()) == 1);
+  finish_sha256(ctx.get(), out);
+  return out;
 }
 
 std::string hmac_sha1(std::string_view key, std::string_view bytes) {
@@ -92,31 +138,12 @@ struct HmacSha256::Impl {
     for (EVP_MD_CTX* ctx : {inner, outer, work})
       EVP_MD_CTX_free(ctx);
   }
-  void finish(Sha256Digest& out) const {
-    unsigned int size = 0;
-    DRUMLIN_CHECK(EVP_DigestFinal_ex(work, out.data(), &size) == 1);
-    DRUMLIN_CHECK_EQ(size, out.size());
-  }
 };
 
 HmacSha256::HmacSha256(std::string_view key) : impl_(std::make_unique<Impl>()) {
-  constexpr size_t kBlock = 64;
-  std::array<unsigned char, kBlock> pad{};
-  if (key.size() > kBlock) {
-    const Sha256Digest digest = sha256(key);
-    std::copy(digest.begin(), digest.end(), pad.begin());
-  } else {
-    std::copy(key.begin(), key.end(), pad.begin());
-  }
-  const auto begin = [&pad](EVP_MD_CTX* ctx, unsigned char mask) {
-    for (unsigned char& byte : pad)
-      byte ^= mask;
-    DRUMLIN_CHECK(EVP_DigestInit_ex(ctx, fetched(Hasher::Kind::kSha256), nullptr) == 1);
-    DRUMLIN_CHECK(EVP_DigestUpdate(ctx, pad.data(), pad.size()) == 1);
-  };
-  begin(impl_->inner, 0x36);
-  begin(impl_->outer, 0x36 ^ 0x5c);  // the pad has the inner mask on already
-  OPENSSL_cleanse(pad.data(), pad.size());
+  Pads pads(key);
+  pads.begin_inner(impl_->inner);
+  pads.begin_outer(impl_->outer);
 }
 HmacSha256::~HmacSha256() = default;
 HmacSha256::HmacSha256(HmacSha256&&) noexcept = default;
@@ -128,10 +155,10 @@ Sha256Digest HmacSha256::of(std::initializer_list<std::string_view> pieces) {
   DRUMLIN_CHECK(EVP_MD_CTX_copy_ex(work, impl_->inner) == 1);
   for (const std::string_view piece : pieces)
     DRUMLIN_CHECK(EVP_DigestUpdate(work, piece.data(), piece.size()) == 1);
-  impl_->finish(out);
+  finish_sha256(work, out);
   DRUMLIN_CHECK(EVP_MD_CTX_copy_ex(work, impl_->outer) == 1);
   DRUMLIN_CHECK(EVP_DigestUpdate(work, out.data(), out.size()) == 1);
-  impl_->finish(out);
+  finish_sha256(work, out);
   return out;
 }
 
@@ -164,11 +191,11 @@ bool constant_time_equal(std::string_view a, std::string_view b) {
 
 std::string hex(std::span<const unsigned char> bytes) {
   static constexpr char kDigits[] = "0123456789abcdef";
-  std::string out;
-  out.reserve(bytes.size() * 2);
-  for (unsigned char b : bytes) {
-    out.push_back(kDigits[b >> 4]);
-    out.push_back(kDigits[b & 15]);
+  std::string out(bytes.size() * 2, '\0');
+  char* to = out.data();
+  for (const unsigned char b : bytes) {
+    *to++ = kDigits[b >> 4];
+    *to++ = kDigits[b & 15];
   }
   return out;
 }

@@ -76,7 +76,9 @@ class [[nodiscard]] Result {
   Result(Status status) : status_(std::move(status)) {  // NOLINT(google-explicit-constructor)
     DRUMLIN_CHECK(!status_.ok());
   }
-  Result(T value) : value_(std::move(value)) {}  // NOLINT(google-explicit-constructor)
+  // Not by value: that moves twice, and moving a record of many strings is not cheap.
+  Result(T&& value) : value_(std::move(value)) {}  // NOLINT(google-explicit-constructor)
+  Result(const T& value) : value_(value) {}        // NOLINT(google-explicit-constructor)
   Result(Code code, std::string message) : status_(code, std::move(message)) {
     DRUMLIN_CHECK(code != Code::kOk);
   }
@@ -129,6 +131,6 @@ class [[nodiscard]] Result {
 #define DRUMLIN_ASSIGN_IMPL_(tmp, decl, expr) \
   auto tmp = (expr);                          \
   if (!tmp.ok()) return tmp.status();         \
-  decl = std::move(tmp).value()
+  decl = std::move(*tmp)
 #define DRUMLIN_CONCAT_(a, b) DRUMLIN_CONCAT2_(a, b)
 #define DRUMLIN_CONCAT2_(a, b) a##b

@@ -3,14 +3,14 @@
 #include <array>
 #include <charconv>
 #include <chrono>
-#include <cstdio>
+
+#include "base/utc.h"
 
 namespace drumlin::http {
 namespace {
 
 namespace chrono = std::chrono;
 
-constexpr std::array<std::string_view, 7> kDays = {"Sun", "Mon", "Tue", "Wed", "Thu", "Fri", "Sat"};
 constexpr std::array<std::string_view, 12> kMonths = {"Jan", "Feb", "Mar", "Apr", "May", "Jun",
                                                       "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"};
 
@@ -60,18 +60,7 @@ std::optional<WallTime> assemble(std::string_view day, std::string_view month,
 }  // namespace
 
 std::string format_date(WallTime time) {
-  const auto seconds = chrono::floor<chrono::seconds>(time.time_since_epoch());
-  const auto days = chrono::floor<chrono::days>(seconds);
-  const chrono::sys_days day_point(days);
-  const chrono::year_month_day date(day_point);
-  const auto rest = static_cast<unsigned>((seconds - days).count());
-  char text[40];
-  const int n = std::snprintf(
-      text, sizeof(text), "%s, %02u %s %04d %02u:%02u:%02u GMT",
-      kDays[chrono::weekday(day_point).c_encoding()].data(), static_cast<unsigned>(date.day()),
-      kMonths[static_cast<unsigned>(date.month()) - 1].data(), static_cast<int>(date.year()),
-      rest / 3600, rest / 60 % 60, rest % 60);
-  return std::string(text, static_cast<size_t>(n));
+  return format_utc("%a, %d %b %Y %H:%M:%S GMT", time);
 }
 
 std::optional<WallTime> parse_date(std::string_view text) {

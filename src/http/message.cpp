@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <charconv>
 
+#include "base/codec.h"
+
 namespace drumlin::http {
 namespace {
 
@@ -14,10 +16,27 @@ bool is_control(char c) {
   return (static_cast<unsigned char>(c) < 0x20 && c != '\t') || c == 0x7f;
 }
 
+// Looks at eight bytes at once. Also true for a tab.
+bool may_have_control(std::string_view text) {
+  constexpr uint64_t kEach = 0x0101010101010101;
+  // The top bit of a byte is set if that byte, or a lower one, is less than `limit`.
+  const auto below = [](uint64_t bytes, uint64_t limit) {
+    return (bytes - kEach * limit) & ~bytes;
+  };
+  uint64_t found = 0;
+  for (; text.size() >= 8; text.remove_prefix(8)) {
+    const auto bytes = load_le<uint64_t>(text.data());
+    found |= below(bytes, 0x20) | below(bytes ^ (kEach * 0x7f), 1);
+  }
+  return (found & (kEach * 0x80)) != 0 ||
+         std::any_of(text.begin(), text.end(), [](char c) { return is_control(c); });
+}
+
 // A header value may hold what a client once sent; it must not be able to end the line.
 void append_clean(std::string& out, std::string_view text) {
   const size_t from = out.size();
   out.append(text);
+  if (!may_have_control(text)) return;
   std::replace_if(out.begin() + static_cast<std::ptrdiff_t>(from), out.end(), is_control, ' ');
 }
 
@@ -51,6 +70,10 @@ bool iequals(std::string_view a, std::string_view b) {
 }
 
 void Headers::append(std::string_view name, std::string_view value) {
+  if (slots_.capacity() == 0) {  // enough for most answers
+    slots_.reserve(12);
+    text_.reserve(400);
+  }
   slots_.push_back({text_.size(), name.size(), value.size()});
   text_.append(name);
   text_.append(value);
@@ -72,16 +95,9 @@ void Headers::clear() {
   slots_.clear();
 }
 
-Header Headers::operator[](size_t i) const {
-  const Slot& slot = slots_[i];
-  const std::string_view text = text_;
-  return {text.substr(slot.at, slot.name_size),
-          text.substr(slot.at + slot.name_size, slot.value_size)};
-}
-
 std::optional<std::string_view> Headers::find(std::string_view name) const {
   for (const Header& field : *this) {
-    if (iequals(field.name, name)) return field.value;
+    if (field.name.size() == name.size() && iequals(field.name, name)) return field.value;
   }
   return std::nullopt;
 }

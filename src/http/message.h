@@ -44,7 +44,11 @@ class Headers {
 
   size_t size() const { return slots_.size(); }
   bool empty() const { return slots_.empty(); }
-  Header operator[](size_t i) const;
+  Header operator[](size_t i) const {
+    const Slot& slot = slots_[i];
+    const char* const name = text_.data() + slot.at;
+    return {{name, slot.name_size}, {name + slot.name_size, slot.value_size}};
+  }
 
   class Iterator {
    public:

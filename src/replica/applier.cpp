@@ -109,6 +109,7 @@ Status Applier::apply(const raft::Entry& entry, std::string& reply) {
 Status Applier::apply_on(const kv::View& view, kv::Access access, const raft::Entry& entry,
                          std::string& reply) {
   kv::Batch batch;
+  batch.reserve(8);  // enough for a PUT
   const std::string_view command =
       entry.kind == raft::EntryKind::kCommand ? entry.data.view() : std::string_view();
   if (services_.watch != nullptr) {
@@ -319,7 +320,8 @@ Result<QueryReply> Applier::query_on(const kv::View& view, const QueryRequest& r
   DRUMLIN_ASSIGN(out.reply, shard_->query(view, request.query, most_listed_bytes));
   if (!request.want_body) return out;
   if (shard::is_for_several(request.query)) return with_bodies(view, request, std::move(out));
-  DRUMLIN_ASSIGN(const auto object, shard::object_in_reply(out.reply));
+  DRUMLIN_ASSIGN(const auto& decoded, shard::decode_get_object_reply(out.reply));
+  const std::optional<shard::ObjectRecord>& object = decoded.object;
   if (!object) return out;
   const bool elsewhere = object->body.kind != shard::BodyKind::kInline;
   ByteRange::Extent extent = request.range.resolve(object->size);

@@ -348,7 +348,7 @@ Result<GotObject> Router::on(store::GetObject& request, const Call& call) {
     out.shard = query.shard;
     out.bucket_owner = record.owner;
     DRUMLIN_ASSIGN(replica::QueryReply answer, shards_.read(std::move(query), call.deadline));
-    DRUMLIN_ASSIGN(shard::GetObjectReply reply, shard::decode_get_object_reply(answer.reply));
+    DRUMLIN_ASSIGN(auto&& reply, shard::decode_get_object_reply(answer.reply));
     DRUMLIN_TRY(refusal(reply.code, reply.detail, request.bucket));
     if (reply.detail == shard::Detail::kRowClosed) DRUMLIN_TRY(still_there(record, call.deadline));
     out.found = reply.object.has_value();

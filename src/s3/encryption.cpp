@@ -46,6 +46,10 @@ bool is_customers(std::string_view text) {
 }  // namespace
 
 Outcome<std::string> customer_key_of(const http::Headers& headers, std::string_view prefix) {
+  bool any = false;
+  for (const http::Header& header : headers)
+    any = any || http::iequals(header.name.substr(0, prefix.size()), prefix);
+  if (!any) return std::string();
   const std::string algorithm = header_of(prefix, "algorithm");
   const std::string key_header = header_of(prefix, "key");
   const std::string digest_header = header_of(prefix, "key-MD5");

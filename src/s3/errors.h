@@ -131,7 +131,8 @@ std::string render(const Error& error, std::string_view resource, std::string_vi
 template <typename T>
 class [[nodiscard]] Outcome {
  public:
-  Outcome(T value) : state_(std::move(value)) {}      // NOLINT(google-explicit-constructor)
+  Outcome(T&& value) : state_(std::move(value)) {}    // NOLINT(google-explicit-constructor)
+  Outcome(const T& value) : state_(value) {}          // NOLINT(google-explicit-constructor)
   Outcome(Error error) : state_(std::move(error)) {}  // NOLINT(google-explicit-constructor)
   Outcome(ErrorCode code) : state_(Error(code)) {}    // NOLINT(google-explicit-constructor)
 

@@ -31,6 +31,30 @@ class ExchangeBody : public BodySource {
   http::Exchange& exchange_;
 };
 
+// Keeps what is read, so that the request can be run again.
+class RepeatableBody : public BodySource {
+ public:
+  static constexpr uint64_t kMostBytes = 16 << 10;
+  explicit RepeatableBody(BodySource& source) : source_(source) {}
+  Result<size_t> read(std::span<char> into) override {
+    if (at_ < kept_.size()) {
+      const size_t n = kept_.copy(into.data(), into.size(), at_);
+      at_ += n;
+      return n;
+    }
+    DRUMLIN_ASSIGN(const size_t n, source_.read(into));
+    kept_.append(into.data(), n);
+    at_ += n;
+    return n;
+  }
+  void rewind() { at_ = 0; }
+
+ private:
+  BodySource& source_;
+  std::string kept_;
+  size_t at_ = 0;
+};
+
 ErrorCode code_of(auth::AuthFailure failure, bool presigned) {
   using enum auth::AuthFailure;
   switch (failure) {
@@ -351,17 +375,22 @@ Outcome<Response> S3Handler::perform(auth::Principal who, Operation operation,
   };
   DRUMLIN_S3_ASSIGN(Caller caller, admit(std::move(who)));
   // Through another node the bucket may have got its first policy since this one looked, and that must
-  // know more of the request: then it is tried again. What has a body can be read once only, and tells
-  // everything at once.
-  if (request.head.has_body()) inform(caller, asking);
+  // know more of the request: then it is tried again. A request with a body tells everything at once,
+  // unless it is a small PUT, whose body is cheaper to keep.
+  const bool keeps = operation == Operation::kPutObject && !caller.access.in.context &&
+                     request.head.content_length.value_or(UINT64_MAX) <= RepeatableBody::kMostBytes;
+  if (request.head.has_body() && !keeps) inform(caller, asking);
+  RepeatableBody kept(request.body);
+  const Request repeatable{request.head, request.target, request.auth, keeps ? kept : request.body};
   Context context{runtime_, store_, settings_, caller, intake_};
-  Outcome<Response> outcome = run(operation, context, request);
+  Outcome<Response> outcome = run(operation, context, repeatable);
   const bool unavailable = !outcome.ok() && outcome.error().code == ErrorCode::kServiceUnavailable;
   if (unavailable && !caller.access.in.context) {
     DRUMLIN_S3_ASSIGN(Caller informed, admit(caller.access.who));
     const bool knows_more = informed.access.in.context != nullptr;
     caller = std::move(informed);
-    if (knows_more) outcome = run(operation, context, request);
+    kept.rewind();
+    if (knows_more) outcome = run(operation, context, repeatable);
   }
   return callers_.discreet(std::move(outcome), caller, asking, context.deadline());
 }

@@ -269,7 +269,7 @@ Outcome<Response> answer(Context& context, const Request& request, bool with_bod
   const auto fetch_it = [&] {
     return with_body ? fetch(context, request, asked) : fetch_head(context, request, asked);
   };
-  DRUMLIN_S3_ASSIGN(Fetched fetched, fetch_it());
+  DRUMLIN_S3_ASSIGN(auto&& fetched, fetch_it());
   if (asked.range.has_value() && fetched.got.found &&
       !range_applies(request.head.headers, fetched.got.object.attributes.etag,
                      fetched.got.object.modified)) {

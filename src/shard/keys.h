@@ -83,7 +83,9 @@ class Keys {
   std::string bucket_count(uint64_t owner) const;
   std::string objects(uint64_t incarnation) const;
   std::string object(uint64_t incarnation, std::string_view key) const {
-    return objects(incarnation).append(key);
+    std::string out = objects(incarnation);
+    out.append(key);
+    return out;
   }
   std::string drafts() const { return with_class(0x21); }
   std::string draft(uint64_t number) const;

@@ -122,6 +122,7 @@ Status decode_as(uint8_t kind, Decoder& decoder, Query& out, std::index_sequence
 
 std::string encode_query(const Query& query) {
   std::string out;
+  out.reserve(kUsualBytes);
   Writer writer(out);
   writer.u8(kFormatVersion);
   writer.u8(static_cast<uint8_t>(query.index()));

@@ -17,8 +17,9 @@ Result<std::optional<T>> read_value(const kv::View& view, const std::string& key
                                     const char* what) {
   DRUMLIN_ASSIGN(const auto bytes, view.get(key));
   if (!bytes) return std::optional<T>();
-  DRUMLIN_ASSIGN(T value, decode_value<T>(*bytes, what));
-  return std::optional<T>(std::move(value));
+  Result<T> value = decode_value<T>(*bytes, what);
+  if (!value.ok()) return value.status();
+  return std::optional<T>(std::move(*value));
 }
 
 // Calls visit(key, value) for all rows that begin with `rows`: a Reader of the key behind that, and

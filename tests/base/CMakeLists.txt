@@ -1,4 +1,5 @@
 drumlin_test(
   NAME base_test
   SOURCES base_test.cpp buffer_test.cpp byte_range_test.cpp crc_test.cpp md5_lanes_test.cpp
+          utc_test.cpp
   DEPS base)

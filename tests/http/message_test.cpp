@@ -45,6 +45,19 @@ TEST(HeadersTest, WhatIsSentCannotEndTheLine) {
   EXPECT_EQ(out, "X-Meta: a  Set-Cookie: b\r\nX-B: c\r\n") << "and framing is the room's own";
 }
 
+TEST(HeadersTest, ControlCharactersAreReplacedAtEveryPosition) {
+  for (int byte = 0; byte < 256; ++byte) {
+    for (size_t at = 0; at < 19; ++at) {
+      std::string value(19, at % 2 == 0 ? 'x' : '\xe4');
+      value[at] = static_cast<char>(byte);
+      std::string out;
+      append_header(out, "A", value);
+      if ((byte < 0x20 && byte != '\t') || byte == 0x7f) value[at] = ' ';
+      ASSERT_EQ(out, "A: " + value + "\r\n") << "byte " << byte << " at " << at;
+    }
+  }
+}
+
 TEST(HeadScannerTest, FindsTheHeadByteByByte) {
   const std::string text = "\r\nGET / HTTP/1.1\r\nHost: a\r\n\r\nrest";
   HeadScanner scanner;

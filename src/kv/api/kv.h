@@ -77,6 +77,7 @@ class Batch {
     std::optional<std::string> value;  // nothing: the key is removed
     bool operator==(const Change&) const = default;
   };
+  void reserve(size_t changes) { changes_.reserve(changes); }
   void put(std::string_view key, std::string value) {
     bytes_ += key.size() + value.size();
     changes_.push_back({std::string(key), std::move(value)});

@@ -7,6 +7,7 @@
 #include <rocksdb/filter_policy.h>
 #include <rocksdb/listener.h>
 #include <rocksdb/options.h>
+#include <rocksdb/slice_transform.h>
 #include <rocksdb/table.h>
 #include <rocksdb/write_batch.h>
 
@@ -279,6 +280,12 @@ rocksdb::Options db_options(const RocksOptions& in, rocksdb::Env* env) {
   out.avoid_unnecessary_blocking_io = true;  // cursors that end on the reactor delete no files
   out.write_buffer_size = in.write_buffer_bytes;
   out.max_write_buffer_number = 4;
+  // Most rows are written next to the last one of their shard and class (shard/keys.h), so inserts
+  // start there. A hint takes 250 bytes of the write buffer, too much for a small one. Debian's RocksDB
+  // mixes these hints up with those of DeleteRange(), which is therefore not used here.
+  if (in.write_buffer_bytes >= 4u << 20) {
+    out.memtable_insert_with_hint_prefix_extractor.reset(rocksdb::NewFixedPrefixTransform(7));
+  }
   out.max_background_jobs = 2;
   out.compression = rocksdb::kNoCompression;  // most bytes are bodies, and most of those compressed
   out.level_compaction_dynamic_level_bytes = true;

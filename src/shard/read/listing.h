@@ -18,7 +18,7 @@ std::optional<std::string> first_listed(const ListPartition& request);
 std::optional<size_t> group_in(const ListPartition& request, std::string_view key);
 
 // What lists show of an object.
-ListedKey listed(std::string_view key, ObjectRecord object);
+ListedKey listed(std::string_view key, ObjectRecord&& object);
 
 size_t bytes_of(const ListedKey& item);
 

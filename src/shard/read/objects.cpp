@@ -38,11 +38,8 @@ class Lister {
         cursor.seek(next);
         continue;
       }
-      DRUMLIN_ASSIGN(ObjectRecord record,
-                     decode_value<ObjectRecord>(cursor.value(), "object record"));
-      ListedKey item = listed(key, std::move(record));
-      bytes += bytes_of(item);
-      out.push_back(std::move(item));
+      DRUMLIN_ASSIGN(auto&& record, decode_value<ObjectRecord>(cursor.value(), "object record"));
+      bytes += bytes_of(out.emplace_back(listed(key, std::move(record))));
       cursor.next();
     }
     DRUMLIN_TRY(cursor.status());
@@ -76,7 +73,7 @@ std::optional<size_t> group_in(const ListPartition& request, std::string_view ke
   return at + request.delimiter.size();
 }
 
-ListedKey listed(std::string_view key, ObjectRecord object) {
+ListedKey listed(std::string_view key, ObjectRecord&& object) {
   ListedKey item;
   item.key = key;
   item.size = object.size;
@@ -115,9 +112,9 @@ Result<Detail> refuse_read(const Source& from, const std::string& bucket, uint64
 
 namespace {
 
-Result<GetObjectsReply::Item> look_up(const Source& from, uint64_t incarnation,
-                                      const std::string& key) {
-  GetObjectsReply::Item out;
+// Sets `out.object` and `out.version`.
+template <typename Out>
+Status look_up(const Source& from, uint64_t incarnation, const std::string& key, Out& out) {
   DRUMLIN_ASSIGN(out.object, read_value<ObjectRecord>(from.view, from.keys.object(incarnation, key),
                                                       "object record"));
   out.version = out.object ? out.object->version : from.state.last_delete;
@@ -126,7 +123,7 @@ Result<GetObjectsReply::Item> look_up(const Source& from, uint64_t incarnation,
     const auto* const writer = from.locks.writer_of(lock_name(incarnation, key));
     if (writer != nullptr) out.version = std::min(out.version, writer->index - 1);
   }
-  return out;
+  return {};
 }
 
 }  // namespace
@@ -138,10 +135,8 @@ Result<std::string> answer(const Source& from, const GetObjects& get) {
     reply.code = Code::kAborted;
     return encode(reply);
   }
-  for (const std::string& key : get.keys) {
-    DRUMLIN_ASSIGN(auto item, look_up(from, get.incarnation, key));
-    reply.items.push_back(std::move(item));
-  }
+  for (const std::string& key : get.keys)
+    DRUMLIN_TRY(look_up(from, get.incarnation, key, reply.items.emplace_back()));
   return encode(reply);
 }
 
@@ -190,9 +185,7 @@ Result<std::string> answer(const Source& from, const GetObject& get) {
     if (found) show(std::move(found->version), reply);
     return encode(reply);
   }
-  DRUMLIN_ASSIGN(auto item, look_up(from, get.incarnation, get.key));
-  reply.version = item.version;
-  reply.object = std::move(item.object);
+  DRUMLIN_TRY(look_up(from, get.incarnation, get.key, reply));
   const BucketRow* const row = from.buckets.find(get.bucket);
   if (row == nullptr || row->versioning == Versioning::kNever) return encode(reply);
   if (reply.object) {
