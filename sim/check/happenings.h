@@ -46,6 +46,18 @@ struct Happening {
   uint64_t hash = 0;
 };
 
+// What a node does with the chunks of a large body.
+struct BodyUse {
+  enum class What : uint8_t {
+    kRead,
+    kGivenUp,  // the body is gone, and the node thinks that its readers are too
+  };
+  What what = What::kRead;
+  NodeId node;
+  GroupId group;
+  uint64_t body = 0;
+};
+
 class Happenings {
  public:
   using Listener = std::function<void(const Happening&)>;
@@ -54,9 +66,16 @@ class Happenings {
     for (const Listener& listener : listeners_)
       listener(happening);
   }
+  using BodyListener = std::function<void(const BodyUse&)>;
+  void listen_to_bodies(BodyListener listener) { body_listeners_.push_back(std::move(listener)); }
+  void tell_of_body(const BodyUse& use) const {
+    for (const BodyListener& listener : body_listeners_)
+      listener(use);
+  }
 
  private:
   std::vector<Listener> listeners_;
+  std::vector<BodyListener> body_listeners_;
 };
 
 }  // namespace drumlin::sim

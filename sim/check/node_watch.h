@@ -103,6 +103,15 @@ class NodeWatch : public replica::ReplicaObserver {
     // wrong.
     checker_.acknowledged(node_, group, index, term, reply);
   }
+  void refused(GroupId group, LogIndex index, Term term) override {
+    checker_.refused(node_, group, index, term);
+  }
+  void body_read(GroupId group, uint64_t body) override {
+    happenings_.tell_of_body({BodyUse::What::kRead, node_, group, body});
+  }
+  void body_unread(GroupId group, uint64_t body) override {
+    happenings_.tell_of_body({BodyUse::What::kGivenUp, node_, group, body});
+  }
   void value_damaged() override { checker_.claims_damage(node_, "a damaged value"); }
   void read_served(GroupId group, LogIndex read_index, LogIndex applied) override {
     checker_.read_served(node_, group, read_index, applied);

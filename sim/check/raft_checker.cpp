@@ -390,6 +390,16 @@ void RaftChecker::acknowledged(NodeId node, GroupId id, LogIndex index, Term ter
   }
 }
 
+void RaftChecker::refused(NodeId node, GroupId id, LogIndex index, Term term) {
+  const Group& group = groups_[id];
+  verdict_.evaluated("acknowledge");
+  const auto applied = group.applied.find(index);
+  if (applied != group.applied.end() && applied->second.term != term) return;
+  verdict_.safety("acknowledge", place(node, id, index) +
+                                     ": a proposer was told that its command is not done, though "
+                                     "no other entry has taken its place");
+}
+
 void RaftChecker::read_served(NodeId node, GroupId id, LogIndex read_index, LogIndex applied) {
   verdict_.evaluated("read");
   if (applied < read_index) {

@@ -9,7 +9,8 @@
 //                replicas of entries of its own term (Raft, fig. 8)
 //   apply        every node applies the same command with the same reply at an index, and only what
 //                its own disk has
-//   acknowledge  a proposer gets the reply of its own entry, after that is applied
+//   acknowledge  a proposer gets the reply of its own entry, after that is applied, and is told
+//                "not done" only if another entry is committed at its index
 //   read         a read is served from a state at or after its read index
 //   gate         votes and acknowledgements are sent only after the disk has them
 //   durability   at the moment of commit a majority of the group's disks have the entry
@@ -104,6 +105,7 @@ class RaftChecker {
     groups_[group].replicas[node].applied = LogIndex();
   }
   void acknowledged(NodeId node, GroupId group, LogIndex index, Term term, std::string_view reply);
+  void refused(NodeId node, GroupId group, LogIndex index, Term term);
   void read_served(NodeId node, GroupId group, LogIndex read_index, LogIndex applied);
 
  private:

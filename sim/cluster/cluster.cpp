@@ -113,6 +113,12 @@ std::string bucket_in_change(const kv::View& view, const shard::Keys& keys) {
   return out;
 }
 
+// Each damaged value that a node has found is restored, given up, or still waits. The next scrub
+// finds a forgotten one again, but outside the simulator that is days later.
+uint64_t forgotten(const replica::Repair::Tally& tally) {
+  return tally.found - std::min(tally.found, tally.restored + tally.given_up + tally.waiting);
+}
+
 }  // namespace
 
 Cluster::Cluster(World& world, const Plan& plan, Verdict& verdict, observe::LogSink log)
@@ -494,11 +500,15 @@ std::string Cluster::busy(Nodes set) {
     if (parts.gauges == nullptr) return fmt::format("node {} is starting", id);
     parts.gauges->measure(/*ready=*/true);
     verdict_.evaluated("rest");
-    std::string found = levels_.above(id, parts.identity.boot, parts.metrics);
-    if (why.empty()) why = std::move(found);
-    found = levels_.above(id, parts.identity.boot, "the number of unknown files of the log",
-                          static_cast<double>(unknown_log_files(*slot)));
-    if (why.empty()) why = std::move(found);
+    const uint64_t boot = parts.identity.boot;
+    for (const std::string& found :
+         {levels_.above(id, boot, parts.metrics),
+          levels_.above(id, boot, "the number of unknown files of the log",
+                        static_cast<double>(unknown_log_files(*slot))),
+          levels_.above(id, boot, "the number of damaged values that it has forgotten",
+                        static_cast<double>(forgotten(parts.replicas->repair().tally())))}) {
+      if (why.empty()) why = found;
+    }
   }
   return why;
 }

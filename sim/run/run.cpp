@@ -10,8 +10,9 @@
 
 #include "sim/capture/capture.h"
 #include "sim/check/states.h"
-#include "sim/run/drafts.h"
+#include "sim/run/commits.h"
 #include "sim/run/faults.h"
+#include "sim/run/patience.h"
 #include "sim/run/refusals.h"
 #include "sim/run/schedules.h"
 #include "sim/workload/archive.h"
@@ -382,7 +383,9 @@ class OneRun {
   Instant stuck_from_ = kNever;  // since when no progress is required any more
   FaultDriver faults_;
   States states_;
-  Drafts drafts_{*world_, cluster_};
+  Entries entries_{cluster_};
+  Patience patience_{*world_, cluster_, entries_};
+  Commits commits_{entries_, verdict_};
   Refusals onlooker_;
   Rng calm_;
 };

@@ -14,7 +14,7 @@ struct Work {
 };
 
 // What an idle node has none of.
-constexpr std::array<Work, 11> kWork = {{
+constexpr std::array<Work, 12> kWork = {{
     {"drumlin_s3_requests_in_progress", "S3 requests that this node is serving.",
      [](const Node::Parts& parts) { return parts.s3->in_progress(); }},
     {"drumlin_body_bytes_in_use", "Memory taken by bodies and listings of S3 requests.",
@@ -33,6 +33,9 @@ constexpr std::array<Work, 11> kWork = {{
      [](const Node::Parts& parts) { return parts.replicas->snapshots_in_progress(); }},
     {"drumlin_wal_queued_bytes", "Bytes that wait to be written to the log.",
      [](const Node::Parts& parts) { return parts.wal->queued_bytes(); }},
+    {"drumlin_disk_assumed_bytes",
+     "Recent writes that count as used space, in addition to what the disk has reported.",
+     [](const Node::Parts& parts) { return size_t{parts.replicas->space().assumed_bytes()}; }},
     {"drumlin_rpc_requests_in_progress", "Requests of other nodes that this node is serving.",
      [](const Node::Parts& parts) { return parts.peer_server->requests_in_progress(); }},
     {"drumlin_rpc_calls_in_progress", "Requests of this node that other nodes have not answered.",

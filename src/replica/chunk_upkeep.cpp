@@ -137,6 +137,10 @@ void ChunkUpkeep::remove_due(const Cancellation& stop) {
       doomed_.push_back(std::move(next));
       continue;
     }
+    if (services_.watch != nullptr && !tight) {
+      for (const uint64_t body : next.bodies)
+        services_.watch->body_unread(GroupId(next.shard), body);
+    }
     std::vector<uint64_t> left;
     for (const uint64_t body : next.bodies) {
       if (stop.cancelled()) return;

@@ -116,6 +116,7 @@ Result<Blob> Chunks::read(const ChunkId& id, uint64_t first, uint64_t count) {
   const auto group = groups_.find(GroupId(id.shard));
   if (group == groups_.end()) return Status(Code::kUnavailable, "not a replica");
   read_at_[{id.shard, id.body}] = services_.runtime.clock().now();
+  if (services_.watch != nullptr) services_.watch->body_read(group->first, id.body);
   Result<Blob> bytes = Status(Code::kCancelled);
   services_.runtime.offload([&] {
     const auto view = services_.kv.snapshot(kv::Access::kBlocking);

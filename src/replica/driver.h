@@ -22,6 +22,10 @@ class Driver {
 
   // Schedules a turn of the group. Does not yield.
   void wake(Group& group);
+  bool is_woken(GroupId group) const {
+    const auto woken = is_woken_.find(group);
+    return woken != is_woken_.end() && woken->second;
+  }
   // `append` of the group lies in the WAL at `lsn`; the group is told once it is durable. Does not
   // yield.
   void await_append(Group& group, Lsn lsn, uint64_t append, LogIndex last, Term term);

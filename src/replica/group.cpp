@@ -93,9 +93,9 @@ Result<std::string> Group::propose_once(std::string command, Instant deadline, B
   count_uncommitted();
   loop_.wake(id_);
   auto reply = waiters_.await_applied(at, deadline);
-  if (reply.ok() && services_.watch != nullptr) {
-    services_.watch->acknowledged(id_, at.index, at.term, *reply);
-  }
+  if (services_.watch == nullptr || reply.is(Code::kOutcomeUnknown)) return reply;
+  reply.ok() ? services_.watch->acknowledged(id_, at.index, at.term, *reply)
+             : services_.watch->refused(id_, at.index, at.term);
   return reply;
 }
 
@@ -222,6 +222,10 @@ void Group::compact(LogIndex index, bool pressed) {
   }
   index = std::min(index, applied());  // applied() has decreased if the state was discarded since
   if (index > core_->log().start()) core_->compact(index);
+}
+
+bool Group::has_work() const {
+  return !stopped_ && (core_->has_output() || (applied() < may_apply() && !applying_slowly_));
 }
 
 void Group::pump(std::vector<raft::Message>& out) {

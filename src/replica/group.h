@@ -77,6 +77,8 @@ class Group {
   // Runs one turn: does all work that the core requests, puts messages into `out`, and applies
   // entries.
   void pump(std::vector<raft::Message>& out);
+  // Whether a turn would do anything. Then one must be scheduled.
+  bool has_work() const;
   // The log may be truncated up to `index`, which is durable in the kv: see Raft::compact().
   // Entries that a follower still needs stay, unless `pressed`.
   void compact(LogIndex index, bool pressed);

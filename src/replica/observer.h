@@ -60,6 +60,12 @@ class ReplicaObserver {
   virtual void begun_anew(GroupId group) = 0;
   // A client of this node was answered for the command at (term, index).
   virtual void acknowledged(GroupId group, LogIndex index, Term term, std::string_view reply) = 0;
+  // A client of this node was told that the command at (term, index) will never be applied.
+  virtual void refused(GroupId group, LogIndex index, Term term) = 0;
+  // A chunk of the large body is being served.
+  virtual void body_read(GroupId group, uint64_t body) = 0;
+  // The chunks of a body that is gone are about to be removed, because they have no reader.
+  virtual void body_unread(GroupId group, uint64_t body) = 0;
   // A damaged value was found in the node's kv.
   virtual void value_damaged() = 0;
   // A linearizable read was served from the state at `applied`.

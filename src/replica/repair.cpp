@@ -195,6 +195,7 @@ void Repair::collect_damaged() {
   for (std::string& key : services_.kv.upkeep().take_damaged()) {
     if (queue_.waiting(Kind::kPiece) >= kMostDamaged) return;
     if (!queue_.add(RepairJob::of_piece(std::move(key)), services_.runtime.clock().now())) continue;
+    ++found_;
     damaged_.Increment();
     if (services_.watch != nullptr) services_.watch->value_damaged();
   }

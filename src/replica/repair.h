@@ -51,11 +51,14 @@ class Repair {
   size_t restore_damaged(Instant deadline);
   // Counts since the start.
   struct Tally {
+    uint64_t found = 0;
     uint64_t restored = 0;
     uint64_t given_up = 0;
     size_t waiting = 0;  // now
   };
-  Tally tally() const { return {restored_, given_up_, queue_.waiting(RepairJob::Kind::kPiece)}; }
+  Tally tally() const {
+    return {found_, restored_, given_up_, queue_.waiting(RepairJob::Kind::kPiece)};
+  }
   // Objects with damaged pieces that no other replica has, as "bucket/key" in order. Objects that
   // were written again or removed since are left out. Yields.
   std::vector<std::string> hopeless();
@@ -89,6 +92,7 @@ class Repair {
   RepairQueue queue_;
   WaitQueue wanted_;  // run() waits here
   Mutex restoring_;
+  uint64_t found_ = 0;
   uint64_t restored_ = 0;
   uint64_t given_up_ = 0;
   std::map<std::string, std::string> hopeless_;  // keys of pieces, and the objects that own them

@@ -63,6 +63,14 @@ void ReplicaSet::start() {
   services_.runtime.spawn("space", [this] { space_.run(stopping_); });
 }
 
+void ReplicaSet::admit() {
+  requests_.admit();
+  // A group begins with work if its log has a later term than its hard state.
+  for (auto& [id, group] : groups_) {
+    if (group->has_work()) driver_.wake(*group);
+  }
+}
+
 void ReplicaSet::stop() {
   stopping_.cancel();
   for (auto& [id, group] : groups_)
@@ -93,6 +101,10 @@ void ReplicaSet::tick() {
         return group.second->migrator().running();
       });
       for (auto& [id, group] : groups_) {
+        // The tick would hide a lost wake-up, which only costs time.
+        if (services_.watch != nullptr && group->has_work() && !driver_.is_woken(id)) {
+          services_.runtime.probe("never.work_without_a_turn");
+        }
         group->tick();
         group->raise_level();
         group->correct_time();

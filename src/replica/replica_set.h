@@ -79,7 +79,7 @@ class ReplicaSet : public rpc::Handler, private Loop {
   Status open(RecoveredLogs& logs);
   // Starts the fibers. Until admit() the node sends no votes and no acknowledgements.
   void start();
-  void admit() { requests_.admit(); }
+  void admit();
   bool admitted() const { return requests_.admitted(); }
   // Fails all waiting calls and ends the fibers. Does not yield.
   void stop();

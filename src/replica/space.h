@@ -64,6 +64,10 @@ class Space {
   uint64_t free_bytes() const { return disk_.free_bytes; }  // at the last look
   uint64_t total_bytes() const { return disk_.total_bytes; }
   uint64_t reserve_bytes() const { return reserve_; }
+  // Bytes that count as used in addition to those that the disk has reported.
+  uint64_t assumed_bytes() const {
+    return with_taken(services_.wal.bytes_appended() - written_then_);
+  }
 
  private:
   // Whether less than `mark` would be free after `more` bytes, as far as is known.

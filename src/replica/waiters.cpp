@@ -70,6 +70,7 @@ void Waiters::applied(const raft::Entry& entry, const std::string& reply) {
 void Waiters::snapshot_installed(LogIndex index) {
   for (auto& [key, proposal] : proposals_) {
     if (key.index > index) break;
+    if (!proposal->finished) runtime_.probe("replica.proposal_under_snapshot");
     proposal->finish(Status(Code::kOutcomeUnknown, "a snapshot took the place of the log"));
   }
 }

@@ -23,6 +23,9 @@ class NoWatch : public replica::ReplicaObserver {
   void diverged(GroupId, LogIndex, uint64_t) override {}
   void begun_anew(GroupId) override {}
   void acknowledged(GroupId, LogIndex, Term, std::string_view) override {}
+  void refused(GroupId, LogIndex, Term) override {}
+  void body_read(GroupId, uint64_t) override {}
+  void body_unread(GroupId, uint64_t) override {}
   void value_damaged() override {}
   void read_served(GroupId, LogIndex, LogIndex) override {}
 };
