@@ -69,6 +69,12 @@ class Bench(unittest.TestCase):
         self.assertEqual([cell["server"] for cell in report["against"]], ["old", "new", "new", "old"])
         self.assertIn("medians", self.output)
 
+    def test_lists_of_keys_with_versions_and_without(self) -> None:
+        report = self.bench("versions", "--objects", "100", "--connections", "2", "--rounds", "1", "--seconds", "0.5",
+                            "--warm-up", "0.1")["versions"]
+        self.assertEqual([(cell["server"], cell["errors"]) for cell in report], [("plain", {}), ("versions", {})])
+        self.assertIn("turn by turn", self.output)
+
     def test_a_peer_in_turns(self) -> None:
         cell = ("--op", "get", "--bytes", "1k", "--connections", "2", "--rounds", "2", "--seconds", "0.5",
                 "--warm-up", "0.1")
