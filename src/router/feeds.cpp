@@ -1,6 +1,7 @@
 #include "router/feeds.h"
 
 #include <algorithm>
+#include <map>
 #include <numeric>
 #include <utility>
 
@@ -24,6 +25,8 @@ constexpr Duration kFeedStep = 10s;
 constexpr Duration kFeedPause = 200ms;  // after a failure
 constexpr Duration kUnused = 30s;       // after which a tail ends
 constexpr Duration kShortWait = 50ms;   // of a reader, for a tail that has not begun
+// Longer than an election or a restart. After that a reader is told, so that it can ask another node.
+constexpr Duration kUnreachable = 10s;
 constexpr size_t kPartitionsAtOnce = 16;
 // A reader looks for the rest of a transaction in kLeastFurther more changes of a partition, and in
 // twice as many each round. After kMostRoundsFurther rounds, or with kMostHeld changes in memory, it
@@ -47,7 +50,22 @@ struct Feeds::Tail {
   size_t closed = 0;  // partitions whose last change is here, as the bucket was deleted
   bool over = false;  // it knows nothing new any more
 
+  struct Trouble {
+    Instant since{};
+    Status why;
+  };
+  std::map<uint32_t, Trouble> unanswered;  // by partition: its last questions have failed
+
   bool deleted() const { return closed == windows.size(); }
+  // kUnavailable: "nothing new" may be wrong, as a partition has not answered for long.
+  Status in_touch(Instant now) const {
+    for (const auto& [partition, trouble] : unanswered) {
+      if (now - trouble.since < kUnreachable) continue;
+      return {Code::kUnavailable,
+              "this node cannot learn of new changes, try another: " + trouble.why.message()};
+    }
+    return {};
+  }
 };
 
 // One request for changes.
@@ -174,7 +192,10 @@ Result<store::Changes> Feeds::read(const shard::BucketRecord& record,
       return std::move(reading.out);
     }
     if (reading.tail->deleted()) return Status(Code::kNotFound, "the bucket was deleted");
-    if (runtime_.clock().now() >= patience || reading.tail->over) return std::move(reading.out);
+    if (runtime_.clock().now() >= patience || reading.tail->over) {
+      DRUMLIN_TRY(reading.tail->in_touch(runtime_.clock().now()));
+      return std::move(reading.out);
+    }
     // While partitions were asked, the tail may have learned of changes.
     const Instant soon = after(runtime_.clock(), kShortWait);
     const Wake woken =
@@ -310,9 +331,11 @@ void Feeds::follow(const TailPtr& tail, uint32_t partition) {
         ask(shard, {bucket.name, bucket.incarnation, window.through(), limit, {}, self_.value()},
             after(runtime_.clock(), kFeedStep));
     if (!reply.ok()) {
+      tail->unanswered.try_emplace(partition, Tail::Trouble{asked, reply.status()});
       (void)runtime_.sleep_for(kFeedPause, &stopping_);
       continue;
     }
+    tail->unanswered.erase(partition);
     if (reply->code != Code::kOk) break;  // the bucket was deleted, and created again
     const bool last = reply->detail == shard::Detail::kRowClosed && !reply->more;
     const bool more = reply->more;
