@@ -114,8 +114,9 @@ void LogStart::judge_missing(size_t at) {
     if (std::find(entries.begin(), entries.end(), entry.lsn) == entries.end()) return;
   }
   if (model_.file_lost) return;
+  const bool torn = ends_torn() || blind_;  // a blind start accepts no other hole
   // Without a sync after it no part of the log says that it was there.
-  if (damaged() && (entry.lsn > model_.synced || (model_.loose && ends_torn()))) return;
+  if (damaged() && (entry.lsn > model_.synced || (model_.loose && torn))) return;
   const bool known = !entry.place.file.empty();
   findings_.require(entry.lost || damaged(), "record ", entry.lsn, " is missing: entry ",
                     entry.record.index, " of group ", entry.record.group,

@@ -55,7 +55,8 @@ bool SimNames::sound(const std::string& name) const {
   const auto it = entries_.find(name);
   if (it == entries_.end()) return true;
   const Entry& entry = it->second;
-  return std::max({entry.lost_until, entry.slow_until, entry.former_until}) <= world_.now();
+  return std::max({entry.lost_until, entry.slow_until, entry.former_until, entry.delayed_until}) <=
+         world_.now();
 }
 
 bool SimNames::belongs_to(const std::string& name, const Host& host) const {
@@ -70,14 +71,13 @@ Instant SimNames::answered_at(const std::string& name) {
   const Instant usual = now + rng.duration_between(model.lookup_min, model.lookup_max);
   const auto it = entries_.find(name);
   if (it == entries_.end()) return usual;
-  const Entry& entry = it->second;
-  if (entry.lost_until > now && entry.silent) {
-    world_.counters().effective("name_lost");
-    return entry.lost_until + (usual - now);
-  }
-  if (entry.slow_until <= now) return usual;
-  world_.counters().effective("name_slow");
-  return usual + entry.slow_by;
+  Entry& entry = it->second;
+  const bool lost = entry.lost_until > now && entry.silent;
+  if (!lost && entry.slow_until <= now) return usual;
+  world_.counters().effective(lost ? "name_lost" : "name_slow");
+  const Instant late = lost ? entry.lost_until + (usual - now) : usual + entry.slow_by;
+  entry.delayed_until = std::max(entry.delayed_until, late);
+  return late;
 }
 
 Result<std::vector<std::string>> SimNames::answer(const std::string& name) {

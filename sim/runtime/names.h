@@ -32,7 +32,7 @@ class SimNames {
   // Answers contain a former address of the host: alone, or before the present one.
   void keep_former(const std::string& name, std::string address, bool alone, Instant until);
   void heal();  // ends all faults
-  // Whether the name has none now.
+  // Whether the name has none now, and no lookup still waits because of one.
   bool sound(const std::string& name) const;
 
   // -- For the runtime.
@@ -48,6 +48,7 @@ class SimNames {
     bool silent = false;
     Instant slow_until{};
     Duration slow_by{};
+    Instant delayed_until{};  // the last answer that a fault has delayed
     Instant former_until{};
     std::string former;
     bool former_alone = false;
