@@ -92,6 +92,7 @@ void RaftChecker::recovered(NodeId node, GroupId group, const raft::HardState& s
   for (auto it = replica.stable.lower_bound(log.start()); it != replica.stable.end(); ++it) {
     const auto& [index, term] = *it;
     if (index > log.last_index() || log.term_at(index) != term) {
+      if (damaged_.contains(node) && replica.only_in_state.contains(index)) continue;
       replica.lost[index] = term;
       if (!same_disk || (damage.mark != 0 && damaged_.contains(node))) continue;
       verdict_.safety("recovery",
@@ -99,6 +100,7 @@ void RaftChecker::recovered(NodeId node, GroupId group, const raft::HardState& s
       break;
     }
   }
+  replica.only_in_state.clear();
   replica.forgetful = damage.mark != 0 && damage.known_index == LogIndex();
   replica.votes_by_loss = damage.mark != 0 && !replica.forgetful;
   if (damage.mark == 0 && same_disk) replica.lost.clear();
@@ -366,6 +368,12 @@ void RaftChecker::installed(NodeId node, GroupId id, LogIndex index, Term term) 
                                                 replica.applied.value()));
   }
   replica.applied = index;
+  for (auto it = group.committed.begin(); it != std::next(committed); ++it) {
+    const auto stable = replica.stable.find(it->first);
+    if (stable == replica.stable.end() || stable->second != it->second) {
+      replica.only_in_state.insert(it->first);
+    }
+  }
   const auto own = replica.log.find(index);
   if (own == replica.log.end() || own->second != term) {
     replica.log.clear();

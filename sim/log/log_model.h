@@ -79,10 +79,11 @@ struct LogModel {
   Lsn counted;                       // highest that Wal::durable() has told
   Lsn synced;                        // the same of Wal::synced(): what survives a power cut
   bool closed = false;               // in order, and nothing has happened since
-  std::optional<Lsn> torn;  // a start has told that the log ends here, and has not come to its end
-  bool loose = false;       // written without waiting for syncs
-  bool file_lost = false;   // one that was needed
-  uint64_t epoch = 0;       // of the newest batch
+  std::optional<Lsn> torn;   // a start has told that the log ends here, and has not come to its end
+  bool blind_start = false;  // one that hears of no holes has not come to its end
+  bool loose = false;        // written without waiting for syncs
+  bool file_lost = false;    // one that was needed
+  uint64_t epoch = 0;        // of the newest batch
   LogDamage damage;
 
   const LogEntry* find(Lsn lsn) const;

@@ -33,7 +33,10 @@ Status LogUser::open(const Wal::Options& options, bool hears_holes) {
       return Status();
     };
   }
+  const bool may_have_cut = model_.blind_start;
+  model_.blind_start = model_.blind_start || !hears_holes;
   DRUMLIN_ASSIGN(log_, Wal::open(runtime_, observer_, options, record, hole));
+  model_.blind_start = false;
   const Lsn before = model_.synced;
   // It may pass for damage that lies before it, and is told as such.
   findings_.require(!model_.file_lost || start.damaged(),
@@ -41,7 +44,8 @@ Status LogUser::open(const Wal::Options& options, bool hears_holes) {
   findings_.require(options.epoch >= model_.epoch || model_.loose || start.damaged(), "boot ",
                     options.epoch, " opens the log of boot ", model_.epoch);
   // Two damaged batches at the end pass for one; and a start that was cut short may have cut off a damaged one.
-  const bool end_unknown = model_.damage.several() || (model_.torn && !model_.damage.none());
+  const bool end_unknown =
+      model_.damage.several() || ((may_have_cut || model_.torn) && !model_.damage.none());
   const Lsn begins = log_->files().front().first;
   start.finish(begins);
   findings_.require(log_->found() >= before || end_unknown, "found() is ", log_->found(),
