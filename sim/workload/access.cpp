@@ -230,8 +230,9 @@ void Workload::judge_intrusion(const History::Start& start, const std::string& b
   if (answer.status == 0 || answer.status >= 500) return;
   const bool gone = answer.status == 404 && !answer.headers.has("x-drumlin-version") &&
                     (answer.code.empty() || answer.code == "NoSuchBucket");
-  // The latter while somebody tries to delete the bucket.
-  const bool taken = answer.code == "BucketAlreadyExists" || answer.code == "OperationAborted";
+  // The latter while somebody tries to delete the bucket. The answer to a HEAD has no code.
+  const bool taken = answer.code == "BucketAlreadyExists" || answer.code == "OperationAborted" ||
+                     (answer.status == 409 && answer.code.empty());
   const bool denied = answer.status == 403;
   access_.intruded(what + " in " + bucket, !gone && !taken && !denied,
                    fmt::format("{} {}", answer.status, answer.code));
