@@ -93,8 +93,9 @@ drumlin_room(
 
 drumlin_room(
   NAME sim_run
-  SOURCES cluster/cluster.cpp run/aims.cpp run/commits.cpp run/entries.cpp run/faults.cpp run/names.cpp
-          run/owed.cpp run/patience.cpp run/refusals.cpp run/run.cpp run/schedules.cpp run/swaps.cpp run/weather.cpp
+  SOURCES cluster/cluster.cpp run/aims.cpp run/commits.cpp run/entries.cpp run/faults.cpp
+          run/names.cpp run/owed.cpp run/patience.cpp run/refusals.cpp run/run.cpp
+          run/schedules.cpp run/swaps.cpp run/weather.cpp
           workload/access.cpp workload/large.cpp
           workload/conditional.cpp workload/keys.cpp workload/s3_client.cpp workload/slow_stream.cpp workload/tags.cpp
           workload/workload.cpp

@@ -113,8 +113,8 @@ class RaftChecker {
     std::map<LogIndex, Term> log;     // as passed to the WAL
     std::map<LogIndex, Term> stable;  // certainly on the platter
     std::map<LogIndex, Term> lost;    // was on the platter before the disk was damaged
-    // Came with a snapshot since the last start. They were committed without this replica, so it may
-    // lose them with a damaged kv, before its log has the snapshot's mark.
+    // Came with a snapshot since the last start. They were committed without this replica, so it
+    // may lose them with a damaged kv, before its log has the snapshot's mark.
     std::set<LogIndex> only_in_state;
     // It does not know the last entry that it lost: its vote counts only together with all others.
     bool forgetful = false;

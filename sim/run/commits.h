@@ -1,10 +1,10 @@
-// Commits: the rules of two-phase commit, checked in the logs of the shards. Clients see a broken rule
-// only if they read at the wrong moment; the logs always show it.
+// Commits: the rules of two-phase commit, checked in the logs of the shards. Clients see a broken
+// rule only if they read at the wrong moment; the logs always show it.
 //
-//   two_phase  - an anchor commits a transaction that a participant has not prepared, or has given up
+//   two_phase  - an anchor commits a transaction that a participant has not prepared or gave up
 //              - a participant ends a transaction otherwise than its anchor has decided
-//              - a shard commits without the entries with which all participants have prepared, which
-//                lists, feeds and backups need to show the transaction whole
+//              - a shard commits without the entries with which all participants have prepared,
+//                which lists, feeds and backups need to show the transaction whole
 //              - two transactions are prepared under one client's name at once
 #pragma once
 

@@ -1,5 +1,6 @@
-// Entries: tells checkers of each command in the logs of the shards, once, when the first replica applies
-// it. That is before any node can know its result, so commands of different shards come in causal order.
+// Entries: tells checkers of each command in the logs of the shards, once, when the first
+// replica applies it. That is before any node can know its result, so commands of different shards
+// come in causal order.
 #pragma once
 
 #include <functional>

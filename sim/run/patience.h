@@ -1,5 +1,5 @@
-// Patience: a node removes a large body that a client is still writing or reading only after the time
-// that its timers promise. A body that is removed too early costs the client a 503 or a broken
+// Patience: a node removes a large body that a client is still writing or reading only after the
+// time that its timers promise. A body that is removed too early costs the client a 503 or a broken
 // download, which other checkers excuse while there are faults.
 //
 //   drafts   a leader has removed a draft before timers.draft_patience_ms, though the node that

@@ -1,5 +1,5 @@
-// Times as text, for the dates that every request and answer has. strftime() and snprintf() take ten
-// times as long, and the former depends on the locale.
+// Times as text, for the dates that every request and answer has. snprintf() takes several times
+// as many instructions, and strftime() depends on the locale.
 #pragma once
 
 #include <string>

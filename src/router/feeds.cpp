@@ -25,7 +25,7 @@ constexpr Duration kFeedStep = 10s;
 constexpr Duration kFeedPause = 200ms;  // after a failure
 constexpr Duration kUnused = 30s;       // after which a tail ends
 constexpr Duration kShortWait = 50ms;   // of a reader, for a tail that has not begun
-// Longer than an election or a restart. After that a reader is told, so that it can ask another node.
+// Longer than an election or a restart. Then a reader is told, so that it can ask another node.
 constexpr Duration kUnreachable = 10s;
 constexpr size_t kPartitionsAtOnce = 16;
 // A reader looks for the rest of a transaction in kLeastFurther more changes of a partition, and in

@@ -375,8 +375,8 @@ Outcome<Response> S3Handler::perform(auth::Principal who, Operation operation,
   };
   DRUMLIN_S3_ASSIGN(Caller caller, admit(std::move(who)));
   // Through another node the bucket may have got its first policy since this one looked, and that must
-  // know more of the request: then it is tried again. A request with a body tells everything at once,
-  // unless it is a small PUT, whose body is cheaper to keep.
+  // know more of the request: then it is tried again. A request with a body tells everything at
+  // once, unless it is a small PUT, whose body is cheaper to keep.
   const bool keeps = operation == Operation::kPutObject && !caller.access.in.context &&
                      request.head.content_length.value_or(UINT64_MAX) <= RepeatableBody::kMostBytes;
   if (request.head.has_body() && !keeps) inform(caller, asking);

@@ -281,8 +281,8 @@ rocksdb::Options db_options(const RocksOptions& in, rocksdb::Env* env) {
   out.write_buffer_size = in.write_buffer_bytes;
   out.max_write_buffer_number = 4;
   // Most rows are written next to the last one of their shard and class (shard/keys.h), so inserts
-  // start there. A hint takes 250 bytes of the write buffer, too much for a small one. Debian's RocksDB
-  // mixes these hints up with those of DeleteRange(), which is therefore not used here.
+  // start there. A hint takes 250 bytes of the write buffer, too much for a small one. Do not use
+  // DeleteRange(): Debian's RocksDB mixes its hints up with these.
   if (in.write_buffer_bytes >= 4u << 20) {
     out.memtable_insert_with_hint_prefix_extractor.reset(rocksdb::NewFixedPrefixTransform(7));
   }
