@@ -14,6 +14,7 @@ drumlin_room(
     runtime/network.cpp
     runtime/parked.cpp
     runtime/process.cpp
+    runtime/reactors.cpp
     runtime/trace.cpp
     runtime/world.cpp
   DEPS base runtime observe)

@@ -36,6 +36,7 @@ EXEMPTIONS = [
     ("src/base/check.cpp", ("console", "process"), "a failed CHECK says so and ends the process"),
     ("src/kv/rocksdb/", ("threads",), "RocksDB's own threads report their errors there"),
     ("src/base/turn.h", ("threads",), "what the reactor, jobs and RocksDB's threads enter at once"),
+    ("src/base/guarded.h", ("threads",), "the same, for what several reactors share"),
     ("src/base/buffer_pool.cpp", ("threads",), "the same: buffers come back from any of them"),
     ("src/bodies/log/", ("threads",), "the same: it lies below the kv"),
     ("src/bodies/file/", ("threads",), "the same: it lies below the kv"),

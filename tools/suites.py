@@ -28,7 +28,7 @@ SLOWEST = 10
 SANITIZERS = {
     "ASAN_OPTIONS": "detect_stack_use_after_return=0:abort_on_error=1",
     "UBSAN_OPTIONS": "print_stacktrace=1:abort_on_error=1",
-    "TSAN_OPTIONS": "halt_on_error=1:second_deadlock_stack=1",
+    "TSAN_OPTIONS": f"halt_on_error=1:second_deadlock_stack=1:suppressions={ROOT}/tests/tsan.supp",
 }
 # What tests without a program of their own name run. The micro benchmarks are only compiled, with the usual tests, so
 # that a change that breaks them is noticed.
@@ -255,6 +255,8 @@ PARTS = {
                      suites("release", labelled("package"), "of packages")),
     "upgrade": Part(390, "a cluster of the first release, upgraded node by node under load",
                     suites("release", labelled("upgrade"), "of upgrades")),
+    "tsan-node": Part(480, "a node with four reactors under ThreadSanitizer",
+                      suites("tsan", labelled("reactors"), "of reactors")),
     "lint": Part(210, "clang-tidy over all that is newer than its first commit", steps("lint", "tools/lint")),
 }
 

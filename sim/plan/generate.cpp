@@ -317,6 +317,9 @@ Plan generate(uint64_t seed, const Scenario& asked) {
   plan.budget = scenario.budget;
   plan.schedules = scenario.schedules;
   plan.tight = root.stream("tight").chance(1, 3) ? 1 : 0;
+  plan.reactors = scenario.reactors != 0
+                      ? scenario.reactors
+                      : static_cast<uint32_t>(root.stream("reactors").between(1, 4));
   plan.slow_clients = root.stream("slow clients").chance(1, 3) ? 1 : 0;
   const auto points = static_cast<uint32_t>(rng.chance(1, 4) ? 0 : rng.between(5, 60));
   plan.buggify = scenario.buggify != Scenario::kDrawn ? scenario.buggify

@@ -172,6 +172,7 @@ struct Aim {
 };
 
 inline constexpr uint32_t kKeysPerBucket = 12;
+inline constexpr uint32_t kMostReactors = 16;
 
 enum class KvEngine : uint8_t { kRocksDb, kMemory, kSegment, kFile };
 inline constexpr uint32_t kCompressions = 3;  // as bodies::Codec
@@ -219,6 +220,7 @@ struct Plan {
   uint32_t encrypted = 0;     // 1: all objects are, unless a client says otherwise
   uint32_t revisions = 0;  // operations on a bucket with versions (sim/workload/archive.h); 0: none
   uint32_t tight = 0;      // 1: limits of memory and rates as small as nodes allow
+  uint32_t reactors = 1;   // of each node; each has a front
   uint32_t buggify = 0;    // percentage of buggify points that are active
   uint32_t names = 0;      // 1: nodes and clients know the nodes by name, 0: by address
   uint32_t client_skew_s = 0;  // largest error of the clients' clocks, in either direction
@@ -280,7 +282,7 @@ struct Scenario {
   uint32_t wal_segment_kib = 0, log_cache_kib = 0, append_kib = 0, inflight_messages = 0,
            wal_queue_kib = 0, buckets_per_user = 0;
   uint32_t kv_buffer_kib = 0, kv_cache_kib = 0, kv_flush_kib = 0, reserve_kib = 0;
-  uint32_t inline_bytes = 0, chunk_bytes = 0;
+  uint32_t inline_bytes = 0, chunk_bytes = 0, reactors = 0;
   std::optional<KvEngine> kv;   // default: drawn, mostly RocksDB with segments or files
   std::optional<LogSync> sync;  // drawn: mostly always
   uint32_t budget = 1;          // as in Plan

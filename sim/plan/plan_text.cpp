@@ -174,7 +174,7 @@ struct PlanNumber {
   std::string_view name;
   uint32_t Plan::*field;
 };
-constexpr std::array<PlanNumber, 42> kPlanNumbers = {
+constexpr std::array<PlanNumber, 43> kPlanNumbers = {
     {{"nodes", &Plan::nodes},
      {"shards", &Plan::shards},
      {"buckets", &Plan::buckets},
@@ -206,6 +206,7 @@ constexpr std::array<PlanNumber, 42> kPlanNumbers = {
      {"curator_steps", &Plan::curator_steps},
      {"encrypted", &Plan::encrypted},
      {"tight", &Plan::tight},
+     {"reactors", &Plan::reactors},
      {"ledger_steps", &Plan::ledger_steps},
      {"buggify", &Plan::buggify},
      {"names", &Plan::names},
@@ -334,9 +335,10 @@ bool sane(const Plan& plan) {
       plan.reserve_kib <= (1u << 20) && plan.compression < kCompressions &&
       (plan.kv == KvEngine::kMemory || plan.reserve_kib >= 2 * plan.kv_buffer_kib) &&
       plan.buggify <= 100 && plan.schedules <= 1'000'000 && plan.client_skew_s <= 600 &&
-      plan.odd_keys <= 1 && plan.budget <= 1 && plan.tight <= 1 &&
-      plan.slow_clients <= plan.clients && plan.transfers <= 10'000 && plan.revisions <= 10'000 &&
-      plan.curator_steps <= 500 && plan.comeback <= 1 &&
+      plan.odd_keys <= 1 && plan.budget <= 1 && plan.tight <= 1 && plan.reactors >= 1 &&
+      plan.reactors <= kMostReactors && plan.slow_clients <= plan.clients &&
+      plan.transfers <= 10'000 && plan.revisions <= 10'000 && plan.curator_steps <= 500 &&
+      plan.comeback <= 1 &&
       (plan.survivor == 0 || (plan.survivor <= plan.nodes && plan.nodes <= 3)) && plan.names <= 1 &&
       plan.users <= 16 && plan.ledger_steps <= 500 && plan.core < (1u << plan.nodes) &&
       plan.old_nodes < (1u << plan.nodes) &&
@@ -426,7 +428,7 @@ Result<Plan> Plan::decode(std::string_view text) {
 }
 
 Status Scenario::set(std::string_view key, std::string_view value) {
-  const std::array<std::pair<std::string_view, uint32_t*>, 35> numbers = {
+  const std::array<std::pair<std::string_view, uint32_t*>, 36> numbers = {
       {{"nodes_min", &nodes_min},
        {"nodes_max", &nodes_max},
        {"shards_min", &shards_min},
@@ -449,6 +451,7 @@ Status Scenario::set(std::string_view key, std::string_view value) {
        {"reserve_kib", &reserve_kib},
        {"inline_bytes", &inline_bytes},
        {"chunk_bytes", &chunk_bytes},
+       {"reactors", &reactors},
        {"budget", &budget},
        {"puts", &puts},
        {"gets", &gets},
@@ -508,7 +511,7 @@ Status Scenario::check() const {
                   clients <= 200 && duration_ms >= 1 && max_body_bytes < (8u << 20) &&
                   budget <= 1 && bursts <= 1 && (buggify <= 100 || buggify == kDrawn) &&
                   schedules <= 1'000'000 && (names <= 1 || names == kDrawn) && puts != 0 &&
-                  users <= 16 && inline_bytes < (8u << 20) &&
+                  users <= 16 && reactors <= kMostReactors && inline_bytes < (8u << 20) &&
                   (chunk_bytes == 0 || (chunk_bytes >= 1024 && chunk_bytes <= (2u << 20))) &&
                   (buckets_per_user == 0 || buckets_per_user >= Plan().buckets);
   return ok ? Status() : Status(Code::kInvalidArgument, "a number of the scenario is out of range");

@@ -91,6 +91,7 @@ class OneRun {
     if (plan.slow_clients != 0) {
       out.network.send_buffer = out.network.receive_buffer = kSmallBuffer;
     }
+    out.reactors = plan.reactors;
     out.trace = options.trace;
     out.meter = options.meter;
     return out;

@@ -61,11 +61,17 @@ Process::Process(World& world, Host& host, Machine* machine, const std::string& 
       random_(world.stream("random/" + name)),
       secret_(world.stream("secret/" + name)),
       offload_(world.stream("offload/" + name)),
-      points_(world, host.tag, name) {
+      points_(world, host.tag, name),
+      mailbox_(*this, name) {
   // Clients are external programs, without probes and buggify points.
   if (machine_ == nullptr) return;
   chaos_ = &points_;
   disk_ = std::make_unique<DiskFaces>(*this);
+  for (uint32_t i = 1; i < world.options().reactors; ++i) {
+    const std::string own = name + " reactor " + std::to_string(i);
+    reactors_.push_back(std::make_unique<OtherReactor>(*this, points_, own));
+    others_.push_back(reactors_.back().get());
+  }
 }
 
 Process::~Process() = default;
@@ -108,7 +114,16 @@ void Process::die(Exit how) {
   dead_ = true;
   how_ = how;
   world_.network().abandon(*this);
+  for (Runtime* other : others_)
+    scheduler().doom(other->domain());
   world_.doom(*this);
+}
+
+// The first reactor comes last, because the node is on the stack of its first fiber.
+void Process::unwind() {
+  for (Runtime* other : others_)
+    scheduler().kill(other->domain());
+  scheduler().kill(domain_);
 }
 
 void Process::halt(std::string_view reason) {

@@ -9,6 +9,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/rng.h"
 #include "runtime/runtime.h"
@@ -16,6 +17,7 @@
 #include "sim/runtime/event.h"
 #include "sim/runtime/machine.h"
 #include "sim/runtime/net_stack.h"
+#include "sim/runtime/reactors.h"
 
 namespace drumlin::sim {
 
@@ -60,6 +62,8 @@ class Process final : public Runtime {
   const Rng& random() override { return random_; }
   void secure_random(std::span<char> into) override;
   void offload(std::function<void()> job) override;
+  std::span<Runtime* const> other_reactors() override { return others_; }
+  void post(std::function<void()> task) override { mailbox_.post(std::move(task)); }
   [[noreturn]] void halt(std::string_view reason) override;
   std::string boot_id() override;
 
@@ -70,6 +74,8 @@ class Process final : public Runtime {
   // The process ends when `main` returns.
   void start(std::function<void(Runtime&)> main);
   void die(Exit how);  // no effect if it is dead
+  // Ends the fibers of all its reactors. REQUIRES: dead(). Not from a fiber.
+  void unwind();
   bool dead() const { return dead_; }
   Exit how() const { return how_; }
   // First statement of every call that may yield: throws FiberKilled if the process is dead.
@@ -99,6 +105,10 @@ class Process final : public Runtime {
   Duration* job_time_ = nullptr;  // for the running job
   bool dead_ = false;
   Exit how_ = Exit::kKilled;
+  // Last, because posted tasks may own streams.
+  Mailbox mailbox_;
+  std::vector<std::unique_ptr<OtherReactor>> reactors_;
+  std::vector<Runtime*> others_;  // the same
 };
 
 }  // namespace drumlin::sim

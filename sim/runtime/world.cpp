@@ -53,7 +53,7 @@ World::~World() {
     doomed_.push_back(std::move(client));
   for (auto& process : doomed_) {
     process->die(Exit::kKilled);
-    scheduler_.kill(process->domain());
+    process->unwind();
   }
   doomed_.clear();
   while (!heap_.empty()) {
@@ -140,7 +140,7 @@ void World::bury() {
   while (!doomed_.empty()) {
     auto process = std::move(doomed_.front());
     doomed_.erase(doomed_.begin());
-    scheduler_.kill(process->domain());
+    process->unwind();
     Machine* const machine = process->machine();
     const Exit how = process->how();
     event(&process->host(), "exit", static_cast<uint64_t>(how));

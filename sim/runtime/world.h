@@ -45,6 +45,8 @@ class World {
     Trace::Options trace;
     Scheduler::Options fibers;
     Duration offload_min = 5us, offload_max = 50us;       // before and after a job
+    Duration preempted_max = 3ms;                         // before some posted tasks
+    uint32_t reactors = 1;                                // of each node
     WallTime epoch{std::chrono::seconds(1'790'000'000)};  // wall time at virtual time 0
     Meter* meter = nullptr;                               // may be null; outlives the world
   };

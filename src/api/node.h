@@ -1,5 +1,5 @@
 // What the API asks of its node besides the store: how it is, and to mend itself. Requests are
-// values, and so is the answer, a text: they could cross to another thread.
+// values, and so is the answer, a text: they can cross to another thread.
 #pragma once
 
 #include <cstdint>

@@ -1,96 +1,93 @@
 #include "host/host.h"
 
-#include <cstring>
 #include <optional>
 
 #include "base/check.h"
 #include "host/disk.h"
-#include "host/pool.h"
-#include "host/reactor.h"
-#include "host/resolver.h"
+#include "host/reactor_runtime.h"
 #include "host/signals.h"
-#include "host/sockets.h"
 #include "host/system.h"
 
 namespace drumlin::host {
 namespace {
 
-uint64_t random_seed() {
-  char bytes[sizeof(uint64_t)];
-  fill_random(bytes);
-  uint64_t seed = 0;
-  std::memcpy(&seed, bytes, sizeof seed);
-  return seed;
+// Two TLS handshakes and MD5, which must not take the threads that the shards need.
+constexpr size_t kJobsOfAFront = 3;
+
+// The share of the process's fibers for all reactors but the first. That one needs as many again to
+// answer their requests, and some of its own.
+size_t fibers_of_others(const Host::Options& options) {
+  return options.reactors > 1 ? most_fibers() * 3 / 8 : 0;
 }
+
+// A base class of Host::Impl, because ReactorRuntime needs these when it is constructed.
+struct FirstReactor {
+  explicit FirstReactor(const Host::Options& options)
+      : first(most_fibers() - fibers_of_others(options)),
+        files(first, "drumlin-file", options.file_threads),
+        jobs(first, "drumlin-job", options.job_threads + kJobsOfAFront * (options.reactors - 1)) {}
+  Reactor first;
+  Pool files;
+  Pool jobs;
+};
 
 }  // namespace
 
-class Host::Impl final : public Runtime {
+class Host::Impl final : private FirstReactor, public ReactorRuntime {
  public:
   explicit Impl(const Options& options)
-      : files_(reactor_, "drumlin-file", options.file_threads),
-        jobs_(reactor_, "drumlin-job", options.job_threads),
-        resolver_(reactor_, options.look_up_name ? options.look_up_name : NameLookup(look_up)),
-        sockets_(reactor_, resolver_),
-        rng_(random_seed()) {}
+      : FirstReactor(options), ReactorRuntime(first, jobs, options.look_up_name) {}
 
-  Status open(const std::string& data_dir) {
-    DRUMLIN_ASSIGN(boot_id_, read_boot_id());
-    DRUMLIN_TRY(reactor_.open());
-    if (!data_dir.empty()) {
-      DRUMLIN_ASSIGN(DataDir dir, open_data_dir(data_dir));
-      disk_.emplace(std::move(dir), files_);
+  Status start(const Options& options) {
+    DRUMLIN_TRY(open());
+    if (!options.data_dir.empty()) {
+      DRUMLIN_ASSIGN(DataDir dir, open_data_dir(options.data_dir));
+      disk_.emplace(std::move(dir), files);
     }
-    DRUMLIN_TRY(resolver_.start());
-    DRUMLIN_TRY(files_.start());
-    return jobs_.start();
+    DRUMLIN_TRY(files.start());
+    DRUMLIN_TRY(jobs.start());
+    for (size_t i = 1; i < options.reactors; ++i) {
+      const size_t fibers = fibers_of_others(options) / (options.reactors - 1);
+      threads_.push_back(std::make_unique<ReactorThread>(fibers, jobs, options.look_up_name));
+      DRUMLIN_TRY(threads_.back()->start());
+      others_.push_back(&threads_.back()->runtime());
+    }
+    return {};
   }
 
   int run(const Main& main, std::function<void()> hangup) {
-    DRUMLIN_CHECK(!domain_.dying(), "a Host runs once");
+    DRUMLIN_CHECK(!domain().dying(), "a Host runs once");
     Signals signals(
-        reactor_, [this] { stop_.cancel(); }, std::move(hangup));
+        first, [this] { stop_.cancel(); }, std::move(hangup));
     const Status installed = signals.install();
     if (!installed.ok()) halt(installed.to_string());
     std::optional<int> ended;
     spawn("main", [&] { ended = main(*this, stop_); });
     while (!ended)
-      reactor_.turn();
+      first.turn();
     // Jobs refer to the stacks of the fibers that wait for them: first the ones, then the others.
-    jobs_.stop();
-    files_.stop();
-    reactor_.scheduler().kill(domain_);
+    jobs.stop();
+    files.stop();
+    for (const auto& thread : threads_)
+      thread->pause();
+    for (const auto& thread : threads_)
+      thread->end();
+    scheduler().kill(domain());
+    first.drop_posted();
     return *ended;
   }
 
-  Scheduler& scheduler() override { return reactor_.scheduler(); }
-  Domain& domain() override { return domain_; }
-  Clock& clock() override { return reactor_; }
-  Network& network() override { return sockets_; }
   Disk& disk() override {
     DRUMLIN_CHECK(disk_.has_value(), "a client has no disk");
     return *disk_;
   }
-  const Rng& random() override { return rng_; }
-  void secure_random(std::span<char> into) override { fill_random(into); }
-  void offload(std::function<void()> job) override { jobs_.run(std::move(job)); }
-  [[noreturn]] void halt(std::string_view reason) override {
-    write_stderr("drumlin: halted: " + std::string(reason));
-    ::_exit(kHaltedExitCode);
-  }
-  std::string boot_id() override { return boot_id_; }
+  std::span<Runtime* const> other_reactors() override { return others_; }
 
  private:
-  Reactor reactor_;
-  Pool files_;
-  Pool jobs_;
-  Resolver resolver_;
-  Sockets sockets_;
   std::optional<PosixDisk> disk_;
-  Rng rng_;
-  std::string boot_id_;
   Cancellation stop_;
-  Domain domain_{"node"};
+  std::vector<std::unique_ptr<ReactorThread>> threads_;
+  std::vector<Runtime*> others_;  // of threads_
 };
 
 Host::Host(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
@@ -99,7 +96,7 @@ Host::~Host() = default;
 Result<std::unique_ptr<Host>> Host::create(const Options& options) {
   (void)raise_file_limit();
   auto impl = std::make_unique<Impl>(options);
-  DRUMLIN_TRY(impl->open(options.data_dir));
+  DRUMLIN_TRY(impl->start(options));
   return std::unique_ptr<Host>(new Host(std::move(impl)));
 }
 

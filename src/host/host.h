@@ -1,5 +1,5 @@
-// Host: the production runtime. One reactor thread runs all fibers; two small pools of threads take
-// what would block it: file calls, and the jobs of Runtime::offload. They are apart because a job
+// Host: the production runtime. Reactor threads run the fibers; two small pools of threads take
+// what would block them: file calls, and the jobs of Runtime::offload. They are apart because a job
 // may wait for a file (a kv flush waits for the log to be synced), and so that a sync never queues
 // behind hashing. Names are resolved on threads of their own (resolver.h).
 //
@@ -26,7 +26,8 @@ class Host {
     // then a failed CHECK.
     std::string data_dir;
     size_t file_threads = 4;
-    size_t job_threads = 4;
+    size_t job_threads = 4;  // and some for each reactor but the first
+    size_t reactors = 1;     // the first runs on the thread that calls run()
     // Resolves names (resolver.h). Empty: by getaddrinfo(3).
     std::function<Result<std::vector<std::string>>(const std::string& name)> look_up_name;
   };
@@ -57,6 +58,9 @@ inline constexpr int kHaltedExitCode = 70;
 
 // How many files and sockets this process may have open at once; raises that to what is allowed.
 size_t open_files_limit();
+
+// The cores that this process may use, by its affinity and the CPU quota of its cgroup. At least 1.
+size_t usable_cores();
 
 // Lines to standard error, one write each.
 observe::LogSink stderr_log_sink();

@@ -1,13 +1,10 @@
 #include "host/pool.h"
 
 #include <pthread.h>
-#include <sys/epoll.h>
-#include <sys/eventfd.h>
 
 #include <system_error>
 
 #include "base/check.h"
-#include "host/error.h"
 
 namespace drumlin::host {
 
@@ -16,14 +13,9 @@ Pool::Pool(Reactor& reactor, std::string name, size_t threads)
 
 Pool::~Pool() {
   stop();
-  if (event_.valid()) reactor_.unwatch(event_.get());
 }
 
 Status Pool::start() {
-  Fd event(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK));
-  if (!event.valid()) return {Code::kExhausted, "eventfd: " + error_text(errno)};
-  DRUMLIN_TRY(reactor_.watch(event.get(), EPOLLIN, *this));
-  event_ = std::move(event);
   try {
     for (size_t i = 0; i < size_; ++i) {
       threads_.emplace_back([this] { work(); });
@@ -44,13 +36,11 @@ void Pool::stop() {
   for (std::thread& thread : threads_)
     thread.join();
   threads_.clear();
-  ThreadLock lock(mutex_);
-  done_.clear();
 }
 
-void Pool::run(std::function<void()> work) {
-  Scheduler& scheduler = reactor_.scheduler();
-  Job job{std::move(work), scheduler.current()};
+void Pool::run(Reactor& caller, std::function<void()> work) {
+  Scheduler& scheduler = caller.scheduler();
+  Job job{std::move(work), caller, scheduler.current()};
   DRUMLIN_CHECK(job.fiber != nullptr, "only a fiber can wait for a job");
   {
     ThreadLock lock(mutex_);
@@ -64,7 +54,7 @@ void Pool::work() noexcept {
   ::pthread_setname_np(::pthread_self(), name_.c_str());
   while (Job* job = take()) {
     job->work();
-    complete(job);
+    job->caller.post([job] { job->caller.scheduler().wake(job->fiber); });
   }
 }
 
@@ -76,29 +66,6 @@ Pool::Job* Pool::take() {
   Job* job = queue_.front();
   queue_.pop_front();
   return job;
-}
-
-void Pool::complete(Job* job) {
-  bool first = false;
-  {
-    ThreadLock lock(mutex_);
-    first = done_.empty();
-    done_.push_back(job);
-  }
-  // Whoever found done_ not empty relies on the one before: the reactor empties it as a whole.
-  if (first) DRUMLIN_CHECK_EQ(::eventfd_write(event_.get(), 1), 0);
-}
-
-void Pool::ready(uint32_t) {
-  eventfd_t count = 0;
-  (void)::eventfd_read(event_.get(), &count);  // before done_ is emptied, else a wake-up is lost
-  std::vector<Job*> done;
-  {
-    ThreadLock lock(mutex_);
-    done.swap(done_);
-  }
-  for (Job* job : done)
-    reactor_.scheduler().wake(job->fiber);
 }
 
 }  // namespace drumlin::host

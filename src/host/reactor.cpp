@@ -1,14 +1,15 @@
 #include "host/reactor.h"
 
 #include <sys/epoll.h>
+#include <sys/eventfd.h>
 #include <time.h>
 
 #include <algorithm>
 #include <array>
+#include <utility>
 
 #include "base/check.h"
 #include "host/error.h"
-#include "host/system.h"
 
 namespace drumlin::host {
 namespace {
@@ -30,22 +31,23 @@ Duration read_clock(clockid_t id) {
   return std::chrono::seconds(t.tv_sec) + std::chrono::nanoseconds(t.tv_nsec);
 }
 
-Scheduler::Options scheduler_options() {
+Scheduler::Options scheduler_options(size_t max_fibers) {
   Scheduler::Options options;
   options.stack_bytes = kStackBytes;
-  options.max_fibers = most_fibers();
+  options.max_fibers = max_fibers;
   return options;
 }
 
 }  // namespace
 
-Reactor::Reactor() : scheduler_(scheduler_options()) {
+Reactor::Reactor(size_t max_fibers) : scheduler_(scheduler_options(max_fibers)) {
   read_clocks();
 }
 
 Status Reactor::open() {
   epoll_ = Fd(::epoll_create1(EPOLL_CLOEXEC));
-  if (epoll_.valid()) return {};
+  if (epoll_.valid()) bell_ = Fd(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK));
+  if (bell_.valid()) return watch(bell_.get(), EPOLLIN, *this);
   return {is_exhausted(errno) ? Code::kExhausted : Code::kIo, "epoll: " + error_text(errno)};
 }
 
@@ -69,8 +71,49 @@ void Reactor::unwatch(int fd) {
   DRUMLIN_CHECK_EQ(::epoll_ctl(epoll_.get(), EPOLL_CTL_DEL, fd, nullptr), 0);
 }
 
+void Reactor::post(std::function<void()> task) {
+  bool waits = false;
+  {
+    const ThreadLock lock(mutex_);
+    posted_.push_back(std::move(task));
+    waits = std::exchange(waiting_, false);
+  }
+  if (waits) DRUMLIN_CHECK_EQ(::eventfd_write(bell_.get(), 1), 0);
+}
+
+void Reactor::ready(uint32_t /*events*/) {
+  eventfd_t count = 0;
+  (void)::eventfd_read(bell_.get(), &count);
+}
+
+bool Reactor::may_wait() {
+  const ThreadLock lock(mutex_);
+  waiting_ = posted_.empty();
+  return waiting_;
+}
+
+void Reactor::run_posted() {
+  {
+    const ThreadLock lock(mutex_);
+    waiting_ = false;
+    running_.swap(posted_);
+  }
+  for (const auto& task : running_)
+    task();
+  running_.clear();
+}
+
+void Reactor::drop_posted() {
+  {
+    const ThreadLock lock(mutex_);
+    running_.swap(posted_);
+  }
+  running_.clear();
+}
+
 void Reactor::turn() {
   poll();
+  run_posted();
   fire_due();
   for (size_t i = 0; i < kFibersPerTurn && scheduler_.run_one(); ++i) {
   }
@@ -88,8 +131,10 @@ int Reactor::patience_ms() const {
 
 void Reactor::poll() {
   std::array<epoll_event, kEventsPerTurn> events;
+  int patience = patience_ms();
+  if (patience != 0 && !may_wait()) patience = 0;
   const int n =
-      ::epoll_wait(epoll_.get(), events.data(), static_cast<int>(events.size()), patience_ms());
+      ::epoll_wait(epoll_.get(), events.data(), static_cast<int>(events.size()), patience);
   DRUMLIN_CHECK(n >= 0 || errno == EINTR, "epoll_wait: ", error_text(errno));
   read_clocks();
   for (int i = 0; i < n; ++i) {

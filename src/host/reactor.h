@@ -1,12 +1,15 @@
-// Reactor: the loop of the one thread on which fibers run. A turn waits for events (epoll), reads
-// the clocks, tells the watches, fires the timers that are due and lets fibers run. Nothing here is
-// thread-safe; other threads reach it through an eventfd of theirs (pool.h, signals.h).
+// Reactor: the loop of a thread on which fibers run. A turn waits for events (epoll), reads the
+// clocks, tells the watches, runs the posted tasks, fires the timers that are due and lets fibers
+// run. Other threads may call only post().
 #pragma once
 
 #include <cstdint>
+#include <functional>
+#include <vector>
 
 #include "base/status.h"
 #include "host/fd.h"
+#include "host/mutex.h"
 #include "runtime/clock.h"
 #include "runtime/scheduler.h"
 
@@ -24,9 +27,10 @@ class Watch {
 };
 
 // The Clock of the runtime too: both times are read once a turn.
-class Reactor final : public Clock {
+class Reactor final : public Clock, private Watch {
  public:
-  Reactor();
+  // `max_fibers`: as in Scheduler::Options.
+  explicit Reactor(size_t max_fibers);
   ~Reactor() override = default;
   Reactor(const Reactor&) = delete;
   Reactor& operator=(const Reactor&) = delete;
@@ -44,7 +48,12 @@ class Reactor final : public Clock {
   Status watch(int fd, uint32_t events, Watch& watch);
   void unwatch(int fd);
 
-  // One turn. Waits only if no fiber is ready and no timer due.
+  // As Runtime::post(), from any thread. Makes a system call only if the reactor is waiting.
+  void post(std::function<void()> task);
+  // Destroys the posted tasks that have not run.
+  void drop_posted();
+
+  // One turn. Waits only if no fiber is ready, no task posted and no timer due.
   void turn();
 
  private:
@@ -52,8 +61,16 @@ class Reactor final : public Clock {
   void poll();
   void read_clocks();
   void fire_due();
+  bool may_wait();
+  void run_posted();
+  void ready(uint32_t events) override;
 
   Fd epoll_;
+  Fd bell_;  // an eventfd that ends the wait for events
+  ThreadMutex mutex_;
+  std::vector<std::function<void()>> posted_ DRUMLIN_GUARDED_BY(mutex_);
+  bool waiting_ DRUMLIN_GUARDED_BY(mutex_) = false;  // the next post() must ring the bell
+  std::vector<std::function<void()>> running_;       // swapped with posted_, to keep its memory
   TimerHeap timers_;
   Scheduler scheduler_;
   Instant now_{};

@@ -9,6 +9,7 @@
 
 #include <algorithm>
 #include <array>
+#include <utility>
 
 #include "base/check.h"
 #include "host/address.h"
@@ -72,9 +73,14 @@ class Socket final : public Watch {
     if ((events & (EPOLLOUT | kFailed)) != 0) writable_.notify_all();
   }
 
+  void unwatch() {
+    if (std::exchange(watched_, false)) reactor_.unwatch(fd_.get());
+  }
+  // REQUIRES: it is not watched.
+  Fd release() { return std::move(fd_); }
+
   void close() {
-    if (watched_) reactor_.unwatch(fd_.get());
-    watched_ = false;
+    unwatch();
     fd_.reset();
     readable_.notify_all();
     writable_.notify_all();
@@ -193,6 +199,8 @@ class SocketStream final : public Stream {
   }
   void close() override { state_->socket->close(); }
   Endpoint peer() const override { return peer_; }
+  void detach() override { state_->socket->unwatch(); }
+  Fd release() { return state_->socket->release(); }
 
  private:
   struct State {
@@ -325,6 +333,12 @@ Result<std::unique_ptr<Listener>> Sockets::listen(const Endpoint& endpoint) {
   auto socket = listening(reactor_, endpoint);
   if (!socket.ok()) return socket.status().with_context("listen on " + endpoint.to_string());
   return std::unique_ptr<Listener>(std::make_unique<SocketListener>(std::move(*socket)));
+}
+
+Result<std::unique_ptr<Stream>> Sockets::adopt(std::unique_ptr<Stream> stream) {
+  auto socket = std::make_shared<Socket>(reactor_, dynamic_cast<SocketStream&>(*stream).release());
+  DRUMLIN_TRY(socket->watch());
+  return std::unique_ptr<Stream>(std::make_unique<SocketStream>(std::move(socket), stream->peer()));
 }
 
 Result<std::vector<std::string>> Sockets::resolve(const std::string& host, Instant deadline,

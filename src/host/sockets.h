@@ -17,6 +17,7 @@ class Sockets final : public Network {
   Result<std::unique_ptr<Listener>> listen(const Endpoint& endpoint) override;
   // kExhausted too, when out of descriptors.
   Result<std::unique_ptr<Stream>> connect(const Endpoint& endpoint, Instant deadline) override;
+  Result<std::unique_ptr<Stream>> adopt(std::unique_ptr<Stream> stream) override;
   Result<std::vector<std::string>> resolve(const std::string& host, Instant deadline,
                                            Cancellation* cancellation) override;
 

@@ -33,7 +33,8 @@ struct Server::Connection {
 };
 
 Server::Server(Runtime& runtime, observe::Observer observer, std::unique_ptr<Listener> listener,
-               Limits limits, Handler handler, ErrorResponder error_responder)
+               Limits limits, Handler handler, ErrorResponder error_responder,
+               SharedOccupancy occupancy)
     : runtime_(runtime),
       observer_(observer),
       listener_(std::move(listener)),
@@ -48,6 +49,7 @@ Server::Server(Runtime& runtime, observe::Observer observer, std::unique_ptr<Lis
       refused_counter_(observer.metrics.counter(
           "drumlin_http_refused_total", "Requests and connections refused before any handler.",
           {{"listener", listener_->local().to_string()}})),
+      occupancy_(std::move(occupancy)),
       fibers_(runtime.scheduler(), runtime.clock()) {}
 
 Server::~Server() = default;
@@ -75,12 +77,28 @@ Status Server::settle(Instant deadline) {
   return {Code::kTimeout, "requests are under way"};
 }
 
-Status Server::drain(Instant deadline) {
-  if (settle(deadline).ok()) return {};
+void Server::cut_off() {
   for (auto& [id, connection] : connections_)
     connection->stream.close();
+}
+
+Status Server::drain(Instant deadline) {
+  if (settle(deadline).ok()) return {};
+  cut_off();
   (void)fibers_.wait();
   return {Code::kTimeout, "connections were cut off"};
+}
+
+Server::Admission Server::admit() {
+  return occupancy_->with([this](Occupancy& open) {
+    if (open.serving < limits_.max_connections && !runtime_.scheduler().crowded()) {
+      ++open.serving;
+      return Admission::kServe;
+    }
+    if (open.refusing >= limits_.max_refusing) return Admission::kClose;
+    ++open.refusing;
+    return Admission::kRefuse;
+  });
 }
 
 void Server::accept_loop() {
@@ -94,15 +112,15 @@ void Server::accept_loop() {
     }
     runtime_.buggify_delay("http.slow_accept", 50ms);
     if (stopping_) return;
-    const bool full = serving_ >= limits_.max_connections || runtime_.scheduler().crowded();
-    if (full && refusing_ >= limits_.max_refusing) continue;  // closes it
+    const Admission admission = admit();
+    if (admission == Admission::kClose) continue;
+    const bool full = admission == Admission::kRefuse;
     // A std::function is copyable, a stream is not.
     auto shared = std::make_shared<std::unique_ptr<Stream>>(std::move(*stream));
     fibers_.add();
-    ++(full ? refusing_ : serving_);
     runtime_.spawn("http connection", [this, shared, full] {
       serve(std::move(*shared), full);
-      --(full ? refusing_ : serving_);
+      occupancy_->with([full](Occupancy& open) { --(full ? open.refusing : open.serving); });
       fibers_.done();
     });
   }

@@ -13,11 +13,19 @@
 #include <string>
 #include <string_view>
 
+#include "base/guarded.h"
 #include "http/exchange.h"
 #include "observe/observer.h"
 #include "runtime/runtime.h"
 
 namespace drumlin::http {
+
+// The connections of a port. Several servers share it if each serves the port on another reactor.
+struct Occupancy {
+  size_t serving = 0;   // within the limit, from their acceptance on
+  size_t refusing = 0;  // over the limit, and being told so
+};
+using SharedOccupancy = std::shared_ptr<Guarded<Occupancy>>;
 
 class Server {
  public:
@@ -29,7 +37,8 @@ class Server {
                                             std::string& body)>;
 
   Server(Runtime& runtime, observe::Observer observer, std::unique_ptr<Listener> listener,
-         Limits limits, Handler handler, ErrorResponder error_responder);
+         Limits limits, Handler handler, ErrorResponder error_responder,
+         SharedOccupancy occupancy = std::make_shared<Guarded<Occupancy>>());
   // Its fibers must be gone: drain() has returned, or the domain was killed.
   ~Server();
   Server(const Server&) = delete;
@@ -43,6 +52,8 @@ class Server {
   // stop(), then waits until the last connection has ended. OK, or kTimeout if some have not: these
   // go on. Yields.
   Status settle(Instant deadline);
+  // Closes all connections, also those in an exchange. Does not yield.
+  void cut_off();
   // settle(); at the deadline the rest is cut off and their handlers waited for, however long they
   // take: make what they wait for end first. OK, or kTimeout if some had to be cut. Yields.
   Status drain(Instant deadline);
@@ -54,7 +65,9 @@ class Server {
  private:
   struct Connection;
   enum class Next : unsigned char { kRequest, kLinger, kClose };
+  enum class Admission : unsigned char { kServe, kRefuse, kClose };
   void accept_loop();
+  Admission admit();
   void serve(std::unique_ptr<Stream> stream, bool refused);
   Next serve_request(Connection& connection);
   Next read_head(Connection& connection);
@@ -74,8 +87,7 @@ class Server {
   std::map<uint64_t, Connection*> connections_;  // by order of arrival
   uint64_t next_connection_ = 0;
   uint64_t requests_ = 0;
-  size_t serving_ = 0;   // connections within the limit, from their acceptance on
-  size_t refusing_ = 0;  // fibers that tell a connection over the limit so
+  const SharedOccupancy occupancy_;
   bool started_ = false;
   bool stopping_ = false;
   WaitGroup fibers_;

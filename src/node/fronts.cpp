@@ -1,194 +1,224 @@
-// The HTTP listeners of a node: their setup, and the node's answers to API requests.
-#include <fmt/format.h>
+#include "node/fronts.h"
 
+#include <optional>
+#include <utility>
 #include <variant>
 
-#include <algorithm>
-#include <boost/json/serialize.hpp>
+#include "api/handler.h"
+#include "http/dispatcher.h"
+#include "http/server.h"
 #include "node/parts.h"
-#include "node/readiness.h"
-#include "node/status.h"
-#include "shard/apply/usage.h"
+#include "router/remote_store.h"
+#include "runtime/reactors.h"
+#include "s3/handler.h"
 
 namespace drumlin::node {
+namespace {
 
-Status Node::Parts::read_webhooks() {
-  DRUMLIN_ASSIGN(auto targets, notify::parse_targets(config.webhooks));
-  const bool https = std::ranges::any_of(targets, &notify::Target::https);
-  webhook_settings = {std::move(targets),      config.private_networks, nullptr,
-                      config.webhook_attempts, config.webhook_retry,    config.region,
-                      config.access_key};
-  if (!https) return {};
-  const std::string& path = config.webhook_ca_file;
-  Result<std::string> text = Status(Code::kCancelled);
-  runtime.offload([&] { text = hooks.read_file(path); });
-  auto context = text.ok()
-                     ? tls::Context::client(runtime, {*text, path}, tls::Context::Trust::kIssuer)
-                     : text.status();
-  if (!context.ok()) return context.status().with_context("notifications.ca_file");
-  webhook_settings.tls = std::move(*context);
-  return {};
-}
-
-void Node::Parts::start_listeners() {
-  webhooks = std::make_unique<notify::Webhooks>(runtime, observer, *router, webhook_settings);
-  webhooks->start();
-  s3 = std::make_unique<s3::S3Handler>(runtime, observer, *router, s3_settings());
-  gauges = std::make_unique<Gauges>(*this);
-  api = std::make_unique<api::Handler>(
-      api::Settings{config.access_key, config.secret_key, config.metrics_token},
-      [this](api::NodeRequest request) {
-        return std::visit([this](auto& each) { return answer(each); }, request);
-      },
-      std::make_unique<api::UsersApi>(runtime, observer, *router, config.access_key,
-                                      config.limits.request_timeout),
-      std::make_unique<api::BucketsApi>(runtime, *router, config.access_key,
-                                        config.limits.request_timeout),
-      std::make_unique<api::KvApi>(runtime, observer, *router,
-                                   api::KvSettings{{config.access_key, config.secret_key},
-                                                   config.limits.request_timeout,
-                                                   config.limits.user_body_bytes(),
-                                                   tls != nullptr}));
-  http::Limits limits;
-  limits.max_connections = config.limits.max_connections;
-  limits.max_refusing = config.limits.refused_connections;
-  limits.head_bytes = config.limits.head_bytes;
-  limits.max_headers = config.limits.max_headers;
-  limits.head_timeout = config.limits.head_timeout;
-  limits.idle_timeout = config.limits.idle_timeout;
-  limits.stall_timeout = config.limits.stall_timeout;
-  limits.min_bytes_per_s = config.limits.min_bytes_per_s;
-  limits.drain_bytes = config.limits.drain_bytes;
-  limits.linger_timeout = config.limits.linger_timeout;
-  limits.linger_bytes = config.limits.linger_bytes;
-  s3_server = std::make_unique<http::Server>(
-      runtime, observer, std::move(s3_listener), limits,
-      [this](http::Exchange& exchange) { s3->handle(exchange); },
-      [this](int status, std::string_view reason, http::ResponseHead& head, std::string& body) {
-        s3->http_error(status, reason, head, body);
-      });
-  limits.max_connections = config.limits.max_api_connections;
-  api_server = std::make_unique<http::Server>(
-      runtime, observer, std::move(api_listener), limits,
-      [this](http::Exchange& exchange) { api->handle(exchange); }, api::Handler::error);
-  api_server->start();
-  s3_server->start();
-}
-
-s3::Settings Node::Parts::s3_settings() const {
+s3::Settings s3_settings(const Node::Parts& node) {
+  const Config& config = node.config;
   s3::Settings out;
   out.access_key = config.access_key;
   out.secret_key = config.secret_key;
   out.region = config.region;
   out.presigned_v2 = config.presigned_v2;
-  out.tls = tls != nullptr;
+  out.tls = node.tls != nullptr;
   out.domains = config.domains;
   out.website_domains = config.website_domains;
-  for (const notify::Target& target : webhook_settings.targets)
+  for (const notify::Target& target : node.webhook_settings.targets)
     out.webhooks.push_back(target.name);
   out.body_bytes_per_user = config.limits.user_body_bytes();
   out.max_requests = config.limits.max_requests;
   out.request_timeout = config.limits.request_timeout;
-  out.large_bodies = kv->durable();
+  out.large_bodies = node.kv->durable();
   out.inline_bytes = config.inline_bytes;
   out.chunk_bytes = config.chunk_bytes;
   out.least_part_bytes = config.limits.least_part_bytes;
   return out;
 }
 
-Status Node::Parts::no_segments() const {
-  return {Code::kUnsupported, "storage.kv is \"" + config.kv_engine + "\": there are no segments"};
+http::Limits http_limits(const Limits& of_node, size_t max_connections) {
+  http::Limits limits;
+  limits.max_connections = max_connections;
+  limits.max_refusing = of_node.refused_connections;
+  limits.head_bytes = of_node.head_bytes;
+  limits.max_headers = of_node.max_headers;
+  limits.head_timeout = of_node.head_timeout;
+  limits.idle_timeout = of_node.idle_timeout;
+  limits.stall_timeout = of_node.stall_timeout;
+  limits.min_bytes_per_s = of_node.min_bytes_per_s;
+  limits.drain_bytes = of_node.drain_bytes;
+  limits.linger_timeout = of_node.linger_timeout;
+  limits.linger_bytes = of_node.linger_bytes;
+  return limits;
 }
 
-Result<std::string> Node::Parts::answer(const api::GetReady& /*request*/) {
-  const std::string why_not = why_not_ready(*this);
-  if (!why_not.empty()) return Status(Code::kUnavailable, why_not);
-  return std::string();
+api::Handler api_handler(Node::Parts& node, Runtime& runtime, observe::Observer observer,
+                         store::Store& store) {
+  const Config& config = node.config;
+  const Duration timeout = config.limits.request_timeout;
+  const auto ask_node = [&node, &runtime](api::NodeRequest request) {
+    std::optional<Result<std::string>> answer;
+    run_on(runtime, node.runtime, "front request", [&] {
+      answer.emplace(std::visit([&node](auto& each) { return node.answer(each); }, request));
+    });
+    return std::move(*answer);
+  };
+  const api::KvSettings kv{{config.access_key, config.secret_key},
+                           timeout,
+                           config.limits.user_body_bytes(),
+                           node.tls != nullptr};
+  return {api::Settings{config.access_key, config.secret_key, config.metrics_token}, ask_node,
+          std::make_unique<api::UsersApi>(runtime, observer, store, config.access_key, timeout),
+          std::make_unique<api::BucketsApi>(runtime, store, config.access_key, timeout),
+          std::make_unique<api::KvApi>(runtime, observer, store, kv)};
 }
 
-Result<std::string> Node::Parts::answer(const api::GetMetrics& /*request*/) {
-  gauges->measure(why_not_ready(*this).empty());
-  return metrics.render();
-}
-
-Result<std::string> Node::Parts::answer(const api::GetStatus& /*request*/) {
-  return status_json(*this);
-}
-
-Result<std::string> Node::Parts::answer(const api::AcceptLoss& request) {
-  replica::Group* const group = replicas->group(request.shard);
-  if (group == nullptr) {
-    return Status(Code::kNotFound, fmt::format("this node holds no shard {}", request.shard));
+// A port, as all fronts share it. A single reactor uses the listener itself.
+class Port {
+ public:
+  Port(Node::Parts& node, std::unique_ptr<Listener> listener, size_t max_connections)
+      : node_(node),
+        limits_(http_limits(node.config.limits, max_connections)),
+        listener_(std::move(listener)) {
+    if (node.runtime.other_reactors().empty()) return;
+    dispatcher_.emplace(node.runtime, node.observer, std::move(listener_),
+                        limits_.max_connections + limits_.max_refusing);
   }
-  DRUMLIN_TRY(group->accept_loss());
-  return std::string("{\"accepted\":true}\n");
-}
 
-Result<std::string> Node::Parts::answer(const api::Verify& request) {
-  DRUMLIN_TRY(replicas->verifier().begin({request.deep, request.repair}));
-  return verify_json(*this);
-}
-
-Result<std::string> Node::Parts::answer(const api::GetVerified& /*request*/) {
-  return verify_json(*this);
-}
-
-Result<std::string> Node::Parts::answer(const api::GetSegments& /*request*/) {
-  if (segments == nullptr) return no_segments();
-  return segments_json(segments->report(), identity.boot);
-}
-
-Result<std::string> Node::Parts::answer(const api::CompactSegments& request) {
-  if (segments == nullptr) return no_segments();
-  if (!replicas->has_room_to_tidy()) {
-    return Status(Code::kNoSpace, "the disk is too full for a compaction");
+  http::Server server(size_t reactor, Runtime& runtime, observe::Observer observer,
+                      http::Server::Handler handler, http::Server::ErrorResponder errors) {
+    auto listener = dispatcher_ ? dispatcher_->listener(reactor) : std::move(listener_);
+    if (node_.tls != nullptr) listener = node_.tls->wrap(runtime, observer, std::move(listener));
+    return {runtime,           observer,  std::move(listener), limits_, std::move(handler),
+            std::move(errors), occupancy_};
   }
-  segments->compact(request.waste_percent);
-  replicas->tidy();
-  return answer(api::GetSegments{});
-}
-
-Result<std::string> Node::Parts::answer(const api::ReplaceDisks& request) {
-  std::vector<NodeId> nodes;
-  for (const uint64_t id : request.nodes)
-    nodes.emplace_back(id);
-  DRUMLIN_ASSIGN(const Replaced replaced, replacement->replace(nodes, request.accept_loss));
-  return replaced_json(replaced);
-}
-
-Result<std::string> Node::Parts::answer(const api::GetCopies& /*request*/) {
-  return copies_json(replacement->copies(), config.replication());
-}
-
-// Reads the bucket rows of all shards on this node, but no objects.
-Result<std::string> Node::Parts::answer(const api::GetMigrations& /*request*/) {
-  std::vector<shard::Keys> shards;
-  size_t below = 0;
-  for (const replica::ShardStatus& shard : replicas->status()) {
-    shards.push_back(replicas->group(shard.shard)->applier().keys());
-    if (shard.level < config.feature_level) ++below;
+  void start() {
+    if (dispatcher_) dispatcher_->start();
   }
-  const auto view = kv->snapshot(kv::Access::kBlocking);
-  uint64_t buckets = 0;
-  Status read;
-  runtime.offload([&] {
-    for (const shard::Keys& keys : shards) {
-      const auto found = shard::count_uncounted(*view, keys);
-      if (!found.ok()) read = found.status();
-      if (found.ok()) buckets += *found;
-    }
+  void stop() {
+    if (dispatcher_) dispatcher_->stop();
+  }
+
+ private:
+  Node::Parts& node_;
+  const http::Limits limits_;
+  const http::SharedOccupancy occupancy_ = std::make_shared<Guarded<http::Occupancy>>();
+  std::unique_ptr<Listener> listener_;
+  std::optional<http::Dispatcher> dispatcher_;
+};
+
+}  // namespace
+
+struct Fronts::Common {
+  explicit Common(Node::Parts& node)
+      : settings(s3_settings(node)),
+        s3(std::make_shared<s3::Shared>(settings)),
+        s3_port(node, std::move(node.s3_listener), node.config.limits.max_connections),
+        api_port(node, std::move(node.api_listener), node.config.limits.max_api_connections) {}
+  const s3::Settings settings;
+  const std::shared_ptr<s3::Shared> s3;
+  Port s3_port;
+  Port api_port;
+};
+
+// Created, used and destroyed on its reactor.
+struct Fronts::Front {
+  Front(Node::Parts& node, Common& common, size_t reactor, Runtime& own)
+      : runtime(own),
+        log(node.log, own.clock()),
+        observer{log, node.metrics, node.observer.sink},
+        remote(own, *node.router),
+        store(reactor == 0 ? static_cast<store::Store&>(*node.router) : remote),
+        s3(own, observer, store, common.settings, common.s3),
+        api(api_handler(node, own, observer, store)),
+        s3_server(common.s3_port.server(
+            reactor, own, observer, [this](http::Exchange& exchange) { s3.handle(exchange); },
+            [this](int status, std::string_view reason, http::ResponseHead& head,
+                   std::string& body) { s3.http_error(status, reason, head, body); })),
+        api_server(common.api_port.server(
+            reactor, own, observer, [this](http::Exchange& exchange) { api.handle(exchange); },
+            api::Handler::error)) {}
+
+  Runtime& runtime;
+  observe::Log log;
+  observe::Observer observer;
+  router::RemoteStore remote;
+  store::Store& store;
+  s3::S3Handler s3;
+  api::Handler api;
+  http::Server s3_server;
+  http::Server api_server;
+};
+
+Fronts::Fronts(Node::Parts& node) : node_(node), common_(std::make_unique<Common>(node)) {}
+
+Fronts::~Fronts() = default;
+
+void Fronts::for_each(const std::function<void(Front&)>& step) {
+  for (const auto& front : fronts_)
+    run_on(node_.runtime, front->runtime, "front control", [&] { step(*front); });
+}
+
+void Fronts::start() {
+  const auto add = [this](Runtime& runtime) {
+    run_on(node_.runtime, runtime, "front control", [&] {
+      fronts_.push_back(std::make_unique<Front>(node_, *common_, fronts_.size(), runtime));
+      fronts_.back()->api_server.start();
+      fronts_.back()->s3_server.start();
+    });
+  };
+  add(node_.runtime);
+  for (Runtime* other : node_.runtime.other_reactors())
+    add(*other);
+  common_->api_port.start();
+  common_->s3_port.start();
+}
+
+void Fronts::stop() {
+  common_->s3_port.stop();
+  common_->api_port.stop();
+  for_each([](Front& front) {
+    front.s3_server.stop();
+    front.api_server.stop();
   });
-  DRUMLIN_TRY(read);
-  return migrations_json({config.feature_level, shards.size(), below, buckets});
 }
 
-Result<std::string> Node::Parts::answer(const api::Undelivered& request) {
-  using Task = notify::Webhooks::Task;
-  Task task = Task::kList;
-  if (request.task == api::Undelivered::Task::kResend) task = Task::kResend;
-  if (request.task == api::Undelivered::Task::kDiscard) task = Task::kDiscard;
-  DRUMLIN_ASSIGN(const auto page, webhooks->undelivered(task, request.bucket, request.after));
-  return boost::json::serialize(page) + "\n";
+bool Fronts::await_requests(Instant deadline) {
+  bool ended = true;
+  for_each([&](Front& front) {
+    if (!front.s3_server.settle(deadline).ok()) ended = false;
+    if (!front.api_server.settle(deadline).ok()) ended = false;
+  });
+  return ended;
+}
+
+bool Fronts::settle(Instant deadline) {
+  const bool ended = await_requests(deadline);
+  for_each([&](Front& front) { front.s3.flush_logs(deadline); });
+  return ended;
+}
+
+void Fronts::drain(Instant deadline) {
+  if (!await_requests(deadline)) {
+    // All at once: a request may wait for memory that a connection of another front holds.
+    for_each([](Front& front) {
+      front.s3_server.cut_off();
+      front.api_server.cut_off();
+    });
+    await_requests(kNever);
+  }
+  for (; fronts_.size() > 1; fronts_.pop_back()) {
+    Front& front = *fronts_.back();
+    run_on(node_.runtime, front.runtime, "front control", [&] {
+      await_fibers(front.runtime, front.log);
+      fronts_.back().reset();
+    });
+  }
+}
+
+size_t Fronts::s3_requests() const {
+  return common_->s3->turns.in_use();
 }
 
 }  // namespace drumlin::node

@@ -16,7 +16,7 @@ struct Work {
 // What an idle node has none of.
 constexpr std::array<Work, 12> kWork = {{
     {"drumlin_s3_requests_in_progress", "S3 requests that this node is serving.",
-     [](const Node::Parts& parts) { return parts.s3->in_progress(); }},
+     [](const Node::Parts& parts) { return parts.fronts->s3_requests(); }},
     {"drumlin_body_bytes_in_use", "Memory taken by bodies and listings of S3 requests.",
      [](const Node::Parts& parts) { return parts.router->body_bytes_in_use(); }},
     {"drumlin_large_bodies_in_progress", "Large bodies that clients of this node are writing.",

@@ -118,6 +118,24 @@ Status Node::Parts::open_key_server() {
   return {};
 }
 
+Status Node::Parts::read_webhooks() {
+  DRUMLIN_ASSIGN(auto targets, notify::parse_targets(config.webhooks));
+  const bool https = std::ranges::any_of(targets, &notify::Target::https);
+  webhook_settings = {std::move(targets),      config.private_networks, nullptr,
+                      config.webhook_attempts, config.webhook_retry,    config.region,
+                      config.access_key};
+  if (!https) return {};
+  const std::string& path = config.webhook_ca_file;
+  Result<std::string> text = Status(Code::kCancelled);
+  runtime.offload([&] { text = hooks.read_file(path); });
+  auto context = text.ok()
+                     ? tls::Context::client(runtime, {*text, path}, tls::Context::Trust::kIssuer)
+                     : text.status();
+  if (!context.ok()) return context.status().with_context("notifications.ca_file");
+  webhook_settings.tls = std::move(*context);
+  return {};
+}
+
 // Runs before anything on the disk is changed, so that a port in use or a bad certificate does not
 // raise the boot counter.
 Status Node::Parts::bind(Cancellation& stop) {
@@ -171,10 +189,6 @@ Status Node::Parts::bind_to(const std::string& address) {
   };
   DRUMLIN_TRY(listen("ports.s3", config.s3_port, s3_listener));
   DRUMLIN_TRY(listen("ports.api", config.api_port, api_listener));
-  if (tls != nullptr) {
-    s3_listener = tls->wrap(std::move(s3_listener));
-    api_listener = tls->wrap(std::move(api_listener));
-  }
   return listen("ports.peer", config.peer_port, peer_listener);
 }
 
@@ -461,12 +475,17 @@ void Node::Parts::start() {
   peer_disks->admit_if_complete();
   services->on_news = [this](uint32_t shard) { router->on_news(shard); };
   router->start();
-  start_listeners();
+  webhooks = std::make_unique<notify::Webhooks>(runtime, observer, *router, webhook_settings);
+  webhooks->start();
+  gauges = std::make_unique<Gauges>(*this);
+  fronts = std::make_unique<Fronts>(*this);
+  fronts->start();
   observer.log.info("node", "serving",
                     {{"s3", Endpoint{config.listen, config.s3_port}.to_string()},
                      {"api", Endpoint{config.listen, config.api_port}.to_string()},
                      {"peer", Endpoint{config.listen, config.peer_port}.to_string()},
                      {"tls", tls != nullptr},
+                     {"reactors", 1 + runtime.other_reactors().size()},
                      {"shards", table.shards()},
                      {"nodes", config.members.size()},
                      {"version", hooks.version},
@@ -483,24 +502,20 @@ void Node::Parts::start() {
 
 Status Node::Parts::stop_in_order() {
   observer.log.info("node", "stopping");
-  s3_server->stop();
-  api_server->stop();
+  fronts->stop();
   webhooks->stop();
   const Instant limit = after(runtime.clock(), config.limits.stop_timeout);
-  if (!s3_server->settle(limit).ok() || !api_server->settle(limit).ok()) {
+  if (!fronts->settle(limit)) {
     observer.log.warn("node", "requests were cut off",
                       {{"after_ms", to_ms(config.limits.stop_timeout)}});
   }
-  s3->flush_logs(limit);
   // Ends requests that wait for a majority, which may have stopped before this node.
   router->stop();
   peer_server->stop();
   for (auto& peer : peers)
     peer->stop();
   replicas->stop();
-  const Instant answered = after(runtime.clock(), kAnswerTime);
-  s3_server->drain(answered).ignore();
-  api_server->drain(answered).ignore();
+  fronts->drain(after(runtime.clock(), kAnswerTime));
   if (past) {
     // The lost disk may have voted in this term, so this node records a vote for itself, and cannot
     // vote for another.
@@ -526,13 +541,12 @@ Status Node::Parts::stop_in_order() {
   return {};
 }
 
-// Waits until all other fibers have ended, because they use members of Parts.
-void Node::Parts::await_fibers() {
+void await_fibers(Runtime& runtime, const observe::Log& log) {
   Instant say = after(runtime.clock(), kEndOfFibers);
   while (runtime.domain().fibers() > 1) {
     (void)runtime.sleep_for(1ms);
     if (runtime.clock().now() < say) continue;
-    observer.log.warn("node", "still at work", {{"fibers", fiber_names(runtime.domain())}});
+    log.warn("node", "still at work", {{"fibers", fiber_names(runtime.domain())}});
     say = kNever;
   }
 }
@@ -562,7 +576,7 @@ Status Node::Parts::run(Cancellation& stop) {
   const Status reason = fatal;
   failed.cancel();
   Status stopped = stop_in_order();
-  await_fibers();
+  await_fibers(runtime, log);
   return reason.ok() ? stopped : reason;
 }
 

@@ -6,10 +6,10 @@
 #include <string>
 #include <vector>
 
-#include "api/handler.h"
+#include "api/node.h"
 #include "bodies/kv/kv_body_store.h"
-#include "http/server.h"
 #include "node/agreement.h"
+#include "node/fronts.h"
 #include "node/gauges.h"
 #include "node/identity.h"
 #include "node/node.h"
@@ -23,7 +23,6 @@
 #include "router/router.h"
 #include "rpc/peer.h"
 #include "rpc/server.h"
-#include "s3/handler.h"
 #include "seal/key_server.h"
 #include "seal/ring.h"
 #include "wal/hardstate.h"
@@ -40,6 +39,7 @@ struct Node::Parts {
   Status bind(Cancellation& stop);
   Status read_ring();
   Status open_key_server();
+  Status read_webhooks();
   Status bind_to(const std::string& address);
   Status open_disk(Cancellation& stop);
   bool alone() const { return config.replication() < 2; }  // no other node has the data in our kv
@@ -61,12 +61,8 @@ struct Node::Parts {
   void join();
   void not_wanted(const Status& why);
   Status stop_in_order();
-  void await_fibers();
 
-  // fronts.cpp
-  Status read_webhooks();
-  void start_listeners();
-  s3::Settings s3_settings() const;
+  // answers.cpp
   Status no_segments() const;
   Result<std::string> answer(const api::GetReady& request);
   Result<std::string> answer(const api::GetMetrics& request);
@@ -113,17 +109,17 @@ struct Node::Parts {
   seal::Ring ring;                              // of the configuration
   std::unique_ptr<seal::KeyServer> key_server;  // null: none is configured
   std::unique_ptr<router::Router> router;
-  std::unique_ptr<s3::S3Handler> s3;
   notify::WebhookSettings webhook_settings;
   std::unique_ptr<notify::Webhooks> webhooks;
   std::unique_ptr<Gauges> gauges;
-  std::unique_ptr<api::Handler> api;
-  std::unique_ptr<http::Server> s3_server;
-  std::unique_ptr<http::Server> api_server;
+  std::unique_ptr<Fronts> fronts;
 
   Cancellation failed;  // cancelled when this node must stop; `fatal` has the reason
   Status fatal;
   std::optional<Past> past;  // set when our disk replaces a lost one, and the node must start again
 };
+
+// Waits until all other fibers of the calling fiber's reactor have ended, because they use parts.
+void await_fibers(Runtime& runtime, const observe::Log& log);
 
 }  // namespace drumlin::node

@@ -43,10 +43,10 @@ Status TlsIdentity::load() {
   runtime_.offload(job);
   if (!certificate.ok()) return certificate.status().with_context("tls.certificate");
   if (!key.ok()) return key.status().with_context("tls.key");
-  DRUMLIN_ASSIGN(
-      context_,
-      tls::Context::server(runtime_, {*certificate, "tls.certificate " + config_.tls_certificate},
-                           {*key, "tls.key " + config_.tls_key}));
+  Files files{{std::move(*certificate), "tls.certificate " + config_.tls_certificate},
+              {std::move(*key), "tls.key " + config_.tls_key}};
+  DRUMLIN_ASSIGN(context_, tls::Context::server(runtime_, files.certificate, files.key));
+  files_.set(std::make_shared<const Files>(std::move(files)));
   const tls::Certificate& got = context_->certificate();
   not_after_gauge_.Set(static_cast<double>(unix_nanos(got.not_after)) * 1e-9);
   observer_.log.info("tls", "certificate in use",
@@ -76,22 +76,36 @@ void TlsIdentity::reload() {
   });
 }
 
-std::unique_ptr<Listener> TlsIdentity::wrap(std::unique_ptr<Listener> below) {
+std::unique_ptr<Listener> TlsIdentity::wrap(Runtime& runtime, observe::Observer observer,
+                                            std::unique_ptr<Listener> below) const {
   const std::string listener = below->local().to_string();
   const auto counter = [&](const char* outcome) -> observe::Counter& {
-    return observer_.metrics.counter("drumlin_tls_handshakes_total", "TLS handshakes that ended.",
-                                     {{"listener", listener}, {"outcome", outcome}});
+    return observer.metrics.counter("drumlin_tls_handshakes_total", "TLS handshakes that ended.",
+                                    {{"listener", listener}, {"outcome", outcome}});
   };
   tls::ListenerOptions options;
-  options.on_handshake = [this, &good = counter("ok"), &bad = counter("failed")](
+  options.on_handshake = [observer, &good = counter("ok"), &bad = counter("failed")](
                              const Endpoint& peer, const tls::Handshake& handshake) {
     (handshake.status.ok() ? good : bad).Increment();
     if (handshake.status.ok()) return;
-    observer_.log.debug("tls", "a handshake failed",
-                        {{"from", peer.to_string()}, {"why", handshake.status.message()}});
+    observer.log.debug("tls", "a handshake failed",
+                       {{"from", peer.to_string()}, {"why", handshake.status.message()}});
   };
-  return std::make_unique<tls::TlsListener>(
-      runtime_, std::move(below), [this] { return context_; }, std::move(options));
+  // Another reactor makes its own context from the same files: OpenSSL keeps state for each thread
+  // that has used a context, and only the thread that destroys the context frees its part.
+  auto context = [this, &runtime, made_of = std::shared_ptr<const Files>(),
+                  own = std::shared_ptr<const tls::Context>()]() mutable {
+    if (&runtime == &runtime_) return context_;
+    if (auto files = files_.get(); files != made_of) {
+      auto made = tls::Context::server(runtime, files->certificate, files->key);
+      DRUMLIN_CHECK_OK(made.status());  // load() has made one of them
+      own = std::move(*made);
+      made_of = std::move(files);
+    }
+    return own;
+  };
+  return std::make_unique<tls::TlsListener>(runtime, std::move(below), std::move(context),
+                                            std::move(options));
 }
 
 }  // namespace drumlin::node

@@ -5,6 +5,7 @@
 #include <memory>
 #include <string>
 
+#include "base/guarded.h"
 #include "node/config.h"
 #include "observe/observer.h"
 #include "runtime/runtime.h"
@@ -29,16 +30,24 @@ class TlsIdentity {
   // one after it. Does not yield.
   void reload();
 
-  // Adds TLS to a listener. Call after load(). The listener must not outlive this object.
-  std::unique_ptr<Listener> wrap(std::unique_ptr<Listener> below);
+  // Adds TLS to a listener of any reactor, which has `runtime` and `observer`. Call after load().
+  // The listener must not outlive this object.
+  std::unique_ptr<Listener> wrap(Runtime& runtime, observe::Observer observer,
+                                 std::unique_ptr<Listener> below) const;
 
  private:
+  struct Files {
+    tls::Pem certificate;
+    tls::Pem key;
+  };
+
   Runtime& runtime_;
   observe::Observer observer_;
   const Config& config_;
   const ReadFile read_file_;
   observe::Gauge& not_after_gauge_;
-  std::shared_ptr<const tls::Context> context_;
+  std::shared_ptr<const tls::Context> context_;  // for the first reactor
+  Guarded<std::shared_ptr<const Files>> files_;  // of which context_ was made
   bool reloading_ = false;
   bool again_ = false;
 };

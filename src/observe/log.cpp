@@ -65,26 +65,23 @@ void Log::write(Level level, std::string_view area, std::string_view message,
 
 bool Log::take_turn(Level level) const {
   if (lines_per_s_ == 0) return true;
-  if (clock_.now() - second_ >= 1s) {
-    second_ = clock_.now();
-    lines_ = {};
-    tell_left_out();
-  }
-  const auto l = static_cast<size_t>(level);
-  if (lines_[l] < lines_per_s_) {
-    ++lines_[l];
+  std::array<uint64_t, kLevels> left_out{};
+  const bool taken = second_->with([&, now = clock_.now()](Second& second) {
+    if (now - second.began >= 1s) left_out = std::exchange(second, Second{now}).left_out;
+    const auto l = static_cast<size_t>(level);
+    if (second.lines[l] >= lines_per_s_) {
+      ++second.left_out[l];
+      return false;
+    }
+    ++second.lines[l];
     return true;
-  }
-  ++left_out_[l];
-  return false;
-}
-
-void Log::tell_left_out() const {
+  });
   for (size_t l = 0; l < kLevels; ++l) {
-    const uint64_t lines = std::exchange(left_out_[l], 0);
-    if (lines == 0) continue;
-    emit(Level::kWarn, "log", "lines were left out", {{"of", kLevelNames[l]}, {"lines", lines}});
+    if (left_out[l] == 0) continue;
+    emit(Level::kWarn, "log", "lines were left out",
+         {{"of", kLevelNames[l]}, {"lines", left_out[l]}});
   }
+  return taken;
 }
 
 void Log::emit(Level level, std::string_view area, std::string_view message,

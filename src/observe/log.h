@@ -11,10 +11,12 @@
 #include <cstdint>
 #include <functional>
 #include <initializer_list>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <variant>
 
+#include "base/guarded.h"
 #include "base/strong_id.h"
 #include "runtime/clock.h"
 
@@ -25,7 +27,7 @@ enum class Level : unsigned char { kDebug, kInfo, kWarn, kError };
 // "debug" | "info" | "warn" | "error"; false for anything else.
 bool parse_level(std::string_view text, Level& out);
 
-// Takes one finished line without its newline. Must not suspend.
+// Takes one finished line without its newline. Must not suspend. Each reactor calls it.
 using LogSink = std::function<void(Level, std::string_view line)>;
 
 struct Field {
@@ -63,6 +65,14 @@ class Log {
         level_(level),
         lines_per_s_(lines_per_s),
         sink_(std::move(sink)) {}
+  // The same log for another reactor. Both share the limit.
+  Log(const Log& first, Clock& clock)
+      : clock_(clock),
+        node_(first.node_),
+        level_(first.level_),
+        lines_per_s_(first.lines_per_s_),
+        sink_(first.sink_),
+        second_(first.second_) {}
 
   bool enabled(Level level) const { return level >= level_ && sink_; }
   void write(Level level, std::string_view area, std::string_view message,
@@ -86,8 +96,12 @@ class Log {
 
  private:
   static constexpr size_t kLevels = 4;
+  struct Second {
+    Instant began{};
+    std::array<uint32_t, kLevels> lines{};
+    std::array<uint64_t, kLevels> left_out{};
+  };
   bool take_turn(Level level) const;
-  void tell_left_out() const;
   void emit(Level level, std::string_view area, std::string_view message,
             std::initializer_list<Field> fields) const;
 
@@ -96,10 +110,7 @@ class Log {
   Level level_;
   uint32_t lines_per_s_;
   LogSink sink_;
-  // Logging changes nothing that its callers could see.
-  mutable Instant second_{};  // its beginning
-  mutable std::array<uint32_t, kLevels> lines_{};
-  mutable std::array<uint64_t, kLevels> left_out_{};
+  std::shared_ptr<Guarded<Second>> second_ = std::make_shared<Guarded<Second>>();
 };
 
 // "2026-11-24T12:31:05.123Z".

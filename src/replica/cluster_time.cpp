@@ -49,16 +49,17 @@ ClusterTime::Median ClusterTime::median(const Readings& readings) const {
   return out;
 }
 
-ClusterTime::Now ClusterTime::now() const {
-  const WallTime own = runtime_.clock().wall();
+ClusterTime::Now ClusterTime::now(const Clock& clock) const {
+  const WallTime own = clock.wall();
   if (peers_.empty()) return {own, 1, true};
-  if (!median_) return {own, 1, false};
-  const Instant instant = runtime_.clock().now();
-  const WallTime middle = median_->nearest(at_zero(own)) + instant.time_since_epoch();
+  const std::optional<Median> last = median_.get();
+  if (!last) return {own, 1, false};
+  const Duration up = clock.now().time_since_epoch();
+  const WallTime middle = last->nearest(own - up) + up;
   // After a pause of the process, no answer is recent enough.
-  const bool recent = instant - median_->taken <= rpc::PeerClock::kSilence;
-  return {std::clamp(own, middle - kBound, middle + kBound), recent ? median_->clocks : 1,
-          recent && median_->sure};
+  const bool recent = clock.now() - last->taken <= rpc::PeerClock::kSilence;
+  return {std::clamp(own, middle - kBound, middle + kBound), recent ? last->clocks : 1,
+          recent && last->sure};
 }
 
 ClusterTime::Report ClusterTime::report() const {
@@ -75,13 +76,14 @@ ClusterTime::Report ClusterTime::report() const {
 void ClusterTime::look() {
   if (peers_.empty()) return;
   const Readings readings = read();
-  median_ = median(readings);
-  const WallTime middle = median_->nearest(at_zero(readings.at(self_).time));
-  if (median_->sure) agreed_ = middle;
+  const Median found = median(readings);
+  median_.set(found);
+  const WallTime middle = found.nearest(at_zero(readings.at(self_).time));
+  if (found.sure) agreed_ = middle;
   Duration furthest{};
   for (const auto& [node, reading] : readings) {
     const Duration ahead = at_zero(reading.time) - middle;
-    if (median_->sure) judge(node, ahead, reading.error);
+    if (found.sure) judge(node, ahead, reading.error);
     if (node == self_) {
       own_gauge_.Set(to_seconds(ahead));
     } else if (std::chrono::abs(ahead) > std::chrono::abs(furthest)) {
@@ -89,7 +91,7 @@ void ClusterTime::look() {
     }
   }
   peer_gauge_.Set(to_seconds(furthest));
-  judge(*median_);
+  judge(found);
 }
 
 void ClusterTime::judge(NodeId node, Duration ahead, Duration error) {

@@ -14,6 +14,7 @@
 #include <set>
 #include <vector>
 
+#include "base/guarded.h"
 #include "base/strong_id.h"
 #include "observe/observer.h"
 #include "rpc/peer_clock.h"
@@ -37,7 +38,9 @@ class ClusterTime {
     bool sure = false;
   };
   // The time by the median of the last look(). Cheap, as every log entry gets this timestamp.
-  Now now() const;
+  Now now() const { return now(runtime_.clock()); }
+  // The same for any reactor of the node, with its clock.
+  Now now(const Clock& clock) const;
 
   // Called with each tick. Reads all clocks, updates the metrics, and logs when a clock becomes
   // wrong or right again. Does not yield.
@@ -78,10 +81,10 @@ class ClusterTime {
   observe::Observer observer_;
   const NodeId self_;
   const Peers peers_;
-  std::optional<Median> median_;    // at the last look
-  std::optional<WallTime> agreed_;  // the last median that was sure
-  std::set<NodeId> wrong_;          // nodes whose clocks were logged as wrong
-  bool undecided_ = false;          // the log has said that the clocks contradict each other
+  Guarded<std::optional<Median>> median_;  // at the last look
+  std::optional<WallTime> agreed_;         // the last median that was sure
+  std::set<NodeId> wrong_;                 // nodes whose clocks were logged as wrong
+  bool undecided_ = false;                 // the log has said that the clocks contradict each other
   observe::Gauge& own_gauge_;
   observe::Gauge& peer_gauge_;
 };

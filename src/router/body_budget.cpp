@@ -6,55 +6,57 @@
 
 namespace drumlin::router {
 
-BodyBudget::BodyBudget(Scheduler& scheduler, Clock& clock, size_t total, size_t share)
-    : scheduler_(scheduler),
-      clock_(clock),
-      whole_(scheduler, clock, total),
-      share_(std::min(share, total)) {}
+BodyBudget::BodyBudget(size_t total, size_t share)
+    : whole_(total), share_(std::min(share, total)) {}
 
 BodyBudget::~BodyBudget() {
-  DRUMLIN_CHECK(shares_.empty(), "bodies outlive their budget");
+  DRUMLIN_CHECK(users() == 0, "bodies outlive their budget");
 }
 
-void BodyBudget::leave(uint64_t user, size_t n) {
-  const auto share = shares_.find(user);
-  DRUMLIN_CHECK(share != shares_.end() && share->second.in_use >= n, "user ", user);
-  share->second.in_use -= n;
-  if (share->second.in_use == 0) shares_.erase(share);
+size_t BodyBudget::users() const {
+  return shares_.with([](const Shares& shares) { return shares.size(); });
 }
 
-Status BodyBudget::take(uint64_t user, size_t n, Instant deadline) {
+// `taken`: the bytes were taken from the share, and not only waited for.
+void BodyBudget::leave(uint64_t user, size_t n, bool taken) {
+  shares_.with([&](Shares& shares) {
+    const auto share = shares.find(user);
+    DRUMLIN_CHECK(share != shares.end() && share->second.in_use >= n, "user ", user);
+    if (taken) share->second.bytes.release(n);
+    share->second.in_use -= n;
+    if (share->second.in_use == 0) shares.erase(share);
+  });
+}
+
+Status BodyBudget::take(Runtime& runtime, uint64_t user, size_t n, Instant deadline) {
   if (n == 0) return {};
-  Share& share = shares_.try_emplace(user, scheduler_, clock_, share_).first->second;
+  SharedSemaphore& share = *shares_.with([&](Shares& shares) {
+    Share& own = shares.try_emplace(user, share_).first->second;
+    own.in_use += n;
+    return &own.bytes;
+  });
   // Undoes the reservation on every exit but the last, also when the fiber ends while it waits.
   struct Taking {
     ~Taking() {
-      if (of_share) share.bytes.release(n);
-      if (!done) budget.leave(user, n);
+      if (!done) budget.leave(user, n, of_share);
     }
     BodyBudget& budget;
-    Share& share;
     uint64_t user = 0;
     size_t n = 0;
     bool of_share = false;
     bool done = false;
-  } taking{*this, share, user, n};
-  share.in_use += n;
-  DRUMLIN_TRY(share.bytes.acquire(n, deadline));
+  } taking{*this, user, n};
+  DRUMLIN_TRY(share.acquire(runtime, n, deadline));
   taking.of_share = true;
-  DRUMLIN_TRY(whole_.acquire(n, deadline));
-  taking.of_share = false;
+  DRUMLIN_TRY(whole_.acquire(runtime, n, deadline));
   taking.done = true;
   return {};
 }
 
 void BodyBudget::give_back(uint64_t user, size_t n) {
   if (n == 0) return;
-  const auto share = shares_.find(user);
-  DRUMLIN_CHECK(share != shares_.end(), "user ", user);
   whole_.release(n);
-  share->second.bytes.release(n);
-  leave(user, n);
+  leave(user, n, /*taken=*/true);
 }
 
 }  // namespace drumlin::router

@@ -17,7 +17,7 @@ Result<store::Done> Router::on(store::ChangeUsers& request, const store::Call& c
 }
 
 Result<store::Done> Router::on(store::TakeMemory& request, const store::Call& call) {
-  DRUMLIN_TRY(body_bytes_.take(request.user, request.bytes, call.deadline));
+  DRUMLIN_TRY(body_bytes_.take(runtime_, request.user, request.bytes, call.deadline));
   return store::Done{};
 }
 

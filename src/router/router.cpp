@@ -53,8 +53,7 @@ Router::Router(Runtime& runtime, observe::Observer observer, Origin origin,
       feeds_(runtime, origin.node, shards_, local, buckets_, settings.feed_age),
       consumers_(runtime, observer, origin.node, shards_, local),
       indexes_(runtime, observer, shards_),
-      body_bytes_(runtime.scheduler(), runtime.clock(), settings.body_bytes,
-                  settings.body_bytes_per_user) {}
+      body_bytes_(settings.body_bytes, settings.body_bytes_per_user) {}
 
 void Router::start() {
   runtime_.spawn("bucket sweep", [this] { sweep_loop(); });

@@ -113,6 +113,8 @@ class Router : public store::Store {
   }
 
  private:
+  friend class RemoteStore;
+
   // State of a draft that a front writes. Shared with the calls in progress for it.
   struct OpenDraft {
     std::string label;  // see kv::Batch

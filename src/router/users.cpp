@@ -27,6 +27,12 @@ Result<store::UserTablePtr> Users::users(Instant deadline) {
   return table_;
 }
 
+store::UserTablePtr Users::at_hand(Instant now) const {
+  return published_.with([now](const Published& known) -> store::UserTablePtr {
+    return now < known.until ? known.table : nullptr;
+  });
+}
+
 // Compares numbers and not times, because two reads can begin at the same instant.
 Result<store::UserTablePtr> Users::users_now(Instant deadline) {
   return wait_for(runtime_.clock().now(), begun_ + 1, deadline);
@@ -75,6 +81,7 @@ Status Users::refresh(Instant deadline) {
   if (table_ == nullptr) return {Code::kCorrupt, "an answer without the table that was asked for"};
   as_of_ = began;
   as_of_read_ = begun_;
+  if (as_of_read_ >= needed_) published_.set({table_, as_of_ + kRefreshAfter});
   return {};
 }
 
@@ -83,6 +90,7 @@ Result<shard::Reply> Users::change(shard::Payload command, Instant deadline) {
   whole.payload = std::move(command);
   auto reply = shards_.write(shard::kCatalogueShard, std::move(whole), deadline);
   needed_ = begun_ + 1;  // whether the change succeeded or not
+  published_.set({});
   return reply;
 }
 

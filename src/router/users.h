@@ -7,6 +7,7 @@
 // an answer of shard 0 there is no table, and only root has access.
 #pragma once
 
+#include "base/guarded.h"
 #include "router/shard_client.h"
 #include "store/users.h"
 
@@ -22,6 +23,8 @@ class Users {
 
   // A table that is at most kFresh old. Yields only if there is none. kUnavailable.
   Result<store::UserTablePtr> users(Instant deadline);
+  // A table that needs no refresh yet, or null. Any reactor may call it, with its time.
+  store::UserTablePtr at_hand(Instant now) const;
   // The present table. Yields. kUnavailable.
   Result<store::UserTablePtr> users_now(Instant deadline);
   // Runs a command of shard/users.h. Yields. Returns the shard's own answer, or the errors of
@@ -45,6 +48,11 @@ class Users {
   uint64_t as_of_read_ = 0;  // and its number
   uint64_t begun_ = 0;       // number of reads begun
   uint64_t needed_ = 0;      // earlier reads may lack our last change
+  struct Published {
+    store::UserTablePtr table;
+    Instant until{};
+  };
+  Guarded<Published> published_;  // for at_hand()
   bool refreshing_ = false;
   Status last_refresh_;
   WaitQueue refreshed_;

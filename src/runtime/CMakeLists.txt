@@ -1,5 +1,5 @@
 drumlin_room(
   NAME runtime
-  SOURCES fan_out.cpp network.cpp scheduler.cpp sync.cpp timer.cpp
+  SOURCES fan_out.cpp network.cpp reactors.cpp scheduler.cpp sync.cpp timer.cpp
   DEPS base
   LIBS Boost::context)

@@ -58,6 +58,10 @@ class Stream {
 
   virtual Endpoint peer() const = 0;  // by address
 
+  // Lets go of this reactor, so that another one can adopt() the stream. Does not yield.
+  // REQUIRES: it comes from Listener::accept() of a Network, and has not been used.
+  virtual void detach() {}
+
   // Loops over the above. read_exact: kClosed if the stream ends first.
   Status read_exact(std::span<char> into);
   Status write_all(std::string_view bytes);
@@ -82,6 +86,8 @@ class Network {
   // A name is resolved first, and each of its addresses tried. kUnavailable if refused or unreachable,
   // kTimeout, kNotFound as resolve().
   virtual Result<std::unique_ptr<Stream>> connect(const Endpoint& endpoint, Instant deadline) = 0;
+  // Takes over a stream that a reactor of this node has detached. Does not yield. kExhausted.
+  virtual Result<std::unique_ptr<Stream>> adopt(std::unique_ptr<Stream> stream) { return stream; }
   // The numeric addresses behind a host, at least one, in the order in which to try them. A numeric
   // address is its own answer, and all that a network without names knows (the default). kNotFound: the
   // name has no address, or the resolver has not said so by the deadline; the message has the name and the

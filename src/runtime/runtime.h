@@ -42,6 +42,14 @@ class Runtime {
   // effect at a drawn point while other fibers run, and the node may crash before, inside or after.
   virtual void offload(std::function<void()> job) = 0;
 
+  // The node's other reactors, if this is its first. Each has its own thread, scheduler, clock and
+  // streams, and no disk. A fiber may use only the runtime of its own reactor, except for post().
+  // See runtime/reactors.h.
+  virtual std::span<Runtime* const> other_reactors() { return {}; }
+  // Has this reactor run `task` soon, after the tasks that were posted before. Any reactor of the
+  // node may call it. The task may wake and spawn fibers, but not yield. Does not yield.
+  virtual void post(std::function<void()> task) { spawn("posted", std::move(task)); }
+
   // Ends this node: broken invariant, failed sync, disk that lies. In production the process exits
   // with the reason on standard error; in simulation only this node stops.
   [[noreturn]] virtual void halt(std::string_view reason) = 0;

@@ -205,8 +205,15 @@ Scheduler::~Scheduler() {
   DRUMLIN_CHECK(ready_.empty());
 }
 
+void Scheduler::check_same_reactor(const Domain& domain) const {
+  if (current_ == nullptr || current_->domain_ == &domain) return;
+  DRUMLIN_CHECK(current_->domain_->first_ != domain.first_, "fiber ", current_->name_, " of ",
+                current_->domain_->name_, " reaches into ", domain.name_, " without post()");
+}
+
 void Scheduler::spawn(Domain& domain, std::string_view name, std::function<void()> body) {
   if (domain.dying_) return;
+  check_same_reactor(domain);
   std::unique_ptr<Fiber> fiber;
   if (pool_.empty()) {
     fiber = std::make_unique<Fiber>(*this, options_.stack_bytes);
@@ -298,6 +305,7 @@ void Scheduler::suspend() {
 
 void Scheduler::wake(Fiber* fiber) {
   if (fiber->domain_->dying_) return;
+  check_same_reactor(*fiber->domain_);
   DRUMLIN_CHECK(fiber->state_ == Fiber::State::kSuspended,
                 "wake of a running or ready fiber: ", fiber->name_);
   fiber->state_ = Fiber::State::kReady;

@@ -28,10 +28,15 @@ class Scheduler;
 // Thrown out of suspend() when the fiber's domain is killed. Deliberately not a std::exception.
 struct FiberKilled {};
 
-// The fibers of one node. Outlives them: kill it (Scheduler::kill) before destroying it.
+// The fibers of one reactor of a node. Outlives them: kill it (Scheduler::kill) before destroying
+// it.
 class Domain {
  public:
   explicit Domain(std::string name) : name_(std::move(name)) {}
+  // For another reactor of the node that has `first`, if one scheduler runs both, as in simulation.
+  // It is a failed CHECK if a fiber of one wakes or spawns a fiber of the other, because in
+  // production that is a data race.
+  Domain(std::string name, const Domain& first) : name_(std::move(name)), first_(&first) {}
   ~Domain();
   Domain(const Domain&) = delete;
   Domain& operator=(const Domain&) = delete;
@@ -45,6 +50,7 @@ class Domain {
   friend class Fiber;
   friend std::string fiber_names(const Domain& domain);
   std::string name_;
+  const Domain* first_ = this;
   std::vector<Fiber*> fibers_;  // swap-remove; order is part of no contract but deterministic
   bool dying_ = false;
 };
@@ -105,6 +111,7 @@ class Scheduler {
   friend class Fiber;
   void resume(Fiber* fiber);
   void retire(Fiber* fiber);
+  void check_same_reactor(const Domain& domain) const;
   Options options_;
   std::deque<Fiber*> ready_;
   std::vector<std::unique_ptr<Fiber>> pool_;

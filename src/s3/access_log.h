@@ -2,7 +2,7 @@
 // bucket that its setting names.
 // https://docs.aws.amazon.com/AmazonS3/latest/userguide/LogFormat.html
 //
-// Each node logs the requests that it has answered. Lines are kept in memory for up to a minute, so that
+// Each front logs the requests that it has answered. Lines are kept in memory for up to a minute, so that
 // an object has many of them. What a node has not written when it stops is lost, and so is what its
 // memory for lines cannot hold: a log is for people, and no request waits for it.
 #pragma once

@@ -201,7 +201,7 @@ struct S3Handler::Trace {
 };
 
 S3Handler::S3Handler(Runtime& runtime, observe::Observer observer, store::Store& store,
-                     Settings settings)
+                     Settings settings, std::shared_ptr<Shared> shared)
     : runtime_(runtime),
       observer_(observer),
       store_(store),
@@ -211,8 +211,8 @@ S3Handler::S3Handler(Runtime& runtime, observe::Observer observer, store::Store&
       cors_(store),
       website_(store),
       verifier_{settings_.region, nullptr, settings_.presigned_v2},
-      intake_{{}, Md5Queue(runtime)},
-      requests_(runtime.scheduler(), runtime.clock(), settings_.max_requests),
+      shared_(shared != nullptr ? std::move(shared) : std::make_shared<Shared>(settings_)),
+      intake_{shared_->buffers, Md5Queue(runtime)},
       ids_(runtime.random().stream("s3.request_ids")),
       metrics_(observer.metrics, {"drumlin_s3_requests_total", "drumlin_s3_request_seconds", "S3"},
                operation_names()),
@@ -305,8 +305,9 @@ void S3Handler::inform(Caller& caller, const Asking& asking) const {
 }
 
 Check S3Handler::take_turn(Permits& turn) {
-  if (!requests_.acquire(1, after(runtime_.clock(), kTurn)).ok()) return ErrorCode::kSlowDown;
-  turn = Permits(requests_, 1);
+  const Status taken = shared_->turns.acquire(runtime_, 1, after(runtime_.clock(), kTurn));
+  if (!taken.ok()) return ErrorCode::kSlowDown;
+  turn = Permits(shared_->turns, 1);
   return good();
 }
 

@@ -10,6 +10,7 @@
 // strangers cannot use them up.
 #pragma once
 
+#include <memory>
 #include <string>
 #include <string_view>
 
@@ -31,10 +32,19 @@
 
 namespace drumlin::s3 {
 
+// What the handlers of a node share, if it has one on each reactor.
+struct Shared {
+  explicit Shared(const Settings& settings) : turns(settings.max_requests) {}
+  SharedSemaphore turns;  // in use: the requests that are being served
+  BufferPool buffers;
+};
+
 class S3Handler {
  public:
-  // All references outlive the handler, and the handler every exchange that it was given.
-  S3Handler(Runtime& runtime, observe::Observer observer, store::Store& store, Settings settings);
+  // All references outlive the handler, and the handler every exchange that it was given. Without
+  // `shared` it is the only handler.
+  S3Handler(Runtime& runtime, observe::Observer observer, store::Store& store, Settings settings,
+            std::shared_ptr<Shared> shared = nullptr);
   S3Handler(const S3Handler&) = delete;
   S3Handler& operator=(const S3Handler&) = delete;
 
@@ -43,9 +53,6 @@ class S3Handler {
 
   // Writes what access logs have gathered. Once no requests come any more. Yields.
   void flush_logs(Instant deadline) { access_log_.flush(deadline); }
-
-  // The number of requests that are being served.
-  size_t in_progress() const { return requests_.total() - requests_.available(); }
 
   // For http::Server: words what HTTP itself refuses as S3 errors. Does not yield.
   void http_error(int status, std::string_view reason, http::ResponseHead& head, std::string& body);
@@ -92,8 +99,8 @@ class S3Handler {
   Cors cors_;
   Website website_;
   const auth::Verifier verifier_;  // each request brings its lookup
+  const std::shared_ptr<Shared> shared_;
   const Intake intake_;
-  Semaphore requests_;  // being served
   Rng ids_;
   observe::RequestMetrics metrics_;
   AccessLog access_log_;

@@ -1,4 +1,4 @@
-// Md5Queue: computes the MD5 of the bodies that a node receives, off the reactor and many at once
+// Md5Queue: computes the MD5 of the bodies that a front receives, off the reactor and many at once
 // (base/md5_lanes.h). As with group commit, the pieces that come during one job share the next, so the
 // cost of a byte falls with the load, and a single upload never waits for others to come.
 #pragma once

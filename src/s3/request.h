@@ -14,6 +14,7 @@
 #include "base/blob.h"
 #include "base/buffer_pool.h"
 #include "http/message.h"
+#include "runtime/reactors.h"
 #include "runtime/runtime.h"
 #include "s3/errors.h"
 #include "s3/md5_queue.h"
@@ -63,7 +64,7 @@ struct Caller {
   const std::string& name() const { return access.who.name; }
 };
 
-// What all uploads of a node share.
+// What all uploads of a front share.
 struct Intake {
   BufferPool buffers;
   Md5Queue md5;
@@ -92,7 +93,7 @@ class Permits {
  public:
   Permits() = default;
   // Already acquired.
-  Permits(Semaphore& semaphore, size_t n) : semaphore_(&semaphore), n_(n) {}
+  Permits(SharedSemaphore& semaphore, size_t n) : semaphore_(&semaphore), n_(n) {}
   Permits(Permits&& other) noexcept
       : semaphore_(std::exchange(other.semaphore_, nullptr)), n_(other.n_) {}
   Permits& operator=(Permits&& other) noexcept {
@@ -105,7 +106,7 @@ class Permits {
   }
 
  private:
-  Semaphore* semaphore_ = nullptr;
+  SharedSemaphore* semaphore_ = nullptr;
   size_t n_ = 0;
 };
 

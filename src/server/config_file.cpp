@@ -168,6 +168,7 @@ std::vector<Setting> settings_of(Settings& s) {
   out.push_back(text("node.data", s.data_dir));
   out.push_back(text("node.listen", c.listen));
   out.push_back(text("node.region", c.region));
+  out.push_back(number("node.reactors", s.reactors));
   out.push_back(number("ports.s3", c.s3_port));
   out.push_back(number("ports.api", c.api_port));
   out.push_back(number("ports.peer", c.peer_port));

@@ -1,5 +1,6 @@
 #include "server/daemon.h"
 
+#include <algorithm>
 #include <cstdio>
 
 #include "host/host.h"
@@ -15,6 +16,15 @@ namespace {
 
 constexpr size_t kOtherFiles = 256;  // the log, segments or bodies, peers, listeners, directories
 constexpr size_t kFewConnections = 16;
+
+// One for each core. Nodes with loopback addresses share the cores of this machine.
+size_t usual_reactors(const node::Config& config) {
+  constexpr size_t kMost = 8;  // all of them ask the first, which runs the shards
+  const auto here = std::ranges::count_if(config.members, [&config](const node::Member& member) {
+    return member.id == config.id || node::is_loopback(member.peer.host);
+  });
+  return std::clamp(host::usable_cores() / static_cast<size_t>(here), size_t{1}, kMost);
+}
 
 // A node that runs out of files halts at the first that it cannot open, so connections get what is left.
 Status fit_into(size_t files, node::Config& config) {
@@ -97,6 +107,7 @@ int run_daemon(const Settings& settings) {
   }
   host::Host::Options options;
   options.data_dir = settings.data_dir;
+  options.reactors = settings.reactors != 0 ? settings.reactors : usual_reactors(config);
   auto created = host::Host::create(options);
   if (!created.ok()) return complain(created.status());
   if (local) {  // at once: to read a long log takes a while

@@ -34,6 +34,9 @@ constexpr SettingHelp kHelp[] = {
      "IP address or host name that all three ports listen on. A "
      "[name](CONFIGURING.md#host-names) is resolved once, at the start."},
     {"node.region", "Region that S3 signatures must name. The same on all nodes."},
+    {"node.reactors",
+     "[Threads that serve clients](CONFIGURING.md#several-cores), 1 to 64. `0`: one for each core "
+     "that the process may use, up to 8."},
     {"ports.s3", "Port for S3."},
     {"ports.api", "Port for health checks, metrics and the [admin API](API.md)."},
     {"ports.peer", "Port for the other nodes."},
@@ -102,7 +105,8 @@ constexpr SettingHelp kHelp[] = {
      "entries get a snapshot. At least `storage.wal_retain_bytes`."},
     {"storage.wal_segment_bytes", "Size of a log file. 1 byte to 2 GiB."},
     {"storage.wal_grow_bytes",
-     "The log file is extended in advance by up to this many zeros. 0: never."},
+     "The log file is extended in advance by up to this many zeros, unless the disk is short of "
+     "space. 0: never."},
     {"storage.sync",
      "When a write counts as stored: `\"always\"` once it is synced to disk; `\"interval\"` and "
      "`\"never\"` once the operating system has it. See [sync policies](DATA.md#sync-policies)."},

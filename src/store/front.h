@@ -40,7 +40,7 @@ struct GetBucketItem {
   bool now = false;  // as it is now; else as this node remembers it
 };
 
-// The time that the clocks of the cluster agree on.
+// The time that the clocks of the cluster agree on. Does not yield.
 struct GetTime {
   using Answer = WallTime;
 };

@@ -1,9 +1,9 @@
 // Store: all that the HTTP fronts of a node need of it, and of the cluster behind it.
 //
 // Requests and answers are values. A front holds no reference to anything that belongs to the
-// store, and nothing that a request names is shared: requests could cross to another thread, and
-// answers come back. Today one reactor runs both sides. A new operation is a struct with its
-// answer, its name in the list below, and a function of the store.
+// store, and nothing that a request names is shared: requests cross to another thread, and answers
+// come back (router/remote_store.h). A new operation is a struct with its answer, its name in the
+// list below, and a function of the store.
 //
 // Requests yield, take a deadline, and are linearizable: they see every request that was answered
 // before they began. Common errors: kUnavailable (nothing done, retry), kOutcomeUnknown (a write

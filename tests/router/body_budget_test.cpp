@@ -22,7 +22,7 @@ class BodyBudgetTest : public ::testing::Test {
   void take(const std::string& name, uint64_t user, size_t n, Duration hold,
             Duration patience = 1h) {
     world.spawn("taker", [this, name, user, n, hold, patience] {
-      const Status taken = budget.take(user, n, after(world.clock(), patience));
+      const Status taken = budget.take(world, user, n, after(world.clock(), patience));
       lines.push_back(name + (taken.ok() ? "" : " gives up"));
       if (!taken.ok()) return;
       (void)world.sleep_for(hold);
@@ -35,7 +35,7 @@ class BodyBudgetTest : public ::testing::Test {
   using Lines = std::vector<std::string>;
 
   World world;
-  BodyBudget budget{world.scheduler(), world.clock(), 100, 60};
+  BodyBudget budget{100, 60};
   std::vector<std::string> lines;
 };
 
@@ -95,7 +95,7 @@ TEST_F(BodyBudgetTest, WhoGivesUpLeavesNothingBehind) {
     EXPECT_EQ(budget.users(), 2u);
     (void)world.sleep_for(5s);
     for (const uint64_t user : {1u, 2u, 3u}) {
-      EXPECT_TRUE(budget.take(user, 60, after(world.clock(), 1s)).ok());
+      EXPECT_TRUE(budget.take(world, user, 60, after(world.clock(), 1s)).ok());
       budget.give_back(user, 60);
     }
   });
@@ -104,20 +104,20 @@ TEST_F(BodyBudgetTest, WhoGivesUpLeavesNothingBehind) {
 TEST_F(BodyBudgetTest, MoreThanAShareCanNeverBe) {
   world.run([&] {
     EXPECT_EQ(budget.share(), 60u);
-    EXPECT_TRUE(budget.take(1, 61, kNever).is(Code::kInvalidArgument));
-    BodyBudget all(world.scheduler(), world.clock(), 100, 200);
+    EXPECT_TRUE(budget.take(world, 1, 61, kNever).is(Code::kInvalidArgument));
+    BodyBudget all(100, 200);
     EXPECT_EQ(all.share(), 100u);
-    EXPECT_TRUE(all.take(1, 100, kNever).ok());
+    EXPECT_TRUE(all.take(world, 1, 100, kNever).ok());
     all.give_back(1, 100);
   });
 }
 
 TEST_F(BodyBudgetTest, APartMayBeGivenBackBefore) {
   world.run([&] {
-    ASSERT_TRUE(budget.take(1, 60, kNever).ok());
+    ASSERT_TRUE(budget.take(world, 1, 60, kNever).ok());
     budget.give_back(1, 40);
-    ASSERT_TRUE(budget.take(1, 40, kNever).ok());
-    ASSERT_TRUE(budget.take(2, 40, kNever).ok());
+    ASSERT_TRUE(budget.take(world, 1, 40, kNever).ok());
+    ASSERT_TRUE(budget.take(world, 2, 40, kNever).ok());
     budget.give_back(1, 60);
     EXPECT_EQ(budget.users(), 1u);
     budget.give_back(2, 40);

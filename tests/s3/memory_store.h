@@ -22,8 +22,8 @@ namespace drumlin::s3::test {
 
 class MemoryStore final : public store::Store {
  public:
-  MemoryStore(Runtime& runtime, size_t bytes) : clock_(runtime.clock()) {
-    memory.emplace(runtime.scheduler(), runtime.clock(), bytes, bytes);
+  MemoryStore(Runtime& runtime, size_t bytes) : runtime_(runtime), clock_(runtime.clock()) {
+    memory.emplace(bytes, bytes);
   }
 
   void tell(const store::Notice& notice) override {
@@ -82,6 +82,7 @@ class MemoryStore final : public store::Store {
                   [&](const auto& item) { return item.first == request.item; });
     if (!request.value.empty()) record.configuration.emplace_back(request.item, request.value);
     ++record.epoch;
+    DRUMLIN_TRY(partitions_fail);
     return record;
   }
   Result<store::BucketListing> on(store::ListBuckets& request, const store::Call& call) {
@@ -248,7 +249,7 @@ class MemoryStore final : public store::Store {
     return std::make_shared<const store::UserTable>(1, users);
   }
   Result<store::Done> on(store::TakeMemory& request, const store::Call& call) {
-    DRUMLIN_TRY(memory->take(request.user, request.bytes, call.deadline));
+    DRUMLIN_TRY(memory->take(runtime_, request.user, request.bytes, call.deadline));
     return store::Done{};
   }
   Result<WallTime> on(store::GetTime& /*request*/, const store::Call& /*call*/) {
@@ -275,7 +276,8 @@ class MemoryStore final : public store::Store {
   std::vector<uint64_t> dropped;
 
   Status fail;
-  Status checks_fail;  // only CheckBucket
+  Status partitions_fail;  // Configure, after it has changed the record
+  Status checks_fail;      // only CheckBucket
   std::map<std::string, std::vector<shard::ObjectPart>>
       large;                                      // "bucket/key": the body is elsewhere
   std::function<void(uint64_t max_body)> on_get;  // before each GetObject
@@ -348,6 +350,7 @@ class MemoryStore final : public store::Store {
     return true;
   }
 
+  Runtime& runtime_;
   Clock& clock_;
   uint64_t last_body_ = 0;
   std::set<uint64_t> used_;  // bodies that are an object's

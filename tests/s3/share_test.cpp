@@ -10,7 +10,7 @@ struct ShareTest : S3Test {
     Settings settings{kKeys.access_key, kKeys.secret_key, "us-east-1", kMaxBody, 2 * kMaxBody, 10s,
                       kMaxRequests};
     handler = std::make_unique<S3Handler>(world, observer(), store, settings);
-    store.memory.emplace(world.scheduler(), world.clock(), 4 * kMaxBody, 2 * kMaxBody);
+    store.memory.emplace(4 * kMaxBody, 2 * kMaxBody);
     store.add_user(1, "alice");
     store.add_user(2, "bob");
     as("root");

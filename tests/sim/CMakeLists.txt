@@ -9,6 +9,7 @@ drumlin_test(
     file_image_test.cpp
     machine_test.cpp
     network_test.cpp
+    reactors_test.cpp
     trace_test.cpp
     world_test.cpp
   DEPS http sim_runtime)

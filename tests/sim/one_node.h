@@ -115,9 +115,7 @@ class OneNode {
   void boot() {
     machine_.boot([this](Runtime& runtime) { main(runtime); });
     ASSERT_TRUE(world_.run_until(
-        [this] {
-          return !machine_.running() || (node_ != nullptr && parts().api_server != nullptr);
-        },
+        [this] { return !machine_.running() || (node_ != nullptr && parts().fronts != nullptr); },
         world_.now() + 1min));
     ASSERT_TRUE(machine_.running()) << machine_.halt_reason() << ended_.to_string();
     parts().replicas->admit();  // as if the other node had recorded this disk

@@ -1,0 +1,40 @@
+// Guarded: a value that several threads use, one at a time.
+#pragma once
+
+#include <atomic>
+#include <utility>
+
+#include "base/turn.h"
+
+namespace drumlin {
+
+template <typename T>
+class Guarded {
+ public:
+  Guarded() = default;
+  explicit Guarded(T value) : value_(std::move(value)) {}
+
+  // Returns use(value). Other threads wait meanwhile, so `use` must be short, and must not yield.
+  template <typename Use>
+  auto with(Use&& use) {
+    const Turn turn(taken_);
+    return use(value_);
+  }
+  template <typename Use>
+  auto with(Use&& use) const {
+    const Turn turn(taken_);
+    return use(value_);
+  }
+  T get() const {
+    return with([](const T& value) { return value; });
+  }
+  void set(T value) {
+    with([&value](T& own) { std::swap(own, value); });
+  }
+
+ private:
+  mutable std::atomic_flag taken_;
+  T value_{};
+};
+
+}  // namespace drumlin

@@ -1,0 +1,51 @@
+// Dispatcher: accepts the connections of a port on the node's first reactor, and hands each to one
+// of the node's reactors, where it stays until it ends.
+//
+// A connection goes to the reactor with the fewest. The first reactor also runs the shards, so each
+// of its connections counts as many times as there are reactors. It wins a tie, so that a single
+// client is served without calls between threads.
+#pragma once
+
+#include <cstddef>
+#include <memory>
+#include <vector>
+
+#include "observe/observer.h"
+#include "runtime/runtime.h"
+
+namespace drumlin::http {
+
+class Dispatcher {
+ public:
+  // `runtime`: of the first reactor. Connections beyond `most_open` are closed at once.
+  Dispatcher(Runtime& runtime, observe::Observer observer, std::unique_ptr<Listener> port,
+             size_t most_open);
+  // Its fiber must have ended.
+  ~Dispatcher();
+  Dispatcher(const Dispatcher&) = delete;
+  Dispatcher& operator=(const Dispatcher&) = delete;
+
+  // The connections for reactor number `reactor`: 0 is the first, the others follow in the order of
+  // Runtime::other_reactors(). Call once for each; only that reactor may use and destroy it.
+  std::unique_ptr<Listener> listener(size_t reactor) const;
+
+  // Neither yields.
+  void start();
+  void stop();
+
+ private:
+  struct Inbox;
+  class InboxListener;
+  class CountedStream;
+  void dispatch(std::unique_ptr<Stream> stream);
+  static void hand_over(std::unique_ptr<Stream> stream, const std::shared_ptr<Inbox>& inbox,
+                        const std::shared_ptr<Inbox>& first);
+
+  Runtime& runtime_;
+  observe::Observer observer_;
+  const std::unique_ptr<Listener> port_;
+  const size_t most_open_;
+  std::vector<std::shared_ptr<Inbox>> inboxes_;
+};
+
+}  // namespace drumlin::http

@@ -1,0 +1,108 @@
+// The node's answers to API requests.
+#include <fmt/format.h>
+
+#include <boost/json/serialize.hpp>
+
+#include "node/parts.h"
+#include "node/readiness.h"
+#include "node/status.h"
+#include "shard/apply/usage.h"
+
+namespace drumlin::node {
+
+Status Node::Parts::no_segments() const {
+  return {Code::kUnsupported, "storage.kv is \"" + config.kv_engine + "\": there are no segments"};
+}
+
+Result<std::string> Node::Parts::answer(const api::GetReady& /*request*/) {
+  const std::string why_not = why_not_ready(*this);
+  if (!why_not.empty()) return Status(Code::kUnavailable, why_not);
+  return std::string();
+}
+
+Result<std::string> Node::Parts::answer(const api::GetMetrics& /*request*/) {
+  gauges->measure(why_not_ready(*this).empty());
+  return metrics.render();
+}
+
+Result<std::string> Node::Parts::answer(const api::GetStatus& /*request*/) {
+  return status_json(*this);
+}
+
+Result<std::string> Node::Parts::answer(const api::AcceptLoss& request) {
+  replica::Group* const group = replicas->group(request.shard);
+  if (group == nullptr) {
+    return Status(Code::kNotFound, fmt::format("this node holds no shard {}", request.shard));
+  }
+  DRUMLIN_TRY(group->accept_loss());
+  return std::string("{\"accepted\":true}\n");
+}
+
+Result<std::string> Node::Parts::answer(const api::Verify& request) {
+  DRUMLIN_TRY(replicas->verifier().begin({request.deep, request.repair}));
+  return verify_json(*this);
+}
+
+Result<std::string> Node::Parts::answer(const api::GetVerified& /*request*/) {
+  return verify_json(*this);
+}
+
+Result<std::string> Node::Parts::answer(const api::GetSegments& /*request*/) {
+  if (segments == nullptr) return no_segments();
+  return segments_json(segments->report(), identity.boot);
+}
+
+Result<std::string> Node::Parts::answer(const api::CompactSegments& request) {
+  if (segments == nullptr) return no_segments();
+  if (!replicas->has_room_to_tidy()) {
+    return Status(Code::kNoSpace, "the disk is too full for a compaction");
+  }
+  segments->compact(request.waste_percent);
+  replicas->tidy();
+  return answer(api::GetSegments{});
+}
+
+Result<std::string> Node::Parts::answer(const api::ReplaceDisks& request) {
+  std::vector<NodeId> nodes;
+  for (const uint64_t id : request.nodes)
+    nodes.emplace_back(id);
+  DRUMLIN_ASSIGN(const Replaced replaced, replacement->replace(nodes, request.accept_loss));
+  return replaced_json(replaced);
+}
+
+Result<std::string> Node::Parts::answer(const api::GetCopies& /*request*/) {
+  return copies_json(replacement->copies(), config.replication());
+}
+
+// Reads the bucket rows of all shards on this node, but no objects.
+Result<std::string> Node::Parts::answer(const api::GetMigrations& /*request*/) {
+  std::vector<shard::Keys> shards;
+  size_t below = 0;
+  for (const replica::ShardStatus& shard : replicas->status()) {
+    shards.push_back(replicas->group(shard.shard)->applier().keys());
+    if (shard.level < config.feature_level) ++below;
+  }
+  const auto view = kv->snapshot(kv::Access::kBlocking);
+  uint64_t buckets = 0;
+  Status read;
+  runtime.offload([&] {
+    for (const shard::Keys& keys : shards) {
+      const auto found = shard::count_uncounted(*view, keys);
+      if (!found.ok()) read = found.status();
+      if (found.ok()) buckets += *found;
+    }
+  });
+  DRUMLIN_TRY(read);
+  return migrations_json({config.feature_level, shards.size(), below, buckets});
+}
+
+Result<std::string> Node::Parts::answer(const api::Undelivered& request) {
+  using Task = notify::Webhooks::Task;
+  Task task = Task::kList;
+  if (request.task == api::Undelivered::Task::kResend) task = Task::kResend;
+  if (request.task == api::Undelivered::Task::kDiscard) task = Task::kDiscard;
+  DRUMLIN_ASSIGN(const auto page, webhooks->undelivered(task, request.bucket, request.after));
+  return boost::json::serialize(page) + "\n";
+}
+
+}  // namespace drumlin::node

@@ -1,0 +1,46 @@
+#include "router/remote_store.h"
+
+#include <optional>
+#include <utility>
+
+#include "runtime/reactors.h"
+
+namespace drumlin::router {
+
+Result<store::Answer> RemoteStore::answer_to(store::Request request, const store::Call& call) {
+  if (const auto* memory = std::get_if<store::TakeMemory>(&request)) {
+    DRUMLIN_TRY(router_.body_bytes_.take(runtime_, memory->user, memory->bytes, call.deadline));
+    return store::Answer(store::Done{});
+  }
+  if (std::holds_alternative<store::GetTime>(request)) {
+    return store::Answer(router_.local_.clocks()->now(runtime_.clock()).time);
+  }
+  if (const auto* users = std::get_if<store::GetUsers>(&request); users != nullptr && !users->now) {
+    store::UserTablePtr table = router_.users_.at_hand(runtime_.clock().now());
+    if (table != nullptr) return store::Answer(std::move(table));
+  }
+  return ask_router(request, call);
+}
+
+Result<store::Answer> RemoteStore::ask_router(store::Request& request, const store::Call& call) {
+  std::optional<Result<store::Answer>> answer;
+  const auto ask = [&] {
+    if (router_.runtime_.scheduler().crowded()) {
+      answer.emplace(Status(Code::kExhausted, "the node has too many connections and requests"));
+    } else {
+      answer.emplace(router_.answer_to(std::move(request), call));
+    }
+  };
+  run_on(runtime_, router_.runtime_, "front request", std::ref(ask));
+  return std::move(*answer);
+}
+
+void RemoteStore::tell(const store::Notice& notice) {
+  if (const auto* memory = std::get_if<store::ReturnMemory>(&notice)) {
+    router_.body_bytes_.give_back(memory->user, memory->bytes);
+  } else {
+    router_.runtime_.post([&router = router_, notice] { router.tell(notice); });
+  }
+}
+
+}  // namespace drumlin::router

@@ -1,0 +1,195 @@
+"""A node with several reactors: each serves clients, and limits and changes hold for all of them."""
+
+import base64
+import concurrent.futures
+import contextlib
+import hashlib
+import http.client
+import json
+import random
+import signal
+import socket
+import ssl
+import subprocess
+import time
+import typing
+import unittest
+import urllib.request
+
+from world import BINARY, World, WorldTest, cluster
+
+REACTORS = 4
+SPREAD = 6  # so many open connections reach every reactor
+MIB = 1 << 20
+
+
+def ask_api(world: World, method: str, path: str, body: bytes | None = None) -> str:
+    keys = world.cluster.keys
+    token = base64.b64encode(f"{keys['access_key']}:{keys['secret_key']}".encode()).decode()
+    request = urllib.request.Request(world.nodes[0].api + path, body, {"Authorization": "Basic " + token},
+                                     method=method)
+    with world.open(request) as answer:
+        return answer.read().decode()
+
+
+def metric(world: World, start: str) -> list[float]:
+    """The values of the lines that begin so."""
+    return [float(line.rpartition(" ")[2]) for line in ask_api(world, "GET", "/metrics").splitlines()
+            if line.startswith(start)]
+
+
+def wait_until(world: World, start: str, value: float) -> None:
+    deadline = time.monotonic() + 15
+    while (found := metric(world, start)) != [value]:
+        if time.monotonic() > deadline:
+            raise AssertionError(f"{start} is {found}, not {value}")
+        time.sleep(0.02)
+
+
+class Reactors(WorldTest):
+    SETTINGS = {"node.reactors": str(REACTORS), "limits.max_connections": "20", "limits.max_requests": "8"}
+    TLS = False
+
+    def setUp(self) -> None:
+        self.port = self.world.nodes[0].s3_port
+        self.name = self.bucket()
+        self.s3.close()
+        wait_until(self.world, f'drumlin_http_connections{{listener="127.0.0.1:{self.port}"', 0)
+
+    def connections(self, count: int) -> list[http.client.HTTPConnection]:
+        out = []
+        for _ in range(count):
+            out.append(http.client.HTTPConnection("127.0.0.1", self.port, timeout=15))
+            self.addCleanup(out[-1].close)
+            self.assertEqual(self.get(out[-1])[0], 200)
+        return out
+
+    def get(self, connection: http.client.HTTPConnection, **keys: str) -> tuple[int, bytes]:
+        connection.request("GET", "/", headers=self.world.signed("GET", "/", **keys))
+        answer = connection.getresponse()
+        return answer.status, answer.read()
+
+    def test_every_reactor_gets_connections(self) -> None:
+        start = f'drumlin_http_dispatched_total{{listener="127.0.0.1:{self.port}"'
+        before = metric(self.world, start)
+        self.connections(1 + 4 * (REACTORS - 1))
+        self.assertEqual([now - then for now, then in zip(metric(self.world, start), before, strict=True)],
+                         [1, 4, 4, 4])
+
+    def test_the_limit_of_connections_is_that_of_the_node(self) -> None:
+        self.connections(20)
+        with contextlib.closing(http.client.HTTPConnection("127.0.0.1", self.port, timeout=15)) as more:
+            self.assertEqual(self.get(more)[0], 503)
+
+    def test_the_limit_of_requests_is_that_of_the_node(self) -> None:
+        connections = self.connections(9)
+        for number, connection in enumerate(connections[:8]):
+            path = f"/{self.name}/{number}"
+            connection.request("PUT", path, b"x", {**self.world.signed("PUT", path, b"xy"), "Content-Length": "2"})
+        wait_until(self.world, "drumlin_s3_requests_in_progress", 8)
+        status, body = self.get(connections[8])
+        self.assertEqual((status, b"SlowDown" in body), (503, True))
+        for connection in connections[:8]:
+            connection.send(b"y")
+            self.assertEqual(connection.getresponse().status, 200)
+        wait_until(self.world, "drumlin_s3_requests_in_progress", 0)
+
+    def test_a_deleted_key_is_refused_at_once_on_every_reactor(self) -> None:
+        ask_api(self.world, "POST", "/v1/users", b'{"name": "reader"}')
+        made = json.loads(ask_api(self.world, "POST", "/v1/users/reader/keys", b""))
+        keys = {"key": made["access_key"], "secret": made["secret_key"]}
+        connections = self.connections(SPREAD)
+        self.assertEqual([self.get(each, **keys)[0] for each in connections], [200] * SPREAD)
+        ask_api(self.world, "DELETE", "/v1/keys/" + made["access_key"])
+        self.assertEqual([self.get(each, **keys)[0] for each in reversed(connections)], [403] * SPREAD)
+
+    def test_clients_on_all_reactors_read_what_they_wrote(self) -> None:
+        def work(number: int, client: typing.Any) -> None:
+            draws = random.Random(number)
+            for size in [0, 100, 4096, 70_000, MIB, 3 * MIB + 1] * 3:
+                body = draws.randbytes(size)
+                written = client.put_object(Bucket=self.name, Key=str(number), Body=body)
+                self.assertEqual(written["ETag"].strip('"'), hashlib.md5(body).hexdigest())
+                self.assertTrue(client.get_object(Bucket=self.name, Key=str(number))["Body"].read() == body)
+                listed = client.list_objects_v2(Bucket=self.name, Prefix=str(number))["Contents"]
+                self.assertEqual([each["Size"] for each in listed], [size])
+            client.close()
+
+        clients = [self.world.s3(retries=1, timeout=60) for _ in range(SPREAD)]
+        with concurrent.futures.ThreadPoolExecutor(SPREAD) as pool:
+            list(pool.map(work, range(SPREAD), clients))
+        wait_until(self.world, "drumlin_body_bytes_in_use", 0)
+
+
+class StartAndStop(unittest.TestCase):
+    def test_a_new_certificate_is_used_on_every_reactor(self) -> None:
+        with World(settings={"node.reactors": str(REACTORS)}, tls=True) as world, contextlib.ExitStack() as stack:
+            node = world.nodes[0]
+
+            def handshakes() -> None:
+                for _ in range(SPREAD):
+                    plain = socket.create_connection(("127.0.0.1", node.s3_port), timeout=15)
+                    trust = ssl.create_default_context(cafile=world.cluster.ca)
+                    stack.enter_context(trust.wrap_socket(plain, server_hostname="127.0.0.1"))
+
+            handshakes()
+            cluster.make_certificate(world.cluster.ca, world.cluster.tls_key)
+            node.signal(signal.SIGHUP)
+            deadline = time.monotonic() + 15
+            while node.log_tail(1000).count("certificate in use") < 2:
+                self.assertLess(time.monotonic(), deadline, "the certificate was not reloaded")
+                time.sleep(0.02)
+            handshakes()
+
+    def test_a_stop_lets_the_requests_of_every_reactor_finish(self) -> None:
+        with World(settings={"node.reactors": str(REACTORS)}, tls=False) as world, contextlib.ExitStack() as stack:
+            node = world.nodes[0]
+            world.s3().create_bucket(Bucket="stop")
+            uploads = [stack.enter_context(contextlib.closing(
+                http.client.HTTPConnection("127.0.0.1", node.s3_port, timeout=15))) for _ in range(SPREAD)]
+            for number, upload in enumerate(uploads):
+                path = f"/stop/{number}"
+                upload.request("PUT", path, b"x", {**world.signed("PUT", path, b"xy"), "Content-Length": "2"})
+            wait_until(world, "drumlin_s3_requests_in_progress", SPREAD)
+            deadline = time.monotonic() + 15
+            node.signal(signal.SIGTERM)
+            while '"stopping"' not in node.log_tail():
+                self.assertLess(time.monotonic(), deadline, "the node does not stop")
+            for upload in uploads:
+                upload.send(b"y")
+                self.assertEqual(upload.getresponse().status, 200)
+            node.wait_dead(15)
+            self.assertIn('"stopped"', node.log_tail())
+
+    def test_a_stop_does_not_wait_for_memory_that_another_reactor_holds(self) -> None:
+        settings = {"node.reactors": "2", "limits.body_bytes_in_flight": str(8 * MIB),
+                    "limits.stop_timeout_ms": "100", "limits.request_timeout_ms": "120000"}
+        with World(settings=settings, tls=False) as world, contextlib.ExitStack() as stack:
+            node = world.nodes[0]
+            with contextlib.closing(world.s3()) as s3:
+                s3.create_bucket(Bucket="stop")
+            wait_until(world, f'drumlin_http_connections{{listener="127.0.0.1:{node.s3_port}"', 0)
+            uploads = [stack.enter_context(contextlib.closing(
+                http.client.HTTPConnection("127.0.0.1", node.s3_port, timeout=15))) for _ in range(14)]
+            for upload in uploads:
+                upload.connect()
+            # The first reactor has every third connection. Eight others take all the memory.
+            for number, upload in enumerate([each for i, each in enumerate(uploads) if i % 3 != 0][:8] + uploads[:1]):
+                path = f"/stop/{number}"
+                upload.request("PUT", path, b"x", {**world.signed("PUT", path, bytes(MIB)), "Content-Length": str(MIB)})
+                wait_until(world, "drumlin_s3_requests_in_progress", number + 1)
+            self.assertEqual(metric(world, "drumlin_body_bytes_in_use"), [8 * MIB])
+            node.signal(signal.SIGTERM)
+            node.wait_dead(15)
+            self.assertIn('"stopped"', node.log_tail())
+
+    def test_too_many_reactors_are_refused(self) -> None:
+        with World() as world:
+            done = subprocess.run([BINARY, "server", "--config", world.nodes[0].config, "--set", "node.reactors=65"],
+                                  capture_output=True, text=True, timeout=30, check=False)
+        self.assertNotEqual(done.returncode, 0)
+        self.assertIn("node.reactors must be 1 to 64", done.stderr)
+
+
+if __name__ == "__main__":
+    unittest.main()
