@@ -91,7 +91,8 @@ Outcome<Response> create_again(const Context& context, const Request& request,
       return Error(ErrorCode::kBucketAlreadyOwnedByYou).with("BucketName", name);
     }
   }
-  if (bucket->setting(shard::kAclItem) != acl) {
+  // Configure also completes an earlier attempt that has not reached all partitions.
+  if (bucket->setting(shard::kAclItem) != acl || bucket->state == shard::BucketState::kReopening) {
     const auto set = context.ask(store::Configure{name, std::string(shard::kAclItem), acl});
     if (!set.ok()) return bucket_error(set.status(), name);
   }

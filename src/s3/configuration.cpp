@@ -156,14 +156,10 @@ Outcome<Response> get_configuration(Context& context, const Request& request) {
 
 Outcome<Response> delete_configuration(Context& context, const Request& request) {
   const std::string& name = request.target.bucket;
-  const Unset& unset = asked_for(request.target);
-  // What is not set is soon removed.
-  const auto bucket = context.ask(store::GetBucket{name});
-  if (!bucket.ok()) return bucket_error(bucket.status(), name);
-  if (!bucket->setting(unset.name).empty()) {
-    const auto done = context.ask(store::Configure{name, std::string(unset.name), {}});
-    if (!done.ok()) return bucket_error(done.status(), name);
-  }
+  const std::string item(asked_for(request.target).name);
+  // Also if the record lacks the item: an earlier attempt may not have reached all partitions.
+  const auto done = context.ask(store::Configure{name, item, {}});
+  if (!done.ok()) return bucket_error(done.status(), name);
   Response response;
   response.status = 204;
   return response;

@@ -133,5 +133,14 @@ TEST_F(ConfigurationTest, RemovingWhatIsNotSet) {
   EXPECT_EQ(brief(call("DELETE", "/bucket?versioning")), "501 NotImplemented");
 }
 
+// Otherwise a node that has cached the bucket could still obey the removed policy.
+TEST_F(ConfigurationTest, ARepeatedRemovalSucceedsOnlyWhenAllPartitionsKnow) {
+  store.partitions_fail = {Code::kOutcomeUnknown, "a partition has no leader"};
+  EXPECT_EQ(brief(call("DELETE", "/bucket?policy")), "500 InternalError");
+  EXPECT_EQ(brief(call("DELETE", "/bucket?policy")), "500 InternalError");
+  store.partitions_fail = {};
+  EXPECT_EQ(brief(call("DELETE", "/bucket?policy")), "204");
+}
+
 }  // namespace
 }  // namespace drumlin::s3::test
