@@ -9,9 +9,6 @@ namespace {
 // Flushes so many times more often while the disk is short of space.
 constexpr uint64_t kSooner = 8;
 constexpr uint64_t kPieces = 16;  // parts in which a flush is prepared
-// Readers can keep space from being freed, and their end is not reported: look again after this
-// time.
-constexpr Duration kReaders = 60s;
 }  // namespace
 
 Compaction::Compaction(Services& services, Groups& groups, const Space& space)
@@ -34,7 +31,7 @@ bool Compaction::ahead_due() const {
          services_.options.kv_flush_wal_bytes / kPieces;
 }
 
-void Compaction::log_grew() {
+void Compaction::look() {
   if (due() || ahead_due() || may_tidy()) wanted_.notify_one();
 }
 
@@ -51,10 +48,7 @@ void Compaction::tidy_now() {
 void Compaction::run(Cancellation& stop) {
   while (!stop.cancelled()) {
     // Checked before waiting, as a notification during the work below found no waiting fiber.
-    if (!due() && !may_tidy() &&
-        wanted_.wait(after(services_.runtime.clock(), kReaders), &stop) == Wake::kCancelled) {
-      return;
-    }
+    if (!due() && !may_tidy() && wanted_.wait(kNever, &stop) == Wake::kCancelled) return;
     if (!due()) {
       if (ahead_due()) flush_ahead();
       tidy(stop);

@@ -31,8 +31,9 @@ class Compaction {
 
   // Runs until `stop`, in a fiber of its own. Halts the node if the disk fails.
   void run(Cancellation& stop);
-  // The log may have grown. Does not yield.
-  void log_grew();
+  // Starts work that is due: the log may have grown, or readers may have ended or met many dead
+  // rows. Does not yield.
+  void look();
   // Flushes once, regardless of the length of the log, as soon as the disk has room for it. Does
   // not yield.
   void press();

@@ -39,7 +39,7 @@ void DiskHealth::watch_space() {
   space_.log_grew();
   const bool low = space_.level() != Space::Level::kPlenty;
   if (low && services_.runtime.clock().now() - told_full_ >= kTellFullEvery) tell_full();
-  if (low) compaction_.log_grew();
+  if (low) compaction_.look();
   if (!low && stalled_ == steps_down_) return;
   steps_down_ = low || stalled_;
   for (const auto& [id, group] : groups_)

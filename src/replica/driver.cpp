@@ -38,7 +38,9 @@ void Driver::run(Cancellation& stop) {
     turn.swap(woken_);
     for (Group* group : turn) {
       is_woken_[group->id()] = false;
+      in_turn_ = group->id();
       group->pump(messages);
+      in_turn_.reset();
       outbox_.post(group->id(), messages);
     }
     turn.clear();

@@ -8,6 +8,7 @@
 
 #include <deque>
 #include <map>
+#include <optional>
 #include <vector>
 
 #include "replica/group.h"
@@ -22,9 +23,10 @@ class Driver {
 
   // Schedules a turn of the group. Does not yield.
   void wake(Group& group);
-  bool is_woken(GroupId group) const {
+  // Whether a turn is scheduled or in progress. A turn yields only if it ends in a halt.
+  bool has_turn(GroupId group) const {
     const auto woken = is_woken_.find(group);
-    return woken != is_woken_.end() && woken->second;
+    return in_turn_ == group || (woken != is_woken_.end() && woken->second);
   }
   // `append` of the group lies in the WAL at `lsn`; the group is told once it is durable. Does not
   // yield.
@@ -48,6 +50,7 @@ class Driver {
   Outbox& outbox_;
   std::vector<Group*> woken_;
   std::map<GroupId, bool> is_woken_;
+  std::optional<GroupId> in_turn_;
   std::deque<Append> appends_;  // not durable yet, by LSN
   WaitQueue work_;
 };

@@ -43,6 +43,7 @@ ReplicaSet::ReplicaSet(Services& services, Voters voters, Outbox::Peers peers)
 ReplicaSet::~ReplicaSet() = default;
 
 Status ReplicaSet::open(RecoveredLogs& logs) {
+  services_.wal.allow_growth(false);  // until the free space is known
   DRUMLIN_ASSIGN(groups_, open_groups(services_, static_cast<Loop&>(*this), voters_, logs));
   services_.wal.set_on_durable([this](Lsn lsn) { wal_durable(lsn); });
   services_.hard_states.set_on_durable([this](GroupId group, wal::HardStateStore::Slot slot) {
@@ -83,7 +84,7 @@ void ReplicaSet::on_message(NodeId from, uint8_t kind, std::string payload) {
 
 void ReplicaSet::wal_durable(Lsn lsn) {
   driver_.wal_durable(lsn);
-  compaction_.log_grew();
+  compaction_.look();
   space_.log_grew();
 }
 
@@ -94,6 +95,7 @@ void ReplicaSet::tick() {
     if (stopping_.cancelled()) return;
     health_.tick();
     clocks_.look();
+    compaction_.look();
     if (admitted()) {
       const bool room = space_.level() == Space::Level::kPlenty;
       // Migrates one shard at a time, to keep the load on clients low.
@@ -102,7 +104,7 @@ void ReplicaSet::tick() {
       });
       for (auto& [id, group] : groups_) {
         // The tick would hide a lost wake-up, which only costs time.
-        if (services_.watch != nullptr && group->has_work() && !driver_.is_woken(id)) {
+        if (services_.watch != nullptr && group->has_work() && !driver_.has_turn(id)) {
           services_.runtime.probe("never.work_without_a_turn");
         }
         group->tick();

@@ -62,6 +62,7 @@ Status Space::look() {
   total_gauge_.Set(static_cast<double>(disk_.total_bytes));
   reserve_gauge_.Set(static_cast<double>(reserve_));
   set_level(next_level());
+  services_.wal.allow_growth(level_ == Level::kPlenty);
   return {};
 }
 

@@ -4,7 +4,7 @@
 //   plenty  normal operation
 //   short   less than the reserve is free. Commands that need lasting space are refused before they
 //           are proposed, and no snapshot is accepted. Deletes and the cluster's own commands pass.
-//           The log is truncated as far as possible.
+//           The log is truncated as far as possible, and no zeros are written ahead of it.
 //   full    less than half of the reserve is free, or a write of the log found no space. Nothing is
 //           proposed, no entries of other leaders are accepted, and this node leaves its shards to
 //           others that can lead them. Heartbeats, votes, reads and the no-ops of elections go on.

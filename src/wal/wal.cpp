@@ -94,6 +94,7 @@ struct Wal::State {
   Runtime& runtime;
   observe::Observer observer;
   Options options;
+  bool grows = true;
   Files files;
   Index index;
   WaitQueue work;      // the writer waits here
@@ -224,6 +225,10 @@ Status Wal::wait_durable(Lsn lsn, Instant deadline) {
 
 std::optional<Instant> Wal::writing_since() const {
   return state_->writing_since;
+}
+
+void Wal::allow_growth(bool allowed) {
+  state_->grows = allowed;
 }
 
 bool Wal::out_of_space() const {
@@ -430,7 +435,7 @@ void Wal::State::grow(uint64_t end) {
   if (end <= tail_size) return;
   const bool large = end - tail_bytes >= kLargeBatch;
   const uint64_t step =
-      large ? 0 : std::min(std::max(tail_bytes, kFirstGrowth), options.grow_bytes);
+      large || !grows ? 0 : std::min(std::max(tail_bytes, kFirstGrowth), options.grow_bytes);
   const uint64_t size = std::max(end, std::min(end + step, options.segment_bytes));
   tail_size = size;  // a disk that gets full on the way may have taken some of them
   if (size == end) return;

@@ -157,6 +157,9 @@ class Wal {
   std::optional<Instant> writing_since() const;
   // A write has found the disk full, and waits for room. Does not yield.
   bool out_of_space() const;
+  // Whether zeros may be written ahead of the log (Options::grow_bytes); at first they may. They
+  // only make syncs faster, and take space that the caller has not counted. Does not yield.
+  void allow_growth(bool allowed);
 
   bool overloaded(Source source = Source::kOwn) const;
   size_t queued_bytes() const;  // queued or being written, of all sources

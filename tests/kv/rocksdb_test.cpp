@@ -177,6 +177,36 @@ TEST_F(RocksDb, AFlushDoesNotTakeAwayWhatCouldBeReadAtOnce) {
   }
 }
 
+TEST_F(RocksDb, CursorsThatMeetManyDeadRowsAskForAFlush) {
+  const auto kv = open();
+  const auto write_all = [&kv] {
+    for (int key = 0; key < 100; ++key)
+      ASSERT_TRUE(kv->write(put(std::to_string(key), "v"), Access::kBlocking).ok());
+  };
+  const auto list = [&kv](int times) {
+    for (int i = 0; i < times; ++i) {
+      const auto view = kv->snapshot(Access::kBlocking);
+      size_t rows = 0;
+      for (const auto cursor = view->cursor("", ""); cursor->valid(); cursor->next())
+        ++rows;
+      ASSERT_EQ(rows, 100u);
+    }
+  };
+  write_all();
+  list(2000);
+  EXPECT_FALSE(kv->upkeep().untidy(/*tight=*/false)) << "no row is dead";
+  for (int i = 0; i < 20; ++i)
+    write_all();
+  list(1);
+  EXPECT_FALSE(kv->upkeep().untidy(false)) << "one listing costs less than a flush";
+  list(200);
+  EXPECT_TRUE(kv->upkeep().untidy(false));
+  EXPECT_FALSE(kv->upkeep().untidy(true)) << "a flush takes space";
+  ASSERT_TRUE(kv->upkeep().tidy().ok());
+  list(200);
+  EXPECT_FALSE(kv->upkeep().untidy(false));
+}
+
 TEST_F(RocksDb, AWriteThatWouldWaitForFlushesWritesNothing) {
   options.write_buffer_bytes = 64 * 1024;
   options.env = &env;

@@ -95,6 +95,22 @@ TEST(FullDisk, ZerosThatFitInPartAreCutWithTheOthers) {
   ASSERT_TRUE(again.status.ok()) << again.status.to_string();
 }
 
+TEST(FullDisk, NoZerosAreWrittenAheadUnlessAllowed) {
+  Wal::Options options;
+  options.grow_bytes = 2000;
+  Boot boot(Image{}, options);
+  ASSERT_TRUE(boot.open());
+  const auto zeros_after = [&boot](uint64_t index) -> size_t {
+    EXPECT_TRUE(boot.append({entry(1, index, 1, std::string(3000, 'a'))}));
+    const Location last = *boot.wal->locate(GroupId(1), LogIndex(index));
+    return boot.image().files.at(first_file()).size() - (last.offset + last.length);
+  };
+  boot.wal->allow_growth(false);
+  EXPECT_LT(zeros_after(1), 100u);
+  boot.wal->allow_growth(true);
+  EXPECT_GT(zeros_after(2), 1000u);
+}
+
 TEST(FullDisk, AStopDoesNotWaitForRoom) {
   Boot boot;
   ASSERT_TRUE(boot.open());

@@ -149,8 +149,12 @@ class ApartKv final : public kv::Kv, private kv::Upkeep, private Values::Rows {
  private:
   // kv::Upkeep
   Status flush_ahead() override { return values_->sync(); }
-  bool untidy(bool tight) const override { return values_->untidy(tight); }
-  Status tidy() override { return values_->tidy(*this); }
+  bool untidy(bool tight) const override {
+    return values_->untidy(tight) || below_->upkeep().untidy(tight);
+  }
+  Status tidy() override {
+    return below_->upkeep().untidy(false) ? below_->upkeep().tidy() : values_->tidy(*this);
+  }
   Status damage() const override { return below_->upkeep().damage(); }
   std::vector<std::string> take_damaged() override { return damage_->take(); }
   Status restore(std::string_view key, const std::string& value) override;

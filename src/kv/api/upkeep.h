@@ -22,8 +22,8 @@ class Upkeep {
   // Whether tidy() has something to do; `tight`: the disk is short of space. Cheap, and for any
   // thread.
   virtual bool untidy(bool /*tight*/) const { return false; }
-  // Gives back space that nothing needs any more, a piece of work at a time. Blocks: only in an
-  // offload job, and by one at a time.
+  // Gives back space that nothing needs any more, or drops dead rows that slow cursors down; a piece
+  // of work at a time. Blocks: only in an offload job, and by one at a time.
   virtual Status tidy() { return {}; }
 
   // --- Damage

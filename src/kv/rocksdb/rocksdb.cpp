@@ -7,6 +7,7 @@
 #include <rocksdb/filter_policy.h>
 #include <rocksdb/listener.h>
 #include <rocksdb/options.h>
+#include <rocksdb/perf_context.h>
 #include <rocksdb/slice_transform.h>
 #include <rocksdb/table.h>
 #include <rocksdb/write_batch.h>
@@ -129,11 +130,37 @@ class GuardedEnv final : public rocksdb::EnvWrapper {
   const char* Name() const override { return "drumlin guard"; }
 };
 
+// Work of cursors on rows in the write buffer that were overwritten or removed. They stay there
+// until a flush, which never comes if clients only list.
+class Waste {
+ public:
+  // A flush and its share of compactions cost about as much as a step for each 8 bytes.
+  explicit Waste(size_t write_buffer_bytes) : worth_a_flush_(write_buffer_bytes / 8) {}
+
+  // This thread's work in write buffers so far, in steps.
+  static uint64_t steps() {
+    constexpr uint64_t kStepsOfASeek = 8;
+    const rocksdb::PerfContext& counts = *rocksdb::get_perf_context();
+    return counts.next_on_memtable_count + kStepsOfASeek * counts.seek_on_memtable_count;
+  }
+  void add(uint64_t steps) { steps_.fetch_add(steps, std::memory_order_relaxed); }
+  void clear() { steps_.store(0, std::memory_order_relaxed); }
+  bool worth_a_flush() const { return steps_.load(std::memory_order_relaxed) > worth_a_flush_; }
+
+ private:
+  const uint64_t worth_a_flush_;
+  std::atomic<uint64_t> steps_ = 0;
+};
+
 class RocksCursor final : public Cursor {
  public:
-  RocksCursor(rocksdb::DB& db, std::shared_ptr<Failure> failure, rocksdb::ReadOptions options,
-              std::string_view lower, std::string_view upper)
-      : failure_(std::move(failure)), lower_(lower), upper_(upper), upper_slice_(slice(upper_)) {
+  RocksCursor(rocksdb::DB& db, std::shared_ptr<Failure> failure, Waste& waste,
+              rocksdb::ReadOptions options, std::string_view lower, std::string_view upper)
+      : failure_(std::move(failure)),
+        waste_(waste),
+        lower_(lower),
+        upper_(upper),
+        upper_slice_(slice(upper_)) {
     if (!upper_.empty()) options.iterate_upper_bound = &upper_slice_;
     it_.reset(db.NewIterator(options));
     seek(lower_);
@@ -142,7 +169,9 @@ class RocksCursor final : public Cursor {
   bool valid() const override { return it_->Valid(); }
   void next() override {
     DRUMLIN_CHECK(valid());
+    const uint64_t before = Waste::steps();
     it_->Next();
+    if (const uint64_t steps = Waste::steps() - before; steps > 1) waste_.add(steps - 1);
   }
   void seek(std::string_view key) override {
     it_->Seek(slice(std::max(key, std::string_view(lower_))));
@@ -159,6 +188,7 @@ class RocksCursor final : public Cursor {
 
  private:
   std::shared_ptr<Failure> failure_;
+  Waste& waste_;
   std::string lower_;
   std::string upper_;
   rocksdb::Slice upper_slice_;  // the iterator looks at it
@@ -176,8 +206,12 @@ Result<std::optional<std::string>> read(rocksdb::DB& db, Failure& failure,
 
 class RocksView final : public View {
  public:
-  RocksView(rocksdb::DB& db, std::shared_ptr<Failure> failure, Access access)
-      : db_(db), failure_(std::move(failure)), access_(access), snapshot_(db.GetSnapshot()) {}
+  RocksView(rocksdb::DB& db, std::shared_ptr<Failure> failure, Waste& waste, Access access)
+      : db_(db),
+        failure_(std::move(failure)),
+        waste_(waste),
+        access_(access),
+        snapshot_(db.GetSnapshot()) {}
   ~RocksView() override { db_.ReleaseSnapshot(snapshot_); }
   RocksView(const RocksView&) = delete;
   RocksView& operator=(const RocksView&) = delete;
@@ -186,13 +220,14 @@ class RocksView final : public View {
     return read(db_, *failure_, read_options(access_, snapshot_), key);
   }
   std::unique_ptr<Cursor> cursor(std::string_view lower, std::string_view upper) const override {
-    return std::make_unique<RocksCursor>(db_, failure_, read_options(access_, snapshot_), lower,
-                                         upper);
+    return std::make_unique<RocksCursor>(db_, failure_, waste_, read_options(access_, snapshot_),
+                                         lower, upper);
   }
 
  private:
   rocksdb::DB& db_;
   std::shared_ptr<Failure> failure_;
+  Waste& waste_;
   Access access_;
   const rocksdb::Snapshot* snapshot_;
 };
@@ -205,17 +240,18 @@ class RocksKv final : public Kv, private Upkeep {
         db_(std::move(db)),
         failure_(std::move(failure)),
         env_(env),
-        path_(std::move(path)) {}
+        path_(std::move(path)),
+        waste_(db_->GetOptions().write_buffer_size) {}
 
   Result<std::optional<std::string>> get(std::string_view key) const override {
     return read(*db_, *failure_, read_options(Access::kNonBlocking, nullptr), key);
   }
   std::unique_ptr<Cursor> cursor(std::string_view lower, std::string_view upper) const override {
-    return std::make_unique<RocksCursor>(*db_, failure_,
+    return std::make_unique<RocksCursor>(*db_, failure_, waste_,
                                          read_options(Access::kNonBlocking, nullptr), lower, upper);
   }
   std::unique_ptr<View> snapshot(Access access) const override {
-    return std::make_unique<RocksView>(*db_, failure_, access);
+    return std::make_unique<RocksView>(*db_, failure_, waste_, access);
   }
 
   Status write(const Batch& batch, Access access) override {
@@ -235,6 +271,7 @@ class RocksKv final : public Kv, private Upkeep {
     rocksdb::FlushOptions options;
     options.wait = true;
     DRUMLIN_TRY(failure_->seen(db_->Flush(options)));
+    waste_.clear();
     const Turn turn(noting_);  // an older note must not take the place of a newer one
     return failure_->seen(note_flushed(*db_, env_, path_));
   }
@@ -243,6 +280,8 @@ class RocksKv final : public Kv, private Upkeep {
   Upkeep& upkeep() override { return *this; }
 
  private:
+  bool untidy(bool tight) const override { return !tight && waste_.worth_a_flush(); }
+  Status tidy() override { return flush(); }
   Status damage() const override { return failure_->damage(); }
   Status write(const Batch& batch, const rocksdb::WriteOptions& options) {
     DRUMLIN_TRY(failure_->get());
@@ -260,6 +299,7 @@ class RocksKv final : public Kv, private Upkeep {
   rocksdb::Env& env_;
   const std::string path_;
   std::atomic_flag noting_;
+  mutable Waste waste_;  // cursors count in it
 };
 
 // RocksDB's own log repeats its options at every start, and says nothing of errors that the calls
