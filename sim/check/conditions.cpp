@@ -146,11 +146,20 @@ bool History::remembers(uint32_t shard, Window window) const {
   return at(window.high) - from <= shard::Outcomes::kKeep;
 }
 
+// The same until the last repetition of the request, which a jump of all clocks can make too late.
+bool History::remembers_all(const std::string& bucket, const std::string& key,
+                            Window window) const {
+  for (const Repetition& again : repetitions_) {
+    if (again.bucket != bucket || again.key != key || again.window.low != window.low) continue;
+    window.high = std::max(window.high, again.window.high);
+  }
+  return remembers(shard_of(bucket, key), window);
+}
+
 void History::check_refusal(const Refusal& refusal) {
   verdict_.evaluated("condition");
   const std::string name = fmt::format("{}/{}", refusal.bucket, refusal.key);
-  const uint32_t shard = shard_of(refusal.bucket, refusal.key);
-  if (!remembers(shard, refusal.window)) return;
+  if (!remembers_all(refusal.bucket, refusal.key, refusal.window)) return;
   const auto effects = refusal.value ? effects_.find(refusal.value->id) : effects_.end();
   if (effects != effects_.end()) {
     verdict_.safety("retry", fmt::format("the put of {} to {} was refused and took effect",

@@ -265,7 +265,7 @@ void History::check_write(const Write& write) {
                   name_of(write.bucket, write.key));
   if (write.value && !write.keeps_id) {
     const size_t times = effects_of(write);
-    if (times > 1) {
+    if (times > 1 && (!write.demand || remembers_all(write.bucket, write.key, write.window))) {
       verdict_.safety("linearizable", fmt::format("{} took effect {} times", what, times));
     }
     if (write.outcome == Outcome::kNotDone && times > 0) {

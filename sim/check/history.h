@@ -233,6 +233,7 @@ class History {
   bool taken_back(uint32_t shard, uint64_t from, uint64_t to) const;
   bool keeps_date(uint32_t shard, LogIndex version) const;
   bool remembers(uint32_t shard, Window window) const;
+  bool remembers_all(const std::string& bucket, const std::string& key, Window window) const;
   size_t effects_of(const Write& write) const;
   void check_write(const Write& write);
   void check_version(const Write& write, const std::string& what);

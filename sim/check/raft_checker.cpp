@@ -89,6 +89,11 @@ void RaftChecker::recovered(NodeId node, GroupId group, const raft::HardState& s
     verdict_.safety("recovery", place(node, group, log.start()) +
                                     ": the log begins after what nobody committed");
   }
+  // A snapshot replaces the entries that conflict with it, even if the node dies before it says so.
+  const auto own = replica.stable.find(log.start());
+  if (own != replica.stable.end() && own->second != log.term_at(log.start())) {
+    replica.stable.erase(own, replica.stable.end());
+  }
   for (auto it = replica.stable.lower_bound(log.start()); it != replica.stable.end(); ++it) {
     const auto& [index, term] = *it;
     if (index > log.last_index() || log.term_at(index) != term) {

@@ -139,6 +139,8 @@ Status Weather::meet_trap(uint32_t node, const IoCall& call) {
   }
   uint64_t& left = trap->second.left[kind];
   if (left == 0 || --left > 0) return {};
+  // The trap may have been set while the node was stopped in order.
+  if (kind == kSync && !cluster_.may_lose_syncs(node)) return {};
   world_.counters().both(family);
   return {Code::kIo, "input/output error"};
 }

@@ -275,6 +275,22 @@ TEST_F(RaftCheckerTest, ADiskThatForgetsItsVote) {
   EXPECT_EQ(verdict(), "recovery");
 }
 
+// The node died right after it had stored a snapshot.
+TEST_F(RaftCheckerTest, ASnapshotReplacesOnlyEntriesThatConflictWithIt) {
+  for (const NodeId node : {kB, kC})
+    append(node, 2, 1, true);
+  commit(kB, 2, 1);
+  append(kA, 1, 1, true);
+  append(kA, 1, 2, true);
+  append(kC, 2, 2, true);
+  raft::Log after_snapshot(1000);
+  after_snapshot.reset(LogIndex(1), Term(2));
+  checker.recovered(kA, kWatched, {}, after_snapshot, {});
+  EXPECT_EQ(verdict(), "fine");
+  checker.recovered(kC, kWatched, {}, after_snapshot, {});
+  EXPECT_EQ(verdict(), "recovery") << "its second entry follows the snapshot";
+}
+
 TEST_F(RaftCheckerTest, WhatWasNeverDurableMayBeGone) {
   append(kA, 1, 1, false);
   checker.recovered(kA, kWatched, raft::HardState{Term(1), NodeId()}, raft::Log(1000), {});
