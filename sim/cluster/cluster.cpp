@@ -259,7 +259,8 @@ void Cluster::main(Slot& slot, Runtime& runtime) {
 bool Cluster::excused(const Slot& slot, std::string_view why) const {
   if (slot.damaged) return true;
   const bool named = why.find("input/output error") != std::string_view::npos ||
-                     why.find("disk full") != std::string_view::npos;
+                     why.find("disk full") != std::string_view::npos ||
+                     why.find("the disk is full") != std::string_view::npos;
   return named && slot.machine.felt_disk_error();
 }
 

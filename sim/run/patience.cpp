@@ -42,6 +42,8 @@ void Patience::applied(const Entries::Entry& entry) {
 void Patience::meet(const BodyUse& use) {
   const auto node = static_cast<uint32_t>(use.node.value());
   Machine& machine = cluster_.machine(node);
+  // A fiber that died in a disk call continues to its next suspension, without any effect.
+  if (!machine.running()) return;
   // The node's own clock: its timers run by that, and it may drift.
   const Act now{node, machine.boots(), machine.runtime().clock().now()};
   if (use.what == BodyUse::What::kRead) {
