@@ -46,6 +46,18 @@ struct VersionsTest : ::testing::Test {
   uint64_t epoch = 1;
 };
 
+TEST_F(VersionsTest, AListThatIsCutShortFailsIfThePresentObjectCannotBeRead) {
+  set(Versioning::kEnabled);
+  for (const char* body : {"1", "2", "3"})
+    write("k", body);
+  ListPartition request{"b", kIncarnation, epoch, {}, {}, {}, false, 100};
+  request.versions = ListPartition::Versions{};
+  const auto cut_short = [&] { return r.shard.query(r.kv, encode_query(request), 1); };
+  EXPECT_TRUE(cut_short().ok());
+  r.kv.bad = r.shard.keys().object(kIncarnation, "k");
+  EXPECT_FALSE(cut_short().ok());
+}
+
 TEST_F(VersionsTest, WritesNameTheirVersionOnlyInBucketsThatHaveVersions) {
   EXPECT_FALSE(write("k", "x").named);
   EXPECT_FALSE(remove("k").named);

@@ -22,6 +22,8 @@ class VersionLister {
     if (!any) return true;
     size_t bytes = 0;
     while (out.size() < request_.limit && (present_->valid() || kept_->valid())) {
+      // A cursor that has failed looks like one at its end, and the other would list without it.
+      DRUMLIN_TRY(status());
       if (out.size() == kMaxListedKeys || bytes >= from_.most_listed_bytes) return false;
       const bool is_present = present_->valid() && (!kept_->valid() || present_key() <= kept_key());
       const std::string key(is_present ? present_key() : kept_key());
@@ -41,14 +43,17 @@ class VersionLister {
       bytes += bytes_of(item);
       out.push_back(std::move(item));
     }
-    DRUMLIN_TRY(present_->status());
-    DRUMLIN_TRY(kept_->status());
+    DRUMLIN_TRY(status());
     return true;
   }
 
  private:
   static constexpr size_t kRankBytes = 9;  // with the zero before it
 
+  Status status() const {
+    DRUMLIN_TRY(present_->status());
+    return kept_->status();
+  }
   std::string_view present_key() const { return present_->key().substr(present_base_.size()); }
   std::string_view kept_key() const {
     const std::string_view row = kept_->key().substr(kept_base_.size());
