@@ -1,6 +1,5 @@
 """A node with several reactors: each serves clients, and limits and changes hold for all of them."""
 
-import base64
 import concurrent.futures
 import contextlib
 import hashlib
@@ -14,8 +13,8 @@ import subprocess
 import time
 import typing
 import unittest
-import urllib.request
 
+from with_api import call_api
 from world import BINARY, World, WorldTest, cluster
 
 REACTORS = 4
@@ -23,19 +22,10 @@ SPREAD = 6  # so many open connections reach every reactor
 MIB = 1 << 20
 
 
-def ask_api(world: World, method: str, path: str, body: bytes | None = None) -> str:
-    keys = world.cluster.keys
-    token = base64.b64encode(f"{keys['access_key']}:{keys['secret_key']}".encode()).decode()
-    request = urllib.request.Request(world.nodes[0].api + path, body, {"Authorization": "Basic " + token},
-                                     method=method)
-    with world.open(request) as answer:
-        return answer.read().decode()
-
-
 def metric(world: World, start: str) -> list[float]:
     """The values of the lines that begin so."""
-    return [float(line.rpartition(" ")[2]) for line in ask_api(world, "GET", "/metrics").splitlines()
-            if line.startswith(start)]
+    lines = call_api(world, "GET", "/metrics")[1].decode().splitlines()
+    return [float(line.rpartition(" ")[2]) for line in lines if line.startswith(start)]
 
 
 def wait_until(world: World, start: str, value: float) -> None:
@@ -95,12 +85,12 @@ class Reactors(WorldTest):
         wait_until(self.world, "drumlin_s3_requests_in_progress", 0)
 
     def test_a_deleted_key_is_refused_at_once_on_every_reactor(self) -> None:
-        ask_api(self.world, "POST", "/v1/users", b'{"name": "reader"}')
-        made = json.loads(ask_api(self.world, "POST", "/v1/users/reader/keys", b""))
+        call_api(self.world, "POST", "/v1/users", b'{"name": "reader"}')
+        made = json.loads(call_api(self.world, "POST", "/v1/users/reader/keys", b"")[1])
         keys = {"key": made["access_key"], "secret": made["secret_key"]}
         connections = self.connections(SPREAD)
         self.assertEqual([self.get(each, **keys)[0] for each in connections], [200] * SPREAD)
-        ask_api(self.world, "DELETE", "/v1/keys/" + made["access_key"])
+        call_api(self.world, "DELETE", "/v1/keys/" + made["access_key"])
         self.assertEqual([self.get(each, **keys)[0] for each in reversed(connections)], [403] * SPREAD)
 
     def test_clients_on_all_reactors_read_what_they_wrote(self) -> None:
