@@ -6,6 +6,7 @@
 
 #include "base/digest.h"
 #include "runtime/fan_out.h"
+#include "runtime/hedge.h"
 #include "shard/whose.h"
 
 namespace drumlin::replica {
@@ -14,6 +15,7 @@ namespace {
 using Kind = RepairJob::Kind;
 
 constexpr Duration kAskAgain = 600s;  // after which a given-up job is tried again
+constexpr Duration kAskNext = 1s;     // of silence, after which another replica is asked too
 
 constexpr size_t kFetchesAtOnce = 4;
 constexpr Duration kAskForChunk = 5s;  // timeout of one node
@@ -61,7 +63,7 @@ void Repair::run(Cancellation& stop) {
 }
 
 // First the leader, or the followers that answer this node as leader. Any other may be cut off, and
-// then costs the whole timeout, while entries wait for their chunks.
+// then costs time, while entries wait for their chunks.
 std::vector<NodeId> Repair::others(uint32_t shard) const {
   std::vector<NodeId> out = voters_.at(GroupId(shard));
   std::erase(out, services_.options.self);
@@ -77,9 +79,15 @@ std::vector<NodeId> Repair::others(uint32_t shard) const {
 Repair::Found Repair::ask(uint32_t shard, uint8_t kind, const std::string& request, Duration each,
                           Instant deadline, const Take& take) {
   Found worst = Found::kNowhere;
-  for (const NodeId peer : others(shard)) {
-    const Instant until = std::min(deadline, after(services_.runtime.clock(), each));
-    const Found found = take(loop_.call(peer, kind, request, until));
+  const std::vector<NodeId> peers = others(shard);
+  Hedged<Result<std::string>> answers(services_.runtime, "ask replica", peers.size(), kAskNext,
+                                      [this, peers, kind, request, each, deadline](size_t i) {
+                                        const Instant until = std::min(
+                                            deadline, after(services_.runtime.clock(), each));
+                                        return loop_.call(peers[i], kind, request, until);
+                                      });
+  while (auto answer = answers.next()) {
+    const Found found = take(std::move(*answer));
     if (found == Found::kFetched || found >= Found::kNoRoom) return found;
     worst = std::max(worst, found);
   }

@@ -3,8 +3,8 @@
 //   a large body lacks chunks   this replica was down when they came, or its disk is new
 //   a piece is damaged          its value does not match its checksum (bodies/kv)
 //
-// Each other replica is asked once, first those that are known to run. If none has the bytes, the
-// job is given up for ten minutes.
+// Each other replica is asked once, first those that are known to run. One that is silent for a
+// second does not hold up the next. If none has the bytes, the job is given up for ten minutes.
 // Bytes are accepted only if they match the checksum in this node's own metadata. Damaged metadata
 // are not repaired here: the whole kv is then rebuilt from the other replicas.
 //
