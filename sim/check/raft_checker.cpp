@@ -272,6 +272,12 @@ void RaftChecker::voted(NodeId node, GroupId group, Term term, NodeId vote) {
   Replica& replica = groups_[group].replicas[node];
   raft::HardState& state = replica.durable_state;
   verdict_.evaluated("vote");
+  // At its start a replica stores the term of its last entry, if that is later than its own. On an
+  // outdated disk this is an old term, but it comes from no other node and gives no vote.
+  const bool from_own_log = vote == NodeId() && !replica.log.empty() &&
+                            replica.log.rbegin()->second == term &&
+                            swapped_.contains({node, group});
+  if (from_own_log && term < state.term) return;
   if (term < state.term || (term == state.term && state.vote != NodeId() && vote != state.vote)) {
     verdict_.safety("vote", fmt::format("node {}, shard {}: term {} vote {} after term {} vote {}",
                                         node.value(), group.value(), term.value(), vote.value(),
