@@ -4,7 +4,7 @@ drumlin_room(
     actions.cpp attributes.cpp aws_chunked.cpp body.cpp bucket.cpp caller.cpp checksum.cpp
     conditions.cpp configuration.cpp copy.cpp dispatch.cpp errors.cpp handler.cpp large_body.cpp
     list.cpp list_token.cpp object_attributes.cpp object_delete.cpp object_get.cpp object_parts.cpp
-    object_put.cpp object_tags.cpp objects_delete.cpp range.cpp service.cpp tags.cpp upload.cpp
+    object_put.cpp object_tags.cpp objects_delete.cpp range.cpp routes.cpp service.cpp tags.cpp upload.cpp
     upload_complete.cpp upload_part.cpp uri.cpp xml.cpp rename.cpp version_id.cpp settings_of_buckets.cpp object_lock.cpp
     form.cpp post_policy.cpp posted_form.cpp object_post.cpp request_context.cpp bucket_policy.cpp
     people.cpp acl.cpp access_settings.cpp encryption.cpp lifecycle.cpp

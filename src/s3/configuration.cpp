@@ -112,12 +112,12 @@ Error not_set(const Unset& unset, const Request& request) {
 
 }  // namespace
 
-bool is_readable_configuration(std::string_view name, bool of_object) {
-  return !of_object && find(name) != nullptr;
+bool is_readable_configuration(std::string_view name) {
+  return find(name) != nullptr;
 }
 
-bool is_deletable_configuration(std::string_view name, bool of_object) {
-  const Unset* unset = of_object ? nullptr : find(name);
+bool is_deletable_configuration(std::string_view name) {
+  const Unset* unset = find(name);
   return unset != nullptr && unset->remove.has_value();
 }
 

@@ -114,10 +114,10 @@ Outcome<Response> show_bucket_policy(const shard::BucketRecord& bucket, bool sta
 Outcome<std::string> read_bucket_policy(const Context& context, const Request& request,
                                         std::string_view document);
 
-// Subresources that can be asked about. Answered as Amazon answers while they are not set; some can be
+// Subresources of buckets that can be asked about. Answered as Amazon answers while they are not set; some can be
 // set (settings_of_buckets.h).
-bool is_readable_configuration(std::string_view name, bool of_object);
-bool is_deletable_configuration(std::string_view name, bool of_object);
+bool is_readable_configuration(std::string_view name);
+bool is_deletable_configuration(std::string_view name);
 // Of the one that the target names. REQUIRES: the request was routed here.
 auth::Action configuration_action(const Target& target, Operation operation);
 

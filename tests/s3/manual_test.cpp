@@ -1,7 +1,8 @@
-// The table of operations in docs/S3.md against the dispatcher: each operation has its row, and the request in the
-// row leads to that operation.
+// The table of operations in docs/S3.md is the generated one. Each operation has its row, and the request in the
+// row leads to that operation, so no route hides another.
 #include <gtest/gtest.h>
 
+#include <filesystem>
 #include <fstream>
 #include <map>
 #include <regex>
@@ -10,6 +11,7 @@
 #include <vector>
 
 #include "s3/operations.h"
+#include "s3/routes.h"
 
 #ifndef DRUMLIN_S3_PAGE  // the build has the whole path
 #define DRUMLIN_S3_PAGE "docs/S3.md"
@@ -40,6 +42,20 @@ std::vector<ManualRow> manual_rows() {
   return out;
 }
 
+TEST(Manual, HasTheTableOfRoutes) {
+  std::stringstream file;
+  file << std::ifstream(DRUMLIN_S3_PAGE).rdbuf();
+  std::string page = file.str();
+  const size_t begin = page.find("| operation |");
+  ASSERT_NE(begin, std::string::npos);
+  const size_t length = page.find("\n\n", begin) + 1 - begin;
+  if (page.substr(begin, length) == operations_table()) return;
+  const std::filesystem::path generated = std::filesystem::absolute("S3.md.new");
+  std::ofstream(generated) << page.replace(begin, length, operations_table());
+  FAIL() << "docs/S3.md differs from src/s3/routes.cpp. To update it:\n  mv " << generated
+         << " " DRUMLIN_S3_PAGE;
+}
+
 TEST(Manual, HasEveryOperationOnce) {
   std::map<std::string, int> rows;
   for (const ManualRow& row : manual_rows())
@@ -52,19 +68,17 @@ TEST(Manual, HasEveryOperationOnce) {
 
 TEST(Manual, NamesTheRequestThatLeadsToTheOperation) {
   const std::regex request(R"(`([A-Z]+) (/[^` ]*)`)");
-  std::string last;
   size_t checked = 0;
   for (const ManualRow& row : manual_rows()) {
     // Neither of them is routed: they come without a caller.
     if (row.operation == "Preflight" || row.operation == "SecurityToken") continue;
-    const std::string text = row.request.starts_with("the same") ? last + row.request : row.request;
-    last = row.request;
+    const std::string& text = row.request;
     http::Headers headers;
     if (text.find("x-amz-copy-source") != std::string::npos)
       headers.set("x-amz-copy-source", "b/k");
     for (std::sregex_iterator it(text.begin(), text.end(), request), end; it != end; ++it) {
-      const Outcome<Target> target = parse_target(std::regex_replace(
-          std::regex_replace(it->str(2), std::regex("=N"), "=1"), std::regex("/b"), "/bucket"));
+      const Outcome<Target> target =
+          parse_target(std::regex_replace(it->str(2), std::regex("/b"), "/bucket"));
       ASSERT_TRUE(target.ok()) << it->str();
       const Outcome<Operation> routed = route(it->str(1), *target);
       ASSERT_TRUE(routed.ok()) << it->str();
