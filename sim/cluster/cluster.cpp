@@ -59,6 +59,8 @@ node::Config make_config(const Plan& plan, uint32_t node) {
   config.wal_segment_bytes = uint64_t{plan.wal_segment_kib} << 10;
   config.wal_grow_bytes = uint64_t{plan.wal_grow_kib} << 10;
   config.wal_spare_files = plan.wal_spares;
+  config.write_once_bytes = plan.write_once_bytes;
+  config.write_once_percent = plan.write_once_percent;
   config.wal_sync = plan.sync == LogSync::kAlways     ? "always"
                     : plan.sync == LogSync::kInterval ? "interval"
                                                       : "never";

@@ -281,6 +281,16 @@ void draw_other_clients(const Rng& root, Theme theme, Plan& plan) {
   if (plan.old_nodes == 0 && plan.revisions == 0) plan.ledger_steps = kLedgerSteps;
 }
 
+// Limits far below the product's, as simulated bodies are small. With fewer than three nodes, rot
+// spares a log that has the only copy of bodies, so such plans copy them.
+void draw_write_once(Rng rng, Plan& plan) {
+  if (plan.kv != KvEngine::kSegment || rng.chance(2, 5)) return;
+  if (plan.nodes < 3 && plan.has(FaultKind::kRot)) return;
+  plan.compression = 0;
+  plan.write_once_bytes = static_cast<uint32_t>(rng.log_uniform(512, 2048));
+  plan.write_once_percent = rng.chance(3, 4) ? 0 : static_cast<uint32_t>(rng.log_uniform(1, 90));
+}
+
 }  // namespace
 
 Plan generate(uint64_t seed, const Scenario& asked) {
@@ -343,6 +353,7 @@ Plan generate(uint64_t seed, const Scenario& asked) {
   plan.scrub_kib = draw_scrub(root.stream("scrub"));
   draw_upgrades(root.stream("upgrades"), scenario, plan);
   draw_names(root.stream("names"), scenario, plan);
+  draw_write_once(root.stream("write once"), plan);
   // Releases of before cannot read such objects, and refuse to write them.
   plan.encrypted = root.stream("encrypted").chance(1, 3) && plan.old_nodes == 0 ? 1 : 0;
   draw_aims(root.stream("aims"), asked, plan);

@@ -192,7 +192,11 @@ struct Plan {
   // If it is not `always`, a node that loses power or whose sync fails loses its last acknowledged
   // writes. So this happens only to one node of the plan (weak()); the others are killed instead.
   LogSync sync = LogSync::kAlways;
-  uint32_t wal_spares = 0;      // limit of old log files that are kept and overwritten
+  uint32_t wal_spares = 0;  // limit of old log files that are kept and overwritten
+  // Bodies in entries of this size stay in the log's file (0: none), if such entries are this
+  // percentage of the recent log.
+  uint32_t write_once_bytes = 0;
+  uint32_t write_once_percent = 0;
   uint32_t log_cache_kib = 64;  // small, so that entries must be read back from the log
   uint32_t append_kib = 64;
   // Unwritten log, separately for own proposals and entries from other leaders. If it is small,

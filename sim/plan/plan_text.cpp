@@ -174,7 +174,7 @@ struct PlanNumber {
   std::string_view name;
   uint32_t Plan::*field;
 };
-constexpr std::array<PlanNumber, 43> kPlanNumbers = {
+constexpr std::array<PlanNumber, 45> kPlanNumbers = {
     {{"nodes", &Plan::nodes},
      {"shards", &Plan::shards},
      {"buckets", &Plan::buckets},
@@ -185,6 +185,8 @@ constexpr std::array<PlanNumber, 43> kPlanNumbers = {
      {"compression", &Plan::compression},
      {"wal_grow_kib", &Plan::wal_grow_kib},
      {"wal_spares", &Plan::wal_spares},
+     {"write_once_bytes", &Plan::write_once_bytes},
+     {"write_once_percent", &Plan::write_once_percent},
      {"log_cache_kib", &Plan::log_cache_kib},
      {"append_kib", &Plan::append_kib},
      {"wal_queue_kib", &Plan::wal_queue_kib},
@@ -325,8 +327,8 @@ bool sane(const Plan& plan) {
       plan.nodes >= 1 && plan.nodes <= 16 && plan.shards >= 1 && plan.shards <= 65536 &&
       plan.buckets >= 1 && plan.buckets <= 1000 && plan.clients >= 1 && plan.clients <= 200 &&
       plan.wal_segment_kib >= 1 && plan.wal_segment_kib <= (1u << 20) &&
-      plan.wal_grow_kib <= (1u << 20) && plan.wal_spares <= 100 && plan.append_kib >= 1 &&
-      plan.append_kib <= (32u << 10) && plan.log_cache_kib <= (1u << 20) &&
+      plan.wal_grow_kib <= (1u << 20) && plan.wal_spares <= 100 && plan.write_once_percent <= 100 &&
+      plan.append_kib >= 1 && plan.append_kib <= (32u << 10) && plan.log_cache_kib <= (1u << 20) &&
       plan.inflight_messages >= 1 && plan.early <= 1 && plan.wal_queue_kib >= 16 &&
       plan.wal_queue_kib <= (1u << 20) && plan.kv_buffer_kib >= 1 &&
       plan.kv_buffer_kib <= (1u << 20) && plan.kv_cache_kib <= (1u << 20) &&

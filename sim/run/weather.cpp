@@ -21,6 +21,13 @@ bool is_client(const Host& host) {
   return host.tag >= 1000;
 }
 
+bool is_in_log(const SimDisk& disk, const std::string& path) {
+  const auto log = disk.list("wal");
+  return log.ok() && std::any_of(log->begin(), log->end(), [&](const DirEntry& file) {
+           return disk.same_file(path, "wal/" + file.name);
+         });
+}
+
 }  // namespace
 
 Weather::Weather(World& world, const Plan& plan, Cluster& cluster)
@@ -126,6 +133,7 @@ Status Weather::meet_trap(uint32_t node, const IoCall& call) {
     case IoKind::kWrite:
     case IoKind::kTruncate:
     case IoKind::kPreallocate:
+    case IoKind::kLink:
       kind = kWrite;
       family = "write_error";
       break;
@@ -167,7 +175,8 @@ void Weather::rot_one(Machine& machine, uint32_t node, Rng& rng,
   for (const std::string& directory : directories) {
     auto entries = disk.list(directory);
     if (!entries.ok() || (directory.empty() && rotten_twins_)) continue;
-    if (!directory.empty() && directory != "wal" && !others) continue;
+    const bool has_bodies = directory != "wal" || plan_.write_once_bytes != 0;
+    if (!directory.empty() && has_bodies && !others) continue;
     if (directory == "wal" && !entries->empty()) {
       newest = "wal/" + entries->back().name;
       if (!others) entries->pop_back();
@@ -175,6 +184,8 @@ void Weather::rot_one(Machine& machine, uint32_t node, Rng& rng,
     std::vector<std::pair<std::string, uint64_t>> files;
     for (const DirEntry& entry : *entries) {
       if (entry.is_directory || entry.size_bytes == 0) continue;
+      // Such a file is struck under its other name, by the rules for the log.
+      if (directory == "segments" && is_in_log(disk, "segments/" + entry.name)) continue;
       files.emplace_back(directory.empty() ? entry.name : directory + "/" + entry.name,
                          entry.size_bytes);
     }

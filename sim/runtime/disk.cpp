@@ -30,11 +30,21 @@ bool for_parts(std::string_view path, const Body& body) {
   return true;
 }
 
-uint64_t bytes_below(const Inode& inode) {
+// A file with several names counts once.
+uint64_t bytes_below(const Inode& inode, std::vector<const Inode*>& counted) {
+  if (inode.linked) {
+    if (std::ranges::find(counted, &inode) != counted.end()) return 0;
+    counted.push_back(&inode);
+  }
   uint64_t sum = inode.file.size();
   for (const auto& [name, child] : inode.dir.entries())
-    sum += bytes_below(*child);
+    sum += bytes_below(*child, counted);
   return sum;
+}
+
+uint64_t bytes_below(const Inode& inode) {
+  std::vector<const Inode*> counted;
+  return bytes_below(inode, counted);
 }
 
 uint64_t waiting_below(const Inode& inode) {
@@ -101,6 +111,8 @@ std::string_view io_name(IoKind kind) {
       return "disk.space";
     case IoKind::kDropCache:
       return "disk.drop_cache";
+    case IoKind::kLink:
+      return "disk.link";
   }
   DRUMLIN_UNREACHABLE();
 }
@@ -182,6 +194,12 @@ std::string SimDisk::cache_read(std::string_view path, uint64_t offset, size_t n
 
 uint64_t SimDisk::unsynced_changes() const {
   return waiting_below(*root_);
+}
+
+bool SimDisk::same_file(std::string_view a, std::string_view b) const {
+  const auto first = locate(a);
+  const auto second = locate(b);
+  return first.ok() && second.ok() && first->inode != nullptr && first->inode == second->inode;
 }
 
 // -- Faults
@@ -273,6 +291,19 @@ Status SimDisk::rename(std::string_view from, std::string_view to) {
                                             : std::pair(old_name, std::shared_ptr<Inode>())});
     dir->make_durable(dir->mark());
   }
+  return {};
+}
+
+Status SimDisk::link(std::string_view from, std::string_view to) {
+  DRUMLIN_ASSIGN(const Place source, locate(from));
+  DRUMLIN_ASSIGN(const Place target, locate(to));
+  if (source.inode == nullptr) return not_found(from);
+  if (target.inode != nullptr) return {Code::kAlreadyExists, std::string(to)};
+  if (source.inode->is_directory) {
+    return {Code::kPermissionDenied, "is a directory: " + std::string(from)};
+  }
+  source.inode->linked = true;
+  target.parent->dir.change({{std::string(target.name), source.inode}});
   return {};
 }
 

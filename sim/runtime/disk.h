@@ -57,6 +57,7 @@ enum class IoKind : uint8_t {
   kList,
   kSpace,
   kDropCache,
+  kLink,
 };
 std::string_view io_name(IoKind kind);  // "disk.write"
 
@@ -86,6 +87,8 @@ class SimDisk {
   // The same for the page cache.
   std::string cache_read(std::string_view path, uint64_t offset, size_t n) const;
   uint64_t unsynced_changes() const;
+  // Whether both paths are names of one file.
+  bool same_file(std::string_view a, std::string_view b) const;
 
   // -- Faults.
 
@@ -113,7 +116,8 @@ class SimDisk {
   uint64_t errors() const { return errors_; }
   // Decides which waiting changes survive (see above). REQUIRES: no process on the machine.
   void power_cut();
-  // A copy of the platter's present content, like a copy of the whole disk. Opaque.
+  // A copy of the platter's present content, like a copy of all files: each hard link becomes a
+  // file of its own. Opaque.
   std::shared_ptr<const Inode> image() const;
   // Replaces the content of the disk by that of the image; null: the disk is empty. REQUIRES: no
   // process on the machine. The image can be used again.
@@ -124,6 +128,7 @@ class SimDisk {
   // -- For disk_calls.h: effects without latency and faults. Paths are valid.
   Result<std::shared_ptr<Inode>> open(std::string_view path, OpenMode mode);
   Status rename(std::string_view from, std::string_view to);
+  Status link(std::string_view from, std::string_view to);
   Status remove(std::string_view path);
   Status create_dir(std::string_view path);
   Result<std::shared_ptr<Inode>> directory(std::string_view path) const;

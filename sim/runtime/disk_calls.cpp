@@ -201,14 +201,21 @@ class Calls : public DiskFace {
   }
 
  protected:
-  Process& process_;
-
- private:
   template <typename Effect>
   auto call(const IoCall& io, const Effect& effect) {
     return Face::call(process_, io, [&] { return finish(process_, io, effect, [] {}); });
   }
   SimDisk& disk() { return process_.machine()->disk(); }
+
+  Process& process_;
+};
+
+class JobDisk final : public Calls<Blocking, BlockingDisk> {
+ public:
+  using Calls::Calls;
+  Status link(std::string_view from, std::string_view to) override {
+    return call({IoKind::kLink, from}, [&] { return disk().link(from, to); });
+  }
 };
 
 class FiberDisk final : public Calls<Yielding, Disk> {
@@ -218,7 +225,7 @@ class FiberDisk final : public Calls<Yielding, Disk> {
   std::string root() const override { return process_.host().name; }
 
  private:
-  Calls<Blocking, BlockingDisk> blocking_;
+  JobDisk blocking_;
 };
 
 }  // namespace

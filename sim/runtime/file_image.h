@@ -116,6 +116,7 @@ class DirImage {
 
 struct Inode {
   bool is_directory = false;
+  bool linked = false;  // it has had a second name
   FileImage file;
   DirImage dir;
 };

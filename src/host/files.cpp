@@ -184,6 +184,13 @@ Status BlockingPosixDisk::rename(std::string_view from, std::string_view to) {
   return file_error("rename", source + " to " + target, errno);
 }
 
+Status BlockingPosixDisk::link(std::string_view from, std::string_view to) {
+  DRUMLIN_ASSIGN(const std::string source, checked(from));
+  DRUMLIN_ASSIGN(const std::string target, checked(to));
+  if (::linkat(root_, source.c_str(), root_, target.c_str(), AT_SYMLINK_FOLLOW) == 0) return {};
+  return file_error("link", source + " to " + target, errno);
+}
+
 Status BlockingPosixDisk::remove(std::string_view path) {
   DRUMLIN_ASSIGN(const std::string name, checked(path));
   if (::unlinkat(root_, name.c_str(), 0) == 0) return {};

@@ -33,6 +33,7 @@ class BlockingPosixDisk final : public BlockingDisk {
   explicit BlockingPosixDisk(int root) : root_(root) {}
   Result<std::unique_ptr<BlockingFile>> open(std::string_view path, OpenMode mode) override;
   Status rename(std::string_view from, std::string_view to) override;
+  Status link(std::string_view from, std::string_view to) override;
   Status remove(std::string_view path) override;
   Status create_dir(std::string_view path) override;
   Status sync_dir(std::string_view path) override;

@@ -140,6 +140,10 @@ struct Config {
   uint32_t wal_gather_us = 0;          // see wal::Wal::Options
   uint64_t wal_grow_bytes = 4u << 20;  // maximum of zeros written ahead of the log
   uint32_t wal_spare_files = 2;        // old log files kept to be overwritten
+  // Bodies in entries of at least this size are not copied out of the log (0: all are), while such
+  // entries are this percentage of the log. See wal::Wal::lend().
+  uint64_t write_once_bytes = 64u << 10;
+  uint32_t write_once_percent = 87;
   // A larger body is not stored in the log, but in chunks before. Not with "memory".
   uint64_t inline_bytes = 1u << 20;
   uint32_t chunk_bytes = 1u << 20;

@@ -84,7 +84,8 @@ Status Applier::try_apply(const raft::Entry& entry, std::string& reply) {
   if (services_.runtime.buggify("kv.write_would_block")) return {Code::kWouldBlock, "buggify"};
   // The store would refuse it on the reactor, but only after the body was copied into the batch.
   if (entry.data.size() > kMostBytesOnReactor) return {Code::kWouldBlock, "a large entry"};
-  const Status status = apply_on(FewReads(services_.kv), kv::Access::kNonBlocking, entry, reply);
+  const Status status =
+      apply_on(FewReads(services_.kv), kv::Access::kNonBlocking, entry, batch_for(entry), reply);
   if (status.is(Code::kWouldBlock)) return status;
   DRUMLIN_TRY(or_broken(status));
   unlocked_ = shard_->commit_applied();
@@ -95,9 +96,10 @@ Status Applier::apply(const raft::Entry& entry, std::string& reply) {
   const Mutex::Guard guard(busy_);
   if (entry.index <= applied()) return {Code::kCancelled, "a snapshot already includes the entry"};
   Status status;
+  kv::Batch batch = batch_for(entry);
   services_.runtime.offload([&] {
     const auto view = services_.kv.snapshot(kv::Access::kBlocking);
-    status = apply_on(*view, kv::Access::kBlocking, entry, reply);
+    status = apply_on(*view, kv::Access::kBlocking, entry, std::move(batch), reply);
   });
   DRUMLIN_TRY(or_broken(status));
   // On the reactor and not in the job, because other fibers read applied() meanwhile.
@@ -105,11 +107,20 @@ Status Applier::apply(const raft::Entry& entry, std::string& reply) {
   return {};
 }
 
-// Everything except shard_->commit_applied().
-Status Applier::apply_on(const kv::View& view, kv::Access access, const raft::Entry& entry,
-                         std::string& reply) {
+// An empty batch that knows where the log has the entry's bodies. On the reactor, which owns the log.
+kv::Batch Applier::batch_for(const raft::Entry& entry) {
   kv::Batch batch;
   batch.reserve(8);  // enough for a PUT
+  if (level() < shard::kBodiesInLog) return batch;
+  if (auto loan = services_.wal.lend(group_, entry.index, entry.data.size())) {
+    batch.set_origin(entry.data.view(), std::move(loan->file), loan->offset);
+  }
+  return batch;
+}
+
+// Everything except shard_->commit_applied().
+Status Applier::apply_on(const kv::View& view, kv::Access access, const raft::Entry& entry,
+                         kv::Batch batch, std::string& reply) {
   const std::string_view command =
       entry.kind == raft::EntryKind::kCommand ? entry.data.view() : std::string_view();
   if (services_.watch != nullptr) {

@@ -111,7 +111,8 @@ class Applier {
         number_(shard),
         busy_(services.runtime.scheduler(), services.runtime.clock()) {}
   Status apply_on(const kv::View& view, kv::Access access, const raft::Entry& entry,
-                  std::string& reply);
+                  kv::Batch batch, std::string& reply);
+  kv::Batch batch_for(const raft::Entry& entry);
   Result<QueryReply> query_on(const kv::View& view, const QueryRequest& request) const;
   Result<QueryReply> with_bodies(const kv::View& view, const QueryRequest& request,
                                  QueryReply out) const;

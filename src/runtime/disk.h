@@ -95,7 +95,14 @@ class BlockingFile : public FileCalls {
     return write_at(offset, joined);
   }
 };
-class BlockingDisk : public DiskCalls<BlockingFile> {};
+class BlockingDisk : public DiskCalls<BlockingFile> {
+ public:
+  // Gives the file `from` a second name (a hard link), which must not exist yet. Not every file
+  // system can do this.
+  virtual Status link(std::string_view /*from*/, std::string_view /*to*/) {
+    return {Code::kUnsupported, "this disk has no hard links"};
+  }
+};
 
 class File : public FileCalls {
  public:

@@ -200,6 +200,7 @@ std::vector<Setting> settings_of(Settings& s) {
   out.push_back(number("storage.group_commit_wait_us", c.wal_gather_us));
   out.push_back(number("storage.wal_spare_files", c.wal_spare_files));
   out.push_back(number("storage.reserve_bytes", c.reserve_bytes));
+  out.push_back(number("storage.write_once_bytes", c.write_once_bytes));
   out.push_back(number("storage.inline_bytes", c.inline_bytes));
   out.push_back(number("storage.chunk_bytes", c.chunk_bytes));
   out.push_back(number("limits.body_bytes_in_flight", c.limits.body_bytes_in_flight));

@@ -121,6 +121,10 @@ constexpr SettingHelp kHelp[] = {
      "With less free disk space than this the node [refuses writes](OPERATING.md#a-full-disk). "
      "0: a tenth of the file system, at most 1 GiB. Else at least twice "
      "`storage.kv_write_buffer_bytes`."},
+    {"storage.write_once_bytes",
+     "Bodies in log entries of at least this size [stay in the file of the "
+     "log](DATA.md#bodies-that-are-written-once) "
+     "and are not written a second time. 0: all are copied to segments."},
     {"storage.inline_bytes",
      "Bodies up to this size are written to the log. Larger ones are stored in chunks first and "
      "written once. Less than 8 MiB. Without effect if `storage.kv = \"memory\"`."},

@@ -94,7 +94,7 @@ Status Files::retire_oldest() {
   entries_.pop_front();
   ++oldest_;
   Disk& disk = runtime_.disk();
-  const bool keep = keep_spares_ && !old.worn && spares_.size() < most_spares_;
+  const bool keep = keep_spares_ && old.reusable && spares_.size() < most_spares_;
   const std::string spare = directory_ + "/" + name_of(kSparePrefix, old.header.first);
   DRUMLIN_TRY((keep ? disk.rename(old.path, spare) : disk.remove(old.path)).with_context(old.path));
   DRUMLIN_TRY(disk.sync_dir(directory_));

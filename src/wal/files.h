@@ -23,8 +23,8 @@ class Files {
   struct Entry {
     std::string path;
     FileHeader header;
-    uint64_t bytes = 0;  // of its batches; of the newest file, as far as anybody has said
-    bool worn = false;   // the disk did not give all of it: it is no spare
+    uint64_t bytes = 0;    // of its batches; of the newest file, as far as anybody has said
+    bool reusable = true;  // it may become a spare
   };
 
   // `spares`: so many are kept.
@@ -46,7 +46,8 @@ class Files {
   const Entry& last() const { return entries_.back(); }
   uint64_t bytes() const;  // of all batches
   void set_last_bytes(uint64_t bytes) { entries_.back().bytes = bytes; }
-  void set_last_worn() { entries_.back().worn = true; }
+  // The file will be removed, and not become a spare: it may have another name.
+  void never_reuse(uint32_t position) { entries_.at(position - oldest_).reusable = false; }
   // The first of the newest files that together hold `bytes`; never newer than newest(). REQUIRES: !empty().
   uint32_t holding(uint64_t bytes) const;
 

@@ -31,7 +31,6 @@ class Recovery::Window {
   uint64_t size() const { return size_; }
   File& file() { return *file_; }
   std::unique_ptr<File> take_file() { return std::move(file_); }
-  bool worn() const { return worn_; }  // zeros stand for what the disk has not given
 
   // Up to n bytes from the offset, fewer at the end of the file; good until the next call. Yields.
   Result<std::string_view> view(uint64_t offset, uint64_t n) {
@@ -67,7 +66,6 @@ class Recovery::Window {
       }
     }
     if (given == 0) return refused;
-    worn_ = true;
     return buffer_.size();
   }
 
@@ -75,7 +73,6 @@ class Recovery::Window {
   std::unique_ptr<File> file_;
   uint64_t size_;
   bool is_last_;
-  bool worn_ = false;
   std::string buffer_;
   uint64_t start_ = 0;
 };
@@ -147,7 +144,6 @@ Status Recovery::read_file(Lsn first, Lsn first_of_next) {
   begin_file();
   const uint32_t position = files_.add(Files::Entry{path, *header});
   DRUMLIN_TRY(read_batches(window, position, first_of_next));
-  if (window.worn()) files_.set_last_worn();
   if (is_last) end_.tail = window.take_file();
   return {};
 }
@@ -182,7 +178,7 @@ void Recovery::begin_file() {
 // Without its header, and so its salt, nothing in a file can be told from a client's bytes.
 Status Recovery::lose_file(const std::string& path, const std::string& why, Lsn first,
                            Lsn first_of_next) {
-  files_.add(Files::Entry{path, FileHeader{first, 0}, 0, /*worn=*/true});
+  files_.add(Files::Entry{path, FileHeader{first, 0}});
   const Bad bad{0, 0, first_of_next, first_of_next - 1};
   DRUMLIN_TRY(report(Hole{path, 0, why, {}, true, false}, bad));
   for (const GroupId group : index_.groups())

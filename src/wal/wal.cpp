@@ -17,6 +17,7 @@ constexpr uint64_t kFirstGrowth = 64 * 1024;
 // A batch from this size on pays for the file system's transaction itself; zeros for the next one of
 // its kind would cost more than they save.
 constexpr uint64_t kLargeBatch = 128 * 1024;
+constexpr uint64_t kRecentPart = 4;      // of a file: so much of the log counts as recent
 constexpr size_t kKeptBuffer = 1 << 20;  // no more is held between two batches
 constexpr Duration kFullPause = 100ms;   // before a full disk is tried again
 }  // namespace
@@ -80,6 +81,12 @@ struct Wal::State {
   bool rotate(Lsn first);
   template <typename Attempt>
   auto until_it_fits(const Attempt& attempt) -> decltype(attempt());
+  void weigh(const Record& record);
+  bool lends() const {
+    // The first few entries after a start say nothing about the rest of the file.
+    const uint64_t judged = std::max(recent_bytes, options.segment_bytes / kRecentPart / 4);
+    return recent_large != 0 && recent_large * 100 >= judged * options.lend_percent;
+  }
   bool gives_up() const { return closing || abandoned; }
   Duration marker_pause() {
     return runtime.buggify("wal.early_marker", options.idle_marker, 1ms, 50ms);
@@ -112,6 +119,7 @@ struct Wal::State {
   uint64_t tail_size = 0;  // of the file, at most; zeros from tail_bytes on, but for:
   uint64_t tail_old = 0;   // in a file that was a spare old bytes follow the log up to here
   Lsn found_last;          // by open()
+  uint32_t first_own = 0;  // position of the first file in which open() found nothing
   Lsn last;                // given out
   Lsn durable;
   Lsn synced;                       // as durable, but under policies that do not wait for it
@@ -123,6 +131,8 @@ struct Wal::State {
   std::optional<Instant> writing_since;
   bool uncovered = false;      // nothing in the log states yet that its last records are durable
   uint64_t written_bytes = 0;  // of batches, over the life of the log
+  uint64_t recent_bytes = 0;   // of records; older ones count less
+  uint64_t recent_large = 0;   // the part of these in records that may be lent
 
   std::deque<Record> queue;  // not yet written and synced; the last one has LSN `last`
   std::deque<Call> calls;
@@ -165,6 +175,10 @@ Result<std::unique_ptr<Wal>> Wal::open(Runtime& runtime, observe::Observer obser
   state->tail_size = found.tail_size;
   state->found_last = std::max(found.last, found.reach);
   state->last = found.last;
+  // Nothing says which of them an earlier process has lent.
+  for (uint32_t at = state->files.oldest(); at <= state->files.newest(); ++at)
+    state->files.never_reuse(at);
+  state->first_own = state->files.newest() + (found.last == Lsn() ? 0 : 1);
   state->durable = state->synced = found.last;
   state->base = found.base;
   state->uncovered = found.uncovered;
@@ -433,7 +447,8 @@ auto Wal::State::until_it_fits(const Attempt& attempt) -> decltype(attempt()) {
 // none for the log either, soon; who says so is the batch.
 void Wal::State::grow(uint64_t end) {
   if (end <= tail_size) return;
-  const bool large = end - tail_bytes >= kLargeBatch;
+  // Zeros before bodies that are written only once would double the bytes again.
+  const bool large = end - tail_bytes >= kLargeBatch || lends();
   const uint64_t step =
       large || !grows ? 0 : std::min(std::max(tail_bytes, kFirstGrowth), options.grow_bytes);
   const uint64_t size = std::max(end, std::min(end + step, options.segment_bytes));
@@ -449,6 +464,7 @@ void Wal::State::put(const BatchPlan& plan, Lsn lsn) {
   const uint32_t number = index.add_batch(
       {lsn, files.newest(), static_cast<uint32_t>(tail_bytes), static_cast<uint32_t>(plan.length)});
   for (size_t i = 0; i < records.size(); ++i) {
+    weigh(*records[i]);
     if (records[i]->index.value() == 0) continue;
     index.written(records[i]->group, records[i]->index, lsn + i, number, encoded.offsets[i],
                   static_cast<uint32_t>(record_bytes(*records[i])));
@@ -463,6 +479,16 @@ void Wal::State::put(const BatchPlan& plan, Lsn lsn) {
     left -= calls.front().records;
     queued_of(calls.front().source) -= calls.front().bytes;
   }
+}
+
+void Wal::State::weigh(const Record& record) {
+  recent_bytes += record_bytes(record);
+  if (options.lend_bytes != 0 && record.data.size() >= options.lend_bytes) {
+    recent_large += record_bytes(record);
+  }
+  if (recent_bytes <= options.segment_bytes / kRecentPart) return;
+  recent_bytes /= 2;
+  recent_large /= 2;
 }
 
 // False if there is no room for another file, and nobody waits for it any more.
@@ -546,6 +572,18 @@ std::optional<Location> Wal::locate(GroupId group, LogIndex index) const {
   if (!entry || entry->queued) return std::nullopt;
   const Index::Batch batch = state_->index.batch(entry->batch).value();
   return Location{state_->files[batch.file].path, batch.offset, batch.length, batch.lsn};
+}
+
+std::optional<Wal::Loan> Wal::lend(GroupId group, LogIndex index, size_t bytes) {
+  State& s = *state_;
+  if (bytes < s.options.lend_bytes || !s.lends()) return std::nullopt;
+  const std::optional<Index::Entry> entry = s.index.find(group, index);
+  if (!entry || entry->queued) return std::nullopt;
+  const Index::Batch batch = s.index.batch(entry->batch).value();
+  if (batch.file < s.first_own || batch.lsn > s.synced) return std::nullopt;
+  DRUMLIN_CHECK_EQ(entry->length, kRecordFixedBytes + bytes);
+  s.files.never_reuse(batch.file);
+  return Loan{s.files[batch.file].path, uint64_t{batch.offset} + entry->offset + kRecordFixedBytes};
 }
 
 LogIndex Wal::last_index(GroupId group) const {

@@ -95,6 +95,10 @@ class Wal {
     uint64_t grow_bytes = 0;
     // So many files that are not needed any more are kept, to be written over: that is cheaper still.
     size_t spare_files = 0;
+    // lend() gives entries of at least this size (0: none), while they are at least this percentage of
+    // the recent log: the rest of a file that is kept for them is waste.
+    uint64_t lend_bytes = 0;
+    uint32_t lend_percent = 0;
     // What one write takes from the queue; one append() call larger than it is a batch of its own.
     size_t max_batch_bytes = 4 << 20;
     // overloaded() from here on, for each Source. append() itself never refuses: admission is the
@@ -173,6 +177,15 @@ class Wal {
 
   // Empty if there is no such record, or it is not written yet. Does not yield.
   std::optional<Location> locate(GroupId group, LogIndex index) const;
+  // Where the data of an entry of `bytes` are, for a user who wants to keep them there: they are on
+  // stable storage, and the log never writes over them. The name of the file goes with reclaim(), so
+  // the user gives it another. Empty: the entry is not worth it (Options::lend_bytes), is not synced,
+  // or lies in a file from before open(). Does not yield.
+  struct Loan {
+    std::string file;
+    uint64_t offset = 0;
+  };
+  std::optional<Loan> lend(GroupId group, LogIndex index, size_t bytes);
   // The last index of a group's log, queued ones included; 0 if none. Does not yield.
   LogIndex last_index(GroupId group) const;
 

@@ -70,6 +70,13 @@ class MemoryDisk final : public BlockingDisk, public MemoryFile::Ways {
     return std::unique_ptr<BlockingFile>(std::make_unique<MemoryFile>(bytes, *this));
   }
   Status rename(std::string_view, std::string_view) override { return {}; }
+  Status link(std::string_view from, std::string_view to) override {
+    if (!links) return {Code::kPermissionDenied, "no hard links"};
+    const auto file = files.find(std::string(from));
+    if (file == files.end()) return {Code::kNotFound, "not there"};
+    files.emplace(to, file->second);
+    return {};
+  }
   Status remove(std::string_view path) override {
     if (path == stays) return {Code::kNoSpace, "to remove it takes room, too"};
     return files.erase(std::string(path)) == 1 ? Status() : Status(Code::kNotFound, "gone");
@@ -94,6 +101,7 @@ class MemoryDisk final : public BlockingDisk, public MemoryFile::Ways {
   std::map<std::string, Bytes> files;
   std::string stays;  // a file that cannot be removed
   uint64_t free_bytes = 0;
+  bool links = true;
 };
 
 inline std::string noise(size_t size, uint64_t seed) {

@@ -112,6 +112,49 @@ class Segment(Engine, WorldTest):
         self.assertLess(after[1] - before[1], 100_000)
 
 
+class WrittenOnce(Engine, WorldTest):
+    """A log of small files, which are soon removed."""
+
+    SETTINGS = {"storage.wal_segment_bytes": str(2 * MIB), "storage.wal_retain_bytes": str(MIB),
+                "storage.kv_flush_wal_bytes": str(MIB)}
+    BODIES = {f"key-{n}": 65_536 + 40_000 * n for n in range(25)}
+
+    def fill(self) -> str:
+        bucket = self.bucket()
+        for key, size in self.BODIES.items():
+            self.s3.put_object(Bucket=bucket, Key=key, Body=body_of(key, size))
+        return bucket
+
+    def test_bodies_stay_in_files_of_the_log(self) -> None:
+        before = self.metric("drumlin_segment_in_log_bytes_total")
+        bucket = self.fill()
+        self.assertGreater(self.metric("drumlin_segment_in_log_bytes_total") - before, 0.9 * sum(self.BODIES.values()))
+        for n in range(300):  # small entries, so that the log reuses its files
+            self.s3.put_object(Bucket=bucket, Key="small", Body=random.Random(n).randbytes(50_000))
+        kept = glob.glob(os.path.join(self.world.nodes[0].data, "segments", "*.wal"))
+        self.assertGreaterEqual(sum(os.stat(path).st_nlink == 1 for path in kept), 4, "the log has removed them")
+        for key, size in self.BODIES.items():
+            self.assertTrue(self.s3.get_object(Bucket=bucket, Key=key)["Body"].read() == body_of(key, size), key)
+        inspected = subprocess.run([BINARY, "inspect", *kept], check=False, capture_output=True, text=True, timeout=60)
+        self.assertEqual(inspected.returncode, 0, inspected.stderr)
+
+        for key in self.BODIES:
+            self.s3.delete_object(Bucket=bucket, Key=key)
+        self.assertEqual(self.admin("compact", "--waste", "5").returncode, 0)
+        self.assertEqual([path for path in kept if os.path.exists(path)], [])
+
+
+class WayBack(WorldTest):
+    """Earlier releases would overwrite such files."""
+
+    SETTINGS = {"cluster.features": "8"}
+
+    def test_bodies_are_copied_while_an_earlier_release_may_return(self) -> None:
+        self.s3.put_object(Bucket=self.bucket(), Key="key", Body=body_of("key", MIB))
+        names = os.listdir(os.path.join(self.world.nodes[0].data, "segments"))
+        self.assertEqual(names, ["00000001.seg"])
+
+
 class File(Engine, WorldTest):
     SETTINGS = {"storage.kv": "file"}
 

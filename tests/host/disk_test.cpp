@@ -149,6 +149,23 @@ TEST_F(DiskTest, BlockingFace) {
       [&](Runtime& runtime) { runtime.offload([&] { check_all(runtime.disk().blocking()); }); });
 }
 
+TEST_F(DiskTest, ALinkIsAnotherNameOfTheSameFile) {
+  with_disk([&](Runtime& runtime) {
+    runtime.offload([&] {
+      BlockingDisk& disk = runtime.disk().blocking();
+      const auto file = disk.open("a", OpenMode::kCreateNew);
+      ASSERT_TRUE(file.ok());
+      ASSERT_TRUE(disk.link("a", "b").ok());
+      EXPECT_EQ(disk.link("a", "b").code(), Code::kAlreadyExists);
+      EXPECT_EQ(disk.link("a", "../b").code(), Code::kInvalidArgument);
+      EXPECT_TRUE((*file)->write_at(0, "later").ok());
+      EXPECT_TRUE(disk.remove("a").ok());
+      EXPECT_EQ(disk.link("a", "c").code(), Code::kNotFound);
+      EXPECT_EQ(read(*disk.open("b", OpenMode::kRead).value(), 0, 9), "later");
+    });
+  });
+}
+
 TEST_F(DiskTest, WritesMorePiecesThanOneSystemCallTakes) {
   std::string all;
   for (int i = 0; i < 3000; ++i)

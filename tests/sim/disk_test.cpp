@@ -132,6 +132,27 @@ TEST(SimDisk, DurableNeedsTheEntry) {
   });
 }
 
+TEST(SimDisk, ALinkTakesNoSpaceAndIsDurableWithItsDirectory) {
+  World world(1);
+  Machine& machine = world.add_machine(NodeId(1));
+  run_on(world, machine, [&](Runtime& runtime) {
+    Disk& disk = runtime.disk();
+    EXPECT_TRUE(write_file(disk, "a", "x", true).ok());
+    const uint64_t free = machine.disk().free_bytes();
+    runtime.offload([&] {
+      EXPECT_TRUE(disk.blocking().link("a", "b").ok());
+      EXPECT_EQ(disk.blocking().link("a", "b").code(), Code::kAlreadyExists);
+      EXPECT_EQ(disk.blocking().link("c", "d").code(), Code::kNotFound);
+    });
+    EXPECT_TRUE(machine.disk().same_file("a", "b"));
+    EXPECT_EQ(machine.disk().free_bytes(), free);
+    EXPECT_FALSE(machine.disk().durable("b", 0, 1));
+    EXPECT_TRUE(disk.remove("a").ok());
+    EXPECT_TRUE(disk.sync_dir("").ok());
+    EXPECT_EQ(machine.disk().platter_read("b", 0, 9), "x");
+  });
+}
+
 TEST(SimDisk, RenameAcrossDirectoriesIsDurableAtOnce) {
   for (uint64_t seed = 0; seed < 20; ++seed) {
     World world(seed);

@@ -189,9 +189,10 @@ TEST_F(ReclaimTest, AReaderOfAnOldFileIsToldThatItIsGone) {
       ASSERT_TRUE(boot->wal->wait_durable(lsn, kNever).ok());
     }
   };
-  ASSERT_TRUE(boot->read(1, 1, 1).ok());  // the file is open from now on
+  // Not the first file: one that was there at the start is never written over.
+  ASSERT_TRUE(boot->read(1, 2, 2).ok());  // the file is open from now on
   once = true;
-  const auto read = boot->read(1, 1, 1);
+  const auto read = boot->read(1, 2, 2);
   EXPECT_FALSE(once);
   EXPECT_TRUE(read.is(Code::kNotFound)) << read.status().to_string();
 }

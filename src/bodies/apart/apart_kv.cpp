@@ -220,7 +220,7 @@ Status ApartKv::write_now(const kv::Batch& batch, Access access) {
     const kv::Batch::Change& change = batch.changes()[i];
     if (last[change.key] != i) continue;
     if (goes_apart(change)) {
-      apart.push_back({change.key, *change.value, batch.label_of(i)});
+      apart.push_back({change.key, *change.value, batch.label_of(i), batch.tail_of(i)});
     } else if (options_.keys(change.key)) {
       lost.push_back({change.key, !change.value});
     }

@@ -9,6 +9,7 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -25,6 +26,9 @@ class Values {
     std::string_view key;
     std::string_view data;
     std::string_view label{};  // of its batch: for people, often empty
+    // A file that already has the end of the data. The engine may keep that file instead of writing
+    // these bytes again.
+    std::optional<kv::FileBytes> tail{};
   };
 
   // A key that loses its row, if it had one: it is removed, or gets a small value that the kv

@@ -227,7 +227,7 @@ Status FileValues::write(std::span<const Value> values, const kv::Kv& rows,
   std::map<std::string, std::string> chosen;  // files by the name of their home
   std::vector<Written> written;
   std::set<std::string> directories;
-  for (const auto& [key, data, label] : values) {
+  for (const auto& [key, data, label, tail] : values) {
     const Home home = options_.home(key, data);
     DRUMLIN_ASSIGN(const std::optional<std::string> before, view->get(key));
     const bool occupied = before && is_row(*before);

@@ -88,14 +88,11 @@ Status KvBodyStore::put(const BodyKey& id, std::string_view bytes, kv::Batch& ba
   for (uint64_t piece = 0; piece < pieces(bytes.size()); ++piece) {
     const std::string_view part = bytes.substr(piece * kPiece, kPiece);
     const std::string key = key_of(id, piece);
-    std::string value;
-    value.reserve(kHeaderBytes + part.size());
-    Writer writer(value);
-    writer.u32(0);
-    writer.u64(bytes.size());
-    writer.raw(part);
-    store_le(value.data(), crc32c(std::string_view(value).substr(kChecksumBytes), seed_of(key)));
-    batch.put(key, std::move(value));
+    std::array<char, kHeaderBytes> header{};
+    const std::string_view head(header.data(), header.size());
+    store_le(header.data() + kChecksumBytes, uint64_t{bytes.size()});
+    store_le(header.data(), crc32c(part, crc32c(head.substr(kChecksumBytes), seed_of(key))));
+    batch.put(key, head, part);
   }
   return {};
 }

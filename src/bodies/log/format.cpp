@@ -10,6 +10,8 @@ namespace {
 
 constexpr std::string_view kFileMagic = "DrSG";
 constexpr std::string_view kPlaceMagic = "DrSP";
+constexpr std::string_view kLogPlaceMagic = "DrSL";
+constexpr size_t kLogPlaceBytes = 24;
 constexpr uint32_t kVersion = 1;
 constexpr size_t kHeaderRest = kFileHeaderBytes / 2 - 8;  // size of a copy after magic and checksum
 constexpr size_t kPlaceBytes = 20;
@@ -25,6 +27,36 @@ uint32_t seed_of(const FileHeader& header, uint64_t offset) {
 
 Status corrupt(std::string why) {
   return {Code::kCorrupt, std::move(why)};
+}
+
+std::string encode_in_log(const Place& place) {
+  std::string bytes(kLogPlaceMagic);
+  Writer out(bytes);
+  out.u32(place.crc);
+  out.u32(UINT32_MAX);
+  out.u32(place.segment);
+  out.u32(place.offset);
+  out.u32(place.length);
+  out.raw(place.head);
+  return bytes;
+}
+
+std::optional<Place> decode_in_log(std::string_view value) {
+  if (value.size() < kLogPlaceBytes || value.size() > kLogPlaceBytes + kMostHeadBytes) {
+    return std::nullopt;
+  }
+  Reader in(value.substr(kLogPlaceMagic.size()));
+  Place place;
+  place.in_log = true;
+  place.crc = place.full_crc = in.u32();
+  if (in.u32() != UINT32_MAX) return std::nullopt;
+  place.segment = in.u32();
+  place.offset = in.u32();
+  place.length = in.u32();
+  place.head = in.rest();
+  if (place.stored_bytes() > UINT32_MAX) return std::nullopt;
+  place.full_length = static_cast<uint32_t>(place.stored_bytes());
+  return place;
 }
 
 }  // namespace
@@ -54,7 +86,23 @@ Result<FileHeader> decode_file_header(std::string_view bytes) {
   return header;
 }
 
+Place place_in_log(uint32_t segment, uint64_t offset, size_t length, std::string_view value) {
+  DRUMLIN_CHECK_LE(length, value.size());
+  DRUMLIN_CHECK_LE(value.size() - length, kMostHeadBytes);
+  DRUMLIN_CHECK_LE(offset + value.size(), uint64_t{UINT32_MAX});
+  Place place;
+  place.in_log = true;
+  place.segment = segment;
+  place.offset = static_cast<uint32_t>(offset);
+  place.length = static_cast<uint32_t>(length);
+  place.head = value.substr(0, value.size() - length);
+  place.full_length = static_cast<uint32_t>(value.size());
+  place.crc = place.full_crc = crc32c(value);
+  return place;
+}
+
 std::string encode(const Place& place) {
+  if (place.in_log) return encode_in_log(place);
   std::string bytes(kPlaceMagic);
   Writer out(bytes);
   out.u32(place.crc);
@@ -69,6 +117,7 @@ std::string encode(const Place& place) {
 }
 
 std::optional<Place> decode_place(std::string_view value) {
+  if (value.starts_with(kLogPlaceMagic)) return decode_in_log(value);
   const bool packed = value.size() == kPackedPlaceBytes;
   if ((value.size() != kPlaceBytes && !packed) || !value.starts_with(kPlaceMagic)) {
     return std::nullopt;

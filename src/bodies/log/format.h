@@ -18,6 +18,13 @@
 //    0 "DrSP"                        4 u32 crc32c of the data
 //    8 u32 number of the segment    12 u32 offset of the data   16 u32 length of the data
 //   20 u8 compression               21 u32 length before it     25 u32 crc32c before it
+//
+// File `<number, 8 hex digits>.wal` is another name of a file of the log (wal/format.h). The place of a
+// value in it, 24 bytes and the head: the first bytes of the value, which are not in the file
+//    0 "DrSL"                        4 u32 crc32c of head and data
+//    8 u32 0xffffffff               12 u32 number of the segment
+//   16 u32 offset of the data       20 u32 length of the data   24 head, at most 64 bytes
+// No piece of a body has these ones at 8, so none that an earlier release kept in the kv is taken for a place.
 #pragma once
 
 #include <cstdint>
@@ -33,6 +40,7 @@ namespace drumlin::bodies {
 inline constexpr size_t kFileHeaderBytes = 64;
 inline constexpr size_t kRecordHeaderBytes = 16;
 inline constexpr size_t kAlignment = 8;
+inline constexpr size_t kMostHeadBytes = 64;
 
 struct FileHeader {
   uint32_t number = 0;
@@ -46,13 +54,18 @@ struct Place {
   uint32_t segment = 0;
   uint32_t offset = 0;  // of the data
   uint32_t length = 0;  // of the data
-  uint32_t crc = 0;     // of the data
+  uint32_t crc = 0;     // of head and data
   Codec codec = Codec::kNone;
   uint32_t full_length = 0;  // length of the data before compression
   uint32_t full_crc = 0;
+  bool in_log = false;  // the segment is a file of the log
+  std::string head{};   // then: the bytes of the value before the data
+  size_t stored_bytes() const { return head.size() + length; }
   bool operator==(const Place&) const = default;
 };
 std::string encode(const Place& place);
+// The place of `value`, whose last `length` bytes are at `offset` in a file of the log.
+Place place_in_log(uint32_t segment, uint64_t offset, size_t length, std::string_view value);
 // Nothing if the value is not a location.
 std::optional<Place> decode_place(std::string_view value);
 

@@ -55,7 +55,7 @@ void OpenFiles::close_some() {
     open_.pop_front();
     if (segment == nullptr) continue;
     const Turn turn(segment->changing_);
-    const bool stays = segment->removed_ || segment->grows || segment->synced != segment->bytes;
+    const bool stays = segment->removed_ || segment->grows || segment->unsynced();
     if (!stays && !std::exchange(segment->used_, false)) {
       segment->file_.reset();
     } else {

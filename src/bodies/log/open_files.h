@@ -18,9 +18,11 @@ namespace drumlin::bodies {
 struct SegmentFile {
   FileHeader header;
   std::string path;
+  bool of_log = false;               // a file of the log, which writes and syncs it
   std::atomic<uint64_t> bytes = 0;   // size, including appended bytes
   std::atomic<uint64_t> synced = 0;  // how many of these are durable
   std::atomic<bool> grows = false;   // more bytes may be appended
+  bool unsynced() const { return !of_log && synced != bytes; }
 
  private:
   friend class OpenFiles;

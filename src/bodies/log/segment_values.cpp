@@ -37,11 +37,11 @@ class SegmentReader final : public Values::Reader {
   Result<kv::Copied> read_into(std::string_view key, std::string_view row, Access access,
                                std::span<char> into) const override {
     const Place place = decode_place(row).value();
-    if (place.codec != Codec::kNone || place.length > into.size()) {
+    if (place.codec != Codec::kNone || place.stored_bytes() > into.size()) {
       return Reader::read_into(key, row, access, into);
     }
-    DRUMLIN_TRY(segments_.read_into(*files_, place, access, into.first(place.length)));
-    return kv::Copied{place.length, place.crc};
+    DRUMLIN_TRY(segments_.read_into(*files_, place, access, into.first(place.stored_bytes())));
+    return kv::Copied{place.stored_bytes(), place.crc};
   }
 
  private:
@@ -58,7 +58,10 @@ SegmentValues::SegmentValues(std::unique_ptr<Segments> segments, observe::Metric
       bytes_(metrics.counter("drumlin_segment_value_bytes_total",
                              "Bytes of bodies written to segments, as they were")),
       stored_(metrics.counter("drumlin_segment_stored_bytes_total",
-                              "What these took there: less if they are compressed")) {}
+                              "What these took there: less if they are compressed")),
+      in_log_(
+          metrics.counter("drumlin_segment_in_log_bytes_total",
+                          "Those that stayed in files of the log, and were not written again")) {}
 
 bool SegmentValues::matches(std::string_view row, std::string_view value) const {
   const Place place = decode_place(row).value();
@@ -74,6 +77,36 @@ Status SegmentValues::forget(std::span<const Lost> keys, const kv::Kv& /*rows*/,
 
 Status SegmentValues::append(std::span<const Value> values, const kv::Kv& /*rows*/, Access access,
                              std::vector<std::string>& out) {
+  std::vector<std::optional<uint32_t>> borrowed(values.size());
+  std::vector<Value> others;
+  for (size_t i = 0; i < values.size(); ++i) {
+    const Value& value = values[i];
+    if (value.tail && value.data.size() - value.tail->length <= kMostHeadBytes) {
+      DRUMLIN_ASSIGN(borrowed[i], segments_->borrow(*value.tail, access));
+    }
+    if (!borrowed[i]) others.push_back(value);
+  }
+  std::vector<Place> places;
+  if (!others.empty()) DRUMLIN_TRY(write(others, access, places));
+  auto written = places.begin();
+  for (size_t i = 0; i < values.size(); ++i) {
+    const Value& value = values[i];
+    const Place place =
+        borrowed[i] ? place_in_log(*borrowed[i], value.tail->offset, value.tail->length, value.data)
+                    : std::move(*written++);
+    out.push_back(encode(place));
+    bytes_.Increment(static_cast<double>(value.data.size()));
+    stored_.Increment(static_cast<double>(place.stored_bytes()));
+    if (!place.in_log) continue;
+    in_log_.Increment(static_cast<double>(value.data.size()));
+    probe(options_.probes, "segment.value_in_log");
+  }
+  return {};
+}
+
+// Appends the values to the newest segment.
+Status SegmentValues::write(std::span<const Value> values, Access access,
+                            std::vector<Place>& places) {
   uint64_t bytes = 0;
   for (const Value& value : values)
     bytes += value.data.size();
@@ -83,25 +116,18 @@ Status SegmentValues::append(std::span<const Value> values, const kv::Kv& /*rows
   }
   std::vector<std::optional<std::string>> packed(values.size());
   std::vector<Segments::Value> stored;
-  uint64_t stored_bytes = 0;
   for (size_t i = 0; i < values.size(); ++i) {
-    const auto [key, data, label] = values[i];
-    if (packs) packed[i] = compress(options_.codec, data);
-    const Segments::Value whole{key, data, Codec::kNone};
-    stored.push_back(packed[i] ? Segments::Value{key, *packed[i], options_.codec} : whole);
-    stored_bytes += stored.back().data.size();
+    const Value& value = values[i];
+    if (packs) packed[i] = compress(options_.codec, value.data);
+    const Segments::Value whole{value.key, value.data, Codec::kNone};
+    stored.push_back(packed[i] ? Segments::Value{value.key, *packed[i], options_.codec} : whole);
   }
-  std::vector<Place> places;
   DRUMLIN_TRY(segments_->append(stored, access, places));
   for (size_t i = 0; i < values.size(); ++i) {
-    if (packed[i]) {
-      places[i].full_length = static_cast<uint32_t>(values[i].data.size());
-      places[i].full_crc = crc32c(values[i].data);
-    }
-    out.push_back(encode(places[i]));
+    if (!packed[i]) continue;
+    places[i].full_length = static_cast<uint32_t>(values[i].data.size());
+    places[i].full_crc = crc32c(values[i].data);
   }
-  bytes_.Increment(static_cast<double>(bytes));
-  stored_.Increment(static_cast<double>(stored_bytes));
   return {};
 }
 
@@ -117,6 +143,8 @@ std::shared_ptr<const Values::Reader> SegmentValues::reader(
 bool SegmentValues::untidy(bool tight) const {
   const uint64_t rows =
       tight ? std::max(kFewRows, count_at_removed_ / kSooner) : count_at_removed_.load();
+  // Files of the log bring waste although no row was removed.
+  if (tight && segments_->links() != counted_links_) return true;
   return asked_ || segments_->written() >= count_at_bytes_ || removed_ >= rows;
 }
 
@@ -179,11 +207,11 @@ Result<SegmentValues::Sizes> SegmentValues::sealed(Rows& rows, Sizes& live) {
   Sizes out;
   DRUMLIN_TRY(rows.alone([&](kv::Kv& /*rows*/) -> Status {
     if (told) segments_->seal();
-    const std::optional<uint32_t> growing = segments_->growing();
+    const std::vector<uint32_t> growing = segments_->growing();
     const Segments::Set files = segments_->files();
     for (const auto& [number, file] : *files) {
       live.emplace(number, 0);
-      if (number != growing) out.emplace(number, file->bytes);
+      if (std::ranges::find(growing, number) == growing.end()) out.emplace(number, file->bytes);
     }
     return {};
   }));
@@ -203,9 +231,11 @@ Status SegmentValues::count(Rows& rows) {
   uint64_t found = 0;
   const bool asked = asked_.exchange(false);
   const uint64_t removed = removed_;
+  counted_links_ = segments_->links();
+  DRUMLIN_TRY(segments_->measure_borrowed());
   DRUMLIN_ASSIGN(const Sizes files, sealed(rows, live));
   if (files.empty() && !asked && !is_told()) {
-    // Everything is in the segment that grows, so nothing can be freed whatever the rows say.
+    // Everything is in segments that grow, so nothing can be freed whatever the rows say.
     removed_ -= removed;
     count_at_bytes_ = std::max<uint64_t>(
         count_at_bytes_, segments_->written() + segments_->segment_bytes() / kPartOfSegment);
@@ -217,7 +247,8 @@ Status SegmentValues::count(Rows& rows) {
     ++found;
     const auto place = decode_place(cursor->value());
     if (!place) continue;
-    live[place->segment] += record_bytes(cursor->key().size(), place->length);
+    live[place->segment] +=
+        place->in_log ? place->length : record_bytes(cursor->key().size(), place->length);
   }
   DRUMLIN_TRY(cursor->status());
   if (choose(files, std::move(live), found, asked)) removed_ -= removed;
@@ -326,6 +357,7 @@ Status SegmentValues::move(const std::vector<Moving>& moving, Rows& rows) {
     for (const Moving& one : moving) {
       DRUMLIN_ASSIGN(const auto row, view->get(one.key));
       if (!row || decode_place(*row) != one.place) continue;
+      if (one.place.in_log) probe(options_.probes, "segment.moved_out_of_log");
       values.push_back({one.key, one.data, one.place.codec});
       before.push_back(&one.place);
       bytes += one.data.size();

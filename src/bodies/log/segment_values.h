@@ -1,6 +1,6 @@
 // Stores values in segments. Overwritten and removed values stay until tidy() counts the live bytes
 // of each segment, copies them from those that are half empty to the newest, and removes the old
-// ones.
+// ones. A value that a file of the log already has is not written: that file becomes a segment.
 #pragma once
 
 #include <atomic>
@@ -75,6 +75,7 @@ class SegmentValues final : public Values {
     Place place;
     std::string data;
   };
+  Status write(std::span<const Value> values, kv::Access access, std::vector<Place>& places);
   Status tidy_some(Rows& rows);
   // Bytes by the number of a segment.
   using Sizes = std::map<uint32_t, uint64_t>;
@@ -91,6 +92,7 @@ class SegmentValues final : public Values {
   const Options options_;
   observe::Counter& bytes_;
   observe::Counter& stored_;
+  observe::Counter& in_log_;
   // When live bytes are counted next. A count walks over all rows, so it waits until a fair part of
   // the data was written or removed. 0: at once.
   static constexpr uint64_t kFewRows = 64;
@@ -98,8 +100,9 @@ class SegmentValues final : public Values {
   static constexpr uint64_t kSooner = 64;
   std::atomic<uint64_t> count_at_bytes_ = segments_->segment_bytes();
   std::atomic<uint64_t> count_at_removed_ = kFewRows;
-  std::atomic<uint64_t> removed_ = 0;  // rows removed since the last count
-  std::atomic<bool> asked_ = false;    // count now, regardless of these limits
+  std::atomic<uint64_t> removed_ = 0;        // rows removed since the last count
+  std::atomic<uint64_t> counted_links_ = 0;  // Segments::links() at the last count
+  std::atomic<bool> asked_ = false;          // count now, regardless of these limits
   // Protects the members below. One fiber at a time runs tidy(); any other function takes this lock
   // to read or change them.
   mutable std::atomic_flag telling_;

@@ -12,23 +12,27 @@ namespace drumlin::bodies {
 namespace {
 
 constexpr std::string_view kSuffix = ".seg";
+constexpr std::string_view kLogSuffix = ".wal";
+// Shards apply entries of the log's last file while others are still in the one before.
+constexpr size_t kMostBorrowed = 2;
 constexpr size_t kDigits = 8;
 // Copying more than this would block the reactor too long; this much takes 100 us.
 constexpr size_t kMostAtOnce = 256 * 1024;
 
 std::optional<uint32_t> parse_name(std::string_view name) {
-  if (name.size() != kDigits + kSuffix.size() || !name.ends_with(kSuffix)) return std::nullopt;
+  if (name.size() < kDigits) return std::nullopt;
+  if (name.substr(kDigits) != kSuffix && name.substr(kDigits) != kLogSuffix) return std::nullopt;
   uint32_t number = 0;
   const auto [end, error] = std::from_chars(name.data(), name.data() + kDigits, number, 16);
   if (error != std::errc() || end != name.data() + kDigits) return std::nullopt;
   return number;
 }
 
-std::string name_of(uint32_t number) {
+std::string name_of(uint32_t number, bool of_log) {
   std::string digits(kDigits, '0');
   for (size_t i = kDigits; i-- > 0; number >>= 4)
     digits[i] = "0123456789abcdef"[number & 15];
-  return digits + std::string(kSuffix);
+  return digits + std::string(of_log ? kLogSuffix : kSuffix);
 }
 
 Status later(const char* why) {
@@ -38,7 +42,8 @@ Status later(const char* why) {
 }  // namespace
 
 std::string where(const Place& place) {
-  return "segment " + name_of(place.segment) + " at offset " + std::to_string(place.offset);
+  return "segment " + name_of(place.segment, place.in_log) + " at offset " +
+         std::to_string(place.offset);
 }
 
 Result<std::unique_ptr<Segments>> Segments::open(BlockingDisk& disk, Options options) {
@@ -75,6 +80,7 @@ Status Segments::find() {
     }
     file->header.number = *number;
     file->path = path;
+    file->of_log = entry.name.ends_with(kLogSuffix);
     file->bytes = file->synced = entry.size_bytes;
     written_ += entry.size_bytes;
     found->emplace(*number, std::move(file));
@@ -98,7 +104,7 @@ Status Segments::failed() const {
 Status Segments::begin_file() {
   auto file = std::make_shared<SegmentFile>();
   file->header = {next_, options_.salt ^ next_};
-  file->path = options_.directory + "/" + name_of(next_);
+  file->path = options_.directory + "/" + name_of(next_, /*of_log=*/false);
   const std::string header = encode(file->header);
   DRUMLIN_ASSIGN(last_file_, disk_.open(file->path, OpenMode::kCreate));
   DRUMLIN_TRY(last_file_->write_at(0, header));
@@ -150,13 +156,74 @@ Status Segments::append(std::span<const Value> values, kv::Access access,
   return {};
 }
 
+Result<std::optional<uint32_t>> Segments::borrow(const kv::FileBytes& bytes, kv::Access access) {
+  DRUMLIN_TRY(failed());
+  const bool may_wait = access == kv::Access::kBlocking;
+  const Turn turn(appending_, may_wait);
+  if (!turn.had()) return later("another thread appends");
+  auto known = borrowed_.find(bytes.path);
+  if (known == borrowed_.end()) {
+    if (!borrowed_.empty() && bytes.path < borrowed_.rbegin()->first)
+      return std::optional<uint32_t>();
+    if (!may_wait) return later("a new link is due");
+    DRUMLIN_ASSIGN(auto linked, link(bytes.path));
+    keep_borrowed(kMostBorrowed - 1);
+    known = borrowed_.emplace(bytes.path, std::move(linked)).first;
+  }
+  if (known->second == nullptr) return std::optional<uint32_t>();
+  extend(*known->second, bytes.offset + bytes.length);
+  return std::optional(known->second->header.number);
+}
+
+// Null if there is no link: the file system has none, or the log has removed the file.
+Result<std::shared_ptr<SegmentFile>> Segments::link(std::string_view path) {
+  auto file = std::make_shared<SegmentFile>();
+  file->header.number = next_++;
+  file->path = options_.directory + "/" + name_of(file->header.number, /*of_log=*/true);
+  file->of_log = true;
+  if (!disk_.link(path, file->path).ok()) return std::shared_ptr<SegmentFile>();
+  DRUMLIN_TRY(disk_.sync_dir(options_.directory));
+  change([&](Files& files) { files.emplace(file->header.number, file); });
+  ++links_;
+  return file;
+}
+
+// The others get their final size: what the log wrote after their last value is waste too.
+void Segments::keep_borrowed(size_t newest) {
+  for (; borrowed_.size() > newest; borrowed_.erase(borrowed_.begin())) {
+    const std::shared_ptr<SegmentFile>& file = borrowed_.begin()->second;
+    if (file == nullptr) continue;
+    const auto opened = open_.get(file, kv::Access::kBlocking);
+    if (!opened.ok()) continue;  // its readers report that
+    if (const auto size = (*opened)->size(); size.ok()) extend(*file, *size);
+  }
+}
+
+Status Segments::measure_borrowed() {
+  const Set set = files();
+  if (std::ranges::none_of(*set, [](const auto& each) { return each.second->of_log; })) return {};
+  DRUMLIN_ASSIGN(const std::vector<DirEntry> entries, disk_.list(options_.directory));
+  const Turn turn(appending_);
+  for (const DirEntry& entry : entries) {
+    const auto file = set->find(parse_name(entry.name).value_or(0));
+    if (file != set->end() && file->second->of_log) extend(*file->second, entry.size_bytes);
+  }
+  return {};
+}
+
+void Segments::extend(SegmentFile& file, uint64_t bytes) {
+  if (bytes <= file.bytes) return;
+  written_ += bytes - file.bytes;
+  file.bytes = bytes;
+}
+
 Status Segments::sync() {
   const Turn turn(syncing_);
   DRUMLIN_TRY(failed());
   const Set set = files();
   for (const auto& [number, file] : *set) {
     const uint64_t written = file->bytes;
-    if (file->synced == written) continue;
+    if (!file->unsynced()) continue;
     DRUMLIN_ASSIGN(const auto open, open_.get(file, kv::Access::kBlocking));
     const Status done = open->sync();
     if (!done.ok()) {
@@ -171,7 +238,7 @@ Status Segments::sync() {
 
 Result<std::string> Segments::read(const Files& files, const Place& place,
                                    kv::Access access) const {
-  std::string bytes(place.length, '\0');
+  std::string bytes(place.stored_bytes(), '\0');
   DRUMLIN_TRY(read_into(files, place, access, bytes));
   return bytes;
 }
@@ -181,9 +248,10 @@ Status Segments::read_into(const Files& files, const Place& place, kv::Access ac
   const auto it = files.find(place.segment);
   if (it == files.end()) return {Code::kNotFound, where(place) + ": the file is missing"};
   DRUMLIN_ASSIGN(const auto file, open_.get(it->second, access));
+  const std::span<char> data = into.subspan(place.head.copy(into.data(), into.size()));
   if (access == kv::Access::kNonBlocking) {
-    if (!file->read_cached(place.offset, into)) return later("not in the page cache");
-  } else if (const Status read = read_whole(*file, place.offset, into); !read.ok()) {
+    if (!file->read_cached(place.offset, data)) return later("not in the page cache");
+  } else if (const Status read = read_whole(*file, place.offset, data); !read.ok()) {
     return read.with_context(where(place));
   }
   if (crc32c({into.data(), into.size()}) != place.crc)
@@ -196,14 +264,23 @@ uint64_t Segments::free_bytes() const {
   return space.ok() ? space->free_bytes : 0;
 }
 
-std::optional<uint32_t> Segments::growing() const {
+std::vector<uint32_t> Segments::growing() {
   const Turn turn(appending_);
-  return last_ == nullptr ? std::nullopt : std::optional(last_->header.number);
+  const bool left = !borrowed_.empty() &&
+                    disk_.open(borrowed_.rbegin()->first, OpenMode::kRead).is(Code::kNotFound);
+  keep_borrowed(left ? 0 : 1);
+  std::vector<uint32_t> out;
+  if (last_ != nullptr) out.push_back(last_->header.number);
+  for (const auto& [path, file] : borrowed_) {
+    if (file != nullptr) out.push_back(file->header.number);
+  }
+  return out;
 }
 
 void Segments::seal() {
   const Turn turn(appending_);
   end_file();
+  keep_borrowed(0);
 }
 
 void Segments::end_file() {

@@ -1,4 +1,5 @@
 // Segments: append-only files with values. A file is removed as a whole when it has no live values.
+// Files of the log can be segments too: see borrow().
 //
 // All calls block: use them in an offload job, or from within a call of the kv. Callable from any
 // thread. With kNonBlocking they wait neither for the disk nor for each other, and return
@@ -53,6 +54,13 @@ class Segments {
   // Appends the values in order; together at most 2 GiB.
   Status append(std::span<const Value> values, kv::Access access, std::vector<Place>& places);
   Status sync();
+  // Makes the file of the log that has these bytes a segment, by a hard link, and returns its number.
+  // The link is durable on return. Nothing: the bytes must be appended instead, because the disk gives
+  // no link, or because the log has long moved on. Later files of the log must have greater names.
+  Result<std::optional<uint32_t>> borrow(const kv::FileBytes& bytes, kv::Access access);
+  uint64_t links() const { return links_; }  // made since the start
+  // Updates the sizes of such segments, as the log goes on writing to its last file.
+  Status measure_borrowed();
 
   // Returns the current files together with the result of `with`: no file is removed in between.
   template <typename With>
@@ -66,7 +74,7 @@ class Segments {
   // Reads the stored bytes without decompressing them. kNotFound: the segment does not exist.
   // kCorrupt: the bytes do not match the checksum, or cannot be read.
   Result<std::string> read(const Files& files, const Place& place, kv::Access access) const;
-  // The same. REQUIRES: `into` has the length of the place.
+  // The same. REQUIRES: `into` has Place::stored_bytes().
   Status read_into(const Files& files, const Place& place, kv::Access access,
                    std::span<char> into) const;
 
@@ -75,11 +83,12 @@ class Segments {
   uint64_t segment_bytes() const { return options_.segment_bytes; }
   // Free space of the disk; 0 if unknown.
   uint64_t free_bytes() const;
-  // The segment that is being appended to; nothing: the next append creates one.
-  std::optional<uint32_t> growing() const;
-  // Ends the current segment: the next append creates a new one.
+  // The segments that may still get values: the one that is being appended to, and the newest file of
+  // the log, unless the log has removed it. Other files of the log get none after this call.
+  std::vector<uint32_t> growing();
+  // No present segment gets further values.
   void seal();
-  // Removes files to which no durable row of the kv refers. REQUIRES: not the current segment.
+  // Removes files to which no durable row of the kv refers. REQUIRES: none is growing().
   Status remove(std::span<const uint32_t> numbers);
 
  private:
@@ -88,6 +97,9 @@ class Segments {
   Status find();
   Status begin_file();
   void end_file();
+  Result<std::shared_ptr<SegmentFile>> link(std::string_view path);
+  void keep_borrowed(size_t newest);
+  void extend(SegmentFile& file, uint64_t bytes);
   void change(const std::function<void(Files&)>& how);
   Status failed() const;
 
@@ -96,11 +108,14 @@ class Segments {
   mutable OpenFiles open_;
   mutable std::atomic_flag changing_;  // protects files_
   Set files_ = std::make_shared<Files>();
-  mutable std::atomic_flag appending_;  // protects the next three members
+  mutable std::atomic_flag appending_;  // protects the next four members
   std::shared_ptr<SegmentFile> last_;   // null: the next append creates one
   std::shared_ptr<BlockingFile> last_file_;
+  // The files of the log that may still get values, by their paths there. Null: the link has failed.
+  std::map<std::string, std::shared_ptr<SegmentFile>, std::less<>> borrowed_;
   uint32_t next_ = 1;
   std::atomic<uint64_t> written_ = 0;
+  std::atomic<uint64_t> links_ = 0;
   std::atomic_flag syncing_;
   std::atomic<bool> failed_ = false;  // once true, the failure does not change:
   Status failure_;

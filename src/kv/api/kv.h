@@ -10,7 +10,9 @@
 // kWouldBlock.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <span>
@@ -69,6 +71,13 @@ class View {
   virtual std::unique_ptr<Cursor> cursor(std::string_view lower, std::string_view upper) const = 0;
 };
 
+// Bytes in a file of the node that are on stable storage and never change. The file's name may go.
+struct FileBytes {
+  std::string_view path;
+  uint64_t offset = 0;
+  size_t length = 0;
+};
+
 // Changes to be made at once. Later ones win.
 class Batch {
  public:
@@ -81,6 +90,24 @@ class Batch {
   void put(std::string_view key, std::string value) {
     bytes_ += key.size() + value.size();
     changes_.push_back({std::string(key), std::move(value)});
+  }
+  // Puts `head` followed by `tail`.
+  void put(std::string_view key, std::string_view head, std::string_view tail) {
+    const std::less_equal<const char*> ordered;
+    if (!origin_.bytes.empty() && ordered(origin_.bytes.data(), tail.data()) &&
+        ordered(tail.data() + tail.size(), origin_.bytes.data() + origin_.bytes.size())) {
+      const auto within = static_cast<uint64_t>(tail.data() - origin_.bytes.data());
+      tails_.push_back({changes_.size(), origin_.offset + within, tail.size()});
+    }
+    std::string value;
+    value.reserve(head.size() + tail.size());
+    value.append(head).append(tail);
+    put(key, std::move(value));
+  }
+  // Says that `bytes`, which must outlive the puts, are also at this place (see FileBytes). An engine
+  // may then refer to the file for tails that are part of them. REQUIRES: the first call.
+  void set_origin(std::string_view bytes, std::string path, uint64_t offset) {
+    origin_ = {bytes, std::move(path), offset};
   }
   void remove(std::string_view key) {
     bytes_ += key.size();
@@ -97,6 +124,8 @@ class Batch {
     changes_.clear();
     bytes_ = 0;
     labels_.clear();
+    origin_ = {};
+    tails_.clear();
   }
   bool empty() const { return changes_.empty(); }
   size_t bytes() const { return bytes_; }
@@ -109,7 +138,15 @@ class Batch {
     }
     return out;
   }
-  bool operator==(const Batch&) const = default;
+  // Where a file has the end of the value of changes()[i]; empty if none has.
+  std::optional<FileBytes> tail_of(size_t i) const {
+    const auto tail = std::ranges::lower_bound(tails_, i, {}, &Tail::change);
+    if (tail == tails_.end() || tail->change != i) return std::nullopt;
+    return FileBytes{origin_.path, tail->offset, tail->length};
+  }
+  bool operator==(const Batch& other) const {
+    return changes_ == other.changes_ && labels_ == other.labels_;
+  }
 
  private:
   struct Label {
@@ -117,9 +154,21 @@ class Batch {
     std::string text;
     bool operator==(const Label&) const = default;
   };
+  struct Origin {
+    std::string_view bytes;
+    std::string path;
+    uint64_t offset = 0;
+  };
+  struct Tail {
+    size_t change = 0;
+    uint64_t offset = 0;
+    size_t length = 0;
+  };
   std::vector<Change> changes_;
   size_t bytes_ = 0;
   std::vector<Label> labels_;
+  Origin origin_;
+  std::vector<Tail> tails_;  // by change
 };
 
 class Kv : public View {
