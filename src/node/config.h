@@ -26,7 +26,7 @@ struct Member {
 bool is_loopback(const std::string& host);
 
 struct Limits {
-  size_t body_bytes_in_flight = 256u << 20;  // for all requests; further ones wait, then get 503
+  size_t body_bytes_in_flight = 384u << 20;  // for all requests; further ones wait, then get 503
   size_t body_bytes_per_user = 0;            // share of one user; 0: half, or one object
   size_t max_connections = 10000;            // S3
   size_t max_api_connections = 256;

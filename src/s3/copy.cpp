@@ -281,9 +281,8 @@ struct Copying {
 
   Outcome<Result<store::Written>> in_chunks() {
     const uint64_t size = source.got.object.size;
-    DRUMLIN_S3_ASSIGN(
-        const auto memory,
-        acquire_body_bytes(context, 2 * large_body_memory(context, size), context.deadline()));
+    DRUMLIN_S3_ASSIGN(const auto memory,
+                      acquire_chunks(context, size, context.deadline(), /*streams=*/2));
     DRUMLIN_S3_ASSIGN(
         const auto writer,
         DraftWriter::begin(context, {request.target.bucket, request.target.key, 0, encryption}));
@@ -308,8 +307,7 @@ struct Copying {
       Memory memory;
       const uint64_t size = source.got.object.size;
       if (!source.got.parts.empty()) {
-        DRUMLIN_S3_ASSIGN(memory, acquire_body_bytes(context, large_body_memory(context, size),
-                                                     context.deadline()));
+        DRUMLIN_S3_ASSIGN(memory, acquire_chunks(context, size, context.deadline()));
       }
       DRUMLIN_S3_TRY(pour(context, source, Span{0, size}, nullptr, digesting));
     }
@@ -418,8 +416,7 @@ Outcome<Response> upload_part_copy(Context& context, const Request& request) {
   Memory memory;
   if (!source.got.parts.empty()) {
     DRUMLIN_S3_ASSIGN(memory,
-                      acquire_body_bytes(context, 2 * large_body_memory(context, span.count),
-                                         context.deadline()));
+                      acquire_chunks(context, span.count, context.deadline(), /*streams=*/2));
   }
   DRUMLIN_S3_ASSIGN(const auto writer,
                     DraftWriter::begin(context, part_draft(target, number, seal, key)));

@@ -482,7 +482,7 @@ Status S3Handler::send(http::Exchange& exchange, http::ResponseHead head, Respon
   if (!response.content_length) return send_endless(exchange, head, *response.stream);
   uint64_t left = *response.content_length;
   DRUMLIN_TRY(exchange.begin(std::move(head), left));
-  for (Blob piece = response.first; left > 0;) {
+  for (Blob piece = std::move(response.first); left > 0;) {
     DRUMLIN_TRY(exchange.write(piece.view()));
     left -= piece.size();
     if (left == 0) break;

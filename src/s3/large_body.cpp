@@ -10,6 +10,7 @@ namespace {
 
 constexpr size_t kStoredAtOnce = 3;                      // they share syncs of the disk
 constexpr uint64_t kChunksInMemory = kStoredAtOnce + 2;  // one that is read, one that waits
+constexpr uint64_t kFewestChunks = 2;  // one that is read, one that is stored or sent
 
 // Calls for one chunk after the other, each with its own deadline; outlives the request's context.
 struct Calls {
@@ -37,8 +38,26 @@ Error large_body_error(const Status& status) {
   return from_store(status);
 }
 
-uint64_t large_body_memory(const Context& context, uint64_t bytes) {
-  return std::min<uint64_t>(bytes, kChunksInMemory * context.settings.chunk_bytes);
+Outcome<Memory> acquire_chunks(Context& context, uint64_t bytes, Instant deadline,
+                               uint64_t streams) {
+  const auto need = [&](uint64_t chunks) {
+    return streams * std::min<uint64_t>(bytes, chunks * context.settings.chunk_bytes);
+  };
+  if (need(kFewestChunks) < need(kChunksInMemory)) {
+    // The budget is shared by all reactors, so whether it has room is known only by taking it.
+    const uint64_t ample =
+        std::max<uint64_t>(need(kChunksInMemory), context.settings.body_bytes_per_user / 4 * 3);
+    if (!context.runtime.buggify("s3.frugal_transfer")) {
+      Outcome<Memory> memory = acquire_body_bytes(context, ample, context.runtime.clock().now());
+      if (memory.ok()) {
+        memory->shrink(need(kChunksInMemory));
+        return memory;
+      }
+    }
+    context.runtime.probe("s3.frugal_transfer");
+    context.frugal = true;
+  }
+  return acquire_body_bytes(context, need(kFewestChunks), deadline);
 }
 
 struct DraftWriter::Pipe {
@@ -49,9 +68,11 @@ struct DraftWriter::Pipe {
   Pipe(const Context& context, store::Draft begun)
       : chunks(context.runtime.scheduler(), context.runtime.clock(), 1),
         storing(context.runtime.scheduler(), context.runtime.clock()),
+        progress(context.runtime.scheduler(), context.runtime.clock()),
         calls(context),
         store(context.store),
-        draft(begun) {}
+        draft(begun),
+        frugal(context.frugal) {}
 
   // On fibers of their own.
   void carry() {
@@ -61,6 +82,8 @@ struct DraftWriter::Pipe {
       const auto stored =
           store.ask(store::StoreChunk{draft, chunk->number, std::move(chunk->bytes)}, calls.next());
       if (!stored.ok() && status.ok()) status = stored.status();
+      ++answered;
+      progress.notify_all();
     }
     chunks.close();
     storing.done();
@@ -68,9 +91,12 @@ struct DraftWriter::Pipe {
 
   Channel<Chunk> chunks;
   WaitGroup storing;
+  WaitQueue progress;
   Calls calls;
   store::Store& store;
   const store::Draft draft;
+  const bool frugal;
+  uint32_t answered = 0;  // chunks
   Status status;
 };
 
@@ -82,8 +108,8 @@ Outcome<std::unique_ptr<DraftWriter>> DraftWriter::begin(Context& context, store
   const auto begun = context.ask(std::move(draft));
   if (!begun.ok()) return bucket_error(begun.status(), bucket);
   const auto pipe = std::make_shared<Pipe>(context, begun->draft);
-  pipe->storing.add(kStoredAtOnce);
-  for (size_t i = 0; i < kStoredAtOnce; ++i) {
+  for (size_t i = 0; i < (context.frugal ? 1 : kStoredAtOnce); ++i) {
+    pipe->storing.add();
     context.runtime.spawn("store chunks", [pipe] { pipe->carry(); });
   }
   return std::unique_ptr<DraftWriter>(new DraftWriter(pipe, begun->chunk_bytes));
@@ -104,6 +130,8 @@ Check DraftWriter::failed() const {
 
 Check DraftWriter::add(Blob chunk) {
   // Does not block for ever: the fiber that stores the chunks has a deadline.
+  while (pipe_->frugal && pipe_->status.ok() && pipe_->answered < chunks_)
+    (void)pipe_->progress.wait();
   return pipe_->chunks.send({chunks_++, std::move(chunk)}).ok() ? good() : failed();
 }
 
@@ -130,69 +158,81 @@ Outcome<Digests> DraftWriter::take(BodyReader& reader, uint64_t size) {
 
 namespace {
 
-// A fiber reads ahead; it ends when the stream is destroyed.
-class LargeBodyStream final : public BodyStream {
+// Reads a chunk when it is asked for.
+class ChunkStream final : public BodyStream {
  public:
-  LargeBodyStream(const Context& context, const store::GotObject& got, uint64_t first,
-                  uint64_t count)
-      : ahead_(std::make_shared<Ahead>(context, got, first, count)) {
-    context.runtime.spawn("read chunks", [ahead = ahead_] { ahead->read(); });
+  ChunkStream(const Context& context, const store::GotObject& got, uint64_t first, uint64_t count)
+      : calls_(context),
+        store_(context.store),
+        shard_(got.shard),
+        parts_(got.parts),
+        data_key_(got.data_key),
+        first_(first),
+        left_(count) {
+    // Held for as long as the client takes.
+    for (shard::ObjectPart& part : parts_)
+      part.checksums = {};
   }
-  ~LargeBodyStream() override { ahead_->chunks.close(); }
-  LargeBodyStream(const LargeBodyStream&) = delete;
-  LargeBodyStream& operator=(const LargeBodyStream&) = delete;
+
+  bool ended() const { return left_ == 0; }
 
   Result<Blob> next() override {
-    DRUMLIN_ASSIGN(Result<Blob> chunk, ahead_->chunks.receive());
+    while (part_ < parts_.size() && first_ >= parts_[part_].size)
+      first_ -= parts_[part_++].size;
+    if (ended() || part_ == parts_.size())
+      return Status(Code::kCorrupt, "the object has too few parts");
+    DRUMLIN_ASSIGN(Blob bytes,
+                   store_.ask(store::ReadBody{shard_, parts_[part_], first_, left_, data_key_},
+                              calls_.next()));
+    first_ += bytes.size();
+    left_ -= bytes.size();
+    return bytes;
+  }
+
+ private:
+  Calls calls_;
+  store::Store& store_;
+  const uint32_t shard_;
+  std::vector<shard::ObjectPart> parts_;
+  const std::string data_key_;
+  size_t part_ = 0;
+  uint64_t first_;  // in that part
+  uint64_t left_;
+};
+
+// A fiber reads ahead; it ends when the stream is destroyed.
+class ReadAhead final : public BodyStream {
+ public:
+  ReadAhead(Runtime& runtime, std::shared_ptr<ChunkStream> source)
+      : chunks_(std::make_shared<Channel<Result<Blob>>>(runtime.scheduler(), runtime.clock(), 1)) {
+    runtime.spawn("read chunks", [chunks = chunks_, source = std::move(source)] {
+      while (!source->ended()) {
+        Result<Blob> bytes = source->next();
+        const bool ok = bytes.ok();
+        if (!chunks->send(std::move(bytes)).ok() || !ok) return;
+      }
+    });
+  }
+  ~ReadAhead() override { chunks_->close(); }
+  ReadAhead(const ReadAhead&) = delete;
+  ReadAhead& operator=(const ReadAhead&) = delete;
+
+  Result<Blob> next() override {
+    DRUMLIN_ASSIGN(Result<Blob> chunk, chunks_->receive());
     return chunk;
   }
 
  private:
-  struct Ahead {
-    Ahead(const Context& context, const store::GotObject& got, uint64_t f, uint64_t c)
-        : chunks(context.runtime.scheduler(), context.runtime.clock(), 1),
-          calls(context),
-          store(context.store),
-          shard(got.shard),
-          parts(got.parts),
-          data_key(got.data_key),
-          first(f),
-          left(c) {
-      // Held for as long as the client takes.
-      for (shard::ObjectPart& part : parts)
-        part.checksums = {};
-    }
-    void read() {
-      for (const shard::ObjectPart& part : parts) {
-        while (left > 0 && first < part.size) {
-          auto bytes = store.ask(store::ReadBody{shard, part, first, left, data_key}, calls.next());
-          const bool ok = bytes.ok();
-          if (ok) {
-            first += bytes->size();
-            left -= bytes->size();
-          }
-          if (!chunks.send(std::move(bytes)).ok() || !ok) return;
-        }
-        first -= part.size;  // what was before the range, or nothing
-      }
-    }
-    Channel<Result<Blob>> chunks;
-    Calls calls;
-    store::Store& store;
-    const uint32_t shard;
-    std::vector<shard::ObjectPart> parts;
-    const std::string data_key;
-    uint64_t first;  // in the present part
-    uint64_t left;
-  };
-  std::shared_ptr<Ahead> ahead_;
+  std::shared_ptr<Channel<Result<Blob>>> chunks_;
 };
 
 }  // namespace
 
 std::unique_ptr<BodyStream> read_large(const Context& context, const store::GotObject& got,
                                        uint64_t first, uint64_t count) {
-  return std::make_unique<LargeBodyStream>(context, got, first, count);
+  auto chunks = std::make_unique<ChunkStream>(context, got, first, count);
+  if (context.frugal) return chunks;
+  return std::make_unique<ReadAhead>(context.runtime, std::move(chunks));
 }
 
 }  // namespace drumlin::s3

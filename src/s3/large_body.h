@@ -11,8 +11,12 @@
 
 namespace drumlin::s3 {
 
-// Of the memory for bodies, what one of these takes of which so many bytes move.
-uint64_t large_body_memory(const Context& context, uint64_t bytes);
+// Takes the memory for `streams` of these, of which `bytes` move in each; before they begin. A transfer
+// keeps its memory for minutes, so once a quarter of the user's share is in use further ones get
+// less, and the context becomes frugal. So many transfers keep the node busy without reading ahead.
+// Yields. As acquire_body_bytes().
+Outcome<Memory> acquire_chunks(Context& context, uint64_t bytes, Instant deadline,
+                               uint64_t streams = 1);
 
 // Writes a draft, and ends it on destruction: the store drops it unless it has become something.
 class DraftWriter {

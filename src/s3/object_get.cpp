@@ -183,8 +183,8 @@ Outcome<Fetched> fetch(Context& context, const Request& request, const Asked& wa
         range.has_value() ? resolve(*range, got->object.size) : Span{0, got->object.size};
     if (!got->parts.empty()) {
       memory.shrink(0);
-      const uint64_t bytes = large_body_memory(context, asked.has_value() ? asked->count : 0);
-      DRUMLIN_S3_ASSIGN(memory, acquire_body_bytes(context, bytes, deadline));
+      DRUMLIN_S3_ASSIGN(memory,
+                        acquire_chunks(context, asked.has_value() ? asked->count : 0, deadline));
       return Fetched{std::move(*got), std::move(memory)};
     }
     // An encrypted body comes as a whole.

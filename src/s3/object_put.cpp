@@ -50,9 +50,7 @@ struct Putting {
   }
 
   Outcome<Result<store::Written>> in_chunks() {
-    DRUMLIN_S3_ASSIGN(
-        const auto memory,
-        acquire_body_bytes(context, large_body_memory(context, plan.size), context.deadline()));
+    DRUMLIN_S3_ASSIGN(const auto memory, acquire_chunks(context, plan.size, context.deadline()));
     DRUMLIN_S3_ASSIGN(
         const auto writer,
         DraftWriter::begin(context, {request.target.bucket, request.target.key, 0, encryption}));

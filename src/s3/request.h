@@ -77,8 +77,11 @@ struct Context {
   const Settings& settings;
   const Caller& caller;
   const Intake& intake;
+  bool frugal = false;  // it has memory for two chunks of a large body only: see acquire_chunks()
 
-  Context as(const Caller& other) const { return {runtime, store, settings, other, intake}; }
+  Context as(const Caller& other) const {
+    return {runtime, store, settings, other, intake, frugal};
+  }
   Instant deadline() const { return after(runtime.clock(), settings.request_timeout); }
   store::Call call() const { return {deadline(), caller.access}; }
   // The store, on the caller's behalf. Yields.

@@ -31,9 +31,7 @@ Outcome<Response> upload_part(Context& context, const Request& request) {
                              "checksum Type: {}",
                              checksum_name(*checksum.kind), checksum_name(*promised)));
   }
-  DRUMLIN_S3_ASSIGN(
-      const auto memory,
-      acquire_body_bytes(context, large_body_memory(context, plan.size), context.deadline()));
+  DRUMLIN_S3_ASSIGN(const auto memory, acquire_chunks(context, plan.size, context.deadline()));
   DRUMLIN_S3_ASSIGN(const auto writer,
                     DraftWriter::begin(context, part_draft(target, number, seal, key)));
   BodyReader reader(context, request, plan, checksum.kind);

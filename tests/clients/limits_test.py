@@ -228,7 +228,7 @@ class Limits(Crowd):
         for answer in answers:
             if b"SlowDown" in answer:
                 self.assertIn(b"\r\nRetry-After: ", answer)
-        self.assertLess(self.resident() - before, 300 * MIB, "256 MiB are allowed to all bodies together")
+        self.assertLess(self.resident() - before, 300 * MIB, "192 MiB are allowed to the bodies of one user")
         with self.assertRaises(self.s3.exceptions.NoSuchKey):
             self.s3.get_object(Bucket="limits", Key="never")
 
@@ -278,6 +278,21 @@ class LimitsTls(Crowd):
 class Memory(WorldTest):
     """As little of it as the settings allow."""
     SETTINGS = {"limits.body_bytes_per_user": str(8 << 20), "storage.inline_bytes": str(4 << 20)}
+
+    def test_large_transfers_take_less_memory_when_there_are_many(self) -> None:
+        """Each needs five chunks of 1 MiB if it may, and two at least. The first one waits for the others."""
+        bucket = self.bucket()
+        body = os.urandom(24 << 20)
+        headers = self.world.signed("PUT", f"/{bucket}/first", body, headers={
+            "Content-Length": str(len(body)), "Expect": "100-continue"})
+        head = "\r\n".join([f"PUT /{bucket}/first HTTP/1.1"] + [f"{k}: {v}" for k, v in headers.items()])
+        with socket.create_connection(("127.0.0.1", self.world.nodes[0].s3_port), timeout=10) as first:
+            first.sendall(head.encode() + b"\r\n\r\n")
+            self.assertIn(b" 100 ", first.recv(4096))
+            self.s3.put_object(Bucket=bucket, Key="k", Body=body)
+            self.assertTrue(self.s3.get_object(Bucket=bucket, Key="k")["Body"].read() == body)
+            first.sendall(body)
+            self.assertIn(b" 200 ", first.recv(4096), "it was not given up to make room")
 
     def test_parts_that_are_copied_from_bodies_in_the_log(self):
         bucket = self.bucket()

@@ -179,8 +179,8 @@ TEST(ConfigValidate, RefusesLimitsThatLeaveNothing) {
   expect_refused(
       {{[](Config& c) { c.limits.body_bytes_per_user = (8u << 20) - 1; },
         "limits.body_bytes_per_user must be 0 (half of all) or 8388608 (8 MiB, one object) to "
-        "268435456 (limits.body_bytes_in_flight), not 8388607"},
-       {[](Config& c) { c.limits.body_bytes_per_user = (256u << 20) + 1; },
+        "402653184 (limits.body_bytes_in_flight), not 8388607"},
+       {[](Config& c) { c.limits.body_bytes_per_user = (384u << 20) + 1; },
         "limits.body_bytes_per_user must be 0"},
        {[](Config& c) { c.limits.remembered_buckets = 0; },
         "limits.remembered_buckets must be 1 or more"},
@@ -216,7 +216,7 @@ TEST(ConfigValidate, SizesAtTheirBoundsAreGood) {
 
 TEST(ConfigValidate, AUsersShareOfBodiesIsHalfOfThemUnlessItIsSet) {
   Config config = cluster(3);
-  EXPECT_EQ(config.limits.user_body_bytes(), 128u << 20);
+  EXPECT_EQ(config.limits.user_body_bytes(), 192u << 20);
   config.limits.body_bytes_in_flight = 12u << 20;
   EXPECT_EQ(config.limits.user_body_bytes(), 8u << 20) << "one object must fit";
   EXPECT_TRUE(config.validate().ok());
