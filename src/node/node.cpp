@@ -273,12 +273,13 @@ Status Node::Parts::open_log(const Disk0& found, const replica::ReplicaSet::Vote
   options.segment_bytes = config.wal_segment_bytes;
   options.grow_bytes = config.wal_grow_bytes;
   options.spare_files = config.wal_spare_files;
+  options.sync = *wal::sync_policy(config.wal_sync);
+  // Under another policy few entries are synced when they are applied, and each would keep a file.
   if (config.kv_engine == "segment" && config.compression == "none" &&
       options.sync == wal::SyncPolicy::kAlways) {
     options.lend_bytes = config.write_once_bytes;
     options.lend_percent = config.write_once_percent;
   }
-  options.sync = *wal::sync_policy(config.wal_sync);
   options.sync_interval = config.wal_sync_interval;
   options.gather = std::chrono::microseconds(config.wal_gather_us);
   options.queue_bytes = config.limits.wal_queue_bytes;

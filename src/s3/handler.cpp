@@ -486,6 +486,7 @@ Status S3Handler::send(http::Exchange& exchange, http::ResponseHead head, Respon
     DRUMLIN_TRY(exchange.write(piece.view()));
     left -= piece.size();
     if (left == 0) break;
+    piece = Blob();  // its memory is not reserved twice
     DRUMLIN_ASSIGN(piece, response.stream->next());
   }
   return exchange.finish();

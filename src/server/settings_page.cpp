@@ -116,7 +116,7 @@ constexpr SettingHelp kHelp[] = {
      "Microseconds that a sync of the log waits for the writers that shared the previous sync."},
     {"storage.wal_spare_files",
      "Old log files that are kept as `wal/free-*.log` and overwritten, which costs less than "
-     "creating files."},
+     "creating files. Not those that are segments too, or from before the start."},
     {"storage.reserve_bytes",
      "With less free disk space than this the node [refuses writes](OPERATING.md#a-full-disk). "
      "0: a tenth of the file system, at most 1 GiB. Else at least twice "

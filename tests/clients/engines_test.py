@@ -1,6 +1,7 @@
 """The same objects on every engine, through a stop and a kill; and what an operator sees of where they lie."""
 
 import base64
+import concurrent.futures
 import glob
 import json
 import os
@@ -147,12 +148,19 @@ class WrittenOnce(Engine, WorldTest):
 class WayBack(WorldTest):
     """Earlier releases would overwrite such files."""
 
-    SETTINGS = {"cluster.features": "8"}
+    SETTINGS = WrittenOnce.SETTINGS | {"cluster.features": "8"}
 
-    def test_bodies_are_copied_while_an_earlier_release_may_return(self) -> None:
-        self.s3.put_object(Bucket=self.bucket(), Key="key", Body=body_of("key", MIB))
-        names = os.listdir(os.path.join(self.world.nodes[0].data, "segments"))
-        self.assertEqual(names, ["00000001.seg"])
+    def test_bodies_are_copied(self) -> None:
+        bucket = self.bucket()
+        with concurrent.futures.ThreadPoolExecutor(4) as pool:
+            list(pool.map(lambda n: self.s3.put_object(Bucket=bucket, Key=str(n), Body=bytes(MIB)), range(24)))
+        self.assertEqual(os.listdir(os.path.join(self.world.nodes[0].data, "segments")), ["00000001.seg"])
+
+
+class SyncedLater(WayBack):
+    """An entry that happens to be synced in time would keep a whole file."""
+
+    SETTINGS = WrittenOnce.SETTINGS | {"storage.sync": "interval", "storage.sync_interval_ms": "1"}
 
 
 class File(Engine, WorldTest):
