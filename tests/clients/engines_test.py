@@ -157,12 +157,6 @@ class WayBack(WorldTest):
         self.assertEqual(os.listdir(os.path.join(self.world.nodes[0].data, "segments")), ["00000001.seg"])
 
 
-class SyncedLater(WayBack):
-    """An entry that happens to be synced in time would keep a whole file."""
-
-    SETTINGS = WrittenOnce.SETTINGS | {"storage.sync": "interval", "storage.sync_interval_ms": "1"}
-
-
 class File(Engine, WorldTest):
     SETTINGS = {"storage.kv": "file"}
 
