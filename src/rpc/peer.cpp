@@ -355,23 +355,23 @@ void Peer::state_position(LaneState& state) {
   state.queue.push_back(std::move(frame));
 }
 
-// A lane is silent, or was lost. If the bulk lane has also left a ping unanswered, its frames do not only take
-// long: the link has lost its connection, too.
+// A lane is silent. If the bulk lane is as silent, its frames do not only take long: the link has lost its
+// connection, too.
 void Peer::doubt_bulk() {
   LaneState& bulk = *lanes_[static_cast<size_t>(Lane::kBulk)];
   const Duration silence = runtime_.clock().now() - bulk.heard;
-  const Duration allowed =
-      std::min(2 * options_.ping_every, options_.patience[static_cast<size_t>(Lane::kControl)]);
-  if (bulk.frames == nullptr || silence < allowed) return;
+  if (bulk.frames == nullptr || silence < options_.patience[static_cast<size_t>(Lane::kControl)])
+    return;
   bulk.frames->stream().close();
 }
 
 void Peer::read_replies(LaneState& state, FrameStream& frames) {
   for (;;) {
     auto frame = frames.read();
-    if (frame.is(Code::kTimeout)) runtime_.probe("rpc.silent_connection");
-    // The kernel may give up a dead connection before the lane's patience ends.
-    if (!frame.ok()) doubt_bulk();
+    if (frame.is(Code::kTimeout)) {
+      runtime_.probe("rpc.silent_connection");
+      doubt_bulk();
+    }
     if (!frame.ok() || !admission_.current(state.who)) return;
     state.heard = runtime_.clock().now();
     if (frame->type != FrameType::kReply) return;  // acceptors send only replies

@@ -34,7 +34,7 @@ struct PeerOptions {
   // A connection without incoming frames for this long gets a ping. If no answer comes within the
   // patience of its lane, it is closed: the other side, or a device in between, may have dropped it
   // silently. The patience of the bulk lane allows for frames that are sent before the ping; it ends
-  // early if the control lane is silent or lost.
+  // early if the control lane is silent, too.
   Duration ping_every = 1s;
   std::array<Duration, 2> patience = {4s, 20s};  // by Lane
   // Interval at which the peer gets the position of our disk, if it has changed.
