@@ -11,9 +11,9 @@
 
 namespace drumlin::s3 {
 
-// Takes the memory for `streams` of these, of which `bytes` move in each; before they begin. A transfer
-// keeps its memory for minutes, so once a quarter of the user's share is in use further ones get
-// less, and the context becomes frugal. So many transfers keep the node busy without reading ahead.
+// Reserves memory for `streams` transfers of `bytes` each; call it before they begin. A transfer
+// may keep its memory for minutes. So once a quarter of the user's share is in use, a new transfer
+// gets two chunks and does not read ahead (Context::frugal): the other transfers keep the node busy.
 // Yields. As acquire_body_bytes().
 Outcome<Memory> acquire_chunks(Context& context, uint64_t bytes, Instant deadline,
                                uint64_t streams = 1);

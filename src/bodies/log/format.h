@@ -24,7 +24,8 @@
 //    0 "DrSL"                        4 u32 crc32c of head and data
 //    8 u32 0xffffffff               12 u32 number of the segment
 //   16 u32 offset of the data       20 u32 length of the data   24 head, at most 64 bytes
-// No piece of a body has these ones at 8, so none that an earlier release kept in the kv is taken for a place.
+// No piece of a body has 0xffffffff at offset 8, so a short piece that an earlier release kept in
+// the kv is never taken for a place.
 #pragma once
 
 #include <cstdint>

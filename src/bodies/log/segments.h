@@ -54,12 +54,12 @@ class Segments {
   // Appends the values in order; together at most 2 GiB.
   Status append(std::span<const Value> values, kv::Access access, std::vector<Place>& places);
   Status sync();
-  // Makes the file of the log that has these bytes a segment, by a hard link, and returns its number.
-  // The link is durable on return. Nothing: the bytes must be appended instead, because the disk gives
-  // no link, or because the log has long moved on. Later files of the log must have greater names.
+  // Links the log file that has these bytes as a segment, durably, and returns its number.
+  // Nothing: the bytes must be appended instead, because the link has failed, or because newer
+  // log files have replaced this one. Later files of the log must have greater names.
   Result<std::optional<uint32_t>> borrow(const kv::FileBytes& bytes, kv::Access access);
   uint64_t links() const { return links_; }  // made since the start
-  // Updates the sizes of such segments, as the log goes on writing to its last file.
+  // Reads the sizes of the linked log files again: the log may have appended to them.
   Status measure_borrowed();
 
   // Returns the current files together with the result of `with`: no file is removed in between.
