@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "replica/space.h"
+
 namespace drumlin::replica {
 namespace {
 
@@ -30,6 +32,7 @@ class OpeningGroups {
     std::map<GroupId, RecoveredLog> logs;
     for (const auto& [id, voters] : voters_)
       logs.emplace(id, recovered.take(id));
+    DRUMLIN_TRY(check_room(logs));
     DRUMLIN_TRY(record_losses(logs));
     Groups out;
     for (const auto& [id, voters] : voters_) {
@@ -41,6 +44,7 @@ class OpeningGroups {
 
  private:
   Status open_appliers(std::map<GroupId, std::unique_ptr<Applier>>& out);
+  Status check_room(const std::map<GroupId, RecoveredLog>& logs) const;
   Status record_losses(const std::map<GroupId, RecoveredLog>& logs);
   raft::Damage damage_of(GroupId id) const;
   Result<std::unique_ptr<Group>> open(GroupId id, std::unique_ptr<Applier> applier, raft::Log log);
@@ -66,6 +70,19 @@ Status OpeningGroups::open_appliers(std::map<GroupId, std::unique_ptr<Applier>>&
     }
   });
   return opened;
+}
+
+// The entries before a hole are written again, and may be far more than the reserve. They are not
+// dropped to save space, because the other replicas may have lost them, too.
+Status OpeningGroups::check_room(const std::map<GroupId, RecoveredLog>& logs) const {
+  uint64_t bytes = 0;
+  for (const auto& [id, log] : logs) {
+    for (const raft::Entry& entry : log.again)
+      bytes += entry.data.size();
+  }
+  if (bytes == 0) return {};
+  return check_room_at_start(services_, bytes)
+      .with_context("the log is damaged, and its intact entries must be written again");
 }
 
 // Writes the superblock before the log, because the changed log no longer shows the loss.

@@ -13,7 +13,7 @@
 namespace drumlin::replica {
 
 // `voters`: the groups that this node holds. Yields. kCorrupt if hard state, log and kv contradict
-// each other.
+// each other; kNoSpace if the disk has no room to repair a damaged log.
 Result<Groups> open_groups(Services& services, Loop& loop, const Voters& voters,
                            RecoveredLogs& logs);
 

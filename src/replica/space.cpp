@@ -18,7 +18,21 @@ uint64_t with_margin(uint64_t mark) {
   return mark + std::min(mark / 8, kMostMargin);
 }
 
+uint64_t reserve_of(const Options& options, const DiskSpace& disk) {
+  if (options.reserve_bytes != 0) return options.reserve_bytes;
+  return std::min(kDefaultReserve, disk.total_bytes / kDefaultShare);
+}
+
 }  // namespace
+
+Status check_room_at_start(const Services& services, uint64_t bytes) {
+  DRUMLIN_ASSIGN(const DiskSpace disk, services.runtime.disk().space());
+  const uint64_t needed = bytes + reserve_of(services.options, disk) / 4;
+  if (disk.free_bytes >= needed) return {};
+  services.runtime.probe("disk.no_room_to_start");
+  return {Code::kNoSpace, "the disk is full: free " + std::to_string(needed - disk.free_bytes) +
+                              " more bytes, and start the node again"};
+}
 
 std::string_view name_of(Space::Level level) {
   switch (level) {
@@ -55,9 +69,7 @@ Status Space::look() {
   disk_ = *found;
   written_then_ = written;
   taken_before_ = std::exchange(taken_then_, taken);
-  reserve_ = services_.options.reserve_bytes != 0
-                 ? services_.options.reserve_bytes
-                 : std::min(kDefaultReserve, disk_.total_bytes / kDefaultShare);
+  reserve_ = reserve_of(services_.options, disk_);
   free_gauge_.Set(static_cast<double>(disk_.free_bytes));
   total_gauge_.Set(static_cast<double>(disk_.total_bytes));
   reserve_gauge_.Set(static_cast<double>(reserve_));

@@ -169,6 +169,16 @@ TEST_F(SpaceTest, TheReserveFollowsTheDisksSize) {
   EXPECT_EQ(space->reserve_bytes(), uint64_t{50} << 20);
 }
 
+TEST_F(SpaceTest, AWriteAtTheStartMustLeaveAQuarterOfTheReserve) {
+  storage.disk().free_bytes = kReserve / 4 + 5000;
+  world.run([&] {
+    EXPECT_TRUE(check_room_at_start(*services, 5000).ok());
+    const Status refused = check_room_at_start(*services, 5007);
+    EXPECT_TRUE(refused.is(Code::kNoSpace));
+    EXPECT_NE(refused.message().find("free 7 more bytes"), std::string::npos) << refused.message();
+  });
+}
+
 TEST_F(SpaceTest, AFlushMustFitWhateverTheMark) {
   look(1000);
   EXPECT_TRUE(space->holds(1000));
