@@ -273,8 +273,12 @@ Status Peer::run_connection(LaneState& state, Lane lane) {
   state.queue.clear();
   state.queued_bytes = 0;
   (void)reader.wait();
-  if (lane == Lane::kBulk)
+  if (lane == Lane::kBulk) {
     fail_calls({Code::kOutcomeUnknown, "the connection to node " + node_.to_string() + " broke"});
+  } else {
+    control_lost_ = runtime_.clock().now();
+    close_doubted_bulk();
+  }
   return {Code::kClosed, "connection lost"};
 }
 
@@ -290,6 +294,8 @@ void Peer::write_frames(LaneState& state, FrameStream& frames) {
     // Requests wait in the queue, and some callers give up.
     const bool bulk = &state == lanes_[static_cast<size_t>(Lane::kBulk)].get();
     if (bulk) runtime_.buggify_delay("rpc.slow_writer", 300ms);
+    // The bulk lane's own writer may be blocked in a write.
+    if (!bulk) close_doubted_bulk();
     // A later boot of the peer was admitted, so this connection is to an outdated process.
     if (!admission_.current(state.who)) return;
     ping(state);
@@ -355,23 +361,21 @@ void Peer::state_position(LaneState& state) {
   state.queue.push_back(std::move(frame));
 }
 
-// A lane is silent. If the bulk lane is as silent, its frames do not only take long: the link has lost its
-// connection, too.
-void Peer::doubt_bulk() {
+// If the control lane was lost and the bulk lane is as silent, its frames do not only take long: the
+// link has dropped this connection, too.
+void Peer::close_doubted_bulk() {
   LaneState& bulk = *lanes_[static_cast<size_t>(Lane::kBulk)];
+  if (bulk.frames == nullptr || !control_lost_ || bulk.heard > *control_lost_) return;
   const Duration silence = runtime_.clock().now() - bulk.heard;
-  if (bulk.frames == nullptr || silence < options_.patience[static_cast<size_t>(Lane::kControl)])
-    return;
-  bulk.frames->stream().close();
+  if (silence >= options_.patience[static_cast<size_t>(Lane::kControl)]) {
+    bulk.frames->stream().close();
+  }
 }
 
 void Peer::read_replies(LaneState& state, FrameStream& frames) {
   for (;;) {
     auto frame = frames.read();
-    if (frame.is(Code::kTimeout)) {
-      runtime_.probe("rpc.silent_connection");
-      doubt_bulk();
-    }
+    if (frame.is(Code::kTimeout)) runtime_.probe("rpc.silent_connection");
     if (!frame.ok() || !admission_.current(state.who)) return;
     state.heard = runtime_.clock().now();
     if (frame->type != FrameType::kReply) return;  // acceptors send only replies

@@ -12,6 +12,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -33,8 +34,8 @@ struct PeerOptions {
   Duration write_timeout = 10s;  // a peer that accepts no bytes for this long is disconnected
   // A connection without incoming frames for this long gets a ping. If no answer comes within the
   // patience of its lane, it is closed: the other side, or a device in between, may have dropped it
-  // silently. The patience of the bulk lane allows for frames that are sent before the ping; it ends
-  // early if the control lane is silent, too.
+  // silently. The patience of the bulk lane allows for frames that are sent before the ping. From a
+  // loss of the control lane until its own next frame, it has only the control lane's patience.
   Duration ping_every = 1s;
   std::array<Duration, 2> patience = {4s, 20s};  // by Lane
   // Interval at which the peer gets the position of our disk, if it has changed.
@@ -93,7 +94,7 @@ class Peer {
   Result<Session> shake_hands(LaneState& state, Lane lane, Stream& stream);
   void write_frames(LaneState& state, FrameStream& frames);
   void ping(LaneState& state);
-  void doubt_bulk();
+  void close_doubted_bulk();
   void ask(LaneState& state);
   void hear_clock(const LaneState& state, const Frame& answer);
   void state_position(LaneState& state);
@@ -110,6 +111,7 @@ class Peer {
   Endpoint endpoint_;
   PeerOptions options_;
   std::array<std::unique_ptr<LaneState>, kLanes> lanes_;
+  std::optional<Instant> control_lost_;  // when the control lane last lost its connection
   PeerClock clock_;
   std::map<uint64_t, Call*> calls_;
   uint64_t next_call_ = 1;

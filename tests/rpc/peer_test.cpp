@@ -424,6 +424,42 @@ TEST_F(PeerTest, SilentConnectionIsGivenUpAndMadeAgain) {
   });
 }
 
+// The kernel may give up the control connection long before its patience ends.
+struct LostControlTest : PeerTest {
+  // The first bulk connection never answers, and the first control connection is closed after 1 s.
+  // Returns the number of bulk connections after `time`.
+  size_t bulk_connections_after(Duration time) {
+    std::array<std::vector<std::unique_ptr<Stream>>, kLanes> accepted;
+    world.run([&] {
+      auto listener = *world.listen(kThere);
+      world.spawn("forgetful", [&] {
+        for (auto stream = listener->accept(); stream.ok(); stream = listener->accept()) {
+          const auto session = accept_handshake(world, **stream, two, members);
+          ASSERT_TRUE(session.ok());
+          accepted.at(session->lane).push_back(std::move(*stream));
+        }
+      });
+      dial();
+      ASSERT_TRUE(world.sleep_for(1s).ok());
+      accepted[static_cast<size_t>(Lane::kControl)].at(0)->close();
+      ASSERT_TRUE(world.sleep_for(time - 1s).ok());
+      peer->stop();
+      listener->close();
+      ASSERT_TRUE(world.sleep_for(2s).ok());
+    });
+    return accepted[static_cast<size_t>(Lane::kBulk)].size();
+  }
+};
+
+TEST_F(LostControlTest, BulkLaneKeepsThePatienceOfTheControlLane) {
+  EXPECT_EQ(bulk_connections_after(3900ms), 1u);
+}
+
+TEST_F(LostControlTest, SilentBulkLaneIsReplacedAfterThatPatience) {
+  // Before the second control connection, which is as silent, is given up.
+  EXPECT_EQ(bulk_connections_after(5s), 2u);
+}
+
 TEST_F(PeerTest, IdleConnectionsStay) {
   run([&] {
     ASSERT_TRUE(world.sleep_for(60s).ok());
