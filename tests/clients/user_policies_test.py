@@ -12,10 +12,9 @@ import unittest
 import urllib.error
 import urllib.request
 
-import boto3
 import botocore.config
 from with_users import Client, WithUsers
-from world import BINARY, REGION
+from world import BINARY, REGION, new_client
 
 Document = dict[str, typing.Any]
 
@@ -185,7 +184,7 @@ class UserPoliciesTest(Policies):
 
 class TemporaryCredentialsTest(Policies):
     def sts(self, user: str) -> Client:
-        return boto3.session.Session().client(
+        return new_client(
             "sts", endpoint_url=self.world.nodes[0].s3, region_name=REGION, aws_access_key_id=self.keys[user][0],
             aws_secret_access_key=self.keys[user][1], verify=self.world.cluster.ca)
 
@@ -197,7 +196,7 @@ class TemporaryCredentialsTest(Policies):
         return self.s3_with(keys)
 
     def s3_with(self, keys: Document, **more: typing.Any) -> Client:
-        return boto3.session.Session().client(
+        return new_client(
             "s3", endpoint_url=self.world.nodes[0].s3, region_name=REGION, verify=self.world.cluster.ca,
             **{"aws_access_key_id": keys["AccessKeyId"], "aws_secret_access_key": keys["SecretAccessKey"],
                "aws_session_token": keys["SessionToken"], **more},
@@ -254,7 +253,7 @@ class TemporaryCredentialsTest(Policies):
         self.assert_error("InvalidAccessKeyId", 403, self.s3_with(keys, aws_session_token=None).list_objects_v2, **ask)
         self.assert_error("SignatureDoesNotMatch", 403,
                           self.s3_with(keys, aws_secret_access_key="x" * 40).list_objects_v2, **ask)
-        again = boto3.session.Session().client(
+        again = new_client(
             "sts", endpoint_url=self.world.nodes[0].s3, region_name=REGION, aws_access_key_id=keys["AccessKeyId"],
             aws_secret_access_key=keys["SecretAccessKey"], aws_session_token=keys["SessionToken"],
             verify=self.world.cluster.ca)

@@ -69,7 +69,7 @@ class Website(WorldTest):
             self.assertEqual((answer.status, answer.headers["Allow"]), (405, "GET, HEAD"))
         large = os.urandom(5 << 20)
         self.s3.put_object(Bucket=self.name, Key="large", Body=large)
-        self.assertEqual(self.visit("/large", 1).data, large)
+        self.assertEqual(self.visit("/large", self.NODES - 1).data, large)
         # No other operation can be reached, signed or not.
         self.assertEqual(self.text("/?acl"), (200, "home"))
         signed = self.world.signed("GET", "/private/index.html")

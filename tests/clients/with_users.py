@@ -6,10 +6,9 @@ import subprocess
 import time
 import typing
 
-import boto3
 import botocore
 import botocore.config
-from world import BINARY, REGION, WorldTest
+from world import BINARY, REGION, WorldTest, new_client
 
 Client = typing.Any
 
@@ -43,7 +42,7 @@ class WithUsers(WorldTest):
     def client(self, user: str | None, node: int = 0, tries: int = 3) -> Client:
         key = self.keys[user] if user else (None, None)
         signature = "s3v4" if user else botocore.UNSIGNED
-        return boto3.session.Session().client(
+        return new_client(
             "s3", endpoint_url=self.world.nodes[node].s3, region_name=REGION, aws_access_key_id=key[0],
             aws_secret_access_key=key[1], verify=self.world.cluster.ca,
             config=botocore.config.Config(retries={"total_max_attempts": tries, "mode": "standard"},

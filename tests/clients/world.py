@@ -6,6 +6,7 @@ import shutil
 import subprocess
 import sys
 import tempfile
+import threading
 import typing
 import unittest
 import unittest.mock
@@ -31,6 +32,17 @@ TLS = os.environ.pop("DRUMLIN_CLIENTS_TLS", "") == "1"
 SETTINGS = {"cluster.shards": "32"}
 if engine := os.environ.pop("DRUMLIN_CLIENTS_ENGINE", ""):  # storage.kv; else the default
     SETTINGS["storage.kv"] = engine
+# Replaces WorldTest.NODES. Only for the suites that tools/features lists: others depend on their number.
+NODES = int(os.environ.pop("DRUMLIN_CLIENTS_NODES", "0"))
+
+_SESSION = boto3.session.Session()
+_SESSION_LOCK = threading.Lock()
+
+
+def new_client(service: str, **parameters: typing.Any) -> typing.Any:
+    """A boto3 client. All share a session, because each session parses the service's model again."""
+    with _SESSION_LOCK:  # clients may be shared by threads, but not a session
+        return _SESSION.client(service, **parameters)
 
 
 class World:
@@ -68,7 +80,8 @@ class World:
     def s3(self, node=0, retries=3, timeout=15, **config):
         """A boto3 client of one node. `retries` counts the first try too."""
         keys = self.cluster.keys
-        return boto3.session.Session().client(
+        node %= len(self.nodes)
+        return new_client(
             "s3", endpoint_url=self.nodes[node].s3, region_name=REGION,
             aws_access_key_id=keys["access_key"], aws_secret_access_key=keys["secret_key"],
             verify=self.cluster.ca, config=botocore.config.Config(
@@ -123,6 +136,7 @@ class WorldTest(unittest.TestCase):
 
     @classmethod
     def setUpClass(cls):
+        cls.NODES = NODES or cls.NODES
         cls.world = World(cls.NODES, cls.SETTINGS, cls.TLS)
         cls.world.__enter__()
         cls.addClassCleanup(cls.world.close)
