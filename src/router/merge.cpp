@@ -25,6 +25,7 @@ Page::Page(size_t partitions, size_t limit, bool grouped)
 
 void Page::add(size_t partition, std::vector<shard::ListedKey> items, bool more) {
   DRUMLIN_CHECK(!more || !items.empty());
+  merged_ = false;
   Part& part = parts_[partition];
   part.more = more;
   if (part.items.empty()) {
@@ -32,6 +33,11 @@ void Page::add(size_t partition, std::vector<shard::ListedKey> items, bool more)
   } else {
     std::move(items.begin(), items.end(), std::back_inserter(part.items));
   }
+}
+
+void Page::forget(size_t partition) {
+  merged_ = false;
+  parts_[partition] = {};
 }
 
 template <typename Visit>
@@ -66,23 +72,24 @@ std::optional<size_t> Page::walk(Visit&& visit) const {
 }
 
 // One item past the page shows that there are more.
-std::optional<size_t> Page::wants() const {
-  size_t seen = 0;
-  return walk([&](size_t, size_t) { return ++seen <= limit_; });
+std::optional<size_t> Page::wants() {
+  places_.clear();
+  const std::optional<size_t> short_of = walk([&](size_t part, size_t at) {
+    places_.emplace_back(part, at);
+    return places_.size() <= limit_;
+  });
+  merged_ = !short_of;
+  return short_of;
 }
 
 store::Listing Page::take() && {
-  store::Listing out;
-  std::vector<std::pair<size_t, size_t>> places;
-  places.reserve(limit_ + 1);
-  const std::optional<size_t> short_of = walk([&](size_t part, size_t at) {
-    out.truncated = places.size() == limit_;
-    if (!out.truncated) places.emplace_back(part, at);
-    return !out.truncated;
-  });
+  const std::optional<size_t> short_of = merged_ ? std::nullopt : wants();
   DRUMLIN_CHECK(!short_of, "partition ", *short_of, " has not given all that the page needs");
-  out.items.reserve(places.size());
-  for (const auto& [part, at] : places)
+  store::Listing out;
+  out.truncated = places_.size() > limit_;
+  if (out.truncated) places_.pop_back();
+  out.items.reserve(places_.size());
+  for (const auto& [part, at] : places_)
     out.items.push_back(std::move(parts_[part].items[at]));
   return out;
 }

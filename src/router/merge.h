@@ -9,6 +9,7 @@
 #include <cstddef>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "shard/types.h"
@@ -29,10 +30,10 @@ class Page {
   // further items may follow. REQUIRES: items, or no `more`.
   void add(size_t partition, std::vector<shard::ListedKey> items, bool more);
   // The partition has given nothing yet.
-  void forget(size_t partition) { parts_[partition] = {}; }
+  void forget(size_t partition);
   // A partition whose further items are needed to complete the page, if there is one. REQUIRES:
   // each partition has added its first items.
-  std::optional<size_t> wants() const;
+  std::optional<size_t> wants();
   // The last item that the partition added. REQUIRES: there is one.
   const shard::ListedKey& last_of(size_t partition) const { return parts_[partition].items.back(); }
 
@@ -52,6 +53,9 @@ class Page {
   size_t limit_;
   size_t quota_;
   std::vector<Part> parts_;
+  // Part and position of the merged items, as wants() found them; all of them if `merged_`.
+  std::vector<std::pair<size_t, size_t>> places_;
+  bool merged_ = false;
 };
 
 }  // namespace drumlin::router

@@ -13,6 +13,6 @@ drumlin_room(
     website_rules.cpp website.cpp
     sts.cpp
     log_target.cpp access_log.cpp
-    listen.cpp notification.cpp md5_queue.cpp
+    listen.cpp notification.cpp md5_queue.cpp xml_writer.cpp
   DEPS base runtime observe http auth seal lifecycle shard store notify
   LIBS pugixml::pugixml Boost::json)

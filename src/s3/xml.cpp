@@ -3,34 +3,9 @@
 #include <pugixml.hpp>
 
 #include <algorithm>
-#include <chrono>
-
-#include "observe/log.h"
 
 namespace drumlin::s3 {
 namespace {
-
-pugi::xml_node unwrap(void* node) {
-  return pugi::xml_node(static_cast<pugi::xml_node_struct*>(node));
-}
-
-class StringWriter : public pugi::xml_writer {
- public:
-  explicit StringWriter(std::string& out) : out_(out) {}
-  // A carriage return as it is would be read as a line feed (XML 1.0, 2.11). There are
-  // none but in texts, where pugixml leaves them alone.
-  void write(const void* data, size_t size) override {
-    std::string_view bytes(static_cast<const char*>(data), size);
-    for (size_t at; (at = bytes.find('\r')) != std::string_view::npos;) {
-      out_.append(bytes.substr(0, at)).append("&#13;");
-      bytes.remove_prefix(at + 1);
-    }
-    out_.append(bytes);
-  }
-
- private:
-  std::string& out_;
-};
 
 // "Name" of "ns:Name".
 std::string_view local_name(const char* name) {
@@ -71,62 +46,6 @@ size_t count_elements(const pugi::xml_node& node) {
 constexpr int kMaxDepth = 8;
 
 }  // namespace
-
-XmlNode XmlNode::child(std::string_view name) const {
-  return XmlNode(unwrap(node_).append_child(std::string(name).c_str()).internal_object());
-}
-
-void XmlNode::text(std::string_view name, std::string_view value) const {
-  child(name).set_text(value);
-}
-
-void XmlNode::number(std::string_view name, uint64_t value) const {
-  text(name, std::to_string(value));
-}
-
-void XmlNode::boolean(std::string_view name, bool value) const {
-  text(name, value ? "true" : "false");
-}
-
-void XmlNode::time(std::string_view name, WallTime value) const {
-  text(name, observe::rfc3339(
-                 WallTime(std::chrono::floor<std::chrono::seconds>(value.time_since_epoch()))));
-}
-
-void XmlNode::set_text(std::string_view value) const {
-  unwrap(node_).append_child(pugi::node_pcdata).set_value(value.data(), value.size());
-}
-
-void XmlNode::attribute(std::string_view name, std::string_view value) const {
-  unwrap(node_).append_attribute(std::string(name).c_str()).set_value(std::string(value).c_str());
-}
-
-struct XmlDocument::Impl {
-  pugi::xml_document document;
-  pugi::xml_node root;
-};
-
-XmlDocument::XmlDocument(std::string_view root, std::string_view xmlns)
-    : impl_(std::make_unique<Impl>()) {
-  impl_->root = impl_->document.append_child(std::string(root).c_str());
-  if (!xmlns.empty()) {
-    impl_->root.append_attribute("xmlns").set_value(std::string(xmlns).c_str());
-  }
-}
-
-XmlDocument::~XmlDocument() = default;
-
-XmlNode XmlDocument::root() const {
-  return XmlNode(impl_->root.internal_object());
-}
-
-std::string XmlDocument::to_string() const {
-  std::string out = "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n";
-  StringWriter writer(out);
-  impl_->document.save(writer, "", pugi::format_raw | pugi::format_no_declaration,
-                       pugi::encoding_utf8);
-  return out;
-}
 
 std::optional<XmlElement> read_xml(std::string_view body, std::string_view root,
                                    size_t max_elements) {

@@ -1,4 +1,4 @@
-// XML out and in, over pugixml, whose types stay in the .cpp.
+// XML out (xml_writer.cpp) and in (xml.cpp, over pugixml, whose types stay there).
 #pragma once
 
 #include <cstdint>
@@ -29,8 +29,9 @@ class XmlNode {
 
  private:
   friend class XmlDocument;
-  explicit XmlNode(void* node) : node_(node) {}
-  void* node_;
+  struct Element;
+  explicit XmlNode(Element& element) : element_(&element) {}
+  Element* element_;
 };
 
 class XmlDocument {

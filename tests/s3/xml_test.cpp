@@ -1,0 +1,76 @@
+// XmlDocument writes the same bytes as pugixml.
+#include "s3/xml.h"
+
+#include <gtest/gtest.h>
+
+#include <pugixml.hpp>
+#include <sstream>
+
+#include "tests/support/property.h"
+
+namespace drumlin::s3 {
+namespace {
+
+constexpr std::string_view kDeclaration = "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n";
+
+// pugixml leaves carriage returns in texts as they are, and a reader would turn them into line feeds.
+std::string written(const pugi::xml_document& document) {
+  std::ostringstream raw;
+  document.save(raw, "", pugi::format_raw | pugi::format_no_declaration, pugi::encoding_utf8);
+  std::string out(kDeclaration);
+  for (const char c : raw.str())
+    out += c == '\r' ? std::string("&#13;") : std::string(1, c);
+  return out;
+}
+
+void add_text(pugi::xml_node node, const std::string& text) {
+  node.append_child(pugi::node_pcdata).set_value(text.c_str());
+}
+
+TEST(XmlDocument, EveryByteIsEscapedAsByPugixml) {
+  for (int byte = 0; byte < 256; ++byte) {
+    const std::string text = {'a', static_cast<char>(byte), 'z'};
+    const XmlDocument ours("Root");
+    ours.root().text("Text", text);
+    ours.root().attribute("name", text);
+    pugi::xml_document theirs;
+    pugi::xml_node root = theirs.append_child("Root");
+    add_text(root.append_child("Text"), text);
+    root.append_attribute("name").set_value(text.c_str());
+    EXPECT_EQ(ours.to_string(), written(theirs)) << "byte " << byte;
+  }
+}
+
+TEST(XmlDocument, ElementsCanBeAddedToInAnyOrder) {
+  drumlin::test::hold([] {
+    const XmlDocument ours("Root");
+    pugi::xml_document theirs;
+    std::vector<std::pair<XmlNode, pugi::xml_node>> nodes = {
+        {ours.root(), theirs.append_child("Root")}};
+    for (int step = *rc::gen::inRange(0, 40); step > 0; --step) {
+      auto [our, their] = nodes[*rc::gen::inRange<size_t>(0, nodes.size())];
+      const std::string name = "e" + std::to_string(step);
+      const std::string text = *rc::gen::arbitrary<std::string>();
+      switch (*rc::gen::element(0, 1, 2, 3)) {
+        case 0:
+          nodes.emplace_back(our.child(name), their.append_child(name.c_str()));
+          break;
+        case 1:
+          our.text(name, text);
+          add_text(their.append_child(name.c_str()), text);
+          break;
+        case 2:
+          our.set_text(text);
+          add_text(their, text);
+          break;
+        default:
+          our.attribute(name, text);
+          their.append_attribute(name.c_str()).set_value(text.c_str());
+      }
+    }
+    RC_ASSERT(ours.to_string() == written(theirs));
+  });
+}
+
+}  // namespace
+}  // namespace drumlin::s3
