@@ -521,11 +521,13 @@ Operation with_source(Operation operation, const http::Headers& headers) {
 }
 
 Outcome<Response> run(Operation operation, Context& context, const Request& request) {
-  if (operation >= Operation::kCopyObject && !context.settings.large_bodies) {
+  const bool multipart =
+      operation >= Operation::kCreateUpload && operation <= Operation::kListUploads;
+  if (multipart && !context.settings.large_bodies) {
     return Error(
         ErrorCode::kNotImplemented,
         "A node that keeps its objects in memory (storage.kv = \"memory\") takes no uploads "
-        "in parts and no copies.");
+        "in parts.");
   }
   const Route* chosen = kRouteOf[static_cast<size_t>(operation)];
   if (chosen == nullptr || chosen->run == nullptr) return ErrorCode::kInternalError;

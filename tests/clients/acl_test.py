@@ -9,6 +9,7 @@ import typing
 import unittest
 
 from with_users import Client, WithUsers
+from world import needs_large_bodies
 
 ALL = "http://acs.amazonaws.com/groups/global/AllUsers"
 AUTHENTICATED = "http://acs.amazonaws.com/groups/global/AuthenticatedUsers"
@@ -134,6 +135,7 @@ class AclOnOneNode(WithUsers):
         self.alice.put_bucket_ownership_controls(
             Bucket=self.name, OwnershipControls={"Rules": [{"ObjectOwnership": rule}]})
 
+    @needs_large_bodies
     def test_a_bucket_can_do_without_lists(self) -> None:
         self.assert_error("OwnershipControlsNotFoundError", 404, self.alice.get_bucket_ownership_controls,
                           Bucket=self.name)

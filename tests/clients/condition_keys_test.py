@@ -12,6 +12,7 @@ import urllib.error
 import urllib.request
 
 from with_users import WithUsers
+from world import needs_large_bodies
 
 Statement = dict[str, typing.Any]
 DAYS = "s3:object-lock-remaining-retention-days"
@@ -69,6 +70,7 @@ class ConditionKeysTest(WithUsers):
         url = client.generate_presigned_url("put_object", Params=self.at)
         return self.status_of(urllib.request.Request(url, b"x", {"Content-Type": "text/plain"}, method="PUT"))
 
+    @needs_large_bodies
     def test_the_longest_retention(self) -> None:
         """https://docs.aws.amazon.com/AmazonS3/latest/userguide/object-lock-managing.html"""
         self.policy(self.statement("Deny", "s3:PutObjectRetention", NumericGreaterThan={DAYS: "10"}))
@@ -132,6 +134,7 @@ class ConditionKeysTest(WithUsers):
         etag = client.upload_part_copy(**at, PartNumber=1, CopySource=self.at)["CopyPartResult"]["ETag"]
         client.complete_multipart_upload(**at, MultipartUpload={"Parts": [{"PartNumber": 1, "ETag": etag}]})
 
+    @needs_large_bodies
     def test_parts_have_the_keys_of_their_upload(self) -> None:
         """https://docs.aws.amazon.com/AmazonS3/latest/API/API_UploadPart.html: only the first request names them."""
         for key, value, asked in (
@@ -149,6 +152,7 @@ class ConditionKeysTest(WithUsers):
                 self.denied(self.bob.upload_part, Key="k", UploadId=upload, PartNumber=1, Body=b"x")
                 self.finish(self.alice, upload)
 
+    @needs_large_bodies
     def test_conditional_writes_can_be_required(self) -> None:
         """https://docs.aws.amazon.com/AmazonS3/latest/userguide/conditional-writes-enforce.html"""
         self.policy(self.statement("Allow", "s3:PutObject", Null={"s3:if-none-match": "false"}),
@@ -162,6 +166,7 @@ class ConditionKeysTest(WithUsers):
         self.denied(self.bob.complete_multipart_upload, **at, **parts)
         self.bob.complete_multipart_upload(Bucket=self.name, **at, **parts, IfNoneMatch="*")
 
+    @needs_large_bodies
     def test_all_other_writes_create_objects(self) -> None:
         self.policy(self.statement("Deny", "s3:PutObject", Bool={"s3:ObjectCreationOperation": "true"}))
         self.denied(self.alice.put_object, Key="new")

@@ -16,6 +16,7 @@ import unittest
 import urllib.request
 
 from with_users import WithUsers
+from world import needs_large_bodies
 
 MIB = 1 << 20
 SIZES = (0, 1, 70_000, 3 * MIB + 5)
@@ -113,6 +114,7 @@ class EncryptionOnOneNode(WithUsers):
             self.s3.copy_object(**self.at, Key="from", **source, **customer("n"))
             self.check("from", body[:size], customer("n"), {"SSECustomerAlgorithm": "AES256"})
 
+    @needs_large_bodies
     def test_a_write_gets_its_context_back(self) -> None:
         """https://docs.aws.amazon.com/AmazonS3/latest/API/API_PutObject.html, and likewise the other two."""
         context = base64.b64encode(b'{"team": "a"}').decode()
@@ -121,6 +123,7 @@ class EncryptionOnOneNode(WithUsers):
                        self.s3.copy_object(**wish, Key="c", CopySource=f"{self.name}/a")):
             self.assertEqual(answer.get("SSEKMSEncryptionContext"), context)
 
+    @needs_large_bodies
     def test_parts(self) -> None:
         parts = [self.body(5 * MIB), self.body(77)]
         for wish, asked in (({"ServerSideEncryption": "AES256"}, {}), (customer("k"), customer("k"))):

@@ -10,6 +10,7 @@ import typing
 import unittest
 
 from with_users import WithUsers
+from world import needs_large_bodies
 
 Rule = dict[str, typing.Any]
 DAY = 2  # seconds
@@ -100,6 +101,7 @@ class LifecycleOnOneNode(WithUsers):
         self.s3.put_object_legal_hold(**self.at, Key="a", VersionId=held, LegalHold={"Status": "OFF"})
         self.until([("version", "a"), ("version", "b")], self.versions)
 
+    @needs_large_bodies
     def test_abandoned_uploads_end(self) -> None:
         for key in ("logs/a", "b"):
             self.s3.create_multipart_upload(**self.at, Key=key)

@@ -11,7 +11,7 @@ import urllib.request
 
 import botocore.exceptions
 from with_users import Client, WithUsers
-from world import BINARY
+from world import BINARY, needs_large_bodies
 
 Statement = dict[str, typing.Any]
 
@@ -162,6 +162,7 @@ class PolicyOnOneNode(WithUsers):
         self.alice.put_object(Bucket=self.name, Key="a", Body=b"a", Tagging="open=yes")
         self.denied(self.alice.get_object, Key="a")
 
+    @needs_large_bodies
     def test_no_way_round_the_policy(self) -> None:
         """Bob may write everywhere, and read public/ alone."""
         everything = ["s3:PutObject", "s3:DeleteObject"]

@@ -13,7 +13,7 @@ import botocore.config
 import urllib3
 from botocore.exceptions import ClientError
 
-from world import REGION, WorldTest, run_javascript
+from world import REGION, WorldTest, needs_large_bodies, run_javascript
 
 MIB = 1 << 20
 
@@ -117,6 +117,7 @@ class PostForm(WorldTest):
             return http.client.HTTPSConnection("127.0.0.1", node.s3_port, timeout=60, context=trust)
         return http.client.HTTPConnection("127.0.0.1", node.s3_port, timeout=60)
 
+    @needs_large_bodies
     def test_a_large_file_and_one_that_breaks_off(self) -> None:
         form = self.form("large")
         encoded, kind = urllib3.encode_multipart_formdata({**form["fields"], "file": ("big", b"@")})

@@ -5,7 +5,7 @@ import typing
 import unittest
 
 import botocore.exceptions
-from world import WorldTest
+from world import WorldTest, needs_large_bodies
 
 MIB = 1 << 20
 
@@ -106,6 +106,7 @@ class VersionsTest(WorldTest):
         self.put("k", b"new")
         self.assertEqual((self.read("k"), self.read("k", "null")), (b"new", b"old"))
 
+    @needs_large_bodies
     def test_copies_parts_and_tags_of_versions(self) -> None:
         body = os.urandom(9 * MIB)
         old, new = self.put("k", body), self.put("k", b"small")

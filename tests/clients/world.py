@@ -32,6 +32,8 @@ TLS = os.environ.pop("DRUMLIN_CLIENTS_TLS", "") == "1"
 SETTINGS = {"cluster.shards": "32"}
 if engine := os.environ.pop("DRUMLIN_CLIENTS_ENGINE", ""):  # storage.kv; else the default
     SETTINGS["storage.kv"] = engine
+# For tests with uploads in parts, or with objects of 8 MiB and more.
+needs_large_bodies = unittest.skipIf(engine == "memory", "the engine in memory refuses them")
 # Replaces WorldTest.NODES. Only for the suites that tools/features lists: others depend on their number.
 NODES = int(os.environ.pop("DRUMLIN_CLIENTS_NODES", "0"))
 

@@ -401,10 +401,11 @@ TEST_F(S3Test, WhatIsNotBuiltSaysSo) {
   for (const char* target : {"/bucket?uploads", "/bucket/key?select", "/bucket/key?torrent"}) {
     EXPECT_EQ(brief(call("GET", target)), "501 NotImplemented") << target;
   }
-  EXPECT_EQ(brief(call("POST", "/bucket/key?uploads")), "501 NotImplemented");
+  const Answer upload = call("POST", "/bucket/key?uploads");
+  EXPECT_EQ(brief(upload), "501 NotImplemented") << "this node has no LargeStore";
+  EXPECT_NE(element(upload.body, "Message").find("keeps its objects in memory"), std::string::npos);
   const Answer copy = call("PUT", "/bucket/copy", "", {{"x-amz-copy-source", "/bucket/key"}});
-  EXPECT_EQ(brief(copy), "501 NotImplemented") << "this node has no LargeStore";
-  EXPECT_NE(element(copy.body, "Message").find("keeps its objects in memory"), std::string::npos);
+  EXPECT_EQ(brief(copy), "404 NoSuchKey") << "a copy needs none";
   const Answer append = call("PUT", "/bucket/copy", "", {{"x-amz-write-offset-bytes", "1"}});
   EXPECT_EQ(element(append.body, "Header"), "x-amz-write-offset-bytes");
   EXPECT_EQ(element(append.body, "Message"),
