@@ -24,12 +24,12 @@ BINARY = os.path.join("build", "release", "bin", "drumlin-sim")
 _PROBE = re.compile(r'\b(?:probe|reached_?)\(\s*(?:[\w.]+,\s*)?"([a-z0-9_.]+)"')
 _POINT = re.compile(r'\bbuggify(?:_delay)?\(\s*"([a-z0-9_.]+)"')
 
-# Fewer than one seed in eight reaches these, so a small swarm may miss them; a thousand have reached all.
+# Fewer than one seed in eight reaches these, so a small swarm may miss them; some need thousands.
 RARE = {
     "clock.date_corrected", "clock.undecided",
     "node.kv_begun_anew", "raft.state_wanted", "replica.entries_lost", "replica.kv_damaged", "replica.state_lost",
     "rpc.former_run_dropped", "sim.core_cannot_be_completed", "sim.core_completed", "sim.witnesses_lost",
-    "wal.damage_mended", "wal.hole",
+    "wal.damage_mended", "wal.hole", "disk.no_room_to_start", "buggify.replica.small_repair_batches",
     "bucket.decided_elsewhere", "buggify.replica.fetch_fails", "disk.refused_all", "wal.out_of_space",
     "buggify.replica.cut_snapshot", "buggify.replica.late_query", "buggify.replica.slow_fetch",
     "buggify.replica.slow_install", "buggify.replica.small_snapshot_parts",

@@ -75,7 +75,7 @@ void draw_access(Rng& rng, const Plan& plan, Op& op) {
 }
 
 // Turns some puts into multipart uploads or copies. Also from a stream of its own. A kv in memory
-// supports neither.
+// has no uploads, and its plans have no copies either.
 void draw_large(Rng& rng, const Plan& plan, Op& op) {
   const uint64_t roll = rng.below(100);
   if (op.kind != OpKind::kPut || plan.kv == KvEngine::kMemory) return;

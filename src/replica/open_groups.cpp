@@ -7,6 +7,8 @@
 namespace drumlin::replica {
 namespace {
 
+constexpr size_t kRepairBatchBytes = 128u << 20;
+
 // Combines two losses. The end of the log is known only if it was known for both.
 wal::Loss added(const wal::Loss* before, wal::Loss next) {
   if (before == nullptr) return next;
@@ -46,6 +48,7 @@ class OpeningGroups {
   Status open_appliers(std::map<GroupId, std::unique_ptr<Applier>>& out);
   Status check_room(const std::map<GroupId, RecoveredLog>& logs) const;
   Status record_losses(const std::map<GroupId, RecoveredLog>& logs);
+  Status write_durably(std::vector<wal::Record> records);
   raft::Damage damage_of(GroupId id) const;
   Result<std::unique_ptr<Group>> open(GroupId id, std::unique_ptr<Applier> applier, raft::Log log);
   Status adopt_snapshot(GroupId id, const Applier& applier, raft::Log& log);
@@ -72,7 +75,7 @@ Status OpeningGroups::open_appliers(std::map<GroupId, std::unique_ptr<Applier>>&
   return opened;
 }
 
-// The entries before a hole are written again, and may be far more than the reserve. They are not
+// The entries before a hole are written again, and may not fit into the reserve. They are not
 // dropped to save space, because the other replicas may have lost them, too.
 Status OpeningGroups::check_room(const std::map<GroupId, RecoveredLog>& logs) const {
   uint64_t bytes = 0;
@@ -116,8 +119,23 @@ Status OpeningGroups::record_losses(const std::map<GroupId, RecoveredLog>& logs)
     for (const raft::Entry& entry : log.again)
       records.push_back(record_of(id, entry));
   }
-  const Lsn lsn = services_.wal.append(std::move(records));
-  return services_.wal.wait_durable(lsn, kNever);
+  return write_durably(std::move(records));
+}
+
+// One batch is written whole or not at all, but its size is limited. A crash between two batches
+// loses further entries, for which the recorded loss already stands.
+Status OpeningGroups::write_durably(std::vector<wal::Record> records) {
+  const size_t most = services_.runtime.buggify("replica.small_repair_batches", kRepairBatchBytes,
+                                                size_t{1}, size_t{10'000});
+  for (auto next = records.begin(); next != records.end();) {
+    std::vector<wal::Record> batch;
+    for (size_t bytes = 0; bytes < most && next != records.end(); ++next) {
+      bytes += next->data.size();
+      batch.push_back(std::move(*next));
+    }
+    DRUMLIN_TRY(services_.wal.wait_durable(services_.wal.append(std::move(batch)), kNever));
+  }
+  return {};
 }
 
 raft::Damage OpeningGroups::damage_of(GroupId id) const {

@@ -12,6 +12,7 @@ constexpr Duration kLookEvery = 500ms;
 constexpr uint64_t kDefaultReserve = 1u << 30;
 constexpr uint64_t kDefaultShare = 10;  // percentage of the file system, if that is less
 constexpr uint64_t kMostMargin = 64u << 20;
+constexpr uint64_t kRoomToStart = 16u << 20;
 
 // Free space must exceed the limit by a margin, so that the level does not alternate.
 uint64_t with_margin(uint64_t mark) {
@@ -27,7 +28,7 @@ uint64_t reserve_of(const Options& options, const DiskSpace& disk) {
 
 Status check_room_at_start(const Services& services, uint64_t bytes) {
   DRUMLIN_ASSIGN(const DiskSpace disk, services.runtime.disk().space());
-  const uint64_t needed = bytes + reserve_of(services.options, disk) / 4;
+  const uint64_t needed = bytes + std::min(reserve_of(services.options, disk) / 4, kRoomToStart);
   if (disk.free_bytes >= needed) return {};
   services.runtime.probe("disk.no_room_to_start");
   return {Code::kNoSpace, "the disk is full: free " + std::to_string(needed - disk.free_bytes) +

@@ -101,8 +101,8 @@ class Space {
 
 std::string_view name_of(Space::Level level);
 
-// For a write at the node's start, before there is a Space: kNoSpace, with the missing amount, unless
-// a quarter of the reserve stays free after `bytes`, as for entries from earlier leaders. Yields.
+// For a write at the node's start, before there is a Space: kNoSpace, with the missing amount,
+// unless 16 MiB stay free after `bytes`, or a quarter of the reserve if that is less. Yields.
 Status check_room_at_start(const Services& services, uint64_t bytes);
 
 }  // namespace drumlin::replica

@@ -34,8 +34,9 @@ struct PeerOptions {
   Duration write_timeout = 10s;  // a peer that accepts no bytes for this long is disconnected
   // A connection without incoming frames for this long gets a ping. If no answer comes within the
   // patience of its lane, it is closed: the other side, or a device in between, may have dropped it
-  // silently. The patience of the bulk lane allows for frames that are sent before the ping. From a
-  // loss of the control lane until its own next frame, it has only the control lane's patience.
+  // silently. The patience of the bulk lane allows for frames that are sent before the ping. If the
+  // control lane was lost and is connected again, a bulk lane that has been silent since then has
+  // only the control lane's patience.
   Duration ping_every = 1s;
   std::array<Duration, 2> patience = {4s, 20s};  // by Lane
   // Interval at which the peer gets the position of our disk, if it has changed.

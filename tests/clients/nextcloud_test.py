@@ -11,7 +11,7 @@ import typing
 import unittest
 import urllib.request
 
-from world import WorldTest
+from world import WorldTest, needs_large_bodies
 
 MIB = 1 << 20
 SECRET = bytes(range(32))
@@ -53,6 +53,7 @@ class PrimaryStorage(WorldTest):
             self.s3.delete_object(Bucket=self.name, Key=self.file(number)["Key"])
             self.assert_error("404", 404, self.s3.head_object, **self.file(number))
 
+    @needs_large_bodies
     def test_chunked_upload_is_completed_from_the_list_of_parts(self) -> None:
         chunks = [os.urandom(5 * MIB), os.urandom(1000)]
         upload = {**self.file(1), "UploadId": self.s3.create_multipart_upload(**self.file(1))["UploadId"]}
@@ -67,6 +68,7 @@ class PrimaryStorage(WorldTest):
         self.assertEqual(self.s3.head_object(**self.file(1))["ContentLength"], 5 * MIB + 1000)
         self.assertEqual(self.read(1), b"".join(chunks))
 
+    @needs_large_bodies
     def test_copies(self) -> None:
         body = os.urandom(5 * MIB + 10)
         self.write(1, body)

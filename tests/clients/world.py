@@ -82,7 +82,8 @@ class World:
     def s3(self, node=0, retries=3, timeout=15, **config):
         """A boto3 client of one node. `retries` counts the first try too."""
         keys = self.cluster.keys
-        node %= len(self.nodes)
+        if NODES:
+            node %= NODES
         return new_client(
             "s3", endpoint_url=self.nodes[node].s3, region_name=REGION,
             aws_access_key_id=keys["access_key"], aws_secret_access_key=keys["secret_key"],

@@ -176,6 +176,9 @@ TEST_F(SpaceTest, AWriteAtTheStartMustLeaveAQuarterOfTheReserve) {
     const Status refused = check_room_at_start(*services, 5007);
     EXPECT_TRUE(refused.is(Code::kNoSpace));
     EXPECT_NE(refused.message().find("free 7 more bytes"), std::string::npos) << refused.message();
+    services->options.reserve_bytes = 1u << 30;
+    storage.disk().free_bytes = 17u << 20;
+    EXPECT_TRUE(check_room_at_start(*services, 1u << 20).ok()) << "16 MiB are enough";
   });
 }
 
