@@ -105,6 +105,8 @@ Result<Kept> decode(std::string_view bytes) {
 }
 
 WallTime due(WallTime since, uint32_t days, Duration day) {
+  const Duration left = kNeverDue - std::max(since, WallTime());
+  if (int64_t{days} + 1 >= left / day) return kNeverDue;
   const Duration end = since.time_since_epoch() + days * day;
   const Duration over = end % day;
   return WallTime(over == Duration(0) ? end : end - over + day);
@@ -117,7 +119,7 @@ std::optional<Expiry> expiry(const Rules& rules, std::string_view key, uint64_t 
     if (!rule.enabled || (!rule.days && !rule.date) || !rule.filter.fits(key, size)) continue;
     if (!rule.filter.tags.empty() && (tags == nullptr || !rule.filter.fits(*tags))) continue;
     const WallTime at = rule.date ? *rule.date : due(modified, *rule.days, day);
-    if (!out || at < out->at) out = Expiry{at, rule.id};
+    if (at < (out ? out->at : kNeverDue)) out = Expiry{at, rule.id};
   }
   return out;
 }

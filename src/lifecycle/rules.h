@@ -54,11 +54,14 @@ struct Kept {
 // kCorrupt; kUnsupported: of a later release.
 Result<Kept> decode(std::string_view bytes);
 
-// The midnight UTC at which an action is due, `days` after `since`.
+// Stands for all times that WallTime cannot hold, from the year 2262 on.
+inline constexpr WallTime kNeverDue = WallTime::max();
+
+// The midnight UTC at which an action is due, `days` after `since`; or kNeverDue.
 WallTime due(WallTime since, uint32_t days, Duration day);
 
 // When the present object is to be deleted, by the first rule to do so. `tags`: nothing if they are
-// not known; then rules that ask for them are passed over.
+// not known; then rules that ask for them are passed over, as are rules that are never due.
 struct Expiry {
   WallTime at{};
   std::string rule;

@@ -72,7 +72,7 @@ std::optional<lifecycle::Expiry> Expiry::of_upload(const shard::BucketRecord& bu
   for (const lifecycle::Rule& rule : rules_of(bucket)) {
     if (!rule.enabled || !rule.upload_days || !rule.filter.fits(key)) continue;
     const WallTime at = lifecycle::due(begun, *rule.upload_days, day_);
-    if (!first || at < first->at) first = {at, rule.id};
+    if (at < (first ? first->at : lifecycle::kNeverDue)) first = {at, rule.id};
   }
   return first;
 }

@@ -26,6 +26,7 @@ struct Unset {
 };
 
 constexpr uint64_t kMaxDocument = 64 << 10;
+constexpr uint64_t kMaxLifecycleDocument = 256 << 10;  // for 1,000 rules
 
 constexpr std::array kOfBuckets = {
     Unset{
@@ -169,7 +170,9 @@ Outcome<Response> put_configuration(Context& context, const Request& request) {
   const BucketSetting& setting = *bucket_setting(asked_for(request.target).name);
   // An access control list may be in the headers alone.
   const bool has_body = setting.name != shard::kAclItem;
-  DRUMLIN_S3_ASSIGN(const BodyPlan plan, plan_body(request, kMaxDocument, has_body));
+  const uint64_t most =
+      setting.name == shard::kLifecycleItem ? kMaxLifecycleDocument : kMaxDocument;
+  DRUMLIN_S3_ASSIGN(const BodyPlan plan, plan_body(request, most, has_body));
   DRUMLIN_S3_ASSIGN(const auto memory, acquire_body_bytes(context, plan.size, context.deadline()));
   DRUMLIN_S3_ASSIGN(const Body body, read_body(context, request, plan));
   DRUMLIN_S3_ASSIGN(std::string kept, setting.read != nullptr

@@ -21,6 +21,7 @@ constexpr size_t kMaxLifecycleElements = 40'000;
 constexpr size_t kMostRules = 1000;
 constexpr int kMostIdCharacters = 255;
 constexpr int64_t kDaySeconds = 86'400;
+constexpr double kEndOfYear9999 = 253'402'300'800;
 constexpr std::string_view kLeastHeader = "x-amz-transition-default-minimum-object-size";
 constexpr std::string_view kLeastOfAll = "all_storage_classes_128K";
 constexpr std::string_view kLeastVaries = "varies_by_storage_class";
@@ -95,11 +96,13 @@ Check read_filter(const XmlElement& filter, lifecycle::Filter& out) {
 
 Outcome<WallTime> date_in(std::string_view text) {
   const auto seconds = auth::policy_date(text);
-  if (!seconds || *seconds < 0 || *seconds > 9e9) return ErrorCode::kMalformedXml;
+  if (!seconds || *seconds < 0 || *seconds > kEndOfYear9999) return ErrorCode::kMalformedXml;
   const auto whole = static_cast<int64_t>(*seconds);
   if (whole % kDaySeconds != 0) {
     return Error(ErrorCode::kInvalidArgument, "'Date' must be at midnight GMT");
   }
+  const auto last = std::chrono::floor<std::chrono::seconds>(lifecycle::kNeverDue);
+  if (whole > last.time_since_epoch().count()) return lifecycle::kNeverDue;
   return WallTime(std::chrono::seconds(whole));
 }
 

@@ -118,7 +118,7 @@ Outcome<Response> listen_notification(Context& context, const Request& request) 
     int64_t seconds = 0;
     const auto read = std::from_chars(text.data(), text.data() + text.size(), seconds);
     const bool good = read.ec == std::errc() && read.ptr == text.data() + text.size() &&
-                      seconds >= 1 && std::chrono::seconds(seconds) <= kLongestPing;
+                      seconds >= 1 && seconds <= kLongestPing / 1s;
     if (!good) return invalid_argument("ping is a number of seconds, from 1 to 60", "ping", text);
     ping = std::chrono::seconds(seconds);
   }

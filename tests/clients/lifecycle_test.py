@@ -61,6 +61,26 @@ class LifecycleOnOneNode(WithUsers):
                    {"Filter": {"Prefix": "other"}, "Status": "Disabled", "Expiration": {"Days": 1}})
         self.until(["kept", "other", "small"], self.left)
 
+    def test_periods_of_centuries_delete_nothing(self) -> None:
+        self.s3.put_bucket_versioning(**self.at, VersioningConfiguration={"Status": "Enabled"})
+        self.put("a", "a", "b", "control")
+        days = 250 * 365 * 86400 // DAY
+        self.rules({"Filter": {"Prefix": "a"}, "Expiration": {"Days": days},
+                    "NoncurrentVersionExpiration": {"NoncurrentDays": days}},
+                   {"Filter": {"Prefix": "b"},
+                    "Expiration": {"Date": datetime.datetime(2999, 1, 1, tzinfo=datetime.UTC)}},
+                   {"Filter": {"Prefix": "control"}, "Expiration": {"Days": 1}})
+        self.assertNotIn("Expiration", self.s3.head_object(**self.at, Key="a"))
+        self.until([("marker", "control"), ("version", "a"), ("version", "a"), ("version", "b"),
+                    ("version", "control")], self.versions)
+
+    def test_a_thousand_rules(self) -> None:
+        self.rules(*({"Filter": {"Prefix": f"customers/{number:04}/exports/"}, "Expiration": {"Days": 3000}}
+                     for number in range(1000)))
+        written = self.s3.put_object(**self.at, Key="customers/0999/exports/a", Body=b"")
+        self.assertIn('rule-id="rule%20999"', written["Expiration"])
+
+    @needs_large_bodies
     def test_an_answer_says_when_an_object_ends(self) -> None:
         self.rules({"Filter": {"Prefix": "a"}, "Expiration": {"Days": 1000}})
         self.assertIn('rule-id="rule%200"', self.s3.put_object(**self.at, Key="a", Body=b"")["Expiration"])

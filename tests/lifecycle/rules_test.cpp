@@ -30,6 +30,22 @@ Rule after_days(std::string id, std::string prefix, uint32_t days) {
   return out;
 }
 
+// 99999 days are a common way to say "keep it", and more than 64 bits of nanoseconds hold.
+TEST(Lifecycle, APeriodBeyondTheEndOfTimeIsNeverDue) {
+  const WallTime now = at(20'000 * kDay);
+  EXPECT_EQ(due(now, 36'500, kDay), at(56'500 * kDay));
+  WallTime before = now;
+  for (uint32_t days = 86'700; days < 86'800; ++days) {  // the end is among them
+    EXPECT_GE(due(now + 1h, days, kDay), before) << days;
+    before = due(now + 1h, days, kDay);
+  }
+  EXPECT_EQ(before, kNeverDue);
+  for (const uint32_t days : {99'999u, 213'504u, UINT32_MAX}) {
+    EXPECT_EQ(due(now, days, kDay), kNeverDue) << days;
+    EXPECT_EQ(expiry({after_days("keep", "", days)}, "k", 1, now, nullptr, kDay), std::nullopt);
+  }
+}
+
 TEST(Lifecycle, TheFirstRuleToEndAnObjectCounts) {
   Rules rules = {after_days("late", "", 9), after_days("early", "a/", 2), after_days("off", "", 1)};
   rules[2].enabled = false;
