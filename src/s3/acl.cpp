@@ -144,8 +144,10 @@ Outcome<std::string> read_acl_document(const Context& context, std::string_view 
   return auth::acl_text(grants);
 }
 
+// As at Amazon, only the grants that are in effect under `block`, the bucket's public access block.
 Response show_acl(const Context& context, std::string_view acl, uint64_t owner,
-                  uint64_t bucket_owner) {
+                  uint64_t bucket_owner, std::string_view block) {
+  const bool ignores_public = auth::PublicAccessBlock::parse(block).ignore_acls;
   People people(context);
   XmlDocument document("AccessControlPolicy", kNamespace);
   const XmlNode root = document.root();
@@ -153,6 +155,9 @@ Response show_acl(const Context& context, std::string_view acl, uint64_t owner,
   const XmlNode list = root.child("AccessControlList");
   list.set_text({});
   for (const AclGrant& each : auth::acl_grants(acl, owner, bucket_owner)) {
+    const bool is_public =
+        each.to == AclGrant::To::kEverybody || each.to == AclGrant::To::kAuthenticated;
+    if (is_public && ignores_public) continue;
     const XmlNode grant = list.child("Grant");
     const XmlNode grantee = grant.child("Grantee");
     grantee.attribute("xmlns:xsi", kXsi);
@@ -274,6 +279,11 @@ Outcome<std::string> acl_of_new_object(const Context& context, const Request& re
   return acl;
 }
 
+Check check_bucket_acl(const Context& context, const std::string& bucket, const std::string& acl) {
+  const auto taken = context.ask(store::CheckBucket{bucket, {}, acl});
+  return taken.ok() ? good() : Check(acl_refused(taken.status(), bucket));
+}
+
 Outcome<std::string> read_bucket_acl(const Context& context, const Request& request,
                                      std::string_view document) {
   const std::string& name = request.target.bucket;
@@ -284,23 +294,28 @@ Outcome<std::string> read_bucket_acl(const Context& context, const Request& requ
     if (!bucket.ok()) return bucket_error(bucket.status(), name);
     DRUMLIN_S3_ASSIGN(acl, read_acl_document(context, document, bucket->owner));
   }
-  const auto taken = context.ask(store::CheckBucket{name, {}, acl});
-  if (!taken.ok()) return acl_refused(taken.status(), name);
+  DRUMLIN_S3_TRY(check_bucket_acl(context, name, acl));
   return acl == "private" ? std::string() : acl;
 }
 
 Response show_bucket_acl(const Context& context, const shard::BucketRecord& bucket) {
   const bool enforced = is_enforced(bucket.setting(shard::kOwnershipItem));
   const std::string_view acl = enforced ? std::string_view() : bucket.setting(shard::kAclItem);
-  return show_acl(context, acl, bucket.owner, bucket.owner);
+  return show_acl(context, acl, bucket.owner, bucket.owner,
+                  bucket.setting(shard::kPublicAccessItem));
 }
 
 Outcome<Response> get_object_acl(Context& context, const Request& request) {
   DRUMLIN_S3_ASSIGN(const auto version, version_asked(request));
   DRUMLIN_S3_ASSIGN(const FoundAcl found, find_object(context, request, version));
   const std::string_view stored = found.got.object.attributes.acl;
+  const std::string& bucket = request.target.bucket;
+  const auto block = context.store.ask(
+      store::GetBucketItem{bucket, std::string(shard::kPublicAccessItem), /*now=*/true},
+      store::for_front(context.deadline()));
+  if (!block.ok()) return bucket_error(block.status(), bucket);
   Response response = show_acl(context, found.enforced ? std::string_view() : stored, found.owner,
-                               found.bucket_owner);
+                               found.bucket_owner, block->value);
   add_version(request, found.got.named, response.headers);
   return response;
 }

@@ -14,6 +14,8 @@ Outcome<std::string> acl_in_headers(const Context& context, const http::Headers&
 // The same for the object that the request writes, if its bucket takes such a list.
 Outcome<std::string> acl_of_new_object(const Context& context, const Request& request);
 
+// Whether the bucket's ownership and public access block allow it this list. Yields.
+Check check_bucket_acl(const Context& context, const std::string& bucket, const std::string& acl);
 // For PutBucketAcl: by a header or the document.
 Outcome<std::string> read_bucket_acl(const Context& context, const Request& request,
                                      std::string_view document);

@@ -91,6 +91,7 @@ Outcome<Response> create_again(const Context& context, const Request& request,
       return Error(ErrorCode::kBucketAlreadyOwnedByYou).with("BucketName", name);
     }
   }
+  if (!acl.empty()) DRUMLIN_S3_TRY(check_bucket_acl(context, name, acl));
   // Configure also completes an earlier attempt that has not reached all partitions.
   if (bucket->setting(shard::kAclItem) != acl || bucket->state == shard::BucketState::kReopening) {
     const auto set = context.ask(store::Configure{name, std::string(shard::kAclItem), acl});

@@ -199,6 +199,21 @@ class AclOnOneNode(WithUsers):
         self.alice.delete_public_access_block(Bucket=self.name)
         self.assertEqual(self.read(self.anyone, "k"), b"")
 
+    def test_creating_a_bucket_again_does_not_open_it(self) -> None:
+        self.block(BlockPublicAcls=True)
+        self.denied(self.alice.create_bucket, ACL="public-read-write")
+        self.denied(self.anyone.list_objects_v2)
+        self.alice.create_bucket(Bucket=self.name)
+
+    def test_ignored_grants_are_not_shown(self) -> None:
+        self.alice.put_bucket_acl(Bucket=self.name, ACL="public-read")
+        self.alice.put_object(Bucket=self.name, Key="k", Body=b"", ACL="authenticated-read")
+        for ignored, types in ((True, ["CanonicalUser"]), (False, ["CanonicalUser", "Group"])):
+            self.block(IgnorePublicAcls=ignored)
+            of_object = self.alice.get_object_acl(Bucket=self.name, Key="k")
+            for acl in (self.alice.get_bucket_acl(Bucket=self.name), of_object):
+                self.assertEqual(sorted(grant["Grantee"]["Type"] for grant in acl["Grants"]), types)
+
     def block(self, **flags: bool) -> None:
         names = ("BlockPublicAcls", "IgnorePublicAcls", "BlockPublicPolicy", "RestrictPublicBuckets")
         wanted = {name: flags.get(name, False) for name in names}
