@@ -169,7 +169,8 @@ bool History::note_effect(uint32_t shard, LogIndex index, const RaftChecker::App
     objects_[name_of(put->bucket, put->key)][index] = std::move(value);
     const auto* whole = std::get_if<shard::CompleteUpload>(&command->payload);
     note_tags(put->bucket, put->key, index,
-              whole != nullptr ? uploads_.at({shard, whole->upload}).tags : put->attributes.tags);
+              whole != nullptr ? uploads_.at({shard, shard::index_of_upload(whole->upload)}).tags
+                               : put->attributes.tags);
   } else if (const auto* del = shard::delete_of(command->payload)) {
     if (reply->code != Code::kOk) return true;
     objects_[name_of(del->bucket, del->key)][index] = std::nullopt;
@@ -201,7 +202,7 @@ void History::note_parts(uint32_t shard, LogIndex index, const shard::Command& c
   if (const auto* begin = std::get_if<shard::BeginUpload>(&command.payload)) {
     uploads_[{shard, index.value()}] = begin->attributes;
   } else if (const auto* part = std::get_if<shard::PutPart>(&command.payload)) {
-    const bool sealed = !uploads_[{shard, part->upload}].seal.empty();
+    const bool sealed = !uploads_[{shard, shard::index_of_upload(part->upload)}].seal.empty();
     part_bytes_[{shard, part->body.number}] = part->body.clear_size(sealed);
   }
 }
@@ -213,7 +214,7 @@ History::Value History::value_of(uint32_t shard, const shard::Put& put,
   if (const auto* large = std::get_if<shard::PutLarge>(&payload)) {
     value.size = large->large.clear_size(!put.attributes.seal.empty());
   } else if (const auto* whole = std::get_if<shard::CompleteUpload>(&payload)) {
-    value.id = id_in(uploads_.at({shard, whole->upload}));
+    value.id = id_in(uploads_.at({shard, shard::index_of_upload(whole->upload)}));
     for (const shard::ChosenPart& part : whole->parts)
       value.size += part_bytes_.at({shard, part.body});
   } else if (std::holds_alternative<shard::Redescribe>(payload)) {

@@ -20,7 +20,7 @@
 namespace drumlin::shard {
 
 // What each level has brought, in words for people.
-inline constexpr std::array<std::string_view, 10> kFeatures = {
+inline constexpr std::array<std::string_view, 11> kFeatures = {
     "the first release",
     "feature levels",
     "object tags",
@@ -31,6 +31,7 @@ inline constexpr std::array<std::string_view, 10> kFeatures = {
     "change feeds and times to live",
     "consumers, indexes and backups",
     "bodies in files of the log",
+    "upload ids that are unique in the cluster",
 };
 inline constexpr uint32_t kObjectTags = 2;
 inline constexpr uint32_t kTransactions = 3;
@@ -41,6 +42,7 @@ inline constexpr uint32_t kChangeFeeds = 7;
 inline constexpr uint32_t kCapture = 8;
 // Changes nothing that is replicated. It keeps earlier releases, which would overwrite such files, off the disk.
 inline constexpr uint32_t kBodiesInLog = 9;
+inline constexpr uint32_t kUniqueUploads = 10;
 inline constexpr uint32_t kNewestLevel = kFeatures.size() - 1;
 
 // Why a node that knows levels up to `known` cannot serve a shard at `level`.

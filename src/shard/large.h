@@ -11,7 +11,7 @@
 // without a clock.
 //
 // An upload is an object that comes in parts, each a large body. Its number is the index of its
-// BeginUpload.
+// BeginUpload, and from feature level 10 on has the shard's number in the upper bits.
 #pragma once
 
 #include <cstdint>
@@ -27,6 +27,12 @@ namespace drumlin::shard {
 
 inline constexpr uint64_t kSealTagBytes = 16;
 inline constexpr uint32_t kMaxParts = 10'000;  // their numbers are 1 to this
+
+inline constexpr int kUploadIndexBits = 48;
+// The entry that began the upload.
+inline uint64_t index_of_upload(uint64_t upload) {
+  return upload & ((uint64_t{1} << kUploadIndexBits) - 1);
+}
 
 // Of the body that this entry begins: its index, then the lower 16 bits of its term. Logs that lose
 // their ends (wal::SyncPolicy) use an index again, though never in the same term, and chunks of the

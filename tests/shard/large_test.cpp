@@ -201,6 +201,18 @@ TEST_F(LargeTest, TheLargestObject) {
   EXPECT_EQ(r.list(list).items.at(0).size, size);
 }
 
+TEST_F(LargeTest, NumbersOfUploadsNameTheirShardOnceAllReplicasKnowThat) {
+  ASSERT_EQ(r.run(RaiseLevel{kUniqueUploads - 1}).code, Code::kOk);
+  const uint64_t before = upload("k");
+  EXPECT_EQ(before, r.shard.applied().value());
+  ASSERT_EQ(r.run(RaiseLevel{kUniqueUploads}).code, Code::kOk);
+  const uint64_t after = upload("k");
+  EXPECT_EQ(after >> kUploadIndexBits, kShard);
+  EXPECT_EQ(index_of_upload(after), r.shard.applied().value());
+  for (const uint64_t up : {before, after})
+    EXPECT_EQ(r.run(complete("k", up, {{1, part("k", up, 1)}})).code, Code::kOk);
+}
+
 TEST_F(LargeTest, StorageClassesAreListed) {
   BeginUpload begin = begin_upload("k");
   begin.attributes.headers.emplace_back(kStorageClassHeader, "COLD");

@@ -54,7 +54,9 @@ Result<Reply> apply(Context& c, const DropBody& drop) {
 Result<Reply> apply(Context& c, const BeginUpload& begin) {
   DRUMLIN_ASSIGN(const Detail why, c.refuse_write(begin.bucket, begin.incarnation, begin.epoch));
   if (why != Detail::kNone) return refused(why);
-  const uint64_t number = c.index();
+  // Applications use upload ids as keys of their own tables, so no two shards may give the same.
+  const uint64_t shard = c.state.level >= kUniqueUploads ? c.keys.shard() : 0;
+  const uint64_t number = (shard << kUploadIndexBits) | c.index();
   const Upload upload{begin.bucket, begin.attributes, begin.checksum, c.date()};
   c.write(c.keys.upload(begin.incarnation, begin.key, number), (upload));
   return answer_of(Code::kOk, Detail::kNone, number);
