@@ -317,6 +317,21 @@ TEST_F(VersionsTest, AListGoesOnBehindAVersionWhateverBecomesOfIt) {
   EXPECT_EQ(rest(), others) << "the next one has become the present object";
 }
 
+TEST_F(VersionsTest, AMarkerIsTheLatestOnceTheVersionsOfEarlierPagesAreDeleted) {
+  set(Versioning::kEnabled);
+  write("k", "x");
+  const uint64_t older = remove("k").version;
+  const uint64_t newer = remove("k").version;
+  const ListedVersion last = *list(1).items.back().of;
+  ASSERT_EQ(last.id, newer);
+  const auto next = [&] { return *list(1, "k", {last.rank, {}}).items.at(0).of; };
+  EXPECT_EQ(next().id, older);
+  EXPECT_FALSE(next().latest);
+  remove("k", newer);
+  EXPECT_EQ(next().id, older);
+  EXPECT_TRUE(next().latest) << "a client that removes all other versions would uncover the object";
+}
+
 TEST_F(VersionsTest, AGroupIsListedOnceAndStandsForAllVersionsInIt) {
   set(Versioning::kEnabled);
   for (const char* key : {"a", "a/b", "a/c", "b"}) {

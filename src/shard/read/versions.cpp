@@ -67,12 +67,15 @@ class VersionLister {
     std::string kept_first = kept_base_ + *first;
     DRUMLIN_ASSIGN(const auto rank, last_rank());
     if (rank && request_.after >= request_.prefix) {
-      last_ = request_.after;
       kept_first = from_.keys.version(request_.incarnation, request_.after, *rank - 1);
       // If later versions were deleted since, the next one is the present object by now.
       const std::string row = present_base_ + request_.after;
       DRUMLIN_ASSIGN(const auto now, read_value<ObjectRecord>(from_.view, row, "object record"));
       if (now && rank_of(*now) < *rank) present_first = row;
+      // Or it is a delete marker, which is then the latest version although it is not listed first.
+      DRUMLIN_ASSIGN(const auto kept,
+                     latest_kept(from_.view, from_.keys, request_.incarnation, request_.after));
+      if (now || (kept && kept->rank >= rank)) last_ = request_.after;
     }
     present_ = from_.view.cursor(present_first, Keys::after_prefix(present_base_));
     kept_ = from_.view.cursor(kept_first, Keys::after_prefix(kept_base_));
@@ -118,7 +121,7 @@ class VersionLister {
   const std::string kept_base_;
   std::unique_ptr<kv::Cursor> present_;
   std::unique_ptr<kv::Cursor> kept_;
-  std::optional<std::string> last_;  // the key whose version was listed last
+  std::optional<std::string> last_;  // the key whose latest version has been passed
 };
 
 }  // namespace
