@@ -28,7 +28,7 @@ seal::Wish usual_wish(const shard::BucketRecord& bucket, bool encrypts) {
   }
   constexpr std::string_view kWithBucketKey = " bucket-key";
   out.has_bucket_key = text.ends_with(kWithBucketKey);
-  if (out.has_bucket_key) text.remove_suffix(kWithBucketKey.size());
+  if (*out.has_bucket_key) text.remove_suffix(kWithBucketKey.size());
   const size_t blank = text.find(' ');
   out.kind = text.substr(0, blank) == "aws:kms" ? seal::Kind::kNamed : seal::Kind::kRing;
   if (blank != std::string_view::npos) out.name = text.substr(blank + 1);
@@ -102,13 +102,15 @@ Result<std::string> Seals::open_on_server(const seal::Seal& seal, Instant deadli
 
 Result<Seals::Sealing> Seals::begin(const shard::BucketRecord& bucket, const seal::Wish& wish,
                                     Instant deadline) {
-  const seal::Wish wanted = wish.kind ? wish : usual_wish(bucket, encrypts_);
+  const seal::Wish usual = usual_wish(bucket, encrypts_);
+  const seal::Wish& wanted = wish.kind ? wish : usual;
   if (!wanted.kind) return Sealing{};
   seal::Seal seal;
   seal.kind = *wanted.kind;
   seal.name = wanted.name;
   seal.context = wanted.context;
-  seal.has_bucket_key = wanted.has_bucket_key;
+  seal.has_bucket_key = seal.kind == seal::Kind::kNamed &&
+                        wish.has_bucket_key.value_or(usual.has_bucket_key.value_or(false));
   if (seal.kind == seal::Kind::kNamed && server_ != nullptr) {
     return begin_on_server(std::move(seal), deadline);
   }

@@ -119,8 +119,9 @@ Outcome<seal::Wish> encryption_of(const http::Headers& headers) {
     return invalid_argument("The key id is not valid", kKeyIdHeader, out.name);
   }
   out.context = headers.get(kContextHeader);
-  out.has_bucket_key =
-      out.kind == Kind::kNamed && http::iequals(headers.get(kBucketKeyHeader), "true");
+  if (const auto wanted = headers.find(kBucketKeyHeader)) {
+    out.has_bucket_key = http::iequals(*wanted, "true");
+  }
   return out;
 }
 
@@ -196,12 +197,16 @@ Outcome<std::string> read_encryption(std::string_view document) {
   if (!root || root->children.size() != 1 || root->children[0].name != "Rule") {
     return ErrorCode::kMalformedXml;
   }
-  std::string method, name;
+  const XmlElement& rule = root->children[0];
+  // A rule need not name a method. Then it has Amazon's default.
+  std::string method(rule.children.empty() ? "" : kAes);
+  std::string name;
   bool bucket_key = false;
-  for (const XmlElement& child : root->children[0].children) {
+  for (const XmlElement& child : rule.children) {
     if (child.name == "BucketKeyEnabled") {
       bucket_key = http::iequals(child.text, "true");
     } else if (child.name == "ApplyServerSideEncryptionByDefault") {
+      method.clear();
       for (const XmlElement& field : child.children) {
         if (field.name == "SSEAlgorithm") method = field.text;
         if (field.name == "KMSMasterKeyID") name = field.text;

@@ -16,6 +16,8 @@ using Names = LogTarget::Names;
 constexpr size_t kMaxLoggingElements = 1000;
 constexpr std::string_view kByDeliveryTime = "DeliveryTime";
 constexpr std::string_view kByEventTime = "EventTime";
+constexpr const char* kNamesNotGiven =
+    "00";  // as a number it is kSimple, also for earlier releases
 
 // What stands before the next space, which is taken away with it.
 std::string_view take_word(std::string_view& text) {
@@ -53,6 +55,7 @@ Outcome<LogTarget> read_target(const XmlElement& enabled) {
       out.prefix = child.text;
     } else if (child.name == "TargetObjectKeyFormat") {
       DRUMLIN_S3_ASSIGN(out.names, read_names(child));
+      out.names_given = true;
     } else if (child.name == "TargetGrants") {
       if (!child.children.empty()) return not_implemented("The element TargetGrants");
     } else {
@@ -66,13 +69,17 @@ Outcome<LogTarget> read_target(const XmlElement& enabled) {
 }  // namespace
 
 std::string LogTarget::encode() const {
-  return fmt::format("{} {} {} {}", owner, static_cast<int>(names), bucket, prefix);
+  const std::string kind(names_given ? std::to_string(static_cast<int>(names)) : kNamesNotGiven);
+  return fmt::format("{} {} {} {}", owner, kind, bucket, prefix);
 }
 
 std::optional<LogTarget> LogTarget::decode(std::string_view kept) {
   LogTarget out;
   int kind = 0;
-  const bool whole = to_number(take_word(kept), out.owner) && to_number(take_word(kept), kind);
+  const std::string_view owner = take_word(kept);
+  const std::string_view names = take_word(kept);
+  const bool whole = to_number(owner, out.owner) && to_number(names, kind);
+  out.names_given = names != kNamesNotGiven;
   if (!whole || kind < 0 || kind > static_cast<int>(Names::kByEvent)) return std::nullopt;
   out.names = static_cast<Names>(kind);
   out.bucket = take_word(kept);
@@ -108,6 +115,7 @@ std::string show_logging(std::string_view kept) {
   const XmlNode enabled = document.root().child("LoggingEnabled");
   enabled.text("TargetBucket", target->bucket);
   enabled.text("TargetPrefix", target->prefix);
+  if (!target->names_given) return document.to_string();
   const XmlNode format = enabled.child("TargetObjectKeyFormat");
   if (target->names == Names::kSimple) {
     format.child("SimplePrefix");

@@ -25,6 +25,7 @@ struct LogTarget {
   std::string bucket;
   std::string prefix;
   Names names = Names::kSimple;
+  bool names_given = false;  // by the client; only then are they shown
 
   // As the bucket keeps it. Nothing: of a later release.
   std::string encode() const;

@@ -56,12 +56,15 @@ void add_stored(const Request& request, const shard::ObjectRecord& object, http:
 }
 
 // Of what the answer has, all of it: a client holds them against the bytes.
-void add_checksums(const Request& request, const shard::Pairs& checksums, http::Headers& headers) {
+void add_checksums(const Request& request, const shard::Pairs& checksums,
+                   const shard::Pairs& of_object, http::Headers& headers) {
   if (!http::iequals(request.head.headers.get("x-amz-checksum-mode"), "ENABLED")) return;
   for (const auto& [name, value] : checksums) {
     headers.append("x-amz-checksum-" + name, value);
   }
-  if (!checksums.empty()) headers.append("x-amz-checksum-type", checksum_type(checksums));
+  // The type is the object's, also in the answer for one of its parts.
+  if (checksums.empty()) return;
+  headers.append("x-amz-checksum-type", checksum_type(of_object.empty() ? checksums : of_object));
 }
 
 Error invalid_range(std::string_view asked, const shard::ObjectRecord& object) {
@@ -252,7 +255,7 @@ Outcome<Span> choose(const Request& request, const Asked& asked, const store::Go
     chosen = {*resolved, {}};
   }
   const Span& span = chosen.span;
-  add_checksums(request, chosen.checksums, response.headers);
+  add_checksums(request, chosen.checksums, object.attributes.checksums, response.headers);
   if ((asked.part.has_value() || asked.range.has_value()) && span.count > 0) {
     response.status = 206;
     response.headers.append("Content-Range", "bytes " + std::to_string(span.first) + "-" +

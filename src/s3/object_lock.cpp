@@ -3,8 +3,10 @@
 #include <fmt/format.h>
 
 #include <charconv>
+#include <cmath>
 
 #include "auth/policy_values.h"
+#include "observe/log.h"
 #include "s3/body.h"
 #include "s3/object_get.h"
 #include "s3/operations.h"
@@ -25,6 +27,7 @@ constexpr uint64_t kMaxLockDocument = 64 << 10;
 constexpr size_t kMaxLockElements = 16;
 constexpr uint32_t kMostDays = 36500;
 constexpr uint32_t kMostYears = 100;
+constexpr double kLastSecond = 9e9;  // in March 2255, some years before WallTime ends
 
 std::optional<Mode> mode_in(std::string_view text) {
   if (text == kGovernance) return Mode::kGovernance;
@@ -35,6 +38,10 @@ std::optional<Mode> mode_in(std::string_view text) {
 // Of the retention that a request asks for.
 Outcome<WallTime> until_in(Context& context, std::string_view text) {
   const auto until = retention_date(text);
+  if (!until && auth::policy_date(text) > kLastSecond) {
+    return invalid_argument("The retain until date must be before the year 2255", kUntilHeader,
+                            text);
+  }
   if (!until) {
     return invalid_argument("The retain until date must be provided in ISO 8601 format",
                             kUntilHeader, text);
@@ -47,12 +54,10 @@ Outcome<WallTime> until_in(Context& context, std::string_view text) {
   return *until;
 }
 
+// Rounded up, so that a client that sends the date back does not ask for a shorter retention.
 std::string time_text(WallTime time) {
-  XmlDocument document("t");
-  document.root().time("t", time);
-  const std::string text = document.to_string();
-  const size_t begin = text.rfind("<t>") + 3;
-  return text.substr(begin, text.find('<', begin) - begin);
+  return observe::rfc3339(
+      WallTime(std::chrono::ceil<std::chrono::milliseconds>(time.time_since_epoch())));
 }
 
 Check must_have_lock(Context& context, const Request& request) {
@@ -146,8 +151,9 @@ std::string_view lock_mode_name(Mode mode) {
 
 std::optional<WallTime> retention_date(std::string_view text) {
   const auto seconds = auth::policy_date(text);
-  if (!seconds || *seconds < 0 || *seconds > 9e9) return std::nullopt;
-  return WallTime(std::chrono::duration_cast<Duration>(std::chrono::duration<double>(*seconds)));
+  if (!seconds || *seconds < 0 || *seconds > kLastSecond) return std::nullopt;
+  // Whole milliseconds, as they are shown.
+  return WallTime(std::chrono::milliseconds(std::llround(*seconds * 1000)));
 }
 
 Outcome<shard::ObjectLock> lock_of(Context& context, const Request& request) {
@@ -290,7 +296,7 @@ Outcome<Response> get_object_retention(Context& context, const Request& request)
   if (lock.mode == Mode::kNone) return no_lock();
   XmlDocument document("Retention", kNamespace);
   document.root().text("Mode", lock_mode_name(lock.mode));
-  document.root().time("RetainUntilDate", lock.until);
+  document.root().text("RetainUntilDate", time_text(lock.until));
   return lock_document(document);
 }
 

@@ -82,8 +82,8 @@ Outcome<Batch> parse(const Request& request, std::string_view body) {
   Batch out;
   for (const XmlElement& child : root->children) {
     if (child.name == "Quiet") {
-      if (child.text != "true" && child.text != "false") return ErrorCode::kMalformedXml;
-      out.quiet = child.text == "true";
+      out.quiet = child.text == "true" || child.text == "1";
+      if (!out.quiet && child.text != "false" && child.text != "0") return ErrorCode::kMalformedXml;
       continue;
     }
     if (child.name != "Object") return ErrorCode::kMalformedXml;

@@ -228,6 +228,8 @@ struct Completing {
                    fmt::format("The upload was begun with the checksum type {}.", checksum.type()));
     }
     if (!promised.has_value()) return good();
+    // Amazon accepts these without a check if the upload was begun without an algorithm.
+    if (!checksum.kind.has_value() && promised->kind != ChecksumKind::kCrc64Nvme) return good();
     if (promised->kind != checksum.kind) {
       return Error(ErrorCode::kInvalidRequest,
                    fmt::format("The upload was not begun with the checksum algorithm {}.",
@@ -258,7 +260,13 @@ struct Completing {
       return std::optional<Response>(std::move(response));
     }
     DRUMLIN_S3_ASSIGN(const auto parts, match(context, request, chosen, listed->parts));
-    const UploadChecksum checksum = UploadChecksum::decode(listed->upload.checksum);
+    UploadChecksum checksum = UploadChecksum::decode(listed->upload.checksum);
+    // Amazon's default algorithm need not be named at the start. It is known here if the parts had it.
+    const UploadChecksum by_default{ChecksumKind::kCrc64Nvme, /*full_object=*/true};
+    if (!checksum.kind.has_value() && promised.has_value() && promised->kind == by_default.kind &&
+        checksum_of_all(by_default, parts).has_value()) {
+      checksum = by_default;
+    }
     shard::ObjectAttributes attributes;
     attributes.etag = etag_of(chosen);
     if (const auto whole = checksum_of_all(checksum, parts)) {

@@ -44,8 +44,8 @@ struct Wish {
   std::optional<Kind> kind = {};
   std::string name = {};
   std::string context = {};
-  bool has_bucket_key = false;
-  std::string customer_key = {};  // kCustomer: 32 bytes
+  std::optional<bool> has_bucket_key = {};  // counts for kNamed, also if the bucket chooses that
+  std::string customer_key = {};            // kCustomer: 32 bytes
 };
 
 // Of a client's key. Base64, as in the headers.

@@ -27,6 +27,13 @@ class AccessLogOnOneNode(WithUsers):
         return [line for item in found for line in self.alice.get_object(
             Bucket=self.logs, Key=item["Key"])["Body"].read().decode().splitlines()]
 
+    def test_a_key_format_is_shown_only_if_it_was_given(self) -> None:
+        formats: list[dict[str, typing.Any]] = [{}, {"TargetObjectKeyFormat": {"SimplePrefix": {}}}]
+        for more in formats:
+            self.log_to(self.logs, **more)
+            self.assertEqual(self.alice.get_bucket_logging(Bucket=self.name)["LoggingEnabled"],
+                             {"TargetBucket": self.logs, "TargetPrefix": "log/", **more})
+
     def test_requests_of_all_are_logged(self) -> None:
         self.assertNotIn("LoggingEnabled", self.alice.get_bucket_logging(Bucket=self.name))
         self.log_to(self.logs)

@@ -142,6 +142,19 @@ class EncryptionOnOneNode(WithUsers):
             part = self.s3.get_object(**self.at, Key="k", PartNumber=2, **asked)
             self.assertEqual(part["Body"].read(), parts[1])
 
+    def test_the_bucket_key_is_the_default_of_the_bucket(self) -> None:
+        self.s3.put_bucket_encryption(**self.at, ServerSideEncryptionConfiguration={"Rules": [
+            {"ApplyServerSideEncryptionByDefault": {"SSEAlgorithm": "aws:kms"}, "BucketKeyEnabled": True}]})
+        for asked, enabled in (({}, True), ({"ServerSideEncryption": "aws:kms"}, True),
+                               ({"BucketKeyEnabled": False}, False)):
+            written = self.s3.put_object(**self.at, Key="k", Body=b"x", **asked)
+            self.assertEqual(written.get("BucketKeyEnabled", False), enabled, asked)
+
+    def test_a_rule_without_a_method_means_aes256(self) -> None:
+        self.s3.put_bucket_encryption(**self.at,
+                                      ServerSideEncryptionConfiguration={"Rules": [{"BucketKeyEnabled": True}]})
+        self.assertEqual(self.s3.put_object(**self.at, Key="k", Body=b"x")["ServerSideEncryption"], "AES256")
+
     def test_a_bucket_encrypts_by_default(self) -> None:
         self.assert_error("ServerSideEncryptionConfigurationNotFoundError", 404, self.s3.get_bucket_encryption,
                           **self.at)

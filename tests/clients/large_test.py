@@ -193,6 +193,25 @@ class Parts(WorldTest):
                 else:
                     self.assertTrue(done[name].endswith("-3"))
 
+    def test_upload_ids_differ_between_keys(self) -> None:
+        bucket = self.bucket()
+        ids = [self.begin(bucket, key=f"key {number}") for number in range(40)]
+        self.assertEqual(len(set(ids)), len(ids))
+
+    def test_checksums_of_an_upload_that_was_begun_without_an_algorithm(self) -> None:
+        bucket = self.bucket()
+        upload = self.begin(bucket)
+        done = self.complete(bucket, upload, [self.part(bucket, upload, 1, b"x")], ChecksumCRC32="AAAAAA==")
+        self.assertNotIn("ChecksumCRC32", done)
+
+        crc64 = {"ChecksumCRC64NVME": "rosUhgp5mIg="}
+        upload = self.begin(bucket)
+        parts = [self.part(bucket, upload, 1, b"123456789")]
+        self.assert_error("InvalidRequest", 400, self.complete, bucket, upload, parts, **crc64)
+        parts = [self.part(bucket, upload, 1, b"123456789", **crc64)]
+        self.assert_error("BadDigest", 400, self.complete, bucket, upload, parts, ChecksumCRC64NVME="AAAAAAAAAAA=")
+        self.assertEqual(self.complete(bucket, upload, parts, **crc64)["ChecksumCRC64NVME"], "rosUhgp5mIg=")
+
     def test_one_part_of_an_object(self):
         bucket = self.bucket()
         bodies = [body_of("one", 5 * MIB), body_of("two", 5 * MIB + 1), b"three"]
@@ -210,6 +229,7 @@ class Parts(WorldTest):
             self.assertEqual((got["PartsCount"], got["ETag"]), (3, etag))
             self.assertEqual(got["ContentRange"], f"bytes {first}-{first + len(body) - 1}/{size}")
             self.assertEqual(got["ChecksumCRC32"], parts[number - 1]["ChecksumCRC32"])
+            self.assertEqual(got["ChecksumType"], "COMPOSITE")
             self.assertTrue(got["Body"].read() == body)
             head = self.s3.head_object(Bucket=bucket, Key="k", PartNumber=number)
             self.assertEqual((head["ContentLength"], head["PartsCount"]), (len(body), 3))

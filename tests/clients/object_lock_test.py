@@ -46,6 +46,20 @@ class ObjectLockTest(WorldTest):
         self.assertTrue(self.s3.delete_object(Bucket=self.name, Key="k")["DeleteMarker"])
         self.s3.delete_object(Bucket=self.name, Key="k", VersionId=version, BypassGovernanceRetention=True)
 
+    def test_a_date_that_was_read_can_be_set_again(self) -> None:
+        rule = {"DefaultRetention": {"Mode": "GOVERNANCE", "Days": 1}}
+        self.s3.put_object_lock_configuration(
+            Bucket=self.name, ObjectLockConfiguration={"ObjectLockEnabled": "Enabled", "Rule": rule})
+        this = {"Bucket": self.name, "Key": "k", "VersionId": self.put()}
+        until = self.s3.get_object_retention(**this)["Retention"]["RetainUntilDate"]
+        self.assertEqual(self.s3.head_object(**this)["ObjectLockRetainUntilDate"], until)
+        exact = later(days=2, milliseconds=123)
+        for date in (until, exact, exact):
+            self.s3.put_object_retention(**this, Retention={"Mode": "COMPLIANCE", "RetainUntilDate": date})
+            self.assertEqual(self.s3.get_object_retention(**this)["Retention"]["RetainUntilDate"], date)
+        with self.assertRaisesRegex(botocore.exceptions.ClientError, "before the year 2255"):
+            self.put(ObjectLockMode="GOVERNANCE", ObjectLockRetainUntilDate=exact.replace(year=9996))
+
     def test_compliance_is_only_extended(self) -> None:
         until = later(days=1)
         version = self.put(ObjectLockMode="COMPLIANCE", ObjectLockRetainUntilDate=until)

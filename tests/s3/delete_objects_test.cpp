@@ -39,6 +39,13 @@ TEST_F(DeleteObjectsTest, ThoseThatAreThereAndThoseThatAreNot) {
   EXPECT_EQ(left(), (Names{"b"}));
 }
 
+TEST_F(DeleteObjectsTest, QuietMayBeADigit) {
+  EXPECT_EQ(elements(remove("<Quiet>0</Quiet>" + key("a")).body, "Key"), Names{"a"});
+  const Answer quiet = remove("<Quiet>1</Quiet>" + key("a"));
+  EXPECT_EQ(quiet.status, 200);
+  EXPECT_EQ(elements(quiet.body, "Key"), Names{});
+}
+
 TEST_F(DeleteObjectsTest, QuietTellsErrorsOnly) {
   put({"a", "b"});
   store.on_delete = [](std::string_view name) {
