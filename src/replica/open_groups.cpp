@@ -122,18 +122,21 @@ Status OpeningGroups::record_losses(const std::map<GroupId, RecoveredLog>& logs)
   return write_durably(std::move(records));
 }
 
-// One batch is written whole or not at all, but its size is limited. A crash between two batches
-// loses further entries, for which the recorded loss already stands.
+// One batch is written whole or not at all, but its size is limited. So only the records of a group
+// that has more are split; a crash in between then loses further entries, as the superblock allows.
 Status OpeningGroups::write_durably(std::vector<wal::Record> records) {
   const size_t most = services_.runtime.buggify("replica.small_repair_batches", kRepairBatchBytes,
                                                 size_t{1}, size_t{10'000});
   for (auto next = records.begin(); next != records.end();) {
-    std::vector<wal::Record> batch;
-    for (size_t bytes = 0; bytes < most && next != records.end(); ++next) {
-      bytes += next->data.size();
-      batch.push_back(std::move(*next));
+    auto end = next;
+    for (size_t bytes = 0; bytes < most && end != records.end(); ++end)
+      bytes += end->data.size();
+    if (end != records.end() && end->group != next->group) {
+      end = std::find_if(next, end, [&](const auto& record) { return record.group == end->group; });
     }
+    std::vector<wal::Record> batch(std::make_move_iterator(next), std::make_move_iterator(end));
     DRUMLIN_TRY(services_.wal.wait_durable(services_.wal.append(std::move(batch)), kNever));
+    next = end;
   }
   return {};
 }
