@@ -29,6 +29,7 @@ struct Expiry::Walk {
   uint32_t old = 0;      // how many versions of its key have come that are not present
   lifecycle::Tags tags;  // of the version at hand, if a rule asks for them
   std::vector<shard::Operation> deletes;
+  uint64_t latest_rank = 0;  // of the latest version of the key at hand
 };
 
 Expiry::Expiry(Runtime& runtime, observe::Observer observer, NodeId self, ShardClient& shards,
@@ -138,9 +139,12 @@ Status Expiry::walk(const shard::BucketRecord& bucket, uint32_t shard, Cancellat
 
 Status Expiry::look_at(Walk& walk, const shard::ListedKey& item) {
   const bool latest = !item.of || item.of->latest;
-  if (latest) walk.old = 0;
+  if (latest) {
+    walk.old = 0;
+    walk.latest_rank = item.of ? item.of->rank : 0;
+  }
   // Versions come from the latest on, so the one before has replaced this one.
-  const WallTime replaced = std::exchange(walk.modified, item.modified);
+  const WallTime replaced = std::max(std::exchange(walk.modified, item.modified), item.replaced);
   if (!latest) return look_at_old(walk, item, replaced);
   if (item.of && item.of->marker) return look_at_marker(walk, item);
   DRUMLIN_ASSIGN(const bool due, is_due(walk, item));
@@ -222,6 +226,9 @@ Status Expiry::remove(Walk& walk, const shard::ListedKey& item, std::optional<ui
   shard::DeleteIf del{{bucket.name, bucket.incarnation, bucket.epoch, item.key}, {}, {}, id};
   del.when = std::move(as_seen);
   del.lonely_marker = lonely;
+  // A client may have made this version the present one again since it was listed.
+  replica::Group* const group = local_.group(walk.shard);
+  if (!lonely && group->applier().level() >= shard::kSafeExpiry) del.behind = walk.latest_rank;
   DRUMLIN_ASSIGN(const shard::Reply reply, write(walk, command_of(std::move(del))));
   if (reply.code == Code::kOk) removed_.Increment();
   if (reply.code == Code::kAborted) return {Code::kAborted, "the bucket has changed"};

@@ -482,6 +482,7 @@ void fields(A& a, ListedKey& v) {
   a.added(1, v.of, kConfiguration);
   a.added(2, v.owner, kAccessLists);
   a.added(3, v.checksum);
+  a.added(4, v.replaced);
   if ((what & ~(kPrefix | kClassed)) != 0 || classed == v.storage_class.empty()) a.fail();
 }
 

@@ -41,6 +41,7 @@ void fields(A& a, DeleteIf& v) {
   a.required(128, "version", v.id, kConfiguration);
   a.added(1, v.bypasses, kConfiguration);
   a.required(129, "lonely marker", v.lonely_marker, kAccessLists);
+  a.required(130, "behind a version", v.behind, kSafeExpiry);
 }
 template <typename A>
 void fields(A& a, PutLarge& v) {

@@ -31,7 +31,7 @@ inline constexpr std::array<std::string_view, 11> kFeatures = {
     "change feeds and times to live",
     "consumers, indexes and backups",
     "bodies in files of the log",
-    "upload ids that are unique in the cluster",
+    "unique upload ids, and safe expiry of older versions",
 };
 inline constexpr uint32_t kObjectTags = 2;
 inline constexpr uint32_t kTransactions = 3;
@@ -43,6 +43,7 @@ inline constexpr uint32_t kCapture = 8;
 // Changes nothing that is replicated. It keeps earlier releases, which would overwrite such files, off the disk.
 inline constexpr uint32_t kBodiesInLog = 9;
 inline constexpr uint32_t kUniqueUploads = 10;
+inline constexpr uint32_t kSafeExpiry = 10;
 inline constexpr uint32_t kNewestLevel = kFeatures.size() - 1;
 
 // Why a node that knows levels up to `known` cannot serve a shard at `level`.

@@ -308,6 +308,7 @@ struct ListedKey {
   // The name of the object's first checksum, followed by "-" if it is a checksum of the parts'
   // checksums. Empty if the object has no checksum.
   std::string checksum = {};
+  WallTime replaced{};  // as KeptVersion::replaced
 };
 
 }  // namespace drumlin::shard

@@ -25,10 +25,13 @@ namespace drumlin::shard {
 struct KeptVersion {
   ObjectRecord object;
   bool marker = false;
+  // When an object with an earlier date took its place, as in a rename. Else the beginning of time.
+  WallTime replaced{};
 };
 template <typename A>
 void fields(A& a, KeptVersion& v) {
   a(v.object, v.marker);
+  a.added(1, v.replaced, kSafeExpiry);
 }
 
 struct FoundVersion {

@@ -74,6 +74,17 @@ class LifecycleOnOneNode(WithUsers):
         self.until([("marker", "control"), ("version", "a"), ("version", "a"), ("version", "b"),
                     ("version", "control")], self.versions)
 
+    def test_the_days_of_a_version_count_from_the_rename_that_replaced_it(self) -> None:
+        self.s3.put_bucket_versioning(**self.at, VersioningConfiguration={"Status": "Enabled"})
+        self.put("replaced", "old", "witness", "witness")
+        time.sleep(5 * DAY)
+        self.s3.rename_object(**self.at, Key="replaced", RenameSource="old")
+        self.rules({"NoncurrentVersionExpiration": {"NoncurrentDays": 4}})
+        self.until(1, lambda: self.versions().count(("version", "witness")))
+        time.sleep(DAY / 2)  # the partitions are walked in turn
+        self.assertEqual(self.versions().count(("version", "replaced")), 2)
+        self.until(1, lambda: self.versions().count(("version", "replaced")))
+
     def test_a_thousand_rules(self) -> None:
         self.rules(*({"Filter": {"Prefix": f"customers/{number:04}/exports/"}, "Expiration": {"Days": 3000}}
                      for number in range(1000)))

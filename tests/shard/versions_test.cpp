@@ -332,6 +332,24 @@ TEST_F(VersionsTest, AMarkerIsTheLatestOnceTheVersionsOfEarlierPagesAreDeleted) 
   EXPECT_TRUE(next().latest) << "a client that removes all other versions would uncover the object";
 }
 
+TEST_F(VersionsTest, AVersionThatIsPresentAgainIsNotDeletedAsAnOlderOne) {
+  set(Versioning::kEnabled);
+  const uint64_t old = write("k", "x").version;
+  const auto expire_behind = [&](uint64_t rank) {
+    DeleteIf expire{del("k", kIncarnation, epoch), {}, {}, old};
+    expire.behind = rank;
+    return r.run(expire).code;
+  };
+  const uint64_t marker = remove("k").version;
+  remove("k", marker);
+  EXPECT_EQ(expire_behind(marker), Code::kFailedPrecondition);
+  EXPECT_TRUE(get("k").object.has_value());
+  const uint64_t later = write("k", "y").version;
+  remove("k");
+  EXPECT_EQ(expire_behind(later), Code::kOk);
+  EXPECT_FALSE(get("k", old).object.has_value());
+}
+
 TEST_F(VersionsTest, AGroupIsListedOnceAndStandsForAllVersionsInIt) {
   set(Versioning::kEnabled);
   for (const char* key : {"a", "a/b", "a/c", "b"}) {

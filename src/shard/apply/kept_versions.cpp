@@ -41,7 +41,7 @@ std::optional<NamedVersion> named_by(const WrittenAs& as, bool marker) {
 }
 
 Result<uint64_t> make_way(Context& c, const ObjectName& name, const FoundObject& before,
-                          const WrittenAs& as) {
+                          const WrittenAs& as, bool backdated) {
   const uint64_t id = as.id();
   // Two versions would have the same id if both are "null", or if a batch writes the key twice. Then the
   // later one replaces the earlier one. No client has read the earlier one of a batch.
@@ -55,7 +55,8 @@ Result<uint64_t> make_way(Context& c, const ObjectName& name, const FoundObject&
   if (as.versioning == Versioning::kNever || replaces) {
     DRUMLIN_TRY(retire(c, name, *before));
   } else {
-    add_kept(c, name, {*before, false});
+    const bool dated = backdated && c.state.level >= kSafeExpiry;
+    add_kept(c, name, {*before, false, dated ? c.date() : WallTime()});
   }
   return id;
 }
@@ -108,6 +109,13 @@ Result<std::optional<NamedVersion>> remove_version(Context& c, const ObjectName&
   track_expiry(c, name, before ? &*before : nullptr, after ? &*after : nullptr);
   add_change(std::move(before), std::move(after));
   return std::optional(removed);
+}
+
+Result<bool> has_rank(const Context& c, const ObjectName& name, uint64_t rank) {
+  DRUMLIN_ASSIGN(const FoundObject present, read_object(c, name));
+  if (present && rank_of(*present) == rank) return true;
+  DRUMLIN_ASSIGN(const auto kept, c.rows.get(row_of(c, name, rank)));
+  return kept.has_value();
 }
 
 Result<bool> is_lonely_marker(const Context& c, const ObjectName& name,

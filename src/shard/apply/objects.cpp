@@ -106,7 +106,7 @@ bool may_change(const ObjectRecord& object, Versioning versioning) {
 
 Status write_object(Context& c, const ObjectName& name, Found before, ObjectAttributes attributes,
                     const Stored& stored, const WrittenAs& as) {
-  DRUMLIN_ASSIGN(const uint64_t id, make_way(c, name, before, as));
+  DRUMLIN_ASSIGN(const uint64_t id, make_way(c, name, before, as, stored.modified.has_value()));
   Change& change = c.applied.changes.emplace_back();
   change = {Change::What::kObjectWritten,
             name.bucket,
@@ -218,6 +218,10 @@ Result<Reply> delete_version(Context& c, const DeleteIf& del) {
   if (del.lonely_marker) {
     DRUMLIN_ASSIGN(const bool lonely, is_lonely_marker(c, name, found));
     if (!lonely) return unmet(Code::kFailedPrecondition, c.state.last_delete);
+  }
+  if (del.behind != 0) {
+    DRUMLIN_ASSIGN(const bool hidden, has_rank(c, name, del.behind));
+    if (!hidden) return unmet(Code::kFailedPrecondition, c.state.last_delete);
   }
   if (found && !may_delete(found->version.object.attributes.lock, c.date(), del.bypasses)) {
     return reply_of(Code::kPermissionDenied, Detail::kRetained, found->version.object.version);

@@ -111,6 +111,7 @@ class VersionLister {
     const ListedVersion of{kept.object.id, rank, kept.marker, last_ != key};
     kept_->next();
     ListedKey item = listed(key, std::move(kept.object));
+    item.replaced = kept.replaced;
     item.of = of;
     return item;
   }
