@@ -82,7 +82,7 @@ struct GetBucketReply {
 };
 // A page of them, by name: those that begin with `prefix`, come after `after`, and are of `owner`,
 // if there is one. At most `limit` records are looked at, and at most kMaxListedBuckets: a page of
-// an owner's may have fewer, or none, and yet not be the last.
+// an owner's may have fewer, or none, and yet not be the last. It also ends after kMaxListedBytes.
 inline constexpr uint32_t kMaxListedBuckets = 1000;
 struct ListBuckets {
   std::string prefix;

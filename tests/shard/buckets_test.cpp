@@ -158,6 +158,16 @@ std::string listed(Replica& r, const ListBuckets& query) {
          (page.records.empty() || page.records.back().name != page.next ? page.next : "");
 }
 
+TEST_F(CatalogueTest, APageEndsWhenItHasManyBytes) {
+  for (const char* name : {"a", "b"})
+    r.run(CreateBucket{name, 1});
+  const auto reply = r.shard.query(r.kv, encode_query(ListBuckets{}), /*most_listed_bytes=*/1);
+  const auto page = decode_list_buckets_reply(reply.value()).value();
+  EXPECT_EQ(page.records.size(), 1u);
+  EXPECT_TRUE(page.more);
+  EXPECT_EQ(page.next, "a");
+}
+
 TEST_F(CatalogueTest, ListedByName) {
   EXPECT_EQ(listed(r, {}), "");
   for (const char* name : {"m", "a", "a-1", "b"})

@@ -22,8 +22,9 @@ Result<std::string> answer(const Source& from, const ListBuckets& list) {
   if (first >= end) return encode(reply);
   const auto cursor = from.view.cursor(first, end);
   std::string last;
+  size_t bytes = 0;
   for (size_t seen = 0; cursor->valid(); cursor->next(), ++seen) {
-    if (seen == limit) {
+    if (seen == limit || bytes >= from.most_listed_bytes) {
       reply.more = true;
       reply.next = std::move(last);
       break;
@@ -32,6 +33,7 @@ Result<std::string> answer(const Source& from, const ListBuckets& list) {
                    decode_value<BucketRecord>(cursor->value(), "bucket record"));
     last = record.name;
     if (list.owner && record.owner != *list.owner) continue;
+    bytes += cursor->value().size();
     reply.records.push_back(std::move(record));
   }
   DRUMLIN_TRY(cursor->status());
