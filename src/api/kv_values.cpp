@@ -103,6 +103,13 @@ Result<store::Written> write_after_look(const KvCall& call, auth::Action action,
 template <typename Write>
 void carry_out(const KvCall& call, auth::Action action, Write write, std::string_view content) {
   const http::RequestHead& request = call.exchange.head();
+  // It looks like a condition, so the write must not be done without it.
+  const auto query = parse_query(cut(request.target, '?').second);
+  if (query &&
+      std::ranges::any_of(*query, [](const auto& each) { return each.first == "version"; })) {
+    return answer_error(call.exchange, 400, "BadRequest",
+                        "a write takes no parameter version: name the version in If-Match");
+  }
   const Demand demand = demand_of(request.headers);
   const std::string_view id = request.headers.get(store::kRequestIdHeader);
   if (demand.look && !id.empty()) {

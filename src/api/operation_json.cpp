@@ -107,6 +107,9 @@ Status parse_source(const json::object& from, std::string_view name, std::string
   store::Operation place;
   DRUMLIN_TRY(parse_place(source.get_object(), space, place));
   DRUMLIN_TRY(parse_condition(source.get_object(), place.when));
+  if (place.when.versions == std::vector<uint64_t>{0}) {
+    return wrong("no source has \"version\" 0: leave it out to take any version");
+  }
   const uint64_t version = place.when.versions.empty() ? 0 : place.when.versions.front();
   out.from = {std::move(place.bucket), std::move(place.key), version, name == "move_from"};
   return {};

@@ -82,11 +82,8 @@ Check read_filter(const XmlElement& filter, lifecycle::Filter& out) {
   if (filter.children.empty()) return good();
   const XmlElement& only = filter.children.front();
   if (only.name != "And") return read_condition(only, out);
-  for (const XmlElement& each : only.children) {
-    // Only tags may be repeated: a second prefix or size would replace the first.
-    if (each.name != "Tag" && element_in(only, each.name) != &each) return ErrorCode::kMalformedXml;
+  for (const XmlElement& each : only.children)
     DRUMLIN_S3_TRY(read_condition(each, out));
-  }
   if (out.larger_than && out.smaller_than && *out.larger_than >= *out.smaller_than) {
     return Error(ErrorCode::kInvalidRequest,
                  "'ObjectSizeGreaterThan' must be less than 'ObjectSizeLessThan'.");
@@ -132,6 +129,26 @@ Check read_noncurrent(const XmlElement& element, Rule& rule) {
     }
   }
   return rule.noncurrent_days ? good() : Check(ErrorCode::kMalformedXml);
+}
+
+// Text where elements belong, elements where text belongs, or a repeated element would be passed
+// over, and the rule would then delete more than was meant.
+bool well_shaped(const XmlElement& element) {
+  static const std::set<std::string_view> kOfElements = {"Rule",
+                                                         "Filter",
+                                                         "And",
+                                                         "Tag",
+                                                         "Expiration",
+                                                         "NoncurrentVersionExpiration",
+                                                         "AbortIncompleteMultipartUpload"};
+  if (element.name.ends_with("Transition")) return true;  // refused as not implemented
+  if (!kOfElements.contains(element.name)) return element.children.empty();
+  if (element.text.find_first_not_of(" \t\r\n") != std::string::npos) return false;
+  std::set<std::string_view> seen;
+  return std::ranges::all_of(element.children, [&](const XmlElement& child) {
+    const bool repeats = child.name == "Tag" || child.name.ends_with("Transition");
+    return (repeats || seen.insert(child.name).second) && well_shaped(child);
+  });
 }
 
 Outcome<Rule> read_rule(const XmlElement& element) {
@@ -214,7 +231,7 @@ Outcome<std::string> read_lifecycle(const Context& /*context*/, const Request& r
   lifecycle::Rules rules;
   std::set<std::string> ids;
   for (XmlElement& element : root->children) {
-    if (element.name != "Rule") return ErrorCode::kMalformedXml;
+    if (element.name != "Rule" || !well_shaped(element)) return ErrorCode::kMalformedXml;
     const XmlElement* const id = element_in(element, "ID");
     if (id == nullptr || id->text.empty()) {
       std::erase_if(element.children, [](const XmlElement& each) { return each.name == "ID"; });

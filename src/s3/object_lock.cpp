@@ -152,8 +152,9 @@ std::string_view lock_mode_name(Mode mode) {
 std::optional<WallTime> retention_date(std::string_view text) {
   const auto seconds = auth::policy_date(text);
   if (!seconds || *seconds < 0 || *seconds > kLastSecond) return std::nullopt;
-  // Whole milliseconds, as they are shown.
-  return WallTime(std::chrono::milliseconds(std::llround(*seconds * 1000)));
+  // Rounded up to milliseconds, as they are shown, but not for the error of a double.
+  constexpr double kErrorMs = 0.002;
+  return WallTime(std::chrono::milliseconds(std::llround(std::ceil(*seconds * 1000 - kErrorMs))));
 }
 
 Outcome<shard::ObjectLock> lock_of(Context& context, const Request& request) {
@@ -219,7 +220,8 @@ Outcome<std::string> read_lock_configuration(std::string_view document) {
   std::string rule;
   for (const XmlElement& child : root->children) {
     if (child.name == "ObjectLockEnabled" && child.text == "Enabled") out = child.text;
-    if (child.name != "Rule") continue;
+    if (child.name == "ObjectLockEnabled") continue;
+    if (child.name != "Rule") return ErrorCode::kMalformedXml;
     if (child.children.size() != 1 || child.children[0].name != "DefaultRetention") {
       return ErrorCode::kMalformedXml;
     }

@@ -17,7 +17,7 @@ constexpr size_t kMaxTokenBytes = 64;
 constexpr int kRounds = 4;  // both objects may change after their conditions have been judged
 
 // "/bucket/key" and "bucket/key" as in the source of a copy, and "key", which most clients send.
-Outcome<std::string> source_key(const Request& request) {
+Outcome<std::string> source_key(const Context& context, const Request& request) {
   const std::string_view text = request.head.headers.get(kSource);
   const auto decoded = percent_decode(text, false);
   if (!decoded.has_value() || decoded->empty()) {
@@ -25,7 +25,17 @@ Outcome<std::string> source_key(const Request& request) {
                             text);
   }
   const std::string bucket = request.target.bucket + "/";
-  if (decoded->starts_with(bucket)) return decoded->substr(bucket.size());
+  if (decoded->starts_with(bucket)) {
+    // A key may begin with the name of its bucket.
+    const auto as_key = context.ask(store::GetObject{request.target.bucket, *decoded});
+    if (!as_key.ok() && !as_key.is(Code::kPermissionDenied)) {
+      return bucket_error(as_key.status(), request.target.bucket);
+    }
+    if (!as_key.ok() || !as_key->found) return decoded->substr(bucket.size());
+    return invalid_argument(
+        "The source of the rename may be a key, or a bucket and a key: write it as /BUCKET/KEY.",
+        kSource, text);
+  }
   if (decoded->starts_with("/" + bucket)) return decoded->substr(bucket.size() + 1);
   return *decoded;
 }
@@ -108,7 +118,7 @@ struct Renaming {
 }  // namespace
 
 Outcome<Response> rename_object(Context& context, const Request& request) {
-  DRUMLIN_S3_ASSIGN(const std::string source, source_key(request));
+  DRUMLIN_S3_ASSIGN(const std::string source, source_key(context, request));
   if (source == request.target.key) {
     return Error(ErrorCode::kInvalidRequest, "An object cannot be renamed to the name it has.");
   }

@@ -292,10 +292,10 @@ class KeyMirror : private MirrorContext {
       DRUMLIN_TRY(put("legal-hold=", xml_element("LegalHold", xml_text("Status", status))));
     }
     const std::string date = value_of(wanted, kLockDate);
-    if (date.empty() ||
-        (!differs(kLockMode) && parse_time(date) <= parse_time(value_of(stored, kLockDate)))) {
-      return {};
-    }
+    const auto until = parse_time(date);  // nothing if it is centuries away
+    const bool covered =
+        until ? until <= parse_time(value_of(stored, kLockDate)) : !differs(kLockDate);
+    if (date.empty() || (covered && !differs(kLockMode))) return {};
     return put("retention=",
                xml_element("Retention", xml_text("Mode", value_of(wanted, kLockMode)) +
                                             xml_text("RetainUntilDate", date)));

@@ -279,6 +279,8 @@ TEST_F(KvTest, WritesUnderConditions) {
       for (const char* unmet : {"*", "\"5\"", "W/\"5\"", "\"other\""})
         EXPECT_EQ(status(method, "/v1/kv/n/none", {{"If-Match", unmet}}), 412) << method << unmet;
     }
+    for (const char* method : {"PUT", "DELETE"})
+      EXPECT_EQ(status(method, "/v1/kv/n/a?version=1", {}), 400) << "it would be ignored";
     EXPECT_EQ(put_if("a", {{"If-None-Match", "*"}}), 204);
     EXPECT_EQ(put_if("a", {{"If-None-Match", "*"}}), 412);
     std::string is = put("a", "v");

@@ -76,6 +76,14 @@ class RenameTest(WorldTest):
         self.assertEqual(self.listed(bucket), ["two"])
         self.assertEqual(s3.get_object(Bucket=bucket, Key="two")["Body"].read(), b"1")
 
+    def test_a_key_that_begins_with_the_name_of_its_bucket(self) -> None:
+        s3, bucket = self.world.s3(), self.bucket()
+        for key in ("a", f"{bucket}/a"):
+            s3.put_object(Bucket=bucket, Key=key, Body=b"")
+        self.refused(400, s3.rename_object, Bucket=bucket, Key="b", RenameSource=f"{bucket}/a")
+        s3.rename_object(Bucket=bucket, Key="b", RenameSource=f"/{bucket}/{bucket}/a")
+        self.assertEqual(self.listed(bucket), ["a", "b"])
+
     def test_a_retry_gets_the_first_answer(self) -> None:
         s3, bucket = self.world.s3(), self.bucket()
         s3.put_object(Bucket=bucket, Key="a", Body=b"1")

@@ -83,6 +83,7 @@ class BankTest(WorldTest):
                 {"bucket": "films", "key": "poster 2", "copy_from": {"bucket": "films", "key": "poster"}},
                 {"namespace": "catalogue", "key": "films", "value": "1"}]})
 
+        self.assertEqual(publish(0, version=0)[0], 400)
         status, answer = publish(0, version=1)
         self.assertEqual((status, answer["writes"][0]["error"]), (412, "PreconditionFailed"), answer)
         status, answer = publish(1)

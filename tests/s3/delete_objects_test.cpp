@@ -42,7 +42,7 @@ TEST_F(DeleteObjectsTest, ThoseThatAreThereAndThoseThatAreNot) {
 TEST_F(DeleteObjectsTest, QuietMayBeADigit) {
   EXPECT_EQ(elements(remove("<Quiet>0</Quiet>" + key("a")).body, "Key"), Names{"a"});
   const Answer quiet = remove("<Quiet>1</Quiet>" + key("a"));
-  EXPECT_EQ(quiet.status, 200);
+  EXPECT_EQ(brief(quiet), "200");
   EXPECT_EQ(elements(quiet.body, "Key"), Names{});
 }
 

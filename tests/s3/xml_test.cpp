@@ -1,4 +1,4 @@
-// XmlDocument writes the same bytes as pugixml.
+// XmlDocument writes the same bytes as pugixml, and read_xml() never turns a key into another.
 #include "s3/xml.h"
 
 #include <gtest/gtest.h>
@@ -70,6 +70,26 @@ TEST(XmlDocument, ElementsCanBeAddedToInAnyOrder) {
     }
     RC_ASSERT(ours.to_string() == written(theirs));
   });
+}
+
+std::optional<std::string> key_in(const std::string& content) {
+  const auto root = read_xml("<Object>\n <Key>" + content + "</Key>\n</Object>", "Object", 8);
+  if (!root) return std::nullopt;
+  EXPECT_EQ(root->text, "");
+  return root->children.at(0).text;
+}
+
+TEST(ReadXml, KeepsWhiteSpaceBesideSectionsAndComments) {
+  EXPECT_EQ(key_in("<![CDATA[a]]> <![CDATA[b]]>"), "a b");
+  EXPECT_EQ(key_in(" <![CDATA[a]]> "), " a ");
+  EXPECT_EQ(key_in(" <!--c-->"), " ");
+}
+
+TEST(ReadXml, RefusesReferencesToNoCharacter) {
+  for (const char* content : {"a&#0;b", "a&#x00;", "a&#x100000062;", "&#1114112;", "&#4294967394;"})
+    EXPECT_EQ(key_in(content), std::nullopt) << content;
+  EXPECT_EQ(key_in("&#97;&#x1F9CA;&#01;#"), "a\U0001f9ca\x01#");
+  EXPECT_EQ(key_in("&amp;#0;<![CDATA[&#0;]]>"), "&#0;&#0;");
 }
 
 }  // namespace
