@@ -113,8 +113,7 @@ Result<Router::Parts> Router::parts_of(const std::vector<store::Operation>& oper
                     "with copies and indexed fields the request writes more than 48 MiB: send "
                     "several");
     }
-    // An object that is moved, or described, stays whose it was.
-    if (asked.kind == store::Operation::Kind::kPut && !asked.modified) {
+    if (asked.adds_object()) {
       DRUMLIN_TRY(buckets_.policies().own(record->second, own, attributes));
     }
     part.operations.push_back({asked.kind, record->second.name, record->second.incarnation,

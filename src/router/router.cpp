@@ -90,8 +90,10 @@ uint32_t Router::shard_of(const shard::BucketRecord& bucket, std::string_view ke
 }
 
 Result<Done> Router::on(store::CheckBucket& request, const Call& call) {
-  DRUMLIN_ASSIGN(const auto record, lookup_for(request.bucket, request.key, call, /*fresh=*/false,
-                                               ByObject::kJudgedLater));
+  // The list of a bucket goes to no partition, which would find a cached record outdated.
+  const bool fresh = request.key.empty() && !request.acl.empty();
+  DRUMLIN_ASSIGN(const auto record,
+                 lookup_for(request.bucket, request.key, call, fresh, ByObject::kJudgedLater));
   if (request.acl.empty() || buckets_.policies().takes(record, request.acl).ok()) return Done{};
   // The cached record may be outdated, and no partition is asked that would say so.
   DRUMLIN_ASSIGN(const auto now, lookup_for(request.bucket, request.key, call, /*fresh=*/true,

@@ -129,6 +129,11 @@ Status Sources::copy(std::vector<Operation>& all, size_t i) {
   }
   take_attributes(all[i], got.object.attributes, !from.moves);
   if (from.moves) all[i].modified = got.object.modified;
+  // The list of an object was judged by the rules of the bucket that it leaves.
+  all[i].from_other_bucket = from.moves && from.bucket != all[i].bucket;
+  if (all[i].from_other_bucket) all[i].attributes.acl.clear();
+  const bool of_values = shard::is_namespace(from.bucket) || shard::is_namespace(all[i].bucket);
+  if (all[i].brings_tags() && !of_values) DRUMLIN_TRY(may_read_tags(from));
   DRUMLIN_TRY(take_bytes(all[i], got));
   Operation check;
   // Two objects may take each other's place: then nothing is left to delete.
@@ -139,6 +144,13 @@ Status Sources::copy(std::vector<Operation>& all, size_t i) {
   watches_.add({all.size(), i, got.version, insists});
   all.push_back(std::move(check));
   return {};
+}
+
+// The permission to set them is part of store::access_of().
+Status Sources::may_read_tags(const Operation::Source& from) {
+  const store::Call call{deadline(),
+                         {call_.access.who, "s3:GetObjectTagging", {}, call_.access.in}};
+  return store_.ask(store::GetObject{from.bucket, from.key}, call).status();
 }
 
 Status Sources::describe(std::vector<Operation>& all, size_t i) {

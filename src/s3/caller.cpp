@@ -101,7 +101,10 @@ Outcome<Caller> Callers::admit(auth::Principal principal, const Asking& asking, 
     DRUMLIN_S3_ASSIGN(access.in.expected_owner, expected_owner(caller, *expected, deadline));
   }
   if (target.bucket.empty() || asking.operation == Operation::kCreateBucket) {
-    if (access.who.rights) access.in.context = policy_context(asking, access.who, settings_);
+    // The bucket may exist, and have a policy.
+    if (access.who.rights || !target.bucket.empty()) {
+      access.in.context = policy_context(asking, access.who, settings_);
+    }
     const auto only = auth::only_owner(access.who, access.in);
     return only.ok() ? Outcome<Caller>(std::move(caller)) : from_store(only.status());
   }

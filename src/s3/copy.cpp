@@ -70,17 +70,32 @@ Error no_source(const Target& source, const store::GotObject& got) {
       .with("VersionId", std::string(version));
 }
 
+// The call that reads the source, with `action` for it. Whose bucket the target is expected to be says
+// nothing of the source's.
+store::Call call_on_source(const Context& context, const Target& source, auth::Action action) {
+  store::Call call = context.call();
+  const auto keys = with_version(call.access.in.context, source.query.find("versionId"));
+  call.access = {call.access.who, action, {}, {{}, keys}};
+  return call;
+}
+
+Check may_read_tags(const Context& context, const Target& source) {
+  const auto named = source.query.find("versionId");
+  const auto version = named ? parse_version(*named) : std::nullopt;
+  const auth::Action get =
+      named ? auth::Action("s3:GetObjectVersionTagging") : auth::Action("s3:GetObjectTagging");
+  const auto read =
+      context.store.ask(store::GetObject{source.bucket, source.key, false, {}, 0, version},
+                        call_on_source(context, source, get));
+  return read.ok() ? good() : Check(bucket_error(read.status(), source.bucket));
+}
+
 // Memory for the body is taken before it is asked for, as with a GET; `times` as much where its
 // bytes are moved, too. A request that holds some and waits for more could deadlock with another.
 Outcome<Source> open(Context& context, const Request& request, const Target& target,
                      uint64_t times) {
-  // Whose bucket the target is expected to be says nothing of the source's.
-  store::Call call = context.call();
   const auto named = target.query.find("versionId");
-  call.access = {call.access.who,
-                 read_action(named.has_value()),
-                 {},
-                 {{}, with_version(call.access.in.context, named)}};
+  store::Call call = call_on_source(context, target, read_action(named.has_value()));
   DRUMLIN_S3_TRY(expect_owner(context, request.head.headers, target, call));
   const auto version = named.has_value() ? parse_version(*named) : std::nullopt;
   DRUMLIN_S3_ASSIGN(const std::string key, customer_key_of(request.head.headers, kSourcePrefix));
@@ -338,6 +353,15 @@ Outcome<Response> copy_object(Context& context, const Request& request) {
                     !(has_versions && from.query.has("versionId"));
   DRUMLIN_S3_ASSIGN(shard::ObjectAttributes attributes,
                     attributes_for(request, same, object.attributes));
+  const bool copies_tags =
+      !attributes.tags.empty() && request.head.headers.get(kTaggingDirective) != "REPLACE";
+  // Policies may grant access by tags, so only a caller who may read and set tags copies them.
+  Caller writer = context.caller;
+  if (copies_tags && !same) {
+    DRUMLIN_S3_TRY(may_read_tags(context, from));
+    writer.access.also.push_back("s3:PutObjectTagging");
+  }
+  Context writing = context.as(writer);
   DRUMLIN_S3_ASSIGN(attributes.lock, lock_of(context, request));
   DRUMLIN_S3_ASSIGN(attributes.acl, acl_of_new_object(context, request));
   DRUMLIN_S3_ASSIGN(const auto digesting, missing_digests(request, object.attributes));
@@ -348,7 +372,7 @@ Outcome<Response> copy_object(Context& context, const Request& request) {
   const bool by_customer = request.head.headers.has(std::string(kSourcePrefix) + "algorithm");
   const bool in_place = same && !has_versions && !encryption.kind && !by_customer;
   const bool large = !source.got.parts.empty() && object.size > 0;
-  Copying copying{context,          request,   std::move(source),    std::move(attributes),
+  Copying copying{writing,          request,   std::move(source),    std::move(attributes),
                   std::move(terms), digesting, std::move(encryption)};
   DRUMLIN_S3_ASSIGN(const auto written, in_place ? copying.onto_itself()
                                         : large  ? copying.in_chunks()

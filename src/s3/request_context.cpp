@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "auth/acl.h"
+#include "s3/attributes.h"
 #include "s3/encryption.h"
 #include "s3/object_lock.h"
 #include "s3/tags.h"
@@ -27,9 +28,12 @@ constexpr OfHeader kOfHeaders[] = {
     {"Referer", PolicyKey::kReferer},
     {"User-Agent", PolicyKey::kUserAgent},
     {"If-Match", PolicyKey::kIfMatch},
-    {"x-amz-acl", PolicyKey::kAcl},
     {"x-amz-content-sha256", PolicyKey::kContentSha256},
     {"x-amz-metadata-directive", PolicyKey::kMetadataDirective},
+};
+// Parts, completions and renames tolerate these, but do not act on them.
+constexpr OfHeader kOfNewObjects[] = {
+    {"x-amz-acl", PolicyKey::kAcl},
     {"x-amz-server-side-encryption", PolicyKey::kServerSideEncryption},
     {"x-amz-storage-class", PolicyKey::kStorageClass},
 };
@@ -49,10 +53,11 @@ constexpr OfHeader kOfWrites[] = {
     {"x-amz-server-side-encryption-aws-kms-key-id", PolicyKey::kKmsKeyId},
     {"x-amz-server-side-encryption-customer-algorithm", PolicyKey::kCustomerAlgorithm},
 };
-// What only the first request of an upload says. A client's own key comes with each request.
+// What the first request of an upload has decided.
 constexpr OfHeader kOfEncryption[] = {
     {"x-amz-server-side-encryption", PolicyKey::kServerSideEncryption},
     {"x-amz-server-side-encryption-aws-kms-key-id", PolicyKey::kKmsKeyId},
+    {"x-amz-server-side-encryption-customer-algorithm", PolicyKey::kCustomerAlgorithm},
 };
 constexpr OfHeader kOfNewBuckets[] = {{"x-amz-object-ownership", PolicyKey::kObjectOwnership}};
 
@@ -72,7 +77,7 @@ bool writes_object(Operation operation) {
 }
 
 void add_write(const Asking& asking, PolicyContext& out) {
-  add_headers(kOfWrites, asking.headers, out);
+  if (asking.operation != Operation::kCompleteUpload) add_headers(kOfWrites, asking.headers, out);
   if (asking.operation == Operation::kCreateUpload || asking.operation == Operation::kUploadPart ||
       asking.operation == Operation::kUploadPartCopy) {
     out.add(PolicyKey::kObjectCreation, "false");
@@ -144,8 +149,15 @@ std::shared_ptr<const PolicyContext> policy_context(const Asking& asking,
   out->add_time(asking.now);
   out->add(PolicyKey::kSourceIp, std::string(asking.from));
   out->add(PolicyKey::kSecureTransport, settings.tls ? "true" : "false");
-  for (const OfHeader& each : kOfHeaders) {
-    if (const auto value = asking.headers.find(each.name)) out->add(each.key, std::string(*value));
+  const auto add_given = [&](std::span<const OfHeader> table) {
+    for (const OfHeader& each : table) {
+      if (const auto value = asking.headers.find(each.name))
+        out->add(each.key, std::string(*value));
+    }
+  };
+  add_given(kOfHeaders);
+  if (!continues_upload(asking.operation) && asking.operation != Operation::kRenameObject) {
+    add_given(kOfNewObjects);
   }
   // Amazon takes only "*", so policies that forbid overwriting only ask whether the key has a value. A
   // list of ETags, which is taken here, must not satisfy them.
@@ -201,7 +213,9 @@ std::shared_ptr<const PolicyContext> with_upload(const PolicyContext& context,
     const auto value = encryption.find(each.name);
     if (value && !context.has(each.key)) out->add(each.key, std::string(*value));
   }
-  if (!context.has(PolicyKey::kAcl)) add_canned_acl(upload, *out);
+  add_canned_acl(upload, *out);
+  out->add(PolicyKey::kStorageClass,
+           std::string(shown_storage_class(shard::storage_class(upload))));
   add_lock_keys(upload.lock, now, *out);
   if (upload.lock.hold) out->add(PolicyKey::kLegalHold, "ON");
   return out;

@@ -39,6 +39,7 @@ auth::Access access_of(const Operation& operation, const auth::Access& of_all) {
   shard::Precondition known = operation.when;
   known.absent = false;
   if (operation.kind == Kind::kDescribe || known.any()) out.also.push_back(kGetObject);
+  if (operation.brings_tags()) out.also.push_back("s3:PutObjectTagging");
   return out;
 }
 

@@ -46,6 +46,11 @@ struct Operation {
   bool replaces_metadata = false;
   std::optional<WallTime> modified = std::nullopt;  // kPut: the object's date, if it is older
   seal::Wish encryption = {};                       // kPut
+  bool from_other_bucket = false;  // kPut: it is moved, but gets a new owner, as a copy does
+
+  // Not so an object that is moved within its bucket, or described: it keeps its owner and its list.
+  bool adds_object() const { return kind == Kind::kPut && (!modified || from_other_bucket); }
+  bool brings_tags() const { return adds_object() && !attributes.tags.empty(); }
 };
 
 struct Transacted {

@@ -242,6 +242,12 @@ class AclOnOneNode(WithUsers):
 class AclOnThreeNodes(AclOnOneNode):
     NODES = 3
 
+    def test_a_block_holds_on_a_node_that_knows_the_bucket_from_before(self) -> None:
+        other = self.client("alice", node=1)
+        other.head_bucket(Bucket=self.name)
+        self.block(BlockPublicAcls=True)
+        self.denied(other.put_bucket_acl, ACL="public-read-write")
+
     def test_a_block_ends_on_all_nodes(self) -> None:
         self.alice.put_public_access_block(Bucket=self.name, PublicAccessBlockConfiguration={"BlockPublicAcls": True})
         self.denied(self.alice.put_object, Key="a", ACL="public-read")

@@ -196,6 +196,52 @@ class PolicyOnOneNode(WithUsers):
         deleted = self.bob.delete_object(Bucket=self.name, Key="private/none")["ResponseMetadata"]["HTTPHeaders"]
         self.assertNotIn("x-drumlin-version", deleted)
 
+    def test_an_object_that_is_moved_in_loses_its_list(self) -> None:
+        own = "own-" + self.name
+        self.bob.create_bucket(Bucket=own)
+        self.bob.put_object(Bucket=own, Key="x", Body=b"x", ACL="public-read")
+        self.put(self.statement(["s3:PutObject", "s3:ListBucket"], [self.arn(), self.arn("*")], "bob"))
+        move = {"writes": [{"bucket": self.name, "key": "moved", "move_from": {"bucket": own, "key": "x"}}]}
+        self.assertEqual(self.api("/v1/transactions", json.dumps(move))[0], 200)
+        self.assert_error("AccessDenied", 403, self.anyone.get_object, Bucket=self.name, Key="moved")
+        self.assertEqual(self.alice.get_object_acl(Bucket=self.name, Key="moved")["Owner"]["DisplayName"], "bob")
+
+    def test_tags_are_copied_only_with_the_permissions_for_tags(self) -> None:
+        self.alice.put_object(Bucket=self.name, Key="tagged", Body=b"x", Tagging="class=secret")
+        copy = {"Bucket": self.name, "Key": "copy", "CopySource": f"{self.name}/tagged"}
+        by_api = {"writes": [{"bucket": self.name, "key": "copy", "copy_from": {"bucket": self.name, "key": "tagged"}}]}
+        usual = ["s3:GetObject", "s3:PutObject", "s3:ListBucket"]
+        for one in ("s3:GetObjectTagging", "s3:PutObjectTagging"):
+            self.put(self.statement([*usual, one], [self.arn(), self.arn("*")], "bob"))
+            self.assert_error("AccessDenied", 403, self.bob.copy_object, **copy)
+            self.assertEqual(self.api("/v1/transactions", json.dumps(by_api))[0], 403)
+            self.bob.copy_object(**copy, TaggingDirective="REPLACE")
+        self.put(self.statement([*usual, "s3:*ObjectTagging"], [self.arn(), self.arn("*")], "bob"))
+        self.assertEqual(self.api("/v1/transactions", json.dumps(by_api))[0], 200)
+        self.bob.copy_object(**copy)
+        self.assertEqual(self.bob.get_object(Bucket=self.name, Key="copy")["TagCount"], 1)
+
+    @needs_large_bodies
+    def test_a_header_without_effect_satisfies_no_condition(self) -> None:
+        uploads = {}
+        for key, more in (("plain", {}), ("sealed", {"ServerSideEncryption": "AES256"})):
+            at = {"Bucket": self.name, "Key": key}
+            upload = {**at, "UploadId": self.alice.create_multipart_upload(**at, **more)["UploadId"]}
+            part = {"PartNumber": 1, "ETag": self.alice.upload_part(**upload, PartNumber=1, Body=b"x")["ETag"]}
+            uploads[key] = {**upload, "MultipartUpload": {"Parts": [part]}}
+        self.put(self.statement("s3:PutObject", self.arn("*"), effect="Deny",
+                                StringNotEquals={"s3:x-amz-server-side-encryption": "AES256"}))
+        client = self.client("alice")
+        client.meta.events.register(
+            "before-call.s3.CompleteMultipartUpload",
+            lambda params, **_: params["headers"].update({"x-amz-server-side-encryption": "AES256"}))
+        self.assert_error("AccessDenied", 403, client.complete_multipart_upload, **uploads["plain"])
+        client.complete_multipart_upload(**uploads["sealed"])
+
+    def test_a_bucket_with_a_policy_can_be_created_again(self) -> None:
+        self.put(self.statement("s3:GetObject", self.arn("public/*")))
+        self.client("alice", tries=1).create_bucket(Bucket=self.name)
+
     def signed(self, method: str, path: str, headers: dict[str, str]) -> int:
         key = self.keys["bob"]
         signed = self.world.signed(method, path, headers=headers, key=key[0], secret=key[1])
