@@ -7,7 +7,7 @@
 namespace drumlin::replica {
 namespace {
 
-constexpr size_t kSnapshotsAtOnce = 2;
+constexpr size_t kSnapshotsAtOnce = 2;  // to one peer
 constexpr Duration kSweepPause = 10s;
 
 ClusterTime::Peers clocks_of(const Outbox::Peers& peers) {
@@ -34,7 +34,6 @@ ReplicaSet::ReplicaSet(Services& services, Voters voters, Outbox::Peers peers)
       gate_(services, chunks_, repair_),
       scrub_(services, groups_, repair_),
       verifier_(services, groups_, upkeep_, repair_, scrub_, stopping_),
-      snapshot_turns_(services.runtime.scheduler(), services.runtime.clock(), kSnapshotsAtOnce),
       requests_(groups_, space_, health_, repair_),
       inbox_({services, groups_, voters_, requests_, gate_, space_, health_, chunks_, repair_}) {
   space_.set_on_change([this](Space::Level level) { health_.space_changed(level); });
@@ -51,6 +50,12 @@ Status ReplicaSet::open(RecoveredLogs& logs) {
     if (it != groups_.end()) it->second->voted(slot.term, slot.vote);
   });
   return space_.look().with_context("free space");
+}
+
+Semaphore& ReplicaSet::snapshot_turns(NodeId peer) {
+  Runtime& runtime = services_.runtime;
+  return snapshot_turns_.try_emplace(peer, runtime.scheduler(), runtime.clock(), kSnapshotsAtOnce)
+      .first->second;
 }
 
 void ReplicaSet::start() {

@@ -116,7 +116,10 @@ class ReplicaSet : public rpc::Handler, private Loop {
   // Of all shards: calls that wait in them, and snapshots that this node sends.
   size_t waiting() const;
   size_t snapshots_in_progress() const {
-    return snapshot_turns_.total() - snapshot_turns_.available();
+    size_t taken = 0;
+    for (const auto& [peer, turns] : snapshot_turns_)
+      taken += turns.total() - turns.available();
+    return taken;
   }
 
   // The chunks of large bodies on this node.
@@ -148,7 +151,7 @@ class ReplicaSet : public rpc::Handler, private Loop {
   }
   BodyKeeper* bodies() override { return &upkeep_; }
   Cancellation* stopping() override { return &stopping_; }
-  Semaphore& snapshot_turns() override { return snapshot_turns_; }
+  Semaphore& snapshot_turns(NodeId peer) override;
 
   void wal_durable(Lsn lsn);
   void tick();
@@ -170,7 +173,7 @@ class ReplicaSet : public rpc::Handler, private Loop {
   Gate gate_;
   Scrub scrub_;
   Verifier verifier_;
-  Semaphore snapshot_turns_;
+  std::map<NodeId, Semaphore> snapshot_turns_;
   Requests requests_;
   Inbox inbox_;
 };

@@ -86,9 +86,10 @@ bool Snapshots::wanted_still(const raft::Output::Snapshot& wanted) const {
 
 void Snapshots::send(const raft::Output::Snapshot& wanted) {
   Result<LogIndex> sent = Status(Code::kCancelled);
-  if (loop_.snapshot_turns().acquire(1).ok()) {
+  Semaphore& turns = loop_.snapshot_turns(wanted.peer);
+  if (turns.acquire(1).ok()) {
     if (wanted_still(wanted)) sent = send_all(wanted);
-    loop_.snapshot_turns().release(1);
+    turns.release(1);
   }
   // A full disk does not have space again at once, so wait longer.
   if (sent.is(Code::kNoSpace)) services_.runtime.sleep_for(kFullPause, loop_.stopping()).ignore();

@@ -117,7 +117,7 @@ class Node final : public Loop, public drumlin::test::NoWatch {
   }
 
   void wake(GroupId /*group*/) override {}
-  Semaphore& snapshot_turns() override { return turns_; }
+  Semaphore& snapshot_turns(NodeId) override { return turns_; }
   void tell(NodeId to, uint8_t kind, std::string payload) override {
     EXPECT_EQ(kind, kAudited);
     const Audited audited = decode_audited(payload).value();

@@ -35,7 +35,7 @@ class Wire final : public Loop {
   void wake(GroupId /*group*/) override {}
   void await_append(GroupId /*group*/, Lsn /*lsn*/, uint64_t /*append*/, LogIndex /*last*/,
                     Term /*term*/) override {}
-  Semaphore& snapshot_turns() override { return turns_; }
+  Semaphore& snapshot_turns(NodeId) override { return turns_; }
   void tell(NodeId /*to*/, uint8_t /*kind*/, std::string /*payload*/) override {}
   Result<std::string> call(NodeId to, uint8_t kind, std::string payload,
                            Instant /*deadline*/) override {

@@ -202,10 +202,10 @@ TEST_F(LargeTest, TheLargestObject) {
 }
 
 TEST_F(LargeTest, NumbersOfUploadsNameTheirShardOnceAllReplicasKnowThat) {
-  ASSERT_EQ(r.run(RaiseLevel{kUniqueUploads - 1}).code, Code::kOk);
+  ASSERT_EQ(r.run(RaiseLevel{kUniqueUploads - 1, "the one before"}).code, Code::kOk);
   const uint64_t before = upload("k");
   EXPECT_EQ(before, r.shard.applied().value());
-  ASSERT_EQ(r.run(RaiseLevel{kUniqueUploads}).code, Code::kOk);
+  ASSERT_EQ(r.run(RaiseLevel{kUniqueUploads, "unique"}).code, Code::kOk);
   const uint64_t after = upload("k");
   EXPECT_EQ(after >> kUploadIndexBits, kShard);
   EXPECT_EQ(index_of_upload(after), r.shard.applied().value());
