@@ -56,8 +56,19 @@ bool RaftChecker::witnesses_lost() const {
       return std::any_of(replicas.begin(), replicas.end(),
                          [&](const auto& replica) { return what(replica.second); });
     };
-    return any([](const Replica& replica) { return replica.forgetful; }) &&
-           any([](const Replica& replica) { return replica.votes_by_loss; });
+    // A certain loss of unknown extent blocks an election only if what is left is the longest log.
+    const auto blocks = [&](const Replica& damaged) {
+      if (!damaged.ends_before_loss) return false;
+      const auto as_long = [&](const Replica& other) {
+        if (&other == &damaged || other.stable.empty()) return false;
+        const auto& [index, term] = *other.stable.rbegin();
+        return std::pair(term, index) >= *damaged.ends_before_loss;
+      };
+      return !any(as_long) &&
+             any([&](const Replica& other) { return &other != &damaged && other.forgetful; });
+    };
+    return any(blocks) || (any([](const Replica& replica) { return replica.forgetful; }) &&
+                           any([](const Replica& replica) { return replica.votes_by_loss; }));
   });
 }
 
@@ -108,6 +119,8 @@ void RaftChecker::recovered(NodeId node, GroupId group, const raft::HardState& s
   replica.only_in_state.clear();
   replica.forgetful = damage.mark != 0 && damage.known_index == LogIndex();
   replica.votes_by_loss = damage.mark != 0 && !replica.forgetful;
+  replica.ends_before_loss.reset();
+  if (damage.certain) replica.ends_before_loss.emplace(log.last_term(), log.last_index());
   if (damage.mark == 0 && same_disk) replica.lost.clear();
   // The recovered log is durable, because opening it has synced it.
   replica.log.clear();
@@ -176,6 +189,7 @@ void RaftChecker::healed(NodeId node, GroupId id) {
     }
   }
   replica.forgetful = replica.votes_by_loss = false;
+  replica.ends_before_loss.reset();
   replica.lost.clear();
 }
 

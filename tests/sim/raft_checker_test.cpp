@@ -238,6 +238,21 @@ TEST_F(RaftCheckerTest, ADamagedDiskMayComeBackWithoutIfTheNodeKnows) {
   EXPECT_EQ(verdict(), "fine") << "it was not there before either";
 }
 
+// Seed 5266 of the default mix.
+TEST_F(RaftCheckerTest, NoLeaderIsOwedIfTheLongestLogHasLostItsEndAndAnotherMayHave) {
+  const raft::HardState state{Term(1), NodeId()};
+  raft::Log longest(1000);
+  append(kA, 1, 1, true);
+  ASSERT_TRUE(longest.restore(entry(1, 1)).ok());
+  checker.damaged(kA);
+  checker.recovered(kA, kWatched, state, longest, kLost);
+  EXPECT_FALSE(checker.witnesses_lost()) << "the others are whole";
+  checker.recovered(kB, kWatched, state, raft::Log(1000), raft::Damage{1, false, {}, {}});
+  EXPECT_TRUE(checker.witnesses_lost());
+  append(kC, 1, 1, true);
+  EXPECT_FALSE(checker.witnesses_lost()) << "all can vote for the third";
+}
+
 TEST_F(RaftCheckerTest, ADamagedDiskOfWhichTheNodeKnowsNothing) {
   append(kA, 1, 1, true);
   checker.damaged(kA);
