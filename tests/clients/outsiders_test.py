@@ -22,7 +22,7 @@ OPEN = {("PUT", "/b"), ("OPTIONS", "/b/k")}
 def requests_of_the_manual() -> list[tuple[str, str]]:
     with open(os.path.join(ROOT, "docs", "S3.md"), encoding="utf-8") as file:
         page = file.read()
-    operations = page.split("## Operations")[1].split("\n\n")[1]
+    operations = next(part for part in page.split("## Operations")[1].split("\n\n") if part.startswith("|"))
     found = set(REQUEST.findall(operations))
     settings = set(re.findall(r"`\?([A-Za-z-]+)`", page.split("### What is not configured")[1].split("\n#")[0]))
     found |= {(method, f"/b?{name}") for name in settings for method in ("GET", "PUT", "DELETE")}
