@@ -120,7 +120,8 @@ class RaftChecker {
     bool forgetful = false;
     // It knows the last entry that it lost, and votes only for candidates that have it.
     bool votes_by_loss = false;
-    // Its last entry, if it has certainly lost later ones. It may not lead, and votes for no shorter log.
+    // Its last entry, if it has certainly lost later ones. It may not lead, and votes for no
+    // shorter log.
     std::optional<std::pair<Term, LogIndex>> ends_before_loss;
     raft::HardState durable_state;
     LogIndex commit;

@@ -110,8 +110,9 @@ class Loop {
   virtual const ClusterTime* clocks() const { return nullptr; }  // null in tests
   // For calls that wait long: cancelled when the node stops. Null in tests.
   virtual Cancellation* stopping() { return nullptr; }
-  // Limits the number of snapshots sent at once, as each pins a view of the kv. Each peer has its own
-  // turns: those to a dead peer last until their timeouts, and a live one may be needed for a majority.
+  // Limits the number of snapshots sent at once, as each pins a view of the kv. Each peer has its
+  // own turns: those to a dead peer last until their timeouts, and a live one may be needed for a
+  // majority.
   virtual Semaphore& snapshot_turns(NodeId peer) = 0;
   // Sends a message to another node, on the control lane. It may be lost.
   virtual void tell(NodeId to, uint8_t kind, std::string payload) = 0;

@@ -361,8 +361,8 @@ void Peer::state_position(LaneState& state) {
   state.queue.push_back(std::move(frame));
 }
 
-// If the control lane was lost and the bulk lane is as silent, its frames do not only take long: the
-// link has dropped this connection, too.
+// If the control lane was lost and the bulk lane is as silent, its frames do not only take long:
+// the link has dropped this connection, too.
 void Peer::close_doubted_bulk() {
   LaneState& bulk = *lanes_[static_cast<size_t>(Lane::kBulk)];
   if (bulk.frames == nullptr || !control_lost_ || bulk.heard > *control_lost_) return;

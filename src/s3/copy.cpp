@@ -70,8 +70,8 @@ Error no_source(const Target& source, const store::GotObject& got) {
       .with("VersionId", std::string(version));
 }
 
-// The call that reads the source, with `action` for it. Whose bucket the target is expected to be says
-// nothing of the source's.
+// The call that reads the source, with `action` for it. Whose bucket the target is expected to be
+// says nothing of the source's.
 store::Call call_on_source(const Context& context, const Target& source, auth::Action action) {
   store::Call call = context.call();
   const auto keys = with_version(call.access.in.context, source.query.find("versionId"));

@@ -13,7 +13,8 @@ namespace drumlin::s3 {
 
 // Reserves memory for `streams` transfers of `bytes` each; call it before they begin. A transfer
 // may keep its memory for minutes. So once a quarter of the user's share is in use, a new transfer
-// gets two chunks and does not read ahead (Context::frugal): the other transfers keep the node busy.
+// gets two chunks and does not read ahead (Context::frugal): the other transfers keep the node
+// busy.
 // Yields. As acquire_body_bytes().
 Outcome<Memory> acquire_chunks(Context& context, uint64_t bytes, Instant deadline,
                                uint64_t streams = 1);

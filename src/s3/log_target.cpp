@@ -16,8 +16,8 @@ using Names = LogTarget::Names;
 constexpr size_t kMaxLoggingElements = 1000;
 constexpr std::string_view kByDeliveryTime = "DeliveryTime";
 constexpr std::string_view kByEventTime = "EventTime";
-constexpr const char* kNamesNotGiven =
-    "00";  // as a number it is kSimple, also for earlier releases
+// Earlier releases read this as the number of kSimple.
+constexpr const char* kNamesNotGiven = "00";
 
 // What stands before the next space, which is taken away with it.
 std::string_view take_word(std::string_view& text) {

@@ -261,7 +261,7 @@ struct Completing {
     }
     DRUMLIN_S3_ASSIGN(const auto parts, match(context, request, chosen, listed->parts));
     UploadChecksum checksum = UploadChecksum::decode(listed->upload.checksum);
-    // Amazon's default algorithm need not be named at the start. It is known here if the parts had it.
+    // Amazon's default algorithm need not be named at the start, if the parts have it.
     const UploadChecksum by_default{ChecksumKind::kCrc64Nvme, /*full_object=*/true};
     if (!checksum.kind.has_value() && promised.has_value() && promised->kind == by_default.kind &&
         checksum_of_all(by_default, parts).has_value()) {

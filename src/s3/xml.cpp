@@ -48,8 +48,8 @@ size_t count_elements(const pugi::xml_node& node) {
 
 constexpr int kMaxDepth = 8;
 
-// pugixml cuts a text at "&#0;", and keeps only the lower bits of a large number: a key would become
-// another key. `text` has its references as they were written.
+// pugixml cuts a text at "&#0;", and keeps only the lower bits of a large number: a key would
+// become another key. `text` has its references as they were written.
 bool has_false_reference(std::string_view text) {
   constexpr uint32_t kLastCharacter = 0x10ffff;
   for (size_t at = text.find("&#"); at != std::string_view::npos; at = text.find("&#", at + 1)) {

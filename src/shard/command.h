@@ -73,7 +73,7 @@ struct DeleteIf : Delete {
   bool bypasses = false;            // the caller may set a retention of governance aside
   // Only a delete marker that no older version lies behind; else kCondition.
   bool lonely_marker = false;
-  // Only while the key has a version of this rank, which is a later one; else kCondition. 0: always.
+  // Only while the key still has the later version of this rank; else kCondition. 0: always.
   uint64_t behind = 0;
 };
 

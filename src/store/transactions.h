@@ -48,7 +48,7 @@ struct Operation {
   seal::Wish encryption = {};                       // kPut
   bool from_other_bucket = false;  // kPut: it is moved, but gets a new owner, as a copy does
 
-  // Not so an object that is moved within its bucket, or described: it keeps its owner and its list.
+  // False for a move within a bucket and for kDescribe: the object keeps its owner and its list.
   bool adds_object() const { return kind == Kind::kPut && (!modified || from_other_bucket); }
   bool brings_tags() const { return adds_object() && !attributes.tags.empty(); }
 };
