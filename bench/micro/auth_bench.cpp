@@ -123,6 +123,14 @@ void crc32_of(benchmark::State& state) {
 }
 BENCHMARK(crc32_of)->Name("digest/crc32")->Arg(64)->Arg(4 << 10)->Arg(64 << 10)->Arg(1 << 20);
 
+void crc64nvme_of(benchmark::State& state) {
+  const std::string text(static_cast<size_t>(state.range(0)), 'x');
+  for (auto _ : state)
+    benchmark::DoNotOptimize(crc64nvme(text));
+  state.SetBytesProcessed(state.iterations() * state.range(0));
+}
+BENCHMARK(crc64nvme_of)->Name("digest/crc64nvme")->Arg(4 << 10)->Arg(1 << 20);
+
 void md5_of(benchmark::State& state) {
   const std::string text(static_cast<size_t>(state.range(0)), 'x');
   for (auto _ : state)

@@ -1,10 +1,10 @@
 // How it works. A message is a polynomial over GF(2) whose first bit has the highest power, and its CRC is the
-// remainder of message * x^32 divided by P. So a part of a message that n bits follow may be replaced by anything
-// that is congruent to part * x^n modulo P, added to what follows. That lets independent sums run side by side:
+// remainder of message * x^n divided by P, of degree n. So a part of a message that k bits follow may be replaced by anything
+// that is congruent to part * x^k modulo P, added to what follows. That lets independent sums run side by side:
 //
 //   streams   three parts go through the processor's CRC instruction at once, which hides its latency; then the
 //             first two are multiplied by the powers of x that their distance to the end asks for
-//   folding   a register of 16 bytes, or four of them in one of 64, is multiplied by such a power and added to the
+//   folding   a register of 16 bytes, or several in a wider one, is multiplied by such a power and added to the
 //             bytes that lie that far behind, until one register is left
 //
 // All constants are computed below from P.
@@ -26,54 +26,57 @@
 namespace drumlin::crc {
 namespace {
 
+template <auto P>
+using State = decltype(P);
+
 uint64_t word(const char* at) {
   return load_le<uint64_t>(at);
 }
 
 // -- in plain C++ ---------------------------------------------------------------------------------
 
-constexpr uint32_t times_x(uint32_t a, Polynomial p) {
-  return (a >> 1) ^ ((a & 1) != 0 ? static_cast<uint32_t>(p) : 0);
+template <typename T>
+constexpr T times_x(T a, T p) {
+  return (a >> 1) ^ ((a & 1) != 0 ? p : 0);
 }
 
 // tables[k][b]: what byte b does to a state when k more bytes follow.
-using Tables = std::array<std::array<uint32_t, 256>, 8>;
-
-constexpr Tables make_tables(Polynomial p) {
-  Tables out{};
-  for (uint32_t byte = 0; byte < 256; ++byte) {
-    uint32_t state = byte;
+template <typename T>
+constexpr auto make_tables(T p) {
+  std::array<std::array<T, 256>, 8> out{};
+  for (size_t byte = 0; byte < 256; ++byte) {
+    auto state = static_cast<T>(byte);
     for (int bit = 0; bit < 8; ++bit)
       state = times_x(state, p);
     out[0][byte] = state;
   }
   for (size_t k = 1; k < out.size(); ++k) {
     for (size_t byte = 0; byte < 256; ++byte) {
-      const uint32_t before = out[k - 1][byte];
+      const T before = out[k - 1][byte];
       out[k][byte] = (before >> 8) ^ out[0][before & 255];
     }
   }
   return out;
 }
 
-template <Polynomial P>
-constexpr Tables kTables = make_tables(P);
+template <auto P>
+constexpr auto kTables = make_tables(P);
 
-template <Polynomial P>
-uint32_t one_byte(uint32_t state, char byte) {
+template <auto P>
+State<P> one_byte(State<P> state, char byte) {
   return (state >> 8) ^ kTables<P>[0][(state ^ static_cast<unsigned char>(byte)) & 255];
 }
 
-template <Polynomial P>
-uint32_t eight_bytes(uint32_t state, uint64_t bytes) {
+template <auto P>
+State<P> eight_bytes(State<P> state, uint64_t bytes) {
   const uint64_t v = bytes ^ state;
-  const Tables& t = kTables<P>;
+  const auto& t = kTables<P>;
   return t[7][v & 255] ^ t[6][(v >> 8) & 255] ^ t[5][(v >> 16) & 255] ^ t[4][(v >> 24) & 255] ^
          t[3][(v >> 32) & 255] ^ t[2][(v >> 40) & 255] ^ t[1][(v >> 48) & 255] ^ t[0][v >> 56];
 }
 
-template <Polynomial P>
-uint32_t by_tables(std::string_view bytes, uint32_t state) {
+template <auto P>
+State<P> by_tables(std::string_view bytes, State<P> state) {
   const char* at = bytes.data();
   const char* const end = at + bytes.size();
   for (; end - at >= 8; at += 8)
@@ -88,9 +91,9 @@ uint32_t by_tables(std::string_view bytes, uint32_t state) {
 #if defined(DRUMLIN_CRC_X86)
 
 // x86 has it for CRC-32C only.
-template <Polynomial P>
-uint32_t by_instruction(std::string_view bytes, uint32_t state) {
-  if constexpr (P != Polynomial::kCastagnoli) {
+template <auto P>
+State<P> by_instruction(std::string_view bytes, State<P> state) {
+  if constexpr (P != kCastagnoli) {
     return by_tables<P>(bytes, state);
   } else {
     const char* at = bytes.data();
@@ -107,20 +110,25 @@ uint32_t by_instruction(std::string_view bytes, uint32_t state) {
 
 #elif defined(DRUMLIN_CRC_ARM)
 
-template <Polynomial P>
-uint32_t by_instruction(std::string_view bytes, uint32_t state) {
-  constexpr bool kIsC = P == Polynomial::kCastagnoli;
-  const char* at = bytes.data();
-  const char* const end = at + bytes.size();
-  for (; end - at >= 8; at += 8) {
-    const uint64_t eight = word(at);
-    state = kIsC ? __crc32cd(state, eight) : __crc32d(state, eight);
+// ARM has it for those of 32 bits.
+template <auto P>
+State<P> by_instruction(std::string_view bytes, State<P> state) {
+  if constexpr (P == kNvme) {
+    return by_tables<P>(bytes, state);
+  } else {
+    constexpr bool kIsC = P == kCastagnoli;
+    const char* at = bytes.data();
+    const char* const end = at + bytes.size();
+    for (; end - at >= 8; at += 8) {
+      const uint64_t eight = word(at);
+      state = kIsC ? __crc32cd(state, eight) : __crc32d(state, eight);
+    }
+    for (; at != end; ++at) {
+      const auto byte = static_cast<unsigned char>(*at);
+      state = kIsC ? __crc32cb(state, byte) : __crc32b(state, byte);
+    }
+    return state;
   }
-  for (; at != end; ++at) {
-    const auto byte = static_cast<unsigned char>(*at);
-    state = kIsC ? __crc32cb(state, byte) : __crc32b(state, byte);
-  }
-  return state;
 }
 
 #endif
@@ -130,11 +138,13 @@ uint32_t by_instruction(std::string_view bytes, uint32_t state) {
 #if defined(DRUMLIN_CRC_X86)
 
 #define DRUMLIN_CRC_CLMUL __attribute__((target("pclmul")))
+#define DRUMLIN_CRC_DOUBLE __attribute__((target("avx2,vpclmulqdq,pclmul")))
 #define DRUMLIN_CRC_WIDE __attribute__((target("avx512f,vpclmulqdq,pclmul")))
 
 // x^n modulo P.
-constexpr uint64_t power(Polynomial p, size_t n) {
-  uint32_t out = 1u << 31;
+template <typename T>
+constexpr uint64_t power(T p, size_t n) {
+  T out = T{1} << (8 * sizeof(T) - 1);
   for (; n > 0; --n)
     out = times_x(out, p);
   return out;
@@ -146,7 +156,7 @@ constexpr uint64_t power(Polynomial p, size_t n) {
 // Moves the state of a stream by N bytes. The product still goes through the instruction, which multiplies
 // by x^32.
 template <size_t kBytes>
-constexpr uint64_t kMoveState = power(Polynomial::kCastagnoli, 8 * kBytes - 32 - 1);
+constexpr uint64_t kMoveState = power(kCastagnoli, 8 * kBytes - 32 - 1);
 
 DRUMLIN_CRC_CLMUL inline uint64_t product(uint64_t a, uint64_t b) {
   const __m128i out = _mm_clmulepi64_si128(_mm_cvtsi64_si128(static_cast<int64_t>(a)),
@@ -177,23 +187,23 @@ DRUMLIN_CRC_CLMUL uint64_t by_streams(const char*& at, const char* end, uint64_t
 }
 
 // Moves a register of 16 bytes by N bytes: its first half, which has x^64 more, and its second.
-template <Polynomial P, size_t kBytes>
-constexpr std::array<uint64_t, 2> kMove{power(P, 8 * kBytes + 64 - 1) << 32,
-                                        power(P, 8 * kBytes - 1) << 32};
+template <auto P, size_t kBytes>
+constexpr std::array<uint64_t, 2> kMove{power(P, 8 * kBytes + 64 - 1) << (64 - 8 * sizeof(P)),
+                                        power(P, 8 * kBytes - 1) << (64 - 8 * sizeof(P))};
 
 DRUMLIN_CRC_CLMUL inline __m128i load(const char* from) {
   return _mm_loadu_si128(reinterpret_cast<const __m128i*>(from));
 }
 
-template <Polynomial P, size_t kBytes>
+template <auto P, size_t kBytes>
 DRUMLIN_CRC_CLMUL inline __m128i moved(__m128i a) {
   const __m128i by = load(reinterpret_cast<const char*>(kMove<P, kBytes>.data()));
   return _mm_xor_si128(_mm_clmulepi64_si128(a, by, 0x00), _mm_clmulepi64_si128(a, by, 0x11));
 }
 
 // Folds four registers that follow each other in memory, and then what is left of the message, into one.
-template <Polynomial P>
-DRUMLIN_CRC_CLMUL __attribute__((noinline)) uint32_t finish(const __m128i* sums, const char* at,
+template <auto P>
+DRUMLIN_CRC_CLMUL __attribute__((noinline)) State<P> finish(const __m128i* sums, const char* at,
                                                             const char* end) {
   __m128i sum = _mm_xor_si128(_mm_xor_si128(moved<P, 48>(sums[0]), moved<P, 32>(sums[1])),
                               _mm_xor_si128(moved<P, 16>(sums[2]), sums[3]));
@@ -204,12 +214,12 @@ DRUMLIN_CRC_CLMUL __attribute__((noinline)) uint32_t finish(const __m128i* sums,
   return by_instruction<P>({at, end}, by_instruction<P>({left, sizeof left}, 0));
 }
 
-template <Polynomial P>
-DRUMLIN_CRC_CLMUL uint32_t by_folding(std::string_view bytes, uint32_t state) {
+template <auto P>
+DRUMLIN_CRC_CLMUL State<P> by_folding(std::string_view bytes, State<P> state) {
   if (bytes.size() < 64) return by_instruction<P>(bytes, state);
   const char* at = bytes.data();
   const char* const end = at + bytes.size();
-  __m128i a = _mm_xor_si128(load(at), _mm_cvtsi32_si128(static_cast<int>(state)));
+  __m128i a = _mm_xor_si128(load(at), _mm_cvtsi64_si128(static_cast<int64_t>(state)));
   __m128i b = load(at + 16);
   __m128i c = load(at + 32);
   __m128i d = load(at + 48);
@@ -223,9 +233,9 @@ DRUMLIN_CRC_CLMUL uint32_t by_folding(std::string_view bytes, uint32_t state) {
   return finish<P>(sums, at, end);
 }
 
-template <Polynomial P>
-DRUMLIN_CRC_CLMUL uint32_t by_multiplication(std::string_view bytes, uint32_t state) {
-  if constexpr (P != Polynomial::kCastagnoli) {
+template <auto P>
+DRUMLIN_CRC_CLMUL State<P> by_multiplication(std::string_view bytes, State<P> state) {
+  if constexpr (P != kCastagnoli) {
     return by_folding<P>(bytes, state);
   } else {
     const char* at = bytes.data();
@@ -236,11 +246,49 @@ DRUMLIN_CRC_CLMUL uint32_t by_multiplication(std::string_view bytes, uint32_t st
   }
 }
 
+DRUMLIN_CRC_DOUBLE inline __m256i load_double(const char* from) {
+  return _mm256_loadu_si256(reinterpret_cast<const __m256i*>(from));
+}
+
+template <auto P, size_t kBytes>
+DRUMLIN_CRC_DOUBLE inline __m256i moved_onto(__m256i a, __m256i onto) {
+  constexpr auto kFirst = static_cast<int64_t>(kMove<P, kBytes>[0]);
+  constexpr auto kSecond = static_cast<int64_t>(kMove<P, kBytes>[1]);
+  const __m256i by = _mm256_set_epi64x(kSecond, kFirst, kSecond, kFirst);
+  return _mm256_xor_si256(_mm256_xor_si256(_mm256_clmulepi64_epi128(a, by, 0x00), onto),
+                          _mm256_clmulepi64_epi128(a, by, 0x11));
+}
+
+// Eight registers of 16 bytes, two in one.
+template <auto P>
+DRUMLIN_CRC_DOUBLE State<P> by_double_folding(std::string_view bytes, State<P> state) {
+  // Three streams of the instruction are as fast.
+  if (P == kCastagnoli || bytes.size() < 128) return by_multiplication<P>(bytes, state);
+  const char* at = bytes.data();
+  const char* const end = at + bytes.size();
+  const __m128i begin = _mm_cvtsi64_si128(static_cast<int64_t>(state));
+  __m256i a = _mm256_xor_si256(load_double(at), _mm256_zextsi128_si256(begin));
+  __m256i b = load_double(at + 32);
+  __m256i c = load_double(at + 64);
+  __m256i d = load_double(at + 96);
+  for (at += 128; end - at >= 128; at += 128) {
+    a = moved_onto<P, 128>(a, load_double(at));
+    b = moved_onto<P, 128>(b, load_double(at + 32));
+    c = moved_onto<P, 128>(c, load_double(at + 64));
+    d = moved_onto<P, 128>(d, load_double(at + 96));
+  }
+  __m128i sums[4];
+  _mm256_storeu_si256(reinterpret_cast<__m256i*>(sums), moved_onto<P, 64>(a, c));
+  _mm256_storeu_si256(reinterpret_cast<__m256i*>(sums + 2), moved_onto<P, 64>(b, d));
+  _mm256_zeroupper();  // as below
+  return finish<P>(sums, at, end);
+}
+
 DRUMLIN_CRC_WIDE inline __m512i load_wide(const char* from) {
   return _mm512_loadu_si512(from);
 }
 
-template <Polynomial P, size_t kBytes>
+template <auto P, size_t kBytes>
 DRUMLIN_CRC_WIDE inline __m512i moved_onto(__m512i a, __m512i onto) {
   constexpr auto kFirst = static_cast<int64_t>(kMove<P, kBytes>[0]);
   constexpr auto kSecond = static_cast<int64_t>(kMove<P, kBytes>[1]);
@@ -251,12 +299,12 @@ DRUMLIN_CRC_WIDE inline __m512i moved_onto(__m512i a, __m512i onto) {
 }
 
 // Sixteen registers of 16 bytes, four in one.
-template <Polynomial P>
-DRUMLIN_CRC_WIDE uint32_t by_wide_folding(std::string_view bytes, uint32_t state) {
+template <auto P>
+DRUMLIN_CRC_WIDE State<P> by_wide_folding(std::string_view bytes, State<P> state) {
   if (bytes.size() < 256) return by_multiplication<P>(bytes, state);
   const char* at = bytes.data();
   const char* const end = at + bytes.size();
-  const __m128i begin = _mm_cvtsi32_si128(static_cast<int>(state));
+  const __m128i begin = _mm_cvtsi64_si128(static_cast<int64_t>(state));
   __m512i a = _mm512_xor_si512(load_wide(at), _mm512_zextsi128_si512(begin));
   __m512i b = load_wide(at + 64);
   __m512i c = load_wide(at + 128);
@@ -278,9 +326,9 @@ DRUMLIN_CRC_WIDE uint32_t by_wide_folding(std::string_view bytes, uint32_t state
 
 #endif
 
-#define DRUMLIN_CRC_WAY(name, function)                                  \
-  Way {                                                                  \
-    name, function<Polynomial::kIeee>, function<Polynomial::kCastagnoli> \
+#define DRUMLIN_CRC_WAY(name, function)                           \
+  Way {                                                           \
+    name, function<kIeee>, function<kCastagnoli>, function<kNvme> \
   }
 
 }  // namespace
@@ -293,19 +341,26 @@ std::vector<Way> ways() {
 #if defined(DRUMLIN_CRC_X86)
   if (!__builtin_cpu_supports("pclmul")) return out;
   out.push_back(DRUMLIN_CRC_WAY("multiplication", by_multiplication));
-  if (!__builtin_cpu_supports("avx512f") || !__builtin_cpu_supports("vpclmulqdq")) return out;
+  if (!__builtin_cpu_supports("avx2") || !__builtin_cpu_supports("vpclmulqdq")) return out;
+  out.push_back(DRUMLIN_CRC_WAY("double", by_double_folding));
+  if (!__builtin_cpu_supports("avx512f")) return out;
   out.push_back(DRUMLIN_CRC_WAY("wide", by_wide_folding));
 #endif
   return out;
 }
 
 uint32_t update_crc32(std::string_view bytes, uint32_t state) {
-  static const Update fastest = ways().back().crc32;
+  static const auto fastest = ways().back().crc32;
   return fastest(bytes, state);
 }
 
 uint32_t update_crc32c(std::string_view bytes, uint32_t state) {
-  static const Update fastest = ways().back().crc32c;
+  static const auto fastest = ways().back().crc32c;
+  return fastest(bytes, state);
+}
+
+uint64_t update_crc64nvme(std::string_view bytes, uint64_t state) {
+  static const auto fastest = ways().back().crc64nvme;
   return fastest(bytes, state);
 }
 

@@ -1,4 +1,4 @@
-// The two CRCs of 32 bits that base/digest.h offers, each in every way that this machine can compute it. A caller
+// The CRCs that base/digest.h offers, each in every way that this machine can compute it. A caller
 // uses digest.h; the ways are for tests and benchmarks.
 //
 // A state is the register of the shift circuit, so callers invert before the first piece and after the last.
@@ -12,19 +12,20 @@
 
 namespace drumlin::crc {
 
-// Reflected: bit 31 - i is the coefficient of x^i; x^32 goes without saying.
-enum class Polynomial : uint32_t {
-  kIeee = 0xedb88320,        // CRC-32 of zlib, Ethernet and S3
-  kCastagnoli = 0x82f63b78,  // CRC-32C of iSCSI
-};
+// Polynomials of degree n, reflected: bit n - 1 - i is the coefficient of x^i, and x^n is implied.
+inline constexpr uint32_t kIeee = 0xedb88320;          // CRC-32 of zlib, Ethernet and S3
+inline constexpr uint32_t kCastagnoli = 0x82f63b78;    // CRC-32C of iSCSI
+inline constexpr uint64_t kNvme = 0x9a6c9329ac4bc9b5;  // CRC-64 of NVM Express
 
 // The state after `bytes`.
-using Update = uint32_t (*)(std::string_view bytes, uint32_t state);
+template <typename State>
+using Update = State (*)(std::string_view bytes, State state);
 
 struct Way {
   std::string_view name;
-  Update crc32;
-  Update crc32c;
+  Update<uint32_t> crc32;
+  Update<uint32_t> crc32c;
+  Update<uint64_t> crc64nvme;
 };
 
 // From the slowest to the fastest. The first is plain C++.
@@ -33,8 +34,9 @@ std::vector<Way> ways();
 // By the fastest.
 uint32_t update_crc32(std::string_view bytes, uint32_t state);
 uint32_t update_crc32c(std::string_view bytes, uint32_t state);
+uint64_t update_crc64nvme(std::string_view bytes, uint64_t state);
 
-// The product of two polynomials modulo a CRC's, all reflected like Polynomial.
+// The product of two polynomials modulo a CRC's, all reflected.
 template <typename T>
 constexpr T multiply(T a, T b, T polynomial) {
   T product = 0;

@@ -18,6 +18,7 @@ const EVP_MD* fetched(Hasher::Kind kind) {
   static const EVP_MD* const sha256_md = EVP_MD_fetch(nullptr, "SHA256", nullptr);
   static const EVP_MD* const sha1_md = EVP_MD_fetch(nullptr, "SHA1", nullptr);
   static const EVP_MD* const md5_md = EVP_MD_fetch(nullptr, "MD5", nullptr);
+  static const EVP_MD* const sha512_md = EVP_MD_fetch(nullptr, "SHA512", nullptr);
   switch (kind) {
     case Hasher::Kind::kSha256:
       return sha256_md;
@@ -25,6 +26,8 @@ const EVP_MD* fetched(Hasher::Kind kind) {
       return sha1_md;
     case Hasher::Kind::kMd5:
       return md5_md;
+    case Hasher::Kind::kSha512:
+      return sha512_md;
   }
   DRUMLIN_UNREACHABLE();
 }
@@ -81,12 +84,15 @@ uint32_t crc32c(std::string_view bytes, uint32_t seed) {
 }
 
 uint32_t crc32c_reseeded(uint32_t known, uint32_t known_seed, uint32_t seed, uint64_t size) {
-  constexpr auto kPolynomial = static_cast<uint32_t>(crc::Polynomial::kCastagnoli);
-  return known ^ crc::shifted<kPolynomial>(known_seed ^ seed, size);
+  return known ^ crc::shifted<crc::kCastagnoli>(known_seed ^ seed, size);
 }
 
 uint32_t crc32(std::string_view bytes, uint32_t seed) {
   return ~crc::update_crc32(bytes, ~seed);
+}
+
+uint64_t crc64nvme(std::string_view bytes, uint64_t seed) {
+  return ~crc::update_crc64nvme(bytes, ~seed);
 }
 
 uint64_t xxh3(std::string_view bytes, uint64_t seed) {
@@ -183,6 +189,50 @@ std::string Hasher::finish() {
   unsigned int size = 0;
   DRUMLIN_CHECK(EVP_DigestFinal_ex(impl_->ctx, out, &size) == 1);
   return {reinterpret_cast<const char*>(out), size};
+}
+
+struct XxHasher::Impl {
+  Kind kind = Kind::kXxh64;
+  std::unique_ptr<XXH64_state_t, decltype(&XXH64_freeState)> of_64{nullptr, &XXH64_freeState};
+  // XXH3 has one state for both widths.
+  std::unique_ptr<XXH3_state_t, decltype(&XXH3_freeState)> of_3{nullptr, &XXH3_freeState};
+};
+
+XxHasher::XxHasher(Kind kind) : impl_(std::make_unique<Impl>()) {
+  impl_->kind = kind;
+  if (kind == Kind::kXxh64) {
+    impl_->of_64.reset(XXH64_createState());
+    DRUMLIN_CHECK(impl_->of_64 != nullptr && XXH64_reset(impl_->of_64.get(), 0) == XXH_OK);
+    return;
+  }
+  impl_->of_3.reset(XXH3_createState());
+  const auto reset = kind == Kind::kXxh3 ? XXH3_64bits_reset : XXH3_128bits_reset;
+  DRUMLIN_CHECK(reset(impl_->of_3.get()) == XXH_OK);
+}
+XxHasher::~XxHasher() = default;
+XxHasher::XxHasher(XxHasher&&) noexcept = default;
+XxHasher& XxHasher::operator=(XxHasher&&) noexcept = default;
+
+void XxHasher::update(std::string_view bytes) {
+  if (bytes.empty()) return;
+  if (impl_->kind == Kind::kXxh64) {
+    DRUMLIN_CHECK(XXH64_update(impl_->of_64.get(), bytes.data(), bytes.size()) == XXH_OK);
+    return;
+  }
+  const auto add = impl_->kind == Kind::kXxh3 ? XXH3_64bits_update : XXH3_128bits_update;
+  DRUMLIN_CHECK(add(impl_->of_3.get(), bytes.data(), bytes.size()) == XXH_OK);
+}
+
+std::string XxHasher::finish() {
+  if (impl_->kind == Kind::kXxh128) {
+    XXH128_canonical_t out;
+    XXH128_canonicalFromHash(&out, XXH3_128bits_digest(impl_->of_3.get()));
+    return std::string(as_view(out.digest));
+  }
+  XXH64_canonical_t out;
+  XXH64_canonicalFromHash(&out, impl_->kind == Kind::kXxh3 ? XXH3_64bits_digest(impl_->of_3.get())
+                                                           : XXH64_digest(impl_->of_64.get()));
+  return std::string(as_view(out.digest));
 }
 
 bool constant_time_equal(std::string_view a, std::string_view b) {

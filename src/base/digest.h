@@ -19,6 +19,8 @@ uint32_t crc32c(std::string_view bytes, uint32_t seed = 0);
 uint32_t crc32c_reseeded(uint32_t known, uint32_t known_seed, uint32_t seed, uint64_t size);
 // CRC-32 as in zlib and S3's x-amz-checksum-crc32: crc32("123456789") == 0xcbf43926. Chains likewise.
 uint32_t crc32(std::string_view bytes, uint32_t seed = 0);
+// CRC-64/NVME: crc64nvme("123456789") == 0xae8b14860a799888. Chains likewise.
+uint64_t crc64nvme(std::string_view bytes, uint64_t seed = 0);
 // XXH3-64. Seed 0 is what places keys on shards: frozen, vectors under test.
 uint64_t xxh3(std::string_view bytes, uint64_t seed = 0);
 
@@ -33,13 +35,29 @@ std::string hmac_sha1(std::string_view key, std::string_view bytes);  // raw dig
 // A digest fed in pieces. One use: update()* then finish() once.
 class Hasher {
  public:
-  enum class Kind : unsigned char { kSha256, kSha1, kMd5 };
+  enum class Kind : unsigned char { kSha256, kSha1, kMd5, kSha512 };
   explicit Hasher(Kind kind);
   ~Hasher();
   Hasher(Hasher&&) noexcept;
   Hasher& operator=(Hasher&&) noexcept;
   void update(std::string_view bytes);
   std::string finish();  // raw digest bytes
+
+ private:
+  struct Impl;
+  std::unique_ptr<Impl> impl_;
+};
+
+// The same for the xxHash family, with seed 0. Digests are big-endian, their canonical form.
+class XxHasher {
+ public:
+  enum class Kind : unsigned char { kXxh64, kXxh3, kXxh128 };
+  explicit XxHasher(Kind kind);
+  ~XxHasher();
+  XxHasher(XxHasher&&) noexcept;
+  XxHasher& operator=(XxHasher&&) noexcept;
+  void update(std::string_view bytes);
+  std::string finish();
 
  private:
   struct Impl;

@@ -17,10 +17,16 @@ struct KindInfo {
   std::string_view name;
   size_t bytes;
 };
-constexpr std::array kKinds = {
-    KindInfo{ChecksumKind::kCrc32, "crc32", 4}, KindInfo{ChecksumKind::kCrc32c, "crc32c", 4},
-    KindInfo{ChecksumKind::kCrc64Nvme, "crc64nvme", 8}, KindInfo{ChecksumKind::kSha1, "sha1", 20},
-    KindInfo{ChecksumKind::kSha256, "sha256", 32}};
+constexpr std::array kKinds = {KindInfo{ChecksumKind::kCrc32, "crc32", 4},
+                               KindInfo{ChecksumKind::kCrc32c, "crc32c", 4},
+                               KindInfo{ChecksumKind::kCrc64Nvme, "crc64nvme", 8},
+                               KindInfo{ChecksumKind::kSha1, "sha1", 20},
+                               KindInfo{ChecksumKind::kSha256, "sha256", 32},
+                               KindInfo{ChecksumKind::kSha512, "sha512", 64},
+                               KindInfo{ChecksumKind::kMd5, "md5", 16},
+                               KindInfo{ChecksumKind::kXxh64, "xxhash64", 8},
+                               KindInfo{ChecksumKind::kXxh3, "xxhash3", 8},
+                               KindInfo{ChecksumKind::kXxh128, "xxhash128", 16}};
 
 const KindInfo& info_of(ChecksumKind kind) {
   return kKinds[static_cast<size_t>(kind)];
@@ -47,26 +53,6 @@ std::string big_endian(T value) {
     out.push_back(static_cast<char>(value >> (8 * i)));
   return out;
 }
-
-constexpr uint64_t kCrc64Polynomial = 0x9a6c9329ac4bc9b5u;  // of NVM Express, reflected
-
-// Slicing by 8.
-constexpr auto kCrc64Tables = [] {
-  std::array<std::array<uint64_t, 256>, 8> tables{};
-  for (uint64_t i = 0; i < 256; ++i) {
-    uint64_t crc = i;
-    for (int bit = 0; bit < 8; ++bit)
-      crc = (crc >> 1) ^ ((crc & 1) ? kCrc64Polynomial : 0);
-    tables[0][i] = crc;
-  }
-  for (size_t t = 1; t < 8; ++t) {
-    for (size_t i = 0; i < 256; ++i) {
-      const uint64_t crc = tables[t - 1][i];
-      tables[t][i] = (crc >> 8) ^ tables[0][crc & 0xff];
-    }
-  }
-  return tables;
-}();
 
 Check plan_trailers(const http::Headers& headers, ChecksumPlan& plan) {
   for (std::string_view value : headers.all("x-amz-trailer")) {
@@ -125,49 +111,26 @@ std::string checksum_header(ChecksumKind kind) {
   return std::string(kPrefix).append(checksum_name(kind));
 }
 
-uint64_t crc64nvme(std::string_view bytes, uint64_t seed) {
-  uint64_t crc = ~seed;
-  size_t i = 0;
-  for (; i + 8 <= bytes.size(); i += 8) {
-    uint64_t word = 0;
-    for (size_t b = 0; b < 8; ++b) {
-      word |= static_cast<uint64_t>(static_cast<unsigned char>(bytes[i + b])) << (8 * b);
-    }
-    word ^= crc;
-    crc = 0;
-    for (size_t b = 0; b < 8; ++b)
-      crc ^= kCrc64Tables[7 - b][(word >> (8 * b)) & 0xff];
-  }
-  for (; i < bytes.size(); ++i) {
-    crc = (crc >> 8) ^ kCrc64Tables[0][(crc ^ static_cast<unsigned char>(bytes[i])) & 0xff];
-  }
-  return ~crc;
-}
-
 Checksummer::Checksummer(ChecksumKind kind) : kind_(kind) {
   if (kind == ChecksumKind::kSha1) hasher_.emplace(Hasher::Kind::kSha1);
   if (kind == ChecksumKind::kSha256) hasher_.emplace(Hasher::Kind::kSha256);
+  if (kind == ChecksumKind::kSha512) hasher_.emplace(Hasher::Kind::kSha512);
+  if (kind == ChecksumKind::kMd5) hasher_.emplace(Hasher::Kind::kMd5);
+  if (kind == ChecksumKind::kXxh64) xx_hasher_.emplace(XxHasher::Kind::kXxh64);
+  if (kind == ChecksumKind::kXxh3) xx_hasher_.emplace(XxHasher::Kind::kXxh3);
+  if (kind == ChecksumKind::kXxh128) xx_hasher_.emplace(XxHasher::Kind::kXxh128);
 }
 
 void Checksummer::update(std::string_view bytes) {
-  switch (kind_) {
-    case ChecksumKind::kCrc32:
-      crc_ = crc32(bytes, static_cast<uint32_t>(crc_));
-      break;
-    case ChecksumKind::kCrc32c:
-      crc_ = crc32c(bytes, static_cast<uint32_t>(crc_));
-      break;
-    case ChecksumKind::kCrc64Nvme:
-      crc_ = crc64nvme(bytes, crc_);
-      break;
-    case ChecksumKind::kSha1:
-    case ChecksumKind::kSha256:
-      hasher_->update(bytes);
-      break;
-  }
+  if (hasher_.has_value()) hasher_->update(bytes);
+  if (xx_hasher_.has_value()) xx_hasher_->update(bytes);
+  if (kind_ == ChecksumKind::kCrc32) crc_ = crc32(bytes, static_cast<uint32_t>(crc_));
+  if (kind_ == ChecksumKind::kCrc32c) crc_ = crc32c(bytes, static_cast<uint32_t>(crc_));
+  if (kind_ == ChecksumKind::kCrc64Nvme) crc_ = crc64nvme(bytes, crc_);
 }
 
 std::string Checksummer::finish() {
+  if (xx_hasher_.has_value()) return base64_encode(xx_hasher_->finish());
   if (hasher_.has_value()) return base64_encode(hasher_->finish());
   if (kind_ == ChecksumKind::kCrc64Nvme) return base64_encode(big_endian(crc_));
   return base64_encode(big_endian(static_cast<uint32_t>(crc_)));
@@ -195,9 +158,9 @@ std::string combine(std::string_view a, std::string_view b, uint64_t b_bytes) {
 std::string combine_crcs(ChecksumKind kind, std::string_view a, std::string_view b,
                          uint64_t b_bytes) {
   DRUMLIN_CHECK(is_crc(kind));
-  if (kind == ChecksumKind::kCrc32) return combine<0xedb88320U>(a, b, b_bytes);
-  if (kind == ChecksumKind::kCrc32c) return combine<0x82f63b78U>(a, b, b_bytes);
-  return combine<kCrc64Polynomial>(a, b, b_bytes);
+  if (kind == ChecksumKind::kCrc32) return combine<crc::kIeee>(a, b, b_bytes);
+  if (kind == ChecksumKind::kCrc32c) return combine<crc::kCastagnoli>(a, b, b_bytes);
+  return combine<crc::kNvme>(a, b, b_bytes);
 }
 
 std::optional<ChecksumKind> checksum_kind(std::string_view name) {
@@ -216,7 +179,10 @@ Outcome<std::optional<ChecksumKind>> checksum_algorithm(const http::Headers& hea
   if (!name.has_value()) return std::optional<ChecksumKind>();
   const auto kind = checksum_kind(*name);
   if (kind.has_value()) return kind;
-  return not_implemented("The checksum algorithm " + std::string(*name));
+  return Error(
+      ErrorCode::kInvalidRequest,
+      "Unknown x-amz-checksum-algorithm. Valid are CRC32, CRC32C, CRC64NVME, SHA1, SHA256, "
+      "SHA512, MD5, XXHASH64, XXHASH3 and XXHASH128.");
 }
 
 std::string compute_checksum(ChecksumKind kind, std::string_view bytes) {

@@ -14,7 +14,19 @@
 
 namespace drumlin::s3 {
 
-enum class ChecksumKind : uint8_t { kCrc32, kCrc32c, kCrc64Nvme, kSha1, kSha256 };
+// The CRCs come first.
+enum class ChecksumKind : uint8_t {
+  kCrc32,
+  kCrc32c,
+  kCrc64Nvme,
+  kSha1,
+  kSha256,
+  kSha512,
+  kMd5,
+  kXxh64,
+  kXxh3,
+  kXxh128
+};
 
 // "crc32": as in header names and in ObjectAttributes::checksums.
 std::string_view checksum_name(ChecksumKind kind);
@@ -35,21 +47,19 @@ class Checksummer {
   ChecksumKind kind_;
   uint64_t crc_ = 0;
   std::optional<Hasher> hasher_;
+  std::optional<XxHasher> xx_hasher_;
 };
-
-// CRC-64/NVME: crc64nvme("123456789") == 0xae8b14860a799888. `seed` chains calls.
-uint64_t crc64nvme(std::string_view bytes, uint64_t seed = 0);
 
 // The checksum of a + b from those of a and b, the latter of so many bytes. Of CRCs only, raw and big-endian.
 std::string combine_crcs(ChecksumKind kind, std::string_view a, std::string_view b,
                          uint64_t b_bytes);
 inline bool is_crc(ChecksumKind kind) {
-  return kind != ChecksumKind::kSha1 && kind != ChecksumKind::kSha256;
+  return kind <= ChecksumKind::kCrc64Nvme;
 }
 // "CRC32", in any case. Nothing if it is not above.
 std::optional<ChecksumKind> checksum_kind(std::string_view name);
 std::string checksum_element(ChecksumKind kind);  // "ChecksumCRC32", in XML
-// The one that x-amz-checksum-algorithm asks for, if any. kNotImplemented if it is not above.
+// The one that x-amz-checksum-algorithm asks for, if any. kInvalidRequest if it is not above.
 Outcome<std::optional<ChecksumKind>> checksum_algorithm(const http::Headers& headers);
 
 struct Checksum {

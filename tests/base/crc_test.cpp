@@ -11,10 +11,11 @@ namespace drumlin::crc {
 namespace {
 
 // As the definition has it: a shift register with feedback, one bit at a time.
-uint32_t bitwise(Polynomial p, char byte, uint32_t state) {
+template <typename T>
+T bitwise(T p, char byte, T state) {
   state ^= static_cast<unsigned char>(byte);
   for (int bit = 0; bit < 8; ++bit)
-    state = (state >> 1) ^ ((state & 1) != 0 ? static_cast<uint32_t>(p) : 0);
+    state = (state >> 1) ^ ((state & 1) != 0 ? p : 0);
   return state;
 }
 
@@ -28,8 +29,9 @@ std::string noise(size_t size) {
   return out;
 }
 
-uint32_t finished(Update update, std::string_view bytes) {
-  return ~update(bytes, ~0u);
+template <typename T>
+T finished(Update<T> update, std::string_view bytes) {
+  return ~update(bytes, ~T{0});
 }
 
 TEST(Crc, PlainCodeIsOneOfTheWays) {
@@ -57,6 +59,7 @@ TEST(Crc, GivesThePublishedValues) {
     EXPECT_EQ(finished(way.crc32c, read_command), 0xd9963a56u);
     EXPECT_EQ(finished(way.crc32c, "123456789"), 0xe3069283u);
     EXPECT_EQ(finished(way.crc32, "123456789"), 0xcbf43926u);
+    EXPECT_EQ(finished(way.crc64nvme, "123456789"), 0xae8b14860a799888u);
   }
 }
 
@@ -68,14 +71,18 @@ TEST(Crc, EveryLengthAtSeveralAlignments) {
     const uint32_t seed = 0x01234567u * static_cast<uint32_t>(start + 1);
     uint32_t crc32 = seed;
     uint32_t crc32c = seed;
+    const uint64_t wide_seed = seed * 0x9e3779b97f4a7c15u;
+    uint64_t crc64 = wide_seed;
     for (size_t length = 0; length <= kLongest; ++length) {
       const std::string_view part(bytes.data() + start, length);
       for (const Way& way : all) {
         ASSERT_EQ(way.crc32(part, seed), crc32) << way.name << ' ' << length << " at " << start;
         ASSERT_EQ(way.crc32c(part, seed), crc32c) << way.name << ' ' << length << " at " << start;
+        ASSERT_EQ(way.crc64nvme(part, wide_seed), crc64) << way.name << ' ' << length;
       }
-      crc32 = bitwise(Polynomial::kIeee, bytes[start + length], crc32);
-      crc32c = bitwise(Polynomial::kCastagnoli, bytes[start + length], crc32c);
+      crc64 = bitwise(kNvme, bytes[start + length], crc64);
+      crc32 = bitwise(kIeee, bytes[start + length], crc32);
+      crc32c = bitwise(kCastagnoli, bytes[start + length], crc32c);
     }
   }
 }
@@ -93,6 +100,7 @@ TEST(Crc, ChainsWhereverAMessageIsCut) {
     const std::string_view end = std::string_view(bytes).substr(cut);
     EXPECT_EQ(crc32c(end, crc32c(begin)), whole) << cut;
     EXPECT_EQ(crc32(end, crc32(begin)), whole_of_zlib) << cut;
+    EXPECT_EQ(crc64nvme(end, crc64nvme(begin)), crc64nvme(bytes)) << cut;
   }
 }
 

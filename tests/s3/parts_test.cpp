@@ -236,24 +236,20 @@ TEST(ListToken, OpaqueAndTamperProof) {
 
 TEST(Checksum, KnownValues) {
   const std::string_view digits = "123456789";
-  EXPECT_EQ(crc64nvme(digits), 0xae8b14860a799888u);
   EXPECT_EQ(compute_checksum(ChecksumKind::kCrc32, digits), "y/Q5Jg==");
   EXPECT_EQ(compute_checksum(ChecksumKind::kCrc32c, digits), "4waSgw==");
   EXPECT_EQ(compute_checksum(ChecksumKind::kCrc64Nvme, digits), "rosUhgp5mIg=");
   EXPECT_EQ(compute_checksum(ChecksumKind::kSha1, "abc"), "qZk+NkcGgWq6PiVxeFDCbJzQ2J0=");
   EXPECT_EQ(compute_checksum(ChecksumKind::kSha256, ""),
             "47DEQpj8HBSa+/TImW+5JCeuQeRkm5NMpJWZG3hSuFU=");
-  // The part of eight at a time and the rest agree with one at a time.
-  std::string text(100, 'x');
-  for (size_t n = 0; n < 40; ++n) {
-    uint64_t crc = ~uint64_t{0};
-    for (size_t i = 0; i < n; ++i) {
-      crc ^= static_cast<unsigned char>(text[i]);
-      for (int bit = 0; bit < 8; ++bit)
-        crc = (crc >> 1) ^ ((crc & 1) ? 0x9a6c9329ac4bc9b5u : 0);
-    }
-    EXPECT_EQ(crc64nvme(std::string_view(text).substr(0, n)), ~crc) << n;
-  }
+  // As Python's hashlib and AWS's common runtime compute them.
+  EXPECT_EQ(
+      compute_checksum(ChecksumKind::kSha512, digits),
+      "2eZ2LdHI6vbWGzxhkvxAjU1tXxF20MKRabwk5xw/J0rSf81YEbMT1oH35V7ALXPUmclUVba1u1A6z1dPuo/+hQ==");
+  EXPECT_EQ(compute_checksum(ChecksumKind::kMd5, digits), "JfnnlDI7RTiF9RgfG2JNCw==");
+  EXPECT_EQ(compute_checksum(ChecksumKind::kXxh64, digits), "jLhB20DmroM=");
+  EXPECT_EQ(compute_checksum(ChecksumKind::kXxh3, digits), "ctyxi2ehff8=");
+  EXPECT_EQ(compute_checksum(ChecksumKind::kXxh128, digits), "MxGUd+3l3NXpcWQnaB1YYA==");
 }
 
 TEST(Checksum, Plans) {
@@ -285,8 +281,8 @@ TEST(Checksum, Plans) {
       "InvalidRequest");
   EXPECT_EQ(planned({{"x-amz-sdk-checksum-algorithm", "CRC32"}}), "InvalidRequest");
   EXPECT_EQ(planned({{"x-amz-trailer", "x-amz-meta-a"}}), "InvalidRequest");
-  EXPECT_EQ(planned({{"x-amz-checksum-xxhash64", "AAAA"}}), "NotImplemented");
-  EXPECT_EQ(planned({{"x-amz-trailer", "x-amz-checksum-sha512"}}), "NotImplemented");
+  EXPECT_EQ(planned({{"x-amz-checksum-blake3", "AAAA"}}), "NotImplemented");
+  EXPECT_EQ(planned({{"x-amz-trailer", "x-amz-checksum-blake3"}}), "NotImplemented");
 }
 
 TEST(Errors, Rendering) {

@@ -173,14 +173,15 @@ TEST_F(UploadTest, Digests) {
     EXPECT_EQ(get.head.headers.get(name), right);
     EXPECT_EQ(get.head.headers.get("x-amz-checksum-type"), "FULL_OBJECT");
   }
-  EXPECT_EQ(put({{"x-amz-checksum-sha512", "AAAA"}}), "501 NotImplemented");
+  EXPECT_EQ(put({{"x-amz-checksum-blake3", "AAAA"}}), "501 NotImplemented");
 }
 
 TEST_F(UploadTest, EveryChecksumAsHeaderAndAsTrailer) {
   const std::string data = pattern(1000);
   for (const ChecksumKind kind :
        {ChecksumKind::kCrc32, ChecksumKind::kCrc32c, ChecksumKind::kCrc64Nvme, ChecksumKind::kSha1,
-        ChecksumKind::kSha256}) {
+        ChecksumKind::kSha256, ChecksumKind::kSha512, ChecksumKind::kMd5, ChecksumKind::kXxh64,
+        ChecksumKind::kXxh3, ChecksumKind::kXxh128}) {
     const std::string name = checksum_header(kind);
     const std::string right = compute_checksum(kind, data);
     const std::string wrong = compute_checksum(kind, "other");
