@@ -110,6 +110,8 @@ bool is_about_policies(Action action) {
 }
 
 const BucketRules kNoRules;
+constexpr Action kDelete = "s3:DeleteObject";
+constexpr Action kDeleteVersion = "s3:DeleteObjectVersion";
 
 Status object_decides() {
   return {Code::kFailedPrecondition, "the object itself decides"};
@@ -135,14 +137,15 @@ struct Told {
     return {};
   }
 
-  // Every write creates an object, through whichever API, unless its request says otherwise.
-  // REQUIRES: read() has succeeded.
-  void assume_creation() {
-    if (context->has(PolicyKey::kObjectCreation)) return;
+  // Unless the request says otherwise. REQUIRES: read() has succeeded.
+  void assume(PolicyKey key, const char* value) {
+    if (context->has(key)) return;
     if (!more) more.emplace(*context);
-    more->add(PolicyKey::kObjectCreation, "true");
+    more->add(key, value);
     context = &*more;
   }
+  // Every write creates an object, through whichever API.
+  void assume_creation() { assume(PolicyKey::kObjectCreation, "true"); }
 };
 
 // Whether the caller's own policies allow it; what they deny is an error.
@@ -202,6 +205,13 @@ Result<bool> by_policy(const Principal& who, Action action, const Resource& on,
   const PolicyDecision decision = policy.evaluate(action.name(), key, *told.context);
   if (decision.effect == kDeny && !(who.is_root() && is_about_policies(action))) {
     return denied(who, action, on, "of the bucket's policy, " + policy.explain(decision));
+  }
+  // Without versions both kinds of delete remove the same object, so a denial of either counts.
+  if (on.rules->unversioned && (action == kDelete || action == kDeleteVersion)) {
+    if (action == kDelete) told.assume(PolicyKey::kVersionId, "null");
+    const Action twin = action == kDelete ? kDeleteVersion : kDelete;
+    if (const auto other = policy.evaluate(twin.name(), key, *told.context); other.effect == kDeny)
+      return denied(who, twin, on, "of the bucket's policy, " + policy.explain(other));
   }
   const bool restricted = !owns && on.rules->block.restrict_policy && policy.is_public();
   return decision.effect == kAllow && !restricted;

@@ -49,6 +49,7 @@ struct BucketRules {
   std::string_view acl = {};
   Ownership ownership = Ownership::kUnset;
   PublicAccessBlock block = {};
+  bool unversioned = false;  // versioning has never been enabled
 };
 // An object as it was found.
 struct ObjectRules {

@@ -53,6 +53,7 @@ const auth::BucketRules* Policies::rules_of(const shard::BucketRecord& bucket) {
   now.rules.acl = now.acl;
   now.rules.ownership = auth::ownership_named(ownership).value_or(auth::Ownership::kUnset);
   now.rules.block = auth::PublicAccessBlock::parse(block);
+  now.rules.unversioned = bucket.setting(shard::kVersioningItem).empty();
   return &now.rules;
 }
 

@@ -242,8 +242,7 @@ Result<T> Router::with_bucket(std::string_view bucket, std::string_view key,
                  lookup_for(bucket, key, call, /*fresh=*/false, by_object));
   Result<T> answer = use(record);
   if (answer.ok()) return answer;
-  // The bucket's default encryption may name another key by now.
-  if (!answer.is(Code::kAborted) && !seal::is_key_server_error(answer.status())) return answer;
+  if (!answer.is(Code::kAborted) && !seal::depends_on_default(answer.status())) return answer;
   // The cached record may be of a deleted bucket, or the bucket is being changed.
   const auto fresh = newer(record, key, call, by_object);
   if (fresh.is(Code::kAborted)) return answer;

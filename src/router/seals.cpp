@@ -17,22 +17,9 @@ store::Call as_root(auth::Action action, Instant deadline) {
   return {deadline, {auth::Principal::root(), action}};
 }
 
-// What the bucket says of new objects: "AES256", or "aws:kms NAME", each with " bucket-key" behind.
-seal::Wish usual_wish(const shard::BucketRecord& bucket, bool encrypts) {
-  std::string_view text = bucket.setting(shard::kEncryptionItem);
-  seal::Wish out;
-  if (text.empty()) {
-    // The cluster's own key lies in a namespace, too.
-    if (encrypts && !shard::is_namespace(bucket.name)) out.kind = seal::Kind::kRing;
-    return out;
-  }
-  constexpr std::string_view kWithBucketKey = " bucket-key";
-  out.has_bucket_key = text.ends_with(kWithBucketKey);
-  if (*out.has_bucket_key) text.remove_suffix(kWithBucketKey.size());
-  const size_t blank = text.find(' ');
-  out.kind = text.substr(0, blank) == "aws:kms" ? seal::Kind::kNamed : seal::Kind::kRing;
-  if (blank != std::string_view::npos) out.name = text.substr(blank + 1);
-  return out;
+std::optional<seal::BucketDefault> default_of(const shard::BucketRecord& bucket) {
+  const std::string_view text = bucket.setting(shard::kEncryptionItem);
+  return text.empty() ? std::nullopt : std::optional(seal::BucketDefault::decode(text));
 }
 
 Status lost(const Status& status) {
@@ -89,20 +76,35 @@ Result<Seals::Sealing> Seals::begin_on_server(seal::Seal seal, Instant deadline)
   DRUMLIN_ASSIGN(seal::KeyServer::DataKey key, server_->generate(seal.name, deadline));
   seal.wrapper = kByServer;
   seal.wrapped = std::move(key.wrapped);
+  seal.check = seal::key_check(key.plain);
   return Sealing{std::move(key.plain), encode(seal)};
 }
 
 Result<std::string> Seals::open_on_server(const seal::Seal& seal, Instant deadline) {
-  if (server_ != nullptr) return server_->unwrap(seal.name, seal.wrapped, deadline);
-  return Status(
-      Code::kFailedPrecondition,
-      "the key \"" + seal.name +
-          "\" of this object is on a key server: set encryption.transit_url on all nodes");
+  if (server_ == nullptr) {
+    return Status(
+        Code::kFailedPrecondition,
+        "the key \"" + seal.name +
+            "\" of this object is on a key server: set encryption.transit_url on all nodes");
+  }
+  DRUMLIN_ASSIGN(std::string key, server_->unwrap(seal.name, seal.wrapped, deadline));
+  // A part that is encrypted with a wrong key could never be read.
+  if (seal.check.empty() || seal.check == seal::key_check(key)) return key;
+  return seal::key_server_error(Code::kUnavailable,
+                                "returned another data key than this object was encrypted with");
 }
 
 Result<Seals::Sealing> Seals::begin(const shard::BucketRecord& bucket, const seal::Wish& wish,
                                     Instant deadline) {
-  const seal::Wish usual = usual_wish(bucket, encrypts_);
+  seal::Wish usual;
+  if (const auto of_bucket = default_of(bucket)) {
+    if (of_bucket->blocks_customer_keys && wish.kind == seal::Kind::kCustomer) {
+      return seal::customer_keys_blocked();
+    }
+    usual = {of_bucket->kind, of_bucket->name, {}, of_bucket->has_bucket_key};
+  } else if (encrypts_ && !shard::is_namespace(bucket.name)) {
+    usual.kind = seal::Kind::kRing;  // not for namespaces, in one of which is the cluster's own key
+  }
   const seal::Wish& wanted = wish.kind && !(wish.after_default && usual.kind) ? wish : usual;
   if (!wanted.kind) return Sealing{};
   seal::Seal seal;

@@ -13,6 +13,7 @@
 
 #include "base/blob.h"
 #include "runtime/runtime.h"
+#include "seal/bucket_default.h"
 #include "seal/key_server.h"
 #include "seal/ring.h"
 #include "seal/seal.h"
@@ -41,6 +42,7 @@ class Seals {
     std::string seal;      // shard::ObjectAttributes::seal
   };
   // All yield. kUnavailable; kFailedPrecondition: the ring or the key server lacks the key.
+  // kPermissionDenied: the bucket blocks keys of clients.
   Result<Sealing> begin(const shard::BucketRecord& bucket, const seal::Wish& wish,
                         Instant deadline);
   // For another part of the object. kPermissionDenied: the client's key is another one.

@@ -7,6 +7,7 @@
 #include "base/aead.h"
 #include "base/digest.h"
 #include "s3/xml.h"
+#include "seal/bucket_default.h"
 
 namespace drumlin::s3 {
 namespace {
@@ -19,7 +20,6 @@ constexpr std::string_view kContextHeader = "x-amz-server-side-encryption-contex
 constexpr std::string_view kBucketKeyHeader = "x-amz-server-side-encryption-bucket-key-enabled";
 constexpr std::string_view kAes = "AES256";
 constexpr std::string_view kKms = "aws:kms";
-constexpr std::string_view kBucketKeyMark = " bucket-key";
 constexpr size_t kMaxEncryptionElements = 16;
 constexpr size_t kMaxKeyName = 2048;
 
@@ -200,46 +200,45 @@ Outcome<std::string> read_encryption(std::string_view document) {
   const XmlElement& rule = root->children[0];
   // A rule need not name a method. Then it has Amazon's default.
   std::string method(rule.children.empty() ? "" : kAes);
-  std::string name;
-  bool bucket_key = false;
+  seal::BucketDefault out;
   for (const XmlElement& child : rule.children) {
     if (child.name == "BucketKeyEnabled") {
-      bucket_key = http::iequals(child.text, "true");
+      out.has_bucket_key = http::iequals(child.text, "true");
     } else if (child.name == "ApplyServerSideEncryptionByDefault") {
       method.clear();
       for (const XmlElement& field : child.children) {
         if (field.name == "SSEAlgorithm") method = field.text;
-        if (field.name == "KMSMasterKeyID") name = field.text;
+        if (field.name == "KMSMasterKeyID") out.name = field.text;
       }
     } else if (child.name == "BlockedEncryptionTypes") {
       for (const XmlElement& type : child.children) {
-        if (type.text != "NONE") return not_implemented("BlockedEncryptionTypes");
+        const bool known = type.text == "NONE" || type.text == "SSE-C";
+        if (!known) return ErrorCode::kMalformedXml;
+        if (type.text == "SSE-C") out.blocks_customer_keys = true;
       }
     } else {
       return ErrorCode::kMalformedXml;
     }
   }
   if (method != kAes && method != kKms) return ErrorCode::kMalformedXml;
-  if (!name.empty() && (method != kKms || !is_plain_name(name))) {
+  if (!out.name.empty() && (method != kKms || !is_plain_name(out.name))) {
     return Error(ErrorCode::kInvalidArgument,
                  "a KMSMasterKeyID is not applicable if the default sse algorithm is not aws:kms");
   }
-  std::string out = method;
-  if (!name.empty()) out.append(" ").append(name);
-  if (bucket_key) out += kBucketKeyMark;
-  return out;
+  out.kind = method == kKms ? Kind::kNamed : Kind::kRing;
+  return out.encode();
 }
 
 std::string show_encryption(std::string_view kept) {
-  const bool bucket_key = kept.ends_with(kBucketKeyMark);
-  if (bucket_key) kept.remove_suffix(kBucketKeyMark.size());
-  const size_t blank = kept.find(' ');
+  const auto set = seal::BucketDefault::decode(kept);
   XmlDocument document("ServerSideEncryptionConfiguration", kNamespace);
   const XmlNode rule = document.root().child("Rule");
   const XmlNode by_default = rule.child("ApplyServerSideEncryptionByDefault");
-  by_default.text("SSEAlgorithm", kept.substr(0, blank));
-  if (blank != std::string_view::npos) by_default.text("KMSMasterKeyID", kept.substr(blank + 1));
-  rule.boolean("BucketKeyEnabled", bucket_key);
+  by_default.text("SSEAlgorithm", set.kind == Kind::kNamed ? kKms : kAes);
+  if (!set.name.empty()) by_default.text("KMSMasterKeyID", set.name);
+  rule.boolean("BucketKeyEnabled", set.has_bucket_key);
+  if (set.blocks_customer_keys)
+    rule.child("BlockedEncryptionTypes").text("EncryptionType", "SSE-C");
   return document.to_string();
 }
 

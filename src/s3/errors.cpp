@@ -3,7 +3,7 @@
 #include <array>
 
 #include "s3/xml.h"
-#include "seal/key_server.h"
+#include "seal/bucket_default.h"
 #include "store/objects.h"
 
 namespace drumlin::s3 {
@@ -257,7 +257,7 @@ Error meaning_of(const Status& status) {
 Error from_store(const Status& status) {
   Error error = meaning_of(status);
   error.why = status.message();
-  if (seal::is_key_server_error(status)) error.message = status.message();
+  if (seal::depends_on_default(status)) error.message = status.message();
   return error;
 }
 

@@ -164,6 +164,12 @@ std::optional<Sts::Failure> Sts::give_keys(const Asked& asked, const XmlNode& re
     }
   }
   session.policy = find(asked.form, "Policy");
+  // A script with an unset variable must not get a session without limits.
+  const bool named = std::any_of(asked.form.begin(), asked.form.end(),
+                                 [](const auto& each) { return each.first == "Policy"; });
+  if (named && session.policy.empty()) {
+    return invalid("Policy is empty. Leave it out for a session without limits");
+  }
   if (session.policy.size() > kMaxSessionPolicyBytes) {
     return Failure{
         400, "PackedPolicyTooLarge",

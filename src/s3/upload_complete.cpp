@@ -216,10 +216,11 @@ struct Completing {
     shard::ObjectAttributes attributes;
     attributes.etag = etag_of(chosen);
     // Not by its number, which tags and locks change.
-    if (got->found && got->object.attributes.etag == attributes.etag) {
-      attributes = got->object.attributes;
-    }
-    return result(context, request, attributes, *written);
+    const bool same = got->found && got->object.attributes.etag == attributes.etag;
+    if (same) attributes = got->object.attributes;
+    Response response = result(context, request, attributes, *written);
+    if (same) add_expiry(got->expiry, response.headers);
+    return response;
   }
 
   // What the client says of the whole object. Of a composite one it may leave out the number of
@@ -228,7 +229,7 @@ struct Completing {
                       const shard::ObjectAttributes& attributes) const {
     const std::string_view type = request.head.headers.get("x-amz-checksum-type");
     if (checksum.kind.has_value() && !type.empty() && !http::iequals(type, checksum.type())) {
-      return Error(ErrorCode::kInvalidRequest,
+      return Error(ErrorCode::kBadDigest,
                    fmt::format("The upload was begun with the checksum type {}.", checksum.type()));
     }
     if (!promised.has_value()) return good();

@@ -140,7 +140,8 @@ Page answer_by(const WebsiteRules& rules, const Visit& visit, const ReadPage& re
   }
   const int status = info(got.error().code).status;
   if (const RoutingRule* rule = rules.route(asked, status)) return follow(*rule, visit);
-  if (rules.error_key().empty() || !is_client_error(got.error())) {
+  // A client that resumes a download needs the Content-Range of the page itself.
+  if (rules.error_key().empty() || !is_client_error(got.error()) || status == 416) {
     return error_page(visit, got.error());
   }
   Outcome<Response> document = read(rules.error_key(), PageRead::kWhole);

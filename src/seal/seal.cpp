@@ -29,6 +29,7 @@ std::string encode(const Seal& seal) {
        {&seal.name, &seal.wrapped, &seal.wrapper, &seal.tag, &seal.context}) {
     writer.bytes(*each);
   }
+  if (!seal.check.empty()) writer.bytes(seal.check);  // earlier releases ignore it
   return out;
 }
 
@@ -42,6 +43,7 @@ Result<Seal> decode(std::string_view bytes) {
   out.has_bucket_key = reader.u8() == 1;
   for (std::string* each : {&out.name, &out.wrapped, &out.wrapper, &out.tag, &out.context})
     *each = reader.bytes();
+  if (reader.remaining() > 0) out.check = reader.bytes();
   const bool known = out.kind >= Kind::kRing && out.kind <= Kind::kCustomer;
   if (!reader.ok() || !known) return Status(Code::kCorrupt, "malformed seal of an object");
   return out;
@@ -53,6 +55,10 @@ Wish wish_like(const Seal& seal) {
 
 std::string key_digest(std::string_view customer_key) {
   return base64_encode(as_view(md5(customer_key)));
+}
+
+std::string key_check(std::string_view data_key) {
+  return std::string(as_view(hmac_sha256(data_key, "drumlin key check")).substr(0, 8));
 }
 
 std::string wrap(std::string_view wrapping_key, std::string_view nonce, std::string_view data_key) {

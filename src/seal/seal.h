@@ -32,6 +32,7 @@ struct Seal {
   std::string tag;      // of the bytes, if they are one message
   std::string context;  // kNamed: what must be said again to a key management, base64
   bool has_bucket_key = false;  // kNamed: what the client asked for, to be told again
+  std::string check = {};       // key_check() of the data key, if a key server has wrapped it
 };
 
 // For ObjectAttributes::seal.
@@ -54,6 +55,9 @@ Wish wish_like(const Seal& seal);
 
 // Of a client's key. Base64, as in the headers.
 std::string key_digest(std::string_view customer_key);
+
+// Tells a data key from others without revealing it.
+std::string key_check(std::string_view data_key);
 
 // Wraps a data key by another. `nonce` is random. Both have 32 and 12 bytes.
 std::string wrap(std::string_view wrapping_key, std::string_view nonce, std::string_view data_key);

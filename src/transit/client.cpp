@@ -208,7 +208,9 @@ class Client final : public seal::KeyServer {
     const bool reused = connection->connected();
     auto answer = connection->request(head, body, deadline, kMaxAnswerBytes);
     // The server may have closed the idle connection. Both operations are safe to repeat.
-    if (!answer.ok() && reused) answer = connection->request(head, body, deadline, kMaxAnswerBytes);
+    if (!answer.ok() && reused && runtime_.clock().now() < deadline) {
+      answer = connection->request(head, body, deadline, kMaxAnswerBytes);
+    }
     if (answer.ok() && idle_.size() < kMaxIdleConnections) idle_.push_back(std::move(connection));
     return answer;
   }

@@ -183,6 +183,25 @@ class EncryptionOnOneNode(WithUsers):
             written = self.s3.put_object(**self.at, Key="k", Body=b"x", **asked)
             self.assertEqual(written.get("BucketKeyEnabled", False), enabled, asked)
 
+    @needs_large_bodies
+    def test_a_bucket_can_block_keys_of_clients(self) -> None:
+        self.s3.put_object(**self.at, Key="old", Body=b"x", **customer("a"))
+        rule = {"ApplyServerSideEncryptionByDefault": {"SSEAlgorithm": "aws:kms", "KMSMasterKeyID": "payroll"},
+                "BucketKeyEnabled": True, "BlockedEncryptionTypes": {"EncryptionType": ["SSE-C"]}}
+        self.s3.put_bucket_encryption(**self.at, ServerSideEncryptionConfiguration={"Rules": [rule]})
+        self.assertEqual(self.s3.get_bucket_encryption(**self.at)["ServerSideEncryptionConfiguration"]["Rules"], [rule])
+        self.s3.put_object(**self.at, Key="plain", Body=b"x")
+        self.check("plain", b"x", {}, {"SSEKMSKeyId": "payroll", "BucketKeyEnabled": True})
+        new = {**self.at, "Key": "new", **customer("b")}
+        for size in (1, 2 * MIB):
+            self.assert_error("AccessDenied", 403, self.s3.put_object, **new, Body=self.body(size))
+        self.assert_error("AccessDenied", 403, self.s3.copy_object, **new, CopySource=f"{self.name}/plain")
+        self.assert_error("AccessDenied", 403, self.s3.create_multipart_upload, **new)
+        self.check("old", b"x", customer("a"), {})
+        rule["BlockedEncryptionTypes"] = {"EncryptionType": ["NONE"]}
+        self.s3.put_bucket_encryption(**self.at, ServerSideEncryptionConfiguration={"Rules": [rule]})
+        self.s3.put_object(**new, Body=b"x")
+
     def test_a_rule_without_a_method_means_aes256(self) -> None:
         self.s3.put_bucket_encryption(**self.at,
                                       ServerSideEncryptionConfiguration={"Rules": [{"BucketKeyEnabled": True}]})
@@ -194,7 +213,8 @@ class EncryptionOnOneNode(WithUsers):
         for rule, told in (
                 ({"SSEAlgorithm": "AES256"}, {"ServerSideEncryption": "AES256"}),
                 ({"SSEAlgorithm": "aws:kms", "KMSMasterKeyID": "payroll"},
-                 {"ServerSideEncryption": "aws:kms", "SSEKMSKeyId": "payroll"})):
+                 {"ServerSideEncryption": "aws:kms", "SSEKMSKeyId": "payroll"}),
+                ({"SSEAlgorithm": "aws:kms", "KMSMasterKeyID": "bucket-key"}, {"SSEKMSKeyId": "bucket-key"})):
             wanted = {"Rules": [{"ApplyServerSideEncryptionByDefault": rule, "BucketKeyEnabled": False}]}
             self.s3.put_bucket_encryption(**self.at, ServerSideEncryptionConfiguration=wanted)
             self.assertEqual(self.s3.get_bucket_encryption(**self.at)["ServerSideEncryptionConfiguration"], wanted)
@@ -216,6 +236,18 @@ class EncryptionOnThreeNodes(EncryptionOnOneNode):
         rule = {"ApplyServerSideEncryptionByDefault": {"SSEAlgorithm": "aws:kms", "KMSMasterKeyID": key_id}}
         self.client("alice", node=1).put_bucket_encryption(**self.at,
                                                            ServerSideEncryptionConfiguration={"Rules": [rule]})
+
+    def test_a_block_of_client_keys_begins_and_ends_on_all_nodes_at_once(self) -> None:
+        other = self.client("alice", node=1)
+        for size in (1, 2 * MIB):
+            put = {**self.at, "Key": "k", "Body": self.body(size), **customer("a")}
+            for blocked in ("NONE", "SSE-C", "NONE"):
+                other.put_bucket_encryption(**self.at, ServerSideEncryptionConfiguration={
+                    "Rules": [{"BlockedEncryptionTypes": {"EncryptionType": [blocked]}}]})
+                if blocked == "NONE":
+                    self.s3.put_object(**put)
+                else:
+                    self.assert_error("AccessDenied", 403, self.s3.put_object, **put)
 
     def test_a_new_default_holds_for_the_next_put(self) -> None:
         for key_id in ("first", "second"):

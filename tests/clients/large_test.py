@@ -173,7 +173,8 @@ class Parts(WorldTest):
     def test_checksums(self):
         bucket = self.bucket()
         bodies = [body_of("a", 5 * MIB), body_of("b", 5 * MIB + 3), b"c"]
-        for algorithm, kind in (("CRC32", "COMPOSITE"), ("CRC32", "FULL_OBJECT"), ("SHA256", "COMPOSITE")):
+        for algorithm, kind in (("CRC32", "COMPOSITE"), ("CRC32", "FULL_OBJECT"), ("SHA256", "COMPOSITE"),
+                                ("SHA512", "COMPOSITE")):
             with self.subTest(algorithm=algorithm, kind=kind):
                 name = f"Checksum{algorithm}"
                 upload = self.begin(bucket, ChecksumAlgorithm=algorithm, ChecksumType=kind)
@@ -192,6 +193,28 @@ class Parts(WorldTest):
                     self.assertEqual(whole[name], done[name])
                 else:
                     self.assertTrue(done[name].endswith("-3"))
+
+    def test_checksums_that_boto3_cannot_compute(self) -> None:
+        """The values are from AWS's common runtime."""
+        bucket = self.bucket()
+        for algorithm, value in (("MD5", "JfnnlDI7RTiF9RgfG2JNCw=="), ("XXHASH64", "jLhB20DmroM="),
+                                 ("XXHASH3", "ctyxi2ehff8="), ("XXHASH128", "MxGUd+3l3NXpcWQnaB1YYA==")):
+            with self.subTest(algorithm):
+                name = f"Checksum{algorithm}"
+                at = {"Bucket": bucket, "Key": "one"}
+                self.assert_error("BadDigest", 400, self.s3.put_object, **at, Body=b"other", **{name: value})
+                self.s3.put_object(**at, Body=b"123456789", **{name: value})
+                self.assertEqual(self.s3.head_object(**at, ChecksumMode="ENABLED")[name], value)
+                listed = self.s3.list_objects_v2(Bucket=bucket, Prefix="one")["Contents"]
+                self.assertEqual(listed[0]["ChecksumAlgorithm"], [algorithm])
+                upload = self.begin(bucket, ChecksumAlgorithm=algorithm)
+                part = {**self.part(bucket, upload, 1, b"123456789", **{name: value}), name: value}
+                self.assert_error("BadDigest", 400, self.complete, bucket, upload, [part], ChecksumType="FULL_OBJECT")
+                done = self.complete(bucket, upload, [part])
+                self.s3.put_object(**at, Body=base64.b64decode(value))
+                composite = self.s3.copy_object(Bucket=bucket, Key="two", CopySource=at, ChecksumAlgorithm=algorithm)
+                self.assertEqual(done[name], composite["CopyObjectResult"][name] + "-1")
+        self.assert_error("InvalidRequest", 400, self.begin, bucket, ChecksumAlgorithm="BLAKE3")
 
     def test_upload_ids_differ_between_keys(self) -> None:
         bucket = self.bucket()

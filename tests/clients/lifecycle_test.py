@@ -105,8 +105,9 @@ class LifecycleOnOneNode(WithUsers):
         self.assertEqual(self.s3.copy_object(**self.at, Key="a", CopySource=source)["Expiration"][:12], "expiry-date=")
         upload = {**self.at, "Key": "a", "UploadId": self.s3.create_multipart_upload(**self.at, Key="a")["UploadId"]}
         part = {"PartNumber": 1, "ETag": self.s3.upload_part(**upload, PartNumber=1, Body=b"x")["ETag"]}
-        done = self.s3.complete_multipart_upload(**upload, MultipartUpload={"Parts": [part]})
-        self.assertEqual(done["Expiration"], self.s3.head_object(**self.at, Key="a")["Expiration"])
+        for _ in ("first", "retry"):
+            done = self.s3.complete_multipart_upload(**upload, MultipartUpload={"Parts": [part]})
+            self.assertEqual(done["Expiration"], self.s3.head_object(**self.at, Key="a")["Expiration"])
 
     def test_old_versions_and_markers_end(self) -> None:
         self.s3.put_bucket_versioning(**self.at, VersioningConfiguration={"Status": "Enabled"})

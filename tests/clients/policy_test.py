@@ -104,6 +104,20 @@ class PolicyOnOneNode(WithUsers):
         self.root.delete_bucket_policy(Bucket=self.name)
         self.assertEqual(self.read(self.alice, "public/x"), b"public/x")
 
+    def test_without_versions_a_denial_of_either_delete_counts(self) -> None:
+        """https://docs.aws.amazon.com/AmazonS3/latest/API/API_DeleteObject.html, Permissions."""
+        versions: tuple[dict[str, str], ...] = ({}, {"VersionId": "null"})
+        for action in ("s3:DeleteObject", "s3:DeleteObjectVersion"):
+            self.put(self.statement(action, self.arn("private/*"), effect="Deny"))
+            for version in versions:
+                self.denied(self.alice.delete_object, Key="private/x", **version)
+                many = self.alice.delete_objects(Bucket=self.name, Delete={"Objects": [{"Key": "private/x", **version}]})
+                self.assertEqual([error["Code"] for error in many["Errors"]], ["AccessDenied"])
+                self.alice.delete_object(Bucket=self.name, Key="public/x", **version)
+        self.assertEqual(self.read(self.alice, "private/x"), b"private/x")
+        self.alice.put_bucket_versioning(Bucket=self.name, VersioningConfiguration={"Status": "Enabled"})
+        self.assertTrue(self.alice.delete_object(Bucket=self.name, Key="private/x")["DeleteMarker"])
+
     def test_conditions(self) -> None:
         loopback = {"aws:SourceIp": ["127.0.0.0/8", "::1/128"]}
         get, lists = "s3:GetObject", "s3:ListBucket"

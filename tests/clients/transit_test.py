@@ -116,6 +116,16 @@ class KeyServerOverTls(WithUsers):
         answer = self.alice.get_object(**at)
         self.assertEqual((answer["Body"].read(), answer["SSEKMSKeyId"]), (b"part", "drumlin"))
 
+    def test_a_wrong_data_key_is_not_used(self) -> None:
+        at = {"Bucket": self.name, "Key": "a"}
+        self.put("a")
+        upload = self.alice.create_multipart_upload(**at, ServerSideEncryption="aws:kms")["UploadId"]
+        self.transit.forced = (200, {"data": {"plaintext": base64.b64encode(bytes(32)).decode()}})
+        with self.fails("ServiceUnavailable.*another data key"):
+            self.once.upload_part(**at, UploadId=upload, PartNumber=1, Body=b"part")
+        with self.fails("ServiceUnavailable.*another data key"):
+            self.read(self.once, "a")
+
     def test_a_lost_key_is_named(self) -> None:
         self.put("a")
         lost = self.transit.keys.pop("sales")

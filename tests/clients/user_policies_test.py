@@ -313,6 +313,9 @@ class TemporaryCredentialsTest(Policies):
         role = {"RoleArn": "arn:aws:iam::123456789012:role/any", "RoleSessionName": "job-1"}
         self.assert_error("MalformedPolicyDocument", 400, sts.assume_role, **role, Policy='{"Statement": []}')
         self.assert_error("ValidationError", 400, sts.assume_role, **role, DurationSeconds=90000)
+        # boto3 itself refuses an empty policy.
+        sts.meta.events.register("before-call.sts.AssumeRole", lambda params, **_: params["body"].update(Policy=""))
+        self.assert_error("ValidationError", 400, sts.assume_role, **role)
         self.assert_error("InvalidAction", 400, sts.get_access_key_info, AccessKeyId=keys["AccessKeyId"])
 
 

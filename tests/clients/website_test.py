@@ -78,6 +78,8 @@ class Website(WorldTest):
         self.assertEqual((same.status, same.data), (304, b""))
         part = self.visit("/", headers={"Range": "bytes=1-2"})
         self.assertEqual((part.status, part.data), (206, b"om"))
+        beyond = self.visit("/", headers={"Range": "bytes=4-"})
+        self.assertEqual((beyond.status, beyond.headers["Content-Range"]), (416, "bytes */4"))
         head = self.visit("/", method="HEAD")
         self.assertEqual((head.status, head.headers["Content-Length"], head.data), (200, "4", b""))
         for method in ("PUT", "POST", "DELETE"):

@@ -5,6 +5,7 @@
 #include "base/aead.h"
 #include "base/digest.h"
 #include "base/rng.h"
+#include "seal/bucket_default.h"
 #include "seal/ring.h"
 
 namespace drumlin::seal {
@@ -98,6 +99,28 @@ TEST(Ring, ReadsLinesOfNamesAndKeys) {
     EXPECT_TRUE(read.status().message().starts_with("line 2: ")) << read.status().message();
   }
   EXPECT_TRUE(Ring::parse("x " + a + "\nx " + b).is(Code::kInvalidArgument));
+}
+
+TEST(BucketDefault, KeepsTheFormOfEarlierReleases) {
+  const std::pair<std::string_view, BucketDefault> stored[] = {
+      {"AES256", {}},
+      {"AES256 bucket-key", {Kind::kRing, "", true}},
+      {"aws:kms bucket-key", {Kind::kNamed, "", true}},
+      {"aws:kms payroll", {Kind::kNamed, "payroll"}},
+      {"aws:kms payroll bucket-key", {Kind::kNamed, "payroll", true}}};
+  for (const auto& [text, meaning] : stored) {
+    EXPECT_EQ(BucketDefault::decode(text), meaning) << text;
+    EXPECT_EQ(meaning.encode(), text);
+  }
+}
+
+TEST(BucketDefault, NoNameIsTakenForAFlag) {
+  for (const char* name : {"", "bucket-key", "bc", "AES256"}) {
+    for (int flags = 0; flags < 4; ++flags) {
+      const BucketDefault set{Kind::kNamed, name, (flags & 1) != 0, (flags & 2) != 0};
+      EXPECT_EQ(BucketDefault::decode(set.encode()), set) << set.encode();
+    }
+  }
 }
 
 }  // namespace
