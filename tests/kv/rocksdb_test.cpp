@@ -428,7 +428,8 @@ TEST_F(RocksDb, ItLeavesNoLog) {
 
 // As in a node: the reactor and jobs write and read, while another job gives space back.
 class Threads : public testing::TestWithParam<const char*> {};
-INSTANTIATE_TEST_SUITE_P(Engines, Threads, testing::Values("segment", "compressed", "file"),
+INSTANTIATE_TEST_SUITE_P(Engines, Threads,
+                         testing::Values("memory", "rocksdb", "segment", "compressed", "file"),
                          [](const auto& p) { return std::string(p.param); });
 TEST_P(Threads, WriteReadAndTidy) {
   constexpr int kWriters = 3;
@@ -479,6 +480,26 @@ TEST_P(Threads, WriteReadAndTidy) {
       EXPECT_EQ((*found)->size(), key_of(writer, key).size() + 400 + last);
     }
   }
+}
+
+// Long enough for the threads to meet, though the engine is fast.
+TEST(MemoryEngine, LosesNoWriteOfSeveralThreads) {
+  constexpr int kWriters = 3;
+  constexpr int kRows = 20'000;
+  Engine engine("memory");
+  std::vector<std::thread> threads;
+  for (int writer = 0; writer < kWriters; ++writer) {
+    threads.emplace_back([&engine, writer] {
+      for (int row = 0; row < kRows; ++row) {
+        const auto view = engine->snapshot(Access::kBlocking);
+        const Batch batch = put(std::to_string(row * kWriters + writer), "v");
+        EXPECT_TRUE(engine->write(batch, Access::kBlocking).ok());
+      }
+    });
+  }
+  for (std::thread& thread : threads)
+    thread.join();
+  EXPECT_EQ(contents(*engine).size(), size_t{kWriters * kRows});
 }
 
 }  // namespace

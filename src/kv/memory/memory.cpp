@@ -1,8 +1,10 @@
 #include "kv/memory/memory.h"
 
 #include <algorithm>
+#include <vector>
 
 #include "base/check.h"
+#include "base/guarded.h"
 
 namespace drumlin::kv {
 namespace {
@@ -51,9 +53,7 @@ class Tree {
     return root_;
   }
 
-  void put(std::string_view key, std::string_view value) {
-    put(root_, std::make_shared<const Item>(Item{std::string(key), std::string(value)}));
-  }
+  void put(std::shared_ptr<const Item> item) { put(root_, std::move(item)); }
   void remove(std::string_view key) {
     if (find(root(), key) != nullptr) remove(root_, key);
   }
@@ -229,22 +229,32 @@ class MemoryView final : public View {
 class MemoryKv final : public Kv, private Upkeep {
  public:
   Result<std::optional<std::string>> get(std::string_view key) const override {
-    return value_of(find(tree_.root(), key));
+    return tree_.with([&](Tree& tree) { return value_of(find(tree.root(), key)); });
   }
   std::unique_ptr<Cursor> cursor(std::string_view lower, std::string_view upper) const override {
-    return std::make_unique<MemoryCursor>(tree_.share(), lower, upper);
+    return std::make_unique<MemoryCursor>(share(), lower, upper);
   }
   std::unique_ptr<View> snapshot(Access /*access*/) const override {
-    return std::make_unique<MemoryView>(tree_.share());
+    return std::make_unique<MemoryView>(share());
   }
   Status write(const Batch& batch, Access /*access*/) override {
+    // Values are copied first, so that the reactor does not wait for that.
+    std::vector<std::shared_ptr<const Item>> items;
     for (const Batch::Change& change : batch.changes()) {
-      if (change.value) {
-        tree_.put(change.key, *change.value);
-      } else {
-        tree_.remove(change.key);
-      }
+      if (!change.value) continue;
+      items.push_back(
+          std::make_shared<const Item>(Item{std::string(change.key), std::string(*change.value)}));
     }
+    tree_.with([&](Tree& tree) {
+      auto item = items.begin();
+      for (const Batch::Change& change : batch.changes()) {
+        if (change.value) {
+          tree.put(std::move(*item++));
+        } else {
+          tree.remove(change.key);
+        }
+      }
+    });
     return {};
   }
   Status flush() override { return {}; }
@@ -253,7 +263,11 @@ class MemoryKv final : public Kv, private Upkeep {
   Upkeep& upkeep() override { return *this; }
 
  private:
-  mutable Tree tree_;  // share() opens an epoch; what is stored stays the same
+  Root share() const {
+    return tree_.with([](Tree& tree) { return tree.share(); });
+  }
+
+  mutable Guarded<Tree> tree_;  // share() opens an epoch; what is stored stays the same
 };
 
 }  // namespace

@@ -6,10 +6,8 @@
 // instead of changing what somebody sees. With none taken since, it changes them in place. Values
 // are never copied.
 //
-// Threads: get, cursor, snapshot and write of the Kv belong to one thread, the reactor: an engine
-// that never answers kWouldBlock gives no reason to move them into an offload job. flush touches
-// nothing, and a snapshot may be read and destroyed in a job while the reactor goes on writing. A
-// snapshot or cursor may outlive the Kv.
+// Threads: calls of the Kv take turns, which are short, and never answer kWouldBlock. Snapshots and
+// cursors need no turn, and may outlive the Kv.
 #pragma once
 
 #include <memory>
