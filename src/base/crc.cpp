@@ -262,8 +262,8 @@ DRUMLIN_CRC_DOUBLE inline __m256i moved_onto(__m256i a, __m256i onto) {
 // Eight registers of 16 bytes, two in one.
 template <auto P>
 DRUMLIN_CRC_DOUBLE State<P> by_double_folding(std::string_view bytes, State<P> state) {
-  // Three streams of the instruction are as fast.
-  if (P == kCastagnoli || bytes.size() < 128) return by_multiplication<P>(bytes, state);
+  // For short messages the instruction is faster than the end of the folding.
+  if (bytes.size() < (P == kCastagnoli ? 1024 : 128)) return by_multiplication<P>(bytes, state);
   const char* at = bytes.data();
   const char* const end = at + bytes.size();
   const __m128i begin = _mm_cvtsi64_si128(static_cast<int64_t>(state));
