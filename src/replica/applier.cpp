@@ -93,7 +93,7 @@ Status Applier::try_apply(const raft::Entry& entry, std::string& reply) {
 }
 
 Status Applier::apply(const raft::Entry& entry, std::string& reply) {
-  const Mutex::Guard guard(busy_);
+  const ShardJobs::Turn turn = jobs_.to_change();
   if (entry.index <= applied()) return {Code::kCancelled, "a snapshot already includes the entry"};
   Status status;
   kv::Batch batch = batch_for(entry);
@@ -172,7 +172,7 @@ Applier::Leftovers Applier::leftovers(const shard::FeedLimits& limits) {
 }
 
 Applier::Image Applier::image() {
-  const Mutex::Guard guard(busy_);
+  const ShardJobs::Turn turn = jobs_.to_change();
   return {services_.kv.snapshot(kv::Access::kBlocking), rows_of(generation_), applied()};
 }
 
@@ -215,7 +215,7 @@ void Applier::turned(const shard::Installed& next, std::unique_ptr<shard::Shard>
 }
 
 bool Applier::install(LogIndex index, Term term) {
-  const Mutex::Guard guard(busy_);
+  const ShardJobs::Turn turn = jobs_.to_change();
   if (applied() >= index) return false;
   const shard::Installed now{generation_ + 1, index, term};
   auto next = next_shard();
@@ -236,7 +236,7 @@ bool Applier::install(LogIndex index, Term term) {
 }
 
 void Applier::begin_anew() {
-  const Mutex::Guard guard(busy_);
+  const ShardJobs::Turn turn = jobs_.to_change();
   const shard::Installed now{generation_ + 1, LogIndex(), Term()};
   begin_install();  // a snapshot that was cut short has left rows there
   auto next = next_shard();
@@ -265,26 +265,29 @@ Status Applier::or_broken(Status status) {
 }
 
 Result<QueryReply> Applier::query(const QueryRequest& request, Instant deadline) {
-  if (!locked() && !services_.runtime.buggify("kv.read_would_block")) {
-    auto reply = query_on(services_.kv, request);
+  const auto on_reactor = [&]() -> Result<QueryReply> {
+    if (services_.runtime.buggify("kv.read_would_block")) return Status(Code::kWouldBlock);
+    return query_on(services_.kv, request, shard::Shard::Cache::kUse);
+  };
+  const bool at_once = jobs_.reactor_may_read();
+  if (at_once) {
+    auto reply = on_reactor();
     if (!reply.is(Code::kWouldBlock)) return or_broken(std::move(reply));
   }
-  const auto too_late = [this] {
+  const auto turn = jobs_.to_read(deadline);
+  // The caller has stopped waiting, and other queries need the shard.
+  if (!turn.ok() || services_.runtime.clock().now() >= deadline ||
+      services_.runtime.buggify("replica.late_query")) {
     services_.runtime.probe("replica.query_too_late");
     return Status(Code::kTimeout, "the shard was busy until after the deadline");
-  };
-  if (!busy_.lock(deadline).ok()) return too_late();
-  const Mutex::Guard guard(busy_, Mutex::Adopt());
-  // The caller has stopped waiting, and other queries need the shard.
-  if (services_.runtime.clock().now() >= deadline ||
-      services_.runtime.buggify("replica.late_query")) {
-    return too_late();
   }
-  Result<QueryReply> reply = Status(Code::kCancelled);
-  services_.runtime.offload([&] {
-    const auto view = services_.kv.snapshot(kv::Access::kBlocking);
-    reply = query_on(*view, request);
-  });
+  Result<QueryReply> reply = at_once ? Status(Code::kWouldBlock) : on_reactor();
+  if (reply.is(Code::kWouldBlock)) {
+    services_.runtime.offload([&] {
+      const auto view = services_.kv.snapshot(kv::Access::kBlocking);
+      reply = query_on(*view, request, shard::Shard::Cache::kBypass);
+    });
+  }
   return or_broken(std::move(reply));
 }
 
@@ -324,11 +327,12 @@ Result<QueryReply> Applier::with_bodies(const kv::View& view, const QueryRequest
   return out;
 }
 
-Result<QueryReply> Applier::query_on(const kv::View& view, const QueryRequest& request) const {
+Result<QueryReply> Applier::query_on(const kv::View& view, const QueryRequest& request,
+                                     shard::Shard::Cache cache) const {
   QueryReply out;
   const size_t most_listed_bytes = services_.runtime.buggify(
       "replica.short_listings", shard::kMaxListedBytes, size_t{1}, size_t{1000});
-  DRUMLIN_ASSIGN(out.reply, shard_->query(view, request.query, most_listed_bytes));
+  DRUMLIN_ASSIGN(out.reply, shard_->query(view, request.query, most_listed_bytes, cache));
   if (!request.want_body) return out;
   if (shard::is_for_several(request.query)) return with_bodies(view, request, std::move(out));
   DRUMLIN_ASSIGN(const auto& decoded, shard::decode_get_object_reply(out.reply));

@@ -3,7 +3,7 @@
 // resulting state.
 //
 // A call is tried on the reactor first. If it would block for the disk, it runs again from the
-// start in an offload job; until that ends the shard takes no other call (locked()).
+// start in an offload job; shard_jobs.h says what else may run until that ends.
 #pragma once
 
 #include <functional>
@@ -16,6 +16,7 @@
 #include "raft/types.h"
 #include "replica/recovery.h"
 #include "replica/services.h"
+#include "replica/shard_jobs.h"
 #include "replica/wire.h"
 #include "shard/shard.h"
 
@@ -36,7 +37,7 @@ class Applier {
   uint32_t level() const { return shard_->level(); }
   LogIndex last_event() const { return shard_->last_event(); }
   WallTime next_expiry() const { return shard_->next_expiry(); }
-  bool locked() const { return busy_.locked(); }
+  bool locked() const { return !jobs_.reactor_may_change(); }  // a job uses the state
   // The transactions in the shard. The reference is good until a call of this yields.
   const shard::Locks& transactions() const { return shard_->locks(); }
   // The last applied entry has ended one, and unlocked its keys.
@@ -66,7 +67,7 @@ class Applier {
 
   // Answers from the state that is applied when the query runs. May yield. Errors of
   // shard::Shard::query; kCorrupt if the body is damaged; kTimeout if the query has not begun by
-  // the deadline, as reads that need the disk run one after the other.
+  // the deadline, as only a few reads that need the disk run at a time.
   Result<QueryReply> query(const QueryRequest& request, Instant deadline);
 
   // The whole state after entry `index`.
@@ -106,14 +107,12 @@ class Applier {
 
  private:
   Applier(Services& services, uint32_t shard)
-      : services_(services),
-        group_(shard),
-        number_(shard),
-        busy_(services.runtime.scheduler(), services.runtime.clock()) {}
+      : services_(services), group_(shard), number_(shard), jobs_(services.runtime) {}
   Status apply_on(const kv::View& view, kv::Access access, const raft::Entry& entry,
                   kv::Batch batch, std::string& reply);
   kv::Batch batch_for(const raft::Entry& entry);
-  Result<QueryReply> query_on(const kv::View& view, const QueryRequest& request) const;
+  Result<QueryReply> query_on(const kv::View& view, const QueryRequest& request,
+                              shard::Shard::Cache cache) const;
   Result<QueryReply> with_bodies(const kv::View& view, const QueryRequest& request,
                                  QueryReply out) const;
   Status or_broken(Status status);
@@ -136,7 +135,7 @@ class Applier {
   std::vector<uint64_t> gone_;
   std::vector<shard::Change> changes_;
   bool unlocked_ = false;
-  Mutex busy_;  // held while an offload job uses shard_
+  ShardJobs jobs_;
 };
 
 }  // namespace drumlin::replica

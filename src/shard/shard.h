@@ -63,10 +63,14 @@ class Shard {
   // The batch of the last apply() has been written. Returns whether keys were unlocked.
   bool commit_applied();
 
+  // A query that bypasses the cache of bucket rows changes nothing, so it may run on another thread
+  // beside other queries.
+  enum class Cache : uint8_t { kUse, kBypass };
   // The reply's bytes (query.h). kWouldBlock, kCorrupt, kIo, kUnsupported.
   // `most_listed_bytes`: see ListPartition; smaller only in tests and simulation.
   Result<std::string> query(const kv::View& view, std::string_view query,
-                            size_t most_listed_bytes = kMaxListedBytes) const;
+                            size_t most_listed_bytes = kMaxListedBytes,
+                            Cache cache = Cache::kUse) const;
 
   const Keys& keys() const { return keys_; }
   // The transactions that hold keys of this shard, after applied().

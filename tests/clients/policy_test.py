@@ -111,7 +111,8 @@ class PolicyOnOneNode(WithUsers):
             self.put(self.statement(action, self.arn("private/*"), effect="Deny"))
             for version in versions:
                 self.denied(self.alice.delete_object, Key="private/x", **version)
-                many = self.alice.delete_objects(Bucket=self.name, Delete={"Objects": [{"Key": "private/x", **version}]})
+                named = {"Objects": [{"Key": "private/x", **version}]}
+                many = self.alice.delete_objects(Bucket=self.name, Delete=named)
                 self.assertEqual([error["Code"] for error in many["Errors"]], ["AccessDenied"])
                 self.alice.delete_object(Bucket=self.name, Key="public/x", **version)
         self.assertEqual(self.read(self.alice, "private/x"), b"private/x")

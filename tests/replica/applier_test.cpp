@@ -2,7 +2,10 @@
 // between.
 #include "replica/applier.h"
 
+#include <fmt/format.h>
 #include <gtest/gtest.h>
+
+#include <algorithm>
 
 #include "shard/query.h"
 #include "tests/support/no_watch.h"
@@ -199,7 +202,7 @@ TEST_F(ApplierTest, WhatWouldBlockIsRunAgainOffTheReactor) {
   EXPECT_FALSE(applier->locked());
 }
 
-// Reads that need the disk run one after the other; a slow one must not have those behind it run
+// Only a few reads that need the disk run at a time; slow ones must not have those behind them run
 // for nobody.
 TEST_F(ApplierTest, AReadThatHasWaitedTooLongIsNotRun) {
   apply(open_row());
@@ -209,16 +212,70 @@ TEST_F(ApplierTest, AReadThatHasWaitedTooLongIsNotRun) {
   const size_t before = world.jobs;
   const Instant start = world.clock().now();
   std::vector<Code> codes;
-  for (const Duration patience : {Duration(20s), Duration(5s), Duration(10s), Duration(15s)}) {
+  std::vector<Duration> patiences(ShardJobs::kMostReading, 20s);
+  patiences.insert(patiences.end(), {5s, 10s, 15s});
+  for (const Duration patience : patiences) {
     world.spawn("reader", [this, start, patience, &codes] {
       const auto out = applier->query(get("k"), start + patience);
       codes.push_back(out.ok() ? Code::kOk : out.code());
     });
   }
   world.run([] {});
-  EXPECT_EQ(codes, (std::vector<Code>{Code::kTimeout, Code::kOk, Code::kTimeout, Code::kOk}));
-  EXPECT_EQ(world.jobs - before, 2u);
+  EXPECT_EQ(codes.front(), Code::kTimeout);
+  EXPECT_EQ(std::count(codes.begin(), codes.end(), Code::kTimeout), 2);
+  EXPECT_EQ(codes.back(), Code::kOk);
+  EXPECT_EQ(world.jobs - before, ShardJobs::kMostReading + 1);
   EXPECT_FALSE(applier->locked());
+}
+
+struct ApplierWithJobs : ApplierTest {
+  ApplierWithJobs() {
+    apply(open_row());
+    apply(put(2, "k", "hello"));
+    world.job_time = 10s;
+  }
+  // At that second, with a kv that has nothing in memory or everything.
+  void read_at(int second, bool cold) {
+    world.spawn("reader", [this, second, cold] {
+      (void)world.sleep_for(std::chrono::seconds(second));
+      storage.kv.blocked = cold;
+      const std::string got(applier->query(get("k"), kNever)->body.view());
+      note(fmt::format("read of {}: {}", second, got));
+    });
+  }
+  void write_at(int second) {
+    world.spawn("writer", [this, second] {
+      (void)world.sleep_for(std::chrono::seconds(second));
+      ASSERT_TRUE(applier->apply(put(3, "k", "later"), reply).ok());
+      note("write");
+    });
+  }
+  void note(const std::string& what) {
+    ended.push_back(fmt::format("{} at {}", what, (world.clock().now() - start) / 1s));
+  }
+  const Instant start = world.clock().now();
+  std::vector<std::string> ended;
+};
+
+TEST_F(ApplierWithJobs, AReadFromTheDiskDelaysNoOtherRead) {
+  read_at(1, true);
+  read_at(2, true);
+  read_at(3, false);
+  world.run([] {});
+  EXPECT_EQ(ended, (std::vector<std::string>{"read of 3: hello at 3", "read of 1: hello at 11",
+                                             "read of 2: hello at 12"}));
+}
+
+TEST_F(ApplierWithJobs, AWriteWaitsForEarlierJobsAndRunsAlone) {
+  read_at(1, true);
+  write_at(2);
+  read_at(3, true);    // queues behind the write
+  read_at(4, false);   // the write only waits
+  read_at(15, false);  // the write runs; afterwards this needs no job
+  world.run([] {});
+  EXPECT_EQ(ended, (std::vector<std::string>{"read of 4: hello at 4", "read of 1: hello at 11",
+                                             "write at 21", "read of 15: later at 21",
+                                             "read of 3: later at 31"}));
 }
 
 TEST_F(ApplierTest, DamagedBodiesAreErrorsNotBytes) {

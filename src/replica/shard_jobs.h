@@ -1,0 +1,65 @@
+// ShardJobs: which offload jobs may use the state of one shard at the same time, and what the reactor
+// may do with that state meanwhile. Several jobs may read, or one may change it. Jobs get their turns in
+// order of arrival.
+//
+// The reactor yields only to jobs that run, not to those that wait. Otherwise one read from the disk
+// would send all later requests into the queue, which under load never gets empty again.
+#pragma once
+
+#include <cstddef>
+#include <utility>
+
+#include "runtime/runtime.h"
+#include "runtime/sync.h"
+
+namespace drumlin::replica {
+
+class ShardJobs {
+ public:
+  // Fewer than there are threads for jobs, so that one shard cannot take them all.
+  static constexpr size_t kMostReading = 2;
+
+  // Ends with its destruction.
+  class [[nodiscard]] Turn {
+   public:
+    Turn(Turn&& other) noexcept
+        : jobs_(std::exchange(other.jobs_, nullptr)), permits_(other.permits_) {}
+    Turn& operator=(Turn&&) = delete;
+    ~Turn() {
+      if (jobs_ == nullptr) return;
+      (permits_ == kMostReading ? jobs_->changing_ : jobs_->reading_)--;
+      jobs_->permits_.release(permits_);
+    }
+
+   private:
+    friend class ShardJobs;
+    Turn(ShardJobs& jobs, size_t permits) : jobs_(&jobs), permits_(permits) {
+      (permits == kMostReading ? jobs.changing_ : jobs.reading_)++;
+    }
+    ShardJobs* jobs_;
+    size_t permits_;
+  };
+
+  explicit ShardJobs(Runtime& runtime)
+      : permits_(runtime.scheduler(), runtime.clock(), kMostReading) {}
+
+  // Both may yield. kTimeout.
+  Result<Turn> to_read(Instant deadline) {
+    DRUMLIN_TRY(permits_.acquire(1, deadline));
+    return Turn(*this, 1);
+  }
+  Turn to_change() {
+    DRUMLIN_CHECK(permits_.acquire(kMostReading).ok());
+    return {*this, kMostReading};
+  }
+
+  bool reactor_may_read() const { return changing_ == 0; }
+  bool reactor_may_change() const { return changing_ == 0 && reading_ == 0; }
+
+ private:
+  Semaphore permits_;
+  size_t reading_ = 0;
+  size_t changing_ = 0;
+};
+
+}  // namespace drumlin::replica
