@@ -6,9 +6,11 @@ https://docs.aws.amazon.com/AmazonS3/latest/userguide/ServerSideEncryptionCustom
 """
 
 import base64
+import contextlib
 import hashlib
 import json
 import os
+import pathlib
 import shutil
 import tempfile
 import typing
@@ -69,17 +71,21 @@ class EncryptionOnOneNode(WithUsers):
                     self.assertEqual(put["ETag"], f'"{hashlib.md5(body).hexdigest()}"')
                     self.check(key, body, asked, told)
 
+    def all_files(self) -> bytes:
+        for _ in range(20):
+            # A compaction may replace files meanwhile; its output must be read, too.
+            with contextlib.suppress(FileNotFoundError):
+                return b"".join(pathlib.Path(directory, name).read_bytes()
+                                for directory, _, names in os.walk(self.world.directory) for name in names)
+        raise AssertionError("the files of the nodes keep changing")
+
     def test_nothing_of_it_is_on_the_disk(self) -> None:
         mark = os.urandom(16).hex().encode()
         self.s3.put_object(**self.at, Key="plain", Body=b"open" + mark)
         for size in (1, 100_000):
             self.s3.put_object(**self.at, Key=f"k{size}", Body=(b"secret" + mark) * size,
                                ServerSideEncryption="AES256")
-        stored = b""
-        for directory, _, files in os.walk(self.world.directory):
-            for name in files:
-                with open(os.path.join(directory, name), "rb") as file:
-                    stored += file.read()
+        stored = self.all_files()
         self.assertTrue(b"open" + mark in stored)  # so it would be found
         self.assertFalse(b"secret" + mark in stored)
 
