@@ -101,6 +101,9 @@ class Written(unittest.TestCase):
         self.world.cluster.wait_ready(nodes=nodes)
 
     def verify(self):
+        for _ in range(30):  # a busy machine needs longer for enough writes
+            if sum(len(writer.acknowledged) for writer in self.writers) <= 30:
+                self.let_them_write(0)
         for writer in self.writers:
             writer.stop()
             self.assertEqual(writer.unexpected, [])
