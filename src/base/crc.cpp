@@ -1,11 +1,12 @@
-// How it works. A message is a polynomial over GF(2) whose first bit has the highest power, and its CRC is the
-// remainder of message * x^n divided by P, of degree n. So a part of a message that k bits follow may be replaced by anything
-// that is congruent to part * x^k modulo P, added to what follows. That lets independent sums run side by side:
+// How it works. A message is a polynomial over GF(2) whose first bit has the highest power, and its
+// CRC is the remainder of message * x^n divided by P, of degree n. So a part of a message that k
+// bits follow may be replaced by anything that is congruent to part * x^k modulo P, added to what
+// follows. That lets independent sums run side by side:
 //
 //   streams   three parts go through the processor's CRC instruction at once, which hides its latency; then the
 //             first two are multiplied by the powers of x that their distance to the end asks for
-//   folding   a register of 16 bytes, or several in a wider one, is multiplied by such a power and added to the
-//             bytes that lie that far behind, until one register is left
+//   folding   a register of 16 bytes, or several in a wider one, is multiplied by such a power and
+//             added to the bytes that lie that far behind, until one register is left
 //
 // All constants are computed below from P.
 #include "base/crc.h"

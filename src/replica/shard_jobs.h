@@ -1,9 +1,9 @@
-// ShardJobs: which offload jobs may use the state of one shard at the same time, and what the reactor
-// may do with that state meanwhile. Several jobs may read, or one may change it. Jobs get their turns in
-// order of arrival.
+// ShardJobs: which offload jobs may use the state of one shard at the same time, and what the
+// reactor may do with that state meanwhile. Several jobs may read, or one may change it. Jobs get
+// their turns in order of arrival.
 //
-// The reactor yields only to jobs that run, not to those that wait. Otherwise one read from the disk
-// would send all later requests into the queue, which under load never gets empty again.
+// The reactor yields only to jobs that run, not to those that wait. Otherwise one read from the
+// disk would send all later requests into the queue, which under load never gets empty again.
 #pragma once
 
 #include <cstddef>

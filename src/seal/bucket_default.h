@@ -1,5 +1,5 @@
-// BucketDefault: what PutBucketEncryption has set for the new objects of a bucket, and its form in the
-// bucket's record. Pure.
+// BucketDefault: what PutBucketEncryption has set for the new objects of a bucket, and its form in
+// the bucket's record. Pure.
 #pragma once
 
 #include <string>
