@@ -78,6 +78,7 @@ std::optional<Range> range_in(std::string_view target) {
 struct Keys {
   std::vector<shard::ListedKey> items;
   bool more = false;  // behind the last of them
+  Arena texts;        // of the items
 };
 
 // REQUIRES: limit > 0.
@@ -89,7 +90,7 @@ Result<Keys> next_keys(const KvCall& call, const Range& range, uint64_t limit) {
   const uint64_t most = std::min(limit, kPageKeys);
   list.limit = range.before.empty() ? most : most + 1;  // whether that one is in the range
   DRUMLIN_ASSIGN(store::Listing listed, call.ask("kv:ListKeys", std::move(list)));
-  Keys out{std::move(listed.items), listed.truncated};
+  Keys out{std::move(listed.items), listed.truncated, std::move(listed.texts)};
   uint64_t bytes = 0;
   for (size_t i = 0; i < out.items.size(); ++i) {
     const bool ends = !range.before.empty() && out.items[i].key >= range.before;
@@ -113,7 +114,7 @@ json::object object_of(std::string_view key, uint64_t version, uint64_t size, Wa
 Result<std::vector<json::object>> with_values(const KvCall& call, const Keys& keys) {
   store::GetObjects get;
   for (const shard::ListedKey& each : keys.items)
-    get.names.push_back({call.bucket, each.key});
+    get.names.push_back({call.bucket, std::string(each.key)});
   DRUMLIN_ASSIGN(const store::GotObjects got,
                  call.store.ask(std::move(get), call.as("kv:GetValue", {"kv:ListKeys"})));
   std::vector<json::object> out;

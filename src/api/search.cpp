@@ -185,7 +185,7 @@ Result<boost::json::object> search_page(const KvCall& call, const BucketQuery& q
   }
   boost::json::object out{{"objects", std::move(objects)}};
   if (page.truncated || taken < page.items.size())
-    out["next"] = feed::to_token(mark + page.items.at(taken - 1).key);
+    out["next"] = feed::to_token(mark + std::string(page.items.at(taken - 1).key));
   return out;
 }
 

@@ -52,7 +52,7 @@ Result<boost::json::object> Webhooks::undelivered(Task task, const std::string& 
   boost::json::array messages;
   size_t done = 0;
   while (done < page->items.size() && (done == 0 || runtime_.clock().now() < end)) {
-    const std::string& key = page->items[done++].key;
+    const std::string key(page->items[done++].key);
     DRUMLIN_ASSIGN(
         const auto got,
         store_.ask(store::GetObject{kUndelivered, key, true, {}, shard::kMaxValueBytes}, call()));

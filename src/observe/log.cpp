@@ -104,17 +104,19 @@ std::string rfc3339(WallTime time) {
   const hh_mm_ss clock{floor<milliseconds>(point - day)};
   // Without fmt, which took a tenth of the time of a listing. WallTime has only years of four digits.
   std::string out = "0000-00-00T00:00:00.000Z";
-  const auto put = [&out](size_t last, auto number) {
-    for (; number > 0; number /= 10)
-      out[last--] = static_cast<char>('0' + number % 10);
+  const auto two_digits = [text = out.data()](size_t at, auto number) {
+    text[at] = static_cast<char>('0' + static_cast<unsigned>(number) / 10 % 10);
+    text[at + 1] = static_cast<char>('0' + static_cast<unsigned>(number) % 10);
   };
-  put(3, static_cast<int>(date.year()));
-  put(6, static_cast<unsigned>(date.month()));
-  put(9, static_cast<unsigned>(date.day()));
-  put(12, clock.hours().count());
-  put(15, clock.minutes().count());
-  put(18, clock.seconds().count());
-  put(22, clock.subseconds().count());
+  two_digits(0, static_cast<int>(date.year()) / 100);
+  two_digits(2, static_cast<int>(date.year()));
+  two_digits(5, date.month());
+  two_digits(8, date.day());
+  two_digits(11, clock.hours().count());
+  two_digits(14, clock.minutes().count());
+  two_digits(17, clock.seconds().count());
+  two_digits(20, clock.subseconds().count() / 10);
+  two_digits(21, clock.subseconds().count());
   return out;
 }
 

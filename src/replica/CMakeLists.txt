@@ -6,5 +6,5 @@ drumlin_room(
           migrator.cpp open_groups.cpp outbox.cpp recovery.cpp repair.cpp repair_queue.cpp replica_set.cpp requests.cpp scrub.cpp
           services.cpp snapshots.cpp space.cpp verifier.cpp waiters.cpp wire.cpp
           ${replica_schema}
-  DEPS base runtime observe raft wal bodies/api kv/api shard rpc
+  DEPS base runtime observe raft wal bodies/api bodies/keys kv/api shard rpc
   LIBS CapnProto::capnp CapnProto::kj)

@@ -352,9 +352,10 @@ Result<QueryReply> Applier::query_on(const kv::View& view, const QueryRequest& r
     DRUMLIN_ASSIGN(out.reply,
                    shard::with_parts(view, keys(), out.reply, extent.first, extent.count));
   }
+  const bodies::BodyKey key = key_of(object->body, generation_);
+  if (out.body_left_out && !elsewhere) out.body_here = key;
   if (out.body_left_out) return out;
-  auto body =
-      services_.bodies.read(key_of(object->body, generation_), extent.first, extent.count, view);
+  auto body = services_.bodies.read(key, extent.first, extent.count, view);
   if (body.is(Code::kNotFound))
     return Status(Code::kCorrupt, "a body is missing: " + body.status().message());
   if (!body.ok()) return body.status();

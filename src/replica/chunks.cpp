@@ -113,10 +113,8 @@ void Chunks::sync(uint32_t shard, uint64_t body) {
 }
 
 Result<Blob> Chunks::read(const ChunkId& id, uint64_t first, uint64_t count) {
-  const auto group = groups_.find(GroupId(id.shard));
-  if (group == groups_.end()) return Status(Code::kUnavailable, "not a replica");
-  read_at_[{id.shard, id.body}] = services_.runtime.clock().now();
-  if (services_.watch != nullptr) services_.watch->body_read(group->first, id.body);
+  if (!groups_.contains(GroupId(id.shard))) return Status(Code::kUnavailable, "not a replica");
+  note_reader(id.shard, id.body, services_.runtime.clock().now());
   Result<Blob> bytes = Status(Code::kCancelled);
   services_.runtime.offload([&] {
     const auto view = services_.kv.snapshot(kv::Access::kBlocking);
@@ -220,18 +218,27 @@ Instant Chunks::last_came(uint32_t shard, uint64_t body) {
   return known->second.last;
 }
 
+void Chunks::note_reader(uint32_t shard, uint64_t body, Instant now) {
+  read_at_.with([&](auto& read_at) { read_at[{shard, body}] = now; });
+  if (services_.watch != nullptr) services_.watch->body_read(GroupId(shard), body);
+}
+
 bool Chunks::has_reader(uint32_t shard, uint64_t body) const {
-  const auto read = read_at_.find({shard, body});
-  return read != read_at_.end() &&
-         services_.runtime.clock().now() - read->second < services_.options.reader_patience;
+  const Instant now = services_.runtime.clock().now();
+  return read_at_.with([&](const auto& read_at) {
+    const auto read = read_at.find({shard, body});
+    return read != read_at.end() && now - read->second < services_.options.reader_patience;
+  });
 }
 
 // Forgets bodies that are not asked for any more, and drafts that were dropped long ago. An entry
 // that uses a body may be applied again.
 void Chunks::forget_old() {
   const Instant now = services_.runtime.clock().now();
-  std::erase_if(read_at_, [&](const auto& read) {
-    return now - read.second > 2 * services_.options.reader_patience;
+  read_at_.with([&](auto& read_at) {
+    std::erase_if(read_at, [&](const auto& read) {
+      return now - read.second > 2 * services_.options.reader_patience;
+    });
   });
   std::erase_if(arriving_, [&](const auto& arriving) {
     return now - arriving.second.last >

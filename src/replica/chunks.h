@@ -7,7 +7,7 @@
 // This class uses only the disk of this node. repair.h fetches missing chunks from other replicas,
 // and chunk_upkeep.h removes the chunks of deleted bodies.
 //
-// All calls run on the reactor; those that yield say so.
+// All calls but note_reader() run on the first reactor; those that yield say so.
 #pragma once
 
 #include <compare>
@@ -17,6 +17,7 @@
 #include <string>
 #include <vector>
 
+#include "base/guarded.h"
 #include "replica/group.h"
 #include "replica/services.h"
 #include "replica/space.h"
@@ -70,6 +71,8 @@ class Chunks {
   Instant last_came(uint32_t shard, uint64_t body);
   // Waits until a chunk of any body comes. Yields.
   void await_more(Instant deadline);
+  // A chunk of the body is being read. For any reactor.
+  void note_reader(uint32_t shard, uint64_t body, Instant now);
   bool has_reader(uint32_t shard, uint64_t body) const;
   // An entry that gives the body to an object was applied.
   void used(uint32_t shard, uint64_t body);
@@ -111,7 +114,7 @@ class Chunks {
   Space& space_;
   Events events_;
   std::map<BodyKey, Arriving> arriving_;
-  std::map<BodyKey, Instant> read_at_;
+  Guarded<std::map<BodyKey, Instant>> read_at_;
   WaitQueue changed_;  // notified when a chunk comes
   observe::Counter& stored_;
   observe::Counter& removed_;

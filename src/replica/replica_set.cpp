@@ -35,7 +35,10 @@ ReplicaSet::ReplicaSet(Services& services, Voters voters, Outbox::Peers peers)
       scrub_(services, groups_, repair_),
       verifier_(services, groups_, upkeep_, repair_, scrub_, stopping_),
       requests_(groups_, space_, health_, repair_),
-      inbox_({services, groups_, voters_, requests_, gate_, space_, health_, chunks_, repair_}) {
+      inbox_({services, groups_, voters_, requests_, gate_, space_, health_, chunks_, repair_}),
+      cached_bytes_(services.observer.metrics.counter(
+          "drumlin_body_cached_bytes_total",
+          "Bytes of bodies that a client's own reactor read from this node's caches")) {
   space_.set_on_change([this](Space::Level level) { health_.space_changed(level); });
 }
 
@@ -140,6 +143,23 @@ void ReplicaSet::sweep() {
       group->sweep_snapshots(space_.level() == Space::Level::kPlenty);
     }
   } while (services_.runtime.sleep_for(kSweepPause, &stopping_).ok());
+}
+
+Result<Blob> ReplicaSet::read_cached(Runtime& runtime, const bodies::BodyKey& body, uint64_t first,
+                                     uint64_t count) {
+  if (!voters_.contains(GroupId(body.shard)) || runtime.buggify("replica.not_cached")) {
+    return Status(Code::kWouldBlock);
+  }
+  const bool chunk = body.generation == bodies::BodyKey::kChunks;
+  if (chunk) chunks_.note_reader(body.shard, body.index, runtime.clock().now());
+  auto bytes = services_.bodies.read(body, first, count, services_.kv);
+  if (!bytes.ok() || bytes->size() != count) {
+    if (bytes.is(Code::kNotFound) && !chunk) runtime.probe("replica.cached_body_gone");
+    return Status(Code::kWouldBlock);
+  }
+  cached_bytes_.Increment(static_cast<double>(count));
+  runtime.probe(chunk ? "replica.cached_chunk_read" : "replica.cached_body_read");
+  return bytes;
 }
 
 Group* ReplicaSet::group(uint32_t shard) {

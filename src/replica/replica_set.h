@@ -94,6 +94,9 @@ class ReplicaSet : public rpc::Handler, private Loop {
   Status finish_body(uint32_t shard, const shard::LargeBody& body, Instant deadline) {
     return requests_.finish_body(shard, body, deadline);
   }
+  // As store::ReadCached. The only call for any reactor; `runtime` is the caller's.
+  Result<Blob> read_cached(Runtime& runtime, const bodies::BodyKey& body, uint64_t first,
+                           uint64_t count);
   // rpc::Handler, as Inbox's.
   void on_message(NodeId from, uint8_t kind, Buffer payload) override;
   Result<Rope> on_request(NodeId from, uint8_t kind, Buffer payload) override {
@@ -176,6 +179,7 @@ class ReplicaSet : public rpc::Handler, private Loop {
   std::map<NodeId, Semaphore> snapshot_turns_;
   Requests requests_;
   Inbox inbox_;
+  observe::Counter& cached_bytes_;
 };
 
 }  // namespace drumlin::replica

@@ -17,6 +17,7 @@
 #include "base/rope.h"
 #include "base/status.h"
 #include "base/time.h"
+#include "bodies/keys/piece_key.h"
 #include "raft/types.h"
 #include "rpc/frame.h"
 #include "shard/features.h"
@@ -104,6 +105,8 @@ struct QueryReply {
   uint64_t first = 0;          // offset in the object at which the body begins
   bool unsatisfiable = false;  // the range begins past the end of the object
   bool body_left_out = false;  // it is longer than max_body
+  // The key of an inline body that was left out. Not encoded: it is valid only on this node.
+  std::optional<bodies::BodyKey> body_here = {};
 };
 Rope encode(const QueryReply& reply);
 Result<QueryReply> decode_query_reply(const Blob& frame);

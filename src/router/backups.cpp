@@ -125,7 +125,7 @@ Result<backup::Scanned> serve(const BackupCall& c, const backup::Scan& request) 
   const auto read = [&](size_t i) -> Result<Version> {
     const shard::ListedKey& item = page.items[i];
     Version version{Version::What::kMarker,
-                    item.key,
+                    std::string(item.key),
                     {{}, item.size, item.version, item.modified, {}, item.of->id}};
     if (!item.of->marker) {
       DRUMLIN_ASSIGN(auto object, fetch(c, from, version, std::nullopt));

@@ -117,14 +117,29 @@ Result<BucketRecord> Buckets::record(std::string_view name, Instant deadline) {
 void Buckets::remember(const BucketRecord& bucket) {
   const size_t most = runtime_.buggify("router.few_remembered_buckets",
                                        settings_.remembered_buckets, size_t{1}, size_t{1});
-  if (known_.size() >= most) known_.clear();
-  known_.insert_or_assign(bucket.name, bucket);
+  auto record = std::make_shared<const BucketRecord>(bucket);
+  known_.with([&](auto& known) {
+    if (known.size() >= most) known.clear();
+    known.insert_or_assign(bucket.name, std::move(record));
+  });
+}
+
+void Buckets::forget(std::string_view name) {
+  known_.with([name](auto& known) {
+    if (const auto found = known.find(name); found != known.end()) known.erase(found);
+  });
+}
+
+std::shared_ptr<const BucketRecord> Buckets::at_hand(std::string_view name) const {
+  return known_.with([name](const auto& known) {
+    const auto found = known.find(name);
+    return found == known.end() ? nullptr : found->second;
+  });
 }
 
 Result<BucketRecord> Buckets::lookup(std::string_view name, bool fresh, Instant deadline) {
   if (!fresh) {
-    const auto known = known_.find(name);
-    if (known != known_.end()) return known->second;
+    if (const auto known = at_hand(name)) return *known;
   }
   auto found = record(name, deadline);
   if (found.ok() && visible(found->state)) {
@@ -132,8 +147,7 @@ Result<BucketRecord> Buckets::lookup(std::string_view name, bool fresh, Instant 
     return found;
   }
   if (found.ok() || found.is(Code::kNotFound)) {
-    const auto known = known_.find(name);
-    if (known != known_.end()) known_.erase(known);
+    forget(name);
     return no_such_bucket(name);
   }
   return found;
@@ -366,8 +380,7 @@ Status Buckets::decided_elsewhere(const BucketRecord& bucket, Instant deadline) 
 }
 
 Status Buckets::finish_remove(const BucketRecord& bucket, Instant deadline) {
-  const auto known = known_.find(bucket.name);
-  if (known != known_.end()) known_.erase(known);
+  forget(bucket.name);
   DRUMLIN_ASSIGN(const auto rows, on_each_partition(bucket, [&](uint32_t shard) {
                    return take_step(
                        shard,

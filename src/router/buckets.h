@@ -16,11 +16,13 @@
 
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "base/guarded.h"
 #include "router/policies.h"
 #include "router/settings.h"
 #include "router/shard_client.h"
@@ -60,6 +62,9 @@ class Buckets {
   // kNotFound: the bucket does not exist for clients.
   Result<shard::BucketRecord> lookup(std::string_view name, bool fresh, Instant deadline);
 
+  // The cached record, or null. Any reactor may call it.
+  std::shared_ptr<const shard::BucketRecord> at_hand(std::string_view name) const;
+
   // Advances every unfinished change by one step. For the node that leads the catalogue.
   Status sweep(Instant deadline);
 
@@ -81,12 +86,13 @@ class Buckets {
   Status finish_reopen(const shard::BucketRecord& bucket, Instant deadline);
   Status roll_forward(const shard::BucketRecord& bucket, Instant deadline);
   void remember(const shard::BucketRecord& bucket);
+  void forget(std::string_view name);
 
   Runtime& runtime_;
   observe::Observer observer_;
   ShardClient& shards_;
   Settings settings_;
-  std::map<std::string, shard::BucketRecord, std::less<>> known_;
+  Guarded<std::map<std::string, std::shared_ptr<const shard::BucketRecord>, std::less<>>> known_;
   Policies policies_;
   // Simulation only: a step that comes again with the first one after `due`.
   struct Late {

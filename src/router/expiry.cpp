@@ -198,8 +198,8 @@ Result<const lifecycle::Tags*> Expiry::tags_of(Walk& walk, const shard::ListedKe
   replica::QueryRequest query;
   query.shard = walk.shard;
   const auto id = item.of ? std::optional(item.of->id) : std::nullopt;
-  query.query = shard::encode_query(
-      shard::GetObject{walk.bucket.name, walk.bucket.incarnation, walk.bucket.epoch, item.key, id});
+  query.query = shard::encode_query(shard::GetObject{walk.bucket.name, walk.bucket.incarnation,
+                                                     walk.bucket.epoch, std::string(item.key), id});
   DRUMLIN_ASSIGN(const auto answer,
                  shards_.read(std::move(query), after(runtime_.clock(), kForOneStep)));
   DRUMLIN_ASSIGN(const auto found, shard::object_in_reply(answer.reply));
@@ -223,7 +223,8 @@ Status Expiry::remove(Walk& walk, const shard::ListedKey& item, std::optional<ui
     op.when = std::move(as_seen);
     return walk.deletes.size() < kDeletesAtOnce ? Status() : flush(walk);
   }
-  shard::DeleteIf del{{bucket.name, bucket.incarnation, bucket.epoch, item.key}, {}, {}, id};
+  shard::DeleteIf del{
+      {bucket.name, bucket.incarnation, bucket.epoch, std::string(item.key)}, {}, {}, id};
   del.when = std::move(as_seen);
   del.lonely_marker = lonely;
   // A client may have made this version the present one again since it was listed.

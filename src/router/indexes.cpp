@@ -93,8 +93,8 @@ Status Indexes::build_step(const shard::BucketRecord& bucket, uint32_t shard, sh
   DRUMLIN_ASSIGN(auto page, shard::decode_list_partition_reply(bytes));
   if (page.code != Code::kOk) return {Code::kAborted, "the bucket is gone"};
   shard::BuildIndex step{bucket.incarnation, index.id, index.built_to, {}};
-  for (shard::ListedKey& item : page.items)
-    step.objects.push_back({std::move(item.key)});
+  for (const shard::ListedKey& item : page.items)
+    step.objects.push_back({std::string(item.key)});
   if (index.spec.source == shard::IndexSpec::Source::kJson && !step.objects.empty()) {
     DRUMLIN_TRY(read_fields(bucket, shard, index.spec, step, deadline));
   }

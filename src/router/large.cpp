@@ -137,15 +137,16 @@ Result<Blob> Router::on(store::ReadBody& request, const Call& call) {
   const shard::ObjectPart& part = request.part;
   DRUMLIN_CHECK_LT(request.first, part.size);
   if (!request.data_key.empty()) return read_sealed(request, call);
-  const uint64_t number = request.first / part.chunk_bytes;
-  const uint64_t within = request.first % part.chunk_bytes;
-  const uint64_t left = std::min<uint64_t>(part.chunk_bytes - within, part.size - request.first);
-  const replica::ReadChunk wanted{{request.shard, part.body, static_cast<uint32_t>(number)},
-                                  within,
-                                  std::min(request.count, left)};
+  const auto [chunk, first, count] =
+      store::in_first_chunk(request.shard, part, request.first, request.count);
+  const replica::ReadChunk wanted{{chunk.shard, chunk.index, chunk.n}, first, count};
   DRUMLIN_ASSIGN(Blob bytes, chunks_.read(shards_.leader(request.shard), wanted, call.deadline));
   if (bytes.size() != wanted.count) return Status(Code::kCorrupt, "a chunk is too short");
   return bytes;
+}
+
+Result<Blob> Router::on(store::ReadCached& request, const Call& /*call*/) {
+  return local_.read_cached(runtime_, request.body, request.first, request.count);
 }
 
 Result<Written> Router::write_patiently(const shard::BucketRecord& bucket, std::string_view key,

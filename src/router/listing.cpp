@@ -49,7 +49,8 @@ Result<Router::ListedPart> Router::list_partition(const shard::BucketRecord& buc
   const bool cut = reply.detail == shard::Detail::kCut;
   if (cut && reply.items.empty()) return Status(Code::kCorrupt, "a cut listing leads nowhere");
   const bool more = cut || (!reply.items.empty() && reply.items.size() >= limit);
-  return ListedPart{std::move(reply.items), more, reply.seen, std::move(reply.needs)};
+  return ListedPart{std::move(reply.items), more, reply.seen, std::move(reply.needs),
+                    std::move(reply.texts)};
 }
 
 struct Router::Listed {
@@ -67,7 +68,7 @@ struct Router::Listed {
   }
   void add(uint32_t partition, ListedPart part) {
     answers.push_back({partition, part.seen, std::move(part.needs)});
-    page.add(partition, std::move(part.items), part.more);
+    page.add(partition, std::move(part.items), part.more, part.texts);
   }
   // Partitions with an answer that lacks what another one shows.
   std::set<uint32_t> outdated() const {

@@ -23,15 +23,17 @@ size_t first_quota(size_t partitions, size_t limit, bool grouped) {
 Page::Page(size_t partitions, size_t limit, bool grouped)
     : limit_(limit), quota_(first_quota(partitions, limit, grouped)), parts_(partitions) {}
 
-void Page::add(size_t partition, std::vector<shard::ListedKey> items, bool more) {
+void Page::add(size_t partition, std::vector<shard::ListedKey> items, bool more,
+               const Arena& texts) {
   DRUMLIN_CHECK(!more || !items.empty());
   merged_ = false;
   Part& part = parts_[partition];
   part.more = more;
+  part.texts.share(texts);
   if (part.items.empty()) {
     part.items = std::move(items);
   } else {
-    std::move(items.begin(), items.end(), std::back_inserter(part.items));
+    part.items.insert(part.items.end(), items.begin(), items.end());
   }
 }
 
@@ -45,25 +47,26 @@ std::optional<size_t> Page::walk(Visit&& visit) const {
   struct Head {
     size_t part;
     size_t at;
+    std::string_view key;  // of that item
   };
   const auto item = [this](const Head& head) -> const shard::ListedKey& {
     return parts_[head.part].items[head.at];
   };
-  const auto later = [&](const Head& a, const Head& b) { return item(a).key > item(b).key; };
+  const auto later = [](const Head& a, const Head& b) { return a.key > b.key; };
   std::priority_queue<Head, std::vector<Head>, decltype(later)> heads(later);
   for (size_t i = 0; i < parts_.size(); ++i) {
-    if (!parts_[i].items.empty()) heads.push({i, 0});
+    if (!parts_[i].items.empty()) heads.push({i, 0, parts_[i].items.front().key});
   }
   std::optional<Head> before;
   while (!heads.empty()) {
     const Head head = heads.top();
     heads.pop();
     const bool repeated = before && item(*before).common_prefix && item(head).common_prefix &&
-                          item(*before).key == item(head).key;
+                          before->key == head.key;
     if (!repeated && !visit(head.part, head.at)) return std::nullopt;
     if (!repeated) before = head;
     if (head.at + 1 < parts_[head.part].items.size()) {
-      heads.push({head.part, head.at + 1});
+      heads.push({head.part, head.at + 1, parts_[head.part].items[head.at + 1].key});
     } else if (parts_[head.part].more) {
       return head.part;
     }
@@ -74,6 +77,7 @@ std::optional<size_t> Page::walk(Visit&& visit) const {
 // One item past the page shows that there are more.
 std::optional<size_t> Page::wants() {
   places_.clear();
+  places_.reserve(std::min(limit_, size_t{shard::kMaxListedKeys}) + 1);
   const std::optional<size_t> short_of = walk([&](size_t part, size_t at) {
     places_.emplace_back(part, at);
     return places_.size() <= limit_;
@@ -90,7 +94,9 @@ store::Listing Page::take() && {
   if (out.truncated) places_.pop_back();
   out.items.reserve(places_.size());
   for (const auto& [part, at] : places_)
-    out.items.push_back(std::move(parts_[part].items[at]));
+    out.items.push_back(parts_[part].items[at]);
+  for (const Part& part : parts_)
+    out.texts.share(part.texts);
   return out;
 }
 

@@ -27,8 +27,8 @@ class Page {
   size_t refill() const { return limit_ + 1; }
 
   // Adds the next items of a partition, in ascending order and after its earlier ones. `more`:
-  // further items may follow. REQUIRES: items, or no `more`.
-  void add(size_t partition, std::vector<shard::ListedKey> items, bool more);
+  // further items may follow. The page shares their `texts`. REQUIRES: items, or no `more`.
+  void add(size_t partition, std::vector<shard::ListedKey> items, bool more, const Arena& texts);
   // The partition has given nothing yet.
   void forget(size_t partition);
   // A partition whose further items are needed to complete the page, if there is one. REQUIRES:
@@ -44,6 +44,7 @@ class Page {
   struct Part {
     std::vector<shard::ListedKey> items;
     bool more = false;  // further items may follow
+    Arena texts;
   };
   // Visits the merged items in order, without repetitions, until `visit(part, at)` returns false.
   // Returns the part whose items ran out, if that ended the walk.

@@ -12,6 +12,11 @@ Result<store::Answer> RemoteStore::answer_to(store::Request request, const store
     DRUMLIN_TRY(router_.body_bytes_.take(runtime_, memory->user, memory->bytes, call.deadline));
     return store::Answer(store::Done{});
   }
+  if (const auto* read = std::get_if<store::ReadCached>(&request)) {
+    DRUMLIN_ASSIGN(Blob bytes,
+                   router_.local_.read_cached(runtime_, read->body, read->first, read->count));
+    return store::Answer(std::move(bytes));
+  }
   if (std::holds_alternative<store::GetTime>(request)) {
     return store::Answer(router_.local_.clocks()->now(runtime_.clock()).time);
   }
@@ -19,7 +24,22 @@ Result<store::Answer> RemoteStore::answer_to(store::Request request, const store
     store::UserTablePtr table = router_.users_.at_hand(runtime_.clock().now());
     if (table != nullptr) return store::Answer(std::move(table));
   }
+  if (const auto* check = std::get_if<store::CheckBucket>(&request)) {
+    if (allowed_by_cache(*check, call)) return store::Answer(store::Done{});
+  }
+  if (const auto* get = std::get_if<store::GetBucketItem>(&request); get != nullptr && !get->now) {
+    if (const auto bucket = router_.buckets_.at_hand(get->bucket)) {
+      return store::Answer(store::BucketItem{std::string(bucket->setting(get->item))});
+    }
+  }
   return ask_router(request, call);
+}
+
+// Only the router refuses, because it first asks the catalogue whether the record is outdated.
+bool RemoteStore::allowed_by_cache(const store::CheckBucket& check, const store::Call& call) {
+  if (!check.acl.empty()) return false;
+  const auto bucket = router_.buckets_.at_hand(check.bucket);
+  return bucket != nullptr && policies_.may_use(*bucket, check.key, call).ok();
 }
 
 Result<store::Answer> RemoteStore::ask_router(store::Request& request, const store::Call& call) {

@@ -1,8 +1,10 @@
 // RemoteStore: the router, for a front on another reactor. Each request runs in a fiber of the
 // router's reactor, while the front's fiber waits.
 //
-// A call between threads costs more than the smallest requests, so three are answered without one:
-// memory for bodies, the cached table of users, and the time.
+// A call between threads costs more than the smallest requests, so some are answered without one:
+// memory for bodies, the time, and what the router would answer from its caches of users and
+// buckets. ReadCached stays on the front's reactor, too, so that the bytes are in its core's cache
+// when they are sent.
 #pragma once
 
 #include "router/router.h"
@@ -20,10 +22,12 @@ class RemoteStore final : public store::Store {
   Result<store::Answer> answer_to(store::Request request, const store::Call& call) override;
 
  private:
+  bool allowed_by_cache(const store::CheckBucket& check, const store::Call& call);
   Result<store::Answer> ask_router(store::Request& request, const store::Call& call);
 
   Runtime& runtime_;
   Router& router_;
+  Policies policies_;  // compiled for this reactor
 };
 
 }  // namespace drumlin::router

@@ -387,6 +387,7 @@ Result<GotObject> Router::on(store::GetObject& request, const Call& call) {
     out.first = answer.first;
     out.body = std::move(answer.body);
     out.body_left_out = answer.body_left_out;
+    if (!sealed) out.body_here = answer.body_here;
     out.parts = std::move(reply.parts);
     out.named = reply.named;
     out.marked = reply.marked;

@@ -74,6 +74,7 @@ class Router : public store::Store {
   Result<store::Done> on(store::StoreChunk& request, const store::Call& call);
   Result<store::Done> on(store::FinishBody& request, const store::Call& call);
   Result<Blob> on(store::ReadBody& request, const store::Call& call);
+  Result<Blob> on(store::ReadCached& request, const store::Call& call);
   Result<Blob> read_sealed(const store::ReadBody& request, const store::Call& call);
   Result<store::Written> on(store::PutLarge& request, const store::Call& call);
   Result<store::Written> on(store::Redescribe& request, const store::Call& call);
@@ -203,6 +204,7 @@ class Router : public store::Store {
     bool more = false;  // further ones may follow the last
     uint64_t seen = 0;  // as shard::ListPartitionReply, like the next one
     std::vector<shard::Promise> needs;
+    Arena texts;  // of the items
   };
   Result<ListedPart> list_partition(const shard::BucketRecord& bucket, uint32_t partition,
                                     const store::ListObjects& request, size_t limit,

@@ -199,7 +199,7 @@ Response result(std::string_view name, std::string_view etag, std::optional<Wall
                 const shard::Pairs& checksums) {
   XmlDocument document(name, kNamespace);
   const XmlNode root = document.root();
-  root.text("ETag", "\"" + std::string(etag) + "\"");
+  root.quoted("ETag", etag);
   if (modified) root.time("LastModified", *modified);
   add_checksums(root, checksums);
   if (!checksums.empty()) root.text("ChecksumType", checksum_type(checksums));

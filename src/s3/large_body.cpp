@@ -177,19 +177,35 @@ class ChunkStream final : public BodyStream {
   bool ended() const { return left_ == 0; }
 
   Result<Blob> next() override {
+    DRUMLIN_TRY(find_part());
+    return read(store::ReadBody{shard_, parts_[part_], first_, left_, data_key_});
+  }
+
+  // Ends at the next multiple of `slice` in its chunk. Errors as store::ReadCached; the position
+  // then stays. REQUIRES: the object is not encrypted.
+  Result<Blob> next_cached(uint64_t slice) {
+    DRUMLIN_TRY(find_part());
+    store::ReadCached wanted = store::in_first_chunk(shard_, parts_[part_], first_, left_);
+    wanted.count = std::min(wanted.count, slice - wanted.first % slice);
+    return read(wanted);
+  }
+
+ private:
+  Status find_part() {
     while (part_ < parts_.size() && first_ >= parts_[part_].size)
       first_ -= parts_[part_++].size;
-    if (ended() || part_ == parts_.size())
-      return Status(Code::kCorrupt, "the object has too few parts");
-    DRUMLIN_ASSIGN(Blob bytes,
-                   store_.ask(store::ReadBody{shard_, parts_[part_], first_, left_, data_key_},
-                              calls_.next()));
+    if (ended() || part_ == parts_.size()) return {Code::kCorrupt, "the object has too few parts"};
+    return {};
+  }
+
+  template <typename Read>
+  Result<Blob> read(Read request) {
+    DRUMLIN_ASSIGN(Blob bytes, store_.ask(std::move(request), calls_.next()));
     first_ += bytes.size();
     left_ -= bytes.size();
     return bytes;
   }
 
- private:
   Calls calls_;
   store::Store& store_;
   const uint32_t shard_;
@@ -226,13 +242,52 @@ class ReadAhead final : public BodyStream {
   std::shared_ptr<Channel<Result<Blob>>> chunks_;
 };
 
+std::unique_ptr<BodyStream> by_chunks(Runtime& runtime, bool frugal,
+                                      std::unique_ptr<ChunkStream> chunks) {
+  if (frugal) return chunks;
+  return std::make_unique<ReadAhead>(runtime, std::move(chunks));
+}
+
+// Reads slices until the first is not cached. The rest is probably not cached either, and comes by
+// chunks.
+class CachedFirst final : public BodyStream {
+ public:
+  CachedFirst(const Context& context, std::unique_ptr<ChunkStream> chunks)
+      : runtime_(context.runtime), frugal_(context.frugal), chunks_(std::move(chunks)) {}
+
+  Result<Blob> next() override {
+    if (rest_ == nullptr) {
+      auto bytes = chunks_->next_cached(
+          runtime_.buggify("s3.short_slice", kSliceBytes, uint64_t{100}, uint64_t{100'000}));
+      if (bytes.ok()) return bytes;
+      rest_ = by_chunks(runtime_, frugal_, std::move(chunks_));
+    }
+    return rest_->next();
+  }
+
+ private:
+  // Bounds the time for which a read holds the reactor. Smaller slices cost more CPU time.
+  static constexpr uint64_t kSliceBytes = 1 << 20;
+
+  Runtime& runtime_;
+  const bool frugal_;
+  std::unique_ptr<ChunkStream> chunks_;
+  std::unique_ptr<BodyStream> rest_;
+};
+
 }  // namespace
 
 std::unique_ptr<BodyStream> read_large(const Context& context, const store::GotObject& got,
                                        uint64_t first, uint64_t count) {
-  auto chunks = std::make_unique<ChunkStream>(context, got, first, count);
-  if (context.frugal) return chunks;
-  return std::make_unique<ReadAhead>(context.runtime, std::move(chunks));
+  return by_chunks(context.runtime, context.frugal,
+                   std::make_unique<ChunkStream>(context, got, first, count));
+}
+
+std::unique_ptr<BodyStream> send_large(const Context& context, const store::GotObject& got,
+                                       uint64_t first, uint64_t count) {
+  if (!got.data_key.empty()) return read_large(context, got, first, count);
+  return std::make_unique<CachedFirst>(context,
+                                       std::make_unique<ChunkStream>(context, got, first, count));
 }
 
 }  // namespace drumlin::s3

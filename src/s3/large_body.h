@@ -52,5 +52,9 @@ class DraftWriter {
 // needs.
 std::unique_ptr<BodyStream> read_large(const Context& context, const store::GotObject& got,
                                        uint64_t first, uint64_t count);
+// The same for a client. As long as this node has the bytes in its caches, they come in slices that
+// are read just before they are sent.
+std::unique_ptr<BodyStream> send_large(const Context& context, const store::GotObject& got,
+                                       uint64_t first, uint64_t count);
 
 }  // namespace drumlin::s3

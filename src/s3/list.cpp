@@ -76,7 +76,7 @@ Check fetch(Context& context, const ListPosition& after, Listed& out,
 
 ListPosition last_of(const Listed& listed) {
   const shard::ListedKey& last = listed.page.items.back();
-  return {last.key, last.common_prefix};
+  return {std::string(last.key), last.common_prefix};
 }
 
 // A marker is a bare string: if it is what the delimiter makes of a key it is the common prefix
@@ -101,29 +101,37 @@ void add_checksum_kind(const XmlNode& node, std::string_view listed) {
   node.text("ChecksumType", composite ? "COMPOSITE" : "FULL_OBJECT");
 }
 
-// `people`: the owners are shown, too.
+// `people`: the owner is shown, too.
+void describe(const XmlNode& node, const shard::ListedKey& item, const Listed& listed,
+              People* people, bool versions) {
+  if (listed.url_encoded) {
+    node.text("Key", percent_encode(item.key));
+  } else {
+    node.text("Key", item.key);
+  }
+  if (versions) {
+    node.text("VersionId", version_text(item.of ? item.of->id : 0));
+    node.boolean("IsLatest", !item.of || item.of->latest);
+  }
+  node.time("LastModified", item.modified);
+  const uint64_t owner = item.owner.value_or(listed.page.owner);
+  if (item.of && item.of->marker) return people->describe(node.child("Owner"), owner);
+  node.quoted("ETag", item.etag);
+  add_checksum_kind(node, item.checksum);
+  node.number("Size", item.size);
+  if (people != nullptr) people->describe(node.child("Owner"), owner);
+  node.text("StorageClass", shown_storage_class(item.storage_class));
+}
+
 void add_contents(const XmlNode& root, const Listed& listed, People* people,
                   bool versions = false) {
   for (const shard::ListedKey& item : listed.page.items) {
     if (item.common_prefix) continue;
     const bool marker = item.of && item.of->marker;
-    const XmlNode node = root.child(marker ? "DeleteMarker" : versions ? "Version" : "Contents");
-    node.text("Key", listed.encoded(item.key));
-    if (versions) {
-      node.text("VersionId", version_text(item.of ? item.of->id : 0));
-      node.boolean("IsLatest", !item.of || item.of->latest);
-    }
-    node.time("LastModified", item.modified);
-    const uint64_t owner = item.owner.value_or(listed.page.owner);
-    if (marker) {
-      people->describe(node.child("Owner"), owner);
-      continue;
-    }
-    node.text("ETag", "\"" + item.etag + "\"");
-    add_checksum_kind(node, item.checksum);
-    node.number("Size", item.size);
-    if (people != nullptr) people->describe(node.child("Owner"), owner);
-    node.text("StorageClass", shown_storage_class(item.storage_class));
+    root.item(marker     ? "DeleteMarker"
+              : versions ? "Version"
+                         : "Contents",
+              [&](const XmlNode& node) { describe(node, item, listed, people, versions); });
   }
   for (const shard::ListedKey& item : listed.page.items) {
     if (item.common_prefix) root.child("CommonPrefixes").text("Prefix", listed.encoded(item.key));

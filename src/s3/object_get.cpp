@@ -167,13 +167,15 @@ struct Fetched {
 
 // Memory for the body is taken before it is asked for: however many clients ask, no more bodies are
 // held than there is memory for. The size is not known before; so a small body comes at once, and a
-// larger one when there is room for all of it. Nothing is held while waiting.
+// larger one when there is room for all of it: from this node's caches, or by asking again. Nothing
+// is held while waiting.
 Outcome<Fetched> fetch(Context& context, const Request& request, const Asked& wanted) {
   const std::optional<ByteRange>& range = wanted.range;
   const Instant deadline = context.deadline();
   uint64_t room = std::min<uint64_t>(kFirstBytes, context.settings.body_bytes_per_user / 8 + 1);
+  room = context.runtime.buggify("s3.little_room_at_first", room, uint64_t{1}, uint64_t{64});
+  DRUMLIN_S3_ASSIGN(auto memory, acquire_body_bytes(context, room, deadline));
   for (int round = 0; round < kRounds; ++round) {
-    DRUMLIN_S3_ASSIGN(auto memory, acquire_body_bytes(context, room, deadline));
     auto got = context.ask(store::GetObject{request.target.bucket, request.target.key, true,
                                             range.value_or(ByteRange()), room, wanted.version,
                                             wanted.customer_key});
@@ -185,7 +187,6 @@ Outcome<Fetched> fetch(Context& context, const Request& request, const Asked& wa
     const std::optional<Span> asked =
         range.has_value() ? resolve(*range, got->object.size) : Span{0, got->object.size};
     if (!got->parts.empty()) {
-      memory.shrink(0);
       DRUMLIN_S3_ASSIGN(memory,
                         acquire_chunks(context, asked.has_value() ? asked->count : 0, deadline));
       return Fetched{std::move(*got), std::move(memory)};
@@ -195,6 +196,14 @@ Outcome<Fetched> fetch(Context& context, const Request& request, const Asked& wa
     const uint64_t needed = !asked.has_value() ? 0 : whole ? got->object.size : asked->count;
     if (needed <= room) break;
     room = needed;
+    DRUMLIN_S3_ASSIGN(memory, acquire_body_bytes(context, room, deadline));
+    if (!got->body_here) continue;
+    context.runtime.buggify_delay("s3.late_cached_read", std::chrono::milliseconds(200));
+    if (auto body = context.ask(store::ReadCached{*got->body_here, got->first, needed});
+        body.ok()) {
+      got->body = std::move(*body);
+      return Fetched{std::move(*got), std::move(memory)};
+    }
   }
   return from_store(Status(Code::kExhausted));
 }
@@ -302,7 +311,7 @@ Outcome<Response> answer(Context& context, const Request& request, bool with_bod
   if (!with_body) return response;
   if (!got.parts.empty()) {
     if (span.count == 0) return response;
-    response.stream = read_large(context, got, span.first, span.count);
+    response.stream = send_large(context, got, span.first, span.count);
     response.memory = std::move(fetched.memory);
     return response;
   }

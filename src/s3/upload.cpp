@@ -180,7 +180,7 @@ Outcome<Response> list_parts(Context& context, const Request& request) {
     const XmlNode node = root.child("Part");
     node.number("PartNumber", part.number);
     node.time("LastModified", part.modified);
-    node.text("ETag", "\"" + part.etag + "\"");
+    node.quoted("ETag", part.etag);
     node.number("Size", part.size);
     add_checksums(node, part.checksums);
   }

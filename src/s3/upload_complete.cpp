@@ -167,7 +167,7 @@ Response result(const Context& context, const Request& request,
   root.text("Location", object_url(request.head.headers.get("Host"), target, context.settings));
   root.text("Bucket", target.bucket);
   root.text("Key", target.key);
-  root.text("ETag", "\"" + attributes.etag + "\"");
+  root.quoted("ETag", attributes.etag);
   add_checksums(root, attributes.checksums);
   if (!attributes.checksums.empty()) root.text("ChecksumType", checksum_type(attributes.checksums));
   Response response;

@@ -18,8 +18,18 @@ inline constexpr std::string_view kNamespace = "http://s3.amazonaws.com/doc/2006
 class XmlNode {
  public:
   XmlNode child(std::string_view name) const;
+  // A child that `fill(node)` completes at once, with elements only. Faster, for items of long
+  // lists.
+  template <typename Fill>
+  void item(std::string_view name, Fill&& fill) const {
+    tag("<", name);
+    fill(*this);
+    tag("</", name);
+  }
   // <name>value</name>, escaped. A NUL and what follows it are left out: XML has no place for it.
   void text(std::string_view name, std::string_view value) const;
+  // The same with the value in double quotes.
+  void quoted(std::string_view name, std::string_view value) const;
   void number(std::string_view name, uint64_t value) const;
   void boolean(std::string_view name, bool value) const;
   // In whole seconds, fractions cut off: the same instant as in a header, and as conditions see it.
@@ -31,6 +41,7 @@ class XmlNode {
   friend class XmlDocument;
   struct Element;
   explicit XmlNode(Element& element) : element_(&element) {}
+  void tag(std::string_view start, std::string_view name) const;
   Element* element_;
 };
 

@@ -13,7 +13,6 @@ namespace drumlin::s3 {
 namespace {
 
 constexpr std::string_view kDeclaration = "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n";
-constexpr size_t kUsualContentBytes = 256;  // of an item of a listing
 
 using Specials = std::array<bool, 256>;
 
@@ -63,11 +62,34 @@ void append_escaped(std::string& out, std::string_view text, const Specials& spe
   }
 }
 
-void append_tag(std::string& out, std::string_view start, std::string_view name) {
-  for (const char c : start)
-    out += c;
-  out += name;
-  out += '>';
+bool is_plain(std::string_view text) {
+  bool special = false;
+#pragma GCC unroll 8
+  for (const char c : text)
+    special |= kInText[static_cast<unsigned char>(c)];
+  return !special;
+}
+
+// Grows the string once for all pieces.
+template <typename... Pieces>
+void append(std::string& out, const Pieces&... pieces) {
+  const size_t begin = out.size();
+  out.resize(begin + (std::string_view(pieces).size() + ...));
+  char* at = out.data() + begin;
+  const auto put = [&at](std::string_view piece) {
+    std::string::traits_type::copy(at, piece.data(), piece.size());
+    at += piece.size();
+  };
+  (put(pieces), ...);
+}
+
+// <name>, the value between two `quotes`, </name>.
+void append_element(std::string& out, std::string_view name, std::string_view value,
+                    std::string_view quote) {
+  if (is_plain(value)) return append(out, "<", name, ">", quote, value, quote, "</", name, ">");
+  append(out, "<", name, ">", quote);
+  append_escaped(out, value, kInText);
+  append(out, quote, "</", name, ">");
 }
 
 }  // namespace
@@ -99,7 +121,7 @@ struct XmlNode::Element {
       child.element->write(out);
     }
     out.append(content, written);
-    append_tag(out, "</", name);
+    append(out, "</", name, ">");
   }
 
   std::deque<Element>& all;
@@ -117,15 +139,19 @@ XmlNode XmlNode::child(std::string_view name) const {
 }
 
 void XmlNode::text(std::string_view name, std::string_view value) const {
-  std::string& out = element_->content;
-  if (out.empty()) out.reserve(kUsualContentBytes);
-  append_tag(out, "<", name);
-  append_escaped(out, value, kInText);
-  append_tag(out, "</", name);
+  append_element(element_->content, name, value, {});
+}
+
+void XmlNode::quoted(std::string_view name, std::string_view value) const {
+  append_element(element_->content, name, value, "\"");
+}
+
+void XmlNode::tag(std::string_view start, std::string_view name) const {
+  append(element_->content, start, name, ">");
 }
 
 void XmlNode::number(std::string_view name, uint64_t value) const {
-  text(name, std::to_string(value));
+  append(element_->content, "<", name, ">", std::to_string(value), "</", name, ">");
 }
 
 void XmlNode::boolean(std::string_view name, bool value) const {
@@ -133,8 +159,8 @@ void XmlNode::boolean(std::string_view name, bool value) const {
 }
 
 void XmlNode::time(std::string_view name, WallTime value) const {
-  text(name, observe::rfc3339(
-                 WallTime(std::chrono::floor<std::chrono::seconds>(value.time_since_epoch()))));
+  const WallTime seconds(std::chrono::floor<std::chrono::seconds>(value.time_since_epoch()));
+  append(element_->content, "<", name, ">", observe::rfc3339(seconds), "</", name, ">");
 }
 
 void XmlNode::set_text(std::string_view value) const {

@@ -342,6 +342,7 @@ class Decoder {
 
 template <typename T>
 void AddedFields::added(uint8_t number, T& field, uint32_t /*level*/) {
+  if (fields_.empty() || record_ > fields_.back().record) return;  // as for most items of a list
   Field wanted;
   wanted.record = record_;
   wanted.number = number;
@@ -365,16 +366,22 @@ std::string encode_value(const T& value, uint32_t most_level = UINT32_MAX) {
   return out;
 }
 
+// Added fields that the bytes do not have keep their value in `out`.
 template <typename T>
-Result<T> decode_value(std::string_view bytes, const char* what) {
-  if (bytes.empty()) return Status(Code::kCorrupt, std::string("empty ") + what);
+Status decode_into(std::string_view bytes, const char* what, T& out) {
+  if (bytes.empty()) return {Code::kCorrupt, std::string("empty ") + what};
   if (static_cast<uint8_t>(bytes[0]) != kFormatVersion) {
-    return Status(Code::kUnsupported, std::string("unknown format version of a ") + what);
+    return {Code::kUnsupported, std::string("unknown format version of a ") + what};
   }
-  T out;
   Decoder decoder(bytes.substr(1));
   fields(decoder, out);
-  DRUMLIN_TRY(decoder.finish(out, what));
+  return decoder.finish(out, what);
+}
+
+template <typename T>
+Result<T> decode_value(std::string_view bytes, const char* what) {
+  T out;
+  DRUMLIN_TRY(decode_into(bytes, what, out));
   return out;
 }
 
@@ -416,6 +423,34 @@ void fields(A& a, ObjectRecord& v) {
   a.added(1, v.id, kConfiguration);
   a.added(2, v.expires, kChangeFeeds);
   a.added(3, v.rank, kCapture);
+}
+// What listings need of the two records above, as views of their bytes. Only for decoding.
+struct ObjectGlance {
+  struct Attributes {
+    std::string_view etag;
+    std::vector<std::pair<std::string_view, std::string_view>> headers, user, checksums;
+    std::optional<uint64_t> owner;
+  };
+  Attributes attributes;
+  uint64_t size = 0;
+  uint64_t version = 0;
+  WallTime modified{};
+  BodyId body;
+
+  // Reuses the memory of the lists.
+  Status read(std::string_view record) {
+    attributes.owner.reset();
+    return decode_into(record, "object record", *this);
+  }
+};
+template <typename A>
+void fields(A& a, ObjectGlance::Attributes& v) {
+  a(v.etag, v.headers, v.user, v.checksums);
+  a.added(3, v.owner, kAccessLists);
+}
+template <typename A>
+void fields(A& a, ObjectGlance& v) {
+  a(v.attributes, v.size, v.version, v.modified, v.body);
 }
 template <typename A>
 void fields(A& a, NamedVersion& v) {

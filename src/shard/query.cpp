@@ -201,7 +201,11 @@ Result<GetObjectReply> decode_get_object_reply(std::string_view bytes) {
   return decode_value<GetObjectReply>(bytes, "answer about an object");
 }
 Result<ListPartitionReply> decode_list_partition_reply(std::string_view bytes) {
-  return decode_value<ListPartitionReply>(bytes, "listing of a partition");
+  Arena texts;
+  DRUMLIN_ASSIGN(auto out,
+                 decode_value<ListPartitionReply>(texts.copy(bytes), "listing of a partition"));
+  out.texts = std::move(texts);
+  return out;
 }
 Result<GetBucketReply> decode_get_bucket_reply(std::string_view bytes) {
   return decode_value<GetBucketReply>(bytes, "answer about a bucket");
@@ -227,7 +231,7 @@ template <typename Items>
 void leave_out_classes(uint32_t level, Items& items) {
   if (level > 0) return;
   for (auto& item : items)
-    item.storage_class.clear();
+    item.storage_class = {};
 }
 
 }  // namespace

@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/arena.h"
 #include "base/status.h"
 #include "shard/command.h"
 #include "shard/feed.h"
@@ -71,6 +72,7 @@ struct ListPartitionReply {
   // asked for. And what has to be seen of other shards, if this is seen: see Dependencies.
   uint64_t seen = 0;
   std::vector<Promise> needs;
+  Arena texts;  // of the items
 };
 
 // Catalogue. Records of every state, for the router to judge.

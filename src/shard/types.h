@@ -94,7 +94,8 @@ struct ObjectAttributes {
 
 // Among the headers of an object the one that listings show, too. It is not there for STANDARD.
 inline constexpr std::string_view kStorageClassHeader = "x-amz-storage-class";
-inline std::string_view storage_class(const ObjectAttributes& attributes) {
+template <typename Attributes>
+std::string_view storage_class(const Attributes& attributes) {
   for (const auto& [name, value] : attributes.headers) {
     if (name == kStorageClassHeader) return value;
   }
@@ -294,20 +295,21 @@ struct ListedVersion {
   bool operator==(const ListedVersion&) const = default;
 };
 
-// One item of a partition's ordered listing.
+// One item of a partition's ordered listing. Its texts lie in the arena of the list that it came
+// with: allocating and freeing them took a fifth of the time of a listing.
 struct ListedKey {
-  std::string key;
+  std::string_view key;
   bool common_prefix = false;  // `key` is a prefix up to and with the delimiter
   uint64_t size = 0;
   uint64_t version = 0;
   WallTime modified{};
-  std::string etag;
-  std::string storage_class;  // empty: STANDARD
+  std::string_view etag;
+  std::string_view storage_class;  // empty: STANDARD
   std::optional<ListedVersion> of = {};
   std::optional<uint64_t> owner = {};  // as ObjectAttributes::owner
   // The name of the object's first checksum, followed by "-" if it is a checksum of the parts'
   // checksums. Empty if the object has no checksum.
-  std::string checksum = {};
+  std::string_view checksum = {};
   WallTime replaced{};  // as KeptVersion::replaced
 };
 

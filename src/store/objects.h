@@ -8,6 +8,7 @@
 
 #include "base/blob.h"
 #include "base/byte_range.h"
+#include "bodies/keys/piece_key.h"
 #include "lifecycle/rules.h"
 #include "seal/seal.h"
 #include "shard/large.h"
@@ -149,6 +150,8 @@ struct GotObject {
   Blob body;
   // It has more than max_body bytes, or is a large one; all else is as with it.
   bool body_left_out = false;
+  // For ReadCached, if it was left out for its size, is not encrypted, and this node gave the answer.
+  std::optional<bodies::BodyKey> body_here = {};
   // Of a large body, if it was asked for: those that hold the range, and one without a body for all
   // that is before them; without a range all that there are, with their checksums. See ReadBody.
   uint32_t shard = 0;
@@ -175,6 +178,17 @@ struct GetObject {
   std::optional<uint64_t> id = {};  // of a version: shard::ObjectRecord::id
   std::string customer_key = {};    // seal::Wish::customer_key
   bool only_parts = false;          // `with_body` is for their list alone, which needs no key
+};
+
+// Bytes [first, first + count) of a body or chunk, if this node has them in its caches. They are
+// read and verified on the caller's reactor, without yielding (decision 42). The bytes of a key
+// never change, so no shard is asked. kWouldBlock, also if they are missing or damaged: use
+// GetObject or ReadBody, which wait for the disk and know what to do about errors.
+struct ReadCached {
+  using Answer = Blob;
+  bodies::BodyKey body;
+  uint64_t first = 0;
+  uint64_t count = 0;
 };
 
 // Idempotent without a condition. Errors as PutObject's.
@@ -224,6 +238,7 @@ struct Listing {
   std::vector<shard::ListedKey> items;  // ascending by key bytes
   bool truncated = false;
   uint64_t owner = 0;  // of the bucket
+  Arena texts;         // of the items
 };
 struct ListObjects {
   using Answer = Listing;

@@ -31,7 +31,7 @@ using Request =
     std::variant<GetObject, PutObject, DeleteObject, SetTags, SetLock, SetAcl, ListObjects,  //
                  CheckBucket, CreateBucket, DeleteBucket, GetBucket, Configure, ListBuckets,
                  ListUsage,                                                                       //
-                 BeginBody, StoreChunk, FinishBody, ReadBody, PutLarge, Redescribe,               //
+                 BeginBody, StoreChunk, FinishBody, ReadBody, ReadCached, PutLarge, Redescribe,   //
                  BeginUpload, PutPart, CompleteUpload, AbortUpload, ListParts, ListUploads,       //
                  GetUsers, ChangeUsers, TakeMemory, GetTime, GetBucketItem,                       //
                  Transact, RunBatch, GetObjects, FindTransaction, ListTransactions, ReadChanges,  //

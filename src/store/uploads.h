@@ -5,6 +5,7 @@
 // front that has died are removed.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <string>
 #include <vector>
@@ -67,6 +68,15 @@ struct ReadBody {
   uint64_t count = 0;
   std::string data_key = {};  // GotObject::data_key
 };
+// Those of the same bytes that lie in one chunk. REQUIRES: the part is not encrypted.
+inline ReadCached in_first_chunk(uint32_t shard, const shard::ObjectPart& part, uint64_t first,
+                                 uint64_t count) {
+  const auto number = static_cast<uint32_t>(first / part.chunk_bytes);
+  const uint64_t within = first % part.chunk_bytes;
+  return {{shard, bodies::BodyKey::kChunks, part.body, number},
+          within,
+          std::min({count, part.chunk_bytes - within, part.size - first})};
+}
 
 // As PutObject, with a finished draft.
 struct PutLarge {

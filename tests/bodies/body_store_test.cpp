@@ -190,6 +190,7 @@ TEST_F(Bodies, DamageInAnyPieceIsFoundByThoseWhoReadIt) {
     overwrite(key, damaged);
     const Status status = read(id).status();
     EXPECT_EQ(status.code(), Code::kCorrupt);
+    EXPECT_EQ(read(id, 0, bytes.size()).code(), Code::kCorrupt);
     EXPECT_NE(status.message().find("piece " + std::to_string(piece)), std::string::npos);
     for (size_t other = 0; other < pieces.size(); ++other) {
       EXPECT_EQ(read(id, other * kPiece, kPiece).ok(), other != piece);
@@ -222,6 +223,8 @@ TEST_F(Bodies, AMissingPieceIsFound) {
     erase(stored()[piece].first);
     EXPECT_EQ(read(id).code(), Code::kCorrupt) << piece;
     EXPECT_EQ(read(id, piece * kPiece, 1).code(), Code::kCorrupt) << piece;
+    EXPECT_EQ(read(id, piece * kPiece, 2 * kPiece).code(), Code::kCorrupt) << piece;
+    EXPECT_EQ(read(id, 0, bytes.size()).code(), Code::kCorrupt) << piece;
     EXPECT_TRUE(read(id, 0, piece * kPiece).ok());
   }
 }

@@ -5,6 +5,7 @@ import contextlib
 import hashlib
 import http.client
 import json
+import pathlib
 import random
 import signal
 import socket
@@ -26,6 +27,18 @@ def metric(world: World, start: str) -> list[float]:
     """The values of the lines that begin so."""
     lines = call_api(world, "GET", "/metrics")[1].decode().splitlines()
     return [float(line.rpartition(" ")[2]) for line in lines if line.startswith(start)]
+
+
+def flip_in_segments(world: World, piece: bytes) -> int:
+    """Damages the piece wherever a segment has it, and returns in how many."""
+    hits = 0
+    for path in pathlib.Path(world.nodes[0].data, "segments").iterdir():
+        if (at := path.read_bytes().find(piece)) >= 0:
+            with path.open("r+b") as file:
+                file.seek(at)
+                file.write(bytes([piece[0] ^ 1]))
+            hits += 1
+    return hits
 
 
 def wait_until(world: World, start: str, value: float) -> None:
@@ -109,6 +122,29 @@ class Reactors(WorldTest):
         with concurrent.futures.ThreadPoolExecutor(SPREAD) as pool:
             list(pool.map(work, range(SPREAD), clients))
         wait_until(self.world, "drumlin_body_bytes_in_use", 0)
+
+    def test_every_reactor_reads_cached_bodies_and_serves_no_flipped_byte(self) -> None:
+        connections = self.connections(SPREAD)
+
+        def get(connection: http.client.HTTPConnection, key: str, first: int) -> tuple[int, bytes]:
+            path = f"/{self.name}/{key}"
+            connection.request("GET", path, headers={**self.world.signed("GET", path), "Range": f"bytes={first}-"})
+            answer = connection.getresponse()
+            return answer.status, answer.read()
+
+        for size in (MIB, 3 * MIB):  # in a log entry, and in chunks
+            body = random.Random(size).randbytes(size)
+            self.s3.put_object(Bucket=self.name, Key=str(size), Body=body)
+            before = metric(self.world, "drumlin_body_cached_bytes_total")[0]
+            self.assertTrue(all(get(each, str(size), 5) == (206, body[5:]) for each in connections))
+            # The first read may have to load rows or open a file.
+            cached = metric(self.world, "drumlin_body_cached_bytes_total")[0] - before
+            self.assertGreaterEqual(cached, (SPREAD - 1) * (size - 5))
+
+            self.assertEqual(flip_in_segments(self.world, body[100_000:100_100]), 1)
+            for each in connections:
+                self.assertEqual(get(each, str(size), 5)[0], 500)
+                self.assertTrue(get(each, str(size), 200_000) == (206, body[200_000:]))
 
 
 class StartAndStop(unittest.TestCase):

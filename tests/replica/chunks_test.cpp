@@ -315,6 +315,23 @@ TEST_F(ChunksTest, OfABodyThatIsGoneAreNotTakenAndNotKept) {
   EXPECT_TRUE(read(n, 0).is(Code::kNotFound));
 }
 
+TEST_F(ChunksTest, AreReadFromTheCachesWholeOrNotAtAll) {
+  open({NodeId(1)});
+  lead();
+  const uint64_t n = begin();
+  EXPECT_TRUE(store(n, 0, chunks[0]).ok());
+  const auto cached = [&](uint32_t shard, uint32_t number, uint64_t first, uint64_t count) {
+    return set->read_cached(world, {shard, drumlin::bodies::BodyKey::kChunks, n, number}, first,
+                            count);
+  };
+  EXPECT_FALSE(set->chunk_store().has_reader(0, n));
+  EXPECT_EQ(cached(0, 0, 4, 5)->view(), "bytes");
+  EXPECT_TRUE(set->chunk_store().has_reader(0, n));
+  EXPECT_TRUE(cached(0, 0, 4, 7).is(Code::kWouldBlock)) << "it is shorter";
+  EXPECT_TRUE(cached(0, 1, 0, 1).is(Code::kWouldBlock)) << "it is missing";
+  EXPECT_TRUE(cached(1, 0, 0, 1).is(Code::kWouldBlock)) << "not a replica";
+}
+
 // A follower that lacks bytes which other replicas have, or have not.
 struct RepairTest : ChunksTest {
   void SetUp() override { open({NodeId(1), NodeId(2)}); }

@@ -16,20 +16,21 @@ using store::Listing;
 
 using Part = std::vector<shard::ListedKey>;
 
-shard::ListedKey key(std::string name) {
+shard::ListedKey key(std::string_view name) {
+  static Arena names;
   shard::ListedKey out;
-  out.key = std::move(name);
+  out.key = names.copy(name);
   return out;
 }
-shard::ListedKey group(std::string name) {
-  shard::ListedKey out = key(std::move(name));
+shard::ListedKey group(std::string_view name) {
+  shard::ListedKey out = key(name);
   out.common_prefix = true;
   return out;
 }
 std::string shown(const Listing& listing) {
   std::string out;
   for (const auto& item : listing.items)
-    out += item.key + (item.common_prefix ? "* " : " ");
+    out += std::string(item.key) + (item.common_prefix ? "* " : " ");
   return out + (listing.truncated ? "..." : "");
 }
 
@@ -37,7 +38,7 @@ std::string shown(const Listing& listing) {
 Listing merge(std::vector<Part> parts, size_t limit) {
   Page page(parts.size(), limit, true);
   for (size_t i = 0; i < parts.size(); ++i)
-    page.add(i, std::move(parts[i]), false);
+    page.add(i, std::move(parts[i]), false, {});
   EXPECT_FALSE(page.wants());
   return std::move(page).take();
 }
@@ -54,7 +55,7 @@ Listing ask(const std::vector<Part>& whole, size_t limit, bool grouped, size_t& 
     given[i] += n;
     brought += n;
     page.add(i, Part(begin, begin + static_cast<std::ptrdiff_t>(n)),
-             n > 0 && (n == asked || n == most));
+             n > 0 && (n == asked || n == most), {});
   };
   for (size_t i = 0; i < whole.size(); ++i)
     give(i, page.quota());
@@ -79,6 +80,20 @@ TEST(Merge, CommonPrefixCountsOnceAcrossPartitions) {
   EXPECT_EQ(shown(merge({{group("p/"), key("q")}, {group("p/")}}, 1)), "p/* ...");
   EXPECT_EQ(shown(merge({{group("p/")}, {group("p/")}}, 1)), "p/* ")
       << "the rest is the same group";
+}
+
+TEST(Merge, ThePageKeepsTheTextsOfAllAnswers) {
+  const auto merged = [] {
+    Page page(1, 10, false);
+    for (const char* name : {"first", "second"}) {
+      Arena texts;
+      shard::ListedKey item;
+      item.key = texts.copy(name);
+      page.add(0, {item}, item.key == "first", texts);
+    }
+    return std::move(page).take();
+  };
+  EXPECT_EQ(shown(merged()), "first second ");
 }
 
 TEST(Merge, LimitAndWhetherThereIsMore) {

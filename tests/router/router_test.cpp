@@ -45,7 +45,7 @@ struct RouterTest : ::testing::Test {
       const auto listing = router->ask(request, c.in(5s)).value();
       EXPECT_LE(listing.items.size(), limit);
       for (const auto& item : listing.items)
-        out += item.key + (item.common_prefix ? "* " : " ");
+        out += std::string(item.key) + (item.common_prefix ? "* " : " ");
       if (!listing.truncated) return out;
       request.after = listing.items.back().key;
       request.after_is_prefix = listing.items.back().common_prefix;

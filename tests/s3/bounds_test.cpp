@@ -77,6 +77,33 @@ TEST_F(BoundsTest, SmallBodiesComeAtTheFirstAsking) {
   EXPECT_EQ(asked.size(), 1u) << "no bytes are needed to say so";
 }
 
+TEST_F(BoundsTest, ACachedBodyNeedsOneQueryAndItsMemory) {
+  const std::string body = std::string(kMaxBody - 3, 'l') + "end";
+  call("PUT", "/bucket/large", body);
+  int queries = 0;
+  store.on_get = [&](uint64_t) { ++queries; };
+  store.is_cached = [&](const store::ReadCached& read) {
+    EXPECT_EQ(store.memory->in_use(), read.count);
+    return true;
+  };
+  EXPECT_TRUE(call("GET", "/bucket/large").body == body);
+  EXPECT_TRUE(call("GET", "/bucket/large", "", {{"Range", "bytes=-300000"}}).body ==
+              body.substr(kMaxBody - 300000));
+  EXPECT_EQ(queries, 2);
+}
+
+TEST_F(BoundsTest, ABodyThatIsReplacedBeforeItsCachedReadComesWithItsOwnHeaders) {
+  call("PUT", "/bucket/k", std::string(400000, 'o'));
+  store.is_cached = [&](const store::ReadCached&) {
+    (void)store.ask(store::PutObject{"bucket", "k", {}, Blob(std::string(300000, 'n')), {}},
+                    store::Call{kNever, {auth::Principal::root(), "s3:PutObject"}});
+    return false;
+  };
+  const Answer got = call("GET", "/bucket/k");
+  EXPECT_EQ(got.head.headers.get("Content-Length"), "300000");
+  EXPECT_TRUE(got.body == std::string(300000, 'n'));
+}
+
 // Whoever replaces it with a larger one between two askings cannot have more brought than there is
 // memory for, nor keep the reader at it for ever.
 TEST_F(BoundsTest, AnObjectThatGrowsIsAskedForAgain) {

@@ -153,6 +153,10 @@ class MemoryStore final : public store::Store {
     got.unsatisfiable = extent.unsatisfiable;
     got.first = extent.first;
     got.body_left_out = extent.count > max_body;
+    if (got.body_left_out) {
+      got.body_here = drumlin::bodies::BodyKey{0, 1, left_out_.size(), 0};
+      left_out_.push_back(it->second.body);
+    }
     if (got.unsatisfiable || got.body_left_out) return got;
     got.body = Blob(std::string(it->second.body.view().substr(extent.first, extent.count)));
     return got;
@@ -197,6 +201,8 @@ class MemoryStore final : public store::Store {
     for (const auto& [key, object] : found->objects) {
       shard::ListedKey item;
       if (!listed(request, key, object, item)) continue;
+      for (std::string_view* text : {&item.key, &item.etag, &item.storage_class})
+        *text = out.texts.copy(*text);
       if (!out.items.empty() && out.items.back().common_prefix &&
           out.items.back().key == item.key) {
         continue;
@@ -205,7 +211,7 @@ class MemoryStore final : public store::Store {
         out.truncated = true;
         break;
       }
-      out.items.push_back(std::move(item));
+      out.items.push_back(item);
     }
     return out;
   }
@@ -228,6 +234,14 @@ class MemoryStore final : public store::Store {
     if (number == bad_chunk) return Status(Code::kCorrupt, "rot");
     const std::string& chunk = bodies.at(request.part.body).at(number);
     return Blob(chunk.substr(request.first % kChunk, request.count));
+  }
+  Result<Blob> on(store::ReadCached& request, const store::Call& /*call*/) {
+    if (!is_cached || !is_cached(request)) return Status(Code::kWouldBlock);
+    const auto& key = request.body;
+    const std::string_view all = key.generation == drumlin::bodies::BodyKey::kChunks
+                                     ? std::string_view(bodies.at(key.index).at(key.n))
+                                     : left_out_.at(key.index).view();
+    return Blob(std::string(all.substr(request.first, request.count)));
   }
   Result<store::Written> on(store::PutLarge& request, const store::Call& call) {
     const uint64_t body = request.draft.body;
@@ -280,8 +294,9 @@ class MemoryStore final : public store::Store {
   Status partitions_fail;  // Configure, after it has changed the record
   Status checks_fail;      // only CheckBucket
   std::map<std::string, std::vector<shard::ObjectPart>>
-      large;                                      // "bucket/key": the body is elsewhere
-  std::function<void(uint64_t max_body)> on_get;  // before each GetObject
+      large;                                                // "bucket/key": the body is elsewhere
+  std::function<void(uint64_t max_body)> on_get;            // before each GetObject
+  std::function<bool(const store::ReadCached&)> is_cached;  // empty: nothing is
   std::function<void(size_t limit)> on_list;
   std::function<Status(std::string_view key)> on_delete;  // before each DeleteObject
   std::optional<router::BodyBudget> memory;
@@ -338,7 +353,7 @@ class MemoryStore final : public store::Store {
     if (!request.delimiter.empty()) {
       const size_t at = key.find(request.delimiter, request.prefix.size());
       item.common_prefix = at != std::string::npos;
-      if (item.common_prefix) item.key = key.substr(0, at + request.delimiter.size());
+      if (item.common_prefix) item.key = item.key.substr(0, at + request.delimiter.size());
     }
     if (item.key <= request.after) return false;
     if (request.after_is_prefix && key.starts_with(request.after)) return false;
@@ -354,7 +369,8 @@ class MemoryStore final : public store::Store {
   Runtime& runtime_;
   Clock& clock_;
   uint64_t last_body_ = 0;
-  std::set<uint64_t> used_;  // bodies that are an object's
+  std::set<uint64_t> used_;     // bodies that are an object's
+  std::vector<Blob> left_out_;  // by GotObject::body_here
   std::map<std::string, Bucket> buckets_;
   std::map<shard::RequestDigest, store::Written> answered_;
   uint64_t version_ = 0;

@@ -41,6 +41,23 @@ TEST(XmlDocument, EveryByteIsEscapedAsByPugixml) {
   }
 }
 
+TEST(XmlDocument, ItemsAndQuotedTextsAreWrittenAsChildrenAndTexts) {
+  const XmlDocument fast("Root");
+  const XmlDocument plain("Root");
+  for (const std::string tag : {"", "0a1b", "<&>"}) {
+    fast.root().item("Item", [&](const XmlNode& node) {
+      node.quoted("ETag", tag);
+      node.child("Owner").text("ID", "1");
+      node.number("Size", 7);
+    });
+    const XmlNode node = plain.root().child("Item");
+    node.text("ETag", '"' + tag + '"');
+    node.child("Owner").text("ID", "1");
+    node.text("Size", "7");
+  }
+  EXPECT_EQ(fast.to_string(), plain.to_string());
+}
+
 TEST(XmlDocument, ElementsCanBeAddedToInAnyOrder) {
   drumlin::test::hold([] {
     const XmlDocument ours("Root");

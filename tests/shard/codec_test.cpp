@@ -199,6 +199,33 @@ ListPartitionReply listing() {
   return out;
 }
 
+TEST(ObjectGlance, ShowsEachRecordAndNothingOfTheOneBefore) {
+  ObjectRecord full = object_record();
+  full.attributes.headers = {{"Content-Type", "a/b"},
+                             {std::string(kStorageClassHeader), "GLACIER"}};
+  full.attributes.checksums = {{"crc32", "AAAA-2"}};
+  full.attributes.tags = {{"tag", "value"}};
+  full.attributes.owner = 7;
+  full.attributes.acl = "public-read";
+  full.id = 5;
+  full.rank = 6;  // has the number of the owner, in another record
+  ObjectRecord ranked;
+  ranked.rank = 9;
+  ObjectGlance glance;
+  for (const ObjectRecord& record : {full, ObjectRecord(), ranked, object_record()}) {
+    const std::string bytes = encode_value(record);
+    ASSERT_TRUE(glance.read(bytes).ok());
+    EXPECT_EQ(glance.attributes.etag, record.attributes.etag);
+    EXPECT_EQ(storage_class(glance.attributes), storage_class(record.attributes));
+    EXPECT_EQ(Pairs(glance.attributes.checksums.begin(), glance.attributes.checksums.end()),
+              record.attributes.checksums);
+    EXPECT_EQ(glance.attributes.owner, record.attributes.owner);
+    EXPECT_EQ(std::tie(glance.size, glance.version, glance.modified, glance.body),
+              std::tie(record.size, record.version, record.modified, record.body));
+    EXPECT_TRUE(glance.read(bytes.substr(0, bytes.size() - 1)).is(Code::kCorrupt));
+  }
+}
+
 TEST(Golden, Answers) {
   const ObjectPart part{1, 7, 25, 20, {}};
   const std::string part_hex = "01000000 0700000000000000 1900000000000000 14000000 00000000";

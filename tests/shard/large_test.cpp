@@ -230,7 +230,8 @@ TEST_F(LargeTest, StorageClassesAreListed) {
   list.bucket = "b";
   list.incarnation = kIncarnation;
   list.epoch = 1;
-  const auto items = r.list(list).items;
+  const auto listed = r.list(list);
+  const auto& items = listed.items;
   EXPECT_EQ(items.at(0).storage_class, "COLD");
   EXPECT_EQ(items.at(1).storage_class, "");
 }

@@ -31,7 +31,7 @@ struct ListingTest : ::testing::Test {
   std::vector<std::string> list(const ListPartition& request) {
     std::vector<std::string> out;
     for (const ListedKey& item : r.list(request).items) {
-      out.push_back(item.key + (item.common_prefix ? "*" : ""));
+      out.push_back(std::string(item.key) + (item.common_prefix ? "*" : ""));
     }
     return out;
   }
@@ -128,7 +128,7 @@ std::vector<size_t> list_on(const Replica& r, ListPartition query, std::vector<s
   for (;;) {
     const ListPartitionReply reply = r.list(query);
     for (const ListedKey& item : reply.items)
-      keys.push_back(item.key);
+      keys.emplace_back(item.key);
     if (reply.detail != Detail::kCut) return sizes;
     sizes.push_back(reply.items.size());
     query.after = reply.items.at(reply.items.size() - 1).key;

@@ -360,7 +360,7 @@ TEST_F(VersionsTest, AGroupIsListedOnceAndStandsForAllVersionsInIt) {
   const auto page = list(10, {}, {}, false, "/");
   std::vector<std::string> names;
   for (const ListedKey& item : page.items)
-    names.push_back(item.key);
+    names.emplace_back(item.key);
   EXPECT_EQ(names, (std::vector<std::string>{"a", "a", "a/", "b", "b"}));
   EXPECT_EQ(list(10, "a/", {}, true, "/").items.size(), 2u);
 }

@@ -13,6 +13,9 @@ namespace {
 
 constexpr size_t kChecksumBytes = 4;
 constexpr uint64_t kPiece = KvBodyStore::kPieceBytes;
+constexpr uint64_t kLeastGuessedBytes = 4 * kPiece;  // so a guess wastes at most a quarter
+constexpr uint64_t kMostGuessedBytes = BufferPool::kMostIdleBytes;
+constexpr uint64_t kMostBodyBytes = kPiece << 31;  // keeps the numbers of pieces within their field
 
 std::string key_of(const BodyKey& id, uint64_t piece) {
   DRUMLIN_CHECK_LE(piece, 0xffffffffu);
@@ -58,23 +61,23 @@ Result<uint64_t> check(const BodyKey& id, uint64_t piece, std::string_view value
 }
 
 // Reads the piece at the cursor so that its bytes follow those of the piece before. `room` begins with
-// the last of those: the header is read over them, and they are put back.
-Status read_behind(const kv::Cursor& cursor, const BodyKey& id, uint64_t piece, uint64_t size,
-                   std::span<char> room) {
+// the last of those: the header is read over them, and they are put back. Returns the body's size.
+Result<uint64_t> read_behind(const kv::Cursor& cursor, const BodyKey& id, uint64_t piece,
+                             std::span<char> room) {
   if (!cursor.valid()) DRUMLIN_TRY(cursor.status());
   if (!cursor.valid() || cursor.key() != key_of(id, piece)) {
-    return {Code::kCorrupt, name(id, piece) + " is missing"};
+    return Status(Code::kNotFound, name(id, piece) + " is missing");
   }
   std::array<char, KvBodyStore::kHeaderBytes> covered{};
   std::copy_n(room.begin(), covered.size(), covered.begin());
   const Result<kv::Copied> copied = cursor.copy_value(room);
-  if (copied.is(Code::kTooLarge))
-    return {Code::kCorrupt, name(id, piece) + " has the wrong length"};
+  if (copied.is(Code::kTooLarge)) {
+    return Status(Code::kCorrupt, name(id, piece) + " has the wrong length");
+  }
   DRUMLIN_TRY(copied.status());
-  DRUMLIN_ASSIGN(const uint64_t of, check(id, piece, {room.data(), copied->size}, copied->crc));
-  if (of != size) return {Code::kCorrupt, name(id, piece) + " is of a body of another size"};
+  DRUMLIN_ASSIGN(const uint64_t size, check(id, piece, {room.data(), copied->size}, copied->crc));
   std::copy(covered.begin(), covered.end(), room.begin());
-  return {};
+  return size;
 }
 
 }  // namespace
@@ -110,10 +113,46 @@ Result<bool> KvBodyStore::has(const BodyKey& id, const kv::View& view) const {
   return cursor->valid();
 }
 
-// Reads the first piece with get(), which uses the Bloom filters, and the others, which must exist,
-// with one cursor.
+// Reads [first, end), cut at the body's end, with one cursor into one buffer. kNotFound: the piece
+// of `first` is missing.
+Result<Blob> KvBodyStore::read_pieces(const BodyKey& id, uint64_t first, uint64_t end,
+                                      const kv::View& view) const {
+  const uint64_t begin = first / kPiece * kPiece;
+  const uint64_t last = (end - 1) / kPiece;
+  const auto cursor = view.cursor(key_of(id, first / kPiece), key_of(id, last).append(1, '\0'));
+  // Only the first piece tells the body's size. To save its copy, a long range is taken to exist.
+  const uint64_t most = (last + 1) * kPiece - begin;
+  const bool guessed = end - first >= kLeastGuessedBytes && most <= kMostGuessedBytes;
+  Buffer buffer = buffers_.take(kHeaderBytes + (guessed ? most : kPiece));
+  DRUMLIN_ASSIGN(const uint64_t size, read_behind(*cursor, id, first / kPiece, buffer.bytes()));
+  if (first >= size) return Blob();
+  end = std::min(end, size);
+  if (!guessed) {
+    Buffer exact = buffers_.take(kHeaderBytes + std::min(most, size - begin));
+    std::copy_n(buffer.bytes().data(), kHeaderBytes + std::min(kPiece, size - begin),
+                exact.bytes().data());
+    buffer = std::move(exact);
+  }
+  for (uint64_t at = begin + kPiece; at < end; at += kPiece) {
+    cursor->next();
+    const auto of = read_behind(*cursor, id, at / kPiece, buffer.bytes().subspan(at - begin));
+    if (of.is(Code::kNotFound)) return Status(Code::kCorrupt, of.status().message());
+    DRUMLIN_TRY(of.status());
+    if (*of != size) {
+      return Status(Code::kCorrupt, name(id, at / kPiece) + " is of a body of another size");
+    }
+  }
+  const Blob all = std::move(buffer).into_blob();
+  return all.share(all.view().substr(kHeaderBytes + first - begin, end - first));
+}
+
 Result<Blob> KvBodyStore::read(const BodyKey& id, uint64_t first, uint64_t count,
                                const kv::View& view) const {
+  if (first < kMostBodyBytes && count > kPiece - first % kPiece) {
+    auto bytes = read_pieces(id, first, first + std::min(count, kMostBodyBytes - first), view);
+    if (!bytes.is(Code::kNotFound)) return bytes;
+  }
+  // get() uses the Bloom filters, which a cursor cannot.
   uint64_t number = std::min<uint64_t>(first / kPiece, 0xffffffffu);
   DRUMLIN_ASSIGN(auto value, view.get(key_of(id, number)));
   if (!value && number > 0) {  // beyond the end, or the body does not exist
@@ -126,25 +165,11 @@ Result<Blob> KvBodyStore::read(const BodyKey& id, uint64_t first, uint64_t count
   if (number != first / kPiece) {
     return Status(Code::kCorrupt, name(id, first / kPiece) + " is missing");
   }
-
   const uint64_t end = first + std::min(count, size - first);
-  const uint64_t last = (end - 1) / kPiece;
-  const uint64_t begin = number * kPiece;
-  const uint64_t skipped = kHeaderBytes + first - begin;
-  if (number == last) {
-    const Blob whole(std::move(*value));
-    return whole.share(whole.view().substr(skipped, end - first));
-  }
-
-  Buffer buffer = buffers_.take(kHeaderBytes + std::min(size, (last + 1) * kPiece) - begin);
-  value->copy(buffer.bytes().data(), value->size());
-  const auto cursor = view.cursor(key_of(id, number + 1), key_of(id, last).append(1, '\0'));
-  for (++number; number <= last; ++number, cursor->next()) {
-    DRUMLIN_TRY(
-        read_behind(*cursor, id, number, size, buffer.bytes().subspan(number * kPiece - begin)));
-  }
-  const Blob all = std::move(buffer).into_blob();
-  return all.share(all.view().substr(skipped, end - first));
+  // A view that is no snapshot may have got the body just now.
+  if ((end - 1) / kPiece > number) return read_pieces(id, first, end, view);
+  const Blob whole(std::move(*value));
+  return whole.share(whole.view().substr(kHeaderBytes + first % kPiece, end - first));
 }
 
 }  // namespace drumlin::bodies

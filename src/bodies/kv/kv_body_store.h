@@ -36,6 +36,9 @@ class KvBodyStore final : public BodyStore {
                     const kv::View& view) const override;
 
  private:
+  Result<Blob> read_pieces(const BodyKey& id, uint64_t first, uint64_t end,
+                           const kv::View& view) const;
+
   BufferPool buffers_;  // for reads
 };
 

@@ -20,7 +20,7 @@ const Index* ready_index(const IndexList& list, const IndexSpec& spec) {
 
 // nullopt: the object does not meet the other conditions.
 Result<std::optional<ListedKey>> match(const Source& from, const ListPartition& request,
-                                       std::string_view entry) {
+                                       std::string_view entry, Arena& texts) {
   const auto parts = split_entry(request.search.front().index, entry);
   if (!parts) return Status(Code::kCorrupt, "malformed entry of an index");
   if (!parts->key.starts_with(request.prefix)) return std::optional<ListedKey>();
@@ -30,7 +30,7 @@ Result<std::optional<ListedKey>> match(const Source& from, const ListPartition& 
   if (!object) return Status(Code::kCorrupt, "an index has an entry of no object");
   const bool meets = std::all_of(request.search.begin() + 1, request.search.end(),
                                  [&](const IndexRange& range) { return range.contains(*object); });
-  return meets ? std::optional(listed(entry, std::move(*object))) : std::nullopt;
+  return meets ? std::optional(listed(entry, *object, texts)) : std::nullopt;
 }
 
 }  // namespace
@@ -60,14 +60,13 @@ Status search(const Source& from, const ListPartition& request, ListPartitionRep
       break;
     }
     const std::string_view entry = cursor->key().substr(rows.size());
-    DRUMLIN_ASSIGN(auto item, match(from, request, entry));
+    DRUMLIN_ASSIGN(auto item, match(from, request, entry, out.texts));
     if (!item) {
       if (++skipped % kSkippedPerItem != 0) continue;
-      item.emplace().key = entry;
-      item->common_prefix = true;
+      item = listed_prefix(entry, out.texts);
     }
     bytes += bytes_of(*item);
-    out.items.push_back(std::move(*item));
+    out.items.push_back(*item);
   }
   return cursor->status();
 }

@@ -18,28 +18,26 @@ class Lister {
       : request_(request), key_at_(key_at), most_bytes_(most_bytes) {}
 
   // Whether it went as far as the request says; else a bound of the shard came first.
-  Result<bool> run(kv::Cursor& cursor, const std::string& base, std::vector<ListedKey>& out) {
+  Result<bool> run(kv::Cursor& cursor, const std::string& base, ListPartitionReply& reply) {
+    std::vector<ListedKey>& out = reply.items;
     size_t bytes = 0;
+    ObjectGlance object;
     out.reserve(std::min<size_t>(request_.limit, kUsualListed));
     while (cursor.valid() && out.size() < request_.limit) {
       if (out.size() == kMaxListedKeys || bytes >= most_bytes_) return false;
       const std::string_view key = cursor.key().substr(key_at_);
       if (!key.starts_with(request_.prefix)) break;
       if (const auto cut = group_in(request_, key)) {
-        ListedKey item;
-        item.key = key.substr(0, *cut);
-        item.common_prefix = true;
-        const std::string next = Keys::after_prefix(base + item.key);
+        const std::string_view group = key.substr(0, *cut);
         // `after` may lie inside a group: the group itself does not come after it.
-        if (item.key > request_.after) {
-          bytes += bytes_of(item);
-          out.push_back(std::move(item));
+        if (group > request_.after) {
+          bytes += bytes_of(out.emplace_back(listed_prefix(group, reply.texts)));
         }
-        cursor.seek(next);
+        cursor.seek(Keys::after_prefix(base + std::string(group)));
         continue;
       }
-      DRUMLIN_ASSIGN(auto&& record, decode_value<ObjectRecord>(cursor.value(), "object record"));
-      bytes += bytes_of(out.emplace_back(listed(key, std::move(record))));
+      DRUMLIN_TRY(object.read(cursor.value()));
+      bytes += bytes_of(out.emplace_back(listed(key, object, reply.texts)));
       cursor.next();
     }
     DRUMLIN_TRY(cursor.status());
@@ -73,20 +71,10 @@ std::optional<size_t> group_in(const ListPartition& request, std::string_view ke
   return at + request.delimiter.size();
 }
 
-ListedKey listed(std::string_view key, ObjectRecord&& object) {
+ListedKey listed_prefix(std::string_view prefix, Arena& texts) {
   ListedKey item;
-  item.key = key;
-  item.size = object.size;
-  item.version = object.version;
-  item.modified = object.modified;
-  item.storage_class = storage_class(object.attributes);
-  item.owner = object.attributes.owner;
-  if (!object.attributes.checksums.empty()) {
-    auto& [name, value] = object.attributes.checksums.front();
-    item.checksum = std::move(name);
-    if (value.find('-') != std::string::npos) item.checksum += '-';
-  }
-  item.etag = std::move(object.attributes.etag);
+  item.key = texts.copy(prefix);
+  item.common_prefix = true;
   return item;
 }
 
@@ -216,7 +204,7 @@ Result<std::string> answer(const Source& from, const ListPartition& list) {
     return encode(reply);
   }
   if (list.versions) {
-    DRUMLIN_ASSIGN(const bool all, list_versions(from, list, reply.items));
+    DRUMLIN_ASSIGN(const bool all, list_versions(from, list, reply));
     if (!all) reply.detail = Detail::kCut;
     return encode(reply);
   }
@@ -225,7 +213,7 @@ Result<std::string> answer(const Source& from, const ListPartition& list) {
   const auto first = first_listed(list);
   if (!first) return encode(reply);
   const auto cursor = from.view.cursor(base + *first, Keys::after_prefix(base));
-  DRUMLIN_ASSIGN(const bool whole, lister.run(*cursor, base, reply.items));
+  DRUMLIN_ASSIGN(const bool whole, lister.run(*cursor, base, reply));
   // No detail is lost: a closed row has no objects.
   if (!whole) reply.detail = Detail::kCut;
   return encode(reply);

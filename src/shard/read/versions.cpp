@@ -17,7 +17,8 @@ class VersionLister {
         present_base_(from.keys.objects(request.incarnation)),
         kept_base_(from.keys.versions(request.incarnation)) {}
 
-  Result<bool> run(std::vector<ListedKey>& out) {
+  Result<bool> run(ListPartitionReply& reply) {
+    std::vector<ListedKey>& out = reply.items;
     DRUMLIN_ASSIGN(const bool any, begin());
     if (!any) return true;
     size_t bytes = 0;
@@ -30,18 +31,19 @@ class VersionLister {
       if (!key.starts_with(request_.prefix)) break;
       ListedKey item;
       if (const auto cut = group_in(request_, key)) {
-        item.key = key.substr(0, *cut);
-        item.common_prefix = true;
-        present_->seek(Keys::after_prefix(present_base_ + item.key));
-        kept_->seek(Keys::after_prefix(kept_base_ + item.key));
+        const std::string group = key.substr(0, *cut);
+        item = listed_prefix(group, reply.texts);
+        present_->seek(Keys::after_prefix(present_base_ + group));
+        kept_->seek(Keys::after_prefix(kept_base_ + group));
         // `after` may lie inside a group: the group itself does not come after it.
         if (item.key <= request_.after) continue;
       } else {
-        DRUMLIN_ASSIGN(item, is_present ? take_present(key) : take_kept(key));
+        DRUMLIN_ASSIGN(item,
+                       is_present ? take_present(key, reply.texts) : take_kept(key, reply.texts));
         last_ = key;
       }
       bytes += bytes_of(item);
-      out.push_back(std::move(item));
+      out.push_back(item);
     }
     DRUMLIN_TRY(status());
     return true;
@@ -95,22 +97,22 @@ class VersionLister {
     return std::optional(found->rank.value_or(rank_of(found->version.object)));
   }
 
-  Result<ListedKey> take_present(std::string_view key) {
-    DRUMLIN_ASSIGN(ObjectRecord object,
+  Result<ListedKey> take_present(std::string_view key, Arena& texts) {
+    DRUMLIN_ASSIGN(const ObjectRecord object,
                    decode_value<ObjectRecord>(present_->value(), "object record"));
     const ListedVersion of{object.id, rank_of(object), false, true};
     present_->next();
-    ListedKey item = listed(key, std::move(object));
+    ListedKey item = listed(key, object, texts);
     item.of = of;
     return item;
   }
-  Result<ListedKey> take_kept(std::string_view key) {
-    DRUMLIN_ASSIGN(KeptVersion kept,
+  Result<ListedKey> take_kept(std::string_view key, Arena& texts) {
+    DRUMLIN_ASSIGN(const KeptVersion kept,
                    decode_value<KeptVersion>(kept_->value(), "version of an object"));
     const uint64_t rank = ~Reader(kept_->key().substr(kept_->key().size() - 8)).u64_be();
     const ListedVersion of{kept.object.id, rank, kept.marker, last_ != key};
     kept_->next();
-    ListedKey item = listed(key, std::move(kept.object));
+    ListedKey item = listed(key, kept.object, texts);
     item.replaced = kept.replaced;
     item.of = of;
     return item;
@@ -128,7 +130,7 @@ class VersionLister {
 }  // namespace
 
 Result<bool> list_versions(const Source& from, const ListPartition& request,
-                           std::vector<ListedKey>& out) {
+                           ListPartitionReply& out) {
   return VersionLister(from, request).run(out);
 }
 

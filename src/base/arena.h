@@ -1,0 +1,46 @@
+// Arena: owns the bytes of many string_views, so that each needs no allocation of its own.
+//
+// The views stay valid as long as the arena exists, or one that was moved or copied from it, or
+// shares it. Different arenas may be used by different threads, also if they share bytes.
+#pragma once
+
+#include <memory>
+#include <span>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+namespace drumlin {
+
+class Arena {
+ public:
+  Arena() = default;
+  Arena(const Arena& other) : blocks_(other.blocks_) {}
+  Arena(Arena&& other) noexcept { swap(other); }
+  Arena& operator=(Arena other) noexcept {
+    swap(other);
+    return *this;
+  }
+  ~Arena() = default;
+
+  std::string_view copy(std::string_view text) {
+    if (text.size() > free_.size()) grow(text.size());
+    const std::string_view out(free_.data(), text.copy(free_.data(), text.size()));
+    free_ = free_.subspan(text.size());
+    return out;
+  }
+  // Keeps all that `other` has now.
+  void share(const Arena& other);
+
+ private:
+  void grow(size_t least);
+  void swap(Arena& other) noexcept {
+    blocks_.swap(other.blocks_);
+    std::swap(free_, other.free_);
+  }
+
+  std::vector<std::shared_ptr<const void>> blocks_;
+  std::span<char> free_;  // the end of one of the blocks; no other arena writes there
+};
+
+}  // namespace drumlin
