@@ -146,8 +146,13 @@ std::optional<Outcome<Response>> early_answer(const Request& request, const stor
 
 namespace {
 
-// What an object may have to come at the first asking.
-constexpr uint64_t kFirstBytes = 256 << 10;
+// The size up to which a body comes with the first query. It shrinks with the settings for larger
+// bodies, so that the small bodies of a simulation take the same paths.
+uint64_t first_bytes(const Settings& settings) {
+  const uint64_t large = std::max<uint64_t>(settings.inline_bytes, settings.chunk_bytes);
+  return std::min<uint64_t>({256 << 10, large / 4 + 1, settings.body_bytes_per_user / 8 + 1});
+}
+
 // It may have been replaced by a larger one while memory was waited for.
 constexpr int kRounds = 4;
 
@@ -172,8 +177,8 @@ struct Fetched {
 Outcome<Fetched> fetch(Context& context, const Request& request, const Asked& wanted) {
   const std::optional<ByteRange>& range = wanted.range;
   const Instant deadline = context.deadline();
-  uint64_t room = std::min<uint64_t>(kFirstBytes, context.settings.body_bytes_per_user / 8 + 1);
-  room = context.runtime.buggify("s3.little_room_at_first", room, uint64_t{1}, uint64_t{64});
+  uint64_t room = context.runtime.buggify("s3.little_room_at_first", first_bytes(context.settings),
+                                          uint64_t{1}, uint64_t{64});
   DRUMLIN_S3_ASSIGN(auto memory, acquire_body_bytes(context, room, deadline));
   for (int round = 0; round < kRounds; ++round) {
     auto got = context.ask(store::GetObject{request.target.bucket, request.target.key, true,
