@@ -158,7 +158,8 @@ Result<Blob> ReplicaSet::read_cached(Runtime& runtime, const bodies::BodyKey& bo
     return Status(Code::kWouldBlock);
   }
   cached_bytes_.Increment(static_cast<double>(count));
-  runtime.probe(chunk ? "replica.cached_chunk_read" : "replica.cached_body_read");
+  if (chunk) runtime.probe("replica.cached_chunk_read");
+  if (!chunk) runtime.probe("replica.cached_body_read");
   return bytes;
 }
 

@@ -250,9 +250,11 @@ TEST_F(RocksDb, AFailedFlushIsToldAndStaysFailed) {
     const Status status = kv->flush();
     EXPECT_EQ(status.code(), code) << status.to_string();
     EXPECT_NE(status.message().find("the disk is"), std::string::npos) << status.to_string();
-    EXPECT_EQ(kv->write(put("b", "2"), Access::kNonBlocking).code(), code);
-    EXPECT_EQ(kv->write(put("b", "2"), Access::kBlocking).code(), code);
-    EXPECT_EQ(kv->flush().code(), code);
+    // Not kNoSpace, after which callers try again: the store stays stopped when there is space.
+    EXPECT_EQ(kv->write(put("b", "2"), Access::kNonBlocking).code(), Code::kIo);
+    EXPECT_EQ(kv->write(put("b", "2"), Access::kBlocking).code(), Code::kIo);
+    EXPECT_EQ(kv->write_logged(put("b", "2")).code(), Code::kIo);
+    EXPECT_EQ(kv->flush().code(), Code::kIo);
     EXPECT_EQ(*kv->get("a"), "1");
     EXPECT_EQ(*kv->get("b"), std::nullopt);
   }

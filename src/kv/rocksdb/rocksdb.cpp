@@ -57,8 +57,12 @@ class Failure final : public rocksdb::EventListener {
  public:
   explicit Failure(std::function<Status()> before_flush) : before_flush_(std::move(before_flush)) {}
 
-  // OK until there is one.
-  Status get() const { return error_.get(); }
+  // OK until there is one. Never kNoSpace: callers would wait for space, which no longer helps.
+  Status get() const {
+    Status error = error_.get();
+    if (!error.is(Code::kNoSpace)) return error;
+    return {Code::kIo, "it has stopped because the disk was full: " + error.message()};
+  }
   Status damage() const { return damage_.get(); }
   // As status_of().
   Status seen(const rocksdb::Status& s) {
