@@ -113,7 +113,7 @@ bool SimNetwork::blocked(const Host& from, const Host& to) const {
 bool SimNetwork::sound(const Host& from, const Host& to) const {
   const auto& row = links_[from.index];
   if (to.index >= row.size() || row[to.index] == nullptr) return true;
-  // What was sent through a clog keeps its late arrival, and delays all that is sent after the clog.
+  // What was sent through a clog keeps its late arrival, and delays all that is sent later.
   if (row[to.index]->free_at - world_.now() > 1s) return false;
   const LinkModel& model = row[to.index]->model;
   return row[to.index]->blocked_by.empty() && !model.clogged && model.reset_per_million == 0 &&

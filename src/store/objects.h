@@ -150,7 +150,7 @@ struct GotObject {
   Blob body;
   // It has more than max_body bytes, or is a large one; all else is as with it.
   bool body_left_out = false;
-  // For ReadCached, if it was left out for its size, is not encrypted, and this node gave the answer.
+  // For ReadCached, if it was left out for its size, is not encrypted, and this node answered.
   std::optional<bodies::BodyKey> body_here = {};
   // Of a large body, if it was asked for: those that hold the range, and one without a body for all
   // that is before them; without a range all that there are, with their checksums. See ReadBody.
