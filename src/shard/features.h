@@ -20,7 +20,7 @@
 namespace drumlin::shard {
 
 // What each level has brought, in words for people.
-inline constexpr std::array<std::string_view, 11> kFeatures = {
+inline constexpr std::array<std::string_view, 12> kFeatures = {
     "the first release",
     "feature levels",
     "object tags",
@@ -32,6 +32,7 @@ inline constexpr std::array<std::string_view, 11> kFeatures = {
     "consumers, indexes and backups",
     "bodies in files of the log",
     "unique upload ids, and safe expiry of older versions",
+    "transactions that remember their request, and new versions after a restore",
 };
 inline constexpr uint32_t kObjectTags = 2;
 inline constexpr uint32_t kTransactions = 3;
@@ -44,6 +45,8 @@ inline constexpr uint32_t kCapture = 8;
 inline constexpr uint32_t kBodiesInLog = 9;
 inline constexpr uint32_t kUniqueUploads = 10;
 inline constexpr uint32_t kSafeExpiry = 10;
+inline constexpr uint32_t kRequestDigests = 11;
+inline constexpr uint32_t kVersionsAfterRestore = 11;
 inline constexpr uint32_t kNewestLevel = kFeatures.size() - 1;
 
 // Why a node that knows levels up to `known` cannot serve a shard at `level`.
