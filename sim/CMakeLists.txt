@@ -106,7 +106,7 @@ drumlin_room(
     capture/backups.cpp capture/capture.cpp capture/consumers.cpp
           capture/follower.cpp capture/ledger.cpp
   DEPS
-    backup base runtime observe raft wal kv/rocksdb shard replica placement http auth node rpc sim_runtime
+    backup base feed runtime observe raft wal kv/rocksdb shard replica placement http auth node rpc sim_runtime
     sim_rocksdb
     sim_plan sim_check sim_bodies sim_consensus sim_log sim_permits sim_schedule sim_transactions
     sim_referee

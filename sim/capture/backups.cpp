@@ -75,6 +75,7 @@ bool Capture::save(Client& client) {
   const auto report = [this](const std::string& line) {
     if (line.find("have exceeded") != std::string::npos && !may_strike(plan_, FaultKind::kFull))
       verdict_.safety("backup", line);
+    if (line.find("gone back") != std::string::npos) verdict_.safety("backup", line);
   };
   const size_t answered = ledger_.answered();
   const auto manifest =

@@ -59,6 +59,7 @@ class Capture {
   void begin_to_follow(Client& client);
   void follow(Client& client);
   void read_changes(Client& client);
+  void read_in_lost_history(Client& client);
 
   backup::Node node_for(Client& client);
   void back_up(Client& client);

@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 #include <boost/json/parse.hpp>
 #include "base/uri.h"
+#include "feed/position.h"
 #include "sim/capture/capture.h"
 
 namespace drumlin::sim {
@@ -21,7 +22,23 @@ void Capture::follow(Client& client) {
     if (client.api.rng.chance(1, 8))
       (void)client.api.runtime.sleep_for(client.api.rng.duration_between(0ms, 2s));
     read_changes(client);
+    if (client.api.rng.chance(1, 8)) read_in_lost_history(client);
   }
+}
+
+// The same position with another era in one partition is what a client has after a restore.
+void Capture::read_in_lost_history(Client& client) {
+  auto position = feed::parse_position(follower_->cursor);
+  if (!position || position->marks.empty()) return;
+  position->marks[client.api.rng.below(position->marks.size())] += 1000;
+  const std::string target =
+      fmt::format("/v1/changes?{}={}&after={}", follower_->kind, kLedger, feed::to_text(*position));
+  const auto answer = client.api.insist("GET", target, {}, stopped_);
+  if (answer.status != 200) return;
+  verdict_.evaluated("feed");
+  world_.chaos().reached("sim.cursor_of_another_history");
+  if (answer.body.find("\"missed\"") == std::string::npos)
+    verdict_.safety("feed", "a cursor of another history was accepted: " + answer.body);
 }
 
 void Capture::read_changes(Client& client) {

@@ -50,7 +50,8 @@ void History::check_demand(const Write& write, const std::string& what) {
   verdict_.evaluated("condition");
   const auto* states = timeline(write.bucket, write.key);
   if (states == nullptr) return;  // reported by check_version()
-  const auto state = states->lower_bound(LogIndex(write.version));
+  const auto state =
+      states->lower_bound(entry_of(shard_of(write.bucket, write.key), write.version));
   const std::optional<Value> met =
       state == states->begin() ? std::nullopt : std::prev(state)->second;
   if (write.demand->met_by(met, !write.value)) return;

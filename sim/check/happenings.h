@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <functional>
 #include <span>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -44,6 +45,7 @@ struct Happening {
   std::span<const raft::Entry> entries = {};  // of kAppended
   const raft::Log* log = nullptr;             // of kStarted
   uint64_t hash = 0;
+  std::string_view reply = {};  // of kApplied
 };
 
 // What a node does with the chunks of a large body.

@@ -26,6 +26,11 @@ std::string id_in(const shard::ObjectAttributes& attributes) {
   return {};
 }
 
+bool writes_object(const shard::Payload& payload) {
+  return shard::put_of(payload) != nullptr || shard::delete_of(payload) != nullptr ||
+         std::holds_alternative<shard::SetTags>(payload);
+}
+
 // The same rule as in router/buckets.cpp.
 bool visible(const shard::BucketRecord& record) {
   return record.state != shard::BucketState::kCreating &&
@@ -54,18 +59,33 @@ History::Window History::window(const Start& start, uint32_t shard) const {
   return {start.committed[shard], raft_.committed(GroupId(shard))};
 }
 
+LogIndex History::entry_of(uint32_t shard, uint64_t version) {
+  Entries& entries = entries_[shard];
+  const auto& log = raft_.history(GroupId(shard));
+  for (auto next = log.upper_bound(entries.read); next != log.end(); ++next) {
+    entries.read = next->first;
+    const auto command = shard::decode_command(next->second.command);
+    const auto reply = shard::decode_reply(next->second.reply);
+    // A retry has the reply of an earlier entry, which stays.
+    if (command.ok() && reply.ok() && reply->code == Code::kOk && writes_object(command->payload))
+      entries.by_version.try_emplace(reply->version, next->first);
+  }
+  const auto found = entries.by_version.find(version);
+  return found == entries.by_version.end() ? LogIndex() : found->second;
+}
+
 // Works without the log. The version of a missing key is that of its shard's last delete.
 void History::check_floor(const Start& start, std::string_view bucket, std::string_view key,
                           uint64_t version, bool write) {
   verdict_.evaluated("floor");
   const uint32_t shard = shard_of(bucket, key);
-  const uint64_t known = write ? start.floor[shard].value() : start.key_floor;
+  const uint64_t known = write ? start.floor[shard] : start.key_floor;
   if (write ? version <= known : version < known) {
     verdict_.safety("floor",
                     fmt::format("{} of {} got version {}, but {} was known before it began",
                                 write ? "write" : "read", name_of(bucket, key), version, known));
   }
-  floor_[shard] = std::max(floor_[shard], LogIndex(version));
+  floor_[shard] = std::max(floor_[shard], version);
   uint64_t& floor = key_floor_[name_of(bucket, key)];
   floor = std::max(floor, version);
 }
@@ -169,8 +189,7 @@ bool History::note_effect(uint32_t shard, LogIndex index, const RaftChecker::App
     objects_[name_of(put->bucket, put->key)][index] = std::move(value);
     const auto* whole = std::get_if<shard::CompleteUpload>(&command->payload);
     note_tags(put->bucket, put->key, index,
-              whole != nullptr ? uploads_.at({shard, shard::index_of_upload(whole->upload)}).tags
-                               : put->attributes.tags);
+              whole != nullptr ? uploads_.at({shard, whole->upload}).tags : put->attributes.tags);
   } else if (const auto* del = shard::delete_of(command->payload)) {
     if (reply->code != Code::kOk) return true;
     objects_[name_of(del->bucket, del->key)][index] = std::nullopt;
@@ -183,7 +202,7 @@ bool History::note_effect(uint32_t shard, LogIndex index, const RaftChecker::App
     if (!set->tags.empty())
       effects_[set->tags.front().second].push_back(name_of(tags_of(set->bucket), set->key));
   } else if (reply->code == Code::kOk) {
-    note_parts(shard, index, *command);
+    note_parts(shard, *command, *reply);
   }
   if (shard == shard::kCatalogueShard) {
     note_bucket(index, *command, *reply);
@@ -198,11 +217,11 @@ void History::note_tags(std::string_view bucket, std::string_view key, LogIndex 
       Value{tags.empty() ? "" : tags.front().second, "", 0};
 }
 
-void History::note_parts(uint32_t shard, LogIndex index, const shard::Command& command) {
+void History::note_parts(uint32_t shard, const shard::Command& command, const shard::Reply& reply) {
   if (const auto* begin = std::get_if<shard::BeginUpload>(&command.payload)) {
-    uploads_[{shard, index.value()}] = begin->attributes;
+    uploads_[{shard, reply.version}] = begin->attributes;
   } else if (const auto* part = std::get_if<shard::PutPart>(&command.payload)) {
-    const bool sealed = !uploads_[{shard, shard::index_of_upload(part->upload)}].seal.empty();
+    const bool sealed = !uploads_[{shard, part->upload}].seal.empty();
     part_bytes_[{shard, part->body.number}] = part->body.clear_size(sealed);
   }
 }
@@ -214,7 +233,7 @@ History::Value History::value_of(uint32_t shard, const shard::Put& put,
   if (const auto* large = std::get_if<shard::PutLarge>(&payload)) {
     value.size = large->large.clear_size(!put.attributes.seal.empty());
   } else if (const auto* whole = std::get_if<shard::CompleteUpload>(&payload)) {
-    value.id = id_in(uploads_.at({shard, shard::index_of_upload(whole->upload)}));
+    value.id = id_in(uploads_.at({shard, whole->upload}));
     for (const shard::ChosenPart& part : whole->parts)
       value.size += part_bytes_.at({shard, part.body});
   } else if (std::holds_alternative<shard::Redescribe>(payload)) {
@@ -293,7 +312,7 @@ void History::check_version(const Write& write, const std::string& what) {
                                 write.window.low.value(), write.window.high.value()));
     return;
   }
-  const LogIndex version(write.version);
+  const LogIndex version = entry_of(shard_of(write.bucket, write.key), write.version);
   const auto* states = timeline(write.bucket, write.key);
   const auto state =
       states == nullptr ? Timeline<std::optional<Value>>::const_iterator() : states->find(version);
@@ -306,10 +325,9 @@ void History::check_version(const Write& write, const std::string& what) {
                                 what, write.version, show(write.value),
                                 there ? show(state->second) : "something else"));
   } else if (version <= write.window.low || version > write.window.high) {
-    verdict_.safety(
-        "linearizable",
-        fmt::format("{} was acknowledged at version {}, outside ({}, {}]", what, write.version,
-                    write.window.low.value(), write.window.high.value()));
+    verdict_.safety("linearizable", fmt::format("{} was acknowledged at index {}, outside ({}, {}]",
+                                                what, version.value(), write.window.low.value(),
+                                                write.window.high.value()));
   }
 }
 
@@ -329,7 +347,7 @@ void History::check_read(const Read& read) {
     return;
   }
   if (!read.value) return;
-  const auto state = states->find(LogIndex(read.version));
+  const auto state = states->find(entry_of(shard_of(read.bucket, read.key), read.version));
   if (state == states->end() || !fits(state->second)) {
     verdict_.safety("linearizable",
                     fmt::format("read of {} returned {} under version {}, which wrote "

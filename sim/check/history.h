@@ -1,7 +1,7 @@
 // History: the requests and answers of the clients, and the checks of them against the shards'
 // logs.
 //
-// A version is a position in a shard's log, so the commit order proves linearizability without a
+// A version names an entry of a shard's log, so the commit order proves linearizability without a
 // search (Gibbons and Korach's NP-hard problem). Each answer only has to fit one moment of its
 // window: not before what was committed when the call began, and not after what was committed when
 // it ended.
@@ -61,12 +61,13 @@ class History {
         raft_(raft),
         shards_(shards),
         floor_(shards),
+        entries_(shards),
         buckets_per_user_(buckets_per_user),
         log_times_(shards) {}
 
   // Created when a call begins, and passed back when it ends.
   struct Start {
-    std::vector<LogIndex> floor;      // per shard: newest version that a client has seen
+    std::vector<uint64_t> floor;      // per shard: newest version that a client has seen
     std::vector<LogIndex> committed;  // per shard
     uint64_t key_floor = 0;           // newest version of the key that a client has seen
   };
@@ -215,12 +216,14 @@ class History {
 
   uint32_t shard_of(std::string_view bucket, std::string_view key) const;
   Window window(const Start& start, uint32_t shard) const;
+  // The entry that has written an object under this version; 0: none has.
+  LogIndex entry_of(uint32_t shard, uint64_t version);
   void check_floor(const Start& start, std::string_view bucket, std::string_view key,
                    uint64_t version, bool write);
   void build_timelines();
   void note_tags(std::string_view bucket, std::string_view key, LogIndex index,
                  const shard::Pairs& tags);
-  void note_parts(uint32_t shard, LogIndex index, const shard::Command& command);
+  void note_parts(uint32_t shard, const shard::Command& command, const shard::Reply& reply);
   Value value_of(uint32_t shard, const shard::Put& put, const shard::Payload& payload) const;
   bool note_effect(uint32_t shard, LogIndex index, const RaftChecker::Applied& applied);
   void note_bucket(LogIndex index, const shard::Command& command, const shard::Reply& reply);
@@ -231,7 +234,7 @@ class History {
   void check_condition(uint32_t shard, LogIndex index, const shard::Command& command,
                        const shard::Reply& reply);
   bool taken_back(uint32_t shard, uint64_t from, uint64_t to) const;
-  bool keeps_date(uint32_t shard, LogIndex version) const;
+  bool keeps_date(uint32_t shard, LogIndex index) const;
   bool remembers(uint32_t shard, Window window) const;
   bool remembers_all(const std::string& bucket, const std::string& key, Window window) const;
   size_t effects_of(const Write& write) const;
@@ -254,7 +257,12 @@ class History {
   Verdict& verdict_;
   const RaftChecker& raft_;
   uint32_t shards_;
-  std::vector<LogIndex> floor_;
+  std::vector<uint64_t> floor_;
+  struct Entries {
+    LogIndex read;  // the log up to here
+    std::map<uint64_t, LogIndex> by_version;
+  };
+  std::vector<Entries> entries_;                            // per shard
   std::map<std::string, uint64_t, std::less<>> key_floor_;  // "bucket/key"
   std::vector<Write> writes_;
   std::vector<Refusal> refusals_;
@@ -267,7 +275,7 @@ class History {
   std::map<std::string, uint64_t, std::less<>> owners_;  // of the existing buckets, in any state
   std::map<uint64_t, uint64_t> owned_;                   // number of buckets by owner
   std::map<std::string, std::vector<LogIndex>, std::less<>> full_;  // refused creations, by bucket
-  std::map<uint32_t, std::map<uint64_t, WallTime>> times_;          // by shard and version
+  std::map<uint32_t, std::map<uint64_t, WallTime>> times_;          // by shard and index
   std::optional<WallTime> right_from_;
   std::vector<LogIndex> right_after_;  // per shard, the last entry before that time
   std::map<std::string, Timeline<std::optional<Value>>, std::less<>> objects_;  // "bucket/key"

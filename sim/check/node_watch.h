@@ -80,7 +80,8 @@ class NodeWatch : public replica::ReplicaObserver {
                std::string_view reply) override {
     checker_.applied(node_, group, index, term, command, reply);
     audits_.applied(node_, group);
-    tell(What::kApplied, group, term, index);
+    happenings_.tell(
+        {What::kApplied, node_, group, term, index, 0, {}, nullptr, {}, nullptr, 0, reply});
   }
   void installed(GroupId group, LogIndex index, Term term) override {
     checker_.installed(node_, group, index, term);

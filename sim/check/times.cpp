@@ -26,9 +26,9 @@ bool History::taken_back(uint32_t shard, uint64_t from, uint64_t to) const {
 }
 
 // Whether the entry has left the object's date as it was.
-bool History::keeps_date(uint32_t shard, LogIndex version) const {
+bool History::keeps_date(uint32_t shard, LogIndex index) const {
   const auto& log = raft_.history(GroupId(shard));
-  const auto entry = log.find(version);
+  const auto entry = log.find(index);
   if (entry == log.end()) return false;
   const auto command = shard::decode_command(entry->second.command);
   return command.ok() && std::holds_alternative<shard::SetTags>(command->payload);
@@ -37,10 +37,12 @@ bool History::keeps_date(uint32_t shard, LogIndex version) const {
 void History::saw_time(std::string_view bucket, std::string_view key, uint64_t version,
                        WallTime time, WallTime now) {
   const uint32_t shard = shard_of(bucket, key);
-  if (keeps_date(shard, LogIndex(version))) return;
+  const LogIndex index = entry_of(shard, version);
+  // check_read() reports a version that no entry has written.
+  if (index == LogIndex() || keeps_date(shard, index)) return;
   verdict_.evaluated("log_time");
   auto& times = times_[shard];
-  const auto it = times.emplace(version, time).first;
+  const auto it = times.emplace(index.value(), time).first;
   const auto in_order = [&](auto first, auto second) {
     return first->second <= second->second || taken_back(shard, first->first, second->first);
   };
@@ -51,7 +53,7 @@ void History::saw_time(std::string_view bucket, std::string_view key, uint64_t v
   if (!fits) {
     verdict_.safety("log_time", what + " does not fit those of the versions around it");
   }
-  if (!right_from_ || version <= right_after_[shard].value()) return;
+  if (!right_from_ || index <= right_after_[shard]) return;
   verdict_.evaluated("right_time");
   if (time >= *right_from_ - kRight && time <= now + kRight) return;
   verdict_.safety("right_time",

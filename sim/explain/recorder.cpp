@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "shard/command.h"
 #include "shard/placement.h"
 #include "sim/consensus/schedule.h"
 #include "sim/explain/schedule_recorder.h"
@@ -151,8 +152,10 @@ void Recorder::happened(const Happening& happening) {
       return step(happening, Step::kVoted, number(happening.peer.value()));
     case What::kCommitted:
       return step(happening, Step::kCommitted);
-    case What::kApplied:
-      return step(happening, Step::kApplied);
+    case What::kApplied: {
+      const auto reply = shard::decode_reply(happening.reply);
+      return step(happening, Step::kApplied, reply.ok() ? number(reply->version) : 0);
+    }
     case What::kInstalled:
       return step(happening, Step::kInstalled);
     case What::kServed:

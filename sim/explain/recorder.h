@@ -41,7 +41,7 @@ enum class Step : uint8_t {
   kDurable,    // index, term
   kVoted,      // term; extra: for whom
   kCommitted,  // index, term
-  kApplied,    // index, term
+  kApplied,    // index, term; extra: the version in its reply
   kInstalled,  // index, term
   kServed,     // index
   kHeld,       // after kStarted: entries from `index` on, up to `extra`, are of this term

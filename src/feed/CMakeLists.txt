@@ -1,4 +1,4 @@
 drumlin_room(
   NAME feed
-  SOURCES merge.cpp position.cpp window.cpp
+  SOURCES history.cpp merge.cpp position.cpp window.cpp
   DEPS base shard)

@@ -1,6 +1,7 @@
 #include "feed/position.h"
 
 #include <algorithm>
+#include <iterator>
 
 #include "base/codec.h"
 #include "base/digest.h"
@@ -8,7 +9,8 @@
 namespace drumlin::feed {
 namespace {
 
-constexpr uint8_t kVersion = 1;
+constexpr uint8_t kPlain = 1;
+constexpr uint8_t kMarked = 2;
 constexpr size_t kMostPartitions = 1u << 16;
 constexpr size_t kMostText = 1u << 20;
 
@@ -36,14 +38,22 @@ uint32_t checksum(std::string_view bytes) {
 
 }  // namespace
 
+uint64_t Position::last(uint32_t partition) const {
+  const auto next = ahead.upper_bound({partition, UINT64_MAX});
+  const bool any = next != ahead.begin() && std::prev(next)->first == partition;
+  return any ? std::prev(next)->second : told[partition];
+}
+
 std::string to_text(const Position& position) {
   std::string bytes;
   Writer out(bytes);
-  out.u8(kVersion);
+  out.u8(position.marks.empty() ? kPlain : kMarked);
   put_number(out, position.incarnation);
   put_number(out, position.told.size());
   for (const uint64_t told : position.told)
     put_number(out, told);
+  for (const uint32_t mark : position.marks)
+    out.u32(mark);
   for (const auto& [partition, index] : position.ahead) {
     put_number(out, partition);
     put_number(out, index - position.told[partition]);
@@ -78,7 +88,8 @@ std::optional<Position> parse_position(std::string_view text) {
   const auto bytes = from_token(text);
   if (!bytes) return std::nullopt;
   Reader in(*bytes);
-  if (in.u8() != kVersion) return std::nullopt;
+  const uint8_t version = in.u8();
+  if (version != kPlain && version != kMarked) return std::nullopt;
   Position out;
   const auto incarnation = take_number(in);
   const auto partitions = take_number(in);
@@ -89,6 +100,9 @@ std::optional<Position> parse_position(std::string_view text) {
     if (!told) return std::nullopt;
     out.told.push_back(*told);
   }
+  for (uint64_t i = 0; version == kMarked && i < *partitions; ++i)
+    out.marks.push_back(in.u32());
+  if (!in.ok()) return std::nullopt;
   while (!in.done()) {
     const auto partition = take_number(in);
     const auto distance = take_number(in);

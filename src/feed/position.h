@@ -17,8 +17,19 @@ struct Position {
   std::vector<uint64_t> told;  // of each partition: all entries up to this one
   // Later entries that were told with the rest of their transaction: partition and index.
   std::set<std::pair<uint32_t, uint64_t>> ahead = {};
+  // Of each partition: mark_of() the base at last(), by which a cursor of another history is known
+  // (shard/eras.h). Empty: all are 0, or the cursor was made for an earlier release.
+  std::vector<uint32_t> marks = {};
+
+  // The latest entry of the partition that was told.
+  uint64_t last(uint32_t partition) const;
+  uint32_t mark(uint32_t partition) const { return marks.empty() ? 0 : marks[partition]; }
   bool operator==(const Position&) const = default;
 };
+
+inline uint32_t mark_of(uint64_t base) {
+  return static_cast<uint32_t>(base);
+}
 
 // Bytes and their checksum as letters, digits, "-" and "_".
 std::string to_token(std::string bytes);

@@ -12,6 +12,7 @@ Told told_by(shard::ReadFeedReply reply) {
   out.through = reply.through;
   out.open = reply.open;
   out.more = reply.more;
+  out.eras = std::move(reply.eras);
   out.changes.reserve(reply.items.size());
   for (shard::ReadFeedReply::Item& item : reply.items) {
     out.changes.push_back(
@@ -23,13 +24,15 @@ Told told_by(shard::ReadFeedReply reply) {
 void Told::append(Told later) {
   std::move(later.changes.begin(), later.changes.end(), std::back_inserter(changes));
   more = later.more;
+  eras.extend(later.eras);
   if (later.through < through) return;  // from a window or a leader that is behind
   through = later.through;
   open = later.open;
 }
 
-void Window::begin(uint64_t from, uint64_t open) {
+void Window::begin(uint64_t from, uint64_t open, shard::Eras eras) {
   changes_.clear();
+  eras_ = std::move(eras);
   from_ = through_ = from;
   open_ = open;
   begun_ = true;
@@ -38,6 +41,7 @@ void Window::begin(uint64_t from, uint64_t open) {
 void Window::add(shard::ReadFeedReply reply) {
   Told told = told_by(std::move(reply));
   std::move(told.changes.begin(), told.changes.end(), std::back_inserter(changes_));
+  eras_.extend(told.eras);
   if (told.through >= through_) {
     through_ = told.through;
     open_ = told.open;
@@ -47,6 +51,7 @@ void Window::add(shard::ReadFeedReply reply) {
     while (!changes_.empty() && changes_.front().index == from_)
       changes_.pop_front();
   }
+  eras_ = eras_.from(from_);
 }
 
 Told Window::after(uint64_t told, std::string_view prefix, size_t limit) const {
@@ -54,6 +59,7 @@ Told Window::after(uint64_t told, std::string_view prefix, size_t limit) const {
   Told out;
   out.through = through_;
   out.open = open_;
+  out.eras = eras_.from(told);
   auto at = std::upper_bound(changes_.begin(), changes_.end(), told,
                              [](uint64_t entry, const Change& each) { return entry < each.index; });
   for (; at != changes_.end(); ++at) {

@@ -23,8 +23,9 @@ struct Change {
 struct Told {
   std::vector<Change> changes;
   uint64_t through = 0;
-  uint64_t open = 0;  // as ReadFeedReply::open
-  bool more = false;  // later changes can be read at once
+  uint64_t open = 0;      // as ReadFeedReply::open
+  bool more = false;      // later changes can be read at once
+  shard::Eras eras = {};  // from the entry that the reader knows on
 
   // Whether the transaction that this entry has prepared had ended at `through`.
   bool has_ended(uint64_t prepared) const {
@@ -39,13 +40,14 @@ class Window {
   static constexpr size_t kMostChanges = 2000;
 
   // Knows nothing of before the entry `from`, nor of after it. Before the first call it covers nothing.
-  // `open`: as ReadFeedReply::open.
-  void begin(uint64_t from, uint64_t open = 0);
+  // `open` and `eras`: as in ReadFeedReply.
+  void begin(uint64_t from, uint64_t open = 0, shard::Eras eras = {});
   // The answer to a question about what comes after through().
   void add(shard::ReadFeedReply reply);
 
   bool begun() const { return begun_; }
   uint64_t through() const { return through_; }
+  const shard::Eras& eras() const { return eras_; }
   // Whether it knows all that comes after the entry `told`.
   bool covers(uint64_t told) const { return begun_ && told >= from_; }
   // At most `limit` of the changes to keys with the prefix, but for the rest of an entry.
@@ -57,6 +59,7 @@ class Window {
   uint64_t from_ = 0;
   uint64_t through_ = 0;
   uint64_t open_ = 0;
+  shard::Eras eras_;
   bool begun_ = false;
 };
 

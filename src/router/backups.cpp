@@ -158,6 +158,9 @@ Result<backup::Logged> serve(const BackupCall& c, const backup::ReadLog& request
     return enrol_again("the cluster has stopped keeping changes for this backup");
   }
   DRUMLIN_TRY(page.status());
+  const auto base = page->eras.base_at(request.after.index);
+  if (request.after.base != 0 && base != request.after.base)
+    return enrol_again("the cluster may have gone back to a state before the last cut");
   if (page->missed > 0) return enrol_again("its changes have exceeded changes.consumer_bytes");
   backup::Logged out{{}, request.after};
   uint64_t bytes = 0;
@@ -165,7 +168,7 @@ Result<backup::Logged> serve(const BackupCall& c, const backup::ReadLog& request
     if (item.index > request.until || bytes >= kSavedBytes) break;
     add_changes(c.shard_of(from), item, out.changes);
     if (item.event.what == shard::Event::What::kWritten) bytes += item.event.size;
-    out.through = {item.index, item.event.serial};
+    out.through = {item.index, item.event.serial, page->eras.base_at(item.index).value_or(0)};
   }
   const auto read = [&](size_t i) -> Status {
     Version& change = out.changes[i];

@@ -200,7 +200,9 @@ Status Consumers::ack(const shard::BucketRecord& bucket, const store::AckChanges
     if (reply.code == Code::kNotFound) return no_such_consumer();
     return reply.code == Code::kOk
                ? Status()
-               : Status(reply.code, "the receipt is for changes that were never delivered");
+               : Status(reply.code,
+                        "the receipt is for changes that were never delivered, or is from "
+                        "before a restore: pull again");
   };
   if (request.incarnation != bucket.incarnation) return no_such_consumer();
   for (const Status& each :

@@ -5,6 +5,7 @@
 #include <numeric>
 #include <utility>
 
+#include "feed/history.h"
 #include "feed/merge.h"
 #include "router/ask_shard.h"
 #include "runtime/fan_out.h"
@@ -98,10 +99,24 @@ Result<shard::ReadFeedReply> Feeds::ask(uint32_t shard, const shard::ReadFeed& q
 }
 
 // A new shard reaches its feature level a moment after it has a leader.
-bool Feeds::will_record(uint32_t shard) const {
-  return std::ranges::all_of(shards_.replicas_of(shard), [this](NodeId node) {
-    return local_.level_of(node).value_or(shard::kChangeFeeds) >= shard::kChangeFeeds;
+bool Feeds::will_reach(uint32_t shard, uint32_t level) const {
+  return std::ranges::all_of(shards_.replicas_of(shard), [&](NodeId node) {
+    return local_.level_of(node).value_or(level) >= level;
   });
+}
+
+// The client may take its cursor to any node, and an earlier release refuses one with marks.
+void Feeds::set_marks(feed::Position& position, std::span<const feed::Told> told) const {
+  feed::set_marks(position, told);
+  if (std::ranges::find(position.marks, 0U) != position.marks.end() && has_old_node())
+    position.marks.clear();
+}
+
+bool Feeds::has_old_node() const {
+  for (uint32_t shard = 0; shard < shards_.shards(); ++shard) {
+    if (!will_reach(shard, shard::kVersionsAfterRestore)) return true;
+  }
+  return false;
 }
 
 // Where each partition is now.
@@ -125,7 +140,8 @@ Result<std::vector<shard::ReadFeedReply>> Feeds::ask_all(const shard::BucketReco
   for (Result<shard::ReadFeedReply>& reply : shared->replies) {
     const auto partition = static_cast<uint32_t>(out.size());
     if (reply.ok() && reply->code == Code::kUnsupported &&
-        will_record(shard::shard_of_partition(bucket.name, partition, shards_.shards()))) {
+        will_reach(shard::shard_of_partition(bucket.name, partition, shards_.shards()),
+                   shard::kChangeFeeds)) {
       return Status(Code::kUnavailable,
                     "a shard cannot record changes yet: it can once all of its nodes are up");
     }
@@ -159,15 +175,18 @@ Result<shard::BucketRecord> Feeds::recorded(const shard::BucketRecord& bucket, I
 }
 
 Result<store::Changes> Feeds::begin_now(const shard::BucketRecord& bucket, Instant deadline) {
-  DRUMLIN_ASSIGN(const auto replies, ask_all(bucket, deadline));
+  DRUMLIN_ASSIGN(auto replies, ask_all(bucket, deadline));
   store::Changes out;
   out.owner = bucket.owner;
   out.position.incarnation = bucket.incarnation;
-  for (const shard::ReadFeedReply& reply : replies) {
+  std::vector<feed::Told> told;
+  for (shard::ReadFeedReply& reply : replies) {
     if (!reply.records)
       return Status(Code::kUnavailable, "a partition does not record changes yet");
     out.position.told.push_back(reply.through);
+    told.push_back(feed::told_by(std::move(reply)));
   }
+  set_marks(out.position, told);
   return out;
 }
 
@@ -226,6 +245,8 @@ Status Feeds::next_changes(Reading& reading) {
   size_t limit = reading.request.limit;
   for (int round = 0; !wanted.empty(); ++round) {
     DRUMLIN_TRY(collect(reading, wanted, limit));
+    if (round == 0 && !feed::is_of_history(reading.out.position, reading.told))
+      reading.out.gap = true;
     if (reading.out.gap) break;
     size_t held = 0;
     for (const feed::Told& told : reading.told)
@@ -233,6 +254,7 @@ Status Feeds::next_changes(Reading& reading) {
     const bool divide = round >= kMostRoundsFurther || held >= kMostHeld;
     feed::Merged merged = feed::merge(reading.told, reading.tail->shards, reading.request.limit,
                                       divide, reading.out.position);
+    set_marks(reading.out.position, reading.told);
     reading.out.changes = std::move(merged.changes);
     wanted.clear();
     for (const uint32_t i : merged.awaited) {
@@ -251,12 +273,19 @@ Status Feeds::next_changes(Reading& reading) {
 
 // Adds about `most` changes of these partitions to `told`, or says that there is a gap.
 Status Feeds::collect(Reading& reading, const std::vector<uint32_t>& partitions, size_t most) {
-  std::vector<uint64_t> known = reading.out.position.told;
+  const feed::Position& position = reading.out.position;
+  std::vector<uint64_t> known = position.told;
   std::vector<uint32_t> behind;
   for (const uint32_t i : partitions) {
     known[i] = std::max(known[i], reading.told[i].through);
     const feed::Window& window = reading.tail->windows[i];
-    if (window.covers(known[i])) {
+    // Beyond its end the window cannot tell an era that it has not heard of from a lost one.
+    const uint64_t last = position.last(i);
+    const bool doubtful =
+        last > window.through() &&
+        feed::mark_of(window.eras().base_at(last).value_or(0)) != position.mark(i);
+    if (doubtful) on_news(reading.tail->shards[i]);
+    if (window.covers(known[i]) && !doubtful) {
       reading.told[i].append(window.after(known[i], reading.request.prefix, most));
     } else {
       behind.push_back(i);
@@ -353,8 +382,9 @@ void Feeds::follow(const TailPtr& tail, uint32_t partition) {
     const bool last = reply->detail == shard::Detail::kRowClosed && !reply->more;
     const bool more = reply->more;
     // Readers who miss something are told so by the partition.
-    if (!window.begun() || reply->since > window.through() || !reply->records) {
-      window.begin(reply->through, reply->open);
+    if (!window.begun() || reply->since > window.through() || !reply->records ||
+        reply->eras.base_at(window.through()) != window.eras().base_at(window.through())) {
+      window.begin(reply->through, reply->open, std::move(reply->eras));
     } else {
       window.add(std::move(*reply));
     }

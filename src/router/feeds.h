@@ -13,6 +13,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <span>
 #include <vector>
 
 #include "feed/window.h"
@@ -45,7 +46,9 @@ class Feeds {
   struct Reading;
 
   Result<shard::BucketRecord> recorded(const shard::BucketRecord& bucket, Instant deadline);
-  bool will_record(uint32_t shard) const;
+  bool will_reach(uint32_t shard, uint32_t level) const;
+  bool has_old_node() const;
+  void set_marks(feed::Position& position, std::span<const feed::Told> told) const;
   Result<std::vector<shard::ReadFeedReply>> ask_all(const shard::BucketRecord& bucket,
                                                     Instant deadline);
   Result<store::Changes> begin_now(const shard::BucketRecord& bucket, Instant deadline);

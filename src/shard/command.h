@@ -300,7 +300,7 @@ RequestDigest request_of(const Payload& payload);
 struct Reply {
   Code code = Code::kOk;
   Detail detail = Detail::kNone;
-  uint64_t version = 0;  // index of the entry that took the effect
+  uint64_t version = 0;  // of an object (eras.h); else the index of the entry
   std::string message;
   std::optional<BucketRecord> bucket;         // of the catalogue commands, as it is now
   std::vector<OperationResult> results = {};  // Batch and Prepare: of each operation

@@ -37,6 +37,7 @@ bool may_record(const BucketRecord& bucket);
 struct FeedCursor {
   uint64_t index = 0;   // no later event is of an earlier entry
   uint64_t serial = 0;  // Event::serial
+  uint64_t base = 0;    // of the era of `index` (eras.h); 0: not known
   bool operator==(const FeedCursor&) const = default;
 };
 
@@ -45,7 +46,7 @@ struct Consumer {
   std::string name;
   uint64_t id = 0;  // the epoch that declared it: a name can be used again
   FeedCursor acked;
-  uint64_t lease = 0;       // index of the latest LeaseFeed; 0 after its AckFeed
+  uint64_t lease = 0;       // version of the latest LeaseFeed; 0 after its AckFeed
   WallTime leased_until{};  // by LogTime::instant
   uint64_t turn = 0;        // index of the entry that has set `leased_until`
   uint32_t failures = 0;    // of the next event
@@ -69,7 +70,8 @@ struct LeaseFeed {
 };
 
 // Moves the cursor forward, also after the lease has expired, and ends the lease if it is the latest
-// one. kNotFound: no consumer has this name and id. kInvalidArgument: no such event was recorded.
+// one. kNotFound: no consumer has this name and id. kInvalidArgument: no such event was recorded,
+// or the lease is of a history that was lost.
 struct AckFeed {
   static constexpr bool kGrows = false;
   static constexpr uint32_t kLevel = kCapture;
@@ -108,6 +110,7 @@ struct ReadConsumersReply {
   uint64_t missed = 0;  // events before `items` that were removed for lack of space
   std::vector<ReadFeedReply::Item> items;
   FeedCursor through;  // behind the missed events and the items
+  Eras eras = {};      // from the cursor on, if events were asked for
 };
 
 Result<ReadConsumersReply> decode_read_consumers_reply(std::string_view bytes);

@@ -9,6 +9,7 @@ namespace drumlin::shard {
 template <typename A>
 void fields(A& a, FeedCursor& v) {
   a(v.index, v.serial);
+  a.added(1, v.base, kVersionsAfterRestore);
 }
 template <typename A>
 void fields(A& a, Consumer& v) {
@@ -37,6 +38,7 @@ void fields(A& a, ReadConsumersReply::Progress& v) {
 template <typename A>
 void fields(A& a, ReadConsumersReply& v) {
   a(v.code, v.consumers, v.missed, v.items, v.through);
+  a.added(1, v.eras.each, kVersionsAfterRestore);
 }
 
 }  // namespace drumlin::shard

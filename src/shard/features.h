@@ -47,6 +47,7 @@ inline constexpr uint32_t kUniqueUploads = 10;
 inline constexpr uint32_t kSafeExpiry = 10;
 inline constexpr uint32_t kRequestDigests = 11;
 inline constexpr uint32_t kVersionsAfterRestore = 11;
+inline constexpr uint32_t kDerivedWrappingKeys = 11;  // of all nodes, since any node decrypts
 inline constexpr uint32_t kNewestLevel = kFeatures.size() - 1;
 
 // Why a node that knows levels up to `known` cannot serve a shard at `level`.

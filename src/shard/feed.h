@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "base/time.h"
+#include "shard/eras.h"
 #include "shard/features.h"
 #include "shard/transactions.h"
 #include "shard/types.h"
@@ -44,7 +45,7 @@ struct Event {
   What what = What::kWritten;
   Author by;
   std::string key;
-  uint64_t version = 0;  // as ObjectRecord::version; of a delete: the index of its entry
+  uint64_t version = 0;               // as ObjectRecord::version; of a delete: that of its entry
   std::optional<NamedVersion> named;  // if the bucket has versions
   std::string etag;                   // of the object; empty if it was deleted
   uint64_t size = 0;
@@ -111,6 +112,7 @@ struct ReadFeedReply {
   std::vector<Item> items;
   // Transactions that were prepared before this entry had ended at `through`. 0: all had.
   uint64_t open = 0;
+  Eras eras = {};  // from `after` on; with a limit of 0 the present one
 };
 inline constexpr uint32_t kMaxEvents = 1000;         // of an answer, but for the rest of an entry
 inline constexpr size_t kMaxEventBytes = 512 << 10;  // the same

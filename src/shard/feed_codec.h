@@ -12,6 +12,14 @@ constexpr bool is_valid(Event::What what) {
 }
 
 template <typename A>
+void fields(A& a, Era& v) {
+  a(v.first, v.base);
+}
+template <typename A>
+void fields(A& a, Eras& v) {
+  a(v.each);
+}
+template <typename A>
 void fields(A& a, FormerObject& v) {
   a(v.version, v.id, v.etag, v.size);
 }
@@ -40,6 +48,7 @@ template <typename A>
 void fields(A& a, ReadFeedReply& v) {
   a(v.code, v.detail, v.records, v.since, v.through, v.more, v.items);
   a.added(1, v.open, kCapture);
+  a.added(2, v.eras.each, kVersionsAfterRestore);
 }
 
 }  // namespace drumlin::shard

@@ -8,6 +8,7 @@
 //     0x06 prepared     anchor u32be | node, boot, number u64be     a transaction (transactions.h)
 //     0x07 decided      the same
 //     0x08 dependencies incarnation u64be              of a bucket's objects (transactions.h)
+//     0x09 eras         -                              that have ended (eras.h)
 //     0x10 record       bucket name                    catalogue shard only
 //     0x11 row          bucket name                    the partition's copy
 //     0x12 user         id u64be                       catalogue only, as the next three
@@ -68,6 +69,7 @@ class Keys {
   std::string all_decided() const { return with_class(0x07); }
   std::string decided(const txn::TransactionId& id) const { return of(0x07, id); }
   std::string dependencies(uint64_t incarnation) const { return numbered(0x08, incarnation); }
+  std::string eras() const { return with_class(0x09); }
   std::string records() const { return with_class(0x10); }
   std::string record(std::string_view bucket) const { return records().append(bucket); }
   std::string row(std::string_view bucket) const { return with_class(0x11).append(bucket); }

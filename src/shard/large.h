@@ -29,7 +29,7 @@ inline constexpr uint64_t kSealTagBytes = 16;
 inline constexpr uint32_t kMaxParts = 10'000;  // their numbers are 1 to this
 
 inline constexpr int kUploadIndexBits = 48;
-// The entry that began the upload.
+// The lower bits of the version of the entry that began the upload.
 inline uint64_t index_of_upload(uint64_t upload) {
   return upload & ((uint64_t{1} << kUploadIndexBits) - 1);
 }

@@ -76,7 +76,7 @@ Status Locks::load(const kv::View& view, const Keys& keys) {
 void Locks::lock(Entry entry) {
   for (const Claim& claim : entry.claims) {
     const auto [held, fresh] =
-        held_.try_emplace(claim.name, Holder{claim.exclusive, entry.index, 1});
+        held_.try_emplace(claim.name, Holder{claim.exclusive, entry.version, 1});
     if (!fresh) ++held->second.count;
   }
   const txn::TransactionId id = entry.id;
@@ -157,7 +157,7 @@ const Locks::Holder* Locks::writer_of(std::string_view name) const {
 std::vector<Locks::Open> Locks::open() const {
   std::vector<Open> out;
   for (const auto& [id, entry] : prepared_)
-    out.push_back({id, false, entry.others, {}, entry.index, entry.claims.size()});
+    out.push_back({id, false, entry.others, {}, entry.index, entry.claims.size(), entry.version});
   for (const auto& [id, decided] : decided_)
     out.push_back({id, true, decided.others, decided.prepared, 0, 0});
   return out;

@@ -23,8 +23,8 @@ class Locks {
  public:
   struct Holder {
     bool exclusive = false;
-    uint64_t index = 0;  // of the first transaction that took it
-    uint32_t count = 1;  // several may hold one that is not exclusive
+    uint64_t version = 0;  // of the first transaction that took it
+    uint32_t count = 1;    // several may hold one that is not exclusive
   };
 
   Status load(const kv::View& view, const Keys& keys);
@@ -53,6 +53,7 @@ class Locks {
     std::vector<Promise> prepared = {};  // decided: by all participants
     uint64_t index = 0;                  // of the entry that prepared it; 0: decided
     size_t keys = 0;                     // that it has locked
+    uint64_t version = 0;                // of its writes; 0: decided
   };
   std::vector<Open> open() const;
   size_t size() const { return prepared_.size() + decided_.size(); }
@@ -70,11 +71,12 @@ class Locks {
   struct Entry {
     txn::TransactionId id;
     uint64_t index = 0;
+    uint64_t version = 0;
     std::vector<uint32_t> others;
     std::vector<Claim> claims;
   };
   static Entry entry_of(const Prepared& prepared) {
-    return {prepared.id, prepared.index, prepared.others, prepared.claims};
+    return {prepared.id, prepared.index, prepared.version(), prepared.others, prepared.claims};
   }
   void lock(Entry entry);
   void unlock(const Entry& entry);

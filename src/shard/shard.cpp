@@ -10,6 +10,7 @@
 #include "shard/apply/feed.h"
 #include "shard/apply/indexes.h"
 #include "shard/apply/usage.h"
+#include "shard/era_rows.h"
 #include "shard/read/read.h"
 #include "shard/state_hash.h"
 
@@ -89,7 +90,11 @@ Result<Applied> Shard::apply(const kv::View& view, kv::Batch& batch, LogIndex in
     DRUMLIN_ASSIGN(const uint64_t added, rows_added_by(batch, view));
     staged_.rows += added;
   }
-  if (!bytes.empty()) {
+  const bool has_eras = state_.level >= kVersionsAfterRestore;
+  if (bytes.empty()) {
+    if (has_eras && term != state_.applied_term)
+      DRUMLIN_TRY(change_base(view, batch, state_.era.base + 1));
+  } else {
     DRUMLIN_ASSIGN(const Command command, decode_command(bytes));
     if (const auto* raise = std::get_if<RaiseLevel>(&command.payload)) {
       if (raise->level > known_level_) return needs_level(raise->level, raise->name, known_level_);
@@ -100,6 +105,11 @@ Result<Applied> Shard::apply(const kv::View& view, kv::Batch& batch, LogIndex in
     } else {
       const bool corrects = std::holds_alternative<CorrectTime>(command.payload);
       corrects ? staged_.time.correct(command.log_time) : staged_.time.pass(command.log_time);
+      if (has_eras && term != state_.dated) {
+        staged_.dated = term;
+        DRUMLIN_TRY(change_base(view, batch,
+                                base_by_clock(state_.era.base, index.value(), command.log_time)));
+      }
       Overlay rows(view);
       Context context(keys_, staged_, rows, buckets_, locks_, out, probes_);
       context.author = command.author;
@@ -114,6 +124,16 @@ Result<Applied> Shard::apply(const kv::View& view, kv::Batch& batch, LogIndex in
   staged_event_ = out.has_events ? index : last_event_;
   staged_expiry_ = std::min(out.remaining_expiry.value_or(next_expiry_), out.first_expiry);
   return out;
+}
+
+// From the entry that is being applied on.
+Status Shard::change_base(const kv::View& view, kv::Batch& batch, uint64_t base) {
+  if (base == staged_.era.base) return {};
+  Overlay rows(view);
+  DRUMLIN_TRY(begin_era(rows, keys_, staged_.era, {staged_.applied.value(), base}));
+  DRUMLIN_ASSIGN(const uint64_t added, rows.flush(batch));
+  staged_.rows += added;
+  return {};
 }
 
 // The command's own reply, or the one that an earlier try of the same client's request was given.

@@ -92,6 +92,7 @@ class Shard {
 
  private:
   Result<State> read_state(const kv::View& view) const;
+  Status change_base(const kv::View& view, kv::Batch& batch, uint64_t base);
   Result<std::string> perform(Context& c, kv::Batch& batch, const Command& command);
 
   uint32_t known_level_;

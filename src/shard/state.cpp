@@ -10,10 +10,12 @@ namespace {
 constexpr uint8_t kOneTime = 5;   // the first release
 constexpr uint8_t kTwoTimes = 6;  // date and instant differ
 constexpr uint8_t kLevel = 7;     // both times, and a feature level above 0
+constexpr uint8_t kEra = 8;       // and an era, from feature level 11 on
 
 constexpr uint8_t kInstalledVersion = 1;
 
 uint8_t version_for(const State& state) {
+  if (state.era.base != 0 || state.dated != Term()) return kEra;
   if (state.level > 0) return kLevel;
   return state.time.instant == state.time.date ? kOneTime : kTwoTimes;
 }
@@ -32,6 +34,11 @@ std::string encode(const State& state) {
   writer.u64(state.rows);
   if (version >= kTwoTimes) writer.i64(unix_nanos(state.time.date));
   if (version >= kLevel) writer.u32(state.level);
+  if (version >= kEra) {
+    writer.u64(state.era.first);
+    writer.u64(state.era.base);
+    writer.u64(state.dated.value());
+  }
   return out;
 }
 
@@ -46,14 +53,17 @@ Result<State> decode_state(std::string_view bytes) {
   state.rows = reader.u64();
   if (version >= kTwoTimes) state.time.date = WallTime(Duration(reader.i64()));
   if (version >= kLevel) state.level = reader.u32();
-  const bool known = version >= kOneTime && version <= kLevel;
+  if (version >= kEra) {
+    state.era = {reader.u64(), reader.u64()};
+    state.dated = Term(reader.u64());
+  }
+  const bool known = version >= kOneTime && version <= kEra;
   if (!known && version > 0 && version < 16) {  // any other byte is damage
     return Status(Code::kUnsupported, "the data have layout " + std::to_string(version) +
                                           ", and this release of drumlin reads layouts " +
-                                          std::to_string(kOneTime) + " to " +
-                                          std::to_string(kLevel));
+                                          std::to_string(kOneTime) + " to " + std::to_string(kEra));
   }
-  if (!reader.done() || !known || (version == kLevel) != (state.level > 0)) {
+  if (!reader.done() || !known || (version >= kLevel) != (state.level > 0)) {
     return Status(Code::kCorrupt, "malformed meta record");
   }
   return state;

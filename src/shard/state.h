@@ -8,6 +8,7 @@
 
 #include "base/status.h"
 #include "base/strong_id.h"
+#include "shard/eras.h"
 #include "shard/log_time.h"
 
 namespace drumlin::shard {
@@ -16,9 +17,13 @@ struct State {
   LogIndex applied;  // the last entry that was applied, and its term
   Term applied_term;
   LogTime time;
-  uint64_t last_delete = 0;  // index of the last entry that deleted an object
+  uint64_t last_delete = 0;  // version of the last entry that deleted an object
   uint64_t rows = 0;         // the sum of all row_hash() (state_hash.h)
   uint32_t level = 0;        // see features.h
+  Era era;
+  Term dated;  // the last term in which a command has set the base of `era` by its time
+
+  uint64_t version() const { return applied.value() + era.base; }  // of the last entry
 };
 std::string encode(const State& state);
 // kCorrupt, kUnsupported.

@@ -176,6 +176,9 @@ struct Prepared {
   std::vector<Claim> claims;
   std::vector<PreparedWrite> writes;
   Author author = {};
+  uint64_t base = 0;  // of that entry's era
+
+  uint64_t version() const { return index + base; }  // of its writes
 };
 // Stored by the anchor until all participants have finished.
 struct Decided {

@@ -103,6 +103,7 @@ template <typename A>
 void fields(A& a, Prepared& v) {
   a(v.id, v.index, v.others, v.claims, v.writes);
   a.added(1, v.author, kChangeFeeds);
+  a.added(2, v.base, kVersionsAfterRestore);
 }
 template <typename A>
 void fields(A& a, Decided& v) {

@@ -102,8 +102,8 @@ std::string_view storage_class(const Attributes& attributes) {
   return {};
 }
 
-// An object of the present. version = index of the entry that wrote it; modified = its date
-// (log_time.h).
+// An object of the present. version = that of the entry that wrote it (eras.h); modified = its
+// date (log_time.h).
 struct ObjectRecord {
   ObjectAttributes attributes;
   uint64_t size = 0;
@@ -279,7 +279,7 @@ struct BucketRow {
   FeedState feed = {};
   CaptureState capture = {};
   bool indexed = false;  // it has indexes (indexes.h)
-  // Added to the index of an entry to give the rank of a new version. Versions that were restored
+  // Added to the version of an entry to give the rank of a new version. Versions that were restored
   // from a backup keep the ids of another log, and new ones must rank above them.
   uint64_t rank_offset = 0;
 

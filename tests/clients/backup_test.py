@@ -6,6 +6,7 @@ import hashlib
 import json
 import pathlib
 import random
+import shutil
 import subprocess
 import tempfile
 import threading
@@ -294,6 +295,106 @@ class OnOneNode(WithApi):
         self.backup("--bucket", other)
         self.assertIn("does not exist any more", self.backup("--bucket", other))
         self.assertIn("there is no", self.backup("--bucket", "misspelt", code=1))
+
+
+class NewHistory(unittest.TestCase):
+    """What a client has from a history that is lost is never valid for something else."""
+
+    def setUp(self) -> None:
+        self.place = self.enterContext(tempfile.TemporaryDirectory())
+        self.node = 0
+
+    def begin(self, nodes: int = 1) -> None:
+        self.world = self.enterContext(World(nodes, {"cluster.shards": "4"}))
+        self.call("PUT", "/v1/kv/names", status=201)
+        self.call("PUT", "/v1/consumers/group?namespace=names", status=204)
+        self.write("saved", 1)
+
+    def call(self, method: str, target: str, body: bytes | None = None, status: int = 200,
+             **headers: str) -> list[Json]:
+        got, answer = call_api(self.world, method, target, body, None, self.node, **headers)
+        self.assertEqual(got, status, answer)
+        return [json.loads(line) for line in answer.splitlines()]
+
+    def drumlin(self, *arguments: str) -> str:
+        done = subprocess.run([BINARY, *arguments, "--config", self.world.nodes[0].config],
+                              capture_output=True, text=True, timeout=180, check=False)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        return done.stderr
+
+    def write(self, value: str, times: int) -> list[int]:
+        """The versions that one key gets."""
+        body = json.dumps({"namespace": "names", "operations": [{"key": "k", "value": value}]}).encode()
+        return [self.call("POST", "/v1/batch", body)[0]["results"][0]["version"] for _ in range(times)]
+
+    def changes(self, cursor: str = "") -> list[Json]:
+        return self.call("GET", "/v1/changes?namespace=names" + (cursor and "&after=" + cursor))
+
+    def work(self) -> tuple[list[int], str, str]:
+        """What a client keeps: versions, a cursor and a receipt."""
+        self.changes()
+        versions = self.write("lost", 5)
+        receipt = self.call("POST", "/v1/consumers/group/pull?namespace=names")[-1]["receipt"]
+        return versions, self.changes()[-1]["next"], receipt
+
+    def assert_invalid(self, versions: list[int], cursor: str, receipt: str) -> None:
+        self.assertIn("missed", self.changes(cursor)[-1])
+        self.assertGreater(min(self.write("new", 30)), max(versions))
+        self.assertEqual([line.get("missed") for line in self.changes(cursor)], [True])
+        self.call("PUT", "/v1/kv/names/k", b"blind", 412, **{"If-Match": f'"{versions[-1]}"'})
+        status, _ = call_api(self.world, "POST", f"/v1/consumers/group/ack?namespace=names&receipt={receipt}")
+        self.assertIn(status, (400, 404))
+
+    def test_a_backup_that_is_restored_twice(self) -> None:
+        self.begin()
+        self.drumlin("backup", self.place)
+        for _ in range(2):
+            kept = self.work()
+            self.world = self.enterContext(World(1, {"cluster.shards": "4"}))
+            self.drumlin("restore", self.place)
+            self.assert_invalid(*kept)
+
+    def test_a_copy_of_the_data_directory(self) -> None:
+        self.begin()
+        data, copy, backup = self.world.nodes[0].data, self.place + "/copy", self.place + "/backup"
+        early = self.changes()[-1]["next"]
+        self.drumlin("backup", backup)
+        self.world.cluster.stop()
+        shutil.copytree(data, copy)
+        self.world.cluster.start()
+        kept = self.work()
+        self.assertEqual(len(self.changes(early)), 5 + 1)
+        self.call("PUT", "/v1/kv/names/lost", b"lost", 204)
+        self.assertNotIn("completely again", self.drumlin("backup", backup))
+        self.world.cluster.stop()
+        shutil.rmtree(data)
+        shutil.move(copy, data)
+        self.world.cluster.start()
+        self.assert_invalid(*kept)
+        eventually(lambda: len(self.changes(early)) == 30 + 1)
+        self.assertIn("may have gone back", self.drumlin("backup", backup))
+        self.drumlin("restore", backup, "--kv", "names=again")
+        self.assertEqual(values(self.world, "again"), {"k": "new"})
+
+    def test_a_new_cluster_from_a_node_that_was_behind(self) -> None:
+        self.begin(3)
+        survivor, *others = self.world.nodes
+
+        def applied(node: int) -> list[int]:
+            shards = json.loads(call_api(self.world, "GET", "/v1/status", node=node)[1])["shards"]
+            return [shard["applied"] for shard in shards]
+
+        eventually(lambda: applied(0) == applied(1) == applied(2))
+        survivor.kill()
+        self.node = 1
+        kept = self.work()
+        self.node = 0
+        for node in others:
+            node.kill()
+            shutil.rmtree(node.data)
+        self.drumlin("force-new-cluster", "--accept-loss")
+        self.world.cluster.start()
+        self.assert_invalid(*kept)
 
 
 if __name__ == "__main__":

@@ -51,12 +51,13 @@ struct Replica {
   kv::Batch batch;  // of the last apply
   Applied applied;  // of the last apply; bodies are views into `bytes`
   std::string bytes;
+  Term term{1};  // of the next entries
 
   // Applies the next entry; empty bytes are a no-op.
   void entry(std::string encoded) {
     bytes = std::move(encoded);
     batch.clear();
-    auto done = shard.apply(kv, batch, shard.applied() + 1, Term(1), bytes);
+    auto done = shard.apply(kv, batch, shard.applied() + 1, term, bytes);
     ASSERT_TRUE(done.ok()) << done.status().to_string();
     applied = std::move(*done);
     DRUMLIN_CHECK_OK(kv.write(batch, kv::Access::kBlocking));

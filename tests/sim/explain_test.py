@@ -67,6 +67,8 @@ class Explain(unittest.TestCase):
         puts = [row for row in rows(data, "requests") if data["texts"][row[4]].startswith("put ")]
         self.assertGreaterEqual(len(puts), 12)
         self.assertEqual({row[6] for row in puts}, {200})
+        applied = 6
+        self.assertLessEqual({row[7] for row in puts}, {row[6] for row in rows(data, "steps") if row[3] == applied})
         arrived = [row for row in rows(data, "messages") if row[1] > 0]
         self.assertGreater(len(arrived), 50)
         elected, appended, ended = 1, 2, 0

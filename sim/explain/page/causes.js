@@ -2,6 +2,13 @@
 
 const CHECKER = (REPORT.class || "").split("/").pop();
 
+// The index of the first entry that was answered with this version, or null.
+function entryOf(version) {
+  for (let row = 0; version && row < STEPS.length; ++row)
+    if (STEPS.what[row] === APPLIED && STEPS.extra[row] === version) return STEPS.index[row];
+  return null;
+}
+
 // The shard, nodes and index that the violation names, or that belong to the request that it tells
 // of.
 function subjectOf(detail) {
@@ -13,10 +20,10 @@ function subjectOf(detail) {
     shard: number(/\b(?:shard|group) (\d+)/),
     index:
       number(/\b(?:index|entry) (\d+)/) ??
-      number(/ was answered "\d+ \w* (\d+) /) ??
-      number(/, but (\d+) was known/) ??
+      entryOf(number(/ was answered "\d+ \w* (\d+) /)) ??
+      entryOf(number(/, but (\d+) was known/)) ??
       number(/\bin [[(]\d+, (\d+)\]/) ??
-      number(/\bversion (\d+)/),
+      entryOf(number(/\bversion (\d+)/)),
     nodes: [],
     request: -1,
     among: 0, // so many requests can be meant; this is the last of them
@@ -48,7 +55,7 @@ function subjectOf(detail) {
     Object.assign(subject, {request: row, among: requests.length});
     if (shard >= 0) subject.shard = shard;
     if (requests.length === 1) subject.nodes = [REQUESTS.node[row]];
-    subject.index ??= (writeIn(detail) || {}).index ?? (REQUESTS.version[row] || null);
+    subject.index ??= (writeIn(detail) || {}).index ?? entryOf(REQUESTS.version[row]);
   }
   return subject;
 }

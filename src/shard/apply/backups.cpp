@@ -34,13 +34,14 @@ Result<std::optional<WrittenAs>> restored_as(Context& c, const Operation& op) {
   if (there) return std::optional<WrittenAs>();
   DRUMLIN_ASSIGN(auto row, c.bucket_row(op.bucket));
   DRUMLIN_CHECK(row.has_value(), "the operation was judged");
-  if (row->versioning == Versioning::kNever) return std::optional(WrittenAs{c.index()});
-  if (version.rank > row->rank_offset) {
+  if (row->versioning == Versioning::kNever) return std::optional(WrittenAs{c.version()});
+  const bool is_past = c.state.era.base != 0 && version.rank < c.version();
+  if (version.rank > row->rank_offset && !is_past) {
     row->rank_offset = version.rank;
     c.write_bucket_row(op.bucket, *row);
   }
   const Versioning versioning = version.null ? Versioning::kSuspended : Versioning::kEnabled;
-  return std::optional(WrittenAs{c.index(), versioning, version.rank, op.modified});
+  return std::optional(WrittenAs{c.version(), versioning, version.rank, op.modified});
 }
 
 Result<Reply> apply(Context& c, const RestoreUsers& restore) {

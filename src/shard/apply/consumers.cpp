@@ -4,6 +4,7 @@
 #include "shard/apply/apply.h"
 #include "shard/apply/objects.h"
 #include "shard/consumers_codec.h"
+#include "shard/era_rows.h"
 #include "shard/feed_rows.h"
 
 namespace drumlin::shard {
@@ -25,6 +26,14 @@ CaptureState capture_of(const ConsumerList& list, uint64_t count) {
   return out;
 }
 
+Result<bool> is_of_this_history(const Context& c, uint64_t lease) {
+  const Era& present = c.state.era;
+  if (lease == 0 || present.base == 0) return true;
+  if (lease >= present.first + present.base) return lease <= c.version();
+  DRUMLIN_ASSIGN(const Eras eras, read_eras(c.rows, c.keys, present, 0));
+  return eras.has_version(lease, c.index());
+}
+
 }  // namespace
 
 Status declare_consumers(Context& c, BucketRow& row, const std::vector<std::string>& names) {
@@ -33,8 +42,8 @@ Status declare_consumers(Context& c, BucketRow& row, const std::vector<std::stri
   ConsumerList list;
   for (const std::string& name : names) {
     const Consumer* const known = find_consumer(before, name);
-    list.each.push_back(
-        known != nullptr ? *known : Consumer{name, row.epoch, {c.index(), row.capture.count}});
+    const FeedCursor now{c.index(), row.capture.count, c.state.era.base};
+    list.each.push_back(known != nullptr ? *known : Consumer{name, row.epoch, now});
   }
   if (!row.records(c.state.time.instant)) row.feed.since = c.index();
   row.capture = capture_of(list, row.capture.count);
@@ -51,10 +60,11 @@ Result<Reply> apply(Context& c, const LeaseFeed& lease) {
     return reply_of(Code::kFailedPrecondition, Detail::kNone, c.index());
   }
   if (consumer->lease != 0) probe(c.probes, "consumer.lease_expired");
-  consumer->lease = consumer->turn = c.index();
+  consumer->lease = c.version();
+  consumer->turn = c.index();
   consumer->leased_until = c.state.time.instant + std::chrono::milliseconds(lease.ms);
   c.write(c.keys.consumers(lease.incarnation), list);
-  return reply_of(Code::kOk, Detail::kNone, c.index());
+  return reply_of(Code::kOk, Detail::kNone, c.version());
 }
 
 Result<Reply> apply(Context& c, const AckFeed& ack) {
@@ -65,7 +75,8 @@ Result<Reply> apply(Context& c, const AckFeed& ack) {
       consumer->id != ack.id) {
     return reply_of(Code::kNotFound, Detail::kNone, c.index());
   }
-  if (ack.through.serial > row->capture.count || ack.through.index > c.index()) {
+  DRUMLIN_ASSIGN(const bool leased_here, is_of_this_history(c, ack.lease));
+  if (!leased_here || ack.through.serial > row->capture.count || ack.through.index > c.index()) {
     return reply_of(Code::kInvalidArgument, Detail::kNone, c.index());
   }
   if (ack.through.serial > consumer->acked.serial) {

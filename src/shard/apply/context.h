@@ -58,6 +58,7 @@ class Context {
         buckets_(buckets) {}
 
   uint64_t index() const { return state.applied.value(); }  // of the entry
+  uint64_t version() const { return state.version(); }      // what clients call it: see eras.h
   WallTime date() const { return state.time.date; }
 
   // `what`: for the message of kCorrupt and kUnsupported.

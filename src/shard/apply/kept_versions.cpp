@@ -79,7 +79,7 @@ Result<std::optional<NamedVersion>> remove_version(Context& c, const ObjectName&
   const NamedVersion removed{id, found->version.marker};
   const auto add_change = [&](FoundObject was, FoundObject is) {
     c.applied.changes.push_back({Change::What::kVersionDeleted, name.bucket, name.incarnation,
-                                 name.key, c.index(), std::move(was), std::move(is), removed});
+                                 name.key, c.version(), std::move(was), std::move(is), removed});
   };
   FoundObject before;
   if (found->rank) {
@@ -93,7 +93,7 @@ Result<std::optional<NamedVersion>> remove_version(Context& c, const ObjectName&
     before = std::move(found->version.object);
     DRUMLIN_TRY(retire(c, name, *before));
     c.rows.remove(c.keys.object(name.incarnation, name.key));
-    c.state.last_delete = c.index();
+    c.state.last_delete = c.version();
   }
   FoundObject after;
   DRUMLIN_ASSIGN(auto latest, latest_kept(c.rows, c.keys, name.incarnation, name.key));

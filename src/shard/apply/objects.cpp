@@ -136,7 +136,7 @@ Status write_object(Context& c, const ObjectName& name, Found before, ObjectAttr
 }
 
 Status remove_object(Context& c, const ObjectName& name, Found before, const WrittenAs& as) {
-  c.state.last_delete = c.index();
+  c.state.last_delete = c.version();
   DRUMLIN_ASSIGN(const uint64_t id, make_way(c, name, before, as));
   Found kept;
   if (as.versioning != Versioning::kNever) kept = add_marker(c, name, id, as);
@@ -147,7 +147,7 @@ Status remove_object(Context& c, const ObjectName& name, Found before, const Wri
     track_expiry(c, name, &*before, nullptr);
   }
   const auto what = before ? Change::What::kObjectDeleted : Change::What::kMarkerAdded;
-  c.applied.changes.push_back({what, name.bucket, name.incarnation, name.key, c.index(),
+  c.applied.changes.push_back({what, name.bucket, name.incarnation, name.key, c.version(),
                                std::move(before), std::nullopt, marker, Change::Aspect::kAll,
                                std::move(kept)});
   return {};
@@ -171,7 +171,7 @@ Result<Reply> put_object(Context& c, const Put& put, Found before, ObjectAttribu
   DRUMLIN_ASSIGN(const WrittenAs as, written_now(c, put.bucket));
   DRUMLIN_TRY(
       write_object(c, ObjectName::of(put), std::move(before), std::move(attributes), stored, as));
-  Reply reply = done(c.index());
+  Reply reply = done(c.version());
   reply.named = named_by(as, false);
   return reply;
 }
@@ -201,7 +201,7 @@ Result<Reply> put_if(Context& c, const PutIf& put, Write&& write) {
 Result<Reply> delete_object(Context& c, const Delete& del, Found before) {
   DRUMLIN_ASSIGN(const WrittenAs as, written_now(c, del.bucket));
   DRUMLIN_TRY(remove_object(c, ObjectName::of(del), std::move(before), as));
-  Reply reply = done(c.index());
+  Reply reply = done(c.version());
   reply.named = named_by(as, true);
   return reply;
 }
@@ -227,7 +227,7 @@ Result<Reply> delete_version(Context& c, const DeleteIf& del) {
     return reply_of(Code::kPermissionDenied, Detail::kRetained, found->version.object.version);
   }
   DRUMLIN_ASSIGN(const auto removed, remove_version(c, name, *del.id));
-  Reply reply = done(c.index());
+  Reply reply = done(c.version());
   reply.named = removed.value_or(NamedVersion{*del.id, false});
   return reply;
 }
@@ -266,10 +266,10 @@ Result<Reply> apply(Context& c, const Redescribe& redescribe) {
     record.attributes.terms = before->attributes.terms;
     record.modified = c.date();
     record.expires = expiry_of(c, record.attributes);
-    record.version = c.index();
+    record.version = c.version();
     describe_object(c, ObjectName::of(redescribe), std::move(*before), std::move(record),
                     named_by(as, false), Change::Aspect::kAll);
-    Reply reply = done(c.index());
+    Reply reply = done(c.version());
     reply.named = named_by(as, false);
     return reply;
   });
@@ -296,8 +296,8 @@ Result<Reply> edit_object(Context& c, const Set& set, Change::Aspect aspect, Edi
   const Detail refusal = edit(record);
   if (refusal == Detail::kPartChanged) return refused(refusal);
   if (refusal != Detail::kNone) return reply_of(Code::kPermissionDenied, refusal, record.version);
-  record.version = c.index();
-  Reply reply = done(c.index());
+  record.version = c.version();
+  Reply reply = done(c.version());
   if (versioning != Versioning::kNever) reply.named = NamedVersion{record.id, false};
   if (found->rank) {
     keep_rank(c, record, *found->rank);
@@ -306,7 +306,7 @@ Result<Reply> edit_object(Context& c, const Set& set, Change::Aspect aspect, Edi
                                  set.bucket,
                                  set.incarnation,
                                  set.key,
-                                 c.index(),
+                                 c.version(),
                                  {},
                                  {},
                                  reply.named,

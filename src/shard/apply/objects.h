@@ -47,7 +47,7 @@ struct WrittenAs {
 Result<WrittenAs> written_at(const Context& c, const std::string& bucket, uint64_t version);
 // With this entry.
 inline Result<WrittenAs> written_now(const Context& c, const std::string& bucket) {
-  return written_at(c, bucket, c.index());
+  return written_at(c, bucket, c.version());
 }
 
 Result<FoundObject> read_object(const Context& c, const ObjectName& name);

@@ -108,7 +108,7 @@ Status carry_out(Context& c, const Operation& op, Judged& judged) {
     if (!as) return {};
     judged.as = *as;
   }
-  judged.result.version = c.index();
+  judged.result.version = c.version();
   judged.result.named = named_by(judged.as, op.kind == Operation::Kind::kDelete);
   if (op.kind == Operation::Kind::kDelete) {
     return remove_object(c, ObjectName::of(op), std::move(judged.found), judged.as);
@@ -135,7 +135,7 @@ Reply reply_to_all(Context& c, const std::vector<Judged>& judged) {
 }
 
 Result<Reply> one_after_the_other(Context& c, const Batch& batch) {
-  Reply reply = reply_of(Code::kOk, Detail::kNone, c.index());
+  Reply reply = reply_of(Code::kOk, Detail::kNone, c.version());
   for (const Operation& op : batch.operations) {
     DRUMLIN_ASSIGN(Judged judged, judge(c, op));
     if (judged.ok()) DRUMLIN_TRY(carry_out(c, op, judged));
@@ -209,7 +209,7 @@ Status write_all(Context& c, const Prepared& prepared, const std::vector<Promise
   c.participants = by_all;
   std::set<uint64_t> buckets;
   for (const PreparedWrite& write : prepared.writes) {
-    DRUMLIN_TRY(write_one(c, write, prepared.index));
+    DRUMLIN_TRY(write_one(c, write, prepared.version()));
     buckets.insert(write.incarnation);
   }
   for (const uint64_t incarnation : buckets)
@@ -252,14 +252,14 @@ Result<Reply> apply(Context& c, const Batch& batch) {
 
 Result<Reply> apply(Context& c, const Prepare& prepare) {
   DRUMLIN_ASSIGN(std::vector<Judged> judged, judge_all(c, prepare.operations));
-  Prepared prepared{prepare.id, c.index(), prepare.others, claims_of(Payload(prepare)),
-                    {},         c.author};
+  Prepared prepared{prepare.id, c.index(), prepare.others,  claims_of(Payload(prepare)),
+                    {},         c.author,  c.state.era.base};
   const Reply verdict = reply_to_all(c, judged);
   if (verdict.code != Code::kOk) return verdict;
   for (size_t i = 0; i < judged.size(); ++i) {
     const Operation& op = prepare.operations[i];
     if (op.kind == Operation::Kind::kCheck) continue;
-    judged[i].result.version = c.index();
+    judged[i].result.version = c.version();
     judged[i].result.named = named_by(judged[i].as, op.kind == Operation::Kind::kDelete);
     PreparedWrite write{op.kind, op.bucket, op.incarnation, op.key, op.attributes, 0, {}, {}};
     write.versioning = judged[i].as.versioning;

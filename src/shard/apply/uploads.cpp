@@ -56,7 +56,7 @@ Result<Reply> apply(Context& c, const BeginUpload& begin) {
   if (why != Detail::kNone) return refused(why);
   // Applications use upload ids as keys of their own tables, so no two shards may give the same.
   const uint64_t shard = c.state.level >= kUniqueUploads ? c.keys.shard() : 0;
-  const uint64_t number = (shard << kUploadIndexBits) | c.index();
+  const uint64_t number = (shard << kUploadIndexBits) | index_of_upload(c.version());
   const Upload upload{begin.bucket, begin.attributes, begin.checksum, c.date()};
   c.write(c.keys.upload(begin.incarnation, begin.key, number), (upload));
   return answer_of(Code::kOk, Detail::kNone, number);

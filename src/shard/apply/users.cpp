@@ -42,6 +42,11 @@ Result<std::optional<std::string>> owned_bucket(const Context& c, uint64_t user)
   return std::optional<std::string>();
 }
 
+// Above the ids of restored users, and of those in a history that was lost.
+uint64_t number_of_entry(const Context& c, const UsersMeta& meta) {
+  return std::max(c.version(), c.index() + meta.offset);
+}
+
 }  // namespace
 
 Reply refused_as(Code code, std::string message) {
@@ -65,7 +70,7 @@ Result<std::optional<UserRecord>> read_user(const Context& c, const std::string&
 
 Result<Reply> users_changed(Context& c, int users) {
   DRUMLIN_ASSIGN(UsersMeta meta, read_users_meta(c));
-  meta.version = c.index() + meta.offset;
+  meta.version = number_of_entry(c, meta);
   meta.count += static_cast<uint64_t>(static_cast<int64_t>(users));
   c.write(c.keys.users_meta(), meta);
   Reply reply;
@@ -94,7 +99,7 @@ Result<Reply> apply(Context& c, const CreateUser& create) {
                       "there are " + std::to_string(kMaxUsers) + " users, as many as there may be");
   }
   UserRecord made;
-  made.id = c.index() + meta.offset;
+  made.id = number_of_entry(c, meta);
   made.name = create.user;
   made.created = c.date();
   c.write(c.keys.user(made.id), made);

@@ -16,10 +16,11 @@ constexpr uint64_t kLeastHeldBytes = 4096;
 
 Result<std::string> answer(const Source& from, const GetPosition& /*get*/) {
   LogPosition out;
-  out.applied = out.settled = from.state.applied.value();
+  out.applied = from.state.applied.value();
+  out.settled = from.state.version();
   for (const Locks::Open& open : from.locks.open()) {
     (open.decided ? out.decided : out.prepared).push_back(open.id);
-    if (!open.decided) out.settled = std::min(out.settled, open.index - 1);
+    if (!open.decided) out.settled = std::min(out.settled, open.version - 1);
   }
   return encode_value(out);
 }

@@ -1,6 +1,7 @@
 // The progress of consumers, and their next events.
 #include <algorithm>
 #include "shard/consumers_codec.h"
+#include "shard/era_rows.h"
 #include "shard/feed_rows.h"
 #include "shard/read/read.h"
 
@@ -55,8 +56,9 @@ Result<std::string> answer(const Source& from, const ReadConsumers& read) {
       DRUMLIN_TRY(read_events(from, row, consumer.acked, 1, next));
       if (!next.items.empty()) progress.oldest = next.items.front().event.time;
     } else if (read.limit > 0) {
-      DRUMLIN_TRY(read_events(from, row, read.after.value_or(consumer.acked),
-                              std::min(read.limit, kMaxEvents), reply));
+      const FeedCursor after = read.after.value_or(consumer.acked);
+      DRUMLIN_ASSIGN(reply.eras, read_eras(from.view, from.keys, from.state.era, after.index));
+      DRUMLIN_TRY(read_events(from, row, after, std::min(read.limit, kMaxEvents), reply));
     }
     reply.consumers.push_back(std::move(progress));
   }

@@ -1,5 +1,6 @@
 #include <algorithm>
 
+#include "shard/era_rows.h"
 #include "shard/feed_codec.h"
 #include "shard/read/read.h"
 #include "shard/read_value.h"
@@ -35,6 +36,8 @@ Result<std::string> answer(const Source& from, const ReadFeed& read) {
   if (deleted) reply.detail = Detail::kRowClosed;
   reply.through = from.state.applied.value();
   reply.open = deleted ? 0 : from.locks.oldest();
+  DRUMLIN_ASSIGN(reply.eras, read_eras(from.view, from.keys, from.state.era,
+                                       read.limit == 0 ? reply.through : read.after));
   if (read.limit == 0 || read.after < row->feed.since) return encode(reply);
   const std::string rows = from.keys.events(read.incarnation);
   const auto cursor = from.view.cursor(from.keys.event(read.incarnation, read.after + 1, 0),

@@ -109,7 +109,7 @@ Status look_up(const Source& from, uint64_t incarnation, const std::string& key,
   if (!out.object) {
     // The object that is about to come has a version from before later deletes in the shard.
     const auto* const writer = from.locks.writer_of(lock_name(incarnation, key));
-    if (writer != nullptr) out.version = std::min(out.version, writer->index - 1);
+    if (writer != nullptr) out.version = std::min(out.version, writer->version - 1);
   }
   return {};
 }

@@ -1,0 +1,16 @@
+// Tells a position in the present history of a bucket's shards from one in a history that was lost
+// (shard/eras.h). In both functions `partitions` have what was told from the position on.
+#pragma once
+
+#include <span>
+
+#include "feed/position.h"
+#include "feed/window.h"
+
+namespace drumlin::feed {
+
+bool is_of_history(const Position& position, std::span<const Told> partitions);
+// Sets the marks of a position that has moved within `partitions`.
+void set_marks(Position& position, std::span<const Told> partitions);
+
+}  // namespace drumlin::feed
