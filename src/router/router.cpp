@@ -48,7 +48,13 @@ Router::Router(Runtime& runtime, observe::Observer observer, Origin origin,
       chunk_bytes_(settings.chunk_bytes),
       buckets_(runtime, observer, shards_, settings),
       users_(runtime, observer, shards_),
-      seals_(runtime, *this, settings.ring, settings.key_server, settings.encrypts),
+      seals_(runtime, *this, settings.ring, settings.key_server, settings.encrypts,
+             [this](uint32_t level) {
+               const auto serves = [&](NodeId node) { return local_.level_of(node) >= level; };
+               return serves(origin_.node) && std::ranges::all_of(peers_, [&](const auto& peer) {
+                        return serves(peer.first);
+                      });
+             }),
       expiry_(runtime, observer, origin.node, shards_, local, buckets_, settings.lifecycle_day),
       feeds_(runtime, origin.node, shards_, local, buckets_, settings.feed_age),
       consumers_(runtime, observer, origin.node, shards_, local),

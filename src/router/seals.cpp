@@ -4,6 +4,7 @@
 
 #include "base/aead.h"
 #include "base/digest.h"
+#include "shard/features.h"
 #include "shard/namespaces.h"
 
 namespace drumlin::router {
@@ -124,7 +125,9 @@ Result<Seals::Sealing> Seals::begin(const shard::BucketRecord& bucket, const sea
   }
   DRUMLIN_ASSIGN(const std::string key, wrapping_key(seal, wanted.customer_key));
   Sealing out{random(kAeadKeyBytes), {}};
-  seal.wrapped = seal::wrap(key, random(kAeadNonceBytes), out.data_key);
+  seal.wrapped = all_serve_(shard::kDerivedWrappingKeys)
+                     ? seal::wrap(key, random(seal::kSaltBytes), out.data_key)
+                     : seal::wrap_directly(key, random(kAeadNonceBytes), out.data_key);
   out.seal = encode(seal);
   return out;
 }

@@ -8,6 +8,7 @@
 // wrapped its key, so objects from before stay readable.
 #pragma once
 
+#include <functional>
 #include <string>
 #include <string_view>
 
@@ -27,14 +28,16 @@ inline constexpr std::string_view kKeysBucket = "~.keys";
 class Seals {
  public:
   // `encrypts`: what objects are when neither they nor their bucket say anything. `server` may be null.
-  // It and the references outlive this object.
+  // It and the references outlive this object. `all_serve(level)`: whether every node of the
+  // cluster is known to serve the feature level.
   Seals(Runtime& runtime, store::Store& store, seal::Ring ring, seal::KeyServer* server,
-        bool encrypts)
+        bool encrypts, std::function<bool(uint32_t)> all_serve)
       : runtime_(runtime),
         store_(store),
         ring_(std::move(ring)),
         server_(server),
-        encrypts_(encrypts) {}
+        encrypts_(encrypts),
+        all_serve_(std::move(all_serve)) {}
 
   // A new object, or one that has begun.
   struct Sealing {
@@ -65,6 +68,7 @@ class Seals {
   seal::Ring ring_;  // in the end with the cluster's own key
   seal::KeyServer* const server_;
   const bool encrypts_;
+  const std::function<bool(uint32_t)> all_serve_;
   bool loaded_ = false;
 };
 

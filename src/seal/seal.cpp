@@ -17,6 +17,11 @@ std::string nonce_of(uint64_t body, uint32_t chunk) {
   return out;
 }
 
+std::string derived_key(std::string_view wrapping_key, std::string_view salt) {
+  return std::string(
+      as_view(hmac_sha256(wrapping_key, std::string("drumlin wrapping key ").append(salt))));
+}
+
 }  // namespace
 
 std::string encode(const Seal& seal) {
@@ -61,11 +66,20 @@ std::string key_check(std::string_view data_key) {
   return std::string(as_view(hmac_sha256(data_key, "drumlin key check")).substr(0, 8));
 }
 
-std::string wrap(std::string_view wrapping_key, std::string_view nonce, std::string_view data_key) {
+std::string wrap(std::string_view wrapping_key, std::string_view salt, std::string_view data_key) {
+  return std::string(salt) + aead_seal(derived_key(wrapping_key, salt), nonce_of(0, 0), data_key);
+}
+
+std::string wrap_directly(std::string_view wrapping_key, std::string_view nonce,
+                          std::string_view data_key) {
   return std::string(nonce) + aead_seal(wrapping_key, nonce, data_key);
 }
 
 std::optional<std::string> unwrap(std::string_view wrapping_key, std::string_view wrapped) {
+  if (wrapped.size() == kSaltBytes + kAeadKeyBytes + kAeadTagBytes) {
+    return aead_open(derived_key(wrapping_key, wrapped.substr(0, kSaltBytes)), nonce_of(0, 0),
+                     wrapped.substr(kSaltBytes));
+  }
   if (wrapped.size() != kAeadNonceBytes + kAeadKeyBytes + kAeadTagBytes) return std::nullopt;
   return aead_open(wrapping_key, wrapped.substr(0, kAeadNonceBytes),
                    wrapped.substr(kAeadNonceBytes));

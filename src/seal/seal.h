@@ -59,9 +59,16 @@ std::string key_digest(std::string_view customer_key);
 // Tells a data key from others without revealing it.
 std::string key_check(std::string_view data_key);
 
-// Wraps a data key by another. `nonce` is random. Both have 32 and 12 bytes.
-std::string wrap(std::string_view wrapping_key, std::string_view nonce, std::string_view data_key);
-// Nothing: it was wrapped by another key.
+// Wraps a data key by a key that is derived from `wrapping_key` and the random `salt`. So no key of
+// AES-GCM is used twice, and the limit of 2^32 random nonces for one (NIST SP 800-38D, 8.3) does not
+// apply. All three have 32 bytes.
+inline constexpr size_t kSaltBytes = 32;
+std::string wrap(std::string_view wrapping_key, std::string_view salt, std::string_view data_key);
+// The form that releases before feature level 11 can read: by `wrapping_key` itself, with a random
+// nonce of 12 bytes.
+std::string wrap_directly(std::string_view wrapping_key, std::string_view nonce,
+                          std::string_view data_key);
+// Of either form. Nothing: it was wrapped by another key.
 std::optional<std::string> unwrap(std::string_view wrapping_key, std::string_view wrapped);
 
 // An object in one piece. Returns its bytes, as many as before, and sets `tag`.

@@ -69,10 +69,22 @@ TEST(Seal, AChunkBelongsToItsPlace) {
 }
 
 TEST(Seal, AWrappedKeyOpensWithTheKeyThatWrapped) {
-  const std::string wrapped = wrap(kKey, std::string(kAeadNonceBytes, 'n'), std::string(32, 'd'));
+  const std::string wrapped =
+      wrap_directly(kKey, std::string(kAeadNonceBytes, 'n'), std::string(32, 'd'));
   EXPECT_EQ(unwrap(kKey, wrapped), std::string(32, 'd'));
   EXPECT_EQ(unwrap(std::string(32, 'x'), wrapped), std::nullopt);
   EXPECT_EQ(unwrap(kKey, wrapped + "x"), std::nullopt);
+}
+
+TEST(Seal, EachSaltGivesAWrappingKeyOfItsOwn) {
+  const std::string data_key(32, 'd');
+  const std::string one = wrap(kKey, std::string(kSaltBytes, '1'), data_key);
+  const std::string two = wrap(kKey, std::string(kSaltBytes, '2'), data_key);
+  // The nonce is fixed, so one key would give the same bytes twice.
+  EXPECT_NE(one.substr(kSaltBytes), two.substr(kSaltBytes));
+  EXPECT_EQ(unwrap(kKey, one), data_key);
+  EXPECT_EQ(unwrap(std::string(32, 'x'), one), std::nullopt);
+  EXPECT_EQ(unwrap(kKey, two.substr(0, kSaltBytes) + one.substr(kSaltBytes)), std::nullopt);
 }
 
 // As people write such a file, and save it.
