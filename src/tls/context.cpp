@@ -220,8 +220,8 @@ Result<std::shared_ptr<const Context>> Context::client(Runtime& runtime, const P
   const size_t used = trust == Trust::kPinned ? 1 : certificates.size();
   for (size_t i = 0; i < used; ++i)
     DRUMLIN_CHECK(X509_STORE_add_cert(store, certificates[i].get()) == 1, take_errors());
-  // The pinned leaf is the end of the chain, whoever issued it.
-  if (trust == Trust::kPinned) X509_STORE_set_flags(store, X509_V_FLAG_PARTIAL_CHAIN);
+  // A trusted certificate ends the chain, whoever issued it: an intermediate, or the pinned leaf.
+  X509_STORE_set_flags(store, X509_V_FLAG_PARTIAL_CHAIN);
   SSL_CTX_set_verify(ctx, SSL_VERIFY_PEER, nullptr);
   DRUMLIN_CHECK(SSL_CTX_set_alpn_protos(ctx, kProtocols.data(), kProtocols.size()) == 0);
   return std::shared_ptr<const Context>(new Context(std::move(parts)));

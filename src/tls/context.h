@@ -45,7 +45,8 @@ class Context {
 
   // For the connecting side: how it knows the server.
   enum class Trust : unsigned char {
-    kIssuer,  // its chain leads to one of `trusted`, and the leaf is good for the address asked for
+    // Its chain leads to one of `trusted`, root or not, and the leaf is good for the address.
+    kIssuer,
     kPinned,  // its leaf is the first of `trusted`, whatever address that names
   };
   static Result<std::shared_ptr<const Context>> client(Runtime& runtime, const Pem& trusted,

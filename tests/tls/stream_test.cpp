@@ -266,6 +266,10 @@ TEST_F(StreamTest, WhomAClientBelieves) {
   const auto& other = issued("ED25519");
   const Issued elsewhere = issue({.names = "IP:10.0.0.2,DNS:localhost"});
   const Issued expired = issue({.to = 784111777 - 86400});  // the world's clock is in 1994
+  const Issued root = issue({.name = "root", .may_issue = true});
+  const Issued intermediate = issue({.name = "intermediate", .issuer = &root, .may_issue = true});
+  const Issued sibling = issue({.name = "sibling", .issuer = &root, .may_issue = true});
+  const Issued leaf = issue({.issuer = &intermediate});
   struct Case {
     const char* what;
     const Issued& server;
@@ -278,6 +282,11 @@ TEST_F(StreamTest, WhomAClientBelieves) {
       {"unknown", other, issued("P-256"), Context::Trust::kIssuer, "certificate verify failed"},
       {"elsewhere", elsewhere, elsewhere, Context::Trust::kIssuer, "certificate verify failed"},
       {"expired", expired, expired, Context::Trust::kIssuer, "certificate verify failed"},
+      {"by an intermediate", leaf, intermediate, Context::Trust::kIssuer, ""},
+      {"by another intermediate", leaf, sibling, Context::Trust::kIssuer,
+       "certificate verify failed"},
+      {"by an intermediate, elsewhere", leaf, intermediate, Context::Trust::kIssuer,
+       "certificate verify failed", "db-2"},
       {"pinned", elsewhere, elsewhere, Context::Trust::kPinned, ""},
       {"by name", elsewhere, elsewhere, Context::Trust::kIssuer, "", "localhost"},
       {"by a whole name", elsewhere, elsewhere, Context::Trust::kIssuer, "", "localhost."},
