@@ -137,6 +137,15 @@ groups:
             Clients refuse the node then. Replace both files and send SIGHUP; no restart is needed.
             See docs/OPERATING.md#renew-the-tls-certificate.
 
+      - alert: DrumlinKeyServerTokenExpires
+        expr: drumlin_transit_token_expiring == 1
+        labels: {severity: warning}
+        annotations:
+          summary: "the token of {{ $labels.instance }} for the key server is about to expire"
+          description: >-
+            Objects with SSE-KMS can then be neither read nor written. Renew the token, or put a new one into
+            encryption.transit_token_file; no restart is needed. See docs/S3.md#key-server.
+
       - alert: DrumlinClockWrong
         expr: max by (job) (abs(drumlin_clock_peer_offset_seconds)) > 0.5
         for: 5m

@@ -125,7 +125,7 @@ Status Node::Parts::open_key_server() {
   if (config.transit_url.empty()) return {};
   transit::Options options{config.transit_url, config.transit_token_file, config.transit_ca_file,
                            config.transit_key, hooks.read_file};
-  DRUMLIN_ASSIGN(key_server, transit::open_client(runtime, log, std::move(options)));
+  DRUMLIN_ASSIGN(key_server, transit::open_client(runtime, observer, std::move(options)));
   return {};
 }
 
@@ -488,6 +488,7 @@ void Node::Parts::start() {
   peer_disks->admit_if_complete();
   services->on_news = [this](uint32_t shard) { router->on_news(shard); };
   router->start();
+  if (key_server) runtime.spawn("transit token", [this] { key_server->watch_token(failed); });
   webhooks = std::make_unique<notify::Webhooks>(runtime, observer, *router, webhook_settings);
   webhooks->start();
   gauges = std::make_unique<Gauges>(*this);

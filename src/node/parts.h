@@ -23,8 +23,8 @@
 #include "router/router.h"
 #include "rpc/peer.h"
 #include "rpc/server.h"
-#include "seal/key_server.h"
 #include "seal/ring.h"
+#include "transit/client.h"
 #include "wal/hardstate.h"
 #include "wal/superblock.h"
 #include "wal/wal.h"
@@ -108,7 +108,7 @@ struct Node::Parts {
   std::unique_ptr<Questions> questions;
   std::unique_ptr<rpc::Server> peer_server;
   seal::Ring ring;                              // of the configuration
-  std::unique_ptr<seal::KeyServer> key_server;  // null: none is configured
+  std::unique_ptr<transit::Client> key_server;  // null: none is configured
   std::unique_ptr<router::Router> router;
   notify::WebhookSettings webhook_settings;
   std::unique_ptr<notify::Webhooks> webhooks;

@@ -1,5 +1,5 @@
 drumlin_room(
   NAME transit
-  SOURCES client.cpp
+  SOURCES client.cpp token_expiry.cpp
   DEPS base runtime observe http tls seal
   LIBS fmt::fmt Boost::json)

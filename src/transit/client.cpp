@@ -12,6 +12,7 @@
 #include "base/text.h"
 #include "http/client.h"
 #include "tls/stream.h"
+#include "transit/token_expiry.h"
 
 namespace drumlin::transit {
 namespace {
@@ -20,6 +21,7 @@ namespace json = boost::json;
 using seal::key_server_error;
 
 constexpr Duration kTimeout = 5s;
+constexpr Duration kLookupTimeout = 2s;  // a stop of the node waits for it
 constexpr size_t kMaxIdleConnections = 32;
 constexpr size_t kMaxAnswerBytes = 16 << 10;
 constexpr size_t kMaxWrappedBytes = 1024;  // enough for RSA 4096
@@ -105,6 +107,15 @@ std::string string_at(const json::value& document, std::string_view pointer) {
   return found != nullptr && found->is_string() ? std::string(found->get_string()) : std::string();
 }
 
+// nullopt if there is no number of seconds at this JSON pointer.
+std::optional<Duration> seconds_at(const json::value& document, std::string_view pointer) {
+  constexpr int64_t kCentury = int64_t{100} * 365 * 86400;
+  json::error_code error;
+  const json::value* const found = document.find_pointer(pointer, error);
+  if (found == nullptr || !found->is_int64()) return std::nullopt;
+  return std::chrono::seconds(std::clamp<int64_t>(found->get_int64(), 0, kCentury));
+}
+
 Status malformed_answer() {
   return key_server_error(
       Code::kUnavailable,
@@ -140,12 +151,13 @@ Status error_for(int status, const std::string& key) {
   }
 }
 
-class Client final : public seal::KeyServer {
+class HttpClient final : public Client {
  public:
-  Client(Runtime& runtime, observe::Log& log, Options options, Address address,
-         http::Client::Connect connect, std::string token)
+  HttpClient(Runtime& runtime, observe::Observer observer, Options options, Address address,
+             http::Client::Connect connect, std::string token)
       : runtime_(runtime),
-        log_(log),
+        log_(observer.log),
+        expiry_(observer),
         options_(std::move(options)),
         address_(std::move(address)),
         connect_(std::move(connect)),
@@ -169,7 +181,38 @@ class Client final : public seal::KeyServer {
     return plain_key_in(answer);
   }
 
+  void watch_token(Cancellation& stop) override {
+    while (!stop.cancelled() && runtime_.sleep_for(look_at_token(), &stop).ok()) {
+    }
+  }
+
  private:
+  // Returns the time until the next look.
+  Duration look_at_token() {
+    reload_token();
+    http::RequestHead head;
+    head.method = "GET";
+    head.target =
+        address_.path.substr(0, address_.path.find("/v1/")) + "/v1/auth/token/lookup-self";
+    head.headers = {{"X-Vault-Token", token_}};
+    http::Client connection(runtime_, address_.endpoint, http::ClientLimits{}, connect_);
+    const auto answer =
+        connection.request(head, "", after(runtime_.clock(), kLookupTimeout), kMaxAnswerBytes);
+    const WallTime now = runtime_.clock().wall();
+    if (!answer.ok()) {
+      warn(head.target, answer.status().to_string());
+      return TokenExpiry::unanswered();
+    }
+    if (answer->head.status == 403) return expiry_.denied(now);
+    json::error_code ignored;  // the document is null then
+    const json::value document = json::parse(answer->body, ignored);
+    if (const auto left = seconds_at(document, "/data/ttl"))
+      return expiry_.found({*left, seconds_at(document, "/data/creation_ttl").value_or(*left)},
+                           now);
+    warn(head.target, fmt::format("{} {}", answer->head.status, string_at(document, "/errors/0")));
+    return TokenExpiry::unanswered();
+  }
+
   Result<json::value> call(std::string_view operation, const std::string& key,
                            std::string_view body, Instant deadline) {
     if (!is_key_name(key)) {
@@ -241,6 +284,7 @@ class Client final : public seal::KeyServer {
 
   Runtime& runtime_;
   observe::Log& log_;
+  TokenExpiry expiry_;
   const Options options_;
   const Address address_;
   const http::Client::Connect connect_;  // empty: without TLS
@@ -250,8 +294,8 @@ class Client final : public seal::KeyServer {
 
 }  // namespace
 
-Result<std::unique_ptr<seal::KeyServer>> open_client(Runtime& runtime, observe::Log& log,
-                                                     Options options) {
+Result<std::unique_ptr<Client>> open_client(Runtime& runtime, observe::Observer observer,
+                                            Options options) {
   DRUMLIN_ASSIGN(Address address, parse_url(options.url));
   if (!is_key_name(options.default_key)) {
     return Status(Code::kInvalidArgument,
@@ -261,8 +305,9 @@ Result<std::unique_ptr<seal::KeyServer>> open_client(Runtime& runtime, observe::
   Result<http::Client::Connect> connect = http::Client::Connect();
   if (address.secure) connect = tls_connector(runtime, options);
   if (!connect.ok()) return connect.status().with_context("encryption.transit_ca_file");
-  return std::unique_ptr<seal::KeyServer>(std::make_unique<Client>(
-      runtime, log, std::move(options), std::move(address), std::move(*connect), std::move(token)));
+  return std::unique_ptr<Client>(
+      std::make_unique<HttpClient>(runtime, observer, std::move(options), std::move(address),
+                                   std::move(*connect), std::move(token)));
 }
 
 }  // namespace drumlin::transit

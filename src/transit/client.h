@@ -6,6 +6,7 @@
 // the server stops working at once.
 //
 // The token is read from its file again when the server denies a request, so an agent can replace it.
+// watch_token() also does that at least once a minute, and asks `auth/token/lookup-self` when it expires.
 #pragma once
 
 #include <functional>
@@ -13,7 +14,7 @@
 #include <string>
 
 #include "base/status.h"
-#include "observe/log.h"
+#include "observe/observer.h"
 #include "runtime/runtime.h"
 #include "seal/key_server.h"
 
@@ -29,9 +30,15 @@ struct Options {
   std::function<Result<std::string>(const std::string& path)> read_file;
 };
 
+class Client : public seal::KeyServer {
+ public:
+  // Warns before the token expires (token_expiry.h). Runs until `stop`, in a fiber of its own.
+  virtual void watch_token(Cancellation& stop) = 0;
+};
+
 // Checks the options and reads the files; errors name the setting. Does not contact the server, so a
 // node starts while that is down. Yields. References must outlive the result.
-Result<std::unique_ptr<seal::KeyServer>> open_client(Runtime& runtime, observe::Log& log,
-                                                     Options options);
+Result<std::unique_ptr<Client>> open_client(Runtime& runtime, observe::Observer observer,
+                                            Options options);
 
 }  // namespace drumlin::transit

@@ -4,6 +4,7 @@ the alert rules and the board in packaging/monitoring ask for metrics that there
 import json
 import re
 import shutil
+import socket
 import subprocess
 import tempfile
 import time
@@ -77,6 +78,17 @@ class Monitoring(WorldTest):
     NODES = 3
     TLS = True  # for the metrics of certificates
     SETTINGS = {"auth.metrics_token": TOKEN}
+
+    @classmethod
+    def setUpClass(cls) -> None:
+        """With a key server that is down, for the metrics of its token."""
+        server = cls.enterClassContext(socket.socket())
+        server.bind(("127.0.0.1", 0))
+        token = Path(cls.enterClassContext(tempfile.TemporaryDirectory()), "token")
+        token.write_text("of-the-key-server", encoding="utf-8")
+        cls.SETTINGS = {**cls.SETTINGS, "encryption.transit_token_file": str(token),
+                        "encryption.transit_url": f"http://127.0.0.1:{server.getsockname()[1]}/v1/transit"}
+        super().setUpClass()
 
     def ask(self, node: cluster.Node, path: str, method: str = "GET", token: str = TOKEN) -> tuple[int, str]:
         request = urllib.request.Request(node.api + path, method=method, headers={"Authorization": f"Bearer {token}"})

@@ -1,0 +1,36 @@
+// TokenExpiry: tells the operator in time that the token for the key server is about to expire.
+#pragma once
+
+#include <optional>
+#include <string_view>
+
+#include "base/time.h"
+#include "observe/observer.h"
+
+namespace drumlin::transit {
+
+// What the server says about a token.
+struct TokenLife {
+  Duration left{};   // 0: it never expires
+  Duration whole{};  // when it was created
+};
+
+class TokenExpiry {
+ public:
+  explicit TokenExpiry(observe::Observer observer);
+
+  // Each takes the result of one look at the token, and returns the time until the next.
+  Duration found(const TokenLife& life, WallTime now);
+  Duration denied(WallTime now);
+  static Duration unanswered();
+
+ private:
+  bool may_warn(WallTime now);
+
+  const observe::Log& log_;
+  observe::Gauge& expires_;
+  observe::Gauge& expiring_;
+  std::optional<WallTime> warned_;
+};
+
+}  // namespace drumlin::transit
