@@ -339,7 +339,7 @@ void Group::role_changed() {
     lost_leadership_ = kNever;
     expiring_ = LogIndex();
     auditor_.became_leader();
-    services_.observer.log.info("raft", "leader", {{"shard", id_}, {"term", core_->term()}});
+    services_.observer.log.debug("raft", "leader", {{"shard", id_}, {"term", core_->term()}});
     if (services_.watch != nullptr) {
       services_.watch->became_leader(id_, core_->term(), core_->last_index());
     }
@@ -348,7 +348,7 @@ void Group::role_changed() {
     lock_line_.interrupt();
     auditor_.lost_leadership();
     tell_of_events();
-    services_.observer.log.info(
+    services_.observer.log.debug(
         "raft", "no longer leader",
         {{"shard", id_}, {"term", core_->term()}, {"leader", core_->leader()}});
   }

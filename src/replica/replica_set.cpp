@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "replica/leadership_log.h"
 #include "replica/open_groups.h"
 
 namespace drumlin::replica {
@@ -97,6 +98,8 @@ void ReplicaSet::wal_durable(Lsn lsn) {
 }
 
 void ReplicaSet::tick() {
+  LeadershipLog leadership(services_.observer.log);
+  std::vector<bool> leads;
   Instant next = after(services_.runtime.clock(), services_.options.tick);
   while (services_.runtime.sleep_until(next, &stopping_).ok()) {
     services_.runtime.buggify_delay("replica.late_tick", 300ms);
@@ -122,7 +125,10 @@ void ReplicaSet::tick() {
         if (room && !migrates) group->migrator().tick();
         migrates = migrates || group->migrator().running();
         if (room) group->audit();
+        leads.push_back(group->core().role() == raft::Role::kLeader);
       }
+      leadership.look(services_.runtime.clock().now(), leads);
+      leads.clear();
     }
     // Ticks that were missed in a stall are skipped: running them all at once would cause
     // elections.
