@@ -1,6 +1,6 @@
 drumlin_room(
   NAME host
-  SOURCES address.cpp data_dir.cpp disk.cpp error.cpp files.cpp host.cpp mounts.cpp operator.cpp pool.cpp
+  SOURCES address.cpp cgroups.cpp data_dir.cpp disk.cpp error.cpp files.cpp host.cpp mounts.cpp operator.cpp pool.cpp
           reactor.cpp reactor_runtime.cpp resolver.cpp signals.cpp sockets.cpp system.cpp
           user_file.cpp whole_files.cpp
   DEPS base runtime observe

@@ -274,15 +274,24 @@ Result<DiskSpace> BlockingPosixDisk::space() {
   if (retry_interrupted([&] { return ::fstatvfs(root_, &info); }) != 0) {
     return file_error("stat", "", errno);
   }
-  const uint64_t total = info.f_blocks * info.f_frsize;
-  uint64_t free = info.f_bavail * info.f_frsize;
-  // A file system can run out of files, too: it has no more room than it has files left.
-  if (info.f_files != 0) {
+  return space_of(info);
+}
+
+DiskSpace space_of(const struct statvfs& info) {
+  constexpr uint64_t kUnlimited = uint64_t{1} << 60;
+  const uint64_t unit = info.f_frsize != 0 ? info.f_frsize : info.f_bsize;
+  if (info.f_blocks == 0 || unit == 0) return {kUnlimited, kUnlimited};  // it keeps no count
+  const uint64_t blocks = std::min<uint64_t>(info.f_blocks, kUnlimited / unit);
+  const uint64_t total = blocks * unit;
+  uint64_t free = std::min<uint64_t>(info.f_bavail, blocks) * unit;
+  // A file system can run out of files, too: it has no more room than it has files left. One
+  // without that limit has f_files 0, or more free files than files: -1 on CephFS.
+  if (info.f_favail < info.f_files) {
     const double files_left =
         static_cast<double>(info.f_favail) / static_cast<double>(info.f_files);
     free = std::min(free, static_cast<uint64_t>(static_cast<double>(total) * files_left));
   }
-  return DiskSpace{free, total};
+  return {free, total};
 }
 
 }  // namespace drumlin::host

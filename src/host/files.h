@@ -1,6 +1,7 @@
 // The blocking face of the disk: system calls below one directory. Any thread may call.
 #pragma once
 
+#include <sys/statvfs.h>
 #include <sys/uio.h>
 
 #include <atomic>
@@ -54,5 +55,8 @@ class BlockingPosixDisk final : public BlockingDisk {
  private:
   int root_;
 };
+
+// What a file system has room for, by its own figures. One that keeps none is never full.
+DiskSpace space_of(const struct statvfs& info);
 
 }  // namespace drumlin::host

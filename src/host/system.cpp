@@ -8,10 +8,10 @@
 
 #include <algorithm>
 #include <charconv>
-#include <sstream>
 #include <utility>
 
 #include "base/check.h"
+#include "host/cgroups.h"
 #include "host/error.h"
 #include "host/fd.h"
 #include "host/host.h"
@@ -53,25 +53,10 @@ size_t most_fibers() {
 size_t usable_cores() {
   cpu_set_t allowed;
   const bool known = ::sched_getaffinity(0, sizeof allowed, &allowed) == 0;
-  size_t cores = known ? static_cast<size_t>(CPU_COUNT(&allowed))  // it fails beyond 1024 cores
-                       : static_cast<size_t>(std::max(::sysconf(_SC_NPROCESSORS_ONLN), 1L));
-  const auto text_of = [](const std::string& file) {
-    auto text = read_file(file);
-    return text.ok() ? std::move(*text) : std::string();
-  };
-  // cgroups(7): the line "0::PATH" names the group of version 2. Each group above it limits, too.
-  const std::string groups = "\n" + text_of("/proc/self/cgroup");
-  const size_t line = groups.find("\n0::");
-  if (line == std::string::npos) return cores;
-  std::string path = groups.substr(line + 4, groups.find('\n', line + 1) - line - 4);
-  for (;; path.resize(path.rfind('/'))) {
-    // "QUOTA PERIOD", or "max PERIOD".
-    std::istringstream limit(text_of("/sys/fs/cgroup" + path + "/cpu.max"));
-    size_t quota = 0;
-    size_t period = 0;
-    if (limit >> quota >> period && period > 0) cores = std::min(cores, quota / period);
-    if (!path.starts_with('/')) return std::max(cores, size_t{1});
-  }
+  const size_t cores = known
+                           ? static_cast<size_t>(CPU_COUNT(&allowed))  // it fails beyond 1024 cores
+                           : static_cast<size_t>(std::max(::sysconf(_SC_NPROCESSORS_ONLN), 1L));
+  return std::clamp<size_t>(cpu_limit().value_or(cores), 1, cores);
 }
 
 void write_stderr(std::string_view line) {

@@ -2,7 +2,7 @@ drumlin_room(
   NAME server
   SOURCES admin.cpp admin_buckets.cpp admin_replace.cpp admin_segments.cpp admin_transactions.cpp admin_users.cpp admin_verify.cpp api_call.cpp api_client.cpp completion.cpp
           config_file.cpp daemon.cpp force_new_cluster.cpp inspect.cpp kv.cpp local_dir.cpp nearest.cpp numbers.cpp own_id.cpp settings_page.cpp sources.cpp transaction_steps.cpp units.cpp admin_policy.cpp admin_user_policies.cpp watch.cpp
-          export_import.cpp local_files.cpp long_command.cpp remotes.cpp admin_consumers.cpp backup_media.cpp backup_restore.cpp
+          export_import.cpp memory_budget.cpp local_files.cpp long_command.cpp remotes.cpp admin_consumers.cpp backup_media.cpp backup_restore.cpp
   DEPS base auth runtime http tls wal bodies/log observe shard backup s3 transfer node host
   LIBS tomlplusplus::tomlplusplus fmt::fmt Boost::json)
 

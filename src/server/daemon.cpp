@@ -3,11 +3,13 @@
 #include <algorithm>
 #include <cstdio>
 
+#include "host/cgroups.h"
 #include "host/host.h"
 #include "host/mounts.h"
 #include "host/operator.h"
 #include "node/node.h"
 #include "server/local_dir.h"
+#include "server/memory_budget.h"
 #include "server/version.h"
 
 namespace drumlin::server {
@@ -99,6 +101,8 @@ int run_daemon(const Settings& settings) {
   node::Config config = settings.config;
   const Status fits = fit_into(host::open_files_limit(), config);
   if (!fits.ok()) return complain(fits);
+  const std::string memory = fit_into_memory(host::memory_limit().value_or(UINT64_MAX), config);
+  if (!memory.empty()) std::fprintf(stderr, "drumlin: %s\n", memory.c_str());
   const Status mounted = check_mounted(settings.data_dir);
   if (!mounted.ok()) return complain(mounted);
   if (local) {
