@@ -68,7 +68,7 @@ Status import_from_file(Runtime& runtime, const Settings& settings, const Import
   const Status status =
       transfer::import_archive(clients->s3, clients->kv, options, archive, counts);
   if (status.is(Code::kCorrupt)) {
-    return {status.code(), status.message() + ". Repeat the import with an intact archive"};
+    return {status.code(), status.message() + ". Repeat the import with a correct archive"};
   }
   DRUMLIN_TRY(status);
   print_totals("read", archive.totals());
@@ -95,7 +95,8 @@ Status import_from_server(Runtime& runtime, const Settings& settings, const Impo
   auto values = transfer::recover_journal(*file);
   if (!values.ok()) return values.status().with_context(command.state);
   transfer::Journal journal(runtime, *file, std::move(*values));
-  return transfer::mirror({source, clients->s3, journal, options, counts});
+  transfer::KmsKeys kms_keys(clients->s3, print_notice);
+  return transfer::mirror({source, clients->s3, journal, kms_keys, options, counts});
 }
 
 }  // namespace
@@ -137,6 +138,8 @@ int run_import_from_s3(const Settings& settings, const ImportCommand& command) {
   task.how_to_resume = "Repeat the command to continue";
   task.handles_signal = command.follow;
   const int code = run_long_command(task);
+  for (const std::string& what : counts.not_copied)
+    print_notice("not copied: " + what);
   if (code == 0) {
     print_notice(fmt::format(
         "verified ({}): the target has all {} versions of {} keys, and {} other keys",

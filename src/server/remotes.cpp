@@ -64,6 +64,14 @@ Result<transfer::Remote> other_remote(Runtime& runtime, const RemoteFlags& flags
   remote.session_token = variables["AWS_SESSION_TOKEN"];
   remote.region = first_given(
       {flags.region, variables["AWS_REGION"], variables["AWS_DEFAULT_REGION"], remote.region});
+  for (const char* name : {url.https ? "HTTPS_PROXY" : "HTTP_PROXY",
+                           url.https ? "https_proxy" : "http_proxy", "ALL_PROXY", "all_proxy"}) {
+    if (variables[name].empty()) continue;
+    remote.if_unreachable = std::string(name) +
+                            " is set, but drumlin uses no proxy: allow direct connections to the "
+                            "server, or run the command on a machine that has them";
+    break;
+  }
   if (!url.https) return remote;
   const std::string file = first_given({flags.ca_file, variables["AWS_CA_BUNDLE"],
                                         variables["SSL_CERT_FILE"], system_certificates()});

@@ -18,7 +18,7 @@ bool is_attribute(std::string_view name) {
                                                 "expires",
                                                 "x-amz-storage-class",
                                                 "x-amz-website-redirect-location",
-                                                "x-amz-server-side-encryption-aws-kms-key-id",
+                                                kKmsKeyId,
                                                 kEncryption,
                                                 kTags,
                                                 kLegalHold,

@@ -19,6 +19,7 @@ inline constexpr char kLegalHold[] = "x-amz-object-lock-legal-hold";
 inline constexpr char kLockMode[] = "x-amz-object-lock-mode";
 inline constexpr char kLockDate[] = "x-amz-object-lock-retain-until-date";
 inline constexpr char kEncryption[] = "x-amz-server-side-encryption";
+inline constexpr char kKmsKeyId[] = "x-amz-server-side-encryption-aws-kms-key-id";
 inline constexpr char kExpiry[] = "x-drumlin-expires";  // the end of a time to live
 
 bool is_attribute(std::string_view name);

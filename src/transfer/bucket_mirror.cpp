@@ -128,11 +128,27 @@ Status put_policy(const MirrorContext& context, const std::string& bucket,
   return put;
 }
 
+// With a key that the target lacks, it would refuse every later write to the bucket.
+Status put_encryption(const MirrorContext& context, const std::string& bucket,
+                      std::string document) {
+  constexpr std::string_view kOpen = "<KMSMasterKeyID>";
+  const size_t open = document.find(kOpen);
+  const size_t close = document.find("</KMSMasterKeyID>", open);
+  if (close != std::string::npos) {
+    const size_t at = open + kOpen.size();
+    DRUMLIN_ASSIGN(const std::string id,
+                   context.kms_keys.replacement(bucket, document.substr(at, close - at)));
+    document.replace(at, close - at, id);
+  }
+  return context.target.put_document(bucket, "", "encryption=", document);
+}
+
 Status write_setting(const MirrorContext& context, const std::string& bucket,
                      const std::string& name, const Setting& wanted) {
   if (wanted.canonical.empty()) {
     return context.target.send({"DELETE", bucket, "", name + "="}).status();
   }
+  if (name == "encryption") return put_encryption(context, bucket, wanted.document);
   if (name == "policy") return put_policy(context, bucket, wanted.document);
   return context.target.put_document(bucket, "", name + "=", wanted.document);
 }
@@ -243,9 +259,8 @@ Result<std::vector<std::string>> finish_bucket(const MirrorContext& context,
   for (const char* name : kUncopiedSettings) {
     const auto setting = read_setting(context.source, bucket, name);
     if (!setting.ok() || setting->canonical.empty()) continue;
-    context.options.report(
-        fmt::format("{}: note: {} is configured in the source, and is not copied",
-                    display_name(bucket, ""), name));
+    context.counts.not_copied.push_back(
+        fmt::format("the {} configuration of {}", name, display_name(bucket, "")));
   }
   return differences;
 }

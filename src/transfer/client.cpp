@@ -63,14 +63,51 @@ bool succeeded(const Request& request, const Response& response) {
   return request.method != "POST" || !parse_xml(response.body, "Error").ok();
 }
 
-Status refusal(const std::string& url, const Response& response) {
+// Where a redirect leads, as an endpoint for path style; empty if it does not say.
+std::string new_endpoint(const std::string& url, const Request& request, const Response& response) {
+  const std::string scheme = url.substr(0, url.find("//") + 2);
+  const std::string_view region = response.head.headers.get("x-amz-bucket-region");
+  // For some regions Amazon's <Endpoint> is the one that has just refused.
+  if (url.ends_with(".amazonaws.com") && !region.empty())
+    return fmt::format("{}s3.{}.amazonaws.com", scheme, region);
+  std::string out(response.head.headers.get("Location"));
+  if (const auto error = parse_xml(response.body, "Error"); error.ok() && out.empty())
+    out = error->get("Endpoint").empty() ? "" : scheme + error->get("Endpoint");
+  if (!out.starts_with("http://") && !out.starts_with("https://")) return {};
+  const size_t host = out.find("//") + 2;
+  out.resize(std::min(out.find_first_of("/?", host), out.size()));
+  if (!request.bucket.empty() && out.substr(host).starts_with(request.bucket + "."))
+    out.erase(host, request.bucket.size() + 1);
+  return out;
+}
+
+Status redirect(const std::string& url, const Request& request, const Response& response) {
+  const std::string endpoint = new_endpoint(url, request, response);
+  const std::string_view region = response.head.headers.get("x-amz-bucket-region");
+  return {Code::kInvalidArgument,
+          fmt::format("{} answers {}, a redirect: repeat the command with the endpoint {}{}", url,
+                      response.head.status,
+                      endpoint.empty() ? "of the bucket's region" : printable(endpoint),
+                      region.empty() ? "" : " and --s3-region " + printable(region))};
+}
+
+// A 409 that only reports another request to the same key or bucket. CompleteMultipartUpload cannot
+// be repeated after it.
+bool is_passing_conflict(const Request& request, const std::string& code) {
+  return request.method != "POST" &&
+         (code == "ConditionalRequestConflict" || code == "OperationAborted");
+}
+
+Status refusal(const std::string& url, const Request& request, const Response& response) {
   const int status = response.head.status;
+  if (status / 100 == 3) return redirect(url, request, response);
   Code code = code_of(status);
   std::string reason = response.body.substr(0, 300);
   if (reason.empty()) reason = http::reason_phrase(status);
   if (const auto error = parse_xml(response.body, "Error"); error.ok()) {
     reason = fmt::format("{}: {}", error->get("Code"), error->get("Message"));
-    if (error->get("Code") == "RequestTimeout") code = Code::kUnavailable;
+    if (error->get("Code") == "RequestTimeout" || is_passing_conflict(request, error->get("Code")))
+      code = Code::kUnavailable;
   } else if (const auto object = parse_json_object(response.body); object.ok()) {
     const auto message = text_field(*object, "message");
     if (message.ok() && !message->empty())
@@ -194,8 +231,9 @@ Result<Response> Client::send(const Request& request) {
     Status failure;
     if (response.ok()) {
       answered_ = true;
+      server_ = response->head.headers.get("Server");
       if (succeeded(request, *response)) return response;
-      failure = refusal(url(), *response);
+      failure = refusal(url(), request, *response);
       if (const std::string wanted = wanted_region(*response);
           !wanted.empty() && wanted != region) {
         remote_.region = wanted;
@@ -205,10 +243,13 @@ Result<Response> Client::send(const Request& request) {
     } else if (response.is(Code::kTooLarge)) {
       return Status(Code::kInvalidArgument, url() + " sends more than 32 MiB in one answer");
     } else {
-      failure = {Code::kUnavailable,
-                 fmt::format("no answer from {} ({}): check that the server runs, and its address, "
-                             "protocol and certificate",
-                             url(), response.status().message())};
+      failure = {
+          Code::kUnavailable,
+          fmt::format(
+              "no answer from {} ({}): check that the server runs, and its address, "
+              "protocol and certificate{}",
+              url(), response.status().message(),
+              answered_ || remote_.if_unreachable.empty() ? "" : ". " + remote_.if_unreachable)};
     }
     if (attempts >= remote_.attempts || (!answered_ && attempts >= 3)) return failure;
     DRUMLIN_TRY(runtime_.sleep_for(jitter_.duration_between(pause / 2, pause)));

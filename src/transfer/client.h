@@ -2,8 +2,10 @@
 // Drumlin's key-value API. Any number of fibers may use it at once; each request takes a connection
 // from a pool. Objects and listings are built on it: download.h, upload.h, listing.h.
 //
-// A request is repeated with exponential back-off after network errors and after 408, 429, 500 and
-// 502 to 504, so a write can be applied twice unless it has a request id (add_request_id).
+// A request is repeated with exponential back-off after network errors and after 408, 429, 500,
+// 502 to 504, and a 409 that reports a concurrent request, so a write can be applied twice unless it has a request id (add_request_id).
+//
+// Redirects are not followed: keys go only to the endpoint that the user has named.
 //
 // Error messages name the endpoint and quote the server. Codes:
 //   kNotFound 404    kPermissionDenied 401, 403    kAlreadyExists 409    kFailedPrecondition 412
@@ -35,6 +37,7 @@ struct Remote {
   // Of each request: about half a minute. At most 3 until the server has answered once, so that a
   // wrong address fails quickly.
   int attempts = 12;
+  std::string if_unreachable;  // a likely cause, for the message if it has never answered
 };
 
 struct Url {
@@ -85,6 +88,8 @@ class Client {
   Runtime& runtime() const { return runtime_; }
   bool is_s3() const { return remote_.api == Remote::Api::kS3; }
   std::string url() const;
+  // The header Server of the latest answer.
+  const std::string& server() const { return server_; }
 
  private:
   std::string host() const;
@@ -96,6 +101,7 @@ class Client {
   Remote remote_;
   Rng jitter_;
   bool answered_ = false;
+  std::string server_;
   std::vector<std::unique_ptr<http::Client>> idle_;
 };
 

@@ -45,6 +45,29 @@ Status read_attributes(const json::object& object, Entry& entry) {
   return {};
 }
 
+Status add_attribute(const std::string& name, std::string value, Entry& entry) {
+  if (entry.info.attributes.emplace(name, std::move(value)).second) return {};
+  return bad_field(name, "given only once");
+}
+
+// The fields that a write has in the key-value API.
+Status read_api_fields(const json::object& object, Entry& entry) {
+  const auto ttl = number_field(object, "ttl");
+  if (!ttl.ok() || *ttl == uint64_t{0} || *ttl > kMostTtlMs)
+    return bad_field("ttl", fmt::format("a number of milliseconds, from 1 to {}", kMostTtlMs));
+  entry.ttl_ms = ttl->value_or(0);
+  DRUMLIN_ASSIGN(std::string type, text_field(object, "content_type"));
+  if (!type.empty()) DRUMLIN_TRY(add_attribute("content-type", std::move(type), entry));
+  const json::value* const metadata = object.if_contains("metadata");
+  if (metadata == nullptr) return {};
+  if (!metadata->is_object()) return bad_field("metadata", "an object");
+  for (const auto& item : metadata->get_object()) {
+    DRUMLIN_ASSIGN(std::string text, text_field(metadata->get_object(), item.key()));
+    DRUMLIN_TRY(add_attribute("x-amz-meta-" + auth::lower(item.key()), std::move(text), entry));
+  }
+  return {};
+}
+
 }  // namespace
 
 uint32_t description_checksum(const Entry& entry) {
@@ -97,6 +120,7 @@ json::object entry_to_json(const Entry& entry) {
     out["mtime"] = entry.info.modified;
     if (!entry.info.etag.empty()) out["etag"] = entry.info.etag;
     if (entry.info.part_bytes > 0) out["part_size"] = entry.info.part_bytes;
+    if (entry.ttl_ms > 0) out["ttl"] = entry.ttl_ms;
   }
   for (const auto& [name, value] : entry.info.attributes) {
     const bool text = valid_utf8(value);
@@ -127,6 +151,7 @@ Result<Entry> entry_from_json(const json::object& object) {
     DRUMLIN_ASSIGN(const auto number, number_field(object, name));
     *into = number.value_or(0);
   }
+  DRUMLIN_TRY(read_api_fields(object, entry));
   return entry;
 }
 

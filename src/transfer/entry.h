@@ -8,6 +8,8 @@
 
 namespace drumlin::transfer {
 
+inline constexpr uint64_t kMostTtlMs = 3'153'600'000'000;  // a hundred years
+
 struct Entry {
   enum class Kind : unsigned char {
     kBegin,  // the first entry of an export
@@ -25,6 +27,8 @@ struct Entry {
   // For entries without content, info.attributes holds their properties.
   ObjectInfo info = {};
   std::string link = {};
+  uint64_t ttl_ms = 0;                 // from the import on; 0: none. Not covered by the checksum
+  std::string_view guessed_type = {};  // of a file of an ordinary tar: content_type_of()
 
   bool has_content() const { return kind == Kind::kObject || kind == Kind::kValue; }
   bool in_namespace() const { return kind == Kind::kNamespace || kind == Kind::kValue; }

@@ -142,6 +142,11 @@ class ContainerExport {
                   item.key, item.content->info};
       entry.info.attributes = without_lock(entry.info.attributes);
       if (!client_.is_s3()) entry.info.etag.clear();  // a version number of this cluster
+      if (const auto end = parse_time(value_of(entry.info.attributes, kExpiry))) {
+        // parse_time() drops the fraction of a second.
+        const int64_t left = to_ms(*end + 1s - client_.runtime().clock().wall());
+        entry.ttl_ms = static_cast<uint64_t>(std::clamp<int64_t>(left, 1, kMostTtlMs));
+      }
       const Status added = writer_.add(entry, item.content->body);
       if (!added.ok()) return added.with_context(display_name("", item.key));
     }

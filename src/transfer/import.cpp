@@ -1,8 +1,11 @@
 #include "transfer/import.h"
 
+#include <map>
 #include <set>
 #include <utility>
 
+#include "base/digest.h"
+#include "transfer/kms_keys.h"
 #include "transfer/upload.h"
 #include "transfer/workers.h"
 
@@ -16,7 +19,12 @@ class Importer {
  public:
   Importer(Client& s3, Client& kv, const ImportOptions& options, ArchiveReader& archive,
            ImportCounts& counts)
-      : s3_(s3), kv_(kv), options_(options), archive_(archive), counts_(counts) {}
+      : s3_(s3),
+        kv_(kv),
+        options_(options),
+        archive_(archive),
+        counts_(counts),
+        kms_keys_(s3, options.report) {}
 
   Status run(Workers& workers) {
     for (;;) {
@@ -26,6 +34,12 @@ class Importer {
       const bool to_kv = options_.into ? options_.into_namespace : entry->in_namespace();
       DRUMLIN_TRY(dispatch(workers, to_kv ? kv_ : s3_, *entry));
     }
+  }
+
+  // After run(), when no later entry of these keys can come.
+  void report_conflicts() {
+    for (const auto& [name, why] : conflicts_)
+      fail(name, why);
   }
 
  private:
@@ -99,11 +113,50 @@ class Importer {
   }
 
   Status account(const Entry& entry, const Status& status) {
-    if (status.ok() || is_outage(status)) return status;
-    ++counts_.failed;
+    if (is_outage(status)) return status;
+    const std::string name = display_name(entry.container, entry.key);
+    const bool may_come_again = !archive_.label();
+    if (status.ok()) {
+      if (may_come_again) imported_.insert(id_of(entry));
+      failed_keys_.erase(entry.key);
+      conflicts_.erase(name);
+      return {};
+    }
     failed_keys_.insert(entry.key);
-    options_.report(display_name(entry.container, entry.key) + ": " + status.message());
+    if (may_come_again && status.is(Code::kAlreadyExists)) {
+      conflicts_[name] = status.message();  // an earlier run may have written a later entry
+    } else {
+      fail(name, status.message());
+    }
     return {};
+  }
+
+  void fail(const std::string& name, const std::string& why) {
+    ++counts_.failed;
+    options_.report(name + ": " + why);
+  }
+
+  static uint64_t id_of(const Entry& entry) {
+    return xxh3(entry.key, xxh3(entry.container, entry.in_namespace() ? 1 : 0));
+  }
+
+  // What the entry writes.
+  Result<Upload> upload_of(const Client& client, const Entry& entry) {
+    Upload what{entry.container, entry.key, entry.info, std::string()};
+    if (!entry.guessed_type.empty()) what.info.attributes["content-type"] = entry.guessed_type;
+    // In an export it only repeats the end in the attributes, which has a checksum.
+    if (!archive_.label()) what.ttl_ms = entry.ttl_ms;
+    if (client.is_s3()) DRUMLIN_TRY(kms_keys_.replace_in(entry.container, what.info.attributes));
+    return what;
+  }
+
+  // But for the content. A file has no type of its own, so any will do.
+  static bool is_alike(const Entry& entry, ObjectInfo present) {
+    Attributes wanted = without_lock(entry.info.attributes);
+    if (entry.ttl_ms != 0) wanted.try_emplace(kExpiry);
+    if (!entry.guessed_type.empty()) present.attributes.erase("content-type");
+    return present.size == entry.info.size && is_kept_alike(wanted, present.attributes) &&
+           metadata_fingerprint(without_lock(present.attributes)) == metadata_fingerprint(wanted);
   }
 
   Status store_link(Client& client, Entry entry) {
@@ -123,22 +176,20 @@ class Importer {
   }
 
   Status store(Client& client, const Entry& entry, const Body& body) {
-    Upload what{entry.container, entry.key, entry.info, std::string()};
+    DRUMLIN_ASSIGN(Upload what, upload_of(client, entry));
     const auto present = stat_object(client, {entry.container, entry.key});
     if (present.is(Code::kNotFound) || present.is(Code::kInvalidArgument)) {
       return write(client, what, body);  // unlike HEAD, its refusal says what is invalid
     }
     DRUMLIN_TRY(present.status());
-    const bool alike = present->size == entry.info.size &&
-                       is_kept_alike(entry.info.attributes, present->attributes) &&
-                       metadata_fingerprint(without_lock(present->attributes)) ==
-                           metadata_fingerprint(without_lock(entry.info.attributes));
+    const bool alike = is_alike(entry, *present);
+    const bool overwrite = options_.overwrite || imported_.contains(id_of(entry));
     // Lines that a user has edited may still have their old ETag.
     bool equal = alike && archive_.label() && present->etag == entry.info.etag;
-    if (alike && !equal && !options_.overwrite) {
+    if (alike && !equal && !overwrite) {
       DRUMLIN_ASSIGN(equal, has_content(client, entry, body));
     }
-    if (!equal && options_.overwrite) {
+    if (!equal && overwrite) {
       // The body can be read only once, so it is compared on its way to the server.
       what.replaces = present->etag;
       what.before_commit = [&](const std::string& etag) {
@@ -171,6 +222,9 @@ class Importer {
   std::optional<std::pair<bool, std::string>> origin_;  // of the entries that go to options_.into
   std::set<std::pair<bool, std::string>> created_;
   std::set<std::string> failed_keys_;
+  KmsKeys kms_keys_;
+  std::set<uint64_t> imported_;  // id_of() the keys that have the content of an earlier entry
+  std::map<std::string, std::string> conflicts_;  // by display_name(): the message
 };
 
 }  // namespace
@@ -178,8 +232,10 @@ class Importer {
 Status import_archive(Client& s3, Client& kv, const ImportOptions& options, ArchiveReader& archive,
                       ImportCounts& counts) {
   Importer importer(s3, kv, options, archive, counts);
-  return Workers::run(s3.runtime(), options.parallel,
-                      [&](Workers& workers) { return importer.run(workers); });
+  Status status = Workers::run(s3.runtime(), options.parallel,
+                               [&](Workers& workers) { return importer.run(workers); });
+  importer.report_conflicts();
+  return status;
 }
 
 }  // namespace drumlin::transfer

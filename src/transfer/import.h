@@ -2,6 +2,9 @@
 //
 // A key is written only after its entry is verified. A key that already has the same content and
 // metadata is not written again, so repeating an import resumes it and adds no versions.
+//
+// Other archives than exports may have a key several times, as a tar to which a newer file was
+// appended. The last one counts.
 #pragma once
 
 #include <optional>

@@ -1,13 +1,17 @@
 // Entries as JSON Lines. The first line of an entry has its description and the first piece of its
 // content, each further piece has a line of its own, and the last line has the checksum.
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
+#include <algorithm>
 #include <boost/json/serialize.hpp>
 #include <utility>
+#include <vector>
 
 #include "base/digest.h"
 #include "base/utf8.h"
 #include "transfer/format.h"
+#include "transfer/text.h"
 
 namespace drumlin::transfer {
 namespace {
@@ -16,6 +20,29 @@ constexpr size_t kMaxLine = 16 << 20;
 
 bool has_piece(const boost::json::object& line) {
   return line.contains("value") || line.contains("value_base64");
+}
+
+using Names = std::vector<std::string_view>;
+
+// Of an entry's first line. "version" and "modified" only describe a key in listings of the API.
+Names fields_of(const Entry& entry) {
+  Names out{"type", entry.in_namespace() ? "namespace" : "bucket", "attributes",
+            "attributes_base64", "crc32c"};
+  if (!entry.has_content()) return out;
+  out.insert(out.begin(), {"key", "value", "value_base64", "ttl", "content_type", "metadata"});
+  out.insert(out.end(), {"size", "mtime", "etag", "part_size", "version", "modified"});
+  return out;
+}
+
+Status refuse_others(const boost::json::object& line, const Names& known) {
+  for (const auto& field : line) {
+    const std::string_view name = field.key();
+    if (std::ranges::find(known, name) != known.end()) continue;
+    return {Code::kCorrupt,
+            fmt::format("the field \"{}\" is not known here: remove it, or use one of {}",
+                        printable(name), fmt::join(known, ", "))};
+  }
+  return {};
 }
 
 class JsonlEncoder final : public Encoder {
@@ -56,6 +83,7 @@ class JsonlDecoder final : public Decoder {
     DRUMLIN_ASSIGN(const bool found, read_line());
     if (!found) return std::optional<Entry>();
     DRUMLIN_ASSIGN(Entry entry, entry_from_json(line_));
+    DRUMLIN_TRY(refuse_others(line_, fields_of(entry)));
     if (entry.has_content()) {
       DRUMLIN_TRY(decode_piece());
       if (!line_.contains("size")) entry.info.size = piece_.size();
@@ -72,6 +100,7 @@ class JsonlDecoder final : public Decoder {
       if (!found || line_.contains("key") || line_.contains("type")) {
         return Status(Code::kCorrupt, "a value is truncated: it is shorter than its \"size\"");
       }
+      DRUMLIN_TRY(refuse_others(line_, {"value", "value_base64", "crc32c"}));
       DRUMLIN_TRY(decode_piece());
     }
     if (piece_.size() > left_) return Status(Code::kCorrupt, "a value is longer than its \"size\"");

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/uri.h"
+#include "transfer/etag_check.h"
 #include "transfer/history.h"
 #include "transfer/upload.h"
 #include "transfer/xml.h"
@@ -218,18 +219,15 @@ class KeyMirror : private MirrorContext {
     record.metadata = metadata_fingerprint(info.attributes);
     Upload what{task_.bucket, task_.key, info, present_etag_};
     if (!original.is_latest) what.info.attributes.erase(kExpiry);
+    DRUMLIN_TRY(kms_keys.replace_in(task_.bucket, what.info.attributes));
+    EtagCheck check(source, name_of(original), content, options.report);
     what.on_multipart = [&](const std::string& id) { return journal.set(upload_name(), id); };
     what.before_commit = [&](const std::string& etag) {
-      constexpr size_t kMd5Digits = 32;
-      if (!encrypted && etag.size() == kMd5Digits && info.etag.size() == kMd5Digits &&
-          etag != info.etag) {
-        return Status(Code::kCorrupt,
-                      "its content in the source does not match its ETag: write it again there");
-      }
+      DRUMLIN_TRY(check.judge(etag));
       record.etag = etag;
       return journal.set(intent_name(), record.encode());
     };
-    return upload(target, what, content.body);
+    return upload(target, what, check.body());
   }
 
   Status remove(const Version& copy) {

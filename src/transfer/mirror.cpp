@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <iterator>
 #include <map>
 #include <set>
 #include <utility>
@@ -9,6 +11,7 @@
 #include "transfer/bucket_mirror.h"
 #include "transfer/hints.h"
 #include "transfer/key_mirror.h"
+#include "transfer/not_copied.h"
 #include "transfer/workers.h"
 
 namespace drumlin::transfer {
@@ -29,6 +32,10 @@ class Mirror : private MirrorContext {
     DRUMLIN_TRY(put_back(*this));  // also after a failure
     DRUMLIN_TRY(settled.status());
     DRUMLIN_TRY(finish_buckets());
+    std::vector<std::string> names;
+    for (const auto& [name, bucket] : buckets_)
+      names.push_back(name);
+    std::ranges::move(list_not_copied(source, names), std::back_inserter(counts.not_copied));
     if (!*settled) {
       return {Code::kFailedPrecondition,
               "not verified: the source keeps changing. Stop its writers and repeat the command"};

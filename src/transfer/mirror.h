@@ -13,6 +13,7 @@
 
 #include "transfer/client.h"
 #include "transfer/journal.h"
+#include "transfer/kms_keys.h"
 #include "transfer/selection.h"
 #include "transfer/text.h"
 
@@ -40,10 +41,11 @@ struct MirrorCounts {
   struct Pass {
     uint64_t keys = 0;  // of the source
     uint64_t versions = 0;
-    uint64_t only_in_target = 0;  // keys that are not copies; no difference
-    uint64_t differences = 0;     // each is reported
-    uint64_t raced = 0;           // keys that changed while they were copied
-  } pass;                         // the latest one
+    uint64_t only_in_target = 0;        // keys that are not copies; no difference
+    uint64_t differences = 0;           // each is reported
+    uint64_t raced = 0;                 // keys that changed while they were copied
+  } pass;                               // the latest one
+  std::vector<std::string> not_copied;  // for the summary: see not_copied.h
 };
 
 // What the parts of a mirror share.
@@ -51,6 +53,7 @@ struct MirrorContext {
   Client& source;
   Client& target;
   Journal& journal;
+  KmsKeys& kms_keys;  // of the target
   const MirrorOptions& options;
   MirrorCounts& counts;  // kept up to date meanwhile
 };

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "auth/canonical.h"
+#include "transfer/content_types.h"
 #include "transfer/format.h"
 #include "transfer/tar.h"
 #include "transfer/text.h"
@@ -119,6 +120,7 @@ class TarDecoder final : public Decoder {
   void take_ordinary(const TarHeader& header) {
     next_ = Entry{.key = key_of_path(header.path), .link = key_of_path(header.link)};
     next_->info.size = header.size;
+    next_->guessed_type = content_type_of(header.path);
     if (header.type == TarHeader::Type::kHardLink) next_->kind = Entry::Kind::kHardLink;
     if (header.type == TarHeader::Type::kSpecial) next_->kind = Entry::Kind::kSpecial;
   }

@@ -72,20 +72,27 @@ bool has_large_tags(const Attributes& attributes) {
   return value_of(attributes, kTags).size() > kMostInHeader;
 }
 
-void add_attributes(Client& client, const Attributes& attributes, Request& request) {
+// In milliseconds; 0: none.
+uint64_t ttl_of(const Upload& what, WallTime now) {
+  const auto expiry = parse_time(value_of(what.info.attributes, kExpiry));
+  if (!expiry) return what.ttl_ms;
+  // Rounded up twice, as parse_time() and the division drop fractions: a copy never ends early.
+  const auto left = static_cast<uint64_t>((std::max(*expiry, now) - now) / 1s + 2) * 1000;
+  return what.ttl_ms == 0 ? left : std::min(left, what.ttl_ms);
+}
+
+void add_attributes(Client& client, const Upload& what, Request& request) {
+  const Attributes& attributes = what.info.attributes;
   for (const auto& [name, value] : attributes) {
     if (name == kTags && has_large_tags(attributes)) continue;
     if (name != kExpiry) request.headers.append(name, value);
   }
-  const auto expiry = parse_time(value_of(attributes, kExpiry));
-  if (!expiry) return;
-  // Rounded up twice, as parse_time() and the division drop fractions: a copy never ends early.
-  const WallTime now = client.runtime().clock().wall();
-  const int64_t seconds = (std::max(*expiry, now) - now) / 1s + 2;
+  const uint64_t ttl_ms = ttl_of(what, client.runtime().clock().wall());
+  if (ttl_ms == 0) return;
   if (client.is_s3()) {
-    request.headers.append("x-drumlin-ttl", std::to_string(seconds));
+    request.headers.append("x-drumlin-ttl", std::to_string((ttl_ms + 999) / 1000));
   } else {
-    add_parameter(request.query, "ttl", std::to_string(seconds * 1000));
+    add_parameter(request.query, "ttl", std::to_string(ttl_ms));
   }
 }
 
@@ -151,7 +158,7 @@ Result<Uploaded> upload(Client& client, const Upload& what, const Body& body) {
   if (what.key.empty()) return Status(Code::kInvalidArgument, "a key cannot be empty");
   PartReader parts(body, what.info.size);
   Request request{"PUT", what.bucket, what.key};
-  add_attributes(client, what.info.attributes, request);
+  add_attributes(client, what, request);
   if (part_size(what.info) == 0) {
     DRUMLIN_ASSIGN(const std::string bytes, parts.next(what.info.size));
     const std::string digest = md5_of(client, bytes);

@@ -24,6 +24,8 @@ struct Upload {
   std::function<Status(const std::string& upload_id)> on_multipart = {};
   // Called before the request that makes the object visible, with the ETag of the bytes.
   std::function<Status(const std::string& etag)> before_commit = {};
+  // A time to live from the write on; 0: none. If the attributes have one too, the earlier counts.
+  uint64_t ttl_ms = 0;
 };
 
 struct Uploaded {

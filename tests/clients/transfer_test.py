@@ -10,11 +10,13 @@ import pathlib
 import random
 import shutil
 import signal
+import socket
 import subprocess
 import tarfile
 import tempfile
 import time
 import unittest
+import unittest.mock
 from collections.abc import Callable
 from typing import Any
 
@@ -164,6 +166,36 @@ class Archives(TransferTest):
                              {"in/" + deep: b"deep", "in/file": b"file", "in/hard": b"file"})
         self.at_target("import", stdin=archives[0], code=1, says="--into BUCKET")
         self.at_target("import", stdin=b"\x1f\x8b\x08", code=1, says="gzip -dc")
+
+    def test_the_last_member_of_a_name_counts(self) -> None:
+        with tarfile.open(fileobj=(written := io.BytesIO()), mode="w") as tar:
+            for name, body in (("a.HTML", b"old"), ("other", b""), ("./a.HTML", b"newer"), ("a.HTML", b"new")):
+                member = tarfile.TarInfo(name)
+                member.size = len(body)
+                tar.addfile(member, io.BytesIO(body))
+        for says in ("4 written", "0 written"):
+            self.at_target("import", "--into", "appended", stdin=written.getvalue(), says=says)
+            self.assertEqual(self.content("appended", "a.HTML"), b"new")
+        self.assertEqual(self.copy.head_object(Bucket="appended", Key="a.HTML")["ContentType"], "text/html")
+        self.copy.put_object(Bucket="appended", Key="a.HTML", Body=b"own")
+        self.at_target("import", "--into", "appended", stdin=written.getvalue(), code=1, says="1 failed")
+        self.assertEqual(self.content("appended", "a.HTML"), b"own")
+
+    def test_a_row_with_a_time_to_live(self) -> None:
+        rows = b'{"key": "brief", "value": "v", "ttl": 1}\n{"key": "long", "value": "v", "ttl": 3600000}\n'
+        for into in (("timed", "--kv"), ("timed",)):
+            self.at_source("import", "--into", *into, stdin=rows)
+
+        def exported() -> list[dict[str, Any]]:
+            found = self.at_source("export", "timed", "--kv", "timed", "--format", "jsonl").splitlines()
+            return [row for row in map(json.loads, found) if "key" in row]
+
+        self.wait_until(lambda: [row["key"] for row in exported()] == ["long", "long"])
+        for row in exported():
+            self.assertAlmostEqual(row["ttl"], 3_550_000, delta=52_000)
+        self.at_source("import", "--into", "timed", "--kv", stdin=rows.splitlines()[1], says="1 unchanged")
+        self.at_source("import", "--into", "timed", "--kv", stdin=rows.replace(b"ttl", b"expires"), code=1,
+                       says='"expires" is not known here: remove it, or use one of key, value, value_base64, ttl')
 
     def test_namespaces(self) -> None:
         self.at_source("export", "--kv", "settings", code=1, says='there is no namespace "settings"')
@@ -386,6 +418,16 @@ class FromS3(TransferTest):
         process.terminate()
         self.finish(process, says="verified")
         self.assertEqual(etags(self.copy, bucket).items() ^ etags(self.s3, bucket).items(), set())
+
+    def test_the_summary_says_what_is_not_copied(self) -> None:
+        self.move(self.bucket(), says="not copied: users with their keys")
+
+    def test_a_proxy_is_named_if_the_source_does_not_answer(self) -> None:
+        with socket.socket() as closed:
+            closed.bind(("127.0.0.1", 0))
+            address = f"127.0.0.1:{closed.getsockname()[1]}"
+            with unittest.mock.patch.dict(os.environ, {"HTTPS_PROXY": "http://" + address}):
+                self.at_target("import", "--from-s3", "https://" + address, code=1, says="HTTPS_PROXY is set")
 
     def test_bad_input(self) -> None:
         self.at_target("import", "--from-s3", "127.0.0.1", code=1, says="http://HOST")

@@ -8,17 +8,19 @@ import http.server
 import json
 import os
 import pathlib
+import re
 import shutil
 import ssl
 import subprocess
 import tempfile
 import threading
+import time
 import typing
 import unittest
 
 import botocore.exceptions
-from with_users import WithUsers
-from world import BINARY, cluster
+from with_api import WithApi, eventually
+from world import BINARY, World, cluster
 
 
 class Transit(http.server.ThreadingHTTPServer):
@@ -29,6 +31,7 @@ class Transit(http.server.ThreadingHTTPServer):
         self.paths: list[str] = []
         self.forced: tuple[int, object] | None = None  # the answer to all requests; status 0: none
         self.closes = False  # each connection after its answer, without saying so
+        self.life = {"ttl": 10, "creation_ttl": 10}  # of the token, so short that nodes ask each second
 
     def answer(self, path: str, token: str, body: dict[str, str]) -> tuple[int, object]:
         self.paths.append(path)
@@ -55,7 +58,12 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
     def do_POST(self) -> None:
         request = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
-        status, document = self.server.answer(self.path, self.headers["X-Vault-Token"], request)
+        self.respond(*self.server.answer(self.path, self.headers["X-Vault-Token"], request))
+
+    def do_GET(self) -> None:
+        self.respond(200 if self.path == "/v1/auth/token/lookup-self" else 404, {"data": self.server.life})
+
+    def respond(self, status: int, document: object) -> None:
         self.close_connection = status == 0 or self.server.closes
         if status != 0:
             body = json.dumps(document).encode()
@@ -65,7 +73,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
             self.wfile.write(body)
 
 
-class KeyServerOverTls(WithUsers):
+class KeyServerOverTls(WithApi):
     NODES = 3
     transit: Transit
     folder: pathlib.Path
@@ -163,6 +171,43 @@ class KeyServerOverTls(WithUsers):
             self.read(self.once, "a")
         (self.folder / "token").write_text("second")
         self.assertEqual(self.read(self.once, "a"), b"text")
+
+    def test_a_token_that_is_about_to_expire_is_reported(self) -> None:
+        def gauges(name: str) -> list[float]:
+            return [float(each) for each in re.findall(rf"^drumlin_transit_token_{name} (\S+)$", self.metrics(), re.M)]
+
+        warning = "the token for the key server expires soon"
+        eventually(lambda: min(gauges("expiry_seconds")) > time.time())
+        self.assertEqual(gauges("expiring"), [0, 0, 0])
+        self.assertNotIn(warning, self.world.nodes[0].log_tail(1000))
+        self.transit.life = {"ttl": 10, "creation_ttl": 3600}
+        eventually(lambda: gauges("expiring") == [1, 1, 1])
+        self.assertLess(max(gauges("expiry_seconds")), time.time() + 11)
+        self.assertEqual(self.world.nodes[0].log_tail(1000).count(warning), 1)
+        self.transit.life = {"ttl": 10, "creation_ttl": 10}
+        eventually(lambda: gauges("expiring") == [0, 0, 0])
+
+    def test_an_import_replaces_arns_by_keys_of_the_server(self) -> None:
+        arns = {"sales": "arn:aws:kms:sales", "drumlin": "arn:aws:kms:us-east-1:123456789012:key/1234-abcd"}
+        name = self.name + "-moved"
+        with World(1) as source:
+            s3 = source.s3()
+            s3.create_bucket(Bucket=name)
+            for key, arn in arns.items():
+                s3.put_object(Bucket=name, Key=key, Body=b"text", ServerSideEncryption="aws:kms", SSEKMSKeyId=arn)
+            rule = {"SSEAlgorithm": "aws:kms", "KMSMasterKeyID": "arn:aws:kms:us-east-1:123456789012:alias/other"}
+            s3.put_bucket_encryption(Bucket=name, ServerSideEncryptionConfiguration={
+                "Rules": [{"ApplyServerSideEncryptionByDefault": rule}]})
+            done = subprocess.run([BINARY, "import", "--from-s3", source.nodes[0].s3, "--state", self.folder / "state",
+                                   "--config", self.world.nodes[0].config], env=source.environment(),
+                                  capture_output=True, text=True, timeout=60, check=False)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertIn("1234-abcd is replaced by the default key", done.stderr)
+        for key in arns:
+            got = self.root.get_object(Bucket=name, Key=key)
+            self.assertEqual((got["Body"].read(), got["SSEKMSKeyId"]), (b"text", key))
+        self.assertEqual(self.root.put_object(Bucket=name, Key="new")["SSEKMSKeyId"], "drumlin")
+        self.assertNotIn("Uploads", self.root.list_multipart_uploads(Bucket=name))
 
     def test_key_ids_that_are_no_names_do_not_reach_the_server(self) -> None:
         for key_id in ("..", "a/b", "a?b", "a%2Fb", "a" * 257):

@@ -70,11 +70,31 @@ TEST(JsonLines, errors_name_the_line) {
   for (const char* line :
        {R"({"key":"a"})", R"({"value":"a"})", R"({"key":"a","value":1})", "[]",
         R"({"key":"a","value_base64":"?"})", R"({"key":"a","value":"ab","size":1})",
+        R"({"key":"a","value":"","TTL":5})", R"({"key":"a","value":"","ttl":0})",
+        R"({"key":"a","value":"","ttl":"5"})", R"({"key":"a","value":"","ttl":3153600000001})",
+        R"({"key":"a","value":"","bucket":"b","namespace":"n"})",
+        R"({"type":"bucket","bucket":"b","ttl":5})",
+        R"({"key":"a","value":"","content_type":"a/b","attributes":{"content-type":"c/d"}})",
         R"({"key":"a","value":"","attributes":{"x-amz-copy-source":"b/k"}})"}) {
     const ReadArchive read = read_archive(std::string("{\"key\":\"k\",\"value\":\"\"}\n\n") + line);
     EXPECT_EQ(read.items.size(), 1u) << line;
     EXPECT_TRUE(read.status.message().starts_with("the archive is invalid at line 3: ")) << line;
   }
+}
+
+TEST(JsonLines, a_row_has_the_fields_of_the_key_value_api) {
+  const ReadArchive read = read_archive(
+      R"({"key":"k","value":"v","ttl":5000,"content_type":"a/b","metadata":{"Size":"2"},"version":7})");
+  ASSERT_EQ(read.items.size(), 1u) << read.status.message();
+  EXPECT_EQ(read.items[0].entry.ttl_ms, 5000u);
+  EXPECT_EQ(read.items[0].entry.info.attributes,
+            (Attributes{{"content-type", "a/b"}, {"x-amz-meta-size", "2"}}));
+}
+
+TEST(JsonLines, a_further_line_of_a_value_has_no_other_fields) {
+  const ReadArchive read =
+      read_archive("{\"key\":\"k\",\"size\":2,\"value\":\"a\"}\n{\"value\":\"b\",\"ttl\":5}");
+  EXPECT_NE(read.status.message().find("the field \"ttl\" is not known"), std::string::npos);
 }
 
 TEST(Tar, sizes_above_8_gib_are_kept) {

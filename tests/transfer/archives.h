@@ -15,7 +15,8 @@ struct Item {
 
   auto fields() const {
     return std::tie(entry.kind, entry.container, entry.key, entry.info.size, entry.info.etag,
-                    entry.info.modified, entry.info.part_bytes, entry.info.attributes, content);
+                    entry.info.modified, entry.info.part_bytes, entry.info.attributes, entry.ttl_ms,
+                    content);
   }
   bool operator==(const Item& other) const { return fields() == other.fields(); }
 };

@@ -2,8 +2,11 @@
 
 #include <deque>
 
+#include "base/digest.h"
 #include "tests/http/server_fixture.h"
+#include "transfer/etag_check.h"
 #include "transfer/listing.h"
+#include "transfer/not_copied.h"
 #include "transfer/upload.h"
 
 namespace drumlin::transfer {
@@ -69,6 +72,89 @@ TEST_F(S3Client, signs_for_the_region_that_the_server_names) {
   play({{400, "<Error><Region>north</Region></Error>"}, {200}},
        [](Client& client) { EXPECT_TRUE(client.send({}).ok()); });
   EXPECT_NE(requests.back().headers.get("Authorization").find("/north/s3/"), std::string::npos);
+}
+
+TEST_F(S3Client, repeats_a_write_that_met_a_concurrent_one) {
+  play({{409, "<Error><Code>ConditionalRequestConflict</Code></Error>"},
+        {409, "<Error><Code>OperationAborted</Code></Error>"},
+        {200},
+        {409, "<Error><Code>BucketNotEmpty</Code></Error>"}},
+       [](Client& client) {
+         EXPECT_TRUE(client.send({"PUT", "b", "k"}).ok());
+         EXPECT_TRUE(client.send({"DELETE", "b"}).is(Code::kAlreadyExists));
+       });
+  EXPECT_EQ(requests.size(), 4u);
+}
+
+TEST_F(S3Client, a_redirect_names_the_endpoint_to_use) {
+  play({{301,
+         "<Error><Endpoint>b.north.example</Endpoint></Error>",
+         {{"x-amz-bucket-region", "north"}}},
+        {307, "", {{"Location", "https://other.example:9000/b?list-type=2"}}},
+        {301}},
+       [](Client& client) {
+         for (const char* remedy : {"http://north.example and --s3-region north",
+                                    "https://other.example:9000", "of the bucket's region"}) {
+           const std::string message = client.send({"GET", "b"}).status().message();
+           EXPECT_TRUE(message.ends_with(std::string("with the endpoint ") + remedy)) << message;
+         }
+       });
+}
+
+// Of an object "abc" whose first download has brought "abX".
+Code judge_damaged(Client& client, const std::string& etag, Attributes attributes,
+                   std::vector<std::string>& notes) {
+  const Download content{{3, etag, 0, 0, std::move(attributes)}, body_of("abX")};
+  const Report report = [&](const std::string& line) { notes.push_back(line); };
+  EtagCheck check(client, {"b", "k"}, content, report);
+  const std::string bytes = read_all(check.body()).value();
+  return check.judge(hex(md5(bytes)) + etag.substr(32)).code();
+}
+
+TEST_F(S3Client, damaged_bytes_are_found_by_the_etag_unless_it_is_of_sse_kms) {
+  play({{500}}, [](Client& client) {
+    std::vector<std::string> notes;
+    const std::string etag = hex(md5("abc"));
+    EXPECT_EQ(judge_damaged(client, etag, {}, notes), Code::kCorrupt);
+    EXPECT_EQ(judge_damaged(client, etag, {{kEncryption, "AES256"}}, notes), Code::kCorrupt);
+    EXPECT_EQ(judge_damaged(client, etag, {{kEncryption, "aws:kms"}}, notes), Code::kOk);
+  });
+}
+
+TEST_F(S3Client, a_multipart_object_with_another_etag_is_read_again) {
+  const std::string etag = hex(md5("parts")) + "-1";
+  play({{200, "abc", {{"ETag", etag}}}, {200}, {200, "abX", {{"ETag", etag}}}},
+       [&](Client& client) {
+         std::vector<std::string> notes;
+         EXPECT_EQ(judge_damaged(client, etag, {}, notes), Code::kCorrupt);
+         EXPECT_TRUE(notes.empty());
+         EXPECT_EQ(judge_damaged(client, etag, {}, notes), Code::kOk);
+         EXPECT_EQ(notes.size(), 1u);
+       });
+}
+
+TEST_F(S3Client, lists_what_only_minio_has) {
+  const http::Headers minio{{"Server", "MinIO"}};
+  play({{200},
+        {200, "", minio},
+        {200, R"(["staff"])", minio},
+        {200, R"({"readonly":{},"auditors":{}})", minio},
+        {200, R"({"quota":0,"size":0})", minio},
+        {200, R"({"quota":0,"size":1000})", minio},
+        {403, "", minio}},
+       [](Client& client) {
+         ASSERT_TRUE(client.send({}).ok());
+         const size_t usual = list_not_copied(client, {"a"}).size();
+         ASSERT_TRUE(client.send({}).ok());
+         const auto found = list_not_copied(client, {"a", "b"});
+         ASSERT_EQ(found.size(), usual + 3);
+         EXPECT_TRUE(found[0].starts_with("users"));
+         EXPECT_EQ(found[usual], "the groups staff");
+         EXPECT_EQ(found[usual + 1], "the policies auditors");
+         EXPECT_TRUE(found[usual + 2].starts_with("the quota of \"b\", 1000 bytes"));
+         EXPECT_NE(list_not_copied(client, {}).back().find("administrator"), std::string::npos);
+       });
+  EXPECT_EQ(requests.at(5).target, "/minio/admin/v3/get-bucket-quota?bucket=b");
 }
 
 TEST_F(S3Client, an_error_with_status_200_fails_and_aborts_the_upload) {
