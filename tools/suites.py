@@ -33,7 +33,8 @@ SANITIZERS = {
 # What tests without a program of their own name run. The micro benchmarks are only compiled, with the usual tests, so
 # that a change that breaks them is noticed.
 BINARIES = {"clients": ["drumlin", "drumlin-bench"], "round": ["benchmarks"], "sim": ["drumlin-sim"],
-            "drumlin-sim": ["drumlin-sim"], "package": ["drumlin"], "upgrade": ["drumlin"]}
+            "drumlin-sim": ["drumlin-sim"], "package": ["drumlin"], "upgrade": ["drumlin"],
+            "upgrade-latest": ["drumlin"]}
 
 
 class Failure(Exception):
@@ -255,6 +256,8 @@ PARTS = {
                      suites("release", labelled("package"), "of packages")),
     "upgrade": Part(390, "a cluster of the first release, upgraded node by node under load",
                     suites("release", labelled("upgrade"), "of upgrades")),
+    "upgrade-latest": Part(540, "the same from the latest release",
+                           suites("release", labelled("upgrade-latest"), "of upgrades")),
     "tsan-node": Part(480, "a node with four reactors under ThreadSanitizer",
                       suites("tsan", labelled("reactors"), "of reactors")),
     "lint": Part(210, "clang-tidy over all that is newer than its first commit", steps("lint", "tools/lint")),

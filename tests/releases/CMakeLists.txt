@@ -13,10 +13,14 @@ foreach(release IN LISTS releases)
     ENVIRONMENT "DRUMLIN_BINARY=$<TARGET_FILE:drumlin>;PYTHONDONTWRITEBYTECODE=1")
 endforeach()
 
-# This one first builds the release from which it upgrades: a part of its own in tools/suites.py.
-add_test(NAME upgrade
-  COMMAND ${PROJECT_SOURCE_DIR}/build/venv/bin/python tests/releases/upgrade_test.py
-  WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
-set_tests_properties(upgrade PROPERTIES
-  LABELS "upgrade;venv" TIMEOUT 2400 PROCESSORS 2 SKIP_RETURN_CODE 77
-  ENVIRONMENT "DRUMLIN_BINARY=$<TARGET_FILE:drumlin>;PYTHONDONTWRITEBYTECODE=1")
+# These first build the release from which they upgrade: parts of their own in tools/suites.py.
+function(upgrade_test name release)
+  add_test(NAME ${name}
+    COMMAND ${PROJECT_SOURCE_DIR}/build/venv/bin/python tests/releases/upgrade_test.py ${release}
+    WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
+  set_tests_properties(${name} PROPERTIES
+    LABELS "${name};venv" TIMEOUT 2400 PROCESSORS 2 SKIP_RETURN_CODE 77
+    ENVIRONMENT "DRUMLIN_BINARY=$<TARGET_FILE:drumlin>;PYTHONDONTWRITEBYTECODE=1")
+endfunction()
+upgrade_test(upgrade 7975b42)
+upgrade_test(upgrade-latest a875b67)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import base64
+import contextlib
 import datetime
 import hashlib
 import json
@@ -32,6 +33,16 @@ PATIENCE_S = 60.0
 SESSION = boto3.session.Session()  # a new one reads all that it knows of S3 anew
 # Headers that differ from one answer to the next.
 PASSING = {"connection", "date", "keep-alive", "server", "x-amz-id-2", "x-amz-request-id"}
+SURFACE = (
+    "/v1/status",
+    "/v1/verify",
+    "/v1/buckets",
+    "/v1/migrations",
+    "/v1/segments",
+    "/v1/transactions",
+    "/v1/kv",
+    "/v1/consumers?namespace=values",
+)
 
 
 class Store(World):
@@ -131,6 +142,18 @@ class Store(World):
         except botocore.exceptions.ClientError as error:
             return error.response["Error"]["Code"]
 
+    def command(self, *arguments: str) -> str:
+        """The output of a command of the first node's build, which must succeed."""
+        node = self.nodes[0]
+        done = subprocess.run(
+            [node.binary, *arguments, "--config", node.config],
+            capture_output=True,
+            text=True,
+            check=False,
+        )
+        assert done.returncode == 0, done.stderr
+        return done.stdout + done.stderr
+
     def verify(self) -> list[str]:
         """Has every node read all that it keeps; what is damaged or missing."""
         wrong = []
@@ -228,7 +251,10 @@ def read_bucket(s3: Json, listed: Json) -> Json:
         **plain(listed),
         "owner": s3.get_bucket_acl(Bucket=name)["Owner"]["ID"],
         "objects": [
-            read_object(s3, name, item) for page in pages for item in page.get("Contents", [])
+            read_object(s3, name, item)
+            for page in pages
+            for item in page.get("Contents", [])
+            if item["Key"] != "sse-c"  # later_features.py has its key
         ],
         "uploads": [read_upload(s3, name, item) for item in uploads],
     }
@@ -260,6 +286,15 @@ def shape(value: Json) -> Json:
     return "number" if type(value) in (int, float) else type(value).__name__
 
 
+def shapes_of_answers(store: Store) -> Json:
+    """Of the paths that the release has."""
+    found = {}
+    for path in SURFACE:
+        with contextlib.suppress(urllib.error.HTTPError):
+            found[path] = shape(store.api("GET", path))
+    return found
+
+
 def read_surface(store: Store) -> Json:
     """What scripts and configurations rely on: settings, JSON fields of the API, metrics."""
     settings = subprocess.run(
@@ -268,7 +303,7 @@ def read_surface(store: Store) -> Json:
     metrics = re.findall(r"^# TYPE (\S+) (\S+)$", store.fetch("GET", "/metrics"), re.MULTILINE)
     return {
         "settings": {line.partition(" ")[0]: "" for line in settings.splitlines()},
-        "api": {path: shape(store.api("GET", path)) for path in ("/v1/status", "/v1/verify")},
+        "api": shapes_of_answers(store),
         "metrics": dict(metrics),
     }
 

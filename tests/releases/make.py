@@ -27,8 +27,17 @@ import urllib.error
 from collections.abc import Callable, Iterator
 
 import botocore.exceptions
-
-from contents import ARCHIVES, Json, Store, everywhere, log_of, read, read_surface, wait_until
+import later_features
+from contents import (
+    ARCHIVES,
+    Json,
+    Store,
+    everywhere,
+    log_of,
+    read,
+    read_surface,
+    wait_until,
+)
 from fill import body_of, fill
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
@@ -59,15 +68,55 @@ class CannotHave(Exception):
     """The release is older than what the directory is about."""
 
 
-def stopped(store: Store) -> Json:
+def has_features(binary: str) -> bool:
+    return later_features.level_of(binary) >= later_features.LEVEL
+
+
+def fill_all(store: Store) -> Json:
+    """With all that the first node's release has."""
     known = fill(store)
+    if has_features(store.nodes[0].binary):
+        known |= later_features.fill_features(store)
+    return known
+
+
+def stopped(store: Store) -> Json:
+    known = fill_all(store)
     store.stop()
     return known
 
 
 def killed(store: Store) -> Json:
-    known = fill(store)
+    known = fill_all(store)
     store.kill()
+    return known
+
+
+def backed_up(store: Store) -> Json:
+    """With a backup of two cuts beside the data, and with changes for the next one."""
+    if not has_features(store.nodes[0].binary):
+        raise CannotHave("it has no backups")
+    known = fill(store)
+    place = os.path.join(store.cluster.data, "backup")
+    store.command("backup", place)
+    known |= later_features.fill_features(store)
+    store.client().put_object(Bucket="root-s", Key="overwritten", Body=b"in the second cut")
+    store.command("backup", place)
+    store.client().put_object(Bucket="root-s", Key="pending", Body=b"for the third cut")
+    store.stop()
+    return known
+
+
+def lent(store: Store) -> Json:
+    """Bodies that stay in files of the log, some of which the log has given up."""
+    if not has_features(store.nodes[0].binary):
+        raise CannotHave("it copies all bodies out of the log")
+    known = fill_all(store)
+    for number in range(40):
+        body = body_of(str(number), 20_000)
+        store.client().put_object(Bucket="root-s", Key=f"lent/{number % 8}", Body=body)
+    store.kill()
+    assert list(pathlib.Path(store.nodes[0].data, "segments").glob("*.wal")), "no file was lent"
     return known
 
 
@@ -86,7 +135,7 @@ def torn(store: Store) -> Json:
     """Killed in the middle of a write: half of the log's last batch is on the disk."""
     trigger = pathlib.Path(store.directory, "now")
     with altered(store, "KILL_IN_WRITE", str(trigger)):
-        known = fill(store)
+        known = fill_all(store)
         trigger.touch()
         try:
             store.s3(retries=1).put_object(
@@ -100,7 +149,7 @@ def torn(store: Store) -> Json:
 
 def snapshot(store: Store) -> Json:
     """Node 3 was away for longer than the log goes back, and got its shards as snapshots."""
-    known = fill(store)
+    known = fill_all(store)
     store.nodes[2].kill()
     s3 = store.client()
     for number in range(200):
@@ -119,7 +168,7 @@ def snapshot(store: Store) -> Json:
 
 def replaced(store: Store) -> Json:
     """Node 3 got an empty disk: the others remember the old one in their superblocks."""
-    known = fill(store)
+    known = fill_all(store)
     node = store.nodes[2]
     node.kill()
     shutil.rmtree(node.data)
@@ -156,7 +205,7 @@ def corrected(store: Store) -> Json:
 def correcting(store: Store) -> Json:
     """The same, killed before the kv was flushed: the next start applies the corrections again."""
     with altered(store, "AHEAD_S", str(AHEAD_S)):
-        known = fill(store)
+        known = fill_all(store)
         store.stop()
     store.start()
 
@@ -196,14 +245,17 @@ KINDS = {
     "replaced": Kind({}, replaced, 3),
     "corrected": Kind({"storage.compression": "lz4"}, corrected),
     "correcting": Kind(LONG_LOG, correcting),
+    "backup": Kind({}, backed_up),
+    "lent": Kind({"storage.inline_bytes": "32768", "storage.write_once_bytes": "8192"}, lent),
 }
 
 
 def pack(store: Store, path: pathlib.Path) -> None:
     path.parent.mkdir(parents=True, exist_ok=True)
     with tarfile.open(path, "w:xz", preset=9) as tar:
-        for name in ["keys.json"] + [os.path.basename(node.data) for node in store.nodes]:
-            tar.add(os.path.join(store.cluster.data, name), name)
+        for name in ["keys.json", "backup"] + [os.path.basename(node.data) for node in store.nodes]:
+            if os.path.exists(source := os.path.join(store.cluster.data, name)):
+                tar.add(source, name)
 
 
 def make(binary: str, commit: str, name: str) -> None:
@@ -226,6 +278,8 @@ def make(binary: str, commit: str, name: str) -> None:
             **known,
             "holds": read(store, known["secrets"]),
         }
+        if "cursor" in known:
+            description["features"] = later_features.read_features(store)
         if name == "segment":  # the same for all kinds
             description["surface"] = read_surface(store)
     path.with_name(f"{name}.json").write_text(

@@ -5,10 +5,12 @@ from __future__ import annotations
 import copy
 import hashlib
 import json
+import os
 import pathlib
 import unittest
 
 from contents import ARCHIVES, Json, Store, differences, read, read_surface, wait_until
+from later_features import read_features, use_features
 from world import BINARY
 
 
@@ -42,6 +44,14 @@ def read_parts(s3: Json, bucket: str, item: Json) -> str:
         answer = s3.get_object(Bucket=bucket, Key=item["Key"], PartNumber=number)
         digest.update(answer["Body"].read())
     return digest.hexdigest()
+
+
+def restorable(kept: Json) -> Json:
+    """Without the numeric versions of keys, which a restore gives anew."""
+    if isinstance(kept, dict):
+        new = ("version", "x-drumlin-version")
+        return {name: restorable(item) for name, item in kept.items() if name not in new}
+    return [restorable(item) for item in kept] if isinstance(kept, list) else kept
 
 
 class Opened(unittest.TestCase):
@@ -82,13 +92,31 @@ class Opened(unittest.TestCase):
             "carol's key stays refused",
         )
 
+    def restores(self, store: Store, about: Json) -> None:
+        """The release's backup, continued by this build."""
+        place = os.path.join(store.cluster.data, "backup")
+        self.assertIn(" 0 copied in full", store.command("backup", place))
+        new = Store(BINARY, 1, about["settings"])
+        new.cluster.keys = store.cluster.keys  # root's id depends on them
+        with new:
+            new.command("restore", place)
+            self.assertEqual(differences(restorable(about["features"]), read_features(new)), [])
+            for key, body in (("overwritten", b"in the second cut"), ("pending", b"for the third cut")):
+                self.assertEqual(new.client().get_object(Bucket="root-s", Key=key)["Body"].read(), body)
+
     def opens(self, path: pathlib.Path) -> None:
         about = json.loads(path.read_text())
         secrets = about["secrets"]
         with Store(BINARY, about["nodes"], about["settings"], path.with_suffix(".tar.xz")) as store:
             self.expect(about["holds"], store, secrets)
+            if "features" in about:
+                self.assertEqual(differences(about["features"], read_features(store)), [])
             if "surface" in about:
                 self.assertEqual(differences(about["surface"], read_surface(store)), [])
+            if path.stem == "backup":
+                self.restores(store, about)
+            if "features" in about:
+                use_features(store, about["cursor"], about["features"])
             self.write(store, about)
             now = read(store, secrets)
             store.kill()

@@ -24,10 +24,11 @@ from collections.abc import Callable
 
 import botocore.exceptions
 from botocore.exceptions import ClientError
-
 from contents import Json, Store, differences, everywhere, log_of, read, wait_until
-from fill import body_of, fill
+from fill import body_of
+from later_features import level_of, lines, read_features
 from make import SETTINGS as SMALL
+from make import fill_all, has_features
 from world import BINARY, ROOT
 
 FIRST = "7975b42"
@@ -201,15 +202,6 @@ def compared(store: Store, node: int) -> int:
     return int(found.group(1)) if found else 0
 
 
-def level_of(binary: str) -> str:
-    """The newest feature level that a release knows."""
-    done = subprocess.run(
-        [binary, "server", "--settings"], capture_output=True, text=True, check=True
-    )
-    found = re.search(r"^cluster\.features = (\d+)$", done.stdout, re.MULTILINE)
-    return found.group(1) if found else "0"
-
-
 class Upgrade(unittest.TestCase):
     """All nodes are replaced under load."""
 
@@ -290,7 +282,7 @@ class Upgrade(unittest.TestCase):
             self.restart(number, BINARY)
             self.let_them_work()
             self.list_what_early_releases_do_not_have()
-        newest = int(level_of(BINARY))
+        newest = level_of(BINARY)
         wait_until(lambda: self.levels() == {newest}, "a shard stays at an earlier feature level")
         self.verify()
 
@@ -320,7 +312,7 @@ class Upgrade(unittest.TestCase):
         """It stays open while cluster.features holds the level of the earlier release."""
         self.let_them_work()
         for number in range(3):
-            self.restart(number, BINARY, level_of(old_binary))
+            self.restart(number, BINARY, str(level_of(old_binary)))
             self.let_them_work()
         for number in range(3):
             self.restart(number, old_binary)
@@ -333,10 +325,13 @@ class Snapshots(unittest.TestCase):
 
     def test_from_either_build_to_the_other(self) -> None:
         with Store(old_binary, 3, SMALL) as store:
-            known = fill(store)
+            known = fill_all(store)
             for number, binary in ((2, BINARY), (1, BINARY), (0, old_binary), (2, old_binary)):
                 self.come_back(store, number, binary)
                 holds = [read(store, known["secrets"], node) for node in range(3)]
+                if "cursor" in known:
+                    for node in range(3):
+                        holds[node]["features"] = read_features(store, node)
                 self.assertEqual(differences(holds[0], holds[1]), [])
                 self.assertEqual(differences(holds[0], holds[2]), [])
             self.assertEqual(store.verify(), [])
@@ -356,6 +351,44 @@ class Snapshots(unittest.TestCase):
         node.start()
         wait_until(lambda: everywhere(store), "the node does not catch up")
         self.assertGreater(sent(), before)
+
+
+class FiveNodes(unittest.TestCase):
+    """With one node of the release left, the shards that it does not hold reach the newest level."""
+
+    def test_cursors_and_encrypted_objects_pass_between_the_builds(self) -> None:
+        if not has_features(old_binary):
+            self.skipTest("the release has neither")
+        with Store(old_binary, 5, SETTINGS) as store:
+            store.client().create_bucket(Bucket="mixed")
+            cursor = lines(store, "GET", "/v1/changes?bucket=mixed")[-1]["next"]
+            for old, newest in ((1, {level_of(old_binary)}), (0, set())):
+                store.stop()
+                for node in store.nodes[old:]:
+                    node.binary = BINARY
+                store.start()
+                self.await_levels(store, newest | {level_of(BINARY)})
+                for number in range(20):
+                    cursor = self.write_and_follow(store, number, cursor)
+            self.assertEqual(errors_in(store), [])
+
+    @staticmethod
+    def await_levels(store: Store, levels: set[int]) -> None:
+        def reached() -> bool:
+            shards = store.api("GET", "/v1/status", node=1)["shards"]
+            return {shard["feature_level"] for shard in shards} == levels
+
+        wait_until(reached, "the shards have other feature levels")
+
+    def write_and_follow(self, store: Store, number: int, cursor: str) -> str:
+        """Through the first two nodes in turn. Returns the next cursor."""
+        name = {"Bucket": "mixed", "Key": str(number)}
+        writer, reader = number % 2, (number + 1) % 2
+        store.client(node=writer).put_object(**name, Body=b"text", ServerSideEncryption="AES256")
+        self.assertEqual(store.client(node=reader).get_object(**name)["Body"].read(), b"text")
+        *told, last = lines(store, "GET", f"/v1/changes?bucket=mixed&wait=10&after={cursor}", reader)
+        self.assertEqual([change["key"] for change in told], [name["Key"]], last)
+        return str(last["next"])
 
 
 if __name__ == "__main__":
