@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <functional>
 
+#include "base/edit_distance.h"
+
 namespace drumlin::server {
 namespace {
 
@@ -14,28 +16,6 @@ std::string lower(std::string_view text) {
     if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
   }
   return out;
-}
-
-// Optimal string alignment: insertions, deletions, other letters, and neighbours that were swapped.
-size_t edits(std::string_view a, std::string_view b) {
-  std::vector<size_t> before(b.size() + 1);
-  std::vector<size_t> last(b.size() + 1);
-  std::vector<size_t> row(b.size() + 1);
-  for (size_t j = 0; j <= b.size(); ++j)
-    last[j] = j;
-  for (size_t i = 1; i <= a.size(); ++i) {
-    row[0] = i;
-    for (size_t j = 1; j <= b.size(); ++j) {
-      const size_t other = last[j - 1] + (a[i - 1] == b[j - 1] ? 0 : 1);
-      row[j] = std::min({last[j] + 1, row[j - 1] + 1, other});
-      if (i > 1 && j > 1 && a[i - 1] == b[j - 2] && a[i - 2] == b[j - 1]) {
-        row[j] = std::min(row[j], before[j - 2] + 1);
-      }
-    }
-    std::swap(before, last);
-    std::swap(last, row);
-  }
-  return last[b.size()];
 }
 
 // "log.level" and "AUTH_ACCESS_KEY" end in the words "level" and "access_key".
@@ -67,7 +47,7 @@ std::string nearest(std::string_view word, const std::vector<std::string>& names
   size_t fewest = std::min(kMostEdits, (typed.size() + 1) / 3) + 1;
   std::string found;
   for (const std::string& name : names) {
-    const size_t distance = edits(typed, lower(name));
+    const size_t distance = edit_distance(typed, lower(name));
     if (distance >= fewest) continue;
     fewest = distance;
     found = name;
