@@ -3,10 +3,13 @@
 #include <map>
 #include <numeric>
 #include <set>
+#include <span>
 
+#include "base/codec.h"
 #include "router/router.h"
 #include "runtime/fan_out.h"
 #include "shard/namespaces.h"
+#include "store/request_digest.h"
 
 namespace drumlin::router {
 namespace {
@@ -42,21 +45,41 @@ struct Part {
   }
 };
 
+Status partly_done(const Status& why) {
+  return {Code::kOutcomeUnknown, "only a part is done: " + why.message()};
+}
+
+// Names one entry of a batch. A retry of the client is told the same results, also those that ask
+// for another round, so it sends the same entries.
+shard::RequestDigest entry_name(shard::RequestDigest request, int round,
+                                std::span<const size_t> places) {
+  if (!request) return {};
+  std::string bytes;
+  Writer writer(bytes);
+  writer.u64(request.high);
+  writer.u64(request.low);
+  writer.u32(static_cast<uint32_t>(round));
+  for (const size_t place : places)
+    writer.u64(place);
+  return store::digest_of({{}, bytes, "entry of a batch", {}, {}, {}}, {});
+}
+
 // The reply has the results of all entries.
 Result<shard::Reply> write_batch(ShardClient& shards, uint32_t shard, Part& part,
-                                 Instant deadline) {
+                                 shard::RequestDigest request, int round, Instant deadline) {
   part.entry_ends.push_back(part.operations.size());
   shard::Reply all;
   auto first = part.operations.begin();
   for (const size_t end : part.entry_ends) {
     const auto last = part.operations.begin() + static_cast<std::ptrdiff_t>(end);
-    shard::Command command = command_of(
-        shard::Batch{{std::make_move_iterator(first), std::make_move_iterator(last)}, false, {}});
+    const auto places = std::span(part.places).first(end).subspan(all.results.size());
+    shard::Command command =
+        command_of(shard::Batch{{std::make_move_iterator(first), std::make_move_iterator(last)},
+                                false,
+                                entry_name(request, round, places)});
     command.author = part.author;
     const auto reply = shards.write(shard, command, deadline);
-    if (!reply.ok() && first != part.operations.begin()) {
-      return Status(Code::kOutcomeUnknown, "only a part is done: " + reply.status().message());
-    }
+    if (!reply.ok() && first != part.operations.begin()) return partly_done(reply.status());
     DRUMLIN_TRY(reply.status());
     all.results.insert(all.results.end(), reply->results.begin(), reply->results.end());
     all.results.resize(end);
@@ -96,8 +119,9 @@ Status too_many_changes() {
 }
 
 // As the client hears it: all in the order of the request.
-store::Transacted transacted(std::vector<shard::OperationResult> results) {
+store::Transacted transacted(std::vector<shard::OperationResult> results, std::string note = {}) {
   store::Transacted out;
+  out.note = std::move(note);
   for (const shard::OperationResult& each : results) {
     if (out.outcome == Code::kOk) out.outcome = each.code;
   }
@@ -121,7 +145,7 @@ Status Router::may_use_now(const shard::BucketRecord& bucket, std::string_view k
 
 // Asks for each bucket once, and whether the caller may use it with each key.
 Result<Router::Parts> Router::parts_of(const std::vector<store::Operation>& operations,
-                                       const store::Call& call, bool fresh) {
+                                       const store::Call& call, bool fresh, bool repeatable) {
   Parts out;
   std::map<std::string, shard::BucketRecord> records;
   size_t indexed = 0;  // bytes, for all shards
@@ -135,12 +159,15 @@ Result<Router::Parts> Router::parts_of(const std::vector<store::Operation>& oper
     }
     const Status may = may_use_now(record->second, asked.key, own);
     // The cached record may be from before access was given.
-    if (!fresh && may.is(Code::kPermissionDenied)) return parts_of(operations, call, true);
+    if (!fresh && may.is(Code::kPermissionDenied))
+      return parts_of(operations, call, true, repeatable);
     DRUMLIN_TRY(may);
     const uint32_t shard = shard_of(record->second, asked.key);
     DRUMLIN_ASSIGN(auto large, large_of(asked, shard));
     Part& part = out.by_shard[shard];
-    if (record->second.versioning() != shard::Versioning::kNever) part.note_version(asked);
+    const bool versions = repeatable ? !shard::is_namespace(asked.bucket)
+                                     : record->second.versioning() != shard::Versioning::kNever;
+    if (versions) part.note_version(asked);
     part.places.push_back(i);
     if (part.author.user.empty()) part.author = author_in(record->second, own);
     shard::ObjectAttributes attributes = asked.attributes;
@@ -201,13 +228,15 @@ Result<store::Transacted> Router::on(store::Transact& request, const store::Call
   Sources sources(runtime_, *this, call);
   const bool reads = std::any_of(request.operations.begin(), request.operations.end(), has_source);
   for (int round = 0; round < kSourceRounds; ++round) {
-    std::vector<store::Operation> all = request.operations;
+    std::vector<store::Operation> completed;
     if (reads) {
-      DRUMLIN_ASSIGN(all, sources.complete(std::move(all)));
+      DRUMLIN_ASSIGN(completed, sources.complete(request.operations));
     }
+    // Without sources there is only one round.
+    std::vector<store::Operation>& all = reads ? completed : request.operations;
     DRUMLIN_TRY(seal_all(all, call));
     DRUMLIN_ASSIGN(auto out,
-                   transact_with(sources.watches(), all, request.name, explanation,
+                   transact_with(sources.watches(), all, request, explanation,
                                  {reads ? sources.deadline() : call.deadline, call.access}));
     if (out) {
       if (explanation != nullptr) out->steps = explanation->steps();
@@ -220,13 +249,15 @@ Result<store::Transacted> Router::on(store::Transact& request, const store::Call
 
 // Nothing: a source has changed.
 Result<std::optional<store::Transacted>> Router::transact_with(
-    const Watches& watches, const std::vector<store::Operation>& all, shard::RequestDigest name,
-    const std::shared_ptr<Explanation>& explanation, const store::Call& call) {
+    const Watches& watches, const std::vector<store::Operation>& all,
+    const store::Transact& request, const std::shared_ptr<Explanation>& explanation,
+    const store::Call& call) {
   for (int round = 0; round < kFreshRecords; ++round) {
     DRUMLIN_ASSIGN(Parts parts, parts_of(all, call, /*fresh=*/round > 0));
     DRUMLIN_ASSIGN(auto results,
-                   transact(std::move(parts), all, name, watches, explanation, call.deadline));
-    if (results.answered) return std::optional(transacted(std::move(results.each)));
+                   transact(std::move(parts), all, request, watches, explanation, call.deadline));
+    if (results.answered)
+      return std::optional(transacted(std::move(results.each), std::move(results.note)));
     const bool given_up =
         std::any_of(results.each.begin(), results.each.end(),
                     [](const auto& each) { return each.detail == shard::Detail::kNoBody; });
@@ -249,12 +280,13 @@ void Router::use_drafts(const std::vector<store::Operation>& all) {
 }
 
 Result<Router::Results> Router::transact(Parts parts, const std::vector<store::Operation>& all,
-                                         shard::RequestDigest name, const Watches& watches,
+                                         const store::Transact& request, const Watches& watches,
                                          const std::shared_ptr<Explanation>& explanation,
                                          Instant deadline) {
+  const shard::RequestDigest name = request.name;
   store::Transacted out;
   out.results.resize(all.size());
-  if (parts.by_shard.empty()) return Results{std::move(out.results), false};
+  if (parts.by_shard.empty() && !name) return Results{std::move(out.results), false};
   if (parts.by_shard.size() == 1 && !name) {
     auto& [shard, part] = *parts.by_shard.begin();
     DRUMLIN_ASSIGN(const shard::Reply reply,
@@ -274,25 +306,28 @@ Result<Router::Results> Router::transact(Parts parts, const std::vector<store::O
     work->parts.emplace(shard, std::move(part.operations));
     work->authors.emplace(shard, std::move(part.author));
   }
-  work->anchor = parts.by_shard.begin()->first;
+  work->anchor = name ? home_of(name) : parts.by_shard.begin()->first;
   work->explanation = explanation;
   if (name) {
     work->request = name;
-    work->anchor = home_of(name);
     work->parts.try_emplace(work->anchor);
     places.try_emplace(work->anchor);
-    work->answer = [places, empty = out, watches](const Transactions::Votes& votes) {
+    work->answer = [places, empty = out, watches, note = request.note,
+                    read_checks = request.read_checks](const Transactions::Votes& votes) {
       store::Transacted each = empty;
       for (const auto& [shard, vote] : votes)
         put_results(vote, places.at(shard), each);
-      const auto told = watches.told(std::move(each.results));
-      return told ? shard::encode(*told) : std::string();
+      auto told = watches.told(std::move(each.results));
+      const auto failed = [](const shard::OperationResult& one) { return one.code != Code::kOk; };
+      if (!told || std::ranges::any_of(std::span(*told).last(read_checks), failed))
+        return std::string();
+      return shard::encode(shard::NamedAnswer{std::move(*told), note});
     };
   }
   DRUMLIN_ASSIGN(const Transactions::Ended ended, transactions_.run(work, deadline));
   if (!ended.answer.empty()) {
-    DRUMLIN_ASSIGN(auto results, shard::decode_results(ended.answer));
-    return Results{std::move(results), true};
+    DRUMLIN_ASSIGN(auto first, shard::decode_named_answer(ended.answer));
+    return Results{std::move(first.results), true, std::move(first.note)};
   }
   if (ended.committed) use_drafts(all);
   Status failed(Code::kUnavailable, "the transaction was not carried out");
@@ -314,19 +349,39 @@ uint32_t Router::home_of(const shard::RequestDigest& name) const {
   return static_cast<uint32_t>(name.low % shards_.shards());
 }
 
+Result<shard::GetOutcomeReply> Router::outcome_under(const shard::RequestDigest& name,
+                                                     Instant deadline) {
+  replica::QueryRequest query;
+  query.shard = home_of(name);
+  query.query = shard::encode_query(shard::GetOutcome{name});
+  DRUMLIN_ASSIGN(const replica::QueryReply answer, shards_.read(std::move(query), deadline));
+  return shard::decode_get_outcome_reply(answer.reply);
+}
+
+// To the shard the text is the answer to a refused transaction, so it needs no command of its own.
+Result<Blob> Router::on(store::Remember& request, const store::Call& call) {
+  if (request.text.empty()) {
+    DRUMLIN_ASSIGN(const auto found, outcome_under(request.name, call.deadline));
+    if (found.state != shard::GetOutcomeReply::State::kAnswered) return Blob();
+    DRUMLIN_ASSIGN(shard::Reply kept, shard::decode_reply(found.reply));
+    return Blob(std::move(kept.message));
+  }
+  const shard::Decide refusal{{}, false, request.name, std::move(request.text)};
+  DRUMLIN_ASSIGN(shard::Reply reply,
+                 shards_.write(home_of(request.name), command_of(refusal), call.deadline));
+  if (reply.detail != shard::Detail::kAnswered) return Status(Code::kUnavailable, reply.message);
+  return Blob(std::move(reply.message));
+}
+
 Result<store::FoundTransaction> Router::on(store::FindTransaction& request,
                                            const store::Call& call) {
   using State = store::FoundTransaction::State;
-  replica::QueryRequest query;
-  query.shard = home_of(request.name);
-  query.query = shard::encode_query(shard::GetOutcome{request.name});
-  DRUMLIN_ASSIGN(const replica::QueryReply answer, shards_.read(std::move(query), call.deadline));
-  DRUMLIN_ASSIGN(const shard::GetOutcomeReply found, shard::decode_get_outcome_reply(answer.reply));
+  DRUMLIN_ASSIGN(const auto found, outcome_under(request.name, call.deadline));
   if (found.state == shard::GetOutcomeReply::State::kUnderWay) return {{State::kPending, {}}};
   if (found.state == shard::GetOutcomeReply::State::kUnknown) return {{State::kUnknown, {}}};
   DRUMLIN_ASSIGN(const shard::Reply reply, shard::decode_reply(found.reply));
-  DRUMLIN_ASSIGN(auto results, shard::decode_results(reply.message));
-  return {{State::kEnded, transacted(std::move(results))}};
+  DRUMLIN_ASSIGN(auto first, shard::decode_named_answer(reply.message));
+  return {{State::kEnded, transacted(std::move(first.results), std::move(first.note))}};
 }
 
 Result<store::Transacted> Router::on(store::RunBatch& request, const store::Call& call) {
@@ -335,34 +390,44 @@ Result<store::Transacted> Router::on(store::RunBatch& request, const store::Call
                   "a batch does not copy, move or describe objects: use a transaction");
   }
   store::Transacted out;
+  if (request.only_check) {
+    DRUMLIN_TRY(parts_of(request.operations, call, /*fresh=*/false).status());
+    return out;
+  }
   out.results.resize(request.operations.size());
   // Those that a shard has refused because of an outdated record are sent once more.
   std::vector<size_t> rest(request.operations.size());
   std::iota(rest.begin(), rest.end(), size_t{0});
+  const auto in_bucket = [](const store::Operation& op) { return !shard::is_namespace(op.bucket); };
+  const bool may_seal = std::ranges::any_of(request.operations, in_bucket);
   for (int round = 0; round < kFreshRecords && !rest.empty(); ++round) {
-    std::vector<store::Operation> operations;
-    for (const size_t i : rest)
-      operations.push_back(request.operations[i]);
-    DRUMLIN_TRY(seal_all(operations, call));
-    DRUMLIN_ASSIGN(Parts parts, parts_of(operations, call, /*fresh=*/round > 0));
+    // A later round needs the operations as they were before they were encrypted.
+    std::vector<store::Operation> copies;
+    for (size_t i = 0; i < rest.size() && (may_seal || round > 0); ++i)
+      copies.push_back(request.operations[rest[i]]);
+    DRUMLIN_TRY(seal_all(copies, call));
+    DRUMLIN_ASSIGN(Parts parts, parts_of(copies.empty() ? request.operations : copies, call,
+                                         /*fresh=*/round > 0, bool{request.request}));
     std::vector<std::pair<uint32_t, Part>> each(std::make_move_iterator(parts.by_shard.begin()),
                                                 std::make_move_iterator(parts.by_shard.end()));
     std::vector<Result<shard::Reply>> replies(each.size(), Status(Code::kCancelled));
     fan_out(runtime_, "batch", each.size(), kBatchesAtOnce, [&](size_t i) {
-      replies[i] = write_batch(shards_, each[i].first, each[i].second, call.deadline);
-    });
-    std::vector<size_t> again;
-    for (size_t i = 0; i < each.size(); ++i) {
-      DRUMLIN_TRY(replies[i].status());
-      std::vector<size_t>& places = each[i].second.places;
-      for (size_t& place : places)
+      auto& [shard, part] = each[i];
+      for (size_t& place : part.places)
         place = rest[place];
+      replies[i] = write_batch(shards_, shard, part, request.request, round, call.deadline);
+    });
+    rest.clear();
+    for (size_t i = 0; i < each.size(); ++i) {
+      if (!replies[i].ok() && std::ranges::any_of(replies, &Result<shard::Reply>::ok))
+        return partly_done(replies[i].status());
+      DRUMLIN_TRY(replies[i].status());
+      const std::vector<size_t>& places = each[i].second.places;
       put_results(*replies[i], places, out);
       for (const size_t place : places) {
-        if (stale(out.results[place])) again.push_back(place);
+        if (stale(out.results[place])) rest.push_back(place);
       }
     }
-    rest = std::move(again);
   }
   if (!rest.empty()) return too_many_changes();
   return out;

@@ -90,6 +90,7 @@ class Router : public store::Store {
   Result<store::Transacted> on(store::RunBatch& request, const store::Call& call);
   Result<store::GotObjects> on(store::GetObjects& request, const store::Call& call);
   Result<store::FoundTransaction> on(store::FindTransaction& request, const store::Call& call);
+  Result<Blob> on(store::Remember& request, const store::Call& call);
   Result<store::Changes> on(store::ReadChanges& request, const store::Call& call);
   // capture.cpp
   Result<shard::BucketRecord> on(store::Configure& request, const store::Call& call);
@@ -175,21 +176,25 @@ class Router : public store::Store {
                      const store::Call& call);
   Status may_change(const shard::BucketRecord& bucket, const std::string& key,
                     std::optional<uint64_t> id, const store::Call& call);
+  // `repeatable`: where entries end must not depend on what may change before a retry.
   Result<Parts> parts_of(const std::vector<store::Operation>& operations, const store::Call& call,
-                         bool fresh);
+                         bool fresh, bool repeatable = false);
   Result<std::vector<shard::LargePiece>> large_of(const store::Operation& op, uint32_t shard) const;
   struct Results {
     std::vector<shard::OperationResult> each;
     bool answered = false;  // under the client's name: these are of its operations alone
+    std::string note = {};  // that was kept with them
   };
   Result<Results> transact(Parts parts, const std::vector<store::Operation>& all,
-                           shard::RequestDigest name, const Watches& watches,
+                           const store::Transact& request, const Watches& watches,
                            const std::shared_ptr<Explanation>& explanation, Instant deadline);
   Result<std::optional<store::Transacted>> transact_with(
-      const Watches& watches, const std::vector<store::Operation>& all, shard::RequestDigest name,
-      const std::shared_ptr<Explanation>& explanation, const store::Call& call);
+      const Watches& watches, const std::vector<store::Operation>& all,
+      const store::Transact& request, const std::shared_ptr<Explanation>& explanation,
+      const store::Call& call);
   void use_drafts(const std::vector<store::Operation>& all);
   uint32_t home_of(const shard::RequestDigest& name) const;
+  Result<shard::GetOutcomeReply> outcome_under(const shard::RequestDigest& name, Instant deadline);
   struct Wanted;  // of one partition, by GetObjects
   Status get_part(const Wanted& wanted, bool with_bodies, std::vector<store::GotObject>& out,
                   Instant deadline);

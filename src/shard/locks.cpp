@@ -28,12 +28,11 @@ bool any_held(const Held& held, const Claim& claim, Visit&& visit) {
 
 }  // namespace
 
-std::string encode(const std::vector<OperationResult>& results) {
-  return encode_value(ResultList{results});
+std::string encode(const NamedAnswer& answer) {
+  return encode_value(answer);
 }
-Result<std::vector<OperationResult>> decode_results(std::string_view bytes) {
-  DRUMLIN_ASSIGN(ResultList list, decode_value<ResultList>(bytes, "results of a transaction"));
-  return std::move(list.each);
+Result<NamedAnswer> decode_named_answer(std::string_view bytes) {
+  return decode_value<NamedAnswer>(bytes, "results of a transaction");
 }
 
 std::string lock_name(uint64_t incarnation, std::string_view key) {

@@ -73,9 +73,13 @@ struct OperationResult {
   bool operator==(const OperationResult&) const = default;
 };
 
-// For the answer under a client's name.
-std::string encode(const std::vector<OperationResult>& results);
-Result<std::vector<OperationResult>> decode_results(std::string_view bytes);
+// The answer under a client's name. Shards keep it as bytes, and do not read it.
+struct NamedAnswer {
+  std::vector<OperationResult> results;
+  std::string note = {};  // of the sender; empty in answers from releases before level 11
+};
+std::string encode(const NamedAnswer& answer);
+Result<NamedAnswer> decode_named_answer(std::string_view bytes);
 
 // All in one entry. `together`: all or nothing, and each condition is judged before the first write;
 // else one after the other, each by its own condition.

@@ -46,12 +46,10 @@ void fields(A& a, OperationResult& v) {
   a(v.code, v.detail, v.version);
   a.added(1, v.named, kConfiguration);
 }
-struct ResultList {
-  std::vector<OperationResult> each;
-};
 template <typename A>
-void fields(A& a, ResultList& v) {
-  a(v.each);
+void fields(A& a, NamedAnswer& v) {
+  a(v.results);
+  a.added(1, v.note);
 }
 // Comes first: chunks_in() reads no more of a command without large bodies.
 template <typename A>

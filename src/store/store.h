@@ -35,7 +35,8 @@ using Request =
                  BeginUpload, PutPart, CompleteUpload, AbortUpload, ListParts, ListUploads,       //
                  GetUsers, ChangeUsers, TakeMemory, GetTime, GetBucketItem,                       //
                  Transact, RunBatch, GetObjects, FindTransaction, ListTransactions, ReadChanges,  //
-                 PullChanges, AckChanges, ListConsumers, FindConsumed, BackupStep, ListIndexes>;
+                 PullChanges, AckChanges, ListConsumers, FindConsumed, BackupStep, ListIndexes,
+                 Remember>;
 using Answer =
     std::variant<Done, GotObject, Written, Listing, shard::BucketRecord, BucketListing,
                  UsageListing, BegunBody, Blob, BegunUpload, PartListing, UploadListing,

@@ -60,6 +60,7 @@ struct Transacted {
   // something, and the version of what is there.
   std::vector<shard::OperationResult> results;
   std::vector<TransactionStep> steps;  // in the order of their answers, if they were asked for
+  std::string note = {};               // under a name: Transact::note of the first transaction
 };
 
 // All operations or none. No reader sees a part of them, and all conditions hold at the same moment. A
@@ -68,12 +69,26 @@ struct Transacted {
 // deleted; kUnavailable: nothing was done.
 //
 // `name`: the client's own name for the transaction, if it has one. For some minutes every transaction
-// under the same name gets the answer of the first one, whatever its operations are.
+// under the same name gets the answer of the first one, whatever its operations are. Callers tell
+// by `note` whether that was the same one.
 struct Transact {
   using Answer = Transacted;
   std::vector<Operation> operations;
   shard::RequestDigest name = {};
-  bool explain = false;  // the answer has the steps, and comes after the last of them
+  bool explain = false;   // the answer has the steps, and comes after the last of them
+  std::string note = {};  // is kept with the answer under the name
+  // So many operations at the end check what the caller has read. If one of them fails, the name
+  // gets no answer, so that the caller can read again.
+  size_t read_checks = 0;
+};
+
+// Keeps a text under a name for some minutes, unless the name has one. The answer is the text that
+// it has now. An empty text keeps nothing. Nothing is authorized: the name must follow from the
+// user. It must not be that of a transaction.
+struct Remember {
+  using Answer = Blob;
+  shard::RequestDigest name;
+  std::string text;
 };
 
 // What has become of a transaction under that name.
@@ -88,11 +103,13 @@ struct FindTransaction {
 };
 
 // Each for itself, with a result of its own; those of one shard in their order. The outcome is that
-// of the request as a whole: a shard that does not answer makes it an error, and others may have done
-// their part.
+// of the request as a whole: a shard that does not answer makes it an error, kOutcomeUnknown if others
+// have done their part. A retry with the same `request` does only the rest, for some minutes.
 struct RunBatch {
   using Answer = Transacted;
   std::vector<Operation> operations;
+  shard::RequestDigest request = {};  // of the client's id and these operations
+  bool only_check = false;            // whether the buckets exist, and the caller may do all of it
 };
 
 struct GotObjects {
