@@ -5,6 +5,7 @@
 #include <string>
 
 #include "api/handler.h"
+#include "api/operation_json.h"
 #include "auth/basic.h"
 #include "base/check.h"
 #include "fuzz/targets/memory_stream.h"
@@ -113,7 +114,26 @@ bool is_json(std::string_view text) {
   return !error;
 }
 
+Result<api::Operations> read_in_pieces(api::OperationsReader::Kind kind, std::string_view text,
+                                       size_t piece) {
+  api::OperationsReader reader(kind);
+  for (size_t at = 0; at < text.size(); at += piece)
+    DRUMLIN_TRY(reader.write(text.substr(at, piece)));
+  return reader.finish();
+}
+
 }  // namespace
+
+// The body of a batch or a transaction means the same in whatever pieces it arrives.
+void operations_json(std::string_view input) {
+  using Kind = api::OperationsReader::Kind;
+  for (const Kind kind : {Kind::kBatch, Kind::kTransaction}) {
+    const auto whole = read_in_pieces(kind, input, input.size());
+    const auto pieces = read_in_pieces(kind, input, 1 + input.size() % 7);
+    DRUMLIN_CHECK(whole.ok() == pieces.ok(), whole.status().message(), pieces.status().message());
+    if (whole.ok()) DRUMLIN_CHECK(is_json(input) && whole->digest() == pieces->digest());
+  }
+}
 
 // One request after the other: method, target, body.
 void admin_api(std::string_view input) {

@@ -510,6 +510,12 @@ void admin(Seeds& seeds) {
   seeds.add(
       "admin_api", "escaped",
       ask(kPost, "/v1/users", R"({"name": "a\u0040b+c"})") + ask(kGet, "/v1/users/a%40b%2bc"));
+  seeds.add("operations_json", "batch",
+            R"({"operations":[{"key":"a"},{"key":"b","value_base64":"/w==","ttl":5},)"
+            R"({"bucket":"b","key":"c","value":"\u00e4","metadata":{"m":"n"}}],"namespace":"n"})");
+  seeds.add("operations_json", "transaction",
+            R"({"name":"t","namespace":"n","writes":[{"key":"a","move_from":{"key":"b"}}],)"
+            R"("conditions":[{"key":"c","version":0}],"explain":true})");
   seeds.add("admin_api", "wrong",
             ask(kPost, "/v1/users", R"({"name": ["x", {"name": 1e5}]})") +
                 ask(kGet, "/v1/users/%0") +

@@ -30,6 +30,7 @@ std::span<const Named> all_targets() {
       {"salvage", salvage},
       {"config_file", config_file},
       {"admin_api", admin_api},
+      {"operations_json", operations_json},
       {"tls_files", tls_files},
       {"tls_server", tls_server},
       {"archive", archive},

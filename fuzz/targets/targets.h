@@ -42,6 +42,7 @@ void superblock_content(std::string_view input);
 void salvage(std::string_view input);
 void config_file(std::string_view input);
 void admin_api(std::string_view input);
+void operations_json(std::string_view input);
 void tls_files(std::string_view input);
 void tls_server(std::string_view input);
 void archive(std::string_view input);

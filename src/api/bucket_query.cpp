@@ -7,31 +7,18 @@
 
 namespace drumlin::api {
 
-std::optional<BucketQuery> BucketQuery::of(const KvCall& call,
-                                           std::initializer_list<std::string_view> known) {
-  const auto refuse = [&](const std::string& why) {
-    answer_error(call.exchange, 400, "BadRequest", why);
-    return std::nullopt;
-  };
-  auto query = parse_query(cut(call.exchange.head().target, '?').second);
-  if (!query)
-    return refuse("the query has a \"%\" without two hexadecimal digits: write %25 for it");
+std::optional<BucketQuery> BucketQuery::of(const KvCall& call) {
   BucketQuery out(call);
+  out.parameters_ = parameters_of(call.exchange.head().target);
   size_t named = 0;
-  for (const auto& [name, value] : *query) {
-    if (name == "bucket" || name == "namespace") {
-      if (!value.empty())
-        out.bucket_ = name == "bucket" ? value : shard::bucket_of_namespace(value);
-      ++named;
-    } else if (std::find(known.begin(), known.end(), name) == known.end()) {
-      return refuse(fmt::format("unknown parameter \"{}\"; known: bucket or namespace{}{}", name,
-                                known.size() > 0 ? ", " : "", fmt::join(known, ", ")));
-    }
+  for (const auto& [name, value] : out.parameters_) {
+    if (name != "bucket" && name != "namespace") continue;
+    if (!value.empty()) out.bucket_ = name == "bucket" ? value : shard::bucket_of_namespace(value);
+    ++named;
   }
-  if (named != 1 || out.bucket_.empty() || shard::is_internal(out.bucket_))
-    return refuse("wanted: one bucket=B or namespace=N");
-  out.parameters_ = std::move(*query);
-  return out;
+  if (named == 1 && !out.bucket_.empty() && !shard::is_internal(out.bucket_)) return out;
+  answer_error(call.exchange, 400, "BadRequest", "wanted: one bucket=B or namespace=N");
+  return std::nullopt;
 }
 
 std::string BucketQuery::text(std::string_view name) const {

@@ -2,7 +2,6 @@
 #pragma once
 
 #include <cstdint>
-#include <initializer_list>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -13,9 +12,8 @@ namespace drumlin::api {
 
 class BucketQuery {
  public:
-  // `known`: the other parameters. nullopt: the client has its answer.
-  static std::optional<BucketQuery> of(const KvCall& call,
-                                       std::initializer_list<std::string_view> known);
+  // nullopt: the client has its answer.
+  static std::optional<BucketQuery> of(const KvCall& call);
 
   const std::string& bucket() const { return bucket_; }
   const Parameters& all() const { return parameters_; }

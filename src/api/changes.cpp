@@ -109,13 +109,17 @@ std::optional<Followed> followed_by(const KvCall& call, bool pulls) {
   return out;
 }
 
-Result<store::Changes> next(const KvCall& call, const Followed& followed, Duration wait) {
-  store::ReadChanges read = followed.read;
-  read.wait = wait;
+Result<store::Changes> read_changes(const KvCall& call, store::ReadChanges read) {
   store::Call as = shard::is_namespace(read.bucket) ? call.as("kv:WatchNamespace")
                                                     : call.as("s3:ListenBucketNotification");
-  as.deadline = as.deadline + wait;
+  as.deadline = as.deadline + read.wait;
   return call.store.ask(std::move(read), as);
+}
+
+Result<store::Changes> next(Watchers::Member& watcher, const Followed& followed, Duration wait) {
+  store::ReadChanges read = followed.read;
+  read.wait = wait;
+  return watcher.next(std::move(read));
 }
 
 void refuse(const KvCall& call, const Followed& followed, const Status& why) {
@@ -132,13 +136,13 @@ std::string line_of(const Followed& followed, const feed::Change& change) {
 }
 
 // Answers when there is something that the client wants, or its time is up.
-void pull(const KvCall& call, Followed followed) {
+void pull(const KvCall& call, Watchers::Member& watcher, Followed followed) {
   const Instant patience = after(call.runtime.clock(), followed.wait);
   std::string lines;
   for (;;) {
     const Instant now = call.runtime.clock().now();
     const Duration left = std::max(patience - now, Duration(0));
-    const auto news = next(call, followed, std::min(left, kStep));
+    const auto news = next(watcher, followed, std::min(left, kStep));
     if (!news.ok()) return refuse(call, followed, news.status());
     const bool began = !followed.read.after.has_value();
     followed.read.after = news->position;
@@ -163,10 +167,10 @@ bool still_known(KvCall& call) {
   return true;
 }
 
-void watch(KvCall& call, Followed followed) {
+void watch(KvCall& call, Watchers::Member& watcher, Followed followed) {
   const std::string_view last_seen = call.exchange.head().headers.get("Last-Event-ID");
   if (!last_seen.empty() && !read_cursor(call, last_seen, followed)) return;
-  auto answer = next(call, followed, Duration(0));
+  auto answer = next(watcher, followed, Duration(0));
   if (!answer.ok()) return refuse(call, followed, answer.status());
   const auto stream = WatchStream::open(call);
   if (stream == nullptr) return;
@@ -202,7 +206,7 @@ void watch(KvCall& call, Followed followed) {
     }
     if (!stream->flush()) return;  // the client is gone
     if (call.exchange.stopping() || !still_known(call)) break;
-    answer = next(call, followed, kStep);
+    answer = next(watcher, followed, kStep);
   }
   stream->finish();
 }
@@ -213,13 +217,17 @@ bool is_for_changes(std::string_view path) {
   return path == kPull || path == kWatch;
 }
 
-void handle_changes(KvCall& call, std::string_view path) {
+void handle_changes(KvCall& call, std::string_view path, Watchers& watchers) {
   if (call.exchange.head().method != "GET") {
     return answer_error(call.exchange, 405, "MethodNotAllowed", "only GET", "GET");
   }
   auto followed = followed_by(call, path == kPull);
   if (!followed) return;
-  path == kPull ? pull(call, std::move(*followed)) : watch(call, std::move(*followed));
+  Watchers::Member watcher(watchers, followed->read.bucket, [&call](store::ReadChanges read) {
+    return read_changes(call, std::move(read));
+  });
+  path == kPull ? pull(call, watcher, std::move(*followed))
+                : watch(call, watcher, std::move(*followed));
 }
 
 }  // namespace drumlin::api

@@ -15,6 +15,6 @@ namespace drumlin::api {
 
 bool is_for_changes(std::string_view path);
 // REQUIRES: is_for_changes(path). Answers in any case. Yields.
-void handle_changes(KvCall& call, std::string_view path);
+void handle_changes(KvCall& call, std::string_view path, Watchers& watchers);
 
 }  // namespace drumlin::api

@@ -93,7 +93,7 @@ void list_consumers(const KvCall& call) {
       add_consumers(*listing, true, out);
     }
   } else {
-    const auto query = BucketQuery::of(call, {});
+    const auto query = BucketQuery::of(call);
     if (!query) return;
     const auto listing = call.store.ask(store::ListConsumers{query->bucket()}, consuming(*query));
     if (!listing.ok()) return refuse_consumer(call, *query, listing.status());
@@ -103,7 +103,7 @@ void list_consumers(const KvCall& call) {
 }
 
 void declare_group(const KvCall& call, std::string_view group, bool exists) {
-  const auto query = exists ? BucketQuery::of(call, {"prefix"}) : BucketQuery::of(call, {});
+  const auto query = BucketQuery::of(call);
   if (!query) return;
   const std::string prefix = query->text("prefix");
   if (prefix.size() > kMaxKeyBytes)
@@ -116,7 +116,7 @@ void declare_group(const KvCall& call, std::string_view group, bool exists) {
 }
 
 void pull_group(const KvCall& call, std::string_view group) {
-  const auto query = BucketQuery::of(call, {"limit", "wait", "lease", "before"});
+  const auto query = BucketQuery::of(call);
   const auto limit =
       query ? query->number("limit", shard::kMaxEvents, 1, shard::kMaxEvents) : std::nullopt;
   const auto wait = limit ? query->number("wait", 0, 0, kMostWaitSeconds) : std::nullopt;
@@ -124,6 +124,8 @@ void pull_group(const KvCall& call, std::string_view group) {
       wait ? query->number("lease", kUsualLeaseSeconds, 1, kMostLeaseSeconds) : std::nullopt;
   if (!lease) return;
   const bool before = query->text("before") == "true";
+  if (!before && parameter_of(call.exchange.head().target, "before").value_or("false") != "false")
+    return answer_error(call.exchange, 400, "BadRequest", "before is true or false");
   const Instant patience = after(call.runtime.clock(), std::chrono::seconds(*wait));
   store::PullChanges request{query->bucket(), consumer_named(group), *limit,
                              std::chrono::seconds(*lease)};
@@ -154,7 +156,7 @@ void pull_group(const KvCall& call, std::string_view group) {
 }
 
 void ack_group(const KvCall& call, std::string_view group) {
-  const auto query = BucketQuery::of(call, {"receipt"});
+  const auto query = BucketQuery::of(call);
   if (!query) return;
   store::AckChanges ack{query->bucket(), consumer_named(group), 0, {}};
   if (!read_receipt(query->text("receipt"), ack)) {

@@ -16,6 +16,7 @@ namespace drumlin::api {
 namespace {
 
 constexpr std::string_view kSegments = "/v1/segments";
+constexpr std::string_view kVerify = "/v1/verify";
 constexpr std::string_view kShards = "/v1/shards/";
 constexpr std::string_view kAcceptLoss = "/accept-loss";
 constexpr std::string_view kMetrics = "/metrics";
@@ -34,7 +35,7 @@ constexpr Needed kNeeded[] = {
     {"/v1/keys", "drumlin:ListUsers", "drumlin:ChangeUsers"},
     {"/v1/policies", "drumlin:ListUsers", "drumlin:ChangeUsers"},
     {"/v1/groups", "drumlin:ListUsers", "drumlin:ChangeUsers"},
-    {"/v1/verify", "drumlin:GetStatus", "drumlin:Verify"},
+    {kVerify, "drumlin:GetStatus", "drumlin:Verify"},
     {kSegments, "drumlin:GetStatus", "drumlin:CompactSegments"},
     {"/v1/replace", "drumlin:ReplaceDisks", "drumlin:ReplaceDisks"},
     {kUndelivered, "drumlin:ListUndelivered", "drumlin:ChangeUndelivered"},
@@ -47,6 +48,10 @@ auth::Action action_of(std::string_view path, bool reads) {
     if (path.starts_with(each.path)) return reads ? each.read : each.change;
   }
   return "drumlin:GetStatus";
+}
+
+bool is_for_segments(std::string_view path) {
+  return path == kSegments || path.starts_with(std::string(kSegments) + "/");
 }
 
 // Of a target that ends in "?waste=P".
@@ -70,27 +75,22 @@ void handle_undelivered(http::Exchange& exchange, const AskNode& node) {
   Undelivered request;
   if (method == "POST") request.task = Undelivered::Task::kResend;
   if (method == "DELETE") request.task = Undelivered::Task::kDiscard;
-  const auto query = parse_query(cut(exchange.head().target, '?').second);
-  const auto known = [](const auto& each) {
-    return each.first == "bucket" || each.first == "after";
-  };
-  if (!query || !std::all_of(query->begin(), query->end(), known)) {
-    return answer_error(exchange, 400, "BadRequest", "known: bucket=B and after=NEXT");
-  }
-  for (const auto& [name, value] : *query)
-    (name == "bucket" ? request.bucket : request.after) = value;
+  request.bucket = parameter_of(exchange.head().target, "bucket").value_or("");
+  request.after = parameter_of(exchange.head().target, "after").value_or("");
   answer_with(exchange, node(std::move(request)));
 }
 
 }  // namespace
 
 Handler::Handler(Settings settings, AskNode node, std::unique_ptr<UsersApi> users,
-                 std::unique_ptr<BucketsApi> buckets, std::unique_ptr<KvApi> kv)
+                 std::unique_ptr<BucketsApi> buckets, std::unique_ptr<KvApi> kv,
+                 std::unique_ptr<RequestIds> ids)
     : settings_(std::move(settings)),
       node_(std::move(node)),
       users_(std::move(users)),
       buckets_(std::move(buckets)),
-      kv_(std::move(kv)) {}
+      kv_(std::move(kv)),
+      ids_(std::move(ids)) {}
 
 auth::Principal Handler::caller_of(const http::RequestHead& request) const {
   const std::string_view sent = request.headers.get("authorization");
@@ -103,27 +103,49 @@ auth::Principal Handler::caller_of(const http::RequestHead& request) const {
                                                          : auth::Principal();
 }
 
+http::RequestKind Handler::kind_of(const http::RequestHead& request) {
+  const Route* const route = route_of(request);
+  if (route == nullptr) return http::RequestKind::kOrdinary;
+  if (route->is(Route::kProbe)) return http::RequestKind::kProbe;
+  const bool waits =
+      route->is(Route::kStream) ||
+      (route->takes("wait") && parameter_of(request.target, "wait").value_or("0") != "0");
+  return waits ? http::RequestKind::kWatcher : http::RequestKind::kOrdinary;
+}
+
 void Handler::handle(http::Exchange& exchange) {
   const http::RequestHead& request = exchange.head();
-  const std::string_view path =
-      std::string_view(request.target).substr(0, request.target.find('?'));
+  const std::string_view path = cut(request.target, '?').first;
   const bool reads = request.method == "GET" || request.method == "HEAD";
-  const auth::Principal who = caller_of(request);
-  const bool may = auth::authorize(who, action_of(path, reads), {}, {}).ok();
-  const bool of_users = users_ != nullptr && UsersApi::is_for(path);
-  const bool of_shards = path.starts_with(kShards);
-  const bool of_verify = path == "/v1/verify";
-  const bool of_disks = is_for_disks(path);
-  const bool of_segments = path == kSegments || path.starts_with(std::string(kSegments) + "/");
-  if (!may && who.kind == auth::Principal::Kind::kMetrics) {
-    answer_error(exchange, 403, "Forbidden",
-                 "this token, auth.metrics_token, is for GET /metrics and nothing else");
-  } else if (kv_ != nullptr && KvApi::is_for(path)) {
-    kv_->handle(exchange, path);
-  } else if (!of_users && !of_shards && !of_verify && !of_segments && !of_disks &&
-             path != kUndelivered && !reads) {
-    answer_error(exchange, 405, "MethodNotAllowed", "only GET and HEAD", "GET, HEAD");
-  } else if (path == "/health/live") {
+  const auth::Access access{caller_of(request), action_of(path, reads)};
+  const bool may = auth::authorize(access.who, access.action, {}, {}).ok();
+  if (!may && access.who.kind == auth::Principal::Kind::kMetrics) {
+    return answer_error(exchange, 403, "Forbidden",
+                        "this token, auth.metrics_token, is for GET /metrics and nothing else");
+  }
+  if (kv_ != nullptr && KvApi::is_for(path)) return kv_->handle(exchange, path);
+  const bool has_writes = (users_ != nullptr && UsersApi::is_for(path)) || is_for_disks(path) ||
+                          is_for_segments(path) || path.starts_with(kShards) || path == kVerify ||
+                          path == kUndelivered;
+  if (!has_writes && !reads)
+    return answer_error(exchange, 405, "MethodNotAllowed", "only GET and HEAD", "GET, HEAD");
+  if (!may && path != "/health/live" && path != "/health/ready" && path != "/v1/openapi.json") {
+    return answer_error(
+        exchange, 401, "Unauthorized",
+        "no credentials, or wrong ones: send HTTP Basic with access key and secret key of the "
+        "configuration" +
+            std::string(path == kMetrics ? ", or Bearer with its auth.metrics_token" : ""));
+  }
+  const auto checked = check_request(exchange);
+  if (!checked) return;
+  const auto run = [&](const Attempt& attempt) { serve(exchange, access, checked->body, attempt); };
+  ids_ == nullptr ? run({}) : ids_->serve(exchange, *checked, access.who.user, run);
+}
+
+void Handler::serve(http::Exchange& exchange, const auth::Access& access, std::string_view body,
+                    const Attempt& attempt) {
+  const std::string_view path = cut(exchange.head().target, '?').first;
+  if (path == "/health/live") {
     answer(exchange, 200, kJson, "{\"live\":true}\n");
   } else if (path == "/v1/openapi.json") {
     answer(exchange, 200, kJson, openapi_document());
@@ -134,30 +156,24 @@ void Handler::handle(http::Exchange& exchange) {
     } else {
       answer_error(exchange, 503, "NotReady", ready.status().message());
     }
-  } else if (!may) {
-    answer_error(
-        exchange, 401, "Unauthorized",
-        "no credentials, or wrong ones: send HTTP Basic with access key and secret key of the "
-        "configuration" +
-            std::string(path == kMetrics ? ", or Bearer with its auth.metrics_token" : ""));
-  } else if (of_users) {
-    users_->handle(exchange, path, {who, action_of(path, reads)});
-  } else if (of_shards) {
+  } else if (users_ != nullptr && UsersApi::is_for(path)) {
+    users_->handle({exchange, access, body, attempt}, path);
+  } else if (path.starts_with(kShards)) {
     accept_loss(exchange, path);
-  } else if (of_verify) {
+  } else if (path == kVerify) {
     verify(exchange);
-  } else if (of_disks) {
+  } else if (is_for_disks(path)) {
     handle_disks(exchange, path, node_);
   } else if (path == kUndelivered) {
     handle_undelivered(exchange, node_);
-  } else if (of_segments) {
+  } else if (is_for_segments(path)) {
     segments(exchange, path);
   } else if (path == kMetrics) {
     const auto metrics = node_(GetMetrics{});
     if (!metrics.ok()) return answer_with(exchange, metrics);
     answer(exchange, 200, "text/plain; version=0.0.4; charset=utf-8", *metrics);
   } else if (buckets_ != nullptr && BucketsApi::is_for(path)) {
-    buckets_->handle(exchange, {who, action_of(path, reads)});
+    buckets_->handle(exchange, access);
   } else if (path == "/v1/migrations") {
     answer_with(exchange, node_(GetMigrations{}));
   } else if (path == "/v1/status") {
@@ -266,9 +282,9 @@ void Handler::accept_loss(http::Exchange& exchange, std::string_view path) {
 
 void Handler::error(int status, std::string_view reason, http::ResponseHead& head,
                     std::string& body) {
-  (void)status;
   head.headers.append("Content-Type", kJson);
-  body = error_json("BadRequest", reason);
+  body = error_json(status == 503 ? "SlowDown" : "BadRequest", reason);
+  if (status == 503) head.headers.append("Retry-After", "1");
 }
 
 }  // namespace drumlin::api

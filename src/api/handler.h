@@ -28,6 +28,7 @@
 #include "api/buckets.h"
 #include "api/kv.h"
 #include "api/node.h"
+#include "api/request_ids.h"
 #include "api/users.h"
 #include "auth/principal.h"
 #include "http/server.h"
@@ -42,16 +43,22 @@ struct Settings {
 
 class Handler {
  public:
-  // `users`, `buckets` and `kv` may be null: then the API knows nothing of them.
+  // `users`, `buckets` and `kv` may be null: then the API knows nothing of them. `ids` may be null
+  // if no request has an id.
   Handler(Settings settings, AskNode node, std::unique_ptr<UsersApi> users = nullptr,
-          std::unique_ptr<BucketsApi> buckets = nullptr, std::unique_ptr<KvApi> kv = nullptr);
+          std::unique_ptr<BucketsApi> buckets = nullptr, std::unique_ptr<KvApi> kv = nullptr,
+          std::unique_ptr<RequestIds> ids = nullptr);
   void handle(http::Exchange& exchange);
+  // For http::Occupancy.
+  static http::RequestKind kind_of(const http::RequestHead& request);
   // For what the HTTP layer itself refuses.
   static void error(int status, std::string_view reason, http::ResponseHead& head,
                     std::string& body);
 
  private:
   auth::Principal caller_of(const http::RequestHead& request) const;
+  void serve(http::Exchange& exchange, const auth::Access& access, std::string_view body,
+             const Attempt& attempt);
   void accept_loss(http::Exchange& exchange, std::string_view path);
   void verify(http::Exchange& exchange);
   void segments(http::Exchange& exchange, std::string_view path);
@@ -60,6 +67,7 @@ class Handler {
   std::unique_ptr<UsersApi> users_;
   std::unique_ptr<BucketsApi> buckets_;
   std::unique_ptr<KvApi> kv_;
+  std::unique_ptr<RequestIds> ids_;
 };
 
 }  // namespace drumlin::api

@@ -84,15 +84,14 @@ void show_namespace(const KvCall& call) {
 
 // 0: the query says nothing about them. Nothing: it is wrong.
 std::optional<uint32_t> partitions_in(std::string_view target) {
-  const auto query = parse_query(cut(target, '?').second);
-  if (!query || query->size() > 1) return std::nullopt;
-  if (query->empty()) return 0;
-  const auto& [name, value] = query->front();
+  const auto given = parameter_of(target, "partitions");
+  if (!given) return 0;
+  const std::string& value = *given;
   uint32_t out = 0;
   const auto read = std::from_chars(value.data(), value.data() + value.size(), out);
   const bool known =
       std::find(std::begin(kPartitions), std::end(kPartitions), out) != std::end(kPartitions);
-  if (name != "partitions" || read.ptr != value.data() + value.size() || !known) {
+  if (read.ptr != value.data() + value.size() || !known) {
     return std::nullopt;
   }
   return out;
@@ -219,7 +218,8 @@ KvApi::KvApi(Runtime& runtime, observe::Observer observer, store::Store& store, 
       settings_(std::move(settings)),
       metrics_(observer.metrics,
                {"drumlin_kv_requests_total", "drumlin_kv_request_seconds", "Key-value"},
-               kOperations) {}
+               kOperations),
+      watchers_(runtime) {}
 
 bool KvApi::is_for(std::string_view path) {
   return is_for_operations(path) || is_for_changes(path) || is_for_consumers(path) ||
@@ -269,12 +269,23 @@ KvApi::Operation KvApi::serve(http::Exchange& exchange, std::string_view path, s
   user = who->name;
   KvCall call{runtime_, store_, settings_, exchange, std::move(*who), {}, {}, {}};
   if (call.who.rights || !path.starts_with(kRoot)) call.context = context_of(call);
+  const auto checked = check_request(exchange);
+  if (!checked) return kNone;
+  Operation operation = kNone;
+  call.ids().serve(exchange, *checked, call.who.user,
+                   [&](const Attempt& /*attempt*/) { operation = dispatch(call, path); });
+  return operation;
+}
+
+KvApi::Operation KvApi::dispatch(KvCall& call, std::string_view path) {
+  using enum Operation;
+  http::Exchange& exchange = call.exchange;
   if (is_for_operations(path)) {
     handle_operations(call, path);
     return kSeveral;
   }
   if (is_for_changes(path)) {
-    handle_changes(call, path);
+    handle_changes(call, path, watchers_);
     return kChanges;
   }
   if (is_for_consumers(path)) {

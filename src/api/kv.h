@@ -23,6 +23,7 @@
 #include <string>
 #include <string_view>
 
+#include "api/watchers.h"
 #include "auth/credentials.h"
 #include "http/exchange.h"
 #include "observe/observer.h"
@@ -53,6 +54,7 @@ class KvApi {
  private:
   enum class Operation : unsigned char;
   Operation serve(http::Exchange& exchange, std::string_view path, std::string& user);
+  Operation dispatch(KvCall& call, std::string_view path);
   static Operation choose(const KvCall& call, bool of_a_key);
   std::shared_ptr<const auth::PolicyContext> context_of(const KvCall& call) const;
 
@@ -61,6 +63,7 @@ class KvApi {
   store::Store& store_;
   const KvSettings settings_;
   observe::RequestMetrics metrics_;
+  Watchers watchers_;
 };
 
 }  // namespace drumlin::api

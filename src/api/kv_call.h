@@ -10,14 +10,18 @@
 #include <vector>
 
 #include "api/kv.h"
+#include "api/request_ids.h"
 #include "auth/access.h"
 #include "shard/namespaces.h"
 #include "store/memory.h"
+#include "store/request_digest.h"
 
 namespace drumlin::api {
 
 inline constexpr size_t kMaxKeyBytes = 1024;
 using shard::kMaxValueBytes;
+inline constexpr std::string_view kValueTooLarge =
+    "a value has at most 1048576 bytes (1 MiB): keep larger ones as objects of the S3 API";
 
 inline std::string quoted(std::string_view text) {
   return "\"" + std::string(text) + "\"";
@@ -45,6 +49,11 @@ struct KvCall {
   template <typename T>
   Result<typename T::Answer> ask(auth::Action action, T request) const {
     return store.ask(std::move(request), as(action));
+  }
+  RequestIds ids() const { return {runtime, store, settings.request_timeout}; }
+  // Empty: the request has none.
+  std::string_view request_id() const {
+    return exchange.head().headers.get(store::kRequestIdHeader);
   }
   // Waits until the user's share has room. kExhausted.
   Result<store::Memory> take_memory(uint64_t bytes) const {

@@ -99,31 +99,32 @@ Result<store::Written> write_after_look(const KvCall& call, auth::Action action,
   return Status(Code::kExhausted, "others change this key all the time: try again later");
 }
 
-// `content`: all that the write would store.
+// Sets `out` if the request has an id. `content`: all that the write would store. False: the client
+// has its answer.
+bool bind_id(const KvCall& call, std::string_view content, const shard::Precondition& when,
+             shard::RequestDigest& out) {
+  const std::string_view id = call.request_id();
+  if (id.empty()) return true;
+  const std::string sender = "user " + std::to_string(call.who.user);
+  out = store::digest_of({sender, id, call.exchange.head().method, call.bucket, call.key, content},
+                         when);
+  const Status bound = call.ids().bind(call.who.user, id, out).status();
+  if (!bound.ok()) refuse_id(call.exchange, bound);
+  return bound.ok();
+}
+
 template <typename Write>
 void carry_out(const KvCall& call, auth::Action action, Write write, std::string_view content) {
   const http::RequestHead& request = call.exchange.head();
-  // It looks like a condition, so the write must not be done without it.
-  const auto query = parse_query(cut(request.target, '?').second);
-  if (query &&
-      std::ranges::any_of(*query, [](const auto& each) { return each.first == "version"; })) {
-    return answer_error(call.exchange, 400, "BadRequest",
-                        "a write takes no parameter version: name the version in If-Match");
-  }
   const Demand demand = demand_of(request.headers);
-  const std::string_view id = request.headers.get(store::kRequestIdHeader);
-  if (demand.look && !id.empty()) {
+  if (demand.look && !call.request_id().empty()) {
     return answer_error(
         call.exchange, 400, "BadRequest",
         "with x-drumlin-request-id a write can have If-Match with versions or \"*\", "
         "or If-None-Match: *, and no other condition");
   }
   write.terms.when = demand.when;
-  if (!id.empty()) {
-    const std::string sender = "user " + std::to_string(call.who.user);
-    write.terms.request =
-        store::digest_of({sender, id, request.method, call.bucket, call.key, content}, demand.when);
-  }
+  if (!bind_id(call, content, demand.when, write.terms.request)) return;
   const auto written =
       demand.look ? write_after_look(call, action, write) : call.ask(action, std::move(write));
   if (!written.ok()) return call.refuse(written.status());
@@ -133,22 +134,16 @@ void carry_out(const KvCall& call, auth::Action action, Write write, std::string
 
 // The query parameter "ttl" in milliseconds, 0 without it. nullopt if it is no valid number.
 std::optional<uint64_t> ttl_in(std::string_view target) {
-  const auto query = parse_query(cut(target, '?').second);
-  if (!query) return 0;
-  for (const auto& [name, value] : *query) {
-    if (name != "ttl") continue;
-    uint64_t out = 0;
-    const auto read = std::from_chars(value.data(), value.data() + value.size(), out);
-    const bool good = read.ec == std::errc() && read.ptr == value.data() + value.size();
-    return good && out >= 1 && out <= kMostTtlMs ? std::optional(out) : std::nullopt;
-  }
-  return 0;
+  const auto text = parameter_of(target, "ttl");
+  if (!text) return 0;
+  uint64_t out = 0;
+  const auto read = std::from_chars(text->data(), text->data() + text->size(), out);
+  const bool good = read.ec == std::errc() && read.ptr == text->data() + text->size();
+  return good && out >= 1 && out <= kMostTtlMs ? std::optional(out) : std::nullopt;
 }
 
 void refuse_size(const KvCall& call) {
-  answer_error(call.exchange, 413, "ValueTooLarge",
-               "a value has at most " + std::to_string(kMaxValueBytes) +
-                   " bytes (1 MiB): keep larger ones as objects of the S3 API");
+  answer_error(call.exchange, 413, "ValueTooLarge", kValueTooLarge);
 }
 
 // kTooLarge.
@@ -244,7 +239,7 @@ void delete_value(const KvCall& call) {
 
 void change_ttl(const KvCall& call) {
   const http::RequestHead& request = call.exchange.head();
-  const bool removes = cut(request.target, '?').second == "ttl=none";
+  const bool removes = parameter_of(request.target, "ttl") == "none";
   const uint64_t ttl = ttl_in(request.target).value_or(0);
   if (ttl == 0 && !removes) {
     return answer_error(call.exchange, 400, "BadRequest",
@@ -252,21 +247,35 @@ void change_ttl(const KvCall& call) {
   }
   http::Headers conditions = request.headers;
   conditions.remove("If-Modified-Since");  // is for GET and HEAD
+  std::string content = std::to_string(ttl);
+  for (const std::string_view name : {"If-Match", "If-None-Match", "If-Unmodified-Since"}) {
+    content += "\n";
+    for (const std::string_view value : conditions.all(name))
+      content.append(value).append(",");
+  }
+  shard::RequestDigest digest;
+  if (!bind_id(call, content, {}, digest)) return;
   for (int round = 0; round < kRounds; ++round) {
     auto got = call.ask("kv:PutValue", store::GetObject{call.bucket, call.key});
     if (!got.ok()) return call.refuse(got.status());
-    if (!got->found) return refuse_key(call);
-    if (http::evaluate(conditions, std::to_string(got->version), got->object.modified) !=
-        http::Condition::kHolds) {
-      return refuse_condition(call);
-    }
+    const bool fails =
+        got->found && http::evaluate(conditions, std::to_string(got->version),
+                                     got->object.modified) != http::Condition::kHolds;
+    if (!digest && !got->found) return refuse_key(call);
+    if (!digest && fails) return refuse_condition(call);
+    // With an id the shard must refuse it: it may have an earlier answer, and must keep this one.
+    store::WriteTerms terms{{}, digest};
+    terms.when.present = true;
+    terms.when.absent = fails;
     got->object.attributes.ttl_ms = ttl;
-    const auto written = call.ask(
-        "kv:PutValue",
-        store::Redescribe{call.bucket, call.key, got->object.attributes, got->version, {}});
+    const auto written =
+        call.ask("kv:PutValue", store::Redescribe{call.bucket, call.key, got->object.attributes,
+                                                  got->found ? got->version : 0, terms});
     if (!written.ok()) return call.refuse(written.status());
-    if (written->outcome == store::Written::Outcome::kDone)
-      return answer_done(call, written->version, true);
+    using Outcome = store::Written::Outcome;
+    if (written->outcome == Outcome::kDone) return answer_done(call, written->version, true);
+    if (written->outcome == Outcome::kNothingToMatch) return refuse_key(call);
+    if (written->outcome == Outcome::kConditionFailed) return refuse_condition(call);
   }
   call.refuse({Code::kExhausted, "others change this key all the time: try again later"});
 }

@@ -4,28 +4,59 @@
 //   condition  "version": V, "absent": true or "present": true, beside the place
 //   write      "value": TEXT, "value_base64": BYTES, "delete": true,
 //              "copy_from": SOURCE or "move_from": SOURCE, a place and maybe its "version";
-//              for objects "content_type" and "metadata": {NAME: TEXT}, which alone change the description of what is there
+//              for objects "content_type" and "metadata": {NAME: TEXT}, which alone change the
+//              description of what is there
 #pragma once
 
-#include <boost/json.hpp>
-#include <cstdint>
+#include <boost/json/object.hpp>
+#include <cstddef>
 #include <string>
+#include <string_view>
+#include <vector>
 
+#include "api/json_reader.h"
+#include "api/operation_list.h"
 #include "base/status.h"
 #include "store/transactions.h"
 
 namespace drumlin::api {
 
-// All: kInvalidArgument says what is wrong, in words for the client.
+// The body of a batch or a transaction.
+struct Operations {
+  std::vector<store::GetObjects::Name> reads;
+  // Of a transaction: its conditions, then its writes. Of a batch: all but its reads.
+  OperationList others;
+  size_t conditions = 0;
+  std::vector<bool> is_read;  // of a batch: for each of its operations
+  std::string name;
+  bool explain = false;
+  // For estimates of memory.
+  size_t value_bytes = 0;
+  size_t metadata_entries = 0;
 
-// The fields of `where` that every operation may have. `space`: the namespace if it names none.
-Result<store::Operation> parse_operation(const boost::json::object& where, std::string_view space);
-// A body of the request that must be JSON, an object with no other fields than these. `memory`: of all its values.
-Result<boost::json::object> parse_request(std::string_view body,
-                                          std::initializer_list<std::string_view> known,
-                                          boost::json::storage_ptr memory = {});
-// The list under `name`, which may be missing, in the memory of the request. Its items are objects.
-Result<boost::json::array> list_in(const boost::json::object& request, std::string_view name);
+  // The same for two bodies that ask for the same, however their JSON is written.
+  std::string digest() const;
+};
+
+// Errors are those of JsonReader.
+class OperationsReader {
+ public:
+  enum class Kind : unsigned char { kBatch, kTransaction };
+  static constexpr size_t kMaxOperations = 10'000;  // of each list
+  explicit OperationsReader(Kind kind);
+
+  Status write(std::string_view piece) { return json_.write(piece); }
+  Result<Operations> finish();
+
+ private:
+  Status add(std::string_view list, const boost::json::object& item);
+  Status add_to_transaction(std::string_view list, store::Operation operation);
+
+  const Kind kind_;
+  JsonReader json_;
+  Operations out_;
+  std::string needs_namespace_;  // the first key that names no place
+};
 
 // "value" or "value_base64".
 void put_value_into(std::string_view value, boost::json::object& out);

@@ -1,17 +1,16 @@
 #include "api/operations.h"
 
 #include <algorithm>
-#include <set>
+#include <functional>
 #include <utility>
 #include <vector>
 
 #include "api/answers.h"
+#include "api/json_writer.h"
 #include "api/operation_json.h"
 #include "api/transaction_steps.h"
-#include "base/digest.h"
 #include "base/uri.h"
 #include "shard/namespaces.h"
-#include "store/request_digest.h"
 
 namespace drumlin::api {
 namespace {
@@ -21,8 +20,12 @@ namespace json = boost::json;
 constexpr std::string_view kBatch = "/v1/batch";
 constexpr std::string_view kTransactions = "/v1/transactions";
 constexpr size_t kMaxRequestBytes = 32u << 20;
-constexpr size_t kMaxOperations = 10'000;
-constexpr size_t kMaxNameBytes = 256;
+// The layers below need many times the memory of its JSON for an operation, and each thread keeps
+// what it has freed. So reads, and the writes of a long batch, go to the store in slices.
+constexpr size_t kUndividedOperations = 1024;
+constexpr size_t kSliceOperations = 256;
+constexpr size_t kSliceBytes = 256 << 10;     // without values
+constexpr size_t kMostReadBytes = 32u << 20;  // after which no further slice is read
 // How often keys that a transaction has read may have changed before it writes.
 constexpr int kReadRounds = 20;
 // How often a transaction that only reads tries it without locks.
@@ -33,8 +36,11 @@ void refuse(const KvCall& call, const Status& status) {
     return answer_error(call.exchange, 400, "BadRequest", status.message());
   }
   if (status.is(Code::kTooLarge)) {
-    return answer_error(call.exchange, 413, "TooLarge", status.message());
+    const bool of_value = status.message().starts_with(kValueTooLarge);
+    return answer_error(call.exchange, 413, of_value ? "ValueTooLarge" : "TooLarge",
+                        status.message());
   }
+  if (status.is(Code::kAlreadyExists)) return refuse_id(call.exchange, status);
   if (status.is(Code::kNotFound)) {
     return answer_error(call.exchange, 404, "NoSuchNamespace",
                         "a bucket or namespace of the request does not exist: " + status.message());
@@ -47,48 +53,75 @@ void refuse(const KvCall& call, const Status& status) {
   answer_failure(call.exchange, status);
 }
 
-Result<std::string> read_request(const KvCall& call) {
-  const Status too_large(Code::kTooLarge, "a request has at most 32 MiB: send several");
-  if (call.exchange.head().content_length.value_or(0) > kMaxRequestBytes) return too_large;
-  std::string body;
+Status request_too_large() {
+  return {Code::kTooLarge, "a request has at most 32 MiB: send several"};
+}
+
+// Hands the body, or what is left of it, to `take`.
+Status read_pieces(const KvCall& call, const std::function<Status(std::string_view)>& take) {
+  if (call.exchange.head().content_length.value_or(0) > kMaxRequestBytes)
+    return request_too_large();
   char piece[16 << 10];
-  for (;;) {
+  for (size_t total = 0;;) {
     DRUMLIN_ASSIGN(const size_t n, call.exchange.read_body(piece));
-    if (n == 0) return body;
-    if (body.size() + n > kMaxRequestBytes) return too_large;
-    body.append(piece, n);
+    if (n == 0) return {};
+    total += n;
+    if (total > kMaxRequestBytes) return request_too_large();
+    DRUMLIN_TRY(take({piece, n}));
   }
 }
 
-// The objects of one list, parsed.
-Result<std::vector<store::Operation>> operations_in(const json::object& request,
-                                                    std::string_view list, std::string_view space) {
-  DRUMLIN_ASSIGN(const json::array items, list_in(request, list));
-  if (items.size() > kMaxOperations) {
-    return Status(Code::kTooLarge, "a request has at most 10000 operations: send several");
-  }
-  std::vector<store::Operation> out;
-  for (const json::value& item : items) {
-    DRUMLIN_ASSIGN(store::Operation each, parse_operation(item.get_object(), space));
-    out.push_back(std::move(each));
-  }
-  return out;
+Result<Operations> read_operations(const KvCall& call, OperationsReader::Kind kind) {
+  OperationsReader reader(kind);
+  DRUMLIN_TRY(read_pieces(call, [&](std::string_view piece) { return reader.write(piece); }));
+  return reader.finish();
 }
 
-Result<std::string> space_in(const json::object& request) {
-  const json::value* const space = request.if_contains("namespace");
-  if (space == nullptr) return std::string();
-  if (!space->is_string()) {
-    return Status(Code::kInvalidArgument, "\"namespace\" must be a string");
-  }
-  return std::string(space->get_string());
+// What a request takes of the node's memory while it runs, as measured: the layers below copy keys
+// and attributes many times, and values once. Of a batch they have one slice at a time.
+size_t estimate(OperationsReader::Kind kind, size_t operations, size_t field_bytes,
+                size_t value_bytes) {
+  constexpr size_t kPerOperation = 5 << 10;
+  constexpr size_t kCopiesOfFields = 10;
+  const bool sliced = kind == OperationsReader::Kind::kBatch;
+  return 2 * value_bytes + field_bytes +
+         kPerOperation * (sliced ? std::min(operations, kUndividedOperations) : operations) +
+         kCopiesOfFields * (sliced ? std::min(field_bytes, kSliceBytes) : field_bytes);
 }
 
-json::object object_of(const store::GotObject& got) {
+size_t memory_for(const Operations& asked, OperationsReader::Kind kind) {
+  size_t field_bytes = asked.metadata_entries * sizeof(shard::Pairs::value_type);
+  for (size_t i = 0; i < asked.others.size(); ++i)
+    field_bytes += asked.others.packed_bytes(i);
+  for (const store::GetObjects::Name& read : asked.reads)
+    field_bytes += read.key.size();
+  return estimate(kind, asked.reads.size() + asked.others.size(), field_bytes, asked.value_bytes);
+}
+
+// Before the body is read. It leaves half of the user's share for the sources of copies.
+size_t most_memory(const KvCall& call, OperationsReader::Kind kind) {
+  constexpr size_t kShortestOperation = std::string_view(R"({"key":"k"},)").size();
+  const size_t bytes = std::min<uint64_t>(
+      call.exchange.head().content_length.value_or(kMaxRequestBytes), kMaxRequestBytes);
+  const size_t operations = std::min(bytes / kShortestOperation, OperationsReader::kMaxOperations);
+  const size_t worst = estimate(kind, operations, bytes, bytes);
+  return std::max(bytes, std::min(worst, call.settings.body_bytes_per_user / 2));
+}
+
+// What answers need of a store::GotObject.
+struct ReadValue {
+  bool found = false;
+  uint64_t version = 0;
+  std::optional<uint64_t> size_left_out;  // too large for this answer: GET it
+  Blob body;
+};
+using ReadValues = std::vector<ReadValue>;
+
+json::object object_of(const ReadValue& got) {
   if (!got.found) return {{"absent", true}};
   json::object out{{"version", got.version}};
-  if (got.body_left_out) {
-    out["size"] = got.object.size;  // too large for this answer: GET it
+  if (got.size_left_out) {
+    out["size"] = *got.size_left_out;
   } else {
     put_value_into(got.body.view(), out);
   }
@@ -110,120 +143,141 @@ void answer_json(const KvCall& call, int status, const json::object& out) {
   answer(call.exchange, status, kJson, json::serialize(out) + "\n");
 }
 
-Result<store::GotObjects> read_all(const KvCall& call, auth::Action action,
-                                   const std::vector<store::Operation>& reads) {
-  store::GetObjects get;
-  for (const store::Operation& read : reads)
-    get.names.push_back({read.bucket, read.key});
-  return call.ask(action, std::move(get));
+Result<ReadValues> read_all(const KvCall& call, auth::Action action, const Operations& asked,
+                            bool with_bodies = true) {
+  ReadValues out;
+  size_t bytes = 0;
+  for (std::span rest(asked.reads); !rest.empty();
+       rest = std::span(asked.reads).subspan(out.size())) {
+    if (bytes >= kMostReadBytes)
+      return Status(Code::kTooLarge,
+                    "the values have more than 32 MiB together: read fewer at once");
+    const auto names = rest.first(std::min(rest.size(), kUndividedOperations));
+    DRUMLIN_ASSIGN(const store::GotObjects got,
+                   call.ask(action, store::GetObjects{{names.begin(), names.end()}, with_bodies}));
+    for (const store::GotObject& each : got.objects) {
+      out.push_back({each.found, each.version,
+                     each.body_left_out ? std::optional(each.object.size) : std::nullopt,
+                     each.body});
+      bytes += each.body.size();
+    }
+  }
+  return out;
 }
+
+// What was read, for the answer: as it is now, or as the first attempt under an id has kept it.
+class Reads {
+ public:
+  explicit Reads(ReadValues got) : got_(std::move(got)) {}
+  const ReadValues& got() const { return got_; }
+  json::value at(size_t i) const { return kept_.empty() ? object_of(got_[i]) : kept_.at(i); }
+
+  // Empty: the values are too large to be kept.
+  std::string text_to_keep() const {
+    std::string out;
+    for (const ReadValue& each : got_) {
+      if (each.body.size() > kMostKeptBytes) return {};
+      out += (out.empty() ? "" : ",") + json::serialize(object_of(each));
+      if (out.size() > kMostKeptBytes) return {};
+    }
+    return "[" + out + "]";
+  }
+  Status use_kept(std::string_view text) {
+    if (text.empty()) {
+      return {Code::kTooLarge,
+              "nothing was done: with x-drumlin-request-id and writes a request reads at most 64 "
+              "KiB, which are kept for retries; read in a request of its own"};
+    }
+    json::error_code error;
+    json::value kept = json::parse(text, error);
+    if (!kept.is_array() || kept.get_array().size() != got_.size())
+      return {Code::kCorrupt, "malformed values under a request id"};
+    kept_ = std::move(kept.get_array());
+    return {};
+  }
+
+ private:
+  ReadValues got_;
+  json::array kept_;
+};
 
 // --- batches ---
 
-Result<json::object> run_batch(const KvCall& call, const std::string& body) {
-  // Thousands of small values, which are freed as one.
-  json::monotonic_resource memory;
-  DRUMLIN_ASSIGN(const json::object request,
-                 parse_request(body, {"namespace", "operations"}, &memory));
-  DRUMLIN_ASSIGN(const std::string space, space_in(request));
-  DRUMLIN_ASSIGN(std::vector<store::Operation> operations,
-                 operations_in(request, "operations", space));
-  std::vector<store::Operation> reads, writes;
-  std::vector<size_t> read_at, write_at;
-  for (size_t i = 0; i < operations.size(); ++i) {
-    const bool reads_only =
-        operations[i].kind == store::Operation::Kind::kCheck && !operations[i].when.any();
-    (reads_only ? read_at : write_at).push_back(i);
-    (reads_only ? reads : writes).push_back(std::move(operations[i]));
+// The operations from `first` on that fit one slice.
+std::vector<store::Operation> slice_of(const OperationList& all, size_t first) {
+  std::vector<store::Operation> out;
+  const size_t most = all.size() <= kUndividedOperations ? all.size() : kSliceOperations;
+  out.reserve(most);
+  size_t bytes = 0;
+  for (size_t i = first; i < all.size() && out.size() < most && bytes < kSliceBytes; ++i) {
+    bytes += all.packed_bytes(i);
+    out.push_back(all.at(i));
   }
-  json::array results(operations.size(), nullptr);
-  DRUMLIN_ASSIGN(const store::GotObjects got, read_all(call, "kv:Batch", reads));
-  for (size_t i = 0; i < read_at.size(); ++i)
-    results[read_at[i]] = object_of(got.objects[i]);
-  DRUMLIN_ASSIGN(const store::Transacted done,
-                 call.ask("kv:Batch", store::RunBatch{std::move(writes)}));
-  for (size_t i = 0; i < write_at.size(); ++i)
-    results[write_at[i]] = object_of(done.results[i]);
-  return json::object{{"results", std::move(results)}};
+  return out;
+}
+
+// `request`: its digest, if it has an id.
+Result<std::vector<shard::OperationResult>> write_slices(const KvCall& call,
+                                                         const OperationList& all,
+                                                         shard::RequestDigest request) {
+  // What would be refused must be refused before the first slice is written.
+  for (size_t first = 0; first < all.size();) {
+    store::RunBatch check{slice_of(all, first), {}, /*only_check=*/true};
+    if (check.operations.size() == all.size()) break;
+    first += check.operations.size();
+    DRUMLIN_TRY(call.ask("kv:Batch", std::move(check)).status());
+  }
+  std::vector<shard::OperationResult> out;
+  while (out.size() < all.size()) {
+    store::RunBatch slice{slice_of(all, out.size())};
+    if (request)
+      slice.request =
+          name_for(call.who.user, "slice", bytes_of(request), std::to_string(out.size()));
+    const auto done = call.ask("kv:Batch", std::move(slice));
+    if (!done.ok() && !out.empty())
+      return Status(Code::kOutcomeUnknown, "only a part is done: " + done.status().message());
+    DRUMLIN_TRY(done.status());
+    out.insert(out.end(), done->results.begin(), done->results.end());
+  }
+  return out;
+}
+
+Status run_batch(const KvCall& call, const Operations& asked) {
+  DRUMLIN_ASSIGN(ReadValues got, read_all(call, "kv:Batch", asked));
+  Reads reads(std::move(got));
+  shard::RequestDigest request;
+  if (const std::string_view id = call.request_id(); !id.empty()) {
+    request = name_for(call.who.user, "batch", id, asked.digest());
+    const bool keeps = asked.others.size() > 0;
+    DRUMLIN_ASSIGN(const std::string first,
+                   call.ids().bind(call.who.user, id, request, keeps ? reads.text_to_keep() : ""));
+    if (keeps) DRUMLIN_TRY(reads.use_kept(first));
+  }
+  DRUMLIN_ASSIGN(const auto results, write_slices(call, asked.others, request));
+  size_t next_read = 0;
+  size_t next_write = 0;
+  JsonWriter out(call.exchange, 200);
+  out.add_list("results", asked.is_read.size(), [&](size_t i) {
+    return asked.is_read[i] ? reads.at(next_read++) : object_of(results[next_write++]);
+  });
+  out.finish();
+  return {};
 }
 
 // --- transactions ---
 
-struct Transaction {
-  std::vector<store::Operation> reads;
-  std::vector<store::Operation> conditions;
-  std::vector<store::Operation> writes;
-  std::string name;
-  bool explain = false;
-};
-
-Result<Transaction> transaction_in(const std::string& body) {
-  DRUMLIN_ASSIGN(
-      const json::object request,
-      parse_request(body, {"name", "namespace", "reads", "conditions", "writes", "explain"}));
-  DRUMLIN_ASSIGN(const std::string space, space_in(request));
-  Transaction out;
-  DRUMLIN_ASSIGN(out.reads, operations_in(request, "reads", space));
-  DRUMLIN_ASSIGN(out.conditions, operations_in(request, "conditions", space));
-  DRUMLIN_ASSIGN(out.writes, operations_in(request, "writes", space));
-  if (const json::value* const name = request.if_contains("name")) {
-    if (!name->is_string() || name->get_string().empty() ||
-        name->get_string().size() > kMaxNameBytes) {
-      return Status(Code::kInvalidArgument, "\"name\" must be a string of 1 to 256 bytes");
-    }
-    out.name = name->get_string();
-  }
-  if (const json::value* const explain = request.if_contains("explain")) {
-    if (!explain->is_bool()) {
-      return Status(Code::kInvalidArgument, "\"explain\" must be true or false");
-    }
-    out.explain = explain->get_bool();
-  }
-  const auto wrong = [](std::string_view where, const store::Operation& op, std::string_view why) {
-    return Status(Code::kInvalidArgument,
-                  std::string(where) + ", key \"" + op.key + "\": " + std::string(why));
-  };
-  using Kind = store::Operation::Kind;
-  for (const store::Operation& op : out.reads) {
-    if (op.kind != Kind::kCheck || op.when.any()) return wrong("reads", op, "it has only a place");
-  }
-  for (const store::Operation& op : out.conditions) {
-    if (op.kind != Kind::kCheck || !op.when.any()) {
-      return wrong("conditions", op, "say \"version\", \"absent\" or \"present\", and no value");
-    }
-  }
-  std::set<std::pair<std::string_view, std::string_view>> written;
-  for (const store::Operation& op : out.writes) {
-    if (op.kind == Kind::kCheck)
-      return wrong("writes", op,
-                   "say \"value\", \"copy_from\", \"move_from\", \"metadata\" or \"delete\"");
-    if (!written.emplace(op.bucket, op.key).second) return wrong("writes", op, "it comes twice");
-  }
-  return out;
-}
-
 // One name for each user.
 shard::RequestDigest name_of(const KvCall& call, std::string_view name) {
-  const std::string sender = "user " + std::to_string(call.who.user);
-  return store::digest_of({sender, name, "transaction", {}, {}, {}}, {});
-}
-
-json::array results_of(const std::vector<shard::OperationResult>& results, size_t first,
-                       size_t count) {
-  json::array out;
-  for (size_t i = first; i < results.size() && i - first < count; ++i)
-    out.push_back(object_of(results[i]));
-  return out;
+  return name_for(call.who.user, "transaction", name);
 }
 
 // "nothing was done: key "a" has version 9": the first condition that does not hold.
-std::string why_refused(const std::vector<store::Operation>& operations,
-                        const store::Transacted& done) {
-  for (size_t i = 0; i < std::min(operations.size(), done.results.size()); ++i) {
+std::string why_refused(const OperationList& all, const store::Transacted& done) {
+  for (size_t i = 0; i < std::min(all.size(), done.results.size()); ++i) {
     const shard::OperationResult& result = done.results[i];
     if (result.code == Code::kOk) continue;
-    const store::Operation& op = operations[i];
-    const std::string key = quoted(op.from && !op.when.any() ? op.from->key : op.key);
+    const store::Operation op = all.at(i);
+    const std::string key = api::quoted(op.from && !op.when.any() ? op.from->key : op.key);
     return "nothing was done: " +
            (result.code == Code::kNotFound
                 ? "there is no key " + key
@@ -232,104 +286,126 @@ std::string why_refused(const std::vector<store::Operation>& operations,
   return "nothing was done";
 }
 
-json::object outcome_of(const store::Transacted& done, size_t conditions) {
-  const bool committed = done.outcome == Code::kOk;
-  json::array writes = results_of(done.results, conditions, done.results.size());
-  for (json::value& each : writes) {
-    // A write that was not done has no version, only maybe a condition that did not hold.
-    if (!committed && !each.as_object().contains("error")) each = json::object();
-  }
-  return {{"committed", committed},
-          {"conditions", results_of(done.results, 0, conditions)},
-          {"writes", std::move(writes)}};
-}
+// One request to /v1/transactions.
+class TransactionRun {
+ public:
+  TransactionRun(const KvCall& call, const Operations& asked)
+      : call_(call), asked_(asked), steps_(call.runtime.clock()) {}
 
-// The store has no reads in transactions: what was read must still be so when the rest is done.
-std::vector<store::Operation> still_as(const std::vector<store::Operation>& reads,
-                                       const store::GotObjects& got) {
-  std::vector<store::Operation> out = reads;
-  for (size_t i = 0; i < out.size(); ++i) {
-    const store::GotObject& seen = got.objects[i];
-    out[i].when.absent = !seen.found;
-    if (seen.found) out[i].when.versions = {seen.version};
-  }
-  return out;
-}
-
-json::array values_of(const store::GotObjects& got) {
-  json::array out;
-  for (const store::GotObject& each : got.objects)
-    out.push_back(object_of(each));
-  return out;
-}
-
-// Without locks, and without an entry in a log: if two rounds find the same versions, all of them were
-// there at the moment between the rounds. Nothing: others have written each time.
-Result<std::optional<store::GotObjects>> read_twice(const KvCall& call,
-                                                    const std::vector<store::Operation>& reads) {
-  store::GetObjects versions;
-  versions.with_bodies = false;
-  for (const store::Operation& read : reads)
-    versions.names.push_back({read.bucket, read.key});
-  for (int round = 0; round < kLockFreeRounds; ++round) {
-    DRUMLIN_ASSIGN(store::GotObjects got, read_all(call, "kv:Transact", reads));
-    DRUMLIN_ASSIGN(const store::GotObjects again, call.ask("kv:Transact", versions));
-    const bool same = std::equal(
-        got.objects.begin(), got.objects.end(), again.objects.begin(), again.objects.end(),
-        [](const auto& a, const auto& b) { return a.found == b.found && a.version == b.version; });
-    if (same) return std::optional(std::move(got));
-  }
-  return std::optional<store::GotObjects>();
-}
-
-Result<json::object> run_transaction(const KvCall& call, const std::string& body) {
-  DRUMLIN_ASSIGN(const Transaction asked, transaction_in(body));
-  if (!asked.name.empty() && !asked.reads.empty()) {
-    return Status(
-        Code::kInvalidArgument,
-        "a transaction with a \"name\" has no \"reads\": its answer is kept, values are not");
-  }
-  if (asked.conditions.empty() && asked.writes.empty() && !asked.reads.empty() && !asked.explain) {
-    DRUMLIN_ASSIGN(const auto got, read_twice(call, asked.reads));
-    if (got) {
-      json::object out = outcome_of({}, 0);
-      out["reads"] = values_of(*got);
-      return out;
+  // Answers unless it fails.
+  Status run() {
+    DRUMLIN_TRY(identify());
+    if (asked_.others.size() == 0 && !asked_.reads.empty() && !asked_.explain) {
+      DRUMLIN_ASSIGN(auto got, read_twice());
+      if (got) return answer_outcome({}, Reads(std::move(*got)));
     }
-  }
-  TransactionSteps steps(call.runtime.clock());
-  for (int round = 0; round < kReadRounds; ++round) {
-    DRUMLIN_ASSIGN(const store::GotObjects got, read_all(call, "kv:Transact", asked.reads));
-    store::Transact transact;
-    transact.operations = asked.conditions;
-    transact.operations.insert(transact.operations.end(), asked.writes.begin(), asked.writes.end());
-    const size_t first_read = transact.operations.size();
-    for (store::Operation& each : still_as(asked.reads, got))
-      transact.operations.push_back(std::move(each));
-    if (!asked.name.empty()) transact.name = name_of(call, asked.name);
-    transact.explain = asked.explain;
-    steps.ask();
-    DRUMLIN_ASSIGN(store::Transacted done, call.ask("kv:Transact", std::move(transact)));
-    steps.add(done.steps);
-    const auto reads = done.results.begin() +
-                       static_cast<std::ptrdiff_t>(std::min(first_read, done.results.size()));
-    const bool changed = std::any_of(reads, done.results.end(),
-                                     [](const auto& each) { return each.code != Code::kOk; });
-    if (changed) continue;  // since it was read
-    done.results.erase(reads, done.results.end());
-    json::object out = outcome_of(done, asked.conditions.size());
-    if (done.outcome != Code::kOk) {
-      std::vector<store::Operation> all = asked.conditions;
-      all.insert(all.end(), asked.writes.begin(), asked.writes.end());
-      out["error"] = "PreconditionFailed";
-      out["message"] = why_refused(all, done);
+    for (int round = 0; round < kReadRounds; ++round) {
+      DRUMLIN_ASSIGN(ReadValues got, read_all(call_, "kv:Transact", asked_));
+      Reads reads(std::move(got));
+      DRUMLIN_ASSIGN(const store::Transacted done, attempt(reads));
+      // Without a note the name has no answer yet, or one from an earlier release.
+      if (!done.note.empty()) {
+        if (!done.note.starts_with(digest_)) return name_in_use();
+        DRUMLIN_TRY(reads.use_kept(std::string_view(done.note).substr(digest_.size())));
+      }
+      if (done.results.size() != asked_.others.size() + asked_.reads.size()) return name_in_use();
+      const bool reads_hold =
+          std::ranges::all_of(std::span(done.results).last(asked_.reads.size()),
+                              [](const auto& each) { return each.code == Code::kOk; });
+      if (reads_hold) return answer_outcome(done, reads);
     }
-    if (!got.objects.empty()) out["reads"] = values_of(got);
-    if (asked.explain) out["steps"] = steps.take();
-    return out;
+    return {Code::kExhausted, "others change what the transaction reads all the time"};
   }
-  return Status(Code::kExhausted, "others change what the transaction reads all the time");
-}
+
+ private:
+  static Status name_in_use() {
+    return {Code::kAlreadyExists,
+            "nothing was done: this name was used for another transaction; give each a new name"};
+  }
+
+  Status identify() {
+    const std::string_view id = call_.request_id();
+    if (id.empty() && asked_.name.empty()) return {};
+    digest_ = asked_.digest();
+    if (!id.empty()) {
+      const auto request = name_for(call_.who.user, "transaction with an id", id, digest_);
+      DRUMLIN_TRY(call_.ids().bind(call_.who.user, id, request).status());
+      if (asked_.others.size() > asked_.conditions) name_ = request;
+    }
+    if (!asked_.name.empty()) name_ = name_of(call_, asked_.name);
+    return {};
+  }
+
+  // Without locks, and without an entry in a log: if two rounds find the same versions, all of them
+  // were there at the moment between the rounds. Nothing: others have written each time.
+  Result<std::optional<ReadValues>> read_twice() const {
+    for (int round = 0; round < kLockFreeRounds; ++round) {
+      DRUMLIN_ASSIGN(ReadValues got, read_all(call_, "kv:Transact", asked_));
+      DRUMLIN_ASSIGN(const ReadValues again,
+                     read_all(call_, "kv:Transact", asked_, /*with_bodies=*/false));
+      const bool same = std::ranges::equal(got, again, [](const auto& a, const auto& b) {
+        return a.found == b.found && a.version == b.version;
+      });
+      if (same) return std::optional(std::move(got));
+    }
+    return std::optional<ReadValues>();
+  }
+
+  // The store has no reads in transactions: what was read must still be so when the rest is done.
+  Result<store::Transacted> attempt(const Reads& reads) {
+    store::Transact transact{{}, name_, asked_.explain, {}, asked_.reads.size()};
+    if (name_) transact.note = digest_ + reads.text_to_keep();
+    if (name_ && transact.note == digest_) {
+      // An earlier attempt may have read less. Else Reads::use_kept() refuses the request.
+      DRUMLIN_ASSIGN(auto found, call_.ask("kv:Transact", store::FindTransaction{name_}));
+      if (found.transacted.note.empty()) found.transacted.note = digest_;
+      return std::move(found.transacted);
+    }
+    transact.operations.reserve(asked_.others.size() + asked_.reads.size());
+    for (size_t i = 0; i < asked_.others.size(); ++i)
+      transact.operations.push_back(asked_.others.at(i));
+    for (size_t i = 0; i < asked_.reads.size(); ++i) {
+      const ReadValue& seen = reads.got()[i];
+      store::Operation& check = transact.operations.emplace_back();
+      check.bucket = asked_.reads[i].bucket;
+      check.key = asked_.reads[i].key;
+      check.when.absent = !seen.found;
+      if (seen.found) check.when.versions = {seen.version};
+    }
+    steps_.ask();
+    DRUMLIN_ASSIGN(store::Transacted done, call_.ask("kv:Transact", std::move(transact)));
+    steps_.add(done.steps);
+    return done;
+  }
+
+  Status answer_outcome(const store::Transacted& done, const Reads& reads) {
+    const bool committed = done.outcome == Code::kOk;
+    JsonWriter out(call_.exchange, committed ? 200 : 412);
+    out.add("committed", committed);
+    out.add_list("conditions", asked_.conditions,
+                 [&](size_t i) { return object_of(done.results[i]); });
+    out.add_list("writes", asked_.others.size() - asked_.conditions, [&](size_t i) {
+      // A write that was not done has no version, only maybe a condition that did not hold.
+      const shard::OperationResult& result = done.results[asked_.conditions + i];
+      return committed || result.code != Code::kOk ? object_of(result) : json::object();
+    });
+    if (!committed) {
+      out.add("error", "PreconditionFailed");
+      out.add("message", json::value(why_refused(asked_.others, done)));
+    }
+    if (!asked_.reads.empty())
+      out.add_list("reads", asked_.reads.size(), [&](size_t i) { return reads.at(i); });
+    if (asked_.explain) out.add("steps", steps_.take());
+    out.finish();
+    return {};
+  }
+
+  const KvCall& call_;
+  const Operations& asked_;
+  std::string digest_;         // of `asked_`, if it has a name or an id
+  shard::RequestDigest name_;  // under which its answer is kept
+  TransactionSteps steps_;
+};
 
 void find_transaction(const KvCall& call, std::string_view encoded) {
   const auto name = percent_decode(encoded, false);
@@ -346,9 +422,11 @@ void find_transaction(const KvCall& call, std::string_view encoded) {
   }
   if (found->state == State::kPending) return answer_json(call, 200, {{"state", "pending"}});
   const store::Transacted& done = found->transacted;
-  answer_json(call, 200,
-              {{"state", done.outcome == Code::kOk ? "committed" : "aborted"},
-               {"results", results_of(done.results, 0, done.results.size())}});
+  JsonWriter out(call.exchange, 200);
+  out.add("state", done.outcome == Code::kOk ? "committed" : "aborted");
+  out.add_list("results", done.results.size(),
+               [&](size_t i) { return object_of(done.results[i]); });
+  out.finish();
 }
 
 json::object object_of(const store::OpenTransaction& open) {
@@ -420,15 +498,23 @@ void handle_operations(const KvCall& call, std::string_view path) {
     return answer_error(call.exchange, 405, "MethodNotAllowed", "only " + std::string(allowed),
                         allowed);
   }
-  const auto memory =
-      call.take_memory(call.exchange.head().content_length.value_or(kMaxRequestBytes));
+  using Kind = OperationsReader::Kind;
+  const Kind kind = path == kBatch ? Kind::kBatch : Kind::kTransaction;
+  // All at once: requests that wait for more while they hold some would block each other.
+  auto memory = call.take_memory(most_memory(call, kind));
   if (!memory.ok()) return refuse(call, memory.status());
-  const auto body = read_request(call);
-  if (!body.ok()) return refuse(call, body.status());
-  const auto done = path == kBatch ? run_batch(call, *body) : run_transaction(call, *body);
-  if (!done.ok()) return refuse(call, done.status());
-  const json::value* const committed = done->if_contains("committed");
-  answer_json(call, committed != nullptr && !committed->as_bool() ? 412 : 200, *done);
+  const auto asked = read_operations(call, kind);
+  if (!asked.ok()) {
+    refuse(call, asked.status());
+    memory->shrink(0);
+    // Many clients read the answer only when they have sent all of the body.
+    read_pieces(call, [](std::string_view /*piece*/) { return Status(); }).ignore();
+    return;
+  }
+  memory->shrink(memory_for(*asked, kind));
+  const Status done =
+      kind == Kind::kBatch ? run_batch(call, *asked) : TransactionRun(call, *asked).run();
+  if (!done.ok()) refuse(call, done);
 }
 
 }  // namespace drumlin::api

@@ -71,8 +71,7 @@ Result<shard::IndexSpec> spec_in(const BucketQuery& query, std::string_view name
 }
 
 void declare_index(const KvCall& call, std::string_view name, bool exists) {
-  const auto query =
-      exists ? BucketQuery::of(call, {"field", "type", "order"}) : BucketQuery::of(call, {});
+  const auto query = BucketQuery::of(call);
   if (!query) return;
   store::Configure change{query->bucket(), std::string(shard::kIndexItem).append(name), {}};
   if (exists) {
@@ -88,7 +87,7 @@ void declare_index(const KvCall& call, std::string_view name, bool exists) {
 }
 
 void list_indexes(const KvCall& call) {
-  const auto query = BucketQuery::of(call, {});
+  const auto query = BucketQuery::of(call);
   if (!query) return;
   const auto list = call.store.ask(store::ListIndexes{query->bucket()}, searching(*query));
   if (!list.ok()) return refuse_for_bucket(call, query->bucket(), list.status(), "search");
@@ -190,7 +189,7 @@ Result<boost::json::object> search_page(const KvCall& call, const BucketQuery& q
 }
 
 void search(const KvCall& call) {
-  const auto query = BucketQuery::of(call, {"where", "order", "prefix", "limit", "after"});
+  const auto query = BucketQuery::of(call);
   const auto limit = query ? query->number("limit", kMostFound, 1, kMostFound) : std::nullopt;
   if (!limit) return;
   const auto page = search_page(call, *query, *limit);

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "api/answers.h"
+#include "api/json_reader.h"
 #include "api/users_json.h"
 #include "auth/principal.h"
 #include "base/uri.h"
@@ -27,6 +28,20 @@ constexpr std::string_view kKeyAlphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567";
 constexpr size_t kSecretLetters = 40;
 constexpr std::string_view kSecretAlphabet =
     "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
+
+static_assert(kKeyLetters + kSecretLetters <= Attempt::kRandomBytes);
+
+constexpr JsonField kKeyFields[] = {
+    {"access_key", JsonField::Type::kString, shard::kMaxAccessKeyBytes},
+    {"secret_key", JsonField::Type::kString, shard::kMaxSecretBytes}};
+constexpr JsonSchema kKeySchema{kKeyFields};
+
+std::string letters_of(std::string random, std::string_view alphabet) {
+  DRUMLIN_CHECK_EQ(256 % alphabet.size(), 0u);  // or some letters would be likelier
+  for (char& c : random)
+    c = alphabet[static_cast<unsigned char>(c) % alphabet.size()];
+  return random;
+}
 
 bool at_or_below(std::string_view path, std::string_view root) {
   return path.starts_with(root) && (path.size() == root.size() || path[root.size()] == '/');
@@ -84,8 +99,7 @@ bool UsersApi::is_for(std::string_view path) {
          at_or_below(path, kGroups);
 }
 
-void UsersApi::handle(http::Exchange& exchange, std::string_view path, const auth::Access& access) {
-  const Asked asked{exchange, access};
+void UsersApi::handle(const Asked& asked, std::string_view path) {
   const std::string& method = asked.exchange.head().method;
   if (path == kUsers) {
     if (method == "GET" || method == "HEAD") return list(asked);
@@ -187,7 +201,7 @@ void UsersApi::change(const Asked& asked, std::string_view what, std::string_vie
 }
 
 void UsersApi::create_user(const Asked& asked) {
-  const auto name = read_name(asked.exchange);
+  const auto name = read_name(asked.exchange, asked.body);
   if (!name || !changed(asked, {shard::CreateUser{*name}})) return;
   observer_.log.info("users", "user created", {{"of", *name}});
   const auto table = users_now(asked);
@@ -198,28 +212,43 @@ void UsersApi::create_user(const Asked& asked) {
                               : json::object{{"name", *name}, {"state", "active"}}));
 }
 
-std::string UsersApi::random_text(size_t length, std::string_view alphabet) {
-  DRUMLIN_CHECK_EQ(256 % alphabet.size(), 0u);  // or some letters would be likelier
-  std::string out(length, '\0');
-  runtime_.secure_random(out);
-  for (char& c : out)
-    c = alphabet[static_cast<unsigned char>(c) % alphabet.size()];
+// What the body does not name is random. The shard checks letters and lengths.
+Result<shard::CreateKey> UsersApi::new_key(const Asked& asked, const std::string& user) {
+  const bool blank = asked.body.find_first_not_of(" \t\r\n") == std::string_view::npos;
+  DRUMLIN_ASSIGN(const json::object given,
+                 read_json(blank || asked.body == "null" ? "{}" : asked.body, kKeySchema));
+  std::string random = asked.attempt.random;
+  if (random.empty()) {
+    random.resize(Attempt::kRandomBytes);
+    runtime_.secure_random(random);
+  }
+  shard::CreateKey out{
+      user, std::string(kKeyPrefix) + letters_of(random.substr(0, kKeyLetters), kKeyAlphabet),
+      letters_of(random.substr(kKeyLetters, kSecretLetters), kSecretAlphabet)};
+  if (given.contains("access_key")) out.access_key = string_in(given, "access_key");
+  if (given.contains("secret_key")) out.secret = string_in(given, "secret_key");
+  if (out.access_key == root_access_key_)
+    return Status(Code::kAlreadyExists, "the access key is root's: choose another");
   return out;
 }
 
+bool UsersApi::has_key(const Asked& asked, const shard::CreateKey& key) {
+  const auto table = users_now(asked);
+  const auto found = table.ok() ? (*table)->key(key.access_key) : std::nullopt;
+  return found && found->user->name == key.user && found->key->secret == key.secret;
+}
+
 void UsersApi::create_key(const Asked& asked, const std::string& user) {
-  shard::CreateKey create;
-  create.user = user;
-  create.access_key = std::string(kKeyPrefix) + random_text(kKeyLetters, kKeyAlphabet);
-  create.secret = random_text(kSecretLetters, kSecretAlphabet);
-  const json::object made{{"user", user},
-                          {"access_key", create.access_key},
-                          {"secret_key", create.secret},
-                          {"state", "active"}};
-  const std::string access_key = create.access_key;
-  if (!changed(asked, {std::move(create)})) return;
-  observer_.log.info("users", "key created", {{"of", user}, {"access_key", access_key}});
-  answer(asked.exchange, 201, kJson, line(made));
+  const auto key = new_key(asked, user);
+  if (!key.ok()) return answer_refusal(asked.exchange, key.status(), "InUse");
+  const bool made_before = asked.attempt.repeated && has_key(asked, *key);
+  if (!made_before && !changed(asked, {*key})) return;
+  observer_.log.info("users", "key created", {{"of", user}, {"access_key", key->access_key}});
+  answer(asked.exchange, 201, kJson,
+         line(json::object{{"user", user},
+                           {"access_key", key->access_key},
+                           {"secret_key", key->secret},
+                           {"state", "active"}}));
 }
 
 }  // namespace drumlin::api

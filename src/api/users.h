@@ -5,7 +5,8 @@
 //   GET    /v1/users/NAME
 //   DELETE /v1/users/NAME           with its keys; 409 UserOwnsBuckets. 204
 //   POST   /v1/users/NAME/disable   and /enable. 204
-//   POST   /v1/users/NAME/keys      makes a key. 201; the only answer that ever holds its secret
+//   POST   /v1/users/NAME/keys      makes a key. 201; the only answer that ever holds its secret.
+//                                   {"access_key": A, "secret_key": S}: that key; else a random one
 //   DELETE /v1/keys/KEY             204
 //   POST   /v1/keys/KEY/disable     and /enable. 204
 //
@@ -26,6 +27,7 @@
 #include <string_view>
 #include <vector>
 
+#include "api/request_ids.h"
 #include "http/exchange.h"
 #include "observe/observer.h"
 #include "runtime/runtime.h"
@@ -40,14 +42,16 @@ class UsersApi {
            std::string root_access_key, Duration timeout);
 
   static bool is_for(std::string_view path);
-  // REQUIRES: is_for(path). `access`: as it was authorized. Yields.
-  void handle(http::Exchange& exchange, std::string_view path, const auth::Access& access);
-
- private:
   struct Asked {
     http::Exchange& exchange;
-    const auth::Access& access;
+    const auth::Access& access;  // as it was authorized
+    std::string_view body;
+    const Attempt& attempt;
   };
+  // REQUIRES: is_for(path). Yields.
+  void handle(const Asked& asked, std::string_view path);
+
+ private:
   void list(const Asked& asked);
   void show(const Asked& asked, const std::string& name);
   void create_user(const Asked& asked);
@@ -67,7 +71,8 @@ class UsersApi {
   void create_group(const Asked& asked);
   void attach(const Asked& asked, const std::string& policy, const std::string& holder,
               bool to_group);
-  std::string random_text(size_t length, std::string_view alphabet);
+  Result<shard::CreateKey> new_key(const Asked& asked, const std::string& user);
+  bool has_key(const Asked& asked, const shard::CreateKey& key);
   store::Call call(const Asked& asked) const {
     return {after(runtime_.clock(), timeout_), asked.access};
   }

@@ -3,6 +3,7 @@
 #include <boost/json.hpp>
 
 #include "api/answers.h"
+#include "api/json_reader.h"
 
 namespace drumlin::api {
 
@@ -23,17 +24,14 @@ Result<std::string> read_body(http::Exchange& exchange, size_t most) {
   }
 }
 
-std::optional<std::string> read_name(http::Exchange& exchange) {
-  constexpr size_t kMaxBytes = 4096;
-  const auto body = read_body(exchange, kMaxBytes);
-  boost::json::error_code error;
-  const boost::json::value value =
-      body.ok() ? boost::json::parse(*body, error) : boost::json::value();
-  const boost::json::object* const object = error ? nullptr : value.if_object();
-  const boost::json::value* const name =
-      object != nullptr && object->size() == 1 ? object->if_contains("name") : nullptr;
-  if (name != nullptr && name->is_string()) return std::string(name->get_string());
-  answer_error(exchange, 400, "InvalidArgument", "the body must be {\"name\": \"...\"}");
+std::optional<std::string> read_name(http::Exchange& exchange, std::string_view body) {
+  constexpr size_t kMaxBytes = 4096;  // the shard says what a name may be
+  static constexpr JsonField kFields[] = {{"name", JsonField::Type::kString, kMaxBytes}};
+  const auto request = read_json(body, {kFields});
+  if (request.ok() && request->contains("name")) return std::string(string_in(*request, "name"));
+  answer_error(exchange, 400, "InvalidArgument",
+               "the body must be {\"name\": \"...\"}" +
+                   (request.ok() ? "" : ": " + request.status().message()));
   return std::nullopt;
 }
 

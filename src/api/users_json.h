@@ -17,8 +17,9 @@ std::string line(const boost::json::value& value);
 // kTooLarge: it has more than `most` bytes. Yields.
 Result<std::string> read_body(http::Exchange& exchange, size_t most);
 
-// The field "name" of {"name": ...}, and nothing beside it. Nothing: the request has its answer. Yields.
-std::optional<std::string> read_name(http::Exchange& exchange);
+// The field "name" of {"name": ...}, and nothing beside it. Nothing: the request has its
+// answer. Yields.
+std::optional<std::string> read_name(http::Exchange& exchange, std::string_view body);
 
 // Why the table of users was not changed. `in_use`: the code of the answer if other things depend on what
 // was to be deleted. Yields.

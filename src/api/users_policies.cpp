@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "api/answers.h"
+#include "api/json_reader.h"
 #include "api/users.h"
 #include "api/users_json.h"
 #include "auth/user_policy.h"
@@ -103,9 +104,9 @@ void UsersApi::on_policies(const Asked& asked, const Names& names) {
 }
 
 void UsersApi::put_policy(const Asked& asked, const std::string& name) {
-  const auto body = read_body(asked.exchange, auth::kMaxPolicyBytes);
-  if (!body.ok()) return answer_error(asked.exchange, 400, "BadRequest", body.status().message());
-  std::string text = drumlin::text_of(*body);
+  std::string text = drumlin::text_of(asked.body);
+  if (const Status syntax = check_json_syntax(text); !syntax.ok())
+    return answer_error(asked.exchange, 400, "MalformedPolicy", syntax.message());
   std::string detail;
   const auto policy = auth::UserPolicy::parse(text, &detail);
   if (!policy.ok()) {
@@ -153,7 +154,7 @@ void UsersApi::on_groups(const Asked& asked, const Names& names) {
 }
 
 void UsersApi::create_group(const Asked& asked) {
-  const auto name = read_name(asked.exchange);
+  const auto name = read_name(asked.exchange, asked.body);
   if (!name || !changed(asked, {shard::CreateGroup{*name}})) return;
   observer_.log.info("users", "group created", {{"of", *name}});
   answer(asked.exchange, 201, kJson, line(json::object{{"name", *name}}));

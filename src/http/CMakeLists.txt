@@ -1,6 +1,6 @@
 drumlin_room(
   NAME http
   SOURCES client.cpp conditions.cpp date.cpp dispatcher.cpp exchange.cpp message.cpp
-          parser.cpp reader.cpp server.cpp websocket.cpp
+          occupancy.cpp parser.cpp reader.cpp server.cpp websocket.cpp
   DEPS base runtime observe
   LIBS Boost::headers)

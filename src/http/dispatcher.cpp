@@ -79,8 +79,8 @@ class Dispatcher::InboxListener final : public Listener {
 };
 
 Dispatcher::Dispatcher(Runtime& runtime, observe::Observer observer, std::unique_ptr<Listener> port,
-                       size_t most_open)
-    : runtime_(runtime), observer_(observer), port_(std::move(port)), most_open_(most_open) {
+                       const Occupancy& occupancy)
+    : runtime_(runtime), observer_(observer), port_(std::move(port)), occupancy_(occupancy) {
   const auto add = [this](Runtime& reactor) {
     observe::Counter& dispatched = observer_.metrics.counter(
         "drumlin_http_dispatched_total", "Connections handed to a reactor.",
@@ -101,6 +101,8 @@ std::unique_ptr<Listener> Dispatcher::listener(size_t reactor) const {
 void Dispatcher::start() {
   runtime_.spawn("http dispatch", [this] {
     for (;;) {
+      while (occupancy_.is_behind(open_connections()) && !stopped_)
+        (void)runtime_.sleep_for(1ms);
       auto stream = port_->accept();
       if (stream.is(Code::kCancelled)) return;
       if (stream.ok()) {
@@ -114,22 +116,27 @@ void Dispatcher::start() {
 }
 
 void Dispatcher::stop() {
+  stopped_ = true;
   port_->close();
 }
 
+size_t Dispatcher::open_connections() const {
+  size_t out = 0;
+  for (const auto& inbox : inboxes_)
+    out += inbox->open.get();
+  return out;
+}
+
 void Dispatcher::dispatch(std::unique_ptr<Stream> stream) {
-  size_t all = 0;
   size_t least = SIZE_MAX;
   std::shared_ptr<Inbox> chosen;
   for (const auto& inbox : inboxes_) {
     const size_t open = inbox->open.get();
-    all += open;
     const size_t load = &inbox->runtime == &runtime_ ? open * inboxes_.size() : open;
     if (load >= least) continue;
     least = load;
     chosen = inbox;
   }
-  if (all >= most_open_) return;
   if (runtime_.buggify("http.last_reactor")) chosen = inboxes_.back();
   stream->detach();
   hand_over(std::move(stream), chosen, inboxes_.front());

@@ -10,6 +10,7 @@
 #include <memory>
 #include <vector>
 
+#include "http/occupancy.h"
 #include "observe/observer.h"
 #include "runtime/runtime.h"
 
@@ -17,9 +18,9 @@ namespace drumlin::http {
 
 class Dispatcher {
  public:
-  // `runtime`: of the first reactor. Connections beyond `most_open` are closed at once.
+  // `runtime`: of the first reactor. `occupancy`: that of the port's servers; it outlives this.
   Dispatcher(Runtime& runtime, observe::Observer observer, std::unique_ptr<Listener> port,
-             size_t most_open);
+             const Occupancy& occupancy);
   // Its fiber must have ended.
   ~Dispatcher();
   Dispatcher(const Dispatcher&) = delete;
@@ -37,6 +38,7 @@ class Dispatcher {
   struct Inbox;
   class InboxListener;
   class CountedStream;
+  size_t open_connections() const;
   void dispatch(std::unique_ptr<Stream> stream);
   static void hand_over(std::unique_ptr<Stream> stream, const std::shared_ptr<Inbox>& inbox,
                         const std::shared_ptr<Inbox>& first);
@@ -44,7 +46,8 @@ class Dispatcher {
   Runtime& runtime_;
   observe::Observer observer_;
   const std::unique_ptr<Listener> port_;
-  const size_t most_open_;
+  const Occupancy& occupancy_;
+  bool stopped_ = false;
   std::vector<std::shared_ptr<Inbox>> inboxes_;
 };
 

@@ -108,6 +108,12 @@ Status Exchange::send(std::span<std::string_view> pieces) {
 }
 
 Status Exchange::respond(ResponseHead head, std::string_view body) {
+  std::string reviewed;
+  if (review_) {
+    reviewed = body;
+    std::exchange(review_, nullptr)(head.status, reviewed);
+    body = reviewed;
+  }
   const bool to_head = head_.method == "HEAD";
   const uint64_t length = to_head ? head.content_length.value_or(body.size()) : body.size();
   DRUMLIN_TRY(compose(head, length));

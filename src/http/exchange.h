@@ -17,10 +17,12 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "base/status.h"
 #include "base/time.h"
@@ -82,6 +84,10 @@ class Exchange {
   Status flush();                        // the head, if it has not left yet
   Status finish();                       // kFailedPrecondition if bytes are missing
 
+  // The next respond() calls `review` first, which may yield, and may change status and body.
+  using Review = std::function<void(int& status, std::string& body)>;
+  void before_response(Review review) { review_ = std::move(review); }
+
   // Answers 101, after which the connection speaks another protocol until the handler returns: write()
   // sends bytes as they are.
   Status upgrade(const Headers& headers);
@@ -117,6 +123,7 @@ class Exchange {
   const RequestHead& head_;
   const bool& stopping_;
   const Instant started_;
+  Review review_;
   std::string out_;  // the head until it leaves
   Phase phase_ = Phase::kWaiting;
   bool client_waits_;  // for "100 Continue"

@@ -34,7 +34,7 @@ struct Server::Connection {
 
 Server::Server(Runtime& runtime, observe::Observer observer, std::unique_ptr<Listener> listener,
                Limits limits, Handler handler, ErrorResponder error_responder,
-               SharedOccupancy occupancy)
+               std::shared_ptr<Occupancy> occupancy)
     : runtime_(runtime),
       observer_(observer),
       listener_(std::move(listener)),
@@ -49,7 +49,9 @@ Server::Server(Runtime& runtime, observe::Observer observer, std::unique_ptr<Lis
       refused_counter_(observer.metrics.counter(
           "drumlin_http_refused_total", "Requests and connections refused before any handler.",
           {{"listener", listener_->local().to_string()}})),
-      occupancy_(std::move(occupancy)),
+      occupancy_(occupancy != nullptr ? std::move(occupancy)
+                                      : std::make_shared<Occupancy>(Occupancy::Capacity{
+                                            limits.max_connections, limits.max_refusing})),
       fibers_(runtime.scheduler(), runtime.clock()) {}
 
 Server::~Server() = default;
@@ -89,18 +91,6 @@ Status Server::drain(Instant deadline) {
   return {Code::kTimeout, "connections were cut off"};
 }
 
-Server::Admission Server::admit() {
-  return occupancy_->with([this](Occupancy& open) {
-    if (open.serving < limits_.max_connections && !runtime_.scheduler().crowded()) {
-      ++open.serving;
-      return Admission::kServe;
-    }
-    if (open.refusing >= limits_.max_refusing) return Admission::kClose;
-    ++open.refusing;
-    return Admission::kRefuse;
-  });
-}
-
 void Server::accept_loop() {
   while (!stopping_) {
     auto stream = listener_->accept();
@@ -112,29 +102,31 @@ void Server::accept_loop() {
     }
     runtime_.buggify_delay("http.slow_accept", 50ms);
     if (stopping_) return;
-    const Admission admission = admit();
-    if (admission == Admission::kClose) continue;
-    const bool full = admission == Admission::kRefuse;
-    // A std::function is copyable, a stream is not.
-    auto shared = std::make_shared<std::unique_ptr<Stream>>(std::move(*stream));
+    const auto seat =
+        std::make_shared<Occupancy::Seat>(Occupancy::Seat{runtime_, std::move(*stream)});
+    if (!occupancy_->enter(seat)) continue;
     fibers_.add();
-    runtime_.spawn("http connection", [this, shared, full] {
-      serve(std::move(*shared), full);
-      occupancy_->with([full](Occupancy& open) { --(full ? open.refusing : open.serving); });
+    runtime_.spawn("http connection", [this, seat] {
+      serve(seat);
+      seat->stream.reset();
+      occupancy_->leave(seat);
       fibers_.done();
     });
+    while (occupancy_->is_behind() && !stopping_)
+      (void)runtime_.sleep_for(1ms);
   }
 }
 
-void Server::serve(std::unique_ptr<Stream> stream, bool refused) {
+void Server::serve(const Occupancy::SeatPtr& seat) {
   if (stopping_) return;
-  Connection connection(*this, next_connection_++, *stream);
+  Connection connection(*this, next_connection_++, *seat->stream);
+  const bool refused = seat->place == Occupancy::Place::kSpare && !occupancy_->looks_at_requests();
   Next next = refused ? answer_error(connection, 503, "too many connections") : Next::kRequest;
   while (next == Next::kRequest) {
     next = read_head(connection);
     if (next != Next::kRequest) break;
     connection.in_exchange = true;
-    next = serve_request(connection);
+    next = serve_in_place(connection, seat);
     // Pipelined requests need no wait between them: others get their turn.
     if (next == Next::kRequest) runtime_.scheduler().yield();
     // A server may close between two requests whenever it likes.
@@ -142,7 +134,29 @@ void Server::serve(std::unique_ptr<Stream> stream, bool refused) {
     if (next == Next::kRequest && closes) next = Next::kLinger;
     connection.in_exchange = next != Next::kRequest;
   }
-  if (next == Next::kLinger) linger(*stream);
+  if (next == Next::kLinger) linger(*seat->stream);
+}
+
+// Serves the request in the place that its kind needs, or refuses it.
+Server::Next Server::serve_in_place(Connection& connection, const Occupancy::SeatPtr& seat) {
+  using Place = Occupancy::Place;
+  const RequestKind kind = occupancy_->kind_of(connection.head);
+  Place place = kind == RequestKind::kWatcher ? Place::kWatcher : Place::kOrdinary;
+  if (kind == RequestKind::kProbe && seat->place == Place::kSpare) {
+    place = Place::kProbe;
+    // Else a client that reads no answers could keep the place for long.
+    connection.head.keep_alive = false;
+  }
+  if (!occupancy_->move(seat, place)) {
+    return answer_error(
+        connection, 503,
+        place == Place::kWatcher
+            ? "too many watchers: try another node, or raise limits.max_watchers"
+            : "too many connections: try again, or raise limits.max_api_connections");
+  }
+  const Next next = serve_request(connection);
+  if (place != Place::kOrdinary) (void)occupancy_->move(seat, Place::kSpare);
+  return next;
 }
 
 // kRequest: connection.head is a request. Anything else: there is none, and where needed it was

@@ -13,19 +13,12 @@
 #include <string>
 #include <string_view>
 
-#include "base/guarded.h"
 #include "http/exchange.h"
+#include "http/occupancy.h"
 #include "observe/observer.h"
 #include "runtime/runtime.h"
 
 namespace drumlin::http {
-
-// The connections of a port. Several servers share it if each serves the port on another reactor.
-struct Occupancy {
-  size_t serving = 0;   // within the limit, from their acceptance on
-  size_t refusing = 0;  // over the limit, and being told so
-};
-using SharedOccupancy = std::shared_ptr<Guarded<Occupancy>>;
 
 class Server {
  public:
@@ -36,9 +29,10 @@ class Server {
   using ErrorResponder = std::function<void(int status, std::string_view reason, ResponseHead& head,
                                             std::string& body)>;
 
+  // `occupancy`: of the port, if several servers share it. Null: one of its own, by `limits`.
   Server(Runtime& runtime, observe::Observer observer, std::unique_ptr<Listener> listener,
          Limits limits, Handler handler, ErrorResponder error_responder,
-         SharedOccupancy occupancy = std::make_shared<Guarded<Occupancy>>());
+         std::shared_ptr<Occupancy> occupancy = nullptr);
   // Its fibers must be gone: drain() has returned, or the domain was killed.
   ~Server();
   Server(const Server&) = delete;
@@ -65,10 +59,9 @@ class Server {
  private:
   struct Connection;
   enum class Next : unsigned char { kRequest, kLinger, kClose };
-  enum class Admission : unsigned char { kServe, kRefuse, kClose };
   void accept_loop();
-  Admission admit();
-  void serve(std::unique_ptr<Stream> stream, bool refused);
+  void serve(const Occupancy::SeatPtr& seat);
+  Next serve_in_place(Connection& connection, const Occupancy::SeatPtr& seat);
   Next serve_request(Connection& connection);
   Next read_head(Connection& connection);
   Next answer_error(Connection& connection, int status, std::string_view reason);
@@ -87,7 +80,7 @@ class Server {
   std::map<uint64_t, Connection*> connections_;  // by order of arrival
   uint64_t next_connection_ = 0;
   uint64_t requests_ = 0;
-  const SharedOccupancy occupancy_;
+  const std::shared_ptr<Occupancy> occupancy_;
   bool started_ = false;
   bool stopping_ = false;
   WaitGroup fibers_;

@@ -125,6 +125,7 @@ Status validate_replica_sizes(const Limits& limits) {
 Status validate_connections(const Limits& limits) {
   for (const auto& [name, number] : {std::pair{"max_connections", limits.max_connections},
                                      std::pair{"max_api_connections", limits.max_api_connections},
+                                     std::pair{"max_watchers", limits.max_watchers},
                                      std::pair{"max_requests", limits.max_requests},
                                      std::pair{"remembered_buckets", limits.remembered_buckets},
                                      std::pair{"peer_reply_bytes", limits.peer_reply_bytes},

@@ -30,6 +30,9 @@ struct Limits {
   size_t body_bytes_per_user = 0;            // share of one user; 0: half, or one object
   size_t max_connections = 10000;            // S3
   size_t max_api_connections = 256;
+  size_t max_watchers = 10000;  // requests to the API port that wait for changes
+  // Not a setting: the file descriptors that S3 connections and watchers have together. 0: enough.
+  size_t shared_files = 0;
   size_t max_requests = 1024;  // S3 requests served at once
   // Connections over the limit of a listener that get an error response at the same time; others
   // are closed without one.

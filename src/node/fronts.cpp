@@ -37,10 +37,8 @@ s3::Settings s3_settings(const Node::Parts& node) {
   return out;
 }
 
-http::Limits http_limits(const Limits& of_node, size_t max_connections) {
+http::Limits http_limits(const Limits& of_node) {
   http::Limits limits;
-  limits.max_connections = max_connections;
-  limits.max_refusing = of_node.refused_connections;
   limits.head_bytes = of_node.head_bytes;
   limits.max_headers = of_node.max_headers;
   limits.head_timeout = of_node.head_timeout;
@@ -51,6 +49,24 @@ http::Limits http_limits(const Limits& of_node, size_t max_connections) {
   limits.linger_timeout = of_node.linger_timeout;
   limits.linger_bytes = of_node.linger_bytes;
   return limits;
+}
+
+using SharedFiles = std::shared_ptr<Guarded<size_t>>;
+
+http::Occupancy::Capacity s3_capacity(const Limits& limits, const SharedFiles& files) {
+  return {.ordinary = limits.max_connections,
+          .spare = limits.refused_connections,
+          .own_files = limits.refused_connections,
+          .shared_files = files};
+}
+
+http::Occupancy::Capacity api_capacity(const Limits& limits, const SharedFiles& files) {
+  return {.ordinary = limits.max_api_connections,
+          .spare = limits.refused_connections,
+          .watchers = limits.max_watchers,
+          .kind_of = api::Handler::kind_of,
+          .own_files = limits.max_api_connections + limits.refused_connections,
+          .shared_files = files};
 }
 
 api::Handler api_handler(Node::Parts& node, Runtime& runtime, observe::Observer observer,
@@ -68,22 +84,24 @@ api::Handler api_handler(Node::Parts& node, Runtime& runtime, observe::Observer 
                            timeout,
                            config.limits.user_body_bytes(),
                            node.tls != nullptr};
-  return {api::Settings{config.access_key, config.secret_key, config.metrics_token}, ask_node,
+  return {api::Settings{config.access_key, config.secret_key, config.metrics_token},
+          ask_node,
           std::make_unique<api::UsersApi>(runtime, observer, store, config.access_key, timeout),
           std::make_unique<api::BucketsApi>(runtime, store, config.access_key, timeout),
-          std::make_unique<api::KvApi>(runtime, observer, store, kv)};
+          std::make_unique<api::KvApi>(runtime, observer, store, kv),
+          std::make_unique<api::RequestIds>(runtime, store, timeout)};
 }
 
 // A port, as all fronts share it. A single reactor uses the listener itself.
 class Port {
  public:
-  Port(Node::Parts& node, std::unique_ptr<Listener> listener, size_t max_connections)
+  Port(Node::Parts& node, std::unique_ptr<Listener> listener, http::Occupancy::Capacity capacity)
       : node_(node),
-        limits_(http_limits(node.config.limits, max_connections)),
+        limits_(http_limits(node.config.limits)),
+        occupancy_(std::make_shared<http::Occupancy>(std::move(capacity))),
         listener_(std::move(listener)) {
     if (node.runtime.other_reactors().empty()) return;
-    dispatcher_.emplace(node.runtime, node.observer, std::move(listener_),
-                        limits_.max_connections + limits_.max_refusing);
+    dispatcher_.emplace(node.runtime, node.observer, std::move(listener_), *occupancy_);
   }
 
   http::Server server(size_t reactor, Runtime& runtime, observe::Observer observer,
@@ -103,7 +121,7 @@ class Port {
  private:
   Node::Parts& node_;
   const http::Limits limits_;
-  const http::SharedOccupancy occupancy_ = std::make_shared<Guarded<http::Occupancy>>();
+  const std::shared_ptr<http::Occupancy> occupancy_;
   std::unique_ptr<Listener> listener_;
   std::optional<http::Dispatcher> dispatcher_;
 };
@@ -114,10 +132,14 @@ struct Fronts::Common {
   explicit Common(Node::Parts& node)
       : settings(s3_settings(node)),
         s3(std::make_shared<s3::Shared>(node.runtime, settings)),
-        s3_port(node, std::move(node.s3_listener), node.config.limits.max_connections),
-        api_port(node, std::move(node.api_listener), node.config.limits.max_api_connections) {}
+        files(node.config.limits.shared_files == 0
+                  ? nullptr
+                  : std::make_shared<Guarded<size_t>>(node.config.limits.shared_files)),
+        s3_port(node, std::move(node.s3_listener), s3_capacity(node.config.limits, files)),
+        api_port(node, std::move(node.api_listener), api_capacity(node.config.limits, files)) {}
   const s3::Settings settings;
   const std::shared_ptr<s3::Shared> s3;
+  const SharedFiles files;
   Port s3_port;
   Port api_port;
 };

@@ -36,10 +36,25 @@ struct Request {
   std::string body;
 };
 
+// Empty for a random key.
+std::string key_body(const UsersCommand& command) {
+  json::object out;
+  if (command.access_key) out["access_key"] = *command.access_key;
+  if (command.secret_key == "-") {
+    std::string line;
+    for (int c = std::getchar(); c != EOF && c != '\n' && c != '\r'; c = std::getchar())
+      line += static_cast<char>(c);
+    out["secret_key"] = line;
+  } else if (command.secret_key) {
+    out["secret_key"] = *command.secret_key;
+  }
+  return out.empty() ? std::string() : json::serialize(out);
+}
+
 Request request_of(const UsersCommand& command) {
   const std::string user = "/v1/users/" + encoded(command.name);
   if (command.verb == "list") return {"GET", command.name.empty() ? "/v1/users" : user, ""};
-  if (command.verb == "create" && command.keys) return {"POST", user + "/keys", ""};
+  if (command.verb == "create" && command.keys) return {"POST", user + "/keys", key_body(command)};
   if (command.verb == "create") {
     return {"POST", "/v1/users", json::serialize(json::object{{"name", command.name}})};
   }

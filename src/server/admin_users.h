@@ -1,6 +1,7 @@
 // `drumlin admin users` and `drumlin admin keys`.
 #pragma once
 
+#include <optional>
 #include <string>
 
 #include "server/config_file.h"
@@ -13,6 +14,9 @@ struct UsersCommand {
   std::string verb;
   std::string name;  // a user, or an access key; empty: list all
   bool json = false;
+  // Of a key that is created; what is missing is random.
+  std::optional<std::string> access_key = {};
+  std::optional<std::string> secret_key = {};  // "-": the first line of standard input
 };
 
 // 0, or 1 with the reason on standard error.

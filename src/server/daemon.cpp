@@ -33,7 +33,7 @@ Status fit_into(size_t files, node::Config& config) {
   node::Limits& limits = config.limits;
   const size_t others = limits.max_api_connections + config.kv_max_open_files +
                         2 * limits.refused_connections + limits.peer_handshakes + kOtherFiles;
-  if (others + limits.max_connections <= files) return {};
+  if (others + limits.max_connections + limits.max_watchers <= files) return {};
   if (others + kFewConnections > files) {
     return {Code::kFailedPrecondition,
             "this process may open " + std::to_string(files) + " files (ulimit -n), and needs " +
@@ -41,12 +41,19 @@ Status fit_into(size_t files, node::Config& config) {
                 ": raise that, or lower limits.max_api_connections, limits.refused_connections, "
                 "limits.peer_handshakes and storage.kv_max_open_files"};
   }
-  std::fprintf(
-      stderr,
-      "drumlin: this process may open %zu files (ulimit -n): %zu S3 connections at most, not "
-      "limits.max_connections = %zu\n",
-      files, files - others, limits.max_connections);
-  limits.max_connections = files - others;
+  limits.shared_files = files - others;
+  const auto lower = [files](size_t& limit, size_t most, const char* what, const char* setting) {
+    if (limit <= most) return;
+    std::fprintf(stderr,
+                 "drumlin: this process may open %zu files (ulimit -n): %zu %s at most, not "
+                 "limits.%s = %zu\n",
+                 files, most, what, setting, limit);
+    limit = most;
+  };
+  lower(limits.max_connections, limits.shared_files, "S3 connections", "max_connections");
+  // Watchers must not take all files from S3 clients.
+  lower(limits.max_watchers, std::max(limits.max_api_connections, limits.shared_files / 3 * 2),
+        "watchers", "max_watchers");
   return {};
 }
 

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
 #include <cstdio>
@@ -112,14 +113,12 @@ Status write(Runtime& runtime, const Settings& settings, const KvCommand& comman
 constexpr int kConditionFailed = 412;
 
 // A transaction, and how it went.
-Status run_explained(Runtime& runtime, const Settings& settings, json::object& request,
+Status run_explained(Runtime& runtime, const Settings& settings, std::string_view request,
                      bool as_json) {
-  request["explain"] = true;
-  DRUMLIN_ASSIGN(const ApiAnswer answer,
-                 call_api(runtime, settings, "POST", "/v1/transactions", json::serialize(request),
-                          {}, /*also_good=*/kConditionFailed));
+  DRUMLIN_ASSIGN(const ApiAnswer answer, call_api(runtime, settings, "POST", "/v1/transactions",
+                                                  request, {}, /*also_good=*/kConditionFailed));
   json::object outcome = json::parse(answer.body).as_object();
-  if (as_json) {
+  if (as_json || !outcome.contains("steps")) {
     fmt::print("{}", answer.body);
   } else {
     fmt::print("{}", steps_in_words(outcome.at("steps").as_array()));
@@ -130,21 +129,40 @@ Status run_explained(Runtime& runtime, const Settings& settings, json::object& r
   return {Code::kFailedPrecondition, std::string(outcome.at("message").as_string())};
 }
 
-// The request as it was typed, for the namespace unless it names others.
-Status several(Runtime& runtime, const Settings& settings, const KvCommand& command) {
-  DRUMLIN_ASSIGN(const std::string typed, value_of(command));
+// The typed text, with the fields that the command line adds. The rest stays as it is, so that the
+// node finds its errors and can name their positions.
+std::string completed(std::string typed, const KvCommand& command) {
   json::error_code error;
-  json::value request = json::parse(typed, error);
-  if (error || !request.is_object()) {
-    return {Code::kInvalidArgument, "the request is no JSON object: see docs/KEY_VALUE.md"};
-  }
-  request.get_object().emplace("namespace", command.name);
-  if (command.explain) return run_explained(runtime, settings, request.get_object(), command.json);
-  const std::string_view target = command.verb == "txn" ? "/v1/transactions" : "/v1/batch";
-  DRUMLIN_ASSIGN(const std::string answer,
-                 ask_api(runtime, settings, "POST", std::string(target), json::serialize(request)));
+  const json::value request = json::parse(typed, error);
+  if (error || !request.is_object()) return typed;
+  const json::object& fields = request.get_object();
+  std::string more;
+  if (!fields.contains("namespace"))
+    more += ",\"namespace\":" + json::serialize(json::string_view(command.name));
+  if (command.explain && !fields.contains("explain")) more += ",\"explain\":true";
+  if (fields.empty()) more.erase(0, 1);
+  return typed.insert(typed.rfind('}'), more);
+}
+
+Status check_results(const json::array& results) {
+  const auto failed = std::ranges::count_if(
+      results, [](const json::value& each) { return each.as_object().contains("error"); });
+  if (failed == 0) return {};
+  return {Code::kFailedPrecondition,
+          fmt::format("the conditions of {} of {} operations do not hold; the others were done",
+                      failed, results.size())};
+}
+
+Status several(Runtime& runtime, const Settings& settings, const KvCommand& command) {
+  DRUMLIN_ASSIGN(std::string typed, value_of(command));
+  const std::string request = completed(std::move(typed), command);
+  if (command.explain) return run_explained(runtime, settings, request, command.json);
+  const bool is_batch = command.verb == "batch";
+  DRUMLIN_ASSIGN(
+      const std::string answer,
+      ask_api(runtime, settings, "POST", is_batch ? "/v1/batch" : "/v1/transactions", request));
   fmt::print("{}", answer);
-  return {};
+  return is_batch ? check_results(json::parse(answer).at("results").as_array()) : Status();
 }
 
 Status carry_out(Runtime& runtime, const Settings& settings, const KvCommand& command) {

@@ -235,12 +235,15 @@ void add_users(CLI::App& admin, bool keys, Typed& typed, UsersCommand& own) {
     CLI::Option* const name = command.add_option(what, own.name, what_help);
     if (std::string(verb) != "list") name->required();
     does(command, typed, [&typed, &own, keys, verb](const Settings& s) {
-      return run_admin_users(s, {keys, verb, own.name, typed.json});
+      return run_admin_users(s, {keys, verb, own.name, typed.json, own.access_key, own.secret_key});
     });
+    return &command;
   };
   if (keys) {
     add("list", "all keys, without their secrets", "USER", "only of this user");
-    add("create", "make a key; prints the secret, once", "USER", "whose key it is");
+    CLI::App* create = add("create", "make a key; prints the secret, once", "USER", "whose it is");
+    create->add_option("--access-key", own.access_key, "of the new key; default: a random one");
+    create->add_option("--secret-key", own.secret_key, "the same; \"-\": read standard input");
     add("delete", "for good; refused everywhere within a second", "KEY", "the access key");
     add("disable", "refused everywhere within a second", "KEY", "the access key");
     add("enable", "good again", "KEY", "the access key");

@@ -140,7 +140,11 @@ constexpr SettingHelp kHelp[] = {
      "Connections to the S3 port. Further ones get 503 with `Retry-After`. [Memory of "
      "each](PERFORMANCE.md#large-bodies-many-objects)."},
     {"limits.max_api_connections",
-     "Connections to the API port. Further ones get 503 with `Retry-After`."},
+     "Connections to the API port, not counting watchers. Requests on further ones get 503 with "
+     "`Retry-After`, except for [health, metrics and status](API.md#connections)."},
+    {"limits.max_watchers",
+     "Requests to the API port that [wait for changes](CHANGES.md#many-watchers). Further ones "
+     "get 503 with `Retry-After`."},
     {"limits.max_requests",
      "S3 requests served at the same time. A further one waits for 1 s, then gets 503 SlowDown."},
     {"limits.refused_connections",

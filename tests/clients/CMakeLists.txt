@@ -23,6 +23,7 @@ foreach(name IN ITEMS boto3 awscli admin users failover large)
   clients_test(${name}_tls ${name})
   set_property(TEST clients_${name}_tls APPEND PROPERTY ENVIRONMENT "DRUMLIN_CLIENTS_TLS=1")
 endforeach()
+clients_test(api_limits api_limits)
 # boto3, aws, s3cmd and rclone; one node and three.
 foreach(world IN ITEMS Http1 Tls1 Http3 Tls3)
   string(TOLOWER ${world} name)

@@ -61,6 +61,28 @@ class KvTest(WorldTest):
         self.kv("delete", "settings")
         self.assertNotIn(b"settings", self.kv("namespaces"))
 
+    def test_batches_and_transactions(self) -> None:
+        self.kv("create", "several")
+        create = '{"operations": [{"key": "a", "value": "1", "version": 0}, {"key": "b"}]}'
+        self.kv("batch", "several", create)
+        self.assertIn(b"1 of 2 operations", self.kv("batch", "several", create, fails=1))
+        twice = '{"conditions": [{"key": "a", "absent": true}], "conditions": []}'
+        self.assertIn(b"comes twice", self.kv("txn", "several", twice, fails=1))
+        stray = '{\n "writes": [],}'
+        self.assertIn(b"line 2, column 15", self.kv("txn", "several", stray, fails=1))
+        self.assertTrue(json.loads(self.kv("txn", "several", " {} "))["committed"])
+
+    def test_a_key_of_ones_own(self) -> None:
+        def admin(*arguments: str) -> bytes:
+            command = [BINARY, "admin", *arguments, "--config", self.world.nodes[0].config]
+            return subprocess.run(command, input=b"a secret of sixteen\n", capture_output=True,
+                                  timeout=60, check=True).stdout
+
+        admin("users", "create", "mover")
+        admin("keys", "create", "mover", "--access-key", "MOVER", "--secret-key", "-")
+        listed = self.curl("-u", "MOVER:a secret of sixteen", self.world.nodes[0].api + "/v1/kv")
+        self.assertEqual(json.loads(listed)["namespaces"], [])
+
     def test_a_list_of_many_pages(self) -> None:
         self.kv("create", "many")
         url = self.world.nodes[0].api + "/v1/kv/many/{0,1,2,3,4,5,6,7,8,9}[0-9][0-9]"

@@ -1,0 +1,37 @@
+// JsonWriter: answers with a JSON object, member by member. A long answer leaves in pieces, so that
+// it is never in memory as a whole. Internal to the room.
+#pragma once
+
+#include <boost/json/value.hpp>
+#include <cstddef>
+#include <functional>
+#include <string>
+#include <string_view>
+
+#include "http/exchange.h"
+
+namespace drumlin::api {
+
+// All calls may yield. Names need no escapes. A failed delivery is not reported.
+class JsonWriter {
+ public:
+  JsonWriter(http::Exchange& exchange, int status) : exchange_(exchange), status_(status) {}
+
+  void add(std::string_view name, const boost::json::value& value);
+  // Calls `item` with 0 to count - 1, in this order.
+  void add_list(std::string_view name, size_t count,
+                const std::function<boost::json::value(size_t)>& item);
+  void finish();
+
+ private:
+  void add_name(std::string_view name);
+  void add_value(const boost::json::value& value);
+
+  http::Exchange& exchange_;
+  const int status_;
+  std::string unsent_ = "{";
+  bool empty_ = true;
+  bool chunked_ = false;
+};
+
+}  // namespace drumlin::api

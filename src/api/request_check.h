@@ -1,0 +1,29 @@
+// Refuses a request that asks for something that its route would not do. Internal to the room.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "api/routes.h"
+#include "base/uri.h"
+#include "http/exchange.h"
+
+namespace drumlin::api {
+
+struct CheckedRequest {
+  const Route* route = nullptr;  // null: none, so the handler answers 404 or 405
+  std::string body;              // of a route with kSmallBody
+};
+
+// Checks parameters, headers and the presence of a body. Nothing: the client has its answer.
+// Yields.
+std::optional<CheckedRequest> check_request(http::Exchange& exchange);
+
+// As parse_query() of the target's query, but a part with a broken escape stays as it was sent: it
+// must not hide the others.
+Parameters parameters_of(std::string_view target);
+// The value of the first parameter with this name.
+std::optional<std::string> parameter_of(std::string_view target, std::string_view name);
+
+}  // namespace drumlin::api

@@ -1,0 +1,109 @@
+#include "http/occupancy.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace drumlin::http {
+namespace {
+
+constexpr size_t kLeastSpare = 16;  // of a port that serves probes in them
+constexpr size_t kMostWithoutPlace = 32;
+
+Occupancy::Capacity with_least_spare(Occupancy::Capacity capacity) {
+  if (capacity.kind_of) capacity.spare = std::max(capacity.spare, kLeastSpare);
+  return capacity;
+}
+
+}  // namespace
+
+Occupancy::Occupancy(Capacity capacity) : capacity_(with_least_spare(std::move(capacity))) {}
+
+size_t* Occupancy::Counts::of(Place place) {
+  if (place == Place::kNone) return nullptr;
+  if (place == Place::kOrdinary) return &ordinary;
+  return place == Place::kWatcher ? &watchers : &spare;
+}
+
+// Takes or returns file descriptors for so many connections. Those of Capacity::spare stay
+// reserved, so that other connections cannot use them up.
+bool Occupancy::reserve(State& state, const Counts& counts) const {
+  const size_t needed = counts.ordinary + counts.watchers + std::max(counts.spare, capacity_.spare);
+  if (counts.ordinary > capacity_.ordinary || counts.watchers > capacity_.watchers ||
+      needed > capacity_.ordinary + capacity_.watchers + capacity_.spare) {
+    return false;
+  }
+  const size_t own = std::max(capacity_.own_files, capacity_.spare);
+  const size_t borrowed = needed - std::min(needed, own);
+  if (capacity_.shared_files == nullptr || borrowed == state.borrowed_files) return true;
+  return capacity_.shared_files->with([&](size_t& free) {
+    if (free + state.borrowed_files < borrowed) return false;
+    free = free + state.borrowed_files - borrowed;
+    state.borrowed_files = borrowed;
+    return true;
+  });
+}
+
+bool Occupancy::try_move(State& state, const SeatPtr& seat, Place to) const {
+  if (seat->place == Place::kSpare && !state.spare_by_age.contains(seat->since)) return false;
+  Counts counts = state.counts;
+  if (size_t* const count = counts.of(seat->place)) --*count;
+  if (size_t* const count = counts.of(to)) ++*count;
+  if (!reserve(state, counts)) return false;
+  state.counts = counts;
+  if (seat->place == Place::kSpare) state.spare_by_age.erase(seat->since);
+  seat->place = to;
+  if (to == Place::kSpare) {
+    seat->since = state.next_age++;
+    state.spare_by_age.emplace(seat->since, Closable{&seat->runtime, seat});
+  }
+  return true;
+}
+
+bool Occupancy::enter(const SeatPtr& seat) {
+  const bool crowded = seat->runtime.scheduler().crowded();
+  std::optional<Closable> oldest;
+  const bool entered = state_.with([&](State& state) {
+    if (!crowded && try_move(state, seat, Place::kOrdinary)) return true;
+    const bool may_grow = state.counts.spare < capacity_.spare || (looks_at_requests() && !crowded);
+    if (may_grow && try_move(state, seat, Place::kSpare)) return true;
+    if (!looks_at_requests() || state.spare_by_age.empty()) return false;
+    oldest = std::move(state.spare_by_age.extract(state.spare_by_age.begin()).mapped());
+    --state.counts.spare;
+    ++state.closing;
+    return try_move(state, seat, Place::kSpare);
+  });
+  if (oldest) {
+    oldest->runtime->post([other = oldest->seat] {
+      const SeatPtr open = other.lock();
+      if (open != nullptr && open->stream != nullptr) open->stream->close();
+    });
+  }
+  return entered;
+}
+
+bool Occupancy::move(const SeatPtr& seat, Place to) {
+  if (seat->place == to) return true;
+  // Its spare place would go to one more connection, and each has a fiber.
+  const bool lasts = to == Place::kOrdinary || to == Place::kWatcher;
+  if (lasts && seat->place == Place::kSpare && seat->runtime.scheduler().crowded()) return false;
+  return state_.with([&](State& state) { return try_move(state, seat, to); });
+}
+
+void Occupancy::leave(const SeatPtr& seat) {
+  state_.with([&](State& state) {
+    if (!try_move(state, seat, Place::kNone)) --state.closing;
+  });
+}
+
+RequestKind Occupancy::kind_of(const RequestHead& head) const {
+  return looks_at_requests() ? capacity_.kind_of(head) : RequestKind::kOrdinary;
+}
+
+bool Occupancy::is_behind(std::optional<size_t> open) const {
+  return state_.with([open](const State& state) {
+    const size_t placed = state.counts.ordinary + state.counts.watchers + state.counts.spare;
+    return open.value_or(placed + state.closing) >= placed + kMostWithoutPlace;
+  });
+}
+
+}  // namespace drumlin::http

@@ -1,0 +1,95 @@
+// Occupancy: which connections a port serves. The servers of a port on all reactors share one.
+//
+// A connection has an ordinary place, or else a spare one. Without `Capacity::kind_of`, spare
+// places are only for saying that the port is full. With it, the request decides:
+//
+//   probe      is served in any place
+//   watcher    moves to a place for watchers while it runs, and so frees an ordinary one
+//   ordinary   needs an ordinary place
+//
+// Free places of any kind then count as spare ones. When there are no more, the connection that has
+// been in a spare place for longest is closed. So a new connection always gets to send its request.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+
+#include "base/guarded.h"
+#include "http/message.h"
+#include "runtime/runtime.h"
+
+namespace drumlin::http {
+
+enum class RequestKind : unsigned char { kOrdinary, kWatcher, kProbe };
+
+class Occupancy {
+ public:
+  struct Capacity {
+    size_t ordinary = 0;
+    size_t spare = 0;
+    size_t watchers = 0;
+    std::function<RequestKind(const RequestHead&)> kind_of = {};
+    // Connections beyond `own_files` each take one of `shared_files`, the file descriptors that are
+    // free for any port of the process. Null: there are enough.
+    size_t own_files = 0;
+    std::shared_ptr<Guarded<size_t>> shared_files = {};
+  };
+  // kProbe is a spare place whose connection is not closed for another.
+  enum class Place : unsigned char { kNone, kOrdinary, kWatcher, kSpare, kProbe };
+
+  // A connection and its place. Only its own reactor uses it.
+  struct Seat {
+    Runtime& runtime;
+    std::unique_ptr<Stream> stream;
+    Place place = Place::kNone;
+    uint64_t since = 0;  // kSpare: its key in State::spare_by_age
+  };
+  using SeatPtr = std::shared_ptr<Seat>;
+
+  explicit Occupancy(Capacity capacity);
+
+  // None of these yields.
+
+  // Finds a place for a new connection. False: it must be closed.
+  bool enter(const SeatPtr& seat);
+  // False: there is no such place, or the connection is being closed for another.
+  bool move(const SeatPtr& seat, Place to);
+  void leave(const SeatPtr& seat);
+
+  bool looks_at_requests() const { return capacity_.kind_of != nullptr; }
+  RequestKind kind_of(const RequestHead& head) const;
+  // Whether to wait before the next connection is accepted, because too many have a file descriptor
+  // but no place: they are being closed, or on their way to a reactor. `open`: all connections of
+  // the port, if the caller knows their number.
+  bool is_behind(std::optional<size_t> open = std::nullopt) const;
+
+ private:
+  struct Counts {
+    size_t ordinary = 0;
+    size_t watchers = 0;
+    size_t spare = 0;
+    size_t* of(Place place);
+  };
+  struct Closable {
+    Runtime* runtime;
+    std::weak_ptr<Seat> seat;
+  };
+  struct State {
+    Counts counts;
+    size_t borrowed_files = 0;
+    size_t closing = 0;  // have lost their places, and have not left yet
+    uint64_t next_age = 1;
+    std::map<uint64_t, Closable> spare_by_age;
+  };
+  bool try_move(State& state, const SeatPtr& seat, Place to) const;
+  bool reserve(State& state, const Counts& counts) const;
+
+  const Capacity capacity_;
+  Guarded<State> state_;
+};
+
+}  // namespace drumlin::http
