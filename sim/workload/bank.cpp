@@ -148,6 +148,21 @@ void Bank::transfer(ApiClient& client) {
   note(name, answer.status);
   if (answer.status == 200) check_versions(client, from, answer.body);
   if (client.rng.chance(1, 3)) check_name(client, name);
+  if (told_.size() % 4 == 0) reuse_name(client, name);
+}
+
+// If it were done, it would destroy money.
+void Bank::reuse_name(ApiClient& client, const std::string& name) {
+  if (told_.at(name) == Told::kNothing || plan_.has(FaultKind::kClock)) return;
+  json::array writes;
+  writes.push_back(json::object{{"key", account(0)}, {"value", "-1000000"}});
+  const ApiClient::Answer answer = client.ask(
+      "POST", "/v1/transactions", request({{"name", name}, {"writes", std::move(writes)}}));
+  if (answer.status == 0 || answer.status >= 500) return;
+  verdict_.evaluated("named");
+  if (answer.status != 409) {
+    verdict_.safety("named", fmt::format("{} was used for other writes: {}", name, answer.body));
+  }
 }
 
 // Lists the coins all the time while other clients move some, maybe the same ones.

@@ -1,7 +1,8 @@
 // Bank: clients that move money between accounts, in transactions over the shards of a namespace.
 // However nodes, coordinators and networks fail, two things must hold. Each transaction that reads all
 // accounts finds the same sum. And a question about a transfer, by its name, gets the outcome that the
-// client of the transfer was told. Other clients move coins (coins.h).
+// client of the transfer was told, and another transaction under that name is refused. Other
+// clients move coins (coins.h).
 #pragma once
 
 #include <cstdint>
@@ -49,6 +50,7 @@ class Bank {
   void transfer(ApiClient& client);
   void watch_coins(ApiClient& client);
   bool check_name(ApiClient& client, const std::string& name);
+  void reuse_name(ApiClient& client, const std::string& name);
   void check_versions(ApiClient& client, uint32_t from, const std::string& answer);
 
   World& world_;
