@@ -221,11 +221,14 @@ Result<std::vector<shard::OperationResult>> write_slices(const KvCall& call,
                                                          const OperationList& all,
                                                          shard::RequestDigest request) {
   // What would be refused must be refused before the first slice is written.
+  size_t indexed_bytes = 0;
   for (size_t first = 0; first < all.size();) {
     store::RunBatch check{slice_of(all, first), {}, /*only_check=*/true};
     if (check.operations.size() == all.size()) break;
     first += check.operations.size();
-    DRUMLIN_TRY(call.ask("kv:Batch", std::move(check)).status());
+    DRUMLIN_ASSIGN(const store::Transacted checked, call.ask("kv:Batch", std::move(check)));
+    indexed_bytes += checked.indexed_bytes;
+    if (indexed_bytes > store::kMostWrittenBytes) return store::writes_too_much();
   }
   std::vector<shard::OperationResult> out;
   while (out.size() < all.size()) {

@@ -21,9 +21,6 @@ constexpr int kSourceRounds = 20;
 constexpr size_t kBatchesAtOnce = 16;
 constexpr uint64_t kBodiesAtOnce = 2u << 20;  // bytes that one query reads
 constexpr uint64_t kMostBodies = 32u << 20;   // bytes in an answer, after which no query begins
-// Copies and indexed fields make a command larger than its request. It becomes one entry of a log,
-// which must fit into a frame between nodes (64 MiB).
-constexpr size_t kMostWrittenBytes = 48u << 20;
 
 // The operations of one shard, with the place of each in the request.
 struct Part {
@@ -133,6 +130,7 @@ store::Transacted transacted(std::vector<shard::OperationResult> results, std::s
 
 struct Router::Parts {
   std::map<uint32_t, Part> by_shard;
+  size_t indexed_bytes = 0;
 };
 
 // No object is read for these.
@@ -148,7 +146,6 @@ Result<Router::Parts> Router::parts_of(const std::vector<store::Operation>& oper
                                        const store::Call& call, bool fresh, bool repeatable) {
   Parts out;
   std::map<std::string, shard::BucketRecord> records;
-  size_t indexed = 0;  // bytes, for all shards
   for (size_t i = 0; i < operations.size(); ++i) {
     const store::Operation& asked = operations[i];
     const store::Call own{call.deadline, store::access_of(asked, call.access)};
@@ -172,13 +169,10 @@ Result<Router::Parts> Router::parts_of(const std::vector<store::Operation>& oper
     if (part.author.user.empty()) part.author = author_in(record->second, own);
     shard::ObjectAttributes attributes = asked.attributes;
     attributes.terms = terms_in(shard::indexes_of(record->second), asked.body.view());
-    indexed += size_of_pairs(attributes.terms);
+    out.indexed_bytes += size_of_pairs(attributes.terms);
     part.bytes += asked.key.size() + asked.body.size() + size_of_attributes(attributes);
-    if (part.bytes > kMostWrittenBytes || indexed > kMostWrittenBytes) {
-      return Status(Code::kTooLarge,
-                    "with copies and indexed fields the request writes more than 48 MiB: send "
-                    "several");
-    }
+    if (std::max(part.bytes, out.indexed_bytes) > store::kMostWrittenBytes)
+      return store::writes_too_much();
     if (asked.adds_object()) {
       DRUMLIN_TRY(buckets_.policies().own(record->second, own, attributes));
     }
@@ -391,7 +385,8 @@ Result<store::Transacted> Router::on(store::RunBatch& request, const store::Call
   }
   store::Transacted out;
   if (request.only_check) {
-    DRUMLIN_TRY(parts_of(request.operations, call, /*fresh=*/false).status());
+    DRUMLIN_ASSIGN(const Parts parts, parts_of(request.operations, call, /*fresh=*/false));
+    out.indexed_bytes = parts.indexed_bytes;
     return out;
   }
   out.results.resize(request.operations.size());

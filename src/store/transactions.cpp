@@ -21,6 +21,11 @@ std::vector<auth::Action> to_know_of(const auth::Access& of_all) {
 
 }  // namespace
 
+Status writes_too_much() {
+  return {Code::kTooLarge,
+          "with copies and indexed fields the request writes more than 48 MiB: send several"};
+}
+
 auth::Access reading(std::string_view bucket, const auth::Access& of_all) {
   if (shard::is_namespace(bucket)) return {of_all.who, kGetValue, {}, of_all.in};
   return {of_all.who, kGetObject, to_know_of(of_all), of_all.in};

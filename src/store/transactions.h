@@ -53,6 +53,11 @@ struct Operation {
   bool brings_tags() const { return adds_object() && !attributes.tags.empty(); }
 };
 
+// Copies and indexed fields make a command larger than its request. It becomes one entry of a log,
+// which must fit into a frame between nodes (64 MiB).
+inline constexpr size_t kMostWrittenBytes = 48u << 20;
+Status writes_too_much();
+
 struct Transacted {
   // kOk: all was done. kFailedPrecondition: nothing was, as `results` say.
   Code outcome = Code::kOk;
@@ -61,6 +66,7 @@ struct Transacted {
   std::vector<shard::OperationResult> results;
   std::vector<TransactionStep> steps;  // in the order of their answers, if they were asked for
   std::string note = {};               // under a name: Transact::note of the first transaction
+  size_t indexed_bytes = 0;  // RunBatch::only_check: what indexes would take from the values
 };
 
 // All operations or none. No reader sees a part of them, and all conditions hold at the same moment. A
@@ -103,8 +109,8 @@ struct FindTransaction {
 };
 
 // Each for itself, with a result of its own; those of one shard in their order. The outcome is that
-// of the request as a whole: a shard that does not answer makes it an error, kOutcomeUnknown if others
-// have done their part. A retry with the same `request` does only the rest, for some minutes.
+// of the request as a whole: a shard that does not answer makes it an error, kOutcomeUnknown if
+// others have done their part. A retry with the same `request` does only the rest.
 struct RunBatch {
   using Answer = Transacted;
   std::vector<Operation> operations;
