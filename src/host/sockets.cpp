@@ -127,15 +127,20 @@ template <typename Attempt>
 Result<size_t> until_done(Socket& socket, WaitQueue& queue, const Instant& deadline,
                           Attempt attempt) {
   socket.give_others_a_turn();
-  for (;;) {
+  for (bool waited = false;; waited = true) {
     if (socket.closed()) return closed_by_us();
-    if (deadline <= socket.now()) return Status(Code::kTimeout, "deadline passed");
+    // Linux wakes a writer only when a third of the send buffer is free, which can be megabytes. Only
+    // one more attempt shows whether a slow reader has made room meanwhile.
+    const bool late = deadline <= socket.now();
+    const bool last_try = late && waited && &queue == &socket.writable_;
+    if (late && !last_try) return Status(Code::kTimeout, "deadline passed");
     const ssize_t n = retry_interrupted(attempt);
     if (n >= 0) {
       socket.did(static_cast<size_t>(n));
       return static_cast<size_t>(n);
     }
     if (!would_block(errno)) return Status(Code::kClosed, error_text(errno));
+    if (last_try) return Status(Code::kTimeout, "deadline passed");
     (void)queue.wait(deadline);
     socket.waited();
   }

@@ -4,6 +4,9 @@
 // they moved need at `bytes_per_s`: whoever sends a byte every 29 seconds would else hold a request and the memory
 // promised to it for days. Only waiting counts, not what our side does between two steps, and a client that was fast
 // once may be slow for as long afterwards.
+//
+// A sender does not see a slow reader's progress at once: TCP opens its window only in large steps. So one step of
+// writing may also wait for as long as such a step takes at `bytes_per_s`, if the total allows it.
 #pragma once
 
 #include <algorithm>
@@ -16,14 +19,23 @@ namespace drumlin::http {
 
 class Pace {
  public:
-  // `bytes_per_s` 0: any rate will do. The clock outlives it.
-  Pace(const Clock& clock, Duration stall, uint64_t bytes_per_s)
-      : clock_(clock), stall_(stall), bytes_per_s_(bytes_per_s) {}
+  // What a reader may take from its socket before the sender learns of it. Linux waits until a
+  // sixteenth of its buffer is free, which has up to 6 MiB.
+  static constexpr uint64_t kUnseenByWriter = 512 << 10;
+
+  // `bytes_per_s` 0: any rate will do. `unseen`: bytes of progress that a step may not notice. The
+  // clock outlives it.
+  Pace(const Clock& clock, Duration stall, uint64_t bytes_per_s, uint64_t unseen = 0)
+      : clock_(clock),
+        stall_(stall),
+        longest_step_(std::max<Duration>(
+            stall, std::chrono::milliseconds(bytes_per_s == 0 ? 0 : unseen * 1000 / bytes_per_s))),
+        bytes_per_s_(bytes_per_s) {}
 
   // Begins a step; until when it may wait. Does not yield.
   Instant begin() {
     begun_ = clock_.now();
-    return after(clock_, std::clamp(credit(), Duration(0), stall_));
+    return after(clock_, std::clamp(credit(), Duration(0), longest_step_));
   }
   // The step moved `n` bytes.
   void moved(uint64_t n) {
@@ -39,6 +51,7 @@ class Pace {
   }
   const Clock& clock_;
   const Duration stall_;
+  const Duration longest_step_;
   const uint64_t bytes_per_s_;
   uint64_t bytes_ = 0;
   Duration waited_{0};

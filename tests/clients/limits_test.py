@@ -15,7 +15,7 @@ import unittest
 
 import botocore.exceptions
 
-from world import WorldTest
+from world import WorldTest, needs_large_bodies
 
 MIB = 1 << 20
 MOST = 10000  # connections
@@ -245,6 +245,24 @@ class Limits(Crowd):
                 connection.sendall(b"x")
             answer = self.rest_of(connection)
         self.assertIn(b"<Code>RequestTimeout</Code>", answer)
+
+
+class SlowReaders(Crowd):
+    """The defaults, 256 times as fast: the buffers of the kernel hold the bytes of many timeouts."""
+
+    RATE = 256 << 10
+    TLS = False
+    SETTINGS = {"limits.stall_timeout_ms": "300", "limits.min_bytes_per_s": str(RATE)}
+
+    @needs_large_bodies
+    def test_a_steady_reader_gets_the_whole_body(self) -> None:
+        self.s3.put_object(Bucket="limits", Key="slow", Body=b"x" * (16 * MIB))
+        body = self.s3.get_object(Bucket="limits", Key="slow")["Body"]
+        got, begun = 0, time.monotonic()
+        while got < 3 * self.RATE:
+            got += len(body.read(4096))
+            time.sleep(max(0.0, begun + got / self.RATE - time.monotonic()))
+        self.assertEqual(got + len(body.read()), 16 * MIB)
 
 
 class LimitsTls(Crowd):

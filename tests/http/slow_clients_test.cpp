@@ -140,6 +140,32 @@ TEST_F(SlowClientsTest, TricklingReadersTimeOut) {
   EXPECT_NEAR(when, 34, 2) << "100 bytes a second instead of 1,024";
 }
 
+// TCP shows the progress of a reader in steps, each of which can take longer than stall_timeout.
+TEST_F(SlowClientsTest, ReadersAtTheLeastRateAreServedThoughTheirWindowOpensSeldom) {
+  constexpr size_t kWindow = 256 << 10;
+  world.capacity = kWindow;
+  Status outcome(Code::kCancelled);
+  serve([&](Exchange& exchange) { outcome = exchange.respond({}, std::string(4 * kWindow, 'x')); });
+  world.run([&] {
+    auto stream = dial();
+    ASSERT_TRUE(stream->write_all(kGet).ok());
+    std::string into(kWindow, '\0');
+    for (int i = 0; i < 4; ++i) {
+      (void)world.sleep_for(256s);
+      ASSERT_TRUE(stream->read_exact(into).ok());
+    }
+    (void)world.sleep_for(1s);
+  });
+  EXPECT_TRUE(outcome.ok()) << outcome.to_string();
+}
+
+TEST_F(SlowClientsTest, AReaderThatWasFastMayNotStallForLong) {
+  Pace pace(world.clock(), 30s, 1024, Pace::kUnseenByWriter);
+  pace.begin();
+  pace.moved(uint64_t{5} << 30);
+  EXPECT_EQ(pace.begin(), world.clock().now() + 512s);
+}
+
 TEST_F(SlowClientsTest, StalledReadersTimeOut) {
   world.capacity = 1000;
   Status outcome;
