@@ -57,6 +57,17 @@ std::optional<WallTime> assemble(std::string_view day, std::string_view month,
   return WallTime(Duration(since_epoch) + chrono::seconds(*seconds));
 }
 
+// A zone of RFC 5322, 3.3, as its distance from UTC: "+0100". Mail libraries write "-0000" for UTC.
+std::optional<Duration> zone_offset(std::string_view text) {
+  if (text == "GMT" || text == "UT" || text == "UTC") return Duration(0);
+  if (text.size() != 5 || (text[0] != '+' && text[0] != '-')) return std::nullopt;
+  const auto h = number(text.substr(1, 2), 2);
+  const auto m = number(text.substr(3, 2), 2);
+  if (!h || !m || *h > 23 || *m > 59) return std::nullopt;
+  const Duration offset = chrono::hours(*h) + chrono::minutes(*m);
+  return text[0] == '+' ? offset : -offset;
+}
+
 }  // namespace
 
 std::string format_date(WallTime time) {
@@ -64,7 +75,11 @@ std::string format_date(WallTime time) {
 }
 
 std::optional<WallTime> parse_date(std::string_view text) {
-  std::array<std::string_view, 6> words;
+  text = text.substr(0, text.find_last_not_of(' ') + 1);
+  const size_t last_word = text.rfind(' ') + 1;
+  const std::optional<Duration> offset = zone_offset(text.substr(last_word));
+  if (offset) text = text.substr(0, last_word);
+  std::array<std::string_view, 5> words;
   size_t count = 0;
   for (size_t at = 0; at < text.size();) {
     const size_t begin = text.find_first_not_of(" ,-", at);
@@ -73,9 +88,10 @@ std::optional<WallTime> parse_date(std::string_view text) {
     if (count == words.size()) return std::nullopt;
     words[count++] = text.substr(begin, at - begin);
   }
-  if (count == 6 && words[5] == "GMT") return assemble(words[1], words[2], words[3], words[4]);
-  if (count == 5) return assemble(words[2], words[1], words[4], words[3]);
-  return std::nullopt;
+  if (count != words.size()) return std::nullopt;
+  if (!offset) return assemble(words[2], words[1], words[4], words[3]);
+  const auto local = assemble(words[1], words[2], words[3], words[4]);
+  return local ? std::optional(*local - *offset) : std::nullopt;
 }
 
 }  // namespace drumlin::http

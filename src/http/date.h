@@ -13,7 +13,8 @@ namespace drumlin::http {
 std::string format_date(WallTime time);
 
 // Accepts the three forms that a recipient must: IMF-fixdate, RFC 850 (two-digit years 70..99 are of
-// the 20th century), asctime. Nothing for anything else, and for days that do not exist.
+// the 20th century), asctime. In place of GMT also UTC or an offset such as -0000, as clients sign
+// them. Nothing for anything else, and for days that do not exist.
 std::optional<WallTime> parse_date(std::string_view text);
 
 }  // namespace drumlin::http

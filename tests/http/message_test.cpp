@@ -18,6 +18,16 @@ TEST(Date, FormatsAndParsesTheThreeForms) {
   EXPECT_EQ(parse_date("Thu, 29 Feb 2024 00:00:00 GMT"), WallTime(1709164800s));
 }
 
+TEST(Date, TakesTheZonesOfMail) {
+  const std::string day = "Sun, 06 Nov 1994 ";
+  for (const char* time :
+       {"08:49:37 -0000", "08:49:37 +0000", "08:49:37 UTC", "10:19:37 +0130", "03:49:37 -0500"}) {
+    EXPECT_EQ(parse_date(day + time), WallTime(784111777s)) << time;
+  }
+  for (const char* zone : {"0000", "+000", "+2400", "+0060", "+-100", "CET"})
+    EXPECT_FALSE(parse_date(day + "08:49:37 " + zone).has_value()) << zone;
+}
+
 TEST(Date, RefusesWhatIsNone) {
   for (const char* text : {"", "now", "Sun, 06 Nov 1994 08:49:37", "Sun, 31 Feb 2024 08:49:37 GMT",
                            "Sun, 06 Nov 1994 25:49:37 GMT", "Sun, 06 Nov 1994 08:49 GMT",
