@@ -129,6 +129,13 @@ std::string json_text(Source& source) {
   return valid_utf8(text) ? text : hex(text);
 }
 
+size_t text_bytes(const s3::XmlElement& element) {
+  size_t out = element.text.size();
+  for (const s3::XmlElement& child : element.children)
+    out += text_bytes(child);
+  return out;
+}
+
 size_t elements(const s3::XmlElement& element) {
   size_t out = 1;
   for (const s3::XmlElement& child : element.children)
@@ -178,17 +185,16 @@ void aws_chunked(std::string_view input) {
 }
 
 void s3_xml(std::string_view input) {
-  constexpr size_t kMost = 20;
-  if (const auto tree = s3::read_xml(input, "Delete", kMost)) {
-    DRUMLIN_CHECK_EQ(tree->name, "Delete");
-    DRUMLIN_CHECK_LE(elements(*tree), kMost);
-  }
-  for (const char* root : {"CreateBucketConfiguration", "Delete"}) {
-    for (const char* child : {"LocationConstraint", "Object", "Quiet"}) {
-      const auto text = s3::read_xml_child(input, root, child);
-      // Entities are of five kinds: nothing grows.
-      if (text) DRUMLIN_CHECK_LE(text->size(), input.size());
+  for (const s3::XmlShape& shape : s3::xml_shapes()) {
+    const auto tree = s3::read_xml(input, shape);
+    if (!tree.ok()) {
+      DRUMLIN_CHECK(valid_utf8(tree.error().message), tree.error().message);
+      continue;
     }
+    DRUMLIN_CHECK_EQ(tree->name, shape.root());
+    DRUMLIN_CHECK_LE(elements(*tree), shape.most_elements);
+    // No entity expands; only Latin-1 grows, to UTF-8.
+    DRUMLIN_CHECK_LE(text_bytes(*tree), 2 * input.size());
   }
   // What we write we can read: a text that is XML at all comes back, but for white space around it.
   const auto plain = [](char c) {
@@ -202,12 +208,10 @@ void s3_xml(std::string_view input) {
   s3::XmlDocument document("Root", s3::kNamespace);
   document.root().text("Key", "[" + value + "]");
   const std::string written = document.to_string();
-  const std::optional<s3::XmlElement> tree = s3::read_xml(written, "Root", 2 * input.size() + 2);
-  DRUMLIN_CHECK(tree.has_value() && tree->children.size() == 1, written);
+  const s3::XmlShape shape{{s3::XmlContent{"Root", "Key"}}, 2, written.size()};
+  const auto tree = s3::read_xml(written, shape);
+  DRUMLIN_CHECK(tree.ok() && tree->children.size() == 1, written);
   DRUMLIN_CHECK_EQ(tree->children[0].text, "[" + value + "]");
-  const auto back = s3::read_xml_child(written, "Root", "Key");
-  DRUMLIN_CHECK(back.has_value(), written);
-  DRUMLIN_CHECK_EQ(*back, "[" + value + "]");
 }
 
 void s3_uri(std::string_view input) {

@@ -96,7 +96,7 @@ class History {
     bool dated = false;  // and a Last-Modified, which is not compared here
     bool met_by(const std::optional<Value>& value, bool is_delete) const {
       if (absent) return !value;
-      if (!value) return is_delete && (!etag.empty() || size || dated);
+      if (!value) return is_delete && etag.empty() && (size || dated);
       return (etag.empty() || value->etag == etag) && (!size || value->size == *size);
     }
   };

@@ -92,11 +92,13 @@ std::vector<Step> put(const Object& object, const Request& request) {
   return out;
 }
 
-// Deleting what does not exist succeeds, unless the request demands that there is something.
+// Deleting what does not exist succeeds, unless the request demands that there is something. An ETag
+// then gets 404, or 412 from a shard of an earlier feature level.
 std::vector<Step> remove(const Object& object, const Conditions& when) {
   if (!object.exists) {
-    const bool demanded = when.if_match == Conditions::kAny;
-    return {{only(demanded ? kPreconditionFailed : kOk), object}};
+    if (!when.if_match) return {{only(kOk), object}};
+    if (*when.if_match == Conditions::kAny) return {{only(kPreconditionFailed), object}};
+    return {{only(kNotFound), object}, {only(kPreconditionFailed), object}};
   }
   if ((when.if_match && !names(*when.if_match, object)) ||
       (when.if_size && *when.if_size != object.content.size)) {

@@ -170,13 +170,11 @@ bool Curator::upload(Client& client, const std::string& key) {
   return added(key, std::move(version), ask_any_node(client, "POST", target, {}, parts));
 }
 
-// Without versions only the metadata change, so the encryption stays. With versions it stays if
-// there is no default.
+// The encryption stays if there is no default.
 bool Curator::copy_onto_itself(Client& client, const std::string& key) {
   Version version = keys_.at(key).front();
   version.public_acl = false;
-  if (!model_.chosen[BucketModel::kVersioning].empty() && !default_encryption().empty())
-    version.encryption = default_encryption();
+  if (!default_encryption().empty()) version.encryption = default_encryption();
   const http::Headers headers = {{"x-amz-copy-source", key},
                                  {"x-amz-metadata-directive", "REPLACE"}};
   return added(key, std::move(version), ask_any_node(client, "PUT", key, headers));

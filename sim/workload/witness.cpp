@@ -382,10 +382,12 @@ void Witness::hears_delete_many(const Sent& sent, const S3Answer& answer) {
     const std::string& object = heard_[call].object;
     const auto error = errors.find(object.substr(object.find('/') + 1));
     Answer told;
-    told.status = error == errors.end() ? 200 : 412;
+    const bool missing = error != errors.end() && error->second == "NoSuchKey";
+    const int refusal = missing ? 404 : 412;
+    told.status = error == errors.end() ? 200 : refusal;
     if (!answer.ok()) {
       if (answer.outcome == Outcome::kNotDone) ++heard_[call].undone;
-    } else if (error == errors.end() || error->second == "PreconditionFailed") {
+    } else if (error == errors.end() || missing || error->second == "PreconditionFailed") {
       tell(call, told);
     } else if (error->second != "InternalError") {
       ++heard_[call].undone;

@@ -34,7 +34,10 @@ Result<auth::Principal> find_caller(const http::RequestHead& request, const auth
 std::optional<auth::Principal> caller_of(http::Exchange& exchange, const auth::Credentials& root,
                                          store::Store& store, Instant deadline) {
   auto who = find_caller(exchange.head(), root, store, deadline);
-  if (who.ok()) return std::move(*who);
+  if (who.ok()) {
+    who->address = exchange.peer().host;
+    return std::move(*who);
+  }
   if (!who.is(Code::kPermissionDenied)) {
     answer_failure(exchange, who.status());
   } else {

@@ -252,6 +252,7 @@ std::shared_ptr<const auth::PolicyContext> KvApi::context_of(const KvCall& call)
       auth::policy_caller(call.who, settings_.root.access_key));
   out->add(auth::PolicyKey::kSourceIp, call.exchange.peer().host);
   out->add(auth::PolicyKey::kSecureTransport, settings_.tls ? "true" : "false");
+  out->add_endpoint(settings_.region, call.exchange.tls_version());
   if (const auto agent = head.headers.find("User-Agent")) {
     out->add(auth::PolicyKey::kUserAgent, std::string(*agent));
   }

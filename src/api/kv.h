@@ -40,6 +40,7 @@ struct KvSettings {
   Duration request_timeout = 10s;           // for each thing that is asked of the store
   size_t body_bytes_per_user = 128u << 20;  // as for S3: s3/settings.h
   bool tls = false;                         // clients come by https
+  std::string region = {};                  // for policies
 };
 
 class KvApi {

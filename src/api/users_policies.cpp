@@ -108,7 +108,7 @@ void UsersApi::put_policy(const Asked& asked, const std::string& name) {
   if (const Status syntax = check_json_syntax(text); !syntax.ok())
     return answer_error(asked.exchange, 400, "MalformedPolicy", syntax.message());
   std::string detail;
-  const auto policy = auth::UserPolicy::parse(text, &detail);
+  const auto policy = auth::UserPolicy::parse_new(text, &detail);
   if (!policy.ok()) {
     return answer_error(asked.exchange, 400, "MalformedPolicy",
                         policy.status().message() + (detail.empty() ? "" : " (" + detail + ")"));

@@ -118,6 +118,21 @@ bool is_value_action(std::string_view action) {
   return policy_actions()[policy_action(action)].target == PolicyTarget::kValue;
 }
 
+Status check_condition_keys(const PolicyStatements& statements) {
+  const PolicyContext without_values{PolicyCaller()};
+  for (const PolicyStatement& statement : statements) {
+    if (statement.actions.none()) continue;  // about another service
+    for (const PolicyCondition& condition : statement.conditions) {
+      if (!condition.is_unsupported()) continue;
+      if (statement.allows && !condition.holds(without_values, /*allows=*/true)) continue;
+      return {Code::kInvalidArgument,
+              "Policy has the condition key " + condition.key_name() +
+                  ", which never has a value here. Correct its name, or remove the condition"};
+    }
+  }
+  return {};
+}
+
 BucketPolicy::BucketPolicy(std::shared_ptr<const Statements> statements)
     : statements_(std::move(statements)) {}
 
@@ -125,6 +140,13 @@ Result<BucketPolicy> BucketPolicy::parse(std::string_view text, std::string_view
                                          std::string* detail) {
   DRUMLIN_ASSIGN(Statements statements, parse_policy(text, bucket, detail));
   return BucketPolicy(std::make_shared<const Statements>(std::move(statements)));
+}
+
+Result<BucketPolicy> BucketPolicy::parse_new(std::string_view text, std::string_view bucket,
+                                             std::string* detail) {
+  DRUMLIN_ASSIGN(BucketPolicy out, parse(text, bucket, detail));
+  DRUMLIN_TRY(check_condition_keys(*out.statements_));
+  return out;
 }
 
 PolicyDecision BucketPolicy::evaluate(std::string_view action, std::string_view key,

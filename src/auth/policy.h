@@ -52,6 +52,9 @@ class BucketPolicy {
   // is wrong where.
   static Result<BucketPolicy> parse(std::string_view text, std::string_view bucket,
                                     std::string* detail = nullptr);
+  // The same for a policy that is to be set, with check_condition_keys().
+  static Result<BucketPolicy> parse_new(std::string_view text, std::string_view bucket,
+                                        std::string* detail = nullptr);
 
   // A statement that denies decides before any that allows. `key`: of the object; empty for what is
   // done to the bucket itself.

@@ -28,6 +28,10 @@ class PolicyCondition {
   // As its key, or as a variable in a value.
   bool asks_about(PolicyKey key) const;
 
+  // Its key has no value here, though it might have one at Amazon.
+  bool is_unsupported() const { return key_.key == PolicyKey::kUnsupported; }
+  const std::string& key_name() const { return key_name_; }
+
   // Holds only for requests with one of a few known values of a key that tells who or where a caller
   // is: what makes a statement that allows everybody something not public.
   bool limits_callers() const;

@@ -5,6 +5,7 @@
 
 #include "auth/canonical.h"
 #include "auth/policy_names.h"
+#include "base/uri.h"
 #include "base/utc.h"
 
 namespace drumlin::auth {
@@ -69,10 +70,25 @@ void PolicyContext::add(PolicyKeyName name, std::string value) {
   entries_.push_back({std::move(name), std::move(value)});
 }
 
+void PolicyContext::remove(PolicyKey key) {
+  std::erase_if(entries_, [&](const Entry& entry) { return entry.name.key == key; });
+}
+
 void PolicyContext::add_time(WallTime now) {
   const auto seconds = std::chrono::floor<std::chrono::seconds>(now.time_since_epoch());
   add(PolicyKey::kCurrentTime, iso_time(now));
   add(PolicyKey::kEpochTime, std::to_string(seconds.count()));
+}
+
+void PolicyContext::add_endpoint(std::string_view region, std::string_view tls_version) {
+  add(PolicyKey::kRequestedRegion, std::string(region));
+  if (!tls_version.empty()) add(PolicyKey::kTlsVersion, std::string(cut(tls_version, 'v').second));
+}
+
+// Lasting keys have neither value, as at Amazon.
+void PolicyContext::add_session(WallTime issued) {
+  add(PolicyKey::kTokenIssueTime, iso_time(issued));
+  add(PolicyKey::kMultiFactor, "false");
 }
 
 void PolicyContext::add_new_tag(std::string_view key, std::string_view value) {
@@ -97,7 +113,8 @@ std::optional<PolicyKeyName> policy_key(std::string_view name) {
                          has_tag ? std::string(name.substr(before.size() + 1)) : std::string()};
   }
   // Amazon takes any global key, and new ones appear.
-  if (wanted.starts_with("aws:") && wanted.size() > 4) return PolicyKeyName{};
+  if (wanted.starts_with("aws:") && wanted.size() > 4)
+    return PolicyKeyName{PolicyKey::kUnsupported};
   return std::nullopt;
 }
 

@@ -15,18 +15,21 @@
 
 namespace drumlin::auth {
 
-// The condition keys that a request can have here. All others that Amazon knows are always absent.
+// The condition keys that a request can have here, and two that stand for all others.
 enum class PolicyKey : uint8_t {
   kCurrentTime,
   kEpochTime,
+  kMultiFactor,
   kPrincipalAccount,
   kPrincipalArn,
   kPrincipalIsService,
   kPrincipalType,
   kReferer,
+  kRequestedRegion,
   kResourceAccount,  // of the bucket's owner: account_of_user()
   kSecureTransport,
   kSourceIp,
+  kTokenIssueTime,
   kUserAgent,
   kUserId,
   kUsername,
@@ -63,8 +66,10 @@ enum class PolicyKey : uint8_t {
   kSignatureAge,
   kSignatureVersion,
   kStorageClass,
+  kTlsVersion,
   kVersionId,
-  kAbsent,
+  kAbsent,  // never has a value, and would have none at Amazon either: no VPC, no organization, ...
+  kUnsupported,  // never has a value, though it might have one at Amazon
 };
 
 // A key as policies name it: "aws:SourceIp", "s3:ExistingObjectTag/colour".
@@ -103,10 +108,15 @@ class PolicyContext {
   // One more value. An empty one is a value, too.
   void add(PolicyKey key, std::string value) { add({key, {}}, std::move(value)); }
   void add(PolicyKeyName name, std::string value);
-  void add_time(WallTime now);                                     // kCurrentTime and kEpochTime
+  void add_time(WallTime now);  // kCurrentTime and kEpochTime
+  // kRequestedRegion, and kTlsVersion from "TLSv1.3" unless that is empty.
+  void add_endpoint(std::string_view region, std::string_view tls_version);
+  void add_session(WallTime issued);  // the keys of temporary credentials
   void add_new_tag(std::string_view key, std::string_view value);  // of the object to be written
   // kRetainUntil, and kRetentionDays, in which a day that has begun counts as a whole one.
   void add_retention(WallTime until, WallTime now);
+  // REQUIRES: it is not kSourceIp.
+  void remove(PolicyKey key);
 
   bool has(PolicyKey key) const {
     return values({key, {}}, [](std::string_view) { return false; });

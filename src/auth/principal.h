@@ -3,9 +3,12 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
+
+#include "base/time.h"
 
 namespace drumlin::auth {
 
@@ -27,6 +30,8 @@ struct Principal {
   std::string name;   // for people
   // What policies of users say of it; nullptr: nothing. See auth/rights.h.
   std::shared_ptr<const Rights> rights = nullptr;
+  std::optional<WallTime> token_issued = {};  // of temporary credentials
+  std::string address = {};                   // that the request came from; empty: not known
 
   static Principal root() { return {Kind::kRoot, 0, "drumlin"}; }
   static Principal anonymous() { return {Kind::kAnonymous, kNobodysUser, "anonymous"}; }

@@ -27,6 +27,7 @@ std::string SessionTokens::seal(const Session& session, std::string_view nonce) 
   writer.i64(unix_nanos(session.expires));
   writer.bytes(session.name);
   writer.bytes(session.policy);
+  writer.i64(unix_nanos(session.issued));  // earlier releases do not read it
   return base64_encode(std::string(nonce) + aead_seal(token_key_, nonce, plain, kPurpose));
 }
 
@@ -44,6 +45,9 @@ std::optional<Session> SessionTokens::open(std::string_view token) const {
   out.expires = WallTime(Duration(reader.i64()));
   out.name = reader.bytes();
   out.policy = reader.bytes();
+  // A token of an earlier release counts as old as it can be, so that a policy that revokes old
+  // sessions covers it.
+  out.issued = reader.done() ? out.expires - kLongestSession : WallTime(Duration(reader.i64()));
   if (!reader.ok()) return std::nullopt;
   return out;
 }

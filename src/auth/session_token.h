@@ -14,12 +14,15 @@
 
 namespace drumlin::auth {
 
+inline constexpr Duration kLongestSession = 12h;
+
 struct Session {
   std::string access_key;
   std::string made_with;  // the access key that signed the request for it
   WallTime expires{};
   std::string name;    // which the client gave it
   std::string policy;  // the text of its own; empty: none
+  WallTime issued{};
 };
 
 class SessionTokens {

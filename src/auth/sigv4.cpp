@@ -349,7 +349,10 @@ VerifyResult verify_presigned(const RequestView& request, const Parameters& para
   std::vector<std::string_view> payloads = values_of(request, "x-amz-content-sha256");
   if (!query.content_sha256.empty()) payloads.push_back(query.content_sha256);
   if (payloads.size() > 1) return malformed("X-Amz-Content-Sha256 is repeated.", true);
-  const std::string_view payload = payloads.empty() ? kUnsignedPayloadText : payloads[0];
+  // Only S3 leaves the body of a presigned request unsigned.
+  const std::string_view usual =
+      request.body_sha256.empty() ? kUnsignedPayloadText : request.body_sha256;
+  const std::string_view payload = payloads.empty() ? usual : payloads[0];
   if (auto failed = read_payload(payload, out)) return std::move(*failed);
   if (auto failed = check_scope(claim, query.date, verifier, true)) return std::move(*failed);
   if (auto failed = check_coverage(request, claim)) return std::move(*failed);

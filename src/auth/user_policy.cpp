@@ -15,6 +15,12 @@ Result<UserPolicy> UserPolicy::parse(std::string_view text, std::string* detail)
   return UserPolicy(std::make_shared<const Statements>(std::move(statements)));
 }
 
+Result<UserPolicy> UserPolicy::parse_new(std::string_view text, std::string* detail) {
+  DRUMLIN_ASSIGN(UserPolicy out, parse(text, detail));
+  DRUMLIN_TRY(check_condition_keys(*out.statements_));
+  return out;
+}
+
 PolicyDecision UserPolicy::evaluate(std::string_view action, std::string_view path,
                                     const PolicyContext& context) const {
   return decide(*statements_, policy_action(action), path, context);

@@ -22,6 +22,8 @@ class UserPolicy {
  public:
   // kInvalidArgument: what is wrong. `detail`, if given, gets where.
   static Result<UserPolicy> parse(std::string_view text, std::string* detail = nullptr);
+  // The same for a policy that is to be set, with check_condition_keys().
+  static Result<UserPolicy> parse_new(std::string_view text, std::string* detail = nullptr);
 
   // `path`: "BUCKET" or "BUCKET/KEY"; for what concerns no bucket, nothing.
   PolicyDecision evaluate(std::string_view action, std::string_view path,

@@ -63,6 +63,7 @@ class Exchange {
 
   const RequestHead& head() const { return head_; }
   Endpoint peer() const { return stream_.peer(); }
+  std::string_view tls_version() const { return stream_.tls_version(); }
   Instant started() const { return started_; }  // when the head was complete
 
   // At least one byte of the request's body, or 0 at its end. Sends "100 Continue" first if the

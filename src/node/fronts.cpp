@@ -83,7 +83,8 @@ api::Handler api_handler(Node::Parts& node, Runtime& runtime, observe::Observer 
   const api::KvSettings kv{{config.access_key, config.secret_key},
                            timeout,
                            config.limits.user_body_bytes(),
-                           node.tls != nullptr};
+                           node.tls != nullptr,
+                           config.region};
   return {api::Settings{config.access_key, config.secret_key, config.metrics_token},
           ask_node,
           std::make_unique<api::UsersApi>(runtime, observer, store, config.access_key, timeout),

@@ -28,7 +28,36 @@ std::string_view creation_by(Means means) {
   }
 }
 
+// As in a form, but with its slashes: "a b/c+" is "a+b/c%2B".
+std::string encoded_key(std::string_view key) {
+  std::string out;
+  for (const char c : key)
+    out += c == ' ' ? "+" : percent_encode(std::string_view(&c, 1));
+  return out;
+}
+
+// MinIO's additions to Amazon's record.
+void add_description(const shard::Event& event, json::object& object) {
+  json::object metadata;
+  if (!event.content_type.empty()) {
+    object["contentType"] = observe::json_safe(event.content_type);
+    metadata["content-type"] = observe::json_safe(event.content_type);
+  }
+  for (const auto& [name, value] : event.user)
+    metadata[observe::json_safe(metadata_header(name))] = observe::json_safe(value);
+  object["userMetadata"] = std::move(metadata);
+}
+
 }  // namespace
+
+std::string metadata_header(std::string_view name) {
+  std::string out = "X-Amz-Meta-";
+  for (const char c : name) {
+    const bool begins_word = out.back() == '-' && c >= 'a' && c <= 'z';
+    out += begins_word ? static_cast<char>(c - 'a' + 'A') : c;
+  }
+  return out;
+}
 
 std::string_view event_name(const shard::Event& event) {
   const bool marker = event.named && event.named->marker && event.what == What::kDeleted;
@@ -60,27 +89,33 @@ bool is_wanted(const std::vector<std::string>& wanted, std::string_view name) {
   });
 }
 
-json::object record(const Source& source, const feed::Change& change) {
+json::object record(const Source& source, const feed::Change& change, KeyForm form) {
   const shard::Event& event = *change.event;
   const std::string id = fmt::format("{:016X}", change.index);
+  const std::string key =
+      form == KeyForm::kEncoded ? encoded_key(event.key) : observe::json_safe(event.key);
   // Of two changes of a key the later one has the greater sequencer.
-  json::object object{{"key", percent_encode(event.key)}, {"sequencer", id}};
+  json::object object{{"key", key}, {"sequencer", id}};
   if (!event.etag.empty()) {
     object["size"] = event.size;
     object["eTag"] = event.etag;
+    add_description(event, object);
   }
   if (event.named) object["versionId"] = store::version_text(event.named->id);
   const json::object bucket{{"name", source.bucket},
                             {"ownerIdentity", json::object{{"principalId", source.owner}}},
                             {"arn", "arn:aws:s3:::" + source.bucket}};
+  const std::string user = observe::json_safe(event.by.user);
+  // Parsers of these records insist on an address.
+  const std::string address = event.by.address.empty() ? "0.0.0.0" : event.by.address;
   return {{"eventVersion", "2.1"},
           {"eventSource", "aws:s3"},
           {"awsRegion", source.region},
           {"eventTime", observe::rfc3339(event.time)},
           {"eventName", event_name(event)},
-          {"userIdentity", json::object{{"principalId", observe::json_safe(event.by.user)}}},
-          {"requestParameters", json::object{{"principalId", observe::json_safe(event.by.user)}}},
-          {"responseElements", json::object{{"x-amz-request-id", id}}},
+          {"userIdentity", json::object{{"principalId", user}}},
+          {"requestParameters", json::object{{"principalId", user}, {"sourceIPAddress", address}}},
+          {"responseElements", json::object{{"x-amz-request-id", id}, {"x-amz-id-2", id}}},
           {"s3", json::object{{"s3SchemaVersion", "1.0"},
                               {"configurationId", "Config"},
                               {"bucket", bucket},

@@ -23,7 +23,13 @@ struct Source {
   std::string region;
 };
 
+// The header of user metadata as MinIO's clients look it up: "X-Amz-Meta-Camera-Model".
+std::string metadata_header(std::string_view name);
+
+// Messages to webhooks have the key URL-encoded. MinIO's listeners get it as it is.
+enum class KeyForm : unsigned char { kEncoded, kPlain };
+
 // One record. REQUIRES: the change has an event_name().
-boost::json::object record(const Source& source, const feed::Change& change);
+boost::json::object record(const Source& source, const feed::Change& change, KeyForm form);
 
 }  // namespace drumlin::notify

@@ -18,7 +18,7 @@ constexpr Duration kWebhookLease = kPullWait + kRoundTime + Sender::kTimeout + 1
 constexpr uint32_t kMostDoublings = 6;
 
 boost::json::object message_of(const Rule& rule, const Source& source, const feed::Change& change) {
-  boost::json::object one = record(source, change);
+  boost::json::object one = record(source, change, KeyForm::kEncoded);
   const std::string_view name = event_name(*change.event);
   one["s3"].as_object()["configurationId"] = rule.id;
   boost::json::object out;

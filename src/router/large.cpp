@@ -184,6 +184,7 @@ Result<Written> Router::on(store::PutLarge& request, const Call& call) {
 Result<Written> Router::on(store::Redescribe& request, const Call& call) {
   const auto describe = [&](const shard::BucketRecord& record) -> Result<Written> {
     DRUMLIN_TRY(buckets_.policies().own(record, call, request.attributes));
+    if (!seals_.is_as_usual(record, request.seal)) return Written{Written::Outcome::kKept};
     auto put = write_of<shard::Redescribe>(record, request.key, request.attributes, request.terms);
     put.version = request.version;
     shard::Command command = command_of(std::move(put));

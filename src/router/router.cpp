@@ -168,7 +168,7 @@ Status Router::still_there(const shard::BucketRecord& bucket, Instant deadline) 
 shard::Author author_in(const shard::BucketRecord& bucket, const Call& call,
                         shard::Author::Means means) {
   if (!shard::may_record(bucket)) return {};
-  return {call.access.who.name, means};
+  return {call.access.who.name, means, call.access.who.address};
 }
 
 // The last rules of a deleted bucket are not known, so they give nothing to others.
@@ -290,6 +290,8 @@ Result<Written> Router::on(store::PutObject& request, const Call& call) {
 }
 
 Result<Written> Router::on(store::DeleteObject& request, const Call& call) {
+  // No ETag matches an object that is not there. Said in this way, shards of all levels refuse it.
+  if (!request.terms.when.etags.empty()) request.terms.when.present = true;
   return with_bucket<Written>(request.bucket, request.key, call, [&](const auto& record) {
     shard::Delete del{record.name, record.incarnation, record.epoch, request.key};
     shard::Command command;

@@ -95,17 +95,31 @@ Result<std::string> Seals::open_on_server(const seal::Seal& seal, Instant deadli
                                 "returned another data key than this object was encrypted with");
 }
 
+seal::Wish Seals::usual_in(const shard::BucketRecord& bucket) const {
+  if (const auto of_bucket = default_of(bucket)) {
+    return {of_bucket->kind, of_bucket->name, {}, of_bucket->has_bucket_key};
+  }
+  seal::Wish out;
+  // Not for namespaces, in one of which is the cluster's own key.
+  if (encrypts_ && !shard::is_namespace(bucket.name)) out.kind = seal::Kind::kRing;
+  return out;
+}
+
+bool Seals::is_as_usual(const shard::BucketRecord& bucket, std::string_view seal) const {
+  const seal::Wish usual = usual_in(bucket);
+  if (!usual.kind) return true;
+  if (seal.empty()) return false;
+  const auto has = seal::decode(seal);
+  return has.ok() && has->kind == *usual.kind && has->name == usual.name;
+}
+
 Result<Seals::Sealing> Seals::begin(const shard::BucketRecord& bucket, const seal::Wish& wish,
                                     Instant deadline) {
-  seal::Wish usual;
-  if (const auto of_bucket = default_of(bucket)) {
-    if (of_bucket->blocks_customer_keys && wish.kind == seal::Kind::kCustomer) {
-      return seal::customer_keys_blocked();
-    }
-    usual = {of_bucket->kind, of_bucket->name, {}, of_bucket->has_bucket_key};
-  } else if (encrypts_ && !shard::is_namespace(bucket.name)) {
-    usual.kind = seal::Kind::kRing;  // not for namespaces, in one of which is the cluster's own key
+  if (wish.kind == seal::Kind::kCustomer) {
+    const auto of_bucket = default_of(bucket);
+    if (of_bucket && of_bucket->blocks_customer_keys) return seal::customer_keys_blocked();
   }
+  const seal::Wish usual = usual_in(bucket);
   const seal::Wish& wanted = wish.kind && !(wish.after_default && usual.kind) ? wish : usual;
   if (!wanted.kind) return Sealing{};
   seal::Seal seal;

@@ -53,10 +53,14 @@ class Seals {
   // An object in one piece: encrypts its body, unless it has a seal.
   Status seal(const shard::BucketRecord& bucket, const seal::Wish& wish, std::string& seal,
               Blob& body, Instant deadline);
+  // Whether an object with this seal, or without one, is encrypted as the defaults ask.
+  bool is_as_usual(const shard::BucketRecord& bucket, std::string_view seal) const;
   // The data key.
   Result<std::string> open(const seal::Seal& seal, std::string_view customer_key, Instant deadline);
 
  private:
+  // For objects that come without a wish.
+  seal::Wish usual_in(const shard::BucketRecord& bucket) const;
   Status load(Instant deadline);
   Result<Sealing> begin_on_server(seal::Seal seal, Instant deadline);
   Result<std::string> open_on_server(const seal::Seal& seal, Instant deadline);

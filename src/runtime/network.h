@@ -57,6 +57,8 @@ class Stream {
   virtual void close() = 0;
 
   virtual Endpoint peer() const = 0;  // by address
+  // "TLSv1.3", a literal. Empty without TLS, and before the handshake has ended.
+  virtual std::string_view tls_version() const { return {}; }
 
   // Lets go of this reactor, so that another one can adopt() the stream. Does not yield.
   // REQUIRES: it comes from Listener::accept() of a Network, and has not been used.

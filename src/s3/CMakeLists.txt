@@ -14,5 +14,6 @@ drumlin_room(
     sts.cpp
     log_target.cpp access_log.cpp
     listen.cpp notification.cpp md5_queue.cpp xml_writer.cpp
+    xml_shapes.cpp xml_tokens.cpp extensions.cpp list_metadata.cpp
   DEPS base runtime observe http auth seal lifecycle shard store notify
-  LIBS pugixml::pugixml Boost::json)
+  LIBS Boost::json)

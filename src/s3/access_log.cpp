@@ -255,11 +255,12 @@ std::optional<uint64_t> object_size(Operation operation, const http::RequestHead
 class AccessLog::Writer : public std::enable_shared_from_this<Writer> {
  public:
   Writer(Runtime& runtime, observe::Observer observer, store::Store& store, std::string root_key,
-         size_t full)
+         std::string region, size_t full)
       : runtime_(runtime),
         observer_(observer),
         store_(store),
         root_key_(std::move(root_key)),
+        region_(std::move(region)),
         full_(full),
         names_(runtime.random().stream("s3.log_names")) {}
 
@@ -339,6 +340,7 @@ class AccessLog::Writer : public std::enable_shared_from_this<Writer> {
         owner == shard::kRootUser ? auth::Principal::root() : auth::Principal::of_user(owner, {});
     auto context = std::make_shared<auth::PolicyContext>(auth::policy_caller(who, root_key_));
     context->add_time(runtime_.clock().wall());
+    context->add_endpoint(region_, {});
     return {std::min(after(runtime_.clock(), kForOneAttempt), last_attempt_),
             {who, "s3:PutObject", {}, {owner, std::move(context)}}};
   }
@@ -374,6 +376,7 @@ class AccessLog::Writer : public std::enable_shared_from_this<Writer> {
   observe::Observer observer_;
   store::Store& store_;
   const std::string root_key_;
+  const std::string region_;
   const size_t full_;
   Rng names_;
   std::map<Place, Gathered> places_;
@@ -390,7 +393,7 @@ AccessLog::AccessLog(Runtime& runtime, observe::Observer observer, store::Store&
       store_(store),
       root_key_(settings.access_key),
       region_(settings.region),
-      writer_(std::make_shared<Writer>(runtime, observer, store, root_key_,
+      writer_(std::make_shared<Writer>(runtime, observer, store, root_key_, region_,
                                        std::min<size_t>(kFullObject, settings.inline_bytes / 2))) {}
 
 std::optional<LogTarget> AccessLog::target_of(std::string_view name) {

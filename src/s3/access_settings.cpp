@@ -1,6 +1,5 @@
 #include "s3/access_settings.h"
 
-#include <algorithm>
 #include <optional>
 
 #include "auth/acl.h"
@@ -10,8 +9,6 @@
 
 namespace drumlin::s3 {
 namespace {
-
-constexpr size_t kMaxAccessElements = 16;
 
 std::optional<bool> boolean_in(std::string_view text) {
   if (http::iequals(text, "true")) return true;
@@ -24,12 +21,11 @@ std::optional<bool> boolean_in(std::string_view text) {
 // https://docs.aws.amazon.com/AmazonS3/latest/API/API_PutBucketOwnershipControls.html
 Outcome<std::string> read_ownership(const Context& context, const Request& request,
                                     std::string_view document) {
-  const auto root = read_xml(document, "OwnershipControls", kMaxAccessElements);
-  const bool one = root && root->children.size() == 1 && root->children[0].name == "Rule" &&
-                   root->children[0].children.size() == 1 &&
-                   root->children[0].children[0].name == "ObjectOwnership";
-  if (!one) return ErrorCode::kMalformedXml;
-  std::string name = root->children[0].children[0].text;
+  DRUMLIN_S3_ASSIGN(const XmlElement root, read_xml(document, "OwnershipControls"));
+  if (root.children.empty() || root.children[0].children.empty()) {
+    return malformed_xml("A Rule with ObjectOwnership is missing.");
+  }
+  std::string name = root.children[0].children[0].text;
   const auto ownership = auth::ownership_named(name);
   if (!ownership) return ErrorCode::kMalformedXml;
   if (*ownership != auth::Ownership::kEnforced) return name;
@@ -48,15 +44,11 @@ std::string show_ownership(std::string_view kept) {
 
 // https://docs.aws.amazon.com/AmazonS3/latest/API/API_PutPublicAccessBlock.html
 Outcome<std::string> read_public_access(std::string_view document) {
-  const auto root = read_xml(document, "PublicAccessBlockConfiguration", kMaxAccessElements);
-  if (!root) return ErrorCode::kMalformedXml;
+  DRUMLIN_S3_ASSIGN(const XmlElement root, read_xml(document, "PublicAccessBlockConfiguration"));
   std::string set;
-  for (const XmlElement& child : root->children) {
-    const auto& names = auth::kPublicAccessNames;
+  for (const XmlElement& child : root.children) {
     const auto value = boolean_in(child.text);
-    if (!value || std::find(names.begin(), names.end(), child.name) == names.end()) {
-      return ErrorCode::kMalformedXml;
-    }
+    if (!value) return malformed_xml(child.name + " is true or false.");
     if (*value) set.append(set.empty() ? "" : " ").append(child.name);
   }
   return set.empty() ? std::string("none") : set;

@@ -24,7 +24,6 @@ constexpr std::string_view kGrantPrefix = "x-amz-grant-";
 constexpr std::string_view kToBucketOwner = "bucket-owner-full-control";
 constexpr std::string_view kXsi = "http://www.w3.org/2001/XMLSchema-instance";
 constexpr uint64_t kMaxAclDocument = 64 << 10;
-constexpr size_t kMaxAclElements = 1000;
 constexpr size_t kMostGrants = 100;  // as at Amazon
 constexpr int kAclRounds = 4;        // the object may change while its list is replaced
 
@@ -125,8 +124,8 @@ Outcome<AclGrant> read_grant_element(People& people, const XmlElement& grant) {
 // The whole of a document for a bucket or an object of `owner`.
 Outcome<std::string> read_acl_document(const Context& context, std::string_view document,
                                        uint64_t owner) {
-  const auto root = read_xml(document, "AccessControlPolicy", kMaxAclElements);
-  if (!root) return malformed_acl();
+  const auto root = read_xml(document, "AccessControlPolicy");
+  if (!root.ok()) return Error(ErrorCode::kMalformedAcl, root.error().message);
   People people(context);
   const XmlElement* const named = child_of(*root, "Owner");
   const XmlElement* const id = named == nullptr ? nullptr : child_of(*named, "ID");
@@ -136,7 +135,6 @@ Outcome<std::string> read_acl_document(const Context& context, std::string_view 
   if (user != owner) return ErrorCode::kAccessDenied;
   std::vector<AclGrant> grants;
   for (const XmlElement& grant : list->children) {
-    if (grant.name != "Grant") return malformed_acl();
     DRUMLIN_S3_ASSIGN(const AclGrant read, read_grant_element(people, grant));
     grants.push_back(read);
   }

@@ -128,7 +128,11 @@ auth::Access access_for(auth::Principal who, Operation operation, const Target& 
   if (changes_objects(out.action) && asks_about_object(headers)) {
     out.also.push_back(read_action(false));
   }
-  if (bypasses_governance(headers)) out.also.push_back("s3:BypassGovernanceRetention");
+  const bool can_bypass = operation == Operation::kDeleteObject ||
+                          operation == Operation::kDeleteObjects ||
+                          operation == Operation::kPutObjectRetention;
+  if (can_bypass && bypasses_governance(headers))
+    out.also.push_back("s3:BypassGovernanceRetention");
   const bool writes = out.action == "s3:PutObject" && operation != Operation::kUploadPart &&
                       operation != Operation::kUploadPartCopy;
   if (writes && !headers.get(kTaggingHeader).empty()) out.also.push_back("s3:PutObjectTagging");

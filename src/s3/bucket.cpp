@@ -13,7 +13,6 @@ namespace {
 
 constexpr uint64_t kMaxConfigurationBytes = 64 << 10;
 constexpr std::string_view kClassicRegion = "us-east-1";
-constexpr size_t kMaxConfigurationElements = kMostBucketTags * 4;
 
 Check check_location(std::string_view location, std::string_view region) {
   // The older name of the first region in Europe.
@@ -32,16 +31,15 @@ struct NewBucket {
 Outcome<NewBucket> read_configuration(std::string_view body, std::string_view region) {
   NewBucket out;
   if (body.find_first_not_of(" \t\r\n") == std::string_view::npos) return out;
-  const auto root = read_xml(body, "CreateBucketConfiguration", kMaxConfigurationElements);
-  const auto location = read_xml_child(body, "CreateBucketConfiguration", "LocationConstraint");
-  if (!root.has_value() || !location.has_value()) return ErrorCode::kMalformedXml;
-  DRUMLIN_S3_TRY(check_location(*location, region));
-  out.location = *location;
-  for (const XmlElement& child : root->children) {
-    if (child.name != "Tags") continue;
-    DRUMLIN_S3_ASSIGN(out.tags, tags_in(child, kMostBucketTags));
-    break;
+  DRUMLIN_S3_ASSIGN(const XmlElement root, read_xml(body, "CreateBucketConfiguration"));
+  for (const XmlElement& child : root.children) {
+    if (child.name == "Tags") {
+      DRUMLIN_S3_ASSIGN(out.tags, tags_in(child, kMostBucketTags));
+    } else {
+      out.location = without_margin(child.text);
+    }
   }
+  DRUMLIN_S3_TRY(check_location(out.location, region));
   return out;
 }
 

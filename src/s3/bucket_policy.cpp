@@ -55,7 +55,7 @@ Check check_principals(const Context& context, const auth::BucketPolicy& policy)
 Outcome<std::string> read_bucket_policy(const Context& context, const Request& request,
                                         std::string_view document) {
   std::string detail;
-  const auto policy = auth::BucketPolicy::parse(document, request.target.bucket, &detail);
+  const auto policy = auth::BucketPolicy::parse_new(document, request.target.bucket, &detail);
   if (!policy.ok()) return malformed_policy(policy.status().message(), std::move(detail));
   DRUMLIN_S3_TRY(check_principals(context, *policy));
   if (policy->is_public()) {

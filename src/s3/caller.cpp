@@ -9,6 +9,16 @@
 #include "store/known_key.h"
 
 namespace drumlin::s3 {
+namespace {
+
+std::string missing_key(const Error& error, const Asking& asking) {
+  for (const auto& [element, value] : error.details) {
+    if (element == "Key") return value;
+  }
+  return asking.target.key;
+}
+
+}  // namespace
 
 bool is_anonymous(const http::RequestHead& head) {
   static constexpr std::string_view kOfSignatures[] = {"AWSAccessKeyId",   "Signature",
@@ -67,6 +77,7 @@ std::optional<std::string> Callers::secret_of(std::string_view access_key, std::
   if (!session || session->access_key != access_key) found.refused = ErrorCode::kInvalidToken;
   if (!found.refused && session->expires <= now) found.refused = ErrorCode::kExpiredToken;
   if (found.refused || !lasting_secret_of(session->made_with, deadline, found)) return std::nullopt;
+  found.who.token_issued = session->issued;
   if (!session->policy.empty()) {
     const Outcome<auth::UserPolicy> policy = policy_of(*session);
     if (!policy.ok()) {
@@ -95,6 +106,7 @@ Outcome<uint64_t> Callers::expected_owner(const Caller& caller, std::string_view
 
 Outcome<Caller> Callers::admit(auth::Principal principal, const Asking& asking, Instant deadline) {
   const Target& target = asking.target;
+  principal.address = asking.from;
   Caller caller{access_for(std::move(principal), asking.operation, target, asking.headers)};
   auth::Access& access = caller.access;
   if (const auto expected = asking.headers.find("x-amz-expected-bucket-owner")) {
@@ -134,7 +146,7 @@ Outcome<Caller> Callers::admit(auth::Principal principal, const Asking& asking, 
   if (!may.ok() && !may.is(Code::kNotFound)) return from_store(may);
   if (may.ok() && asking.operation == Operation::kDeleteObject) {
     // For discreet(). After the delete a failure of this question could not be reported.
-    may = may_list(target.bucket, access, deadline);
+    may = may_list(target.bucket, target.key, access, deadline);
     if (!may.ok() && !may.is(Code::kPermissionDenied) && !may.is(Code::kNotFound))
       return from_store(may);
     caller.could_list = may.ok();
@@ -156,10 +168,14 @@ Status Callers::admit_by_upload(Status denied, const Asking& asking, Instant dea
   return store_.ask(store::CheckBucket{target.bucket, target.key}, {deadline, access}).status();
 }
 
-Status Callers::may_list(const std::string& bucket, const auth::Access& of, Instant deadline) {
-  return store_
-      .ask(store::CheckBucket{bucket, {}}, {deadline, {of.who, "s3:ListBucket", {}, of.in}})
-      .status();
+Status Callers::may_list(const std::string& bucket, std::string_view key, const auth::Access& of,
+                         Instant deadline) {
+  store::Call call{deadline, {of.who, "s3:ListBucket", {}, of.in}};
+  Status may = store_.ask(store::CheckBucket{bucket, {}}, call).status();
+  if (!may.is(Code::kPermissionDenied) || !of.in.context) return may;
+  // A listing with the key as its prefix would show whether the object exists.
+  call.access.in.context = with_value(of.in.context, auth::PolicyKey::kPrefix, key);
+  return store_.ask(store::CheckBucket{bucket, {}}, call).status();
 }
 
 Outcome<Response> Callers::discreet(Outcome<Response> outcome, const Caller& caller,
@@ -169,13 +185,17 @@ Outcome<Response> Callers::discreet(Outcome<Response> outcome, const Caller& cal
                                         outcome.error().code == ErrorCode::kNoSuchVersion;
   if (!tells) return outcome;
   std::string bucket = asking.target.bucket;
+  // It may be the source of a copy or of a rename that is missing.
+  const std::string key = outcome.ok() ? asking.target.key : missing_key(outcome.error(), asking);
   auth::Access list = caller.access;
-  if (const auto source = asking.headers.find("x-amz-copy-source")) {
-    const Outcome<Target> from = parse_copy_source(*source);
-    if (from.ok()) bucket = from->bucket;
-    list.in.expected_owner.reset();
+  if (copies(asking.operation)) {
+    const Outcome<Target> from = parse_copy_source(asking.headers.get("x-amz-copy-source"));
+    if (from.ok() && from->key == key) {
+      bucket = from->bucket;
+      list.in.expected_owner.reset();
+    }
   }
-  const Status may = may_list(bucket, list, deadline);
+  const Status may = may_list(bucket, key, list, deadline);
   if (may.ok() || (caller.could_list && !may.is(Code::kPermissionDenied))) return outcome;
   if (!outcome.ok()) return from_store(may);
   outcome->headers.remove(kVersionHeader);

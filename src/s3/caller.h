@@ -53,7 +53,9 @@ class Callers {
                              Instant deadline);
 
  private:
-  Status may_list(const std::string& bucket, const auth::Access& of, Instant deadline);
+  // Whether the caller may make a listing that would have the key.
+  Status may_list(const std::string& bucket, std::string_view key, const auth::Access& of,
+                  Instant deadline);
   // Judges a request that `denied` refuses once more, with the condition keys of its upload, which are
   // added to `access`. Parts cannot repeat the headers that a policy requires of a write.
   Status admit_by_upload(Status denied, const Asking& asking, Instant deadline,

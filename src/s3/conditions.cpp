@@ -125,6 +125,14 @@ Error refused(const store::Written& written, std::string_view key, std::string_v
   return error;
 }
 
+Error refused_delete(const store::Written& written, std::string_view key,
+                     std::string_view version_id, const shard::Precondition& when) {
+  Error error = refused(written, key, condition_name(when));
+  if (error.code != ErrorCode::kNoSuchKey || version_id.empty()) return error;
+  error.code = ErrorCode::kNoSuchVersion;
+  return std::move(error).with("VersionId", std::string(version_id));
+}
+
 std::string_view condition_name(const shard::Precondition& when) {
   if (when.absent || !when.other_than.empty()) return "If-None-Match";
   if (when.present || !when.etags.empty()) return "If-Match";

@@ -49,6 +49,9 @@ Check check_dates(const http::Headers& headers, const shard::ObjectRecord& objec
 
 // 412, or 404 for a put that found nothing to match. `condition`: its header.
 Error refused(const store::Written& written, std::string_view key, std::string_view condition);
+// The same for a delete. `version_id`: as the client has named it, or empty.
+Error refused_delete(const store::Written& written, std::string_view key,
+                     std::string_view version_id, const shard::Precondition& when);
 std::string_view condition_name(const shard::Precondition& when);
 
 }  // namespace drumlin::s3

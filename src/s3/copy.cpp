@@ -280,13 +280,23 @@ struct Copying {
   std::shared_ptr<Digesting> digesting;
   seal::Wish encryption;
 
-  Outcome<Result<store::Written>> onto_itself() {
+  // `in_place`: the bytes stay where they are, unless the bucket wants them written again.
+  Outcome<Result<store::Written>> write(bool in_place) {
     const Target& target = request.target;
-    DRUMLIN_S3_TRY(digest());
-    return context.ask(
-        store::Redescribe{target.bucket, target.key, attributes, source.got.object.version, terms});
+    const shard::ObjectRecord& object = source.got.object;
+    if (in_place) {
+      DRUMLIN_S3_TRY(digest());
+      auto written = context.ask(store::Redescribe{target.bucket, target.key, attributes,
+                                                   object.version, terms, object.attributes.seal});
+      if (!written.ok()) return written;
+      written->seal = object.attributes.seal;
+      if (written->outcome != store::Written::Outcome::kKept) return written;
+      digesting = std::make_shared<Digesting>();  // `attributes` have the digests now
+    }
+    return !source.got.parts.empty() && object.size > 0 ? in_chunks() : whole();
   }
 
+ private:
   Outcome<Result<store::Written>> whole() {
     const Target& target = request.target;
     DRUMLIN_S3_TRY(digest());
@@ -307,7 +317,6 @@ struct Copying {
                                        writer->draft(), terms});
   }
 
- private:
   void describe() {
     if (digesting->md5.has_value()) attributes.etag = hex(digesting->md5->finish());
     if (auto& checksum = digesting->checksum; checksum.has_value()) {
@@ -381,18 +390,12 @@ Outcome<Response> copy_object(Context& context, const Request& request) {
     encryption.has_bucket_key = has_bucket_key;
     encryption.after_default = true;
   }
-  const bool large = !source.got.parts.empty() && object.size > 0;
   Copying copying{writing,          request,   std::move(source),    std::move(attributes),
                   std::move(terms), digesting, std::move(encryption)};
-  DRUMLIN_S3_ASSIGN(const auto written, in_place ? copying.onto_itself()
-                                        : large  ? copying.in_chunks()
-                                                 : copying.whole());
+  DRUMLIN_S3_ASSIGN(const auto written, copying.write(in_place));
   if (!written.ok()) return bucket_error(written.status(), target.bucket);
   const store::Written& done = *written;
-  if (done.outcome == store::Written::Outcome::kChanged ||
-      done.outcome == store::Written::Outcome::kKept) {
-    return ErrorCode::kOperationAborted;
-  }
+  if (done.outcome == store::Written::Outcome::kChanged) return ErrorCode::kOperationAborted;
   if (done.outcome != store::Written::Outcome::kDone) {
     return refused(done, target.key, condition_name(copying.terms.when));
   }
@@ -403,9 +406,9 @@ Outcome<Response> copy_object(Context& context, const Request& request) {
                              known ? std::optional(now->object.modified) : std::nullopt,
                              copying.attributes.checksums);
   response.headers.append(kVersionHeader, std::to_string(done.version));
-  add_version(request, done.named, response.headers);
+  add_new_version(done.named, response.headers);
   add_source_version(from_version, response.headers);
-  add_new_encryption(in_place ? old_seal : done.seal, response.headers);
+  add_new_encryption(done.seal, response.headers);
   if (known) add_expiry(now->expiry, response.headers);
   return response;
 }

@@ -52,8 +52,9 @@ void Cors::add_headers(const http::RequestHead& head, std::string_view bucket, I
   auto item = store_.ask(store::GetBucketItem{std::string(bucket), std::string(kCorsItem)},
                          store::for_front(deadline));
   if (!item.ok() || item->value.empty()) return;
+  const auto origin = head.headers.find("Origin");
   const auto allowed =
-      rules_.get(std::move(item->value))->allow(head.headers.get("Origin"), head.method);
+      origin ? rules_.get(std::move(item->value))->allow(*origin, head.method) : std::nullopt;
   if (!allowed) {
     add_cors_vary(answer);
     return;

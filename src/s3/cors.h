@@ -24,8 +24,8 @@ class Cors {
   Outcome<Response> preflight(const http::RequestHead& head, const Target& target,
                               Instant deadline);
 
-  // Adds what the rules say of an ordinary request. REQUIRES: it has an Origin. Yields if this node does
-  // not remember the bucket.
+  // Adds what the rules say of an ordinary request. Yields if this node does not
+  // remember the bucket.
   void add_headers(const http::RequestHead& head, std::string_view bucket, Instant deadline,
                    http::Headers& answer);
 

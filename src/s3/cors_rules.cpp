@@ -14,7 +14,6 @@ namespace {
 
 constexpr size_t kMostCorsRules = 100;
 constexpr size_t kMostInCorsId = 255;
-constexpr size_t kMostCorsElements = 16 << 10;  // bounds what a document of 64 KiB takes in memory
 constexpr std::array<std::string_view, 5> kCorsMethods = {"GET", "PUT", "HEAD", "POST", "DELETE"};
 
 Error invalid_rule(std::string message) {
@@ -37,14 +36,6 @@ Check check_text(std::string_view name, std::string_view value) {
   });
   if (plain && !value.empty()) return good();
   return invalid_rule(named_value(name, value) + " contains invalid character.");
-}
-
-// Without what a document has around it to be read more easily.
-std::string_view without_margin(std::string_view text) {
-  constexpr std::string_view kSpace = " \t\r\n";
-  const size_t first = text.find_first_not_of(kSpace);
-  if (first == std::string_view::npos) return {};
-  return text.substr(first, text.find_last_not_of(kSpace) - first + 1);
 }
 
 Check read_rule_element(const XmlElement& element, CorsRule& rule) {
@@ -166,14 +157,13 @@ void add_cors_vary(http::Headers& headers) {
 }
 
 Outcome<CorsRules> CorsRules::parse(std::string_view document) {
-  const auto root = read_xml(document, "CORSConfiguration", kMostCorsElements);
-  if (!root || root->children.empty()) return ErrorCode::kMalformedXml;
-  if (root->children.size() > kMostCorsRules) {
+  DRUMLIN_S3_ASSIGN(const XmlElement root, read_xml(document, "CORSConfiguration"));
+  if (root.children.empty()) return ErrorCode::kMalformedXml;
+  if (root.children.size() > kMostCorsRules) {
     return invalid_rule("The number of CORS rules should not exceed allowed limit of 100 rules.");
   }
   CorsRules out;
-  for (const XmlElement& element : root->children) {
-    if (element.name != "CORSRule") return ErrorCode::kMalformedXml;
+  for (const XmlElement& element : root.children) {
     CorsRule& rule = out.rules_.emplace_back();
     for (const XmlElement& part : element.children)
       DRUMLIN_S3_TRY(read_rule_element(part, rule));

@@ -7,6 +7,7 @@
 #include "s3/acl.h"
 #include "s3/conditions.h"
 #include "s3/encryption.h"
+#include "s3/extensions.h"
 #include "s3/operations.h"
 #include "s3/tags.h"
 #include "s3/website.h"
@@ -42,7 +43,6 @@ constexpr std::array kTolerated = {
     Tolerated{"x-amz-bucket-object-lock-enabled", {"false", "False", "FALSE"}},
     Tolerated{"x-amz-checksum-type", {"FULL_OBJECT", "FULL_OBJECT", "FULL_OBJECT"}},
     Tolerated{"x-amz-tagging", {"", "", ""}},
-    Tolerated{"x-amz-tagging-directive", {"COPY", "REPLACE", "REPLACE"}},  // of copies alone
 };
 
 // A condition that this operation evaluates. A cache's validators on another read ask for nothing
@@ -84,10 +84,6 @@ bool evaluates(Operation operation, std::string_view name) {
   }
 }
 
-bool copies(Operation operation) {
-  return operation == Operation::kCopyObject || operation == Operation::kUploadPartCopy;
-}
-
 bool takes_acl(Operation operation, const http::Header& header) {
   switch (operation) {
     case Operation::kCreateBucket:
@@ -114,11 +110,30 @@ bool reads_object(Operation operation) {
   return operation == Operation::kGetObject || operation == Operation::kHeadObject;
 }
 
+bool is_about_encryption(std::string_view name) {
+  return iequals_prefix(name, kSourcePrefix) ||
+         iequals_prefix(name, "x-amz-server-side-encryption");
+}
+
+// Whether the header describes something to be stored, and the request stores nothing.
+bool is_meaningless(Operation operation, std::string_view method, std::string_view name) {
+  if (method == "PUT" || method == "POST") {
+    if (operation != Operation::kDeleteObjects) return false;
+  }
+  if (is_about_encryption(name)) {
+    return !reads_object(operation) && !takes_encryption(operation, name);
+  }
+  if (http::iequals(name, kTaggingDirective)) return false;  // see s3/extensions.cpp
+  return std::ranges::any_of(kRefusedPrefixes,
+                             [&](std::string_view each) { return iequals_prefix(name, each); }) ||
+         std::ranges::any_of(kTolerated,
+                             [&](const Tolerated& each) { return http::iequals(name, each.name); });
+}
+
 Check refuse_header(Operation operation, const http::Header& header) {
-  const bool of_source = iequals_prefix(header.name, kSourcePrefix);
-  if (of_source || iequals_prefix(header.name, "x-amz-server-side-encryption")) {
+  DRUMLIN_S3_TRY(refuse_extension_header(operation, header));
+  if (is_about_encryption(header.name)) {
     if (takes_encryption(operation, header.name)) return good();
-    if (!reads_object(operation)) return header_not_implemented(header.name);
     return invalid_argument(
         std::string(header.name) + " header is not supported for this operation.", header.name,
         header.value);
@@ -135,9 +150,8 @@ Check refuse_header(Operation operation, const http::Header& header) {
       http::iequals(header.name, "x-amz-bucket-object-lock-enabled")) {
     return good();
   }
-  if (operation == Operation::kCopyObject && http::iequals(header.name, kTaggingDirective)) {
-    return good();
-  }
+  // It says where the tags of a copy come from, and asks nothing of other writes.
+  if (http::iequals(header.name, kTaggingDirective)) return good();
   // Said of the object at the beginning of its upload, and at its end.
   const bool of_upload =
       operation == Operation::kCreateUpload || operation == Operation::kCompleteUpload;
@@ -167,6 +181,17 @@ Check refuse_header(Operation operation, const http::Header& header) {
 }
 
 }  // namespace
+
+std::optional<http::RequestHead> without_meaningless_headers(Operation operation,
+                                                             const http::RequestHead& head) {
+  std::optional<http::RequestHead> out;
+  for (const http::Header& header : head.headers) {
+    if (!is_meaningless(operation, head.method, header.name)) continue;
+    if (!out.has_value()) out = head;
+    out->headers.remove(header.name);
+  }
+  return out;
+}
 
 Check refuse_unbuilt_headers(Operation operation, const http::Headers& headers) {
   for (const http::Header& header : headers) {

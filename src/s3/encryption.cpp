@@ -20,7 +20,6 @@ constexpr std::string_view kContextHeader = "x-amz-server-side-encryption-contex
 constexpr std::string_view kBucketKeyHeader = "x-amz-server-side-encryption-bucket-key-enabled";
 constexpr std::string_view kAes = "AES256";
 constexpr std::string_view kKms = "aws:kms";
-constexpr size_t kMaxEncryptionElements = 16;
 constexpr size_t kMaxKeyName = 2048;
 
 Error wrong_customer_key(std::string message, std::string_view name, std::string_view value = {}) {
@@ -193,11 +192,9 @@ void add_new_encryption(std::string_view text, http::Headers& headers) {
 
 // https://docs.aws.amazon.com/AmazonS3/latest/API/API_PutBucketEncryption.html
 Outcome<std::string> read_encryption(std::string_view document) {
-  const auto root = read_xml(document, "ServerSideEncryptionConfiguration", kMaxEncryptionElements);
-  if (!root || root->children.size() != 1 || root->children[0].name != "Rule") {
-    return ErrorCode::kMalformedXml;
-  }
-  const XmlElement& rule = root->children[0];
+  DRUMLIN_S3_ASSIGN(const XmlElement root, read_xml(document, "ServerSideEncryptionConfiguration"));
+  if (root.children.empty()) return malformed_xml("There is no Rule.");
+  const XmlElement& rule = root.children[0];
   // A rule need not name a method. Then it has Amazon's default.
   std::string method(rule.children.empty() ? "" : kAes);
   seal::BucketDefault out;
@@ -210,14 +207,12 @@ Outcome<std::string> read_encryption(std::string_view document) {
         if (field.name == "SSEAlgorithm") method = field.text;
         if (field.name == "KMSMasterKeyID") out.name = field.text;
       }
-    } else if (child.name == "BlockedEncryptionTypes") {
+    } else {
       for (const XmlElement& type : child.children) {
         const bool known = type.text == "NONE" || type.text == "SSE-C";
         if (!known) return ErrorCode::kMalformedXml;
         if (type.text == "SSE-C") out.blocks_customer_keys = true;
       }
-    } else {
-      return ErrorCode::kMalformedXml;
     }
   }
   if (method != kAes && method != kKms) return ErrorCode::kMalformedXml;

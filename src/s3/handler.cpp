@@ -191,8 +191,9 @@ struct S3Handler::Trace {
   Operation operation = Operation::kNone;
   std::string request_id;
   std::string host_id;
-  std::string from;  // the client's address
-  std::string user;  // once it is known
+  std::string from;              // the client's address
+  std::string_view tls_version;  // empty: plain HTTP
+  std::string user;              // once it is known
   auth::Principal::Kind kind = auth::Principal::Kind::kNobody;
   std::optional<uint64_t> object_size;  // if the answer or the request tells it
   std::string form_key;                 // a form names its key in the body
@@ -328,8 +329,8 @@ Outcome<Response> S3Handler::serve_form(PostedForm& form, const std::string& buc
   DRUMLIN_S3_TRY(take_turn(turn));
   DRUMLIN_S3_TRY(form.check_policy(now()));
   DRUMLIN_S3_TRY(refuse_unbuilt_headers(Operation::kPutObject, form.head().headers));
-  const Asking asking{trace.operation, form.target(), form.head().headers,
-                      verified,        trace.from,    now()};
+  const Asking asking{trace.operation, form.target(), form.head().headers, verified,
+                      trace.from,      now(),         trace.tls_version};
   DRUMLIN_S3_ASSIGN(Caller caller,
                     callers_.admit(std::move(principal), asking,
                                    after(runtime_.clock(), settings_.request_timeout)));
@@ -364,17 +365,19 @@ Outcome<Response> S3Handler::serve(const PathStyle& request, BodySource& body, T
   DRUMLIN_S3_TRY(take_turn(turn));
   DRUMLIN_S3_ASSIGN(const Target target, parse_target(sent.target));
   const std::optional<http::RequestHead> folded = with_hoisted_headers(sent, target);
-  const http::RequestHead& head = folded.has_value() ? *folded : sent;
-  DRUMLIN_S3_ASSIGN(const Operation routed, route(head.method, target));
-  trace.operation = with_source(routed, head.headers);
+  const http::RequestHead& whole = folded.has_value() ? *folded : sent;
+  DRUMLIN_S3_ASSIGN(const Operation routed, route(whole.method, target));
+  trace.operation = with_source(routed, whole.headers);
+  const auto reduced = without_meaningless_headers(trace.operation, whole);
+  const http::RequestHead& head = reduced.has_value() ? *reduced : whole;
   DRUMLIN_S3_TRY(refuse_unbuilt_headers(trace.operation, head.headers));
   return perform(std::move(principal), trace.operation, {head, target, verified, body}, trace);
 }
 
 Outcome<Response> S3Handler::perform(auth::Principal who, Operation operation,
                                      const Request& request, const Trace& trace) {
-  const Asking asking{operation,    request.target, request.head.headers,
-                      request.auth, trace.from,     now()};
+  const Asking asking{operation,  request.target, request.head.headers, request.auth,
+                      trace.from, now(),          trace.tls_version};
   const auto admit = [&](auth::Principal principal) {
     return callers_.admit(std::move(principal), asking,
                           after(runtime_.clock(), settings_.request_timeout));
@@ -447,10 +450,14 @@ Outcome<Response> S3Handler::answer_preflight(const http::RequestHead& head, Tra
   return cors_.preflight(head, target, after(runtime_.clock(), settings_.request_timeout));
 }
 
-// Errors need it, too: without it a script sees nothing of them.
+// Errors need it, too: without it a script sees nothing of them. An answer that a cache may keep
+// needs Vary even if the request has no Origin, or the cache would give it to scripts as well.
 void S3Handler::add_cors(const http::RequestHead& head, const Trace& trace,
                          http::Headers& headers) {
-  if (!head.headers.has("Origin") || trace.operation == Operation::kPreflight) return;
+  const bool cacheable = (head.method == "GET" || head.method == "HEAD") &&
+                         trace.operation != Operation::kNone && trace.status < 500;
+  if (trace.operation == Operation::kPreflight) return;
+  if (!cacheable && !head.headers.has("Origin")) return;
   if (trace.error == info(ErrorCode::kNoSuchBucket).name) return;
   // Without the key, which may be what the error is about.
   const std::string_view path = path_of(head.target);
@@ -477,6 +484,7 @@ Response S3Handler::error_response(const Error& error, const http::RequestHead& 
 void S3Handler::handle(http::Exchange& exchange) {
   Trace trace = new_trace();
   trace.from = exchange.peer().host;
+  trace.tls_version = exchange.tls_version();
   Permits turn;  // until the answer has left
   ExchangeBody body(exchange);
   const PathStyle request(exchange.head(), settings_);

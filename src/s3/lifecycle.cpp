@@ -17,8 +17,9 @@ namespace {
 
 using lifecycle::Rule;
 
-constexpr size_t kMaxLifecycleElements = 40'000;
-constexpr size_t kMostRules = 1000;
+// Document and rules. Only escaping makes 256 KiB grow beyond it, and a change of the bucket's record
+// has some twenty copies of it in memory.
+constexpr size_t kMostKeptBytes = 600 << 10;
 constexpr int kMostIdCharacters = 255;
 constexpr int64_t kDaySeconds = 86'400;
 constexpr double kEndOfYear9999 = 253'402'300'800;
@@ -41,7 +42,7 @@ Outcome<T> number_in(const XmlElement& element, T least) {
   const auto read = std::from_chars(text.data(), text.data() + text.size(), out);
   if (read.ec != std::errc() || read.ptr != text.data() + text.size()) {
     const bool negative = text.starts_with("-");
-    if (!negative) return ErrorCode::kMalformedXml;
+    if (!negative) return malformed_xml(element.name + " is not a number.");
     out = 0;
   }
   if (out >= least && !text.starts_with("-")) return out;
@@ -57,7 +58,7 @@ Check read_condition(const XmlElement& element, lifecycle::Filter& out) {
   if (element.name == "Tag") {
     const XmlElement* const key = element_in(element, "Key");
     const XmlElement* const value = element_in(element, "Value");
-    if (key == nullptr || value == nullptr) return ErrorCode::kMalformedXml;
+    if (key == nullptr || value == nullptr) return malformed_xml("A Tag needs Key and Value.");
     const auto same = [&](const auto& tag) { return tag.first == key->text; };
     if (std::any_of(out.tags.begin(), out.tags.end(), same)) {
       return Error(ErrorCode::kInvalidRequest, "Duplicate Tag Keys are not allowed.");
@@ -69,16 +70,14 @@ Check read_condition(const XmlElement& element, lifecycle::Filter& out) {
     DRUMLIN_S3_ASSIGN(out.larger_than, number_in<uint64_t>(element, 0));
     return good();
   }
-  if (element.name == "ObjectSizeLessThan") {
-    DRUMLIN_S3_ASSIGN(out.smaller_than, number_in<uint64_t>(element, 1));
-    return good();
-  }
-  return ErrorCode::kMalformedXml;
+  DRUMLIN_S3_ASSIGN(out.smaller_than, number_in<uint64_t>(element, 1));
+  return good();
 }
 
 // One condition, or several in <And>.
 Check read_filter(const XmlElement& filter, lifecycle::Filter& out) {
-  if (filter.children.size() > 1) return ErrorCode::kMalformedXml;
+  if (filter.children.size() > 1)
+    return malformed_xml("Put several conditions of a Filter in And.");
   if (filter.children.empty()) return good();
   const XmlElement& only = filter.children.front();
   if (only.name != "And") return read_condition(only, out);
@@ -93,7 +92,9 @@ Check read_filter(const XmlElement& filter, lifecycle::Filter& out) {
 
 Outcome<WallTime> date_in(std::string_view text) {
   const auto seconds = auth::policy_date(text);
-  if (!seconds || *seconds < 0 || *seconds > kEndOfYear9999) return ErrorCode::kMalformedXml;
+  if (!seconds || *seconds < 0 || *seconds > kEndOfYear9999) {
+    return malformed_xml("Date is not a date in ISO 8601.");
+  }
   const auto whole = static_cast<int64_t>(*seconds);
   if (whole % kDaySeconds != 0) {
     return Error(ErrorCode::kInvalidArgument, "'Date' must be at midnight GMT");
@@ -104,16 +105,16 @@ Outcome<WallTime> date_in(std::string_view text) {
 }
 
 Check read_expiration(const XmlElement& element, Rule& rule) {
-  if (element.children.size() != 1) return ErrorCode::kMalformedXml;
+  if (element.children.size() != 1) {
+    return malformed_xml("Expiration takes one of Days, Date and ExpiredObjectDeleteMarker.");
+  }
   const XmlElement& what = element.children.front();
   if (what.name == "Days") {
     DRUMLIN_S3_ASSIGN(rule.days, number_in<uint32_t>(what, 1));
   } else if (what.name == "Date") {
     DRUMLIN_S3_ASSIGN(rule.date, date_in(what.text));
-  } else if (what.name == "ExpiredObjectDeleteMarker") {
-    rule.lonely_markers = http::iequals(what.text, "true");
   } else {
-    return ErrorCode::kMalformedXml;
+    rule.lonely_markers = http::iequals(what.text, "true");
   }
   return good();
 }
@@ -122,33 +123,11 @@ Check read_noncurrent(const XmlElement& element, Rule& rule) {
   for (const XmlElement& field : element.children) {
     if (field.name == "NoncurrentDays") {
       DRUMLIN_S3_ASSIGN(rule.noncurrent_days, number_in<uint32_t>(field, 1));
-    } else if (field.name == "NewerNoncurrentVersions") {
-      DRUMLIN_S3_ASSIGN(rule.keeps, number_in<uint32_t>(field, 1));
     } else {
-      return ErrorCode::kMalformedXml;
+      DRUMLIN_S3_ASSIGN(rule.keeps, number_in<uint32_t>(field, 1));
     }
   }
-  return rule.noncurrent_days ? good() : Check(ErrorCode::kMalformedXml);
-}
-
-// Text where elements belong, elements where text belongs, or a repeated element would be passed
-// over, and the rule would then delete more than was meant.
-bool well_shaped(const XmlElement& element) {
-  static const std::set<std::string_view> kOfElements = {"Rule",
-                                                         "Filter",
-                                                         "And",
-                                                         "Tag",
-                                                         "Expiration",
-                                                         "NoncurrentVersionExpiration",
-                                                         "AbortIncompleteMultipartUpload"};
-  if (element.name.ends_with("Transition")) return true;  // refused as not implemented
-  if (!kOfElements.contains(element.name)) return element.children.empty();
-  if (element.text.find_first_not_of(" \t\r\n") != std::string::npos) return false;
-  std::set<std::string_view> seen;
-  return std::ranges::all_of(element.children, [&](const XmlElement& child) {
-    const bool repeats = child.name == "Tag" || child.name.ends_with("Transition");
-    return (repeats || seen.insert(child.name).second) && well_shaped(child);
-  });
+  return rule.noncurrent_days ? good() : malformed_xml("NoncurrentDays is missing.");
 }
 
 Outcome<Rule> read_rule(const XmlElement& element) {
@@ -158,7 +137,9 @@ Outcome<Rule> read_rule(const XmlElement& element) {
     if (field.name == "ID") {
       out.id = field.text;
     } else if (field.name == "Status") {
-      if (field.text != "Enabled" && field.text != "Disabled") return ErrorCode::kMalformedXml;
+      if (field.text != "Enabled" && field.text != "Disabled") {
+        return malformed_xml("Status is Enabled or Disabled.");
+      }
       out.enabled = field.text == "Enabled";
     } else if (field.name == "Prefix") {
       out.filter.prefix = field.text;
@@ -172,19 +153,19 @@ Outcome<Rule> read_rule(const XmlElement& element) {
       acts = true;
     } else if (field.name == "AbortIncompleteMultipartUpload") {
       const XmlElement* const days = element_in(field, "DaysAfterInitiation");
-      if (days == nullptr) return ErrorCode::kMalformedXml;
+      if (days == nullptr) return malformed_xml("DaysAfterInitiation is missing.");
       DRUMLIN_S3_ASSIGN(out.upload_days, number_in<uint32_t>(*days, 1));
       acts = true;
-    } else if (field.name == "Transition" || field.name == "NoncurrentVersionTransition") {
-      return not_implemented("A transition to another storage class");
     } else {
-      return ErrorCode::kMalformedXml;
+      return not_implemented("A transition to another storage class (" + field.name + ")");
     }
   }
   // One of the two, and not neither: a rule for all objects must say so.
   const bool one =
       (element_in(element, "Prefix") != nullptr) != (element_in(element, "Filter") != nullptr);
-  if (element_in(element, "Status") == nullptr || !one) return ErrorCode::kMalformedXml;
+  if (element_in(element, "Status") == nullptr || !one) {
+    return malformed_xml("A Rule needs Status, and either Filter or Prefix.");
+  }
   if (!acts) {
     return Error(ErrorCode::kInvalidRequest,
                  "At least one action needs to be specified in a rule.");
@@ -202,10 +183,14 @@ Outcome<Rule> read_rule(const XmlElement& element) {
 }
 
 // The same again, with the ids that were missing.
-void copy_element(const XmlElement& from, const XmlNode& to) {
-  if (from.children.empty()) to.set_text(from.text);
-  for (const XmlElement& child : from.children)
-    copy_element(child, to.child(child.name));
+void copy_children(const XmlElement& from, const XmlNode& to) {
+  for (const XmlElement& child : from.children) {
+    if (child.children.empty()) {
+      to.text(child.name, child.text);
+    } else {
+      to.item(child.name, [&](const XmlNode& node) { copy_children(child, node); });
+    }
+  }
 }
 
 std::string id_for(const XmlElement& rule, size_t position) {
@@ -224,14 +209,11 @@ Outcome<std::string> read_lifecycle(const Context& /*context*/, const Request& r
     return invalid_argument("It is all_storage_classes_128K or varies_by_storage_class.",
                             kLeastHeader, least);
   }
-  auto root = read_xml(document, "LifecycleConfiguration", kMaxLifecycleElements);
-  if (!root || root->children.empty() || root->children.size() > kMostRules) {
-    return ErrorCode::kMalformedXml;
-  }
+  DRUMLIN_S3_ASSIGN(XmlElement root, read_xml(document, "LifecycleConfiguration"));
+  if (root.children.empty()) return malformed_xml("There is no Rule.");
   lifecycle::Rules rules;
   std::set<std::string> ids;
-  for (XmlElement& element : root->children) {
-    if (element.name != "Rule" || !well_shaped(element)) return ErrorCode::kMalformedXml;
+  for (XmlElement& element : root.children) {
     const XmlElement* const id = element_in(element, "ID");
     if (id == nullptr || id->text.empty()) {
       std::erase_if(element.children, [](const XmlElement& each) { return each.name == "ID"; });
@@ -245,9 +227,13 @@ Outcome<std::string> read_lifecycle(const Context& /*context*/, const Request& r
     rules.push_back(std::move(rule));
   }
   XmlDocument out("LifecycleConfiguration", kNamespace);
-  copy_element(*root, out.root());
-  return encode(rules,
-                out.to_string().append(least == kLeastVaries ? kVariesMark : std::string_view()));
+  copy_children(root, out.root());
+  std::string kept = encode(
+      rules, out.to_string().append(least == kLeastVaries ? kVariesMark : std::string_view()));
+  if (kept.size() <= kMostKeptBytes) return kept;
+  return Error(ErrorCode::kEntityTooLarge,
+               "The rules have more than 256 KiB once their texts are escaped. Use fewer rules or "
+               "shorter prefixes.");
 }
 
 std::string show_lifecycle(std::string_view kept) {

@@ -5,6 +5,7 @@
 
 #include "s3/attributes.h"
 #include "s3/body.h"
+#include "s3/list_metadata.h"
 #include "s3/list_token.h"
 #include "s3/operations.h"
 #include "s3/people.h"
@@ -25,8 +26,10 @@ struct Listed {
   std::string_view delimiter;
   size_t max_keys = kMaxKeys;
   bool url_encoded = false;
+  bool with_metadata = false;
   store::Listing page;
-  Memory memory;  // for the page, then for the answer
+  std::vector<ListedMetadata> metadata;  // of each item, if it was asked for
+  Memory memory;                         // for the page, then for the answer
 
   std::string encoded(std::string_view text) const {
     return url_encoded ? percent_encode(text) : std::string(text);
@@ -46,6 +49,7 @@ Outcome<Listed> parse_common(const Request& request) {
                             encoding);
   }
   out.url_encoded = !encoding.empty();
+  out.with_metadata = query.get("metadata") == "true";
   return out;
 }
 
@@ -64,13 +68,18 @@ Check fetch(Context& context, const ListPosition& after, Listed& out,
   list.after_is_prefix = after.common_prefix;
   list.limit = out.max_keys;
   list.versions = versions;
-  const size_t memory = std::min(out.max_keys * kItemBytes, context.settings.body_bytes_per_user);
+  const size_t item_bytes = kItemBytes + (out.with_metadata ? kListedMetadataBytes : 0);
+  const size_t memory = std::min(out.max_keys * item_bytes, context.settings.body_bytes_per_user);
   DRUMLIN_S3_ASSIGN(out.memory, acquire_body_bytes(context, memory, context.deadline()));
   auto page = context.ask(std::move(list));
   if (!page.ok()) return bucket_error(page.status(), out.bucket);
   out.page = std::move(page).value();
   // A client that is told to go on must be told where.
   out.page.truncated = out.page.truncated && !out.page.items.empty();
+  if (out.with_metadata) {
+    DRUMLIN_S3_ASSIGN(out.metadata,
+                      read_metadata(context, out.bucket, out.page, versions.has_value()));
+  }
   return good();
 }
 
@@ -125,13 +134,17 @@ void describe(const XmlNode& node, const shard::ListedKey& item, const Listed& l
 
 void add_contents(const XmlNode& root, const Listed& listed, People* people,
                   bool versions = false) {
-  for (const shard::ListedKey& item : listed.page.items) {
+  for (size_t i = 0; i < listed.page.items.size(); ++i) {
+    const shard::ListedKey& item = listed.page.items[i];
     if (item.common_prefix) continue;
     const bool marker = item.of && item.of->marker;
     root.item(marker     ? "DeleteMarker"
               : versions ? "Version"
                          : "Contents",
-              [&](const XmlNode& node) { describe(node, item, listed, people, versions); });
+              [&](const XmlNode& node) {
+                describe(node, item, listed, people, versions);
+                if (listed.with_metadata) add_metadata(node, listed.metadata[i]);
+              });
   }
   for (const shard::ListedKey& item : listed.page.items) {
     if (item.common_prefix) root.child("CommonPrefixes").text("Prefix", listed.encoded(item.key));

@@ -84,7 +84,7 @@ class Listener final : public BodyStream {
       const std::string_view name = notify::event_name(*change.event);
       if (name.empty() || !notify::is_wanted(events_, name)) continue;
       if (!change.event->key.ends_with(suffix_)) continue;
-      json::array records{notify::record(source_, change)};
+      json::array records{notify::record(source_, change, notify::KeyForm::kPlain)};
       lines += json::serialize(json::object{{"Records", std::move(records)}}) + "\n";
     }
     const Instant now = runtime_.clock().now();

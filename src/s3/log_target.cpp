@@ -13,7 +13,6 @@ namespace {
 
 using Names = LogTarget::Names;
 
-constexpr size_t kMaxLoggingElements = 1000;
 constexpr std::string_view kByDeliveryTime = "DeliveryTime";
 constexpr std::string_view kByEventTime = "EventTime";
 // Earlier releases read this as the number of kSimple.
@@ -98,11 +97,9 @@ std::optional<LogTarget> LogTarget::decode(std::string_view kept) {
 
 Outcome<std::string> read_logging(const Context& context, const Request& request,
                                   std::string_view document) {
-  const auto root = read_xml(document, "BucketLoggingStatus", kMaxLoggingElements);
-  if (!root || root->children.size() > 1) return ErrorCode::kMalformedXml;
-  if (root->children.empty()) return std::string();  // ends it
-  if (root->children.front().name != "LoggingEnabled") return ErrorCode::kMalformedXml;
-  DRUMLIN_S3_ASSIGN(LogTarget target, read_target(root->children.front()));
+  DRUMLIN_S3_ASSIGN(const XmlElement root, read_xml(document, "BucketLoggingStatus"));
+  if (root.children.empty()) return std::string();  // ends it
+  DRUMLIN_S3_ASSIGN(LogTarget target, read_target(root.children.front()));
   const std::string& name = request.target.bucket;
   const size_t suffix = suffix_bytes(target, context.settings.region, name);
   if (target.prefix.size() + suffix > kMaxKeyBytes) {

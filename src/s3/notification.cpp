@@ -11,11 +11,9 @@
 namespace drumlin::s3 {
 namespace {
 
-constexpr size_t kNotificationElements = 4096;
 constexpr size_t kMostNotifications = 100;
 
 Outcome<notify::Rule> with_filter(notify::Rule rule, const XmlElement& key) {
-  if (key.name != "S3Key") return ErrorCode::kMalformedXml;
   for (const XmlElement& filter : key.children) {
     std::string_view name;
     std::string_view value;
@@ -61,14 +59,13 @@ Outcome<notify::Rule> read_notification_rule(const XmlElement& element) {
 
 Outcome<std::string> read_notification(const Context& context, const Request& /*request*/,
                                        std::string_view document) {
-  const auto root = read_xml(document, "NotificationConfiguration", kNotificationElements);
-  if (!root) return ErrorCode::kMalformedXml;
-  if (root->children.size() > kMostNotifications)
+  DRUMLIN_S3_ASSIGN(const XmlElement root, read_xml(document, "NotificationConfiguration"));
+  if (root.children.size() > kMostNotifications)
     return Error(ErrorCode::kInvalidArgument, "A bucket has at most 100 notification rules");
   const std::vector<std::string>& known = context.settings.webhooks;
   std::vector<notify::Rule> rules;
   std::set<std::string> ids;
-  for (const XmlElement& element : root->children) {
+  for (const XmlElement& element : root.children) {
     DRUMLIN_S3_ASSIGN(notify::Rule rule, read_notification_rule(element));
     if (std::find(known.begin(), known.end(), rule.webhook()) == known.end()) {
       return invalid_argument(

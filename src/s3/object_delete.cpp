@@ -18,7 +18,7 @@ Outcome<Response> delete_object(Context& context, const Request& request) {
   if (!written.ok()) return bucket_error(written.status(), request.target.bucket);
   if (written->outcome == store::Written::Outcome::kRetained) return locked_error();
   if (written->outcome != store::Written::Outcome::kDone) {
-    return refused(*written, key, condition_name(terms.when));
+    return refused_delete(*written, key, named, terms.when);
   }
   Response response;
   response.status = 204;

@@ -17,6 +17,7 @@
 #include "s3/object_parts.h"
 #include "s3/operations.h"
 #include "s3/range.h"
+#include "s3/tags.h"
 #include "s3/upload.h"
 #include "s3/version_id.h"
 
@@ -280,6 +281,18 @@ Outcome<Span> choose(const Request& request, const Asked& asked, const store::Go
   return span;
 }
 
+// MinIO's extension, by which mc copies the tags with an object.
+Check add_tags_if_asked(const Context& context, const Request& request, const Asked& asked,
+                        http::Headers& headers) {
+  if (request.head.headers.get(kTaggingDirective) != "ACCESS") return good();
+  const Target& target = request.target;
+  const auto tags = readable_tags(
+      context.store, {target.bucket, target.key, false, {}, 0, asked.version}, context.call());
+  if (!tags.ok()) return bucket_error(tags.status(), target.bucket);
+  if (!tags->empty()) headers.append(kTaggingHeader, *tags);
+  return good();
+}
+
 Outcome<Response> answer(Context& context, const Request& request, bool with_body) {
   DRUMLIN_S3_ASSIGN(Asked asked, asked_for(request));
   DRUMLIN_S3_ASSIGN(asked.version, version_asked(request));
@@ -311,6 +324,7 @@ Outcome<Response> answer(Context& context, const Request& request, bool with_bod
   }
   if (const auto& tags = got.object.attributes.tags; !tags.empty()) {
     response.headers.append("x-amz-tagging-count", std::to_string(tags.size()));
+    DRUMLIN_S3_TRY(add_tags_if_asked(context, request, asked, response.headers));
   }
   response.content_length = span.count;
   if (!with_body) return response;

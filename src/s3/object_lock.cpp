@@ -24,7 +24,6 @@ constexpr std::string_view kEventHoldPrefix = "x-amz-object-lock-event-hold";
 constexpr std::string_view kGovernance = "GOVERNANCE";
 constexpr std::string_view kCompliance = "COMPLIANCE";
 constexpr uint64_t kMaxLockDocument = 64 << 10;
-constexpr size_t kMaxLockElements = 16;
 constexpr uint32_t kMostDays = 36500;
 constexpr uint32_t kMostYears = 100;
 constexpr double kLastSecond = 9e9;  // in March 2255, some years before WallTime ends
@@ -67,12 +66,12 @@ Check must_have_lock(Context& context, const Request& request) {
   return Error(ErrorCode::kInvalidRequest, "Bucket is missing Object Lock Configuration");
 }
 
-Outcome<std::optional<XmlElement>> read_lock_document(Context& context, const Request& request,
-                                                      std::string_view root) {
+Outcome<XmlElement> read_lock_document(Context& context, const Request& request,
+                                       std::string_view root) {
   DRUMLIN_S3_ASSIGN(const BodyPlan plan, plan_body(request, kMaxLockDocument, true));
   DRUMLIN_S3_ASSIGN(const auto memory, acquire_body_bytes(context, plan.size, context.deadline()));
   DRUMLIN_S3_ASSIGN(const Body body, read_body(context, request, plan));
-  return read_xml(body.bytes, root, kMaxLockElements);
+  return read_xml(body.bytes, root);
 }
 
 // The caller with the condition keys of the lock in its document. Only now can it be judged for the
@@ -214,17 +213,13 @@ Error locked_error() {
 }
 
 Outcome<std::string> read_lock_configuration(std::string_view document) {
-  const auto root = read_xml(document, "ObjectLockConfiguration", kMaxLockElements);
-  if (!root.has_value()) return ErrorCode::kMalformedXml;
+  DRUMLIN_S3_ASSIGN(const XmlElement root, read_xml(document, "ObjectLockConfiguration"));
   std::string out;
   std::string rule;
-  for (const XmlElement& child : root->children) {
+  for (const XmlElement& child : root.children) {
     if (child.name == "ObjectLockEnabled" && child.text == "Enabled") out = child.text;
     if (child.name == "ObjectLockEnabled") continue;
-    if (child.name != "Rule") return ErrorCode::kMalformedXml;
-    if (child.children.size() != 1 || child.children[0].name != "DefaultRetention") {
-      return ErrorCode::kMalformedXml;
-    }
+    if (child.children.empty()) return malformed_xml("The Rule has no DefaultRetention.");
     std::string mode, unit, count;
     for (const XmlElement& field : child.children[0].children) {
       if (field.name == "Mode") {
@@ -271,10 +266,9 @@ std::string show_lock_configuration(std::string_view kept) {
 
 Outcome<Response> put_object_retention(Context& context, const Request& request) {
   DRUMLIN_S3_ASSIGN(const auto root, read_lock_document(context, request, "Retention"));
-  if (!root) return ErrorCode::kMalformedXml;
   shard::ObjectLock lock;
   std::optional<std::string> until;
-  for (const XmlElement& child : root->children) {
+  for (const XmlElement& child : root.children) {
     if (child.name == "Mode") {
       const auto mode = mode_in(child.text);
       if (!mode) return ErrorCode::kMalformedXml;
@@ -304,9 +298,8 @@ Outcome<Response> get_object_retention(Context& context, const Request& request)
 
 Outcome<Response> put_object_legal_hold(Context& context, const Request& request) {
   DRUMLIN_S3_ASSIGN(const auto root, read_lock_document(context, request, "LegalHold"));
-  const bool one = root && root->children.size() == 1 && root->children[0].name == "Status";
-  if (!one) return ErrorCode::kMalformedXml;
-  const std::string& status = root->children[0].text;
+  if (root.children.empty()) return malformed_xml("Status is missing.");
+  const std::string& status = root.children[0].text;
   if (status != "ON" && status != "OFF") return ErrorCode::kMalformedXml;
   return set_lock(context, request, true, {Mode::kNone, {}, status == "ON"});
 }

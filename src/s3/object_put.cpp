@@ -89,7 +89,7 @@ Outcome<Response> put_object(Context& context, const Request& request) {
   Response response;
   response.headers = std::move(putting.headers);
   response.headers.append(kVersionHeader, std::to_string(written->version));
-  add_version(request, written->named, response.headers);
+  add_new_version(written->named, response.headers);
   add_new_encryption(written->seal, response.headers);
   add_expiry(written->expiry, response.headers);
   return response;

@@ -20,7 +20,6 @@ namespace drumlin::s3 {
 namespace {
 
 constexpr size_t kMaxObjects = 1000;
-constexpr size_t kMaxElements = kMaxObjects * 6 + 8;  // an Object has five children
 constexpr uint64_t kMaxRequestBytes = 2 << 20;
 // Deletes under way at once: many share a sync of the log, and one request must not fill its queue.
 constexpr size_t kWorkers = 32;
@@ -42,14 +41,12 @@ struct Batch {
   bool quiet = false;
 };
 
-// Conditions are never ignored: an element that is not known is an error.
 Outcome<Entry> read_object(const XmlElement& object) {
   Entry entry;
   std::optional<std::string_view> etag;
   std::optional<std::string_view> size;
   std::optional<std::string_view> modified;
   for (const XmlElement& child : object.children) {
-    if (!child.children.empty()) return ErrorCode::kMalformedXml;
     if (child.name == "Key") {
       entry.key = child.text;
     } else if (child.name == "VersionId") {
@@ -62,10 +59,8 @@ Outcome<Entry> read_object(const XmlElement& object) {
       entry.etag = child.text;
     } else if (child.name == "Size") {
       size = child.text;
-    } else if (child.name == "LastModifiedTime") {
-      modified = child.text;
     } else {
-      return ErrorCode::kMalformedXml;
+      modified = child.text;
     }
   }
   if (entry.key.empty() || !valid_utf8(entry.key) || entry.key.find('\0') != std::string::npos) {
@@ -77,16 +72,14 @@ Outcome<Entry> read_object(const XmlElement& object) {
 }
 
 Outcome<Batch> parse(const Request& request, std::string_view body) {
-  const auto root = read_xml(body, "Delete", kMaxElements);
-  if (!root.has_value()) return ErrorCode::kMalformedXml;
+  DRUMLIN_S3_ASSIGN(const XmlElement root, read_xml(body, "Delete"));
   Batch out;
-  for (const XmlElement& child : root->children) {
+  for (const XmlElement& child : root.children) {
     if (child.name == "Quiet") {
       out.quiet = child.text == "true" || child.text == "1";
       if (!out.quiet && child.text != "false" && child.text != "0") return ErrorCode::kMalformedXml;
       continue;
     }
-    if (child.name != "Object") return ErrorCode::kMalformedXml;
     DRUMLIN_S3_ASSIGN(Entry entry, read_object(child));
     const std::string version = entry.version ? version_text(*entry.version) : std::string();
     entry.terms.request = request_digest(request, entry.key, entry.terms.when, version);
@@ -119,7 +112,7 @@ struct Work {
     } else if (written->outcome == store::Written::Outcome::kRetained) {
       entry.error = locked_error();
     } else if (written->outcome != store::Written::Outcome::kDone) {
-      entry.error = refused(*written, entry.key, condition_name(entry.terms.when));
+      entry.error = refused_delete(*written, entry.key, entry.version_id, entry.terms.when);
     } else {
       entry.deleted = written->named;
     }
@@ -195,32 +188,43 @@ void delete_together(Context& context, const Request& request, const shard::Buck
   if (done.ok() && done->outcome != Code::kOk) refuse_others(entries);
 }
 
-Response report(const std::vector<Entry>& entries, bool quiet) {
+void describe_error(const Entry& entry, const Error& error, const XmlNode& node) {
+  node.text("Key", entry.key);
+  if (!entry.version_id.empty()) node.text("VersionId", entry.version_id);
+  node.text("Code", info(error.code).name);
+  node.text("Message",
+            error.message.empty() ? info(error.code).message : std::string_view(error.message));
+}
+
+void describe_deleted(const Entry& entry, const XmlNode& node) {
+  node.text("Key", entry.key);
+  if (entry.version) node.text("VersionId", version_text(*entry.version));
+  if (!entry.deleted || !entry.deleted->marker) return;
+  node.boolean("DeleteMarker", true);
+  node.text("DeleteMarkerVersionId", version_text(entry.deleted->id));
+}
+
+Response report(std::vector<Entry> entries, bool quiet) {
+  constexpr size_t kEscapedBytes = 5;  // of one byte: "&amp;"
+  constexpr size_t kMarkupBytes = 400;
+  size_t most_bytes = kMarkupBytes;
+  for (const Entry& entry : entries)
+    most_bytes += (kEscapedBytes * (entry.key.size() + entry.version_id.size())) + kMarkupBytes;
   XmlDocument document("DeleteResult", kNamespace);
-  for (const Entry& entry : entries) {
-    if (entry.error.has_value()) {
-      const XmlNode node = document.root().child("Error");
-      node.text("Key", entry.key);
-      if (!entry.version_id.empty()) node.text("VersionId", entry.version_id);
-      node.text("Code", info(entry.error->code).name);
-      node.text("Message", entry.error->message.empty() ? info(entry.error->code).message
-                                                        : std::string_view(entry.error->message));
-    } else if (!quiet) {
-      const XmlNode node = document.root().child("Deleted");
-      node.text("Key", entry.key);
-      if (entry.version) node.text("VersionId", version_text(*entry.version));
-      if (!entry.deleted || !entry.deleted->marker) continue;
-      node.boolean("DeleteMarker", true);
-      node.text("DeleteMarkerVersionId", version_text(entry.deleted->id));
-    }
-  }
+  document.reserve(most_bytes);
   Response response;
-  response.headers.append("Content-Type", "application/xml");
-  response.text = document.to_string();
-  for (const Entry& entry : entries) {
+  for (Entry& entry : entries) {
+    if (entry.error.has_value()) {
+      document.root().item("Error",
+                           [&](const XmlNode& node) { describe_error(entry, *entry.error, node); });
+    } else if (!quiet) {
+      document.root().item("Deleted", [&](const XmlNode& node) { describe_deleted(entry, node); });
+    }
     const auto error = entry.error ? std::optional(entry.error->code) : std::nullopt;
-    response.deleted.push_back({entry.key, entry.version_id, error});
+    response.deleted.push_back({std::move(entry.key), std::move(entry.version_id), error});
   }
+  response.headers.append("Content-Type", "application/xml");
+  response.text = std::move(document).into_string();
   return response;
 }
 
@@ -247,7 +251,7 @@ Outcome<Response> delete_objects(Context& context, const Request& request) {
   if (!found.ok()) return bucket_error(found.status(), bucket);
   if (all_or_none) {
     delete_together(context, request, *found, batch.entries);
-    Response response = report(batch.entries, batch.quiet);
+    Response response = report(std::move(batch.entries), batch.quiet);
     response.memory = std::move(memory);
     return response;
   }
@@ -257,7 +261,7 @@ Outcome<Response> delete_objects(Context& context, const Request& request) {
                                   bypasses_governance(request.head.headers)});
   fan_out(context.runtime, "delete objects", n, kWorkers,
           [work](size_t i) { work->delete_one(i); });
-  Response response = report(work->entries, batch.quiet);
+  Response response = report(std::move(work->entries), batch.quiet);
   response.memory = std::move(memory);
   return response;
 }

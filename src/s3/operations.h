@@ -60,8 +60,18 @@ std::string_view operation_name(Operation operation);
 // ignored.
 Outcome<Operation> route(std::string_view method, const Target& target);
 
+constexpr bool copies(Operation operation) {
+  return operation == Operation::kCopyObject || operation == Operation::kUploadPartCopy;
+}
+
 // A PUT is a copy if it names a source.
 Operation with_source(Operation operation, const http::Headers& headers);
+
+// A request that stores nothing, without the headers that describe what is to be stored: clients send
+// one set of headers with all their requests. They are removed so that they cannot satisfy a policy
+// either. Nothing if there are none.
+std::optional<http::RequestHead> without_meaningless_headers(Operation operation,
+                                                             const http::RequestHead& head);
 
 // Refuses headers that would change what the operation means and are not built, kNotImplemented.
 Check refuse_unbuilt_headers(Operation operation, const http::Headers& headers);

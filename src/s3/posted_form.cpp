@@ -17,7 +17,8 @@ constexpr size_t kFilePiece = 64 << 10;
 constexpr uint64_t kLastLineBreak = 2;  // behind the last delimiter; nearly all clients send it
 constexpr std::string_view kFilename = "${filename}";
 
-// Fields that mean what the header of that name means; and so does x-amz-*, but for the signature.
+// Fields that mean what the header of that name means; and so do x-minio-* and x-amz-*, but for the
+// signature.
 constexpr std::array<std::string_view, 7> kHeaderFields = {
     "cache-control", "content-disposition", "content-encoding", "content-language",
     "content-md5",   "content-type",        "expires"};
@@ -78,12 +79,7 @@ bool can_be_header(std::string_view name, std::string_view value) {
 
 Outcome<std::string> tags_as_header(std::string_view document) {
   DRUMLIN_S3_ASSIGN(const shard::Pairs tags, tags_in(document));
-  std::string out;
-  for (const auto& [key, value] : tags) {
-    if (!out.empty()) out += "&";
-    out += percent_encode(key, false) + "=" + percent_encode(value, false);
-  }
-  return out;
+  return tagging_header(tags);
 }
 
 }  // namespace
@@ -209,7 +205,7 @@ Check PostedForm::make_headers() {
     } else if (name == "tagging") {
       header = kTaggingHeader;
       DRUMLIN_S3_ASSIGN(text, tags_as_header(value));
-    } else if (!is_one_of(kHeaderFields, name) &&
+    } else if (!is_one_of(kHeaderFields, name) && !name.starts_with("x-minio-") &&
                (!name.starts_with("x-amz-") || is_one_of(kSignatureFields, name))) {
       continue;
     }

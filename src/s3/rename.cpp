@@ -98,7 +98,7 @@ struct Renaming {
     if (done->outcome == Code::kOk) {
       Response response;
       response.headers.append(kVersionHeader, std::to_string(done->results.front().version));
-      add_version(request, done->results.front().named, response.headers);
+      add_new_version(done->results.front().named, response.headers);
       return std::optional(std::move(response));
     }
     const auto now = context.ask(store::GetObject{target.bucket, source});

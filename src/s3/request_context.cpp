@@ -157,6 +157,8 @@ std::shared_ptr<const PolicyContext> policy_context(const Asking& asking,
   out->add_time(asking.now);
   out->add(PolicyKey::kSourceIp, std::string(asking.from));
   out->add(PolicyKey::kSecureTransport, settings.tls ? "true" : "false");
+  out->add_endpoint(settings.region, asking.tls_version);
+  if (who.token_issued) out->add_session(*who.token_issued);
   const auto add_given = [&](std::span<const OfHeader> table) {
     for (const OfHeader& each : table) {
       if (const auto value = asking.headers.find(each.name))

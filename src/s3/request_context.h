@@ -18,6 +18,7 @@ struct Asking {
   const auth::Verified& verified;
   std::string_view from;  // the address of the client, or of the proxy before us
   WallTime now;
+  std::string_view tls_version = {};  // as Stream::tls_version()
 };
 
 // UploadPart, UploadPartCopy and CompleteMultipartUpload.

@@ -6,6 +6,7 @@
 #include <set>
 #include <string>
 
+#include "s3/extensions.h"
 #include "s3/operations.h"
 #include "s3/settings_of_buckets.h"
 #include "s3/version_id.h"
@@ -319,7 +320,8 @@ constexpr std::array kRoutes = {
           .name = "SecurityToken",
           .method = "POST",
           .scope = Scope::kService,
-          .about = "takes a form; [temporary credentials](USERS.md#temporary-credentials): "
+          .about = "takes a form or a query, also by GET; [temporary "
+                   "credentials](USERS.md#temporary-credentials): "
                    "AssumeRole, GetSessionToken, GetCallerIdentity"},
 };
 static_assert(kRoutes.size() + 1 == kOperations, "each operation but kNone has one route");
@@ -494,6 +496,7 @@ std::string_view operation_name(Operation operation) {
 }
 
 Outcome<Operation> route(std::string_view method, const Target& target) {
+  DRUMLIN_S3_TRY(refuse_extension_parameters(target));
   DRUMLIN_S3_TRY(check_version_id(method, target));
   DRUMLIN_S3_ASSIGN(const std::string_view subresource, subresource_of(method, target));
   const Scope scope = scope_of(target);

@@ -7,6 +7,7 @@
 #include "s3/acl.h"
 #include "s3/cors.h"
 #include "s3/encryption.h"
+#include "s3/extensions.h"
 #include "s3/lifecycle.h"
 #include "s3/log_target.h"
 #include "s3/notification.h"
@@ -20,20 +21,20 @@
 namespace drumlin::s3 {
 namespace {
 
-constexpr size_t kFewElements = 16;
-
 std::string as_it_is(std::string_view kept) {
   return std::string(kept);
 }
 
 // https://docs.aws.amazon.com/AmazonS3/latest/API/API_PutBucketVersioning.html
 Outcome<std::string> read_versioning(std::string_view document) {
-  const auto root = read_xml(document, "VersioningConfiguration", kFewElements);
-  if (!root.has_value()) return ErrorCode::kMalformedXml;
+  DRUMLIN_S3_ASSIGN(const XmlElement root, read_xml(document, "VersioningConfiguration"));
   std::string status;
-  for (const XmlElement& child : root->children) {
-    if (child.name == "MfaDelete" && child.text == "Enabled") {
+  for (const XmlElement& child : root.children) {
+    if (http::iequals(child.name, "MfaDelete") && child.text == "Enabled") {
       return not_implemented("MfaDelete");
+    }
+    if (auto refused = refuse_extension_element(child.name); refused && child.text != "false") {
+      return std::move(*refused);
     }
     if (child.name == "Status") status = child.text;
   }
@@ -69,10 +70,9 @@ Outcome<std::string> read_website(std::string_view document) {
 // https://docs.aws.amazon.com/AmazonS3/latest/API/API_PutBucketRequestPayment.html
 // Nobody sends bills here: it is kept for clients that want to see it again.
 Outcome<std::string> read_payment(std::string_view document) {
-  const auto root = read_xml(document, "RequestPaymentConfiguration", kFewElements);
-  const bool whole = root && root->children.size() == 1 && root->children[0].name == "Payer";
-  if (!whole) return ErrorCode::kMalformedXml;
-  const std::string& payer = root->children[0].text;
+  DRUMLIN_S3_ASSIGN(const XmlElement root, read_xml(document, "RequestPaymentConfiguration"));
+  if (root.children.empty()) return malformed_xml("Payer is missing.");
+  const std::string& payer = root.children[0].text;
   if (payer != "BucketOwner" && payer != "Requester") return ErrorCode::kMalformedXml;
   return payer;
 }

@@ -21,7 +21,7 @@ constexpr size_t kMaxFormBytes = 64 << 10;
 constexpr size_t kMaxSessionPolicyBytes = 2048;
 constexpr uint64_t kLeastSeconds = 900;
 constexpr uint64_t kUsualSeconds = 3600;
-constexpr uint64_t kMostSeconds = 43200;
+constexpr uint64_t kMostSeconds = auth::kLongestSession / 1s;
 constexpr size_t kMaxSessionName = 64;
 constexpr std::string_view kTemporaryKeyPrefix = "DT";
 constexpr size_t kTemporaryKeyLetters = 18;
@@ -36,6 +36,22 @@ std::string_view find(const Parameters& form, std::string_view name) {
   const auto found =
       std::find_if(form.begin(), form.end(), [&](const auto& each) { return each.first == name; });
   return found == form.end() ? std::string_view() : std::string_view(found->second);
+}
+
+std::optional<Parameters> query_of(const http::RequestHead& head) {
+  return parse_query(cut(head.target, '?').second);
+}
+
+// A limit that is misspelt or given twice would be dropped, and the session could do more than
+// was meant. Empty: there is none.
+std::string ambiguous_parameter(const Parameters& form) {
+  for (const std::string_view known : {"Action", "DurationSeconds", "Policy", "RoleSessionName"}) {
+    size_t count = 0;
+    for (const auto& [name, value] : form) {
+      if (http::iequals(name, known) && (name != known || ++count > 1)) return std::string(known);
+    }
+  }
+  return {};
 }
 
 bool valid_session_name(std::string_view name) {
@@ -71,12 +87,15 @@ Sts::Sts(Runtime& runtime, const Settings& settings, Callers& callers)
       verifier_{.region = {}, .lookup = nullptr, .presigned_v2 = false, .service = "sts"} {}
 
 bool Sts::is_for(const http::RequestHead& head) {
-  const std::string_view path = std::string_view(head.target).substr(0, head.target.find('?'));
-  return head.method == "POST" && path == "/" && is_form(head.headers.get("Content-Type"));
+  if (cut(head.target, '?').first != "/") return false;
+  if (head.method == "POST" && is_form(head.headers.get("Content-Type"))) return true;
+  if (head.method != "POST" && head.method != "GET") return false;
+  return !find(query_of(head).value_or(Parameters()), "Action").empty();
 }
 
 std::optional<Sts::Failure> Sts::read(const http::RequestHead& head, BodySource& body,
                                       std::string& form) {
+  if (!head.has_body()) return std::nullopt;
   if (!head.content_length || *head.content_length > kMaxFormBytes) {
     return Failure{
         400, "ValidationError",
@@ -93,6 +112,27 @@ std::optional<Sts::Failure> Sts::read(const http::RequestHead& head, BodySource&
   return std::nullopt;
 }
 
+std::optional<Sts::Failure> Sts::parse(const http::RequestHead& head, const std::string& form,
+                                       Asked& asked) {
+  auto all = query_of(head);
+  const auto of_form = parse_query(form);
+  if (!all || !of_form) {
+    return Failure{400, "ValidationError", "The form has a \"%\" without two hexadecimal digits"};
+  }
+  all->insert(all->end(), of_form->begin(), of_form->end());
+  asked.form = std::move(*all);
+  if (const std::string name = ambiguous_parameter(asked.form); !name.empty()) {
+    return Failure{400, "ValidationError", "Give the parameter " + name + " once, spelt like this"};
+  }
+  const std::string action(find(asked.form, "Action"));
+  if (action == "AssumeRole" || action == "GetSessionToken" || action == "GetCallerIdentity") {
+    return std::nullopt;
+  }
+  return Failure{400, "InvalidAction",
+                 "Could not find operation " + action +
+                     "; known: AssumeRole, GetSessionToken, GetCallerIdentity"};
+}
+
 std::optional<Sts::Failure> Sts::verify(const http::RequestHead& head, const std::string& form,
                                         Asked& asked) {
   std::vector<auth::HeaderView> views;
@@ -102,7 +142,9 @@ std::optional<Sts::Failure> Sts::verify(const http::RequestHead& head, const std
   auth::RequestView request{head.method, head.target, views,
                             http::parse_date(head.headers.get("Date"))};
   request.body_sha256 = digest;
-  const std::string_view token = head.headers.get(kSecurityTokenHeader);
+  const std::string_view token = head.headers.has("Authorization")
+                                     ? head.headers.get(kSecurityTokenHeader)
+                                     : find(asked.form, "X-Amz-Security-Token");
   const Instant deadline = after(runtime_.clock(), settings_.request_timeout);
   Callers::Found found;
   const auto verdict = verifier_.verify(request, asked.now, [&](std::string_view access_key) {
@@ -123,7 +165,7 @@ std::optional<Sts::Failure> Sts::verify(const http::RequestHead& head, const std
                    error->message};
   }
   const auth::Verified& verified = std::get<auth::Verified>(verdict);
-  if (verified.payload_sha256 != digest) {
+  if (!form.empty() && verified.payload_sha256 != digest) {
     return Failure{403, "SignatureDoesNotMatch",
                    "The signature must cover the SHA-256 of the form that was sent"};
   }
@@ -141,8 +183,9 @@ std::optional<Sts::Failure> Sts::give_keys(const Asked& asked, const XmlNode& re
     return Failure{403, "AccessDenied", "Temporary credentials cannot make others"};
   }
   for (const auto& [name, value] : asked.form) {
-    for (const std::string_view prefix : {"PolicyArns.", "Tags.", "TransitiveTagKeys.",
-                                          "ProvidedContexts.", "SerialNumber", "TokenCode"}) {
+    for (const std::string_view prefix :
+         {"PolicyArns.", "Tags.", "TransitiveTagKeys.", "ProvidedContexts.", "SerialNumber",
+          "TokenCode", "SourceIdentity"}) {
       if (name.starts_with(prefix)) return invalid("The parameter " + name + " is not supported");
     }
   }
@@ -177,7 +220,7 @@ std::optional<Sts::Failure> Sts::give_keys(const Asked& asked, const XmlNode& re
   }
   if (!session.policy.empty()) {
     std::string detail;
-    const auto policy = auth::UserPolicy::parse(session.policy, &detail);
+    const auto policy = auth::UserPolicy::parse_new(session.policy, &detail);
     if (!policy.ok()) {
       return Failure{400, "MalformedPolicyDocument",
                      policy.status().message() + (detail.empty() ? "" : " (" + detail + ")")};
@@ -190,6 +233,7 @@ std::optional<Sts::Failure> Sts::give_keys(const Asked& asked, const XmlNode& re
     session.access_key +=
         kTemporaryKeyAlphabet[static_cast<unsigned char>(c) % kTemporaryKeyAlphabet.size()];
   }
+  session.issued = asked.now;
   session.expires = asked.now + std::chrono::seconds(seconds);
   std::string nonce(kAeadNonceBytes, '\0');
   runtime_.secure_random(nonce);
@@ -222,29 +266,20 @@ Sts::Answer Sts::answer(const http::RequestHead& head, BodySource& body, WallTim
   asked.now = now;
   std::string form;
   std::optional<Failure> failed = read(head, body, form);
+  if (!failed) failed = parse(head, form, asked);
   if (!failed) failed = verify(head, form, asked);
   out.user = asked.who.name;
-  std::replace(form.begin(), form.end(), '+', ' ');
-  auto parameters = parse_query(form);
-  if (!failed && !parameters) {
-    failed = Failure{400, "ValidationError", "The form has a \"%\" without two hexadecimal digits"};
-  }
   if (!failed) {
-    asked.form = std::move(*parameters);
     const std::string action(find(asked.form, "Action"));
-    const bool known = action == "AssumeRole" || action == "GetSessionToken";
-    if (known || action == "GetCallerIdentity") {
-      const XmlDocument document(action + "Response", kStsNamespace);
-      const XmlNode result = document.root().child(action + "Result");
-      if (known) failed = give_keys(asked, result);
-      if (!known) tell_caller(asked, result);
-      document.root().child("ResponseMetadata").text("RequestId", request_id);
-      if (!failed) out.response.text = document.to_string();
+    const XmlDocument document(action + "Response", kStsNamespace);
+    const XmlNode result = document.root().child(action + "Result");
+    if (action == "GetCallerIdentity") {
+      tell_caller(asked, result);
     } else {
-      failed = Failure{400, "InvalidAction",
-                       "Could not find operation " + action +
-                           "; known: AssumeRole, GetSessionToken, GetCallerIdentity"};
+      failed = give_keys(asked, result);
     }
+    document.root().child("ResponseMetadata").text("RequestId", request_id);
+    if (!failed) out.response.text = document.to_string();
   }
   if (!failed) return out;
   out.error = failed->code;

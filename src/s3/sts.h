@@ -29,7 +29,7 @@ class Sts {
   // References outlive it.
   Sts(Runtime& runtime, const Settings& settings, Callers& callers);
 
-  // A form that is posted to no bucket.
+  // A form that is posted to no bucket, or a query there that has an Action.
   static bool is_for(const http::RequestHead& head);
   // Yields.
   Answer answer(const http::RequestHead& head, BodySource& body, WallTime now,
@@ -39,6 +39,8 @@ class Sts {
   struct Asked;
   struct Failure;
   std::optional<Failure> read(const http::RequestHead& head, BodySource& body, std::string& form);
+  static std::optional<Failure> parse(const http::RequestHead& head, const std::string& form,
+                                      Asked& asked);
   std::optional<Failure> verify(const http::RequestHead& head, const std::string& form,
                                 Asked& asked);
   std::optional<Failure> give_keys(const Asked& asked, const XmlNode& result);

@@ -12,7 +12,6 @@ namespace {
 
 constexpr size_t kMostInKey = 128;    // characters
 constexpr size_t kMostInValue = 256;  // characters
-constexpr size_t kMaxElements = 1000;
 constexpr std::string_view kMarks = " +-=._:/@";
 
 size_t characters(std::string_view utf8) {
@@ -81,27 +80,40 @@ Outcome<shard::Pairs> tags_of(const http::Headers& headers) {
 }
 
 Outcome<shard::Pairs> tags_in(std::string_view document, size_t most) {
-  const auto root = read_xml(document, "Tagging", kMaxElements);
-  if (!root || root->children.size() != 1 || root->children.front().name != "TagSet") {
-    return ErrorCode::kMalformedXml;
-  }
-  return tags_in(root->children.front(), most);
+  DRUMLIN_S3_ASSIGN(const XmlElement root, read_xml(document, "Tagging"));
+  if (root.children.empty()) return malformed_xml("TagSet is missing.");
+  return tags_in(root.children.front(), most);
 }
 
 Outcome<shard::Pairs> tags_in(const XmlElement& set, size_t most) {
   shard::Pairs out;
   for (const XmlElement& tag : set.children) {
     const auto& parts = tag.children;
-    const bool whole = tag.name == "Tag" && parts.size() == 2 && parts[0].name != parts[1].name;
-    if (!whole) return ErrorCode::kMalformedXml;
+    if (parts.size() != 2) return malformed_xml("A Tag needs Key and Value.");
     auto& [key, value] = out.emplace_back();
-    for (const XmlElement& part : parts) {
-      if (part.name != "Key" && part.name != "Value") return ErrorCode::kMalformedXml;
+    for (const XmlElement& part : parts)
       (part.name == "Key" ? key : value) = part.text;
-    }
   }
   DRUMLIN_S3_TRY(check(out, most));
   return out;
+}
+
+std::string tagging_header(const shard::Pairs& tags) {
+  std::string out;
+  for (const auto& [key, value] : tags) {
+    if (!out.empty()) out += "&";
+    out += percent_encode(key, false) + "=" + percent_encode(value, false);
+  }
+  return out;
+}
+
+Result<std::string> readable_tags(store::Store& store, store::GetObject get, store::Call call) {
+  call.access.action =
+      get.id ? auth::Action("s3:GetObjectVersionTagging") : auth::Action("s3:GetObjectTagging");
+  const auto got = store.ask(std::move(get), call);
+  if (got.is(Code::kPermissionDenied)) return std::string();
+  if (!got.ok()) return got.status();
+  return tagging_header(got->object.attributes.tags);
 }
 
 std::string tagging_document(const shard::Pairs& tags) {

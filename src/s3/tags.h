@@ -9,6 +9,7 @@
 #include "s3/errors.h"
 #include "s3/xml.h"
 #include "store/objects.h"
+#include "store/store.h"
 
 namespace drumlin::s3 {
 
@@ -23,6 +24,11 @@ inline constexpr size_t kMostBucketTags = 50;
 Outcome<shard::Pairs> tags_in(std::string_view document, size_t most = kMostTags);
 // Of the <Tag> elements in another one.
 Outcome<shard::Pairs> tags_in(const XmlElement& set, size_t most);
+// As in x-amz-tagging.
+std::string tagging_header(const shard::Pairs& tags);
+// The same of a stored object, for a request that is about something else. Empty if the caller may not
+// read them. Yields.
+Result<std::string> readable_tags(store::Store& store, store::GetObject get, store::Call call);
 // The <Tagging> document that says so.
 std::string tagging_document(const shard::Pairs& tags);
 

@@ -21,7 +21,6 @@
 namespace drumlin::s3 {
 namespace {
 
-constexpr size_t kMaxPartElements = shard::kMaxParts * 10 + 8;
 constexpr uint64_t kMaxListBytes = 4 << 20;
 constexpr int kCompleteRounds = 4;  // a part may be replaced while we look
 
@@ -41,19 +40,16 @@ std::string unquoted(std::string_view text) {
 Outcome<Chosen> read_part(const XmlElement& element) {
   Chosen out;
   for (const XmlElement& child : element.children) {
-    if (!child.children.empty()) return ErrorCode::kMalformedXml;
     if (child.name == "PartNumber") {
       const char* const end = child.text.data() + child.text.size();
       const auto parsed = std::from_chars(child.text.data(), end, out.number);
       if (parsed.ec != std::errc() || parsed.ptr != end) return ErrorCode::kMalformedXml;
     } else if (child.name == "ETag") {
       out.etag = unquoted(child.text);
-    } else if (child.name.starts_with("Checksum")) {
+    } else {
       const auto kind = checksum_kind(child.name.substr(8));
       if (!kind.has_value()) return not_implemented("The element " + child.name);
       out.checksum = Checksum{*kind, child.text};
-    } else {
-      return ErrorCode::kMalformedXml;
     }
   }
   if (out.number < 1 || out.number > shard::kMaxParts || out.etag.empty()) {
@@ -63,11 +59,9 @@ Outcome<Chosen> read_part(const XmlElement& element) {
 }
 
 Outcome<std::vector<Chosen>> parse(std::string_view body) {
-  const auto root = read_xml(body, "CompleteMultipartUpload", kMaxPartElements);
-  if (!root.has_value()) return ErrorCode::kMalformedXml;
+  DRUMLIN_S3_ASSIGN(const XmlElement root, read_xml(body, "CompleteMultipartUpload"));
   std::vector<Chosen> out;
-  for (const XmlElement& child : root->children) {
-    if (child.name != "Part") return ErrorCode::kMalformedXml;
+  for (const XmlElement& child : root.children) {
     DRUMLIN_S3_ASSIGN(Chosen part, read_part(child));
     if (!out.empty() && part.number <= out.back().number) return ErrorCode::kInvalidPartOrder;
     out.push_back(std::move(part));
@@ -174,7 +168,7 @@ Response result(const Context& context, const Request& request,
   response.headers.append("Content-Type", "application/xml");
   response.headers.append("x-amz-bucket-region", context.settings.region);
   response.headers.append(kVersionHeader, std::to_string(written.version));
-  add_version(request, written.named, response.headers);
+  add_new_version(written.named, response.headers);
   add_encryption(attributes.seal, response.headers);
   response.text = document.to_string();
   return response;

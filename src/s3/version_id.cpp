@@ -20,4 +20,8 @@ void add_version(const Request& request, const std::optional<shard::NamedVersion
   }
 }
 
+void add_new_version(const std::optional<shard::NamedVersion>& named, http::Headers& headers) {
+  if (named && named->id != 0) headers.append(kVersionIdHeader, version_text(named->id));
+}
+
 }  // namespace drumlin::s3

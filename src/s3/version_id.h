@@ -24,4 +24,7 @@ Outcome<std::optional<uint64_t>> version_asked(const Request& request);
 void add_version(const Request& request, const std::optional<shard::NamedVersion>& named,
                  http::Headers& headers);
 
+// The version that a write has made. As in Amazon's examples, a "null" version is not named.
+void add_new_version(const std::optional<shard::NamedVersion>& named, http::Headers& headers);
+
 }  // namespace drumlin::s3

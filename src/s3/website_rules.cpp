@@ -10,7 +10,6 @@ namespace drumlin::s3 {
 namespace {
 
 constexpr size_t kMostRoutes = 50;
-constexpr size_t kMostWebsiteElements = 1000;
 
 Error wrong_website(std::string message) {
   return {ErrorCode::kInvalidRequest, std::move(message)};
@@ -141,17 +140,16 @@ Check WebsiteRules::read_routes(const XmlElement& element) {
 }
 
 Outcome<WebsiteRules> WebsiteRules::parse(std::string_view document) {
-  const auto root = read_xml(document, "WebsiteConfiguration", kMostWebsiteElements);
-  if (!root) return ErrorCode::kMalformedXml;
+  DRUMLIN_S3_ASSIGN(const XmlElement root, read_xml(document, "WebsiteConfiguration"));
   WebsiteRules out;
-  for (const XmlElement& element : root->children) {
+  for (const XmlElement& element : root.children) {
     if (element.name == "RedirectAllRequestsTo") {
       DRUMLIN_S3_TRY(read_redirect(element, out.all_));
       const RoutingRule& all = out.all_;
       if (all.host.empty() || all.new_key || all.new_prefix || all.status_is_set) {
         return ErrorCode::kMalformedXml;
       }
-      if (root->children.size() == 1) return out;
+      if (root.children.size() == 1) return out;
       return invalid_argument(
           "RedirectAllRequestsTo cannot be provided in conjunction with other Routing Rules.",
           "RedirectAllRequestsTo", "not null");

@@ -1,4 +1,4 @@
-// XML out (xml_writer.cpp) and in (xml.cpp, over pugixml, whose types stay there).
+// XML out (xml_writer.cpp) and in (xml.cpp).
 #pragma once
 
 #include <cstdint>
@@ -9,6 +9,8 @@
 #include <vector>
 
 #include "base/time.h"
+#include "s3/errors.h"
+#include "s3/xml_shapes.h"
 
 namespace drumlin::s3 {
 
@@ -56,6 +58,11 @@ class XmlDocument {
   // Declaration, then the root without any white space between elements.
   std::string to_string() const;
 
+  // For a large document, which is then in memory only once: room for about `bytes` of items, and
+  // to_string() in that room. REQUIRES: child() is never called.
+  void reserve(size_t bytes);
+  std::string into_string() &&;
+
  private:
   struct Impl;
   std::unique_ptr<Impl> impl_;
@@ -68,14 +75,16 @@ struct XmlElement {
   std::vector<XmlElement> children;
 };
 
-// Nothing if the body is not well-formed, its root is not `root`, or it has more than `max_elements`,
-// which also bounds the memory that it takes.
-std::optional<XmlElement> read_xml(std::string_view body, std::string_view root,
-                                   size_t max_elements);
+// kMalformedXml, with what is wrong: at the first thing that is not well-formed, or that the shape does
+// not allow. The shape also bounds the memory that it takes. Whether elements are missing is not checked.
+Outcome<XmlElement> read_xml(std::string_view body, const XmlShape& shape);
+// With xml_shape(root).
+Outcome<XmlElement> read_xml(std::string_view body, std::string_view root);
 
-// The text of root/child in a request's body, with or without a namespace. Nothing if the body is
-// not well-formed or its root is not `root`; an empty string if there is no such child.
-std::optional<std::string> read_xml_child(std::string_view body, std::string_view root,
-                                          std::string_view child);
+// A text without the white space around it.
+std::string_view without_margin(std::string_view text);
+
+// kMalformedXml: Amazon's message, followed by `why`.
+Error malformed_xml(std::string_view why);
 
 }  // namespace drumlin::s3

@@ -202,4 +202,19 @@ std::string XmlDocument::to_string() const {
   return out;
 }
 
+void XmlDocument::reserve(size_t bytes) {
+  impl_->elements.front().content.reserve(bytes);
+}
+
+std::string XmlDocument::into_string() && {
+  XmlNode::Element& root = impl_->elements.front();
+  DRUMLIN_CHECK(root.children.empty());
+  if (root.content.empty()) return to_string();
+  std::string start;
+  append(start, kDeclaration, "<", root.name, root.attributes, ">");
+  root.content.insert(0, start);
+  append(root.content, "</", root.name, ">");
+  return std::move(root.content);
+}
+
 }  // namespace drumlin::s3

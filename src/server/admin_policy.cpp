@@ -32,7 +32,7 @@ Result<auth::PolicyContext> context_of(const SimulateCommand& command) {
     const auto [name, value] = cut(each, '=');
     const auto key = auth::policy_key(name);
     if (name.size() == each.size()) return wrong("--with wants KEY=VALUE, not \"" + each + "\"");
-    if (!key || key->key == auth::PolicyKey::kAbsent) {
+    if (!key || key->key >= auth::PolicyKey::kAbsent) {
       return wrong("no request has the condition key \"" + std::string(name) + "\"");
     }
     out.add(*key, std::string(value));

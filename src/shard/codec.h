@@ -492,6 +492,8 @@ void fields(A& a, Usage& v) {
 template <typename A>
 void fields(A& a, Author& v) {
   a(v.user, v.means);
+  // Without a level, because writes must not wait for one. Below kEventDetails apply drops it.
+  a.added(1, v.address);
 }
 template <typename A>
 void fields(A& a, FeedState& v) {

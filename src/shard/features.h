@@ -48,6 +48,10 @@ inline constexpr uint32_t kSafeExpiry = 10;
 inline constexpr uint32_t kRequestDigests = 11;
 inline constexpr uint32_t kVersionsAfterRestore = 11;
 inline constexpr uint32_t kDerivedWrappingKeys = 11;  // of all nodes, since any node decrypts
+inline constexpr uint32_t kEventDetails = 11;         // metadata, and the address of the client
+// A delete with an ETag tells a missing object from a changed one, and the mode of a retention
+// changes only by a bypass.
+inline constexpr uint32_t kStrictObjectChecks = 11;
 inline constexpr uint32_t kNewestLevel = kFeatures.size() - 1;
 
 // Why a node that knows levels up to `known` cannot serve a shard at `level`.

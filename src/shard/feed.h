@@ -60,6 +60,9 @@ struct Event {
   // shard before the entry.
   std::vector<Promise> prepared = {};
   uint64_t open = 0;
+  // Of the object, as in its attributes. Not in namespaces.
+  std::string content_type = {};
+  Pairs user = {};
   bool operator==(const Event&) const = default;
 };
 

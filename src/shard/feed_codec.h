@@ -30,6 +30,8 @@ void fields(A& a, Event& v) {
   a.added(2, v.image, kCapture);
   a.added(3, v.prepared, kCapture);
   a.added(4, v.open, kCapture);
+  a.added(5, v.content_type, kEventDetails);
+  a.added(6, v.user, kEventDetails);
 }
 template <typename A>
 void fields(A& a, TrimFeed& v) {

@@ -32,6 +32,11 @@ bool may_replace(const ObjectLock& before, const ObjectLock& now, WallTime date,
   return !binds(before, date, bypasses) || (now.mode >= before.mode && now.until >= before.until);
 }
 
+bool may_change_mode(const ObjectLock& before, const ObjectLock& now, WallTime date,
+                     bool bypasses) {
+  return now.mode == before.mode || !binds(before, date, bypasses);
+}
+
 Retention retention_in(std::string_view setting) {
   next_word(setting);  // that the lock is enabled
   Retention out;

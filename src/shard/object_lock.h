@@ -15,4 +15,7 @@ bool may_delete(const ObjectLock& lock, WallTime date, bool bypasses);
 // may bypass governance can also shorten or remove a retention of that mode.
 bool may_replace(const ObjectLock& before, const ObjectLock& now, WallTime date, bool bypasses);
 
+// The same for the mode. COMPLIANCE cannot be undone, so GOVERNANCE becomes it only by a bypass.
+bool may_change_mode(const ObjectLock& before, const ObjectLock& now, WallTime date, bool bypasses);
+
 }  // namespace drumlin::shard

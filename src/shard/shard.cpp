@@ -113,6 +113,7 @@ Result<Applied> Shard::apply(const kv::View& view, kv::Batch& batch, LogIndex in
       Overlay rows(view);
       Context context(keys_, staged_, rows, buckets_, locks_, out, probes_);
       context.author = command.author;
+      if (staged_.level < kEventDetails) context.author.address.clear();
       DRUMLIN_ASSIGN(out.reply, perform(context, batch, command));
       // The leader proposes it again, under the same number.
       if (!was_locked(out.reply)) {

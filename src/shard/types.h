@@ -246,6 +246,7 @@ struct Author {
   };
   std::string user;  // its name; empty: not known
   Means means = Means::kRequest;
+  std::string address = {};  // of the client; empty: not known
   bool operator==(const Author&) const = default;
 };
 

@@ -113,10 +113,10 @@ struct Written {
   enum class Outcome : uint8_t {
     kDone,
     kConditionFailed,
-    kNothingToMatch,  // a put that wants to match something, and nothing is there
+    kNothingToMatch,  // a write that wants to match something, and nothing is there
     kNoUpload,        // it has ended, or never was
     kChanged,         // not what the caller saw
-    kKept,            // the bucket keeps the version: write another one
+    kKept,            // the bucket keeps the version, or encrypts otherwise: write it anew
     kRetained,        // an object lock forbids it
   };
   Outcome outcome = Outcome::kDone;

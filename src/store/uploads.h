@@ -88,7 +88,7 @@ struct PutLarge {
   WriteTerms terms;
 };
 
-// Other attributes for the object, if it is still that version; else kChanged.
+// Other attributes for the object, if it is still that version; else kChanged. kKept.
 struct Redescribe {
   using Answer = Written;
   std::string bucket;
@@ -96,6 +96,7 @@ struct Redescribe {
   shard::ObjectAttributes attributes;
   uint64_t version = 0;
   WriteTerms terms;
+  std::string seal = {};  // that the version has
 };
 
 struct BegunUpload {

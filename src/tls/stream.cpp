@@ -159,6 +159,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
     changed_.notify_all();
   }
   Endpoint peer() const { return below_->peer(); }
+  std::string_view version() const { return established_ ? SSL_get_version(ssl_.get()) : ""; }
 
  private:
   template <typename Call>
@@ -519,6 +520,7 @@ class TlsStream final : public Stream {
   void shutdown_write() override { connection_->shutdown_write(); }
   void close() override { connection_->close(); }
   Endpoint peer() const override { return connection_->peer(); }
+  std::string_view tls_version() const override { return connection_->version(); }
 
  private:
   const std::shared_ptr<Connection> connection_;

@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "base/aead.h"
+#include "base/codec.h"
 #include "base/digest.h"
 
 namespace drumlin::auth {
@@ -25,6 +26,24 @@ TEST(SessionTokens, FindWhatWasSealed) {
   EXPECT_EQ(found->name, "job");
   EXPECT_EQ(found->policy, some_session().policy);
   EXPECT_NE(tokens.secret_key_of("DTKEY"), tokens.secret_key_of("DTKEZ"));
+}
+
+TEST(SessionTokens, KnowWhenTheyWereIssued) {
+  const SessionTokens tokens("secret of root");
+  Session session = some_session();
+  session.issued = WallTime(Duration(123));
+  EXPECT_EQ(tokens.open(tokens.seal(session, kNonce)).value().issued, session.issued);
+
+  std::string plain;  // as earlier releases write it
+  Writer writer(plain);
+  writer.bytes("DTKEY");
+  writer.bytes("DKPARENT");
+  writer.i64(unix_nanos(WallTime(13h)));
+  writer.bytes("job");
+  writer.bytes("");
+  const auto key = hmac_sha256("secret of root", "drumlin session tokens");
+  const std::string sealed = aead_seal(as_view(key), kNonce, plain, "drumlin session 1");
+  EXPECT_EQ(tokens.open(base64_encode(std::string(kNonce) + sealed)).value().issued, WallTime(1h));
 }
 
 TEST(SessionTokens, OpenNothingElse) {

@@ -201,5 +201,22 @@ TEST(UserPolicyProperty, JoinsWithOwnersBucketsAndSessionsAsTheRuleSays) {
   EXPECT_GT(seen[false], 500);
 }
 
+TEST(NewPolicies, MayNotDependOnAKeyThatNeverHasAValue) {
+  const auto is_taken = [](const std::string& effect, const std::string& test,
+                           const std::string& key, const std::string& action = "s3:*") {
+    const std::string text = R"({"Statement": {"Resource": "*", "Effect": ")" + effect +
+                             R"(", "Action": ")" + action + R"(", "Condition": {")" + test +
+                             R"(": {")" + key + R"(": "x"}}}})";
+    EXPECT_TRUE(UserPolicy::parse(text).ok()) << "stored policies stay in force";
+    return UserPolicy::parse_new(text).ok();
+  };
+  EXPECT_FALSE(is_taken("Deny", "StringEquals", "aws:SecureTranport"));
+  EXPECT_FALSE(is_taken("Deny", "StringEquals", "aws:RequestTag/team"));
+  EXPECT_FALSE(is_taken("Allow", "StringNotEquals", "aws:NewKey"));
+  EXPECT_TRUE(is_taken("Allow", "StringEquals", "aws:NewKey")) << "it opens nothing";
+  EXPECT_TRUE(is_taken("Deny", "StringNotEquals", "aws:SourceVpce")) << "absent at Amazon, too";
+  EXPECT_TRUE(is_taken("Deny", "StringEquals", "aws:TagKeys", "ec2:*"));
+}
+
 }  // namespace
 }  // namespace drumlin::auth

@@ -16,8 +16,10 @@ endforeach()
 clients_test(transfer_archives transfer Archives)
 clients_test(transfer_from_s3 transfer FromS3)
 clients_test(transit transit)
-# What these need may not be there: /dev/fuse, packages of Java, Chromium, Go.
-set_tests_properties(clients_s3fs clients_java clients_browser clients_go PROPERTIES SKIP_RETURN_CODE 77)
+clients_test(mc mc)
+clients_test(s3_documents s3_documents)
+# What these need may not be there: /dev/fuse, packages of Java, Chromium, Go, mc.
+set_tests_properties(clients_s3fs clients_java clients_browser clients_go clients_mc PROPERTIES SKIP_RETURN_CODE 77)
 # The same over TLS.
 foreach(name IN ITEMS boto3 awscli admin users failover large)
   clients_test(${name}_tls ${name})

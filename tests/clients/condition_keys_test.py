@@ -12,7 +12,7 @@ import urllib.error
 import urllib.request
 
 from with_users import WithUsers
-from world import needs_large_bodies
+from world import REGION, WorldTest, needs_large_bodies, new_client
 
 Statement = dict[str, typing.Any]
 DAYS = "s3:object-lock-remaining-retention-days"
@@ -205,6 +205,68 @@ class ConditionKeysTest(WithUsers):
             self.policy(self.statement("Allow", ["s3:GetObject", *actions]))
             for call in (self.bob.head_object, self.bob.get_object):
                 self.assertEqual(sorted(name for name in call(**self.at) if name.startswith("ObjectLock")), shown)
+
+    def test_who_may_list_a_prefix_learns_what_is_missing_there(self) -> None:
+        listing = {**self.statement("Allow", "s3:ListBucket", StringLike={"s3:prefix": "public/*"}),
+                   "Resource": f"arn:aws:s3:::{self.name}"}
+        self.policy(listing, self.statement("Allow", ["s3:GetObject", "s3:PutObject"], Null={"aws:userid": "false"}))
+        self.assert_error("404", 404, self.bob.head_object, Bucket=self.name, Key="public/x")
+        self.assert_error("NoSuchKey", 404, self.bob.get_object, Bucket=self.name, Key="public/x")
+        self.assert_error("NoSuchKey", 404, self.bob.copy_object, **self.at, CopySource=f"{self.name}/public/x")
+        self.denied(self.bob.head_object, Key="private/x")
+        self.denied(self.bob.copy_object, Key="public/x", CopySource=f"{self.name}/private/x")
+
+    def test_a_listing_has_only_the_metadata_and_tags_that_the_caller_may_read(self) -> None:
+        for key in ("open", "other"):
+            self.alice.put_object(Bucket=self.name, Key=key, Metadata={"of": key}, Tagging="a=b")
+        bucket = f"arn:aws:s3:::{self.name}"
+        lists = self.statement("Allow", "s3:*", StringEquals={"s3:prefix": "o"})
+        reads = self.statement("Allow", "s3:GetObject", Null={"aws:userid": "false"})
+        self.policy({**lists, "Resource": [bucket, bucket + "/*"]}, {**reads, "Resource": bucket + "/open"})
+        target = f"/{self.name}?list-type=2&metadata=true&prefix=o"
+        headers = self.world.signed("GET", target, key=self.keys["bob"][0], secret=self.keys["bob"][1])
+        listed = self.world.open(urllib.request.Request(self.world.nodes[0].s3 + target, headers=headers)).read()
+        self.assertEqual((listed.count(b"<Key>"), listed.count(b"<UserMetadata>")), (2, 1))
+        self.assertIn(b"<X-Amz-Meta-Of>open<", listed)
+        self.assertNotIn(b"UserTags", listed)
+
+    def test_the_region(self) -> None:
+        self.policy(self.statement("Deny", "s3:GetObject", StringNotEquals={"aws:RequestedRegion": REGION}))
+        self.assertEqual(self.read(self.alice, "k"), b"x")
+        self.policy(self.statement("Deny", "s3:GetObject", StringEquals={"aws:RequestedRegion": REGION}))
+        self.denied(self.alice.get_object, Key="k")
+
+    def test_keys_of_temporary_credentials(self) -> None:
+        endpoint = {"endpoint_url": self.world.nodes[0].s3, "region_name": REGION, "verify": self.world.cluster.ca}
+        keys = new_client("sts", **endpoint, aws_access_key_id=self.keys["alice"][0],
+                          aws_secret_access_key=self.keys["alice"][1]).get_session_token()["Credentials"]
+        session = new_client("s3", **endpoint, aws_access_key_id=keys["AccessKeyId"],
+                             aws_secret_access_key=keys["SecretAccessKey"], aws_session_token=keys["SessionToken"])
+        self.policy(self.statement("Deny", "s3:GetObject",
+                                   DateLessThan={"aws:TokenIssueTime": later(minutes=-2).isoformat()}))
+        self.assertEqual(self.read(session, "k"), b"x")
+        for condition in ({"DateLessThan": {"aws:TokenIssueTime": later(minutes=2).isoformat()}},
+                          {"Bool": {"aws:MultiFactorAuthPresent": "false"}}):
+            self.policy(self.statement("Deny", "s3:GetObject", **condition))
+            self.denied(session.get_object, Key="k")
+            self.assertEqual(self.read(self.alice, "k"), b"x", "lasting keys have no value, as at Amazon")
+
+    def test_a_denial_by_an_unknown_key_is_refused(self) -> None:
+        answer = self.assert_error("MalformedPolicy", 400, self.policy,
+                                   self.statement("Deny", "s3:GetObject", Bool={"aws:SecureTranport": "false"}))
+        self.assertIn("aws:securetranport", answer["Error"]["Message"])
+
+
+class TlsVersionTest(WorldTest):
+    TLS = True
+
+    def test_the_version_of_tls(self) -> None:
+        name = self.bucket()
+        for operator, code, status in (("NumericLessThan", "NoSuchKey", 404), ("NumericEquals", "AccessDenied", 403)):
+            self.s3.put_bucket_policy(Bucket=name, Policy=json.dumps({"Statement": [{
+                "Effect": "Deny", "Principal": "*", "Action": "s3:GetObject", "Resource": f"arn:aws:s3:::{name}/*",
+                "Condition": {operator: {"s3:TlsVersion": "1.3"}}}]}))
+            self.assert_error(code, status, self.s3.get_object, Bucket=name, Key="k")
 
 
 if __name__ == "__main__":

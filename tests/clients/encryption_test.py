@@ -174,6 +174,20 @@ class EncryptionOnOneNode(WithUsers):
         self.s3.copy_object(**copy)
         self.check("k", b"x", {}, {"ServerSideEncryption": "AES256"})
 
+    @needs_large_bodies
+    def test_a_copy_onto_itself_gets_the_default_of_the_bucket(self) -> None:
+        bodies = {"empty": b"", "small": b"x", "large": self.body(2 * MIB + 9)}
+        for key, body in bodies.items():
+            self.s3.put_object(**self.at, Key=key, Body=body)
+        for method in ("AES256", "AES256", "aws:kms"):
+            self.s3.put_bucket_encryption(**self.at, ServerSideEncryptionConfiguration={
+                "Rules": [{"ApplyServerSideEncryptionByDefault": {"SSEAlgorithm": method}}]})
+            for key, body in bodies.items():
+                answer = self.s3.copy_object(**self.at, Key=key, CopySource={**self.at, "Key": key},
+                                             MetadataDirective="REPLACE", ChecksumAlgorithm="SHA256")
+                self.assertEqual(answer["ServerSideEncryption"], method)
+                self.check(key, body, {}, {"ServerSideEncryption": method})
+
     def test_another_key_under_the_same_id_is_another_request(self) -> None:
         self.s3.meta.events.register("before-call.s3.PutObject",
                                      lambda params, **_: params["headers"].update({"x-drumlin-request-id": "one"}))

@@ -55,10 +55,19 @@ class ObjectLockTest(WorldTest):
         self.assertEqual(self.s3.head_object(**this)["ObjectLockRetainUntilDate"], until)
         exact = later(days=2, milliseconds=123)
         for date in (until, exact, exact):
-            self.s3.put_object_retention(**this, Retention={"Mode": "COMPLIANCE", "RetainUntilDate": date})
+            self.s3.put_object_retention(**this, Retention={"Mode": "GOVERNANCE", "RetainUntilDate": date})
             self.assertEqual(self.s3.get_object_retention(**this)["Retention"]["RetainUntilDate"], date)
         with self.assertRaisesRegex(botocore.exceptions.ClientError, "before the year 2255"):
             self.put(ObjectLockMode="GOVERNANCE", ObjectLockRetainUntilDate=exact.replace(year=9996))
+
+    def test_governance_becomes_compliance_only_by_a_bypass(self) -> None:
+        self.put(ObjectLockMode="GOVERNANCE", ObjectLockRetainUntilDate=later(days=1))
+        change = {"Bucket": self.name, "Key": "k",
+                  "Retention": {"Mode": "COMPLIANCE", "RetainUntilDate": later(days=2)}}
+        self.refused(403, "AccessDenied", self.s3.put_object_retention, **change)
+        self.assertEqual(self.s3.head_object(Bucket=self.name, Key="k")["ObjectLockMode"], "GOVERNANCE")
+        self.s3.put_object_retention(**change, BypassGovernanceRetention=True)
+        self.assertEqual(self.s3.head_object(Bucket=self.name, Key="k")["ObjectLockMode"], "COMPLIANCE")
 
     def test_compliance_is_only_extended(self) -> None:
         until = later(days=1)

@@ -2,6 +2,7 @@
 
 import http.client
 import os
+import re
 import shutil
 import subprocess
 import tempfile
@@ -9,9 +10,12 @@ import unittest
 from typing import Any
 
 import boto3
+import botocore.auth
+import botocore.awsrequest
 import botocore.config
+import botocore.credentials
 import urllib3
-from world import REGION, ROOT, World, WorldTest, cluster, run_javascript
+from world import REGION, ROOT, World, WorldTest, cluster, new_client, run_javascript
 
 NGINX = os.path.join(ROOT, "build", "venv", "nginx", "usr", "sbin", "nginx")
 # A target written anew escapes these in another way, or not at all.
@@ -78,10 +82,59 @@ class Version2(WorldTest):
         self.assertEqual(self.s3.head_object(**name)["Metadata"], {"a": "b"})
 
 
+class ByHand(WorldTest):
+    def send(self, method: str, target: str, service: str, body: str = "", **headers: str) -> tuple[int, str]:
+        keys = self.world.cluster.keys
+        request = botocore.awsrequest.AWSRequest(method, self.world.nodes[0].s3 + target, headers, body)
+        credentials = botocore.credentials.Credentials(keys["access_key"], keys["secret_key"])
+        botocore.auth.SigV4Auth(credentials, service, REGION).add_auth(request)
+        self.sent = dict(request.headers.items())
+        answer = urllib3.PoolManager(ca_certs=self.world.cluster.ca).request(
+            method, request.url, body=body or None, headers=self.sent, retries=False)
+        return answer.status, answer.data.decode()
+
+    def test_a_signature_may_be_dated_by_date(self) -> None:
+        self.assertEqual(self.send("GET", "/", "s3", Date="botocore replaces it")[0], 200)
+        self.assertRegex(self.sent["Date"], " -0000$")
+        self.assertNotIn("X-Amz-Date", self.sent)
+
+    def test_sts_takes_its_parameters_from_the_query(self) -> None:
+        """https://docs.aws.amazon.com/STS/latest/APIReference/API_AssumeRole.html#API_AssumeRole_Examples"""
+        target = "/?Action=AssumeRole&RoleSessionName=in-query&Version=2011-06-15"
+        form = {"Content-Type": "application/x-www-form-urlencoded"}
+        for method, body, headers in (("GET", "", {}), ("POST", "", {}), ("POST", "", form),
+                                      ("POST", "DurationSeconds=900", form)):
+            status, text = self.send(method, target, "sts", body, **headers)
+            self.assertEqual(status, 200, text)
+            self.assertRegex(text, "/in-query</Arn>.*<SessionToken>")
+        for body in ("RoleSessionName=in-form", "policy=%7B%7D"):
+            status, text = self.send("POST", target, "sts", body, **form)
+            self.assertEqual(status, 400, text)
+            self.assertIn("once, spelt like this", text)
+
+    def test_a_request_to_sts_may_be_presigned(self) -> None:
+        keys = self.world.cluster.keys
+        sts = new_client("sts", endpoint_url=self.world.nodes[0].s3, region_name=REGION,
+                         aws_access_key_id=keys["access_key"], aws_secret_access_key=keys["secret_key"])
+        url = sts.generate_presigned_url("get_caller_identity", HttpMethod="GET")
+        self.assertIn(b"<Arn>arn:aws:iam:::root</Arn>", self.world.open(url).read())
+        forged = urllib3.PoolManager(ca_certs=self.world.cluster.ca).request(
+            "GET", url.replace("GetCallerIdentity", "GetSessionToken"), retries=False)
+        self.assertEqual(forged.status, 403)
+
+
+def documented_server(listen: int, node: int) -> str:
+    """The block of docs/CONFIGURING.md, with these ports."""
+    with open(os.path.join(ROOT, "docs", "CONFIGURING.md"), encoding="utf-8") as page:
+        block = re.findall(r"For nginx:\n\n((?:    .*\n)+)", page.read())[0]
+    return block.replace("listen 80;", f"listen 127.0.0.1:{listen};").replace("10.1.0.11:9000", f"127.0.0.1:{node}")
+
+
 class Nginx(WorldTest):
     """boto3 behind nginx, whose `proxy_pass http://store/;` decodes the path and escapes it again."""
 
     port: int
+    documented_port: int
 
     @classmethod
     def setUpClass(cls) -> None:
@@ -89,6 +142,7 @@ class Nginx(WorldTest):
             raise unittest.SkipTest("tools/venv could not fetch nginx")
         super().setUpClass()
         cls.port = cluster.free_port()
+        cls.documented_port = cluster.free_port()
         directory = tempfile.mkdtemp(prefix="drumlin-nginx-")
         cls.addClassCleanup(shutil.rmtree, directory, ignore_errors=True)
         places = "\n".join(f"{name}_temp_path {directory}/{name};"
@@ -112,6 +166,7 @@ class Nginx(WorldTest):
                   {places}
                   upstream store {{ server 127.0.0.1:{cls.world.nodes[0].s3_port}; }}
                   {servers}
+                  {documented_server(cls.documented_port, cls.world.nodes[0].s3_port)}
                 }}""")
         nginx = subprocess.Popen([NGINX, "-p", directory, "-e", "stderr", "-c", "nginx.conf"])  # noqa: SIM115
         cls.addClassCleanup(nginx.wait)
@@ -134,6 +189,17 @@ class Nginx(WorldTest):
                     self.assertEqual(s3.get_object(Bucket=bucket, Key=key)["Body"].read(), key.encode())
             listed = s3.list_objects_v2(Bucket=bucket, Prefix="")["Contents"]
             self.assertEqual([item["Key"] for item in listed], sorted(ODD_KEYS, key=str.encode))
+
+    def test_the_documented_block(self) -> None:
+        s3 = self.client(self.documented_port)
+        bucket = self.bucket()
+        body = os.urandom(2 << 20)
+        metadata = {"under_score": "a", "with.dot": "b"}
+        for key in ("large", "a//b", "a/../b", "a b+c%2F"):
+            s3.put_object(Bucket=bucket, Key=key, Body=body, Metadata=metadata)
+            for client in (s3, self.s3):
+                got = client.get_object(Bucket=bucket, Key=key)
+                self.assertEqual((got["Body"].read() == body, got["Metadata"]), (True, metadata))
 
     def test_presigned(self) -> None:
         bucket = self.bucket()

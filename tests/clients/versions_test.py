@@ -3,6 +3,7 @@
 import os
 import typing
 import unittest
+import urllib.request
 
 import botocore.exceptions
 from world import WorldTest, needs_large_bodies
@@ -86,8 +87,11 @@ class VersionsTest(WorldTest):
     def test_suspended_buckets_replace_the_null_version_alone(self) -> None:
         kept = self.put("k", b"kept")
         self.versioning("Suspended")
-        self.assertEqual(self.put("k", b"first"), "null")
-        self.assertEqual(self.put("k", b"second"), "null")
+        # As in the examples of PutObject and CopyObject, these answers name no version.
+        this = {"Bucket": self.name, "Key": "k"}
+        self.assertNotIn("VersionId", self.s3.copy_object(**this, CopySource={**this, "VersionId": kept}))
+        self.assertNotIn("VersionId", self.s3.put_object(**this, Body=b"second"))
+        self.assertEqual(self.s3.head_object(**this)["VersionId"], "null")
         bodies = self.read("k"), self.read("k", "null"), self.read("k", kept)
         self.assertEqual(bodies, (b"second", b"second", b"kept"))
         self.assertEqual(self.s3.delete_object(Bucket=self.name, Key="k")["VersionId"], "null")
@@ -158,6 +162,30 @@ class VersionsTest(WorldTest):
                      VersioningConfiguration={})
         self.refused(501, "NotImplemented", self.s3.put_bucket_versioning, MFA="1 2",
                      VersioningConfiguration={"Status": "Enabled", "MFADelete": "Enabled"})
+
+    def test_a_listing_has_the_metadata_of_each_version(self) -> None:
+        self.s3.put_bucket_versioning(Bucket=self.name, VersioningConfiguration={"Status": "Enabled"})
+        for age in ("old", "new"):
+            self.s3.put_object(Bucket=self.name, Key="k", Metadata={"age": age})
+        self.s3.delete_object(Bucket=self.name, Key="k")
+        target = f"/{self.name}?metadata=true&versions="
+        request = urllib.request.Request(self.world.nodes[0].s3 + target, headers=self.world.signed("GET", target))
+        self.assertRegex(self.world.open(request).read(), b"<X-Amz-Meta-Age>new<.*<X-Amz-Meta-Age>old<")
+
+    def test_an_etag_matches_no_missing_object(self) -> None:
+        """https://docs.aws.amazon.com/AmazonS3/latest/userguide/conditional-deletes.html"""
+        self.s3.put_bucket_versioning(Bucket=self.name, VersioningConfiguration={"Status": "Enabled"})
+        gone = self.put("k", b"gone")
+        self.s3.delete_object(Bucket=self.name, Key="k")
+        self.s3.delete_object(Bucket=self.name, Key="k", VersionId=gone)
+        before = self.listed()
+        for key in ("k", "never"):
+            self.refused(404, "NoSuchKey", self.s3.delete_object, Key=key, IfMatch='"x"')
+            self.refused(412, "PreconditionFailed", self.s3.delete_object, Key=key, IfMatch="*")
+        self.refused(404, "NoSuchVersion", self.s3.delete_object, Key="k", VersionId=gone, IfMatch='"x"')
+        answer = self.s3.delete_objects(Bucket=self.name, Delete={"Objects": [{"Key": "k", "ETag": '"x"'}]})
+        self.assertEqual([each["Code"] for each in answer["Errors"]], ["NoSuchKey"])
+        self.assertEqual(self.listed(), before)
 
 
 if __name__ == "__main__":

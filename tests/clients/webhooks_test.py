@@ -16,6 +16,7 @@ import typing
 import unittest
 import urllib.parse
 
+from aws_lambda_powertools.utilities.parser.models import S3Model
 from with_api import Json, WithApi, eventually
 from world import cluster
 
@@ -103,6 +104,24 @@ class Webhooks(WithApi):
                          "v1," + base64.b64encode(hmac.digest(KEY, signed, "sha256")).decode())
         self.alice.put_bucket_notification_configuration(Bucket=self.name, NotificationConfiguration={})
         self.assertEqual(self.api(200, "GET", "/v1/consumers", bucket=self.name), [{"consumers": []}])
+
+    def test_records_are_as_amazons(self) -> None:
+        self.alice.put_bucket_versioning(Bucket=self.name, VersioningConfiguration={"Status": "Enabled"})
+        self.notify(Events=["s3:ObjectCreated:*", "s3:ObjectRemoved:*", "s3:ObjectTagging:*", "s3:ObjectAcl:Put"])
+        this = {"Bucket": self.name, "Key": "a b/c+"}
+        old = self.alice.put_object(**this, Body=b"x", ContentType="text/plain", Metadata={"my-key": "v"})["VersionId"]
+        self.alice.delete_object(**this)
+        self.alice.put_object_tagging(**this, VersionId=old, Tagging={"TagSet": []})
+        self.alice.put_object_acl(**this, VersionId=old, ACL="private")
+        self.alice.delete_object(**this, VersionId=old)
+        self.delivered()
+        records = [S3Model.model_validate_json(post["body"]).Records[0] for post in self.posts()]
+        self.assertEqual(len({record.eventName for record in records}), 5)
+        self.assertEqual({(record.s3.object.key, str(record.requestParameters.sourceIPAddress))
+                          for record in records if record.s3.object}, {("a+b/c%2B", "127.0.0.1/32")})
+        written = self.posts()[0]["record"]["s3"]["object"]
+        self.assertEqual((written["contentType"], written["userMetadata"]),
+                         ("text/plain", {"content-type": "text/plain", "X-Amz-Meta-My-Key": "v"}))
 
     def test_a_filter_may_be_url_encoded(self) -> None:
         self.notify(Filter={"Key": {"FilterRules": [{"Name": "prefix", "Value": "year%3D2026/my+"}]}})

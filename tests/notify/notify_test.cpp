@@ -1,6 +1,7 @@
 // Rules and targets of webhooks as texts. Nothing here opens a connection.
 #include <gtest/gtest.h>
 
+#include "notify/record.h"
 #include "notify/rules.h"
 #include "notify/targets.h"
 #include "shard/consumers.h"
@@ -51,6 +52,19 @@ TEST(Targets, PrivateAddressesMustBeListed) {
   EXPECT_TRUE(may_connect("203.0.113.5", {}));
   EXPECT_TRUE(may_connect("2001:db8::1", {}));
   EXPECT_FALSE(check_networks({"10.0.0.0/33"}).ok());
+}
+
+TEST(Record, HasTheKeyAsItsReceiverExpects) {
+  shard::Event event;
+  event.key = "a b/c+\u00fc";
+  const feed::Change change{1, std::make_shared<const shard::Event>(event)};
+  const auto key = [&](KeyForm form) {
+    return std::string(record({}, change, form).at("s3").at("object").at("key").as_string());
+  };
+  EXPECT_EQ(key(KeyForm::kEncoded), "a+b/c%2B%C3%BC");
+  EXPECT_EQ(key(KeyForm::kPlain), event.key);
+  EXPECT_EQ(record({}, change, KeyForm::kPlain).at("requestParameters").at("sourceIPAddress"),
+            "0.0.0.0");
 }
 
 }  // namespace

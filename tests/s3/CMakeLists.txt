@@ -6,6 +6,7 @@ drumlin_test(
     parts_test.cpp share_test.cpp signing_test.cpp upload_test.cpp tags_test.cpp users_test.cpp
     write_conditions_test.cpp post_form_test.cpp cors_test.cpp virtual_host_test.cpp website_test.cpp
     access_log_test.cpp manual_test.cpp md5_queue_test.cpp xml_test.cpp lifecycle_test.cpp
+    extensions_test.cpp
   DEPS s3 router
   LIBS pugixml::pugixml rapidcheck)
 target_compile_definitions(s3_test PRIVATE DRUMLIN_S3_PAGE="${PROJECT_SOURCE_DIR}/docs/S3.md")

@@ -177,7 +177,12 @@ TEST_F(CorsTest, NothingIsSaidWithoutARule) {
   EXPECT_EQ(allowed(none, "Allow-Origin"), "");
   EXPECT_FALSE(none.head.headers.has("Vary"));
   set_rules();
-  EXPECT_EQ(allowed(call("GET", "/bucket/key"), "Allow-Origin"), "");
+  for (const char* target : {"/bucket/key", "/bucket/none", "/bucket"}) {
+    const Answer without_origin = call("GET", target);
+    EXPECT_EQ(allowed(without_origin, "Allow-Origin"), "");
+    // A cache must not give this answer to a script.
+    EXPECT_TRUE(without_origin.head.headers.get("Vary").starts_with("Origin")) << target;
+  }
   const Answer head = call("HEAD", "/bucket/key", "", {{"Origin", kShop}});
   EXPECT_EQ(allowed(head, "Allow-Origin"), "");
   // A cache must not give this answer to another site.

@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "s3/extensions.h"
 #include "s3/operations.h"
 #include "s3/routes.h"
 
@@ -42,18 +43,26 @@ std::vector<ManualRow> manual_rows() {
   return out;
 }
 
-TEST(Manual, HasTheTableOfRoutes) {
+void expect_table(const std::string& table) {
   std::stringstream file;
   file << std::ifstream(DRUMLIN_S3_PAGE).rdbuf();
   std::string page = file.str();
-  const size_t begin = page.find("| operation |");
+  const size_t begin = page.find(table.substr(0, table.find('\n')));
   ASSERT_NE(begin, std::string::npos);
   const size_t length = page.find("\n\n", begin) + 1 - begin;
-  if (page.substr(begin, length) == operations_table()) return;
+  if (page.substr(begin, length) == table) return;
   const std::filesystem::path generated = std::filesystem::absolute("S3.md.new");
-  std::ofstream(generated) << page.replace(begin, length, operations_table());
-  FAIL() << "docs/S3.md differs from src/s3/routes.cpp. To update it:\n  mv " << generated
+  std::ofstream(generated) << page.replace(begin, length, table);
+  FAIL() << "docs/S3.md differs from the table in src/s3. To update it:\n  mv " << generated
          << " " DRUMLIN_S3_PAGE;
+}
+
+TEST(Manual, HasTheTableOfRoutes) {
+  expect_table(operations_table());
+}
+
+TEST(Manual, HasTheTableOfExtensions) {
+  expect_table(extensions_table());
 }
 
 TEST(Manual, HasEveryOperationOnce) {

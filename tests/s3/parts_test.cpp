@@ -310,54 +310,6 @@ TEST(Errors, FromStore) {
             std::string::npos);
 }
 
-TEST(Xml, ReadsWithAndWithoutNamespace) {
-  const std::string plain = "<Top><A>1</A><B> two </B></Top>";
-  EXPECT_EQ(read_xml_child(plain, "Top", "A"), "1");
-  EXPECT_EQ(read_xml_child(plain, "Top", "B"), "two");
-  EXPECT_EQ(read_xml_child(plain, "Top", "C"), "");
-  EXPECT_FALSE(read_xml_child(plain, "Other", "A").has_value());
-  EXPECT_EQ(read_xml_child("<?xml version=\"1.0\"?><s:Top xmlns:s=\"x\"><s:A>1</s:A></s:Top>",
-                           "Top", "A"),
-            "1");
-  for (const char* broken : {"", "<Top>", "<Top></Bottom>", "text", "<Top><A>1</Top>"}) {
-    EXPECT_FALSE(read_xml_child(broken, "Top", "A").has_value()) << broken;
-  }
-}
-
-TEST(Xml, ALineEndInATextIsNotTheReadersToChange) {
-  XmlDocument document("Root");
-  document.root().text("Key", "a\r\nb\rc");
-  const std::string xml = document.to_string();
-  EXPECT_NE(xml.find("a&#13;\nb&#13;c"), std::string::npos) << xml;
-  EXPECT_EQ(read_xml_child(xml, "Root", "Key"), "a\r\nb\rc");
-}
-
-TEST(Xml, ReadsTrees) {
-  const auto tree = read_xml(
-      "<?xml version=\"1.0\"?><n:Top xmlns:n=\"u\"><n:A> x </n:A><A>&#x20;</A>"
-      "<B><C><![CDATA[<&]]>1</C></B><D/></n:Top>",
-      "Top", 10);
-  ASSERT_TRUE(tree.has_value());
-  ASSERT_EQ(tree->children.size(), 4u);
-  EXPECT_EQ(tree->children[0].name, "A");
-  EXPECT_EQ(tree->children[0].text, " x ") << "white space is a part of keys";
-  EXPECT_EQ(tree->children[1].text, " ");
-  EXPECT_EQ(tree->children[2].children.at(0).text, "<&1");
-  EXPECT_EQ(tree->children[3].text, "");
-  EXPECT_FALSE(read_xml("<Other/>", "Top", 10).has_value());
-  EXPECT_FALSE(read_xml("<Top><A></Top>", "Top", 10).has_value());
-  std::string many = "<Top>";
-  for (int i = 0; i < 15; ++i)
-    many += "<A/>";
-  EXPECT_FALSE(read_xml(many + "</Top>", "Top", 10).has_value()) << "bounded";
-  std::string deep;
-  for (int i = 0; i < 30; ++i)
-    deep += "<Top>";
-  for (int i = 0; i < 30; ++i)
-    deep += "</Top>";
-  EXPECT_FALSE(read_xml(deep, "Top", 100).has_value()) << "no deep recursion";
-}
-
 TEST(Routing, MethodsAndSubresources) {
   const auto routed = [](std::string_view method, std::string_view raw) -> std::string {
     const auto target = parse_target(raw);

@@ -179,7 +179,7 @@ TEST_F(WebsiteTest, AnObjectTellsWhereItsPageHasGone) {
   EXPECT_EQ(shown("/bucket/old"), "/new");
   EXPECT_EQ(brief(call("PUT", "/bucket/x", "", {{kRedirectHeader, "new"}})),
             "400 InvalidRedirectLocation");
-  EXPECT_EQ(brief(call("GET", "/bucket/old", "", {{kRedirectHeader, "/new"}})),
+  EXPECT_EQ(brief(call("PUT", "/bucket/old?tagging", "", {{kRedirectHeader, "/new"}})),
             "501 NotImplemented");
 }
 

@@ -89,11 +89,102 @@ TEST(XmlDocument, ElementsCanBeAddedToInAnyOrder) {
   });
 }
 
-std::optional<std::string> key_in(const std::string& content) {
-  const auto root = read_xml("<Object>\n <Key>" + content + "</Key>\n</Object>", "Object", 8);
-  if (!root) return std::nullopt;
+const XmlShape kShape = {.contents = {{"Top", "Key B", "A", 4}, {"B", "C", "", 1, true}},
+                         .most_elements = 12,
+                         .most_text_bytes = 1000};
+
+std::optional<std::string> key_of(std::string_view document) {
+  const auto root = read_xml(document, kShape);
+  if (!root.ok()) return std::nullopt;
   EXPECT_EQ(root->text, "");
   return root->children.at(0).text;
+}
+
+std::optional<std::string> key_in(const std::string& content) {
+  return key_of("<Top>\n <Key>" + content + "</Key>\n</Top>");
+}
+
+TEST(ReadXml, ReadsTreesWithAndWithoutNamespace) {
+  const auto tree = read_xml(
+      "\xef\xbb\xbf<?xml version=\"1.0\"?><!DOCTYPE Top><n:Top xmlns:n='u>' b = \"/>\"><n:A> x "
+      "</n:A>"
+      "<A>&#x20;</A ><B><X>a<Y/></X><C><![CDATA[<&]]>1</C></B><Key /></n:Top>\n",
+      kShape);
+  ASSERT_TRUE(tree.ok()) << tree.error().message;
+  ASSERT_EQ(tree->children.size(), 4U);
+  EXPECT_EQ(tree->children[0].name, "A");
+  EXPECT_EQ(tree->children[0].text, " x ") << "white space is a part of keys";
+  EXPECT_EQ(tree->children[1].text, " ");
+  EXPECT_EQ(tree->children[2].children.at(0).text, "<&1");
+  EXPECT_EQ(tree->children[3].text, "");
+}
+
+TEST(ReadXml, NamesTheFirstThingThatIsWrong) {
+  for (const auto& [document, why] : std::vector<std::pair<std::string, std::string>>{
+           {"", "no complete element Top"},
+           {"<Top>", "no complete element Top"},
+           {"text", "outside of all elements"},
+           {"<Other/>", "one element Top, but has Other"},
+           {"<Top/><Top/>", "one element Top"},
+           {"<Top><A></Top>", "does not match its start tag, at byte 8"},
+           {"<Top a=1/>", "A tag is malformed"},
+           {"<Top><!-- ", "A comment does not end"},
+           {"<Top><![CDATA[", "CDATA does not end"},
+           {"<!DOCTYPE Top [<!ENTITY e 'k'>]><Top/>", "DOCTYPE"},
+           {"<Top><Kex/><<<", "Kex is not allowed in Top, which takes: Key B A."},
+           {"<Top><Key><A/>", "A is not allowed in Key, which takes: text."},
+           {"<Top><Key/><Key/>", "only one Key"},
+           {"<Top>k</Top>", "Top takes elements"},
+           {"<Top><A/><A/><A/><A/><A/>", "too many elements A"},
+           {"<Top><B><X/><X/><X/><X/><X/><X/><X/><X/><X/><X/><X/>", "more than 12 elements"},
+           {"<Top><B><X><X><X><X><X><X><X>", "nested too deeply"},
+           {"<Top><A>" + std::string(1001, 'x'), "more than 1000 bytes"}}) {
+    const auto read = read_xml(document, kShape);
+    ASSERT_FALSE(read.ok()) << document;
+    EXPECT_EQ(read.error().code, ErrorCode::kMalformedXml);
+    EXPECT_NE(read.error().message.find(why), std::string::npos) << read.error().message;
+  }
+}
+
+TEST(ReadXml, ReadsBackTheLineEndsThatWereWritten) {
+  XmlDocument document("Top");
+  document.root().text("Key", "a\r\nb\rc");
+  EXPECT_EQ(key_of(document.to_string()), "a\r\nb\rc");
+}
+
+TEST(ReadXml, ResolvesTextsAsPugixmlDoes) {
+  rc::check([] {
+    const auto pieces = *rc::gen::container<std::vector<const char*>>(rc::gen::element<const char*>(
+        "a", " ", "\r", "\n", "&", "&amp;", "&lt;", "&quot;", "&apos;", "&gt", "&#", "&#x", "&#13;",
+        "&#xe9;", "&#x20AC;", "&#129482;", ">", "]]>", "\x01", "\xc3\xa9", "<!--<-->", "<?p <?>",
+        "<![CDATA[&lt;\r\n<]]>"));
+    std::string content = "x";
+    for (const char* piece : pieces)
+      content += piece;
+    RC_PRE(content.size() < kShape.most_text_bytes);
+    pugi::xml_document theirs;
+    RC_ASSERT(static_cast<bool>(theirs.load_string(("<Key>" + content + "</Key>").c_str(),
+                                                   pugi::parse_default | pugi::parse_ws_pcdata)));
+    std::string expected;
+    for (const pugi::xml_node part : theirs.first_child().children())
+      expected += part.value();
+    RC_ASSERT(key_in(content).value_or("refused") == expected);
+  });
+}
+
+TEST(ReadXml, ReadsTheEncodingsThatPugixmlWrites) {
+  for (const auto encoding :
+       {pugi::encoding_utf16_le, pugi::encoding_utf16_be, pugi::encoding_utf32_le,
+        pugi::encoding_utf32_be, pugi::encoding_latin1}) {
+    const std::string key = encoding == pugi::encoding_latin1 ? "caf\u00e9" : "\u20ac\U0001f9ca";
+    pugi::xml_document document;
+    add_text(document.append_child("Top").append_child("Key"), key);
+    for (const unsigned flags : {pugi::format_default, pugi::format_write_bom}) {
+      std::ostringstream bytes;
+      document.save(bytes, " ", flags, encoding);
+      EXPECT_EQ(key_of(bytes.str()), key) << encoding;
+    }
+  }
 }
 
 TEST(ReadXml, KeepsWhiteSpaceBesideSectionsAndComments) {

@@ -129,6 +129,31 @@ TEST_F(ConditionTest, DeletesMatchTagSizeAndTime) {
   EXPECT_EQ(run(delete_if("k", present())), "failed 7") << "asks for its presence";
 }
 
+TEST_F(ConditionTest, ADeleteOfAMissingObjectSaysSoFromItsLevelOn) {
+  Precondition when = tagged({"one"});
+  when.present = true;
+  r.run(RaiseLevel{kStrictObjectChecks - 1, "a name"});
+  EXPECT_EQ(run(delete_if("k", when)), "failed 0");
+  r.run(RaiseLevel{kStrictObjectChecks, "a name"});
+  EXPECT_EQ(run(delete_if("k", when)), "missing 0");
+  EXPECT_EQ(run(delete_if("k", present())), "failed 0");
+}
+
+TEST_F(ConditionTest, GovernanceBecomesComplianceOnlyByABypassFromItsLevelOn) {
+  const auto tighten = [&](const std::string& key, bool bypasses) {
+    Put governed = put(key, "x");
+    governed.attributes.lock = {ObjectLock::Mode::kGovernance, after_start(1h)};
+    r.run(governed);
+    const ObjectLock lock{ObjectLock::Mode::kCompliance, after_start(1h)};
+    return r.run(SetLock{"b", kIncarnation, governed.epoch, key, {}, false, lock, bypasses}).code;
+  };
+  r.run(RaiseLevel{kStrictObjectChecks - 1, "a name"});
+  EXPECT_EQ(tighten("a", false), Code::kOk) << "as replicas of earlier releases decide";
+  r.run(RaiseLevel{kStrictObjectChecks, "a name"});
+  EXPECT_EQ(tighten("b", false), Code::kPermissionDenied);
+  EXPECT_EQ(tighten("c", true), Code::kOk);
+}
+
 TEST_F(ConditionTest, TheRowIsAskedBeforeTheCondition) {
   ASSERT_EQ(r.run(row_as<CloseRowIfEmpty>(kIncarnation, 1)).code, Code::kOk);
   const Reply reply = r.run(put_if("k", "x", tagged({"x"})));

@@ -169,6 +169,28 @@ TEST_F(FeedTest, OldEventsAreRemoved) {
   EXPECT_TRUE(feeds_to_trim(r.kv, r.shard.keys(), limits, now + 100h).value().empty());
 }
 
+TEST(Feed, EventsHaveDetailsOnlyFromTheirLevelOn) {
+  for (const uint32_t level : {kEventDetails - 1, kEventDetails}) {
+    Replica r;
+    r.run(RaiseLevel{level, "a name"});
+    r.open_row();
+    r.run(ReopenRow{{"b", kIncarnation, 2, false, Versioning::kNever, {}, at(0) + 1h}});
+    Put described = put("k", "x", kIncarnation, 2);
+    described.attributes.headers = {{"Content-Type", "text/plain"}};
+    described.attributes.user = {{"a", "b"}};
+    Command command = command_of(described, {}, at(0));
+    command.author = {"alice", Author::Means::kRequest, "192.0.2.1"};
+    ASSERT_EQ(r.apply(command).code, Code::kOk);
+    const Query query = ReadFeed{"b", kIncarnation, r.shard.applied().value() - 1, 1, {}, 0};
+    const auto reply = decode_read_feed_reply(r.shard.query(r.kv, encode_query(query)).value());
+    const Event& event = reply->items.at(0).event;
+    const bool has = level == kEventDetails;
+    EXPECT_EQ(event.by.address, has ? "192.0.2.1" : "");
+    EXPECT_EQ(event.content_type, has ? "text/plain" : "");
+    EXPECT_EQ(event.user, has ? described.attributes.user : Pairs());
+  }
+}
+
 TEST(Feed, AQuestionNamesWhoIsToBeTold) {
   EXPECT_EQ(node_to_tell(encode_query(Query(ReadFeed{"b", kIncarnation, 0, 10, {}, 3}))), 3u);
   EXPECT_FALSE(node_to_tell(encode_query(Query(ReadFeed{"b", kIncarnation, 0, 10, {}, 0}))));

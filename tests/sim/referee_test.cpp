@@ -119,7 +119,11 @@ TEST_F(RefereeTest, ConditionalWrites) {
   EXPECT_EQ(answered(one, put("x", {.if_match = same})), 200);
   EXPECT_EQ(answered(one, put("x", {.if_match = other})), 412);
   EXPECT_EQ(answered({}, remove()), 200);
-  EXPECT_EQ(answered({}, remove({.if_match = same})), 200);
+  std::vector<int> for_nothing;
+  for (const Step& step : steps({}, remove({.if_match = same})))
+    for_nothing.push_back(step.answer.status);
+  EXPECT_EQ(for_nothing, (std::vector{404, 412}));
+  EXPECT_EQ(answered({}, remove({.if_size = 3})), 200);
   EXPECT_EQ(answered({}, remove({.if_match = Conditions::kAny})), 412);
   EXPECT_EQ(answered(one, remove({.if_match = same})), 200);
   EXPECT_EQ(answered(one, remove({.if_match = other})), 412);

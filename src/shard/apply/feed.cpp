@@ -6,11 +6,13 @@
 #include "shard/apply/apply.h"
 #include "shard/feed_codec.h"
 #include "shard/feed_rows.h"
+#include "shard/namespaces.h"
 
 namespace drumlin::shard {
 namespace {
 
-constexpr size_t kTrimmedAtOnce = 500;  // events
+constexpr size_t kTrimmedAtOnce = 500;        // events
+constexpr size_t kMaxContentTypeBytes = 256;  // nodes keep many events in memory
 
 Event::What event_of(const Change& change) {
   switch (change.what) {
@@ -36,6 +38,19 @@ Event::What event_of(const Change& change) {
       break;
   }
   return Event::What::kDescribed;
+}
+
+// What S3's event messages tell of the object.
+void add_details(const Change& change, Event& event) {
+  if (change.what == Change::What::kVersionDeleted || is_namespace(change.bucket)) return;
+  const auto& object = change.what == Change::What::kVersionDescribed ? change.kept : change.after;
+  if (!object) return;
+  event.etag = object->attributes.etag;
+  event.size = object->size;
+  event.user = object->attributes.user;
+  for (const auto& [name, value] : object->attributes.headers) {
+    if (name == "Content-Type" && value.size() <= kMaxContentTypeBytes) event.content_type = value;
+  }
 }
 
 }  // namespace
@@ -70,6 +85,7 @@ Status record_events(Context& c) {
       const ObjectRecord& was = *change.before;
       event.before = FormerObject{was.version, was.id, was.attributes.etag, was.size};
     }
+    if (c.state.level >= kEventDetails) add_details(change, event);
     if (row->capture.consumed) event.serial = ++row->capture.count;
     if (row->capture.backed_up) event.image = change.kept ? change.kept : change.after;
     std::string value = encode_value(event);

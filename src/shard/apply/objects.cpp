@@ -206,6 +206,12 @@ Result<Reply> delete_object(Context& c, const Delete& del, Found before) {
   return reply;
 }
 
+// For a delete that demands an object, and finds none. As at Amazon, "*" fails as a condition.
+Reply nothing_to_delete(const Context& c, const Precondition& when) {
+  const bool missing = !when.etags.empty() && c.state.level >= kStrictObjectChecks;
+  return unmet(missing ? Code::kNotFound : Code::kFailedPrecondition, c.state.last_delete);
+}
+
 // Deleting a version that is not there is a success, as for objects.
 Result<Reply> delete_version(Context& c, const DeleteIf& del) {
   const ObjectName name = ObjectName::of(del);
@@ -214,7 +220,7 @@ Result<Reply> delete_version(Context& c, const DeleteIf& del) {
   if (found && !holds(del.when, found->version.object)) {
     return unmet(Code::kFailedPrecondition, found->version.object.version);
   }
-  if (!found && del.when.present) return unmet(Code::kFailedPrecondition, c.state.last_delete);
+  if (!found && del.when.present) return nothing_to_delete(c, del.when);
   if (del.lonely_marker) {
     DRUMLIN_ASSIGN(const bool lonely, is_lonely_marker(c, name, found));
     if (!lonely) return unmet(Code::kFailedPrecondition, c.state.last_delete);
@@ -345,6 +351,10 @@ Result<Reply> apply(Context& c, const SetLock& set) {
       return Detail::kNone;
     }
     if (!may_replace(lock, set.lock, c.date(), set.bypasses)) return Detail::kRetained;
+    if (c.state.level >= kStrictObjectChecks &&
+        !may_change_mode(lock, set.lock, c.date(), set.bypasses)) {
+      return Detail::kRetained;
+    }
     lock.mode = set.lock.mode;
     lock.until = set.lock.until;
     return Detail::kNone;
@@ -388,14 +398,13 @@ Result<Reply> apply(Context& c, const Delete& del) {
   return delete_object(c, del, std::move(before));
 }
 
-// An object that does not exist matches every tag, size and date, as at Amazon: the client wants it
-// to be gone. "*" alone asks for its presence.
+// An object that does not exist matches every condition but `present`: the client wants it to be gone.
 Result<Reply> apply(Context& c, const DeleteIf& del) {
   DRUMLIN_ASSIGN(const Detail why, c.refuse_write(del.bucket, del.incarnation, del.epoch));
   if (why != Detail::kNone) return refused(why);
   if (del.id) return delete_version(c, del);
   DRUMLIN_ASSIGN(Found before, read_object(c, ObjectName::of(del)));
-  if (!before && del.when.present) return unmet(Code::kFailedPrecondition, c.state.last_delete);
+  if (!before && del.when.present) return nothing_to_delete(c, del.when);
   if (before && !holds(del.when, *before)) {
     return unmet(Code::kFailedPrecondition, before->version);
   }

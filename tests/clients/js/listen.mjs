@@ -18,7 +18,7 @@ const heard = []
 const both = new Promise((resolve, reject) => {
   poller.on('error', reject)
   poller.on('notification', (record) => {
-    heard.push([record.eventName, record.s3.bucket.name, decodeURIComponent(record.s3.object.key)])
+    heard.push([record.eventName, record.s3.bucket.name, record.s3.object.key])
     if (record.eventName.startsWith('s3:ObjectRemoved')) resolve()
   })
 })
