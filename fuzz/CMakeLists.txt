@@ -21,14 +21,14 @@ drumlin_campaign(sigv4_campaign LIBS drumlin_auth OpenSSL::Crypto)
 add_library(fuzz_decoders STATIC
   targets/api.cpp targets/auth.cpp targets/config.cpp targets/damage.cpp targets/http.cpp
   targets/peers.cpp targets/rows.cpp targets/s3.cpp targets/segment.cpp targets/shard.cpp
-  targets/storage.cpp
+  targets/storage.cpp targets/damaged_files.cpp
   targets/tls.cpp targets/bucket_settings.cpp
   ../src/node/config.cpp ../src/server/config_file.cpp ../src/server/nearest.cpp ../src/server/numbers.cpp
   ../tests/tls/certificates.cpp ../tests/wal/fake_disk.cpp ../tests/wal/machine.cpp
   targets/transfer.cpp targets/capture.cpp)
 target_link_libraries(fuzz_decoders PUBLIC
   drumlin_flags drumlin_base drumlin_runtime drumlin_observe drumlin_auth drumlin_http drumlin_s3
-  drumlin_rpc drumlin_bodies_log drumlin_replica drumlin_router drumlin_shard drumlin_wal drumlin_api drumlin_tls
+  drumlin_rpc drumlin_kv_rocksdb drumlin_bodies_log drumlin_replica drumlin_router drumlin_shard drumlin_wal drumlin_api drumlin_tls
   drumlin_transfer drumlin_backup drumlin_notify
   Boost::json CapnProto::capnp CapnProto::kj OpenSSL::SSL OpenSSL::Crypto fmt::fmt
   tomlplusplus::tomlplusplus)

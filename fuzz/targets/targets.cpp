@@ -24,6 +24,7 @@ std::span<const Named> all_targets() {
       {"wal_format", wal_format},
       {"wal_recovery", wal_recovery},
       {"segment_format", segment_format},
+      {"damaged_files", damaged_files},
       {"hardstate", hardstate},
       {"superblock", superblock},
       {"superblock_content", superblock_content},

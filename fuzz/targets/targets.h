@@ -36,6 +36,7 @@ void shard_load(std::string_view input);
 void wal_format(std::string_view input);
 void wal_recovery(std::string_view input);
 void segment_format(std::string_view input);
+void damaged_files(std::string_view input);
 void hardstate(std::string_view input);
 void superblock(std::string_view input);
 void superblock_content(std::string_view input);

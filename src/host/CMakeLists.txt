@@ -2,7 +2,7 @@ drumlin_room(
   NAME host
   SOURCES address.cpp cgroups.cpp data_dir.cpp disk.cpp error.cpp files.cpp host.cpp mounts.cpp operator.cpp pool.cpp
           reactor.cpp reactor_runtime.cpp resolver.cpp signals.cpp sockets.cpp system.cpp
-          user_file.cpp whole_files.cpp
+          user_file.cpp whole_files.cpp other_data_dir.cpp
   DEPS base runtime observe
   LIBS Threads::Threads)
 

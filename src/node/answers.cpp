@@ -57,6 +57,12 @@ Result<std::string> Node::Parts::answer(const api::CompactSegments& request) {
   if (!replicas->has_room_to_tidy()) {
     return Status(Code::kNoSpace, "the disk is too full for a compaction");
   }
+  if (request.waste_percent) {
+    completeness->await_release(failed);
+    if (const std::string& why = completeness->why_protected(); !why.empty()) {
+      return Status(Code::kFailedPrecondition, "older files may hold last copies, because " + why);
+    }
+  }
   segments->compact(request.waste_percent);
   replicas->tidy();
   return answer(api::GetSegments{});

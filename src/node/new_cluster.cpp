@@ -6,6 +6,7 @@
 
 #include "node/identity.h"
 #include "node/replacement.h"
+#include "salvage/quarantine.h"
 #include "wal/superblock.h"
 
 namespace drumlin::node {
@@ -39,8 +40,8 @@ Result<wal::Superblock> read_survivor(Runtime& runtime, const Config& config) {
                                root, block->outdated));
   }
   if (block->kv_damaged) {
-    return refused(
-        fmt::format("the key-value store in {} is damaged: this node has no whole copy", root));
+    return refused(fmt::format(
+        "the key-value store in {} is damaged: run `drumlin admin salvage` first", root));
   }
   if (block->kv_engine != config.kv_engine) {
     return refused(fmt::format("data directory {} was made with storage.kv = \"{}\", not \"{}\"",
@@ -79,6 +80,10 @@ Result<Survivor> examine_survivor(Runtime& runtime, const Config& config) {
     shards.push_back(static_cast<uint32_t>(group.value()));
   }
   out.end_may_be_lost = block.loose && !block.clean;
+  Result<std::vector<std::string>> set_aside = Status(Code::kCancelled);
+  runtime.offload([&] { set_aside = salvage::set_aside_stores(runtime.disk().blocking()); });
+  DRUMLIN_TRY(set_aside.status());
+  out.rebuilding = !set_aside->empty();
   for (const auto& [node, seen] : block.peers)
     out.others.push_back(node);
   return out;

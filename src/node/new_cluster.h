@@ -25,6 +25,7 @@ struct Survivor {
   std::vector<uint32_t> unfilled;
   // Of the log: storage.sync was not always, and the node did not stop in order.
   bool end_may_be_lost = false;
+  bool rebuilding = false;     // it has set a damaged store aside, and is not known to be complete
   std::vector<NodeId> others;  // other nodes of the old cluster that this one has met
 };
 

@@ -74,6 +74,13 @@ observe::Level level_of(const Config& config) {
   return level;
 }
 
+// For damage of a kv whose data no other node may have.
+Status with_salvage_remedy(const Status& damage) {
+  return {damage.code(), damage.message() +
+                             ". This node may have the last copy of its data, and has deleted "
+                             "nothing: run `drumlin admin salvage`"};
+}
+
 // How long a stop waits for the last responses, after requests in progress have ended.
 constexpr Duration kAnswerTime = 500ms;
 // If fibers still run after this time, the log names them.
@@ -207,16 +214,16 @@ Status Node::Parts::note_damaged_kv() {
   return superblock->change([](wal::Superblock& block) { block.kv_damaged = true; });
 }
 
-// Rebuilds a damaged kv, because the log and the other replicas have all its data. Not without
-// other replicas, unless the disk has never voted, as after an interrupted first start: then the kv
-// is empty.
-Status Node::Parts::open_kv_or_anew() {
+// Sets a damaged kv aside, and begins an empty one for the log and the other replicas to fill. Not
+// without other replicas, unless the disk has never voted, as after an interrupted first start.
+Status Node::Parts::open_or_rebuild_kv() {
   const bool known = superblock != nullptr && superblock->get().kv_damaged && !has_last_copy();
   Status opened = known ? Status(Code::kCorrupt, "damaged") : open_kv(false);
   if (!opened.is(Code::kCorrupt)) return opened;
   if (superblock == nullptr && hard_states->changes() == 0) return open_kv(true);
-  if (superblock == nullptr || has_last_copy()) return opened;
-  observer.log.error("node", "the key-value store is damaged: beginning it anew",
+  if (superblock == nullptr) return opened;
+  if (has_last_copy()) return with_salvage_remedy(opened);
+  observer.log.error("node", "the key-value store is damaged: setting it aside and rebuilding it",
                      {{"why", known ? "an earlier run has found it so" : opened.message()}});
   runtime.probe("node.kv_begun_anew");
   DRUMLIN_TRY(note_damaged_kv());
@@ -224,11 +231,22 @@ Status Node::Parts::open_kv_or_anew() {
   return superblock->change([](wal::Superblock& block) { block.kv_damaged = false; });
 }
 
-Status Node::Parts::open_kv(bool anew) {
-  DRUMLIN_ASSIGN(Storage opened, open_storage(runtime, metrics, config, hooks, anew));
+Status Node::Parts::open_kv(bool set_aside) {
+  DRUMLIN_ASSIGN(Storage opened, open_storage(runtime, metrics, config, hooks, set_aside));
   kv = std::move(opened.kv);
   segments = std::move(opened.segments);
+  values = std::move(opened.values);
+  quarantine = std::move(opened.quarantine);
   return {};
+}
+
+void Node::Parts::adopt_from_quarantine() {
+  const auto stores = quarantine == nullptr ? nullptr : quarantine->stores();
+  if (stores == nullptr) return;
+  services->former_body = [stores](const bodies::BodyKey& body) {
+    return bodies::KvBodyStore::assemble(
+        body, [&](const auto& piece, const auto& accept) { return stores->offer(piece, accept); });
+  };
 }
 
 // The kv knows the last applied entry of each shard, after which its log must continue.
@@ -337,20 +355,15 @@ Status Node::Parts::open_disk(Cancellation& stop) {
   slots.must_exist = !found.fresh;
   DRUMLIN_ASSIGN(hard_states, wal::HardStateStore::open(runtime, observer, slots,
                                                         static_cast<uint32_t>(table.shards())));
-  DRUMLIN_TRY(open_kv_or_anew());
+  DRUMLIN_TRY(open_or_rebuild_kv());
   auto known = known_logs(voters);
   if (known.is(Code::kCorrupt) && !kv->upkeep().damage().ok() && !has_last_copy()) {
     DRUMLIN_TRY(note_damaged_kv());
     kv.reset();
-    DRUMLIN_TRY(open_kv_or_anew());
+    DRUMLIN_TRY(open_or_rebuild_kv());
     known = known_logs(voters);
   }
-  if (known.is(Code::kCorrupt) && has_last_copy() && !alone()) {
-    return known.status().with_context(
-        "the key-value store is damaged, and kept as it is, since a disk was replaced and this one "
-        "may have the last "
-        "copy of its shards");
-  }
+  if (known.is(Code::kCorrupt) && has_last_copy()) return with_salvage_remedy(known.status());
   DRUMLIN_ASSIGN(replica::RecoveredLogs logs, std::move(known));
   // It is not known whether only the process died, or unsynced writes were lost too.
   const bool end_lost = found.block.loose && !found.block.clean;
@@ -363,6 +376,7 @@ Status Node::Parts::open_disk(Cancellation& stop) {
       replica::Services{runtime, observer, *wal, *hard_states, *kv, bodies, hooks.replicas,
                         *superblock, replica_options(config)});
   services->options.log_may_be_short = end_lost;
+  adopt_from_quarantine();
 
   peer_disks = std::make_unique<PeerDisks>(
       runtime, observer, config, *superblock,
@@ -390,7 +404,10 @@ Status Node::Parts::open_disk(Cancellation& stop) {
   const Status replicas_opened = replicas->open(logs);
   if (!replicas_opened.ok() && !kv->upkeep().damage().ok() && !has_last_copy())
     DRUMLIN_TRY(note_damaged_kv());
+  if (replicas_opened.is(Code::kCorrupt) && has_last_copy())
+    return with_salvage_remedy(replicas_opened);
   DRUMLIN_TRY(replicas_opened);
+  completeness = std::make_unique<Completeness>(*this);
   replacement = std::make_unique<Replacement>(runtime, observer, config, table, *peer_disks,
                                               *replicas, peers);
   agreement = std::make_unique<Agreement>(runtime, observer, config, peers, [this](NodeId node) {
@@ -403,6 +420,10 @@ Status Node::Parts::open_disk(Cancellation& stop) {
   questions->add(replica::kSettings, [this](NodeId /*from*/, std::string_view /*question*/) {
     return agreement->ours();
   });
+  questions->add(replica::kShardsWithoutState,
+                 [this](NodeId /*from*/, std::string_view /*question*/) {
+                   return completeness->shards_without_state();
+                 });
   questions->add(replica::kOpenTransactions,
                  [this](NodeId /*from*/, std::string_view /*question*/) {
                    return router->open_transactions_here();
@@ -483,6 +504,7 @@ void Node::Parts::start() {
     peer->start();
   if (peer_disks->admitted()) runtime.spawn("introduction", [this] { take_part(); });
   runtime.spawn("settings of peers", [this] { agreement->run(failed); });
+  runtime.spawn("completeness", [this] { completeness->run(failed); });
   runtime.spawn("copies", [this] { await_copies(); });
   runtime.spawn("records of peers", [this] { peer_disks->keep_records(failed); });
   peer_disks->admit_if_complete();

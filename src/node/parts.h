@@ -9,6 +9,7 @@
 #include "api/node.h"
 #include "bodies/kv/kv_body_store.h"
 #include "node/agreement.h"
+#include "node/completeness.h"
 #include "node/fronts.h"
 #include "node/gauges.h"
 #include "node/identity.h"
@@ -48,8 +49,9 @@ struct Node::Parts {
     return alone() || (superblock != nullptr && superblock->get().others_lack);
   }
   void await_copies();
-  Status open_kv(bool anew);
-  Status open_kv_or_anew();
+  Status open_kv(bool set_aside);
+  Status open_or_rebuild_kv();
+  void adopt_from_quarantine();
   Status note_damaged_kv();
   Status open_log(const Disk0& found, const replica::ReplicaSet::Voters& voters,
                   replica::RecoveredLogs& logs, Cancellation& stop);
@@ -93,6 +95,8 @@ struct Node::Parts {
   std::unique_ptr<wal::HardStateStore> hard_states;
   std::unique_ptr<kv::Kv> kv;
   std::shared_ptr<bodies::SegmentValues> segments;  // null with another engine
+  std::shared_ptr<bodies::Values> values;           // as Storage's
+  std::shared_ptr<salvage::Quarantine> quarantine;
   bodies::KvBodyStore bodies;
   std::unique_ptr<wal::Wal> wal;
   std::unique_ptr<wal::SuperblockStore> superblock;
@@ -105,6 +109,7 @@ struct Node::Parts {
   std::unique_ptr<replica::ReplicaSet> replicas;
   std::unique_ptr<Replacement> replacement;
   std::unique_ptr<Agreement> agreement;
+  std::unique_ptr<Completeness> completeness;
   std::unique_ptr<Questions> questions;
   std::unique_ptr<rpc::Server> peer_server;
   seal::Ring ring;                              // of the configuration

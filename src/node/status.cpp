@@ -126,6 +126,9 @@ std::string status_json(const Node::Parts& parts) {
   const std::string why_not = why_not_ready(parts);
   out["ready"] = why_not.empty();
   if (!why_not.empty()) out["why_not_ready"] = why_not;
+  if (parts.quarantine != nullptr && parts.quarantine->stores() != nullptr) {
+    out["damaged_store"] = "kept, because " + parts.completeness->why_protected();
+  }
   out["copies_wanted"] = parts.config.replication();
   out["known_feature_level"] = parts.config.feature_level;
   return json::serialize(out) + "\n";

@@ -10,85 +10,87 @@
 namespace drumlin::node {
 namespace {
 
-// Runs in an offload job.
-class Opening {
- public:
-  Opening(Runtime& runtime, observe::Metrics& metrics, const Config& config, const Hooks& hooks,
-          bool anew)
-      : runtime_(runtime), metrics_(metrics), config_(config), hooks_(hooks), anew_(anew) {}
+Result<std::shared_ptr<bodies::SegmentValues>> open_segments(Runtime& runtime, BlockingDisk& disk,
+                                                             observe::Metrics& metrics,
+                                                             const Config& config) {
+  bodies::Segments::Options files;
+  files.directory = "segments";
+  files.segment_bytes = config.segment_bytes;
+  files.salt = runtime.random().stream("segments").next();
+  DRUMLIN_ASSIGN(auto segments, bodies::Segments::open(disk, std::move(files)));
+  bodies::SegmentValues::Options options;
+  options.codec = *bodies::codec_named(config.compression);
+  options.probes = runtime.probes();
+  return std::make_shared<bodies::SegmentValues>(std::move(segments), metrics, options);
+}
 
-  Result<Storage> open() {
-    Storage out;
-    std::shared_ptr<bodies::Values> values;
-    if (config_.kv_engine == "segment") {
-      DRUMLIN_ASSIGN(out.segments, open_segments());
-      values = out.segments;
-    } else if (config_.kv_engine == "file") {
-      DRUMLIN_ASSIGN(values, open_files());
-    }
-    DRUMLIN_ASSIGN(out.kv, open_rocksdb(values));
-    if (values == nullptr) return out;
-    bodies::ApartOptions apart;
-    apart.engine = config_.kv_engine == "file" ? "file" : "segment";
-    apart.keys = bodies::PieceKey::is_piece;
-    // Bodies of a few bytes get a file, too.
-    if (config_.kv_engine == "file") apart.least_bytes = 0;
-    out.kv = bodies::keep_apart(std::move(out.kv), std::move(values), std::move(apart));
-    return out;
-  }
+Result<std::unique_ptr<bodies::FileValues>> open_files(Runtime& runtime, BlockingDisk& disk,
+                                                       const Config& config) {
+  bodies::FileValues::Options options;
+  options.directory = "bodies";
+  options.home = bodies::PieceHomes{config.chunk_bytes, config.chunk_bytes == Config().chunk_bytes,
+                                    shard::body_name};
+  options.tidy_rows =
+      runtime.buggify("file.early_tidying", options.tidy_rows, uint64_t{1}, uint64_t{16});
+  options.probes = runtime.probes();
+  return bodies::FileValues::open(disk, std::move(options));
+}
 
- private:
-  Result<std::shared_ptr<bodies::SegmentValues>> open_segments() {
-    bodies::Segments::Options files;
-    files.directory = "segments";
-    files.segment_bytes = config_.segment_bytes;
-    files.salt = runtime_.random().stream("segments").next();
-    files.discard = anew_;
-    DRUMLIN_ASSIGN(auto segments,
-                   bodies::Segments::open(runtime_.disk().blocking(), std::move(files)));
-    bodies::SegmentValues::Options options;
-    options.codec = *bodies::codec_named(config_.compression);
-    options.probes = runtime_.probes();
-    return std::make_shared<bodies::SegmentValues>(std::move(segments), metrics_, options);
-  }
-  Result<std::shared_ptr<bodies::Values>> open_files() {
-    bodies::FileValues::Options options;
-    options.directory = "bodies";
-    options.home = bodies::PieceHomes{
-        config_.chunk_bytes, config_.chunk_bytes == Config().chunk_bytes, shard::body_name};
-    options.tidy_rows =
-        runtime_.buggify("file.early_tidying", options.tidy_rows, uint64_t{1}, uint64_t{16});
-    options.discard = anew_;
-    options.probes = runtime_.probes();
-    DRUMLIN_ASSIGN(auto files,
-                   bodies::FileValues::open(runtime_.disk().blocking(), std::move(options)));
-    return std::shared_ptr<bodies::Values>(std::move(files));
-  }
-  Result<std::unique_ptr<kv::Kv>> open_rocksdb(const std::shared_ptr<bodies::Values>& values) {
-    kv::RocksOptions options;
-    options.path = config_.kv_path;
-    options.cache_bytes = config_.kv_cache_bytes;
-    options.write_buffer_bytes = config_.kv_write_buffer_bytes;
-    options.max_open_files = config_.kv_max_open_files;
-    options.discard = anew_;
-    if (values != nullptr) options.before_flush = [values] { return values->sync(); };
-    return hooks_.open_rocksdb ? hooks_.open_rocksdb(options) : kv::open_rocksdb(options);
-  }
+bodies::ApartOptions apart_options(const Config& config, const Storage& storage) {
+  bodies::ApartOptions apart;
+  apart.engine = config.kv_engine == "file" ? "file" : "segment";
+  apart.keys = bodies::PieceKey::is_piece;
+  // Bodies of a few bytes get a file, too.
+  if (config.kv_engine == "file") apart.least_bytes = 0;
+  if (storage.quarantine->stores() == nullptr) return apart;
+  apart.former_rows = [quarantine = storage.quarantine](std::string_view key) {
+    const auto stores = quarantine->stores();
+    const auto piece = bodies::PieceKey::decode(key);
+    return stores && piece ? stores->rows_of(*piece) : std::vector<std::string>();
+  };
+  return apart;
+}
 
-  Runtime& runtime_;
-  observe::Metrics& metrics_;
-  const Config& config_;
-  const Hooks& hooks_;
-  const bool anew_;
-};
+// Blocks.
+Result<Storage> open_on_disk(Runtime& runtime, observe::Metrics& metrics, const Config& config,
+                             const Hooks& hooks, bool set_aside) {
+  BlockingDisk& disk = runtime.disk().blocking();
+  Storage out;
+  DRUMLIN_TRY(open_values(runtime, disk, metrics, config, out));
+  DRUMLIN_ASSIGN(out.quarantine, salvage::Quarantine::open(disk, set_aside, out.values));
+  kv::RocksOptions options;
+  options.path = config.kv_path;
+  options.cache_bytes = config.kv_cache_bytes;
+  options.write_buffer_bytes = config.kv_write_buffer_bytes;
+  options.max_open_files = config.kv_max_open_files;
+  if (out.values != nullptr)
+    options.before_flush = [values = out.values] { return values->sync(); };
+  DRUMLIN_ASSIGN(out.kv,
+                 hooks.open_rocksdb ? hooks.open_rocksdb(options) : kv::open_rocksdb(options));
+  if (out.values == nullptr) return out;
+  out.values->protect_old_files(true);
+  out.kv = bodies::keep_apart(std::move(out.kv), out.values, apart_options(config, out));
+  return out;
+}
 
 }  // namespace
 
+Status open_values(Runtime& runtime, BlockingDisk& disk, observe::Metrics& metrics,
+                   const Config& config, Storage& out) {
+  if (config.kv_engine == "segment") {
+    DRUMLIN_ASSIGN(out.segments, open_segments(runtime, disk, metrics, config));
+    out.values = out.segments;
+  } else if (config.kv_engine == "file") {
+    DRUMLIN_ASSIGN(out.values, open_files(runtime, disk, config));
+  }
+  return {};
+}
+
 Result<Storage> open_storage(Runtime& runtime, observe::Metrics& metrics, const Config& config,
-                             const Hooks& hooks, bool anew) {
-  if (config.kv_engine == "memory") return Storage{kv::make_memory(), nullptr};
+                             const Hooks& hooks, bool set_aside) {
+  if (config.kv_engine == "memory") return Storage{kv::make_memory(), nullptr, nullptr, nullptr};
   Result<Storage> opened = Status(Code::kCancelled);
-  runtime.offload([&] { opened = Opening(runtime, metrics, config, hooks, anew).open(); });
+  runtime.offload([&] { opened = open_on_disk(runtime, metrics, config, hooks, set_aside); });
   if (!opened.ok()) {
     return opened.status().with_context("key-value store in " + config.kv_path);
   }

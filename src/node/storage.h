@@ -12,16 +12,24 @@
 #include "node/config.h"
 #include "node/node.h"
 #include "runtime/runtime.h"
+#include "salvage/quarantine.h"
 
 namespace drumlin::node {
 
 struct Storage {
   std::unique_ptr<kv::Kv> kv;
-  std::shared_ptr<bodies::SegmentValues> segments;  // null with another engine
+  std::shared_ptr<bodies::Values> values;           // null if the kv has the bodies
+  std::shared_ptr<bodies::SegmentValues> segments;  // the same, or null with another engine
+  std::shared_ptr<salvage::Quarantine> quarantine;  // null if the kv is in memory
 };
 
-// Yields. `anew`: existing data is removed. kCorrupt, kUnsupported, kIo, ...
+// `set_aside`: the present store goes into the quarantine, and an empty one is made. The files of
+// bodies are protected (completeness.h). Yields. kCorrupt, kUnsupported, kIo, ...
 Result<Storage> open_storage(Runtime& runtime, observe::Metrics& metrics, const Config& config,
-                             const Hooks& hooks, bool anew);
+                             const Hooks& hooks, bool set_aside);
+
+// Opens only `values` and `segments`, on any disk. Blocks.
+Status open_values(Runtime& runtime, BlockingDisk& disk, observe::Metrics& metrics,
+                   const Config& config, Storage& out);
 
 }  // namespace drumlin::node

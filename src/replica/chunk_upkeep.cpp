@@ -33,8 +33,10 @@ void ChunkUpkeep::used(uint32_t shard, const shard::LargeBody& body, bool check)
 }
 
 void ChunkUpkeep::gone(uint32_t shard, const std::vector<uint64_t>& bodies) {
-  for (const uint64_t body : bodies)
+  for (const uint64_t body : bodies) {
     chunks_.forget(shard, body);
+    repair_.forget(shard, body);
+  }
   doomed_.push_back(
       {after(services_.runtime.clock(), services_.options.reader_patience), shard, bodies});
   wanted_.notify_one();
@@ -58,6 +60,7 @@ void ChunkUpkeep::run(Cancellation& stop) {
     to_look_over_.insert(shard);
     if (services_.options.log_may_be_short) lost_ends_[shard] = LogIndex(0);
   }
+  began_ = true;
   while (!stop.cancelled()) {
     if (to_look_over_.empty()) {
       const Instant soon = after(services_.runtime.clock(), kUpkeepPause);
@@ -69,7 +72,9 @@ void ChunkUpkeep::run(Cancellation& stop) {
     }
     chunks_.forget_old();
     look_at_lost_ends();
+    looking_ = true;
     look_over_next();
+    looking_ = false;
     remove_due(stop);
   }
 }

@@ -33,6 +33,12 @@ class ChunkUpkeep final : public BodyKeeper {
   // Runs until `stop`, in a fiber of its own, and begins with all shards.
   void run(Cancellation& stop);
 
+  // Whether the chunks of all shards were compared with their states, so that Repair knows of
+  // every missing one.
+  bool up_to_date() const {
+    return began_ && !looking_ && to_look_over_.empty() && look_again_.empty();
+  }
+
   // BodyKeeper
   void used(uint32_t shard, const shard::LargeBody& body, bool check) override;
   void gone(uint32_t shard, const std::vector<uint64_t>& bodies) override;
@@ -73,6 +79,8 @@ class ChunkUpkeep final : public BodyKeeper {
   // Shards whose log has lost its end. Bodies that were begun up to this index may have no owner,
   // which can be decided once the shard has applied that much. 0: not determined yet.
   std::map<uint32_t, LogIndex> lost_ends_;
+  bool began_ = false;
+  bool looking_ = false;
   WaitQueue wanted_;
 };
 

@@ -127,8 +127,21 @@ Result<Blob> Chunks::read(const ChunkId& id, uint64_t first, uint64_t count) {
   DRUMLIN_ASSIGN(const bool gone, is_gone(id.shard, id.body));
   if (gone) return Status(Code::kNotFound, "the body is gone");
   if (bytes.is(Code::kNotFound)) events_.missing(id.shard);  // otherwise Repair has noted it
+  // The asker may be rebuilding too, and would give up on a chunk that is not adopted here yet.
+  if (const auto chunk = read_former(id)) {
+    return chunk->share(chunk->view().substr(std::min<uint64_t>(first, chunk->size()), count));
+  }
   if (bytes.is(Code::kCorrupt) && services_.options.alone) return bytes;
   return Status(Code::kFailedPrecondition, "the chunk is not here: " + bytes.status().message());
+}
+
+std::optional<Blob> Chunks::read_former(const ChunkId& id) {
+  const auto read = services_.former_body;  // a copy, as it may be cleared meanwhile
+  if (!read) return std::nullopt;
+  Result<Blob> chunk = Status(Code::kCancelled);
+  services_.runtime.offload([&] { chunk = read(key_of(id)); });
+  if (!chunk.ok()) return std::nullopt;
+  return std::move(*chunk);
 }
 
 bool Chunks::here(uint32_t shard, const shard::LargeBody& body) const {

@@ -14,6 +14,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -51,6 +52,8 @@ class Chunks {
   // kFailedPrecondition: the chunk is missing or damaged here, and will be fetched from the other
   // replicas. kCorrupt: there are no other replicas.
   Result<Blob> read(const ChunkId& id, uint64_t first, uint64_t count);
+  // The whole chunk, if a store that was set aside as damaged has it intact. Yields.
+  std::optional<Blob> read_former(const ChunkId& id);
   // Removes all chunks of a body if the body is gone. Yields. After an error some may still be
   // there: call it again later.
   Status remove(uint32_t shard, uint64_t body);

@@ -64,10 +64,19 @@ void Compaction::run(Cancellation& stop) {
     flush();
     if (stop.cancelled()) return;
     if (!services_.kv.durable()) continue;
-    cut(applied);
+    if (tight() || !has_unrestored_loss()) cut(applied);
     if (!tight()) move_stragglers();
     tidy(stop);
   }
+}
+
+// The entries behind a hole are no longer part of a shard's log. Until a leader restores them, the
+// files may have their last copy, which `drumlin admin salvage` can read.
+bool Compaction::has_unrestored_loss() const {
+  return std::ranges::any_of(groups_, [](const auto& group) {
+    const raft::Raft& core = group.second->core();
+    return core.damage().certain && core.leader() == NodeId();
+  });
 }
 
 // Tidying also flushes.

@@ -48,6 +48,7 @@ class Compaction {
   void flush_ahead();
   bool tight() const { return space_.level() != Space::Level::kPlenty; }
   void flush();
+  bool has_unrestored_loss() const;
   void cut(const std::map<GroupId, LogIndex>& kept_by_kv);
   void move_stragglers();
   bool may_tidy() const;

@@ -41,6 +41,9 @@ Repair::Repair(Services& services, Loop& loop, const Groups& groups, const Voter
       restoring_(services.runtime.scheduler(), services.runtime.clock()),
       fetched_(services.observer.metrics.counter(
           "drumlin_chunks_fetched_total", "Chunks that this node lacked and got from others")),
+      adopted_(services.observer.metrics.counter(
+          "drumlin_chunks_adopted_total",
+          "Chunks that were taken over from a damaged key-value store instead of being fetched")),
       repaired_(services.observer.metrics.counter(
           "drumlin_values_mended_total", "Damaged pieces of bodies, got from another replica")),
       damaged_(services.observer.metrics.counter("drumlin_values_damaged_total",
@@ -55,7 +58,9 @@ void Repair::run(Cancellation& stop) {
       (void)restore_damaged(after(services_.runtime.clock(), kRestoreInRound));
       look = after(services_.runtime.clock(), kLookForDamage);
     } else if (auto body = queue_.take(Kind::kBody, now)) {
+      completing_ = true;
       complete_next(std::move(*body));
+      completing_ = false;
     } else if (wanted_.wait(std::min(look, queue_.next(Kind::kBody)), &stop) == Wake::kCancelled) {
       return;
     }
@@ -162,22 +167,32 @@ Repair::Found Repair::fetch_all(uint32_t shard, const shard::LargeBody& body,
   return shared->worst;
 }
 
+Repair::Found Repair::store(const ChunkId& id, uint32_t crc, const Blob& bytes,
+                            observe::Counter& counter) {
+  if (bytes.crc32c() != crc) return Found::kNowhere;
+  const Status stored = chunks_.store(id, crc, bytes, {}, /*wanted=*/true);
+  if (stored.is(Code::kNotFound)) return Found::kGone;
+  if (!stored.ok()) return Found::kNoRoom;
+  counter.Increment();
+  return Found::kFetched;
+}
+
 Repair::Found Repair::fetch(const ChunkId& id, uint32_t crc, Instant deadline) {
   if (!space_.admits_entries(0)) return Found::kNoRoom;
+  if (const auto former = chunks_.read_former(id)) {
+    const Found found = store(id, crc, *former, adopted_);
+    if (found == Found::kFetched) services_.runtime.probe("chunks.adopted");
+    if (found != Found::kNowhere) return found;
+  }
   const std::string request = encode(ReadChunk{id, 0, UINT64_MAX});
-  return ask(
-      id.shard, kReadChunk, request, kAskForChunk, deadline, [&](Result<std::string> answer) {
-        if (answer.is(Code::kNotFound)) return Found::kGone;
-        // A replica that lacks the chunk says so. All other errors may be temporary.
-        if (answer.is(Code::kFailedPrecondition)) return Found::kNowhere;
-        if (!answer.ok()) return Found::kNotYet;
-        if (crc32c(*answer) != crc) return Found::kNowhere;
-        const Status stored = chunks_.store(id, crc, Blob(std::move(*answer)), {}, /*wanted=*/true);
-        if (stored.is(Code::kNotFound)) return Found::kGone;
-        if (!stored.ok()) return Found::kNoRoom;
-        fetched_.Increment();
-        return Found::kFetched;
-      });
+  return ask(id.shard, kReadChunk, request, kAskForChunk, deadline,
+             [&](Result<std::string> answer) {
+               if (answer.is(Code::kNotFound)) return Found::kGone;
+               // A replica that lacks the chunk says so. All other errors may be temporary.
+               if (answer.is(Code::kFailedPrecondition)) return Found::kNowhere;
+               if (!answer.ok()) return Found::kNotYet;
+               return store(id, crc, Blob(std::move(*answer)), fetched_);
+             });
 }
 
 void Repair::complete_next(RepairJob job) {
@@ -188,7 +203,8 @@ void Repair::complete_next(RepairJob job) {
     queue_.add(std::move(job), after(services_.runtime.clock(), kRetryBody));
     return;
   }
-  if (!here.ok()) {
+  const Result<bool> gone = here.ok() ? false : chunks_.is_gone(shard, body);
+  if (!here.ok() && !(gone.ok() && *gone)) {
     services_.observer.log.error(
         "repair", "no replica has all chunks of an object",
         {{"shard", GroupId(shard)}, {"body", shard::body_name(body)}, {"why", here.message()}});

@@ -6,7 +6,8 @@
 // Each other replica is asked once, first those that are known to run. One that is silent for a
 // second does not hold up the next. If none has the bytes, the job is given up for ten minutes.
 // Bytes are accepted only if they match the checksum in this node's own metadata. Damaged metadata
-// are not repaired here: the whole kv is then rebuilt from the other replicas.
+// are not repaired here: the whole kv is then set aside and rebuilt from the other replicas, and the
+// chunks that are still intact on this disk are adopted instead of fetched.
 //
 // All calls run on the reactor; those that yield say so.
 #pragma once
@@ -44,6 +45,12 @@ class Repair {
   void want(uint32_t shard, const shard::LargeBody& body);
   // Bodies of this shard that were given up may be requested again at once.
   void forget_given_up(uint32_t shard) { queue_.forget_given_up(shard); }
+  // The body is gone, and needs no chunks any more.
+  void forget(uint32_t shard, uint64_t body) { queue_.forget(shard, body); }
+  // Whether bodies are waiting for their chunks, or are getting them.
+  bool completing() const { return completing_ || queue_.waiting(RepairJob::Kind::kBody) > 0; }
+  // The number of bodies with a chunk that no replica has.
+  size_t bodies_given_up() const { return queue_.given_up(RepairJob::Kind::kBody); }
 
   // --- Damaged pieces
 
@@ -74,6 +81,7 @@ class Repair {
   Found ask(uint32_t shard, uint8_t kind, const std::string& request, Duration each,
             Instant deadline, const Take& take);
   bool stops() const;
+  Found store(const ChunkId& id, uint32_t crc, const Blob& bytes, observe::Counter& counter);
   Found fetch(const ChunkId& id, uint32_t crc, Instant deadline);
   Found fetch_all(uint32_t shard, const shard::LargeBody& body,
                   const std::vector<uint32_t>& numbers, Instant deadline);
@@ -92,11 +100,13 @@ class Repair {
   RepairQueue queue_;
   WaitQueue wanted_;  // run() waits here
   Mutex restoring_;
+  bool completing_ = false;  // a body was taken from the queue, and is not done yet
   uint64_t found_ = 0;
   uint64_t restored_ = 0;
   uint64_t given_up_ = 0;
   std::map<std::string, std::string> hopeless_;  // keys of pieces, and the objects that own them
   observe::Counter& fetched_;
+  observe::Counter& adopted_;
   observe::Counter& repaired_;
   observe::Counter& damaged_;
 };

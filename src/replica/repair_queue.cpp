@@ -7,14 +7,14 @@ namespace drumlin::replica {
 void RepairQueue::insert(RepairJob job, Instant due) {
   Id id = id_of(job);
   by_time_.emplace(job.kind, due, id);
-  if (!job.given_up) ++waiting_[static_cast<size_t>(job.kind)];
+  ++(job.given_up ? given_up_ : waiting_)[static_cast<size_t>(job.kind)];
   jobs_.emplace(std::move(id), Waiting{std::move(job), due});
 }
 
 RepairJob RepairQueue::remove(std::map<Id, Waiting>::iterator at) {
   Waiting waiting = std::move(at->second);
   by_time_.erase({waiting.job.kind, waiting.due, at->first});
-  if (!waiting.job.given_up) --waiting_[static_cast<size_t>(waiting.job.kind)];
+  --(waiting.job.given_up ? given_up_ : waiting_)[static_cast<size_t>(waiting.job.kind)];
   jobs_.erase(at);
   return std::move(waiting.job);
 }
@@ -46,6 +46,11 @@ std::optional<RepairJob> RepairQueue::take(Kind kind, Instant now) {
 Instant RepairQueue::next(Kind kind) const {
   const auto first = by_time_.lower_bound({kind, Instant::min(), Id()});
   return first == by_time_.end() || std::get<0>(*first) != kind ? kNever : std::get<1>(*first);
+}
+
+void RepairQueue::forget(uint32_t shard, uint64_t body) {
+  const auto known = jobs_.find({Kind::kBody, shard, body, {}});
+  if (known != jobs_.end()) (void)remove(known);
 }
 
 void RepairQueue::forget_given_up(uint32_t shard) {

@@ -51,6 +51,9 @@ class RepairQueue {
 
   // Removes the given-up bodies of this shard from the queue.
   void forget_given_up(uint32_t shard);
+  // Removes the job of this body, if there is one.
+  void forget(uint32_t shard, uint64_t body);
+  size_t given_up(Kind kind) const { return given_up_[static_cast<size_t>(kind)]; }
   // Number of jobs of that kind, without those that were given up.
   size_t waiting(Kind kind) const { return waiting_[static_cast<size_t>(kind)]; }
 
@@ -69,6 +72,7 @@ class RepairQueue {
   std::map<Id, Waiting> jobs_;
   std::set<std::tuple<Kind, Instant, Id>> by_time_;
   std::array<size_t, 2> waiting_{};  // by kind
+  std::array<size_t, 2> given_up_{};
 };
 
 }  // namespace drumlin::replica

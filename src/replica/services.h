@@ -82,10 +82,12 @@ struct Services {
   std::function<void(uint32_t shard)> on_news{};
   // The highest feature level that a node serves; nothing if it has not said so since it started.
   std::function<std::optional<uint32_t>(NodeId)> level_of{};
+  // Reads a whole body from stores that were set aside as damaged; may be empty. Blocks. kNotFound.
+  std::function<Result<Blob>(const bodies::BodyKey&)> former_body{};
 };
 
 // Halts this node because its kv failed. Log and other replicas have the correct data: the next
-// start rebuilds a damaged kv, which is never patched.
+// start sets a damaged kv aside and rebuilds it.
 [[noreturn]] void kv_is_broken(Services& services, const Status& why);
 // Whether no other node may have the data in this node's kv. Then damage costs only the damaged
 // rows, and the kv is never rebuilt.

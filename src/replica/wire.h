@@ -55,6 +55,8 @@ inline constexpr uint8_t kSettings = 16;
 inline constexpr uint8_t kOpenTransactions = 17;
 // A message of the control lane, u32 shard: see Services::on_news.
 inline constexpr uint8_t kNews = 18;
+// Used by node/completeness.h.
+inline constexpr uint8_t kShardsWithoutState = 19;
 // Requests that wait for no other request: see rpc::PeerOptions::prompt.
 inline constexpr rpc::Kinds kPrompt = {kSnapshot, kStoreChunk, kReadChunk, kReadRow};
 

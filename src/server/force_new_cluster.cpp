@@ -42,6 +42,11 @@ void say_what_may_be_missing(const node::Survivor& found, const node::Config& co
     fmt::print("  - entries that this disk itself has lost, of {} shards: {}\n",
                found.damaged.size(), list(found.damaged));
   }
+  if (found.rebuilding) {
+    fmt::print(
+        "  - ANY part of any shard: this node has set a damaged key-value store aside, and was not "
+        "complete again. Run `drumlin admin salvage` first, and keep the other disks\n");
+  }
   if (found.end_may_be_lost) {
     fmt::print(
         "  - what this node had acknowledged last: storage.sync was not \"always\", and it did not "

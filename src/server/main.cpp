@@ -14,12 +14,12 @@
 #include "server/admin_user_policies.h"
 #include "server/admin_users.h"
 #include "server/cli_capture.h"
+#include "server/cli_offline.h"
 #include "server/cli_transfer.h"
 #include "server/command.h"
 #include "server/completion.h"
 #include "server/config_file.h"
 #include "server/daemon.h"
-#include "server/force_new_cluster.h"
 #include "server/inspect.h"
 #include "server/kv.h"
 #include "server/nearest.h"
@@ -463,16 +463,18 @@ void add_capture(CLI::App& app, CLI::App& admin, Typed& typed) {
   add(admin, "undelivered", "messages that webhooks have refused", declare_undelivered);
 }
 
-void add_force_new_cluster(CLI::App& app, Typed& typed, bool& accept_loss) {
-  CLI::App* const command = app.add_subcommand("force-new-cluster",
-                                               "a majority of the disks is gone for good: make "
-                                               "this stopped node's data a cluster of its own");
-  add_sources(*command, typed.sources);
-  command->add_flag("--accept-loss", accept_loss,
-                    "do it; without this flag the command only says what may be missing");
-  does(
-      *command, typed, [&](const Settings& s) { return run_force_new_cluster(s, accept_loss); },
-      For::kNode);
+void add_offline(CLI::App& app, CLI::App& admin, Typed& typed) {
+  const auto add = [&](CLI::App& group, const char* name, const char* help, auto declare) {
+    CLI::App& command = *group.add_subcommand(name, help);
+    add_sources(command, typed.sources);
+    does(command, typed, declare(command), For::kNode);
+  };
+  add(app, "force-new-cluster",
+      "a majority of the disks is gone for good: make this stopped node's data a cluster of its "
+      "own",
+      declare_force_new_cluster);
+  add(admin, "salvage", "metadata are damaged on all nodes: restore them on this stopped node",
+      declare_salvage);
 }
 
 struct InspectTyped {
@@ -663,8 +665,7 @@ int main(int argc, char** argv) {
   add_watch(app, typed, watch);
   add_transfer(app, typed);
   add_capture(app, *admin, typed);
-  bool accept_loss = false;
-  add_force_new_cluster(app, typed, accept_loss);
+  add_offline(app, *admin, typed);
   add_inspect(app, typed, inspect);
   add_completion(app, typed, shell);
 

@@ -1,5 +1,6 @@
 #include "wal/salvage.h"
 
+#include <algorithm>
 #include <map>
 
 #include "base/codec.h"
@@ -53,6 +54,30 @@ Salvaged salvage(std::string_view bytes, uint64_t salt, Lsn lsn, const BatchHead
     out.any_lost = out.found.size() != next - lsn && !was_marker(bytes, salt, lsn, next);
   }
   return out;
+}
+
+Status each_intact_record(std::string_view file, const RecordVisitor& visit) {
+  DRUMLIN_ASSIGN(const FileHeader header, decode_file_header(file));
+  size_t start = kFileHeaderBytes;  // of the batch `lsn`
+  Lsn lsn = header.first;
+  const auto visit_up_to = [&](size_t end, const BatchHeader* intact, Lsn next) {
+    const std::string_view batch = file.substr(start, end - start);
+    for (const Salvaged::Found& found : salvage(batch, header.salt, lsn, intact, next).found)
+      visit(found.record, start + found.offset + kRecordFixedBytes);
+    start = end;
+    lsn = next;
+  };
+  for (size_t at = start; at < file.size(); at = std::max(start, at + kBatchAlignment)) {
+    if (!starts_batch(file.substr(at))) continue;
+    const auto batch = decode_batch_header(file.substr(at), header.salt);
+    if (!batch.ok() || batch->lsn < lsn) continue;
+    if (at > start) visit_up_to(at, nullptr, batch->lsn);
+    const std::string_view bytes = file.substr(at, batch->length);
+    if (bytes.size() == batch->length && decode_records(bytes, *batch, header.salt).ok()) {
+      visit_up_to(at + batch->length, &*batch, batch->next());
+    }
+  }
+  return {};
 }
 
 }  // namespace drumlin::wal

@@ -6,6 +6,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -30,5 +31,11 @@ struct Salvaged {
 // LSN of the next batch. A marker, which holds no record, can lose none.
 Salvaged salvage(std::string_view bytes, uint64_t salt, Lsn lsn, const BatchHeader* header,
                  Lsn next);
+
+// Visits the intact records of a whole file of the log in their order, with the offset of their
+// data. A damaged last batch is left out, as it may be a write that was never acknowledged.
+// kCorrupt, kUnsupported: the file's header cannot be read.
+using RecordVisitor = std::function<void(const Record& record, size_t data_offset)>;
+Status each_intact_record(std::string_view file, const RecordVisitor& visit);
 
 }  // namespace drumlin::wal

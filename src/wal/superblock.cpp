@@ -174,6 +174,14 @@ std::optional<SuperblockCopy> decode_copy(std::string_view bytes, uint32_t numbe
 
 using Copies = std::array<std::optional<SuperblockCopy>, SuperblockStore::kCopies>;
 
+Copies copies_in(std::string_view file) {
+  constexpr uint64_t kBytes = SuperblockStore::kCopyBytes;
+  Copies copies;
+  for (uint32_t i = 0; i < SuperblockStore::kCopies && i * kBytes < file.size(); ++i)
+    copies[i] = decode_copy(file.substr(i * kBytes, kBytes), i);
+  return copies;
+}
+
 // What the disk holds: what an earlier life could not sync may look clean in the cache.
 Result<Copies> read_copies(File& file) {
   DRUMLIN_TRY(file.sync());
@@ -223,13 +231,15 @@ Result<SuperblockCopy> choose(const Copies& copies) {
 
 }  // namespace
 
+Result<Superblock> SuperblockStore::decode(std::string_view file) {
+  DRUMLIN_ASSIGN(const SuperblockCopy chosen, choose(copies_in(file)));
+  return decode_payload(chosen.version, chosen.payload);
+}
+
 Status explain_superblock(std::string_view bytes, const Lines& line) {
-  Copies copies;
+  const Copies copies = copies_in(bytes);
   for (uint32_t i = 0; i < SuperblockStore::kCopies; ++i) {
     const uint64_t offset = i * SuperblockStore::kCopyBytes;
-    if (offset < bytes.size()) {
-      copies[i] = decode_copy(bytes.substr(offset, SuperblockStore::kCopyBytes), i);
-    }
     const std::string where = "@" + std::to_string(offset) + " copy " + std::to_string(i) + ": ";
     line(where + (copies[i] ? "change " + std::to_string(copies[i]->sequence) : "DAMAGED"));
   }
@@ -268,7 +278,7 @@ Status explain_superblock(std::string_view bytes, const Lines& line) {
     }
   }
   if (s.others_lack) line("  other nodes may lack copies of what is here");
-  if (s.kv_damaged) line("  the kv is damaged: the next start begins it anew");
+  if (s.kv_damaged) line("  the kv is damaged: the next start sets it aside");
   const bool whole = std::all_of(copies.begin(), copies.end(),
                                  [&](const auto& copy) { return copy && *copy == chosen; });
   if (whole) return {};

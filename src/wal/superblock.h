@@ -69,7 +69,7 @@ struct Superblock {
   std::string kv_engine;
   std::map<NodeId, LastSeen> peers;
   std::map<GroupId, Loss> losses;                  // not made good so far
-  bool kv_damaged = false;                         // the next start must begin the kv anew
+  bool kv_damaged = false;                         // the next start must set the kv aside
   std::map<NodeId, std::vector<Retired>> retired;  // not empty: version 3
   // Since a disk was replaced not all copies have been there again, so the kv may hold what no
   // other node has: it must not be dropped and rebuilt. Only with retired disks.
@@ -86,6 +86,8 @@ class SuperblockStore {
   // What is on the disk; empty if there is no file. Changes nothing. Yields. kCorrupt without two
   // equal copies, kUnsupported for another version.
   static Result<std::optional<Superblock>> read(Runtime& runtime);
+  // The same for the bytes of a file.
+  static Result<Superblock> decode(std::string_view file);
   // Reads, and repairs copies that differ. kNotFound if there is no file; else as read(). Yields.
   static Result<std::unique_ptr<SuperblockStore>> open(Runtime& runtime,
                                                        observe::Observer observer);

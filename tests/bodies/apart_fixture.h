@@ -21,12 +21,11 @@ using kv::Access;
 class Apart : public testing::Test {
  protected:
   Apart() { open(); }
-  void open(bool discard = false) {
+  void open() {
     Segments::Options options;
     options.directory = "segments";
     options.segment_bytes = 10'000;
     options.salt = ++openings;
-    options.discard = discard;
     options.most_open = 3;
     auto opened = Segments::open(disk, options);
     ASSERT_TRUE(opened.ok()) << opened.status().to_string();
@@ -37,6 +36,7 @@ class Apart : public testing::Test {
     ApartOptions apart;
     apart.engine = "segment";
     apart.keys = [](std::string_view key) { return key.starts_with("b"); };
+    apart.former_rows = former_rows;
     kv = keep_apart(std::make_unique<Borrowed>(*below, below_on_snapshot), segments, apart);
   }
   ~Apart() override { delete below; }
@@ -93,6 +93,7 @@ class Apart : public testing::Test {
 
   std::unique_ptr<observe::Metrics> metrics = std::make_unique<observe::Metrics>();
   std::function<void()> below_on_snapshot;
+  decltype(ApartOptions::former_rows) former_rows;
   uint64_t openings = 0;
   MemoryDisk disk;
   kv::Kv* below = nullptr;

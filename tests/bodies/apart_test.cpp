@@ -456,11 +456,35 @@ TEST_F(Apart, CompressedIfItIsWorthIt) {
   }
 }
 
-TEST_F(Apart, BegunAnewNothingIsLeft) {
-  ASSERT_TRUE(put("b1", noise(600, 1)).ok());
+TEST_F(Apart, ProtectedSegmentsStayAlthoughTheirRowsAreLost) {
+  for (uint64_t i = 0; i < 40; ++i)
+    ASSERT_TRUE(put("b" + std::to_string(i), noise(600, i)).ok());
+  const size_t files = disk.files.size();
   kv.reset();
-  open(true);
+  delete std::exchange(below, nullptr);
+  open();
+  segments->protect_old_files(true);
+  tidy();
+  EXPECT_EQ(disk.files.size(), files);
+  segments->protect_old_files(false);
+  tidy();
   EXPECT_TRUE(disk.files.empty());
+}
+
+TEST_F(Apart, AdoptsAFormerRowOnlyIfItLeadsToTheSameBytes) {
+  ASSERT_TRUE(put("b1", noise(600, 1)).ok());
+  const std::string row = below->get("b1").value().value();
+  kv.reset();
+  delete std::exchange(below, nullptr);
+  former_rows = [&](std::string_view /*key*/) { return std::vector<std::string>{"no row", row}; };
+  open();
+  const uint64_t stored = segments->volume().stored;
+  ASSERT_TRUE(put("b1", noise(600, 1)).ok());
+  EXPECT_EQ(segments->volume().stored, stored);
+  EXPECT_EQ(get("b1"), noise(600, 1));
+  ASSERT_TRUE(put("b2", noise(600, 2)).ok());
+  EXPECT_EQ(segments->volume().stored, stored + 600);
+  EXPECT_EQ(get("b2"), noise(600, 2));
 }
 
 }  // namespace

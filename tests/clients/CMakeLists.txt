@@ -16,6 +16,7 @@ endforeach()
 clients_test(transfer_archives transfer Archives)
 clients_test(transfer_from_s3 transfer FromS3)
 clients_test(transit transit)
+clients_test(salvage salvage)
 clients_test(mc mc)
 clients_test(s3_documents s3_documents)
 # What these need may not be there: /dev/fuse, packages of Java, Chromium, Go, mc.

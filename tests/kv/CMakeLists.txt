@@ -1,5 +1,5 @@
 drumlin_test(NAME kv_test
-  SOURCES conformance_test.cpp differential_test.cpp engines.cpp rocksdb_test.cpp values.cpp
+  SOURCES conformance_test.cpp differential_test.cpp engines.cpp rocksdb_test.cpp values.cpp damaged_store_test.cpp
   DEPS kv/api kv/memory kv/rocksdb host observe runtime bodies/apart bodies/file bodies/log
   LIBS rapidcheck)
 # What RapidCheck draws is the same in every run; without RC_PARAMS it chooses a seed and prints it.

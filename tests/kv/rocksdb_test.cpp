@@ -278,18 +278,17 @@ TEST_F(RocksDb, DamageIsFound) {
   EXPECT_EQ(*view->get("key1099"), std::string(1000, 'v'));
 }
 
-TEST_F(RocksDb, BegunAnewItIsEmpty) {
-  store(100);
-  fs::remove(file(".sst"));
+TEST_F(RocksDb, AShortenedManifestIsDamageAndNoTableIsDeleted) {
+  const auto first = open();
+  const uintmax_t empty = fs::file_size(file("MANIFEST"));
+  ASSERT_TRUE(first->write(put("a", "1"), Access::kBlocking).ok());
+  ASSERT_TRUE(first->flush().ok());
+  const std::string copy = dir.path() + "/copy";
+  fs::copy(options.path, copy);
+  options.path = copy;
+  fs::resize_file(file("MANIFEST"), empty);
   EXPECT_EQ(refusal().code(), Code::kCorrupt);
-  options.discard = true;
-  {
-    const auto kv = open();
-    EXPECT_TRUE(contents(*kv).empty());
-  }
-  options.discard = false;
-  store(3);
-  EXPECT_EQ(contents(*open()).size(), 3u);
+  EXPECT_FALSE(file(".sst").empty());
 }
 
 // Whatever names the tables is as good as they are: without it there is no store, and what can be begun anew is

@@ -178,6 +178,7 @@ class ApartKv final : public kv::Kv, private kv::Upkeep, private Values::Rows {
     return change.value->size() >= options_.least_bytes ||
            values_->is_row(change.value->flat(scratch));
   }
+  std::optional<std::string> row_to_adopt(const kv::Batch::Change& change) const;
   Status write_now(const kv::Batch& batch, Access access);
   Status log_rows(const std::vector<std::string>& keys);
   Status rows_of(const std::vector<std::string>& keys, kv::Batch& rows) const;
@@ -210,6 +211,17 @@ Result<std::optional<std::string>> ApartKv::get(std::string_view key) const {
   }
 }
 
+std::optional<std::string> ApartKv::row_to_adopt(const kv::Batch::Change& change) const {
+  if (!options_.former_rows) return std::nullopt;
+  std::string scratch;
+  for (std::string& row : options_.former_rows(change.key)) {
+    if (!values_->is_row(row)) continue;
+    const auto stored = values_->reader()->read(change.key, row, Access::kBlocking);
+    if (stored.ok() && *stored == change.value->flat(scratch)) return std::move(row);
+  }
+  return std::nullopt;
+}
+
 // Called in writing_.
 Status ApartKv::write_now(const kv::Batch& batch, Access access) {
   // Later changes of a key win. The engine must not store a value that never gets a row.
@@ -217,27 +229,30 @@ Status ApartKv::write_now(const kv::Batch& batch, Access access) {
   for (size_t i = 0; i < batch.changes().size(); ++i)
     last[batch.changes()[i].key] = i;
   std::vector<Values::Value> apart;
+  std::map<size_t, std::string> adopted;  // rows, by the number of the change
   std::vector<Values::Lost> lost;
   for (size_t i = 0; i < batch.changes().size(); ++i) {
     const kv::Batch::Change& change = batch.changes()[i];
     if (last[change.key] != i) continue;
-    if (goes_apart(change)) {
+    if (!goes_apart(change)) {
+      if (options_.keys(change.key)) lost.push_back({change.key, !change.value});
+    } else if (auto row = access == Access::kBlocking ? row_to_adopt(change) : std::nullopt) {
+      adopted.emplace(i, std::move(*row));
+    } else {
       apart.push_back({change.key, &*change.value, batch.label_of(i), batch.tail_of(i)});
-    } else if (options_.keys(change.key)) {
-      lost.push_back({change.key, !change.value});
     }
   }
   if (!lost.empty()) DRUMLIN_TRY(values_->forget(lost, *below_, access));
-  if (apart.empty()) return below_->write(batch, access);
+  if (apart.empty() && adopted.empty()) return below_->write(batch, access);
   std::vector<std::string> rows;
-  DRUMLIN_TRY(values_->append(apart, *below_, access, rows));
+  if (!apart.empty()) DRUMLIN_TRY(values_->append(apart, *below_, access, rows));
   kv::Batch below;
   auto row = rows.begin();
   for (size_t i = 0; i < batch.changes().size(); ++i) {
     const kv::Batch::Change& change = batch.changes()[i];
     if (last[change.key] != i) continue;
     if (goes_apart(change)) {
-      below.put(change.key, std::move(*row++));
+      below.put(change.key, std::move(adopted.contains(i) ? adopted[i] : *row++));
     } else {
       below.add(change);
     }

@@ -11,7 +11,9 @@
 
 #include <functional>
 #include <memory>
+#include <string>
 #include <string_view>
+#include <vector>
 
 #include "bodies/api/values.h"
 #include "kv/api/kv.h"
@@ -23,6 +25,9 @@ struct ApartOptions {
   // Selects the keys whose values are stored separately: those of bodies.
   std::function<bool(std::string_view key)> keys;
   size_t least_bytes = 512;  // smaller values stay in the lower kv
+  // Rows that an earlier, damaged kv had for the key; may be empty. If one of them leads to the
+  // bytes that a blocking write brings, it is adopted, and the bytes are not stored again. Blocks.
+  std::function<std::vector<std::string>(std::string_view key)> former_rows = {};
 };
 
 std::unique_ptr<kv::Kv> keep_apart(std::unique_ptr<kv::Kv> below, std::shared_ptr<Values> values,

@@ -93,6 +93,9 @@ class Values {
   // the removal of its row is durable in the kv, and while no reader has it.
   virtual bool untidy(bool tight) const = 0;
   virtual Status tidy(Rows& rows) = 0;
+  // While this is on, files that existed when the engine was opened stay although no row refers to
+  // them: the kv may have lost their rows. Off at first.
+  virtual void protect_old_files(bool on) = 0;
 };
 
 }  // namespace drumlin::bodies

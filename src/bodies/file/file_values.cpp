@@ -151,17 +151,7 @@ Result<std::unique_ptr<FileValues>> FileValues::open(BlockingDisk& disk, Options
 
 Status FileValues::find() {
   DRUMLIN_TRY(disk_.create_dir(options_.directory));
-  DRUMLIN_TRY(disk_.sync_dir(""));
-  if (!options_.discard) return {};
-  DRUMLIN_ASSIGN(const std::vector<std::string> directories, this->directories());
-  for (const std::string& directory : directories) {
-    DRUMLIN_ASSIGN(const std::vector<DirEntry> files, disk_.list(full(directory)));
-    for (const DirEntry& file : files) {
-      if (is_ours(directory, file)) DRUMLIN_TRY(disk_.remove(full(directory + "/" + file.name)));
-    }
-    DRUMLIN_TRY(disk_.sync_dir(full(directory)));
-  }
-  return {};
+  return disk_.sync_dir("");
 }
 
 Result<std::vector<std::string>> FileValues::directories() const {
@@ -314,7 +304,8 @@ Result<std::string> FileValues::choose_file(const Home& home, std::string_view l
 }
 
 // `alone`: no row refers to a file of this home. An existing file that has lost nothing since the
-// start is then a leftover from before a crash.
+// start is then a leftover from before a crash. But a protected file of a large body may have the
+// last copy of other chunks than the one that is written.
 Result<std::string> FileValues::begin_file(const Home& home, std::string_view label, bool alone,
                                            std::map<std::string, std::string>& begun) {
   const std::string first = path_of(label, home.name);
@@ -324,7 +315,7 @@ Result<std::string> FileValues::begin_file(const Home& home, std::string_view la
   for (int n = 1;; ++n) {
     const std::string path = n == 1 ? first : first + kAgain + std::to_string(n);
     if (ending_.contains(path)) continue;
-    const bool may_exist = alone && n == 1;
+    const bool may_exist = alone && n == 1 && !(protecting_ && home.in_chunks);
     const auto file = disk_.open(full(path), may_exist ? OpenMode::kCreate : OpenMode::kCreateNew);
     if (file.is(Code::kAlreadyExists)) continue;
     DRUMLIN_TRY(file.status());
@@ -382,11 +373,12 @@ bool FileValues::may_remove() const {
 }
 
 bool FileValues::untidy(bool /*tight*/) const {
-  return !swept_ || lost_rows_ >= options_.tidy_rows || lost_bytes_ >= kBytesToTidy || may_remove();
+  return sweep_due() || lost_rows_ >= options_.tidy_rows || lost_bytes_ >= kBytesToTidy ||
+         may_remove();
 }
 
 Status FileValues::tidy(Rows& rows) {
-  if (!swept_) return sweep(rows);
+  if (sweep_due()) return sweep(rows);
   if (may_remove()) return remove_gone();
   return untidy(false) ? end_files(rows) : Status();
 }

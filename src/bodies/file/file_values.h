@@ -40,7 +40,6 @@ class FileValues final : public Values {
   struct Options {
     std::string directory;  // created if it does not exist; its parent must exist
     std::function<Home(std::string_view key, std::string_view value)> home;
-    bool discard = false;  // removes all existing files
     // tidy() flushes the kv after so many removed values, or 16 MiB of them.
     uint64_t tidy_rows = 256;
     ProbeSink* probes = nullptr;  // may be null
@@ -57,6 +56,7 @@ class FileValues final : public Values {
   std::shared_ptr<const Reader> reader(const std::function<void()>& meanwhile) const override;
   bool untidy(bool tight) const override;
   Status tidy(Rows& rows) override;
+  void protect_old_files(bool on) override { protecting_ = on; }
 
  private:
   class OpenReader;
@@ -100,6 +100,7 @@ class FileValues final : public Values {
   Status sync_and_close(Written& one);
   void fail(const Status& why);
   void loses(const std::string& row, const std::string& rows);
+  bool sweep_due() const { return !swept_ && !protecting_; }
   Status sweep(Rows& rows);
   Result<Sweep> begin_sweep(Rows& rows) const;
   Status sweep_directory(const std::string& directory, const std::vector<uint64_t>& named);
@@ -122,6 +123,7 @@ class FileValues final : public Values {
   std::atomic<uint64_t> lost_rows_ = 0;  // since the last tidy()
   std::atomic<uint64_t> lost_bytes_ = 0;
   std::atomic<bool> swept_ = false;
+  std::atomic<bool> protecting_ = false;
   std::optional<Sweep> sweep_;             // used by tidy()
   std::deque<Gone> gone_;                  // used by tidy()
   std::atomic<uint64_t> oldest_gone_ = 0;  // 0: none

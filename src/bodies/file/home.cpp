@@ -17,6 +17,7 @@ Home PieceHomes::operator()(std::string_view key, std::string_view value) const 
   home.rows = std::string(key.substr(0, PieceKey::kIndexEnd));
   home.name = std::to_string(body.shard) + ".";
   const bool chunk = body.generation == BodyKey::kChunks;
+  home.in_chunks = chunk;
   home.name += chunk ? large_name(body.index) + ".large" : std::to_string(body.index);
   if (chunk && (value.empty() || KvBodyStore::size_of(value) <= chunk_bytes)) {
     home.offset += uint64_t{body.n} * chunk_bytes;

@@ -16,7 +16,8 @@ struct Home {
   std::string name;  // file name, without '/', '@' and '~'; unique for each home
   std::string rows;  // common prefix of the keys of all values in that file
   uint64_t offset = 0;
-  size_t head_bytes = 0;  // size of the value's beginning that stays in its row
+  size_t head_bytes = 0;   // size of the value's beginning that stays in its row
+  bool in_chunks = false;  // the file is written by several batches
 };
 
 // The homes of the pieces from bodies/kv. For FileValues::Options::home.

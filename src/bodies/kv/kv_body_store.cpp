@@ -87,6 +87,22 @@ uint64_t KvBodyStore::size_of(std::string_view value) {
   return load_le<uint64_t>(value.data() + kChecksumBytes);
 }
 
+Result<Blob> KvBodyStore::assemble(const BodyKey& id, const Candidates& candidates) {
+  std::string bytes;
+  uint64_t size = 0;
+  for (uint32_t piece = 0; piece < pieces(size); ++piece) {
+    const bool found = candidates({id, piece}, [&](std::string_view value) {
+      const Result<uint64_t> of_body = check(id, piece, value, std::nullopt);
+      if (!of_body.ok() || (piece > 0 && *of_body != size)) return false;
+      size = *of_body;
+      bytes += value.substr(kHeaderBytes);
+      return true;
+    });
+    if (!found) return Status(Code::kNotFound, name(id, piece) + " is missing or damaged");
+  }
+  return Blob(std::move(bytes));
+}
+
 Status KvBodyStore::put(const BodyKey& id, const Blob& bytes, kv::Batch& batch) {
   for (uint64_t piece = 0; piece < pieces(bytes.size()); ++piece) {
     const Blob part = bytes.slice(bytes.view().substr(piece * kPiece, kPiece));

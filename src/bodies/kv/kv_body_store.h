@@ -15,6 +15,8 @@
 //   8 MiB      6.5 ms   6.0 ms    6.2 ms    6.0 ms  4.4 ms
 #pragma once
 
+#include <functional>
+
 #include "base/buffer_pool.h"
 #include "bodies/api/body_store.h"
 
@@ -28,6 +30,13 @@ class KvBodyStore final : public BodyStore {
   // For engines that store the values elsewhere: size of the header before the bytes.
   static constexpr size_t kHeaderBytes = 12;
   static uint64_t size_of(std::string_view value);  // of the whole body
+
+  // Offers values that may be the piece with this key, of any generation, until one is accepted.
+  // Returns whether one was.
+  using Accept = std::function<bool(std::string_view value)>;
+  using Candidates = std::function<bool(const PieceKey& key, const Accept& accept)>;
+  // Builds a whole body from candidates that match their checksums. kNotFound: a piece has none.
+  static Result<Blob> assemble(const BodyKey& id, const Candidates& candidates);
 
   Status put(const BodyKey& id, const Blob& bytes, kv::Batch& batch) override;
   Status drop(const BodyKey& id, uint64_t size, kv::Batch& batch) override;

@@ -47,17 +47,23 @@ std::optional<std::string> compress(Codec codec, std::string_view bytes) {
   return out;
 }
 
-Result<std::string> decompress(Codec codec, std::string_view bytes, size_t size) {
-  std::string out(size, '\0');
-  bool whole = false;
+Result<std::string> decompress_up_to(Codec codec, std::string_view bytes, size_t most) {
+  std::string out(most, '\0');
+  size_t got = SIZE_MAX;  // both libraries report errors by numbers that are larger than any size
   if (codec == Codec::kLz4) {
-    const int got = LZ4_decompress_safe(bytes.data(), out.data(), static_cast<int>(bytes.size()),
-                                        static_cast<int>(size));
-    whole = got >= 0 && static_cast<size_t>(got) == size;
+    got = static_cast<size_t>(LZ4_decompress_safe(
+        bytes.data(), out.data(), static_cast<int>(bytes.size()), static_cast<int>(most)));
   } else if (codec == Codec::kZstd) {
-    whole = ZSTD_decompress(out.data(), size, bytes.data(), bytes.size()) == size;
+    got = ZSTD_decompress(out.data(), most, bytes.data(), bytes.size());
   }
-  if (!whole) return Status(Code::kCorrupt, "it cannot be decompressed");
+  if (got > most) return Status(Code::kCorrupt, "it cannot be decompressed");
+  out.resize(got);
+  return out;
+}
+
+Result<std::string> decompress(Codec codec, std::string_view bytes, size_t size) {
+  DRUMLIN_ASSIGN(std::string out, decompress_up_to(codec, bytes, size));
+  if (out.size() != size) return Status(Code::kCorrupt, "it cannot be decompressed");
   return out;
 }
 

@@ -21,5 +21,7 @@ std::optional<Codec> codec_named(std::string_view name);  // "none", "lz4", "zst
 std::optional<std::string> compress(Codec codec, std::string_view bytes);
 // `size`: of the decompressed value. kCorrupt.
 Result<std::string> decompress(Codec codec, std::string_view bytes, size_t size);
+// The same if only an upper limit of that size is known.
+Result<std::string> decompress_up_to(Codec codec, std::string_view bytes, size_t most);
 
 }  // namespace drumlin::bodies

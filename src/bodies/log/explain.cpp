@@ -37,39 +37,29 @@ Status explain(std::string_view bytes, bool records,
   line(fmt::format("segment {}: salt {:016x}, {} bytes", header.number, header.salt, bytes.size()));
   size_t found = 0;
   uint64_t data_bytes = 0;
-  size_t bad_from = 0;  // start of bytes that are not a record; 0: none
+  size_t expected = kFileHeaderBytes;  // where the next record should begin
   bool damaged = false;
   const auto end_gap = [&](size_t at) {
-    if (bad_from == 0) return;
+    if (at <= expected) return;
     damaged = true;
-    line(fmt::format("@{:<9} no record up to {}: damaged, or a write that was cut short", bad_from,
+    line(fmt::format("@{:<9} no record up to {}: damaged, or a write that was cut short", expected,
                      at));
-    bad_from = 0;
   };
-  size_t at = kFileHeaderBytes;
-  while (at + kRecordHeaderBytes <= bytes.size()) {
-    const auto record = decode_record_header(bytes.substr(at), header, at);
-    if (!record.ok()) {
-      if (bad_from == 0) bad_from = at;
-      at += kAlignment;
-      continue;
-    }
+  each_record(bytes, header, [&](size_t at, const RecordHeader& record, std::string_view data) {
     end_gap(at);
-    const std::string_view data =
-        bytes.substr(at + kRecordHeaderBytes + record->key.size(), record->length);
-    const bool sound = data.size() == record->length && crc32c(data) == record->crc;
+    const bool sound = data.size() == record.length && crc32c(data) == record.crc;
     damaged = damaged || !sound;
     if (records || !sound) {
-      const bool packed = record->codec != Codec::kNone;
-      line(fmt::format("@{:<9} {}, {} bytes{}{}{}", at, shown(record->key), record->length,
-                       packed ? " of " : "", packed ? name_of(record->codec) : "",
+      const bool packed = record.codec != Codec::kNone;
+      line(fmt::format("@{:<9} {}, {} bytes{}{}{}", at, shown(record.key), record.length,
+                       packed ? " of " : "", packed ? name_of(record.codec) : "",
                        sound ? "" : ": DAMAGED"));
     }
     ++found;
     data_bytes += data.size();
-    at += record->bytes();
-  }
-  end_gap(bytes.size());
+    expected = at + record.bytes();
+  });
+  if (expected + kRecordHeaderBytes <= bytes.size()) end_gap(bytes.size());
   line(fmt::format("end: {} records, {} bytes of data", found, data_bytes));
   return damaged ? Status(Code::kCorrupt, "not all of it is as it was written") : Status();
 }

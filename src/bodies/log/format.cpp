@@ -183,4 +183,15 @@ Result<RecordHeader> decode_record_header(std::string_view bytes, const FileHead
   return out;
 }
 
+void each_record(std::string_view segment, const FileHeader& header, const RecordVisitor& visit) {
+  for (size_t at = kFileHeaderBytes; at + kRecordHeaderBytes <= segment.size();) {
+    const auto record = decode_record_header(segment.substr(at), header, at);
+    if (record.ok()) {
+      visit(at, *record,
+            segment.substr(at + kRecordHeaderBytes + record->key.size(), record->length));
+    }
+    at += record.ok() ? record->bytes() : kAlignment;
+  }
+}
+
 }  // namespace drumlin::bodies

@@ -29,6 +29,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -94,5 +95,11 @@ struct RecordHeader {
 // Decodes the header of the record at `offset`, with which `bytes` begin. kCorrupt.
 Result<RecordHeader> decode_record_header(std::string_view bytes, const FileHeader& header,
                                           uint64_t offset);
+
+// Visits the records of a whole segment whose headers are intact, also those behind damage. `data`
+// is not verified, and may be cut short.
+using RecordVisitor =
+    std::function<void(size_t offset, const RecordHeader& record, std::string_view data)>;
+void each_record(std::string_view segment, const FileHeader& header, const RecordVisitor& visit);
 
 }  // namespace drumlin::bodies

@@ -55,6 +55,7 @@ SegmentValues::SegmentValues(std::unique_ptr<Segments> segments, observe::Metric
                              Options options)
     : segments_(std::move(segments)),
       options_(options),
+      last_old_(segments_->files()->empty() ? 0 : segments_->files()->rbegin()->first),
       bytes_(metrics.counter("drumlin_segment_value_bytes_total",
                              "Bytes of bodies written to segments, as they were")),
       stored_(metrics.counter("drumlin_segment_stored_bytes_total",
@@ -146,6 +147,7 @@ bool SegmentValues::untidy(bool tight) const {
       tight ? std::max(kFewRows, count_at_removed_ / kSooner) : count_at_removed_.load();
   // Files of the log bring waste although no row was removed.
   if (tight && segments_->links() != counted_links_) return true;
+  if (skipped_old_ && !protecting_) return true;
   return asked_ || segments_->written() >= count_at_bytes_ || removed_ >= rows;
 }
 
@@ -156,6 +158,10 @@ Status SegmentValues::tidy(Rows& rows) {
   failed_ = done.message();
   told_percent_.reset();
   return done;
+}
+
+void SegmentValues::protect_old_files(bool on) {
+  protecting_ = on;
 }
 
 Status SegmentValues::tidy_some(Rows& rows) {
@@ -197,8 +203,9 @@ SegmentValues::Report SegmentValues::report() const {
   return out;
 }
 
-// Returns the segments to which nothing is appended any more. Determined while there are no writes,
-// so that the kv has the rows of all their values. `live` gets an entry for each existing segment.
+// Returns the segments that are not protected, and to which nothing is appended any more. Determined
+// while there are no writes, so that the kv has the rows of all their values. `live` gets an entry
+// for each existing segment.
 Result<SegmentValues::Sizes> SegmentValues::sealed(Rows& rows, Sizes& live) {
   bool told = false;
   {
@@ -210,8 +217,10 @@ Result<SegmentValues::Sizes> SegmentValues::sealed(Rows& rows, Sizes& live) {
     if (told) segments_->seal();
     const std::vector<uint32_t> growing = segments_->growing();
     const Segments::Set files = segments_->files();
+    skipped_old_ = protecting_ && last_old_ != 0;
     for (const auto& [number, file] : *files) {
       live.emplace(number, 0);
+      if (skipped_old_ && number <= last_old_) continue;
       if (std::ranges::find(growing, number) == growing.end()) out.emplace(number, file->bytes);
     }
     return {};

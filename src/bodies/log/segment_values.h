@@ -39,6 +39,7 @@ class SegmentValues final : public Values {
   std::shared_ptr<const Reader> reader(const std::function<void()>& meanwhile) const override;
   bool untidy(bool tight) const override;
   Status tidy(Rows& rows) override;
+  void protect_old_files(bool on) override;
 
   // State for `admin`: the segments at the last count, and the progress of tidy().
   struct Report {
@@ -90,6 +91,9 @@ class SegmentValues final : public Values {
 
   const std::unique_ptr<Segments> segments_;
   const Options options_;
+  const uint32_t last_old_;  // the highest number of a segment at the start; 0: there was none
+  std::atomic<bool> protecting_ = false;
+  std::atomic<bool> skipped_old_ = false;  // the last count has left out protected segments
   observe::Counter& bytes_;
   observe::Counter& stored_;
   observe::Counter& in_log_;

@@ -63,10 +63,6 @@ Status Segments::find() {
     if (!number || entry.is_directory) continue;
     next_ = std::max(next_, *number + 1);
     const std::string path = directory + "/" + entry.name;
-    if (options_.discard) {
-      DRUMLIN_TRY(disk_.remove(path));
-      continue;
-    }
     auto file = std::make_shared<SegmentFile>();
     DRUMLIN_ASSIGN(const auto opened, disk_.open(path, OpenMode::kRead));
     std::string header(std::min<uint64_t>(entry.size_bytes, kFileHeaderBytes), '\0');
@@ -86,7 +82,7 @@ Status Segments::find() {
     found->emplace(*number, std::move(file));
   }
   files_ = std::move(found);
-  return options_.discard ? disk_.sync_dir(directory) : Status();
+  return {};
 }
 
 void Segments::change(const std::function<void(Files&)>& how) {

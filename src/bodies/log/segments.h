@@ -36,7 +36,6 @@ class Segments {
     std::string directory;                // created if it does not exist; its parent must exist
     uint64_t segment_bytes = 256u << 20;  // a larger file gets no further records
     uint64_t salt = 0;                    // drawn at random for each opening
-    bool discard = false;                 // removes all existing files
     size_t most_open = 128;               // number of open files: see OpenFiles
   };
   // By number. A caller that holds a file can read it even after its removal.

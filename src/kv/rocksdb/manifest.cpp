@@ -2,10 +2,11 @@
 
 #include <algorithm>
 #include <memory>
+#include <optional>
 #include <vector>
 
-#include "base/codec.h"
 #include "base/digest.h"
+#include "kv/rocksdb/file_formats.h"
 
 namespace drumlin::kv {
 namespace {
@@ -31,6 +32,26 @@ std::string note(const std::string& manifest, uint64_t size) {
   return said + " " + std::to_string(crc32c(said)) + "\n";
 }
 
+struct Manifest {
+  std::string name;
+  std::string bytes;
+  uint64_t flushed = 0;  // its length after the last flush
+};
+
+// Nothing if the current MANIFEST cannot be read, or no intact note is about it.
+std::optional<Manifest> read_manifest(rocksdb::Env& env, const std::string& path) {
+  Manifest out;
+  std::string noted;
+  if (!rocksdb::ReadFileToString(&env, path + "/CURRENT", &out.name).ok()) return std::nullopt;
+  if (out.name.ends_with('\n')) out.name.pop_back();
+  if (!rocksdb::ReadFileToString(&env, path + "/" + kNote, &noted).ok()) return std::nullopt;
+  if (!noted.starts_with(out.name + " ")) return std::nullopt;
+  out.flushed = std::strtoull(noted.c_str() + out.name.size(), nullptr, 10);
+  if (noted != note(out.name, out.flushed)) return std::nullopt;
+  if (!rocksdb::ReadFileToString(&env, path + "/" + out.name, &out.bytes).ok()) return std::nullopt;
+  return out;
+}
+
 }  // namespace
 
 rocksdb::Status note_flushed(rocksdb::DB& db, rocksdb::Env& env, const std::string& path) {
@@ -45,44 +66,17 @@ rocksdb::Status note_flushed(rocksdb::DB& db, rocksdb::Env& env, const std::stri
   return replace(env, path, kNew, kNote, note(manifest->substr(1), size));
 }
 
-// Blocks of 32 KiB hold fragments: u32 masked crc32c of what follows the length, u16 length, u8
-// type (1 a whole record, 2 to 4 the first, a middle, the last piece of one), bytes. None begins in
-// the last 6 bytes of a block.
-size_t whole_records(std::string_view manifest) {
-  constexpr size_t kBlock = 32 * 1024;
-  constexpr size_t kHeader = 7;
-  size_t whole = 0;
-  for (size_t at = 0; at < manifest.size();) {
-    const std::string_view block = manifest.substr(at, kBlock - at % kBlock);
-    if (kBlock - at % kBlock < kHeader) {
-      at += kBlock - at % kBlock;
-      continue;
-    }
-    if (block.size() < kHeader) break;
-    const size_t length = load_le<uint16_t>(block.data() + 4);
-    const char type = block[6];
-    if (type < 1 || type > 4 || kHeader + length > block.size()) break;
-    const uint32_t sum = crc32c(block.substr(6, 1 + length));
-    if (load_le<uint32_t>(block.data()) != ((sum >> 15) | (sum << 17)) + 0xa282ead8u) break;
-    at += kHeader + length;
-    if (type == 1 || type == 4) whole = at;
-  }
-  return whole;
+bool cut_torn_manifest(rocksdb::Env& env, const std::string& path) {
+  const std::optional<Manifest> manifest = read_manifest(env, path);
+  if (!manifest) return false;
+  const size_t whole = whole_records(manifest->bytes);
+  if (whole == manifest->bytes.size() || whole < manifest->flushed) return false;
+  return replace(env, path, kNewManifest, manifest->name, manifest->bytes.substr(0, whole)).ok();
 }
 
-bool cut_torn_manifest(rocksdb::Env& env, const std::string& path) {
-  std::string manifest;
-  std::string noted;
-  std::string bytes;
-  if (!rocksdb::ReadFileToString(&env, path + "/CURRENT", &manifest).ok()) return false;
-  if (manifest.ends_with('\n')) manifest.pop_back();
-  if (!rocksdb::ReadFileToString(&env, path + "/" + kNote, &noted).ok()) return false;
-  if (!rocksdb::ReadFileToString(&env, path + "/" + manifest, &bytes).ok()) return false;
-  const size_t whole = whole_records(bytes);
-  if (whole == bytes.size() || !noted.starts_with(manifest + " ")) return false;
-  const uint64_t flushed = std::strtoull(noted.c_str() + manifest.size(), nullptr, 10);
-  if (noted != note(manifest, flushed) || whole < flushed) return false;
-  return replace(env, path, kNewManifest, manifest, bytes.substr(0, whole)).ok();
+bool manifest_lacks_a_flush(rocksdb::Env& env, const std::string& path) {
+  const std::optional<Manifest> manifest = read_manifest(env, path);
+  return manifest && whole_records(manifest->bytes) < manifest->flushed;
 }
 
 }  // namespace drumlin::kv

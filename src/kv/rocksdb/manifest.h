@@ -22,7 +22,8 @@ rocksdb::Status note_flushed(rocksdb::DB& db, rocksdb::Env& env, const std::stri
 // Blocks.
 bool cut_torn_manifest(rocksdb::Env& env, const std::string& path);
 
-// How many bytes of a MANIFEST are whole records, up to the first that is not. Pure.
-size_t whole_records(std::string_view manifest);
+// Whether the MANIFEST ends before the record of the last flush. RocksDB would take that for a torn
+// end, and delete the tables that the missing records name. Blocks.
+bool manifest_lacks_a_flush(rocksdb::Env& env, const std::string& path);
 
 }  // namespace drumlin::kv

@@ -380,15 +380,6 @@ std::string twice(std::string_view text) {
   return std::string(text) + std::string(text);
 }
 
-// All but the file that says whose the directory is.
-Status empty(rocksdb::Env& env, const std::string& path, const std::vector<std::string>& names) {
-  for (const std::string& name : names) {
-    if (name == "." || name == ".." || name == "lost+found" || name == kMarker) continue;
-    DRUMLIN_TRY(status_of(env.DeleteFile(path + "/" + name)));
-  }
-  return sync_directory(env, path);
-}
-
 Status claim(rocksdb::Env& env, const std::string& path) {
   const std::string fresh = path + "/" + kNewMarker;
   DRUMLIN_TRY(status_of(rocksdb::WriteStringToFile(&env, twice(kFormat), fresh,
@@ -399,7 +390,7 @@ Status claim(rocksdb::Env& env, const std::string& path) {
 }
 
 // The directory is ours, whole as far as its names tell, or new and now claimed.
-Status prepare(rocksdb::Env& env, const std::string& path, bool discard) {
+Status prepare(rocksdb::Env& env, const std::string& path) {
   DRUMLIN_TRY(status_of(env.CreateDirIfMissing(path)));
   std::vector<std::string> names;
   DRUMLIN_TRY(status_of(env.GetChildren(path, &names)));
@@ -410,6 +401,7 @@ Status prepare(rocksdb::Env& env, const std::string& path, bool discard) {
   if (!has(kMarker)) {
     for (const std::string& name : names) {
       if (name == "." || name == ".." || name == "lost+found" || name == kNewMarker) continue;
+      if (name.starts_with(kDamagedStorePrefix)) continue;
       return {Code::kFailedPrecondition,
               "the directory is not ours: it has a file " + name + ", but no " + kMarker};
     }
@@ -420,25 +412,27 @@ Status prepare(rocksdb::Env& env, const std::string& path, bool discard) {
   const bool ours = format.find(kFormat) != std::string::npos;
   const std::string half = format.substr(0, format.find('\n') + 1);
   if (!ours && format.size() == 2 * kFormat.size() && format != half + half) {
-    if (!discard) return {Code::kCorrupt, "both copies in its " + std::string(kMarker) + " differ"};
-    DRUMLIN_TRY(claim(env, path));
-  } else if (!ours) {
+    return {Code::kCorrupt, "both copies in its " + std::string(kMarker) + " differ"};
+  }
+  if (!ours) {
     return {Code::kUnsupported, "its format is \"" + format.substr(0, format.find('\n')) +
                                     "\", and this build knows \"drumlin kv 1\" only"};
   }
-  if (discard) return empty(env, path, names);
   // RocksDB would begin anew, and delete the rest.
   const auto table = std::find_if(names.begin(), names.end(),
                                   [](const std::string& name) { return name.ends_with(".sst"); });
   if (!has("CURRENT") && table != names.end()) {
     return {Code::kCorrupt, "there is " + *table + ", but no file CURRENT"};
   }
+  if (manifest_lacks_a_flush(env, path)) {
+    return {Code::kCorrupt, "its MANIFEST is damaged, or shorter than after the last flush"};
+  }
   return {};
 }
 
 Result<std::unique_ptr<Kv>> open(const RocksOptions& options) {
   rocksdb::Env* env = options.env != nullptr ? options.env : rocksdb::Env::Default();
-  DRUMLIN_TRY(prepare(*env, options.path, options.discard));
+  DRUMLIN_TRY(prepare(*env, options.path));
   const auto failure = std::make_shared<Failure>(options.before_flush);
   auto guard = std::make_unique<GuardedEnv>(env, failure);
   rocksdb::Options settings = db_options(options, guard.get());

@@ -31,6 +31,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <string_view>
 
 #include "base/status.h"
 #include "kv/api/kv.h"
@@ -40,6 +41,9 @@ class Env;
 }
 
 namespace drumlin::kv {
+
+// Subdirectories whose names begin with this hold earlier stores that were damaged. They are ignored.
+inline constexpr std::string_view kDamagedStorePrefix = "damaged";
 
 struct RocksOptions {
   std::string path;  // made if it does not exist; its parent must
@@ -52,7 +56,6 @@ struct RocksOptions {
   // table of what was written so far, on the thread that does. If it fails nothing is written, and
   // every later flush fails, too.
   std::function<Status()> before_flush;
-  bool discard = false;  // begins anew: all that the store in the directory holds is removed
 };
 
 // Opens or makes the store. Blocks: only in an offload job. Every error names the path:

@@ -1,0 +1,38 @@
+// Decodes RocksDB's tables and logs without RocksDB, which refuses a whole file if one byte of its
+// index is damaged. Pure. Only what rocksdb.cpp configures is understood: block-based tables with
+// XXH3 checksums and without compression, puts and deletes, one column family.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace drumlin::kv {
+
+// One write of a key. Of several, the one with the highest sequence number is the latest.
+struct StoredRow {
+  std::string key;
+  uint64_t sequence = 0;
+  std::optional<std::string> value;  // nothing: the key was removed
+};
+
+// A table (`*.sst`) begins with its data blocks. Filters, index and properties follow.
+struct TableBlock {
+  size_t bytes = 0;                   // with its trailer
+  std::vector<StoredRow> rows;        // of a data block: ascending by key, latest write first
+  std::optional<uint64_t> data_size;  // of the properties block: where the data blocks end
+};
+
+// The block with which `bytes` begin, if it is intact and has entries. A block's end is found from
+// its own contents, so the table's index is not needed.
+std::optional<TableBlock> decode_table_block(std::string_view bytes);
+
+// The writes in all intact records of a log (`*.log`), also in those behind damage.
+std::vector<StoredRow> rows_in_log(std::string_view log);
+
+// How many bytes of a log or a MANIFEST are whole records, up to the first that is not.
+size_t whole_records(std::string_view log);
+
+}  // namespace drumlin::kv

@@ -1,0 +1,55 @@
+// Completeness: protects the files that a node finds at its start until it knows that it needs none
+// of them.
+//
+// That no row refers to a file proves nothing while the kv may have lost rows. So those files, and
+// the stores in the quarantine, stay until the node is complete:
+//
+//   - every shard has a state, and has lost no entries,
+//   - it has applied all that its log had by then,
+//   - and every large body of that state has all its chunks here.
+//
+// Without a quarantine nothing suggests damage, and a node whose disk is nearly full must free space
+// before it can catch up. Then it is enough that no state and no chunk is known to be lost.
+//
+// Meanwhile it asks the other nodes whether any has the states that this one lacks.
+#pragma once
+
+#include <map>
+#include <string>
+
+#include "node/node.h"
+#include "runtime/sync.h"
+
+namespace drumlin::node {
+
+class Completeness {
+ public:
+  // `parts` must outlive it.
+  explicit Completeness(Node::Parts& parts) : parts_(parts) {}
+
+  // Runs until the node is complete or `stop` is cancelled, in a fiber of its own.
+  void run(Cancellation& stop);
+  // Yields until the files are no longer protected, but at most for some seconds.
+  void await_release(Cancellation& stop) const;
+
+  // The following do not yield.
+
+  // Why files are still protected, as a sentence for operators. Empty: they are not.
+  const std::string& why_protected() const { return why_protected_; }
+  // Says so if no replica of some shards has a state. Empty: all may have one.
+  std::string without_sound_state() const;
+  // For another node: the shards that have no state here.
+  std::string shards_without_state() const;
+
+ private:
+  std::string why_incomplete();
+  void ask_other_nodes();
+  void release();
+
+  Node::Parts& parts_;
+  std::string why_protected_ = "the node is starting";
+  std::map<uint32_t, LogIndex> log_ends_;  // when each shard was first seen without a loss
+  size_t unsound_shards_ = 0;
+};
+
+}  // namespace drumlin::node

@@ -1,0 +1,221 @@
+#include "salvage/body_finder.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "base/digest.h"
+#include "bodies/log/format.h"
+#include "runtime/read_file.h"
+#include "shard/command.h"
+#include "wal/salvage.h"
+
+namespace drumlin::salvage {
+namespace {
+
+using bodies::KvBodyStore;
+
+// The body that a command brings for this owner. Operations that were refused take no ordinal, so
+// the ordinal only tells several writes of one key apart.
+std::optional<Blob> body_in(const FileSpan& stored, const Owner& owner) {
+  const Result<std::string> bytes = stored.read();
+  const auto command = bytes.ok() ? shard::decode_command(*bytes) : bytes.status();
+  if (!command.ok()) return std::nullopt;
+  std::vector<std::pair<std::string_view, std::string_view>> writes;  // key and body
+  if (const shard::Put* put = shard::put_of(command->payload)) {
+    writes.emplace_back(put->key, put->body);
+  }
+  std::visit(
+      [&](const auto& payload) {
+        if constexpr (requires { payload.operations; }) {
+          for (const shard::Operation& op : payload.operations) {
+            if (op.kind != shard::Operation::Kind::kPut || !op.large.empty()) continue;
+            writes.emplace_back(op.key, op.body);
+          }
+        }
+      },
+      command->payload);
+  for (size_t i = owner.body.ordinal; i < writes.size(); ++i) {
+    const auto& [key, body] = writes[i];
+    const bool same_key = key == owner.key || writes.size() == 1;
+    if (same_key && body.size() == owner.size) return Blob(std::string(body));
+  }
+  return std::nullopt;
+}
+
+// Cut at the end of the file; empty if it cannot be read.
+std::string read_part(const FileName& name, uint64_t offset, uint64_t length) {
+  const auto file = name.disk->open(name.path, OpenMode::kRead);
+  if (!file.ok()) return {};
+  std::string bytes(length, '\0');
+  const auto got = read_again(**file, offset, bytes);
+  bytes.resize(got.ok() ? *got : 0);
+  return bytes;
+}
+
+// Empty if the directory does not exist.
+Result<std::vector<DirEntry>> entries_of(BlockingDisk& disk, const std::string& directory) {
+  auto entries = disk.list(directory);
+  if (entries.is(Code::kNotFound)) return std::vector<DirEntry>();
+  return entries;
+}
+
+}  // namespace
+
+BodyFinder::BodyName BodyFinder::name_of(const bodies::BodyKey& body) {
+  return {body.shard, body.generation == bodies::BodyKey::kChunks, body.index};
+}
+
+const BodyFinder::Places& BodyFinder::places_of(const bodies::BodyKey& body) const {
+  const auto places = wanted_.find(name_of(body));
+  return places == wanted_.end() ? nowhere_ : places->second;
+}
+
+std::optional<Blob> BodyFinder::missed(const bodies::BodyKey& body) {
+  wanted_.try_emplace(name_of(body));
+  ++misses_;
+  return std::nullopt;
+}
+
+std::optional<Blob> BodyFinder::assemble(const bodies::BodyKey& body) {
+  const auto offer = [&](const bodies::PieceKey& piece, const KvBodyStore::Accept& accept) {
+    for (const DataDirectory& directory : directories_) {
+      if (directory.stores->offer(piece, accept)) return true;
+    }
+    const auto [first, last] = places_of(body).pieces.equal_range({body.n, piece.piece});
+    return std::any_of(first, last, [&](const auto& found) {
+      const Record& record = found.second;
+      auto value = record.data.read();
+      if (value.ok() && record.codec != bodies::Codec::kNone) {
+        value = bodies::decompress_up_to(record.codec, *value,
+                                         KvBodyStore::kHeaderBytes + KvBodyStore::kPieceBytes);
+      }
+      return value.ok() && accept(*value);
+    });
+  };
+  auto bytes = KvBodyStore::assemble(body, offer);
+  if (!bytes.ok()) return std::nullopt;
+  return std::move(*bytes);
+}
+
+std::optional<Blob> BodyFinder::inline_body(const Owner& owner, const ShardLog& log) {
+  const bodies::BodyKey key{owner.body.shard, ShardRows::kGeneration, owner.body.index,
+                            owner.body.ordinal};
+  if (auto body = assemble(key); body && body->size() == owner.size) return body;
+  std::vector<FileSpan> commands = places_of(key).commands;
+  const auto entry = log.entries.find(LogIndex(key.index));
+  if (entry != log.entries.end()) commands.push_back(entry->second.command);
+  // Of several entries with this index, the one that was written last has replaced the others.
+  for (auto command = commands.rbegin(); command != commands.rend(); ++command) {
+    if (auto body = body_in(*command, owner)) return body;
+  }
+  // The checksums of a body with a file of its own were in its rows. Decryption checks a sealed one.
+  for (const FileName& file : places_of(key).files) {
+    std::string bytes = read_part(file, 0, owner.size);
+    const bool checked = owner.sealed ? key.n == 0 : hex(md5(bytes)) == owner.etag;
+    if (checked && bytes.size() == owner.size) return Blob(std::move(bytes));
+  }
+  return missed(key);
+}
+
+std::optional<Blob> BodyFinder::chunk(uint32_t shard, const shard::LargeBody& body,
+                                      uint32_t number) {
+  const bodies::BodyKey key{shard, bodies::BodyKey::kChunks, body.number, number};
+  if (auto bytes = assemble(key); bytes && bytes->crc32c() == body.crcs[number]) return bytes;
+  const uint64_t offset = uint64_t{number} * body.chunk_bytes;
+  const uint64_t length = std::min<uint64_t>(body.chunk_bytes, body.size - offset);
+  for (const FileName& file : places_of(key).files) {
+    // An encrypted chunk is longer than the usual ones, and has a file of its own.
+    for (const uint64_t at : {offset, uint64_t{0}}) {
+      std::string bytes = read_part(file, at, length);
+      if (crc32c(bytes) == body.crcs[number]) return Blob(std::move(bytes));
+    }
+  }
+  return missed(key);
+}
+
+std::optional<shard::LargeBody> BodyFinder::describe(uint32_t shard, uint64_t number, uint64_t size,
+                                                     bool sealed) {
+  shard::LargeBody body{number, 0, 0, {}};
+  while (body.clear_size(sealed) < size) {
+    const bodies::BodyKey key{shard, bodies::BodyKey::kChunks, number,
+                              static_cast<uint32_t>(body.crcs.size())};
+    const std::optional<Blob> chunk = assemble(key);
+    if (!chunk || chunk->empty()) {
+      (void)missed(key);
+      return std::nullopt;
+    }
+    if (body.crcs.empty()) body.chunk_bytes = static_cast<uint32_t>(chunk->size());
+    body.size += chunk->size();
+    body.crcs.push_back(chunk->crc32c());
+  }
+  if (!body.sound() || body.clear_size(sealed) != size) return std::nullopt;
+  return body;
+}
+
+Status BodyFinder::search_files() {
+  for (const DataDirectory& directory : directories_) {
+    BlockingDisk& disk = *directory.disk;
+    DRUMLIN_ASSIGN(const std::vector<DirEntry> segments, entries_of(disk, "segments"));
+    for (const DirEntry& segment : segments) {
+      if (!segment.is_directory) DRUMLIN_TRY(search_segment(disk, "segments/" + segment.name));
+    }
+    DRUMLIN_TRY(search_own_files(disk));
+  }
+  return {};
+}
+
+Status BodyFinder::search_segment(BlockingDisk& disk, const std::string& path) {
+  const auto file = std::make_shared<const FileName>(FileName{&disk, path});
+  DRUMLIN_ASSIGN(const std::string bytes, read_damaged_file(disk, path));
+  if (path.ends_with(".wal")) {
+    const Status read = wal::each_intact_record(bytes, [&](const wal::Record& record, size_t at) {
+      const auto shard = static_cast<uint32_t>(record.group.value());
+      const auto places = wanted_.find({shard, false, record.index.value()});
+      if (places != wanted_.end())
+        places->second.commands.emplace_back(file, at, record.data.view());
+    });
+    return read.is(Code::kCorrupt) ? Status() : read;
+  }
+  const auto header = bodies::decode_file_header(bytes);
+  if (!header.ok()) return header.is(Code::kCorrupt) ? Status() : header.status();
+  const auto note = [&](size_t at, const bodies::RecordHeader& record, std::string_view data) {
+    const auto piece = bodies::PieceKey::decode(record.key);
+    const auto places = piece ? wanted_.find(name_of(piece->body)) : wanted_.end();
+    if (places == wanted_.end()) return;
+    const FileSpan span(file, at + bodies::kRecordHeaderBytes + record.key.size(), data);
+    places->second.pieces.emplace(std::pair(piece->body.n, piece->piece),
+                                  Record{span, record.codec});
+  };
+  bodies::each_record(bytes, *header, note);
+  return {};
+}
+
+// The names of these files are described in docs/formats/file.md.
+Status BodyFinder::search_own_files(BlockingDisk& disk) {
+  std::map<std::string, Places*> by_name;
+  for (auto& [body, places] : wanted_) {
+    const auto& [shard, large, number] = body;
+    by_name.emplace(large ? fmt::format("{}.{}.large", shard, shard::body_name(number))
+                          : fmt::format("{}.{}", shard, number),
+                    &places);
+  }
+  DRUMLIN_ASSIGN(const std::vector<DirEntry> buckets, entries_of(disk, "bodies"));
+  for (const DirEntry& bucket : buckets) {
+    if (!bucket.is_directory || bucket.name == "lost+found") continue;
+    DRUMLIN_ASSIGN(const std::vector<DirEntry> files, disk.list("bodies/" + bucket.name));
+    for (const DirEntry& file : files) {
+      const std::string name = file.name.substr(file.name.rfind('@') + 1);
+      const size_t large = name.find(".large");
+      const size_t end = large != std::string::npos ? large + std::string_view(".large").size()
+                                                    : name.find_first_of(".~", name.find('.') + 1);
+      const auto places = by_name.find(name.substr(0, end));
+      if (places == by_name.end()) continue;
+      places->second->files.push_back({&disk, fmt::format("bodies/{}/{}", bucket.name, file.name)});
+    }
+  }
+  return {};
+}
+
+}  // namespace drumlin::salvage

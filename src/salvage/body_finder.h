@@ -1,0 +1,74 @@
+// BodyFinder: finds the bytes of bodies in the data directories of stopped nodes. Whatever it returns
+// has matched a checksum.
+//
+// Most bodies are found by their rows or in the log. For the others, search_files() reads all files
+// of bodies, which can be done without rows: a segment has the key of each value, and the name of a
+// body's own file has its number. All calls block.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <tuple>
+#include <vector>
+
+#include "bodies/log/compress.h"
+#include "salvage/logs.h"
+#include "salvage/old_stores.h"
+#include "salvage/owners.h"
+#include "shard/large.h"
+
+namespace drumlin::salvage {
+
+// The data directory of a stopped node.
+struct DataDirectory {
+  NodeId node;
+  BlockingDisk* disk = nullptr;
+  std::shared_ptr<const OldStores> stores;
+};
+
+class BodyFinder {
+ public:
+  // `directories` must outlive it. The first is asked first.
+  explicit BodyFinder(const std::vector<DataDirectory>& directories) : directories_(directories) {}
+
+  std::optional<Blob> inline_body(const Owner& owner, const ShardLog& log);
+  std::optional<Blob> chunk(uint32_t shard, const shard::LargeBody& body, uint32_t number);
+  // As DescribeBody of reconcile.h.
+  std::optional<shard::LargeBody> describe(uint32_t shard, uint64_t number, uint64_t size,
+                                           bool sealed);
+
+  // How often a body was not found.
+  size_t misses() const { return misses_; }
+  // Looks for the bodies that were not found so far, so that later calls find them.
+  Status search_files();
+
+ private:
+  using BodyName = std::tuple<uint32_t, bool, uint64_t>;  // shard, whether it is large, number
+  static BodyName name_of(const bodies::BodyKey& body);
+  struct Record {
+    FileSpan data;
+    bodies::Codec codec = bodies::Codec::kNone;
+  };
+  // Where search_files() has found something of a body.
+  struct Places {
+    std::multimap<std::pair<uint32_t, uint32_t>, Record> pieces;  // by chunk or ordinal, and piece
+    std::vector<FileSpan> commands;                               // in former files of the log
+    std::vector<FileName> files;                                  // of the body alone
+  };
+
+  std::optional<Blob> assemble(const bodies::BodyKey& body);
+  const Places& places_of(const bodies::BodyKey& body) const;
+  std::optional<Blob> missed(const bodies::BodyKey& body);
+  Status search_segment(BlockingDisk& disk, const std::string& path);
+  Status search_own_files(BlockingDisk& disk);
+
+  const std::vector<DataDirectory>& directories_;
+  std::map<BodyName, Places> wanted_;
+  const Places nowhere_{};
+  size_t misses_ = 0;
+};
+
+}  // namespace drumlin::salvage

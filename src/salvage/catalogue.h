@@ -1,0 +1,45 @@
+// Catalogue: the buckets of a cluster that is being salvaged. A bucket has a record in shard 0 and a
+// row in each of its partitions, so either can be rebuilt from the other.
+#pragma once
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include "salvage/old_stores.h"
+#include "salvage/shard_rows.h"
+#include "shard/types.h"
+
+namespace drumlin::salvage {
+
+class Catalogue {
+ public:
+  explicit Catalogue(uint32_t shards) : shards_(shards) {}
+
+  // Notes the rows of buckets in all shards of the store. Call it first. Blocks.
+  Status add_partitions(const OldStores::Store& store);
+  // Takes the records from the merged rows of shard 0. If those are not exact, it adds the records
+  // that are missing, rebuilds the indexes of users, and returns notes for the operator.
+  Result<std::vector<std::string>> take_records(ShardRows& rows, bool exact);
+  // Whether the records are those of all buckets. Otherwise a bucket may be lost without a trace.
+  bool complete() const { return complete_; }
+  // Brings the rows of the buckets that have a partition in this shard up to their records.
+  Status add_bucket_rows(ShardRows& rows) const;
+
+ private:
+  // The newest row of a bucket in any partition.
+  struct Partitions {
+    shard::BucketRow row;
+    uint32_t highest = 0;  // number of a partition that has a row
+  };
+  uint32_t partition_in(const std::string& bucket, uint32_t shard) const;
+  shard::BucketRecord record_of(const std::string& bucket, const Partitions& partitions) const;
+  Status add_records(ShardRows& rows, std::vector<std::string>& notes) const;
+
+  const uint32_t shards_;
+  std::map<std::string, Partitions> partitions_;
+  std::map<std::string, shard::BucketRecord> records_;
+  bool complete_ = false;
+};
+
+}  // namespace drumlin::salvage

@@ -1,0 +1,230 @@
+#include "salvage/merge.h"
+
+#include <algorithm>
+#include <span>
+#include <utility>
+
+#include "salvage/replay.h"
+#include "shard/transactions_codec.h"
+#include "shard/versions.h"
+
+namespace drumlin::salvage {
+namespace {
+
+constexpr size_t kPrefixBytes = shard::Keys::kPrefixBytes;
+
+// The pieces of bodies come after all rows of a state.
+std::string end_of_state(const shard::Keys& keys, uint32_t generation) {
+  return bodies::PieceKey::prefix(keys.shard(), generation, 0);
+}
+
+std::vector<Gap> gaps_between(const kv::DamagedStore& store, const std::string& prefix,
+                              const std::string& end) {
+  const auto suffix = [&](const std::string& key) {
+    return key.starts_with(prefix) && key < end ? key.substr(kPrefixBytes) : std::string();
+  };
+  std::vector<Gap> out;
+  for (const Gap& gap : store.gaps()) {
+    if (gap.after >= end || (!gap.before.empty() && gap.before <= prefix)) continue;
+    out.push_back({suffix(gap.after), suffix(gap.before), gap.sequence});
+  }
+  return out;
+}
+
+std::vector<Gap> common_gaps(const std::vector<Gap>& left, const std::vector<Gap>& right) {
+  std::vector<Gap> out;
+  for (const Gap& a : left) {
+    for (const Gap& b : right) {
+      const bool a_ends_first = b.before.empty() || (!a.before.empty() && a.before < b.before);
+      Gap both{std::max(a.after, b.after), a_ends_first ? a.before : b.before, 0};
+      if (both.before.empty() || both.after < both.before) out.push_back(std::move(both));
+    }
+  }
+  return out;
+}
+
+// The entry that made the body of the object in this row; 0 for other rows.
+LogIndex entry_behind(const shard::Keys& keys, const std::string& key, std::string_view value) {
+  shard::BodyId body;
+  if (key.starts_with(keys.all_objects())) {
+    const auto object = shard::decode_value<shard::ObjectRecord>(value, "object");
+    if (object.ok()) body = object->body;
+  } else if (key.starts_with(keys.all_versions())) {
+    const auto kept = shard::decode_value<shard::KeptVersion>(value, "version");
+    if (kept.ok()) body = kept->object.body;
+  }
+  return body.kind == shard::BodyKind::kLarge ? shard::begun_at(body.index) : LogIndex(body.index);
+}
+
+class Merger {
+ public:
+  Merger(const ShardLog& log, const MergeOptions& options)
+      : log_(log), options_(options), out_(options.shard), rows_(out_.rows) {}
+
+  Result<Merged> run(std::span<const Remains> remains) {
+    LogIndex last = options_.only_replica ? log_.last() : log_.start;
+    if (!remains.empty()) last = std::max(last, remains.back().applied);
+    for (size_t i = 0; i < remains.size(); ++i) {
+      const bool needed = std::ranges::none_of(remains.subspan(i + 1), &Remains::exact);
+      if (needed) DRUMLIN_TRY(advance_to(remains.subspan(i)));
+    }
+    out_.lost_entries = log_.missing(rows_.state.applied, last);
+    if (out_.lost_entries > 0) out_.exact = false;
+    if (!out_.exact) {
+      if (rows_.state.applied == LogIndex()) rows_.state.level = options_.level;
+      DRUMLIN_TRY(options_.add_bucket_rows(rows_));
+    }
+    DRUMLIN_TRY(out_.exact ? replay(rows_, log_, last) : replay_leniently(rows_, log_, last));
+    if (out_.exact) return std::move(out_);
+    rows_.state.applied = last;
+    if (log_.term_at(last) != Term()) rows_.state.applied_term = log_.term_at(last);
+    return std::move(out_);
+  }
+
+ private:
+  // To the state of the first of these remains.
+  Status advance_to(std::span<const Remains> remains) {
+    const Remains& next = remains.front();
+    const bool connected = log_.missing(rows_.state.applied, next.applied) == 0;
+    if (out_.exact && connected && !next.exact) return replay(rows_, log_, next.applied);
+    if (!connected || next.exact) {
+      out_.gaps = {Gap()};
+      // The rows so far are too old to fill the gaps, so later replicas must do that.
+      for (auto later = remains.rbegin(); later != remains.rend(); ++later)
+        overlay(*later, /*fill_gaps=*/true);
+      if (matches(next)) return {};
+      DRUMLIN_TRY(rewind(next));
+    }
+    DRUMLIN_TRY(options_.add_bucket_rows(rows_));
+    DRUMLIN_TRY(replay_leniently(rows_, log_, next.applied));
+    overlay(next, /*fill_gaps=*/false);
+    if (matches(next)) return {};
+    out_.gaps = common_gaps(out_.gaps, next.gaps);
+    if (next.state && next.state->applied == next.applied) rows_.state = *next.state;
+    rows_.state.applied = next.applied;
+    return {};
+  }
+
+  // `fill_gaps`: rows that may be outdated are taken where there is no row so far.
+  void overlay(const Remains& remains, bool fill_gaps) {
+    rows_.each_raw(rows_.keys.all(), [&](const std::string& key, std::string_view /*value*/) {
+      const std::string_view suffix = std::string_view(key).substr(kPrefixBytes);
+      const auto in_gap = [&](const Gap& gap) { return gap.contains(suffix); };
+      if (!remains.rows.contains(suffix) && std::ranges::none_of(remains.gaps, in_gap)) {
+        rows_.remove(key);
+      }
+    });
+    for (const auto& [suffix, row] : remains.rows) {
+      const std::string key = rows_.keys.all() + suffix;
+      if (row.certain || (fill_gaps && !rows_.has(key))) rows_.set(key, row.value);
+    }
+  }
+
+  bool matches(const Remains& remains) {
+    out_.exact = remains.state && remains.state->applied == remains.applied &&
+                 remains.state->rows == rows_.hash();
+    if (!out_.exact) return false;
+    rows_.state = *remains.state;
+    out_.gaps.clear();
+    return true;
+  }
+
+  // Prepares rows that are newer than `rows_.state` for a replay. Remembered replies and later
+  // locks would keep entries from being applied again.
+  Status rewind(const Remains& next) {
+    const shard::Keys& keys = rows_.keys;
+    rows_.state.level = next.state ? next.state->level : options_.level;
+    rows_.clear(keys.replies());
+    rows_.clear(keys.outcomes());
+    const auto first = log_.entries.upper_bound(rows_.state.applied);
+    const LogIndex replayed = first == log_.entries.end() ? next.applied + 1 : first->first;
+    return rows_.each<shard::Prepared>(
+        keys.all_prepared(), [&](const std::string& key, Reader, const shard::Prepared& prepared) {
+          if (LogIndex(prepared.index) >= replayed) rows_.remove(key);
+          return Status();
+        });
+  }
+
+  const ShardLog& log_;
+  const MergeOptions& options_;
+  Merged out_;
+  ShardRows& rows_;
+};
+
+}  // namespace
+
+// Without the record that names it, the generation with the most rows is taken: the others are
+// parts of snapshots.
+Result<std::optional<uint32_t>> generation_of(const OldStores::Store& store, uint32_t shard) {
+  const std::string record = shard::Keys(shard, 0).meta();
+  DRUMLIN_ASSIGN(const auto named, store.rows->get(record));
+  if (named && named->certain && named->value) {
+    DRUMLIN_ASSIGN(const shard::Installed installed, shard::decode_installed(*named->value));
+    return std::optional(installed.generation);
+  }
+  std::optional<uint32_t> best;
+  const auto generations = store.generations.find(shard);
+  if (generations == store.generations.end()) return best;
+  size_t most = 1;
+  for (const uint32_t generation : generations->second) {
+    if (generation == bodies::BodyKey::kChunks) continue;
+    const shard::Keys keys(shard, generation);
+    size_t rows = 0;
+    DRUMLIN_TRY(store.rows->scan(keys.all(), end_of_state(keys, generation), [&](const auto& row) {
+      if (row.value) ++rows;
+      return true;
+    }));
+    if (rows >= most) std::tie(best, most) = std::pair(generation, rows);
+  }
+  return best;
+}
+
+Result<std::optional<Remains>> read_remains(const OldStores::Store& store, uint32_t shard) {
+  DRUMLIN_ASSIGN(const auto generation, generation_of(store, shard));
+  if (!generation) return std::optional<Remains>();
+  const shard::Keys keys(shard, *generation);
+  const std::string end = end_of_state(keys, *generation);
+  Remains out;
+  std::optional<std::string> meta;
+  uint64_t hash = 0;
+  DRUMLIN_TRY(store.rows->scan(keys.all(), end, [&](kv::DamagedStore::Row row) {
+    if (row.key == keys.meta()) {
+      meta = std::move(row.value);
+      return true;
+    }
+    if (row.value) {
+      hash += shard::row_hash(row.key, *row.value);
+      out.applied = std::max(out.applied, entry_behind(keys, row.key, *row.value));
+    }
+    out.rows.emplace(row.key.substr(kPrefixBytes), Remains::Row{std::move(row.value), row.certain});
+    return true;
+  }));
+  if (meta) {
+    DRUMLIN_ASSIGN(out.state, shard::decode_state(*meta));
+    out.exact = out.state->rows == hash;
+    out.applied = std::max(out.applied, out.state->applied);
+  }
+  if (out.applied == LogIndex() && out.rows.empty()) return std::optional<Remains>();
+  if (!out.exact) out.gaps = gaps_between(*store.rows, keys.all(), end);
+  // A whole file is missing, or the rows were wrong when they were written.
+  const bool unexplained = !out.exact && out.gaps.empty();
+  if (unexplained) out.gaps = {Gap()};
+  for (auto& [key, row] : out.rows)
+    row.certain = out.exact || (row.certain && !unexplained);
+  return std::optional(std::move(out));
+}
+
+Result<Merged> merge(std::vector<Remains> remains, const ShardLog& log,
+                     const MergeOptions& options) {
+  // Remains without a meta record may seem older than they are, and must not precede the log.
+  for (Remains& each : remains) {
+    if (!each.state && !log.entries.empty()) {
+      each.applied = std::max(each.applied, std::min(log.start, log.entries.begin()->first - 1));
+    }
+  }
+  std::ranges::stable_sort(remains, {},
+                           [](const Remains& each) { return std::pair(each.applied, each.exact); });
+  return Merger(log, options).run(remains);
+}
+
+}  // namespace drumlin::salvage

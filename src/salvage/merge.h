@@ -1,0 +1,65 @@
+// Merges what is left of the replicas of one shard, and its log, into the latest state that is known
+// to be committed.
+//
+// The meta record of a state has the hash of all its rows (shard/state_hash.h), so a merge can prove
+// that it is exact. The remains are taken oldest first: the log is replayed up to each, and then its
+// rows replace those so far, except in its gaps. So a gap is filled from other replicas or from the
+// log, and a mistake of a lenient replay stays inside the gaps.
+//
+// All calls block.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "salvage/logs.h"
+#include "salvage/old_stores.h"
+#include "salvage/shard_rows.h"
+
+namespace drumlin::salvage {
+
+// Its keys are without shard and generation.
+using Gap = kv::DamagedStore::Gap;
+
+// What one store has of a shard.
+struct Remains {
+  struct Row {
+    std::optional<std::string> value;
+    bool certain = true;  // see kv::DamagedStore::Row
+  };
+  std::map<std::string, Row, std::less<>> rows;  // by key without shard and generation
+  std::vector<Gap> gaps;
+  std::optional<shard::State> state;  // of the meta record; it may be outdated in a gap
+  LogIndex applied;                   // at least this entry was applied
+  bool exact = false;
+};
+
+// The generation that was the shard's state in this store; nothing if there is none.
+Result<std::optional<uint32_t>> generation_of(const OldStores::Store& store, uint32_t shard);
+// Nothing if the store has no row of the shard's state.
+Result<std::optional<Remains>> read_remains(const OldStores::Store& store, uint32_t shard);
+
+struct Merged {
+  explicit Merged(uint32_t shard) : rows(shard) {}
+  ShardRows rows;
+  bool exact = true;
+  // If it is not exact: the keys that no replica had, and the number of entries whose effects no
+  // replica and no log had.
+  std::vector<Gap> gaps;
+  uint64_t lost_entries = 0;
+};
+
+struct MergeOptions {
+  uint32_t shard = 0;
+  bool only_replica = false;  // then every entry of the log is committed
+  uint32_t level = 0;         // the feature level, if no meta record is left
+  // Adds the rows of buckets that are missing, without which a replay would refuse their writes.
+  std::function<Status(ShardRows&)> add_bucket_rows;
+};
+Result<Merged> merge(std::vector<Remains> remains, const ShardLog& log,
+                     const MergeOptions& options);
+
+}  // namespace drumlin::salvage

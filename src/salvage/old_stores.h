@@ -1,0 +1,43 @@
+// OldStores: key-value stores of one data directory that may be damaged, and the bodies to which
+// their rows lead. Only reads. All calls block, and may run on several threads at once.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "bodies/api/values.h"
+#include "bodies/kv/kv_body_store.h"
+#include "kv/rocksdb/damaged_store.h"
+
+namespace drumlin::salvage {
+
+class OldStores {
+ public:
+  struct Store {
+    std::unique_ptr<kv::DamagedStore> rows;
+    // Of each shard, the generations that have rows, in ascending order.
+    std::map<uint32_t, std::vector<uint32_t>> generations;
+  };
+
+  // `values`: the engine with the bodies of this data directory; null if the stores have them.
+  // `disk` must outlive the result.
+  static Result<std::shared_ptr<const OldStores>> open(
+      BlockingDisk& disk, const std::vector<std::string>& directories,
+      std::shared_ptr<const bodies::Values> values);
+
+  const std::vector<Store>& stores() const { return stores_; }
+  // What the stores have under the key of this piece, in any generation. Unreadable rows are left
+  // out.
+  std::vector<std::string> rows_of(const bodies::PieceKey& piece) const;
+  // As bodies::KvBodyStore::Candidates.
+  bool offer(const bodies::PieceKey& piece, const bodies::KvBodyStore::Accept& accept) const;
+
+ private:
+  std::vector<Store> stores_;
+  std::shared_ptr<const bodies::Values> values_;
+};
+
+}  // namespace drumlin::salvage

@@ -1,0 +1,49 @@
+// Quarantine: the key-value stores of this node that were set aside because they are damaged. Each
+// is a directory `kv/damaged-<n>`. The files of bodies stay where they are, and a new store adopts
+// their contents. node/completeness.h decides when the quarantine may be discarded.
+//
+// Calls block unless they say otherwise.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "base/guarded.h"
+#include "runtime/disk.h"
+#include "salvage/old_stores.h"
+
+namespace drumlin::salvage {
+
+// In a data directory.
+inline constexpr const char* kStoreDirectory = "kv";
+
+// The directories of the stores that were set aside on this disk.
+Result<std::vector<std::string>> set_aside_stores(BlockingDisk& disk);
+
+class Quarantine {
+ public:
+  // Completes what a crash has interrupted. `set_aside`: first moves the present store, which must
+  // be closed, into the quarantine. `values`: see OldStores. `disk` must outlive the result.
+  static Result<std::shared_ptr<Quarantine>> open(BlockingDisk& disk, bool set_aside,
+                                                  std::shared_ptr<const bodies::Values> values);
+
+  // Null if the quarantine is empty. Does not block; for any thread.
+  std::shared_ptr<const OldStores> stores() const { return stores_.get(); }
+  // The file that lists what salvage could not restore; empty if there is none. Only an operator may
+  // discard a quarantine that has one. Does not block.
+  std::string losses_file() const { return losses_file_.get(); }
+  // Appends to that file, durably. REQUIRES: the quarantine is not empty.
+  Status add_losses(std::string_view text);
+  // Deletes the stores.
+  Status discard();
+
+ private:
+  explicit Quarantine(BlockingDisk& disk) : disk_(disk) {}
+
+  BlockingDisk& disk_;
+  Guarded<std::shared_ptr<const OldStores>> stores_;
+  Guarded<std::string> losses_file_;
+};
+
+}  // namespace drumlin::salvage

@@ -1,0 +1,221 @@
+#include "salvage/reconcile.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <set>
+#include <tuple>
+
+#include "salvage/owners.h"
+#include "shard/consumers_codec.h"
+#include "shard/feed_rows.h"
+#include "shard/index_rows.h"
+#include "shard/large_codec.h"
+#include "shard/versions.h"
+
+namespace drumlin::salvage {
+namespace {
+
+class Reconciler {
+ public:
+  Reconciler(Merged& merged, const DescribeBody& describe, Losses& losses)
+      : gaps_(merged.gaps),
+        rows_(merged.rows),
+        keys_(merged.rows.keys),
+        describe_(describe),
+        losses_(losses) {}
+
+  Status run() {
+    DRUMLIN_ASSIGN(buckets_, bucket_names(rows_));
+    // Each of the two steps may remove rows on which the other relies.
+    DRUMLIN_TRY(reconcile_bodies());
+    DRUMLIN_TRY(reconcile_versions());
+    DRUMLIN_TRY(reconcile_bodies());
+    rows_.clear(keys_.expiries());
+    rows_.clear(keys_.all_index_entries());
+    const auto reconcile_row = [&](const std::string& key, Reader name, shard::BucketRow row) {
+      const Status done = reconcile_bucket(std::string(name.rest()), row);
+      rows_.put(key, row);
+      return done;
+    };
+    DRUMLIN_TRY(rows_.each<shard::BucketRow>(keys_.row(""), reconcile_row));
+    // No lost delete can be later than this.
+    rows_.state.last_delete = std::max(rows_.state.last_delete, rows_.state.applied.value());
+    rows_.state.rows = rows_.hash();
+    return {};
+  }
+
+ private:
+  // The keys of the rows that describe the owner's body. Nothing: one cannot be rebuilt.
+  Result<std::optional<std::vector<std::string>>> descriptions_of(const Owner& owner) {
+    using Keys = std::optional<std::vector<std::string>>;
+    Keys keys(std::in_place);
+    std::vector<shard::ObjectPart> parts;
+    if (owner.body.kind == shard::BodyKind::kLarge) {
+      parts.push_back({0, owner.body.index, owner.size, 0, {}});
+    } else if (owner.body.kind == shard::BodyKind::kParts) {
+      keys->push_back(keys_.parts_of_object(owner.body));
+      DRUMLIN_ASSIGN(auto list, rows_.get<shard::ObjectParts>(keys->back()));
+      if (!list) return Keys();
+      parts = std::move(list->parts);
+    }
+    for (const shard::ObjectPart& part : parts) {
+      if (part.body == 0) continue;  // it is empty
+      keys->push_back(keys_.large_body(part.body));
+      rows_.remove(keys_.draft(part.body));
+      if (rows_.has(keys->back())) continue;
+      const auto body = describe_(part.body, part.size, owner.sealed);
+      if (!body) return Keys();
+      rows_.put(keys->back(), *body);
+    }
+    return keys;
+  }
+
+  // Each body gets exactly one owner. A second one is an outdated row, or a copy that a replay made.
+  Status reconcile_bodies() {
+    DRUMLIN_ASSIGN(const std::vector<Owner> owners, owners_in(rows_));
+    std::set<std::string> used;  // keys of owners and of descriptions
+    std::set<std::pair<uint64_t, uint32_t>> inline_bodies;
+    for (const Owner& owner : owners) {
+      DRUMLIN_ASSIGN(const auto descriptions, descriptions_of(owner));
+      const bool has_bucket =
+          !owner.row.starts_with(keys_.all_objects()) ||
+          buckets_.contains(Reader(owner.row.substr(keys_.all_objects().size())).u64_be());
+      if (!descriptions || !has_bucket) {
+        losses_.objects.push_back(owner.name);
+        rows_.remove(owner.row);
+        continue;
+      }
+      const bool second =
+          owner.body.kind == shard::BodyKind::kInline
+              ? !inline_bodies.emplace(owner.body.index, owner.body.ordinal).second
+              : std::ranges::any_of(*descriptions, [&](auto& key) { return used.contains(key); });
+      if (second) rows_.remove(owner.row);
+      if (!rows_.has(owner.row)) continue;
+      used.insert(owner.row);
+      used.insert(descriptions->begin(), descriptions->end());
+    }
+    for (const auto& rows :
+         {keys_.large_bodies(), keys_.all_parts_of_objects(), keys_.all_parts()}) {
+      rows_.each_raw(rows, [&](const std::string& key, std::string_view /*value*/) {
+        if (!used.contains(key)) rows_.remove(key);
+      });
+    }
+    return {};
+  }
+
+  // An earlier version never takes the place of a lost latest one, since clients would take it for
+  // that: a delete marker does.
+  Status reconcile_versions() {
+    rows_.clear(keys_.null_version(0, "").substr(0, shard::Keys::kPrefixBytes + 1));
+    std::string previous;
+    return rows_.each<shard::KeptVersion>(
+        keys_.all_versions(), [&](const std::string& row, Reader rest, const auto& kept) -> Status {
+          const NumberedKey at(rest);
+          const uint64_t rank = ~at.number;
+          const std::string object = keys_.object(at.incarnation, at.key);
+          const bool latest = std::exchange(previous, object) != object;
+          DRUMLIN_ASSIGN(const auto present, rows_.get<shard::ObjectRecord>(object));
+          const std::string null_row = keys_.null_version(at.incarnation, at.key);
+          if ((present && present->id == kept.object.id) ||
+              (kept.object.id == 0 && rows_.has(null_row))) {
+            rows_.remove(row);
+            return {};
+          }
+          if (kept.object.id == 0) {
+            std::string value;
+            Writer(value).u64(rank);
+            rows_.set(null_row, std::move(value));
+          }
+          if (!latest || present || kept.marker) return {};
+          shard::KeptVersion marker{{}, true};
+          marker.object.id = rank + 1;
+          marker.object.version = kept.object.version + 1;
+          marker.object.modified = kept.object.modified;
+          rows_.put(keys_.version(at.incarnation, at.key, rank + 1), marker);
+          losses_.objects.push_back(
+              fmt::format("{}/{}, the latest version", buckets_[at.incarnation], at.key));
+          return {};
+        });
+  }
+
+  Status reconcile_bucket(const std::string& name, shard::BucketRow& row) {
+    const uint64_t applied = rows_.state.applied.value();
+    const uint64_t incarnation = row.incarnation;
+    DRUMLIN_ASSIGN(const auto indexes, shard::read_indexes(rows_.view(), keys_, incarnation));
+    shard::Usage usage{0, 0, row.usage.since != 0 ? row.usage.since : applied, false};
+    uint64_t rank = 0;
+    DRUMLIN_TRY(rows_.each<shard::ObjectRecord>(
+        keys_.objects(incarnation), [&](const std::string&, Reader rest, const auto& object) {
+          const std::string key(rest.rest());
+          ++usage.objects;
+          usage.bytes += object.size;
+          rank = std::max(rank, object.id);
+          if (object.expires != WallTime()) {
+            rows_.set(keys_.expiry(object.expires, incarnation, key), name);
+          }
+          for (const shard::Index& index : indexes.each) {
+            const auto term = shard::term_of(index.spec, object);
+            if (term) rows_.set(keys_.index_entries(incarnation, index.id) + *term + key, "");
+          }
+          return Status();
+        }));
+    rows_.each_raw(keys_.versions(incarnation), [&](const std::string& key, std::string_view) {
+      rank = std::max(rank, ~NumberedKey(Reader(key.substr(keys_.all_versions().size()))).number);
+    });
+    report_ranges(name, row, usage.objects);
+    if (rows_.state.level > 0) row.usage = usage;
+    if (rank > applied) row.rank_offset = std::max(row.rank_offset, rank - applied);
+    return reconcile_feed(row);
+  }
+
+  // Events may be lost, so followers and consumers must hear that they have missed some.
+  Status reconcile_feed(shard::BucketRow& row) {
+    if (!row.capture.consumed && row.feed == shard::FeedState()) return {};
+    row.feed.since = rows_.state.applied.value();
+    row.feed.bytes = 0;
+    rows_.each_raw(keys_.events(row.incarnation), [&](const std::string&, std::string_view value) {
+      row.feed.bytes += value.size();
+    });
+    DRUMLIN_ASSIGN(const auto consumers,
+                   shard::read_consumers(rows_.view(), keys_, row.incarnation));
+    for (const shard::Consumer& consumer : consumers.each)
+      row.capture.count = std::max(row.capture.count, consumer.acked.serial);
+    if (row.capture.consumed) ++row.capture.count;
+    return {};
+  }
+
+  void report_ranges(const std::string& bucket, const shard::BucketRow& row, uint64_t objects) {
+    if (row.state == shard::RowState::kTombstone) return;
+    const std::string prefix = keys_.objects(row.incarnation).substr(shard::Keys::kPrefixBytes);
+    const std::string own_row = keys_.row(bucket).substr(shard::Keys::kPrefixBytes);
+    const bool counted = row.usage.complete() && std::ranges::none_of(gaps_, [&](const Gap& gap) {
+                           return gap.contains(own_row);
+                         });
+    std::optional<uint64_t> missing;
+    if (counted) missing = row.usage.objects - std::min(row.usage.objects, objects);
+    const auto key_in = [&](const std::string& key) {
+      return key.starts_with(prefix) ? key.substr(prefix.size()) : std::string();
+    };
+    for (const Gap& gap : gaps_) {
+      if (gap.after >= shard::Keys::after_prefix(prefix)) continue;
+      if (!gap.before.empty() && gap.before <= prefix) continue;
+      losses_.ranges.push_back({bucket, key_in(gap.after), key_in(gap.before), missing});
+    }
+  }
+
+  const std::vector<Gap>& gaps_;
+  ShardRows& rows_;
+  const shard::Keys& keys_;
+  const DescribeBody& describe_;
+  Losses& losses_;
+  std::map<uint64_t, std::string> buckets_;
+};
+
+}  // namespace
+
+Status reconcile(Merged& merged, const DescribeBody& describe, Losses& losses) {
+  return Reconciler(merged, describe, losses).run();
+}
+
+}  // namespace drumlin::salvage

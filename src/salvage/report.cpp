@@ -1,0 +1,37 @@
+#include "salvage/report.h"
+
+#include <fmt/format.h>
+
+#include <iterator>
+
+namespace drumlin::salvage {
+
+// Keys may contain line ends and escape sequences, so they are quoted.
+std::string ShardReport::describe_losses() const {
+  std::string text =
+      fmt::format("shard {}: {}\n", shard,
+                  exact ? "all rows are there" : "some rows were unreadable, and are rebuilt");
+  const auto out = std::back_inserter(text);
+  for (const std::string& object : losses.objects)
+    fmt::format_to(out, "  not restored: {:?}\n", object);
+  for (const LostRange& range : losses.ranges) {
+    if (range.bucket.empty()) {
+      text += "  whole buckets may be missing, and with them the cluster's own encryption key\n";
+      continue;
+    }
+    fmt::format_to(out, "  bucket {}, keys between {} and {}: objects may be {}\n", range.bucket,
+                   range.after.empty() ? "the start" : fmt::format("{:?}", range.after),
+                   range.before.empty() ? "the end" : fmt::format("{:?}", range.before),
+                   range.missing ? fmt::format("outdated; the shard lacks {}", *range.missing)
+                                 : "missing or outdated");
+  }
+  if (losses.entries > 0) {
+    fmt::format_to(out, "  {} entries of the log are lost; each may have been a write\n",
+                   losses.entries);
+  }
+  for (const std::string& note : losses.notes)
+    fmt::format_to(out, "  {}\n", note);
+  return text;
+}
+
+}  // namespace drumlin::salvage

@@ -1,0 +1,200 @@
+#include "salvage/restorer.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "shard/check_rows.h"
+#include "shard/command.h"
+#include "shard/large_codec.h"
+#include "shard/parts.h"
+#include "shard/placement.h"
+
+namespace drumlin::salvage {
+namespace {
+
+// The large bodies of the entries that the node applies itself after its start.
+Result<std::vector<shard::LargeBody>> later_bodies(const ShardRows& rows, const ShardLog& log) {
+  std::vector<shard::LargeBody> out;
+  for (auto at = log.entries.upper_bound(rows.state.applied); at != log.entries.end(); ++at) {
+    DRUMLIN_ASSIGN(const std::string command, at->second.command.read());
+    std::ranges::move(shard::chunks_in(command), std::back_inserter(out));
+  }
+  return out;
+}
+
+// Those entries would be refused if the drafts of their bodies are lost.
+Status add_lost_drafts(ShardRows& rows, const ShardLog& log) {
+  DRUMLIN_ASSIGN(const auto later, later_bodies(rows, log));
+  for (const shard::LargeBody& body : later) {
+    const std::string draft = rows.keys.draft(body.number);
+    if (body.size == 0 || shard::begun_at(body.number) > rows.state.applied) continue;
+    if (!rows.has(draft)) rows.put(draft, shard::Draft());
+  }
+  return {};
+}
+
+}  // namespace
+
+Restorer::Restorer(std::vector<DataDirectory> directories, kv::Kv* target, Options options)
+    : directories_(std::move(directories)),
+      target_(target),
+      options_(std::move(options)),
+      catalogue_(static_cast<uint32_t>(options_.replicas.size())),
+      finder_(directories_) {}
+
+Result<std::unique_ptr<Restorer>> Restorer::open(std::vector<DataDirectory> directories,
+                                                 kv::Kv* target, Options options) {
+  std::unique_ptr<Restorer> out(new Restorer(std::move(directories), target, std::move(options)));
+  for (const DataDirectory& directory : out->directories_) {
+    DRUMLIN_TRY(out->logs_.add(*directory.disk));
+    for (const OldStores::Store& store : directory.stores->stores())
+      DRUMLIN_TRY(out->catalogue_.add_partitions(store));
+  }
+  // Every shard may need the records of the buckets, also if this node has no replica of them.
+  std::vector<std::string> notes;
+  const ShardLog log = out->logs_.of(shard::kCatalogueShard);
+  DRUMLIN_TRY(out->merged(shard::kCatalogueShard, log, notes).status());
+  return out;
+}
+
+Result<Merged> Restorer::merged(uint32_t shard, const ShardLog& log,
+                                std::vector<std::string>& notes) {
+  std::vector<Remains> remains;
+  for (const DataDirectory& directory : directories_) {
+    for (const OldStores::Store& store : directory.stores->stores()) {
+      DRUMLIN_ASSIGN(auto found, read_remains(store, shard));
+      if (found) remains.push_back(std::move(*found));
+    }
+  }
+  const MergeOptions options{shard, options_.replicas[shard].size() == 1, options_.level,
+                             [this](ShardRows& rows) { return catalogue_.add_bucket_rows(rows); }};
+  DRUMLIN_ASSIGN(Merged out, merge(std::move(remains), log, options));
+  if (shard == shard::kCatalogueShard) {
+    DRUMLIN_ASSIGN(notes, catalogue_.take_records(out.rows, out.exact));
+  }
+  if (!out.exact) DRUMLIN_TRY(catalogue_.add_bucket_rows(out.rows));
+  return out;
+}
+
+bool Restorer::has_all_replicas(uint32_t shard) const {
+  return std::ranges::all_of(options_.replicas[shard], [this](NodeId node) {
+    return std::ranges::find(directories_, node, &DataDirectory::node) != directories_.end();
+  });
+}
+
+Status Restorer::search_files() {
+  searched_ = true;
+  return finder_.search_files();
+}
+
+Result<std::optional<ShardReport>> Restorer::restore(uint32_t shard) {
+  const size_t misses = finder_.misses();
+  const ShardLog log = logs_.of(shard);
+  ShardReport report;
+  DRUMLIN_ASSIGN(Merged state, merged(shard, log, report.losses.notes));
+  if (!state.exact) {
+    const auto describe = [&](uint64_t number, uint64_t size, bool sealed) {
+      return finder_.describe(shard, number, size, sealed);
+    };
+    DRUMLIN_TRY(add_lost_drafts(state.rows, log));
+    DRUMLIN_TRY(reconcile(state, describe, report.losses));
+    if (!catalogue_.complete()) report.losses.ranges.emplace_back();
+    DRUMLIN_ASSIGN(const std::string wrong, shard::check_rows(state.rows.view(), state.rows.keys));
+    if (!wrong.empty()) report.losses.notes.push_back("rows contradict each other: " + wrong);
+  }
+  report.shard = shard;
+  report.applied = state.rows.state.applied;
+  report.exact = state.exact;
+  report.losses.entries = state.lost_entries;
+  DRUMLIN_ASSIGN(const bool inline_bodies_found, restore_bodies(state.rows, log, report));
+  if (!searched_ && finder_.misses() != misses) return std::optional<ShardReport>();
+  // Missing chunks harm no other replica, as a snapshot does not replace chunks.
+  report.written =
+      (state.exact && inline_bodies_found) || options_.accept_loss || has_all_replicas(shard);
+  if (report.written && target_ != nullptr) {
+    if (!report.complete()) DRUMLIN_TRY(options_.record_losses(report));
+    DRUMLIN_TRY(write_state(state.rows));
+  }
+  return std::optional(std::move(report));
+}
+
+// An object whose body is missing keeps its row: clients get an error, and not "no such key".
+// Returns whether all inline bodies were found.
+Result<bool> Restorer::restore_bodies(const ShardRows& rows, const ShardLog& log,
+                                      ShardReport& report) {
+  const uint32_t shard = rows.keys.shard();
+  DRUMLIN_ASSIGN(const std::vector<Owner> owners, owners_in(rows));
+  bool inline_bodies_found = true;
+  for (const Owner& owner : owners) {
+    bool whole = true;
+    if (owner.size > 0 && owner.body.kind == shard::BodyKind::kInline) {
+      const std::optional<Blob> body = finder_.inline_body(owner, log);
+      const bodies::BodyKey key{shard, ShardRows::kGeneration, owner.body.index,
+                                owner.body.ordinal};
+      if (body) DRUMLIN_TRY(write_body(key, *body, owner.name));
+      whole = body.has_value();
+      inline_bodies_found = inline_bodies_found && whole;
+    } else if (owner.size > 0) {
+      DRUMLIN_ASSIGN(const auto parts, shard::parts_of(rows.view(), rows.keys, owner.body, false));
+      for (const shard::ObjectPart& part : parts) {
+        DRUMLIN_ASSIGN(const auto body,
+                       rows.get<shard::LargeBody>(rows.keys.large_body(part.body)));
+        if (!body) continue;  // an empty part
+        DRUMLIN_ASSIGN(const bool found, restore_chunks(shard, *body, owner.name));
+        whole = whole && found;
+      }
+    }
+    if (whole) ++report.objects;
+    if (!whole) report.losses.objects.push_back(owner.name);
+  }
+  DRUMLIN_ASSIGN(const auto later, later_bodies(rows, log));
+  for (const shard::LargeBody& body : later)
+    DRUMLIN_TRY(restore_chunks(shard, body, {}).status());
+  return inline_bodies_found;
+}
+
+// Returns whether all were found.
+Result<bool> Restorer::restore_chunks(uint32_t shard, const shard::LargeBody& body,
+                                      const std::string& name) {
+  bool all = true;
+  for (uint32_t n = 0; n < body.crcs.size(); ++n) {
+    const std::optional<Blob> chunk = finder_.chunk(shard, body, n);
+    const bodies::BodyKey key{shard, bodies::BodyKey::kChunks, body.number, n};
+    if (chunk) DRUMLIN_TRY(write_body(key, *chunk, name));
+    all = all && chunk;
+  }
+  return all;
+}
+
+Status Restorer::write_body(const bodies::BodyKey& key, const Blob& bytes,
+                            const std::string& name) {
+  if (target_ == nullptr) return {};
+  DRUMLIN_ASSIGN(const bool written, bodies_.has(key, *target_->snapshot(kv::Access::kBlocking)));
+  if (written) return {};  // before the files were searched
+  kv::Batch batch;
+  batch.set_label(name);
+  DRUMLIN_TRY(bodies_.put(key, bytes, batch));
+  return target_->write(batch, kv::Access::kBlocking);
+}
+
+// The record of the generation comes last, so a crash leaves the whole state or none.
+Status Restorer::write_state(const ShardRows& rows) {
+  constexpr size_t kBatchBytes = 1 << 20;
+  const shard::State& state = rows.state;
+  if (state.applied == LogIndex()) return {};
+  kv::Batch batch;
+  const auto cursor = rows.view().cursor({}, {});
+  for (; cursor->valid(); cursor->next()) {
+    batch.put(cursor->key(), std::string(cursor->value()));
+    if (batch.bytes() < kBatchBytes) continue;
+    DRUMLIN_TRY(target_->write(batch, kv::Access::kBlocking));
+    batch.clear();
+  }
+  batch.put(rows.keys.meta(), shard::encode(state));
+  batch.put(
+      shard::Keys(rows.keys.shard(), 0).meta(),
+      shard::encode(shard::Installed{ShardRows::kGeneration, state.applied, state.applied_term}));
+  return target_->write(batch, kv::Access::kBlocking);
+}
+
+}  // namespace drumlin::salvage

@@ -1,0 +1,62 @@
+// Restorer: restores shards into a new, empty key-value store from the data directories of stopped
+// nodes. The headers of this room in reading order:
+//
+//   quarantine.h, old_stores.h   damaged stores, which a running node uses too
+//   logs.h                       the entries that the logs still have
+//   merge.h, replay.h            one state of a shard from all of these
+//   catalogue.h, reconcile.h     what has to be rebuilt if rows are lost everywhere
+//   owners.h, body_finder.h      the bodies of that state
+//
+// A shard is written as a snapshot at a committed index. Logs and votes are not changed, so Raft
+// goes on from there, and applies the later entries. All calls block.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "salvage/body_finder.h"
+#include "salvage/catalogue.h"
+#include "salvage/reconcile.h"
+
+namespace drumlin::salvage {
+
+class Restorer {
+ public:
+  struct Options {
+    std::vector<std::vector<NodeId>> replicas;  // of each shard
+    uint32_t level = 0;                         // see MergeOptions
+    bool accept_loss = false;                   // write all shards: see ShardReport::written
+    // Called before a state with losses is written, since a later run will take it for exact.
+    std::function<Status(const ShardReport&)> record_losses;
+  };
+  // `target`: null to write nothing. It and the disks must outlive the result.
+  static Result<std::unique_ptr<Restorer>> open(std::vector<DataDirectory> directories,
+                                                kv::Kv* target, Options options);
+
+  // Nothing: bodies were not found. Then call search_files() after all other shards, and try again.
+  // What is written is durable after the target's next flush.
+  Result<std::optional<ShardReport>> restore(uint32_t shard);
+  Status search_files();
+
+ private:
+  Restorer(std::vector<DataDirectory> directories, kv::Kv* target, Options options);
+  Result<Merged> merged(uint32_t shard, const ShardLog& log, std::vector<std::string>& notes);
+  Result<bool> restore_bodies(const ShardRows& rows, const ShardLog& log, ShardReport& report);
+  Result<bool> restore_chunks(uint32_t shard, const shard::LargeBody& body,
+                              const std::string& name);
+  Status write_body(const bodies::BodyKey& key, const Blob& bytes, const std::string& name);
+  Status write_state(const ShardRows& rows);
+  bool has_all_replicas(uint32_t shard) const;
+
+  const std::vector<DataDirectory> directories_;
+  kv::Kv* const target_;
+  const Options options_;
+  Logs logs_;
+  Catalogue catalogue_;
+  BodyFinder finder_;
+  bodies::KvBodyStore bodies_;
+  bool searched_ = false;
+};
+
+}  // namespace drumlin::salvage

@@ -1,0 +1,272 @@
+"""Metadata are damaged on all nodes at once: no body is deleted, and `drumlin admin salvage` restores the objects."""
+
+import glob
+import hashlib
+import json
+import os
+import signal
+import subprocess
+import time
+import typing
+import unittest
+from collections.abc import Callable
+
+import botocore.exceptions
+
+from with_api import call_api
+from world import BINARY, World
+
+Node = typing.Any  # tools/cluster.py has no annotations
+
+PATIENCE_S = 60.0
+# With these the log is truncated, so that it cannot rebuild a store by itself.
+SHORT_LOG = {"cluster.shards": "2", "storage.kv_flush_wal_bytes": "100000", "storage.wal_segment_bytes": "100000",
+             "storage.wal_retain_bytes": "100000", "storage.segment_bytes": "1048576"}
+SMALL = {f"small-{n:03}": 2000 for n in range(300)}
+LARGE = {f"large-{n}": 2 << 20 for n in range(3)}
+
+
+def body_of(key: str, size: int) -> bytes:
+    return hashlib.shake_128(key.encode()).digest(size)
+
+
+def read(path: str) -> bytes:
+    with open(path, "rb") as file:
+        return file.read()
+
+
+def flip(path: str, offset: int) -> None:
+    with open(path, "r+b") as file:
+        file.seek(offset)
+        byte = file.read(1)[0]
+        file.seek(offset)
+        file.write(bytes([byte ^ 4]))
+
+
+def flip_largest(node: Node, pattern: str = "*") -> None:
+    path = max(glob.glob(os.path.join(node.data, "kv", pattern)), key=os.path.getsize)
+    flip(path, os.path.getsize(path) // 2)
+
+
+def flip_row_of(node: Node, key: str, size: int) -> None:
+    """The row of an object is found by its ETag."""
+    etag = hashlib.md5(body_of(key, size)).hexdigest().encode()
+    tables = [path for path in glob.glob(os.path.join(node.data, "kv", "*.sst")) if etag in read(path)]
+    assert tables, f"no table of node {node.id} has {key}"
+    for path in tables:
+        flip(path, read(path).index(etag))
+
+
+def admin(node: Node, *words: str) -> subprocess.CompletedProcess[str]:
+    return subprocess.run([BINARY, "admin", *words, "--config", node.config], check=False, capture_output=True,
+                          text=True, timeout=PATIENCE_S)
+
+
+def set_aside(node: Node) -> list[str]:
+    return glob.glob(os.path.join(node.data, "kv", "damaged-*"))
+
+
+class Drill(unittest.TestCase):
+    world: World
+    objects: dict[str, int]
+
+    def fill(self, nodes: int, settings: dict[str, str], objects: dict[str, int]) -> None:
+        self.world = self.enterContext(World(nodes, settings))
+        self.objects = objects
+        s3 = self.world.s3()
+        s3.create_bucket(Bucket="drill")
+        for key, size in objects.items():
+            s3.put_object(Bucket="drill", Key=key, Body=body_of(key, size))
+        self.wait_for("a node is behind", self.all_equal)
+
+    def all_equal(self) -> bool:
+        statuses = [json.loads(admin(node, "status", "--json").stdout) for node in self.world.nodes]
+        return len({tuple(shard["applied"] for shard in status["shards"]) for status in statuses}) == 1
+
+    def wait_for(self, what: str, done: Callable[[], bool]) -> None:
+        end = time.monotonic() + PATIENCE_S
+        while not done():
+            self.assertLess(time.monotonic(), end, what)
+            time.sleep(0.2)
+
+    def stop(self) -> None:
+        self.assertEqual(self.world.cluster.stop(), [])
+
+    def supervise(self) -> None:
+        """A node halts when it finds damage, and its service manager starts it again."""
+        for node in self.world.nodes:
+            if node.wait_dead(0):
+                node.start()
+
+    def run_until_set_aside(self) -> None:
+        def found() -> bool:
+            self.supervise()
+            waiting = [node for node in self.world.nodes if "setting it aside" not in node.log_tail(10_000)]
+            for node in waiting:
+                admin(node, "verify", "--deep")
+            return not waiting
+        self.wait_for("a node does not find the damage", found)
+
+    def salvage(self, node: Node, *words: str, others: bool = True) -> subprocess.CompletedProcess[str]:
+        sources = [word for other in self.world.nodes for word in ("--from", other.data)] if others else []
+        return admin(node, "salvage", *sources, *words)
+
+    def unreadable(self) -> list[str]:
+        s3 = self.world.s3(retries=5)
+        missing = []
+        for key, size in self.objects.items():
+            try:
+                self.assertTrue(s3.get_object(Bucket="drill", Key=key)["Body"].read() == body_of(key, size), key)
+            except botocore.exceptions.ClientError:
+                missing.append(key)
+        return missing
+
+    def assert_all_bodies_on_all_disks(self) -> None:
+        for node in self.world.nodes:
+            files = [*glob.glob(f"{node.data}/segments/*"), *glob.glob(f"{node.data}/bodies/*/*")]
+            stored = b"".join(read(path) for path in files)
+            for key, size in self.objects.items():
+                self.assertTrue(body_of(key, size)[-1000:] in stored, f"node {node.id} has deleted {key}")
+
+    def assert_recovers(self) -> None:
+        self.world.cluster.start()
+        self.assertEqual(self.unreadable(), [])
+        self.wait_for("a damaged store stays", lambda: not any(map(set_aside, self.world.nodes)))
+        for node in self.world.nodes:
+            verified = admin(node, "verify", "--deep")
+            self.assertEqual(verified.returncode, 0, verified.stdout)
+        self.assert_all_bodies_on_all_disks()
+
+
+class Cluster(Drill):
+    def test_one_bit_in_the_largest_file_of_each_node(self) -> None:
+        self.fill(3, {"cluster.shards": "8"}, {f"key-{n}": 3 << 20 for n in range(10)})
+        self.stop()
+        for node in self.world.nodes:
+            flip_largest(node)
+        self.run_until_set_aside()
+        time.sleep(1)
+        self.stop()
+        self.assert_all_bodies_on_all_disks()
+        for node in self.world.nodes:
+            done = self.salvage(node, others=False)
+            self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        self.assert_recovers()
+
+    def test_nodes_say_that_no_state_is_sound_and_fill_each_others_gaps(self) -> None:
+        self.fill(3, SHORT_LOG, LARGE | SMALL)
+        self.assertIn("in use by another process", self.salvage(self.world.nodes[0]).stderr)
+        self.stop()
+        for node, key in zip(self.world.nodes, ("small-010", "small-120", "small-230"), strict=True):
+            flip_row_of(node, key, SMALL[key])
+            os.remove(os.path.join(node.data, "kv", "CURRENT"))
+        self.run_until_set_aside()
+        for node in self.world.nodes:
+            says = "NOT READY: no node has a sound state of 2 of 2 shards. Nothing was deleted"
+            self.wait_for("no node says so", lambda node=node: says in admin(node, "status").stdout)  # type: ignore
+        self.stop()
+        self.assert_all_bodies_on_all_disks()
+
+        first = self.world.nodes[0]
+        alone = self.salvage(first, "--dry-run", others=False)
+        self.assertEqual(alone.returncode, 1)
+        self.assertIn("NOT restored, because other nodes may have what is missing here", alone.stdout)
+        self.assertEqual(len(set_aside(first)), 1)
+        done = self.salvage(first)
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        self.assertIn(f"Restored {len(self.objects)} objects. 2 of 2 shards are exactly as they were", done.stdout)
+        self.assert_recovers()
+
+    def test_one_node_adopts_its_bodies_and_deletes_the_damaged_store_when_complete(self) -> None:
+        self.fill(3, SHORT_LOG, LARGE | SMALL)
+        self.stop()
+        node = self.world.nodes[2]
+        os.remove(os.path.join(node.data, "kv", "CURRENT"))
+        before = sum(map(os.path.getsize, glob.glob(f"{node.data}/segments/*")))
+        self.assert_recovers()
+        self.assertIn("this node is complete again", node.log_tail(10_000))
+        metrics = call_api(self.world, "GET", "/metrics", node=2)[1].decode()
+        self.assertRegex(metrics, r"(?m)^drumlin_chunks_adopted_total 6$")
+        self.assertRegex(metrics, r"(?m)^drumlin_chunks_fetched_total 0$")
+        self.assertEqual(sum(map(os.path.getsize, glob.glob(f"{node.data}/segments/*"))), before)
+
+
+class SingleNode(Drill):
+    def test_rows_that_are_lost_everywhere_are_reported_and_their_bodies_kept(self) -> None:
+        self.fill(1, SHORT_LOG, LARGE | SMALL)
+        self.stop()
+        node = self.world.nodes[0]
+        for key in ("small-020", "small-299"):
+            flip_row_of(node, key, SMALL[key])
+        done = self.salvage(node, "--json")
+        self.assertEqual(done.returncode, 1, done.stderr)
+        ranges = [each for shard in json.loads(done.stdout)["shards"] for each in shard["lost_ranges"]]
+        self.world.cluster.start()
+        missing = self.unreadable()
+        self.assertIn("small-020", missing)
+        self.assertNotIn("small-299", missing, "the log has it")
+        self.assertLess(len(missing), 100)
+        for key in missing:
+            self.assertTrue(any(each["after"] < key < (each["before"] or "~") for each in ranges), (key, ranges))
+        self.world.s3().put_object(Bucket="drill", Key="small-020", Body=body_of("small-020", 2000))
+        self.assertIn("losses.txt", admin(node, "compact", "--waste", "1").stderr)
+        self.assert_all_bodies_on_all_disks()
+
+        self.stop()
+        self.assertIn("The losses of this and of earlier runs are listed in", self.salvage(node).stdout)
+        self.assertEqual(self.salvage(node, "--discard", others=False).returncode, 0)
+        self.assertEqual(set_aside(node), [])
+        self.world.cluster.start()
+        self.assertEqual(admin(node, "compact", "--waste", "1").returncode, 0)
+        self.assertEqual(self.unreadable(), [key for key in missing if key != "small-020"])
+
+    def test_bodies_are_found_without_any_row(self) -> None:
+        for engine in ("segment", "file"):
+            with self.subTest(engine):
+                self.fill(1, {"cluster.shards": "2", "storage.kv": engine}, LARGE | {"small": 2000})
+                self.stop()
+                node = self.world.nodes[0]
+                for path in glob.glob(os.path.join(node.data, "kv", "*")):
+                    os.remove(path)
+                self.world.cluster.start()
+                self.assertEqual(admin(node, "repair").returncode, 1)
+                self.assertNotEqual(admin(node, "compact", "--waste", "1").returncode, 0)
+                self.stop()
+                self.assert_all_bodies_on_all_disks()
+                done = self.salvage(node)
+                self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+                self.assert_recovers()
+
+    def test_an_object_whose_bytes_are_damaged_too_is_named(self) -> None:
+        self.fill(1, {"cluster.shards": "2"}, LARGE)
+        self.stop()
+        node = self.world.nodes[0]
+        (segment,) = glob.glob(f"{node.data}/segments/*.seg")
+        flip(segment, read(segment).index(body_of("large-1", 1000)))
+        os.remove(os.path.join(node.data, "kv", "CURRENT"))
+        node.start()
+        self.assertTrue(node.wait_dead(PATIENCE_S))
+        self.assertIn("has deleted nothing: run `drumlin admin salvage`", node.log_tail())
+        done = self.salvage(node)
+        self.assertEqual(done.returncode, 1)
+        self.assertEqual([line for line in done.stdout.splitlines() if "not restored" in line],
+                         ['  not restored: "drill/large-1"'])
+
+    def test_entries_behind_a_hole_in_the_log_are_restored(self) -> None:
+        self.fill(1, {"cluster.shards": "1"}, dict(list(SMALL.items())[:20]))
+        node = self.world.nodes[0]
+        time.sleep(1)  # until a marker says that the log is durable
+        node.signal(signal.SIGKILL)
+        self.assertTrue(node.wait_dead(PATIENCE_S))
+        (log,) = glob.glob(f"{node.data}/wal/wal-*.log")
+        flip(log, read(log).index(body_of("small-005", 2000)))
+        node.start()
+        self.wait_for("the loss is not found", lambda: "has lost entries here" in admin(node, "status").stdout)
+        self.stop()
+        self.assertIn("1 entries of the log are lost", self.salvage(node).stdout)
+        self.world.cluster.start()
+        self.assertEqual(self.unreadable(), ["small-005"])
+
+
+if __name__ == "__main__":
+    unittest.main()
