@@ -81,9 +81,9 @@ drumlin_room(
 drumlin_room(
   NAME sim_check
   SOURCES check/access.cpp check/audit_checker.cpp check/clock_checker.cpp check/conditions.cpp
-          check/history.cpp check/levels.cpp check/quota.cpp check/raft_checker.cpp
+          check/history.cpp check/last_copies.cpp check/levels.cpp check/quota.cpp check/raft_checker.cpp
           check/service_checker.cpp check/states.cpp check/times.cpp
-  DEPS base observe raft replica shard
+  DEPS base observe raft replica shard bodies/kv bodies/log sim_runtime
   LIBS fmt::fmt)
 
 drumlin_room(
@@ -96,7 +96,7 @@ drumlin_room(
   NAME sim_run
   SOURCES cluster/cluster.cpp run/aims.cpp run/commits.cpp run/entries.cpp run/faults.cpp
           run/names.cpp run/owed.cpp run/patience.cpp run/refusals.cpp run/run.cpp
-          run/schedules.cpp run/swaps.cpp run/weather.cpp
+          run/salvage_drill.cpp run/schedules.cpp run/swaps.cpp run/weather.cpp
           workload/access.cpp workload/large.cpp
           workload/conditional.cpp workload/keys.cpp workload/s3_client.cpp workload/slow_stream.cpp workload/tags.cpp
           workload/workload.cpp
@@ -106,7 +106,7 @@ drumlin_room(
     capture/backups.cpp capture/capture.cpp capture/consumers.cpp
           capture/follower.cpp capture/ledger.cpp
   DEPS
-    backup base feed runtime observe raft wal kv/rocksdb shard replica placement http auth node rpc sim_runtime
+    backup base feed runtime observe raft wal kv/rocksdb shard replica salvage placement http auth node rpc sim_runtime
     sim_rocksdb
     sim_plan sim_check sim_bodies sim_consensus sim_log sim_permits sim_schedule sim_transactions
     sim_referee

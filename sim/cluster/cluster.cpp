@@ -580,6 +580,9 @@ std::string Cluster::untidy(Nodes set) {
 std::string Cluster::untidy(Slot& slot) {
   node::Node::Parts& parts = slot.node->parts();
   if (!parts.kv->durable()) return {};
+  if (const std::string& why = parts.completeness->why_protected(); !why.empty()) {
+    return fmt::format("node {} frees no old files: {}", slot.machine.id().value(), why);
+  }
   const auto view = parts.kv->snapshot(kv::Access::kBlocking);
   for (uint32_t shard = 0; shard < table_.shards(); ++shard) {
     if (!parts.replicas->holds(shard)) continue;

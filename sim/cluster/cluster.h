@@ -50,6 +50,8 @@ class Cluster {
   // The node's name, if the plan has names.
   Endpoint s3(uint32_t node) const { return {config(node).listen, kS3Port}; }
   Endpoint api(uint32_t node) const { return {config(node).listen, kApiPort}; }
+  // Null unless the node runs.
+  node::Node* node(uint32_t number) { return slots_.at(number - 1)->node; }
   bool running(uint32_t node) { return machine(node).running(); }
   // No effect if the node runs.
   void boot(uint32_t node);
@@ -140,6 +142,8 @@ class Cluster {
   // all committed entries, have exactly the chunks of the existing large bodies, and have come to
   // rest (levels.h). Empty: they have converged.
   std::string unconverged(Nodes set);
+  // The first part of that: it does not look at chunks, and allows work in progress.
+  std::string behind(Nodes set);
   // Replicas that have applied the same entries must have the same state. Evaluates "digest".
   // `converged`: this includes replicas that the simulator made differ.
   void check_digests(bool converged);
@@ -167,7 +171,6 @@ class Cluster {
   bool excused(const Slot& slot, std::string_view why) const;
   bool on_platter(NodeId node, GroupId group, LogIndex index);
   bool all_in(Nodes set, uint32_t shard) const;
-  std::string behind(Nodes set);
   std::string busy(Nodes set);
   static size_t unknown_log_files(const Slot& slot);
   std::string unequal(uint32_t shard);

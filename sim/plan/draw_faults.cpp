@@ -485,6 +485,16 @@ void draw_survivor(Rng rng, const Scenario& scenario, Plan& plan) {
   if (rng.chance(1, 2)) plan.survivor = static_cast<uint32_t>(rng.between(1, plan.nodes));
 }
 
+// No disk may have lost data before, or the drill could not tell what salvage owes.
+void draw_damage_all(Rng rng, const Scenario& scenario, Plan& plan) {
+  if (!wants(scenario, "damage_all") || scenario.fault_every_ms == 0 || plan.budget == 0) return;
+  if (plan.kv == KvEngine::kMemory || plan.sync != LogSync::kAlways || plan.survivor != 0) return;
+  if (plan.has(FaultKind::kRot) || plan.has(FaultKind::kRollback) || plan.has(FaultKind::kReplace))
+    return;
+  if (!scenario.faults.starts_with("damage_all") && !rng.chance(1, 4)) return;
+  plan.damaged_bits = static_cast<uint32_t>(rng.log_uniform(1, 12));
+}
+
 void draw_upgrades(Rng rng, const Scenario& scenario, Plan& plan) {
   if (!wants(scenario, "upgrade") || scenario.fault_every_ms == 0 || !rng.chance(1, 4)) return;
   plan.old_nodes = static_cast<uint32_t>(rng.between(1, (1u << plan.nodes) - 1));

@@ -40,6 +40,9 @@ void draw_divergence(Rng rng, const Scenario& scenario, Plan& plan);
 void draw_new_disk(Rng rng, const Scenario& scenario, Plan& plan);
 // Draws a survivor for half of the suitable plans with two or three nodes.
 void draw_survivor(Rng rng, const Scenario& scenario, Plan& plan);
+// Damages the stores of all nodes at the end of a quarter of the suitable plans, or of all if the
+// scenario names that fault first. REQUIRES: all other faults have been drawn.
+void draw_damage_all(Rng rng, const Scenario& scenario, Plan& plan);
 // Adds orderly stops to half of the plans, from a stream of its own.
 void draw_stops(Rng rng, const Scenario& scenario, Plan& plan);
 // In a quarter of the plans, nodes run the first release and are upgraded one after the other. Also

@@ -349,6 +349,7 @@ Plan generate(uint64_t seed, const Scenario& asked) {
   draw_new_disk(root.stream("new disk"), scenario, plan);
   draw_divergence(root.stream("diverge"), scenario, plan);
   draw_survivor(root.stream("survivor"), scenario, plan);
+  draw_damage_all(root.stream("damage all"), scenario, plan);
   draw_stops(root.stream("stops"), scenario, plan);
   plan.scrub_kib = draw_scrub(root.stream("scrub"));
   draw_upgrades(root.stream("upgrades"), scenario, plan);

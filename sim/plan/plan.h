@@ -239,6 +239,9 @@ struct Plan {
   // The only node that keeps its disk at the very end: it creates a new cluster with the others
   // (node/new_cluster.h). 0: none. At most three nodes.
   uint32_t survivor = 0;
+  // Bits that are flipped in the key-value store of each node at the very end, before an operator
+  // salvages the nodes (sim/run/salvage_drill.h). At most 100.
+  uint32_t damaged_bits = 0;
   uint32_t ledger_steps = 0;  // see sim/capture/capture.h
   // Bit set: nodes that support only the feature level of the first release until they are upgraded
   // (shard/features.h).
@@ -303,7 +306,7 @@ struct Scenario {
       "crash,power,power_all,stop,upgrade,pause,slow_cpu,clock,read_error,write_error,sync_error,"
       "full,"
       "slow_disk,stall,rot,rollback,replace,new_disk,survivor,partition,one_way,cut,cut_clients,"
-      "half_open,"
+      "half_open,damage_all,"
       "refuse,"
       "latency,reset,corrupt,partial_io,clog,aim,theme,name_lost,name_slow,move,diverge";
 

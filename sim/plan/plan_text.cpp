@@ -174,7 +174,7 @@ struct PlanNumber {
   std::string_view name;
   uint32_t Plan::*field;
 };
-constexpr std::array<PlanNumber, 45> kPlanNumbers = {
+constexpr std::array<PlanNumber, 46> kPlanNumbers = {
     {{"nodes", &Plan::nodes},
      {"shards", &Plan::shards},
      {"buckets", &Plan::buckets},
@@ -218,6 +218,7 @@ constexpr std::array<PlanNumber, 45> kPlanNumbers = {
      {"core", &Plan::core},
      {"comeback", &Plan::comeback},
      {"survivor", &Plan::survivor},
+     {"damaged_bits", &Plan::damaged_bits},
      {"old_nodes", &Plan::old_nodes},
      {"schedules", &Plan::schedules}}};
 
@@ -340,7 +341,7 @@ bool sane(const Plan& plan) {
       plan.odd_keys <= 1 && plan.budget <= 1 && plan.tight <= 1 && plan.reactors >= 1 &&
       plan.reactors <= kMostReactors && plan.slow_clients <= plan.clients &&
       plan.transfers <= 10'000 && plan.revisions <= 10'000 && plan.curator_steps <= 500 &&
-      plan.comeback <= 1 &&
+      plan.comeback <= 1 && plan.damaged_bits <= 100 &&
       (plan.survivor == 0 || (plan.survivor <= plan.nodes && plan.nodes <= 3)) && plan.names <= 1 &&
       plan.users <= 16 && plan.ledger_steps <= 500 && plan.core < (1u << plan.nodes) &&
       plan.old_nodes < (1u << plan.nodes) &&
@@ -495,8 +496,8 @@ Status Scenario::set(std::string_view key, std::string_view value) {
     for (std::string_view rest = value; !rest.empty();) {
       const std::string_view name = rest.substr(0, rest.find(','));
       FaultKind kind{};
-      // These are not faults at a given time: a way to end the run, and Plan::aims.
-      if (name != "survivor" && name != "aim" && name != "theme" &&
+      // These are not faults at a given time: ways to end the run, and Plan::aims.
+      if (name != "survivor" && name != "damage_all" && name != "aim" && name != "theme" &&
           !value_of(fault_names(), name, kind))
         return bad("unknown fault");
       rest.remove_prefix(std::min(name.size() + 1, rest.size()));

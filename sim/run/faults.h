@@ -33,6 +33,8 @@ class FaultDriver {
   void cut_power(Cluster::Nodes set);
   // Stops all nodes of the set at once; they stay down until start().
   void stop_in_order(Cluster::Nodes set);
+  // Nodes of the set that end are not restarted until start().
+  void keep_down(Cluster::Nodes set) { outside_ |= set; }
   void start(Cluster::Nodes set);
 
  private:

@@ -14,6 +14,7 @@
 #include "sim/run/faults.h"
 #include "sim/run/patience.h"
 #include "sim/run/refusals.h"
+#include "sim/run/salvage_drill.h"
 #include "sim/run/schedules.h"
 #include "sim/workload/archive.h"
 #include "sim/workload/bank.h"
@@ -175,7 +176,28 @@ class OneRun {
     faults_.cut_power(nodes);
     world_->run_for(100ms);
     faults_.start(nodes);
-    if (answers(nodes) && plan_.survivor != 0 && !stuck()) lose_the_majority(nodes);
+    if (!answers(nodes) || stuck()) return;
+    if (plan_.survivor != 0) {
+      lose_the_majority(nodes);
+    } else if (plan_.damaged_bits != 0 && nodes == cluster_.everybody()) {
+      damage_all(nodes);
+    }
+  }
+
+  // If salvage has lost nothing, clients must get the same answers as before.
+  void damage_all(Cluster::Nodes nodes) {
+    drill_.begin();
+    if (world_->stream("stop before the damage").chance(2, 3) && !stops(nodes)) return;
+    faults_.keep_down(nodes);
+    faults_.cut_power(nodes);
+    world_->run_for(100ms);
+    drill_.damage_and_salvage();
+    const auto caught_up = [&] { return cluster_.behind(nodes).empty(); };
+    if (verdict_.violated() ||
+        !(drill_.complete() ? answers(nodes) : owed("converge", caught_up, nodes))) {
+      return;
+    }
+    if (!stuck()) drill_.judge();
   }
 
   // All disks but one are lost for good. As all had the same data, the survivor has all
@@ -383,6 +405,7 @@ class OneRun {
   Instant witnesses_lost_since_ = kNever;
   Instant stuck_from_ = kNever;  // since when no progress is required any more
   FaultDriver faults_;
+  SalvageDrill drill_{*world_, plan_, cluster_, faults_};
   States states_;
   Entries entries_{cluster_};
   Patience patience_{*world_, cluster_, entries_};

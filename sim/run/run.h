@@ -6,7 +6,8 @@
 //   clock     clients work and faults occur, as planned
 //   end       all faults end, but only the plan's core runs: a majority of the voters of every
 //             shard. The other nodes are dead or isolated, for good or until the core has made
-//             progress without them. At last all remaining nodes lose power once more. After each
+//             progress without them. At last all remaining nodes lose power once more, and may lose
+//             their majority or have their metadata damaged (salvage_drill.h). After each
 //             step every client must end, every shard get a leader, replicas catch up, and every
 //             key be readable within kHealLimit, or it is a liveness violation. Without a budget no
 //             progress is required

@@ -403,6 +403,7 @@ Status SimDisk::truncate(Inode& inode, uint64_t size) {
 }
 
 Status SimDisk::fault(const IoCall& call) {
+  if (observer_) observer_(call);
   if (!fault_hook_) return {};
   Status status = fault_hook_(call);
   if (!status.ok()) {

@@ -90,6 +90,11 @@ class SimDisk {
   // Whether both paths are names of one file.
   bool same_file(std::string_view a, std::string_view b) const;
 
+  // `observer` sees each call before its effect.
+  void set_call_observer(std::function<void(const IoCall&)> observer) {
+    observer_ = std::move(observer);
+  }
+
   // -- Faults.
 
   // Called at the end of every disk call, before its effect. An error becomes the call's result,
@@ -163,6 +168,7 @@ class SimDisk {
   Rng sync_rng_;
   FaultCounters& counters_;
   FaultHook fault_hook_;
+  std::function<void(const IoCall&)> observer_;
   std::function<void(uint64_t)> full_hook_;
   uint32_t slowdown_ = 1;
   Instant stalled_until_{};
