@@ -41,6 +41,8 @@ class AuditChecker {
   // The replica's state was replaced, or the node has restarted and does not know that it was
   // wrong.
   void has_another_state(NodeId node, GroupId group) { wrong_.erase({node, group}); }
+  // Salvage has given the shard a state with losses, whose hashes differ from those so far.
+  void salvaged(GroupId group) { held_.erase(group); }
   void served(NodeId node, GroupId group);
 
  private:

@@ -371,9 +371,20 @@ void RaftChecker::applied(NodeId node, GroupId id, LogIndex index, Term term,
   const auto it = group.applied.find(index);
   if (it == group.applied.end()) {
     group.applied.emplace(index, Applied{term, std::string(command), std::string(reply)});
-  } else if (it->second.command != command || it->second.reply != reply) {
+    return;
+  }
+  const auto again = group.replies_after_salvage.find(index);
+  const bool salvaged = again != group.replies_after_salvage.end();
+  if (salvaged && !again->second) again->second = reply;
+  if (it->second.command != command || (salvaged ? *again->second : it->second.reply) != reply) {
     verdict_.safety("apply", place(node, id, index) + ": two nodes applied it differently");
   }
+}
+
+void RaftChecker::salvaged(GroupId id, LogIndex index) {
+  Group& group = groups_[id];
+  for (auto later = group.applied.upper_bound(index); later != group.applied.end(); ++later)
+    group.replies_after_salvage[later->first].reset();
 }
 
 // The snapshot's content is checked by the digests of the replicas, and by later entries.

@@ -100,6 +100,9 @@ class RaftChecker {
   void applied(NodeId node, GroupId group, LogIndex index, Term term, std::string_view command,
                std::string_view reply);
   void installed(NodeId node, GroupId group, LogIndex index, Term term);
+  // Salvage has given the shard a state with losses at this index. Later entries that were applied
+  // before may have other replies now, the same on all replicas.
+  void salvaged(GroupId group, LogIndex index);
   // The replica has discarded its state.
   void begun_anew(NodeId node, GroupId group) {
     groups_[group].replicas[node].applied = LogIndex();
@@ -132,6 +135,7 @@ class RaftChecker {
     std::map<LogIndex, Term> committed;
     std::map<LogIndex, Term> committed_by;  // the leader's term at the commit
     std::map<LogIndex, Applied> applied;
+    std::map<LogIndex, std::optional<std::string>> replies_after_salvage;
     std::map<NodeId, Replica> replicas;
   };
   void taken_over(NodeId node, GroupId id, const raft::HardState& state);

@@ -94,6 +94,12 @@ class Cluster {
     raft_.damaged(NodeId(node));
   }
 
+  // Salvage writes a state of the shard at this index that differs from the one that it had.
+  void salvaged_with_losses(GroupId shard, LogIndex index) {
+    raft_.salvaged(shard, index);
+    audits_.salvaged(shard);
+  }
+
   // Whether the others have admitted the node since its start.
   bool takes_part(uint32_t node) const;
   // An operator tells a running node to replace the disk of `node`. `done`: called if all nodes

@@ -174,6 +174,7 @@ bool SalvageDrill::salvage(uint32_t node, bool with_others) {
   // What a run has written may stay although it dies before it reports.
   options.on_loss = [this](const salvage::ShardReport& report) {
     losses_[report.shard].push_back(report.losses);
+    if (!report.exact) cluster_.salvaged_with_losses(GroupId(report.shard), report.applied);
     for (const std::string& note : report.losses.notes) {
       if (note.starts_with("rows contradict")) cluster_.verdict().safety("salvage", note);
     }

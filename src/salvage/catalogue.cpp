@@ -31,10 +31,10 @@ Status rebuild_user_indexes(ShardRows& rows) {
         for (const shard::AccessKey& key : user.keys)
           rows.put(keys.access_key(key.id), shard::UserRef{user.id});
         ++meta.count;
-        if (user.id > applied) meta.offset = std::max(meta.offset, user.id - applied);
+        if (user.id > rows.state.version()) meta.offset = std::max(meta.offset, user.id - applied);
         return Status();
       }));
-  meta.version = applied + meta.offset;
+  meta.version = std::max(rows.state.version(), applied + meta.offset);
   rows.put(keys.users_meta(), meta);
   return {};
 }

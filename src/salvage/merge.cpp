@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "salvage/replay.h"
+#include "shard/command.h"
 #include "shard/transactions_codec.h"
 #include "shard/versions.h"
 
@@ -43,17 +44,56 @@ std::vector<Gap> common_gaps(const std::vector<Gap>& left, const std::vector<Gap
   return out;
 }
 
-// The entry that made the body of the object in this row; 0 for other rows.
-LogIndex entry_behind(const shard::Keys& keys, const std::string& key, std::string_view value) {
-  shard::BodyId body;
+// The object or version in this row; an empty one for other rows.
+shard::ObjectRecord object_in(const shard::Keys& keys, const std::string& key,
+                              std::string_view value) {
   if (key.starts_with(keys.all_objects())) {
-    const auto object = shard::decode_value<shard::ObjectRecord>(value, "object");
-    if (object.ok()) body = object->body;
+    auto object = shard::decode_value<shard::ObjectRecord>(value, "object");
+    if (object.ok()) return std::move(*object);
   } else if (key.starts_with(keys.all_versions())) {
-    const auto kept = shard::decode_value<shard::KeptVersion>(value, "version");
-    if (kept.ok()) body = kept->object.body;
+    auto kept = shard::decode_value<shard::KeptVersion>(value, "version");
+    if (kept.ok()) return std::move(kept->object);
   }
+  return {};
+}
+
+LogIndex entry_that_made(const shard::BodyId& body) {
   return body.kind == shard::BodyKind::kLarge ? shard::begun_at(body.index) : LogIndex(body.index);
+}
+
+// An object has the version of the entry that brought its body, or a higher one.
+VersionBases bases_in(std::span<const Remains> all, const shard::Keys& keys, const ShardLog& log) {
+  VersionBases bases;
+  for (const Remains& remains : all) {
+    for (const auto& [suffix, row] : remains.rows) {
+      const shard::ObjectRecord object =
+          object_in(keys, keys.all() + suffix, row.value.value_or(""));
+      const Term term = log.term_at(LogIndex(object.body.index));
+      if (object.body.kind != shard::BodyKind::kInline || term == Term()) continue;
+      const uint64_t base = object.version - object.body.index;
+      const auto known = bases.try_emplace(term, base).first;
+      known->second = std::min(known->second, base);
+    }
+  }
+  for (const Remains& remains : all) {
+    const std::optional<shard::State>& state = remains.state;
+    if (state && state->dated == state->applied_term) bases[state->dated] = state->era.base;
+  }
+  return bases;
+}
+
+// A verdict of an audit (replica/audit.h) shows that its question is committed. A state with losses
+// must include that question: applying it again would give another hash than the verdict has, and
+// the replica would discard the state.
+Result<LogIndex> last_audited(const ShardLog& log, LogIndex after) {
+  constexpr size_t kLongestAudit = 256;
+  LogIndex last = after;
+  for (auto entry = log.entries.upper_bound(after); entry != log.entries.end(); ++entry) {
+    if (entry->second.command.length > kLongestAudit) continue;
+    DRUMLIN_ASSIGN(const std::string command, entry->second.command.read());
+    if (const auto audit = shard::audit_in(command)) last = std::max(last, LogIndex(audit->index));
+  }
+  return last;
 }
 
 class Merger {
@@ -64,20 +104,25 @@ class Merger {
   Result<Merged> run(std::span<const Remains> remains) {
     LogIndex last = options_.only_replica ? log_.last() : log_.start;
     if (!remains.empty()) last = std::max(last, remains.back().applied);
+    if (!std::ranges::all_of(remains, &Remains::exact))
+      bases_ = bases_in(remains, rows_.keys, log_);
     for (size_t i = 0; i < remains.size(); ++i) {
       const bool needed = std::ranges::none_of(remains.subspan(i + 1), &Remains::exact);
       if (needed) DRUMLIN_TRY(advance_to(remains.subspan(i)));
     }
-    out_.lost_entries = log_.missing(rows_.state.applied, last);
-    if (out_.lost_entries > 0) out_.exact = false;
+    if (log_.missing(rows_.state.applied, last) > 0) out_.exact = false;
     if (!out_.exact) {
+      DRUMLIN_ASSIGN(last, last_audited(log_, last));
+      out_.lost_entries = log_.missing(rows_.state.applied, last);
       if (rows_.state.applied == LogIndex()) rows_.state.level = options_.level;
       DRUMLIN_TRY(options_.add_bucket_rows(rows_));
     }
-    DRUMLIN_TRY(out_.exact ? replay(rows_, log_, last) : replay_leniently(rows_, log_, last));
+    DRUMLIN_TRY(out_.exact ? replay(rows_, log_, last)
+                           : replay_leniently(rows_, log_, last, bases_));
     if (out_.exact) return std::move(out_);
     rows_.state.applied = last;
     if (log_.term_at(last) != Term()) rows_.state.applied_term = log_.term_at(last);
+    use_known_base(rows_.state, rows_.state.applied_term, bases_);
     return std::move(out_);
   }
 
@@ -96,7 +141,7 @@ class Merger {
       DRUMLIN_TRY(rewind(next));
     }
     DRUMLIN_TRY(options_.add_bucket_rows(rows_));
-    DRUMLIN_TRY(replay_leniently(rows_, log_, next.applied));
+    DRUMLIN_TRY(replay_leniently(rows_, log_, next.applied, bases_));
     overlay(next, /*fill_gaps=*/false);
     if (matches(next)) return {};
     out_.gaps = common_gaps(out_.gaps, next.gaps);
@@ -147,6 +192,7 @@ class Merger {
 
   const ShardLog& log_;
   const MergeOptions& options_;
+  VersionBases bases_;
   Merged out_;
   ShardRows& rows_;
 };
@@ -194,7 +240,8 @@ Result<std::optional<Remains>> read_remains(const OldStores::Store& store, uint3
     }
     if (row.value) {
       hash += shard::row_hash(row.key, *row.value);
-      out.applied = std::max(out.applied, entry_behind(keys, row.key, *row.value));
+      out.applied =
+          std::max(out.applied, entry_that_made(object_in(keys, row.key, *row.value).body));
     }
     out.rows.emplace(row.key.substr(kPrefixBytes), Remains::Row{std::move(row.value), row.certain});
     return true;

@@ -31,6 +31,7 @@ class Reconciler {
     DRUMLIN_TRY(reconcile_bodies());
     DRUMLIN_TRY(reconcile_versions());
     DRUMLIN_TRY(reconcile_bodies());
+    DRUMLIN_TRY(reconcile_era());
     rows_.clear(keys_.expiries());
     rows_.clear(keys_.all_index_entries());
     const auto reconcile_row = [&](const std::string& key, Reader name, shard::BucketRow row) {
@@ -40,7 +41,7 @@ class Reconciler {
     };
     DRUMLIN_TRY(rows_.each<shard::BucketRow>(keys_.row(""), reconcile_row));
     // No lost delete can be later than this.
-    rows_.state.last_delete = std::max(rows_.state.last_delete, rows_.state.applied.value());
+    rows_.state.last_delete = rows_.state.version();
     rows_.state.rows = rows_.hash();
     return {};
   }
@@ -139,6 +140,20 @@ class Reconciler {
         });
   }
 
+  // New versions must be above all that exist. Without the former eras older cursors count as lost.
+  Status reconcile_era() {
+    shard::State& state = rows_.state;
+    rows_.remove(keys_.eras());
+    if (state.level < shard::kVersionsAfterRestore) return {};
+    return rows_.each<shard::ObjectRecord>(keys_.all_objects(),
+                                           [&](const std::string&, Reader, const auto& object) {
+                                             const uint64_t applied = state.applied.value();
+                                             if (object.version > state.version())
+                                               state.era = {applied, object.version - applied};
+                                             return Status();
+                                           });
+  }
+
   Status reconcile_bucket(const std::string& name, shard::BucketRow& row) {
     const uint64_t applied = rows_.state.applied.value();
     const uint64_t incarnation = row.incarnation;
@@ -165,7 +180,8 @@ class Reconciler {
     });
     report_ranges(name, row, usage.objects);
     if (rows_.state.level > 0) row.usage = usage;
-    if (rank > applied) row.rank_offset = std::max(row.rank_offset, rank - applied);
+    const uint64_t version = rows_.state.version();
+    if (rank > version) row.rank_offset = std::max(row.rank_offset, rank - version);
     return reconcile_feed(row);
   }
 

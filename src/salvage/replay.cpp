@@ -62,7 +62,9 @@ Result<std::string> with_present_epochs(const ShardRows& rows, const std::string
 
 class Replay {
  public:
-  Replay(ShardRows& rows, bool lenient) : rows_(rows), lenient_(lenient) {}
+  // `bases`: null unless the replay is lenient.
+  Replay(ShardRows& rows, const VersionBases* bases)
+      : rows_(rows), bases_(bases), lenient_(bases != nullptr) {}
 
   Status run(const ShardLog& log, LogIndex last) {
     auto entry = log.entries.upper_bound(rows_.state.applied);
@@ -70,7 +72,9 @@ class Replay {
     const LenientView lenient_view(rows_, entry->first - 1);
     for (; entry != log.entries.end() && entry->first <= last; ++entry) {
       const auto& [index, stored] = *entry;
-      if (!shard_ || shard_->applied() + 1 != index) DRUMLIN_TRY(load(index - 1));
+      const bool rebased = lenient_ && stored.command.length > 0 &&
+                           use_known_base(rows_.state, stored.term, *bases_);
+      if (rebased || !shard_ || shard_->applied() + 1 != index) DRUMLIN_TRY(load(index - 1));
       DRUMLIN_ASSIGN(std::string command, stored.command.read());
       if (lenient_) {
         DRUMLIN_ASSIGN(command, with_present_epochs(rows_, command));
@@ -116,6 +120,7 @@ class Replay {
   }
 
   ShardRows& rows_;
+  const VersionBases* const bases_;
   const bool lenient_;
   std::optional<shard::Shard> shard_;
 };
@@ -123,11 +128,22 @@ class Replay {
 }  // namespace
 
 Status replay(ShardRows& rows, const ShardLog& log, LogIndex last) {
-  return Replay(rows, /*lenient=*/false).run(log, last);
+  return Replay(rows, nullptr).run(log, last);
 }
 
-Status replay_leniently(ShardRows& rows, const ShardLog& log, LogIndex last) {
-  return Replay(rows, /*lenient=*/true).run(log, last);
+Status replay_leniently(ShardRows& rows, const ShardLog& log, LogIndex last,
+                        const VersionBases& bases) {
+  return Replay(rows, &bases).run(log, last);
+}
+
+bool use_known_base(shard::State& state, Term term, const VersionBases& bases) {
+  const auto base = bases.find(term);
+  if (base == bases.end() || state.dated == term || state.level < shard::kVersionsAfterRestore) {
+    return false;
+  }
+  state.era = {state.applied.value(), base->second};
+  state.dated = term;
+  return true;
 }
 
 }  // namespace drumlin::salvage

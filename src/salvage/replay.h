@@ -10,9 +10,17 @@ namespace drumlin::salvage {
 // REQUIRES: the log has them all.
 Status replay(ShardRows& rows, const ShardLog& log, LogIndex last);
 
+// The bases of versions (shard/eras.h) that are known, by term.
+using VersionBases = std::map<Term, uint64_t>;
+
 // The same for rows that are incomplete, or partly newer than `rows.state`, and a log with holes.
 // A write is not refused because the epoch of its bucket differs, or because rows that describe a
 // large body are missing. An entry that cannot be applied is skipped. The result needs reconcile().
-Status replay_leniently(ShardRows& rows, const ShardLog& log, LogIndex last);
+Status replay_leniently(ShardRows& rows, const ShardLog& log, LogIndex last,
+                        const VersionBases& bases);
+
+// Makes the next commands of this term get the versions that they had. Returns whether that has
+// changed the state.
+bool use_known_base(shard::State& state, Term term, const VersionBases& bases);
 
 }  // namespace drumlin::salvage

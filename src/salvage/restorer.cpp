@@ -1,8 +1,11 @@
 #include "salvage/restorer.h"
 
 #include <algorithm>
+#include <set>
+#include <tuple>
 #include <utility>
 
+#include "salvage/replay.h"
 #include "shard/check_rows.h"
 #include "shard/command.h"
 #include "shard/large_codec.h"
@@ -12,23 +15,15 @@
 namespace drumlin::salvage {
 namespace {
 
-// The large bodies of the entries that the node applies itself after its start.
-Result<std::vector<shard::LargeBody>> later_bodies(const ShardRows& rows, const ShardLog& log) {
-  std::vector<shard::LargeBody> out;
+// The node applies the later entries itself. They would be refused if their drafts are lost.
+Status add_lost_drafts(ShardRows& rows, const ShardLog& log) {
   for (auto at = log.entries.upper_bound(rows.state.applied); at != log.entries.end(); ++at) {
     DRUMLIN_ASSIGN(const std::string command, at->second.command.read());
-    std::ranges::move(shard::chunks_in(command), std::back_inserter(out));
-  }
-  return out;
-}
-
-// Those entries would be refused if the drafts of their bodies are lost.
-Status add_lost_drafts(ShardRows& rows, const ShardLog& log) {
-  DRUMLIN_ASSIGN(const auto later, later_bodies(rows, log));
-  for (const shard::LargeBody& body : later) {
-    const std::string draft = rows.keys.draft(body.number);
-    if (body.size == 0 || shard::begun_at(body.number) > rows.state.applied) continue;
-    if (!rows.has(draft)) rows.put(draft, shard::Draft());
+    for (const shard::LargeBody& body : shard::chunks_in(command)) {
+      const std::string draft = rows.keys.draft(body.number);
+      if (body.size == 0 || shard::begun_at(body.number) > rows.state.applied) continue;
+      if (!rows.has(draft)) rows.put(draft, shard::Draft());
+    }
   }
   return {};
 }
@@ -106,7 +101,7 @@ Result<std::optional<ShardReport>> Restorer::restore(uint32_t shard) {
   report.applied = state.rows.state.applied;
   report.exact = state.exact;
   report.losses.entries = state.lost_entries;
-  DRUMLIN_ASSIGN(const bool inline_bodies_found, restore_bodies(state.rows, log, report));
+  DRUMLIN_ASSIGN(const bool inline_bodies_found, restore_bodies(state, log, report));
   if (!searched_ && finder_.misses() != misses) return std::optional<ShardReport>();
   // Missing chunks harm no other replica, as a snapshot does not replace chunks.
   report.written =
@@ -118,39 +113,57 @@ Result<std::optional<ShardReport>> Restorer::restore(uint32_t shard) {
   return std::optional(std::move(report));
 }
 
-// An object whose body is missing keeps its row: clients get an error, and not "no such key".
-// Returns whether all inline bodies were found.
-Result<bool> Restorer::restore_bodies(const ShardRows& rows, const ShardLog& log,
+// Losses are judged by the state after the whole log: its later entries may delete an object whose
+// body is gone for that reason, and may write one whose body is lost. An object whose body is missing
+// keeps its row, so that clients get an error, and not "no such key". Returns whether all inline
+// bodies were found.
+Result<bool> Restorer::restore_bodies(const Merged& state, const ShardLog& log,
                                       ShardReport& report) {
-  const uint32_t shard = rows.keys.shard();
-  DRUMLIN_ASSIGN(const std::vector<Owner> owners, owners_in(rows));
+  const ShardRows& rows = state.rows;
+  ShardRows latest = rows.copy();
+  LogIndex last = rows.state.applied;
+  while (log.entries.contains(last + 1))
+    ++last;
+  DRUMLIN_TRY(state.exact ? replay(latest, log, last) : replay_leniently(latest, log, last, {}));
   bool inline_bodies_found = true;
-  for (const Owner& owner : owners) {
-    bool whole = true;
-    if (owner.size > 0 && owner.body.kind == shard::BodyKind::kInline) {
-      const std::optional<Blob> body = finder_.inline_body(owner, log);
-      const bodies::BodyKey key{shard, ShardRows::kGeneration, owner.body.index,
-                                owner.body.ordinal};
-      if (body) DRUMLIN_TRY(write_body(key, *body, owner.name));
-      whole = body.has_value();
-      inline_bodies_found = inline_bodies_found && whole;
-    } else if (owner.size > 0) {
-      DRUMLIN_ASSIGN(const auto parts, shard::parts_of(rows.view(), rows.keys, owner.body, false));
-      for (const shard::ObjectPart& part : parts) {
-        DRUMLIN_ASSIGN(const auto body,
-                       rows.get<shard::LargeBody>(rows.keys.large_body(part.body)));
-        if (!body) continue;  // an empty part
-        DRUMLIN_ASSIGN(const bool found, restore_chunks(shard, *body, owner.name));
-        whole = whole && found;
-      }
+  std::set<std::tuple<shard::BodyKind, uint64_t, uint32_t>> done;
+  for (const ShardRows* each : {&std::as_const(latest), &rows}) {
+    DRUMLIN_ASSIGN(const std::vector<Owner> owners, owners_in(*each));
+    for (const Owner& owner : owners) {
+      const shard::BodyId& id = owner.body;
+      const bool first = done.emplace(id.kind, id.index, id.ordinal).second;
+      const bool is_inline = id.kind == shard::BodyKind::kInline;
+      const bool from_log = is_inline && LogIndex(id.index) > rows.state.applied;
+      Result<bool> whole = true;
+      if (first && !from_log && owner.size > 0) whole = restore_body(*each, log, owner);
+      DRUMLIN_TRY(whole.status());
+      if (each != &latest) continue;
+      *whole ? void(++report.objects) : report.losses.objects.push_back(owner.name);
+      inline_bodies_found = inline_bodies_found && (*whole || !is_inline);
     }
-    if (whole) ++report.objects;
-    if (!whole) report.losses.objects.push_back(owner.name);
   }
-  DRUMLIN_ASSIGN(const auto later, later_bodies(rows, log));
-  for (const shard::LargeBody& body : later)
-    DRUMLIN_TRY(restore_chunks(shard, body, {}).status());
   return inline_bodies_found;
+}
+
+// Returns whether all of it was found.
+Result<bool> Restorer::restore_body(const ShardRows& rows, const ShardLog& log,
+                                    const Owner& owner) {
+  const uint32_t shard = rows.keys.shard();
+  if (owner.body.kind == shard::BodyKind::kInline) {
+    const std::optional<Blob> body = finder_.inline_body(owner, log);
+    const bodies::BodyKey key{shard, ShardRows::kGeneration, owner.body.index, owner.body.ordinal};
+    if (body) DRUMLIN_TRY(write_body(key, *body, owner.name));
+    return body.has_value();
+  }
+  bool whole = true;
+  DRUMLIN_ASSIGN(const auto parts, shard::parts_of(rows.view(), rows.keys, owner.body, false));
+  for (const shard::ObjectPart& part : parts) {
+    DRUMLIN_ASSIGN(const auto body, rows.get<shard::LargeBody>(rows.keys.large_body(part.body)));
+    if (!body) continue;  // an empty part
+    DRUMLIN_ASSIGN(const bool found, restore_chunks(shard, *body, owner.name));
+    whole = whole && found;
+  }
+  return whole;
 }
 
 // Returns whether all were found.

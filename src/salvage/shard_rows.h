@@ -20,6 +20,15 @@ class ShardRows {
 
   explicit ShardRows(uint32_t shard) : keys(shard, kGeneration) {}
 
+  ShardRows copy() const {
+    ShardRows out(keys.shard());
+    out.state = state;
+    each_raw(keys.all(), [&](const std::string& key, std::string_view value) {
+      out.set(key, std::string(value));
+    });
+    return out;
+  }
+
   const kv::View& view() const { return *rows_; }
   void write(const kv::Batch& batch) {
     DRUMLIN_CHECK_OK(rows_->write(batch, kv::Access::kBlocking));
