@@ -9,7 +9,7 @@ namespace drumlin::transfer {
 namespace {
 
 // Built in, so that an import gives the same types on every machine.
-constexpr std::pair<std::string_view, std::string_view> kTypes[] = {
+constexpr std::pair<std::string_view, std::string_view> kContentTypes[] = {
     {"7z", "application/x-7z-compressed"},
     {"aac", "audio/aac"},
     {"avif", "image/avif"},
@@ -74,7 +74,7 @@ std::string_view content_type_of(std::string_view path) {
   const size_t dot = path.rfind('.');
   if (dot == std::string_view::npos) return {};
   const std::string extension = auth::lower(path.substr(dot + 1));
-  for (const auto& [known, type] : kTypes) {
+  for (const auto& [known, type] : kContentTypes) {
     if (known == extension) return type;
   }
   return {};
