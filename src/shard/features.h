@@ -32,7 +32,7 @@ inline constexpr std::array<std::string_view, 12> kFeatures = {
     "consumers, indexes and backups",
     "bodies in files of the log",
     "unique upload ids, and safe expiry of older versions",
-    "transactions that remember their request, and new versions after a restore",
+    "new versions after a restore, and more details of changes",
 };
 inline constexpr uint32_t kObjectTags = 2;
 inline constexpr uint32_t kTransactions = 3;
@@ -45,7 +45,6 @@ inline constexpr uint32_t kCapture = 8;
 inline constexpr uint32_t kBodiesInLog = 9;
 inline constexpr uint32_t kUniqueUploads = 10;
 inline constexpr uint32_t kSafeExpiry = 10;
-inline constexpr uint32_t kRequestDigests = 11;
 inline constexpr uint32_t kVersionsAfterRestore = 11;
 inline constexpr uint32_t kDerivedWrappingKeys = 11;  // of all nodes, since any node decrypts
 inline constexpr uint32_t kEventDetails = 11;         // metadata, and the address of the client
