@@ -50,6 +50,7 @@ RARE = {
     "buggify.router.small_backup_pages", "buggify.router.small_index_steps", "feed.transaction_awaited",
     "node.copies_complete", "router.chunk_to_one_behind", "s3.md5_shared",
     "chunks.adopted", "node.no_sound_state", "node.quarantine_discarded", "sim.salvage_needs_other_disks",
+    "sim.salvaged_exactly", "sim.salvaged_with_losses",
     "replica.cached_body_gone", "buggify.s3.late_cached_read",
     "s3.request_too_skewed", "superblock.repaired", "wal.read_before_written", "wal.unfinished_file_made_again",
 }

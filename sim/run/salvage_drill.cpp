@@ -230,7 +230,8 @@ void SalvageDrill::damage_and_salvage() {
       cluster_.verdict().safety("salvage", "a shard is left out although all disks were given");
     }
   }
-  world_.chaos().reached(complete() ? "sim.salvaged_exactly" : "sim.salvaged_with_losses");
+  if (complete()) world_.chaos().reached("sim.salvaged_exactly");
+  if (!complete()) world_.chaos().reached("sim.salvaged_with_losses");
   faults_.start(all);
 }
 
