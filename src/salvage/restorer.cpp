@@ -101,11 +101,9 @@ Result<std::optional<ShardReport>> Restorer::restore(uint32_t shard) {
   report.applied = state.rows.state.applied;
   report.exact = state.exact;
   report.losses.entries = state.lost_entries;
-  DRUMLIN_ASSIGN(const bool inline_bodies_found, restore_bodies(state, log, report));
+  DRUMLIN_TRY(restore_bodies(state, log, report));
   if (!searched_ && finder_.misses() != misses) return std::optional<ShardReport>();
-  // Missing chunks harm no other replica, as a snapshot does not replace chunks.
-  report.written =
-      (state.exact && inline_bodies_found) || options_.accept_loss || has_all_replicas(shard);
+  report.written = report.complete() || options_.accept_loss || has_all_replicas(shard);
   if (report.written && target_ != nullptr) {
     if (!report.complete()) DRUMLIN_TRY(options_.record_losses(report));
     DRUMLIN_TRY(write_state(state.rows));
@@ -115,17 +113,14 @@ Result<std::optional<ShardReport>> Restorer::restore(uint32_t shard) {
 
 // Losses are judged by the state after the whole log: its later entries may delete an object whose
 // body is gone for that reason, and may write one whose body is lost. An object whose body is missing
-// keeps its row, so that clients get an error, and not "no such key". Returns whether all inline
-// bodies were found.
-Result<bool> Restorer::restore_bodies(const Merged& state, const ShardLog& log,
-                                      ShardReport& report) {
+// keeps its row, so that clients get an error, and not "no such key".
+Status Restorer::restore_bodies(const Merged& state, const ShardLog& log, ShardReport& report) {
   const ShardRows& rows = state.rows;
   ShardRows latest = rows.copy();
   LogIndex last = rows.state.applied;
   while (log.entries.contains(last + 1))
     ++last;
   DRUMLIN_TRY(state.exact ? replay(latest, log, last) : replay_leniently(latest, log, last, {}));
-  bool inline_bodies_found = true;
   std::set<std::tuple<shard::BodyKind, uint64_t, uint32_t>> done;
   for (const ShardRows* each : {&std::as_const(latest), &rows}) {
     DRUMLIN_ASSIGN(const std::vector<Owner> owners, owners_in(*each));
@@ -139,10 +134,9 @@ Result<bool> Restorer::restore_bodies(const Merged& state, const ShardLog& log,
       DRUMLIN_TRY(whole.status());
       if (each != &latest) continue;
       *whole ? void(++report.objects) : report.losses.objects.push_back(owner.name);
-      inline_bodies_found = inline_bodies_found && (*whole || !is_inline);
     }
   }
-  return inline_bodies_found;
+  return {};
 }
 
 // Returns whether all of it was found.

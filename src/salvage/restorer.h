@@ -42,7 +42,7 @@ class Restorer {
  private:
   Restorer(std::vector<DataDirectory> directories, kv::Kv* target, Options options);
   Result<Merged> merged(uint32_t shard, const ShardLog& log, std::vector<std::string>& notes);
-  Result<bool> restore_bodies(const Merged& state, const ShardLog& log, ShardReport& report);
+  Status restore_bodies(const Merged& state, const ShardLog& log, ShardReport& report);
   Result<bool> restore_body(const ShardRows& rows, const ShardLog& log, const Owner& owner);
   Result<bool> restore_chunks(uint32_t shard, const shard::LargeBody& body,
                               const std::string& name);

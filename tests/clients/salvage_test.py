@@ -161,9 +161,9 @@ class Cluster(Drill):
             flip_row_of(node, key, SMALL[key])
             os.remove(os.path.join(node.data, "kv", "CURRENT"))
         self.run_until_set_aside()
-        for node in self.world.nodes:
-            says = "NOT READY: no node has a sound state of 2 of 2 shards. Nothing was deleted"
-            self.wait_for("no node says so", lambda node=node: says in admin(node, "status").stdout)  # type: ignore
+        says = "NOT READY: no node has a sound state of 2 of 2 shards. Nothing was deleted"
+        self.wait_for("a node does not say so",
+                      lambda: all(says in admin(node, "status").stdout for node in self.world.nodes))
         self.stop()
         self.assert_all_bodies_on_all_disks()
 
