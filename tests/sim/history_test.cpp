@@ -167,8 +167,7 @@ TEST_F(HistoryTest, AReadOfWhatWasNeverWritten) {
 
 TEST_F(HistoryTest, AnAcknowledgedWriteThatIsNotInTheLog) {
   put("other", "x");
-  history.wrote(History::Start{{LogIndex()}, {LogIndex()}}, "b", "k", value("one"), Outcome::kDone,
-                1);
+  history.wrote(History::Start{{0}, {LogIndex()}}, "b", "k", value("one"), Outcome::kDone, 1);
   EXPECT_EQ(judge(), "linearizable");
 }
 

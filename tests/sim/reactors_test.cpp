@@ -123,11 +123,12 @@ TEST_F(SimReactors, ACrashEndsTheFibersOfAllReactors) {
 class SimDispatcher : public SimReactors {
  protected:
   // The node keeps each connection until its client closes it.
-  void serve(size_t most_open) {
-    machine.boot([this, most_open](Runtime& first) {
+  void serve() {
+    machine.boot([this](Runtime& first) {
       observe::Log log(first.clock(), NodeId(1), observe::Level::kError, {});
       observe::Metrics metrics;
-      http::Dispatcher dispatcher(first, {log, metrics}, *first.network().listen(port), most_open);
+      const http::Occupancy occupancy({.ordinary = 100});
+      http::Dispatcher dispatcher(first, {log, metrics}, *first.network().listen(port), occupancy);
       for (size_t number = 0; number < 3; ++number) {
         start(first, number, [&, number](Runtime& own) { accept(own, dispatcher, number); });
       }
@@ -166,13 +167,13 @@ class SimDispatcher : public SimReactors {
 };
 
 TEST_F(SimDispatcher, TheFirstReactorGetsTheFirstConnectionAndFewOthers) {
-  serve(100);
+  serve();
   connect(14);
   EXPECT_EQ(went_to, "01212120121212");
 }
 
 TEST_F(SimDispatcher, AConnectionThatHasEndedCountsNoMore) {
-  serve(100);
+  serve();
   connect(5);
   close(2);
   connect(1);
@@ -183,18 +184,18 @@ TEST_F(SimDispatcher, AConnectionThatHasEndedCountsNoMore) {
 
 // In simulation all reactors count their fibers together.
 TEST_F(SimDispatcher, AReactorWithTooManyFibersLeavesConnectionsToTheFirst) {
-  serve(100);
+  serve();
   connect(30);
   EXPECT_TRUE(went_to.ends_with("00000000")) << went_to;
 }
 
-TEST_F(SimDispatcher, ConnectionsBeyondTheLimitAreClosed) {
-  serve(3);
-  connect(5);
-  EXPECT_EQ(went_to, "012");
+// No connection of this fixture takes a place.
+TEST_F(SimDispatcher, AcceptingPausesWhileTooManyConnectionsHaveNoPlace) {
+  serve();
+  connect(35);
+  EXPECT_EQ(went_to.size(), 32u);
   close(1);
-  connect(2);
-  EXPECT_EQ(went_to, "0121");
+  EXPECT_EQ(went_to.size(), 33u);
 }
 
 }  // namespace
