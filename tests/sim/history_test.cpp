@@ -425,6 +425,8 @@ TEST_F(HistoryTest, ARefusalThatTheLogDoesNotHave) {
 
 TEST_F(HistoryTest, TimeNeverGoesBackInAShard) {
   const auto second = [](int n) { return WallTime(std::chrono::seconds(n)); };
+  for (int version = 1; version <= 9; ++version)
+    put(version == 9 ? "other" : "k", std::to_string(version));
   history.saw_time("b", "k", 5, second(100), second(200));
   history.saw_time("b", "k", 5, second(100), second(200));
   history.saw_time("b", "other", 9, second(100), second(200));
@@ -436,29 +438,27 @@ TEST_F(HistoryTest, TimeNeverGoesBackInAShard) {
 
 TEST_F(HistoryTest, ALeaderMayTakeTimeBack) {
   const auto second = [](int n) { return WallTime(std::chrono::seconds(n)); };
-  history.saw_time("b", "k", 1, second(100), second(1));
-  for (int entry = 1; entry <= 3; ++entry) {
-    apply(entry == 2 ? shard::Payload(shard::CorrectTime()) : shard::Payload(shard::Audit()),
-          shard::Reply());
-  }
-  history.saw_time("b", "k", 3, second(2), second(2));
+  history.saw_time("b", "k", put("k", "one"), second(100), second(1));
+  apply(shard::CorrectTime(), shard::Reply());
+  history.saw_time("b", "k", put("k", "two"), second(2), second(2));
   EXPECT_FALSE(verdict.violated());
-  history.saw_time("b", "k", 4, second(1), second(2));
+  history.saw_time("b", "k", put("k", "three"), second(1), second(2));
   EXPECT_EQ(verdict.checker(), "log_time");
 }
 
 TEST_F(HistoryTest, WithRightClocksTimesAreRight) {
   const auto second = [](int n) { return WallTime(std::chrono::seconds(n)); };
   history.expect_right_times(second(100));
-  history.saw_time("b", "k", 1, second(100), second(110));
+  history.saw_time("b", "k", put("k", "one"), second(100), second(110));
   EXPECT_FALSE(verdict.violated());
-  history.saw_time("b", "k", 2, second(120), second(110));
+  history.saw_time("b", "k", put("k", "two"), second(120), second(110));
   EXPECT_EQ(verdict.checker(), "right_time");
 }
 
 TEST_F(HistoryTest, OneVersionHasOneTime) {
-  history.saw_time("b", "k", 5, WallTime(std::chrono::seconds(100)), WallTime());
-  history.saw_time("b", "k", 5, WallTime(std::chrono::seconds(101)), WallTime());
+  const uint64_t version = put("k", "one");
+  history.saw_time("b", "k", version, WallTime(std::chrono::seconds(100)), WallTime());
+  history.saw_time("b", "k", version, WallTime(std::chrono::seconds(101)), WallTime());
   EXPECT_EQ(verdict.checker(), "log_time");
 }
 
