@@ -80,10 +80,9 @@ Result<Survivor> examine_survivor(Runtime& runtime, const Config& config) {
     shards.push_back(static_cast<uint32_t>(group.value()));
   }
   out.end_may_be_lost = block.loose && !block.clean;
-  Result<std::vector<std::string>> set_aside = Status(Code::kCancelled);
-  runtime.offload([&] { set_aside = salvage::set_aside_stores(runtime.disk().blocking()); });
-  DRUMLIN_TRY(set_aside.status());
-  out.rebuilding = !set_aside->empty();
+  DRUMLIN_ASSIGN(const std::vector<std::string> set_aside,
+                 salvage::set_aside_stores(runtime.disk().list(salvage::kStoreDirectory)));
+  out.rebuilding = !set_aside.empty();
   for (const auto& [node, seen] : block.peers)
     out.others.push_back(node);
   return out;

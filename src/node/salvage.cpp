@@ -87,7 +87,8 @@ class Salvage {
     if (block.cluster_id != own.cluster_id || block.shard_table != own.shard_table) {
       return Status(Code::kFailedPrecondition, "it belongs to another cluster");
     }
-    DRUMLIN_ASSIGN(std::vector<std::string> stores, salvage::set_aside_stores(disk));
+    DRUMLIN_ASSIGN(std::vector<std::string> stores,
+                   salvage::set_aside_stores(disk.list(salvage::kStoreDirectory)));
     if (disk.list(salvage::kStoreDirectory).ok()) stores.emplace_back(salvage::kStoreDirectory);
     Config theirs = config_;
     theirs.kv_engine = block.kv_engine;

@@ -41,9 +41,8 @@ Status move_store(BlockingDisk& disk, const std::vector<std::string>& taken) {
 
 }  // namespace
 
-Result<std::vector<std::string>> set_aside_stores(BlockingDisk& disk) {
+Result<std::vector<std::string>> set_aside_stores(const Result<std::vector<DirEntry>>& entries) {
   std::vector<std::string> out;
-  const auto entries = disk.list(kStoreDirectory);
   if (entries.is(Code::kNotFound)) return out;
   DRUMLIN_TRY(entries.status());
   for (const DirEntry& entry : *entries) {
@@ -55,10 +54,11 @@ Result<std::vector<std::string>> set_aside_stores(BlockingDisk& disk) {
 
 Result<std::shared_ptr<Quarantine>> Quarantine::open(BlockingDisk& disk, bool set_aside,
                                                      std::shared_ptr<const bodies::Values> values) {
-  DRUMLIN_ASSIGN(std::vector<std::string> directories, set_aside_stores(disk));
+  DRUMLIN_ASSIGN(std::vector<std::string> directories,
+                 set_aside_stores(disk.list(kStoreDirectory)));
   if (set_aside || std::ranges::find(directories, store_path(kIncomplete)) != directories.end()) {
     DRUMLIN_TRY(move_store(disk, directories));
-    DRUMLIN_ASSIGN(directories, set_aside_stores(disk));
+    DRUMLIN_ASSIGN(directories, set_aside_stores(disk.list(kStoreDirectory)));
   }
   std::shared_ptr<Quarantine> out(new Quarantine(disk));
   if (directories.empty()) return out;
@@ -75,7 +75,8 @@ Result<std::shared_ptr<Quarantine>> Quarantine::open(BlockingDisk& disk, bool se
 Status Quarantine::add_losses(std::string_view text) {
   std::string path = losses_file();
   if (path.empty()) {
-    DRUMLIN_ASSIGN(const std::vector<std::string> directories, set_aside_stores(disk_));
+    DRUMLIN_ASSIGN(const std::vector<std::string> directories,
+                   set_aside_stores(disk_.list(kStoreDirectory)));
     DRUMLIN_CHECK(!directories.empty());
     path = directories.front() + kLossesFile;
   }
@@ -89,7 +90,8 @@ Status Quarantine::add_losses(std::string_view text) {
 
 Status Quarantine::discard() {
   stores_.set(nullptr);
-  DRUMLIN_ASSIGN(const std::vector<std::string> directories, set_aside_stores(disk_));
+  DRUMLIN_ASSIGN(const std::vector<std::string> directories,
+                 set_aside_stores(disk_.list(kStoreDirectory)));
   for (const std::string& directory : directories) {
     DRUMLIN_ASSIGN(const std::vector<DirEntry> files, disk_.list(directory));
     for (const DirEntry& file : files)

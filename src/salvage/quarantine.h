@@ -19,7 +19,8 @@ namespace drumlin::salvage {
 inline constexpr const char* kStoreDirectory = "kv";
 
 // The directories of the stores that were set aside on this disk.
-Result<std::vector<std::string>> set_aside_stores(BlockingDisk& disk);
+// `entries`: the listing of kStoreDirectory.
+Result<std::vector<std::string>> set_aside_stores(const Result<std::vector<DirEntry>>& entries);
 
 class Quarantine {
  public:
