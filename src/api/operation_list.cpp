@@ -70,7 +70,7 @@ void OperationList::add(store::Operation operation) {
 }
 
 void OperationList::move_conditions_to_front() {
-  std::ranges::stable_partition(items_, [](const Item& each) {
+  std::stable_partition(items_.begin(), items_.end(), [](const Item& each) {
     return static_cast<store::Operation::Kind>(each.fields[0]) == store::Operation::Kind::kCheck;
   });
 }

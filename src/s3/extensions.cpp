@@ -11,7 +11,7 @@
 namespace drumlin::s3 {
 namespace {
 
-enum class Place : unsigned char { kHeader, kParameter, kServiceParameter, kElement };
+enum class Place : unsigned char { kRequestHeader, kParameter, kServiceParameter, kElement };
 enum class Treatment : unsigned char { kObeyed, kHarmless, kRefused };
 using enum Place;
 using enum Treatment;
@@ -40,30 +40,33 @@ constexpr std::string_view kLeaveOut = "Leave it out";
 
 // The first that fits decides. Collected from mc, minio-go, minio-js and minio-py.
 constexpr std::array kExtensions = {
-    Extension{kHeader, "x-amz-meta-snowball-auto-extract", kRefused, "unpacking an archive",
+    Extension{kRequestHeader, "x-amz-meta-snowball-auto-extract", kRefused, "unpacking an archive",
               "Upload the files one by one, or use drumlin import", begins_object},
-    Extension{kHeader, "x-amz-tagging-directive", kObeyed, "with ACCESS, the tags in a GET or HEAD",
+    Extension{kRequestHeader, "x-amz-tagging-directive", kObeyed,
+              "with ACCESS, the tags in a GET or HEAD",
               "They are in x-amz-tagging, if the caller may read them"},
-    Extension{kHeader, "x-amz-replication-status", kHarmless, "marking an object as a replica",
-              "No object has a replication status"},
-    Extension{kHeader, "x-minio-extract", kRefused, "the files in a ZIP archive",
+    Extension{kRequestHeader, "x-amz-replication-status", kHarmless,
+              "marking an object as a replica", "No object has a replication status"},
+    Extension{kRequestHeader, "x-minio-extract", kRefused, "the files in a ZIP archive",
               "Download the archive and unpack it"},
-    Extension{kHeader, "x-minio-force-create", kHarmless, "creating a bucket that exists already",
-              "The answer is as without it"},
-    Extension{kHeader, "x-minio-force-delete", kHarmless, "deleting a bucket with its objects",
+    Extension{kRequestHeader, "x-minio-force-create", kHarmless,
+              "creating a bucket that exists already", "The answer is as without it"},
+    Extension{kRequestHeader, "x-minio-force-delete", kHarmless,
+              "deleting a bucket with its objects",
               "A bucket with objects answers BucketNotEmpty; mc rb --force empties it first",
               deletes_bucket},
-    Extension{kHeader, "x-minio-force-delete", kRefused,
+    Extension{kRequestHeader, "x-minio-force-delete", kRefused,
               "deleting all objects and versions below a key",
               "List and delete them, as mc rm --recursive --versions does"},
-    Extension{kHeader, "x-minio-source-proxy-request", kHarmless,
+    Extension{kRequestHeader, "x-minio-source-proxy-request", kHarmless,
               "not passing a request on to another site", "No request is passed on"},
-    Extension{kHeader, "x-minio-source-*", kRefused,
+    Extension{kRequestHeader, "x-minio-source-*", kRefused,
               "replication, which keeps the date, ETag and version id of the source",
               "Copy with mc mirror or drumlin import"},
-    Extension{kHeader, "x-minio-fanout-list", kRefused, "storing a form's file under several keys",
-              "Upload it once, and use CopyObject"},
-    Extension{kHeader, "x-minio-*", kRefused, "another function of a MinIO server", kLeaveOut},
+    Extension{kRequestHeader, "x-minio-fanout-list", kRefused,
+              "storing a form's file under several keys", "Upload it once, and use CopyObject"},
+    Extension{kRequestHeader, "x-minio-*", kRefused, "another function of a MinIO server",
+              kLeaveOut},
     Extension{kServiceParameter, "events", kRefused, "the changes of all buckets",
               "Watch each bucket by its name"},
     Extension{kParameter, "events", kObeyed, "the changes of a bucket",
@@ -99,7 +102,7 @@ constexpr std::array kExtensions = {
 bool is_named(const Extension& extension, std::string_view name) {
   const std::string_view stem = cut(extension.name, '*').first;
   if (stem != extension.name) name = name.substr(0, stem.size());
-  return extension.place == kHeader ? http::iequals(name, stem) : name == stem;
+  return extension.place == kRequestHeader ? http::iequals(name, stem) : name == stem;
 }
 
 // Null: what has this name is no extension, or is not refused.
@@ -119,7 +122,7 @@ std::string why_refused(const Extension& extension, std::string_view name) {
 
 Check refuse_extension_header(Operation operation, const http::Header& header) {
   const Extension* const refused = find_refused(header.name, [&](const Extension& each) {
-    return each.place == kHeader && (each.applies == nullptr || each.applies(operation));
+    return each.place == kRequestHeader && (each.applies == nullptr || each.applies(operation));
   });
   if (refused == nullptr || http::iequals(header.value, "false")) return good();
   Error error(ErrorCode::kNotImplemented, why_refused(*refused, header.name));
