@@ -1,6 +1,6 @@
 // LastCopies: checks at each deletion of a file that the bytes of every watched body are still in
-// some file of some disk. It searches the files for samples of the bytes, so it knows nothing of rows,
-// and does not believe a node that takes a file for garbage.
+// some file of some disk. It searches the files for samples of the bytes, so it knows nothing of
+// rows, and does not believe a node that takes a file for garbage.
 #pragma once
 
 #include <string>

@@ -92,8 +92,8 @@ std::vector<Step> put(const Object& object, const Request& request) {
   return out;
 }
 
-// Deleting what does not exist succeeds, unless the request demands that there is something. An ETag
-// then gets 404, or 412 from a shard of an earlier feature level.
+// Deleting what does not exist succeeds, unless the request demands that there is something. An
+// ETag then gets 404, or 412 from a shard of an earlier feature level.
 std::vector<Step> remove(const Object& object, const Conditions& when) {
   if (!object.exists) {
     if (!when.if_match) return {{only(kOk), object}};

@@ -82,7 +82,7 @@ Result<std::string> RequestIds::bind(uint64_t user, std::string_view id,
                 "each write a new id");
 }
 
-// Empty: there is none.
+// Returns an empty string if no answer is stored for the request in time.
 Result<std::string> RequestIds::await_answer(shard::RequestDigest name, WallTime began) const {
   const Duration age = std::clamp(runtime_.clock().wall() - began, Duration(), kAwaitAnswer);
   const Instant end = after(runtime_.clock(), kAwaitAnswer - age);

@@ -73,8 +73,8 @@ struct PolicyStatement {
 using PolicyStatements = std::vector<PolicyStatement>;
 Result<PolicyStatements> parse_policy(std::string_view text, std::string_view bucket,
                                       std::string* detail);
-// kInvalidArgument if a statement would deny less, or allow more, than its writer expects, because a
-// condition key never has a value. Only for new policies: stored ones stay in force.
+// kInvalidArgument if a statement would deny less, or allow more, than its writer expects, because
+// a condition key never has a value. Only for new policies: stored ones stay in force.
 Status check_condition_keys(const PolicyStatements& statements);
 PolicyDecision decide(const PolicyStatements& statements, size_t action, std::string_view name,
                       const PolicyContext& context);

@@ -24,7 +24,7 @@ size_t* Occupancy::Counts::of(Place place) {
   return place == Place::kWatcher ? &watchers : &spare;
 }
 
-// Takes or returns file descriptors for so many connections. Those of Capacity::spare stay
+// Takes or returns file descriptors to match `counts`. The descriptors of Capacity::spare stay
 // reserved, so that other connections cannot use them up.
 bool Occupancy::reserve(State& state, const Counts& counts) const {
   const size_t needed = counts.ordinary + counts.watchers + std::max(counts.spare, capacity_.spare);

@@ -43,7 +43,7 @@ std::optional<Parameters> query_of(const http::RequestHead& head) {
 }
 
 // A limit that is misspelt or given twice would be dropped, and the session could do more than
-// was meant. Empty: there is none.
+// was meant. Returns an empty string if no parameter is ambiguous.
 std::string ambiguous_parameter(const Parameters& form) {
   for (const std::string_view known : {"Action", "DurationSeconds", "Policy", "RoleSessionName"}) {
     size_t count = 0;

@@ -31,7 +31,7 @@ bool continues_name(char c) {
   return begins_name(c) || (c >= '0' && c <= '9') || c == '-' || c == '.';
 }
 
-// Empty: there is none.
+// Returns an empty view if `text` does not begin with a name.
 std::string_view take_name(std::string_view& text) {
   if (text.empty() || !begins_name(text.front())) return {};
   const std::string_view name(text.begin(), std::ranges::find_if_not(text, continues_name));

@@ -8,7 +8,7 @@
 //   owners.h, body_finder.h      the bodies of that state
 //
 // A shard is written as a snapshot at a committed index. Logs and votes are not changed, so Raft
-// goes on from there, and applies the later entries. All calls block.
+// resumes at that index, and applies the later entries. All calls block.
 #pragma once
 
 #include <cstdint>

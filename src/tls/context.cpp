@@ -220,7 +220,7 @@ Result<std::shared_ptr<const Context>> Context::client(Runtime& runtime, const P
   const size_t used = trust == Trust::kPinned ? 1 : certificates.size();
   for (size_t i = 0; i < used; ++i)
     DRUMLIN_CHECK(X509_STORE_add_cert(store, certificates[i].get()) == 1, take_errors());
-  // A trusted certificate ends the chain, whoever issued it: an intermediate, or the pinned leaf.
+  // Any trusted certificate ends the chain, also an intermediate or a pinned leaf.
   X509_STORE_set_flags(store, X509_V_FLAG_PARTIAL_CHAIN);
   SSL_CTX_set_verify(ctx, SSL_VERIFY_PEER, nullptr);
   DRUMLIN_CHECK(SSL_CTX_set_alpn_protos(ctx, kProtocols.data(), kProtocols.size()) == 0);

@@ -203,9 +203,9 @@ SegmentValues::Report SegmentValues::report() const {
   return out;
 }
 
-// Returns the segments that are not protected, and to which nothing is appended any more. Determined
-// while there are no writes, so that the kv has the rows of all their values. `live` gets an entry
-// for each existing segment.
+// Returns the segments that are not protected, and to which nothing is appended any more.
+// Determined while there are no writes, so that the kv has the rows of all their values. `live`
+// gets an entry for each existing segment.
 Result<SegmentValues::Sizes> SegmentValues::sealed(Rows& rows, Sizes& live) {
   bool told = false;
   {

@@ -26,8 +26,8 @@ class DamagedStore {
 
   // The keys of which a lost part of a table may have had writes.
   struct Gap {
-    std::string after;      // the last key before it; empty: there is none
-    std::string before;     // the first key behind it; empty: there is none
+    std::string after;      // the last key before the gap; empty: no lower bound
+    std::string before;     // the first key after the gap; empty: no upper bound
     uint64_t sequence = 0;  // the highest in the rest of the table: later writes hide the gap
 
     bool contains(std::string_view key) const {
