@@ -22,7 +22,7 @@ import cxx  # noqa: E402
 
 BINARY = os.path.join("build", "release", "bin", "drumlin-sim")
 _PROBE = re.compile(r'\b(?:probe|reached_?)\(\s*(?:[\w.]+,\s*)?"([a-z0-9_.]+)"')
-_POINT = re.compile(r'\bbuggify(?:_delay)?\(\s*"([a-z0-9_.]+)"')
+_POINT = re.compile(r'\bbuggify\(\s*"([a-z0-9_.]+)"')
 
 # Fewer than one seed in eight reaches these, so a small swarm may miss them; some need thousands.
 RARE = {
@@ -31,12 +31,12 @@ RARE = {
     "rpc.former_run_dropped", "sim.core_cannot_be_completed", "sim.core_completed", "sim.witnesses_lost",
     "wal.damage_mended", "wal.hole", "disk.no_room_to_start", "buggify.replica.small_repair_batches",
     "bucket.decided_elsewhere", "buggify.replica.fetch_fails", "disk.refused_all", "wal.out_of_space",
-    "buggify.replica.cut_snapshot", "buggify.replica.late_query", "buggify.replica.slow_fetch",
-    "buggify.replica.slow_install", "buggify.replica.small_snapshot_parts",
-    "buggify.router.coordinator_dies", "buggify.router.slow_coordinator", "replica.locked_on_the_way",
+    "buggify.replica.cut_snapshot", "buggify.replica.late_query",
+    "buggify.replica.small_snapshot_parts",
+    "buggify.router.coordinator_dies", "replica.locked_on_the_way",
     "router.transaction_completed",
     "buggify.router.early_sweep", "buggify.rpc.short_write_timeout", "buggify.rpc.small_queue",
-    "buggify.superblock.pause_between_halves", "raft.pending_append_cut", "replica.append_dropped",
+    "raft.pending_append_cut", "replica.append_dropped",
     "replica.snapshot_adopted", "replica.state_adopted", "replica.audit_undecided",
     "replica.proposal_superseded", "replica.proposal_under_snapshot",
     "replica.query_too_late", "replica.uncommitted_full",
@@ -46,12 +46,11 @@ RARE = {
     "state.snapshot_over_other_entries", "state.start_with_ten_uncommitted", "state.ten_entries_overwritten",
     "state.thirty_entries_overwritten",
     "buggify.replica.log_pressed", "buggify.router.cut_without_pause",
-    "buggify.router.slow_index_step", "buggify.router.slow_position",
     "buggify.router.small_backup_pages", "buggify.router.small_index_steps", "feed.transaction_awaited",
     "node.copies_complete", "router.chunk_to_one_behind", "s3.md5_shared",
     "chunks.adopted", "node.no_sound_state", "node.quarantine_discarded", "sim.salvage_needs_other_disks",
     "sim.salvaged_exactly", "sim.salvaged_with_losses",
-    "replica.cached_body_gone", "buggify.s3.late_cached_read",
+    "replica.cached_body_gone",
     "s3.request_too_skewed", "superblock.repaired", "wal.read_before_written", "wal.unfinished_file_made_again",
 }
 
@@ -80,7 +79,8 @@ def table(summary, names):
 def complaints(summary, names, everything=False):
     reached = summary["probes"]
     for name in sorted(set(reached) - names):
-        yield f"probe {name} is not in the source"
+        if not name.startswith("hold."):  # named after the site of a wait
+            yield f"probe {name} is not in the source"
     for name in sorted(names - set(reached)):
         if everything or name not in RARE:
             yield f"probe {name} was never reached"

@@ -22,7 +22,7 @@ class PeerWorld final : public Runtime {
   Disk& disk() override { DRUMLIN_UNREACHABLE("no disk"); }
   const Rng& random() override { DRUMLIN_UNREACHABLE("no chance"); }
   void secure_random(std::span<char> into) override { std::fill(into.begin(), into.end(), 'x'); }
-  void offload(std::function<void()> job) override { job(); }
+  void run_job(std::function<void()> job) override { job(); }
   [[noreturn]] void halt(std::string_view reason) override { DRUMLIN_UNREACHABLE(reason); }
   std::string boot_id() override { return "boot"; }
 };

@@ -1,6 +1,7 @@
 #include "sim/check/liveness_tracker.h"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 #include "rpc/peer.h"
@@ -75,6 +76,15 @@ void LivenessTracker::struck(const Fault& fault) {
   }
 }
 
+// A fiber that works for a client delays requests, but must not keep a shard from serving.
+void LivenessTracker::held(const Holds::Hold& hold) {
+  constexpr std::array<std::string_view, 5> kAboveShards = {"api/", "http/", "notify/", "router/",
+                                                            "s3/"};
+  if (std::ranges::none_of(kAboveShards, [&](auto room) { return hold.site.starts_with(room); }))
+    suffers(hold.node, hold.node, hold.length + kConnects);
+  held_until_ = std::max(held_until_, world_.now() + hold.length);
+}
+
 void LivenessTracker::suffers(uint32_t one, uint32_t other, Duration time) {
   health_.suffers(NodeId(one), NodeId(other), world_.now() + time);
   if (!Cluster::holds(away_, one) && !Cluster::holds(away_, other)) wrong_at_ = world_.now();
@@ -88,7 +98,7 @@ bool LivenessTracker::is_away(uint32_t node) {
 
 Instant LivenessTracker::calm_since() {
   look();
-  const Instant wrong_at = std::max(wrong_at_, checker_.doubted_at());
+  const Instant wrong_at = std::max({wrong_at_, held_until_, checker_.doubted_at()});
   if (world_.chaos().percent() > 0 || !cluster_.holds_majorities(~away_)) return kNever;
   if (away_ != 0 && !cluster_.serves_all_features()) return kNever;
   if (wrong_at < converged_at_) return converged_at_;

@@ -22,6 +22,7 @@ class LivenessTracker {
 
   // Records a fault that was just injected. Needed because polling misses instantaneous faults.
   void struck(const Fault& fault);
+  void held(const Holds::Hold& hold);
 
   // The time from which every request must be served: the cluster has been free of faults for long
   // enough, or has converged since the last one. kNever if it is not free of faults now. That
@@ -54,7 +55,8 @@ class LivenessTracker {
   const ServiceChecker::Limits limits_;
   ServiceChecker checker_;
   Cluster::Nodes away_ = 0;
-  Instant wrong_at_{};  // last fault, or last time that a node came or went
+  Instant wrong_at_{};    // last fault, or last time that a node came or went
+  Instant held_until_{};  // the end of the last hold of a fiber
   Instant converged_at_{};
 };
 

@@ -206,6 +206,7 @@ void use_users(Plan& plan, uint32_t count) {
 void remove_faults(Plan& plan) {
   plan.faults.clear();
   plan.aims.clear();
+  plan.holds.clear();
 }
 
 bool is_name_fault(const Fault& fault) {
@@ -229,9 +230,9 @@ std::string_view name_of(std::string_view line) {
 
 // Edited as numbers, or part of the budget, or the seed.
 bool is_plain_setting(std::string_view name) {
-  constexpr std::array<std::string_view, 15> kOthers = {
-      "drumlin-plan", "seed",  "op",   "fault",    "aim",      "nodes",  "shards",     "clients",
-      "buckets",      "users", "core", "comeback", "survivor", "budget", "duration_ms"};
+  constexpr std::array<std::string_view, 16> kOthers = {
+      "drumlin-plan", "seed",    "op",    "fault", "aim",      "hold",     "nodes",  "shards",
+      "clients",      "buckets", "users", "core",  "comeback", "survivor", "budget", "duration_ms"};
   return std::find(kOthers.begin(), kOthers.end(), name) == kOthers.end();
 }
 
@@ -296,6 +297,20 @@ void add_settings(const Plan& plan, std::vector<Edit>& out) {
   out.emplace_back([](Plan& p) { p.survivor = 0; });
 }
 
+// A lower percentage keeps a subset of the sites, and each site draws its times by itself.
+void add_holds(const Plan& plan, std::vector<Edit>& out) {
+  for (size_t i = plan.holds.size(); i-- > 0;) {
+    const auto edit = [&](void (*change)(HoldRule&)) {
+      out.emplace_back([=](Plan& p) {
+        if (i < p.holds.size()) change(p.holds[i]);
+        std::erase_if(p.holds, [](const HoldRule& hold) { return hold.percent == 0; });
+      });
+    };
+    edit([](HoldRule& hold) { hold.percent = 0; });
+    edit([](HoldRule& hold) { hold.percent /= 2; });
+  }
+}
+
 void add_times_and_sizes(std::vector<Edit>& out) {
   for (const uint32_t times : {10u, 2u})
     out.emplace_back([times](Plan& p) { hurry(p, times); });
@@ -331,7 +346,10 @@ std::string short_text(const Plan& plan) {
 }
 
 uint64_t weight(const Plan& plan) {
-  return short_text(plan).size() +
+  uint64_t sites = 0;
+  for (const HoldRule& hold : plan.holds)
+    sites += hold.percent;
+  return short_text(plan).size() + sites +
          uint64_t{20} * (plan.nodes + plan.shards + plan.clients + plan.buckets + plan.users);
 }
 
@@ -405,6 +423,7 @@ void leap_at_random(Plan& plan, Rng rng) {
   remove_ops(plan, [&](size_t) { return !rng.chance(1, ops); });
   std::erase_if(plan.faults, [&](const Fault&) { return !rng.chance(1, faults); });
   std::erase_if(plan.aims, [&](const Aim&) { return !rng.chance(1, faults); });
+  std::erase_if(plan.holds, [&](const HoldRule&) { return !rng.chance(1, faults); });
 }
 
 std::vector<Edit> edits(const Plan& plan, size_t parts) {
@@ -430,6 +449,7 @@ std::vector<Edit> edits(const Plan& plan, size_t parts) {
     };
     p.faults.erase(at(begin), at(end));
   });
+  add_holds(plan, out);
   add_shapes(plan, out);
   add_settings(plan, out);
   add_times_and_sizes(out);

@@ -171,7 +171,8 @@ class Shrinking {
         elapsed_s(), runs_, reducer.events(),
         100.0 * static_cast<double>(reducer.events()) /
             static_cast<double>(std::max<uint64_t>(1, first_events_)),
-        plan.ops.size(), plan.faults.size() + plan.aims.size(), plan.nodes, plan.shards);
+        plan.ops.size(), plan.faults.size() + plan.aims.size() + plan.holds.size(), plan.nodes,
+        plan.shards);
   }
 
   std::string summary(const Reducer& reducer) const {
@@ -183,7 +184,9 @@ class Shrinking {
     out["class"] = class_;
     out["events"] = change(first_events_, reducer.events());
     out["ops"] = change(plan_.ops.size(), reducer.best().ops.size());
-    const auto faults = [](const Plan& plan) { return plan.faults.size() + plan.aims.size(); };
+    const auto faults = [](const Plan& plan) {
+      return plan.faults.size() + plan.aims.size() + plan.holds.size();
+    };
     out["faults"] = change(faults(plan_), faults(reducer.best()));
     out["runs"] = runs_;
     out["wall_s"] = elapsed_s();

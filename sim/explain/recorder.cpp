@@ -86,6 +86,11 @@ void Recorder::on_fault(const Fault& fault) {
   faults.add({now(), text(word_of(fault.kind)), fault.a, fault.b, fault.c});
 }
 
+void Recorder::on_hold(const Holds::Hold& hold) {
+  if (over_) return;
+  faults.add({now(), text("hold"), hold.node, to_ms(hold.length), text(hold.site)});
+}
+
 void Recorder::on_request(uint32_t client, const Op& op, uint32_t node) {
   if (over_) return;
   const std::string bucket = bucket_name(op.bucket);

@@ -59,6 +59,7 @@ class Recorder : public RunObserver {
   void on_begin(World& world, Cluster& cluster) override;
   void on_phase(std::string_view phase) override;
   void on_fault(const Fault& fault) override;
+  void on_hold(const Holds::Hold& hold) override;
   void on_request(uint32_t client, const Op& op, uint32_t node) override;
   void on_response(uint32_t client, const S3Answer& answer) override;
   void on_violation() override;

@@ -33,6 +33,13 @@ void FaultDriver::schedule() {
   }
 }
 
+void FaultDriver::begin_holds(Holds::Listener listener) {
+  triggered_.begin_holds([this, tell = std::move(listener)](const Holds::Hold& hold) {
+    liveness_.held(hold);
+    tell(hold);
+  });
+}
+
 SimNetwork::Hosts FaultDriver::members(uint32_t bits, bool in) const {
   SimNetwork::Hosts out;
   for (uint32_t n = 1; n <= cluster_.nodes(); ++n) {

@@ -24,6 +24,8 @@ class FaultDriver {
   LivenessTracker& liveness() { return liveness_; }
   // Schedules all faults, counted from now.
   void schedule();
+  // Starts to hold fibers. `listener` is told of each.
+  void begin_holds(Holds::Listener listener);
   // Ends lasting faults: partitions, weather, armed crashes. The core runs again; the other nodes
   // have no power, or are isolated, until bring_back().
   void heal(Cluster::Nodes core);

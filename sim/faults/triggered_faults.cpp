@@ -10,29 +10,65 @@ TriggeredFaults::TriggeredFaults(World& world, const Plan& plan, Cluster& cluste
       cluster_(cluster),
       strike_(std::move(strike)),
       minority_rng_(world.stream("friends")),
-      counts_(plan.aims.size()) {
-  if (plan.aims.empty()) return;
+      counts_(plan.aims.size()),
+      hold_strikes_(plan.holds.size()) {
+  if (plan.aims.empty() && plan.holds.empty()) return;
   cluster.replica_events().listen([this](const ReplicaEvent& event) { on_event(event); });
 }
 
+void TriggeredFaults::begin_holds(Holds::Listener listener) {
+  std::vector<Holds::Rule> rules;
+  rules.reserve(plan_.holds.size());
+  for (const HoldRule& hold : plan_.holds) {
+    rules.push_back({hold.sites == "*" ? "" : hold.sites, hold.percent, hold.salt,
+                     std::chrono::milliseconds(hold.every_ms),
+                     std::chrono::milliseconds(hold.longest_ms)});
+  }
+  world_.holds().begin(std::move(rules),
+                       [this, tell = std::move(listener)](const Holds::Hold& hold) {
+                         tell(hold);
+                         on_hold(hold);
+                       });
+}
+
+// The fault ends before the hold, so a node that is to die does so with the fiber still at its site.
+void TriggeredFaults::on_hold(const Holds::Hold& hold) {
+  using Then = HoldRule::Then;
+  constexpr uint32_t kMaxStrikes = 6;  // of a rule: the cluster must get some work done
+  const Then then = plan_.holds[hold.rule].then;
+  if (then == Then::kNothing || ++hold_strikes_[hold.rule] > kMaxStrikes) return;
+  Aim aim;
+  aim.lasts_ms = static_cast<uint32_t>(to_ms(hold.length) * 7 / 8);
+  if (then == Then::kCrash || then == Then::kPower) {
+    aim.kind = then == Then::kCrash ? FaultKind::kCrash : FaultKind::kPower;
+    aim.b = 1;
+  }
+  world_.counters().injected("aim");
+  in(0,
+     [this, aim, node = then == Then::kDepose ? last_proposer_ : hold.node] { fire(aim, node); });
+}
+
 void TriggeredFaults::end() {
+  world_.holds().end();
   active_ = false;
   cut_.reset();  // all partitions end by themselves
+}
+
+bool TriggeredFaults::leads(const ReplicaEvent& event) const {
+  const auto leader = leaders_.find(event.group);
+  return leader != leaders_.end() && leader->second == std::pair(event.term, event.node);
 }
 
 bool TriggeredFaults::is_moment(const Aim& aim, const ReplicaEvent& event) const {
   using What = ReplicaEvent::What;
   if (event.group != GroupId(aim.shard)) return false;
-  const auto leader = leaders_.find(event.group);
-  const bool leads =
-      leader != leaders_.end() && leader->second == std::pair(event.term, event.node);
   switch (aim.when) {
     case Moment::kElected:
       return event.what == What::kElected;
     case Moment::kProposed:
-      return event.what == What::kAppended && leads;
+      return event.what == What::kAppended && leads(event);
     case Moment::kCommitted:
-      return event.what == What::kCommitted && leads;
+      return event.what == What::kCommitted && leads(event);
     case Moment::kOverwritten:
       return event.what == What::kAppended && event.replaced > 0;
     case Moment::kVoted:
@@ -47,6 +83,8 @@ bool TriggeredFaults::is_moment(const Aim& aim, const ReplicaEvent& event) const
 
 void TriggeredFaults::on_event(const ReplicaEvent& event) {
   if (event.what == ReplicaEvent::What::kElected) leaders_[event.group] = {event.term, event.node};
+  if (event.what == ReplicaEvent::What::kAppended && leads(event))
+    last_proposer_ = static_cast<uint32_t>(event.node.value());
   if (!active_) return;
   for (size_t i = 0; i < counts_.size(); ++i) {
     const Aim& aim = plan_.aims[i];

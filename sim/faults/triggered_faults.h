@@ -1,5 +1,5 @@
-// TriggeredFaults: injects the plan's aims: faults that are triggered by a replica event instead of
-// a time, and hit the node on which the event happened.
+// TriggeredFaults: injects the plan's aims and holds: faults that are triggered by a replica event
+// or a waiting fiber instead of a time, and hit the node on which that happened.
 //
 // Consensus bugs need a fault at the worst moment. For example, a leader that is isolated right
 // after its election appends entries that no majority has, and that are overwritten later.
@@ -23,6 +23,8 @@ class TriggeredFaults {
 
   // Events trigger faults between begin() and end().
   void begin() { active_ = true; }
+  // Fibers are held from now until end(). `listener` is told of each.
+  void begin_holds(Holds::Listener listener);
   void end();
 
  private:
@@ -32,7 +34,9 @@ class TriggeredFaults {
     uint32_t struck = 0;
   };
   void on_event(const ReplicaEvent& event);
+  bool leads(const ReplicaEvent& event) const;
   bool is_moment(const Aim& aim, const ReplicaEvent& event) const;
+  void on_hold(const Holds::Hold& hold);
   void fire(const Aim& aim, uint32_t node);
   void cut_off(const Aim& aim, uint32_t node);
   void reconnect();
@@ -44,7 +48,9 @@ class TriggeredFaults {
   Cluster& cluster_;
   const Strike strike_;
   Rng minority_rng_;
-  std::vector<Counts> counts_;  // in the order of Plan::aims
+  std::vector<Counts> counts_;          // in the order of Plan::aims
+  std::vector<uint32_t> hold_strikes_;  // in the order of Plan::holds
+  uint32_t last_proposer_ = 1;
   std::map<GroupId, std::pair<Term, NodeId>> leaders_;
   bool active_ = false;
   // At most one node, with the peers on its side, is isolated at a time, so that the others have a

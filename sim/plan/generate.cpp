@@ -5,6 +5,7 @@
 #include "sim/plan/draw_faults.h"
 #include "sim/plan/plan.h"
 #include "sim/plan/themes.h"
+#include "sim/plan/workloads.h"
 
 namespace drumlin::sim {
 namespace {
@@ -128,10 +129,6 @@ void draw_rarer(Rng& rng, const Plan& plan, Op& op) {
   }
 }
 
-constexpr uint32_t kTransfers = 24;
-constexpr uint32_t kRevisions = 40;
-constexpr uint32_t kCuratorSteps = 40;
-constexpr uint32_t kLedgerSteps = 30;
 constexpr uint32_t kBurst = 5;  // operations of each client
 
 void draw_ops(Rng rng, const Scenario& scenario, Plan& plan) {
@@ -193,6 +190,12 @@ void draw_ops(Rng rng, const Scenario& scenario, Plan& plan) {
     draw_access(access, plan, op);
     plan.ops.push_back(op);
   }
+}
+
+// Every shard has three replicas at most, so more nodes add cost but few new cases.
+uint32_t draw_nodes(Rng& rng, const Scenario& scenario) {
+  const auto drawn = static_cast<uint32_t>(rng.between(scenario.nodes_min, scenario.nodes_max));
+  return rng.chance(1, 3) ? std::clamp(3u, scenario.nodes_min, scenario.nodes_max) : drawn;
 }
 
 // Usually few shards, sometimes many, and rarely all 256, which give each node the load of a full
@@ -266,21 +269,6 @@ void draw_engine(Rng rng, const Scenario& scenario, Plan& plan) {
   }
 }
 
-// The clients with buckets of their own.
-void draw_other_clients(const Rng& root, Theme theme, Plan& plan) {
-  if (plan.budget == 0 || plan.ops.empty()) return;
-  if (theme == Theme::kTransactions) {
-    plan.transfers = 3 * kTransfers;
-    return;
-  }
-  if (root.stream("bank").chance(1, 2)) plan.transfers = kTransfers;
-  // The limit applies to root too, so the following clients would not get their buckets.
-  if (plan.buckets_per_user != 0) return;
-  if (root.stream("archive").chance(1, 2)) plan.revisions = kRevisions;
-  if (plan.old_nodes == 0) plan.curator_steps = kCuratorSteps;
-  if (plan.old_nodes == 0 && plan.revisions == 0) plan.ledger_steps = kLedgerSteps;
-}
-
 // Limits far below the product's, as simulated bodies are small. With fewer than three nodes, rot
 // spares a log that has the only copy of bodies, so such plans copy them.
 void draw_write_once(Rng rng, Plan& plan) {
@@ -296,11 +284,13 @@ void draw_write_once(Rng rng, Plan& plan) {
 Plan generate(uint64_t seed, const Scenario& asked) {
   const Rng root(seed);
   const Theme theme = draw_theme(root.stream("theme"), asked);
-  const Scenario scenario = with_focus(root.stream("aims"), with_theme(theme, asked));
+  const Workloads workloads = draw_workloads(root.stream("workloads"), theme, asked);
+  const Scenario scenario =
+      with_focus(root.stream("aims"), with_theme(theme, with_workloads(workloads, theme, asked)));
   Rng rng = root.stream("plan");
   Plan plan;
   plan.seed = seed;
-  plan.nodes = static_cast<uint32_t>(rng.between(scenario.nodes_min, scenario.nodes_max));
+  plan.nodes = draw_nodes(rng, scenario);
   plan.shards = draw_shards(root.stream("shards"), scenario);
   plan.clients = scenario.clients;
   plan.duration_ms = scenario.duration_ms;
@@ -338,7 +328,6 @@ Plan generate(uint64_t seed, const Scenario& asked) {
   plan.reserve_kib = draw_reserve(root.stream("reserve"), scenario, plan);
   plan.wal_queue_kib = draw_wal_queue(root.stream("wal queue"), scenario);
   plan.buckets_per_user = draw_buckets_per_user(root.stream("buckets per user"), scenario, plan);
-  if (theme == Theme::kTransactions) plan.buckets_per_user = scenario.buckets_per_user;
   draw_chunks(root.stream("chunks"), scenario, plan);
   plan.wal_spares = static_cast<uint32_t>(root.stream("spares").below(4));
   plan.core = draw_core(root.stream("core"), plan);
@@ -358,11 +347,8 @@ Plan generate(uint64_t seed, const Scenario& asked) {
   // Releases of before cannot read such objects, and refuse to write them.
   plan.encrypted = root.stream("encrypted").chance(1, 3) && plan.old_nodes == 0 ? 1 : 0;
   draw_aims(root.stream("aims"), asked, plan);
-  draw_other_clients(root, theme, plan);
-  if (scenario.ledger_steps != 0 && plan.budget != 0) {
-    plan.ledger_steps = scenario.ledger_steps;
-    plan.buckets_per_user = plan.old_nodes = 0;
-  }
+  add_workloads(root.stream("intensity"), workloads, scenario, plan);
+  draw_holds(root.stream("holds"), workloads, scenario, plan);
   return plan;
 }
 

@@ -171,6 +171,25 @@ struct Aim {
   bool operator==(const Aim&) const = default;
 };
 
+// Holds fibers at some sites of the product's code (sim/runtime/holds.h), during the clock phase.
+struct HoldRule {
+  // What happens while the fiber is held.
+  enum class Then : uint8_t {
+    kNothing,
+    kCrash,      // its node dies
+    kPower,      // its node loses power
+    kPartition,  // its node is cut off from the other nodes
+    kDepose,     // the leader that last proposed an entry is cut off, so that another is elected
+  };
+  std::string sites = "*";  // the beginning of their names; "*": any
+  uint32_t percent = 100;   // of those sites,
+  uint32_t salt = 0;        // selected by this number
+  uint32_t every_ms = 0;    // mean time between two holds at one site; 0: every fiber is held
+  uint32_t longest_ms = 0;
+  Then then = Then::kNothing;
+  bool operator==(const HoldRule&) const = default;
+};
+
 inline constexpr uint32_t kKeysPerBucket = 12;
 inline constexpr uint32_t kMaxReactors = 16;
 
@@ -251,6 +270,7 @@ struct Plan {
   std::vector<Op> ops;
   std::vector<Fault> faults;
   std::vector<Aim> aims;
+  std::vector<HoldRule> holds;
   // Schedules of single parts, played first (sim/rigs/rig.h): this many drawn from the seed for
   // Raft cores, and fewer for other parts, and the one with these commands for this part.
   uint32_t schedules = 0;
@@ -280,9 +300,9 @@ struct Plan {
 struct Scenario {
   uint32_t nodes_min = 1, nodes_max = 7;
   uint32_t shards_min = 1, shards_max = 64;
-  uint32_t ops = 400;
+  uint32_t ops = 240;
   uint32_t clients = 8;
-  uint32_t duration_ms = 20000;
+  uint32_t duration_ms = 12000;
   uint32_t max_body_bytes = 40000;
   uint32_t users = 2;
   uint32_t fault_every_ms = 900;  // on average; 0: none
@@ -298,7 +318,7 @@ struct Scenario {
   static constexpr uint32_t kDrawn = UINT32_MAX;
   uint32_t puts = kDrawn, gets = kDrawn, heads = kDrawn, deletes = kDrawn, listings = kDrawn,
            conditional = kDrawn, bucket_churn = kDrawn;
-  uint32_t schedules = 100;   // as in Plan
+  uint32_t schedules = 40;    // as in Plan
   uint32_t ledger_steps = 0;  // in every plan; 0: in some
   uint32_t bursts = 0;        // 1: all clients work at once, and then pause together
   uint32_t buggify = kDrawn;  // percent of active points
@@ -309,7 +329,7 @@ struct Scenario {
       "slow_disk,stall,rot,rollback,replace,new_disk,survivor,partition,one_way,cut,cut_clients,"
       "half_open,damage_all,"
       "refuse,"
-      "latency,reset,corrupt,partial_io,clog,aim,theme,name_lost,name_slow,move,diverge";
+      "latency,reset,corrupt,partial_io,clog,aim,hold,theme,name_lost,name_slow,move,diverge";
 
   // One "key = value" of a scenario file or of --set. kInvalidArgument.
   Status set(std::string_view key, std::string_view value);

@@ -114,6 +114,16 @@ const Names<Moment>& moment_names() {
   return kNames;
 }
 
+const Names<HoldRule::Then>& then_names() {
+  using Then = HoldRule::Then;
+  static const Names<Then> kNames = {{Then::kNothing, "nothing"},
+                                     {Then::kCrash, "crash"},
+                                     {Then::kPower, "power"},
+                                     {Then::kPartition, "partition"},
+                                     {Then::kDepose, "depose"}};
+  return kNames;
+}
+
 template <typename E>
 std::string_view name_of(const Names<E>& names, E value) {
   for (const auto& [v, name] : names) {
@@ -168,6 +178,13 @@ bool parse_aim(const std::vector<std::string_view>& w, Aim& aim) {
          number(w[3], aim.every) && number(w[4], aim.times) && number(w[5], aim.after_ms) &&
          value_of(fault_names(), w[6], aim.kind) && number(w[7], aim.b) &&
          number(w[8], aim.lasts_ms);
+}
+
+bool parse_hold(const std::vector<std::string_view>& w, HoldRule& hold) {
+  if (w.size() != 7) return false;
+  hold.sites = w[1];
+  return number(w[2], hold.percent) && number(w[3], hold.salt) && number(w[4], hold.every_ms) &&
+         number(w[5], hold.longest_ms) && value_of(then_names(), w[6], hold.then);
 }
 
 struct PlanNumber {
@@ -242,6 +259,7 @@ bool parse_line(const std::vector<std::string_view>& w, Plan& plan) {
     plan.aims.emplace_back();
     return parse_aim(w, plan.aims.back());
   }
+  if (w[0] == "hold") return parse_hold(w, plan.holds.emplace_back());
   if (w.size() != 2) return false;
   if (w[0] == "seed") return number(w[1], plan.seed);
   if (w[0] == "kv") return value_of(engine_names(), w[1], plan.kv);
@@ -323,6 +341,12 @@ bool sane(const Plan& plan, const Aim& aim) {
          std::find(kKinds.begin(), kKinds.end(), aim.kind) != kKinds.end();
 }
 
+bool sane(const HoldRule& hold) {
+  constexpr uint32_t kHour = 3'600'000;
+  return hold.percent <= 100 && hold.every_ms <= kHour && hold.longest_ms >= 1 &&
+         hold.longest_ms <= kHour;
+}
+
 bool sane(const Plan& plan) {
   const bool numbers =
       plan.nodes >= 1 && plan.nodes <= 16 && plan.shards >= 1 && plan.shards <= 65536 &&
@@ -354,7 +378,9 @@ bool sane(const Plan& plan) {
   });
   const bool aims = std::all_of(plan.aims.begin(), plan.aims.end(),
                                 [&](const Aim& aim) { return sane(plan, aim); });
-  return numbers && ops && aims &&
+  const bool holds =
+      std::ranges::all_of(plan.holds, [](const HoldRule& hold) { return sane(hold); });
+  return numbers && ops && aims && holds &&
          std::all_of(plan.faults.begin(), plan.faults.end(),
                      [&](const Fault& f) { return sane(plan, f); });
 }
@@ -390,6 +416,11 @@ std::string Plan::encode() const {
     out +=
         fmt::format("aim {} {} {} {} {} {} {} {}\n", name_of(moment_names(), a.when), a.shard,
                     a.every, a.times, a.after_ms, name_of(fault_names(), a.kind), a.b, a.lasts_ms);
+  }
+  if (!holds.empty()) out += "# hold sites percent salt every_ms longest_ms then\n";
+  for (const HoldRule& h : holds) {
+    out += fmt::format("hold {} {} {} {} {} {}\n", h.sites, h.percent, h.salt, h.every_ms,
+                       h.longest_ms, name_of(then_names(), h.then));
   }
   if (!schedule.empty()) out += fmt::format("# {} command\n", rig);
   for (const std::string& command : schedule)
@@ -496,9 +527,9 @@ Status Scenario::set(std::string_view key, std::string_view value) {
     for (std::string_view rest = value; !rest.empty();) {
       const std::string_view name = rest.substr(0, rest.find(','));
       FaultKind kind{};
-      // These are not faults at a given time: ways to end the run, and Plan::aims.
-      if (name != "survivor" && name != "damage_all" && name != "aim" && name != "theme" &&
-          !value_of(fault_names(), name, kind))
+      // These are not faults at a given time: ways to end the run, aims and holds.
+      if (name != "survivor" && name != "damage_all" && name != "aim" && name != "hold" &&
+          name != "theme" && !value_of(fault_names(), name, kind))
         return bad("unknown fault");
       rest.remove_prefix(std::min(name.size() + 1, rest.size()));
     }

@@ -177,7 +177,6 @@ Scenario with_theme(Theme theme, Scenario scenario) {
       break;
     case Theme::kTransactions:
       shards(2, 6);
-      prefer(&Scenario::ops, usual.ops / 2);
       prefer(&Scenario::buggify, 75);
       break;
     case Theme::kClocks:

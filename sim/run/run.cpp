@@ -35,6 +35,7 @@ class OneRun {
  public:
   OneRun(const Plan& plan, const RunOptions& options)
       : plan_(plan),
+        observer_(options.run_observer),
         world_(std::make_unique<World>(plan.seed, world_options(plan, options))),
         cluster_(*world_, plan_, verdict_, options.log),
         history_(verdict_, cluster_.raft(), plan.shards,
@@ -108,6 +109,9 @@ class OneRun {
   void clock() {
     enter("clock");
     if (plan_.early == 0) faults_.schedule();
+    faults_.begin_holds([this](const Holds::Hold& hold) {
+      if (observer_ != nullptr) observer_->on_hold(hold);
+    });
     for (Workload* workload : workloads_)
       workload->start();
     const Instant end = world_->now() + std::chrono::milliseconds(plan_.duration_ms);
@@ -361,6 +365,7 @@ class OneRun {
   }
 
   const Plan& plan_;
+  RunObserver* const observer_;  // may be null
   Verdict verdict_;
   std::unique_ptr<World> world_;
   Cluster cluster_;

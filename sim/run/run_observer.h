@@ -21,6 +21,7 @@ class RunObserver {
   // The phases are described in run.h.
   virtual void on_phase(std::string_view phase) = 0;
   virtual void on_fault(const Fault& fault) = 0;
+  virtual void on_hold(const Holds::Hold& /*hold*/) {}
   // Each client has at most one request in flight.
   virtual void on_request(uint32_t client, const Op& op, uint32_t node) = 0;
   virtual void on_response(uint32_t client, const S3Answer& answer) = 0;

@@ -48,6 +48,7 @@ class Pending final : public Event {
     World& world = process_.world();
     world.arm(*this, world.now() + process_.machine()->disk().latency(call, world.now()));
     (void)parked_.wait();
+    world.scheduler().after_wait({kDiskSite, world.scheduler().current_name().c_str()});
     return *std::move(result_);
   }
 

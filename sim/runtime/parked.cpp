@@ -10,7 +10,7 @@ Parked::Parked(World& world, Host& host)
 bool Parked::wait(Instant deadline) {
   if (deadline != kNever && deadline <= world_.now()) return false;
   if (deadline != kNever) world_.arm(*this, deadline);
-  world_.scheduler().suspend();
+  world_.scheduler().suspend(CallSite{});
   return woken_;
 }
 

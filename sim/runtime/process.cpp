@@ -66,6 +66,7 @@ Process::Process(World& world, Host& host, Machine* machine, const std::string& 
   // Clients are external programs, without probes and buggify points.
   if (machine_ == nullptr) return;
   chaos_ = &points_;
+  domain_.observe_waits(this);
   disk_ = std::make_unique<DiskFaces>(*this);
   for (uint32_t i = 1; i < world.options().reactors; ++i) {
     const std::string own = name + " reactor " + std::to_string(i);
@@ -138,6 +139,10 @@ void Process::halt(std::string_view reason) {
   throw FiberKilled();
 }
 
+void Process::after_wait(CallSite site) {
+  world_.holds().after_wait(host_, site);
+}
+
 void Process::require_alive() const {
   if (dead_) throw FiberKilled();
 }
@@ -207,7 +212,7 @@ class Process::Job final : public Event {
   bool ended_ = false;
 };
 
-void Process::offload(std::function<void()> job) {
+void Process::run_job(std::function<void()> job) {
   require_alive();
   const World::Options& options = world_.options();
   const Duration before = offload_.duration_between(options.offload_min, options.offload_max);

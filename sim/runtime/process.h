@@ -47,7 +47,7 @@ class SimClock final : public Clock {
   Alarm alarm_;
 };
 
-class Process final : public Runtime {
+class Process final : public Runtime, private WaitObserver {
  public:
   // `name` selects the random streams, and must be unique in the world. `machine` is null for a
   // client, which has no disk.
@@ -61,7 +61,7 @@ class Process final : public Runtime {
   Disk& disk() override;
   const Rng& random() override { return random_; }
   void secure_random(std::span<char> into) override;
-  void offload(std::function<void()> job) override;
+  void run_job(std::function<void()> job) override;
   std::span<Runtime* const> other_reactors() override { return others_; }
   void post(std::function<void()> task) override { mailbox_.post(std::move(task)); }
   [[noreturn]] void halt(std::string_view reason) override;
@@ -89,6 +89,7 @@ class Process final : public Runtime {
 
  private:
   class Job;
+  void after_wait(CallSite site) override;
 
   World& world_;
   Host& host_;

@@ -42,7 +42,7 @@ class OtherReactor final : public Runtime {
   Disk& disk() override { DRUMLIN_UNREACHABLE("only a node's first reactor has a disk"); }
   const Rng& random() override { return random_; }
   void secure_random(std::span<char> into) override { first_.secure_random(into); }
-  void offload(std::function<void()> job) override { first_.offload(std::move(job)); }
+  void run_job(std::function<void()> job) override { first_.offload(std::move(job), CallSite{}); }
   void post(std::function<void()> task) override { mailbox_.post(std::move(task)); }
   [[noreturn]] void halt(std::string_view reason) override;
   std::string boot_id() override { return first_.boot_id(); }

@@ -23,6 +23,7 @@
 #include "sim/runtime/chaos.h"
 #include "sim/runtime/event.h"
 #include "sim/runtime/faults.h"
+#include "sim/runtime/holds.h"
 #include "sim/runtime/machine.h"
 #include "sim/runtime/names.h"
 #include "sim/runtime/network.h"
@@ -71,6 +72,7 @@ class World {
   SimNetwork& network() { return network_; }
   SimNames& names() { return names_; }
   ChaosTable& chaos() { return chaos_; }
+  Holds& holds() { return holds_; }
 
   // Sets the error of the client's wall clock.
   void set_client_clock(Runtime& client, Duration offset);
@@ -120,6 +122,7 @@ class World {
   Trace trace_;
   FaultCounters counters_;
   ChaosTable chaos_;
+  Holds holds_{*this};
   SimNetwork network_;
   SimNames names_;
   std::map<NodeId, std::unique_ptr<Machine>> machines_;

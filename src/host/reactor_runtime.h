@@ -29,7 +29,7 @@ class ReactorRuntime : public Runtime {
   Disk& disk() override { DRUMLIN_UNREACHABLE("only a node's first reactor has a disk"); }
   const Rng& random() override { return rng_; }
   void secure_random(std::span<char> into) override;
-  void offload(std::function<void()> job) override { jobs_.run(reactor_, std::move(job)); }
+  void run_job(std::function<void()> job) override { jobs_.run(reactor_, std::move(job)); }
   void post(std::function<void()> task) override { reactor_.post(std::move(task)); }
   [[noreturn]] void halt(std::string_view reason) override;
   std::string boot_id() override { return boot_id_; }

@@ -100,7 +100,6 @@ void Server::accept_loop() {
       (void)runtime_.sleep_for(100ms);
       continue;
     }
-    runtime_.buggify_delay("http.slow_accept", 50ms);
     if (stopping_) return;
     const auto occupant =
         std::make_shared<Occupancy::Occupant>(Occupancy::Occupant{runtime_, std::move(*stream)});

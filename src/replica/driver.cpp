@@ -44,7 +44,6 @@ void Driver::run(Cancellation& stop) {
       outbox_.post(group->id(), messages);
     }
     turn.clear();
-    services_.runtime.buggify_delay("replica.pause_before_send", 20ms);
     outbox_.flush();
     // Yields so that a busy group does not starve disk and network.
     services_.runtime.scheduler().yield();

@@ -35,7 +35,6 @@ Result<std::vector<raft::Entry>> GroupLog::read(LogIndex first, LogIndex last, s
 void GroupLog::fetch(const raft::Output::Fetch& wanted) {
   services_.runtime.spawn("fetch", [this, wanted] {
     services_.runtime.probe("replica.entries_read_back");
-    services_.runtime.buggify_delay("replica.slow_fetch", 100ms);
     auto found = read(wanted.first, wanted.last, wanted.max_bytes);
     if (stopped_) return;
     if (services_.runtime.buggify("replica.fetch_fails")) found = Status(Code::kIo, "buggify");

@@ -102,7 +102,6 @@ void ReplicaSet::tick() {
   std::vector<bool> leads;
   Instant next = after(services_.runtime.clock(), services_.options.tick);
   while (services_.runtime.sleep_until(next, &stopping_).ok()) {
-    services_.runtime.buggify_delay("replica.late_tick", 300ms);
     if (stopping_.cancelled()) return;
     health_.tick();
     clocks_.look();

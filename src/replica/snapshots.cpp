@@ -242,7 +242,6 @@ Result<SnapshotReply> Snapshots::take(SnapshotPart& part) {
   const bool whole = incoming_->hash == part.hash;
   incoming_.reset();
   if (!whole) return Status(Code::kAborted, "the rows do not match their hash");
-  services_.runtime.buggify_delay("replica.slow_install", 2s);
   if (!applier_.install(part.index, part.index_term)) {
     if (applier_.applied() < part.index)
       return Status(Code::kAborted, "the rows are not a valid state");

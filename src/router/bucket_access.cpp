@@ -82,10 +82,10 @@ uint32_t BucketAccess::shard_of(const shard::BucketRecord& bucket, std::string_v
 
 Result<store::Written> BucketAccess::write_object(const shard::BucketRecord& bucket,
                                                   std::string_view key, shard::Command& command,
-                                                  const store::Call& call) {
+                                                  const store::Call& call, CallSite site) {
   command.author = author_in(bucket, call, command.author.means);
   DRUMLIN_ASSIGN(const shard::Reply reply,
-                 shards_.write(shard_of(bucket, key), command, call.deadline));
+                 shards_.write(shard_of(bucket, key), command, call.deadline, site));
   using Outcome = store::Written::Outcome;
   store::Written written;
   written.version = reply.version;

@@ -48,10 +48,12 @@ class BucketAccess {
   uint32_t shard_of(const shard::BucketRecord& bucket, std::string_view key) const;
   // Sends `command` to the key's shard, with the caller as its author, and translates the reply.
   Result<store::Written> write_object(const shard::BucketRecord& bucket, std::string_view key,
-                                      shard::Command& command, const store::Call& call);
+                                      shard::Command& command, const store::Call& call,
+                                      CallSite site = CallSite::here());
   Result<store::Written> write_object(const shard::BucketRecord& bucket, std::string_view key,
-                                      shard::Command&& command, const store::Call& call) {
-    return write_object(bucket, key, command, call);
+                                      shard::Command&& command, const store::Call& call,
+                                      CallSite site = CallSite::here()) {
+    return write_object(bucket, key, command, call, site);
   }
 
  private:

@@ -106,7 +106,9 @@ HedgeDelay& ShardClient::hedge_delay_of(NodeId node, bool write) {
 // The retry loop for all requests. Once the outcome is unknown, it stays so until an attempt is
 // answered.
 template <typename T, typename Attempt>
-Result<T> ShardClient::search(uint32_t shard, Instant deadline, bool write, Attempt&& attempt) {
+Result<T> ShardClient::search(uint32_t shard, Instant deadline, bool write, CallSite site,
+                              Attempt&& attempt) {
+  runtime_.may_wait(site);
   Search search(*this, shard);
   bool uncertain = false;
   Status last(Code::kUnavailable, "no leader was found in time");
@@ -127,6 +129,7 @@ Result<T> ShardClient::search(uint32_t shard, Instant deadline, bool write, Atte
     }
     if (answer.ok()) {
       leaders_[shard] = node;
+      runtime_.may_wait(site);
       return answer;
     }
     last = answer.status();
@@ -186,19 +189,20 @@ ShardClient::SequenceTicket::~SequenceTicket() {
   if (numbers_ != nullptr) numbers_->outstanding.erase(number_);
 }
 
-Result<shard::Reply> ShardClient::write(uint32_t shard, shard::Command& command, Instant deadline) {
+Result<shard::Reply> ShardClient::write(uint32_t shard, shard::Command& command, Instant deadline,
+                                        CallSite site) {
   const SequenceTicket ticket = take_ticket(shard);
   command.session = {origin_.node.value(), origin_.boot, ticket.number(),
                      ticket.numbers_->low_water()};
-  return awaited(send(shard, command, deadline));
+  return awaited(send(shard, command, deadline, site));
 }
 
 Result<shard::Reply> ShardClient::write(const SequenceTicket& ticket, shard::Command&& command,
-                                        Instant deadline) {
+                                        Instant deadline, CallSite site) {
   return awaited(
       write_as(ticket.shard(),
                {origin_.node.value(), origin_.boot, ticket.number(), ticket.numbers_->low_water()},
-               std::move(command), deadline));
+               std::move(command), deadline, site));
 }
 
 // Only what we no longer wait for lies below our own low water.
@@ -211,13 +215,14 @@ Result<shard::Reply> ShardClient::awaited(Result<shard::Reply> reply) {
 }
 
 Result<shard::Reply> ShardClient::write_as(uint32_t shard, const shard::Session& session,
-                                           shard::Command&& command, Instant deadline) {
+                                           shard::Command&& command, Instant deadline,
+                                           CallSite site) {
   command.session = session;
-  return send(shard, command, deadline);
+  return send(shard, command, deadline, site);
 }
 
 Result<shard::Reply> ShardClient::send(uint32_t shard, const shard::Command& command,
-                                       Instant deadline) {
+                                       Instant deadline, CallSite site) {
   const auto attempt = [&](NodeId node, Instant limit) -> Result<shard::Reply> {
     const auto answer = propose_at(node, shard, shard::encode_around_body(command), limit);
     // The answer was too large for a frame, but the write was carried out.
@@ -232,12 +237,13 @@ Result<shard::Reply> ShardClient::send(uint32_t shard, const shard::Command& com
     }
     return reply;
   };
-  return search<shard::Reply>(shard, deadline, /*write=*/true, attempt);
+  return search<shard::Reply>(shard, deadline, /*write=*/true, site, attempt);
 }
 
-Result<replica::QueryReply> ShardClient::read(replica::QueryRequest request, Instant deadline) {
+Result<replica::QueryReply> ShardClient::read(replica::QueryRequest request, Instant deadline,
+                                              CallSite site) {
   return search<replica::QueryReply>(
-      request.shard, deadline, /*write=*/false,
+      request.shard, deadline, /*write=*/false, site,
       [&](NodeId node, Instant limit) { return query_at(node, request, limit); });
 }
 

@@ -52,18 +52,22 @@ class ShardClient {
 
   // Fills in the session. Yields. Returns the shard's own answer, including refusals, or
   // kOutcomeUnknown, or kUnavailable, kExhausted or kNoSpace: not applied, and never will be.
-  Result<shard::Reply> write(uint32_t shard, shard::Command& command, Instant deadline);
-  Result<shard::Reply> write(uint32_t shard, shard::Command&& command, Instant deadline) {
-    return write(shard, command, deadline);
+  Result<shard::Reply> write(uint32_t shard, shard::Command& command, Instant deadline,
+                             CallSite site = CallSite::here());
+  Result<shard::Reply> write(uint32_t shard, shard::Command&& command, Instant deadline,
+                             CallSite site = CallSite::here()) {
+    return write(shard, command, deadline, site);
   }
   // The same under a turn: what may still happen counts for this call alone.
   Result<shard::Reply> write(const SequenceTicket& ticket, shard::Command&& command,
-                             Instant deadline);
+                             Instant deadline, CallSite site = CallSite::here());
   // The same under the number of another node, or of its earlier life.
   Result<shard::Reply> write_as(uint32_t shard, const shard::Session& session,
-                                shard::Command&& command, Instant deadline);
+                                shard::Command&& command, Instant deadline,
+                                CallSite site = CallSite::here());
   // Linearizable. Yields. kUnavailable if no leader answered in time, and the errors of the query.
-  Result<replica::QueryReply> read(replica::QueryRequest request, Instant deadline);
+  Result<replica::QueryReply> read(replica::QueryRequest request, Instant deadline,
+                                   CallSite site = CallSite::here());
 
   // Ends retries, so that calls return soon.
   void stop() { stopping_.cancel(); }
@@ -77,11 +81,12 @@ class ShardClient {
 
  private:
   Result<shard::Reply> awaited(Result<shard::Reply> reply);
-  Result<shard::Reply> send(uint32_t shard, const shard::Command& command, Instant deadline);
+  Result<shard::Reply> send(uint32_t shard, const shard::Command& command, Instant deadline,
+                            CallSite site);
   class Search;
   HedgeDelay& hedge_delay_of(NodeId node, bool write);
   template <typename T, typename Attempt>
-  Result<T> search(uint32_t shard, Instant deadline, bool write, Attempt&& attempt);
+  Result<T> search(uint32_t shard, Instant deadline, bool write, CallSite site, Attempt&& attempt);
   std::string why_unavailable(uint32_t shard, const Status& last) const;
   Result<std::string> propose_at(NodeId node, uint32_t shard, Buffer command, Instant deadline);
   Result<replica::QueryReply> query_at(NodeId node, const replica::QueryRequest& request,

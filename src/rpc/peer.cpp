@@ -291,9 +291,7 @@ void Peer::write_frames(LaneState& state, FrameStream& frames) {
         continue;
       }
     }
-    // Requests wait in the queue, and some callers give up.
     const bool bulk = &state == lanes_[static_cast<size_t>(Lane::kBulk)].get();
-    if (bulk) runtime_.buggify_delay("rpc.slow_writer", 300ms);
     // The bulk lane's own writer may be blocked in a write.
     if (!bulk) close_doubted_bulk();
     // A later boot of the peer was admitted, so this connection is to an outdated process.

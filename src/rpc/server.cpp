@@ -331,7 +331,6 @@ void Server::refuse(Connection& connection, const ReceivedFrame& request) {
 
 void Server::run_request(Connection& connection, ReceivedFrame& request,
                          std::shared_ptr<Admission> admission) {
-  runtime_.buggify_delay("rpc.slow_request", 100ms);
   while (connection.reply_bytes >= options_.max_reply_bytes_per_connection) {
     if (connection.room.wait(kNever, &connection.gone) != Wake::kNotified) return;
   }

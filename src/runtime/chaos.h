@@ -1,6 +1,6 @@
 // Chaos: what a simulated run may do inside a node, at points that the node's code offers (after
-// FoundationDB's BUGGIFY): take the rare branch, shrink a buffer, a batch or a timeout, wait between two
-// steps. In production there is none, and every point is one compare with null.
+// FoundationDB's BUGGIFY): take the rare branch, shrink a buffer, a batch or a timeout.
+// In production there is none, and every point is one compare with null.
 //
 // A point must be legal: what it makes happen could happen without it. It is named "room.what" and reached
 // through Runtime::buggify(); a run decides by name, of its seed, which points are active, so that a new

@@ -40,7 +40,10 @@ class Runtime {
   // blocks (BlockingDisk) or takes more than ~50 us of CPU: a hop costs 10-15 us. The job owns its
   // inputs and outputs and touches no reactor state; it must not throw. In simulation it takes
   // effect at a drawn point while other fibers run, and the node may crash before, inside or after.
-  virtual void offload(std::function<void()> job) = 0;
+  void offload(std::function<void()> job, CallSite site = CallSite::here()) {
+    run_job(std::move(job));
+    may_wait(site);
+  }
 
   // The node's other reactors, if this is its first. Each has its own thread, scheduler, clock and
   // streams, and no disk. A fiber may use only the runtime of its own reactor, except for post().
@@ -48,7 +51,7 @@ class Runtime {
   virtual std::span<Runtime* const> other_reactors() { return {}; }
   // Has this reactor run `task` soon, after the tasks that were posted before. Any reactor of the
   // node may call it. The task may wake and spawn fibers, but not yield. Does not yield.
-  virtual void post(std::function<void()> task) { spawn("posted", std::move(task)); }
+  virtual void post(std::function<void()> task) { spawn("posted", std::move(task), CallSite{}); }
 
   // Ends this node: broken invariant, failed sync, disk that lies. In production the process exits
   // with the reason on standard error; in simulation only this node stops.
@@ -58,7 +61,7 @@ class Runtime {
   virtual std::string boot_id() = 0;
 
   // -- Simulation only (runtime/chaos.h): all of these do nothing in production, and none yields but
-  // buggify_delay().
+  // may_wait().
 
   // True if the rare thing that this point offers should happen now.
   bool buggify(std::string_view point) { return chaos_ != nullptr && chaos_->strikes(point); }
@@ -72,30 +75,35 @@ class Runtime {
   Duration buggify(std::string_view point, Duration normal, Duration low, Duration high) {
     return Duration(buggify(point, normal.count(), low.count(), high.count()));
   }
-  // Suspends the calling fiber for up to `most` if the point strikes.
-  void buggify_delay(std::string_view point, Duration most) {
-    const Duration d = buggify(point, Duration(0), Duration(1), most);
-    if (d > Duration(0)) (void)sleep_for(d);
+  // For a function that yields and has many callers: the simulator may hold the fiber here, and
+  // tells the callers apart by their `site` (runtime/call_site.h).
+  void may_wait(CallSite site) {
+    if (chaos_ != nullptr) scheduler().after_wait(site);
   }
   // This rare branch was taken.
   void probe(std::string_view name) { drumlin::probe(chaos_, name); }
   // For what has no Runtime, but an owner who has; null in production.
   ProbeSink* probes() const { return chaos_; }
 
-  void spawn(std::string_view name, std::function<void()> body) {
-    scheduler().spawn(domain(), name, std::move(body));
+  void spawn(std::string_view name, std::function<void()> body, CallSite site = CallSite::here()) {
+    scheduler().spawn(domain(), name, std::move(body), site);
   }
   // Suspends the calling fiber. Returns early, kCancelled, if cancelled.
-  Status sleep_until(Instant at, Cancellation* cancellation = nullptr) {
+  Status sleep_until(Instant at, Cancellation* cancellation = nullptr,
+                     CallSite site = CallSite::here()) {
     WaitQueue nobody(scheduler(), clock());
-    const Wake wake = nobody.wait(at, cancellation);
+    const Wake wake = nobody.wait(at, cancellation, 0, site);
     return wake == Wake::kCancelled ? wake_status(wake) : Status();
   }
-  Status sleep_for(Duration d, Cancellation* cancellation = nullptr) {
-    return sleep_until(after(clock(), d), cancellation);
+  Status sleep_for(Duration d, Cancellation* cancellation = nullptr,
+                   CallSite site = CallSite::here()) {
+    return sleep_until(after(clock(), d), cancellation, site);
   }
 
  protected:
+  // As offload().
+  virtual void run_job(std::function<void()> job) = 0;
+
   Chaos* chaos_ = nullptr;
 };
 

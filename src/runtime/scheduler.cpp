@@ -152,6 +152,7 @@ class Fiber {
   size_t domain_position_ = 0;
   std::string name_;
   std::function<void()> body_;
+  CallSite spawned_at_;
   State state_ = State::kParked;
   bool started_ = false;  // the current body has begun
 
@@ -176,6 +177,7 @@ class Fiber {
     if (!body_) return;
     started_ = true;
     try {
+      scheduler_.after_wait(spawned_at_);
       body_();
     } catch (const FiberKilled&) {
       DRUMLIN_CHECK(domain_->dying(), "FiberKilled without a kill in ", name_);
@@ -216,7 +218,8 @@ void Scheduler::check_same_reactor(const Domain& domain) const {
                 current_->domain_->name_, " reaches into ", domain.name_, " without post()");
 }
 
-void Scheduler::spawn(Domain& domain, std::string_view name, std::function<void()> body) {
+void Scheduler::spawn(Domain& domain, std::string_view name, std::function<void()> body,
+                      CallSite site) {
   if (domain.dying_) return;
   check_same_reactor(domain);
   std::unique_ptr<Fiber> fiber;
@@ -230,6 +233,7 @@ void Scheduler::spawn(Domain& domain, std::string_view name, std::function<void(
   fiber->domain_position_ = domain.fibers_.size();
   fiber->name_ = name;
   fiber->body_ = std::move(body);
+  fiber->spawned_at_ = site;
   fiber->started_ = false;
   fiber->state_ = Fiber::State::kReady;
   domain.fibers_.push_back(fiber.get());
@@ -296,7 +300,7 @@ void Scheduler::await_kill() {
   throw FiberKilled();
 }
 
-void Scheduler::suspend() {
+void Scheduler::suspend(CallSite site) {
   Fiber* fiber = current_;
   DRUMLIN_CHECK(fiber != nullptr, "suspend outside a fiber");
   if (fiber->domain_->dying_) {
@@ -306,6 +310,18 @@ void Scheduler::suspend() {
   fiber->state_ = Fiber::State::kSuspended;
   fiber->leave();
   if (fiber->domain_->dying_) throw FiberKilled();
+  after_wait(site);
+}
+
+void Scheduler::after_wait(CallSite site) {
+  if (current_ == nullptr || site.file == nullptr) return;
+  WaitObserver* const observer = current_->domain_->first_->observer_;
+  if (observer != nullptr) observer->after_wait(site);
+}
+
+const std::string& Scheduler::current_name() const {
+  DRUMLIN_CHECK(current_ != nullptr);
+  return current_->name_;
 }
 
 void Scheduler::wake(Fiber* fiber) {
@@ -317,7 +333,7 @@ void Scheduler::wake(Fiber* fiber) {
   ready_.push_back(fiber);
 }
 
-void Scheduler::yield() {
+void Scheduler::yield(CallSite site) {
   Fiber* fiber = current_;
   DRUMLIN_CHECK(fiber != nullptr, "yield outside a fiber");
   if (fiber->domain_->dying_) throw FiberKilled();
@@ -325,6 +341,7 @@ void Scheduler::yield() {
   ready_.push_back(fiber);
   fiber->leave();
   if (fiber->domain_->dying_) throw FiberKilled();
+  after_wait(site);
 }
 
 std::string fiber_names(const Domain& domain) {

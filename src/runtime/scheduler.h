@@ -20,6 +20,8 @@
 #include <string_view>
 #include <vector>
 
+#include "runtime/call_site.h"
+
 namespace drumlin {
 
 class Fiber;
@@ -44,6 +46,8 @@ class Domain {
   const std::string& name() const { return name_; }
   size_t fibers() const { return fibers_.size(); }
   bool dying() const { return dying_; }
+  // Simulation only. The observer sees the waits of all reactors of the node.
+  void observe_waits(WaitObserver* observer) { observer_ = observer; }
 
  private:
   friend class Scheduler;
@@ -51,6 +55,7 @@ class Domain {
   friend std::string fiber_names(const Domain& domain);
   std::string name_;
   const Domain* first_ = this;
+  WaitObserver* observer_ = nullptr;
   std::vector<Fiber*> fibers_;  // swap-remove; order is part of no contract but deterministic
   bool dying_ = false;
 };
@@ -70,7 +75,8 @@ class Scheduler {
 
   // Makes a fiber, ready to run after those that already are. A dying domain spawns nothing (the
   // body is dropped). `body` must let FiberKilled pass; any other exception is a failed CHECK.
-  void spawn(Domain& domain, std::string_view name, std::function<void()> body);
+  void spawn(Domain& domain, std::string_view name, std::function<void()> body,
+             CallSite site = CallSite::here());
 
   // Runs ready fibers, and those that they make ready, until none is. Not from a fiber.
   void run_ready();
@@ -92,11 +98,17 @@ class Scheduler {
   // The running fiber; null on the reactor's own stack (timer callbacks, event handlers).
   Fiber* current() const { return current_; }
   // Suspends the running fiber until wake(). Spurious returns do not happen: one wake, one return.
-  void suspend();
+  void suspend(CallSite site = CallSite::here());
   // Makes a suspended fiber ready; waking a ready or running fiber is a programmer's error.
   void wake(Fiber* fiber);
   // Goes to the end of the ready queue.
-  void yield();
+  void yield(CallSite site = CallSite::here());
+  // Lets the simulator hold the running fiber, as if it had waited at `site`. Every wait ends with
+  // this, and every fiber begins with it. So a fiber that was woken or spawned may run much later,
+  // and after fibers that became ready after it.
+  void after_wait(CallSite site);
+  // REQUIRES: current() is not null.
+  const std::string& current_name() const;
 
   // Whether there are max_fibers of all domains. A stack and its guard page are two mappings of memory, of which
   // an operating system gives a process only so many; beyond it there is no fiber, and no going on. So whoever

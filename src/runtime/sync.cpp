@@ -76,14 +76,14 @@ WaitQueue::~WaitQueue() {
   DRUMLIN_CHECK(waiters_.head == nullptr, "fibers still wait in it");
 }
 
-Wake WaitQueue::wait(Instant deadline, Cancellation* cancellation, size_t tag) {
+Wake WaitQueue::wait(Instant deadline, Cancellation* cancellation, size_t tag, CallSite site) {
   if (cancellation != nullptr && cancellation->cancelled()) return Wake::kCancelled;
   if (deadline != kNever && deadline <= clock_.now()) return Wake::kTimeout;
   Waiter waiter(scheduler_, tag);
   waiter.link(waiters_, &Waiter::in_queue);
   if (cancellation != nullptr) waiter.link(cancellation->waiters_, &Waiter::in_cancellation);
   if (deadline != kNever) clock_.arm(waiter, deadline);
-  scheduler_.suspend();
+  scheduler_.suspend(site);
   return waiter.result;
 }
 
@@ -115,12 +115,13 @@ Status wake_status(Wake wake) {
   DRUMLIN_UNREACHABLE();
 }
 
-void Mutex::lock() {
-  (void)lock(kNever);  // cannot time out
+void Mutex::lock(CallSite site) {
+  (void)lock(kNever, site);  // cannot time out
 }
 
-Status Mutex::lock(Instant deadline) {
-  if (locked_) return wake_status(queue_.wait(deadline));  // unlock() hands the mutex to us
+Status Mutex::lock(Instant deadline, CallSite site) {
+  // unlock() hands the mutex to us.
+  if (locked_) return wake_status(queue_.wait(deadline, nullptr, 0, site));
   locked_ = true;
   return {};
 }
@@ -130,10 +131,10 @@ void Mutex::unlock() {
   if (!queue_.notify_one()) locked_ = false;
 }
 
-Status Semaphore::acquire(size_t n, Instant deadline, Cancellation* cancellation) {
+Status Semaphore::acquire(size_t n, Instant deadline, Cancellation* cancellation, CallSite site) {
   if (n > total_) return {Code::kInvalidArgument, "more permits than there are"};
   if (try_acquire(n)) return {};
-  const Wake wake = queue_.wait(deadline, cancellation, n);
+  const Wake wake = queue_.wait(deadline, cancellation, n, site);
   if (wake != Wake::kNotified) grant();  // we may have been the one that the others waited behind
   return wake_status(wake);
 }
@@ -162,9 +163,9 @@ void WaitGroup::done() {
   if (--count_ == 0) queue_.notify_all();
 }
 
-Wake WaitGroup::wait(Instant deadline) {
+Wake WaitGroup::wait(Instant deadline, CallSite site) {
   while (count_ > 0) {
-    const Wake wake = queue_.wait(deadline);
+    const Wake wake = queue_.wait(deadline, nullptr, 0, site);
     if (wake != Wake::kNotified) return wake;
   }
   return Wake::kNotified;

@@ -58,7 +58,8 @@ class WaitQueue {
   WaitQueue& operator=(const WaitQueue&) = delete;
 
   // `tag` is for whoever notifies: see front_tag().
-  Wake wait(Instant deadline = kNever, Cancellation* cancellation = nullptr, size_t tag = 0);
+  Wake wait(Instant deadline = kNever, Cancellation* cancellation = nullptr, size_t tag = 0,
+            CallSite site = CallSite::here());
   bool notify_one();  // false if nobody waits
   void notify_all();
   bool empty() const { return waiters_.head == nullptr; }
@@ -83,7 +84,9 @@ class Mutex {
   struct Adopt {};
   class [[nodiscard]] Guard {
    public:
-    explicit Guard(Mutex& mutex) : mutex_(&mutex) { mutex.lock(); }
+    explicit Guard(Mutex& mutex, CallSite site = CallSite::here()) : mutex_(&mutex) {
+      mutex.lock(site);
+    }
     // Only unlocks: for a mutex that lock(deadline) has given.
     Guard(Mutex& mutex, Adopt) : mutex_(&mutex) {}
     ~Guard() { mutex_->unlock(); }
@@ -93,8 +96,8 @@ class Mutex {
    private:
     Mutex* mutex_;
   };
-  void lock();
-  Status lock(Instant deadline);  // kTimeout: it is not ours
+  void lock(CallSite site = CallSite::here());
+  Status lock(Instant deadline, CallSite site = CallSite::here());  // kTimeout: it is not ours
   void unlock();
   bool locked() const { return locked_; }
 
@@ -110,7 +113,8 @@ class Semaphore {
   Semaphore(Scheduler& scheduler, Clock& clock, size_t permits)
       : queue_(scheduler, clock), available_(permits), total_(permits) {}
   // Takes n permits, waiting for them. kInvalidArgument if n exceeds the total: it could never be.
-  Status acquire(size_t n, Instant deadline = kNever, Cancellation* cancellation = nullptr);
+  Status acquire(size_t n, Instant deadline = kNever, Cancellation* cancellation = nullptr,
+                 CallSite site = CallSite::here());
   bool try_acquire(size_t n);
   void release(size_t n);
   size_t available() const { return available_; }
@@ -129,7 +133,7 @@ class WaitGroup {
   WaitGroup(Scheduler& scheduler, Clock& clock) : queue_(scheduler, clock) {}
   void add(size_t n = 1) { count_ += n; }
   void done();
-  Wake wait(Instant deadline = kNever);
+  Wake wait(Instant deadline = kNever, CallSite site = CallSite::here());
   size_t count() const { return count_; }
 
  private:
@@ -145,9 +149,10 @@ class Channel {
       : senders_(scheduler, clock), receivers_(scheduler, clock), capacity_(capacity) {}
 
   // kClosed after close(); kTimeout, kCancelled as usual. The item is moved from only on success.
-  Status send(T&& item, Instant deadline = kNever, Cancellation* cancellation = nullptr) {
+  Status send(T&& item, Instant deadline = kNever, Cancellation* cancellation = nullptr,
+              CallSite site = CallSite::here()) {
     while (!closed_ && items_.size() >= capacity_) {
-      const Wake wake = senders_.wait(deadline, cancellation);
+      const Wake wake = senders_.wait(deadline, cancellation, 0, site);
       if (wake != Wake::kNotified) return wake_status(wake);
     }
     if (!try_send(std::move(item))) return {Code::kClosed, "channel closed"};
@@ -160,10 +165,11 @@ class Channel {
     receivers_.notify_one();
     return true;
   }
-  Result<T> receive(Instant deadline = kNever, Cancellation* cancellation = nullptr) {
+  Result<T> receive(Instant deadline = kNever, Cancellation* cancellation = nullptr,
+                    CallSite site = CallSite::here()) {
     while (items_.empty()) {
       if (closed_) return Status(Code::kClosed, "channel closed");
-      const Wake wake = receivers_.wait(deadline, cancellation);
+      const Wake wake = receivers_.wait(deadline, cancellation, 0, site);
       if (wake != Wake::kNotified) return wake_status(wake);
     }
     return take();

@@ -305,7 +305,6 @@ void HardStateStore::State::write(const std::map<GroupId, Slot>& batch) {
   for (size_t g = first; g <= last; ++g)
     bytes += encode_slot(g, next[g]);
   for (size_t which = 0; which < 2; ++which) {
-    runtime.buggify_delay("hardstate.pause_before_write", 30ms);
     must(files[which]->write_and_sync(offset_of(first), bytes), which);
   }
   values = std::move(next);

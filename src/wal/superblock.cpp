@@ -390,7 +390,6 @@ Status SuperblockStore::write(Superblock next) {
     return {Code::kTooLarge, "superblock: " + std::to_string(payload.bytes.size()) + " bytes"};
   }
   for (uint32_t half = 0; half < 2; ++half) {
-    runtime_.buggify_delay("superblock.pause_between_halves", 30ms);
     const Status status = write_half(*file_, half, sequence_ + 1, payload, kAll);
     if (!status.ok()) runtime_.halt("superblock: " + status.to_string());
   }

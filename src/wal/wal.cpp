@@ -387,7 +387,6 @@ void Wal::State::write(const std::vector<const Record*>& records) {
       !rotate(lsn)) {
     return;
   }
-  runtime.buggify_delay("wal.pause_before_write", 30ms);
   const Status written = write_at_end(plan, lsn, synced_at_once);
   if (full) return;
   must(written, "cannot write and sync");

@@ -12,6 +12,8 @@ TEST(StatusReason, SurvivesCopiesAndContextButNotTheWire) {
   const Result<int> result = status.with_context("put");
   EXPECT_TRUE(result.is(Reason::kKeyServer));
   EXPECT_EQ(result.status().to_string(), "unavailable: put: no answer");
+  EXPECT_TRUE(status.with_suffix(": retry").is(Reason::kKeyServer));
+  EXPECT_EQ(status.with_suffix(": retry").message(), "no answer: retry");
   EXPECT_TRUE(Status::from_wire(status.code(), status.message()).is(Reason::kNone));
 }
 

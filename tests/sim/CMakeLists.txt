@@ -7,6 +7,7 @@ drumlin_test(
     echo_test.cpp
     faults_test.cpp
     file_image_test.cpp
+    holds_test.cpp
     machine_test.cpp
     network_test.cpp
     reactors_test.cpp

@@ -164,7 +164,7 @@ class World final : public Runtime, public Network {
   Disk* its_disk = nullptr;
   const Rng& random() override { return rng_; }
   void secure_random(std::span<char> into) override { std::fill(into.begin(), into.end(), 'x'); }
-  void offload(std::function<void()> job) override {
+  void run_job(std::function<void()> job) override {
     ++jobs;
     if (job_time > Duration::zero()) (void)sleep_for(job_time);
     job();

@@ -99,7 +99,7 @@ class TlsRuntime final : public Runtime, public Network {
   Disk& disk() override { return below_.disk(); }
   const Rng& random() override { return below_.random(); }
   void secure_random(std::span<char> into) override { below_.secure_random(into); }
-  void offload(std::function<void()> job) override { below_.offload(std::move(job)); }
+  void run_job(std::function<void()> job) override { below_.offload(std::move(job)); }
   [[noreturn]] void halt(std::string_view reason) override { DRUMLIN_UNREACHABLE(reason); }
   std::string boot_id() override { return below_.boot_id(); }
 

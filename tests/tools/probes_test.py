@@ -13,7 +13,7 @@ SUMMARY = {"runs": 10, "fail": 0,
 class Probes(unittest.TestCase):
     def test_names(self):
         files = {"src/a/a.cpp": 'runtime.probe("a.one"); probe(sink, "a.two"); f("a.no");\n',
-                 "sim/b.cpp": 'buggify("b.two") buggify_delay(\n  "b.three", 3ms) chaos().reached("b.four")\n',
+                 "sim/b.cpp": 'buggify("b.two") buggify(\n  "b.three", 3ms) chaos().reached("b.four")\n',
                  "tests/c.cpp": 'probe("c.not_here")\n'}
         with Tree(files) as root:
             self.assertEqual(probes.in_source(root),

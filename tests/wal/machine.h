@@ -55,7 +55,7 @@ class Machine : public Runtime {
   const std::shared_ptr<FakeDisk>& shared_disk() const { return disk_; }
   const Rng& random() override { return random_; }
   void secure_random(std::span<char> into) override;
-  void offload(std::function<void()> job) override { job(); }
+  void run_job(std::function<void()> job) override { job(); }
   [[noreturn]] void halt(std::string_view reason) override;
   std::string boot_id() override { return "boot"; }
 

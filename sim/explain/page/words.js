@@ -117,6 +117,7 @@ const FAULTS = {
   upgrade: (a) => [[a], 0, `node ${a} is told to stop, and will run the present release`],
   restart: (a) => [[a], 0, `node ${a} starts again, if it is down`],
   pause: (a, b) => [[a], b, `node ${a} stands still for ${b} ms`],
+  hold: (a, b, c) => [[a], b, `a fiber of node ${a} is held for ${b} ms at ${RUN.texts[c]}`],
   slow_cpu: (a, b, c) => [[a], c, `each event of node ${a} takes ${b} µs`],
   clock: (a, b, c) =>
     b === 0 && c === 0

@@ -19,7 +19,6 @@ constexpr int kRoundsInPause = 8;
 Result<Positions> collect_positions(Runtime& runtime, ShardClient& shards, shard::GetPosition query,
                                     Instant deadline) {
   const auto answers = results_of(runtime, "cut", shards.shards(), kPositionsAtOnce, [&](size_t i) {
-    runtime.buggify_delay("router.slow_position", 100ms);
     return ask_shard(shards, static_cast<uint32_t>(i), query, deadline);
   });
   Positions out;

@@ -64,7 +64,6 @@ Result<Reply> Buckets::catalogue(shard::Command command, Instant deadline) {
 // A step that any driver may repeat at any time.
 Result<Reply> Buckets::take_step(uint32_t shard, shard::Command command, Instant deadline) {
   repeat_late(shard, command);
-  runtime_.buggify_delay("router.slow_step", 3s);
   return shards_.write(shard, std::move(command), deadline);
 }
 

@@ -98,7 +98,6 @@ Status Indexes::build_step(const shard::BucketRecord& bucket, uint32_t shard, sh
   if (index.spec.source == shard::IndexSpec::Source::kJson && !step.objects.empty()) {
     DRUMLIN_TRY(read_fields(bucket, shard, index.spec, step, deadline));
   }
-  runtime_.buggify_delay("router.slow_index_step", 500ms);
   DRUMLIN_ASSIGN(const shard::Reply reply, shards_.write(shard, command_of(step), deadline));
   if (reply.code != Code::kOk) return {Code::kAborted, "the index has changed"};
   index.ready = step.objects.empty();

@@ -271,9 +271,8 @@ std::optional<shard::Reply> Transactions::retry_until_answered(Write&& write) {
 }
 
 Sends Transactions::perform(Run& run, const Send& send) {
-  // Simulates a coordinator that stalls or fails between any two steps.
+  // Simulates a coordinator that fails between any two steps.
   if (runtime_.buggify("router.coordinator_dies")) return {};
-  runtime_.buggify_delay("router.slow_coordinator", 3s);
   const Instant sent = runtime_.clock().now();
   std::optional<shard::Reply> reply;
   Sends next = take_step(run, send, reply);

@@ -63,7 +63,6 @@ struct Md5Queue::Shared : std::enable_shared_from_this<Shared> {
   // On a fiber, until no message is ready.
   void work() {
     while (!ready.empty()) {
-      runtime.buggify_delay("s3.slow_md5", std::chrono::milliseconds(20));  // lets pieces pile up
       gather();
       if (ready.empty()) break;  // another worker took them
       const auto end =

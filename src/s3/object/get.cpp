@@ -205,7 +205,6 @@ Outcome<Fetched> fetch(Context& context, const Request& request, const Asked& wa
     room = needed;
     DRUMLIN_S3_ASSIGN(memory, acquire_body_bytes(context, room, deadline));
     if (!got->body_here) continue;
-    context.runtime.buggify_delay("s3.late_cached_read", std::chrono::milliseconds(200));
     if (auto body = context.ask(store::ReadCached{*got->body_here, got->first, needed});
         body.ok()) {
       got->body = std::move(*body);

@@ -87,7 +87,8 @@ struct Context {
   store::Call call() const { return {deadline(), caller.access}; }
   // The store, on the caller's behalf. Yields.
   template <typename T>
-  Result<typename T::Answer> ask(T request) const {
+  Result<typename T::Answer> ask(T request, CallSite site = CallSite::here()) const {
+    runtime.may_wait(site);
     return store.ask(std::move(request), call());
   }
 };

@@ -197,6 +197,15 @@ TEST_F(UsersApiTest, AnErrorIsJsonWhateverItIsAbout) {
   EXPECT_EQ(message("GET", "/v1/users/%00%22"), std::string("no user \"\0\"\"", 12));
 }
 
+TEST_F(UsersApiTest, NoGeneratedSecretLooksLikeAFlag) {
+  for (int i = 0; i < 400; ++i) {  // one in 64 would
+    const std::string user = "user" + std::to_string(i);
+    call("POST", "/v1/users", "{\"name\":\"" + user + "\"}");
+    ASSERT_EQ(call("POST", "/v1/users/" + user + "/keys").head.status, 201);
+    EXPECT_NE(users.users_.at(user).keys.back().secret.front(), '-');
+  }
+}
+
 TEST_F(UsersApiTest, ASecretIsToldOnce) {
   call("POST", "/v1/users", "{\"name\":\"alice\"}");
   for (int i = 0; i < 3; ++i) {

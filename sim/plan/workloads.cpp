@@ -1,0 +1,133 @@
+#include "sim/plan/workloads.h"
+
+#include <algorithm>
+#include <array>
+#include <string_view>
+#include <vector>
+
+#include "sim/plan/draw_faults.h"
+
+namespace drumlin::sim {
+namespace {
+
+uint32_t draw_log(Rng& rng, uint32_t low, uint32_t high) {
+  return static_cast<uint32_t>(rng.log_uniform(low, high));
+}
+
+// The fault sequences of these themes take many seconds.
+bool needs_time(Theme theme) {
+  return theme == Theme::kSnapshots || theme == Theme::kOldDisk || theme == Theme::kClocks;
+}
+
+// Prefixes of sites (sim/runtime/holds.h), and at most what percentage of their sites a rule holds:
+// a held request only delays its client, but a held replica may stop the cluster.
+struct Area {
+  std::string_view sites;
+  uint32_t max_percent;
+};
+
+std::vector<Area> areas_of(const Workloads& workloads) {
+  std::vector<Area> out = {{"router/", 50}, {"replica/", 25}};
+  if (workloads.bank) out.insert(out.end(), 3, {"router/txn/", 100});
+  if (workloads.versions) out.insert(out.end(), {{"router/objects/", 100}, {"router/", 80}});
+  if (workloads.configuration) out.insert(out.end(), {{"router/bucket", 100}, {"s3/", 80}});
+  if (workloads.ledger) {
+    out.insert(
+        out.end(),
+        {{"router/txn/", 100}, {"router/changes/", 100}, {"router/backup/", 100}, {"router/", 80}});
+  }
+  if (!workloads.any())
+    out.insert(out.end(), {{"router/bucket", 100}, {"s3/", 50}, {"replica/", 25}, {"*", 15}});
+  return out;
+}
+
+HoldRule draw_rule(Rng& rng, const Area& area) {
+  HoldRule rule;
+  rule.sites = area.sites;
+  rule.percent = draw_log(rng, area.max_percent / 4, area.max_percent);
+  rule.salt = static_cast<uint32_t>(rng.below(1'000'000));
+  return rule;
+}
+
+}  // namespace
+
+Workloads draw_workloads(Rng rng, Theme theme, const Scenario& scenario) {
+  Workloads out;
+  // Their checkers need progress at the end.
+  if (scenario.budget == 0 || scenario.ops == 0) return out;
+  out.ledger = scenario.ledger_steps != 0;
+  out.bank = theme == Theme::kTransactions;
+  // These themes are about what the S3 clients write.
+  const bool objects = theme == Theme::kBuckets || theme == Theme::kSpace;
+  if (out.any() || objects || rng.chance(1, 2)) return out;
+  constexpr std::array kKinds = {&Workloads::bank, &Workloads::versions, &Workloads::configuration,
+                                 &Workloads::ledger, &Workloads::ledger};
+  for (int kinds = rng.chance(1, 4) ? 2 : 1; kinds > 0; --kinds)
+    out.*rng.pick(kKinds) = true;
+  out.versions = out.versions && !out.ledger;
+  // The limit applies to root too, so these would not get their buckets.
+  if (scenario.buckets_per_user != 0) out.versions = out.configuration = out.ledger = false;
+  return out;
+}
+
+Scenario with_workloads(const Workloads& workloads, Theme theme, Scenario scenario) {
+  const Scenario usual;
+  const auto prefer = [&](uint32_t Scenario::*field, uint32_t value) {
+    if (scenario.*field == usual.*field) scenario.*field = value;
+  };
+  if (needs_time(theme)) prefer(&Scenario::duration_ms, 20'000);
+  if (!workloads.any()) return scenario;
+  prefer(&Scenario::ops, 60);
+  prefer(&Scenario::clients, 4);
+  // A cluster that is mostly down opens no windows.
+  prefer(&Scenario::fault_every_ms, 2 * usual.fault_every_ms);
+  scenario.shards_min = std::clamp(2u, scenario.shards_min, scenario.shards_max);
+  scenario.shards_max = std::clamp(8u, scenario.shards_min, scenario.shards_max);
+  scenario.nodes_max = std::clamp(4u, scenario.nodes_min, scenario.nodes_max);
+  return scenario;
+}
+
+void add_workloads(Rng rng, const Workloads& workloads, const Scenario& scenario, Plan& plan) {
+  if (workloads.bank) plan.transfers = draw_log(rng, 30, 80);
+  if (workloads.versions) plan.revisions = draw_log(rng, 40, 120);
+  if (workloads.configuration) plan.curator_steps = draw_log(rng, 40, 120);
+  if (workloads.ledger)
+    plan.ledger_steps = scenario.ledger_steps != 0 ? scenario.ledger_steps : draw_log(rng, 25, 60);
+  if (workloads.versions || workloads.configuration || workloads.ledger) plan.buckets_per_user = 0;
+  // The first release lacks their features.
+  if (workloads.configuration || workloads.ledger) plan.old_nodes = 0;
+}
+
+void draw_holds(Rng rng, const Workloads& workloads, const Scenario& scenario, Plan& plan) {
+  if (!wants(scenario, "hold") || scenario.fault_every_ms == 0) return;
+  const std::vector<Area> areas = areas_of(workloads);
+  const uint64_t often = workloads.any() ? 2 : 1;
+  // A fault at a few sites.
+  if (rng.chance(often, 5)) {
+    using Then = HoldRule::Then;
+    constexpr std::array kThens = {Then::kCrash, Then::kPower, Then::kPartition, Then::kDepose};
+    const Area area = rng.pick(areas);
+    HoldRule rule = draw_rule(rng, {area.sites, area.max_percent / 3});
+    rule.every_ms = draw_log(rng, 2000, 6000);
+    rule.longest_ms = draw_log(rng, 1500, 4000);
+    rule.then = rng.pick(kThens);
+    plan.holds.push_back(rule);
+  }
+  // Long holds, during which other requests run from beginning to end, and timeouts expire.
+  if (rng.chance(often + 2, 5)) {
+    const Area area = rng.pick(areas);
+    HoldRule rule = draw_rule(rng, area);
+    rule.longest_ms = draw_log(rng, 100, 6000);
+    rule.every_ms = rule.longest_ms * draw_log(rng, 1, 4);
+    plan.holds.push_back(rule);
+  }
+  // Frequent short ones anywhere, which reorder fibers and let work pile up.
+  if (rng.chance(1, 2)) {
+    HoldRule rule = draw_rule(rng, {"*", 60});
+    rule.longest_ms = draw_log(rng, 5, 100);
+    rule.every_ms = rule.longest_ms * draw_log(rng, 2, 16);
+    plan.holds.push_back(rule);
+  }
+}
+
+}  // namespace drumlin::sim

@@ -1,0 +1,31 @@
+// The workloads of a seed's plan, and the fibers that it holds; part of generate().
+//
+// A bug of a feature needs several of its operations inside one short window. So half of the plans
+// have only the S3 clients, and the others run one or two more workloads intensely, with few S3
+// operations. No seed pays for a workload that it does not use.
+#pragma once
+
+#include "base/rng.h"
+#include "sim/plan/plan.h"
+#include "sim/plan/themes.h"
+
+namespace drumlin::sim {
+
+struct Workloads {
+  bool bank = false;           // Plan::transfers
+  bool versions = false;       // Plan::revisions
+  bool configuration = false;  // Plan::curator_steps
+  bool ledger = false;         // Plan::ledger_steps
+
+  bool any() const { return bank || versions || configuration || ledger; }
+};
+
+Workloads draw_workloads(Rng rng, Theme theme, const Scenario& scenario);
+// Chooses the sizes that the scenario leaves at their defaults.
+Scenario with_workloads(const Workloads& workloads, Theme theme, Scenario scenario);
+// REQUIRES: the plan has its operations, faults and limits.
+void add_workloads(Rng rng, const Workloads& workloads, const Scenario& scenario, Plan& plan);
+// Mostly in the code that the workloads use.
+void draw_holds(Rng rng, const Workloads& workloads, const Scenario& scenario, Plan& plan);
+
+}  // namespace drumlin::sim
