@@ -101,6 +101,8 @@ class Applier {
 
   // As shard::Shard's.
   uint64_t state_hash() const { return shard_->state_hash(); }
+  // For checkers. The reference is valid until a call of this yields.
+  const shard::Shard& state_machine() const { return *shard_; }
   // Digest of the whole state. Blocks for the disk; for checkers and tests. REQUIRES: !locked().
   Result<shard::Digest> digest() {
     return shard_->digest(*services_.kv.snapshot(kv::Access::kBlocking));

@@ -36,6 +36,7 @@ struct Session {
   uint64_t boot = 0;  // a later life of the node replaces the earlier
   uint64_t number = 0;
   uint64_t low_water = 0;
+  bool operator==(const Session&) const = default;
 };
 
 // Each kind of command declares:
@@ -96,7 +97,7 @@ struct CompleteUpload : PutIf {
   static constexpr bool kGrows = false;
   static constexpr Locking kLocks = Locking::kKey;
   uint64_t upload = 0;
-  std::vector<ChosenPart> parts;  // ascending by number
+  std::vector<ChosenPart> parts;  // ascending by number; else kInvalidArgument
 };
 // Gives the object other attributes; its bytes stay what they are. kPartChanged: it is not that
 // version any more.

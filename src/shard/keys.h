@@ -54,6 +54,7 @@ namespace drumlin::shard {
 class Keys {
  public:
   Keys(uint32_t shard, uint32_t generation);
+  bool operator==(const Keys&) const = default;
 
   static constexpr size_t kPrefixBytes = 6;  // of all(): shard and generation
 

@@ -13,6 +13,7 @@
 // established.
 //   counters    The index, the version and LogTime::instant only rise, and so does the level.
 //   staging     Memory changes only by commit_applied(), once after each successful apply().
+//   memory      Memory is what load() would read from the rows: see compare_with_rows().
 //   locks       A key is held by one exclusive claim or by any number of shared ones. Only the
 //               holder changes a locked key, and no lock outlives its transaction.
 //   retries     A session's number and a client's request id get one reply. Both tables are bounded.
@@ -110,8 +111,16 @@ class Shard {
   uint64_t state_hash() const;
   // Reads everything that the shard holds.
   Result<Digest> digest(const kv::View& view) const;
+  // Loads another Shard from `view` and names the first difference to this one; empty if there is
+  // none. Every member must be equal, except these three:
+  //   cached bucket rows  any subset of the stored ones
+  //   next_expiry()       at most the first stored expiry
+  //   last_event()        at least the index of each stored event, and at most applied()
+  // For checkers and tests. Errors as load(). REQUIRES: no apply() since the last commit or load.
+  Result<std::string> compare_with_rows(const kv::View& view) const;
 
  private:
+  bool operator==(const Shard&) const = default;
   Result<State> read_state(const kv::View& view) const;
   Status change_base(const kv::View& view, kv::Batch& batch, uint64_t base);
   Result<std::string> perform(Context& c, kv::Batch& batch, const Command& command);

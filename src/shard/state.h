@@ -21,6 +21,7 @@ struct State {
   uint32_t level = 0;        // see features.h
   Era era;
   Term dated;  // the last term in which a command has set the base of `era` by its time
+  bool operator==(const State&) const = default;
 
   uint64_t version() const { return applied.value() + era.base; }  // of the last entry
 };

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/hash/digest.h"
+#include "shard/invariants/lock_holders.h"
 #include "shard/large/parts.h"
 #include "shard/query.h"
 #include "shard/shard.h"
@@ -65,6 +66,8 @@ struct Replica {
     // Whatever a test is about; of large states, where it would take long, by state_hash_test.cpp alone.
     if (kv.state().size() < 100) {
       ASSERT_EQ(digest().state, shard.state_hash());
+      ASSERT_EQ(shard.compare_with_rows(kv).value(), "");
+      ASSERT_EQ(check_lock_holders(kv, shard.keys(), shard.locks()).value(), "");
     }
   }
   Reply apply(const Command& command) {

@@ -19,6 +19,10 @@ namespace drumlin::shard {
 class BucketRows {
  public:
   static constexpr size_t kMaxRows = 256;
+  using Rows = std::map<std::string, BucketRow, std::less<>>;
+
+  const Rows& rows() const { return rows_; }
+  bool operator==(const BucketRows&) const = default;
 
   // Null: not cached. The row may still exist.
   const BucketRow* find(std::string_view bucket) const {
@@ -62,7 +66,7 @@ class BucketRows {
   }
 
  private:
-  std::map<std::string, BucketRow, std::less<>> rows_;
+  Rows rows_;
   std::vector<std::pair<std::string, BucketRow>> pending_;  // an entry changes few buckets
 };
 

@@ -42,6 +42,7 @@ class Outcomes {
   void discard();
 
   size_t size() const { return by_index_.size(); }
+  bool operator==(const Outcomes&) const = default;
 
  private:
   struct Outcome {
@@ -49,6 +50,7 @@ class Outcomes {
     WallTime time{};
     std::string reply;
     uint64_t hash = 0;  // of its row
+    bool operator==(const Outcome&) const = default;
   };
   void remember(uint64_t index, Outcome outcome);
 

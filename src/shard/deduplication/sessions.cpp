@@ -158,6 +158,11 @@ void Sessions::commit() {
       state.replies.insert_or_assign(session.number, std::move(staged_->told)).second;
   DRUMLIN_CHECK(is_new, "number ", session.number, " was applied twice");
   DRUMLIN_CHECK_LE(state.replies.size() + state.free.size(), kMaxReplies);
+  // Free slots at the end have no trace in the rows, so load() does not know them either.
+  while (!state.free.empty() &&
+         *state.free.rbegin() + size_t{1} == state.replies.size() + state.free.size()) {
+    state.free.erase(std::prev(state.free.end()));
+  }
   staged_.reset();
 }
 

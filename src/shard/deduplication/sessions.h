@@ -37,22 +37,27 @@ class Sessions {
   void commit();
   void discard() { staged_.reset(); }
 
+  bool operator==(const Sessions&) const = default;
+
  private:
   struct Told {
     uint32_t slot = 0;
     std::string reply;
     uint64_t hash = 0;  // of its row
+    bool operator==(const Told&) const = default;
   };
   using Replies = std::map<uint64_t, Told>;
   struct State {
     uint64_t boot = 0;
     uint64_t low_water = 0;
     Replies replies;          // by number
-    std::set<uint32_t> free;  // slots without a reply below the highest that had one
+    std::set<uint32_t> free;  // slots without a reply below the highest that has one
+    bool operator==(const State&) const = default;
   };
   struct Staged {
     Session session;
     Told told;
+    bool operator==(const Staged&) const = default;
   };
   // The end of the replies up to the session's low water: their commands are not sent again.
   static Replies::const_iterator forgotten(const State& state, const Session& session);

@@ -115,8 +115,8 @@ void Locks::lock(Entry entry) {
     unlock(earlier->second);
   }
   for (const Claim& claim : entry.claims) {
-    const auto [held, fresh] =
-        held_.try_emplace(claim.name, Holder{claim.exclusive, entry.version, 1});
+    const uint64_t version = claim.exclusive ? entry.version : 0;
+    const auto [held, fresh] = held_.try_emplace(claim.name, Holder{claim.exclusive, version, 1});
     if (!fresh) ++held->second.count;
   }
   const txn::TransactionId id = entry.id;

@@ -23,8 +23,9 @@ class Locks {
  public:
   struct Holder {
     bool exclusive = false;
-    uint64_t version = 0;  // of the first transaction that took it
+    uint64_t version = 0;  // of the writes of its transaction; 0 for a shared lock
     uint32_t count = 1;    // of holders; more than one only for a shared lock
+    bool operator==(const Holder&) const = default;
   };
 
   Status load(const kv::View& view, const Keys& keys);
@@ -68,6 +69,8 @@ class Locks {
   bool commit();
   void discard();
 
+  bool operator==(const Locks&) const = default;
+
  private:
   struct Entry {
     txn::TransactionId id;
@@ -75,6 +78,7 @@ class Locks {
     uint64_t version = 0;
     std::vector<uint32_t> others;
     std::vector<Claim> claims;  // ascending by name
+    bool operator==(const Entry&) const = default;
   };
   static Entry entry_of(const Prepared& prepared) {
     return {prepared.id, prepared.index, prepared.version(), prepared.others, prepared.claims};

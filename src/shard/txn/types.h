@@ -27,7 +27,8 @@
 
 namespace drumlin::shard {
 
-// A draft that the operation turns into a large body of its object.
+// A draft that the operation turns into a large body of its object. A draft that the command has
+// named before counts as gone: kNoBody.
 struct LargePiece {
   uint32_t number = 0;  // of the part that it was; 0: the object came in one piece
   Pairs checksums;      // of the part
@@ -82,7 +83,8 @@ std::string encode(const NamedAnswer& answer);
 Result<NamedAnswer> decode_named_answer(std::string_view bytes);
 
 // Several operations in one entry. With `together` they are atomic, and all conditions are
-// evaluated before the first write. Otherwise they run in order, each under its own condition.
+// evaluated before the first write; so a second write of a key is refused, with kInvalidArgument.
+// Otherwise they run in order, each under its own condition.
 struct Batch {
   static constexpr bool kGrows = true;  // unless it only deletes: see takes_space()
   static constexpr Locking kLocks = Locking::kOperations;
@@ -92,8 +94,8 @@ struct Batch {
   RequestDigest request;
 };
 
-// This shard's part of a transaction. kConflict: a key is locked. kCondition: see the results. Only
-// Decide or Finish ends a prepared transaction.
+// This shard's part of a transaction. kConflict: a key is locked. kCondition: see the results. As in
+// an atomic Batch, a key is written once. Only Decide or Finish ends a prepared transaction.
 struct Prepare {
   static constexpr bool kGrows = true;
   static constexpr Locking kLocks = Locking::kOperations;
@@ -195,6 +197,7 @@ struct Decided {
   txn::TransactionId id;
   std::vector<uint32_t> others;
   std::vector<PreparedAt> prepared = {};
+  bool operator==(const Decided&) const = default;
 };
 // Stored for each bucket: the entries at which the transactions that are visible here were prepared
 // in their shards. A reader of several shards must see the same transactions everywhere, so it
