@@ -7,6 +7,7 @@
 #include "replica/observer.h"
 #include "sim/check/audit_checker.h"
 #include "sim/check/clock_checker.h"
+#include "sim/check/memory_checker.h"
 #include "sim/check/raft_checker.h"
 #include "sim/check/replica_events.h"
 
@@ -14,17 +15,19 @@ namespace drumlin::sim {
 
 class NodeWatch : public replica::ReplicaObserver {
  public:
-  NodeWatch(RaftChecker& checker, AuditChecker& audits, ClockChecker& clocks,
+  NodeWatch(RaftChecker& checker, AuditChecker& audits, ClockChecker& clocks, MemoryChecker& memory,
             const ReplicaEvents& replica_events, NodeId node)
       : checker_(checker),
         audits_(audits),
         clocks_(clocks),
+        memory_(memory),
         replica_events_(replica_events),
         node_(node) {}
   void recovered(GroupId group, const raft::HardState& state, const raft::Log& log,
                  const raft::Damage& damage) override {
     checker_.recovered(node_, group, state, log, damage);
     audits_.has_another_state(node_, group);
+    memory_.loaded(node_, group);
     ends_[group] = log.last_index();
     replica_events_.publish({What::kStarted,
                              node_,
@@ -79,17 +82,20 @@ class NodeWatch : public replica::ReplicaObserver {
   void applying(GroupId group, LogIndex /*index*/, std::string_view rows,
                 kv::Batch& batch) override {
     audits_.applying(node_, group, rows, batch);
+    memory_.applying(node_, group, batch);
   }
   void applied(GroupId group, LogIndex index, Term term, std::string_view command,
                std::string_view reply) override {
     checker_.applied(node_, group, index, term, command, reply);
     audits_.applied(node_, group);
+    memory_.applied(node_, group, index);
     replica_events_.publish(
         {What::kApplied, node_, group, term, index, 0, {}, nullptr, {}, nullptr, 0, reply});
   }
   void installed(GroupId group, LogIndex index, Term term) override {
     checker_.installed(node_, group, index, term);
     audits_.has_another_state(node_, group);
+    memory_.loaded(node_, group);
     publish(What::kInstalled, group, term, index);
   }
   void audited(GroupId group, LogIndex index, uint64_t hash) override {
@@ -103,6 +109,7 @@ class NodeWatch : public replica::ReplicaObserver {
   void rebuilt(GroupId group) override {
     checker_.rebuilt(node_, group);
     audits_.has_another_state(node_, group);
+    memory_.loaded(node_, group);
   }
   void acknowledged(GroupId group, LogIndex index, Term term, std::string_view reply) override {
     // Not audits_.served(): the command was applied before the replica learned that its state is
@@ -134,6 +141,7 @@ class NodeWatch : public replica::ReplicaObserver {
   RaftChecker& checker_;
   AuditChecker& audits_;
   ClockChecker& clocks_;
+  MemoryChecker& memory_;
   const ReplicaEvents& replica_events_;
   NodeId node_;
   std::map<GroupId, LogIndex> ends_;  // of the logs

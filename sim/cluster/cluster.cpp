@@ -150,7 +150,7 @@ Cluster::Cluster(World& world, const Plan& plan, Verdict& verdict, observe::LogS
                                        : plan.core) {
   for (uint32_t n = 1; n <= plan.nodes; ++n) {
     Machine& machine = world.add_machine(NodeId(n));
-    auto slot = std::make_unique<Slot>(machine, raft_, audits_, clocks_, replica_events_);
+    auto slot = std::make_unique<Slot>(machine, raft_, audits_, clocks_, memory_, replica_events_);
     slot->config = make_config(plan, n);
     if (holds(plan.old_nodes, n)) slot->config.feature_level = 0;
     machine.on_exit([this, s = slot.get()](Exit how) { exited(*s, how); });
@@ -220,8 +220,11 @@ void Cluster::main(Slot& slot, Runtime& runtime) {
   hooks.log = log_;
   hooks.trace = &slot.machine.trace_sink();
   hooks.replicas = &slot.watch;
-  hooks.open_rocksdb = [&runtime](const kv::RocksOptions& options) {
-    return open_rocksdb(runtime, options);
+  hooks.open_rocksdb = [&runtime, &slot](const kv::RocksOptions& options) {
+    auto store = open_rocksdb(runtime, options);
+    if (store.ok() && slot.config.kv_engine == "file")
+      *store = slot.owners.watch(std::move(*store));
+    return store;
   };
   if (slot.founds) {
     observe::Log log(runtime.clock(), slot.config.id, observe::Level::kInfo, log_);
@@ -488,7 +491,9 @@ std::string Cluster::unconverged(Nodes set) {
     quiescence_.begin();
     return why;
   }
+  compare_memory(set);
   why = busy(set);
+  if (why.empty()) why = unowned(set);  // last, because it reads all rows
   if (why.empty()) quiescence_.begin();
   return why;
 }

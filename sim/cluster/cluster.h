@@ -14,6 +14,8 @@
 #include "placement/planner.h"
 #include "sim/check/audit_checker.h"
 #include "sim/check/clock_checker.h"
+#include "sim/check/disk_owners.h"
+#include "sim/check/memory_checker.h"
 #include "sim/check/node_watch.h"
 #include "sim/check/quiescence_checker.h"
 #include "sim/check/raft_checker.h"
@@ -145,8 +147,9 @@ class Cluster {
   // Of all nodes, from now on.
   ReplicaEvents& replica_events() { return replica_events_; }
   // Why these nodes have not converged: all must run, know the leader of every shard, have applied
-  // all committed entries, have exactly the chunks of the existing large bodies, and have come to
-  // rest (quiescence_checker.h). Empty: they have converged.
+  // all committed entries, have exactly the chunks of the existing large bodies, have come to
+  // rest (quiescence_checker.h), and have no row or file without an owner (disk_owners.h).
+  // Empty: they have converged.
   std::string unconverged(Nodes set);
   // The first part of that: it does not look at chunks, and allows work in progress.
   std::string behind(Nodes set);
@@ -158,10 +161,11 @@ class Cluster {
  private:
   struct Slot {
     Slot(Machine& m, RaftChecker& raft, AuditChecker& audits, ClockChecker& clocks,
-         const ReplicaEvents& replica_events)
-        : machine(m), watch(raft, audits, clocks, replica_events, m.id()) {}
+         MemoryChecker& memory, const ReplicaEvents& replica_events)
+        : machine(m), watch(raft, audits, clocks, memory, replica_events, m.id()) {}
     Machine& machine;
     NodeWatch watch;
+    DiskOwners owners;
     node::Config config;
     node::Node* node = nullptr;    // while its main fiber is in run()
     Cancellation* stop = nullptr;  // the same
@@ -184,6 +188,10 @@ class Cluster {
   std::string below_newest_level(Nodes set);
   std::string untidy(Nodes set);
   std::string untidy(Slot& slot);
+  // cluster_state.cpp
+  const shard::Shard* state_machine(NodeId node, GroupId group) const;
+  void compare_memory(Nodes set);
+  std::string unowned(Nodes set);
 
   static constexpr uint32_t kAll = UINT32_MAX;
   World& world_;
@@ -197,6 +205,8 @@ class Cluster {
   RaftChecker raft_;
   AuditChecker audits_;
   ClockChecker clocks_;
+  MemoryChecker memory_{verdict_,
+                        [this](NodeId node, GroupId group) { return state_machine(node, group); }};
   QuiescenceChecker quiescence_;
   Nodes at_the_end_ = 0;  // nodes that run at the end, and must make progress
 };

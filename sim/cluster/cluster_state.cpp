@@ -1,0 +1,54 @@
+// The parts of Cluster that connect MemoryChecker and DiskOwners with the nodes.
+#include <fmt/format.h>
+
+#include "node/parts.h"
+#include "shard/invariants/row_owners.h"
+#include "sim/cluster/cluster.h"
+
+namespace drumlin::sim {
+
+const shard::Shard* Cluster::state_machine(NodeId node, GroupId group) const {
+  node::Node* const running = slots_.at(node.value() - 1)->node;
+  if (running == nullptr || running->parts().replicas == nullptr) return nullptr;
+  replica::Group* const found =
+      running->parts().replicas->group(static_cast<uint32_t>(group.value()));
+  return found == nullptr ? nullptr : &found->applier().state_machine();
+}
+
+// No further entry will make MemoryChecker compare the state after the last one.
+void Cluster::compare_memory(Nodes set) {
+  for (uint32_t shard = 0; shard < table_.shards(); ++shard) {
+    for (const NodeId id : table_.replicas[shard]) {
+      const auto number = static_cast<uint32_t>(id.value());
+      if (holds(set, number) && !node(number)->parts().replicas->group(shard)->applier().locked())
+        memory_.compare(id, GroupId(shard));
+    }
+  }
+}
+
+std::string Cluster::unowned(Nodes set) {
+  std::optional<std::set<uint64_t>> recorded;
+  std::string why;
+  for (const NodeId id : table_.replicas[0]) {
+    Slot& slot = *slots_.at(id.value() - 1);
+    if (recorded || !holds(set, static_cast<uint32_t>(id.value()))) continue;
+    node::Node::Parts& parts = slot.node->parts();
+    slot.machine.look([&] {
+      auto found = shard::recorded_buckets(*parts.kv->snapshot(kv::Access::kBlocking),
+                                           parts.replicas->group(0)->applier().keys());
+      if (found.ok()) recorded = std::move(*found);
+    });
+  }
+  for (auto& slot : slots_) {
+    const uint64_t id = slot->machine.id().value();
+    if (!holds(set, static_cast<uint32_t>(id))) continue;
+    verdict_.evaluated("owners");
+    slot->machine.look([&] {
+      why = slot->owners.find_unowned(slot->node->parts(), slot->machine.disk(), recorded);
+    });
+    if (!why.empty()) return fmt::format("node {}: {}", id, why);
+  }
+  return {};
+}
+
+}  // namespace drumlin::sim
