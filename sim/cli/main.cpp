@@ -17,6 +17,7 @@
 #include "sim/cli/corpus.h"
 #include "sim/cli/determinism.h"
 #include "sim/cli/durations.h"
+#include "sim/cli/enumerate.h"
 #include "sim/cli/explain.h"
 #include "sim/cli/merge.h"
 #include "sim/cli/mutant.h"
@@ -415,6 +416,26 @@ class CorpusCommand : public Command {
   CorpusOptions options_;
 };
 
+class EnumerateCommand : public Command {
+ public:
+  explicit EnumerateCommand(CLI::App& root) {
+    app = root.add_subcommand("enumerate",
+                              "all schedules of small cases of transactions; a line of JSON each");
+    CLI::Option* names = app->add_option("names", options_.names, "only these cases");
+    app->add_flag("--quick", options_.quick, "only the smallest cases")->excludes(names);
+    app->add_flag("--list", options_.list, "only describe the cases");
+    app->add_option("--out", options_.out, "where plans that failed go")->capture_default_str();
+    add_limits();
+  }
+  int execute() override {
+    options_.limits = limits_;
+    return enumerate_cases(options_);
+  }
+
+ private:
+  EnumerateOptions options_;
+};
+
 class BenchBugsCommand : public Command {
  public:
   explicit BenchBugsCommand(CLI::App& root) {
@@ -465,13 +486,15 @@ int main(int argc, char** argv) {
   ShrinkCommand shrink_command(app);
   DeterminismCommand determinism(app);
   CorpusCommand corpus(app);
+  EnumerateCommand enumerate_command(app);
   BenchBugsCommand bench(app);
   // CLI11 reports an unknown command only as a missing one.
   const auto named = [&](const CLI::App* command) { return command->get_name() == argv[1]; };
   if (argc > 1 && argv[1][0] != '-' && app.get_subcommands(named).empty()) {
     return usage_error(
         "unknown command \"" + std::string(argv[1]) +
-        "\" (run, replay, explain, swarm, report, shrink, check-determinism, corpus, bench-bugs)");
+        "\" (run, replay, explain, swarm, report, shrink, check-determinism, corpus, "
+        "enumerate, bench-bugs)");
   }
   try {
     app.parse(argc, argv);
@@ -484,9 +507,9 @@ int main(int argc, char** argv) {
   }
   const Status fit = self_test();
   if (!fit.ok()) return usage_error(fit.message());
-  for (Command* command :
-       std::initializer_list<Command*>{&run_app, &replay, &explain_command, &swarm_command, &report,
-                                       &shrink_command, &determinism, &corpus, &bench}) {
+  for (Command* command : std::initializer_list<Command*>{
+           &run_app, &replay, &explain_command, &swarm_command, &report, &shrink_command,
+           &determinism, &corpus, &enumerate_command, &bench}) {
     if (command->app->parsed()) return command->execute();
   }
   return kExitUsage;

@@ -19,6 +19,7 @@
 // After a conflict it is retried in order, and then a shard queues it until the keys are unlocked.
 #pragma once
 
+#include <compare>
 #include <cstdint>
 #include <set>
 #include <vector>
@@ -75,12 +76,15 @@ class Coordinator {
   // No participant holds a lock for the transaction any more, or will take one.
   bool done() const { return outcome_ != Outcome::kOpen && open_.empty(); }
 
+  // Equal coordinators behave alike: the simulator visits each state once.
+  auto operator<=>(const Coordinator&) const = default;
+
  private:
   static Sends end(uint32_t shard, Vote vote);
 
-  const std::vector<uint32_t> shards_;
-  const uint32_t anchor_;
-  const bool in_order_;
+  std::vector<uint32_t> shards_;
+  uint32_t anchor_;
+  bool in_order_;
   std::set<uint32_t> open_;   // asked to prepare, and not known to have ended
   std::set<uint32_t> ready_;  // those of them that have voted kYes
   bool deciding_ = false;

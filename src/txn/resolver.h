@@ -7,6 +7,7 @@
 // prepare later, and a coordinator with all votes would commit what this shard has discarded.
 #pragma once
 
+#include <compare>
 #include <cstdint>
 
 #include "txn/coordinator.h"
@@ -34,10 +35,12 @@ class Resolver {
   // False while the outcome is unknown.
   bool committed() const { return committed_; }
 
+  auto operator<=>(const Resolver&) const = default;
+
  private:
   Sends finish(bool commit);
-  const uint32_t anchor_;
-  const uint32_t shard_;
+  uint32_t anchor_;
+  uint32_t shard_;
   bool fenced_ = false;
   bool committed_ = false;
 };

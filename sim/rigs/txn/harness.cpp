@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "kv/memory/memory.h"
-
 namespace drumlin::sim {
 namespace {
 
@@ -12,14 +10,17 @@ using shard::Operation;
 using txn::Send;
 using txn::Vote;
 
-constexpr uint64_t kIncarnation = 1;
 constexpr uint64_t kResolvers = 9;  // node id of all leaders that resolve
 
-std::string name_of(uint32_t key) {
-  return "k" + std::to_string(key);
+uint32_t key_named(const std::string& name) {
+  return static_cast<uint32_t>(std::stoul(name.substr(1)));
 }
 
-void require(bool holds, const std::string& what) {
+uint64_t bit_of(uint32_t shard) {
+  return uint64_t{1} << shard;
+}
+
+void require(bool holds, const char* what) {
   if (!holds) throw BrokenTransaction(what);
 }
 
@@ -29,246 +30,272 @@ Vote vote_of(const shard::Reply& reply) {
   return reply.detail == shard::Detail::kSession ? Vote::kUnclear : Vote::kNo;
 }
 
+txn::Sends next_steps(txn::Coordinator& coordinator, Send::What step, uint32_t shard,
+                      const shard::Reply& reply) {
+  if (step == Send::What::kPrepare) return coordinator.voted(shard, vote_of(reply));
+  if (step == Send::What::kFence) return coordinator.fenced(shard, reply.code == Code::kOk);
+  if (step == Send::What::kDecide) return coordinator.decided(reply.code == Code::kOk);
+  return step == Send::What::kFinish ? coordinator.finished(shard) : txn::Sends();
+}
+
+txn::Sends next_steps(txn::Resolver& resolver, Send::What step, const shard::Reply& reply) {
+  using Answer = txn::Resolver::Answer;
+  using Fenced = txn::Resolver::Fenced;
+  if (step == Send::What::kFence) {
+    const bool kept_out = reply.code != Code::kOk && reply.detail != shard::Detail::kSession;
+    return resolver.fenced(kept_out ? Fenced::kNeverPrepared : Fenced::kUnclear);
+  }
+  if (step != Send::What::kAsk) return {};
+  if (reply.code == Code::kOk) return resolver.asked(Answer::kCommitted);
+  return resolver.asked(reply.code == Code::kNotFound ? Answer::kMissing : Answer::kAborted);
+}
+
 }  // namespace
 
-TxnHarness::TxnHarness(uint32_t shards, uint32_t keys, const ScheduleListener& listener)
-    : listener_(listener), keys_(keys) {
-  nodes_[0].id = kResolvers;
-  nodes_[1].id = 1;
-  nodes_[2].id = 2;
+TxnHarness::TxnHarness(uint32_t shards, uint32_t keys, const ScheduleListener& listener,
+                       StateCache* cache)
+    : listener_(listener), cache_(cache), keys_(keys), floor_(size_t{keys} + 1) {
+  DRUMLIN_CHECK_LE(shards, kMaxShards);
+  for (const uint64_t id : {kResolvers, uint64_t{1}, uint64_t{2}})
+    nodes_.push_back({id, 1, std::vector<uint64_t>(shards), {}});
   for (uint32_t s = 0; s < shards; ++s) {
-    Machine& machine = machines_.emplace_back();
-    machine.kv = kv::make_memory();
-    machine.shard = std::make_unique<shard::Shard>(s, 1);
+    shards_.push_back(cache_ != nullptr
+                          ? cache_->freeze(CheckedShard(s))
+                          : StateCache::Frozen{std::make_shared<CheckedShard>(s), {}});
   }
-  for (uint32_t s = 0; s < shards; ++s) {
-    apply({s, 0, {}, shard::RaiseLevel{shard::kNewestLevel, "the newest"}, {}, {}, {}});
-    apply({s, 0, {}, shard::InstallRow{"b", kIncarnation, 1}, {}, {}, {}});
-  }
+}
+
+void TxnHarness::say(const std::string& what) const {
+  if (listener_.event) listener_.event(what);
 }
 
 // --- shards ---
 
-shard::GetObjectReply TxnHarness::object(uint32_t key) const {
-  const Machine& machine = machines_[shard_of(key)];
-  const std::string query =
-      shard::encode_query(shard::GetObject{"b", kIncarnation, 1, name_of(key)});
-  return *shard::decode_get_object_reply(machine.shard->query(*machine.kv, query).value());
-}
-
 std::optional<shard::Reply> TxnHarness::apply(const Message& message) {
-  Machine& machine = machines_[message.shard];
-  const std::string bytes = shard::encode(command_of(message.payload, message.session));
-  kv::Batch batch;
-  const auto applied =
-      machine.shard->apply(*machine.kv, batch, machine.shard->applied() + 1, Term(1), bytes);
-  DRUMLIN_CHECK_OK(applied.status());
-  DRUMLIN_CHECK_OK(machine.kv->write(batch, kv::Access::kBlocking));
-  machine.shard->commit_applied();
-  if (shard::was_locked(applied->reply)) return std::nullopt;
-  const shard::Reply reply = *shard::decode_reply(applied->reply);
-  const shard::Session& by = message.session;
-  const std::string number =
-      std::to_string(by.node) + "." + std::to_string(by.boot) + "." + std::to_string(by.number);
-  const bool first = by.node == 0 || applied_.emplace(message.shard, number).second;
-  require(first || (applied->changes.empty() && applied->bodies.empty()),
-          "a command was applied twice");
-  if (first) note(message, reply, *applied);
-  return reply;
+  const ShardCommand& command = *message.command;
+  StateCache::Frozen& state = shards_[command.shard];
+  EntryResult uncached;
+  const EntryResult* result = &uncached;
+  if (cache_ == nullptr) {
+    uncached = state.shard->apply(command);
+  } else {
+    const StateCache::Step& step = cache_->step(state, command);
+    state = step.after;
+    result = &step.result;
+  }
+  if (command.shard < cut_.asked && cut_.asked <= command.shard + shards_.size()) {
+    clear_cut(cut_.asked, /*moved=*/true);
+  }
+  if (result->reply && !result->repeated) note(message, *result);
+  return result->reply;
 }
 
-// Records which operation wrote each key, and which bodies are stored.
-void TxnHarness::note(const Message& message, const shard::Reply& reply,
-                      const shard::Applied& applied) {
-  Machine& machine = machines_[message.shard];
-  for (const shard::BodyEffect& body : applied.bodies) {
-    const std::pair id(body.id.index, body.id.ordinal);
-    require(body.put ? machine.bodies.insert(id).second : machine.bodies.erase(id) > 0,
-            body.put ? "a body is stored twice" : "a body is removed that is not there");
+// Records which keys the message's transaction has written and read.
+void TxnHarness::note(const Message& message, const EntryResult& result) {
+  const shard::Payload& payload = message.command->command.payload;
+  const shard::Reply& reply = *result.reply;
+  Transaction& by = transactions_[message.transaction];
+  const Request& request = *by.request;
+  const ShardSet here = bit_of(message.command->shard);
+  const auto* const decide = get_if<shard::Decide>(&payload);
+  const bool decides = request.parts.size() < 2 || (decide != nullptr && decide->commit);
+  if (decides && reply.code == Code::kOk) {
+    by.committed = true;
+    by.visible |= here;
   }
-  TransactionPtr by;
-  const auto* const decide = get_if<shard::Decide>(&message.payload);
-  const auto* const finish = get_if<shard::Finish>(&message.payload);
-  const auto* const prepare = get_if<shard::Prepare>(&message.payload);
-  if (decide != nullptr) by = by_id_.at(decide->id);
-  if (finish != nullptr) by = by_id_.at(finish->id);
-  if (prepare != nullptr) by = by_id_.at(prepare->id);
-  if (decide != nullptr && decide->commit && reply.code == Code::kOk) by->committed = true;
-  const std::optional<SerialOrder::Op> author = by != nullptr ? by->op : message.author;
-  for (const shard::Change& change : applied.changes) {
-    if (change.key.empty()) continue;
-    const auto key = static_cast<uint32_t>(std::stoul(change.key.substr(1)));
-    require(author.has_value(), "an object was changed by a command that changes none");
-    order_.wrote(*author, key);
-    if (change.after && by != nullptr) {
-      require(by->committed, "a part of a transaction was written that is not committed");
-      require(change.after->attributes.etag == by->value, "other bytes than were prepared");
-      ++by->put;
-    }
+  for (const EntryResult::Write& write : result.writes) {
+    require(by.committed, "a part of a transaction was written that is not committed");
+    order_.wrote(request.op, key_named(write.key));
+    if (!write.etag) continue;
+    require(write.etag == request.value, "other bytes than were prepared");
+    ++by.put;
+    by.visible |= here;
   }
-  const auto* const together = get_if<shard::Batch>(&message.payload);
-  if (together != nullptr && reply.detail != shard::Detail::kSession) {
-    const bool all = std::all_of(reply.results.begin(), reply.results.end(),
-                                 [](const auto& each) { return each.code == Code::kOk; });
-    require(all ? reply.code == Code::kOk : applied.changes.empty(),
+  const auto* const batch = get_if<shard::Batch>(&payload);
+  if (batch != nullptr && reply.detail != shard::Detail::kSession) {
+    const bool all =
+        std::ranges::all_of(reply.results, [](const auto& each) { return each.code == Code::kOk; });
+    require(all == (reply.code == Code::kOk),
             "a part of a batch was done, of which all or nothing was wanted");
-    require(reply.results.size() == together->operations.size(), "a result is missing");
+    require(reply.results.size() == batch->operations.size(), "a result is missing");
   }
   // What the conditions read stays valid until the end, as the keys are locked.
-  if (reply.code != Code::kOk) return;
-  const auto* const batch = get_if<shard::Batch>(&message.payload);
-  if (prepare == nullptr && batch == nullptr) return;
+  const auto* const prepare = get_if<shard::Prepare>(&payload);
+  if (reply.code != Code::kOk || (prepare == nullptr && batch == nullptr)) return;
   for (const Operation& op : prepare != nullptr ? prepare->operations : batch->operations) {
-    if (op.kind == Operation::Kind::kCheck)
-      order_.saw(*author, static_cast<uint32_t>(std::stoul(op.key.substr(1))));
+    if (op.kind == Operation::Kind::kCheck) order_.saw(request.op, key_named(op.key));
   }
 }
 
 bool TxnHarness::reload(uint32_t shard) {
-  if (shard >= machines_.size()) return false;
-  Machine& machine = machines_[shard];
-  auto again = std::make_unique<shard::Shard>(shard, 1);
-  DRUMLIN_CHECK_OK(again->load(*machine.kv));
-  require(again->state_hash() == machine.shard->state_hash(), "a start finds another state");
-  machine.shard = std::move(again);
+  if (shard >= shards_.size()) return false;
+  shards_[shard].shard->reload();
   return true;
 }
 
 // --- messages ---
 
-uint64_t TxnHarness::take_number(Node& node, uint32_t shard) {
-  const uint64_t number = ++node.next[shard];
-  node.outstanding[shard].insert(number);
-  return number;
+uint64_t TxnHarness::take_number(uint32_t node, uint32_t shard) {
+  auto& outstanding = nodes_[node].outstanding;
+  const std::pair taken(shard, ++nodes_[node].last[shard]);
+  outstanding.insert(std::ranges::upper_bound(outstanding, taken), taken);
+  return taken.second;
 }
 
-void TxnHarness::send(uint32_t node, uint32_t shard, shard::Payload payload, uint64_t number,
-                      Answer answer, std::function<void()> unclear,
-                      std::optional<SerialOrder::Op> author) {
-  Node& by = nodes_[node];
-  const auto& outstanding = by.outstanding[shard];
-  const uint64_t low = (outstanding.empty() ? by.next[shard] + 1 : *outstanding.begin()) - 1;
-  messages_.push_back({shard,
-                       node,
-                       {by.id, by.boot, number, low},
-                       std::move(payload),
-                       author,
-                       std::move(answer),
-                       std::move(unclear)});
+void TxnHarness::release_number(uint32_t node, uint32_t shard, uint64_t number) {
+  std::erase(nodes_[node].outstanding, std::pair(shard, number));
 }
 
-void TxnHarness::send_once(uint32_t node, uint32_t shard, shard::Payload payload, Answer answer,
-                           std::function<void()> unclear, std::optional<SerialOrder::Op> author) {
-  const uint64_t number = take_number(nodes_[node], shard);
-  const auto free = [this, node, shard, number, boot = nodes_[node].boot] {
-    if (nodes_[node].boot == boot) nodes_[node].outstanding[shard].erase(number);
-  };
-  const auto heard = [free, answer = std::move(answer)](const shard::Reply& reply) {
-    free();
-    answer(reply);
-  };
-  std::function<void()> gives_up;
-  if (unclear) {
-    gives_up = [free, unclear = std::move(unclear)] {
-      free();
-      unclear();
-    };
-  }
-  send(node, shard, std::move(payload), number, heard, std::move(gives_up), author);
+void TxnHarness::send(Message message, uint32_t shard, shard::Payload payload,
+                      std::optional<uint64_t> number) {
+  message.owns_number = !number;
+  if (!number) number = take_number(message.node, shard);
+  const Node& by = nodes_[message.node];
+  const auto oldest = std::ranges::lower_bound(by.outstanding, std::pair(shard, uint64_t{0}));
+  const bool waits = oldest != by.outstanding.end() && oldest->first == shard;
+  const shard::Session session{by.id, by.boot, *number,
+                               waits ? oldest->second - 1 : by.last[shard]};
+  message.command = std::make_shared<ShardCommand>(shard, session, std::move(payload));
+  messages_.push_back(std::move(message));
 }
 
-TxnHarness::MessageAt TxnHarness::message(size_t number) {
-  if (messages_.empty() || number == 0) return messages_.end();
-  return std::next(messages_.begin(), static_cast<long>((number - 1) % messages_.size()));
+std::optional<size_t> TxnHarness::position_of(size_t message) const {
+  if (messages_.empty() || message == 0) return std::nullopt;
+  return (message - 1) % messages_.size();
 }
 
-bool TxnHarness::deliver(size_t number) {
-  const MessageAt at = message(number);
-  if (at == messages_.end()) return false;
-  arrive(at);
-  return true;
+bool TxnHarness::deliver(size_t message) {
+  const auto at = position_of(message);
+  if (at) arrive(*at);
+  return at.has_value();
 }
 
 // False if the message must wait for a lock.
-bool TxnHarness::arrive(MessageAt at) {
-  const auto reply = apply(*at);
-  say("shard " + std::to_string(at->shard) + ": " +
-      (reply ? std::string(code_name(reply->code)) : "waits for a lock"));
+bool TxnHarness::arrive(size_t at) {
+  const auto reply = apply(messages_[at]);
+  if (listener_.event) {
+    say("shard " + std::to_string(messages_[at].command->shard) + ": " +
+        (reply ? std::string(code_name(reply->code)) : "waits for a lock"));
+  }
   if (!reply) return false;
-  const Answer answer = std::move(at->answer);
-  messages_.erase(at);
-  if (answer) answer(*reply);
+  Message message = std::move(messages_[at]);
+  messages_.erase(messages_.begin() + static_cast<std::ptrdiff_t>(at));
+  answer(message, *reply);
   return true;
 }
 
-bool TxnHarness::deafen(size_t number) {
-  const MessageAt at = message(number);
-  if (at == messages_.end()) return false;
-  const auto reply = apply(*at);
-  if (reply && !at->answer) messages_.erase(at);
+void TxnHarness::answer(Message& message, const shard::Reply& reply) {
+  if (message.sender == Sender::kGone) return;
+  const uint32_t shard = message.command->shard;
+  if (message.owns_number)
+    release_number(message.node, shard, message.command->command.session.number);
+  Transaction& of = transactions_[message.transaction];
+  if (message.sender == Sender::kClient) {
+    order_.answered(of.request->op);
+  } else if (message.sender == Sender::kCoordinator) {
+    coordinate(message.transaction, next_steps(*of.coordinator, message.step, shard, reply));
+  } else if (message.sender == Sender::kResolver) {
+    const txn::Sends steps = next_steps(*message.resolver, message.step, reply);
+    ask(message.transaction, *message.resolver, steps);
+  } else if (message.step == Send::What::kFinish) {
+    finish_next(message.transaction, std::move(message.unfinished));
+  }
+}
+
+bool TxnHarness::deafen(size_t message) {
+  const auto at = position_of(message);
+  if (!at) return false;
+  // A sender that is gone does not send the message again.
+  messages_[*at].sender == Sender::kGone ? void(arrive(*at)) : void(apply(messages_[*at]));
   return true;
 }
 
-bool TxnHarness::despair(size_t number) {
-  const MessageAt at = message(number);
-  if (at == messages_.end()) return false;
-  const auto unclear = std::exchange(at->unclear, {});
-  if (!unclear) return true;  // it is sent until there is an answer
-  at->answer = {};
-  unclear();
+// All other messages are sent until there is an answer.
+bool TxnHarness::may_time_out(const Message& message) {
+  return message.sender == Sender::kClient ||
+         (message.sender == Sender::kCoordinator && message.step == Send::What::kPrepare);
+}
+
+bool TxnHarness::despair(size_t message) {
+  const auto at = position_of(message);
+  if (!at || !may_time_out(messages_[*at])) return at.has_value();
+  Message& late = messages_[*at];
+  const uint32_t shard = late.command->shard;
+  if (std::exchange(late.sender, Sender::kGone) == Sender::kClient) {
+    release_number(late.node, shard, late.command->command.session.number);
+  } else {
+    const size_t of = late.transaction;
+    coordinate(of, transactions_[of].coordinator->voted(shard, Vote::kUnclear));
+  }
   return true;
 }
 
-bool TxnHarness::restart(uint32_t number) {
-  if (number != 1 && number != 2) return false;
+bool TxnHarness::restart(uint32_t node) {
+  if (node != 1 && node != 2) return false;
   for (Message& each : messages_) {
-    if (each.node != number) continue;
-    each.answer = {};
-    each.unclear = {};
+    if (each.node == node) each.sender = Sender::kGone;
   }
-  for (const TransactionPtr& each : transactions_) {
-    if (each->node == number) each->coordinator.reset();
+  for (Transaction& each : transactions_) {
+    if (each.request->node == node) each.coordinator.reset();
   }
-  Node& node = nodes_[number];
-  node = {node.id, node.boot + 1, {}, {}};
+  nodes_[node] = {node, nodes_[node].boot + 1, std::vector<uint64_t>(shards_.size()), {}};
   return true;
 }
 
 // --- what clients do ---
 
+// Named by its node, so that the order in which two nodes begin leaves no trace in the state.
+std::shared_ptr<TxnHarness::Request> TxnHarness::new_request(char kind, uint32_t node) const {
+  const auto earlier = std::ranges::count_if(
+      transactions_, [=](const Transaction& each) { return each.request->node == node; });
+  auto request = std::make_shared<Request>();
+  request->value = kind + std::to_string(node) + "." + std::to_string(earlier + 1);
+  request->node = node;
+  return request;
+}
+
+size_t TxnHarness::add(std::shared_ptr<Request> request) {
+  request->op = order_.begin(request->value);
+  const Fingerprint of_request = cache_ != nullptr ? fingerprint_of(*request) : Fingerprint();
+  transactions_.push_back({std::move(request), of_request});
+  return transactions_.size() - 1;
+}
+
 bool TxnHarness::write(uint32_t node, uint32_t key) {
   if (key == 0 || key > keys_ || (node != 1 && node != 2)) return false;
-  const std::string value = "w" + std::to_string(++values_);
-  const SerialOrder::Op op = order_.begin(value);
-  shard::Put put{"b", kIncarnation, 1, name_of(key), {}, "x"};
-  put.attributes.etag = value;
-  send_once(
-      node, shard_of(key), std::move(put), [this, op](const shard::Reply&) { order_.answered(op); },
-      [] {}, op);
+  const auto request = new_request('w', node);
+  request->puts = 1;
+  request->visible_in = bit_of(shard_of(key));
+  shard::Put put{CheckedShard::kBucket, CheckedShard::kIncarnation, 1, name_of(key), {}, "x"};
+  put.attributes.etag = request->value;
+  send({.sender = Sender::kClient, .transaction = add(request), .node = node}, shard_of(key),
+       std::move(put));
   return true;
 }
 
 bool TxnHarness::read(uint32_t key) {
   if (key == 0 || key > keys_) return false;
   const std::vector<shard::Claim> claims = {
-      {shard::lock_name(kIncarnation, name_of(key)), false, false}};
-  const SerialOrder::Op op = order_.begin("read " + std::to_string(++values_));
-  reads_.push_back({key, op, machines_[shard_of(key)].shard->locks().writers_of(claims)});
+      {shard::lock_name(CheckedShard::kIncarnation, name_of(key)), false, false}};
+  const SerialOrder::Op op = order_.begin("read " + std::to_string(++reads_begun_));
+  reads_.push_back({key, op, shards_[shard_of(key)].shard->locks().writers_of(claims)});
   answer_reads();
   return true;
 }
 
 void TxnHarness::answer_reads() {
   for (auto read = reads_.begin(); read != reads_.end();) {
-    const shard::Locks& locks = machines_[shard_of(read->key)].shard->locks();
-    if (std::any_of(read->writers.begin(), read->writers.end(),
-                    [&](const auto& id) { return locks.prepared(id); })) {
+    const CheckedShard& shard = *shards_[shard_of(read->key)].shard;
+    if (std::ranges::any_of(read->writers,
+                            [&](const auto& id) { return shard.locks().prepared(id); })) {
       ++read;
       continue;
     }
-    const uint64_t version = object(read->key).version;
-    require(version >= floor_[read->key], "the version of key " + std::to_string(read->key) +
-                                              " has fallen to " + std::to_string(version));
+    const uint64_t version = shard.object(name_of(read->key)).version;
+    if (version < floor_[read->key]) {
+      throw BrokenTransaction("the version of key " + std::to_string(read->key) +
+                              " has fallen to " + std::to_string(version));
+    }
     floor_[read->key] = version;
     order_.saw(read->op, read->key);
     order_.answered(read->op);
@@ -276,112 +303,119 @@ void TxnHarness::answer_reads() {
   }
 }
 
+void TxnHarness::cut() {
+  const size_t shards = shards_.size();
+  const auto shard = static_cast<uint32_t>(cut_.asked % shards);
+  if (++cut_.asked > shards && !cut_.moved) {
+    const shard::LogPosition position = shards_[shard].shard->position();
+    cut_.prepared.insert(position.prepared.begin(), position.prepared.end());
+    cut_.decided.insert(position.decided.begin(), position.decided.end());
+    for (Transaction& each : transactions_)
+      each.in_cut |= each.visible & bit_of(shard);
+  }
+  if (cut_.asked < 2 * shards) return;
+  const auto is_decided = [this](const auto& id) { return cut_.decided.contains(id); };
+  const bool accepted = !cut_.moved && std::ranges::none_of(cut_.prepared, is_decided);
+  say(accepted ? "the cut is accepted" : "the cut is rejected");
+  for (const Transaction& each : transactions_) {
+    if (!accepted || each.in_cut == 0 || each.in_cut == each.request->visible_in) continue;
+    throw BrokenTransaction("a cut has only a part of " + each.request->value);
+  }
+  clear_cut(0, /*moved=*/false);
+}
+
+// The answers of a cut that will be rejected do not matter, and would only multiply the states.
+void TxnHarness::clear_cut(size_t asked, bool moved) {
+  cut_ = {asked, moved, {}, {}};
+  for (Transaction& each : transactions_)
+    each.in_cut = 0;
+}
+
 bool TxnHarness::begin(uint32_t node, bool in_order, const std::vector<Wanted>& wanted) {
-  const auto transaction = std::make_shared<Transaction>();
   if (wanted.empty() || (node != 1 && node != 2)) return false;
-  transaction->node = node;
-  transaction->in_order = in_order;
-  transaction->value = "t" + std::to_string(++values_);
+  const auto request = new_request('t', node);
+  request->in_order = in_order;
   std::set<uint32_t> keys;
   for (const Wanted& each : wanted) {
     if (each.key == 0 || each.key > keys_ || !keys.insert(each.key).second) return false;
-    Operation op{each.kind, "b", kIncarnation, 1, name_of(each.key), {}, {}, {}};
+    const uint32_t shard = shard_of(each.key);
+    Operation op{
+        each.kind, CheckedShard::kBucket, CheckedShard::kIncarnation, 1, name_of(each.key), {}, {},
+        {}};
     if (each.kind == Operation::Kind::kCheck) {
-      const auto now = object(each.key).object;
+      const auto now = shards_[shard].shard->object(op.key).object;
       now ? op.when.versions.push_back(now->version) : void(op.when.absent = true);
     } else if (each.kind == Operation::Kind::kPut) {
-      op.attributes.etag = transaction->value;
+      op.attributes.etag = request->value;
       op.body = "x";
-      ++transaction->puts;
+      ++request->puts;
+      request->visible_in |= bit_of(shard);
     }
-    transaction->parts[shard_of(each.key)].push_back(std::move(op));
+    request->parts[shard].push_back(std::move(op));
   }
-  transaction->op = order_.begin(transaction->value);
-  transactions_.push_back(transaction);
-  if (transaction->parts.size() == 1) {
-    const auto& [shard, operations] = *transaction->parts.begin();
-    const auto told = [this, transaction](const shard::Reply& reply) {
-      transaction->committed = reply.code == Code::kOk;
-      transaction->put = transaction->committed ? transaction->puts : 0;
-      order_.answered(transaction->op);
-    };
-    send_once(
-        node, shard, shard::Batch{operations, true, {}}, told, [] {}, transaction->op);
+  const auto& [anchor, first_part] = *request->parts.begin();
+  request->visible_in |= bit_of(anchor);
+  if (request->parts.size() == 1) {
+    send({.sender = Sender::kClient, .transaction = add(request), .node = node}, anchor,
+         shard::Batch{first_part, true, {}});
     return true;
   }
   std::vector<uint32_t> shards;
-  for (const auto& [shard, operations] : transaction->parts) {
+  for (const auto& [shard, operations] : request->parts) {
     shards.push_back(shard);
-    transaction->numbers[shard] = take_number(nodes_[node], shard);
+    request->numbers[shard] = take_number(node, shard);
   }
-  const uint32_t anchor = shards.front();
-  transaction->decision = take_number(nodes_[node], anchor);
-  transaction->id = {anchor, nodes_[node].id, nodes_[node].boot, transaction->numbers[anchor]};
-  by_id_[transaction->id] = transaction;
-  transaction->coordinator.emplace(shards, anchor, in_order);
-  take_steps(transaction, transaction->coordinator->start());
+  request->decision = take_number(node, anchor);
+  request->id = {anchor, nodes_[node].id, nodes_[node].boot, request->numbers[anchor]};
+  const size_t transaction = add(request);
+  coordinate(transaction,
+             transactions_[transaction].coordinator.emplace(shards, anchor, in_order).start());
   return true;
 }
 
 // --- coordinators ---
 
-void TxnHarness::take_steps(const TransactionPtr& transaction, const txn::Sends& steps) {
+void TxnHarness::coordinate(size_t transaction, const txn::Sends& steps) {
   for (const Send& step : steps)
     take_step(transaction, step);
-  if (!transaction->coordinator) return;
-  const txn::Outcome outcome = transaction->coordinator->outcome();
-  if (outcome != txn::Outcome::kOpen && transaction->told == txn::Outcome::kOpen) {
-    transaction->told = outcome;
-    order_.answered(transaction->op);
-    say(transaction->value + (outcome == txn::Outcome::kCommitted ? ": committed" : ": aborted"));
+  Transaction& of = transactions_[transaction];
+  const Request& request = *of.request;
+  const txn::Outcome outcome = of.coordinator->outcome();
+  if (outcome != txn::Outcome::kOpen && of.told == txn::Outcome::kOpen) {
+    of.told = outcome;
+    order_.answered(request.op);
+    if (outcome == txn::Outcome::kAborted) order_.aborted(request.op);
+    say(request.value + (outcome == txn::Outcome::kCommitted ? ": committed" : ": aborted"));
   }
-  if (!transaction->coordinator->done()) return;
-  for (const auto& [shard, number] : transaction->numbers)
-    nodes_[transaction->node].outstanding[shard].erase(number);
-  nodes_[transaction->node].outstanding[transaction->id.anchor].erase(transaction->decision);
+  if (!of.coordinator->done()) return;
+  for (const auto& [shard, number] : request.numbers)
+    release_number(request.node, shard, number);
+  release_number(request.node, request.id.anchor, request.decision);
 }
 
-void TxnHarness::take_step(const TransactionPtr& transaction, const Send& step) {
-  const uint32_t node = transaction->node;
-  const auto next = [this, transaction](auto&& answer) {
-    return [=, this](const shard::Reply& reply) {
-      take_steps(transaction, answer(*transaction->coordinator, reply));
-    };
-  };
+void TxnHarness::take_step(size_t transaction, const Send& step) {
+  const Request& request = *transactions_[transaction].request;
+  const Message message{.sender = Sender::kCoordinator,
+                        .transaction = transaction,
+                        .step = step.what,
+                        .node = request.node};
   const uint32_t shard = step.shard;
   switch (step.what) {
     case Send::What::kPrepare: {
-      shard::Prepare prepare{
-          transaction->id, {}, transaction->parts.at(shard), transaction->in_order, {}};
-      for (const auto& [other, part] : transaction->parts) {
-        if (shard == transaction->id.anchor && other != shard) prepare.others.push_back(other);
+      shard::Prepare prepare{request.id, {}, request.parts.at(shard), request.in_order, {}};
+      for (const auto& [other, part] : request.parts) {
+        if (shard == request.id.anchor && other != shard) prepare.others.push_back(other);
       }
-      const auto unclear = [this, transaction, shard] {
-        take_steps(transaction, transaction->coordinator->voted(shard, Vote::kUnclear));
-      };
-      return send(node, shard, std::move(prepare), transaction->numbers.at(shard),
-                  next([shard](txn::Coordinator& c, const shard::Reply& reply) {
-                    return c.voted(shard, vote_of(reply));
-                  }),
-                  unclear);
+      return send(message, shard, std::move(prepare), request.numbers.at(shard));
     }
     case Send::What::kFence:
-      return send(node, shard, shard::Fence(), transaction->numbers.at(shard),
-                  next([shard](txn::Coordinator& c, const shard::Reply& reply) {
-                    return c.fenced(shard, reply.code == Code::kOk);
-                  }));
+      return send(message, shard, shard::Fence(), request.numbers.at(shard));
     case Send::What::kDecide:
-      return send(node, shard, shard::Decide{transaction->id, true, {}, {}}, transaction->decision,
-                  next([](txn::Coordinator& c, const shard::Reply& reply) {
-                    return c.decided(reply.code == Code::kOk);
-                  }));
+      return send(message, shard, shard::Decide{request.id, true, {}, {}}, request.decision);
     case Send::What::kFinish:
-      return send_once(node, shard, shard::Finish{transaction->id, step.commit},
-                       next([shard](txn::Coordinator& c, const shard::Reply& /*reply*/) {
-                         return c.finished(shard);
-                       }));
+      return send(message, shard, shard::Finish{request.id, step.commit});
     case Send::What::kForget:
-      return send_once(node, shard, shard::Forget{{transaction->id}}, [](const shard::Reply&) {});
+      return send(message, shard, shard::Forget{{request.id}});
     case Send::What::kAsk:
       break;
   }
@@ -391,72 +425,71 @@ void TxnHarness::take_step(const TransactionPtr& transaction, const Send& step) 
 // --- resolvers ---
 
 void TxnHarness::resolve() {
-  for (uint32_t s = 0; s < machines_.size(); ++s) {
-    for (const shard::Locks::Open& open : machines_[s].shard->locks().open()) {
-      if (open.decided) {
-        finish_dead(s, open);
-      } else {
-        const auto resolver = std::make_shared<txn::Resolver>(open.id, s);
-        ask(resolver, open.id, resolver->start());
-      }
-    }
+  for (uint32_t s = 0; s < shards_.size(); ++s) {
+    for (const shard::Locks::Open& open : shards_[s].shard->locks().open())
+      resolve(s, open);
   }
 }
 
-void TxnHarness::finish_dead(uint32_t shard, const shard::Locks::Open& open) {
-  const auto left = std::make_shared<size_t>(open.others.size());
-  for (const uint32_t other : open.others) {
-    send_once(0, other, shard::Finish{open.id, true},
-              [this, left, shard, id = open.id](const shard::Reply&) {
-                if (--*left == 0) send_once(0, shard, shard::Forget{{id}}, [](const auto&) {});
-              });
-  }
+bool TxnHarness::resolve(uint32_t shard, size_t open) {
+  if (shard >= shards_.size() || open == 0) return false;
+  const auto all = shards_[shard].shard->locks().open();
+  if (!all.empty()) resolve(shard, all[(open - 1) % all.size()]);
+  return true;
 }
 
-void TxnHarness::ask(const std::shared_ptr<txn::Resolver>& resolver, const txn::TransactionId& id,
-                     const txn::Sends& steps) {
-  using Fate = txn::Resolver::Answer;
-  using Fenced = txn::Resolver::Fenced;
+void TxnHarness::resolve(uint32_t shard, const shard::Locks::Open& open) {
+  const auto found = std::ranges::find_if(
+      transactions_, [&](const Transaction& each) { return each.request->id == open.id; });
+  require(found != transactions_.end(), "a shard has a transaction that was never begun");
+  const auto transaction = static_cast<size_t>(found - transactions_.begin());
+  if (open.decided) return finish_next(transaction, open.others);
+  const txn::Resolver resolver(open.id, shard);
+  ask(transaction, resolver, resolver.start());
+}
+
+// One participant after the other, and then the anchor forgets, as in router::TransactionRecovery.
+void TxnHarness::finish_next(size_t transaction, std::vector<uint32_t> unfinished) {
+  const txn::TransactionId& id = transactions_[transaction].request->id;
+  if (unfinished.empty()) {
+    return send({Sender::kAnchor, transaction, Send::What::kForget}, id.anchor,
+                shard::Forget{{id}});
+  }
+  const uint32_t shard = unfinished.front();
+  unfinished.erase(unfinished.begin());
+  send({Sender::kAnchor, transaction, Send::What::kFinish, {}, std::move(unfinished)}, shard,
+       shard::Finish{id, true});
+}
+
+void TxnHarness::ask(size_t transaction, const txn::Resolver& resolver, const txn::Sends& steps) {
   if (steps.empty()) return;
   const Send& step = steps.front();
+  const txn::TransactionId& id = transactions_[transaction].request->id;
+  Message message{Sender::kResolver, transaction, step.what, resolver};
   if (step.what == Send::What::kFence) {
-    messages_.push_back(
-        {step.shard,
-         0,
-         {id.node, id.boot, id.number, 0},
-         shard::Fence(),
-         {},
-         [=, this](const shard::Reply& reply) {
-           const bool kept_out = reply.code != Code::kOk && reply.detail != shard::Detail::kSession;
-           ask(resolver, id,
-               resolver->fenced(kept_out ? Fenced::kNeverPrepared : Fenced::kUnclear));
-         },
-         {}});
+    const shard::Session of_prepare{id.node, id.boot, id.number, 0};
+    message.command = std::make_shared<ShardCommand>(step.shard, of_prepare, shard::Fence());
+    messages_.push_back(std::move(message));
   } else if (step.what == Send::What::kAsk) {
-    send_once(0, step.shard, shard::Decide{id, false, {}, {}}, [=, this](const auto& reply) {
-      ask(resolver, id,
-          resolver->asked(reply.code == Code::kOk         ? Fate::kCommitted
-                          : reply.code == Code::kNotFound ? Fate::kMissing
-                                                          : Fate::kAborted));
-    });
+    send(std::move(message), step.shard, shard::Decide{id, false, {}, {}});
   } else {
-    send_once(0, step.shard, shard::Finish{id, step.commit}, [](const shard::Reply&) {});
+    send(std::move(message), step.shard, shard::Finish{id, step.commit});
   }
 }
 
 // --- invariants ---
 
 size_t TxnHarness::committed() const {
-  return static_cast<size_t>(std::count_if(transactions_.begin(), transactions_.end(),
-                                           [](const auto& each) { return each->committed; }));
+  return static_cast<size_t>(std::ranges::count(transactions_, true, &Transaction::committed));
 }
 
 void TxnHarness::check() {
   answer_reads();
-  for (const TransactionPtr& each : transactions_) {
-    const bool wrong = (each->told == txn::Outcome::kAborted && each->committed) ||
-                       (each->told == txn::Outcome::kCommitted && !each->committed);
-    require(!wrong, each->value + " has another outcome than its client was told");
+  for (const Transaction& each : transactions_) {
+    if (each.told == (each.committed ? txn::Outcome::kAborted : txn::Outcome::kCommitted)) {
+      throw BrokenTransaction(each.request->value +
+                              " has another outcome than its client was told");
+    }
   }
 }
 
@@ -464,15 +497,15 @@ bool TxnHarness::settle(bool resolves) {
   for (int round = 0; round < 200; ++round) {
     bool moved = false;
     for (size_t i = messages_.size(); i > 0; --i) {
-      if (arrive(messages_.begin())) {
+      if (arrive(0)) {
         moved = true;
       } else {
-        messages_.splice(messages_.end(), messages_, messages_.begin());
+        std::rotate(messages_.begin(), messages_.begin() + 1, messages_.end());
       }
       check();
     }
-    const bool open = std::any_of(machines_.begin(), machines_.end(),
-                                  [](const Machine& m) { return m.shard->locks().size() > 0; });
+    const bool open = std::ranges::any_of(
+        shards_, [](const StateCache::Frozen& each) { return each.shard->locks().size() > 0; });
     if (!open && messages_.empty()) return true;
     if (moved) continue;
     if (!resolves) return false;
@@ -482,8 +515,11 @@ bool TxnHarness::settle(bool resolves) {
 }
 
 bool TxnHarness::recover() {
-  const bool all_live = std::all_of(transactions_.begin(), transactions_.end(), [](const auto& t) {
-    return t->coordinator || t->parts.size() == 1;
+  // The result must not depend on the order of the queue: see fingerprint().
+  std::ranges::stable_sort(messages_, {},
+                           [](const Message& each) { return each.command->fingerprint; });
+  const bool all_live = std::ranges::all_of(transactions_, [](const Transaction& each) {
+    return each.coordinator || each.request->parts.size() < 2;
   });
   const bool settled = settle(/*resolves=*/false);
   if (all_live && !settled) return false;
@@ -494,27 +530,16 @@ bool TxnHarness::recover() {
 
 void TxnHarness::check_end() {
   require(reads_.empty(), "a read waits for ever");
-  for (const TransactionPtr& each : transactions_) {
-    if (!each->committed) order_.forget_seen(each->op);
-    if (each->parts.size() == 1) continue;
-    require(each->put == (each->committed ? each->puts : 0),
-            each->value + " has written " + std::to_string(each->put) + " of " +
-                std::to_string(each->puts) + " keys");
+  for (const Transaction& each : transactions_) {
+    const Request& request = *each.request;
+    if (!each.committed) order_.aborted(request.op);
+    if (each.put == (each.committed ? request.puts : 0)) continue;
+    throw BrokenTransaction(request.value + " has written " + std::to_string(each.put) + " of " +
+                            std::to_string(request.puts) + " keys");
   }
-  std::vector<size_t> bodies(machines_.size());
-  for (uint32_t key = 1; key <= keys_; ++key) {
-    const auto now = object(key).object;
-    if (!now) continue;
-    ++bodies[shard_of(key)];
-    require(machines_[shard_of(key)].bodies.contains({now->body.index, now->body.ordinal}),
-            "the body of key " + std::to_string(key) + " is gone");
-  }
-  for (size_t s = 0; s < machines_.size(); ++s) {
-    require(machines_[s].bodies.size() == bodies[s],
-            "shard " + std::to_string(s) + " has bodies that no object has");
-  }
-  const auto cycle = order_.cycle();
-  require(!cycle, "not serializable: " + cycle.value_or(""));
+  for (const StateCache::Frozen& each : shards_)
+    each.shard->check_end();
+  if (const auto cycle = order_.cycle()) throw BrokenTransaction("not serializable: " + *cycle);
 }
 
 }  // namespace drumlin::sim

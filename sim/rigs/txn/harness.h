@@ -1,48 +1,45 @@
 // TxnHarness: the shards, nodes and messages of the rig of transactions (rig.h), and its
-// invariants.
+// invariants. All state is data, so that a search can copy it and recognise it (enumerate.h).
 #pragma once
 
-#include <functional>
-#include <list>
 #include <map>
 #include <memory>
 #include <optional>
 #include <set>
-#include <stdexcept>
 #include <string>
+#include <utility>
 #include <vector>
 
-#include "kv/api/kv.h"
-#include "shard/shard.h"
 #include "sim/rigs/rig.h"
 #include "sim/rigs/txn/order.h"
-#include "txn/coordinator.h"
-#include "txn/resolver.h"
+#include "sim/rigs/txn/state_cache.h"
 
 namespace drumlin::sim {
 
-struct BrokenTransaction : std::runtime_error {
-  using std::runtime_error::runtime_error;
-};
-
 class TxnHarness {
  public:
-  TxnHarness(uint32_t shards, uint32_t keys, const ScheduleListener& listener);
+  static constexpr uint32_t kMaxShards = 64;
+
+  // Only a harness with a cache may be copied. The listener and the cache must outlive it.
+  TxnHarness(uint32_t shards, uint32_t keys, const ScheduleListener& listener,
+             StateCache* cache = nullptr);
 
   struct Wanted {
     uint32_t key = 0;
     shard::Operation::Kind kind = shard::Operation::Kind::kCheck;
   };
-  // `node` is 1 or 2; keys and messages count from 1. These return false if an argument is out of
-  // range.
+  // The commands of rig.h. `node` is 1 or 2; keys, messages and open transactions count from 1.
+  // These return false if an argument is out of range, and throw BrokenTransaction.
   bool begin(uint32_t node, bool in_order, const std::vector<Wanted>& wanted);
   bool write(uint32_t node, uint32_t key);
   bool read(uint32_t key);
+  void cut();
   bool deliver(size_t message);
   bool deafen(size_t message);
   bool despair(size_t message);
   bool restart(uint32_t node);
   void resolve();
+  bool resolve(uint32_t shard, size_t open);
   bool reload(uint32_t shard);
 
   // Call after each command. Throws BrokenTransaction.
@@ -50,97 +47,131 @@ class TxnHarness {
   // Delivers all messages. False if a transaction does not finish. Throws BrokenTransaction.
   bool recover();
 
-  uint32_t keys() const { return keys_; }
-  // The number of committed transactions.
+  // The number of committed transactions and writes.
   size_t committed() const;
 
- private:
-  using Answer = std::function<void(const shard::Reply& reply)>;
-  struct Machine {
-    std::unique_ptr<kv::Kv> kv;
-    std::unique_ptr<shard::Shard> shard;
-    std::set<std::pair<uint64_t, uint32_t>> bodies;  // stored ones, by index and ordinal
+  // For the search. REQUIRES: a cache.
+  struct Choices {
+    bool deliver = false;  // false: the message would wait for a lock
+    bool deafen = false;
+    bool despair = false;
   };
+  size_t messages() const { return messages_.size(); }
+  Choices choices(size_t message) const;
+  bool awaits_reply(uint32_t node) const;
+  size_t open_transactions(uint32_t shard) const { return shards_[shard].shard->locks().size(); }
+  // Covers all that later commands and checks depend on. Ignores the order of the queue, which only
+  // numbers the messages.
+  Fingerprint fingerprint() const;
+
+ private:
+  using ShardSet = uint64_t;  // a bit for each shard
+
   // Assigns sequence numbers to a node's writes, as router::ShardClient does.
   struct Node {
     uint64_t id = 0;
     uint64_t boot = 1;
-    std::map<uint32_t, uint64_t> next;                   // by shard
-    std::map<uint32_t, std::set<uint64_t>> outstanding;  // the same
+    std::vector<uint64_t> last;                              // by shard
+    std::vector<std::pair<uint32_t, uint64_t>> outstanding;  // shard and number, ascending
   };
-  struct Message {
-    uint32_t shard = 0;
-    uint32_t node = 0;  // of the sender; 0: a leader that resolves
-    shard::Session session;
-    shard::Payload payload;
-    std::optional<SerialOrder::Op> author;  // the writer, if the payload has no transaction id
-    Answer answer;                          // empty: the sender does not wait for an answer
-    std::function<void()> unclear;          // called if the sender times out
-  };
-  using MessageAt = std::list<Message>::iterator;
-  struct Transaction {
+  // What never changes of a transaction. A write outside a transaction is one without `parts`.
+  struct Request {
+    std::string value;  // its name, and what it writes to all its keys
     uint32_t node = 0;
     bool in_order = false;
     std::map<uint32_t, std::vector<shard::Operation>> parts;  // by shard
-    std::string value;                                        // written to all its keys
     size_t puts = 0;
+    ShardSet visible_in = 0;  // the anchor, and the shards with a put
     txn::TransactionId id;
-    std::map<uint32_t, uint64_t> numbers;         // to prepare, by shard
-    uint64_t decision = 0;                        // number of the command that decides
-    std::optional<txn::Coordinator> coordinator;  // none: its node has stopped
+    std::map<uint32_t, uint64_t> numbers;  // to prepare, by shard
+    uint64_t decision = 0;                 // number of the command that decides
     SerialOrder::Op op = 0;
+  };
+  struct Transaction {
+    std::shared_ptr<const Request> request;
+    Fingerprint of_request;
+    std::optional<txn::Coordinator> coordinator = {};  // none: one shard, or its node has stopped
     txn::Outcome told = txn::Outcome::kOpen;
     bool committed = false;  // by its anchor
     size_t put = 0;          // keys that have its value
+    ShardSet visible = 0;    // those of Request::visible_in that have applied the commit
+    ShardSet in_cut = 0;     // those that had when the cut read their position
   };
-  using TransactionPtr = std::shared_ptr<Transaction>;
+  enum class Sender : uint8_t {
+    kGone,  // has restarted or timed out
+    kClient,
+    kCoordinator,
+    kResolver,
+    kAnchor,  // finishes a decided transaction in place of its coordinator
+  };
+  struct Message {
+    Sender sender = Sender::kGone;
+    size_t transaction = 0;
+    txn::Send::What step = txn::Send::What::kPrepare;  // not of a client
+    std::optional<txn::Resolver> resolver = {};
+    std::vector<uint32_t> unfinished = {};  // kAnchor: the participants after this one
+    uint32_t node = 0;                      // of the sender; 0: a leader that resolves
+    bool owns_number = false;               // the reply releases its sequence number
+    std::shared_ptr<const ShardCommand> command = {};
+  };
   struct Read {
     uint32_t key = 0;
     SerialOrder::Op op = 0;
     std::vector<txn::TransactionId> writers;  // that it waits for
   };
+  // Two rounds over the positions of all shards, as in router/backup/cut.h.
+  struct Cut {
+    size_t asked = 0;
+    bool moved = false;                     // a shard has applied an entry between its two answers
+    std::set<txn::TransactionId> prepared;  // in the second round
+    std::set<txn::TransactionId> decided;
+  };
 
-  void say(const std::string& what) const {
-    if (listener_.event) listener_.event(what);
-  }
+  void say(const std::string& what) const;
   uint32_t shard_of(uint32_t key) const {
-    return (key - 1) % static_cast<uint32_t>(machines_.size());
+    return (key - 1) % static_cast<uint32_t>(shards_.size());
   }
-  shard::GetObjectReply object(uint32_t key) const;
+  static std::string name_of(uint32_t key) { return "k" + std::to_string(key); }
 
-  uint64_t take_number(Node& node, uint32_t shard);
-  void send(uint32_t node, uint32_t shard, shard::Payload payload, uint64_t number, Answer answer,
-            std::function<void()> unclear = {}, std::optional<SerialOrder::Op> author = {});
-  // Sends with a new sequence number, which is released by the reply.
-  void send_once(uint32_t node, uint32_t shard, shard::Payload payload, Answer answer,
-                 std::function<void()> unclear = {}, std::optional<SerialOrder::Op> author = {});
+  uint64_t take_number(uint32_t node, uint32_t shard);
+  void release_number(uint32_t node, uint32_t shard, uint64_t number);
+  // Without a number it takes a new one.
+  void send(Message message, uint32_t shard, shard::Payload payload,
+            std::optional<uint64_t> number = {});
+  std::optional<size_t> position_of(size_t message) const;
+  static bool may_time_out(const Message& message);
   // Empty if the message must wait for a lock.
   std::optional<shard::Reply> apply(const Message& message);
-  void note(const Message& message, const shard::Reply& reply, const shard::Applied& applied);
-  MessageAt message(size_t number);
-  bool arrive(MessageAt at);
+  void note(const Message& message, const EntryResult& result);
+  bool arrive(size_t at);
+  void answer(Message& message, const shard::Reply& reply);
 
-  void take_steps(const TransactionPtr& transaction, const txn::Sends& steps);
-  void take_step(const TransactionPtr& transaction, const txn::Send& step);
-  void finish_dead(uint32_t shard, const shard::Locks::Open& open);
-  void ask(const std::shared_ptr<txn::Resolver>& resolver, const txn::TransactionId& id,
-           const txn::Sends& steps);
+  std::shared_ptr<Request> new_request(char kind, uint32_t node) const;
+  size_t add(std::shared_ptr<Request> request);
+  void coordinate(size_t transaction, const txn::Sends& steps);
+  void take_step(size_t transaction, const txn::Send& step);
+  void resolve(uint32_t shard, const shard::Locks::Open& open);
+  void ask(size_t transaction, const txn::Resolver& resolver, const txn::Sends& steps);
+  void finish_next(size_t transaction, std::vector<uint32_t> unfinished);
   void answer_reads();
+  void clear_cut(size_t asked, bool moved);
   bool settle(bool resolves);
   void check_end();
+  static Fingerprint fingerprint_of(const Request& request);
+  Fingerprint fingerprint_of(const Message& message) const;
 
   const ScheduleListener& listener_;
-  const uint32_t keys_;
-  std::vector<Machine> machines_;
-  std::map<uint32_t, Node> nodes_;
-  std::list<Message> messages_;
-  std::set<std::pair<uint32_t, std::string>> applied_;  // shard and number, over all sessions
-  std::vector<TransactionPtr> transactions_;
-  std::map<txn::TransactionId, TransactionPtr> by_id_;
-  std::list<Read> reads_;
+  StateCache* cache_;
+  uint32_t keys_;
+  std::vector<StateCache::Frozen> shards_;  // without a cache they change in place
+  std::vector<Node> nodes_;
+  std::vector<Message> messages_;
+  std::vector<Transaction> transactions_;
+  std::vector<Read> reads_;
+  size_t reads_begun_ = 0;
+  std::vector<uint64_t> floor_;  // by key: the highest version seen so far
+  Cut cut_;
   SerialOrder order_;
-  std::map<uint32_t, uint64_t> floor_;  // by key: the highest version seen so far
-  size_t values_ = 0;                   // number of values written
 };
 
 }  // namespace drumlin::sim

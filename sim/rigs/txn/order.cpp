@@ -7,20 +7,9 @@
 namespace drumlin::sim {
 
 SerialOrder::Op SerialOrder::begin(std::string name) {
-  ops_.push_back({std::move(name), ++clock_, UINT64_MAX});
+  const Fingerprint of_name = Fingerprint().add(name);
+  ops_.push_back({std::move(name), of_name, ++clock_, UINT64_MAX});
   return ops_.size() - 1;
-}
-
-void SerialOrder::forget_seen(Op op) {
-  seen_.erase(std::remove_if(seen_.begin(), seen_.end(), [=](const Seen& s) { return s.op == op; }),
-              seen_.end());
-}
-
-size_t SerialOrder::writes(Op op) const {
-  size_t out = 0;
-  for (const auto& [key, writers] : writers_)
-    out += static_cast<size_t>(std::count(writers.begin(), writers.end(), op));
-  return out;
 }
 
 std::vector<std::vector<SerialOrder::Op>> SerialOrder::edges() const {
@@ -33,6 +22,7 @@ std::vector<std::vector<SerialOrder::Op>> SerialOrder::edges() const {
       before(writers[i - 1], writers[i]);
   }
   for (const Seen& seen : seen_) {
+    if (ops_[seen.op].aborted) continue;
     const auto& writers = writers_.at(seen.key);
     if (seen.writers > 0) before(writers[seen.writers - 1], seen.op);
     if (seen.writers < writers.size()) before(seen.op, writers[seen.writers]);
@@ -70,6 +60,29 @@ std::optional<std::string> SerialOrder::cycle() const {
     if (marks[op] == Mark::kNew) visit(op);
   }
   return found;
+}
+
+// Times matter only through which operations were answered before another began. An aborted
+// operation adds no cycle: what ended before it began also comes directly before what began later.
+Fingerprint SerialOrder::fingerprint() const {
+  const auto& [clock, ops, writers, seen] = *this;  // stops compiling when a member is added
+  Fingerprint out;
+  for (const auto& [name, of_name, begun, answered, aborted] : ops) {
+    if (aborted) continue;
+    Fingerprint earlier;
+    for (const Event& other : ops) {
+      if (other.answered < begun && !other.aborted) earlier.include(other.of_name);
+    }
+    out.include(Fingerprint().add("operation", of_name, answered != UINT64_MAX, earlier));
+  }
+  for (const auto& [key, in_order] : writers) {
+    for (size_t i = 0; i < in_order.size(); ++i)
+      out.include(Fingerprint().add("write", ops[in_order[i]].of_name, key, i));
+  }
+  for (const auto& [op, key, writes] : seen) {
+    if (!ops[op].aborted) out.include(Fingerprint().add("read", ops[op].of_name, key, writes));
+  }
+  return out;
 }
 
 }  // namespace drumlin::sim

@@ -13,6 +13,8 @@
 #include <string>
 #include <vector>
 
+#include "sim/rigs/txn/fingerprint.h"
+
 namespace drumlin::sim {
 
 class SerialOrder {
@@ -27,19 +29,21 @@ class SerialOrder {
   void wrote(Op op, uint32_t key) { writers_[key].push_back(op); }
   // Records that `op` read the key's current value.
   void saw(Op op, uint32_t key) { seen_.push_back({op, key, writers_[key].size()}); }
-  // Discards the reads of an aborted operation.
-  void forget_seen(Op op);
-  // The number of keys that `op` has written.
-  size_t writes(Op op) const;
+  // The reads of an aborted operation do not count, later ones neither. REQUIRES: it never writes.
+  void aborted(Op op) { ops_[op].aborted = true; }
 
   // The operations of a cycle as text, if there is a cycle.
   std::optional<std::string> cycle() const;
+  // Covers what cycle() depends on, now and after further operations. REQUIRES: different names.
+  Fingerprint fingerprint() const;
 
  private:
   struct Event {
     std::string name;
+    Fingerprint of_name;
     uint64_t begun = 0;
     uint64_t answered = UINT64_MAX;
+    bool aborted = false;
   };
   struct Seen {
     Op op;

@@ -4,52 +4,11 @@
 #include <sstream>
 #include <stdexcept>
 
+#include "sim/rigs/txn/commands.h"
 #include "sim/rigs/txn/harness.h"
 
 namespace drumlin::sim {
 namespace {
-
-using Kind = shard::Operation::Kind;
-
-// "3=", "3-", "3?"
-TxnHarness::Wanted wanted_of(const std::string& word) {
-  size_t digits = 0;
-  const auto key = static_cast<uint32_t>(std::stoul(word, &digits));
-  const std::string what = word.substr(digits);
-  if (what != "=" && what != "-" && what != "?") throw std::invalid_argument(word);
-  return {key, what == "=" ? Kind::kPut : what == "-" ? Kind::kDelete : Kind::kCheck};
-}
-
-bool run(TxnHarness& harness, std::istringstream& in) {
-  std::string word;
-  in >> word;
-  if (word == "resolve") return harness.resolve(), true;
-  uint32_t n = 0;
-  in >> n;
-  if (word == "begin") {
-    std::string how;
-    in >> how;
-    if (how != "at-once" && how != "in-order") return false;
-    std::vector<TxnHarness::Wanted> wanted;
-    for (std::string each; in >> each;)
-      wanted.push_back(wanted_of(each));
-    in.clear();
-    return harness.begin(n, how == "in-order", wanted);
-  }
-  if (word == "write") {
-    uint32_t key = 0;
-    in >> key;
-    return harness.write(n, key);
-  }
-  if (word == "read") return harness.read(n);
-  if (word == "restart") return harness.restart(n);
-  if (word == "reload") return harness.reload(n);
-  // There may be no message left, for example in a shrunk schedule.
-  if (word == "deliver") return harness.deliver(n), true;
-  if (word == "deafen") return harness.deafen(n), true;
-  if (word == "despair") return harness.despair(n), true;
-  return false;
-}
 
 std::optional<Failure> play(const Schedule& schedule, uint64_t& checks,
                             const ScheduleListener& listener) {
@@ -57,25 +16,25 @@ std::optional<Failure> play(const Schedule& schedule, uint64_t& checks,
   std::string word;
   uint32_t shards = 0;
   uint32_t keys = 0;
-  if (!(first >> word >> shards >> keys) || word != "transactions" || shards == 0 || keys == 0) {
+  if (!(first >> word >> shards >> keys) || word != "transactions" || shards == 0 ||
+      shards > TxnHarness::kMaxShards || keys == 0) {
     throw std::invalid_argument("a schedule of transactions begins with: transactions SHARDS KEYS");
   }
-  TxnHarness harness(shards, keys, listener);
   size_t at = 0;
   try {
+    TxnHarness harness(shards, keys, listener);
     while (++at < schedule.size()) {
       if (listener.command) listener.command(schedule[at]);
-      std::istringstream in(schedule[at]);
-      if (!run(harness, in) || !in) {
+      if (!run_command(harness, schedule[at])) {
         throw std::invalid_argument("not a command of transactions: " + schedule[at]);
       }
       harness.check();
     }
     if (!harness.recover()) return Failure{true, at, "transactions do not end"};
+    checks += schedule.size() + harness.committed();
   } catch (const BrokenTransaction& broken) {
     return Failure{false, at, broken.what()};
   }
-  checks += schedule.size() + harness.committed();
   return std::nullopt;
 }
 
