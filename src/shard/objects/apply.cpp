@@ -386,6 +386,10 @@ Result<Reply> apply(Context& c, const CompleteUpload& complete) {
     std::vector<uint64_t> kept;
     Stored stored;
     for (const ChosenPart& chosen : complete.parts) {
+      // Out of order, end_upload() would delete bodies that the object has.
+      if (!list.parts.empty() && chosen.number <= list.parts.back().number) {
+        return reply_of(Code::kInvalidArgument, Detail::kNone, 0);
+      }
       DRUMLIN_ASSIGN(const auto part,
                      c.read<Part>(c.keys.part(complete.upload, chosen.number), "part"));
       if (!part || part->body != chosen.body) return refused(Detail::kPartChanged);

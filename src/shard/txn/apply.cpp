@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 #include <set>
+#include <utility>
 
 #include "shard/apply.h"
 #include "shard/backups/apply.h"
@@ -21,16 +22,18 @@ struct Evaluation {
   bool ok() const { return result.code == Code::kOk; }
 };
 
-Result<bool> has_drafts(const Context& c, const Operation& op) {
+// `named`: the drafts that earlier operations will take. Adds those of `op`.
+Result<bool> has_drafts(const Context& c, const Operation& op, std::set<uint64_t>& named) {
   for (const LargePiece& piece : op.large) {
     if (piece.body.size == 0) continue;
+    if (!named.insert(piece.body.number).second) return false;
     DRUMLIN_ASSIGN(const auto draft, c.rows.get(c.keys.draft(piece.body.number)));
     if (!draft) return false;
   }
   return true;
 }
 
-Result<Evaluation> judge(const Context& c, const Operation& op) {
+Result<Evaluation> judge(const Context& c, const Operation& op, std::set<uint64_t>& drafts) {
   DRUMLIN_ASSIGN(const Detail why, c.refuse_write(op.bucket, op.incarnation, op.epoch));
   if (why != Detail::kNone) return Evaluation{{Code::kAborted, why, 0}, {}};
   DRUMLIN_ASSIGN(FoundObject found, read_object(c, ObjectName::of(op)));
@@ -44,8 +47,8 @@ Result<Evaluation> judge(const Context& c, const Operation& op) {
     out.result = {Code::kUnsupported, Detail::kKeptVersion, out.result.version};
     return out;
   }
-  DRUMLIN_ASSIGN(const bool drafts, has_drafts(c, op));
-  if (!drafts) out.result = {Code::kAborted, Detail::kNoBody, 0};
+  DRUMLIN_ASSIGN(const bool has_all, has_drafts(c, op, drafts));
+  if (!has_all) out.result = {Code::kAborted, Detail::kNoBody, 0};
   return out;
 }
 
@@ -140,7 +143,8 @@ Reply combined_reply(Context& c, const std::vector<Evaluation>& judged) {
 Result<Reply> apply_in_sequence(Context& c, const Batch& batch) {
   Reply reply = reply_of(Code::kOk, Detail::kNone, c.version());
   for (const Operation& op : batch.operations) {
-    DRUMLIN_ASSIGN(Evaluation judged, judge(c, op));
+    std::set<uint64_t> drafts;
+    DRUMLIN_ASSIGN(Evaluation judged, judge(c, op, drafts));
     if (judged.ok()) DRUMLIN_TRY(execute(c, op, judged));
     reply.results.push_back(judged.result);
   }
@@ -151,8 +155,14 @@ Result<std::vector<Evaluation>> evaluate_all(const Context& c,
                                              const std::vector<Operation>& operations) {
   std::vector<Evaluation> out;
   out.reserve(operations.size());
+  std::set<uint64_t> drafts;
+  std::set<std::pair<uint64_t, std::string_view>> written;
   for (const Operation& op : operations) {
-    DRUMLIN_ASSIGN(Evaluation judged, judge(c, op));
+    DRUMLIN_ASSIGN(Evaluation judged, judge(c, op, drafts));
+    // A second write would work on the object from before the first.
+    const bool again =
+        op.kind != Operation::Kind::kCheck && !written.emplace(op.incarnation, op.key).second;
+    if (again && judged.ok()) judged.result = {Code::kInvalidArgument, Detail::kNone, 0};
     out.push_back(std::move(judged));
   }
   return out;

@@ -165,6 +165,17 @@ TEST_F(LargeTest, PartsBecomeAnObject) {
 }
 
 // Who asks for all of an object learns of every part, also of those that no range has a byte of.
+TEST_F(LargeTest, PartsThatAreNotAscendingAreRefused) {
+  const uint64_t up = upload("k");
+  const ChosenPart one{1, part("k", up, 1)};
+  const ChosenPart two{2, part("k", up, 2)};
+  for (const auto& chosen : {std::vector{two, one}, std::vector{one, one}}) {
+    EXPECT_EQ(r.run(complete("k", up, chosen)).code, Code::kInvalidArgument);
+    EXPECT_EQ(r.applied.gone, Gone{});
+  }
+  EXPECT_EQ(r.run(complete("k", up, {one, two})).code, Code::kOk) << "the upload is still open";
+}
+
 TEST_F(LargeTest, EmptyPartsCount) {
   const uint64_t up = upload("k");
   EXPECT_EQ(r.run(put_part("k", up, 1, {})).code, Code::kOk);

@@ -273,6 +273,53 @@ TEST_F(TransactionsTest, ADraftIsTheTransactionsUntilItEnds) {
   EXPECT_EQ(check_rows(r.kv, r.shard.keys()).value(), "");
 }
 
+TEST_F(TransactionsTest, ADraftThatIsNamedTwiceIsRefused) {
+  const LargePiece one = draft_of(r);
+  const std::vector<Operation> in_one = {large("a", {one, one})};
+  const std::vector<Operation> in_two = {large("a", {one}), large("b", {one})};
+  for (const auto& operations : {in_one, in_two}) {
+    EXPECT_EQ(r.run(Batch{operations, true, {}}).detail, Detail::kNoBody);
+    EXPECT_EQ(prepare(operations).detail, Detail::kNoBody);
+  }
+  EXPECT_EQ(r.run(Batch{in_one, false, {}}).results.at(0).detail, Detail::kNoBody);
+  EXPECT_FALSE(r.get("a").object);
+  const Reply in_sequence = r.run(Batch{in_two, false, {}});
+  EXPECT_EQ(in_sequence.results.at(0).code, Code::kOk) << "the draft is still there";
+  EXPECT_EQ(in_sequence.results.at(1).detail, Detail::kNoBody);
+  const LargePiece empty{1, {}, {}};
+  EXPECT_EQ(prepare({large("c", {empty, empty})}).code, Code::kOk) << "these are no drafts";
+  EXPECT_EQ(check_rows(r.kv, r.shard.keys()).value(), "");
+}
+
+TEST_F(TransactionsTest, APrepareThatDeletesAndDescribesAKeyIsRefused) {
+  r.run(Batch{{write("a", "1")}, true, {}});
+  const Reply vote = prepare({erase("a"), operation(Operation::Kind::kDescribe, "a")});
+  EXPECT_EQ(vote.code, Code::kInvalidArgument);
+  r.run(Decide{kId, true, {}, {}});
+  EXPECT_EQ(body_of("a"), "1");
+  EXPECT_TRUE(unlocked());
+}
+
+// The second write would replace the object that was there before the first.
+TEST_F(TransactionsTest, AnAtomicBatchThatWritesAKeyTwiceIsRefused) {
+  uint64_t epoch = 1;
+  for (const Versioning versioning : {Versioning::kNever, Versioning::kEnabled}) {
+    r.run(ReopenRow{{"b", kIncarnation, ++epoch, false, versioning}});
+    const auto run = [&](std::vector<Operation> operations) {
+      for (Operation& each : operations)
+        each.epoch = epoch;
+      return r.run(Batch{std::move(operations), true, {}});
+    };
+    ASSERT_EQ(run({check("a", {}), write("a", "1"), check("a", {})}).code, Code::kOk);
+    const Reply reply = run({write("a", "22"), write("b", "2"), write("a", "333")});
+    EXPECT_EQ(reply.code, Code::kInvalidArgument);
+    EXPECT_EQ(reply.results.at(2).code, Code::kInvalidArgument);
+    EXPECT_TRUE(r.applied.bodies.empty());
+    EXPECT_EQ(r.get("a", kIncarnation, epoch).object->size, 1u);
+    EXPECT_EQ(check_rows(r.kv, r.shard.keys()).value(), "");
+  }
+}
+
 TEST_F(TransactionsTest, PartsStayParts) {
   const LargePiece one = draft_of(r, 3), other = draft_of(r, 7);
   ASSERT_EQ(prepare({large("a", {one, other, LargePiece{9, {}, {}}})}).code, Code::kOk);
