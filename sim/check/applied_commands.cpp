@@ -2,9 +2,11 @@
 
 namespace drumlin::sim {
 
-AppliedCommands::AppliedCommands(Cluster& cluster) : cluster_(cluster) {
-  cluster.replica_events().listen([this](const ReplicaEvent& event) {
-    if (event.what == ReplicaEvent::What::kApplied) applied(event.group, event.index);
+AppliedCommands::AppliedCommands(Cluster& cluster, std::optional<GroupId> only)
+    : cluster_(cluster) {
+  cluster.replica_events().listen([this, only](const ReplicaEvent& event) {
+    if (event.what == ReplicaEvent::What::kApplied && only.value_or(event.group) == event.group)
+      applied(event.group, event.index);
   });
 }
 

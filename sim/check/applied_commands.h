@@ -5,6 +5,7 @@
 
 #include <functional>
 #include <map>
+#include <optional>
 #include <vector>
 
 #include "shard/command.h"
@@ -22,8 +23,8 @@ class AppliedCommands {
   };
   using Listener = std::function<void(const Entry&)>;
 
-  // `cluster` must outlive this object.
-  explicit AppliedCommands(Cluster& cluster);
+  // `cluster` must outlive this object. `only`: the commands of other shards are left out.
+  explicit AppliedCommands(Cluster& cluster, std::optional<GroupId> only = std::nullopt);
   void listen(Listener listener) { listeners_.push_back(std::move(listener)); }
 
  private:

@@ -28,6 +28,7 @@ void AuditChecker::audited(NodeId node, GroupId group, LogIndex index, uint64_t 
   held.emplace(hash, node);
   verdict_.evaluated("digest");
   const auto& [other_hash, other] = held.begin()->first == hash ? *held.rbegin() : *held.begin();
+  // A state that the simulator made wrong can reach any replica, in a snapshot.
   if (other_hash == hash || spoiled_.contains(group)) return;
   verdict_.safety("digest",
                   fmt::format("shard {} at index {}: nodes {} and {} hold different states",

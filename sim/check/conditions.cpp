@@ -135,7 +135,7 @@ void History::check_condition(uint32_t shard, LogIndex index, const shard::Comma
   }
 }
 
-// Whether the shard must still have its answer: false if the log time has advanced too far.
+// Whether the shard must still have its answer, which it keeps for 15 minutes (docs/S3.md).
 bool History::remembers(uint32_t shard, Window window) const {
   const auto& times = log_times_[shard];
   const auto at = [&](LogIndex index) {

@@ -283,6 +283,7 @@ void History::check_write(const Write& write) {
                   name_of(write.bucket, write.key));
   if (write.value && !write.keeps_id) {
     const size_t times = effects_of(write);
+    // A retry is applied once only while the shard keeps its id (docs/S3.md).
     if (times > 1 && (!write.demand || remembers_all(write.bucket, write.key, write.window))) {
       verdict_.safety("linearizable", fmt::format("{} took effect {} times", what, times));
     }

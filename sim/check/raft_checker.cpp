@@ -110,6 +110,7 @@ void RaftChecker::recovered(NodeId node, GroupId group, const raft::HardState& s
     if (index > log.last_index() || log.term_at(index) != term) {
       if (damaged_.contains(node) && replica.only_in_state.contains(index)) continue;
       replica.lost[index] = term;
+      // Only a disk that was replaced, or was damaged and says so, may lack synced entries.
       if (!same_disk || (damage.mark != 0 && damaged_.contains(node))) continue;
       verdict_.safety("recovery",
                       place(node, group, index) + ": was durable and did not come back");

@@ -2,25 +2,9 @@
 
 #include <fmt/format.h>
 
+#include "sim/workload/tolerances.h"
+
 namespace drumlin::sim {
-namespace {
-
-// These send several requests, to nodes of their own choice, and simulate lost answers.
-bool asks_once(OpKind kind) {
-  switch (kind) {
-    case OpKind::kPutAbsent:
-    case OpKind::kPutMatch:
-    case OpKind::kDeleteMatch:
-    case OpKind::kDeleteIf:
-    case OpKind::kUpload:
-    case OpKind::kRotateKey:
-      return false;
-    default:
-      return true;
-  }
-}
-
-}  // namespace
 
 void RefusalChecker::on_begin(World& world, Cluster& cluster) {
   cluster_ = &cluster;
@@ -40,25 +24,20 @@ void RefusalChecker::on_violation() {
 }
 
 void RefusalChecker::on_request(uint32_t client, const Op& op, uint32_t node) {
-  questions_[client] = {op.kind, node, world_.now()};
+  questions_[client] = {node, world_.now()};
   if (next_ != nullptr) next_->on_request(client, op, node);
-}
-
-void RefusalChecker::judge_internal_error(const Question& question, const S3Answer& answer) {
-  if (answer.code != "InternalError" || answer.headers.has("x-drumlin-outcome")) return;
-  if (cluster_->diverges()) return;
-  cluster_->raft().claims_damage(fmt::format("node {} answered {}", question.node, answer.body));
 }
 
 void RefusalChecker::on_response(uint32_t client, const S3Answer& answer) {
   if (next_ != nullptr) next_->on_response(client, answer);
   const Question& question = questions_[client];
-  judge_internal_error(question, answer);
-  if (answer.status == 0 || !asks_once(question.kind)) return;
+  check_internal_error(*cluster_, answer.status, answer.headers, answer.body);
+  if (answer.status == 0) return;  // the client may have chosen an absent node
   const Instant calm = liveness_.calm_since();
   if (question.at < calm) return;
   verdict_.evaluated("refusal");
-  if (answer.status < 500 || answer.status == 501) return;  // 501: an old node
+  // 501 is for features that an old node lacks (docs/COMPATIBILITY.md), which "answer" checks.
+  if (answer.status < 500 || answer.status == 501) return;
   verdict_.liveness(
       "refusal",
       fmt::format(

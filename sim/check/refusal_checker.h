@@ -28,11 +28,9 @@ class RefusalChecker final : public RunObserver {
 
  private:
   struct Question {
-    OpKind kind = OpKind::kGet;
     uint32_t node = 0;
     Instant at{};
   };
-  void judge_internal_error(const Question& question, const S3Answer& answer);
 
   World& world_;
   Verdict& verdict_;

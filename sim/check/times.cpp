@@ -15,7 +15,7 @@ constexpr Duration kRight = 2s;
 
 }  // namespace
 
-// Whether the shard's leader corrected a date in the future in between.
+// Whether the shard's leader corrected a date in the future in between (docs/OPERATING.md).
 bool History::taken_back(uint32_t shard, uint64_t from, uint64_t to) const {
   const auto& log = raft_.history(GroupId(shard));
   return std::any_of(

@@ -50,11 +50,10 @@ void S3Workload::sign_as_owner(Client& client, const Op& op) {
 
 void S3Workload::note_key(const std::string& key, Instant began, const S3Answer& answer) {
   if (answer.status == 0 || answer.status == 503) return;
-  // The refusal of a HEAD has no error code, so it could be a denial of access, which is checked
-  // elsewhere.
+  // The refusal of a HEAD has no error code; check_answer() requires one of its possible reasons.
   const bool wordless = answer.status == 403 && answer.code.empty();
   if (wordless) return;
-  access_.used(key, began, world_.now(), answer.code == "InvalidAccessKeyId");
+  access_.used(key, began, answer.code == "InvalidAccessKeyId");
 }
 
 // Asks the nodes in turn until one gives a definite answer.
@@ -68,14 +67,13 @@ S3Answer S3Workload::ask_api(Client& client, std::string_view method, const std:
 }
 
 bool S3Workload::revoke(Client& client, const std::string& key, bool disable) {
-  access_.revoking(key, world_.now());
   const S3Answer answer = disable ? ask_api(client, "POST", "/v1/keys/" + key + "/disable")
                                   : ask_api(client, "DELETE", "/v1/keys/" + key);
-  if (!answer.ok() && answer.status != 404) {
+  // An attempt with an unknown outcome may have deleted the key (docs/API.md).
+  if (!answer.ok() && (answer.status != 404 || catalogue_.users().latest().keys.contains(key))) {
     verdict_.safety("answer", fmt::format("revoking {}: {} {}", key, answer.status, answer.body));
     return false;
   }
-  access_.revoked(key, world_.now());
   return true;
 }
 
@@ -100,11 +98,12 @@ std::optional<auth::Credentials> S3Workload::make_key(Client& client, uint32_t u
   // No retry: after a lost answer the key may exist, and a retry would create another.
   const S3Answer answer = client.s3->api(cluster_.api(client.node), "POST",
                                          "/v1/users/" + user_name(user) + "/keys", {});
+  // 409: the user has too many keys, if creations with unknown outcomes were applied late.
+  if (answer.status / 100 == 4 && answer.status != 409)
+    verdict_.safety("answer", fmt::format("a new key: {} {}", answer.status, answer.body));
   if (answer.status != 201) return std::nullopt;
   const json::object made = parse(answer.body);
-  auth::Credentials out{text(made, "access_key"), text(made, "secret_key")};
-  access_.created(out.access_key, world_.now());
-  return out;
+  return auth::Credentials{text(made, "access_key"), text(made, "secret_key")};
 }
 
 void S3Workload::prepare_users(Client& client) {
@@ -174,6 +173,7 @@ S3Answer S3Workload::intrude(Client& client, const Op& op, const Endpoint& node)
   const std::string bucket = bucket_name(number);
   client.s3->keys = credentials_of((owner_of(number) + 1) % plan_.users);
   const History::Start start = history_.begin(bucket, key_of(op.key));
+  const Instant began = world_.now();
   const auto call = [&](std::string_view method, const std::string& target) {
     return client.s3->call(node, method, target);
   };
@@ -221,18 +221,21 @@ S3Answer S3Workload::intrude(Client& client, const Op& op, const Endpoint& node)
     default:
       return list_own(client, op, node);
   }
-  judge_intrusion(start, bucket, what, answer);
+  judge_intrusion(start, began, bucket, what, answer);
   return answer;
 }
 
-void S3Workload::judge_intrusion(const History::Start& start, const std::string& bucket,
-                                 const std::string& what, const S3Answer& answer) {
+void S3Workload::judge_intrusion(const History::Start& start, Instant began,
+                                 const std::string& bucket, const std::string& what,
+                                 const S3Answer& answer) {
   if (answer.status == 0 || answer.status >= 500) return;
   const bool gone = answer.status == 404 && !answer.headers.has("x-drumlin-version") &&
                     (answer.code.empty() || answer.code == "NoSuchBucket");
-  // The latter while somebody tries to delete the bucket. The answer to a HEAD has no code.
-  const bool taken = answer.code == "BucketAlreadyExists" || answer.code == "OperationAborted" ||
-                     (answer.status == 409 && answer.code.empty());
+  // The latter while the owner tries to delete the bucket. The answer to a HEAD has no code.
+  const bool taken =
+      answer.code == "BucketAlreadyExists" ||
+      (answer.status == 409 && (answer.code == "OperationAborted" || answer.code.empty()) &&
+       catalogue_.may_be_changing(bucket, began));
   const bool denied = answer.status == 403;
   access_.intruded(what + " in " + bucket, !gone && !taken && !denied,
                    fmt::format("{} {}", answer.status, answer.code));

@@ -1,6 +1,11 @@
 #include "sim/workload/api_client.h"
 
+#include <fmt/format.h>
+
+#include <algorithm>
+
 #include "auth/basic.h"
+#include "sim/workload/tolerances.h"
 
 namespace drumlin::sim {
 namespace {
@@ -8,6 +13,20 @@ namespace {
 constexpr Duration kAnswerTime = 8s;
 
 }  // namespace
+
+bool ApiClient::Answer::is(std::string_view error) const {
+  return status >= 400 && body.find(fmt::format("\"{}\"", error)) != std::string::npos;
+}
+
+bool ApiClient::expect(const std::string& checker, const Answer& answer,
+                       std::initializer_list<int> statuses) const {
+  if (std::ranges::count(statuses, answer.status) > 0) return true;
+  if (answer.is_definite()) {
+    cluster_.verdict().safety(
+        checker, fmt::format("{} was answered with {} {}", request_, answer.status, answer.body));
+  }
+  return false;
+}
 
 ApiClient::Answer ApiClient::ask(std::string_view method, const std::string& target,
                                  std::string_view body) {
@@ -17,6 +36,7 @@ ApiClient::Answer ApiClient::ask(std::string_view method, const std::string& tar
     limits.connect_timeout = 1s;
     connection = std::make_unique<http::Client>(runtime, cluster_.api(node_), limits);
   }
+  request_ = fmt::format("{} {}", method, target);
   http::RequestHead head;
   head.method = method;
   head.target = target;
@@ -24,6 +44,7 @@ ApiClient::Answer ApiClient::ask(std::string_view method, const std::string& tar
                       auth::make_basic({std::string(kAccessKey), std::string(kSecretKey)}));
   auto response = connection->request(head, body, after(runtime.clock(), kAnswerTime), 1 << 20);
   if (!response.ok()) return {};
+  check_internal_error(cluster_, response->head.status, response->head.headers, response->body);
   return {response->head.status, std::move(response->body)};
 }
 
@@ -31,9 +52,12 @@ ApiClient::Answer ApiClient::retry_until_answered(std::string_view method,
                                                   const std::string& target, std::string_view body,
                                                   const bool& stopped) {
   Answer answer;
+  bool repeated = false;
   for (uint32_t attempt = 0; attempt < 2 * nodes_ && !stopped; ++attempt) {
     answer = ask(method, target, body);
-    if (answer.status != 0 && answer.status < 500) return answer;
+    answer.repeated = repeated;
+    if (answer.is_definite()) return answer;
+    repeated = repeated || answer.status == 0 || answer.status == 500;
     node_ = 1 + node_ % nodes_;
     (void)runtime.sleep_for(100ms);
   }

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <initializer_list>
 #include <map>
 #include <memory>
 #include <string>
@@ -20,6 +21,12 @@ class ApiClient {
   struct Answer {
     int status = 0;  // 0: none
     std::string body;
+    bool repeated = false;  // an earlier attempt had an unknown outcome
+
+    // Whether it is a result, rather than a transient failure.
+    bool is_definite() const { return status != 0 && status < 500; }
+    // Whether it is the error of this name.
+    bool is(std::string_view error) const;
   };
 
   // `first`: the node to ask first. `all`: the number of nodes.
@@ -27,9 +34,14 @@ class ApiClient {
       : runtime(of), rng(numbers), cluster_(cluster), node_(first), nodes_(all) {}
 
   Answer ask(std::string_view method, const std::string& target, std::string_view body);
-  // Retries on other nodes while the request had no effect, until `stopped` is set.
+  // Retries on other nodes until the answer is definite, `stopped` is set, or all were asked twice.
   Answer retry_until_answered(std::string_view method, const std::string& target,
                               std::string_view body, const bool& stopped);
+  // The next request goes to a random node first.
+  void choose_node() { node_ = static_cast<uint32_t>(rng.between(1, nodes_)); }
+  // Whether the answer has one of the statuses. Any other definite one is a violation of `checker`.
+  bool expect(const std::string& checker, const Answer& answer,
+              std::initializer_list<int> statuses) const;
 
   Runtime& runtime;
   Rng rng;
@@ -38,6 +50,7 @@ class ApiClient {
   Cluster& cluster_;
   uint32_t node_;
   const uint32_t nodes_;
+  std::string request_;  // the last one
   std::map<uint32_t, std::unique_ptr<http::Client>> connections_;
 };
 

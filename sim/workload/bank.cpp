@@ -5,6 +5,8 @@
 #include <boost/json.hpp>
 #include <utility>
 
+#include "sim/workload/tolerances.h"
+
 namespace drumlin::sim {
 namespace {
 
@@ -83,7 +85,7 @@ void BankWorkload::open(ApiClient& client) {
 void BankWorkload::trade(ApiClient& client) {
   while (!stopped_ && transfers_ < plan_.transfers) {
     ++transfers_;
-    (void)client.runtime.sleep_for(client.rng.duration_between(0ms, 800ms));
+    (void)client.runtime.sleep_for(think_time(client.rng));
     if (client.rng.chance(1, 4)) {
       watch_coins(client);
     } else if (client.rng.chance(1, 3)) {
@@ -103,7 +105,7 @@ std::optional<std::map<std::string, BankWorkload::Account>> BankWorkload::read(A
   const ApiClient::Answer answer = client.retry_until_answered(
       "POST", "/v1/transactions", request({{"reads", std::move(reads)}}), stopped_);
   const auto body = parse_answer(answer.body);
-  if (answer.status != 200 || !body) return std::nullopt;
+  if (!client.expect("bank", answer, {200}) || !body) return std::nullopt;
   std::map<std::string, Account> out;
   const json::array& values = body->at("reads").as_array();
   for (uint32_t i = 0; i < count; ++i) {
@@ -149,10 +151,10 @@ void BankWorkload::transfer(ApiClient& client) {
   outcomes_[name] = Outcome::kNothing;
   const std::string body = request(
       {{"name", name}, {"conditions", std::move(conditions)}, {"writes", std::move(writes)}});
-  if (client.rng.chance(1, 4)) repeat(name, body);
+  if (client.rng.chance(1, 4)) repeat(client.runtime, name, body);
   const ApiClient::Answer answer =
       client.retry_until_answered("POST", "/v1/transactions", body, stopped_);
-  note(name, answer.status);
+  note(client, name, answer);
   if (answer.status == 200) check_versions(client, from, answer.body);
   if (client.rng.chance(1, 3)) check_name(client, name);
   if (outcomes_.size() % 4 == 0) reuse_name(client, name);
@@ -160,7 +162,9 @@ void BankWorkload::transfer(ApiClient& client) {
 
 // If this transaction were applied, it would destroy money.
 void BankWorkload::reuse_name(ApiClient& client, const std::string& name) {
-  if (outcomes_.at(name) == Outcome::kNothing || plan_.has(FaultKind::kClock)) return;
+  // A clock that jumps during the request would let the name expire, and the money vanish.
+  const bool may_jump = plan_.has(FaultKind::kClock);
+  if (outcomes_.at(name) == Outcome::kNothing || may_jump) return;
   json::array writes;
   writes.push_back(json::object{{"key", account(0)}, {"value", "-1000000"}});
   const ApiClient::Answer answer = client.ask(
@@ -179,7 +183,7 @@ void BankWorkload::watch_coins(ApiClient& client) {
   for (int i = 0; i < kMovers; ++i) {
     const std::string name = fmt::format("mover-{}-{}", transfers_, i);
     const uint32_t first = 1 + (transfers_ + static_cast<uint32_t>(i)) % plan_.nodes;
-    Runtime& runtime = world_.client_runtime(name);
+    Runtime& runtime = client.runtime;
     ++busy_;
     runtime.spawn("bank", [this, &runtime, moving, name, first] {
       ApiClient mover(runtime, world_.stream(name), cluster_, first, plan_.nodes);
@@ -189,27 +193,32 @@ void BankWorkload::watch_coins(ApiClient& client) {
       --busy_;
     });
   }
-  for (int looks = 0; looks<kMaxLooks&& * moving> 0 && key_mover_.look(client); ++looks)
+  for (int looks = 0; looks < kMaxLooks && *moving != 0 && key_mover_.look(client); ++looks)
     (void)client.runtime.sleep_for(client.rng.duration_between(0ms, 5ms));
 }
 
 // Simulates a client that retries early: the same transaction, concurrently through another node.
-void BankWorkload::repeat(const std::string& name, const std::string& body) {
+void BankWorkload::repeat(Runtime& runtime, const std::string& name, const std::string& body) {
   ++busy_;
-  Runtime& runtime = world_.client_runtime(fmt::format("impatient-{}", outcomes_.size()));
   runtime.spawn("bank", [this, &runtime, name, body] {
     ApiClient client(runtime, world_.stream(name), cluster_,
                      1 + static_cast<uint32_t>(outcomes_.size()) % plan_.nodes, plan_.nodes);
-    note(name, client.ask("POST", "/v1/transactions", body).status);
+    note(client, name, client.ask("POST", "/v1/transactions", body));
     --busy_;
   });
 }
 
-void BankWorkload::note(const std::string& name, int status) {
-  if (status != 200 && status != 412) return;
-  const Outcome now = status == 200 ? Outcome::kCommitted : Outcome::kAborted;
+// Names are kept for 15 minutes (docs/KEY_VALUE.md).
+bool BankWorkload::names_may_expire() const {
+  return clocks_may_have_skipped(cluster_, kNamesKept);
+}
+
+void BankWorkload::note(ApiClient& client, const std::string& name,
+                        const ApiClient::Answer& answer) {
+  if (!client.expect("bank", answer, {200, 412})) return;
+  const Outcome now = answer.status == 200 ? Outcome::kCommitted : Outcome::kAborted;
   Outcome& told = outcomes_.at(name);
-  if (told != Outcome::kNothing && told != now && !plan_.has(FaultKind::kClock)) {
+  if (told != Outcome::kNothing && told != now && !names_may_expire()) {
     verdict_.safety("named", name + " was answered with 200 and with 412");
   }
   told = now;
@@ -225,10 +234,10 @@ void BankWorkload::check_versions(ApiClient& client, uint32_t from, const std::s
     const ApiClient::Answer got = client.retry_until_answered(
         "POST", "/v1/batch", request({{"operations", json::array{place(from + i)}}}), stopped_);
     const auto now = parse_answer(got.body);
-    if (got.status != 200 || !now) continue;
+    if (!client.expect("bank", got, {200}) || !now) continue;
     verdict_.evaluated("bank");
     const json::object& value = now->at("results").as_array().at(0).as_object();
-    if (value.contains("version") && value.at("version").to_number<uint64_t>() < wanted) {
+    if (!value.contains("version") || value.at("version").to_number<uint64_t>() < wanted) {
       verdict_.safety("bank", fmt::format("{} was written with version {}, and later has {}",
                                           account(from + i), wanted, got.body));
     }
@@ -238,13 +247,13 @@ void BankWorkload::check_versions(ApiClient& client, uint32_t from, const std::s
 // False: no answer.
 bool BankWorkload::check_name(ApiClient& client, const std::string& name) {
   const Outcome told = outcomes_.at(name);
-  // Names are kept for 15 minutes, which a clock can jump.
-  if (told == Outcome::kNothing || plan_.has(FaultKind::kClock)) return true;
+  if (told == Outcome::kNothing || names_may_expire()) return true;
   std::string target = "/v1/transactions/" + name;
   target.replace(target.find(' '), 1, "%20");
   const ApiClient::Answer answer = client.retry_until_answered("GET", target, "", stopped_);
   const auto body = parse_answer(answer.body);
   if (answer.status == 0 || answer.status >= 500 || !body) return false;
+  if (names_may_expire()) return true;
   verdict_.evaluated("named");
   const json::value* const state = body->if_contains("state");
   const std::string_view wanted = told == Outcome::kCommitted ? "committed" : "aborted";

@@ -40,8 +40,9 @@ class BankWorkload final : public Workload {
   void open(ApiClient& client);
   void trade(ApiClient& client);
   void verify_all(ApiClient& client);
-  void repeat(const std::string& name, const std::string& body);
-  void note(const std::string& name, int status);
+  void repeat(Runtime& runtime, const std::string& name, const std::string& body);
+  void note(ApiClient& client, const std::string& name, const ApiClient::Answer& answer);
+  bool names_may_expire() const;
   std::optional<std::map<std::string, Account>> read(ApiClient& client, uint32_t first,
                                                      uint32_t count);
   bool audit(ApiClient& client);

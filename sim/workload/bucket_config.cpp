@@ -10,6 +10,8 @@
 namespace drumlin::sim {
 namespace {
 
+constexpr uint32_t kTenants = 3;
+constexpr uint32_t kFirstTenant = 20;  // above the numbers of the other clients
 constexpr std::string_view kOpenTag =
     "<Tagging><TagSet><Tag><Key>open</Key><Value>yes</Value></Tag></TagSet></Tagging>";
 
@@ -37,7 +39,15 @@ std::string describe_version(const BucketModel::Version& version) {
 
 BucketConfigWorkload::BucketConfigWorkload(World& world, const Plan& plan, Cluster& cluster,
                                            Verdict& verdict)
-    : world_(world), plan_(plan), cluster_(cluster), verdict_(verdict), unchecked_({}, false) {}
+    : world_(world),
+      plan_(plan),
+      cluster_(cluster),
+      verdict_(verdict),
+      unchecked_({}, false),
+      catalogue_(verdict),
+      reuse_(world, plan, cluster, catalogue_, stopped_) {
+  if (plan.curator_steps > 0) catalogue_.follow(world, cluster);
+}
 
 void BucketConfigWorkload::spawn(uint32_t number, std::function<void(Client&)> body) {
   ++busy_;
@@ -56,9 +66,27 @@ void BucketConfigWorkload::start() {
     open(client);
     for (uint32_t i = 0; i < plan_.curator_steps && !stopped_; ++i) {
       step(client);
-      (void)client.runtime.sleep_for(client.rng.duration_between(0ms, 200ms));
+      (void)client.runtime.sleep_for(think_time(client.rng));
     }
   });
+  spawn(kFirstTenant, [this](Client& client) { reuse_bucket(client, 0); });
+}
+
+// The first client creates the bucket and starts the others; the last one cleans up.
+void BucketConfigWorkload::reuse_bucket(Client& client, uint32_t number) {
+  const Rng rng = world_.stream(fmt::format("tenant/{}", number));
+  BucketReuse::Client tenant{client, {client.runtime, rng, cluster_, 1, plan_.nodes}, number};
+  if (number == 0) {
+    reuse_.open(tenant);
+    tenants_ = kTenants;
+    for (uint32_t n = 1; n < kTenants; ++n)
+      spawn(kFirstTenant + n, [this, n](Client& other) { reuse_bucket(other, n); });
+  }
+  while (!stopped_ && reuse_steps_++ < plan_.curator_steps) {
+    reuse_.step(tenant);
+    (void)client.runtime.sleep_for(think_time(client.rng));
+  }
+  if (--tenants_ == 0) reuse_.close(tenant);
 }
 
 void BucketConfigWorkload::read_back() {
@@ -80,6 +108,7 @@ void BucketConfigWorkload::open(Client& client) {
   while (!stopped_ && !ask_any_node(client, "PUT", "/museum").ok())
     (void)client.runtime.sleep_for(1s);
   for (uint32_t n = 1; n <= plan_.nodes && !stopped_; ++n) {
+    ++first_writers_;
     spawn(n, [this, n](Client& writer) {
       (void)writer.runtime.sleep_for(writer.rng.duration_between(0ms, 30ms));
       const std::string key = fmt::format("/museum/first-{}", n);
@@ -88,13 +117,15 @@ void BucketConfigWorkload::open(Client& client) {
                              {{"x-amz-server-side-encryption", "AES256"}});
       });
       added(key, {.body = key, .encryption = "AES256"}, answer);
+      --first_writers_;
     });
   }
-  while (busy_ > 1)
+  while (first_writers_ > 0)
     (void)client.runtime.sleep_for(50ms);
 }
 
 void BucketConfigWorkload::step(Client& client) {
+  asked_ = world_.now();
   if (client.rng.chance(1, 2)) configure(client);
   if (stopped_) return;
   const std::string key = fmt::format("/museum/exhibit-{}", key_number_);
@@ -283,9 +314,12 @@ std::string BucketConfigWorkload::default_encryption() const {
 
 bool BucketConfigWorkload::answered(const S3Answer& answer, int status,
                                     const std::string& request) {
-  // A change of the configuration that was interrupted may still be in progress.
-  if (!tells_something(answer) || (answer.code == "OperationAborted" && !frozen_.empty()))
+  if (!tells_something(answer)) return false;
+  // An interrupted change of the configuration is completed in the background (docs/S3.md).
+  if (answer.code == "OperationAborted" && !frozen_.empty() &&
+      catalogue_.may_be_changing("museum", asked_)) {
     return false;
+  }
   compare(answer.code.empty() ? request : fmt::format("{} ({})", request, answer.code),
           std::to_string(answer.status), std::to_string(status));
   return answer.status == status;

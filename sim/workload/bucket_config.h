@@ -4,6 +4,8 @@
 //
 // A request with an unknown outcome may take effect at any later time. So its key is not used
 // again; a configuration change is retried until it succeeds, and that item is then left alone.
+//
+// Further clients meanwhile configure, delete and recreate another bucket (BucketReuse).
 #pragma once
 
 #include <cstdint>
@@ -17,6 +19,7 @@
 #include "sim/plan/plan.h"
 #include "sim/runtime/world.h"
 #include "sim/workload/bucket_model.h"
+#include "sim/workload/bucket_reuse.h"
 #include "sim/workload/call_recorder.h"
 #include "sim/workload/persistent_client.h"
 #include "sim/workload/workload.h"
@@ -27,7 +30,7 @@ class BucketConfigWorkload final : public Workload {
  public:
   BucketConfigWorkload(World& world, const Plan& plan, Cluster& cluster, Verdict& verdict);
 
-  // Creates the bucket, and takes the plan's `curator_steps`.
+  // Creates both buckets, and takes the plan's `curator_steps` in each.
   void start() override;
   // Reads and lists all objects.
   void read_back() override;
@@ -38,6 +41,7 @@ class BucketConfigWorkload final : public Workload {
 
   void spawn(uint32_t number, std::function<void(Client&)> body);
   void open(Client& client);
+  void reuse_bucket(Client& client, uint32_t number);
   void step(Client& client);
   void configure(Client& client);
 
@@ -68,6 +72,12 @@ class BucketConfigWorkload final : public Workload {
   Cluster& cluster_;
   Verdict& verdict_;
   CallRecorder unchecked_;  // never checked: the model has no configuration
+  CatalogueHistory catalogue_;
+  BucketReuse reuse_;
+  uint32_t reuse_steps_ = 0;
+  uint32_t tenants_ = 0;        // clients of reuse_ that are running
+  uint32_t first_writers_ = 0;  // that are running
+  Instant asked_{};             // when the last step began
   BucketModel model_;
   std::map<std::string, BucketModel::Versions> keys_;  // by path
   std::set<BucketModel::Item> frozen_;

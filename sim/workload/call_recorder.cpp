@@ -311,11 +311,7 @@ void CallRecorder::on_object_response(const Sent& sent, const S3Answer& answer) 
   } else {
     tell(call, write_answer(answer));
   }
-  // The completion of an upload ends it.
-  if (!sent.upload.id.empty())
-    upload_pages_.ended(sent.bucket, sent.upload,
-                        {sent.begun, answer.ok() ? events_ : linearizability::UploadChecker::kNever,
-                         sent.client, sent.at});
+  if (!sent.upload.id.empty()) on_end_response(sent, answer);
 }
 
 Answer CallRecorder::read_answer(const S3Answer& answer, bool head) {
@@ -469,6 +465,7 @@ void CallRecorder::judge(Verdict& verdict) {
     std::vector<linearizability::Call>& calls = objects[heard.object];
     calls.push_back(heard.call);
     if (!ids_expire_ || heard.requests == 1) continue;
+    // An id is kept for 15 minutes (docs/S3.md); after that each request may take effect.
     calls.back().told.reset();
     calls.back().ended = linearizability::Call::kNever;
     calls.insert(calls.end(), heard.requests - 1, linearizability::Call(calls.back()));

@@ -129,6 +129,7 @@ class CallRecorder {
   void on_delete_many_response(const Sent& sent, const S3Answer& answer);
   void on_listing_response(const Sent& sent, const S3Answer& answer);
   void on_upload_response(const Sent& sent, const S3Answer& answer);
+  void on_end_response(const Sent& sent, const S3Answer& answer);
   void on_uploads_page_response(const Sent& sent, const S3Answer& answer);
   void on_parts_page_response(const Sent& sent, const S3Answer& answer);
   void observe(const Sent& sent, std::string object, linearizability::Answer told);

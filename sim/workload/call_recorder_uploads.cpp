@@ -61,17 +61,25 @@ void CallRecorder::on_parts_page_request(Sent& sent, const Target& target) {
   sent.parts.limit = number<size_t>(target.get("max-parts"));
 }
 
+// The answer to a completion or an abort. A refused request has not ended the upload.
+void CallRecorder::on_end_response(const Sent& sent, const S3Answer& answer) {
+  const UploadChecker::Span span{sent.begun, events_, sent.client, sent.at};
+  if (answer.code == "NoSuchUpload") upload_pages_.missed(sent.bucket, sent.upload, span);
+  if (answer.outcome == Outcome::kNotDone) return;
+  upload_pages_.ended(
+      sent.bucket, sent.upload,
+      {sent.begun, answer.ok() ? events_ : UploadChecker::kNever, sent.client, sent.at});
+}
+
 void CallRecorder::on_upload_response(const Sent& sent, const S3Answer& answer) {
+  if (sent.kind == Kind::kAbort) return on_end_response(sent, answer);
   const bool undone = !answer.ok() && answer.outcome == Outcome::kNotDone;
   if (sent.kind == Kind::kPart && answer.code == "NoSuchUpload")
     upload_pages_.missed(sent.bucket, sent.upload, {sent.begun, events_, sent.client, sent.at});
   UploadChecker::Span span{sent.begun, answer.ok() ? events_ : UploadChecker::kNever, sent.client,
                            sent.at};
-  if (sent.kind == Kind::kAbort) {
-    upload_pages_.ended(sent.bucket, sent.upload, span);
-  } else if (undone) {
-    return;
-  } else if (sent.kind == Kind::kPart) {
+  if (undone) return;
+  if (sent.kind == Kind::kPart) {
     upload_pages_.wrote_part(sent.bucket, sent.upload, sent.part, span);
   } else if (!answer.ok()) {
     upload_pages_.maybe_created(sent.bucket, sent.upload.key, sent.begun);

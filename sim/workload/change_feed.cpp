@@ -14,7 +14,6 @@ namespace {
 
 constexpr uint32_t kFeedReaders = 2;
 constexpr uint32_t kFeedWriters = 2;
-constexpr uint32_t kFeedWrites = 40;
 constexpr uint32_t kKeysOfWriter = 3;
 constexpr size_t kMaxWireBytes = 3000;
 constexpr uint32_t kFewChanges = 3;
@@ -28,10 +27,12 @@ ChangeFeedWorkload::ChangeFeedWorkload(World& world, const Plan& plan, Cluster& 
     : world_(world),
       cluster_(cluster),
       verdict_(verdict),
-      wanted_(plan.revisions > 0 && plan.old_nodes == 0 ? kFeedWrites : 0),
-      sound_clocks_(!has_clock_faults(plan)),
+      wanted_(plan.old_nodes == 0 ? plan.revisions : 0),
       unchecked_({}, false),
-      readers_(kFeedReaders) {}
+      catalogue_(verdict),
+      readers_(kFeedReaders) {
+  if (wanted_ > 0) catalogue_.follow(world, cluster);
+}
 
 void ChangeFeedWorkload::spawn(uint32_t number,
                                void (ChangeFeedWorkload::*body)(PersistentClient&, uint32_t)) {
@@ -77,6 +78,7 @@ void ChangeFeedWorkload::open(PersistentClient& client, uint32_t /*number*/) {
     reader.first = reader.cursor;
   }
   opened_ = true;
+  writers_ = kFeedWriters;
   for (uint32_t r = 1; r <= kFeedReaders; ++r)
     spawn(r, &ChangeFeedWorkload::follow);
   for (uint32_t w = 1; w <= kFeedWriters; ++w)
@@ -84,9 +86,19 @@ void ChangeFeedWorkload::open(PersistentClient& client, uint32_t /*number*/) {
 }
 
 void ChangeFeedWorkload::write(PersistentClient& client, uint32_t number) {
+  uint64_t first_key = 0;
+  // A write without an answer may take effect late (docs/S3.md), so other keys are used after it.
+  const auto succeeded = [&](const S3Answer& answer) {
+    if (answer.outcome == Outcome::kUnknown) first_key += kKeysOfWriter;
+    // A reader's first request starts the recording, which is a change of the bucket.
+    if (answer.code == "OperationAborted" && catalogue_.may_be_changing("wire", client.asked()))
+      return false;
+    return client.expect("feed", answer, {200, 204});
+  };
   while (!stopped_ && written_ < wanted_) {
-    (void)client.runtime.sleep_for(client.rng.duration_between(0ms, 600ms));
-    const std::string key = fmt::format("{}-{}", number, client.rng.below(kKeysOfWriter));
+    (void)client.runtime.sleep_for(think_time(client.rng));
+    const std::string key =
+        fmt::format("{}-{}", number, first_key + client.rng.below(kKeysOfWriter));
     const std::string target = fmt::format("{}/{}", kWire, key);
     std::vector<Seen>& changes = answered_[key];
     const bool exists = !changes.empty() && !changes.back().etag.empty();
@@ -94,9 +106,7 @@ void ChangeFeedWorkload::write(PersistentClient& client, uint32_t number) {
     if (exists && client.rng.chance(1, 4)) {
       const S3Answer gone = client.retry_until_answered(
           [&](const Endpoint& node) { return client.s3.call(node, "DELETE", target); });
-      // Without an answer the write may take effect late, among the next writes.
-      if (!gone.ok()) return;
-      changes.push_back({gone.version, {}});
+      if (succeeded(gone)) changes.push_back({gone.version, {}});
       continue;
     }
     const std::string body = body_of(id, 1 + client.rng.below(kMaxWireBytes));
@@ -105,16 +115,16 @@ void ChangeFeedWorkload::write(PersistentClient& client, uint32_t number) {
     const S3Answer answer = client.retry_until_answered([&](const Endpoint& node) {
       return client.s3.put(node, target, body, id, Encoding::kSigned);
     });
-    if (!answer.ok()) return;
-    changes.push_back({answer.version, etag});
+    if (succeeded(answer)) changes.push_back({answer.version, etag});
   }
+  --writers_;
 }
 
 void ChangeFeedWorkload::follow(PersistentClient& client, uint32_t number) {
   Reader& reader = readers_[number - 1];
   ApiClient api(client.runtime, world_.stream(fmt::format("wire/{}", number)), cluster_,
                 1 + (number - 1) % cluster_.nodes(), cluster_.nodes());
-  while (!stopped_ && !(written_ >= wanted_ && knows_all(reader))) {
+  while (!stopped_ && !(writers_ == 0 && knows_all(reader))) {
     if (!read(api, reader, client.rng.chance(1, 2) ? kManyChanges : kFewChanges)) {
       (void)client.runtime.sleep_for(200ms);
     }
@@ -139,7 +149,8 @@ bool ChangeFeedWorkload::read(ApiClient& api, Reader& reader, uint32_t limit) {
       reader.cursor = next->as_string();
       if (!said.contains("missed")) continue;
       reader.missed = true;
-      if (sound_clocks_) verdict_.safety("feed", "a reader has missed changes");
+      if (!clocks_may_have_skipped(cluster_, kChangesKept))
+        verdict_.safety("feed", "a reader has missed changes");
       continue;
     }
     const auto* const etag = said.if_contains("etag");
@@ -160,31 +171,36 @@ void ChangeFeedWorkload::add_change(Reader& reader, const std::string& key, Seen
   if (!seen.etag.empty() && !begun_[key].contains(seen.etag)) {
     verdict_.safety("feed", fmt::format("{}: nobody has written {}", key, seen.etag));
   }
+  const uint64_t version = seen.version;
   changes.push_back(std::move(seen));
+  if (!reader.missed && !knows(reader, key, version))
+    verdict_.safety("feed",
+                    fmt::format("{}: a change before version {} was skipped", key, version));
 }
 
 // A retried delete is reported with the version of the attempt that took effect.
-bool ChangeFeedWorkload::knows_all(const Reader& reader) const {
-  if (reader.missed) return true;
-  for (const auto& of_key : answered_) {
-    const std::vector<Seen>& writes = of_key.second;
-    const auto told = reader.changes.find(of_key.first);
-    if (told == reader.changes.end()) {
-      if (!writes.empty()) return false;
-      continue;
-    }
-    for (size_t i = 0; i < writes.size(); ++i) {
-      const Seen& write = writes[i];
-      const bool found =
-          std::any_of(told->second.begin(), told->second.end(), [&](const Seen& each) {
-            if (!write.etag.empty()) return each == write;
-            return each.etag.empty() && each.version > writes[i - 1].version &&
-                   each.version <= write.version;
-          });
-      if (!found) return false;
-    }
+bool ChangeFeedWorkload::knows(const Reader& reader, const std::string& key,
+                               uint64_t before) const {
+  const auto answered = answered_.find(key);
+  if (answered == answered_.end()) return true;
+  const std::vector<Seen>& writes = answered->second;
+  const auto told = reader.changes.find(key);
+  for (size_t i = 0; i < writes.size() && writes[i].version < before; ++i) {
+    const Seen& write = writes[i];
+    const auto is_it = [&](const Seen& each) {
+      if (!write.etag.empty()) return each == write;
+      return each.etag.empty() && each.version > writes[i - 1].version &&
+             each.version <= write.version;
+    };
+    if (told == reader.changes.end() || std::ranges::none_of(told->second, is_it)) return false;
   }
   return true;
+}
+
+bool ChangeFeedWorkload::knows_all(const Reader& reader) const {
+  return reader.missed || std::ranges::all_of(answered_, [&](const auto& of_key) {
+           return knows(reader, of_key.first, UINT64_MAX);
+         });
 }
 
 void ChangeFeedWorkload::read_again(PersistentClient& client, uint32_t number) {

@@ -10,6 +10,7 @@
 #include <string_view>
 #include <vector>
 
+#include "sim/check/catalogue_history.h"
 #include "sim/check/verdict.h"
 #include "sim/cluster/cluster.h"
 #include "sim/plan/plan.h"
@@ -25,7 +26,7 @@ class ChangeFeedWorkload final : public Workload {
  public:
   ChangeFeedWorkload(World& world, const Plan& plan, Cluster& cluster, Verdict& verdict);
 
-  // Creates the bucket, then follows and writes. Runs only if the plan has `revisions`.
+  // Creates the bucket, then follows and writes. Writes as often as the plan has `revisions`.
   void start() override;
   // Waits until all acknowledged changes have arrived, then rereads them from the beginning.
   void read_back() override;
@@ -52,18 +53,21 @@ class ChangeFeedWorkload final : public Workload {
   // Reads one batch of changes. False if there was no answer.
   bool read(ApiClient& api, Reader& reader, uint32_t limit);
   void add_change(Reader& reader, const std::string& key, Seen seen);
+  // Whether the reader has got the acknowledged changes of the key before this version.
+  bool knows(const Reader& reader, const std::string& key, uint64_t before) const;
   bool knows_all(const Reader& reader) const;
 
   World& world_;
   Cluster& cluster_;
   Verdict& verdict_;
-  const uint32_t wanted_;    // writes
-  const bool sound_clocks_;  // otherwise recorded changes may expire early
-  CallRecorder unchecked_;   // never checked: only the changes are
+  const uint32_t wanted_;   // writes
+  CallRecorder unchecked_;  // never checked: only the changes are
+  CatalogueHistory catalogue_;
   std::vector<Reader> readers_;
   std::map<std::string, std::set<std::string>> begun_;  // ETags that were sent, by key
   Changes answered_;                                    // writes, and deletes of what was written
   uint32_t written_ = 0;
+  uint32_t writers_ = 0;  // that are running
   bool opened_ = false;
 };
 

@@ -133,6 +133,19 @@ void S3Workload::note_conditional(const History::Start& start, const Op& op,
   history_.wrote_if(start, bucket, key, write.value, write.demand, answer.outcome, answer.version);
 }
 
+// A key of DeleteObjects may fail only as a single delete may.
+void S3Workload::check_key_error(const Op& op, Instant began, const std::string& code) {
+  const std::string bucket = bucket_name(op.bucket);
+  if (code == "InternalError" || code == "ServiceUnavailable" || code == "SlowDown" ||
+      (code == "InsufficientStorage" && can_be_full_) ||
+      ((code == "PreconditionFailed" || code == "NoSuchKey") && op.kind == OpKind::kDeleteManyIf) ||
+      (code == "NoSuchBucket" && catalogue_.may_be_missing(bucket, began)) ||
+      (code == "OperationAborted" && catalogue_.may_be_changing(bucket, began))) {
+    return;
+  }
+  verdict_.safety("answer", fmt::format("a key of DeleteObjects in {}: {}", bucket, code));
+}
+
 S3Answer S3Workload::remove_many(Client& client, const Op& op, const Endpoint& node) {
   const std::string bucket = bucket_name(op.bucket);
   std::vector<std::string> keys;
@@ -159,6 +172,7 @@ S3Answer S3Workload::remove_many(Client& client, const Op& op, const Endpoint& n
     keys.push_back(std::move(key));
   }
   const History::Start start = history_.begin();
+  const Instant began = world_.now();
   // SDKs send such an id with every request.
   const http::Headers id{
       {"amz-sdk-invocation-id", fmt::format("d{}-{}", client.number, client.puts++)}};
@@ -184,6 +198,7 @@ S3Answer S3Workload::remove_many(Client& client, const Op& op, const Endpoint& n
   }
   for (const std::string& key : keys) {
     const auto error = errors.find(key);
+    if (error != errors.end()) check_key_error(op, began, error->second);
     const Outcome outcome = error == errors.end()              ? Outcome::kDone
                             : error->second == "InternalError" ? Outcome::kUnknown
                                                                : Outcome::kNotDone;

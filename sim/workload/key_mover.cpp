@@ -47,7 +47,7 @@ std::optional<std::set<std::string>> KeyMover::look(ApiClient& client) {
       client.retry_until_answered("GET", "/v1/kv/bank?prefix=coin&limit=100", "", stopped_);
   json::error_code error;
   const json::value body = json::parse(answer.body, error);
-  if (answer.status != 200 || error) return std::nullopt;
+  if (!client.expect("coins", answer, {200}) || error) return std::nullopt;
   verdict_.evaluated("coins");
   std::set<std::string> names;
   std::map<std::string, int> seen;
@@ -83,8 +83,11 @@ void KeyMover::move(ApiClient& client) {
     const uint64_t box = client.rng.below(kBoxes);
     writes = {moved(*one, coin_of(*one) + fmt::format(" in {}", box))};
   }
-  (void)client.retry_until_answered("POST", std::string(kMoves),
-                                    json::serialize(transaction(std::move(writes))), stopped_);
+  const std::string request = json::serialize(transaction(std::move(writes)));
+  // 412: another client has moved the coin meanwhile.
+  client.expect("coins",
+                client.retry_until_answered("POST", std::string(kMoves), request, stopped_),
+                {200, 412});
 }
 
 }  // namespace drumlin::sim

@@ -51,8 +51,7 @@ inline std::string unquoted(std::string_view etag) {
   return std::string(etag);
 }
 
-// The answer to a HEAD has no body with the error code; a client of a plan gets a 403 for no other
-// reason.
+// The answer to a HEAD has no error code (docs/S3.md); S3Workload checks that its 403 has a reason.
 inline bool too_skewed(const S3Answer& answer) {
   return answer.status == 403 && (answer.code == "RequestTimeTooSkewed" || answer.code.empty());
 }

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <initializer_list>
 #include <string>
 
 #include "sim/cluster/cluster.h"
@@ -10,6 +11,7 @@
 #include "sim/workload/call_recorder.h"
 #include "sim/workload/names.h"
 #include "sim/workload/s3_client.h"
+#include "sim/workload/tolerances.h"
 
 namespace drumlin::sim {
 
@@ -29,7 +31,9 @@ class PersistentClient {
   template <typename Ask>
   S3Answer retry_until_answered(Ask&& ask) {
     for (;;) {
+      asked_ = runtime.clock().now();
       const S3Answer answer = ask(cluster_.s3(1 + node_ % cluster_.nodes()));
+      check_failure(answer);
       const bool again = worth_another_node(answer) || answer.status == 507;
       if (!again || stopped_) return answer;
       ++node_;
@@ -39,26 +43,25 @@ class PersistentClient {
 
   // The next request goes to a random node first.
   void choose_node() { node_ = static_cast<uint32_t>(rng.below(cluster_.nodes())); }
+  void next_node() { ++node_; }
+  // When the last attempt began.
+  Instant asked() const { return asked_; }
+  // Whether the answer has one of the statuses. Any other definite one is a violation of `checker`.
+  bool expect(const std::string& checker, const S3Answer& answer,
+              std::initializer_list<int> statuses) const;
 
   Runtime& runtime;
   Rng rng;
   S3Client s3;
 
  private:
+  void check_failure(const S3Answer& answer) const;
+
   Cluster& cluster_;
   const bool& stopped_;
   uint32_t node_;
+  Instant asked_{};
 };
-
-inline bool may_strike(const Plan& plan, FaultKind kind) {
-  return plan.has(kind) || std::any_of(plan.aims.begin(), plan.aims.end(),
-                                       [&](const Aim& aim) { return aim.kind == kind; });
-}
-
-// If so, dates may be minutes away from the true time.
-inline bool has_clock_faults(const Plan& plan) {
-  return may_strike(plan, FaultKind::kClock);
-}
 
 // Whether the answer is a definite result, rather than a transient failure.
 inline bool tells_something(const S3Answer& answer) {

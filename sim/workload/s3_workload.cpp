@@ -11,6 +11,7 @@
 #include "http/date.h"
 #include "sim/run/run_observer.h"
 #include "sim/workload/names.h"
+#include "sim/workload/tolerances.h"
 
 namespace drumlin::sim {
 namespace {
@@ -63,7 +64,7 @@ std::set<std::string> permanent_buckets(const Plan& plan) {
   return out;
 }
 
-// Whether 15 minutes can pass in a log during a run.
+// Whether 15 minutes can pass in a log during a run, after which ids are dropped (docs/S3.md).
 bool ids_expire(const Plan& plan) {
   return std::any_of(plan.faults.begin(), plan.faults.end(), [](const Fault& fault) {
     return fault.kind == FaultKind::kClock && std::abs(fault.b) > 300'000;
@@ -109,7 +110,8 @@ class S3Workload::ClockWatch {
         changes_(workload.cluster_.clock_changes()),
         before_(skew()) {}
 
-  void check(const S3Answer& answer) {
+  // `may_deny`: the request may get a 403 for its key or its user.
+  void check(const S3Answer& answer, bool may_deny) {
     workload_.verdict_.evaluated("skew");
     // The clock was set during the request, so either answer may be right.
     if (workload_.cluster_.clock_changes() != changes_) return;
@@ -117,12 +119,12 @@ class S3Workload::ClockWatch {
     if (!before_ || !now) return;
     // Without a valid key an answer says nothing about clocks, and the answer to a HEAD has no
     // error code.
-    const bool wordless = workload_.plan_.users > 0 && answer.code.empty();
+    const bool wordless = may_deny && answer.code.empty();
     if (answer.status == 403 && (wordless || answer.code == "InvalidAccessKeyId")) return;
     const bool refused = too_skewed(answer);
     const bool served = answer.status != 0 && !refused && answer.status < 500;
     if (refused) workload_.world_.chaos().reached("s3.request_too_skewed");
-    // Leaves a margin for the duration of the request.
+    // The node checks at some moment of the request, which takes at most S3Client::kPatience.
     const bool near = std::max(*before_, *now) < 15min - 10s;
     const bool far = std::min(*before_, *now) > 15min + 10s;
     if ((refused && near) || (served && far)) {
@@ -155,9 +157,11 @@ S3Workload::S3Workload(World& world, const Plan& plan, Cluster& cluster, History
       history_(history),
       verdict_(verdict),
       recorder_(permanent_buckets(plan), ids_expire(plan)),
-      access_(verdict),
+      catalogue_(verdict),
+      access_(verdict, catalogue_),
       users_(plan.users),
       can_be_full_(plan.has(FaultKind::kFull)) {
+  catalogue_.follow(world, cluster);
   for (uint32_t c = 0; c <= plan.clients;
        ++c) {  // one more than planned: for prepare() and read_back()
     clients_.push_back(
@@ -363,47 +367,14 @@ S3Answer S3Workload::perform(Client& client, const Op& op, uint32_t node_number)
   const bool elsewhere = op.kind == OpKind::kPutAbsent || op.kind == OpKind::kPutMatch ||
                          op.kind == OpKind::kDeleteMatch || op.kind == OpKind::kDeleteIf ||
                          op.kind == OpKind::kUpload;
-  if (!elsewhere && op.kind != OpKind::kRotateKey) clocks.check(answer);
-  check_answer(op, answer);
-  if (op.kind != OpKind::kRotateKey) note_key(client.s3->keys.access_key, began, answer);
+  if (op.kind == OpKind::kRotateKey) return answer;  // its requests are checked one by one
+  const std::string& key = client.s3->keys.access_key;
+  const bool may_deny =
+      plan_.users > 0 && (op.kind == OpKind::kIntrude || catalogue_.may_refuse(key, began));
+  if (!elsewhere) clocks.check(answer, may_deny);
+  check_answer(op, began, answer, may_deny);
+  if (plan_.users > 0) note_key(key, began, answer);
   return answer;
-}
-
-// Answers that no healthy node ever gives, whatever the faults.
-void S3Workload::check_answer(const Op& op, const S3Answer& answer) {
-  const bool read = op.kind == OpKind::kGet || op.kind == OpKind::kHead ||
-                    op.kind == OpKind::kList || op.kind == OpKind::kListV1 ||
-                    op.kind == OpKind::kHeadBucket || op.kind == OpKind::kOldKey ||
-                    op.kind == OpKind::kGetTags || op.kind == OpKind::kReadIf ||
-                    op.kind == OpKind::kListUploads || op.kind == OpKind::kListParts ||
-                    op.kind == OpKind::kListBuckets;
-  const bool copies = op.kind == OpKind::kCopy || op.kind == OpKind::kCopyAsIs;
-  const bool conditional = op.kind == OpKind::kPutAbsent || op.kind == OpKind::kPutMatch ||
-                           op.kind == OpKind::kDeleteMatch || op.kind == OpKind::kDeleteIf ||
-                           op.kind == OpKind::kReadIf;
-  const bool honest_500 =
-      answer.status == 500 && !read && answer.headers.get("x-drumlin-outcome") == "unknown";
-  // A full disk must not prevent reads, and 507 is allowed only if a disk can be full.
-  const bool no_room = answer.status == 507 && !read && can_be_full_;
-  const bool client_error = answer.status >= 400 && answer.status < 500;
-  // AccessChecker decides when a key may be refused, and what an intruder may learn.
-  const bool refused =
-      plan_.users > 0 && answer.status == 403 &&
-      (answer.code == "InvalidAccessKeyId" || answer.code.empty() || op.kind == OpKind::kIntrude);
-  // Old nodes store no tags, and a copy has those of its source.
-  const bool tags = op.kind == OpKind::kSetTags || copies;
-  const bool too_new = answer.status == 501 && tags && plan_.old_nodes != 0;
-  const bool expected = refused || too_skewed(answer) || answer.status == 404 ||
-                        answer.status == 409 ||
-                        (answer.status == 416 && op.kind == OpKind::kGet && op.range_bytes() > 0) ||
-                        (answer.status == 412 && (conditional || copies)) ||
-                        (answer.code == "TooManyBuckets" && op.kind == OpKind::kCreateBucket);
-  verdict_.evaluated("answer");
-  if ((client_error && !expected) ||
-      (answer.status >= 500 && answer.status != 503 && !honest_500 && !no_room && !too_new)) {
-    verdict_.safety("answer", fmt::format("operation {} on {}: {} {}", static_cast<int>(op.kind),
-                                          object_target(op), answer.status, answer.code));
-  }
 }
 
 // The answer to an object's operation also shows whether its bucket exists.

@@ -71,6 +71,7 @@ class S3Workload final : public Workload {
   // after the first.
   S3Answer write_if(Client& client, const Op& op, uint32_t node);
   S3Answer remove_many(Client& client, const Op& op, const Endpoint& node);
+  void check_key_error(const Op& op, Instant began, const std::string& code);
   S3Answer read_if(Client& client, const Op& op, const Endpoint& node);
   struct Fact;
   Fact fact_about(const std::string& target, uint32_t choice) const;
@@ -93,7 +94,8 @@ class S3Workload final : public Workload {
   Conditional conditional(Client& client, const Op& op) const;
   void note_conditional(const History::Start& start, const Op& op, const Conditional& write,
                         const S3Answer& answer);
-  void check_answer(const Op& op, const S3Answer& answer);
+  void check_answer(const Op& op, Instant began, const S3Answer& answer, bool may_deny);
+  bool explains(const Op& op, Instant began, const S3Answer& answer);
   class ClockWatch;
   std::string key_of(uint32_t number) const;
   std::string object_target(const Op& op) const;
@@ -123,7 +125,7 @@ class S3Workload final : public Workload {
   S3Answer intrude(Client& client, const Op& op, const Endpoint& node);
   S3Answer list_own(Client& client, const Op& op, const Endpoint& node);
   S3Answer list_buckets(Client& client, const Op& op, const Endpoint& node);
-  void judge_intrusion(const History::Start& start, const std::string& bucket,
+  void judge_intrusion(const History::Start& start, Instant began, const std::string& bucket,
                        const std::string& what, const S3Answer& answer);
 
   World& world_;
@@ -132,6 +134,7 @@ class S3Workload final : public Workload {
   History& history_;
   Verdict& verdict_;
   CallRecorder recorder_;
+  CatalogueHistory catalogue_;
   AccessChecker access_;
   std::vector<User> users_;
   const bool can_be_full_;  // a `full` fault may occur

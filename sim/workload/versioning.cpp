@@ -48,18 +48,29 @@ void VersioningWorkload::read_back() {
 void VersioningWorkload::open(PersistentClient& client) {
   constexpr std::string_view kEnabled =
       "<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>";
+  constexpr std::string_view kLocks =
+      "<ObjectLockConfiguration><ObjectLockEnabled>Enabled</ObjectLockEnabled>"
+      "</ObjectLockConfiguration>";
+  const auto configure = [&](const std::string& target, std::string_view body) {
+    const http::Headers digest = {{"Content-MD5", base64_encode(as_view(md5(body)))}};
+    const auto put = [&](const Endpoint& node) {
+      return client.s3.put(node, target, body, {}, Encoding::kSigned, digest);
+    };
+    return client.retry_until_answered(put).ok();
+  };
+  bool may_exist = false;
   while (!stopped_ && !opened_) {
-    client.retry_until_answered([&](const Endpoint& node) {
+    const S3Answer made = client.retry_until_answered([&](const Endpoint& node) {
       return client.s3.call(node, "PUT", "/archive",
                             {{"x-amz-bucket-object-lock-enabled", "true"}});
     });
-    // Until all nodes run this release the answer is 501.
-    opened_ =
-        client
-            .retry_until_answered([&](const Endpoint& node) {
-              return client.s3.put(node, "/archive?versioning", kEnabled, {}, Encoding::kSigned);
-            })
-            .ok();
+    if (made.code == "BucketAlreadyOwnedByYou" && !may_exist)
+      verdict_.safety("archive", "a creation was answered \"not done\", and has made the bucket");
+    // An interrupted creation may leave the bucket without its settings (docs/S3.md). So may one
+    // that gets 501, until all nodes run this release.
+    may_exist = may_exist || made.outcome != Outcome::kNotDone;
+    opened_ = made.ok() || (configure("/archive?versioning", kEnabled) &&
+                            configure("/archive?object-lock", kLocks));
     if (!opened_) (void)client.runtime.sleep_for(1s);
   }
   for (uint32_t c = 1; c <= kRevisers && opened_; ++c)
@@ -69,7 +80,7 @@ void VersioningWorkload::open(PersistentClient& client) {
 void VersioningWorkload::revise(PersistentClient& client) {
   while (!stopped_ && revisions_ < plan_.revisions) {
     ++revisions_;
-    (void)client.runtime.sleep_for(client.rng.duration_between(0ms, 600ms));
+    (void)client.runtime.sleep_for(think_time(client.rng));
     const std::string key = archived(client.rng.next());
     const uint64_t what = client.rng.below(11);
     if (what < 4) put(client, key);
@@ -102,20 +113,21 @@ void VersioningWorkload::put(PersistentClient& client, const std::string& key) {
   const S3Answer answer = client.retry_until_answered([&](const Endpoint& node) {
     return client.s3.put(node, key, body, id, Encoding::kSigned, headers);
   });
-  if (!answer.ok()) return;
+  if (!client.expect("archive", answer, {200})) return;
   const std::string version(answer.headers.get("x-amz-version-id"));
   verdict_.evaluated("archive");
   if (version.empty() || version == "null" || keys_[key].contains(version)) {
     verdict_.safety("archive", fmt::format("a write of {} made version \"{}\"", key, version));
   }
   keys_[key][version] = {body, begun, world_.now(), lock == 0, lock == 1};
+  keys_[key][version].ever_held = lock == 0;
 }
 
 void VersioningWorkload::remove(PersistentClient& client, const std::string& key) {
   const Instant begun = world_.now();
   const S3Answer answer = client.retry_until_answered(
       [&](const Endpoint& node) { return client.s3.call(node, "DELETE", key); });
-  if (!answer.ok()) return;
+  if (!client.expect("archive", answer, {204})) return;
   keys_[key][std::string(answer.headers.get("x-amz-version-id"))] = {{}, begun, world_.now()};
 }
 
@@ -130,8 +142,9 @@ void VersioningWorkload::remove_one(PersistentClient& client, const std::string&
   const S3Answer answer = client.retry_until_answered([&](const Endpoint& node) {
     return client.s3.call(node, "DELETE", key + "?versionId=" + at->first);
   });
-  if (!answer.ok()) return;
-  version.deleted = true;
+  if (answer.code == "AccessDenied" && (version.retained || version.ever_held)) return;
+  if (!client.expect("archive", answer, {204})) return;
+  version.deleted = std::min(version.deleted, world_.now());
   verdict_.evaluated("archive");
   if (version.locked()) {
     verdict_.safety("archive", fmt::format("version {} of {} was deleted although it is locked",
@@ -149,6 +162,7 @@ void VersioningWorkload::change_hold(PersistentClient& client, const std::string
   if (at == versions.end()) return;
   Version& version = at->second;
   const bool holds = !version.held;
+  version.ever_held = true;
   if (!holds) {
     version.released = true;
     version.held = false;
@@ -162,13 +176,14 @@ void VersioningWorkload::change_hold(PersistentClient& client, const std::string
     return client.s3.put(node, key + "?legal-hold&versionId=" + at->first, body, {},
                          Encoding::kSigned, digest);
   });
+  if (answer.status != 404 || !version.deleting) client.expect("archive", answer, {200});
   // The hold applies from now on, unless another client has released or deleted the version.
   if (holds && answer.ok() && !version.released && !version.deleting) version.held = true;
 }
 
 bool VersioningWorkload::read_one(PersistentClient& client, const std::string& key,
                                   const std::string& id) {
-  const bool deleted = keys_[key].at(id).deleted;
+  const bool deleted = keys_[key].at(id).deleted != kNever;
   const S3Answer answer = client.retry_until_answered(
       [&](const Endpoint& node) { return client.s3.call(node, "GET", key + "?versionId=" + id); });
   if (!tells_something(answer)) return false;
@@ -188,7 +203,7 @@ bool VersioningWorkload::read_latest(PersistentClient& client, const std::string
   const Instant begun = world_.now();
   const S3Answer answer = client.retry_until_answered(
       [&](const Endpoint& node) { return client.s3.call(node, "GET", key); });
-  if (!tells_something(answer)) return false;
+  if (answer.code != "NoSuchKey" && !client.expect("archive", answer, {200})) return false;
   judge_latest(key, std::string(answer.headers.get("x-amz-version-id")), begun);
   return true;
 }
@@ -199,8 +214,11 @@ void VersioningWorkload::judge_latest(const std::string& key, const std::string&
   verdict_.evaluated("archive");
   const Versions& versions = keys_[key];
   const auto found = versions.find(id);
-  // The version was never acknowledged, so only check that no other is certainly newer.
+  // A write with an unknown outcome may be applied at any later time (docs/S3.md).
   if (found == versions.end() && !id.empty()) return;
+  if (found != versions.end() && found->second.deleted < begun)
+    verdict_.safety("archive",
+                    fmt::format("a read of {} returned the deleted version {}", key, id));
   for (const auto& [other, version] : versions) {
     const bool there = version.told < begun && !version.deleting;
     const bool later = id.empty() || found->second.told < version.begun;
@@ -212,14 +230,14 @@ void VersioningWorkload::judge_latest(const std::string& key, const std::string&
 
 bool VersioningWorkload::list(PersistentClient& client) {
   const Instant begun = world_.now();
-  const uint64_t limit = client.rng.between(1, 8);
+  const uint64_t limit = client.rng.between(1, std::max(8U, revisions_ / 4));
   std::vector<Listed> listed;
   std::string from;
   for (;;) {
     const std::string target = fmt::format("/archive?versions&max-keys={}{}", limit, from);
     const S3Answer answer = client.retry_until_answered(
         [&](const Endpoint& node) { return client.s3.call(node, "GET", target); });
-    if (!answer.ok()) return false;
+    if (!client.expect("archive", answer, {200})) return false;
     const auto keys = xml_elements(answer.body, "Key");
     const auto ids = xml_elements(answer.body, "VersionId");
     const auto latest = xml_elements(answer.body, "IsLatest");
@@ -243,7 +261,11 @@ void VersioningWorkload::judge_list(const std::vector<Listed>& listed, Instant b
     if (!names.insert({item.key, item.id}).second) {
       verdict_.safety("archive", fmt::format("{} of {} is listed twice", item.id, item.key));
     }
-    if (known != keys_[item.key].end()) seen[item.key].push_back(&known->second);
+    if (known == keys_[item.key].end()) continue;
+    seen[item.key].push_back(&known->second);
+    if (known->second.deleted < begun)
+      verdict_.safety("archive", fmt::format("the deleted {} of {} is listed", item.id, item.key));
+    if (item.latest) judge_latest(item.key, item.id, begun);
   }
   for (const auto& [key, versions] : keys_) {
     for (const auto& [id, version] : versions) {

@@ -41,7 +41,8 @@ class VersioningWorkload final : public Workload {
     bool released = false;                 // a request to release it has begun
     bool tried = false;                    // a request to delete it has begun
     std::optional<Instant> deleting = {};  // first delete that may take effect
-    bool deleted = false;                  // a delete was acknowledged
+    Instant deleted = kNever;              // when a delete was acknowledged
+    bool ever_held = false;                // a request to hold it has begun
 
     bool locked() const { return held || retained; }
   };

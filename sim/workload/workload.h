@@ -6,7 +6,16 @@
 
 #include <cstddef>
 
+#include "base/rng.h"
+#include "base/time.h"
+
 namespace drumlin::sim {
+
+// The pause between two operations of a client that has no planned times. Most are short, so that
+// operations overlap; the few long ones let timers and faults act in between.
+inline Duration think_time(Rng& rng) {
+  return rng.duration_between(Duration(0), rng.chance(1, 6) ? 800ms : 20ms);
+}
 
 class Workload {
  public:

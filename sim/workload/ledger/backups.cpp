@@ -11,7 +11,6 @@ namespace {
 
 constexpr Duration kBackupPatience = 5s;
 constexpr Duration kHangingStep = 200ms;
-constexpr Duration kMomentTolerance = 2s;  // between the nodes' clocks and the true time
 
 // Files in memory. `fails` interrupts the program that uses them.
 class MemoryMedium final : public backup::Medium {
@@ -72,9 +71,10 @@ void LedgerWorkload::back_up(Client& client) {
 bool LedgerWorkload::save(Client& client) {
   backup::Node node = node_for(client);
   MemoryMedium medium(files_, [&] { return !settling_ && client.api.rng.chance(1, 10); });
-  // The ledger is far below the limits, so only a disk that is short of space excuses a gap.
+  // The ledger is far below the limits, so only a disk that is short of space excuses a gap
+  // (docs/BACKUP.md).
   const auto report = [this](const std::string& line) {
-    if (line.find("have exceeded") != std::string::npos && !may_strike(plan_, FaultKind::kFull))
+    if (line.find("have exceeded") != std::string::npos && !plan_.has(FaultKind::kFull))
       verdict_.safety("backup", line);
     if (line.find("gone back") != std::string::npos) verdict_.safety("backup", line);
   };
@@ -166,12 +166,11 @@ void LedgerWorkload::restore(Client& client) {
 
 void LedgerWorkload::check_moment(const std::set<size_t>& steps, size_t cut, WallTime at) {
   world_.chaos().reached("sim.moment_restored");
-  const bool timed = !has_clock_faults(plan_);
+  // A moment orders changes only as well as the nodes' clocks agree (docs/BACKUP.md).
+  const Duration error = clock_error(cluster_);
   for (size_t i = 0; i < ledger_.steps.size(); ++i) {
-    const bool before =
-        i < cuts_[cut].steps || (timed && ledger_.steps[i].answered < at - kMomentTolerance);
-    const bool later =
-        i >= cuts_[cut + 1].steps || (timed && ledger_.steps[i].begun > at + kMomentTolerance);
+    const bool before = i < cuts_[cut].steps || ledger_.steps[i].answered < at - error;
+    const bool later = i >= cuts_[cut + 1].steps || ledger_.steps[i].begun > at + error;
     if (steps.contains(i) ? later : before) {
       verdict_.safety("backup",
                       fmt::format("the restore of a moment after cut {} {} step {}", cut + 1,
@@ -183,7 +182,7 @@ void LedgerWorkload::check_moment(const std::set<size_t>& steps, size_t cut, Wal
 Result<Ledger::Content> LedgerWorkload::read_restored(Client& client) {
   const auto values =
       client.api.retry_until_answered("GET", "/v1/kv/restored?values=true", {}, stopped_);
-  if (values.status != 200) return Status(Code::kUnavailable);
+  if (!client.api.expect("backup", values, {200})) return Status(Code::kUnavailable);
   Ledger::Content out;
   const boost::json::value page = boost::json::parse(values.body);
   for (const boost::json::value& each : page.at("keys").as_array())
@@ -193,7 +192,8 @@ Result<Ledger::Content> LedgerWorkload::read_restored(Client& client) {
     const S3Answer object = client.s3.retry_until_answered(
         [&](const Endpoint& node) { return client.s3.s3.call(node, "GET", "/restored/" + key); });
     if (!tells_something(object)) return Status(Code::kUnavailable);
-    if (object.ok()) out[key] = object.body;
+    if (object.code != "NoSuchKey" && client.s3.expect("backup", object, {200}))
+      out[key] = object.body;
   }
   return out;
 }

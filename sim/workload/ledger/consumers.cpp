@@ -8,7 +8,6 @@ namespace drumlin::sim {
 namespace {
 
 constexpr Duration kWorkerLease = 3s;
-constexpr Duration kLeaseTolerance = 1500ms;  // a lease is judged by the clocks of the leaders
 
 uint64_t size_in(const boost::json::object& change) {
   return change.contains("size") ? change.at("size").to_number<uint64_t>() : 0;
@@ -64,7 +63,10 @@ void LedgerWorkload::pull(Client& client) {
   if (changes.empty() || (!settling_ && rng.chance(1, 10))) return;  // the worker has died
   const std::string ack = "/v1/consumers/workers/ack?namespace=ledger&receipt=";
   if (!settling_) (void)client.api.runtime.sleep_for(rng.duration_between(0ms, 300ms));
-  if (client.api.retry_until_answered("POST", ack + receipt, {}, stopped_).status != 204) return;
+  for (const auto& change : changes)
+    delivered_[change].confirmed = true;
+  const auto acknowledged = client.api.retry_until_answered("POST", ack + receipt, {}, stopped_);
+  if (!client.api.expect("consumer", acknowledged, {204})) return;
   for (const auto& change : changes)
     delivered_[change].acknowledged = std::min(delivered_[change].acknowledged, world_.now());
   // An old acknowledgement may arrive at any time.
@@ -81,12 +83,45 @@ void LedgerWorkload::note_delivery(const std::string& key, uint64_t version, Ins
                                             key, version));
   }
   const Duration both = world_.now() - std::min(before.asked, asked);
-  if (!first && !has_clock_faults(plan_) && both < kWorkerLease - kLeaseTolerance) {
+  // A lease is judged by the clocks of the leaders.
+  if (!first && both < kWorkerLease - clock_error(cluster_)) {
     verdict_.safety("consumer",
                     fmt::format("{}: version {} came twice within {} ms, during its lease", key,
                                 version, to_ms(both)));
   }
   before.asked = asked;
+}
+
+// Each change that a consumer has not confirmed must count as its lag. REQUIRES: all steps are
+// answered.
+void LedgerWorkload::check_lag(Client& client) {
+  const bool of_bucket = client.api.rng.chance(1, 2);
+  // The changes of a transaction are recorded when it ends in their shard. A listing waits for that.
+  const auto list = [&](const Endpoint& node) { return client.s3.s3.call(node, "GET", "/ledger"); };
+  const int listed =
+      of_bucket
+          ? client.s3.retry_until_answered(list).status
+          : client.api.retry_until_answered("GET", "/v1/kv/ledger?prefix=", {}, stopped_).status;
+  if (listed != 200) return;
+  const auto answer = client.api.retry_until_answered(
+      "GET", fmt::format("/v1/consumers?{}=ledger", of_bucket ? "bucket" : "namespace"), {},
+      stopped_);
+  const std::string checker = of_bucket ? "webhook" : "consumer";
+  if (!client.api.expect(checker, answer, {200})) return;
+  uint64_t lag = 0;
+  const boost::json::value listing = boost::json::parse(answer.body);
+  for (const boost::json::value& each : listing.at("consumers").as_array()) {
+    if (each.at("kind") != "backup") lag += each.at("lag").to_number<uint64_t>();
+  }
+  const size_t confirmed =
+      of_bucket ? by_webhook_.count()
+                : static_cast<size_t>(std::ranges::count_if(
+                      delivered_, [](const auto& each) { return each.second.confirmed; }));
+  verdict_.evaluated(checker);
+  if (confirmed + lag >= ledger_.changes(of_bucket)) return;
+  verdict_.safety(checker, fmt::format("{} of {} changes were confirmed, but only {} are "
+                                       "unacknowledged",
+                                       confirmed, ledger_.changes(of_bucket), lag));
 }
 
 void LedgerWorkload::receive() {
@@ -113,6 +148,7 @@ Status LedgerWorkload::answer_webhook(Stream& stream, http::MessageReader& reade
     return stream.write_all(fmt::format("HTTP/1.1 {} \r\nContent-Length: 0\r\n\r\n", status));
   };
   if (fails()) (void)receiver_->sleep_for(rng.duration_between(0ms, 3s));
+  // Only a 2xx makes a message delivered (docs/CHANGES.md), so this one must come again.
   if (fails()) return Status(Code::kClosed);
   for (const int status : {302, 500, 503}) {
     if (fails()) return answer(status);
@@ -120,7 +156,7 @@ Status LedgerWorkload::answer_webhook(Stream& stream, http::MessageReader& reade
   const boost::json::object object =
       boost::json::parse(body).at_pointer("/Records/0/s3/object").as_object();
   const std::string key = percent_decode(object.at("key").as_string(), true).value();
-  // An attempt to write the source may have been applied late.
+  // An attempt to write the source with an unknown outcome may be applied late (docs/S3.md).
   if (key != kLedgerSource) {
     verdict_.evaluated("webhook");
     const uint64_t order =
@@ -128,7 +164,7 @@ Status LedgerWorkload::answer_webhook(Stream& stream, http::MessageReader& reade
     const std::string wrong = by_webhook_.add_change(key, order, size_in(object));
     if (!wrong.empty()) verdict_.safety("webhook", wrong);
   }
-  return fails() ? Status(Code::kClosed) : answer(200);
+  return answer(200);
 }
 
 }  // namespace drumlin::sim

@@ -34,7 +34,7 @@ void LedgerWorkload::read_in_lost_history(Client& client) {
   const std::string target =
       fmt::format("/v1/changes?{}={}&after={}", follower_->kind, kLedger, feed::to_text(*position));
   const auto answer = client.api.retry_until_answered("GET", target, {}, stopped_);
-  if (answer.status != 200) return;
+  if (!client.api.expect("feed", answer, {200})) return;
   verdict_.evaluated("feed");
   world_.chaos().reached("sim.cursor_of_another_history");
   if (answer.body.find("\"missed\"") == std::string::npos)
@@ -57,7 +57,7 @@ void LedgerWorkload::read_changes(Client& client) {
     if (said.contains("next")) {
       follower.cursor = said.at("next").as_string();
       follower.missed = said.contains("missed");
-      if (follower.missed && !has_clock_faults(plan_))
+      if (follower.missed && !clocks_may_have_skipped(cluster_, kChangesKept))
         verdict_.safety("feed", "the reader of the ledger has missed changes");
       continue;
     }
@@ -67,7 +67,7 @@ void LedgerWorkload::read_changes(Client& client) {
       verdict_.safety("feed", fmt::format("the changes of transaction {} came apart", id));
     previous = id;
     const std::string key(said.at("key").as_string());
-    if (key == kLedgerSource) continue;  // an attempt to write it may have been applied late
+    if (key == kLedgerSource) continue;  // an unanswered write may be applied late (docs/S3.md)
     const uint64_t size = said.contains("size") ? said.at("size").to_number<uint64_t>() : 0;
     const std::string wrong =
         follower.received.add_change(key, said.at("version").to_number<uint64_t>(), size);

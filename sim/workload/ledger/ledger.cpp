@@ -14,6 +14,15 @@ size_t Ledger::answered() const {
   return steps.size() - (!steps.empty() && steps.back().answered == WallTime::max() ? 1 : 0);
 }
 
+size_t Ledger::changes(bool of_bucket) const {
+  size_t out = 0;
+  for (const Step& step : steps) {
+    for (const auto& [key, value] : step.writes)
+      out += in_bucket(key) == of_bucket ? 1U : 0U;
+  }
+  return out;
+}
+
 std::set<size_t> Ledger::steps_in(const Sizes& copy) const {
   std::set<size_t> out;
   for (size_t i = 0; i < steps.size(); ++i) {
@@ -58,15 +67,6 @@ std::string ReceivedChanges::add_change(const std::string& key, uint64_t order, 
   received[order] = size;
   ++changes_;
   return {};
-}
-
-bool ReceivedChanges::all() const {
-  size_t written = 0;
-  for (const Ledger::Step& step : ledger_.steps) {
-    for (const auto& [key, value] : step.writes)
-      written += Ledger::in_bucket(key) == of_bucket_ ? 1U : 0U;
-  }
-  return written == changes_;
 }
 
 }  // namespace drumlin::sim

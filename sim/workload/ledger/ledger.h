@@ -33,6 +33,8 @@ struct Ledger {
   static Sizes sizes_of(const Content& content);
 
   size_t answered() const;  // steps
+  // The number of changes that all steps make to the bucket, or to the namespace.
+  size_t changes(bool of_bucket) const;
   // The steps whose markers a copy has.
   std::set<size_t> steps_in(const Sizes& copy) const;
   // The content after these steps.
@@ -49,7 +51,8 @@ class ReceivedChanges {
   // `order` grows with each change of the key; `size` is 0 for a delete. A change may be repeated,
   // but a new one must be the next of its key. Returns the violation; empty if there is none.
   std::string add_change(const std::string& key, uint64_t order, uint64_t size);
-  bool all() const;
+  size_t count() const { return changes_; }
+  bool all() const { return changes_ == ledger_.changes(of_bucket_); }
 
  private:
   const Ledger& ledger_;

@@ -11,6 +11,7 @@ namespace json = boost::json;
 
 constexpr uint64_t kRanks = 10;
 constexpr size_t kMinValueBytes = 20;
+constexpr std::array<std::string_view, 2> kIndexedFields = {"rank", "tier"};
 constexpr char kIndexTarget[] = "/v1/indexes/rank?namespace=ledger";
 constexpr std::string_view kNotification =
     "<NotificationConfiguration><QueueConfiguration><Queue>arn:aws:sqs:::receiver</Queue>"
@@ -32,8 +33,11 @@ LedgerWorkload::LedgerWorkload(World& world, const Plan& plan, Cluster& cluster,
       verdict_(verdict),
       receiver_(plan.ledger_steps > 0 ? &world.client_runtime("webhook") : nullptr),
       unchecked_({}, false),
+      catalogue_(verdict),
       by_workers_(ledger_, false),
-      by_webhook_(ledger_, true) {}
+      by_webhook_(ledger_, true) {
+  if (plan.ledger_steps > 0) catalogue_.follow(world, cluster);
+}
 
 void LedgerWorkload::spawn(void (LedgerWorkload::*body)(Client&)) {
   ++busy_;
@@ -100,18 +104,23 @@ void LedgerWorkload::write(Client& client) {
   Rng& rng = client.api.rng;
   while (writing()) {
     // Most steps follow each other at once, so that backup cuts and index builds overlap with some.
-    if (rng.chance(1, 4)) (void)client.api.runtime.sleep_for(rng.duration_between(0ms, 1s));
+    if (rng.chance(1, 2)) (void)client.api.runtime.sleep_for(think_time(rng));
     add_step(rng);
     if (!send_step(client)) return;
-    if (rng.chance(1, 3) && search(client) && rng.chance(1, 2))
-      client.api.ask("DELETE", kIndexTarget, {});
+    if (rng.chance(1, 5)) check_lag(client);
+    if (!rng.chance(1, 3) || !search(client)) continue;
+    const uint64_t what = rng.below(4);
+    if (what == 0) client.api.ask("DELETE", kIndexTarget, {});
+    if (what == 1) declare_index(client);
   }
 }
 
 void LedgerWorkload::add_step(Rng& rng) {
   const size_t number = ledger_.steps.size();
   const auto value = [&] {
-    return fmt::format("{{\"rank\":{:<{}}}}", rng.below(kRanks), kMinValueBytes + number);
+    const uint64_t tier = rng.below(kRanks);
+    return fmt::format(R"({{"tier":{},"rank":{:<{}}}})", tier, rng.below(kRanks),
+                       kMinValueBytes + number);
   };
   const Ledger::Content now = ledger_.content();
   Ledger::Step step{{{Ledger::marker(number), value()}}, world_.true_time()};
@@ -123,6 +132,7 @@ void LedgerWorkload::add_step(Rng& rng) {
     if (now.contains(key) && rng.chance(1, 4)) step.writes[key].clear();
   }
   ledger_.steps.push_back(std::move(step));
+  step_in_doubt_ = false;
 }
 
 // False: the clients were stopped before the answer.
@@ -144,17 +154,32 @@ bool LedgerWorkload::send_step(Client& client) {
   json::object request{{"writes", std::move(writes)}};
   request["conditions"].emplace_array().push_back(std::move(once));
   while (!stopped_) {
+    const Instant began = world_.now();
     const auto answer = client.api.retry_until_answered("POST", "/v1/transactions",
                                                         json::serialize(request), stopped_);
-    if (answer.status == 200 || answer.status == 412) {
+    step_in_doubt_ =
+        step_in_doubt_ || answer.repeated || answer.status == 0 || answer.status == 500;
+    // The marker exists only if an attempt with an unknown outcome has created it.
+    if (answer.status == 200 || (answer.status == 412 && step_in_doubt_)) {
       ledger_.steps.back().answered = world_.true_time();
       return true;
     }
-    if (answer.status / 100 == 4 && answer.status != 409)
+    if (answer.status / 100 == 4 && !met_change(answer, began))
       verdict_.safety("bank", "a step of the ledger was refused: " + answer.body);
     (void)client.api.runtime.sleep_for(200ms);
   }
   return false;
+}
+
+bool LedgerWorkload::met_change(const ApiClient::Answer& answer, Instant began) {
+  return answer.is("ConcurrentChange") && (catalogue_.may_be_changing("ledger", began) ||
+                                           catalogue_.may_be_changing("~ledger", began));
+}
+
+// Creates the index, or replaces it by one of another field.
+void LedgerWorkload::declare_index(Client& client) {
+  const std::string_view field = client.api.rng.pick(kIndexedFields);
+  client.api.ask("PUT", fmt::format("{}&field=json:/{}&type=number", kIndexTarget, field), {});
 }
 
 // Declares the index if it is missing. Returns false without a complete answer.
@@ -165,31 +190,45 @@ bool LedgerWorkload::search(Client& client) {
                   client.api.rng.between(4, 30));
   using Found = std::vector<std::pair<uint64_t, std::string>>;
   Found found;
+  const Instant began = world_.now();
+  const auto was_indexed = [&](std::string_view field) {
+    return catalogue_.bucket("~ledger").held(began, [&](const BucketSnapshot& state) {
+      const std::string& spec = state.setting("index:rank").value;
+      return field.empty() ? spec.empty() : spec.find(fmt::format("/{}", field)) != spec.npos;
+    });
+  };
   for (std::string next;;) {
     const auto answer = client.api.retry_until_answered("GET", target + next, {}, stopped_);
-    if (answer.status == 400)
-      client.api.ask("PUT", std::string(kIndexTarget) + "&field=json:/rank&type=number", {});
-    if (answer.status != 200) return false;
+    // A search needs its index, and all its pages the same one.
+    if (answer.status == 400 &&
+        (was_indexed("") || std::ranges::all_of(kIndexedFields, was_indexed))) {
+      declare_index(client);
+      return false;
+    }
+    // Existing objects are indexed in the background (docs/KEY_VALUE.md).
+    if (answer.is("IndexNotReady") || met_change(answer, began)) return false;
+    if (!client.api.expect("index", answer, {200})) return false;
     const json::object page = json::parse(answer.body).as_object();
     for (const json::value& each : page.at("objects").as_array())
       found.emplace_back(each.at("field").to_number<uint64_t>(), each.at("key").as_string());
     if (!page.contains("next")) break;
     next = page.at("next").as_string();
   }
-  Found stored;
-  for (const auto& [key, value] : ledger_.content()) {
-    if (Ledger::in_bucket(key)) continue;
-    const auto rank = json::parse(value).at("rank").to_number<uint64_t>();
-    if (rank >= min) stored.emplace_back(rank, key);
-  }
-  std::sort(stored.begin(), stored.end());
   verdict_.evaluated("index");
-  if (found != stored) {
-    verdict_.safety(
-        "index",
-        fmt::format("a search for rank >= {} found {} keys, which are not the {} that are stored",
-                    min, found.size(), stored.size()));
+  for (const std::string_view field : kIndexedFields) {
+    if (!was_indexed(field)) continue;
+    Found stored;
+    for (const auto& [key, value] : ledger_.content()) {
+      if (Ledger::in_bucket(key)) continue;
+      const auto number = json::parse(value).at(field).to_number<uint64_t>();
+      if (number >= min) stored.emplace_back(number, key);
+    }
+    std::sort(stored.begin(), stored.end());
+    if (found == stored) return true;
   }
+  verdict_.safety("index", fmt::format("a search for a field >= {} found {} keys, which are not "
+                                       "those that are stored",
+                                       min, found.size()));
   return true;
 }
 

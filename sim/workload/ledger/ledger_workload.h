@@ -1,10 +1,11 @@
 // LedgerWorkload: the clients that write and observe a Ledger, and their checks.
 //
 //   ledger_workload.cpp  the writer. "index": a search between two steps finds exactly what is
-//                        stored
+//                        stored, although the index is deleted and replaced under its name
 //   consumers.cpp        "consumer": two workers of a group, which sometimes die, get every change
 //                        in order, and none that is acknowledged or leased. "webhook": so does a
-//                        receiver that fails in various ways
+//                        receiver that fails in various ways. The positions of both cover only
+//                        changes that they have confirmed
 //   follower.cpp         "feed": a client with a cursor gets every change in order, and the changes
 //                        of a transaction together
 //   backups.cpp          "backup": every cut is the state after a step of its time, even if backups
@@ -20,6 +21,7 @@
 #include "backup/files.h"
 #include "backup/node.h"
 #include "http/reader.h"
+#include "sim/check/catalogue_history.h"
 #include "sim/workload/api_client.h"
 #include "sim/workload/ledger/ledger.h"
 #include "sim/workload/persistent_client.h"
@@ -48,12 +50,16 @@ class LedgerWorkload final : public Workload {
   void write(Client& client);
   void add_step(Rng& rng);
   bool send_step(Client& client);
+  void declare_index(Client& client);
   bool search(Client& client);
   void settle(Client& client);
+  // Whether the answer is a 409 that a change of the bucket or namespace since `began` explains.
+  bool met_change(const ApiClient::Answer& answer, Instant began);
 
   void work(Client& client);
   void pull(Client& client);
   void note_delivery(const std::string& key, uint64_t version, Instant asked);
+  void check_lag(Client& client);
   void receive();
   Status answer_webhook(Stream& stream, http::MessageReader& reader, Rng& rng);
 
@@ -76,13 +82,15 @@ class LedgerWorkload final : public Workload {
   Verdict& verdict_;
   Runtime* const receiver_;  // null: the plan has no ledger
   CallRecorder unchecked_;   // never checked: the ledger is the model
+  CatalogueHistory catalogue_;
   Ledger ledger_;
   std::string source_;  // the body of kLedgerSource
 
   ReceivedChanges by_workers_;
   ReceivedChanges by_webhook_;
   struct Delivered {
-    Instant asked{};  // when its latest pull began
+    Instant asked{};         // when its latest pull began
+    bool confirmed = false;  // a worker has sent its receipt
     Instant acknowledged = kNever;
   };
   std::map<std::pair<std::string, uint64_t>, Delivered> delivered_;  // by key and version
@@ -107,6 +115,7 @@ class LedgerWorkload final : public Workload {
   std::map<std::string, std::vector<backup::Extent>> pages_;  // since the scan, by bucket
 
   uint32_t clients_ = 0;
+  bool step_in_doubt_ = false;  // an attempt of the last step had an unknown outcome
   bool opened_ = false;
   bool settling_ = false;  // clients no longer simulate their own failures
 };

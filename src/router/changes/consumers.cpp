@@ -122,7 +122,7 @@ Result<std::vector<Consumers::Share>> Consumers::choose(const shard::BucketRecor
   return out;
 }
 
-// kFailedPrecondition: another worker was faster.
+// kFailedPrecondition: another worker was faster. kAborted: the record is outdated.
 Result<store::Delivery> Consumers::take(const shard::BucketRecord& bucket,
                                         const store::PullChanges& request, Share share,
                                         Instant deadline) {
@@ -131,12 +131,27 @@ Result<store::Delivery> Consumers::take(const shard::BucketRecord& bucket,
   const uint32_t shard = shard_of(bucket.name, share.partition);
   DRUMLIN_ASSIGN(const shard::Reply leased, shards_.write(shard, command_of(lease), deadline));
   if (leased.code != Code::kOk) return Status(Code::kFailedPrecondition);
-  // With any epoch: a new configuration must not leave the lease unused until it expires.
-  DRUMLIN_ASSIGN(auto page,
-                 read({bucket.name, bucket.incarnation, UINT64_MAX, request.consumer, share.limit},
-                      share.partition, deadline));
+  shard::ReadConsumers query{bucket.name, bucket.incarnation, bucket.epoch, request.consumer,
+                             share.limit};
+  auto reply = read(query, share.partition, deadline);
+  // The record's prefix or rules select the changes to deliver, and the receipt covers all others.
+  // So changes that were made under a newer record must not be returned with this one.
+  const bool outdated = reply.is(Code::kAborted);
+  if (outdated) {
+    query.epoch = UINT64_MAX;
+    query.limit = 0;
+    reply = read(query, share.partition, deadline);
+  }
+  DRUMLIN_ASSIGN(auto page, std::move(reply));
   const shard::Consumer& consumer = page.consumers.front().consumer;
   if (consumer.lease != leased.version) return Status(Code::kFailedPrecondition);
+  if (outdated) {
+    // Returns the lease, which would otherwise be unused until it expires.
+    const shard::AckFeed nothing{bucket.name, bucket.incarnation, request.consumer,
+                                 consumer.id, leased.version,     consumer.acked};
+    DRUMLIN_TRY(shards_.write(shard, command_of(nothing), deadline).status());
+    return Status(Code::kAborted, "the bucket has changed");
+  }
   store::Delivery out{{},
                       {share.partition, consumer.id, leased.version, page.through},
                       page.missed,
@@ -167,6 +182,8 @@ Result<store::Deliveries> Consumers::pull(const shard::BucketRecord& bucket,
       if (each.ok()) {
         changes += each->changes.size();
         out.each.push_back(std::move(*each));
+      } else if (each.is(Code::kAborted)) {
+        failed = each.status();
       } else if (!each.is(Code::kFailedPrecondition)) {
         failed = {Code::kUnavailable, each.status().message()};
       }

@@ -99,6 +99,14 @@ Outcome<Response> create_again(const Context& context, const Request& request,
   return created(name);
 }
 
+// The bucket exists, so the client must not be told that nothing was done.
+Status after_creation(const Status& failure) {
+  const bool claims_nothing = failure.is(Code::kUnavailable) || failure.is(Code::kExhausted) ||
+                              failure.is(Code::kTimeout) || failure.is(Code::kCancelled) ||
+                              failure.is(Code::kNoSpace) || failure.is(Code::kAborted);
+  return claims_nothing ? Status(Code::kOutcomeUnknown, failure.message()) : failure;
+}
+
 Outcome<Response> create_with(const Context& context, const Request& request,
                               const shard::Pairs& tags) {
   DRUMLIN_S3_ASSIGN(const auto settings, first_settings(context, request.head.headers, tags));
@@ -115,7 +123,7 @@ Outcome<Response> create_with(const Context& context, const Request& request,
   if (!status.ok()) return from_store(status);
   for (const auto& [item, value] : settings) {
     const auto set = context.ask(store::Configure{name, item, value});
-    if (!set.ok()) return bucket_error(set.status(), name);
+    if (!set.ok()) return bucket_error(after_creation(set.status()), name);
   }
   return created(name);
 }

@@ -40,5 +40,34 @@ TEST(Feeds, EntriesThatWereDeliveredAheadMakeNoEmptyPage) {
   });
 }
 
+// The caller drops the changes outside the prefix of the returned record, and acknowledges them.
+TEST(Feeds, APullReturnsNoChangeThatIsNewerThanItsRecord) {
+  Cluster c;
+  c.run([&] {
+    const auto client = c.client();
+    const shard::RaiseLevel raise{shard::kNewestLevel, "a name"};
+    for (uint32_t s = 0; s < kShards; ++s)
+      ASSERT_TRUE(client->write(s, command_of(raise), c.in(5s)).ok());
+    const auto router = c.router();
+    const auto other = c.router();
+    ASSERT_TRUE(router->create_bucket("bbb", c.in(5s)).ok());
+    const auto declare_and_write = [&](std::string prefix) {
+      ASSERT_TRUE(other->ask(store::Configure{"bbb", "group:g", std::move(prefix)}, c.in(5s)).ok());
+      ASSERT_TRUE(other->put_object("bbb", "new", {}, Blob(std::string("v")), {}, c.in(5s)).ok());
+    };
+    declare_and_write("/old");
+    bool changed = false;
+    c.before_apply = [&](uint32_t /*shard*/, const shard::Command& command) {
+      if (holds_alternative<shard::LeaseFeed>(command.payload) && !std::exchange(changed, true))
+        declare_and_write("/new");
+    };
+    const auto pulled = router->ask(store::PullChanges{"bbb", "group:g", 100, 30s}, c.in(5s));
+    ASSERT_TRUE(pulled.ok()) << pulled.status().to_string();
+    ASSERT_EQ(pulled->each.size(), 1u) << "the first lease must have been returned";
+    EXPECT_EQ(pulled->each[0].changes.size(), 2u);
+    EXPECT_EQ(pulled->bucket.setting("group:g"), "/new");
+  });
+}
+
 }  // namespace
 }  // namespace drumlin::router::test

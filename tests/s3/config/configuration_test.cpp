@@ -133,6 +133,13 @@ TEST_F(ConfigurationTest, RemovingWhatIsNotSet) {
   EXPECT_EQ(brief(call("DELETE", "/bucket?versioning")), "501 NotImplemented");
 }
 
+TEST_F(ConfigurationTest, ACreationThatFailsAtItsSettingsIsNotCalledUndone) {
+  store.partitions_fail = {Code::kUnavailable, "shard 0 has no leader"};
+  EXPECT_EQ(brief(call("PUT", "/locked", "", {{"x-amz-bucket-object-lock-enabled", "true"}})),
+            "500 InternalError");
+  EXPECT_EQ(brief(call("HEAD", "/locked")), "200");
+}
+
 // Otherwise a node that has cached the bucket could still obey the removed policy.
 TEST_F(ConfigurationTest, ARepeatedRemovalSucceedsOnlyWhenAllPartitionsKnow) {
   store.partitions_fail = {Code::kOutcomeUnknown, "a partition has no leader"};

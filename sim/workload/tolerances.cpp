@@ -1,0 +1,40 @@
+#include "sim/workload/tolerances.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+namespace drumlin::sim {
+namespace {
+
+Duration range_of_clocks(Cluster& cluster) {
+  Duration least{};
+  Duration most{};
+  for (uint32_t node = 1; node <= cluster.nodes(); ++node) {
+    const auto [min, max] = cluster.machine(node).wall_errors(Instant());
+    least = std::min(least, min);
+    most = std::max(most, max);
+  }
+  return most - least;
+}
+
+}  // namespace
+
+Duration clock_error(Cluster& cluster) {
+  return range_of_clocks(cluster) + 500ms;
+}
+
+// A shard's time counts each jump forward, and none backward. The other half is left for the time
+// that the run takes.
+bool clocks_may_have_skipped(Cluster& cluster, Duration time) {
+  return range_of_clocks(cluster) * static_cast<int64_t>(cluster.clock_changes()) > time / 2;
+}
+
+void check_internal_error(Cluster& cluster, int status, const http::Headers& headers,
+                          std::string_view body) {
+  // A replica whose state was made to differ may fail until an audit has replaced that state.
+  if (status != 500 || headers.has("x-drumlin-outcome") || cluster.diverges()) return;
+  cluster.raft().claims_damage(fmt::format("a node answered {}", body));
+}
+
+}  // namespace drumlin::sim
