@@ -429,7 +429,8 @@ Status Node::Parts::open_disk(Cancellation& stop) {
                     return router->open_transactions_here();
                   });
   router = std::make_unique<router::Router>(
-      runtime, observer, router::Origin{config.id, identity.boot}, table, *replicas, others,
+      runtime, observer, router::Origin{config.id, identity.boot}, table, *replicas,
+      router::Peers(others.begin(), others.end()),
       router::Settings{config.limits.buckets_per_user, config.limits.remembered_buckets,
                        config.chunk_bytes, config.limits.body_bytes_in_flight,
                        config.limits.user_body_bytes(), ring, config.encrypts, config.lifecycle_day,

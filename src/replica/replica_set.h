@@ -39,6 +39,7 @@
 #include "replica/disk/space.h"
 #include "replica/driver.h"
 #include "replica/group.h"
+#include "replica/local_replicas.h"
 #include "replica/repair/repair.h"
 #include "replica/repair/scrub.h"
 #include "replica/repair/verifier.h"
@@ -67,7 +68,7 @@ struct ShardStatus {
   std::string migration;  // the unfinished migration (migrator.h)
 };
 
-class ReplicaSet : public rpc::Handler, private Loop {
+class ReplicaSet final : public LocalReplicas, public rpc::Handler, private Loop {
  public:
   // The groups that this node holds, with the nodes that vote in each.
   using Voters = replica::Voters;
@@ -80,42 +81,50 @@ class ReplicaSet : public rpc::Handler, private Loop {
   // Starts the fibers. Until admit() the node sends no votes and no acknowledgements.
   void start();
   void admit();
-  bool admitted() const { return requests_.admitted(); }
   // Fails all waiting calls and ends the fibers. Does not yield.
   void stop();
 
-  // As Requests'. They yield.
-  Result<std::string> propose(uint32_t shard, Buffer command, Instant deadline) {
+  // LocalReplicas.
+  bool admitted() const override { return requests_.admitted(); }
+  bool holds(uint32_t shard) const override { return groups_.contains(GroupId(shard)); }
+  NodeId leader(uint32_t shard) const override;
+  uint32_t shard_level(uint32_t shard) const override {
+    return groups_.at(GroupId(shard))->applier().level();
+  }
+  std::optional<uint32_t> level_of(NodeId node) const override {
+    if (node == services_.options.self) return services_.options.known_level;
+    return services_.level_of ? services_.level_of(node) : std::nullopt;
+  }
+  WallTime cluster_time(const Clock& clock) const override { return clocks_.now(clock).time; }
+  Result<std::string> propose(uint32_t shard, Buffer command, Instant deadline) override {
     return requests_.propose(shard, std::move(command), deadline);
   }
-  Result<QueryReply> query(const QueryRequest& request, Instant deadline) {
+  Result<QueryReply> query(const QueryRequest& request, Instant deadline) override {
     return requests_.query(request, deadline);
   }
-  Status finish_body(uint32_t shard, const shard::LargeBody& body, Instant deadline) {
+  Status finish_body(uint32_t shard, const shard::LargeBody& body, Instant deadline) override {
     return requests_.finish_body(shard, body, deadline);
   }
-  // As store::ReadCached. The only call for any reactor; `runtime` is the caller's.
+  Status store_chunk(const ChunkId& id, uint32_t crc, const Blob& bytes,
+                     std::string_view label) override {
+    return chunks_.store(id, crc, bytes, label);
+  }
+  Result<Blob> read_chunk(const ReadChunk& wanted) override {
+    return chunks_.read(wanted.id, wanted.first, wanted.count);
+  }
   Result<Blob> read_cached(Runtime& runtime, const bodies::BodyKey& body, uint64_t first,
-                           uint64_t count);
+                           uint64_t count) override;
+  std::vector<std::pair<uint32_t, shard::Locks::Open>> open_transactions() const override;
+  std::vector<std::pair<uint32_t, LockWaitQueue::Wait>> lock_waits() const override;
+
   // rpc::Handler, as Inbox's.
   void on_message(NodeId from, uint8_t kind, Buffer payload) override;
   Result<Rope> on_request(NodeId from, uint8_t kind, Buffer payload) override {
     return inbox_.on_request(from, kind, std::move(payload));
   }
 
-  bool holds(uint32_t shard) const { return groups_.contains(GroupId(shard)); }
-  // The highest feature level that a node serves; nullopt: it has not said so yet.
-  std::optional<uint32_t> level_of(NodeId node) const {
-    if (node == services_.options.self) return services_.options.known_level;
-    return services_.level_of ? services_.level_of(node) : std::nullopt;
-  }
-  NodeId leader(uint32_t shard) const;  // as far as this node knows; 0: unknown
   std::vector<ShardStatus> status() const;
   Group* group(uint32_t shard);
-  // The transactions in the shards that this node leads, by shard.
-  std::vector<std::pair<uint32_t, shard::Locks::Open>> open_transactions() const;
-  // Who waits for their locks, by shard.
-  std::vector<std::pair<uint32_t, LockWaitQueue::Wait>> lock_waits() const;
   // Of all shards: calls that wait in them, and snapshots that this node sends.
   size_t waiting() const;
   size_t snapshots_in_progress() const {

@@ -6,7 +6,7 @@
 
 namespace drumlin::router {
 
-FeatureLevels::FeatureLevels(const replica::ReplicaSet& local, NodeId self, const Peers& peers)
+FeatureLevels::FeatureLevels(const replica::LocalReplicas& local, NodeId self, const Peers& peers)
     : local_(local), nodes_{self} {
   for (const auto& [node, peer] : peers)
     nodes_.push_back(node);

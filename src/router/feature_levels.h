@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "replica/replica_set.h"
+#include "replica/local_replicas.h"
 #include "router/origin.h"
 
 namespace drumlin::router {
@@ -12,7 +12,7 @@ namespace drumlin::router {
 class FeatureLevels {
  public:
   // `local` must outlive it.
-  FeatureLevels(const replica::ReplicaSet& local, NodeId self, const Peers& peers);
+  FeatureLevels(const replica::LocalReplicas& local, NodeId self, const Peers& peers);
 
   // Whether every node is known to serve `level`.
   bool all_serve(uint32_t level) const;
@@ -21,7 +21,7 @@ class FeatureLevels {
   Status require_capture() const;
 
  private:
-  const replica::ReplicaSet& local_;
+  const replica::LocalReplicas& local_;
   std::vector<NodeId> nodes_;
 };
 

@@ -25,7 +25,7 @@ Result<store::Done> FrontRequests::on(store::TakeMemory& request, const store::C
 }
 
 Result<WallTime> FrontRequests::on(store::GetTime& /*request*/, const store::Call& /*call*/) {
-  return local_.clocks()->now().time;
+  return local_.cluster_time(runtime_.clock());
 }
 
 Result<store::BucketItem> FrontRequests::on(store::GetBucketItem& request,

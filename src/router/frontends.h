@@ -2,7 +2,7 @@
 // memory, the time and bucket settings (store/front.h).
 #pragma once
 
-#include "replica/replica_set.h"
+#include "replica/local_replicas.h"
 #include "store/front.h"
 #include "store/users.h"
 
@@ -15,7 +15,7 @@ class Users;
 class FrontRequests {
  public:
   // All references must outlive it.
-  FrontRequests(Runtime& runtime, replica::ReplicaSet& local, Buckets& buckets, Users& users,
+  FrontRequests(Runtime& runtime, replica::LocalReplicas& local, Buckets& buckets, Users& users,
                 BodyBudget& body_bytes)
       : runtime_(runtime),
         local_(local),
@@ -31,7 +31,7 @@ class FrontRequests {
 
  private:
   Runtime& runtime_;
-  replica::ReplicaSet& local_;
+  replica::LocalReplicas& local_;
   Buckets& buckets_;
   Users& users_;
   BodyBudget& body_bytes_;

@@ -7,7 +7,7 @@
 #include "base/strong_id.h"
 
 namespace drumlin::rpc {
-class Peer;
+class Channel;
 }
 
 namespace drumlin::router {
@@ -19,6 +19,6 @@ struct Origin {
 };
 
 // All other nodes of the cluster.
-using Peers = std::map<NodeId, rpc::Peer*>;
+using Peers = std::map<NodeId, rpc::Channel*>;
 
 }  // namespace drumlin::router

@@ -25,7 +25,7 @@ namespace drumlin::router {
 
 struct Router::Parts {
   Parts(store::Store& store, Runtime& node_runtime, observe::Observer node_observer, Origin self,
-        const placement::ShardTable& table, replica::ReplicaSet& replicas, Peers others,
+        const placement::ShardTable& table, replica::LocalReplicas& replicas, Peers others,
         const Settings& settings);
 
   // Passes the request to its handler.
@@ -35,7 +35,7 @@ struct Router::Parts {
   Runtime& runtime;
   const observe::Observer observer;
   const Origin origin;
-  replica::ReplicaSet& local;
+  replica::LocalReplicas& local;
   const Peers peers;
   const FeatureLevels levels;
   ShardClient shards;

@@ -19,7 +19,7 @@ Result<store::Answer> RemoteStore::answer_to(store::Request request, const store
     return store::Answer(std::move(bytes));
   }
   if (holds_alternative<store::GetTime>(request)) {
-    return store::Answer(parts_.local.clocks()->now(runtime_.clock()).time);
+    return store::Answer(parts_.local.cluster_time(runtime_.clock()));
   }
   if (const auto* users = get_if<store::GetUsers>(&request); users != nullptr && !users->now) {
     store::UserTablePtr table = parts_.users.cached(runtime_.clock().now());

@@ -29,8 +29,8 @@ auto& handler_of(First& first, Rest&... rest) {
 }  // namespace
 
 Router::Parts::Parts(store::Store& store, Runtime& node_runtime, observe::Observer node_observer,
-                     Origin self, const placement::ShardTable& table, replica::ReplicaSet& replicas,
-                     Peers others, const Settings& settings)
+                     Origin self, const placement::ShardTable& table,
+                     replica::LocalReplicas& replicas, Peers others, const Settings& settings)
     : runtime(node_runtime),
       observer(node_observer),
       origin(self),
@@ -69,7 +69,7 @@ Result<typename Request::Answer> Router::Parts::on(Request& request, const store
 }
 
 Router::Router(Runtime& runtime, observe::Observer observer, Origin origin,
-               const placement::ShardTable& table, replica::ReplicaSet& local, Peers peers,
+               const placement::ShardTable& table, replica::LocalReplicas& local, Peers peers,
                const Settings& settings)
     : parts_(std::make_unique<Parts>(*this, runtime, observer, origin, table, local,
                                      std::move(peers), settings)) {}

@@ -18,7 +18,7 @@ namespace drumlin::placement {
 struct ShardTable;
 }
 namespace drumlin::replica {
-class ReplicaSet;
+class LocalReplicas;
 }
 
 namespace drumlin::router {
@@ -27,7 +27,7 @@ class Router : public store::Store {
  public:
   // All references must outlive it.
   Router(Runtime& runtime, observe::Observer observer, Origin origin,
-         const placement::ShardTable& table, replica::ReplicaSet& local, Peers peers,
+         const placement::ShardTable& table, replica::LocalReplicas& local, Peers peers,
          const Settings& settings = {});
   ~Router() override;
 

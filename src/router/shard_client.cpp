@@ -84,13 +84,13 @@ class ShardClient::Search {
 
 ShardClient::ShardClient(Runtime& runtime, observe::Observer observer, Origin origin,
                          const std::vector<std::vector<NodeId>>& replicas_of,
-                         replica::ReplicaSet& local, std::map<NodeId, rpc::Peer*> peers)
+                         replica::LocalReplicas& local, const Peers& peers)
     : runtime_(runtime),
       observer_(observer),
       origin_(origin),
       replicas_of_(replicas_of),
       local_(local),
-      peers_(std::move(peers)),
+      peers_(peers),
       leaders_(replicas_of.size()),
       jitter_(runtime.random().stream("router")),
       retries_(observer.metrics.counter("drumlin_router_retries_total",

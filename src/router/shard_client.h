@@ -12,10 +12,10 @@
 #include <vector>
 
 #include "observe/observer.h"
-#include "replica/replica_set.h"
+#include "replica/local_replicas.h"
 #include "router/hedge_delay.h"
 #include "router/origin.h"
-#include "rpc/peer.h"
+#include "rpc/channel.h"
 #include "runtime/runtime.h"
 #include "shard/command.h"
 
@@ -25,8 +25,8 @@ class ShardClient {
  public:
   // replicas_of[s]: the nodes that hold shard s. All references must outlive it.
   ShardClient(Runtime& runtime, observe::Observer observer, Origin origin,
-              const std::vector<std::vector<NodeId>>& replicas_of, replica::ReplicaSet& local,
-              std::map<NodeId, rpc::Peer*> peers);
+              const std::vector<std::vector<NodeId>>& replicas_of, replica::LocalReplicas& local,
+              const Peers& peers);
 
   // A number in the session with a shard. Of all commands that are sent under it, however late they
   // arrive, the shard applies one; the others get its answer.
@@ -91,8 +91,8 @@ class ShardClient {
   observe::Observer observer_;
   Origin origin_;
   const std::vector<std::vector<NodeId>>& replicas_of_;
-  replica::ReplicaSet& local_;
-  std::map<NodeId, rpc::Peer*> peers_;
+  replica::LocalReplicas& local_;
+  const Peers& peers_;
   std::vector<NodeId> leaders_;  // nodes that answered last; 0: none yet
   std::vector<std::shared_ptr<SequenceTicket::Numbers>> numbers_;  // by shard
   std::map<std::pair<NodeId, bool>, HedgeDelay>

@@ -18,6 +18,7 @@
 
 #include "base/status.h"
 #include "observe/observer.h"
+#include "rpc/channel.h"
 #include "rpc/frame.h"
 #include "rpc/handshake.h"
 #include "rpc/identity.h"
@@ -52,11 +53,11 @@ struct PeerOptions {
   BufferPool buffers = {};  // for replies
 };
 
-class Peer {
+class Peer final : public Channel {
  public:
   Peer(Runtime& runtime, observe::Observer observer, const Identity& self, PeerAdmission& admission,
        NodeId node, Endpoint endpoint, PeerOptions options);
-  ~Peer();
+  ~Peer() override;
 
   // Starts the dialling fibers. stop() ends them, a connection attempt at the latest at its
   // timeout; both are idempotent and do not yield.
@@ -64,20 +65,14 @@ class Peer {
   void stop();
 
   NodeId node() const { return node_; }
-  bool connected(Lane lane) const;
+  bool connected(Lane lane) const override;
   size_t calls_in_progress() const { return waiting_.calls + prompt_.calls; }
   size_t queued_bytes() const;  // on all lanes
   // The peer's clock, known from its answers to our pings.
   const PeerClock& clock() const { return clock_; }
   // Queues a message; false if dropped. Does not yield.
   bool send(Lane lane, uint8_t kind, Rope payload);
-
-  // Sends a request on the bulk lane, and yields until the reply. kUnavailable: the request was not
-  // sent. kOutcomeUnknown: it may have arrived. kInvalidArgument: it does not fit a frame. The
-  // Status of a reply is returned with the payload as message. The other side's Server may also
-  // return kUnavailable: the request was not accepted; or kTooLarge: it was carried out, but its
-  // answer does not fit a frame.
-  Result<Blob> call(uint8_t kind, Rope payload, Instant deadline);
+  Result<Blob> call(uint8_t kind, Rope payload, Instant deadline) override;
 
  private:
   // Calls in progress that share the limits.

@@ -102,14 +102,12 @@ class Cluster {
     world.run([&] {
       for (auto& [id, node] : nodes)
         node->start();
-      std::map<NodeId, rpc::Peer*> to;
       for (auto& [id, node] : nodes) {
         peers.push_back(std::make_unique<rpc::Peer>(world, world.observer(), self, members, id,
                                                     node->endpoint, peer_options));
         peers.back()->start();
-        to.emplace(id, peers.back().get());
+        connected.emplace(id, peers.back().get());
       }
-      connected = to;
       ASSERT_TRUE(world.sleep_for(10ms).ok());
       body();
       for (auto& peer : peers)
@@ -247,7 +245,7 @@ class Cluster {
   std::vector<std::unique_ptr<replica::Applier>> appliers;
   std::map<NodeId, std::unique_ptr<Node>> nodes;
   std::vector<std::unique_ptr<rpc::Peer>> peers;
-  std::map<NodeId, rpc::Peer*> connected;
+  Peers connected;
 };
 
 }  // namespace drumlin::router::test

@@ -24,7 +24,7 @@ Status no_such_consumer() {
 }  // namespace
 
 Consumers::Consumers(Runtime& runtime, observe::Observer observer, NodeId self, ShardClient& shards,
-                     replica::ReplicaSet& local)
+                     replica::LocalReplicas& local)
     : runtime_(runtime),
       observer_(observer),
       self_(self),
@@ -96,7 +96,7 @@ Result<std::vector<Consumers::Share>> Consumers::choose(const shard::BucketRecor
   const auto replies =
       results_of(runtime_, "consumer progress", partitions.size(), partitions.size(),
                  [&](size_t i) { return read(query, partitions[i], soon); });
-  const WallTime now = local_.clocks()->now().time;
+  const WallTime now = local_.cluster_time(runtime_.clock());
   std::vector<Share> out;
   uint64_t left = request.limit;
   Status failed;
@@ -219,7 +219,7 @@ Result<store::ConsumerListing> Consumers::list(const shard::BucketRecord& bucket
         return read({bucket.name, bucket.incarnation, UINT64_MAX}, static_cast<uint32_t>(i),
                     deadline);
       });
-  const WallTime now = local_.clocks()->now().time;
+  const WallTime now = local_.cluster_time(runtime_.clock());
   std::map<std::string, store::ConsumerState> states;
   for (const auto& reply : replies) {
     DRUMLIN_TRY(reply.status());

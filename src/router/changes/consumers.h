@@ -8,7 +8,7 @@
 #include <map>
 #include <string>
 #include <vector>
-#include "replica/replica_set.h"
+#include "replica/local_replicas.h"
 #include "router/shard_client.h"
 #include "store/consumers.h"
 
@@ -18,7 +18,7 @@ class Consumers {
  public:
   // References outlive it.
   Consumers(Runtime& runtime, observe::Observer observer, NodeId self, ShardClient& shards,
-            replica::ReplicaSet& local);
+            replica::LocalReplicas& local);
 
   // All of these yield. kAborted: the record is outdated. kUnavailable: also if a partition has not
   // reached the feature level.
@@ -56,7 +56,7 @@ class Consumers {
   const observe::Observer observer_;
   const NodeId self_;
   ShardClient& shards_;
-  replica::ReplicaSet& local_;
+  replica::LocalReplicas& local_;
   Rng turns_;
   std::vector<uint64_t> news_;  // count of notifications, by shard
   WaitQueue heard_;

@@ -79,7 +79,7 @@ struct Feeds::Reading {
   bool asked = false;  // the partitions were read, as the tail lacked changes
 };
 
-Feeds::Feeds(Runtime& runtime, NodeId self, ShardClient& shards, replica::ReplicaSet& local,
+Feeds::Feeds(Runtime& runtime, NodeId self, ShardClient& shards, replica::LocalReplicas& local,
              Buckets& buckets, Duration age)
     : runtime_(runtime),
       self_(self),
@@ -159,7 +159,7 @@ Result<std::vector<shard::ReadFeedReply>> Feeds::ask_all(const shard::BucketReco
 Result<shard::BucketRecord> Feeds::recorded(const shard::BucketRecord& bucket, Instant deadline) {
   const auto lasts = [this](const shard::BucketRecord& record) {
     const WallTime until = shard::feed_until(record.setting(shard::kFeedItem));
-    return until - local_.clocks()->now().time >= age_;
+    return until - local_.cluster_time(runtime_.clock()) >= age_;
   };
   if (lasts(bucket)) return bucket;
   DRUMLIN_TRY(renewal_.lock(deadline));
@@ -169,7 +169,7 @@ Result<shard::BucketRecord> Feeds::recorded(const shard::BucketRecord& bucket, I
     return Status(Code::kAborted, "the bucket has changed");
   if (lasts(now)) return now;
   DRUMLIN_TRY(ask_all(now, deadline).status());
-  const WallTime until = local_.clocks()->now().time + age_ + age_ / 4;
+  const WallTime until = local_.cluster_time(runtime_.clock()) + age_ + age_ / 4;
   return buckets_.set({now.name, std::string(shard::kFeedItem), shard::feed_setting(until)},
                       deadline);
 }

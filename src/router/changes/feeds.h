@@ -19,7 +19,7 @@
 
 #include "feed/window.h"
 #include "observe/observer.h"
-#include "replica/replica_set.h"
+#include "replica/local_replicas.h"
 #include "router/buckets/buckets.h"
 #include "router/shard_client.h"
 #include "store/changes.h"
@@ -29,7 +29,7 @@ namespace drumlin::router {
 class Feeds {
  public:
   // `age`: how long followers may stay away. References outlive it.
-  Feeds(Runtime& runtime, NodeId self, ShardClient& shards, replica::ReplicaSet& local,
+  Feeds(Runtime& runtime, NodeId self, ShardClient& shards, replica::LocalReplicas& local,
         Buckets& buckets, Duration age);
 
   // Yields. kAborted: the record is outdated.
@@ -64,7 +64,7 @@ class Feeds {
   Runtime& runtime_;
   const NodeId self_;
   ShardClient& shards_;
-  replica::ReplicaSet& local_;
+  replica::LocalReplicas& local_;
   Buckets& buckets_;
   const Duration age_;
   std::map<uint64_t, TailPtr> tails_;  // by the bucket's incarnation

@@ -17,19 +17,19 @@ constexpr Duration kReadTime = 3s;  // timeout of one node
 
 ChunkClient::ChunkClient(Runtime& runtime, NodeId self,
                          const std::vector<std::vector<NodeId>>& replicas_of,
-                         replica::ReplicaSet& local, std::map<NodeId, rpc::Peer*> peers)
+                         replica::LocalReplicas& local, const Peers& peers)
     : runtime_(runtime),
       self_(self),
       replicas_of_(replicas_of),
       local_(local),
-      peers_(std::move(peers)),
+      peers_(peers),
       writer_(runtime) {}
 
 Status ChunkClient::store(const std::shared_ptr<QuorumWriter::Body>& body, NodeId leader,
                           const replica::ChunkId& id, uint32_t crc, const Blob& bytes,
                           std::string_view label, Instant deadline) {
   const auto send = [this, id, crc, bytes, label = std::string(label)](NodeId node, Instant until) {
-    if (node == self_) return local_.chunk_store().store(id, crc, bytes, label);
+    if (node == self_) return local_.store_chunk(id, crc, bytes, label);
     if (!peers_.at(node)->connected(rpc::Lane::kBulk)) {
       return Status(Code::kUnavailable, "no connection");
     }
@@ -54,7 +54,7 @@ Status ChunkClient::finish(const std::shared_ptr<QuorumWriter::Body>& spread, No
 }
 
 Result<Blob> ChunkClient::ask(NodeId node, const replica::ReadChunk& wanted, Instant deadline) {
-  if (node == self_) return local_.chunk_store().read(wanted.id, wanted.first, wanted.count);
+  if (node == self_) return local_.read_chunk(wanted);
   return peers_.at(node)->call(replica::kReadChunk, replica::encode(wanted), deadline);
 }
 

@@ -2,13 +2,13 @@
 // reads them from one.
 #pragma once
 
-#include <map>
 #include <memory>
 #include <vector>
 
-#include "replica/replica_set.h"
+#include "replica/local_replicas.h"
 #include "router/objects/quorum_writer.h"
-#include "rpc/peer.h"
+#include "router/origin.h"
+#include "rpc/channel.h"
 #include "runtime/runtime.h"
 #include "shard/large/types.h"
 
@@ -18,7 +18,7 @@ class ChunkClient {
  public:
   // replicas_of[s]: the nodes that hold shard s. All references must outlive it.
   ChunkClient(Runtime& runtime, NodeId self, const std::vector<std::vector<NodeId>>& replicas_of,
-              replica::ReplicaSet& local, std::map<NodeId, rpc::Peer*> peers);
+              replica::LocalReplicas& local, const Peers& peers);
 
   // Stores a chunk on all replicas: as QuorumWriter::to_majority().
   Status store(const std::shared_ptr<QuorumWriter::Body>& body, NodeId leader,
@@ -43,8 +43,8 @@ class ChunkClient {
   Runtime& runtime_;
   NodeId self_;
   const std::vector<std::vector<NodeId>>& replicas_of_;
-  replica::ReplicaSet& local_;
-  std::map<NodeId, rpc::Peer*> peers_;
+  replica::LocalReplicas& local_;
+  const Peers& peers_;
   QuorumWriter writer_;
   Cancellation stopping_;
 };

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "replica/cluster_time.h"
 #include "shard/placement.h"
 
 namespace drumlin::router {
@@ -33,7 +32,7 @@ struct Expiry::Walk {
 };
 
 Expiry::Expiry(Runtime& runtime, observe::Observer observer, NodeId self, ShardClient& shards,
-               replica::ReplicaSet& local, Buckets& buckets, Duration day)
+               replica::LocalReplicas& local, Buckets& buckets, Duration day)
     : runtime_(runtime),
       observer_(observer),
       self_(self),
@@ -75,7 +74,7 @@ std::optional<lifecycle::Expiry> Expiry::of_new(const shard::BucketRecord& bucke
   shard::ObjectRecord object;
   object.attributes.tags = attributes.tags;
   object.size = size;
-  object.modified = local_.clocks()->now().time;
+  object.modified = local_.cluster_time(runtime_.clock());
   return of(bucket, key, object);
 }
 
@@ -121,7 +120,7 @@ Status Expiry::walk_all(Cancellation& stop) {
 
 Status Expiry::walk(const shard::BucketRecord& bucket, uint32_t shard, Cancellation& stop) {
   const lifecycle::Rules rules = rules_of(bucket);
-  Walk walk{bucket, shard, rules, local_.clocks()->now().time, {}, 0, {}, {}};
+  Walk walk{bucket, shard, rules, local_.cluster_time(runtime_.clock()), {}, 0, {}, {}};
   shard::ListPartition list;
   list.bucket = bucket.name;
   list.incarnation = bucket.incarnation;
@@ -241,8 +240,8 @@ Status Expiry::remove(Walk& walk, const shard::ListedKey& item, std::optional<ui
   del.when = std::move(as_seen);
   del.only_marker = lonely;
   // A client may have made this version the current one again since it was listed.
-  replica::Group* const group = local_.group(walk.shard);
-  if (!lonely && group->applier().level() >= shard::kSafeExpiry) del.behind = walk.latest_rank;
+  if (!lonely && local_.shard_level(walk.shard) >= shard::kSafeExpiry)
+    del.behind = walk.latest_rank;
   DRUMLIN_ASSIGN(const shard::Reply reply, write(walk, command_of(std::move(del))));
   if (reply.code == Code::kOk) removed_.Increment();
   if (reply.code == Code::kAborted) return {Code::kAborted, "the bucket has changed"};

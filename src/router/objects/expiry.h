@@ -14,7 +14,7 @@
 
 #include "lifecycle/rules.h"
 #include "observe/observer.h"
-#include "replica/replica_set.h"
+#include "replica/local_replicas.h"
 #include "router/buckets/buckets.h"
 #include "router/shard_client.h"
 
@@ -24,7 +24,7 @@ class Expiry {
  public:
   // `day`: how long a day of the rules is. References outlive it.
   Expiry(Runtime& runtime, observe::Observer observer, NodeId self, ShardClient& shards,
-         replica::ReplicaSet& local, Buckets& buckets, Duration day);
+         replica::LocalReplicas& local, Buckets& buckets, Duration day);
 
   // Runs until `stop` is cancelled. Call it in its own fiber.
   void run(Cancellation& stop);
@@ -58,7 +58,7 @@ class Expiry {
   const observe::Observer observer_;
   const NodeId self_;
   ShardClient& shards_;
-  replica::ReplicaSet& local_;
+  replica::LocalReplicas& local_;
   Buckets& buckets_;
   const Duration day_;
   struct Read {

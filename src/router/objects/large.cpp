@@ -207,8 +207,9 @@ Result<store::BegunUpload> LargeRequests::on(store::BeginUpload& request, const 
                                       request.attributes, request.checksum});
     DRUMLIN_ASSIGN(const Written begun,
                    access_.write_object(record, request.key, std::move(command), call));
-    return store::BegunUpload{begun.version, sealing.seal,
-                              expiry_.of_upload(record, request.key, local_.clocks()->now().time)};
+    return store::BegunUpload{
+        begun.version, sealing.seal,
+        expiry_.of_upload(record, request.key, local_.cluster_time(runtime_.clock()))};
   };
   return access_.with_bucket<store::BegunUpload>(request.bucket, request.key, call, begin);
 }

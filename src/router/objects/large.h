@@ -29,7 +29,7 @@ class LargeRequests {
  public:
   // All references must outlive it.
   LargeRequests(Runtime& runtime, Origin origin, BucketAccess& access, ShardClient& shards,
-                ChunkClient& chunks, replica::ReplicaSet& local, Encryptor& encryptor,
+                ChunkClient& chunks, replica::LocalReplicas& local, Encryptor& encryptor,
                 Expiry& expiry, uint32_t chunk_bytes, Cancellation& stopping)
       : runtime_(runtime),
         origin_(origin),
@@ -71,7 +71,7 @@ class LargeRequests {
   BucketAccess& access_;
   ShardClient& shards_;
   ChunkClient& chunks_;
-  replica::ReplicaSet& local_;
+  replica::LocalReplicas& local_;
   Encryptor& encryptor_;
   Expiry& expiry_;
   const uint32_t chunk_bytes_;

@@ -119,7 +119,7 @@ Result<store::OpenTransactions> TransactionRequests::on(store::ListTransactions&
   // The list covers the transactions of all users.
   DRUMLIN_TRY(auth::authorize(call.access, {}));
   store::OpenTransactions out = transactions_.open();
-  const std::vector<std::pair<NodeId, rpc::Peer*>> peers(peers_.begin(), peers_.end());
+  const std::vector<std::pair<NodeId, rpc::Channel*>> peers(peers_.begin(), peers_.end());
   std::vector<Result<Blob>> answers(peers.size(), Status(Code::kCancelled));
   const Instant until = std::min(call.deadline, after(runtime_.clock(), kAnswerOfOthers));
   fan_out(runtime_, "open transactions", peers.size(), peers.size(), [&](size_t i) {

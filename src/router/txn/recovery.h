@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "observe/observer.h"
-#include "replica/replica_set.h"
+#include "replica/local_replicas.h"
 #include "router/shard_client.h"
 #include "store/open_transactions.h"
 #include "txn/resolver.h"
@@ -29,7 +29,7 @@ class TransactionRecovery {
 
   // All references must outlive it.
   TransactionRecovery(Runtime& runtime, observe::Observer observer, ShardClient& shards,
-                      replica::ReplicaSet& local)
+                      replica::LocalReplicas& local)
       : runtime_(runtime),
         observer_(observer),
         shards_(shards),
@@ -58,7 +58,7 @@ class TransactionRecovery {
   Runtime& runtime_;
   observe::Observer observer_;
   ShardClient& shards_;
-  replica::ReplicaSet& local_;
+  replica::LocalReplicas& local_;
   struct Seen {
     Instant since;
     bool lost = false;  // the connection to the coordinator's node, at least once

@@ -103,7 +103,7 @@ struct Transactions::Run {
 };
 
 Transactions::Transactions(Runtime& runtime, observe::Observer observer, Origin origin,
-                           ShardClient& shards, replica::ReplicaSet& local)
+                           ShardClient& shards, replica::LocalReplicas& local)
     : runtime_(runtime),
       origin_(origin),
       shards_(shards),

@@ -11,7 +11,7 @@
 
 #include "base/blob.h"
 #include "observe/observer.h"
-#include "replica/replica_set.h"
+#include "replica/local_replicas.h"
 #include "router/shard_client.h"
 #include "router/txn/explanation.h"
 #include "router/txn/recovery.h"
@@ -25,7 +25,7 @@ class Transactions {
  public:
   // All references must outlive it.
   Transactions(Runtime& runtime, observe::Observer observer, Origin origin, ShardClient& shards,
-               replica::ReplicaSet& local);
+               replica::LocalReplicas& local);
 
   // The replies of the participants that have answered, by shard.
   using Votes = std::map<uint32_t, shard::Reply>;

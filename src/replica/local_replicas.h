@@ -1,0 +1,55 @@
+// LocalReplicas: what the router of a node needs of that node's replicas. ReplicaSet implements it.
+// The replicas of other nodes take the same requests through rpc::Channel (transport/wire.h).
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "replica/lock_wait_queue.h"
+#include "replica/transport/wire.h"
+#include "runtime/runtime.h"
+#include "shard/large/types.h"
+#include "shard/txn/locks.h"
+
+namespace drumlin::replica {
+
+class LocalReplicas {
+ public:
+  virtual ~LocalReplicas() = default;
+
+  // Whether the node takes part in the cluster yet.
+  virtual bool admitted() const = 0;
+  virtual bool holds(uint32_t shard) const = 0;
+  // As far as this node knows; 0: unknown.
+  virtual NodeId leader(uint32_t shard) const = 0;
+  // The feature level of this node's replica of the shard. REQUIRES: holds(shard).
+  virtual uint32_t shard_level(uint32_t shard) const = 0;
+  // The highest feature level that a node serves; nullopt: it has not said so yet.
+  virtual std::optional<uint32_t> level_of(NodeId node) const = 0;
+  // As ClusterTime::now(). Any reactor may call it, with its own clock.
+  virtual WallTime cluster_time(const Clock& clock) const = 0;
+
+  // As Requests' (transport/requests.h). They yield.
+  virtual Result<std::string> propose(uint32_t shard, Buffer command, Instant deadline) = 0;
+  virtual Result<QueryReply> query(const QueryRequest& request, Instant deadline) = 0;
+  virtual Status finish_body(uint32_t shard, const shard::LargeBody& body, Instant deadline) = 0;
+
+  // As Chunks::store() and Chunks::read() (chunks/chunks.h). They yield.
+  virtual Status store_chunk(const ChunkId& id, uint32_t crc, const Blob& bytes,
+                             std::string_view label) = 0;
+  virtual Result<Blob> read_chunk(const ReadChunk& wanted) = 0;
+  // As store::ReadCached. Any reactor may call it, with its own runtime.
+  virtual Result<Blob> read_cached(Runtime& runtime, const bodies::BodyKey& body, uint64_t first,
+                                   uint64_t count) = 0;
+
+  // The transactions in the shards that this node leads, by shard.
+  virtual std::vector<std::pair<uint32_t, shard::Locks::Open>> open_transactions() const = 0;
+  // The requests that wait for their locks, by shard.
+  virtual std::vector<std::pair<uint32_t, LockWaitQueue::Wait>> lock_waits() const = 0;
+};
+
+}  // namespace drumlin::replica

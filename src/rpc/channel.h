@@ -1,0 +1,29 @@
+// Channel: what a caller needs of the connections to one other node. Peer implements it over the
+// network.
+#pragma once
+
+#include <cstdint>
+
+#include "base/blob.h"
+#include "base/rope.h"
+#include "base/status.h"
+#include "base/time.h"
+#include "rpc/handshake.h"
+
+namespace drumlin::rpc {
+
+class Channel {
+ public:
+  virtual ~Channel() = default;
+
+  virtual bool connected(Lane lane) const = 0;
+
+  // Sends a request on the bulk lane, and yields until the reply. kUnavailable: the request was not
+  // sent. kOutcomeUnknown: it may have arrived. kInvalidArgument: it does not fit a frame. The
+  // Status of a reply is returned with the payload as message. The other side's Server may also
+  // return kUnavailable: the request was not accepted; or kTooLarge: it was carried out, but its
+  // answer does not fit a frame.
+  virtual Result<Blob> call(uint8_t kind, Rope payload, Instant deadline) = 0;
+};
+
+}  // namespace drumlin::rpc
