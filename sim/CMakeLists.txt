@@ -25,6 +25,10 @@ drumlin_room(NAME sim/rigs FOLDERS rigs EXCEPT rigs/*/* DEPS base)
 drumlin_room(NAME sim/rigs/raft FOLDERS rigs/raft DEPS base raft sim/rigs)
 drumlin_room(NAME sim/rigs/semaphore FOLDERS rigs/semaphore DEPS base runtime sim/runtime sim/rigs)
 drumlin_room(NAME sim/rigs/txn FOLDERS rigs/txn DEPS base kv/api kv/memory txn shard sim/rigs)
+drumlin_room(
+  NAME sim/rigs/shards FOLDERS rigs/shards
+  DEPS base runtime observe auth backup feed kv/api kv/memory lifecycle placement replica router rpc shard store sim/rigs
+  LIBS fmt::fmt)
 drumlin_room(NAME sim/rigs/wal FOLDERS rigs/wal DEPS base runtime observe wal sim/runtime sim/rigs)
 drumlin_room(
   NAME sim/rigs/bodies FOLDERS rigs/bodies
@@ -36,7 +40,7 @@ drumlin_room(
   NAME sim/run FOLDERS check cluster faults run workload
   DEPS backup base feed runtime observe raft wal kv/rocksdb bodies/kv bodies/log shard replica salvage placement
        http auth node rpc sim/runtime sim/rocksdb sim/plan sim/rigs sim/rigs/bodies sim/rigs/raft sim/rigs/semaphore
-       sim/rigs/txn sim/rigs/wal
+       sim/rigs/shards sim/rigs/txn sim/rigs/wal
   LIBS fmt::fmt Boost::json)
 
 # The page of `explain`, with its parts as literals.
@@ -47,7 +51,7 @@ foreach(file IN ITEMS page.html style.css words.js data.js logs.js causes.js dia
 endforeach()
 # The comment that begins a header and describes the commands of a rig.
 foreach(file IN ITEMS raft=rigs/raft/commands.h log=rigs/wal/rig.h bodies=rigs/bodies/commands.h permits=rigs/semaphore/rig.h
-        transactions=rigs/txn/rig.h)
+        transactions=rigs/txn/rig.h routers=rigs/shards/rig.h)
   string(REPLACE "=" ";" file "${file}")
   list(GET file 0 rig)
   list(GET file 1 file)

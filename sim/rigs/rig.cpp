@@ -18,6 +18,12 @@ bool fails(const Rig& rig, const Schedule& schedule, bool progress) {
 
 }  // namespace
 
+Player player_of(const Rig& rig) {
+  if (rig.make_player != nullptr) return rig.make_player();
+  return
+      [&rig](const Schedule& schedule, uint64_t& checks) { return rig.play(schedule, checks, {}); };
+}
+
 size_t draw_weighted(Rng& rng, std::span<const uint32_t> weights) {
   uint32_t total = 0;
   for (const uint32_t weight : weights)

@@ -34,6 +34,9 @@ struct ScheduleListener {
   std::function<void(std::string_view)> event;    // its effects, line by line
 };
 
+// Plays one schedule after another, as Rig::play does without a listener.
+using Player = std::function<std::optional<Failure>(const Schedule& schedule, uint64_t& checks)>;
+
 struct Rig {
   std::string_view name;  // in plans and failure classes
   Schedule (*draw)(Rng rng);
@@ -41,7 +44,12 @@ struct Rig {
   // noticed. Throws std::invalid_argument for an invalid command.
   std::optional<Failure> (*play)(const Schedule& schedule, uint64_t& checks,
                                  const ScheduleListener& listener);
+  // For a rig that is faster if it keeps memory between schedules; else null.
+  Player (*make_player)() = nullptr;
 };
+
+// The fastest way to play many schedules. `rig` must outlive the result.
+Player player_of(const Rig& rig);
 
 // Draws an index with a probability proportional to its weight.
 size_t draw_weighted(Rng& rng, std::span<const uint32_t> weights);

@@ -9,6 +9,7 @@
 #include "sim/rigs/bodies/rig.h"
 #include "sim/rigs/raft/schedule.h"
 #include "sim/rigs/semaphore/rig.h"
+#include "sim/rigs/shards/rig.h"
 #include "sim/rigs/txn/rig.h"
 #include "sim/rigs/wal/rig.h"
 
@@ -20,12 +21,13 @@ struct Use {
   std::string_view subject;  // in failure classes and counts
   uint32_t every;            // one schedule per this many of Raft, as this rig is slower
 };
-const std::array<Use, 5> kUses = {{
+const std::array<Use, 6> kUses = {{
     {&raft::sim::kRig, "consensus", 1},
     {&kPermitsRig, "permits", 10},
     {&kLogRig, "log", 4},
     {&kBodiesRig, "bodies", 4},
     {&kTransactionsRig, "transactions", 1},
+    {&kRoutersRig, "routers", 2},
 }};
 
 Report report_of(const Plan& plan, const Use& use, const Schedule& schedule) {
@@ -90,10 +92,10 @@ std::optional<Report> play_schedules(const Plan& plan, const RunOptions& options
   for (const Use& use : kUses) {
     const Rng root = Rng(plan.seed).stream("schedules").stream(use.rig->name);
     uint64_t& count = checks[std::string(use.subject)];
+    const Player player = player_of(*use.rig);
     for (uint32_t i = 0; i < plan.schedules / use.every; ++i) {
       const Schedule schedule = use.rig->draw(root.stream(std::to_string(i)));
-      if (use.rig->play(schedule, count, {}))
-        return report_of(plan, use, shrink(*use.rig, schedule));
+      if (player(schedule, count)) return report_of(plan, use, shrink(*use.rig, schedule));
     }
   }
   return std::nullopt;

@@ -46,6 +46,11 @@ drumlin_test(
   DEPS base shard sim/rigs sim/rigs/txn)
 
 drumlin_test(
+  NAME sim_routers_rig_test
+  SOURCES routers_rig_test.cpp
+  DEPS base sim/rigs sim/rigs/shards)
+
+drumlin_test(
   NAME sim_log_rig_test
   SOURCES log_rig_test.cpp
   DEPS base sim/rigs sim/rigs/wal)

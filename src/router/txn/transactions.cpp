@@ -356,7 +356,11 @@ Sends Transactions::decide(Run& run, std::optional<shard::Reply>& reply) {
   if (reply && reply->detail == shard::Detail::kAnswered) run.answered = *reply;
   if (reply && reply->detail == shard::Detail::kSession) return {};  // the outcome stays unknown
   // If no attempt got to the anchor, none ever will.
-  return reply || !uncertain ? run.coordinator.decided(reply && reply->code == Code::kOk) : Sends();
+  if (!reply) return uncertain ? Sends() : run.coordinator.decided(false);
+  // A resolver may have aborted this attempt, and a retry of the client may have committed since.
+  // Then the anchor repeats that retry's answer, which has other versions than ours.
+  const bool of_retry = reply->detail == shard::Detail::kAnswered && reply->message != named_answer;
+  return run.coordinator.decided(reply->code == Code::kOk && !of_retry);
 }
 
 void Transactions::forget() {
