@@ -1,5 +1,5 @@
 // A mutant is a planted bug: a shared library with changed versions of this program's functions, so
-// that one build serves all mutants. tools/mutants compiles them from scenarios/mutants.
+// that a bug can be planted without linking the program again.
 #pragma once
 
 #include <string>
