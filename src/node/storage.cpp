@@ -30,6 +30,7 @@ Result<std::unique_ptr<bodies::FileValues>> open_files(Runtime& runtime, Blockin
   options.directory = "bodies";
   options.home = bodies::PieceHomes{config.chunk_bytes, config.chunk_bytes == Config().chunk_bytes,
                                     shard::body_name};
+  options.twins = bodies::PieceHomes::twins;
   options.tidy_rows =
       runtime.buggify("file.early_tidying", options.tidy_rows, uint64_t{1}, uint64_t{16});
   options.probes = runtime.probes();

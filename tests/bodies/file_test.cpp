@@ -34,6 +34,9 @@ class Files : public testing::Test {
     options.home = [this](std::string_view key, std::string_view /*value*/) {
       return home_of(key, piece_bytes);
     };
+    options.twins = [](std::string_view key) {
+      return std::vector<std::string>{key.starts_with("1/") ? "2/" : "1/"};
+    };
     options.tidy_rows = tidy_rows;
     auto opened = FileValues::open(disk, options);
     ASSERT_TRUE(opened.ok()) << opened.status().to_string();
@@ -42,8 +45,18 @@ class Files : public testing::Test {
     apart.engine = "file";
     apart.keys = [](std::string_view /*key*/) { return true; };
     apart.least_bytes = 0;
+    apart.former_rows = [this](std::string_view /*key*/) { return former_rows; };
     // Rows of before are gone: as after a crash that the kv has not survived.
-    kv = separate_values(kv::make_memory(), values, apart);
+    auto memory = kv::make_memory();
+    below = memory.get();
+    kv = separate_values(std::move(memory), values, apart);
+  }
+  // Writes "1/0", and loses its row, which any key can then adopt.
+  void lose_a_row() {
+    ASSERT_TRUE(put("1/0", "H0cat").ok());
+    former_rows = {below->get("1/0").value().value()};
+    open();
+    values->protect_old_files(true);
   }
   Status put(std::string_view key, std::string value, std::string label = {}) {
     kv::Batch batch;
@@ -71,7 +84,9 @@ class Files : public testing::Test {
 
   uint64_t piece_bytes = 10;
   uint64_t tidy_rows = 1;
+  std::vector<std::string> former_rows;
   MemoryDisk disk;
+  kv::Kv* below = nullptr;
   std::shared_ptr<FileValues> values;
   std::unique_ptr<kv::Kv> kv;
 };
@@ -104,6 +119,31 @@ TEST_F(Files, AreCalledWhatPeopleCallThem) {
              {"bodies/photos/2024%2Fmy cat@home.jpg@7.1", "cat"},
              {"bodies/photos/2024%2Fmy cat@home.jpg@7.1~2", "dog" + std::string(7, '\0') + "gy"},
              {"bodies/photos/" + std::string(79, 'x') + many(40) + "...@7.3", "long"}}));
+}
+
+// A rebuilt node applies its log, and then gets a snapshot with the same body.
+TEST_F(Files, TwoGenerationsDoNotAdoptTheSameFile) {
+  lose_a_row();
+  ASSERT_TRUE(put("1/0", "H0cat").ok());
+  ASSERT_TRUE(put("2/0", "H0cat").ok());
+  remove("1/0");
+  tidy();
+  EXPECT_EQ(there(), (There{{"bodies/_/7.2", "cat"}}));
+}
+
+TEST_F(Files, AFileThatIsAboutToBeRemovedIsNotAdopted) {
+  lose_a_row();
+  ASSERT_TRUE(put("1/0", "H0cat").ok());
+  remove("1/0");
+  ASSERT_TRUE(put("2/0", "H0cat").ok());
+  tidy();
+  EXPECT_EQ(there(), (There{{"bodies/_/7.2", "cat"}}));
+}
+
+TEST_F(Files, AnotherGenerationAdoptsAFileThatIsNotInUse) {
+  lose_a_row();
+  ASSERT_TRUE(put("2/0", "H0cat").ok());
+  EXPECT_EQ(there(), (There{{"bodies/_/7.1", "cat"}}));
 }
 
 TEST_F(Files, RowsAreAsDocumented) {

@@ -54,6 +54,14 @@ TEST_F(Homes, PiecesOfABodyShareAFile) {
   EXPECT_EQ(home({{7, 2, 4711, 0}, 0}).name, "7.4711.g2") << "after a snapshot";
 }
 
+TEST_F(Homes, TwinsAreTheBodyInTheOtherGenerations) {
+  const auto twins = [](uint32_t generation) {
+    return PieceHomes::twins(PieceKey{{7, generation, 4711, 0}, 0}.encode());
+  };
+  EXPECT_EQ(twins(2), (std::vector{PieceKey::prefix(7, 1, 4711), PieceKey::prefix(7, 3, 4711)}));
+  EXPECT_TRUE(twins(BodyKey::kChunks).empty());
+}
+
 TEST_F(Homes, ChunksOfALargeBodyShareAFile) {
   const Home home_of_second = home({{7, BodyKey::kChunks, 5, 1}, 1});
   EXPECT_EQ(home_of_second.name, "7.n5.large");

@@ -76,6 +76,13 @@ class Values {
   // Whether the row was made for this value, without reading the stored one.
   virtual bool matches(std::string_view row, std::string_view value) const = 0;
 
+  // Whether `key` may take over a row of an earlier kv (SeparatedOptions::former_rows). Called as
+  // append() is.
+  virtual bool may_adopt(std::string_view /*key*/, std::string_view /*row*/,
+                         const kv::Kv& /*rows*/) const {
+    return true;
+  }
+
   // Called for each batch, by one thread at a time. forget(): these keys lose their rows. append():
   // stores values and returns a row for each in `out`. `rows`: the kv before the batch.
   virtual Status forget(std::span<const Lost> keys, const kv::Kv& rows, kv::Access access) = 0;

@@ -95,6 +95,17 @@ bool is_ours(std::string_view directory, const DirEntry& file) {
   return !file.is_directory && (directory == kNameless || file.name.find('@') != std::string::npos);
 }
 
+// Whether the row of a key with this prefix refers to the file.
+Result<bool> refers_to(const kv::View& rows, const std::string& prefix, std::string_view path) {
+  const auto cursor = rows.cursor(prefix, {});
+  for (; cursor->valid() && cursor->key().starts_with(prefix); cursor->next()) {
+    const std::optional<Row> row = decode(cursor->value());
+    if (row && row->path == path) return true;
+  }
+  DRUMLIN_TRY(cursor->status());
+  return false;
+}
+
 Status later() {
   return {Code::kWouldBlock, "files are a job's work"};
 }
@@ -170,6 +181,21 @@ bool FileValues::is_row(std::string_view value) const {
 bool FileValues::matches(std::string_view row, std::string_view value) const {
   const Row was = decode(row).value();
   return was.length == value.size() && was.crc == crc32c(value);
+}
+
+// A file is removed when the rows of one home have left it, so two homes must not share it.
+bool FileValues::may_adopt(std::string_view key, std::string_view row, const kv::Kv& rows) const {
+  const std::string path(decode(row).value().path);
+  {
+    const FlagLock lock(changing_);
+    if (ending_.contains(path)) return false;
+  }
+  if (!options_.twins) return true;
+  const auto view = rows.snapshot(Access::kBlocking);
+  return std::ranges::all_of(options_.twins(key), [&](const std::string& prefix) {
+    const Result<bool> shared = refers_to(*view, prefix, path);
+    return shared.ok() && !*shared;
+  });
 }
 
 // The file no longer needs the value of `row`, or soon will not.
@@ -467,13 +493,7 @@ Status FileValues::end_files(Rows& rows) {
   DRUMLIN_TRY(rows.flush());  // makes the removals that the view shows durable
   PendingRemoval gone;
   for (const auto& [path, prefix] : ending) {
-    const auto cursor = view->cursor(prefix, {});
-    bool named = false;
-    for (; !named && cursor->valid() && cursor->key().starts_with(prefix); cursor->next()) {
-      const std::optional<Row> row = decode(cursor->value());
-      named = row && row->path == path;
-    }
-    if (!named) DRUMLIN_TRY(cursor->status());
+    DRUMLIN_ASSIGN(const bool named, refers_to(*view, prefix, path));
     if (!named) gone.paths.push_back(path);
   }
   if (gone.paths.empty()) return {};

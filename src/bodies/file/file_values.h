@@ -40,6 +40,8 @@ class FileValues final : public Values {
   struct Options {
     std::string directory;  // created if it does not exist; its parent must exist
     std::function<Home(std::string_view key, std::string_view value)> home;
+    // The Home::rows of other keys that may adopt the same file as this key. May be empty.
+    std::function<std::vector<std::string>(std::string_view key)> twins;
     // tidy() flushes the kv after so many removed values, or 16 MiB of them.
     uint64_t tidy_rows = 256;
     ProbeSink* probes = nullptr;  // may be null
@@ -49,6 +51,7 @@ class FileValues final : public Values {
 
   bool is_row(std::string_view value) const override;
   bool matches(std::string_view row, std::string_view value) const override;
+  bool may_adopt(std::string_view key, std::string_view row, const kv::Kv& rows) const override;
   Status forget(std::span<const Lost> keys, const kv::Kv& rows, kv::Access access) override;
   Status append(std::span<const Value> values, const kv::Kv& rows, kv::Access access,
                 std::vector<std::string>& out) override;

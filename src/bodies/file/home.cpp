@@ -29,4 +29,16 @@ Home PieceHomes::operator()(std::string_view key, std::string_view value) const 
   return home;
 }
 
+// A snapshot fills the generation after the present one, and earlier ones are removed gradually.
+std::vector<std::string> PieceHomes::twins(std::string_view key) {
+  const BodyKey body = PieceKey::decode(key).value().body;
+  std::vector<std::string> out;
+  if (body.generation == BodyKey::kChunks) return out;
+  for (uint32_t generation = 1; generation <= body.generation + 1; ++generation) {
+    if (generation != body.generation)
+      out.push_back(PieceKey::prefix(body.shard, generation, body.index));
+  }
+  return out;
+}
+
 }  // namespace drumlin::bodies

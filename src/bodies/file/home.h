@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace drumlin::bodies {
 
@@ -28,6 +29,8 @@ struct PieceHomes {
 
   // `value` may be empty. REQUIRES: `key` is the key of a piece.
   Home operator()(std::string_view key, std::string_view value) const;
+  // For FileValues::Options::twins: the same body in the shard's other generations.
+  static std::vector<std::string> twins(std::string_view key);
 };
 
 }  // namespace drumlin::bodies

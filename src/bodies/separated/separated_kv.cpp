@@ -216,7 +216,7 @@ std::optional<std::string> SeparatedKv::row_to_adopt(const kv::Batch::Change& ch
   if (!options_.former_rows) return std::nullopt;
   std::string scratch;
   for (std::string& row : options_.former_rows(change.key)) {
-    if (!values_->is_row(row)) continue;
+    if (!values_->is_row(row) || !values_->may_adopt(change.key, row, *below_)) continue;
     const auto stored = values_->reader()->read(change.key, row, Access::kBlocking);
     if (stored.ok() && *stored == change.value->flat(scratch)) return std::move(row);
   }
