@@ -116,9 +116,11 @@ void History::check_condition(uint32_t shard, LogIndex index, const shard::Comma
       reply.detail == shard::Detail::kRetained) {  // Archive judges object locks
     return;
   }
+  const std::string& bucket = put != nullptr ? put->bucket : del->bucket;
+  const std::string& key = put != nullptr ? put->key : del->key;
+  if (transacted_.contains(bucket + "/" + key)) return;  // ModelWorkload judges these
   verdict_.evaluated("condition");
-  const auto* states =
-      put != nullptr ? timeline(put->bucket, put->key) : timeline(del->bucket, del->key);
+  const auto* states = timeline(bucket, key);
   // BucketConfigWorkload judges these.
   if (states != nullptr && ends_with_deleted_version(*states, raft_.history(GroupId(shard))))
     return;
@@ -130,7 +132,7 @@ void History::check_condition(uint32_t shard, LogIndex index, const shard::Comma
   if (holds != (reply.code == Code::kOk)) {
     verdict_.safety("condition",
                     fmt::format("shard {}, index {}: a conditional write of {} met {} and {}",
-                                shard, index.value(), put != nullptr ? put->key : del->key,
+                                shard, index.value(), key,
                                 met ? met->id : "nothing", holds ? "was refused" : "took effect"));
   }
 }

@@ -84,13 +84,13 @@ Result<std::string> unowned_row(node::Node::Parts& parts, const kv::View& view,
   return std::string();
 }
 
-bool is_of_rocksdb(const std::string& name, const std::string& current) {
-  if (name.starts_with("MANIFEST-")) return name + "\n" == current;
-  for (const char* fixed : {"CURRENT", "IDENTITY", "LOCK", "drumlin-kv", "drumlin-flushed"}) {
-    if (name == fixed) return true;
+// After a failed write RocksDB leaves an earlier MANIFEST, or a temporary file of its options.
+bool is_of_rocksdb(const std::string& name) {
+  for (const char* start : {"MANIFEST-", "OPTIONS-", "CURRENT", "IDENTITY", "LOCK"}) {
+    if (name.starts_with(start)) return true;
   }
-  const bool options = name.starts_with("OPTIONS-") && name.find('.') == std::string::npos;
-  return options || name.ends_with(".sst") || name.ends_with(".log");
+  return name == "drumlin-kv" || name == "drumlin-flushed" || name.ends_with(".sst") ||
+         name.ends_with(".log");
 }
 
 std::string unowned_file(const node::Node::Parts& parts, const SimDisk& disk) {
@@ -100,9 +100,8 @@ std::string unowned_file(const node::Node::Parts& parts, const SimDisk& disk) {
   for (const DirEntry& file : files_in(disk, "")) {
     if (!top.contains(file.name)) return no_owner_for("", file);
   }
-  const std::string current = disk.cache_read("kv/CURRENT", 0, 100);
   for (const DirEntry& file : files_in(disk, "kv")) {
-    if (!is_of_rocksdb(file.name, current)) return no_owner_for("kv", file);
+    if (!is_of_rocksdb(file.name)) return no_owner_for("kv", file);
   }
   if (parts.segments == nullptr) return {};
   std::set<std::string> known;
@@ -114,14 +113,13 @@ std::string unowned_file(const node::Node::Parts& parts, const SimDisk& disk) {
   return known.empty() ? "" : "no file for " + *known.begin();
 }
 
-// How the names of a body's files begin (bodies/file/home.h).
+// How the names of a body's files begin (bodies/file/home.h). Without the generation, because a
+// rebuilt node adopts files of other generations.
 std::string stem_of(std::string_view key) {
   const bodies::BodyKey body = bodies::PieceKey::decode(key)->body;
   if (body.generation == bodies::BodyKey::kChunks)
     return fmt::format("{}.{}.large", body.shard, shard::body_name(body.index));
-  const std::string generation = body.generation > 1 ? fmt::format(".g{}", body.generation) : "";
-  return fmt::format("{}.{}{}{}", body.shard, body.index, generation,
-                     body.n > 0 ? fmt::format(".{}", body.n) : "");
+  return fmt::format("{}.{}", body.shard, body.index);
 }
 
 }  // namespace
@@ -143,10 +141,11 @@ Result<std::string> DiskOwners::unowned_body_file(const kv::View& view, const Si
   for (const DirEntry& bucket : files_in(disk, "bodies")) {
     if (!bucket.is_directory) return no_owner_for("bodies", bucket);
     for (const DirEntry& file : files_in(disk, "bodies/" + bucket.name)) {
-      // "<key>@<stem>[.by<chunk size>][.<chunk>][~<copy>]"
+      // "<key>@<shard>.<index or number>[.large]", then more after "." or "~"
       std::string name = file.name.substr(file.name.rfind('@') + 1);
       const size_t large = name.find(".large");
-      name.erase(large != std::string::npos ? large + 6 : std::min(name.find('~'), name.size()));
+      const size_t end = std::min(name.find_first_of(".~", name.find('.') + 1), name.size());
+      name.erase(large != std::string::npos ? large + 6 : end);
       if (!stems.contains(name)) return no_owner_for("bodies/" + bucket.name, file);
     }
   }

@@ -4,7 +4,7 @@
 //   rows        of the present generation of a shard that the node holds, with an owner there
 //               (shard/invariants/row_owners.h); or chunks, which the checker "chunks" judges
 //   wal/        see Cluster::unknown_log_files()
-//   kv/         RocksDB's kinds of files, with one MANIFEST; no temporary or set-aside ones
+//   kv/         RocksDB's kinds of files
 //   segments/   known to the engine, which frees them only when that pays
 //   bodies/     the file of a row; or of one that was removed since the start, for the same reason
 //   the others  the superblock and the two files of hard states

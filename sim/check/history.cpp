@@ -179,6 +179,12 @@ bool History::note_effect(uint32_t shard, LogIndex index, const RaftChecker::App
     return true;
   }
   if (told_before(shard, index, *command, *reply, applied.reply)) return true;
+  command->payload.visit([&](const auto& payload) {
+    if constexpr (requires { payload.operations; }) {
+      for (const shard::Operation& op : payload.operations)
+        transacted_.insert(name_of(op.bucket, op.key));
+    }
+  });
   check_condition(shard, index, *command, *reply);
   if (const auto* put = shard::put_of(command->payload)) {
     if (reply->code != Code::kOk) return true;

@@ -288,6 +288,8 @@ class History {
   std::map<std::string, size_t, std::less<>> copies_;           // that keep an id, by "bucket/key"
   std::set<std::pair<std::pair<uint64_t, uint64_t>, std::pair<uint32_t, uint64_t>>> sessions_;
   std::map<std::pair<uint32_t, shard::RequestDigest>, Told> told_;
+  // "bucket/key" that a batch or transaction may have written. Timelines lack those writes.
+  std::set<std::string, std::less<>> transacted_;
   std::vector<std::map<LogIndex, shard::LogTime>> log_times_;  // per shard, as apply sees it
 };
 

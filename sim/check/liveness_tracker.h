@@ -31,6 +31,7 @@ class LivenessTracker {
   // entries. After an upgrade all nodes must be up, because a shard accepts commands of the new
   // release only once all of its nodes have reported that they run it.
   Instant calm_since();
+  Cluster::Nodes away() const { return away_; }
   // Records that all present nodes know a leader of every shard and have applied all entries.
   void converged() { converged_at_ = world_.now(); }
 

@@ -134,6 +134,18 @@ class Cluster {
   // How often the clocks were set, in total.
   uint64_t clock_changes() const;
 
+  // What LivenessTracker knows, for the workloads.
+  struct Calm {
+    Instant since = kNever;  // from when every request must be served
+    Nodes away = 0;          // dead or isolated
+  };
+  void set_calm_source(std::function<Calm()> source) { calm_ = std::move(source); }
+  Instant calm_since() const { return calm_().since; }
+  bool is_calm_and_complete(Instant from) const {
+    const Calm calm = calm_();
+    return from >= calm.since && calm.away == 0;
+  }
+
   RaftChecker& raft() { return raft_; }
   // Whether a replica was made to differ from the others.
   bool diverges() const { return !audits_.spoiled().empty(); }
@@ -199,6 +211,7 @@ class Cluster {
   observe::LogSink log_;
   uint32_t weak_ = kAll;
   std::vector<std::function<void(uint32_t, Exit)>> on_exit_;
+  std::function<Calm()> calm_ = [] { return Calm(); };
   ReplicaEvents replica_events_;
   std::vector<std::unique_ptr<Slot>> slots_;
   placement::ShardTable table_;

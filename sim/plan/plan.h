@@ -266,7 +266,9 @@ struct Plan {
   // Bit set: nodes that support only the feature level of the first release until they are upgraded
   // (shard/features.h).
   uint32_t old_nodes = 0;
-  uint32_t curator_steps = 0;  // see sim/workload/bucket_config.h
+  uint32_t curator_steps = 0;   // see sim/workload/bucket_config.h
+  uint32_t model_steps = 0;     // see sim/workload/model/model_workload.h
+  uint32_t operator_steps = 0;  // see sim/workload/operator.h
   std::vector<Op> ops;
   std::vector<Fault> faults;
   std::vector<Aim> aims;
@@ -320,6 +322,7 @@ struct Scenario {
            conditional = kDrawn, bucket_churn = kDrawn;
   uint32_t schedules = 40;    // as in Plan
   uint32_t ledger_steps = 0;  // in every plan; 0: in some
+  uint32_t model_steps = 0;   // the same
   uint32_t bursts = 0;        // 1: all clients work at once, and then pause together
   uint32_t buggify = kDrawn;  // percent of active points
   uint32_t names = kDrawn;    // as in Plan

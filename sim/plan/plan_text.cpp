@@ -191,7 +191,7 @@ struct PlanNumber {
   std::string_view name;
   uint32_t Plan::*field;
 };
-constexpr std::array<PlanNumber, 46> kPlanNumbers = {
+constexpr std::array<PlanNumber, 48> kPlanNumbers = {
     {{"nodes", &Plan::nodes},
      {"shards", &Plan::shards},
      {"buckets", &Plan::buckets},
@@ -223,6 +223,8 @@ constexpr std::array<PlanNumber, 46> kPlanNumbers = {
      {"transfers", &Plan::transfers},
      {"revisions", &Plan::revisions},
      {"curator_steps", &Plan::curator_steps},
+     {"model_steps", &Plan::model_steps},
+     {"operator_steps", &Plan::operator_steps},
      {"encrypted", &Plan::encrypted},
      {"tight", &Plan::tight},
      {"reactors", &Plan::reactors},
@@ -367,7 +369,8 @@ bool sane(const Plan& plan) {
       plan.transfers <= 10'000 && plan.revisions <= 10'000 && plan.curator_steps <= 500 &&
       plan.comeback <= 1 && plan.damaged_bits <= 100 &&
       (plan.survivor == 0 || (plan.survivor <= plan.nodes && plan.nodes <= 3)) && plan.names <= 1 &&
-      plan.users <= 16 && plan.ledger_steps <= 500 && plan.core < (1u << plan.nodes) &&
+      plan.users <= 16 && plan.ledger_steps <= 500 && plan.model_steps <= 10'000 &&
+      plan.operator_steps <= 10'000 && plan.core < (1u << plan.nodes) &&
       plan.old_nodes < (1u << plan.nodes) &&
       (plan.buckets_per_user == 0 || plan.buckets_per_user >= plan.own_buckets());
   const bool ops = std::all_of(plan.ops.begin(), plan.ops.end(), [&](const Op& op) {
@@ -462,7 +465,7 @@ Result<Plan> Plan::decode(std::string_view text) {
 }
 
 Status Scenario::set(std::string_view key, std::string_view value) {
-  const std::array<std::pair<std::string_view, uint32_t*>, 36> numbers = {
+  const std::array<std::pair<std::string_view, uint32_t*>, 37> numbers = {
       {{"nodes_min", &nodes_min},
        {"nodes_max", &nodes_max},
        {"shards_min", &shards_min},
@@ -497,6 +500,7 @@ Status Scenario::set(std::string_view key, std::string_view value) {
        {"bursts", &bursts},
        {"schedules", &schedules},
        {"ledger_steps", &ledger_steps},
+       {"model_steps", &model_steps},
        {"buggify", &buggify},
        {"names", &names}}};
   const auto bad = [&](std::string_view why) {

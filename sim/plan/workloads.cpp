@@ -29,6 +29,7 @@ struct Area {
 std::vector<Area> areas_of(const Workloads& workloads) {
   std::vector<Area> out = {{"router/", 50}, {"replica/", 25}};
   if (workloads.bank) out.insert(out.end(), 3, {"router/txn/", 100});
+  if (workloads.model) out.insert(out.end(), {{"router/txn/", 100}, {"router/", 80}});
   if (workloads.versions) out.insert(out.end(), {{"router/objects/", 100}, {"router/", 80}});
   if (workloads.configuration) out.insert(out.end(), {{"router/bucket", 100}, {"s3/", 80}});
   if (workloads.ledger) {
@@ -56,17 +57,20 @@ Workloads draw_workloads(Rng rng, Theme theme, const Scenario& scenario) {
   // Their checkers need progress at the end.
   if (scenario.budget == 0 || scenario.ops == 0) return out;
   out.ledger = scenario.ledger_steps != 0;
+  out.model = scenario.model_steps != 0;
   out.bank = theme == Theme::kTransactions;
   // These themes are about what the S3 clients write.
   const bool objects = theme == Theme::kBuckets || theme == Theme::kSpace;
   if (out.any() || objects || rng.chance(1, 2)) return out;
-  constexpr std::array kKinds = {&Workloads::bank, &Workloads::versions, &Workloads::configuration,
-                                 &Workloads::ledger, &Workloads::ledger};
+  constexpr std::array kKinds = {
+      &Workloads::bank,   &Workloads::versions, &Workloads::configuration, &Workloads::ledger,
+      &Workloads::ledger, &Workloads::model,    &Workloads::model};
   for (int kinds = rng.chance(1, 4) ? 2 : 1; kinds > 0; --kinds)
     out.*rng.pick(kKinds) = true;
   out.versions = out.versions && !out.ledger;
   // The limit applies to root too, so these would not get their buckets.
-  if (scenario.buckets_per_user != 0) out.versions = out.configuration = out.ledger = false;
+  if (scenario.buckets_per_user != 0)
+    out.versions = out.configuration = out.ledger = out.model = false;
   return out;
 }
 
@@ -93,9 +97,16 @@ void add_workloads(Rng rng, const Workloads& workloads, const Scenario& scenario
   if (workloads.configuration) plan.curator_steps = draw_log(rng, 40, 120);
   if (workloads.ledger)
     plan.ledger_steps = scenario.ledger_steps != 0 ? scenario.ledger_steps : draw_log(rng, 25, 60);
-  if (workloads.versions || workloads.configuration || workloads.ledger) plan.buckets_per_user = 0;
+  if (workloads.model)
+    plan.model_steps = scenario.model_steps != 0 ? scenario.model_steps : draw_log(rng, 60, 160);
+  if (workloads.versions || workloads.configuration || workloads.ledger || workloads.model)
+    plan.buckets_per_user = 0;
   // The first release lacks their features.
-  if (workloads.configuration || workloads.ledger) plan.old_nodes = 0;
+  if (workloads.configuration || workloads.ledger || workloads.model) plan.old_nodes = 0;
+  // Mostly where there are transactions to list.
+  const bool transactions = workloads.bank || workloads.ledger || workloads.model;
+  if (scenario.budget != 0 && scenario.ops != 0 && rng.chance(transactions ? 4 : 1, 8))
+    plan.operator_steps = draw_log(rng, 15, 50);
 }
 
 void draw_holds(Rng rng, const Workloads& workloads, const Scenario& scenario, Plan& plan) {

@@ -16,8 +16,9 @@ struct Workloads {
   bool versions = false;       // Plan::revisions
   bool configuration = false;  // Plan::curator_steps
   bool ledger = false;         // Plan::ledger_steps
+  bool model = false;          // Plan::model_steps
 
-  bool any() const { return bank || versions || configuration || ledger; }
+  bool any() const { return bank || versions || configuration || ledger || model; }
 };
 
 Workloads draw_workloads(Rng rng, Theme theme, const Scenario& scenario);

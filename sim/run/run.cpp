@@ -9,6 +9,7 @@
 #include <memory>
 
 #include "sim/check/body_retention_checker.h"
+#include "sim/check/recovery_checker.h"
 #include "sim/check/refusal_checker.h"
 #include "sim/check/state_probes.h"
 #include "sim/check/two_phase_checker.h"
@@ -20,6 +21,8 @@
 #include "sim/workload/change_feed.h"
 #include "sim/workload/expiry.h"
 #include "sim/workload/ledger/ledger_workload.h"
+#include "sim/workload/model/model_workload.h"
+#include "sim/workload/operator.h"
 #include "sim/workload/user_policy.h"
 #include "sim/workload/versioning.h"
 
@@ -28,6 +31,7 @@ namespace {
 
 constexpr Duration kPrepareLimit = 90s;
 constexpr Duration kHealLimit = 60s;
+constexpr Duration kOvertime = 20s;
 constexpr Duration kTimeHeals = 30s;
 constexpr Duration kStopLimit = 8s;  // slightly more than limits.stop_timeout
 
@@ -45,6 +49,10 @@ class OneRun {
                 [this](std::string_view probe) { world_->chaos().reached(probe); }),
         refusals_(*world_, verdict_, faults_.liveness(), options.run_observer),
         calm_(world_->stream("calm")) {
+    cluster_.set_calm_source([this] {
+      const Instant since = faults_.liveness().calm_since();
+      return Cluster::Calm{since, faults_.liveness().away()};
+    });
     refusals_.on_begin(*world_, cluster_);
     s3_.watch(&refusals_);
     faults_.on_strike([this](const Fault& fault) { refusals_.on_fault(fault); });
@@ -116,6 +124,17 @@ class OneRun {
       workload->start();
     const Instant end = world_->now() + std::chrono::milliseconds(plan_.duration_ms);
     until([&] { return clients_done(); }, end);
+  }
+
+  // If the faults have kept the cluster down for most of the run, the clients go on for a while, so
+  // that the checkers have answers to judge.
+  void stop_clients(Cluster::Nodes& nodes) {
+    const auto enough = [&] {
+      complete(nodes);
+      return clients_done() || s3_.counts().succeeded * 4 > s3_.counts().begun;
+    };
+    if (plan_.budget != 0 && s3_.counts().succeeded * 4 <= s3_.counts().begun)
+      until(enough, world_->now() + kOvertime);
     for (Workload* workload : workloads_)
       workload->stop();
   }
@@ -138,6 +157,7 @@ class OneRun {
     }
     enter("end");
     faults_.heal(nodes);
+    stop_clients(nodes);
     if (plan_.budget == 0) {
       // No progress is required, but any answers must be correct.
       until([&] { return clients_done(); }, world_->now() + kHealLimit);
@@ -270,15 +290,20 @@ class OneRun {
   // Every key can be read, every shard has a leader, and the replicas are equal. In half of the cases
   // the cluster converges before the reads, too, so that none may be refused (RefusalChecker).
   bool answers(Cluster::Nodes& nodes) {
+    std::optional<RecoveryChecker> recoveries;
     if (calm_.chance(1, 2)) {
       if (!converge(nodes)) return false;
-      if (!stuck()) faults_.liveness().converged();
+      if (!stuck()) {
+        faults_.liveness().converged();
+        recoveries.emplace(*world_, cluster_);
+      }
     }
     for (Workload* workload : workloads_)
       workload->read_back();
-    return owed(
-               "read_back", [&] { return clients_done(); }, nodes) &&
-           converge(nodes);
+    const auto read = [&] { return clients_done(); };
+    if (!owed("read_back", read, nodes)) return false;
+    if (recoveries) recoveries->judge();
+    return converge(nodes);
   }
 
   bool owed(const std::string& what, const std::function<bool()>& done, Cluster::Nodes& nodes) {
@@ -378,10 +403,12 @@ class OneRun {
   ExpiryWorkload expiry_{*world_, plan_, cluster_, verdict_};
   UserPolicyWorkload user_policy_{*world_, plan_, cluster_, verdict_};
   ChangeFeedWorkload change_feed_{*world_, plan_, cluster_, verdict_};
+  ModelWorkload model_{*world_, plan_, cluster_};
+  OperatorWorkload operator_{*world_, plan_, cluster_};
   // The order is that of their fibers, so changing it changes the trace of every seed.
   const std::vector<Workload*> workloads_ = {
-      &s3_,     &bank_,        &versioning_,  &bucket_config_,
-      &expiry_, &user_policy_, &change_feed_, &ledger_};
+      &s3_,          &bank_,        &versioning_, &bucket_config_, &expiry_,
+      &user_policy_, &change_feed_, &ledger_,     &model_,         &operator_};
   Instant next_look_{};
   Instant witnesses_lost_since_ = kNever;
   Instant stuck_from_ = kNever;  // since when no progress is required any more

@@ -36,11 +36,11 @@ std::string name_of(CallSite site);
 class Holds {
  public:
   struct Rule {
-    std::string prefix;      // of the names of sites
-    uint32_t percent = 100;  // of the sites with that prefix,
-    uint32_t salt = 0;       // which this number selects in the same way for every seed
-    Duration every{};        // mean time after a hold until the site is armed again
-    Duration longest{};      // of a hold
+    std::string prefix = {};  // of the names of sites
+    uint32_t percent = 100;   // of the sites with that prefix,
+    uint32_t salt = 0;        // which this number selects in the same way for every seed
+    Duration every{};         // mean time after a hold until the site is armed again
+    Duration longest{};       // of a hold
   };
   struct Hold {
     size_t rule = 0;

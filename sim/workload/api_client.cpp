@@ -29,7 +29,7 @@ bool ApiClient::expect(const std::string& checker, const Answer& answer,
 }
 
 ApiClient::Answer ApiClient::ask(std::string_view method, const std::string& target,
-                                 std::string_view body) {
+                                 std::string_view body, const http::Headers& headers) {
   auto& connection = connections_[node_];
   if (connection == nullptr) {
     http::ClientLimits limits;
@@ -40,21 +40,26 @@ ApiClient::Answer ApiClient::ask(std::string_view method, const std::string& tar
   http::RequestHead head;
   head.method = method;
   head.target = target;
+  head.headers = headers;
   head.headers.append("Authorization",
                       auth::make_basic({std::string(kAccessKey), std::string(kSecretKey)}));
+  const Instant asked = runtime.clock().now();
   auto response = connection->request(head, body, after(runtime.clock(), kAnswerTime), 1 << 20);
   if (!response.ok()) return {};
   check_internal_error(cluster_, response->head.status, response->head.headers, response->body);
-  return {response->head.status, std::move(response->body)};
+  check_served(cluster_, asked, response->head.status, request_, response->body);
+  return {response->head.status, std::move(response->body), false,
+          std::string(response->head.headers.get("ETag"))};
 }
 
 ApiClient::Answer ApiClient::retry_until_answered(std::string_view method,
                                                   const std::string& target, std::string_view body,
-                                                  const bool& stopped) {
+                                                  const bool& stopped,
+                                                  const http::Headers& headers) {
   Answer answer;
   bool repeated = false;
   for (uint32_t attempt = 0; attempt < 2 * nodes_ && !stopped; ++attempt) {
-    answer = ask(method, target, body);
+    answer = ask(method, target, body, headers);
     answer.repeated = repeated;
     if (answer.is_definite()) return answer;
     repeated = repeated || answer.status == 0 || answer.status == 500;

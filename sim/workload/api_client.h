@@ -22,6 +22,7 @@ class ApiClient {
     int status = 0;  // 0: none
     std::string body;
     bool repeated = false;  // an earlier attempt had an unknown outcome
+    std::string etag = {};
 
     // Whether it is a result, rather than a transient failure.
     bool is_definite() const { return status != 0 && status < 500; }
@@ -33,10 +34,14 @@ class ApiClient {
   ApiClient(Runtime& of, Rng numbers, Cluster& cluster, uint32_t first, uint32_t all)
       : runtime(of), rng(numbers), cluster_(cluster), node_(first), nodes_(all) {}
 
-  Answer ask(std::string_view method, const std::string& target, std::string_view body);
+  Answer ask(std::string_view method, const std::string& target, std::string_view body,
+             const http::Headers& headers = {});
   // Retries on other nodes until the answer is definite, `stopped` is set, or all were asked twice.
   Answer retry_until_answered(std::string_view method, const std::string& target,
-                              std::string_view body, const bool& stopped);
+                              std::string_view body, const bool& stopped,
+                              const http::Headers& headers = {});
+  // The node that was asked last, or that choose_node() has chosen.
+  uint32_t node() const { return node_; }
   // The next request goes to a random node first.
   void choose_node() { node_ = static_cast<uint32_t>(rng.between(1, nodes_)); }
   // Whether the answer has one of the statuses. Any other definite one is a violation of `checker`.

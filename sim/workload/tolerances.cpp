@@ -37,4 +37,15 @@ void check_internal_error(Cluster& cluster, int status, const http::Headers& hea
   cluster.raft().claims_damage(fmt::format("a node answered {}", body));
 }
 
+void check_served(Cluster& cluster, Instant asked, int status, std::string_view request,
+                  std::string_view body) {
+  // The client may have chosen an absent node.
+  if (status == 0 || asked < cluster.calm_since()) return;
+  cluster.verdict().evaluated("refusal");
+  // 501 is for features that an old node lacks (docs/COMPATIBILITY.md).
+  if (status < 500 || (status == 501 && !cluster.serves_all_features())) return;
+  cluster.verdict().liveness("refusal", fmt::format("{} was answered with {} in a calm cluster: {}",
+                                                    request, status, body));
+}
+
 }  // namespace drumlin::sim

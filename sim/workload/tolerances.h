@@ -27,4 +27,9 @@ bool clocks_may_have_skipped(Cluster& cluster, Duration time);
 void check_internal_error(Cluster& cluster, int status, const http::Headers& headers,
                           std::string_view body);
 
+// A request that was sent to a calm cluster must not fail (Cluster::calm_since()). A status of 0 is
+// no answer. Evaluates "refusal".
+void check_served(Cluster& cluster, Instant asked, int status, std::string_view request,
+                  std::string_view body);
+
 }  // namespace drumlin::sim

@@ -68,7 +68,7 @@ struct ShardStatus {
   std::string migration;  // the unfinished migration (migrator.h)
 };
 
-class ReplicaSet final : public LocalReplicas, public rpc::Handler, private Loop {
+class ReplicaSet : public LocalReplicas, public rpc::Handler, private Loop {
  public:
   // The groups that this node holds, with the nodes that vote in each.
   using Voters = replica::Voters;

@@ -78,7 +78,7 @@ class NodeRuntime final : public Runtime {
   Disk& disk() override;
   const Rng& random() override { return random_; }
   void secure_random(std::span<char> into) override;
-  void offload(std::function<void()> job) override { job(); }
+  void run_job(std::function<void()> job) override { job(); }
   [[noreturn]] void halt(std::string_view reason) override;
   std::string boot_id() override { return {}; }
 

@@ -5,6 +5,7 @@
 #include <stdexcept>
 
 #include "sim/rigs/wal/draw.h"
+#include "sim/rigs/wal/inspection.h"
 #include "sim/rigs/wal/node.h"
 #include "sim/rigs/wal/words.h"
 
@@ -94,6 +95,7 @@ class Play {
   Findings& findings_;
   uint64_t terms_ = 0;
   uint64_t edits_ = 0;
+  bool damaged_ = false;  // files may have damage that no start removes
   LogNode node_;
 };
 
@@ -131,6 +133,7 @@ void Play::command(const std::string& line) {
       std::find_if(kHandlers.begin(), kHandlers.end(),
                    [&](const Handler& candidate) { return candidate.name == words.name(); });
   if (handler == kHandlers.end()) throw std::invalid_argument("not a command: " + line);
+  damaged_ = damaged_ || words.name().starts_with("flip") || words.name() == "lose";
   (this->*handler->run)(words);
   words.end();
   LogNode::Users* const users = node_.present();
@@ -291,6 +294,8 @@ void Play::end() {
   for (const auto& [group, log] : node_.log().logs.all())
     command("read " + group.to_string());
   command("close");
+  if (!damaged_ && !findings_.broken() && !node_.running())
+    inspect_files(node_.machine().disk(), node_.wal.directory, node_.log().logs, findings_);
   start_at_end();
   if (findings_.broken()) return;
   for (const auto& [group, log] : node_.log().logs.all())

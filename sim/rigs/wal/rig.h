@@ -1,6 +1,7 @@
 // The rig `log`: src/wal alone on a simulated machine: the write-ahead log, votes and the
 // superblock. After each start and each result, the contracts in their headers must hold. At the
 // end, on a working disk, all must make progress, and old files must be reclaimed.
+// wal::explain() must show what the files hold (inspection.h).
 //
 // Commands. NAME=NUMBER is optional. A user command starts the process if it is not running. Votes
 // and the superblock exist only if the schedule uses them.

@@ -79,7 +79,7 @@ void Scrub::scrub(Rng& rng, Cancellation& stop) {
       {{"rows", report_.rows}, {"bytes", report_.bytes}, {"damaged", report_.damaged}});
 }
 
-// How many shards have been read when reading continues at `from`; an empty `from` means the end.
+// How many shards have been read when reading continues at `from`.
 // The first half of a scrub begins in the middle and has no `end`; the second half ends there.
 size_t Scrub::shards_before(std::string_view from, std::string_view end) const {
   const auto before = [&](std::string_view key) {
@@ -98,7 +98,7 @@ bool Scrub::read(std::string from, const std::string& end, Cancellation& stop) {
     // A new view each time, because an old one would keep files that are no longer needed.
     more = read_some(*services_.kv.snapshot(kv::Access::kBlocking), from, end);
     const uint64_t rate = services_.options.scrub_bytes_per_s;
-    report_.shards = shards_before(from, end);
+    report_.shards = more ? shards_before(from, end) : groups_.size() - (end.empty() ? middle_ : 0);
     if (!reading_.pass(services_.runtime, report_.bytes - before, rate, &stop).ok()) return false;
   }
   return true;
