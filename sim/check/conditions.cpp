@@ -132,8 +132,8 @@ void History::check_condition(uint32_t shard, LogIndex index, const shard::Comma
   if (holds != (reply.code == Code::kOk)) {
     verdict_.safety("condition",
                     fmt::format("shard {}, index {}: a conditional write of {} met {} and {}",
-                                shard, index.value(), key,
-                                met ? met->id : "nothing", holds ? "was refused" : "took effect"));
+                                shard, index.value(), key, met ? met->id : "nothing",
+                                holds ? "was refused" : "took effect"));
   }
 }
 

@@ -187,7 +187,8 @@ bool History::note_effect(uint32_t shard, LogIndex index, const RaftChecker::App
   });
   check_condition(shard, index, *command, *reply);
   if (const auto* put = shard::put_of(command->payload)) {
-    if (reply->code != Code::kOk) return true;
+    if (reply->code != Code::kOk || transacted_.contains(name_of(put->bucket, put->key)))
+      return true;
     Value value = value_of(shard, *put, command->payload);
     effects_[value.id].push_back(name_of(put->bucket, put->key));
     objects_[name_of(put->bucket, put->key)][index] = std::move(value);
@@ -199,7 +200,8 @@ bool History::note_effect(uint32_t shard, LogIndex index, const RaftChecker::App
     objects_[name_of(del->bucket, del->key)][index] = std::nullopt;
     objects_[name_of(tags_of(del->bucket), del->key)][index] = std::nullopt;
   } else if (const auto* set = get_if<shard::SetTags>(&command->payload)) {
-    if (reply->code != Code::kOk) return true;
+    if (reply->code != Code::kOk || transacted_.contains(name_of(set->bucket, set->key)))
+      return true;
     auto& states = objects_[name_of(set->bucket, set->key)];
     states[index] = states.rbegin()->second;
     note_tags(set->bucket, set->key, index, set->tags);

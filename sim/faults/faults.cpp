@@ -183,7 +183,7 @@ void FaultDriver::heal(Cluster::Nodes core) {
   outside_ = cluster_.everybody() & ~core;
   Rng fate = world_.stream("outside");
   SimNetwork::Hosts cut_off;
-  SimNetwork::Hosts others = environment_.clients();
+  SimNetwork::Hosts others;
   for (uint32_t n = 1; n <= cluster_.nodes(); ++n) {
     if (!Cluster::holds(outside_, n)) {
       others.push_back(cluster_.machine(n).ip());
@@ -194,12 +194,14 @@ void FaultDriver::heal(Cluster::Nodes core) {
     }
   }
   if (!cut_off.empty()) world_.network().partition(cut_off, others);
+  world_.keep_clients_from(cut_off);
   cluster_.boot_all(core);
 }
 
 void FaultDriver::bring_back() {
   outside_ = 0;
   world_.network().heal();
+  world_.keep_clients_from({});
   cluster_.boot_all(cluster_.everybody());
 }
 

@@ -86,7 +86,15 @@ Runtime& World::client_runtime(std::string name) {
   host.up = true;
   clients_.push_back(
       std::make_unique<Process>(*this, host, nullptr, "client " + std::to_string(n)));
+  if (!kept_from_clients_.empty()) network_.partition(kept_from_clients_, {host.ip});
   return *clients_.back();
+}
+
+void World::keep_clients_from(SimNetwork::Hosts hosts) {
+  kept_from_clients_ = std::move(hosts);
+  if (kept_from_clients_.empty()) return;
+  for (const auto& client : clients_)
+    network_.partition(kept_from_clients_, {client->host().ip});
 }
 
 void World::set_client_clock(Runtime& client, Duration offset) {

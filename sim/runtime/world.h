@@ -82,6 +82,9 @@ class World {
   const std::map<NodeId, std::unique_ptr<Machine>>& machines() const { return machines_; }
   // Creates a process without a disk, at "10.0.1.<n>", which lives as long as the world.
   Runtime& client_runtime(std::string name);
+  // Partitions these hosts from all clients, also from those that start later. To end it, heal the
+  // network, and call this without hosts.
+  void keep_clients_from(SimNetwork::Hosts hosts);
 
   // Runs the action once, on the reactor. It must not suspend, but may do anything else (kill,
   // boot, partition).
@@ -127,6 +130,7 @@ class World {
   SimNames names_;
   std::map<NodeId, std::unique_ptr<Machine>> machines_;
   std::vector<std::unique_ptr<Process>> clients_;
+  SimNetwork::Hosts kept_from_clients_;
   // Dead processes whose fibers must still be unwound.
   std::vector<std::unique_ptr<Process>> doomed_;
   uint64_t events_ = 0;

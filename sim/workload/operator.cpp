@@ -167,21 +167,26 @@ void OperatorWorkload::verify_to_the_end(ApiClient& client) {
   if (!start_verification(client).is_definite()) return;
   while (!check_verification(client) && cluster_.running(client.node()))
     (void)client.runtime.sleep_for(200ms);
-  check_copies(client);
+  // A new leader counts its copies only after two checks of its quorum.
+  constexpr int kCounts = 25;
+  const Instant asked = world_.now();
+  for (int i = 0; i < kCounts; ++i) {
+    if (check_copies(client) || !cluster_.is_calm_and_complete(asked)) return;
+    (void)client.runtime.sleep_for(200ms);
+  }
+  cluster_.verdict().liveness("operator", "a shard of a calm cluster is counted as without copies");
 }
 
-void OperatorWorkload::check_copies(ApiClient& client) {
-  const Instant asked = world_.now();
-  const bool was_converged = cluster_.behind(cluster_.everybody()).empty();
+// False if a shard is counted as without copies.
+bool OperatorWorkload::check_copies(ApiClient& client) {
   const ApiClient::Answer answer = client.ask("GET", "/v1/copies", "");
-  if (!client.expect("operator", answer, {200})) return;
+  if (!client.expect("operator", answer, {200})) return true;
   const boost::json::value copies = boost::json::parse(answer.body);
   uint64_t shards = 0;
   for (const auto& [count, of_shards] : copies.at("shards").as_object())
     shards += of_shards.to_number<uint64_t>();
   require(shards == plan_.shards, "not every shard is counted once", answer);
-  if (was_converged && cluster_.is_calm_and_complete(asked))
-    require(!copies.at("shards").as_object().contains("0"), "a shard has no leader", answer);
+  return !copies.at("shards").as_object().contains("0");
 }
 
 }  // namespace drumlin::sim

@@ -39,7 +39,7 @@ class OperatorWorkload final : public Workload {
   void list_transactions(ApiClient& client);
   ApiClient::Answer start_verification(ApiClient& client);
   bool check_verification(ApiClient& client);
-  void check_copies(ApiClient& client);
+  bool check_copies(ApiClient& client);
 
   World& world_;
   const Plan& plan_;

@@ -403,6 +403,8 @@ void Group::apply_committed() {
 // them.
 std::vector<raft::Entry> Group::next_entries() {
   const LogIndex next = applied() + 1;
+  // A snapshot may have been installed since this fiber was spawned.
+  if (next > may_apply()) return {};
   if (const auto entry = core_->log().cached(next)) return {*entry};
   auto found = log_.read(next, may_apply(), kBytesPerTurn);
   if (found.ok()) return std::move(*found);

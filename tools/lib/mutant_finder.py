@@ -34,7 +34,7 @@ from clang import cindex
 from clang.cindex import CursorKind as Kind
 from mutant_sites import Site
 
-_INSTRUMENTS = {"probe", "set_probes", "buggify", "buggify_delay", "reserve"}
+_INSTRUMENTS = {"probe", "set_probes", "buggify", "reserve"}
 _INSTRUMENT_FOLDERS = ("src/observe/", "src/shard/invariants/")
 _OBSERVER = "ReplicaObserver"
 _SYNCS = {"sync", "sync_dir", "sync_log", "flush", "write_and_sync"}

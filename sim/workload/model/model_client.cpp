@@ -78,7 +78,9 @@ bool ModelClient::upload(const std::string& key, size_t bytes) {
 }
 
 bool ModelClient::open(const bool& stopped) {
-  const uint32_t partitions = std::min(plan_.shards, 1U << (2 * rng().below(3)));
+  uint32_t partitions = 1U << (2 * rng().below(3));
+  while (partitions > plan_.shards)
+    partitions /= 4;
   ask("PUT", fmt::format("/v1/kv/{}?partitions={}", kModelStores[0], partitions));
   if (answer_.status != 200 && !require_status(201)) return false;
   for (const std::string_view bucket : std::span(kModelStores).subspan(1)) {

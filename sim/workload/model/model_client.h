@@ -102,7 +102,7 @@ class ModelClient {
   PersistentClient s3_;
   ApiClient api_;
   std::set<Place> in_batch_;  // what the present batch has written so far
-  std::string request_;  // the last one,
+  std::string request_;       // the last one,
   ApiClient::Answer answer_;
 };
 

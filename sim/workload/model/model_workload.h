@@ -32,6 +32,7 @@ class ModelWorkload final : public Workload {
   const Plan& plan_;
   Cluster& cluster_;
   std::unique_ptr<ModelState> state_;
+  uint32_t read_backs_ = 0;
 };
 
 }  // namespace drumlin::sim
