@@ -48,6 +48,7 @@ EXEMPTIONS = [
     ("sim/cli/", ("console", "files", "process", "os", "clock", "environment"),
      "the tester's own terminal: plans and traces in files, each seed in a child process, wall_s"),
     ("sim/cli/mutant.cpp", ("address",), "changes the program's code at the address of a function"),
+    ("sim/runtime/holds.h", ("address",), "a cache by the address of a file's name, which is never walked"),
     ("sim/rocksdb/", ("threads", "os"),
      "replaces RocksDB's waiting on condition variables by running its queued jobs inline"),
     ("sim/rocksdb/env.cpp", ("clock",), "names the header of RocksDB's clock interface"),

@@ -7,7 +7,7 @@ Runs `drumlin-sim swarm` (the release build), or reads a swarm's output from FIL
 line is the summary. The names are those in the source: `probe("wal.torn_tail_cut")` in a rare branch, and the
 points `buggify("wal.early_rotation")` inside nodes, which are reached when they strike. Prints a table of all, the
 rarest first. Exit 1 if a seed failed, if a probe was reached that the source does not have, or if one was never
-reached that every swarm of 200 seeds reaches: all but those in RARE. With --all those, too.
+reached that every swarm of 400 seeds reaches: all but those in RARE. With --all those, too.
 """
 
 import argparse
@@ -21,7 +21,7 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "lib
 import cxx  # noqa: E402
 
 BINARY = os.path.join("build", "release", "bin", "drumlin-sim")
-_PROBE = re.compile(r'\b(?:probe|reached_?)\(\s*(?:[\w.]+,\s*)?"([a-z0-9_.]+)"')
+_PROBE = re.compile(r'\b(?:probe|reached_?)\(\s*(?:[\w.]+,\s*)?"([a-z0-9_.]*[a-z0-9_])"')
 _POINT = re.compile(r'\bbuggify\(\s*"([a-z0-9_.]+)"')
 
 # Fewer than one seed in eight reaches these, so a small swarm may miss them; some need thousands.
@@ -88,7 +88,7 @@ def complaints(summary, names, everything=False):
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--seeds", default="1..200", help="A..B (1..200)")
+    parser.add_argument("--seeds", default="1..400", help="A..B (1..400)")
     parser.add_argument("--summary", metavar="FILE", help="a swarm's output, instead of running one")
     parser.add_argument("--all", action="store_true", help="none may be missing")
     options = parser.parse_args()

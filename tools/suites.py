@@ -243,7 +243,7 @@ PARTS = {
                       core_of("asan", "base", "kv", "runtime", "bodies", "wal")),
     "clients": Part(220, "the other suites with real clients", suites("release", other_clients, "of clients")),
     "campaigns": Part(80, "property campaigns", suites("release", labelled("fuzz"), "a campaign")),
-    "swarm": Part(200, "200 simulated seeds, which must reach every rare branch",
+    "swarm": Part(200, "400 simulated seeds, which must reach every rare branch",
                   suites("release", labelled("swarm"), "a swarm")),
     "asan-raft": Part(330, "consensus and shards, with AddressSanitizer and UBSan",
                       core_of("asan", "raft", "replica", "router", "rpc", "shard", "placement")),

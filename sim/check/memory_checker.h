@@ -1,7 +1,8 @@
 // MemoryChecker: after each entry, what a replica holds in memory must be what it would load from
 // its rows ("memory"), and its locks must be those of the prepared transactions ("locks").
 //
-// Reading a node's kv would change the run: it fills caches, and causes disk calls that faults count.
+// Reading a node's kv would change the run: it fills caches, and causes disk calls that faults
+// count.
 // So the checker keeps a copy of each shard's rows, with all their versions, from the batch of the
 // first replica that applies an entry. A replica has these rows as long as it has the same state
 // hash, which covers them all. A replica that was salvaged, or made to differ, is not compared.

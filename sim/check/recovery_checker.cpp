@@ -16,12 +16,19 @@ constexpr std::array<std::string_view, 11> kRecoveryProbes = {
     "router.chunk_sent_again",    "router.transaction_completed",
     "router.transaction_given_up"};
 
+// A restore that cannot read its backup may leave a draft behind, like any client that goes away.
+constexpr std::string_view kInterruption = "sim.restore_interrupted";
+
+uint64_t count(World& world, std::string_view probe) {
+  const auto found = world.chaos().probes().find(probe);
+  return found == world.chaos().probes().end() ? 0 : found->second;
+}
+
 std::vector<uint64_t> count_recoveries(World& world) {
   std::vector<uint64_t> out;
-  for (const std::string_view probe : kRecoveryProbes) {
-    const auto found = world.chaos().probes().find(probe);
-    out.push_back(found == world.chaos().probes().end() ? 0 : found->second);
-  }
+  out.reserve(kRecoveryProbes.size());
+  for (const std::string_view probe : kRecoveryProbes)
+    out.push_back(count(world, probe));
   return out;
 }
 
@@ -36,6 +43,8 @@ void RecoveryChecker::judge() const {
   const std::vector<uint64_t> now = count_recoveries(world_);
   for (size_t i = 0; i < now.size(); ++i) {
     if (now[i] == before_[i]) continue;
+    if (kRecoveryProbes.at(i) == "chunks.leftover_ended" && count(world_, kInterruption) > 0)
+      continue;
     cluster_.verdict().liveness(
         "calm", fmt::format("{} was reached, although there was no fault", kRecoveryProbes.at(i)));
   }

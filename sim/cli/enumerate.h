@@ -1,5 +1,5 @@
-// `drumlin-sim enumerate`: searches small cases of transactions completely, each in a child process,
-// and prints a line of JSON for each.
+// `drumlin-sim enumerate`: searches small cases of transactions completely, each in a child
+// process, and prints a line of JSON for each.
 #pragma once
 
 #include <string>

@@ -31,7 +31,8 @@ void TriggeredFaults::begin_holds(Holds::Listener listener) {
                        });
 }
 
-// The fault ends before the hold, so a node that is to die does so with the fiber still at its site.
+// The fault ends before the hold, so a node that is to die does so with the fiber still at its
+// site.
 void TriggeredFaults::on_hold(const Holds::Hold& hold) {
   using Then = HoldRule::Then;
   constexpr uint32_t kMaxStrikes = 6;  // of a rule: the cluster must get some work done

@@ -237,11 +237,11 @@ uint32_t draw_scrub(Rng rng) {
   return slow ? drawn : Plan().scrub_kib;
 }
 
-// Most plans have no effective limit; in the others an owner can have some of the buckets
+// Some plans have no effective limit; in the others an owner can have some of the buckets
 // that come and go, but never all of them.
 uint32_t draw_buckets_per_user(Rng rng, const Scenario& scenario, const Plan& plan) {
   if (scenario.buckets_per_user != 0) return scenario.buckets_per_user;
-  const bool bounded = rng.chance(2, 5);
+  const bool bounded = rng.chance(3, 5);
   const uint32_t churn = 4 / std::max(1u, plan.users);
   const auto more = static_cast<uint32_t>(rng.between(1, std::max(2u, churn) - 1));
   return bounded ? plan.own_buckets() + more : 0;
@@ -327,7 +327,8 @@ Plan generate(uint64_t seed, const Scenario& asked) {
                                                       : points;
   plan.reserve_kib = draw_reserve(root.stream("reserve"), scenario, plan);
   plan.wal_queue_kib = draw_wal_queue(root.stream("wal queue"), scenario);
-  plan.buckets_per_user = draw_buckets_per_user(root.stream("buckets per user"), scenario, plan);
+  if (!workloads.need_buckets())
+    plan.buckets_per_user = draw_buckets_per_user(root.stream("buckets per user"), scenario, plan);
   draw_chunks(root.stream("chunks"), scenario, plan);
   plan.wal_spares = static_cast<uint32_t>(root.stream("spares").below(4));
   plan.core = draw_core(root.stream("core"), plan);

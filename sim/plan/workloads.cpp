@@ -99,8 +99,6 @@ void add_workloads(Rng rng, const Workloads& workloads, const Scenario& scenario
     plan.ledger_steps = scenario.ledger_steps != 0 ? scenario.ledger_steps : draw_log(rng, 25, 60);
   if (workloads.model)
     plan.model_steps = scenario.model_steps != 0 ? scenario.model_steps : draw_log(rng, 60, 160);
-  if (workloads.versions || workloads.configuration || workloads.ledger || workloads.model)
-    plan.buckets_per_user = 0;
   // The first release lacks their features.
   if (workloads.configuration || workloads.ledger || workloads.model) plan.old_nodes = 0;
   // Mostly where there are transactions to list.

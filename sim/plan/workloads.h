@@ -19,6 +19,7 @@ struct Workloads {
   bool model = false;          // Plan::model_steps
 
   bool any() const { return bank || versions || configuration || ledger || model; }
+  bool need_buckets() const { return versions || configuration || ledger || model; }
 };
 
 Workloads draw_workloads(Rng rng, Theme theme, const Scenario& scenario);

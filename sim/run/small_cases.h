@@ -1,5 +1,5 @@
-// Searches a small case of transactions completely (sim/rigs/txn/enumerate.h), and reports a failure
-// as a run does.
+// Searches a small case of transactions completely (sim/rigs/txn/enumerate.h), and reports a
+// failure as a run does.
 #pragma once
 
 #include <string>

@@ -4,8 +4,8 @@
 // Fibers are chosen by the site of their wait (runtime/call_site.h), such as
 // "router/txn/transactions.cpp:take_step". A disk call has the name of its fiber: "disk:wal".
 //
-// A chosen site is armed at random times, and then holds one of the next fibers that pass. So a site
-// that is passed twice in a run holds about as many fibers as one that is passed constantly.
+// A chosen site is armed at random times, and then holds one of the next fibers that pass. So a
+// site that is passed twice in a run holds about as many fibers as one that is passed constantly.
 #pragma once
 
 #include <cstdint>
@@ -52,7 +52,8 @@ class Holds {
 
   explicit Holds(World& world) : world_(world) {}
 
-  // The first rule that chooses a site applies. `listener` is called on the fiber before it is held.
+  // The first rule that chooses a site applies. `listener` is called on the fiber before it is
+  // held.
   void begin(std::vector<Rule> rules, Listener listener);
   // Releases all fibers, and holds no more.
   void end();

@@ -1,7 +1,7 @@
 // OperatorWorkload: an operator who looks at random nodes while other clients work, and starts
 // checks and compactions. Violations ("operator"):
 //
-//   transactions  the list lacks a transaction that was open throughout the request, or describes it
+//   transactions  the list lacks a transaction that was open all along, or describes it
 //                 wrongly; a dead node is not named as silent, or a node is in a calm cluster
 //   verify        the check skips shards, finds a contradiction, or finds damage on a sound disk
 //   copies        a shard is not counted once, or has no leader in a calm cluster

@@ -1,8 +1,8 @@
-// CallSite: the place in the source at which a fiber waits. The simulator chooses by it which fibers
-// to hold (sim/runtime/holds.h); production only passes it along.
+// CallSite: the place in the source at which a fiber waits. The simulator chooses by it which
+// fibers to hold (sim/runtime/holds.h); production only passes it along.
 //
-// A function that waits takes `CallSite site = CallSite::here()`, which names its caller. A site has
-// no line number, so that plans survive edits and mean the same with every compiler.
+// A function that waits takes `CallSite site = CallSite::here()`, which names its caller. A site
+// has no line number, so that plans survive edits and mean the same with every compiler.
 #pragma once
 
 namespace drumlin {

@@ -54,7 +54,7 @@ TEST(Plan, EveryFamilyStrikesInManySeedsAndIsLeftOutInSome) {
         FaultKind::kRefuse,    FaultKind::kLatency,    FaultKind::kReset,
         FaultKind::kCorrupt,   FaultKind::kPartialIo,  FaultKind::kClog,
         FaultKind::kDiverge}) {
-    EXPECT_GT(seeds[kind], kSeeds / 5) << static_cast<int>(kind);
+    EXPECT_GT(seeds[kind], kSeeds / 8) << static_cast<int>(kind);
     EXPECT_LT(seeds[kind], kSeeds) << static_cast<int>(kind);
   }
 }

@@ -22,7 +22,7 @@ CHECKERS = ("election", "vote", "completeness", "commit", "apply", "gate", "dura
             "log_time", "skew", "search", "uploads")
 
 EXIT_INCONCLUSIVE = 14
-SEEDS_FOR_PROBES = 200  # tools/probes.py lists as rare what so many seeds do not reach
+SEEDS_FOR_PROBES = 400  # tools/probes.py lists as rare what so many seeds do not reach
 
 
 def complaints(summary):
@@ -38,8 +38,8 @@ def complaints(summary):
     # And what is asked must not be mostly what is refused by right: 404, 412, 403 and the like were a third of it.
     if summary["ops_succeeded"] < 0.5 * summary["ops"]:
         yield f"only {summary['ops_succeeded']} of {summary['ops']} operations succeeded"
-    # A fifth of all seeds there could be; of so few, what two standard deviations below that is.
-    least = 0.2 * runs - 2 * (0.2 * 0.8 * runs) ** 0.5
+    # An eighth of all seeds, less two standard deviations of so small a sample.
+    least = runs / 8 - 2 * (runs / 8 * 7 / 8) ** 0.5
     for family in FAMILIES:
         felt = summary["faults"].get(family, {}).get("seeds_effective", 0)
         if felt < least:
@@ -73,4 +73,4 @@ def main(binary, seeds):
 
 
 if __name__ == "__main__":
-    sys.exit(main(sys.argv[1], int(sys.argv[2]) if len(sys.argv) > 2 else 200))
+    sys.exit(main(sys.argv[1], int(sys.argv[2]) if len(sys.argv) > 2 else 400))

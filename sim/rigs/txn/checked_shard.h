@@ -1,5 +1,5 @@
-// CheckedShard: a real shard::Shard with its rows, as a value that can be copied. After each entry it
-// verifies the invariants of a single shard.
+// CheckedShard: a real shard::Shard with its rows, as a value that can be copied. After each entry
+// it verifies the invariants of a single shard.
 #pragma once
 
 #include <cstdint>

@@ -142,7 +142,10 @@ void LedgerWorkload::restore(Client& client) {
   }
   backup::Node node = node_for(client);
   uint64_t reads = rng.between(1, 40);
-  MemoryMedium medium(files_, [&] { return --reads == 0; });
+  MemoryMedium medium(files_, [&] {
+    if (--reads == 0) world_.chaos().reached("sim.restore_interrupted");
+    return reads == 0;
+  });
   Result<Ledger::Content> content = Status(Code::kUnavailable);
   while (!content.ok()) {
     if (!is_passing(content.status()))

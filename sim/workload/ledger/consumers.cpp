@@ -96,7 +96,8 @@ void LedgerWorkload::note_delivery(const std::string& key, uint64_t version, Ins
 // answered.
 void LedgerWorkload::check_lag(Client& client) {
   const bool of_bucket = client.api.rng.chance(1, 2);
-  // The changes of a transaction are recorded when it ends in their shard. A listing waits for that.
+  // The changes of a transaction are recorded when it ends in their shard. A listing waits for
+  // that.
   const auto list = [&](const Endpoint& node) { return client.s3.s3.call(node, "GET", "/ledger"); };
   const int listed =
       of_bucket

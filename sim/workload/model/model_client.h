@@ -87,6 +87,7 @@ class ModelClient {
   void read_key(const Place& place);
   void list();
   void count(Store store);
+  bool counts_match(Store store);
   void create_index(Store store);
   void check_indexes(Store store);
   void search(Store store);

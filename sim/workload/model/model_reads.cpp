@@ -108,12 +108,26 @@ void ModelClient::list() {
   require(found == expected, "the model lists other keys");
 }
 
-// The counts of the bucket with versioning include earlier versions, which the model does not keep.
+// Counts lag behind a transaction until its participants have finished (docs/KEY_VALUE.md).
 void ModelClient::count(Store store) {
+  constexpr Duration kFinishes = 20s;
+  const Instant began = api_.runtime.clock().now();
+  while (knows_state() && !counts_match(store)) {
+    const Instant now = api_.runtime.clock().now();
+    if (now - kFinishes > std::max(began, cluster_.calm_since())) {
+      require(false, "the model has other counts");
+      return;
+    }
+    (void)api_.runtime.sleep_for(kPause);
+  }
+}
+
+// The counts of the bucket with versioning include earlier versions, which the model does not keep.
+bool ModelClient::counts_match(Store store) {
   const bool of_namespace = store == KeyModel::kNamespace;
   ask("GET", fmt::format(fmt::runtime(of_namespace ? "/v1/kv/{}" : "/v1/buckets?prefix={}"),
                          kModelStores.at(store)));
-  if (!require_status(200)) return;
+  if (!require_status(200)) return true;
   const boost::json::value answer = boost::json::parse(answer_.body);
   const boost::json::value& usage = of_namespace ? answer : answer.at("buckets").at(0);
   const uint64_t keys = number_at(usage, of_namespace ? "keys" : "objects");
@@ -122,8 +136,7 @@ void ModelClient::count(Store store) {
     bytes += value.bytes.size();
   const bool exact = keys == model_.keys(store).size() && number_at(usage, "bytes") == bytes;
   const bool more = keys >= model_.keys(store).size() && number_at(usage, "bytes") >= bytes;
-  require(store == KeyModel::kVersioned ? more : exact,
-          fmt::format("the model has {} keys of {} bytes", model_.keys(store).size(), bytes));
+  return store == KeyModel::kVersioned ? more : exact;
 }
 
 // No index is replaced or deleted, so a late attempt changes nothing.

@@ -31,7 +31,8 @@ void ModelWorkload::spawn(bool reads_back) {
   runtime.spawn("model", [this, &runtime, reads_back] {
     ModelClient client(world_, plan_, cluster_, runtime, *state_);
     if (!reads_back) state_->opened = client.open(stopped_);
-    // SalvageDrill, which comes after the second read-back, expects the objects to stay as they are.
+    // SalvageDrill, which comes after the second read-back, expects the objects to stay as they
+    // are.
     const uint32_t more = read_backs_ <= 2 ? kStepsAfterRecovery : 0;
     const uint32_t steps = reads_back ? more : plan_.model_steps;
     for (uint32_t i = 0; i < steps && !stopped_ && client.knows_state(); ++i) {

@@ -1,7 +1,7 @@
 // ModelWorkload: one client uses the whole key-value API on a namespace and two buckets: single
-// keys, batches, transactions with copies and moves, lists, counts, searches and changes. It repeats
-// each write under a request id until it has a definite answer. So it knows the exact state despite
-// all faults, and every answer must equal that of KeyModel ("model").
+// keys, batches, transactions with copies and moves, lists, counts, searches and changes. It
+// repeats each write under a request id until it has a definite answer. So it knows the exact state
+// despite all faults, and every answer must equal that of KeyModel ("model").
 #pragma once
 
 #include <memory>

@@ -106,7 +106,8 @@ class RowOwners {
   Result<bool> in_bucket(uint8_t of_class, Reader key, std::string_view value) {
     const uint64_t incarnation = key.u64_be();
     const auto bucket = buckets_.find(incarnation);
-    if (bucket == buckets_.end()) return false;
+    // Events outlive the row that a new bucket has replaced, until the leader's next TrimFeed.
+    if (bucket == buckets_.end()) return of_class == 0x28;
     const BucketRow& row = bucket->second;
     switch (of_class) {
       case 0x20: {

@@ -1,7 +1,8 @@
 // Verifies that each row of a shard has an owner: a bucket, object, transaction or user whose end
 // also removes the row. check_rows.h does that for large bodies, parts and expiries, which
 // `drumlin admin verify` can demand at any time. The rows here may outlive their owner until the
-// leader has removed them (upkeep.h), so this check is for a shard at rest, in simulations and tests.
+// leader has removed them (upkeep.h), so this check is for a shard at rest, in simulations and
+// tests.
 #pragma once
 
 #include <cstdint>

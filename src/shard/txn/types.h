@@ -94,8 +94,8 @@ struct Batch {
   RequestDigest request;
 };
 
-// This shard's part of a transaction. kConflict: a key is locked. kCondition: see the results. As in
-// an atomic Batch, a key is written once. Only Decide or Finish ends a prepared transaction.
+// This shard's part of a transaction. kConflict: a key is locked. kCondition: see the results. As
+// in an atomic Batch, a key is written once. Only Decide or Finish ends a prepared transaction.
 struct Prepare {
   static constexpr bool kGrows = true;
   static constexpr Locking kLocks = Locking::kOperations;
