@@ -55,8 +55,8 @@ void ChunkUpkeep::schedule_reconcile(uint32_t shard) {
 }
 
 void ChunkUpkeep::run(Cancellation& stop) {
-  if (!services_.kv.durable()) return;
   services_.runtime.spawn("leftovers", [this, &stop] { end_leftovers(stop); });
+  if (!services_.kv.durable()) return;  // a store in memory has no large bodies
   for (const auto& [id, group] : groups_) {
     const auto shard = static_cast<uint32_t>(id.value());
     to_reconcile_.insert(shard);

@@ -106,8 +106,7 @@ class RowOwners {
   Result<bool> in_bucket(uint8_t of_class, Reader key, std::string_view value) {
     const uint64_t incarnation = key.u64_be();
     const auto bucket = buckets_.find(incarnation);
-    // Events outlive the row that a new bucket has replaced, until the leader's next TrimFeed.
-    if (bucket == buckets_.end()) return of_class == 0x28;
+    if (bucket == buckets_.end()) return false;
     const BucketRow& row = bucket->second;
     switch (of_class) {
       case 0x20: {
