@@ -46,6 +46,9 @@ void damaged_files(std::string_view input) {
   DRUMLIN_CHECK_LE(kv::whole_records(input), input.size());
   DRUMLIN_CHECK_GE(kv::rows_in_log("damage" + log).size(), kv::rows_in_log(log).size());
   DRUMLIN_CHECK_LE(kv::rows_in_log(input).size(), input.size());
+  kv::ObsoleteFiles obsolete;
+  kv::add_obsolete_files(log, obsolete);
+  DRUMLIN_CHECK_LE(obsolete.tables.size(), log.size());
   const auto check = [&](const wal::Record& record, size_t at) {
     DRUMLIN_CHECK(input.substr(at, record.data.size()) == record.data.view());
   };

@@ -81,6 +81,20 @@ TEST_F(DamagedStoreTest, ReadsAllOfAnIntactStoreWithoutItsManifest) {
   EXPECT_FALSE(store->get("absent").value().has_value());
 }
 
+TEST_F(DamagedStoreTest, SkipsTablesThatACrashLeftBehindAfterTheirCompaction) {
+  Rng rng(1);
+  write_table(rng);
+  const std::string first = files(".sst").front();
+  const std::string copy = dir_.path() + "/copy";
+  std::filesystem::copy_file(first, copy);
+  for (int i = 0; i < 200 && std::filesystem::exists(first); ++i)
+    write_table(rng);
+  kv_.reset();
+  ASSERT_FALSE(std::filesystem::exists(first));
+  std::filesystem::rename(copy, first);
+  EXPECT_EQ(certain_rows(*open()), model_);
+}
+
 TEST_F(DamagedStoreTest, AFlippedBitCostsOneBlockAndNoWrongRowIsCalledCertain) {
   Rng rng(2);
   for (int i = 0; i < 3; ++i)

@@ -4,6 +4,7 @@
 #include <tuple>
 #include <utility>
 
+#include "base/text/text.h"
 #include "runtime/read_file.h"
 
 namespace drumlin::kv {
@@ -12,6 +13,17 @@ namespace {
 // The order of a table: ascending keys, and the latest write of a key first.
 bool comes_first(const StoredRow& a, const StoredRow& b) {
   return std::tie(a.key, b.sequence) < std::tie(b.key, a.sequence);
+}
+
+Result<ObsoleteFiles> obsolete_files(BlockingDisk& disk, const std::string& directory,
+                                     const std::vector<DirEntry>& entries) {
+  ObsoleteFiles obsolete;
+  for (const DirEntry& entry : entries) {
+    if (entry.is_directory || !entry.name.starts_with("MANIFEST-")) continue;
+    DRUMLIN_ASSIGN(const std::string bytes, read_damaged_file(disk, directory + "/" + entry.name));
+    add_obsolete_files(bytes, obsolete);
+  }
+  return obsolete;
 }
 
 }  // namespace
@@ -67,9 +79,14 @@ Result<std::unique_ptr<DamagedStore>> DamagedStore::open(BlockingDisk& disk,
                                                          const std::string& directory) {
   std::unique_ptr<DamagedStore> store(new DamagedStore(disk));
   DRUMLIN_ASSIGN(const std::vector<DirEntry> entries, disk.list(directory));
+  DRUMLIN_ASSIGN(const ObsoleteFiles obsolete, obsolete_files(disk, directory, entries));
   for (const DirEntry& entry : entries) {
     const bool is_table = entry.name.ends_with(".sst");
     if (entry.is_directory || !(is_table || entry.name.ends_with(".log"))) continue;
+    // A compaction drops deletions and sequence numbers, so rows of its inputs would look newer.
+    const auto number = parse_unsigned(entry.name.substr(0, entry.name.find('.')));
+    if (number && (is_table ? obsolete.tables.contains(*number) : *number < obsolete.logs_below))
+      continue;
     const std::string path = directory + "/" + entry.name;
     DRUMLIN_ASSIGN(const std::string bytes, read_damaged_file(disk, path));
     if (is_table) {

@@ -1,6 +1,7 @@
 #include "kv/rocksdb/file_formats.h"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 #include "base/codec.h"
@@ -108,6 +109,23 @@ std::optional<Fragment> fragment_at(std::string_view log, size_t at) {
                   at + kFragmentHeaderBytes + length};
 }
 
+template <typename Visit>
+void each_intact_record(std::string_view log, const Visit& visit) {
+  std::string record;
+  bool intact = false;  // whether `record` has all fragments since its first
+  for (size_t at = 0; at < log.size();) {
+    const auto fragment = fragment_at(log, at);
+    at = fragment ? fragment->end : at + 1;
+    intact = fragment && (intact || fragment->begins_record());
+    if (!intact) continue;
+    if (fragment->begins_record()) record.clear();
+    record += fragment->bytes;
+    if (!fragment->ends_record()) continue;
+    visit(record);
+    intact = false;
+  }
+}
+
 // A record of a log: u64 sequence number of its first write, u32 number of writes, and for each
 // its type, key and value, both after a varint with their length.
 void add_writes(std::string_view record, std::vector<StoredRow>& rows) {
@@ -122,7 +140,66 @@ void add_writes(std::string_view record, std::vector<StoredRow>& rows) {
   }
 }
 
+// --- MANIFEST
+//
+// It has the framing of a log. A record is a list of fields, each after a varint with its tag.
+
+constexpr uint64_t kTagComparator = 1;
+constexpr uint64_t kTagLogNumber = 2;
+constexpr uint64_t kTagRemovedTable = 6;
+constexpr uint64_t kTagAddedTable = 103;
+constexpr std::array<uint64_t, 5> kTagsOfOneNumber = {3, 4, 9, 10, 203};
+constexpr uint64_t kTagBitOfIgnorableBytes = 1U << 13U;
+
+// Returns the number of the table.
+uint64_t read_added_table(Reader& in) {
+  constexpr uint64_t kLastAttribute = 1;
+  varint(in);  // level
+  const uint64_t number = varint(in);
+  varint(in);          // size
+  in.raw(varint(in));  // first key
+  in.raw(varint(in));  // last key
+  varint(in);          // lowest sequence number
+  varint(in);          // highest sequence number
+  while (in.ok() && varint(in) != kLastAttribute)
+    in.raw(varint(in));
+  return number;
+}
+
+// A record with an unknown tag is ignored, as it might add a table again.
+void add_edit(std::string_view record, ObsoleteFiles& obsolete) {
+  ObsoleteFiles found;
+  std::set<uint64_t> added;
+  Reader in(record);
+  while (in.ok() && !in.done()) {
+    const uint64_t tag = varint(in);
+    if (tag == kTagLogNumber) {
+      found.logs_below = varint(in);
+    } else if (tag == kTagRemovedTable) {
+      varint(in);  // level
+      found.tables.insert(varint(in));
+    } else if (tag == kTagAddedTable) {
+      added.insert(read_added_table(in));
+    } else if (std::ranges::count(kTagsOfOneNumber, tag) != 0) {
+      varint(in);
+    } else if (tag == kTagComparator || (tag & kTagBitOfIgnorableBytes) != 0) {
+      in.raw(varint(in));
+    } else {
+      return;
+    }
+  }
+  if (!in.ok()) return;
+  obsolete.logs_below = std::max(obsolete.logs_below, found.logs_below);
+  for (const uint64_t table : found.tables) {
+    if (!added.contains(table)) obsolete.tables.insert(table);  // else it moves to another level
+  }
+}
+
 }  // namespace
+
+void add_obsolete_files(std::string_view manifest, ObsoleteFiles& obsolete) {
+  each_intact_record(manifest, [&](std::string_view record) { add_edit(record, obsolete); });
+}
 
 std::optional<TableBlock> decode_table_block(std::string_view bytes) {
   Reader in(bytes);
@@ -148,19 +225,7 @@ std::optional<TableBlock> decode_table_block(std::string_view bytes) {
 
 std::vector<StoredRow> rows_in_log(std::string_view log) {
   std::vector<StoredRow> rows;
-  std::string record;
-  bool intact = false;  // whether `record` has all fragments since its first
-  for (size_t at = 0; at < log.size();) {
-    const auto fragment = fragment_at(log, at);
-    at = fragment ? fragment->end : at + 1;
-    intact = fragment && (intact || fragment->begins_record());
-    if (!intact) continue;
-    if (fragment->begins_record()) record.clear();
-    record += fragment->bytes;
-    if (!fragment->ends_record()) continue;
-    add_writes(record, rows);
-    intact = false;
-  }
+  each_intact_record(log, [&](std::string_view record) { add_writes(record, rows); });
   return rows;
 }
 

@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -31,6 +32,14 @@ std::optional<TableBlock> decode_table_block(std::string_view bytes);
 
 // The writes in all intact records of a log (`*.log`), including records after damage.
 std::vector<StoredRow> rows_in_log(std::string_view log);
+
+// Files that RocksDB no longer uses, by the numbers in their names. A crash may leave them behind.
+struct ObsoleteFiles {
+  std::set<uint64_t> tables;
+  uint64_t logs_below = 0;
+};
+// Adds what the intact records of a MANIFEST say.
+void add_obsolete_files(std::string_view manifest, ObsoleteFiles& obsolete);
 
 // The length of the longest prefix of a log or a MANIFEST that consists of intact records.
 size_t whole_records(std::string_view log);
