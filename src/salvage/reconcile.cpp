@@ -32,6 +32,7 @@ class Reconciler {
     DRUMLIN_TRY(reconcile_versions());
     DRUMLIN_TRY(reconcile_bodies());
     DRUMLIN_TRY(reconcile_era());
+    DRUMLIN_TRY(rows_.remove_outdated_replies());
     rows_.clear(keys_.expiries());
     rows_.clear(keys_.all_index_entries());
     const auto reconcile_row = [&](const std::string& key, Reader name, shard::BucketRow row) {

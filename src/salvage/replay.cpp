@@ -92,6 +92,7 @@ class Replay {
  private:
   Status load(LogIndex applied) {
     DRUMLIN_CHECK(lenient_ || applied == rows_.state.applied);
+    if (lenient_) DRUMLIN_TRY(rows_.remove_outdated_replies());
     rows_.state.applied = applied;
     rows_.set(rows_.keys.meta(), shard::encode(rows_.state));
     shard_.emplace(rows_.keys.shard(), ShardRows::kGeneration);

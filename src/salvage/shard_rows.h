@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "kv/memory/memory.h"
+#include "shard/deduplication/sessions.h"
 #include "shard/read_value.h"
 #include "shard/state.h"
 #include "shard/state_hash.h"
@@ -39,6 +40,13 @@ class ShardRows {
     write(batch);
   }
   void remove(const std::string& key) { set(key, std::nullopt); }
+  // A shard refuses to load replies of sessions that are from different times.
+  Status remove_outdated_replies() {
+    DRUMLIN_ASSIGN(const auto outdated, shard::Sessions::outdated_rows(view(), keys));
+    for (const std::string& key : outdated)
+      remove(key);
+    return {};
+  }
   bool has(const std::string& key) const { return rows_->get(key).value().has_value(); }
 
   // Calls visit(key, value) for the rows that begin with `prefix`. It may change rows.

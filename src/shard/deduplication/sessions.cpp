@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <utility>
 #include <vector>
 
 #include "base/check.h"
@@ -39,6 +40,33 @@ Status Sessions::load(const kv::View& view, const Keys& keys) {
     DRUMLIN_TRY(load_reply(sessions_[node], slot, hash, cursor->value()));
   }
   return cursor->status();
+}
+
+Result<std::vector<std::string>> Sessions::outdated_rows(const kv::View& view, const Keys& keys) {
+  struct Newest {
+    uint64_t boot = 0;
+    std::map<uint64_t, std::string> rows;  // by number
+  };
+  std::map<uint64_t, Newest> nodes;
+  std::vector<std::string> out;
+  const std::string replies = keys.replies();
+  auto cursor = view.cursor(replies, Keys::after_prefix(replies));
+  for (; cursor->valid(); cursor->next()) {
+    Newest& newest = nodes[Reader(cursor->key().substr(replies.size())).u64_be()];
+    Reader reader(cursor->value());
+    reader.u8();
+    const uint64_t boot = reader.u64();
+    reader.u64();
+    const uint64_t number = reader.u64();
+    if (boot > newest.boot) {
+      for (auto& [unused, key] : std::exchange(newest, {boot, {}}).rows)
+        out.push_back(std::move(key));
+    }
+    if (boot < newest.boot || !newest.rows.emplace(number, cursor->key()).second)
+      out.emplace_back(cursor->key());
+  }
+  DRUMLIN_TRY(cursor->status());
+  return out;
 }
 
 Status Sessions::load_reply(State& state, uint32_t slot, uint64_t hash, std::string_view value) {

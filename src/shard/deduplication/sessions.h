@@ -13,6 +13,7 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/status.h"
 #include "kv/api/kv.h"
@@ -26,6 +27,9 @@ class Sessions {
   static constexpr size_t kMaxReplies = 4096;  // of one session, not yet below its low water
 
   Status load(const kv::View& view, const Keys& keys);
+  // For salvage, which may find rows of different times: the keys of the replies that later ones
+  // have replaced, and that load() would refuse.
+  static Result<std::vector<std::string>> outdated_rows(const kv::View& view, const Keys& keys);
 
   // What to answer without applying the command: its first reply, or a refusal. Nothing: apply it.
   std::optional<std::string> answered(const Session& session) const;

@@ -37,6 +37,23 @@ TEST_F(SessionTest, RetryHearsTheFirstReplyAndChangesNothing) {
   EXPECT_EQ(r.kv.state().size(), before.size());
 }
 
+TEST_F(SessionTest, RowsOfDifferentTimesLoadWithoutTheOutdatedOnes) {
+  const Keys keys(kShard, 1);
+  auto& rows = r.kv.state();
+  r.run(put("a", "1"), session(1));
+  const std::string of_first_boot = rows.at(keys.reply(2, 0));
+  r.run(put("a", "2"), session(1, 0, /*boot=*/2));
+  rows[keys.reply(2, 1)] = rows.at(keys.reply(2, 0));
+  rows[keys.reply(2, 2)] = rows.at(keys.reply(2, 0));
+  rows[keys.reply(2, 0)] = rows[keys.reply(2, 3)] = of_first_boot;
+  EXPECT_TRUE(Sessions().load(r.kv, keys).is(Code::kCorrupt));
+  const auto outdated = Sessions::outdated_rows(r.kv, keys);
+  for (const std::string& key : outdated.value())
+    rows.erase(key);
+  EXPECT_EQ(slots(), Slots{1});
+  EXPECT_TRUE(Sessions().load(r.kv, keys).ok());
+}
+
 TEST_F(SessionTest, RefusalsAreRememberedToo) {
   EXPECT_EQ(r.run(put("k", "x", /*incarnation=*/9), session(1)).detail, Detail::kStaleBucket);
   ASSERT_EQ(r.run(row(9)).code, Code::kOk);
