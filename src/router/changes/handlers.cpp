@@ -78,14 +78,19 @@ Result<shard::BucketRecord> ChangeRequests::lookup_with_consumer(const std::stri
   return lookup_with_consumer(bucket, consumer, call, /*fresh=*/true);
 }
 
+// A pull waits for changes, so the bucket's configuration may change several times meanwhile.
 Result<store::Deliveries> ChangeRequests::on(store::PullChanges& request, const store::Call& call) {
-  for (const bool fresh : {false, true}) {
+  std::optional<std::pair<uint64_t, uint64_t>> refused;  // incarnation and epoch of a fresh record
+  for (bool fresh = false;; fresh = true) {
     DRUMLIN_ASSIGN(const auto record,
                    lookup_with_consumer(request.bucket, request.consumer, call, fresh));
+    const std::pair<uint64_t, uint64_t> used(record.incarnation, record.epoch);
+    if (used == refused)
+      return Status(Code::kUnavailable, "the configuration of the bucket is being changed");
     auto out = consumers_.pull(record, request, call.deadline);
     if (!out.is(Code::kAborted)) return out;
+    if (fresh) refused = used;
   }
-  return Status(Code::kUnavailable, "the configuration of the bucket is being changed");
 }
 
 // With a fresh record: partitions do not check the epoch of an acknowledgement.
