@@ -117,10 +117,14 @@ Result<T> ShardClient::search(uint32_t shard, Instant deadline, bool write, Call
     HedgeDelay& hedge_delay = hedge_delay_of(node, write);
     const Instant began = runtime_.clock().now();
     // Our own replica reports by itself when it is no longer the leader.
-    const Instant limit =
-        node == origin_.node
-            ? deadline
-            : std::min(deadline, after(runtime_.clock(), search.attempt_time(hedge_delay)));
+    Instant limit = deadline;
+    if (node != origin_.node) {
+      Duration patience = search.attempt_time(hedge_delay);
+      // Pings notice a node that is cut off long before the connection for requests breaks.
+      if (!peers_.at(node)->connected(rpc::Lane::kControl))
+        patience = std::min(patience, kAttemptMin);
+      limit = std::min(deadline, after(runtime_.clock(), patience));
+    }
     Result<T> answer = attempt(node, limit);
     if (answer.ok()) hedge_delay.answered(runtime_.clock().now() - began);
     // Simulates a lost answer: a repeated attempt must do no harm.
