@@ -84,13 +84,13 @@ Result<std::string> unowned_row(node::Node::Parts& parts, const kv::View& view,
   return std::string();
 }
 
-// After a failed write RocksDB leaves an earlier MANIFEST, or a temporary file of its options.
+// After a failed write RocksDB leaves an earlier MANIFEST, or a small temporary file.
 bool is_of_rocksdb(const std::string& name) {
   for (const char* start : {"MANIFEST-", "OPTIONS-", "CURRENT", "IDENTITY", "LOCK"}) {
     if (name.starts_with(start)) return true;
   }
   return name == "drumlin-kv" || name == "drumlin-flushed" || name.ends_with(".sst") ||
-         name.ends_with(".log");
+         name.ends_with(".log") || name.ends_with(".dbtmp");
 }
 
 std::string unowned_file(const node::Node::Parts& parts, const SimDisk& disk) {

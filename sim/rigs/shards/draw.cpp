@@ -345,8 +345,9 @@ std::vector<Key> Drawing::some_keys(uint64_t count) {
 std::string Drawing::accesses(uint64_t count) {
   std::vector<Key> keys = some_keys(keys_);
   if (rng_.chance(free_keys_, 8)) {
-    std::ranges::stable_partition(
-        keys, [&](Key key) { return std::ranges::find(busy_keys_, key) == busy_keys_.end(); });
+    std::stable_partition(keys.begin(), keys.end(), [&](Key key) {
+      return std::ranges::find(busy_keys_, key) == busy_keys_.end();
+    });
   }
   // Mostly across shards.
   if (keys.size() > 2 && keys[0] % partitions_ == keys[1] % partitions_)
