@@ -1,7 +1,7 @@
 // DamagedStore: reads the intact rows of a RocksDB directory, even if other parts are damaged or
 // missing. It needs neither the MANIFEST nor the indexes of tables, and it never writes. A damaged
-// block of a table loses only its own rows, about 8 KiB. What is left of the MANIFEST serves to skip
-// obsolete files.
+// block of a table loses only its own rows, about 8 KiB. What is left of the MANIFEST serves to
+// skip obsolete files.
 //
 // All calls block, and may run on several threads at once.
 #pragma once
