@@ -89,6 +89,7 @@ struct Entry {
   uint64_t proposed = 0;
   std::set<uint64_t>
       in_doubt;  // without an answer at first, and may be written later; the writer's alone until the end
+  uint64_t longest_ns = 0;    // of a write, with its retries
   uint64_t marked_ns = 0;     // 0: nothing is being waited for
   uint64_t recovered_ns = 0;  // of the first write that began after the mark
 };
@@ -146,6 +147,7 @@ class Ledger {
       const std::string body = std::to_string(number);
       const Prepared request = maker().make("PUT", entry.target, body, Payload::kSigned);
       bool done = false;
+      const uint64_t first_began = monotonic_ns();
       while (!done && !stop_) {
         {
           const std::lock_guard lock(entry.mutex);
@@ -161,6 +163,7 @@ class Ledger {
         }
         const std::lock_guard lock(entry.mutex);
         entry.acknowledged = number;
+        entry.longest_ns = std::max(entry.longest_ns, monotonic_ns() - first_began);
         if (entry.marked_ns != 0 && entry.recovered_ns == 0 && began >= entry.marked_ns) {
           entry.recovered_ns = monotonic_ns();
         }
@@ -202,8 +205,9 @@ class Ledger {
 
   // An acknowledged number or a later one, at every endpoint.
   int verify() {
-    uint64_t lost = 0, unread = 0, acknowledged = 0;
+    uint64_t lost = 0, unread = 0, acknowledged = 0, longest_ns = 0;
     for (Entry& entry : entries_) {
+      longest_ns = std::max(longest_ns, entry.longest_ns);
       acknowledged += entry.acknowledged;
       for (size_t e = 0; e < options_.endpoints.size(); ++e) {
         const std::optional<uint64_t> found = read(entry, e);
@@ -216,6 +220,7 @@ class Ledger {
                                   {"acknowledged", acknowledged},
                                   {"lost", lost},
                                   {"unread", unread},
+                                  {"longest_write_ms", longest_ns / 1'000'000},
                                   {"failures", failures_.load()}};
     std::cout << boost::json::serialize(out) << std::endl;
     return lost == 0 && unread == 0 ? 0 : 1;

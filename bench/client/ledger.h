@@ -6,7 +6,7 @@
 //             answers {"recovered_ms": [...]} once all are, {"recovered_ms": [...], "missing": n} if
 //             `patience` passes first
 //   verify    stops writing, reads every key at every endpoint; answers {"keys", "acknowledged", "lost",
-//             "errors"} and ends
+//             "unread", "failures", "longest_write_ms"} and ends
 #pragma once
 
 #include <string>

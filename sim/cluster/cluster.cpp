@@ -86,6 +86,7 @@ node::Config make_config(const Plan& plan, uint32_t node) {
     config.limits.peer_small_replies = 4;
     config.limits.peer_handshakes = 2;
   }
+  config.timers.leader_balance = std::chrono::milliseconds(plan.balance_ms);
   config.timers.audit = std::chrono::milliseconds(plan.audit_ms);
   for (uint32_t n = 1; n <= plan.nodes; ++n) {
     const std::string host = host_of(plan, n);
@@ -486,6 +487,7 @@ std::string Cluster::below_newest_level(Nodes set) {
 
 std::string Cluster::unconverged(Nodes set) {
   std::string why = behind(set);
+  if (why.empty()) why = unbalanced(set);
   if (why.empty()) why = untidy(set);
   if (!why.empty()) {
     quiescence_.begin();

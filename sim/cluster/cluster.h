@@ -158,7 +158,7 @@ class Cluster {
   bool is_whole(NodeId node, GroupId shard) const;
   // Of all nodes, from now on.
   ReplicaEvents& replica_events() { return replica_events_; }
-  // Why these nodes have not converged: all must run, know the leader of every shard, have applied
+  // Why these nodes have not converged: all must run, know the preferred leader of every shard, have applied
   // all committed entries, have exactly the chunks of the existing large bodies, have come to
   // rest (quiescence_checker.h), and have no row or file without an owner (disk_owners.h).
   // Empty: they have converged.
@@ -203,6 +203,7 @@ class Cluster {
   // cluster_state.cpp
   const shard::Shard* state_machine(NodeId node, GroupId group) const;
   void compare_memory(Nodes set);
+  std::string unbalanced(Nodes set);
   std::string unowned(Nodes set);
 
   static constexpr uint32_t kAll = UINT32_MAX;

@@ -1,7 +1,10 @@
 // The parts of Cluster that connect MemoryChecker and DiskOwners with the nodes.
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "node/parts.h"
+#include "placement/leaders.h"
 #include "shard/invariants/row_owners.h"
 #include "sim/cluster/cluster.h"
 
@@ -24,6 +27,28 @@ void Cluster::compare_memory(Nodes set) {
         memory_.compare(id, GroupId(shard));
     }
   }
+}
+
+// Only for shards whose replicas are all there, with room on their disks.
+std::string Cluster::unbalanced(Nodes set) {
+  if (config(1).timers.leader_balance == Duration(0)) return {};
+  const std::vector<NodeId> preferred = placement::preferred_leaders(table_);
+  const auto replicas_of = [this](NodeId id) -> const replica::ReplicaSet& {
+    return *node(static_cast<uint32_t>(id.value()))->parts().replicas;
+  };
+  const auto has_room = [&](NodeId id) {
+    return replicas_of(id).space().level() == replica::Space::Level::kPlenty;
+  };
+  for (uint32_t shard = 0; shard < table_.shards(); ++shard) {
+    if (!all_in(set, shard) || !std::ranges::all_of(table_.replicas[shard], has_room)) continue;
+    verdict_.evaluated("balance");
+    const NodeId leader = replicas_of(preferred[shard]).leader(shard);
+    if (leader != preferred[shard]) {
+      return fmt::format("shard {}: node {} leads instead of node {}", shard, leader.value(),
+                         preferred[shard].value());
+    }
+  }
+  return {};
 }
 
 std::string Cluster::unowned(Nodes set) {

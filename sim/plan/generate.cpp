@@ -237,6 +237,11 @@ uint32_t draw_scrub(Rng rng) {
   return slow ? drawn : Plan().scrub_kib;
 }
 
+// In some plans leaders stay where they were elected, as they do with older releases.
+uint32_t draw_balance(Rng rng) {
+  return rng.chance(1, 3) ? 0 : static_cast<uint32_t>(rng.log_uniform(50, 3000));
+}
+
 // Some plans have no effective limit; in the others an owner can have some of the buckets
 // that come and go, but never all of them.
 uint32_t draw_buckets_per_user(Rng rng, const Scenario& scenario, const Plan& plan) {
@@ -336,6 +341,7 @@ Plan generate(uint64_t seed, const Scenario& asked) {
   draw_faults(root.stream("faults"), scenario, plan);
   draw_theme_faults(root.stream("theme faults"), theme, plan);
   plan.audit_ms = static_cast<uint32_t>(root.stream("audit").log_uniform(300, 5000));
+  plan.balance_ms = draw_balance(root.stream("balance"));
   draw_new_disk(root.stream("new disk"), scenario, plan);
   draw_divergence(root.stream("diverge"), scenario, plan);
   draw_survivor(root.stream("survivor"), scenario, plan);

@@ -238,6 +238,7 @@ struct Plan {
   uint32_t reserve_kib = 4096;       // disk space: see replica/disk/space.h
   uint32_t scrub_kib = 32u << 10;    // read per second to find damage
   uint32_t audit_ms = 2000;          // interval of audits; 0: none
+  uint32_t balance_ms = 0;           // until a preferred leader takes over; 0: never
   uint32_t slow_clients = 0;  // clients with little bandwidth; then sockets have small buffers
   uint32_t transfers = 0;     // transactions of the bank (sim/workload/bank.h); 0: no bank
   uint32_t encrypted = 0;     // 1: all objects are, unless a client says otherwise

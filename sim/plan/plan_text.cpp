@@ -191,7 +191,7 @@ struct PlanNumber {
   std::string_view name;
   uint32_t Plan::*field;
 };
-constexpr std::array<PlanNumber, 48> kPlanNumbers = {
+constexpr std::array<PlanNumber, 49> kPlanNumbers = {
     {{"nodes", &Plan::nodes},
      {"shards", &Plan::shards},
      {"buckets", &Plan::buckets},
@@ -219,6 +219,7 @@ constexpr std::array<PlanNumber, 48> kPlanNumbers = {
      {"chunk_bytes", &Plan::chunk_bytes},
      {"scrub_kib", &Plan::scrub_kib},
      {"audit_ms", &Plan::audit_ms},
+     {"balance_ms", &Plan::balance_ms},
      {"slow_clients", &Plan::slow_clients},
      {"transfers", &Plan::transfers},
      {"revisions", &Plan::revisions},

@@ -8,6 +8,7 @@
 #include "encryption/transit/client.h"
 #include "node/parts.h"
 #include "node/readiness.h"
+#include "placement/leaders.h"
 
 namespace drumlin::node {
 namespace {
@@ -44,6 +45,7 @@ replica::Options replica_options(const Config& config) {
   out.election_ticks_min = config.timers.election_ticks_min;
   out.election_ticks_max = config.timers.election_ticks_max;
   out.disk_stall_ticks = config.timers.disk_stall_ticks;
+  out.leader_balance = config.timers.leader_balance;
   out.audit = config.timers.audit;
   out.known_level = config.feature_level;
   out.reader_patience = config.timers.reader_patience;
@@ -376,6 +378,7 @@ Status Node::Parts::open_disk(Cancellation& stop) {
       replica::Services{runtime, observer, *wal, *hard_states, *kv, bodies, hooks.replicas,
                         *superblock, replica_options(config)});
   services->options.log_may_be_short = end_lost;
+  services->preferred_leaders = placement::preferred_leaders(table);
   adopt_from_quarantine();
 
   peer_disks = std::make_unique<PeerDisks>(
@@ -541,6 +544,7 @@ Status Node::Parts::stop_in_order() {
   observer.log.info("node", "stopping");
   fronts->stop();
   webhooks->stop();
+  replicas->hand_over();
   const Instant limit = after(runtime.clock(), config.limits.stop_timeout);
   if (!fronts->settle(limit)) {
     observer.log.warn("node", "requests were cut off",

@@ -11,13 +11,35 @@
 namespace drumlin::node {
 namespace {
 
-// Explains why a shard has no leader: nodes are down, an operator must decide after a loss, or an
-// election is in progress.
-std::string leaderless(const Node::Parts& parts) {
+std::set<uint64_t> unreachable_nodes(const Node::Parts& parts) {
   std::set<uint64_t> away;
   for (const auto& peer : parts.peers) {
     if (!peer->connected(rpc::Lane::kControl)) away.insert(peer->node().value());
   }
+  return away;
+}
+
+// Whether only shards are down that have lost their majority, and this node is on the larger side
+// of the cluster. Then no other node serves more, and a load balancer must keep this one.
+bool only_others_are_missing(const Node::Parts& parts) {
+  const std::set<uint64_t> away = unreachable_nodes(parts);
+  if (2 * away.size() > parts.config.members.size()) return false;
+  bool serves = false;
+  for (const replica::ShardStatus& shard : parts.replicas->status()) {
+    const auto& voters = parts.table.replicas[shard.shard];
+    const auto present =
+        std::ranges::count_if(voters, [&](NodeId node) { return !away.contains(node.value()); });
+    if (shard.down && static_cast<size_t>(present) >= raft::majority_of(voters.size()))
+      return false;
+    serves = serves || !shard.down;
+  }
+  return serves;
+}
+
+}  // namespace
+
+std::string why_shards_are_down(const Node::Parts& parts) {
+  const std::set<uint64_t> away = unreachable_nodes(parts);
   size_t shards = 0;
   size_t down = 0;
   bool lost = false;
@@ -25,7 +47,7 @@ std::string leaderless(const Node::Parts& parts) {
   std::set<uint64_t> needed;
   for (const replica::ShardStatus& shard : parts.replicas->status()) {
     ++shards;
-    if (shard.leader != NodeId()) continue;
+    if (!shard.down) continue;
     ++down;
     lost = lost || !shard.loss.empty();
     const auto& voters = parts.table.replicas[shard.shard];
@@ -52,8 +74,6 @@ std::string leaderless(const Node::Parts& parts) {
   return what + (down == 1 ? "it elects a leader" : "they elect leaders");
 }
 
-}  // namespace
-
 std::string why_not_ready(const Node::Parts& parts) {
   if (!parts.peer_disks->admitted()) {
     const std::string others = parts.peer_disks->waits_for();
@@ -63,7 +83,7 @@ std::string why_not_ready(const Node::Parts& parts) {
   if (!parts.replicas->admitted()) return "starting: waiting for the other nodes";
   // Replicas without a state are briefly interim leaders, so such shards may seem to have leaders.
   std::string down = parts.completeness->without_sound_state();
-  if (down.empty()) down = leaderless(parts);
+  if (down.empty() && !only_others_are_missing(parts)) down = why_shards_are_down(parts);
   return down.empty() ? parts.agreement->differs() : down;
 }
 

@@ -9,5 +9,8 @@ namespace drumlin::node {
 
 // Empty: the node is ready. Does not yield.
 std::string why_not_ready(const Node::Parts& parts);
+// Says how many of this node's shards have no leader, and why: nodes are down, an operator must
+// decide after a loss, or an election is in progress. Empty: none. Does not yield.
+std::string why_shards_are_down(const Node::Parts& parts);
 
 }  // namespace drumlin::node

@@ -277,6 +277,9 @@ TIMER("timers.election_ticks_max", uint32_t, election_ticks_max,
     "`timers.election_ticks_min`.")
 TIMER("timers.disk_stall_ticks", uint32_t, disk_stall_ticks, replica::Options().disk_stall_ticks,
     "If a log write takes longer, the node gives up leadership until the disk responds. 0: never.")
+TIMER("timers.leader_balance_ms", Duration, leader_balance, replica::Options().leader_balance,
+    "How long a node must be healthy before this node hands it its "
+    "[share of the leaders](OPERATING.md#leaders). 0: never.")
 TIMER("timers.audit_ms", Duration, audit, replica::Options().audit,
     "Time between [comparisons of a shard's replicas](DATA.md#replicas-that-differ), which "
     "happen only after writes. 0: never.")

@@ -126,6 +126,8 @@ std::string status_json(const Node::Parts& parts) {
   const std::string why_not = why_not_ready(parts);
   out["ready"] = why_not.empty();
   if (!why_not.empty()) out["why_not_ready"] = why_not;
+  const std::string down = why_not.empty() ? why_shards_are_down(parts) : "";
+  if (!down.empty()) out["degraded"] = down;
   if (parts.quarantine != nullptr && parts.quarantine->stores() != nullptr) {
     out["damaged_store"] = "kept, because " + parts.completeness->why_protected();
   }

@@ -18,6 +18,7 @@ void Raft::set_role(Role role) {
     uncommitted_.clear();
     uncommitted_bytes_ = 0;
     checked_commit_ = settled_ = LogIndex();
+    transferee_ = NodeId();
   }
   role_ = role;
   output().role_changed = true;
@@ -76,7 +77,7 @@ void Raft::campaign() {
   }
 }
 
-void Raft::become_candidate() {
+void Raft::become_candidate(bool transfer) {
   reset_election_timer();
   leader_ = NodeId();
   verified_ = LogIndex();
@@ -88,6 +89,7 @@ void Raft::become_candidate() {
     Message m;
     m.type = MessageType::kVote;
     m.to = voter;
+    m.transfer = transfer;
     m.index = log_.last_index();
     m.log_term = log_.last_term();
     send(std::move(m));
@@ -180,7 +182,7 @@ Votes::Vote Raft::own_vote() const {
 void Raft::handle_vote_request(const Message& m) {
   const bool pre = m.type == MessageType::kPreVote;
   // Whoever hears from a leader has no reason to elect another.
-  if (m.term > term_ && in_lease()) {
+  if (m.term > term_ && in_lease() && !m.transfer) {
     probe("raft.vote_refused_by_lease");
     return;
   }

@@ -27,6 +27,11 @@ struct Progress {
   uint64_t round = 0;            // of read confirmation, answered last
   bool sending_state = false;    // a snapshot is on its way to it, beside the log
 
+  // For transfers of leadership.
+  bool can_lead = false;        // it said so in its last answer, which is recent
+  uint64_t can_lead_ticks = 0;  // for how long, without a break or a failed transfer
+  uint64_t silent_ticks = 0;    // since its last answer
+
   // It has lost entries and says so under this mark, until it has the one at `heal`: see Raft::note_mark().
   uint64_t mark = 0;
   LogIndex heal;

@@ -40,6 +40,7 @@ void Raft::send(Message message) {
   if (message.type == MessageType::kAppendReply || message.type == MessageType::kHeartbeatReply) {
     message.mark = damage_.mark;
     message.needs_snapshot = state_lost_;
+    message.can_lead = can_lead();
   }
   const bool pre_vote =
       message.type == MessageType::kPreVote || message.type == MessageType::kPreVoteReply;
@@ -90,6 +91,7 @@ void Raft::tick() {
   if (role_ == Role::kLeader) {
     if (++quorum_elapsed_ >= config_.election_ticks_max) check_quorum();
     if (role_ != Role::kLeader) return;
+    tick_transfer();
     // By the count of all ticks, not since the last heartbeat: the groups of a node, which are ticked
     // together, then speak in the same tick and share a frame to each peer.
     if (ticks_ % config_.heartbeat_ticks == 0) broadcast_heartbeat();
@@ -166,15 +168,20 @@ void Raft::step(Message message) {
     case MessageType::kHeartbeatReply:
       handle_heartbeat_reply(message);
       break;
+    case MessageType::kTimeoutNow:
+      handle_timeout_now(message);
+      break;
     case MessageType::kPreVote:
     case MessageType::kVote:
       break;
   }
+  const bool answer = type == MessageType::kAppendReply || type == MessageType::kHeartbeatReply;
+  if (answer) note_ability(message);
 }
 
 Result<Proposed> Raft::propose(Blob data) {
   if (role_ != Role::kLeader) return Status::not_leader(leader_.value());
-  if (state_lost_) return Status::not_leader(0);
+  if (state_lost_ || transferee_ != NodeId()) return Status::not_leader(0);
   // One proposal is always taken, however large: else it could never be.
   if (uncommitted_bytes_ > 0 && uncommitted_bytes_ + data.size() > config_.max_uncommitted_bytes) {
     return Status(Code::kExhausted, "too many bytes wait for their commit");

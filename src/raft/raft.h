@@ -21,6 +21,9 @@
 // Pre-vote, check-quorum and the leader's lease on votes keep a node that was away from disturbing
 // (Ongaro's thesis 4.2.3, 9.6). Reads are ReadIndex (6.4): confirmed by a round of heartbeats that
 // began after the request.
+//
+// A leader can hand over to a follower (3.10): it takes no proposals until the follower has its whole
+// log and has been elected, or until an election timeout has passed.
 #pragma once
 
 #include <deque>
@@ -107,8 +110,11 @@ class Raft {
   // without a leader, as its log may be the only complete one. If elected, it accepts no proposals
   // and no reads, replicates its log to the others, and then steps down.
   void set_state_lost(bool lost);
+  // Whether this replica accepts a transfer of leadership, if it is otherwise able to. It does not
+  // affect elections after a timeout.
+  void set_willing_to_lead(bool willing) { willing_ = willing; }
   void step(Message message);
-  // kNotLeader; kExhausted while max_uncommitted_bytes wait for their commit, those that former leaders left
+  // kNotLeader, also during a transfer; kExhausted while max_uncommitted_bytes wait for their commit, those that former leaders left
   // in the log included.
   Result<Proposed> propose(Blob data);
   // kNotLeader. Else `id` comes back in reads_ready or reads_failed.
@@ -116,6 +122,11 @@ class Raft {
   // Nobody waits for the read any more: it may still come back, but does not wait for a round that cannot
   // begin.
   void forget_read(uint64_t id);
+  // Begins to hand over. kNotLeader; kUnavailable during another transfer; kFailedPrecondition
+  // unless can_transfer_to().
+  Status transfer_leadership(NodeId to);
+  // Whether this is the leader, the peer is complete and willing, and a majority could elect it.
+  bool can_transfer_to(NodeId peer) const;
 
   // Completions, in the order in which the work was given out.
   void log_persisted(uint64_t append_id);
@@ -145,7 +156,8 @@ class Raft {
   Role role() const { return role_; }
   Term term() const { return term_; }
   NodeId vote() const { return vote_; }
-  NodeId leader() const { return leader_; }  // 0: unknown
+  NodeId leader() const { return leader_; }          // 0: unknown
+  NodeId transferee() const { return transferee_; }  // 0: no transfer is in progress
   LogIndex commit() const { return commit_; }
   LogIndex durable() const { return durable_; }
   LogIndex last_index() const { return log_.last_index(); }
@@ -171,7 +183,7 @@ class Raft {
   // Elections (election.cpp)
   void become_follower(Term term, NodeId leader);
   void campaign();
-  void become_candidate();
+  void become_candidate(bool transfer = false);
   void become_leader();
   void count_votes();
   void check_quorum();
@@ -214,6 +226,14 @@ class Raft {
   void end_read_round();
   void fail_reads();
 
+  // Transfers of leadership (transfer.cpp)
+  bool can_lead() const;
+  void note_ability(const Message& m);
+  void continue_transfer();
+  void abandon_transfer();
+  void tick_transfer();
+  void handle_timeout_now(const Message& m);
+
   void send(Message message);
   void gate(Message message);
   void release_gated();
@@ -239,6 +259,7 @@ class Raft {
 
   uint64_t ticks_ = 0;
   bool disk_stalled_ = false;
+  bool willing_ = true;
   Damage damage_;
   bool state_lost_ = false;
   Role role_ = Role::kFollower;
@@ -252,6 +273,8 @@ class Raft {
 
   std::map<NodeId, Progress> progress_;  // leader: of the others
   uint32_t quorum_elapsed_ = 0;
+  NodeId transferee_;
+  uint32_t transfer_elapsed_ = 0;
   // The commit index at the last check of the quorum, and at the one before it. 0: there was none.
   LogIndex checked_commit_;
   LogIndex settled_;

@@ -50,7 +50,7 @@ std::string to_string(const Message& m) {
     case MessageType::kPreVoteReply:
       return head + "pre-vote " + verdict + damage_of(m);
     case MessageType::kVote:
-      return head + "vote? last " + at(m.index, m.log_term);
+      return head + "vote? last " + at(m.index, m.log_term) + (m.transfer ? " transfer" : "");
     case MessageType::kVoteReply:
       return head + "vote " + verdict + damage_of(m);
     case MessageType::kAppend:
@@ -67,6 +67,8 @@ std::string to_string(const Message& m) {
              std::to_string(m.round) + (m.mark == 0 ? "" : " healed " + std::to_string(m.mark));
     case MessageType::kHeartbeatReply:
       return head + "heartbeat yes round " + std::to_string(m.round) + damage_of(m);
+    case MessageType::kTimeoutNow:
+      return head + "timeout now, last " + at(m.index, m.log_term);
   }
   DRUMLIN_UNREACHABLE("message type");
 }

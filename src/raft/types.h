@@ -53,6 +53,7 @@ enum class MessageType : uint8_t {
   kAppendReply,     // index: durable and equal up to here. Rejected: index as asked, and the hints
   kHeartbeat,       // commit: never beyond what the receiver has acknowledged; round
   kHeartbeatReply,  // round: as asked
+  kTimeoutNow,      // the leader hands over. index, log_term: its last entry
 };
 
 struct Message {
@@ -71,6 +72,8 @@ struct Message {
   // of the receiver that has got back all that it can have lost.
   uint64_t mark = 0;
   bool needs_snapshot = false;  // answers to leaders: the sender has a log, but its state is lost
+  bool can_lead = false;  // answers to leaders: the sender would accept a transfer of leadership
+  bool transfer = false;  // vote requests: the leader has asked for this election
   std::vector<Entry> entries;
 };
 

@@ -175,6 +175,7 @@ void Group::tell_of_events() {
 
 void Group::tick() {
   core_->tick();
+  if (!is_down()) leaderless_ticks_ = core_->leader() == NodeId() ? leaderless_ticks_ + 1 : 0;
   const Duration patience = services_.options.tick * services_.options.election_ticks_max;
   if (lost_leadership_ != kNever && services_.runtime.clock().now() - lost_leadership_ > patience) {
     lost_leadership_ = kNever;
@@ -187,6 +188,13 @@ void Group::set_disk_stalled(bool stalled) {
   if (stopped_) return;
   core_->set_disk_stalled(stalled);
   if (core_->has_output()) loop_.wake(id_);
+}
+
+Status Group::transfer_leadership(NodeId to) {
+  if (stopped_) return not_leader({});
+  DRUMLIN_TRY(core_->transfer_leadership(to));
+  loop_.wake(id_);
+  return {};
 }
 
 void Group::step(raft::Message message) {

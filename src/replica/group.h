@@ -49,6 +49,13 @@ class Group {
   // The number of calls that wait for an entry or the confirmation of a read.
   size_t waiting() const { return waiters_.size(); }
 
+  // Whether a change of leader now would restart a snapshot, or a backup's attempt at a cut.
+  bool would_lose_work() const { return snapshots_.sending() || pause_.active(); }
+  // Whether no leader has been known since the start, or for longer than an election takes.
+  bool is_down() const {
+    return core_->leader() == NodeId() && leaderless_ticks_ >= services_.options.election_ticks_min;
+  }
+
   // None of the following yields unless it says so.
 
   void tick();
@@ -70,6 +77,8 @@ class Group {
   Migrator& migrator() { return migrator_; }
   // As raft::Raft's.
   void set_disk_stalled(bool stalled);
+  void set_willing_to_lead(bool willing) { core_->set_willing_to_lead(willing); }
+  Status transfer_leadership(NodeId to);
   void step(raft::Message message);
   // The entries of `append` are durable in the WAL.
   void appended(uint64_t append, LogIndex last, Term term);
@@ -142,6 +151,7 @@ class Group {
   Instant ahead_since_ = kNever;  // since when the shard's date is ahead of the clocks
   Term level_raised_in_;          // the last term in which this leader proposed a higher level...
   uint32_t level_raised_to_ = 0;  // ...and which one
+  uint32_t leaderless_ticks_ = services_.options.election_ticks_min;  // in a row, up to that limit
   bool healing_ = false;
   bool was_leader_ = false;
   Instant lost_leadership_ = kNever;

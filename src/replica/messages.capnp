@@ -26,6 +26,8 @@ struct RaftMessage {
   entries @10 :List(Entry);    # consecutive, the first at index + 1
   mark @11 :UInt64;
   needsSnapshot @12 :Bool;
+  canLead @13 :Bool;           # only a node that has set this gets the type kTimeoutNow
+  transfer @14 :Bool;
 }
 
 # Everything that one turn of a node's reactor has for one peer on one lane: the messages of many

@@ -29,6 +29,7 @@ ReplicaSet::ReplicaSet(Services& services, Voters voters, Outbox::Peers peers)
       space_(services),
       compaction_(services, groups_, space_),
       health_(services, groups_, voters_, outbox_, space_, compaction_),
+      balancer_(services, groups_, voters_, outbox_),
       chunks_(services, groups_, space_),
       repair_(services, static_cast<Loop&>(*this), groups_, voters_, space_, chunks_),
       upkeep_(services, groups_, space_, chunks_, repair_),
@@ -126,6 +127,7 @@ void ReplicaSet::tick() {
         if (room) group->audit();
         leads.push_back(group->core().role() == raft::Role::kLeader);
       }
+      balancer_.tick(room);
       leadership.look(services_.runtime.clock().now(), leads);
       leads.clear();
     }
@@ -209,10 +211,10 @@ std::vector<ShardStatus> ReplicaSet::status() const {
   std::vector<ShardStatus> out;
   for (const auto& [id, group] : groups_) {
     const raft::Raft& core = group->core();
-    out.push_back(ShardStatus{static_cast<uint32_t>(id.value()), core.role(), core.leader(),
-                              core.term(), core.commit(), group->applied(), core.durable(),
-                              core.last_index(), group->loss(), core.copies(),
-                              group->applier().level(), group->migrator().pending()});
+    out.push_back(ShardStatus{
+        static_cast<uint32_t>(id.value()), core.role(), core.leader(), core.term(), core.commit(),
+        group->applied(), core.durable(), core.last_index(), group->loss(), core.copies(),
+        group->applier().level(), group->migrator().pending(), group->is_down()});
   }
   return out;
 }

@@ -21,6 +21,7 @@
 //   verifier.h                  an operator asks whether all data is there
 //   compaction.h                a short log, and the space of removed objects
 //   space.h, disk_health.h      a disk that is full or stalls
+//   leader_balancer.h           which node leads a shard
 //   cluster_time.h              what time it is
 #pragma once
 
@@ -39,6 +40,7 @@
 #include "replica/disk/space.h"
 #include "replica/driver.h"
 #include "replica/group.h"
+#include "replica/leader_balancer.h"
 #include "replica/local_replicas.h"
 #include "replica/repair/repair.h"
 #include "replica/repair/scrub.h"
@@ -66,6 +68,7 @@ struct ShardStatus {
   size_t copies = 0;      // as Raft::copies()
   uint32_t level = 0;     // its feature level (shard/features.h)
   std::string migration;  // the unfinished migration (migrator.h)
+  bool down = false;      // as Group::is_down()
 };
 
 class ReplicaSet : public LocalReplicas, public rpc::Handler, private Loop {
@@ -81,6 +84,8 @@ class ReplicaSet : public LocalReplicas, public rpc::Handler, private Loop {
   // Starts the fibers. Until admit() the node sends no votes and no acknowledgements.
   void start();
   void admit();
+  // Before an orderly stop: as LeaderBalancer::hand_over_all(). Yields.
+  void hand_over() { balancer_.hand_over_all(); }
   // Fails all waiting calls and ends the fibers. Does not yield.
   void stop();
 
@@ -179,6 +184,7 @@ class ReplicaSet : public LocalReplicas, public rpc::Handler, private Loop {
   Space space_;
   Compaction compaction_;
   DiskHealth health_;
+  LeaderBalancer balancer_;
   Chunks chunks_;
   Repair repair_;
   ChunkUpkeep upkeep_;

@@ -51,6 +51,8 @@ struct Options {
   uint64_t reserve_bytes = 0;         // disk space: see Space. 0: by the size of the disk
   // Its end may be lost, but not what the kv has: see wal::SyncPolicy.
   bool log_may_be_short = false;
+  // How long a shard's preferred leader must have been healthy before it takes over; 0: never.
+  Duration leader_balance = 30s;
   Duration audit = 60s;  // interval of audits; 0: none
   // How long chunks of a deleted body stay for clients that read it.
   Duration reader_patience = 60s;
@@ -82,6 +84,8 @@ struct Services {
   std::function<void(uint32_t shard)> on_news{};
   // The highest feature level that a node serves; nothing if it has not said so since it started.
   std::function<std::optional<uint32_t>(NodeId)> level_of{};
+  // The node that should lead each shard; may be empty.
+  std::vector<NodeId> preferred_leaders{};
   // Reads a whole body from stores that were set aside as damaged; may be empty. Blocks. kNotFound.
   std::function<Result<Blob>(const bodies::BodyKey&)> former_body{};
 };

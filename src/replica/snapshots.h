@@ -48,6 +48,7 @@ class Snapshots {
   LogIndex pinned(LogIndex match) const {
     return sending_.empty() ? match : std::max(match, *sending_.begin());
   }
+  bool sending() const { return !sending_.empty(); }
   void stop() { stopped_ = true; }
 
  private:

@@ -10,7 +10,7 @@ function(clients_test test script)
   set_tests_properties(clients_${test} PROPERTIES LABELS "clients;venv" TIMEOUT 600
     ENVIRONMENT "DRUMLIN_BINARY=$<TARGET_FILE:drumlin>;DRUMLIN_BENCH_CLIENT=$<TARGET_FILE:drumlin-bench>;PYTHONDONTWRITEBYTECODE=1")
 endfunction()
-foreach(name IN ITEMS boto3 awscli bad_input conditional startup names failover run admin users bench tls limits log damage engines full disks large java minio_js s3fs signing replace monitoring odd_node openapi kv transactions rename versions object_lock post_form policy condition_keys acl encryption lifecycle outsiders cors virtual_host website user_policies access_log browser go changes ttl consumers webhooks search backup reactors nextcloud other_node api_versions)
+foreach(name IN ITEMS boto3 awscli bad_input conditional startup names failover leaders run admin users bench tls limits log damage engines full disks large java minio_js s3fs signing replace monitoring odd_node openapi kv transactions rename versions object_lock post_form policy condition_keys acl encryption lifecycle outsiders cors virtual_host website user_policies access_log browser go changes ttl consumers webhooks search backup reactors nextcloud other_node api_versions)
   clients_test(${name} ${name})
 endforeach()
 clients_test(transfer_archives transfer Archives)

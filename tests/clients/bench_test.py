@@ -63,6 +63,11 @@ class Bench(unittest.TestCase):
         self.assertEqual(report["ledger"]["lost"], 0)
         self.assertGreater(report["ledger"]["acknowledged"], 0)
 
+    def test_rolling(self):
+        report = self.bench("rolling", "--between", "0.3", "--set", "timers.leader_balance_ms=300", nodes=3)["rolling"]
+        self.assertEqual(sorted(report["leaders"]), [85, 85, 86])
+        self.assertGreater(report["ledger"]["acknowledged"], 0)
+
     def test_two_servers_in_turns(self):
         report = self.bench("against", BINARY, "--versions", "--op", "put", "--bytes", "1k", "--connections", "2",
                             "--rounds", "2", "--nodes", "1", "--seconds", "0.5", "--warm-up", "0.1")

@@ -238,6 +238,14 @@ void Cluster::read(NodeId id, uint64_t read) {
   settle(id);
 }
 
+void Cluster::transfer(NodeId id, NodeId to) {
+  if (!is_up(id)) return;
+  cause([&] { return id.to_string() + " hands over to " + to.to_string(); });
+  const Status status = raft(id).transfer_leadership(to);
+  if (!status.ok()) effect([&] { return std::string(code_name(status.code())); });
+  settle(id);
+}
+
 bool Cluster::persist_state(NodeId id) {
   Disk& disk = nodes_.at(id).disk;
   if (!is_up(id) || node(id).stalled || disk.states_under_way.empty()) return false;

@@ -107,6 +107,7 @@ class Cluster {
   }
   void propose(NodeId id, std::string data);
   void read(NodeId id, uint64_t read);
+  void transfer(NodeId id, NodeId to);
   bool persist_state(NodeId id);  // the oldest under way; false: there is none
   bool persist_log(NodeId id);    // likewise
   bool fetch(NodeId id, bool fails = false);

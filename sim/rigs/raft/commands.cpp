@@ -96,6 +96,7 @@ std::string status(const Cluster& cluster, NodeId id) {
   out += to_string(raft.role()) + ", term " + raft.term().to_string();
   if (raft.leader() != NodeId()) out += ", leader " + raft.leader().to_string();
   if (raft.vote() != NodeId()) out += ", vote " + raft.vote().to_string();
+  if (raft.transferee() != NodeId()) out += ", handing over to " + raft.transferee().to_string();
   out += ", log " + raft.last_index().to_string() + "@" + raft.log().last_term().to_string();
   if (raft.durable() != raft.last_index()) out += ", durable " + raft.durable().to_string();
   return out + ", commit " + raft.commit().to_string() + "\n";
@@ -219,6 +220,11 @@ const std::map<std::string, Handler>& handlers() {
        [](Cluster& c, Words& w) {
          const NodeId id = w.node(c);
          c.read(id, number(w.word()));
+       }},
+      {"transfer",
+       [](Cluster& c, Words& w) {
+         const NodeId id = w.node(c);
+         c.transfer(id, w.node(c));
        }},
       {"persist", persist},
       {"fetch",

@@ -6,6 +6,7 @@
 //                               nothing but what is said about votes
 //   propose N DATA              propose N bytes=COUNT
 //   read N ID                   asks for a read index
+//   transfer N TO               the leader N hands over
 //   persist N [state|log] [COUNT]   lets writes complete, in order; all of them by default
 //   fetch N [fail]              answers what it wants read back from its disk
 //   apply N                     applies what is committed

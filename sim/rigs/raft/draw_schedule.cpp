@@ -188,6 +188,13 @@ void draw_loss(Rng& rng, uint64_t nodes, Schedule& out) {
   out.push_back("elect " + candidate + any_voters(rng, nodes));
 }
 
+// Often with entries that the successor does not have yet.
+void draw_transfer(Rng& rng, uint64_t nodes, Schedule& out) {
+  if (rng.chance(1, 2)) out.insert(out.end(), {"tick leader 2", "stabilize"});
+  if (rng.chance(1, 2)) out.push_back("propose leader x" + std::to_string(out.size()));
+  out.push_back("transfer leader " + std::to_string(rng.between(1, nodes)));
+}
+
 // The leader truncates its log beyond the end of a follower's.
 void draw_snapshot(Rng& rng, uint64_t nodes, Schedule& out) {
   draw_straggler(rng, nodes, out);
@@ -204,11 +211,13 @@ Schedule draw_schedule(Rng rng) {
   const Profile& profile = rng.pick(kProfiles);
   Schedule out = {cluster_line(rng, nodes)};
   const bool diverges = nodes > 1 && rng.chance(1, 2);
+  const bool transfers = nodes > 1 && rng.chance(1, 2);
   const auto now_and_then = [&](Kind kind) {
     return nodes > 1 && rng.chance(profile.at(static_cast<size_t>(kind)), 500);
   };
   for (uint64_t commands = rng.log_uniform(16, 255); commands > 0; --commands) {
     if (diverges && rng.chance(1, 20)) draw_divergence(rng, nodes, out);
+    if (transfers && rng.chance(1, 16)) draw_transfer(rng, nodes, out);
     if (now_and_then(Kind::kRot)) draw_loss(rng, nodes, out);
     if (now_and_then(Kind::kSnapshot)) draw_snapshot(rng, nodes, out);
     out.push_back(draw_command(rng, profile, nodes, out.size()));

@@ -15,11 +15,25 @@ Invariants::Invariants(Cluster& cluster) : cluster_(cluster) {
   cluster.watch(*this);
 }
 
+void Invariants::ticked(NodeId id) {
+  if (cluster_.node(id).raft->transferee() == NodeId()) return;
+  require(++seen_[id].transfer_ticks <= cluster_.options().knobs.election_ticks_min, id,
+          " does not give its transfer up");
+}
+
+void Invariants::proposed(NodeId id, const Blob& /*data*/, const Result<Proposed>& result) {
+  require(!result.ok() || cluster_.node(id).raft->transferee() == NodeId(), id,
+          " takes a proposal during a transfer");
+}
+
 void Invariants::stepped(NodeId id, const Message& m) {
   ++step_;
-  if (m.type != MessageType::kHeartbeatReply) return;
+  if (m.type != MessageType::kHeartbeatReply && m.type != MessageType::kAppendReply) return;
   const Raft& raft = *cluster_.node(id).raft;
   if (raft.role() != Role::kLeader || raft.term() != m.term) return;
+  seen_[id].incomplete.erase(m.from);
+  if (m.mark != 0 || m.needs_snapshot) seen_[id].incomplete.insert(m.from);
+  if (m.type != MessageType::kHeartbeatReply) return;
   const auto sent = round_sent_.find({m.from, m.term, m.round});
   require(sent != round_sent_.end(), m.from, " answers a heartbeat that was never sent");
   uint64_t& latest = answered_[{m.from, m.term}];
@@ -120,9 +134,21 @@ void Invariants::promise(NodeId id, const Message& m) {
               "the receiver does not have what it is told to commit: ", Line{m});
       break;
     }
+    case MessageType::kTimeoutNow:
+      check_timeout_now(id, m);
+      break;
     default:
       break;
   }
+}
+
+void Invariants::check_timeout_now(NodeId id, const Message& m) {
+  const Raft& raft = *cluster_.node(id).raft;
+  require(raft.transferee() == m.to, "without a transfer: ", Line{m});
+  require(!seen_[id].incomplete.contains(m.to), "to an incomplete replica: ", Line{m});
+  // check_progress() compares the match with that disk.
+  require(raft.progress().at(m.to).match == raft.last_index(),
+          "to a replica that lacks entries: ", Line{m});
 }
 
 void Invariants::check_vote(NodeId id, Term term, NodeId candidate) {
@@ -171,6 +197,7 @@ void Invariants::settled(NodeId id) {
   require(raft.commit() <= raft.last_index(), id, ": commit beyond the log");
   require(raft.term() >= raft.log().last_term(), id, ": a log of a term to come");
   seen.term = raft.term();
+  if (raft.transferee() == NodeId()) seen.transfer_ticks = 0;
   check_log(id);
   check_disk(id);
   check_commit(id);
@@ -181,6 +208,7 @@ void Invariants::settled(NodeId id) {
     check_progress(id);
   } else {
     require(seen.reads.empty(), id, " does not lead and has reads outstanding");
+    require(raft.transferee() == NodeId(), id, " does not lead and hands over");
     require(raft.progress().empty(), id, " does not lead and has followers");
   }
 }

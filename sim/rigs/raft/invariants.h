@@ -15,6 +15,8 @@
 //   losses                a replica that has lost entries is no candidate, and does not vote for a
 //                         log that ends before the end that it knows its own had
 //   snapshots             a leader waits only for snapshots that are being sent
+//   transfers             only to a replica that has said that it is complete, once it has the whole
+//                         log; no proposal is taken meanwhile; over after an election timeout
 //   progress              match < next; a match is on that disk; the window's account adds up
 #pragma once
 
@@ -33,7 +35,9 @@ class Invariants : public Watcher {
   // Registers itself. The cluster must outlive it.
   explicit Invariants(Cluster& cluster);
 
+  void ticked(NodeId id) override;
   void stepped(NodeId id, const Message& m) override;
+  void proposed(NodeId id, const Blob& data, const Result<Proposed>& result) override;
   void read_asked(NodeId id, uint64_t read, const Status& status) override;
   void crashed(NodeId id) override;
   void restarted(NodeId id) override;
@@ -60,11 +64,14 @@ class Invariants : public Watcher {
     Term promised;   // the highest term it has spoken for
     LogIndex known;  // its log up to here has been compared with all others
     std::map<uint64_t, Read> reads;
+    uint32_t transfer_ticks = 0;
+    std::set<NodeId> incomplete;  // by their last answers
   };
 
   void promise(NodeId id, const Message& m);
   void check_vote(NodeId id, Term term, NodeId candidate);
   void check_acknowledgement(NodeId id, const Message& m);
+  void check_timeout_now(NodeId id, const Message& m);
   void check_entries(const Message& m);
   void know(LogIndex index, Term term, Term before, const Entry* entry);
   void check_log(NodeId id);

@@ -25,7 +25,7 @@ bool from_leader(MessageType type) {
 bool equal(const std::vector<Message>& a, const std::vector<Message>& b) {
   const auto parts = [](const Message& m) {
     return std::tie(m.type, m.from, m.to, m.reject, m.term, m.index, m.log_term, m.hint_index,
-                    m.hint_term, m.round, m.mark);
+                    m.hint_term, m.round, m.mark, m.transfer);
   };
   return std::equal(a.begin(), a.end(), b.begin(), b.end(),
                     [&](const Message& x, const Message& y) { return parts(x) == parts(y); });
@@ -81,7 +81,7 @@ void NaiveModel::say(NodeId id, Message m) {
   node.must_say.push_back(std::move(m));
 }
 
-void NaiveModel::say_to_all(NodeId id, MessageType type, Term term) {
+void NaiveModel::say_to_all(NodeId id, MessageType type, Term term, bool transfer) {
   const Node& node = nodes_[id];
   for (const NodeId peer : cluster_.ids()) {
     if (peer == id) continue;
@@ -89,6 +89,7 @@ void NaiveModel::say_to_all(NodeId id, MessageType type, Term term) {
     m.type = type;
     m.to = peer;
     m.term = term;
+    m.transfer = transfer;
     m.index = LogIndex(node.log.size());
     m.log_term = term_at(node, node.log.size());
     say(id, m);
@@ -159,7 +160,7 @@ void NaiveModel::campaign(NodeId id) {
   count(id);
 }
 
-void NaiveModel::stand(NodeId id) {
+void NaiveModel::stand(NodeId id, bool transfer) {
   Node& node = nodes_[id];
   enter(node, node.state.term + 1);
   node.state.vote = id;
@@ -167,7 +168,7 @@ void NaiveModel::stand(NodeId id) {
   node.leader = NodeId();
   node.silence = 0;
   node.votes.clear();
-  say_to_all(id, MessageType::kVote, node.state.term);
+  say_to_all(id, MessageType::kVote, node.state.term, transfer);
 }
 
 void NaiveModel::lead(NodeId id) {
@@ -229,9 +230,8 @@ void NaiveModel::proposed(NodeId id, const Blob& data, const Result<Proposed>& r
     if (cached) waiting += node.log[i].data.size();
   }
   const bool full = waiting > 0 && waiting + data.size() > knobs().max_uncommitted_bytes;
-  const Code expected = node.role != Role::kLeader ? Code::kNotLeader
-                        : full                     ? Code::kExhausted
-                                                   : Code::kOk;
+  const bool takes = node.role == Role::kLeader && cluster_.node(id).raft->transferee() == NodeId();
+  const Code expected = !takes ? Code::kNotLeader : full ? Code::kExhausted : Code::kOk;
   require(result.ok() ? expected == Code::kOk : result.is(expected), id, ": a proposal gets ",
           code_name(result.ok() ? Code::kOk : result.code()), ", not ", code_name(expected));
   if (expected != Code::kOk) return;
@@ -263,7 +263,7 @@ void NaiveModel::vote_asked(NodeId id, const Message& m) {
   const bool hears_a_leader =
       node.role == Role::kLeader ||
       (node.leader != NodeId() && node.silence < knobs().election_ticks_min);
-  if (m.term > node.state.term && hears_a_leader) return;
+  if (m.term > node.state.term && hears_a_leader && !m.transfer) return;
   Message reply;
   reply.to = m.from;
   if (m.type == MessageType::kPreVote) {
@@ -362,6 +362,10 @@ void NaiveModel::stepped(NodeId id, const Message& m) {
     reply.to = m.from;
     reply.round = m.round;
     say(id, reply);
+  } else if (m.type == MessageType::kTimeoutNow) {
+    const bool same_end =
+        m.index.value() == node.log.size() && m.log_term == term_at(node, node.log.size());
+    if (same_end) stand(id, /*transfer=*/true);
   } else if (node.role == Role::kLeader) {
     node.heard.insert(m.from);
     if (m.type == MessageType::kAppendReply && !m.reject) {
@@ -412,6 +416,7 @@ void NaiveModel::output(NodeId id, const Output& output) {
                                    [](const auto& m) { return m.type == MessageType::kPreVote; }));
   end_tick(id, campaigns);
   for (const Message& m : output.messages) {
+    if (m.type == MessageType::kTimeoutNow) continue;  // Invariants checks it
     if (from_leader(m.type)) {
       check_sent(id, m);
     } else {

@@ -3,8 +3,8 @@
 // commit; what it must write and answer. Logs are vectors, every rule is recomputed from scratch,
 // and nothing is shared with src/raft but the names of things.
 //
-// It leaves free what Raft leaves free: when within its bounds an election begins, and what a
-// leader sends and how far ahead. Those messages are only checked for truth.
+// It leaves free what Raft leaves free: when within its bounds an election begins, when a
+// leader hands over, and what it sends and how far ahead. Those messages are only checked for truth.
 #pragma once
 
 #include <deque>
@@ -69,14 +69,14 @@ class NaiveModel : public Watcher {
   static bool up_to_date(const Node& node, const Message& m);
 
   void say(NodeId id, Message m);
-  void say_to_all(NodeId id, MessageType type, Term term);
+  void say_to_all(NodeId id, MessageType type, Term term, bool transfer = false);
   void enter(Node& node, Term term);
   void follow(NodeId id, NodeId leader);
   void acknowledge(NodeId id);
   void append(NodeId id, EntryKind kind, const Blob& data);
   void end_tick(NodeId id, bool campaigns);
   void campaign(NodeId id);
-  void stand(NodeId id);
+  void stand(NodeId id, bool transfer = false);
   void lead(NodeId id);
   void count(NodeId id);
   void vote_asked(NodeId id, const Message& m);

@@ -68,6 +68,7 @@ class Play {
                        " ticks after the last fault");
     }
     serve();
+    hand_over();
   }
   uint64_t committed() const { return invariants_.committed().size(); }
   uint64_t reads() const { return invariants_.reads_served(); }
@@ -92,6 +93,7 @@ class Play {
     const NodeId id = cluster_.leader();
     if (id == NodeId()) return false;
     const Raft& raft = *cluster_.node(id).raft;
+    if (raft.transferee() != NodeId()) return false;
     if (raft.commit() != raft.last_index() || !cluster_.node(id).snapshots.empty()) return false;
     return std::all_of(cluster_.ids().begin(), cluster_.ids().end(), [&](NodeId peer) {
       const Cluster::Node& node = cluster_.node(peer);
@@ -123,6 +125,14 @@ class Play {
                          ", and the leader counts something");
       }
     }
+  }
+  // Needs no tick, so clients wait for no timeout.
+  void hand_over() {
+    const NodeId from = cluster_.leader();
+    const NodeId to(from.value() % cluster_.ids().size() + 1);
+    command("transfer " + from.to_string() + " " + to.to_string());
+    command("stabilize");
+    if (cluster_.leader() != to) throw NoProgress("a transfer of leadership does not succeed");
   }
 
   const ScheduleListener& listener_;

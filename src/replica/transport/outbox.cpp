@@ -82,6 +82,11 @@ void Outbox::send_late(NodeId to, rpc::Lane lane, uint8_t kind, const Rope& payl
   if (delay > Duration(0)) late_ = DelayedFrame{to, lane, kind, payload, clock.now() + delay};
 }
 
+bool Outbox::connected(NodeId node) const {
+  const auto peer = peers_.find(node);
+  return peer != peers_.end() && peer->second->connected(rpc::Lane::kControl);
+}
+
 void Outbox::tell(NodeId to, uint8_t kind, std::string payload) {
   send_frame(to, rpc::Lane::kControl, kind, std::move(payload));
 }

@@ -27,6 +27,9 @@ class Outbox {
   // Sends the posted messages.
   void flush();
 
+  // Whether the control lane to the node is up.
+  bool connected(NodeId node) const;
+
   // A message of another kind, on the control lane.
   void tell(NodeId to, uint8_t kind, std::string payload);
   void tell_all(uint8_t kind);

@@ -39,6 +39,8 @@ void fill(rpc::RopeBuilder& builder, wire::RaftMessage::Builder out, const Group
   out.setRound(m.round);
   out.setMark(m.mark);
   out.setNeedsSnapshot(m.needs_snapshot);
+  out.setCanLead(m.can_lead);
+  out.setTransfer(m.transfer);
   if (m.entries.empty()) return;
   auto entries = out.initEntries(static_cast<uint32_t>(m.entries.size()));
   for (uint32_t i = 0; i < entries.size(); ++i) {
@@ -79,7 +81,7 @@ uint32_t words_of(std::span<const GroupMessage> batch) {
 // content takes no space on the wire, but memory here; each of our structs takes at least a word.
 Status read(wire::RaftMessage::Reader in, const Blob& frame, size_t& room, GroupMessage& out) {
   if (in.getType() < static_cast<uint8_t>(MessageType::kPreVote) ||
-      in.getType() > static_cast<uint8_t>(MessageType::kHeartbeatReply)) {
+      in.getType() > static_cast<uint8_t>(MessageType::kTimeoutNow)) {
     return malformed("raft message type");
   }
   out.group = GroupId(in.getGroup());
@@ -95,6 +97,8 @@ Status read(wire::RaftMessage::Reader in, const Blob& frame, size_t& room, Group
   m.round = in.getRound();
   m.mark = in.getMark();
   m.needs_snapshot = in.getNeedsSnapshot();
+  m.can_lead = in.getCanLead();
+  m.transfer = in.getTransfer();
   const auto entries = in.getEntries();
   if (entries.size() > room) return malformed("number of raft entries");
   room -= entries.size();

@@ -70,6 +70,9 @@ void print_status(const json::object& status) {
   if (const json::value* const why = status.if_contains("why_not_ready")) {
     fmt::print("NOT READY: {}\n", text(*why));
   }
+  if (const json::value* const why = status.if_contains("degraded")) {
+    fmt::print("DEGRADED: {}\n", text(*why));
+  }
   if (const json::value* const store = status.if_contains("damaged_store")) {
     fmt::print("a damaged key-value store was set aside, and is {}\n", text(*store));
   }
