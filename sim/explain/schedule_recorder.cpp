@@ -94,9 +94,10 @@ void ScheduleRecorder::output(NodeId id, const raft::Output& output) {
     step(id, Step::kElected, raft.last_index(), raft.term());
   for (const raft::Output::Append& append : output.appends) {
     for (const raft::Entry& entry : append.entries) {
-      const std::string words = entry.kind == raft::EntryKind::kNoop
-                                    ? "the leader's first entry"
-                                    : std::string(entry.data.view());
+      std::string words(entry.data.view());
+      if (entry.kind == raft::EntryKind::kNoop) words = "the leader's first entry";
+      if (entry.kind == raft::EntryKind::kMembership)
+        words = to_string(raft::Membership::decode(entry.data.view()).value());
       step(id, Step::kAppended, entry.index, entry.term, out_.text(words));
     }
   }

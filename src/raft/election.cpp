@@ -19,6 +19,7 @@ void Raft::set_role(Role role) {
     uncommitted_bytes_ = 0;
     checked_commit_ = settled_ = LogIndex();
     transferee_ = NodeId();
+    resigning_ = false;
   }
   role_ = role;
   output().role_changed = true;
@@ -61,20 +62,14 @@ void Raft::campaign() {
   set_role(Role::kPreCandidate);
   votes_.reset();
   votes_.record(config_.self, own_vote());
-  if (votes_.tally(config_.voters.size()) == Tally::kWon) {
+  if (members().tally(votes_) == Tally::kWon) {
     become_candidate();
     return;
   }
-  for (const NodeId voter : config_.voters) {
-    if (voter == config_.self) continue;
-    Message m;
-    m.type = MessageType::kPreVote;
-    m.to = voter;
-    m.term = term_ + 1;
-    m.index = log_.last_index();
-    m.log_term = log_.last_term();
-    send(std::move(m));
-  }
+  Message request;
+  request.type = MessageType::kPreVote;
+  request.term = term_ + 1;
+  request_votes(std::move(request));
 }
 
 void Raft::become_candidate(bool transfer) {
@@ -84,15 +79,18 @@ void Raft::become_candidate(bool transfer) {
   set_role(Role::kCandidate);
   votes_.reset();
   set_hard_state(term_ + 1, config_.self);  // our own vote counts once it is durable
-  for (const NodeId voter : config_.voters) {
-    if (voter == config_.self) continue;
-    Message m;
-    m.type = MessageType::kVote;
-    m.to = voter;
-    m.transfer = transfer;
-    m.index = log_.last_index();
-    m.log_term = log_.last_term();
-    send(std::move(m));
+  Message request;
+  request.type = MessageType::kVote;
+  request.transfer = transfer;
+  request_votes(std::move(request));
+}
+
+void Raft::request_votes(Message request) {
+  request.index = log_.last_index();
+  request.log_term = log_.last_term();
+  for (const NodeId node : members().all()) {
+    request.to = node;
+    if (node != config_.self && members().votes(node)) send(request);
   }
 }
 
@@ -102,10 +100,7 @@ void Raft::become_leader() {
   leader_ = config_.self;
   quorum_elapsed_ = 0;
   progress_.clear();
-  for (const NodeId voter : config_.voters) {
-    if (voter == config_.self) continue;
-    progress_[voter].become_probe(log_.last_index() + 1);
-  }
+  track_members(log_.last_index() + 1);
   // What former leaders left is held in memory like our own, or every term could add as much again. What
   // is not cached (since a restart) takes none.
   for (LogIndex i = commit_ + 1; i <= log_.last_index(); ++i) {
@@ -120,13 +115,13 @@ void Raft::become_leader() {
 // A leader that a majority no longer answers may have been replaced without knowing.
 void Raft::check_quorum() {
   quorum_elapsed_ = 0;
-  size_t active = 1;
-  for (auto& [peer, progress] : progress_) {
+  for (auto& [peer, progress] : progress_)
     progress.active = std::exchange(progress.recently_active, false);
-    if (progress.active) ++active;
-  }
   settled_ = std::exchange(checked_commit_, commit_);
-  if (active >= majority_of(config_.voters.size())) return;
+  const auto active = [this](NodeId node) {
+    return node == config_.self || progress_.at(node).active;
+  };
+  if (members().has_quorum(active)) return;
   probe("raft.quorum_lost");
   become_follower(term_, NodeId());
 }
@@ -220,7 +215,7 @@ void Raft::handle_vote_reply(const Message& m) {
 }
 
 void Raft::count_votes() {
-  switch (votes_.tally(config_.voters.size())) {
+  switch (members().tally(votes_)) {
     case Tally::kPending:
       break;
     case Tally::kWon:

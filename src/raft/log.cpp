@@ -26,10 +26,18 @@ LogIndex Log::last_at_most(LogIndex index, Term term) const {
   return start_;
 }
 
+const Log::MembershipEntry* Log::membership_at(LogIndex index) const {
+  const auto found = std::find_if(memberships_.rbegin(), memberships_.rend(),
+                                  [&](const MembershipEntry& each) { return each.index <= index; });
+  return found == memberships_.rend() ? nullptr : &*found;
+}
+
 void Log::append(Entry entry) {
   DRUMLIN_CHECK_EQ(entry.index, last_ + 1);
   DRUMLIN_CHECK_GE(entry.term, last_term());
   if (runs_.empty() || runs_.back().term != entry.term) runs_.push_back({entry.index, entry.term});
+  if (entry.kind == EntryKind::kMembership)
+    memberships_.push_back({entry.index, Membership::decode(entry.data.view()).value()});
   last_ = entry.index;
   bytes_ += cost(entry);
   cache_.push_back(std::move(entry));
@@ -39,6 +47,7 @@ void Log::truncate_from(LogIndex first) {
   DRUMLIN_CHECK_GT(first, start_);
   while (!runs_.empty() && runs_.back().first >= first)
     runs_.pop_back();
+  std::erase_if(memberships_, [&](const MembershipEntry& each) { return each.index >= first; });
   while (!cache_.empty() && cache_.back().index >= first) {
     bytes_ -= cost(cache_.back());
     cache_.pop_back();
@@ -50,6 +59,8 @@ void Log::compact(LogIndex index) {
   if (index == start_) return;
   start_term_ = term_at(index);
   start_ = index;
+  while (memberships_.size() > 1 && memberships_[1].index <= start_)
+    memberships_.erase(memberships_.begin());
   // The run that holds the first entry left begins there now.
   auto kept = std::upper_bound(runs_.begin(), runs_.end(), start_ + 1,
                                [](LogIndex i, const Run& run) { return i < run.first; });
@@ -66,7 +77,9 @@ void Log::compact(LogIndex index) {
   }
 }
 
-void Log::reset(LogIndex index, Term term) {
+void Log::reset(LogIndex index, Term term, const std::optional<Membership>& members) {
+  memberships_.clear();
+  if (members) memberships_.push_back({index, *members});
   runs_.clear();
   cache_.clear();
   bytes_ = 0;
@@ -79,6 +92,8 @@ Status Log::restore(Entry entry) {
     return {Code::kCorrupt,
             "the log has entry " + entry.index.to_string() + " after entry " + last_.to_string()};
   }
+  if (entry.kind == EntryKind::kMembership)
+    DRUMLIN_TRY(Membership::decode(entry.data.view()).status());
   if (entry.index <= last_) truncate_from(entry.index);
   if (entry.term < last_term()) {
     return {Code::kCorrupt, "the log has term " + entry.term.to_string() + " after term " +
@@ -89,12 +104,12 @@ Status Log::restore(Entry entry) {
   return {};
 }
 
-void Log::restore_start(LogIndex index, Term term) {
+void Log::restore_start(LogIndex index, Term term, const std::optional<Membership>& members) {
   if (index < start_) return;
   if (matches(index, term)) {
     compact(index);
   } else {
-    reset(index, term);
+    reset(index, term, members);
   }
 }
 

@@ -6,7 +6,7 @@
 //
 // Terms are kept as runs, a few bytes for each change of leader, so any index can be compared however
 // long the log is. Entries beyond the cache are read back from the write-ahead log by whoever needs
-// them. Pure; nothing here is durable.
+// them. Changes of membership are always kept. Pure; nothing here is durable.
 #pragma once
 
 #include <deque>
@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "base/status.h"
+#include "raft/membership.h"
 #include "raft/types.h"
 
 namespace drumlin::raft {
@@ -34,21 +35,30 @@ class Log {
   // is: what lies there is committed, so it is equal everywhere.
   LogIndex last_at_most(LogIndex index, Term term) const;
 
-  // REQUIRES: entry.index == last_index() + 1, its term not below last_term().
+  struct MembershipEntry {
+    LogIndex index;  // of one that came with a start: that start
+    Membership members;
+  };
+  // The last one at or before `index`. Null: the group has its founders there. REQUIRES: index >=
+  // start().
+  const MembershipEntry* membership_at(LogIndex index) const;
+
+  // REQUIRES: entry.index == last_index() + 1, its term not below last_term(); a membership decodes.
   void append(Entry entry);
   void truncate_from(LogIndex first);  // drops `first` and all after it. REQUIRES: first > start()
 
   // The log begins after `index` from now on. REQUIRES: start() <= index <= last_index().
   void compact(LogIndex index);
-  // Nothing is left: the log begins, empty, after an entry of that term.
-  void reset(LogIndex index, Term term);
+  // Nothing is left: the log begins, empty, after an entry of that term. `members`: at that entry;
+  // nothing stands for the founders.
+  void reset(LogIndex index, Term term, const std::optional<Membership>& members = {});
 
   // Recovery, entry by entry as the write-ahead log has them: one at or before the last replaces the
   // rest. kCorrupt if the entry cannot follow, or lies at or before start().
   Status restore(Entry entry);
   // Recovery: the log is known to begin after `index`. If it has that entry, of that term, what follows
   // stays, else nothing does. One before start() says nothing new.
-  void restore_start(LogIndex index, Term term);
+  void restore_start(LogIndex index, Term term, const std::optional<Membership>& members = {});
   void set_start_term(Term term) { start_term_ = term; }  // recovery: it was not known
 
   std::optional<Entry> cached(LogIndex index) const;
@@ -68,6 +78,8 @@ class Log {
   };
   static size_t cost(const Entry& entry) { return entry.data.size() + sizeof(Entry); }
   std::vector<Run> runs_;
+  std::vector<MembershipEntry>
+      memberships_;          // ascending; only the first may be at or before start_
   std::deque<Entry> cache_;  // ends at last_
   size_t bytes_ = 0;
   size_t cache_bytes_;

@@ -27,8 +27,9 @@ struct Progress {
   uint64_t round = 0;            // of read confirmation, answered last
   bool sending_state = false;    // a snapshot is on its way to it, beside the log
 
-  // For transfers of leadership.
-  bool can_lead = false;        // it said so in its last answer, which is recent
+  // By its last answer. False if that is older than an election timeout.
+  bool sound = false;  // it has its state, and has lost no entries
+  bool can_lead = false;
   uint64_t can_lead_ticks = 0;  // for how long, without a break or a failed transfer
   uint64_t silent_ticks = 0;    // since its last answer
 

@@ -1,13 +1,16 @@
-// Quorum: majorities of a fixed set of voters.
+// Quorum: majorities of one set of voters. Membership combines two.
 #pragma once
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <vector>
 
 #include "base/strong_id.h"
 
 namespace drumlin::raft {
+
+using Nodes = std::set<NodeId>;
 
 inline size_t majority_of(size_t voters) {
   return voters / 2 + 1;
@@ -31,19 +34,22 @@ class Votes {
   enum class Vote : unsigned char { kNo, kForgetful, kYes };
   void reset() { votes_.clear(); }
   void record(NodeId voter, Vote vote) { votes_.emplace(voter, vote); }
-  Tally tally(size_t voters) const {
-    const size_t yes = count(Vote::kYes);
-    const size_t no = count(Vote::kNo);
-    const size_t pending = voters - votes_.size();
+  // Ignores the answers of other nodes.
+  Tally tally(const Nodes& among) const {
+    const size_t voters = among.size();
+    const size_t yes = count(Vote::kYes, among);
+    const size_t no = count(Vote::kNo, among);
+    const size_t pending = voters - yes - no - count(Vote::kForgetful, among);
     if (yes >= majority_of(voters) || (pending == 0 && no == 0)) return Tally::kWon;
     const bool by_majority = yes + pending >= majority_of(voters);
     return by_majority || no == 0 ? Tally::kPending : Tally::kLost;
   }
 
  private:
-  size_t count(Vote wanted) const {
-    return static_cast<size_t>(std::count_if(
-        votes_.begin(), votes_.end(), [&](const auto& vote) { return vote.second == wanted; }));
+  size_t count(Vote wanted, const Nodes& among) const {
+    return static_cast<size_t>(std::count_if(votes_.begin(), votes_.end(), [&](const auto& vote) {
+      return vote.second == wanted && among.contains(vote.first);
+    }));
   }
   std::map<NodeId, Vote> votes_;
 };

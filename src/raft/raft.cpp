@@ -6,6 +6,7 @@ namespace drumlin::raft {
 
 Raft::Raft(Config config, HardState hard_state, Log log, LogIndex commit, Damage damage)
     : config_(std::move(config)),
+      founders_{{config_.voters.begin(), config_.voters.end()}, {}, {}},
       log_(std::move(log)),
       // An entry of a term proves that the term has begun, even if its hard state was never ours.
       term_(std::max(hard_state.term, log_.last_term())),
@@ -15,17 +16,13 @@ Raft::Raft(Config config, HardState hard_state, Log log, LogIndex commit, Damage
       applied_(commit),
       durable_(log_.last_index()),
       damage_(damage) {
-  DRUMLIN_CHECK(is_voter(config_.self));
+  DRUMLIN_CHECK(!founders_.voters.empty());
   DRUMLIN_CHECK_LE(commit_, log_.last_index());
   DRUMLIN_CHECK_GE(commit_, log_.start());
   if (HardState{term_, vote_} != durable_state_) output().hard_state = HardState{term_, vote_};
   reset_election_timer();
   // Nobody else could lead: no reason to wait.
   if (alone()) election_timeout_ = 1;
-}
-
-bool Raft::is_voter(NodeId node) const {
-  return std::find(config_.voters.begin(), config_.voters.end(), node) != config_.voters.end();
 }
 
 Output Raft::take_output() {
@@ -92,13 +89,15 @@ void Raft::tick() {
     if (++quorum_elapsed_ >= config_.election_ticks_max) check_quorum();
     if (role_ != Role::kLeader) return;
     tick_transfer();
+    end_read_round();  // a change of members may have left fewer to wait for
     // By the count of all ticks, not since the last heartbeat: the groups of a node, which are ticked
     // together, then speak in the same tick and share a frame to each peer.
     if (ticks_ % config_.heartbeat_ticks == 0) broadcast_heartbeat();
+    continue_change();
     return;
   }
   if (++election_elapsed_ < election_timeout_) return;
-  if (disk_stalled_ || (!may_lead() && !is_interim_leader())) {
+  if (!may_campaign() || (disk_stalled_ && !alone()) || (!may_lead() && !is_interim_leader())) {
     reset_election_timer();
   } else {
     campaign();
@@ -106,9 +105,8 @@ void Raft::tick() {
 }
 
 void Raft::set_disk_stalled(bool stalled) {
-  if (alone() || stalled == disk_stalled_) return;
   disk_stalled_ = stalled;
-  if (!stalled || role_ == Role::kFollower) return;
+  if (!stalled || alone() || role_ == Role::kFollower) return;
   probe("raft.stepped_down_for_disk");
   become_follower(term_, NodeId());
 }
@@ -125,7 +123,7 @@ void Raft::mark_cleared(uint64_t mark) {
 
 void Raft::step(Message message) {
   DRUMLIN_CHECK_EQ(message.to, config_.self);
-  if (!is_voter(message.from) || message.from == config_.self) return;
+  if (message.from == config_.self) return;
   const MessageType type = message.type;
   const bool vote_request = type == MessageType::kPreVote || type == MessageType::kVote;
   if (vote_request) {
@@ -151,6 +149,8 @@ void Raft::step(Message message) {
     }
     return;
   }
+  const bool answer = type == MessageType::kAppendReply || type == MessageType::kHeartbeatReply;
+  if (answer && !progress_.contains(message.from)) return;  // not our follower, or not any more
   switch (type) {
     case MessageType::kPreVoteReply:
     case MessageType::kVoteReply:
@@ -175,8 +175,8 @@ void Raft::step(Message message) {
     case MessageType::kVote:
       break;
   }
-  const bool answer = type == MessageType::kAppendReply || type == MessageType::kHeartbeatReply;
   if (answer) note_ability(message);
+  continue_change();
 }
 
 Result<Proposed> Raft::propose(Blob data) {

@@ -24,6 +24,11 @@
 //
 // A leader can hand over to a follower (3.10): it takes no proposals until the follower has its whole
 // log and has been elected, or until an election timeout has passed.
+//
+// A change of membership (membership.h) takes effect on a replica as soon as it is in its log, and is
+// undone if it is truncated. Every replica answers votes and appends, whatever its own log says about
+// the members: that log may be behind. A leader that is no longer a voter resigns once that is
+// committed.
 #pragma once
 
 #include <deque>
@@ -35,6 +40,7 @@
 #include "base/rng.h"
 #include "base/status.h"
 #include "raft/log.h"
+#include "raft/membership.h"
 #include "raft/progress.h"
 #include "raft/quorum.h"
 #include "raft/types.h"
@@ -85,7 +91,7 @@ class Raft {
  public:
   struct Config {
     NodeId self;
-    std::vector<NodeId> voters;  // with self
+    std::vector<NodeId> voters;  // the founders: they vote until the log says otherwise
     uint32_t heartbeat_ticks = 2;
     uint32_t election_ticks_min = 8;
     uint32_t election_ticks_max = 16;
@@ -128,6 +134,16 @@ class Raft {
   // Whether this is the leader, the peer is complete and willing, and a majority could elect it.
   bool can_transfer_to(NodeId peer) const;
 
+  // Changes of membership, one at a time. kNotLeader; kUnavailable until the previous change and an
+  // entry of this term are committed; kFailedPrecondition with the reason.
+  Status add_learner(NodeId node);
+  Status remove_learner(NodeId node);
+  // Enters the joint state, which this or a later leader leaves by itself. New voters must be
+  // complete learners. Former voters become learners.
+  Status change_voters(const Nodes& voters);
+  // Of a leader: whether the replica answers, has lost nothing, and has all but the newest entries.
+  bool is_complete(NodeId node) const;
+
   // Completions, in the order in which the work was given out.
   void log_persisted(uint64_t append_id);
   void hard_state_persisted(HardState state);
@@ -148,7 +164,8 @@ class Raft {
   // The state machine has, for good, become what a leader has sent: the state after entry `index`, of that
   // term. True if the log begins there now, and the write-ahead log must say so; what was being written
   // and does not follow it counts no more. False if our own log has all of that and goes on as it was.
-  bool install_snapshot(LogIndex index, Term term);
+  // `members`: the sender's members_at(index); nothing stands for the founders.
+  bool install_snapshot(LogIndex index, Term term, const std::optional<Membership>& members = {});
 
   bool has_output() const { return has_output_; }
   Output take_output();
@@ -162,6 +179,9 @@ class Raft {
   LogIndex durable() const { return durable_; }
   LogIndex last_index() const { return log_.last_index(); }
   size_t uncommitted_bytes() const { return uncommitted_bytes_; }  // of a leader; else 0
+  // The newest in the log, committed or not.
+  const Membership& members() const { return members_at(log_.last_index()); }
+  const Membership& members_at(LogIndex index) const;  // REQUIRES: index >= log().start()
   const Log& log() const { return log_; }
   const Damage& damage() const { return damage_; }
   bool state_lost() const { return state_lost_; }
@@ -184,6 +204,7 @@ class Raft {
   void become_follower(Term term, NodeId leader);
   void campaign();
   void become_candidate(bool transfer = false);
+  void request_votes(Message request);
   void become_leader();
   void count_votes();
   void check_quorum();
@@ -234,18 +255,27 @@ class Raft {
   void tick_transfer();
   void handle_timeout_now(const Message& m);
 
+  // Changes of membership (reconfiguration.cpp)
+  LogIndex members_index() const;
+  bool alone() const;  // whether this replica is a quorum by itself
+  bool may_campaign() const;
+  Status may_change_members() const;
+  void append_membership(const Membership& next);
+  void track_members(LogIndex next);
+  void continue_change();
+  void resign();
+
   void send(Message message);
   void gate(Message message);
   void release_gated();
-  bool is_voter(NodeId node) const;
   void probe(std::string_view name) const { drumlin::probe(config_.probes, name); }
-  bool alone() const { return config_.voters.size() == 1; }
   Output& output() {
     has_output_ = true;
     return output_;
   }
 
   Config config_;
+  Membership founders_;
   Log log_;
   Term term_;
   NodeId vote_;
@@ -275,6 +305,7 @@ class Raft {
   uint32_t quorum_elapsed_ = 0;
   NodeId transferee_;
   uint32_t transfer_elapsed_ = 0;
+  bool resigning_ = false;
   // The commit index at the last check of the quorum, and at the one before it. 0: there was none.
   LogIndex checked_commit_;
   LogIndex settled_;

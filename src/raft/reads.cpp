@@ -35,7 +35,6 @@ void Raft::handle_heartbeat(const Message& m) {
 }
 
 void Raft::handle_heartbeat_reply(const Message& m) {
-  if (role_ != Role::kLeader) return;
   Progress& progress = progress_.at(m.from);
   progress.recently_active = true;
   note_mark(m, progress);
@@ -82,11 +81,10 @@ void Raft::begin_read_round() {
 
 void Raft::end_read_round() {
   if (!round_open_) return;
-  size_t confirmed = 1;
-  for (const auto& [peer, progress] : progress_) {
-    if (progress.round >= round_) ++confirmed;
-  }
-  if (confirmed < majority_of(config_.voters.size())) return;
+  const auto confirms = [this](NodeId node) {
+    return node == config_.self || progress_.at(node).round >= round_;
+  };
+  if (!members().has_quorum(confirms)) return;
   round_open_ = false;
   for (const PendingRead& read : std::exchange(reads_in_round_, {})) {
     output().reads_ready.push_back({read.id, read.index});

@@ -67,6 +67,7 @@ void Raft::log_persisted(uint64_t append_id) {
     // Every voter has granted: whatever is left of what was committed is in this log.
     if (damage_.mark != 0 && log_.term_at(durable_) == term_) output().healed = damage_.mark;
     commit_by_majority();
+    continue_change();
   } else if (leader_ != NodeId()) {
     acknowledge();
   }
@@ -118,7 +119,6 @@ void Raft::reject_append(const Message& m) {
 }
 
 void Raft::handle_append_reply(const Message& m) {
-  if (role_ != Role::kLeader) return;
   Progress& progress = progress_.at(m.from);
   progress.recently_active = true;
   note_mark(m, progress);
@@ -256,6 +256,7 @@ void Raft::snapshot_sent(const Output::Snapshot& wanted, LogIndex index) {
   }
   commit_by_majority();
   send_appends(wanted.peer);
+  continue_change();
 }
 
 void Raft::compact(LogIndex index) {
@@ -275,7 +276,7 @@ void Raft::drop_handed_out(LogIndex last) {
   });
 }
 
-bool Raft::install_snapshot(LogIndex index, Term term) {
+bool Raft::install_snapshot(LogIndex index, Term term, const std::optional<Membership>& members) {
   if (index <= commit_) {
     applied(index);
     return false;
@@ -290,7 +291,9 @@ bool Raft::install_snapshot(LogIndex index, Term term) {
   } else {
     DRUMLIN_CHECK(role_ != Role::kLeader);  // a leader has every committed entry
     drop_handed_out(log_.last_index());
-    log_.reset(index, term);
+    log_.reset(index, term, members);
+    // A campaign of ours was among members that we no longer have.
+    if (role_ != Role::kFollower) become_follower(term_, NodeId());
     durable_ = index;
     verified_ = index;
     for (PendingAppend& append : pending_)
@@ -318,10 +321,8 @@ void Raft::fetched(const Output::Fetch& wanted, std::vector<Entry> entries) {
 }
 
 void Raft::commit_by_majority() {
-  std::vector<LogIndex> reached = {durable_};
-  for (const auto& [peer, progress] : progress_)
-    reached.push_back(progress.match);
-  const LogIndex index = majority_reached(std::move(reached));
+  const LogIndex index = members().quorum_index(
+      [this](NodeId node) { return node == config_.self ? durable_ : progress_.at(node).match; });
   if (index <= commit_) return;
   if (log_.term_at(index) != term_) {
     probe("raft.former_term_not_counted");

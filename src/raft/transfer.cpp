@@ -13,13 +13,14 @@ bool Raft::can_lead() const {
 // to stop, or their release does not let a transfer override the lease.
 bool Raft::can_transfer_to(NodeId peer) const {
   const auto found = progress_.find(peer);
-  if (found == progress_.end() || state_lost_) return false;
+  if (found == progress_.end() || state_lost_ || !members().voters.contains(peer)) return false;
+  // The entry that leaves the joint state would overtake the successor's campaign.
+  if (members().joint()) return false;
   const Progress& progress = found->second;
   if (!progress.can_lead || progress.state != Progress::State::kReplicate) return false;
-  const auto voting =
-      std::ranges::count_if(progress_, [](const auto& entry) { return entry.second.can_lead; });
-  return static_cast<size_t>(voting) + (damage_.mark == 0 ? 1 : 0) >=
-         majority_of(config_.voters.size());
+  return members().has_quorum([this](NodeId node) {
+    return node == config_.self ? damage_.mark == 0 : progress_.at(node).can_lead;
+  });
 }
 
 Status Raft::transfer_leadership(NodeId to) {
@@ -35,9 +36,9 @@ Status Raft::transfer_leadership(NodeId to) {
 }
 
 void Raft::note_ability(const Message& m) {
-  if (role_ != Role::kLeader) return;
   Progress& progress = progress_.at(m.from);
   progress.silent_ticks = 0;
+  progress.sound = m.mark == 0 && !m.needs_snapshot;
   progress.can_lead = m.can_lead;
   if (m.from == transferee_) continue_transfer();
 }
@@ -64,7 +65,8 @@ void Raft::abandon_transfer() {
 
 void Raft::tick_transfer() {
   for (auto& [peer, progress] : progress_) {
-    if (++progress.silent_ticks >= config_.election_ticks_min) progress.can_lead = false;
+    if (++progress.silent_ticks >= config_.election_ticks_min)
+      progress.sound = progress.can_lead = false;
     progress.can_lead_ticks = progress.can_lead ? progress.can_lead_ticks + 1 : 0;
   }
   if (transferee_ != NodeId() && ++transfer_elapsed_ >= config_.election_ticks_min)

@@ -11,8 +11,9 @@
 namespace drumlin::raft {
 
 enum class EntryKind : uint8_t {
-  kNoop = 1,     // a new leader's first entry
-  kCommand = 2,  // for the state machine
+  kNoop = 1,        // a new leader's first entry
+  kCommand = 2,     // for the state machine
+  kMembership = 3,  // see membership.h
 };
 
 struct Entry {

@@ -37,56 +37,63 @@ TEST(Quorum, MajorityReachedAgreesWithCounting) {
 
 using Vote = Votes::Vote;
 
+Nodes first(size_t count) {
+  Nodes out;
+  for (size_t id = 1; id <= count; ++id)
+    out.emplace(id);
+  return out;
+}
+
 TEST(Votes, PendingUntilAMajorityIsCertain) {
   Votes votes;
-  EXPECT_EQ(votes.tally(3), Tally::kPending);
+  EXPECT_EQ(votes.tally(first(3)), Tally::kPending);
   votes.record(NodeId(1), Vote::kYes);
-  EXPECT_EQ(votes.tally(3), Tally::kPending);
-  EXPECT_EQ(votes.tally(1), Tally::kWon);
+  EXPECT_EQ(votes.tally(first(3)), Tally::kPending);
+  EXPECT_EQ(votes.tally(first(1)), Tally::kWon);
   votes.record(NodeId(2), Vote::kNo);
-  EXPECT_EQ(votes.tally(3), Tally::kPending);
+  EXPECT_EQ(votes.tally(first(3)), Tally::kPending);
   votes.record(NodeId(3), Vote::kYes);
-  EXPECT_EQ(votes.tally(3), Tally::kWon);
+  EXPECT_EQ(votes.tally(first(3)), Tally::kWon);
 }
 
 TEST(Votes, LostOnceAMajorityIsOutOfReach) {
   Votes votes;
   votes.record(NodeId(2), Vote::kNo);
-  EXPECT_EQ(votes.tally(4), Tally::kPending);
+  EXPECT_EQ(votes.tally(first(4)), Tally::kPending);
   votes.record(NodeId(3), Vote::kNo);
-  EXPECT_EQ(votes.tally(3), Tally::kLost);
-  EXPECT_EQ(votes.tally(4), Tally::kLost);
-  EXPECT_EQ(votes.tally(5), Tally::kPending);
+  EXPECT_EQ(votes.tally(first(3)), Tally::kLost);
+  EXPECT_EQ(votes.tally(first(4)), Tally::kLost);
+  EXPECT_EQ(votes.tally(first(5)), Tally::kPending);
 }
 
 TEST(Votes, AForgetfulOneCountsOnlyIfAllGrant) {
   Votes votes;
   votes.record(NodeId(1), Vote::kYes);
   votes.record(NodeId(2), Vote::kForgetful);
-  EXPECT_EQ(votes.tally(3), Tally::kPending)
+  EXPECT_EQ(votes.tally(first(3)), Tally::kPending)
       << "the third may know of an entry that the second forgot";
   votes.record(NodeId(3), Vote::kForgetful);
-  EXPECT_EQ(votes.tally(3), Tally::kWon);
+  EXPECT_EQ(votes.tally(first(3)), Tally::kWon);
   votes.reset();
   votes.record(NodeId(1), Vote::kYes);
   votes.record(NodeId(2), Vote::kForgetful);
   votes.record(NodeId(3), Vote::kNo);
-  EXPECT_EQ(votes.tally(3), Tally::kLost);
-  EXPECT_EQ(votes.tally(5), Tally::kPending) << "two more make three sound ones";
+  EXPECT_EQ(votes.tally(first(3)), Tally::kLost);
+  EXPECT_EQ(votes.tally(first(5)), Tally::kPending) << "two more make three sound ones";
   votes.record(NodeId(4), Vote::kForgetful);
-  EXPECT_EQ(votes.tally(5), Tally::kLost);
+  EXPECT_EQ(votes.tally(first(5)), Tally::kLost);
 }
 
 TEST(Votes, OneVoterCountsOnceAndItsFirstAnswerStands) {
   Votes votes;
   votes.record(NodeId(2), Vote::kYes);
   votes.record(NodeId(2), Vote::kYes);
-  EXPECT_EQ(votes.tally(3), Tally::kPending);
+  EXPECT_EQ(votes.tally(first(3)), Tally::kPending);
   votes.record(NodeId(2), Vote::kNo);
   votes.record(NodeId(1), Vote::kYes);
-  EXPECT_EQ(votes.tally(3), Tally::kWon);
+  EXPECT_EQ(votes.tally(first(3)), Tally::kWon);
   votes.reset();
-  EXPECT_EQ(votes.tally(3), Tally::kPending);
+  EXPECT_EQ(votes.tally(first(3)), Tally::kPending);
 }
 
 }  // namespace

@@ -46,13 +46,16 @@ TEST(Raft, AnEntryOfALaterTermRaisesTheTermAtStartAndTheVoteIsOpen) {
   EXPECT_EQ(*output.hard_state, (HardState{Term(4), NodeId()}));
 }
 
-TEST(Raft, StrangersAndItselfAreIgnored) {
+// A node that this log does not name may have joined by entries that it lacks.
+TEST(Raft, IgnoresItselfButNotUnknownNodes) {
   Raft raft(config_of(1, {1, 2, 3}), {}, Log(0), LogIndex());
-  raft.step(message(MessageType::kVote, 9, 5));
-  raft.step(message(MessageType::kHeartbeat, 9, 5));
   raft.step(message(MessageType::kVote, 1, 5));
   EXPECT_EQ(raft.term(), Term());
   EXPECT_FALSE(raft.has_output());
+  raft.step(message(MessageType::kVote, 9, 5));
+  EXPECT_EQ(raft.vote(), NodeId(9));
+  raft.step(message(MessageType::kHeartbeat, 9, 5));
+  EXPECT_EQ(raft.leader(), NodeId(9));
 }
 
 // Every kind of message but a pre-vote and its grant brings a node to the term it speaks for.

@@ -14,6 +14,15 @@ std::string show(const Output::Append& append) {
   return sim::show(append.entries) + " (#" + std::to_string(append.id) + ")";
 }
 
+// What a snapshot of that entry, or a mark in the log, says about the members.
+std::optional<Membership> members_in(const std::vector<Entry>& log, LogIndex index) {
+  for (size_t i = index.value(); i > 0; --i) {
+    const Entry& entry = log[i - 1];
+    if (entry.kind == EntryKind::kMembership) return Membership::decode(entry.data.view()).value();
+  }
+  return std::nullopt;
+}
+
 }  // namespace
 
 void write_to(std::vector<Entry>& log, const std::vector<Entry>& entries) {
@@ -38,6 +47,8 @@ std::string show(const std::vector<Entry>& entries) {
   for (const Entry& entry : entries) {
     if (!out.empty()) out += ' ';
     out += entry.index.to_string() + "@" + entry.term.to_string();
+    if (entry.kind == EntryKind::kMembership)
+      out += " [" + to_string(Membership::decode(entry.data.view()).value()) + "]";
   }
   return out.empty() ? "nothing" : out;
 }
@@ -50,8 +61,11 @@ std::vector<Entry> Disk::written() const {
 }
 
 Cluster::Cluster(Options options) : options_(std::move(options)) {
-  for (uint64_t i = 1; i <= options_.nodes; ++i)
+  fewest_voters_ = options_.founders == 0 ? options_.nodes : options_.founders;
+  for (uint64_t i = 1; i <= options_.nodes; ++i) {
     ids_.push_back(NodeId(i));
+    if (i <= fewest_voters_) founders_.voters.emplace(i);
+  }
   for (const NodeId id : ids_) {
     nodes_[id];
     restart(id);
@@ -95,7 +109,7 @@ void Cluster::rot(NodeId id, size_t last, bool certain, bool known) {
     const Disk& other = entry.second.disk;
     return other.damage.mark != 0 || (other.state_lost && other.start != LogIndex());
   });
-  if (is_up(id) || fatal || ids_.size() < 3 || kept == disk.log.size()) return;
+  if (is_up(id) || fatal || fewest_voters_ < 3 || kept == disk.log.size()) return;
   lose(id, kept, certain, known);
 }
 
@@ -105,7 +119,7 @@ void Cluster::forget_state(NodeId id) {
     const Disk& other = entry.second.disk;
     return other.state_lost || (other.damage.mark != 0 && node.disk.start != LogIndex());
   });
-  if (!node.raft || fatal || alone()) return;
+  if (!node.raft || fatal || fewest_voters_ < 2) return;
   cause([&] { return id.to_string() + " has lost its state"; });
   node.disk.state_lost = true;
   node.raft->set_state_lost(true);
@@ -165,7 +179,7 @@ void Cluster::install(NodeId id, const Disk& from, LogIndex index) {
   cause([&] { return id.to_string() + " installs the state after " + index.to_string(); });
   disk.state_lost = false;
   node.raft->set_state_lost(false);
-  if (node.raft->install_snapshot(index, term)) {
+  if (node.raft->install_snapshot(index, term, members_in(from.log, index))) {
     if (!holds(disk.log, index, term)) {
       disk.log.assign(from.log.begin(),
                       from.log.begin() + static_cast<std::ptrdiff_t>(index.value()));
@@ -190,11 +204,12 @@ void Cluster::restart(NodeId id) {
   if (node.raft) return;
   Raft::Config config = options_.knobs;
   config.self = id;
-  config.voters = ids_;
+  config.voters.assign(founders_.voters.begin(), founders_.voters.end());
   config.rng = Rng(id.value() * 1000 + node.starts++);
   Log log(options_.cache_bytes);
   if (node.disk.start != LogIndex()) {
-    log.restore_start(node.disk.start, node.disk.log[node.disk.start.value() - 1].term);
+    log.restore_start(node.disk.start, node.disk.log[node.disk.start.value() - 1].term,
+                      members_in(node.disk.log, node.disk.start));
   }
   for (const Entry& entry : node.disk.records)
     DRUMLIN_CHECK_OK(log.restore(entry));
@@ -238,12 +253,40 @@ void Cluster::read(NodeId id, uint64_t read) {
   settle(id);
 }
 
-void Cluster::transfer(NodeId id, NodeId to) {
+void Cluster::request(NodeId id, const std::string& what,
+                      const std::function<Status(Raft&)>& call) {
   if (!is_up(id)) return;
-  cause([&] { return id.to_string() + " hands over to " + to.to_string(); });
-  const Status status = raft(id).transfer_leadership(to);
-  if (!status.ok()) effect([&] { return std::string(code_name(status.code())); });
+  cause([&] { return id.to_string() + " " + what; });
+  const Status status = call(raft(id));
+  if (!status.ok()) effect([&] { return status.to_string(); });
   settle(id);
+}
+
+void Cluster::transfer(NodeId id, NodeId to) {
+  request(id, "hands over to " + to.to_string(),
+          [&](Raft& r) { return r.transfer_leadership(to); });
+}
+
+void Cluster::add_learner(NodeId id, NodeId learner) {
+  request(id, "adds learner " + learner.to_string(),
+          [&](Raft& r) { return r.add_learner(learner); });
+}
+
+void Cluster::remove_learner(NodeId id, NodeId learner) {
+  request(id, "removes learner " + learner.to_string(),
+          [&](Raft& r) { return r.remove_learner(learner); });
+}
+
+void Cluster::change_voters(NodeId id, const Nodes& voters) {
+  const bool lacks = std::any_of(nodes_.begin(), nodes_.end(), [](const auto& entry) {
+    return entry.second.disk.state_lost || entry.second.disk.damage.mark != 0;
+  });
+  if (lacks && !voters.empty() && voters.size() < 3) return;
+  request(id, "changes the voters", [&](Raft& r) {
+    Status status = r.change_voters(voters);
+    if (status.ok()) fewest_voters_ = std::min(fewest_voters_, voters.size());
+    return status;
+  });
 }
 
 bool Cluster::persist_state(NodeId id) {
@@ -476,11 +519,17 @@ Term Cluster::newest_term() const {
 }
 
 NodeId Cluster::leader() const {
-  const Term newest = newest_term();
-  const auto it = std::find_if(nodes_.begin(), nodes_.end(), [&](const auto& entry) {
-    return leads(entry.first) && entry.second.raft->term() == newest;
+  NodeId newest;
+  for (const NodeId id : ids_) {
+    if (leads(id) && (newest == NodeId() || node(id).raft->term() > node(newest).raft->term()))
+      newest = id;
+  }
+  if (newest == NodeId()) return newest;
+  const Raft& core = *node(newest).raft;
+  const bool deposed = std::any_of(ids_.begin(), ids_.end(), [&](NodeId id) {
+    return core.members().contains(id) && is_up(id) && node(id).raft->term() > core.term();
   });
-  return it == nodes_.end() ? NodeId() : it->first;
+  return deposed ? NodeId() : newest;
 }
 
 std::vector<std::string> Cluster::take_events() {

@@ -5,8 +5,10 @@
 #pragma once
 
 #include <deque>
+#include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <sstream>
 #include <stdexcept>
@@ -82,7 +84,8 @@ class Cluster {
  public:
   struct Options {
     size_t nodes = 3;
-    Raft::Config knobs;  // self, voters and rng are set for each node
+    size_t founders = 0;  // the first so many nodes; 0: all
+    Raft::Config knobs;   // self, voters and rng are set for each node
     size_t cache_bytes = 1u << 20;
     bool record = true;  // false: take_events() has nothing, which saves most of the time
   };
@@ -108,6 +111,10 @@ class Cluster {
   void propose(NodeId id, std::string data);
   void read(NodeId id, uint64_t read);
   void transfer(NodeId id, NodeId to);
+  void add_learner(NodeId id, NodeId learner);
+  void remove_learner(NodeId id, NodeId learner);
+  // Nothing happens if fewer than three would vote while a replica lacks what it has lost.
+  void change_voters(NodeId id, const Nodes& voters);
   bool persist_state(NodeId id);  // the oldest under way; false: there is none
   bool persist_log(NodeId id);    // likewise
   bool fetch(NodeId id, bool fails = false);
@@ -120,7 +127,7 @@ class Cluster {
   void lose(NodeId id, size_t keep, bool certain, bool known);
   // The same for its newest `last` entries, as far as they are not applied. Nothing happens if the
   // node runs, or if the cluster would not survive this: another replica has lost entries, or its
-  // state and the beginning of its log.
+  // state and the beginning of its log; or fewer than three have voted at some time.
   void rot(NodeId id, size_t last, bool certain, bool known);
   void restart(NodeId id);
   // The state machine has lost its state. Nothing happens if the cluster would not survive this: another
@@ -156,18 +163,19 @@ class Cluster {
 
   const Options& options() const { return options_; }
   const std::vector<NodeId>& ids() const { return ids_; }
+  const Membership& founders() const { return founders_; }
   const Node& node(NodeId id) const { return nodes_.at(id); }
   bool is_up(NodeId id) const { return nodes_.at(id).raft != nullptr; }
   const std::vector<Message>& network() const { return network_; }
   // The highest term of any node that is up.
   Term newest_term() const;
-  NodeId leader() const;  // of the newest term; 0: none
+  NodeId leader() const;  // of the newest term among its members; 0: none
   std::vector<std::string> take_events();
 
  private:
   Raft& raft(NodeId id) { return *nodes_.at(id).raft; }
   std::vector<Message>::iterator find(NodeId from, NodeId to, size_t which);
-  bool alone() const { return ids_.size() == 1; }
+  void request(NodeId id, const std::string& what, const std::function<Status(Raft&)>& call);
   bool finish_disk(NodeId id);
   static void begin_after(Disk& disk, LogIndex index);
   void install(NodeId id, const Disk& from, LogIndex index);
@@ -194,6 +202,8 @@ class Cluster {
 
   Options options_;
   std::vector<NodeId> ids_;
+  Membership founders_;
+  size_t fewest_voters_ = 0;  // of all memberships so far
   std::map<NodeId, Node> nodes_;
   std::vector<Message> network_;  // in the order sent
   std::set<std::pair<NodeId, NodeId>> cuts_;

@@ -226,6 +226,21 @@ const std::map<std::string, Handler>& handlers() {
          const NodeId id = w.node(c);
          c.transfer(id, w.node(c));
        }},
+      {"add-learner",
+       [](Cluster& c, Words& w) {
+         const NodeId id = w.node(c);
+         c.add_learner(id, w.node(c));
+       }},
+      {"remove-learner",
+       [](Cluster& c, Words& w) {
+         const NodeId id = w.node(c);
+         c.remove_learner(id, w.node(c));
+       }},
+      {"voters",
+       [](Cluster& c, Words& w) {
+         const NodeId id = w.node(c);
+         c.change_voters(id, w.take("none") ? Nodes() : w.nodes(c));
+       }},
       {"persist", persist},
       {"fetch",
        [](Cluster& c, Words& w) {
@@ -284,6 +299,11 @@ std::string look(const Cluster& cluster, const std::string& command, Words& word
   if (command == "status") {
     for (const NodeId id : words.nodes(cluster))
       out += status(cluster, id);
+  } else if (command == "members") {
+    for (const NodeId id : words.nodes(cluster)) {
+      const Raft* const raft = cluster.node(id).raft.get();
+      out += id.to_string() + ": " + (raft != nullptr ? to_string(raft->members()) : "down") + "\n";
+    }
   } else if (command == "log") {
     const NodeId id = words.node(cluster);
     out = id.to_string() + ": " + sim::show(cluster.node(id).disk.written()) + ", on disk " +
@@ -310,7 +330,9 @@ Cluster::Options parse_cluster(const std::string& line) {
   knobs.max_inflight_bytes = words.option("inflight-bytes", knobs.max_inflight_bytes);
   knobs.max_inflight_messages = words.option("inflight-messages", knobs.max_inflight_messages);
   knobs.max_uncommitted_bytes = words.option("uncommitted-bytes", knobs.max_uncommitted_bytes);
+  options.founders = words.option("founders", 0);
   options.nodes = words.count(3);
+  if (options.founders > options.nodes) refuse("more founders than nodes");
   if (!words.empty()) refuse("left over: " + words.word());
   return options;
 }

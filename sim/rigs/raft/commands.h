@@ -7,6 +7,8 @@
 //   propose N DATA              propose N bytes=COUNT
 //   read N ID                   asks for a read index
 //   transfer N TO               the leader N hands over
+//   add-learner N L             remove-learner N L
+//   voters N VOTER...           the leader N changes the voters; "none" asks for an empty set
 //   persist N [state|log] [COUNT]   lets writes complete, in order; all of them by default
 //   fetch N [fail]              answers what it wants read back from its disk
 //   apply N                     applies what is committed
@@ -27,7 +29,7 @@
 //   send A->B after=I count=K   what the leader A might send: K entries of its log after the I-th
 //   cut A B, isolate N, heal    what is sent across a cut is lost
 //   stabilize [N...]            completes and delivers all, among these nodes
-//   status [N...]  log N  progress N  network
+//   status [N...]  members [N...]  log N  progress N  network
 //   leader instead of N         the leader of the newest term; without a leader, node 1
 //   quietly COMMAND             only if it fails is there something to read
 #pragma once
@@ -38,7 +40,7 @@
 
 namespace drumlin::raft::sim {
 
-// "cluster N [KEY=VALUE...]": with cache-bytes, append-bytes, inflight-bytes, inflight-messages,
+// "cluster N [KEY=VALUE...]": with founders (the first so many nodes), cache-bytes, append-bytes, inflight-bytes, inflight-messages,
 // uncommitted-bytes, ticks=MIN..MAX of an election. Throws std::invalid_argument.
 Cluster::Options parse_cluster(const std::string& line);
 

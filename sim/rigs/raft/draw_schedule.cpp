@@ -1,4 +1,6 @@
 #include <array>
+#include <numeric>
+#include <vector>
 
 #include "sim/rigs/raft/schedule.h"
 
@@ -188,6 +190,41 @@ void draw_loss(Rng& rng, uint64_t nodes, Schedule& out) {
   out.push_back("elect " + candidate + any_voters(rng, nodes));
 }
 
+std::string draw_voters(Rng& rng, uint64_t nodes, size_t fewest) {
+  std::vector<uint64_t> ids(nodes);
+  std::iota(ids.begin(), ids.end(), 1);
+  rng.shuffle(ids);
+  ids.resize(rng.between(fewest, nodes));
+  std::string out = "voters leader";
+  for (const uint64_t id : ids)
+    out += " " + std::to_string(id);
+  return out;
+}
+
+// Mostly after a calm moment, as a leader refuses a change unless its members are complete. The
+// commands that follow find the change at any of its steps.
+void draw_change(Rng& rng, uint64_t nodes, size_t fewest, Schedule& out) {
+  const auto any_node = [&] { return std::to_string(rng.between(1, nodes)); };
+  if (rng.chance(1, 2)) {
+    out.insert(out.end(), {"heal", "restart " + any_node(), "elect " + any_node(), "stabilize"});
+    for (uint64_t id = 1; id <= nodes; ++id) {
+      if (rng.chance(3, 4))
+        out.insert(out.end(), {"add-learner leader " + std::to_string(id), "stabilize"});
+    }
+    out.insert(out.end(), {"tick leader 2", "stabilize"});
+  }
+  const uint64_t what = rng.below(16);
+  out.push_back(what < 3    ? "add-learner leader " + any_node()
+                : what < 6  ? "remove-learner leader " + any_node()
+                : what == 6 ? "voters leader none"
+                            : draw_voters(rng, nodes, fewest));
+  for (uint64_t steps = rng.below(4); steps > 0; --steps) {
+    const std::string peer = any_node();
+    out.insert(out.end(), {"persist leader", "deliver leader->" + peer, "persist " + peer,
+                           "deliver " + peer + "->leader"});
+  }
+}
+
 // Often with entries that the successor does not have yet.
 void draw_transfer(Rng& rng, uint64_t nodes, Schedule& out) {
   if (rng.chance(1, 2)) out.insert(out.end(), {"tick leader 2", "stabilize"});
@@ -210,6 +247,10 @@ Schedule draw_schedule(Rng rng) {
   const uint64_t nodes = rng.pick(kNodes);
   const Profile& profile = rng.pick(kProfiles);
   Schedule out = {cluster_line(rng, nodes)};
+  const bool changes = nodes > 1 && rng.chance(1, 3);
+  // Losses of data are left out once fewer than three have voted.
+  const size_t fewest = rng.chance(1, 2) ? 1 : 3;
+  if (changes) out.front() += " founders=" + std::to_string(rng.between(fewest, nodes));
   const bool diverges = nodes > 1 && rng.chance(1, 2);
   const bool transfers = nodes > 1 && rng.chance(1, 2);
   const auto now_and_then = [&](Kind kind) {
@@ -217,6 +258,7 @@ Schedule draw_schedule(Rng rng) {
   };
   for (uint64_t commands = rng.log_uniform(16, 255); commands > 0; --commands) {
     if (diverges && rng.chance(1, 20)) draw_divergence(rng, nodes, out);
+    if (changes && rng.chance(1, 12)) draw_change(rng, nodes, fewest, out);
     if (transfers && rng.chance(1, 16)) draw_transfer(rng, nodes, out);
     if (now_and_then(Kind::kRot)) draw_loss(rng, nodes, out);
     if (now_and_then(Kind::kSnapshot)) draw_snapshot(rng, nodes, out);

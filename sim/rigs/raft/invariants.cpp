@@ -28,6 +28,7 @@ void Invariants::proposed(NodeId id, const Blob& /*data*/, const Result<Proposed
 
 void Invariants::stepped(NodeId id, const Message& m) {
   ++step_;
+  members_.stepped(id, m);
   if (m.type != MessageType::kHeartbeatReply && m.type != MessageType::kAppendReply) return;
   const Raft& raft = *cluster_.node(id).raft;
   if (raft.role() != Role::kLeader || raft.term() != m.term) return;
@@ -88,10 +89,12 @@ void Invariants::output(NodeId id, const Output& output) {
               " overwrites the committed entry ", entry.index);
     }
   }
-  for (const Message& m : output.messages)
-    promise(id, m);
   for (const Output::ReadReady& read : output.reads_ready)
     confirm(id, read.id, read.index);
+  // Commits and reads of this output were decided before its changes of membership.
+  members_.output(id, output, seen_[id].incomplete);
+  for (const Message& m : output.messages)
+    promise(id, m);
   for (const uint64_t read : output.reads_failed) {
     require(seen_[id].reads.erase(read) == 1, id, ": read ", read, " fails, but was not asked");
   }
@@ -201,8 +204,10 @@ void Invariants::settled(NodeId id) {
   check_log(id);
   check_disk(id);
   check_commit(id);
-  require(!cluster_.node(id).stalled || alone() || raft.role() == Role::kFollower, id,
-          " does not follow, although its disk hangs");
+  members_.settled(id);
+  require(
+      !cluster_.node(id).stalled || members_.is_quorum(id, {id}) || raft.role() == Role::kFollower,
+      id, " does not follow, although its disk hangs");
   if (raft.role() == Role::kLeader) {
     check_leader(id);
     check_progress(id);
@@ -244,22 +249,26 @@ void Invariants::check_disk(NodeId id) {
 
 // A disk that has lost entries counts as if it had them: the replica has acknowledged them, and votes as if it
 // had them until it has all back.
-size_t Invariants::disks_with(LogIndex index, Term term) const {
-  size_t n = 0;
+Nodes Invariants::disks_with(LogIndex index, Term term) const {
+  Nodes out;
   for (const NodeId id : cluster_.ids()) {
     const Disk& disk = cluster_.node(id).disk;
-    n += disk.damage.mark != 0 || holds(disk.log, index, term) ? 1 : 0;
+    if (disk.damage.mark != 0 || holds(disk.log, index, term)) out.insert(id);
   }
-  return n;
+  return out;
 }
 
 void Invariants::check_commit(NodeId id) {
   const Raft& raft = *cluster_.node(id).raft;
   Seen& seen = seen_[id];
   const bool beyond = raft.commit().value() > committed_.size();
-  require(
-      !beyond || (raft.role() == Role::kLeader && raft.log().term_at(raft.commit()) == raft.term()),
-      id, " commits ", raft.commit(), " first, but not by an entry of a term that it leads");
+  // A leader may resign in the step in which it commits its demotion.
+  const auto leader = leaders_.find(raft.term());
+  const bool resigns =
+      leader != leaders_.end() && leader->second == id && !raft.members().votes(id);
+  const bool leads = raft.role() == Role::kLeader || resigns;
+  require(!beyond || (leads && raft.log().term_at(raft.commit()) == raft.term()), id, " commits ",
+          raft.commit(), " first, but not by an entry of a term that it leads");
   // What a snapshot has brought is compared by its last entry: see check_log().
   for (LogIndex i = std::max(seen.commit, raft.log().start()) + 1; i <= raft.commit(); ++i) {
     const Term term = raft.log().term_at(i);
@@ -274,8 +283,9 @@ void Invariants::check_commit(NodeId id) {
 }
 
 void Invariants::check_new_commit(NodeId id, LogIndex index, Term term) {
-  require(disks_with(index, term) >= majority_of(cluster_.ids().size()), id, " commits ", index,
-          "@", term, ", which is on ", disks_with(index, term), " disks");
+  const Nodes disks = disks_with(index, term);
+  require(members_.is_quorum(id, disks), id, " commits ", index, "@", term, ", which is on ",
+          disks.size(), " disks");
   const Known& known = entries_.at({index, term});
   committed_.push_back(known.entry.value_or(Entry{term, index, EntryKind::kNoop, Blob()}));
   committed_in_.push_back(cluster_.node(id).raft->term());
@@ -285,6 +295,7 @@ void Invariants::check_leader(NodeId id) {
   const Raft& raft = *cluster_.node(id).raft;
   const auto [it, fresh] = leaders_.emplace(raft.term(), id);
   require(it->second == id, "term ", raft.term(), " has two leaders: ", it->second, " and ", id);
+  if (fresh) members_.elected(id);
   const HardState& state = cluster_.node(id).disk.state;
   require(state == HardState{raft.term(), id}, id, " leads without a durable vote for itself");
   for (LogIndex i(1); i.value() <= committed_.size(); ++i) {
@@ -332,13 +343,13 @@ void Invariants::confirm(NodeId id, uint64_t read, LogIndex index) {
   require(index >= it->second.at_least, id, ": read ", read, " at ", index, ", when ",
           it->second.at_least, " was committed before it began");
   require(index.value() <= committed_.size(), id, ": read ", read, " of what is not committed");
-  size_t confirmed = 1;
+  Nodes confirmed = {id};
   for (const NodeId peer : cluster_.ids()) {
     const auto when = answered_.find({peer, it->second.term});
-    if (peer != id && when != answered_.end() && when->second >= it->second.step) ++confirmed;
+    if (when != answered_.end() && when->second >= it->second.step) confirmed.insert(peer);
   }
-  require(confirmed >= majority_of(cluster_.ids().size()), id, ": read ", read,
-          " is ready, confirmed since it began by ", confirmed);
+  require(members_.is_quorum(id, confirmed), id, ": read ", read,
+          " is ready, confirmed since it began by ", confirmed.size());
   seen.reads.erase(it);
   ++reads_served_;
 }

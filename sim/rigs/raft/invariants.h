@@ -17,6 +17,7 @@
 //   snapshots             a leader waits only for snapshots that are being sent
 //   transfers             only to a replica that has said that it is complete, once it has the whole
 //                         log; no proposal is taken meanwhile; over after an election timeout
+//   membership            see membership_checker.h, which also says what a majority is
 //   progress              match < next; a match is on that disk; the window's account adds up
 #pragma once
 
@@ -27,6 +28,7 @@
 #include <vector>
 
 #include "sim/rigs/raft/cluster.h"
+#include "sim/rigs/raft/membership_checker.h"
 
 namespace drumlin::raft::sim {
 
@@ -81,8 +83,7 @@ class Invariants : public Watcher {
   void check_leader(NodeId id);
   void check_progress(NodeId id);
   void confirm(NodeId id, uint64_t read, LogIndex index);
-  bool alone() const { return cluster_.ids().size() == 1; }
-  size_t disks_with(LogIndex index, Term term) const;
+  Nodes disks_with(LogIndex index, Term term) const;
 
   Cluster& cluster_;
   uint64_t step_ = 0;
@@ -92,6 +93,7 @@ class Invariants : public Watcher {
   std::map<std::pair<NodeId, Term>, std::pair<Term, LogIndex>> candidate_logs_;  // their ends
   std::map<std::pair<LogIndex, Term>, Known> entries_;
   std::vector<Entry> committed_;
+  MembershipChecker members_{cluster_, committed_};
   std::vector<Term> committed_in_;  // by the leader of this term
   // When a leader first sent (to whom, in which term, a heartbeat of which round); and when the
   // newest such round was sent whose answer it has got.

@@ -16,8 +16,14 @@ struct NoProgress : Violation {
   using Violation::Violation;
 };
 
-// The model has no disks that lose data or hang, and no truncated logs.
+bool changes_members(const std::string& command) {
+  return command.starts_with("add-learner ") || command.starts_with("remove-learner ") ||
+         command.starts_with("voters ") || command.find(" founders=") != std::string::npos;
+}
+
+// The model has fixed members, no disks that lose data or hang, and no truncated logs.
 bool beyond_the_model(const std::string& command) {
+  if (changes_members(command)) return true;
   constexpr std::array<std::string_view, 6> kWords = {"rot ",     "lose ",     "forget-state ",
                                                       "compact ", "snapshot ", "stall "};
   return std::any_of(kWords.begin(), kWords.end(), [&](std::string_view word) {
@@ -55,19 +61,9 @@ class Play {
     }
     // Earlier vote requests are still in flight, and may depose a leader that all follow.
     command("stabilize");
-    constexpr int kTicks = 400;
-    for (int i = 0; i < kTicks && !in_order(); ++i) {
-      for (const NodeId id : cluster_.ids()) {
-        cluster_.tick(id);
-        cluster_.send_snapshot(id, /*fails=*/false);
-      }
-      command("stabilize");
-    }
-    if (!in_order()) {
-      throw NoProgress("no leader whose log all have, " + std::to_string(kTicks) +
-                       " ticks after the last fault");
-    }
+    await_order();
     serve();
+    let_all_vote();
     hand_over();
   }
   uint64_t committed() const { return invariants_.committed().size(); }
@@ -89,14 +85,48 @@ class Play {
     if (listener_.event && !text.empty()) listener_.event(text);
   }
 
+  void await_order() {
+    constexpr int kTicks = 400;
+    for (int i = 0; i < kTicks && !in_order(); ++i) {
+      for (const NodeId id : cluster_.ids()) {
+        cluster_.tick(id);
+        cluster_.send_snapshot(id, /*fails=*/false);
+      }
+      command("stabilize");
+    }
+    if (!in_order()) {
+      throw NoProgress("no leader whose log all have, " + std::to_string(kTicks) +
+                       " ticks after the last fault");
+    }
+  }
+  // Nodes that were removed return with whatever their disks have.
+  void let_all_vote() {
+    const auto members = [this] { return cluster_.node(cluster_.leader()).raft->members(); };
+    for (size_t round = 0; members().voters.size() < cluster_.ids().size(); ++round) {
+      // A node that returns with a higher term deposes the leader, which may undo a change.
+      if (round > 3 * cluster_.ids().size()) throw NoProgress("the voters cannot be changed");
+      const Membership now = members();
+      const auto absent = std::find_if(cluster_.ids().begin(), cluster_.ids().end(),
+                                       [&](NodeId id) { return !now.contains(id); });
+      command(absent == cluster_.ids().end() ? "voters leader"
+                                             : "add-learner leader " + absent->to_string());
+      command("stabilize");
+      await_order();
+      // The leader learns from the next answers that a replica has been healed.
+      cluster_.tick(cluster_.leader(), cluster_.options().knobs.heartbeat_ticks);
+      command("stabilize");
+      await_order();
+    }
+  }
   bool in_order() const {
     const NodeId id = cluster_.leader();
     if (id == NodeId()) return false;
     const Raft& raft = *cluster_.node(id).raft;
-    if (raft.transferee() != NodeId()) return false;
+    if (raft.transferee() != NodeId() || raft.members().joint()) return false;
     if (raft.commit() != raft.last_index() || !cluster_.node(id).snapshots.empty()) return false;
     return std::all_of(cluster_.ids().begin(), cluster_.ids().end(), [&](NodeId peer) {
       const Cluster::Node& node = cluster_.node(peer);
+      if (!raft.members().contains(peer)) return true;
       return node.raft->durable() == raft.last_index() && node.raft->commit() == raft.commit() &&
              node.disk.damage.mark == 0 && !node.disk.state_lost;
     });

@@ -1,0 +1,119 @@
+// Changes of membership of raft::Raft.
+#include <algorithm>
+
+#include "raft/raft.h"
+
+namespace drumlin::raft {
+
+const Membership& Raft::members_at(LogIndex index) const {
+  const Log::MembershipEntry* const entry = log_.membership_at(index);
+  return entry == nullptr ? founders_ : entry->members;
+}
+
+LogIndex Raft::members_index() const {
+  const Log::MembershipEntry* const entry = log_.membership_at(log_.last_index());
+  return entry == nullptr ? LogIndex() : entry->index;
+}
+
+bool Raft::alone() const {
+  return members().has_quorum([this](NodeId node) { return node == config_.self; });
+}
+
+// A voter whose demotion may not be committed can have the only log that is able to win.
+bool Raft::may_campaign() const {
+  if (members().votes(config_.self)) return true;
+  return members_index() > commit_ && members_at(members_index() - 1).votes(config_.self);
+}
+
+bool Raft::is_complete(NodeId node) const {
+  if (role_ != Role::kLeader) return false;
+  if (node == config_.self) return !state_lost_ && damage_.mark == 0;
+  const auto found = progress_.find(node);
+  return found != progress_.end() && found->second.sound &&
+         found->second.state == Progress::State::kReplicate &&
+         found->second.match >= std::max(checked_commit_, members_index());
+}
+
+Status Raft::may_change_members() const {
+  if (role_ != Role::kLeader) return Status::not_leader(leader_.value());
+  if (state_lost_ || disk_stalled_ || transferee_ != NodeId()) return Status::not_leader(0);
+  // Until then another change, which this leader does not know of, could still be committed.
+  if (log_.term_at(commit_) != term_) return {Code::kUnavailable, "the leader is new"};
+  if (members_index() > commit_ || members().joint())
+    return {Code::kUnavailable, "another change of members is in progress"};
+  return {};
+}
+
+Status Raft::add_learner(NodeId node) {
+  DRUMLIN_CHECK(node != NodeId());
+  DRUMLIN_TRY(may_change_members());
+  Membership next = members();
+  if (next.contains(node))
+    return {Code::kFailedPrecondition, "node " + node.to_string() + " is a member already"};
+  next.learners.insert(node);
+  append_membership(next);
+  return {};
+}
+
+Status Raft::remove_learner(NodeId node) {
+  DRUMLIN_TRY(may_change_members());
+  Membership next = members();
+  if (next.learners.erase(node) == 0)
+    return {Code::kFailedPrecondition, "node " + node.to_string() + " is not a learner"};
+  append_membership(next);
+  return {};
+}
+
+Status Raft::change_voters(const Nodes& voters) {
+  DRUMLIN_TRY(may_change_members());
+  if (voters.empty()) return {Code::kFailedPrecondition, "a group needs a voter"};
+  if (voters == members().voters) return {};
+  for (const NodeId node : voters) {
+    if (!members().votes(node) && !is_complete(node))
+      return {Code::kFailedPrecondition, "node " + node.to_string() + " is no complete learner"};
+  }
+  const Membership joint = members().entering(voters);
+  // The joint state cannot be cancelled, and would stop the group.
+  if (!joint.has_quorum([this](NodeId node) { return is_complete(node); }))
+    return {Code::kFailedPrecondition, "too few of the old or new voters answer and are complete"};
+  append_membership(joint);
+  return {};
+}
+
+void Raft::append_membership(const Membership& next) {
+  append_own(EntryKind::kMembership, Blob(next.encode()));
+  track_members(log_.last_index());
+  for (const auto& [peer, unused] : progress_)
+    send_appends(peer);
+}
+
+// `next`: the entry with which new followers are probed.
+void Raft::track_members(LogIndex next) {
+  std::erase_if(progress_, [this](const auto& entry) { return !members().contains(entry.first); });
+  for (const NodeId node : members().all()) {
+    if (node != config_.self && !progress_.contains(node)) progress_[node].become_probe(next);
+  }
+}
+
+// Takes the step that follows a committed change, also one that a former leader began.
+void Raft::continue_change() {
+  if (role_ != Role::kLeader || members_index() > commit_) return;
+  if (members().joint()) {
+    if (log_.term_at(commit_) == term_) append_membership(members().leaving());
+  } else if (!members().votes(config_.self) && transferee_ == NodeId()) {
+    resign();
+  }
+}
+
+// Tries one transfer, which spares the group an election timeout.
+void Raft::resign() {
+  NodeId best;
+  for (const auto& [peer, progress] : progress_) {
+    if (can_transfer_to(peer) && (best == NodeId() || progress.match > progress_.at(best).match))
+      best = peer;
+  }
+  if (!std::exchange(resigning_, true) && transfer_leadership(best).ok()) return;
+  become_follower(term_, NodeId());
+}
+
+}  // namespace drumlin::raft
