@@ -108,7 +108,8 @@ class Build:
     def link(self, objects: Sequence[pathlib.Path], target: pathlib.Path) -> pathlib.Path:
         words = _with_value(self._link, {"-o": target})
         first = next(i for i, word in enumerate(words) if word.endswith(".o"))
-        self._run([*words[:first], *map(str, objects), *words[first:], "-Wl,--strip-debug"])
+        # The linker may also take the replaced object from its archive. The first definition wins.
+        self._run([*words[:first], *map(str, objects), *words[first:], "-Wl,--strip-debug,--allow-multiple-definition"])
         return target
 
     def _run(self, command: Sequence[str]) -> None:
