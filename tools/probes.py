@@ -50,7 +50,7 @@ RARE = {
     "node.copies_complete", "router.chunk_to_one_behind", "s3.md5_shared",
     "chunks.adopted", "node.no_sound_state", "node.quarantine_discarded", "sim.salvage_needs_other_disks",
     "sim.salvaged_exactly", "sim.salvaged_with_losses",
-    "replica.cached_body_gone",
+    "replica.cached_body_gone", "replica.snapshot_round_repeated", "replica.staged_piece_kept",
     "s3.request_too_skewed", "superblock.repaired", "wal.read_before_written", "wal.unfinished_file_made_again",
 }
 

@@ -197,7 +197,8 @@ LIMIT("limits.peer_queue_bytes", size_t, peer_queue_bytes, rpc::PeerOptions().qu
     {.min = kMaxAppendBytes, .note = "32 MiB, the largest message"})
 LIMIT("limits.snapshot_bytes_per_s", uint64_t, snapshot_bytes_per_s,
     replica::Options().snapshot_bytes_per_s,
-    "Total rate of snapshots sent to followers. 0: no limit.")
+    "Total rate of the snapshots that a node sends, and the missing chunks that it fetches. 0: no "
+    "limit.")
 LIMIT("limits.scrub_bytes_per_s", uint64_t, scrub_bytes_per_s, replica::Options().scrub_bytes_per_s,
     "Rate at which the node reads its data to [find damage](DATA.md#damaged-data). 0: no limit.")
 LIMIT("limits.catch_up_bytes_per_s", uint64_t, catch_up_bytes_per_s,

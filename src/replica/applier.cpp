@@ -185,18 +185,27 @@ Applier::Image Applier::image() {
   return {services_.kv.snapshot(kv::Access::kBlocking), rows_of(generation_), applied()};
 }
 
-void Applier::begin_install() {
+void Applier::discard_staged() {
   const std::string first = rows_of(generation_ + 1);
   const std::string end = shard::Keys::after_prefix(rows_of(UINT32_MAX));
   in_job([&] { return erase(services_.kv, first, end); });
 }
 
-void Applier::fill(const std::vector<SnapshotPart::Row>& rows) {
-  const std::string prefix = rows_of(generation_ + 1);
-  kv::Batch batch;
-  for (const SnapshotPart::Row& row : rows)
-    batch.put(prefix + row.key, row.value);
-  in_job([&] { return services_.kv.write(batch, kv::Access::kBlocking); });
+std::vector<uint32_t> Applier::lacking(const std::vector<SnapshotPart::Row>& rows) {
+  std::vector<uint32_t> out;
+  if (std::ranges::none_of(rows, &SnapshotPart::Row::offered)) return out;
+  in_job([&, prefix = rows_of(generation_ + 1)]() -> Status {
+    DRUMLIN_ASSIGN(out, lacking_rows(services_.kv, prefix, rows));
+    return {};
+  });
+  return out;
+}
+
+void Applier::stage(const RowRange& range, bool flush) {
+  in_job([&, prefix = rows_of(generation_ + 1)]() -> Status {
+    DRUMLIN_TRY(stage_rows(services_.kv, prefix, range));
+    return flush ? services_.kv.flush() : Status();
+  });
 }
 
 std::unique_ptr<shard::Shard> Applier::next_shard() const {
@@ -247,7 +256,7 @@ bool Applier::install(LogIndex index, Term term) {
 void Applier::rebuild() {
   const ShardJobs::Permit permit = jobs_.to_change();
   const shard::Installed now{generation_ + 1, LogIndex(), Term()};
-  begin_install();  // a snapshot that was cut short has left rows there
+  discard_staged();  // a snapshot that was cut short has left rows there
   auto next = next_shard();
   in_job([&]() -> Status {
     DRUMLIN_TRY(next->load(*services_.kv.snapshot(kv::Access::kBlocking)));

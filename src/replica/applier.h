@@ -17,6 +17,7 @@
 #include "replica/disk/recovery.h"
 #include "replica/services.h"
 #include "replica/shard_jobs.h"
+#include "replica/snapshots/staging.h"
 #include "replica/transport/wire.h"
 #include "shard/shard.h"
 
@@ -83,8 +84,10 @@ class Applier {
   // A snapshot from another node is written to an unused generation of the shard's rows, which then
   // replaces the current one. Each of these calls yields, works in an offload job, and halts the
   // node if the kv fails.
-  void begin_install();  // empties that generation
-  void fill(const std::vector<SnapshotPart::Row>& rows);
+  void discard_staged();  // empties that generation
+  // As in staging.h. `flush`: all staged rows are durable on return.
+  std::vector<uint32_t> lacking(const std::vector<SnapshotPart::Row>& rows);
+  void stage(const RowRange& range, bool flush);
   // Makes the received rows, the state after entry `index`, the durable state of the shard;
   // applied() is then `index`. Returns false and changes nothing if applied() is already there, or
   // if the rows are not a valid state.

@@ -18,7 +18,7 @@
 #include "replica/lock_wait_queue.h"
 #include "replica/repair/auditor.h"
 #include "replica/services.h"
-#include "replica/snapshots.h"
+#include "replica/snapshots/snapshots.h"
 #include "replica/transport/wire.h"
 #include "replica/waiters.h"
 #include "replica/write_pause.h"
@@ -94,8 +94,8 @@ class Group {
   // As GroupLog::rewrite(). Yields.
   void rewrite_log() { log_.rewrite(); }
   // As Snapshots::receive(). Yields.
-  Result<SnapshotReply> receive_snapshot(SnapshotPart part) {
-    return snapshots_.receive(std::move(part));
+  Result<SnapshotReply> receive_snapshot(const SnapshotPart& part) {
+    return snapshots_.receive(part);
   }
   // As Snapshots::sweep(). Yields.
   void sweep_snapshots(bool room) { snapshots_.sweep(room); }

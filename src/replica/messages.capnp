@@ -66,6 +66,8 @@ struct QueryReply {
 struct Row {
   key @0 :Data;                # without shard and generation, which the receiver adds
   value @1 :Data;
+  offered @2 :Bool;            # a piece of a body, without its value
+  hash @3 :UInt64;             # of an offered value; 0: not given
 }
 
 # A piece of the state of a shard, from its leader to a replica that is too far behind for the log.
@@ -79,11 +81,15 @@ struct SnapshotPart {
   rows @6 :List(Row);          # in key order
   last @7 :Bool;
   hash @8 :UInt64;             # hash of all rows; only in the last part
+  again @9 :Bool;              # of the last part: another round follows, so nothing is installed
+  continues @10 :UInt64;       # the transfer of the previous round; 0: none
 }
 
 struct SnapshotReply {
   received @0 :UInt64;         # rows of this transfer that have arrived, from the first on
   installed @1 :UInt64;        # the receiver's state is durable up to this entry; 0: not yet
+  takesOffers @2 :Bool;        # only such a receiver gets offered rows, and further rounds
+  lacking @3 :List(UInt32);    # positions of offered rows; then the part was not taken
 }
 
 # A chunk of a large body, for a replica of its shard (replica/chunks/chunks.h). The answer is

@@ -75,7 +75,7 @@ struct Services {
   wal::SuperblockStore& superblock;
   Options options;
   size_t uncommitted_bytes = 0;  // total of all groups that lead; updated by Group
-  RateLimiter snapshots{};       // limits the rate of snapshots
+  RateLimiter snapshots{};       // for snapshots, and chunks that no client waits for
   RateLimiter read_back{};       // limits reads of old log entries for followers that are behind
   RateMeter proposed{};          // rate of proposals to all groups that lead
   // The newest boot counter of a node that this node knows; may be empty.

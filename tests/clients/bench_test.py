@@ -68,6 +68,14 @@ class Bench(unittest.TestCase):
         self.assertEqual(sorted(report["leaders"]), [85, 85, 86])
         self.assertGreater(report["ledger"]["acknowledged"], 0)
 
+    def test_fill(self):
+        small = {"storage.wal_segment_bytes": 4 << 20, "storage.wal_retain_bytes": 4 << 20,
+                 "storage.wal_max_bytes": 48 << 20, "storage.kv_flush_wal_bytes": 4 << 20,
+                 "limits.snapshot_bytes_per_s": 48 << 20}
+        settings = [word for name, value in small.items() for word in ("--set", f"{name}={value}")]
+        report = self.bench("fill", "--fill-mib", "128", *settings, nodes=3)["fill"]
+        self.assertGreaterEqual(report["sent_per_byte"], 0.5)  # the leader's log may have the rest
+
     def test_two_servers_in_turns(self):
         report = self.bench("against", BINARY, "--versions", "--op", "put", "--bytes", "1k", "--connections", "2",
                             "--rounds", "2", "--nodes", "1", "--seconds", "0.5", "--warm-up", "0.1")

@@ -305,7 +305,9 @@ TEST_F(ApplierTest, AStateThatIsGivenUpIsGoneForGood) {
   apply(put(2, "k", "old"));
   const uint64_t first = applier->state_hash();
   // Of a snapshot that never arrived.
-  world.run([&] { applier->fill({{"\x7f", "left over"}}); });
+  world.run([&] {
+    applier->stage({{}, std::vector<SnapshotPart::Row>{{"\x7f", "left over"}}}, false);
+  });
   world.run([&] { applier->rebuild(); });
   EXPECT_EQ(applier->applied(), LogIndex());
   EXPECT_GT(storage.kv.flushes, 0);
@@ -340,8 +342,7 @@ TEST_F(ApplierTest, ANodeThatKnowsLessThanTheOthersSaysSo) {
   services.options.known_level = 0;
   open();
   world.run([&] {
-    applier->begin_install();
-    applier->fill(rows);
+    applier->stage({{}, rows, true}, false);
     EXPECT_DEATH((void)applier->install(LogIndex(1), Term(1)),
                  "shard 3 cannot take the leader's state: .*a name.*cluster.features");
   });

@@ -1,5 +1,5 @@
 // A shard's state on its way from a leader to a follower that is too far behind.
-#include "replica/snapshots.h"
+#include "replica/snapshots/snapshots.h"
 
 #include <gtest/gtest.h>
 
@@ -127,7 +127,7 @@ struct SnapshotsTest : ::testing::Test {
   }
   Result<std::string> deliver(SnapshotPart part) {
     ++parts;
-    DRUMLIN_ASSIGN(const SnapshotReply reply, follower.snapshots->receive(std::move(part)));
+    DRUMLIN_ASSIGN(const SnapshotReply reply, follower.snapshots->receive(part));
     return encode(reply);
   }
   void send() {
@@ -291,6 +291,113 @@ TEST_F(SnapshotsTest, WhatTheLogHasOvertakenIsRemoved) {
   world.run([&] { follower.snapshots->sweep(true); });
   EXPECT_TRUE(follower.rows_of_generation(2).empty());
   EXPECT_EQ(follower.applier->applied(), LogIndex(kLast));
+}
+
+// Each object's body fills a part.
+struct BodiesTest : SnapshotsTest {
+  BodiesTest() {
+    for (int i = 0; i < kBodies; ++i)
+      write("body " + std::to_string(i));
+    wire.far = [this](SnapshotPart part) -> Result<std::string> {
+      part.transfer += 100 * attempts;  // here chance gives all the same number
+      if (part.continues != 0) part.continues += 100 * attempts;
+      if (before_part) DRUMLIN_TRY(before_part(part));
+      for (const SnapshotPart::Row& row : part.rows)
+        bodies_sent += row.value.size() >= kBodyBytes ? 1 : 0;
+      return deliver(std::move(part));
+    };
+  }
+  void write(const std::string& key) {
+    shard::Put put;
+    put.bucket = "b";
+    put.incarnation = put.epoch = 1;
+    put.key = key;
+    ASSERT_TRUE(leader.core.propose(Blob("x")).ok());
+    leader.apply(++last, bytes_of(std::move(put)));
+    // This storage keeps bodies outside the shard's rows, so the test writes the pieces itself.
+    auto& rows = leader.storage.kv.state();
+    rows.erase(pieces[key]);
+    pieces[key] = bodies::PieceKey{{kCopied, 1, last, 0}, 0}.encode();
+    rows[pieces[key]] = std::string(kBodyBytes, static_cast<char>(last));
+  }
+  void send_half() {
+    before_part = [this](const SnapshotPart&) {
+      return bodies_sent < kBodies / 2 ? Status() : Status(Code::kAborted, "gone");
+    };
+    send();
+    before_part = nullptr;
+    ++attempts;
+  }
+  void expect_equal_rows() {
+    EXPECT_EQ(follower.applier->applied(), LogIndex(last));
+    EXPECT_EQ(follower.applier->digest().value(), leader.applier->digest().value());
+    EXPECT_EQ(follower.rows_of_generation(2).size(), leader.rows_of_generation(1).size());
+  }
+
+  static constexpr int kBodies = 20;
+  static constexpr size_t kBodyBytes = 2000;
+  uint64_t last = kLast;
+  std::map<std::string, std::string> pieces;  // by the key of their object
+  uint64_t attempts = 0;
+  int bodies_sent = 0;
+  std::function<Status(const SnapshotPart&)> before_part;
+};
+
+TEST_F(BodiesTest, TheNextTransferSendsOnlyBodiesThatAreMissingOrNew) {
+  send_half();
+  write("body 0");  // its staged body must go
+  send();
+  EXPECT_EQ(bodies_sent, kBodies + 1);
+  expect_equal_rows();
+}
+
+// After force-new-cluster, another body may have been written at the same index.
+TEST_F(BodiesTest, AStagedBodyWithOtherBytesIsReplaced) {
+  send_half();
+  const std::string key = follower.rows_of_generation(2).back();
+  ASSERT_TRUE(bodies::PieceKey::is_piece(key));
+  const std::string right = follower.storage.kv.state().at(key);
+  follower.storage.kv.state().at(key).back() ^= 1;
+  send();
+  EXPECT_EQ(bodies_sent, kBodies + 1);
+  EXPECT_EQ(follower.storage.kv.state().at(key), right);
+}
+
+TEST_F(BodiesTest, AnOutdatedViewIsFollowedByANewerOne) {
+  leader.services.options.wal_max_bytes = 0;
+  before_part = [this](const SnapshotPart& part) {
+    if (part.offset == 0 && part.continues == 0) {
+      write("body 0");
+      leader.services.wal.append({mark_of(GroupId(kCopied), LogIndex(1), Term(1))});
+      leader.storage.settle();
+    }
+    return Status();
+  };
+  send();
+  EXPECT_EQ(follower.installed.size(), 1U);
+  EXPECT_EQ(bodies_sent, kBodies + 1);
+  expect_equal_rows();
+}
+
+TEST_F(BodiesTest, ARoundIsRefusedUnlessThePreviousOneIsStaged) {
+  send_half();
+  SnapshotPart part;
+  part.term = part.index_term = Term(1);
+  part.index = LogIndex(last);
+  part.transfer = 7;
+  part.continues = 5;
+  world.run([&] { EXPECT_TRUE(follower.snapshots->receive(part).is(Code::kAborted)); });
+}
+
+TEST_F(BodiesTest, AnOlderReleaseGetsAllValues) {
+  wire.far = [this](SnapshotPart part) -> Result<std::string> {
+    EXPECT_TRUE(std::ranges::none_of(part.rows, &SnapshotPart::Row::offered));
+    DRUMLIN_ASSIGN(SnapshotReply reply, follower.snapshots->receive(part));
+    reply.takes_offers = false;
+    return encode(reply);
+  };
+  send();
+  expect_equal_rows();
 }
 
 TEST_F(SnapshotsTest, AnotherTransferBeginsFromTheFront) {

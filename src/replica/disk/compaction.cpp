@@ -121,12 +121,16 @@ void Compaction::flush() {
 void Compaction::cut(const std::map<GroupId, LogIndex>& kept_by_kv) {
   const bool pressed = tight() || services_.wal.retained_bytes() > services_.options.wal_max_bytes;
   const uint64_t kept = tight() ? 0 : services_.options.wal_retain_bytes;
-  for (const auto& [id, index] : services_.wal.older_than(kept)) {
-    const auto group = groups_.find(id);
-    if (group != groups_.end()) {
-      group->second->compact(std::min(index, kept_by_kv.at(id)), pressed);
+  const auto compact = [&](uint64_t keep_bytes, bool despite_followers) {
+    for (const auto& [id, index] : services_.wal.older_than(keep_bytes)) {
+      const auto group = groups_.find(id);
+      if (group == groups_.end()) continue;
+      group->second->compact(std::min(index, kept_by_kv.at(id)), despite_followers);
     }
-  }
+  };
+  compact(kept, tight());
+  // A follower that is catching up must not lose its entries because of one that is far behind.
+  if (pressed && !tight()) compact(std::max(kept, services_.options.wal_max_bytes / 2), true);
   // Writes the marks of all groups each time, because earlier marks lie in files that may be
   // removed now.
   std::vector<wal::Record> marks;

@@ -12,7 +12,7 @@
 #include "replica/applier.h"
 #include "replica/repair/audit.h"
 #include "replica/services.h"
-#include "replica/snapshots.h"
+#include "replica/snapshots/snapshots.h"
 
 namespace drumlin::replica {
 

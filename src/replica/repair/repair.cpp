@@ -115,7 +115,7 @@ void Repair::want(uint32_t shard, const shard::LargeBody& body) {
   }
 }
 
-Status Repair::complete(uint32_t shard, const shard::LargeBody& body, Instant deadline) {
+Status Repair::complete(uint32_t shard, const shard::LargeBody& body, Instant deadline, Rate rate) {
   while (!chunks_.here(shard, body)) {
     if (stops()) return {Code::kUnavailable, "this node stops"};
     const std::vector<uint32_t> lacking = chunks_.absent(shard, body);
@@ -133,7 +133,7 @@ Status Repair::complete(uint32_t shard, const shard::LargeBody& body, Instant de
       continue;
     }
     services_.runtime.probe("chunks.fetched");
-    switch (fetch_all(shard, body, lacking, deadline)) {
+    switch (fetch_all(shard, body, lacking, deadline, rate)) {
       case Found::kFetched:
         break;
       case Found::kGone:
@@ -150,7 +150,7 @@ Status Repair::complete(uint32_t shard, const shard::LargeBody& body, Instant de
 }
 
 Repair::Found Repair::fetch_all(uint32_t shard, const shard::LargeBody& body,
-                                const std::vector<uint32_t>& numbers, Instant deadline) {
+                                const std::vector<uint32_t>& numbers, Instant deadline, Rate rate) {
   struct Shared {
     shard::LargeBody body;
     std::vector<uint32_t> numbers;
@@ -159,11 +159,18 @@ Repair::Found Repair::fetch_all(uint32_t shard, const shard::LargeBody& body,
   const auto shared = std::make_shared<Shared>(Shared{body, numbers, Found::kFetched});
   fan_out(
       services_.runtime, "fetch chunk", numbers.size(), kMaxConcurrentFetches,
-      [this, shared, shard, deadline](size_t i) {
+      [this, shared, shard, deadline, rate](size_t i) {
         if (shared->worst == Found::kGone) return;
         const uint32_t n = shared->numbers[i];
         const Found found = fetch({shard, shared->body.number, n}, shared->body.crcs[n], deadline);
         shared->worst = std::max(shared->worst, found);
+        if (found != Found::kFetched || rate == Rate::kUnlimited) return;
+        // Afterwards, because a wait before the fetch could use up the deadline every time.
+        const uint64_t bytes = shared->body.size / shared->body.crcs.size();
+        services_.snapshots
+            .pass(services_.runtime, bytes, services_.options.snapshot_bytes_per_s,
+                  loop_.stopping())
+            .ignore();
       });
   return shared->worst;
 }
@@ -199,8 +206,8 @@ Repair::Found Repair::fetch(const ChunkId& id, uint32_t crc, Instant deadline) {
 void Repair::complete_next(RepairJob job) {
   const uint32_t shard = job.shard;
   const uint64_t body = job.body.number;
-  const Status here =
-      complete(shard, job.body, after(services_.runtime.clock(), 2 * kChunkFetchTimeout));
+  const Status here = complete(
+      shard, job.body, after(services_.runtime.clock(), 2 * kChunkFetchTimeout), Rate::kLimited);
   if (here.is(Code::kUnavailable)) {
     queue_.add(std::move(job), after(services_.runtime.clock(), kBodyRetryDelay));
     return;

@@ -38,9 +38,12 @@ class Repair {
 
   // --- Large bodies
 
+  // A client may wait for a body of a new entry. All others count towards the limit for snapshots.
+  enum class Rate : uint8_t { kUnlimited, kLimited };
   // Returns when all chunks of the body are durable here, or the body is gone. Yields.
   // kUnavailable: not before the deadline. kNotFound: no replica has one of the chunks.
-  Status complete(uint32_t shard, const shard::LargeBody& body, Instant deadline);
+  Status complete(uint32_t shard, const shard::LargeBody& body, Instant deadline,
+                  Rate rate = Rate::kUnlimited);
   // Like complete(), but in the background.
   void want(uint32_t shard, const shard::LargeBody& body);
   // Bodies of this shard that were given up may be requested again at once.
@@ -84,7 +87,7 @@ class Repair {
   Found store(const ChunkId& id, uint32_t crc, const Blob& bytes, observe::Counter& counter);
   Found fetch(const ChunkId& id, uint32_t crc, Instant deadline);
   Found fetch_all(uint32_t shard, const shard::LargeBody& body,
-                  const std::vector<uint32_t>& numbers, Instant deadline);
+                  const std::vector<uint32_t>& numbers, Instant deadline, Rate rate);
   void complete_next(RepairJob job);
   void collect_damaged();
   Found restore(const std::string& key, Instant deadline);

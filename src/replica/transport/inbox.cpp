@@ -137,7 +137,7 @@ Result<Rope> Inbox::query(std::string_view payload) {
 }
 
 Result<Rope> Inbox::take_snapshot(NodeId from, std::string_view payload) {
-  DRUMLIN_ASSIGN(SnapshotPart part, decode_snapshot_part(payload));
+  DRUMLIN_ASSIGN(const SnapshotPart part, decode_snapshot_part(payload));
   Group* const group = find(GroupId(part.shard));
   if (group == nullptr || !parts_.requests.admitted()) {
     return Status(Code::kUnavailable, "not a replica (yet)");
@@ -149,7 +149,7 @@ Result<Rope> Inbox::take_snapshot(NodeId from, std::string_view payload) {
   if (parts_.space.level() != Space::Level::kPlenty) {
     return Status(Code::kNoSpace, "no room for a snapshot");
   }
-  DRUMLIN_ASSIGN(const SnapshotReply reply, group->receive_snapshot(std::move(part)));
+  DRUMLIN_ASSIGN(const SnapshotReply reply, group->receive_snapshot(part));
   return Rope(encode(reply));
 }
 

@@ -257,7 +257,7 @@ Result<QueryReply> decode_query_reply(const Blob& frame) {
 std::string encode(const SnapshotPart& part) {
   uint32_t words = kSmallWords;
   for (const SnapshotPart::Row& row : part.rows)
-    words += 2 + words_of(row.key) + words_of(row.value);
+    words += 4 + words_of(row.key) + words_of(row.value);
   rpc::StringBuilder builder(words);
   auto root = builder.initRoot<wire::SnapshotPart>();
   root.setShard(part.shard);
@@ -268,10 +268,14 @@ std::string encode(const SnapshotPart& part) {
   root.setOffset(part.offset);
   root.setLast(part.last);
   root.setHash(part.hash);
+  root.setAgain(part.again);
+  root.setContinues(part.continues);
   auto rows = root.initRows(static_cast<uint32_t>(part.rows.size()));
   for (uint32_t i = 0; i < rows.size(); ++i) {
     rows[i].setKey(as_data(part.rows[i].key));
     rows[i].setValue(as_data(part.rows[i].value));
+    rows[i].setOffered(part.rows[i].offered);
+    rows[i].setHash(part.rows[i].hash);
   }
   return std::move(builder).finish();
 }
@@ -287,12 +291,14 @@ Result<SnapshotPart> decode_snapshot_part(std::string_view bytes) {
     out.offset = root.getOffset();
     out.last = root.getLast();
     out.hash = root.getHash();
+    out.again = root.getAgain();
+    out.continues = root.getContinues();
     // Each row has a key of at least a word.
     if (root.getRows().size() > bytes.size() / sizeof(uint64_t)) return malformed("number of rows");
     out.rows.reserve(root.getRows().size());
     for (const auto row : root.getRows()) {
-      out.rows.push_back(
-          {std::string(bytes_of(row.getKey())), std::string(bytes_of(row.getValue()))});
+      out.rows.push_back({std::string(bytes_of(row.getKey())),
+                          std::string(bytes_of(row.getValue())), row.getOffered(), row.getHash()});
       if (out.rows.back().key.empty()) return malformed("row without a key");
     }
     if (out.index == LogIndex() || out.transfer == 0) return malformed("snapshot");
@@ -306,6 +312,8 @@ std::string encode(const SnapshotReply& reply) {
   auto root = builder.initRoot<wire::SnapshotReply>();
   root.setReceived(reply.received);
   root.setInstalled(reply.installed.value());
+  root.setTakesOffers(reply.takes_offers);
+  if (!reply.lacking.empty()) root.setLacking({reply.lacking.data(), reply.lacking.size()});
   return std::move(builder).finish();
 }
 
@@ -314,6 +322,9 @@ Result<SnapshotReply> decode_snapshot_reply(std::string_view bytes) {
   DRUMLIN_TRY(rpc::parse<wire::SnapshotReply>(bytes, [&](wire::SnapshotReply::Reader root) {
     out.received = root.getReceived();
     out.installed = LogIndex(root.getInstalled());
+    out.takes_offers = root.getTakesOffers();
+    for (const uint32_t position : root.getLacking())
+      out.lacking.push_back(position);
     return Status();
   }));
   return out;

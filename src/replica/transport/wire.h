@@ -118,6 +118,8 @@ struct SnapshotPart {
   struct Row {
     std::string key;
     std::string value;
+    bool offered = false;  // a piece of a body, without its value
+    uint64_t hash = 0;     // of an offered value: its XXH3 with the lowest bit set; 0: not given
     bool operator==(const Row&) const = default;
   };
   uint32_t shard = 0;
@@ -129,6 +131,8 @@ struct SnapshotPart {
   std::vector<Row> rows;
   bool last = false;
   uint64_t hash = 0;
+  bool again = false;      // of the last part: another round follows, so nothing is installed
+  uint64_t continues = 0;  // the transfer of the previous round; 0: none
 };
 std::string encode(const SnapshotPart& part);
 Result<SnapshotPart> decode_snapshot_part(std::string_view bytes);
@@ -136,6 +140,8 @@ Result<SnapshotPart> decode_snapshot_part(std::string_view bytes);
 struct SnapshotReply {
   uint64_t received = 0;
   LogIndex installed;
+  bool takes_offers = false;           // false in releases that know neither offers nor rounds
+  std::vector<uint32_t> lacking = {};  // positions of offered rows; then the part was not taken
 };
 std::string encode(const SnapshotReply& reply);
 Result<SnapshotReply> decode_snapshot_reply(std::string_view bytes);

@@ -220,7 +220,7 @@ TEST(Wire, ALargeBodyIsSharedWithTheFramesOfBothSides) {
 }
 
 TEST(Wire, UnknownTypesAndKindsAreMalformed) {
-  for (const int type : {0, 9, 255}) {
+  for (const int type : {0, 10, 255}) {
     GroupMessage bad = reply();
     bad.message.type = static_cast<MessageType>(type);
     EXPECT_TRUE(batch_in(batch_of({bad}), kFrom, kTo).is(Code::kCorrupt)) << type;
