@@ -158,9 +158,9 @@ class Cluster {
   bool is_whole(NodeId node, GroupId shard) const;
   // Of all nodes, from now on.
   ReplicaEvents& replica_events() { return replica_events_; }
-  // Why these nodes have not converged: all must run, know the preferred leader of every shard, have applied
-  // all committed entries, have exactly the chunks of the existing large bodies, have come to
-  // rest (quiescence_checker.h), and have no row or file without an owner (disk_owners.h).
+  // Why these nodes have not converged: all must run, know the preferred leader of every shard,
+  // have applied all committed entries, have exactly the chunks of the existing large bodies, have
+  // come to rest (quiescence_checker.h), and have no row or file without an owner (disk_owners.h).
   // Empty: they have converged.
   std::string unconverged(Nodes set);
   // The first part of that: it does not look at chunks, and allows work in progress.

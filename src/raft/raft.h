@@ -120,8 +120,8 @@ class Raft {
   // affect elections after a timeout.
   void set_willing_to_lead(bool willing) { willing_ = willing; }
   void step(Message message);
-  // kNotLeader, also during a transfer; kExhausted while max_uncommitted_bytes wait for their commit, those that former leaders left
-  // in the log included.
+  // kNotLeader, also during a transfer; kExhausted while max_uncommitted_bytes wait for their
+  // commit, including those that former leaders left in the log.
   Result<Proposed> propose(Blob data);
   // kNotLeader. Else `id` comes back in reads_ready or reads_failed.
   Status read_index(uint64_t id);

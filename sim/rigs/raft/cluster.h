@@ -84,7 +84,7 @@ class Cluster {
  public:
   struct Options {
     size_t nodes = 3;
-    size_t founders = 0;  // the first so many nodes; 0: all
+    size_t founders = 0;  // K: nodes 1 to K vote at first; 0: all do
     Raft::Config knobs;   // self, voters and rng are set for each node
     size_t cache_bytes = 1u << 20;
     bool record = true;  // false: take_events() has nothing, which saves most of the time

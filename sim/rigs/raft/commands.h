@@ -40,8 +40,8 @@
 
 namespace drumlin::raft::sim {
 
-// "cluster N [KEY=VALUE...]": with founders (the first so many nodes), cache-bytes, append-bytes, inflight-bytes, inflight-messages,
-// uncommitted-bytes, ticks=MIN..MAX of an election. Throws std::invalid_argument.
+// "cluster N [KEY=VALUE...]": with founders (K: nodes 1 to K vote at first), cache-bytes,
+// append-bytes, inflight-bytes, inflight-messages, uncommitted-bytes. Throws std::invalid_argument.
 Cluster::Options parse_cluster(const std::string& line);
 
 // What happened, a line each. Throws std::invalid_argument, and Violation from the watchers.
