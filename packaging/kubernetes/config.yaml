@@ -1,4 +1,5 @@
-# Configuration of all nodes. Each finds its id by the name of its pod. The number of nodes is fixed at the first start.
+# Configuration of all nodes, whatever their number. `nodes` lists the founders, which find their ids by the names of
+# their pods: never change it after the first start. Any other pod joins through `join`, and gets its id from the cluster.
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -12,6 +13,7 @@ data:
     listen = "0.0.0.0"
 
     [cluster]
+    join = "drumlin-nodes:9002"
     nodes = [
       {id = 1, peer = "drumlin-0.drumlin-nodes:9002", s3 = "drumlin-0.drumlin-nodes:9000", api = "drumlin-0.drumlin-nodes:9001"},
       {id = 2, peer = "drumlin-1.drumlin-nodes:9002", s3 = "drumlin-1.drumlin-nodes:9000", api = "drumlin-1.drumlin-nodes:9001"},

@@ -1,4 +1,4 @@
-# Two of three nodes keep every shard writable.
+# A shard needs two of its three replicas. In a cluster of any size, two pods may have replicas of the same shard.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:

@@ -13,8 +13,8 @@ spec:
       port: 9000
       targetPort: s3
 ---
-# Gives each pod its name. Nodes become ready only after they have found each other, so pods that are not ready yet need
-# names too.
+# Gives each pod its name, and leads a new pod to the others. Nodes become ready only after they have found each other,
+# so pods that are not ready yet need names too.
 apiVersion: v1
 kind: Service
 metadata:

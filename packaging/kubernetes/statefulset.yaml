@@ -1,4 +1,4 @@
-# Three nodes with a volume each. Make the secret first: secret.yaml.example says how.
+# Nodes with a volume each. Make the secret first: secret.yaml.example says how.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -6,11 +6,15 @@ metadata:
   labels:
     app.kubernetes.io/name: drumlin
 spec:
+  # Raise it to add nodes. Before you lower it, drain and remove the last pods' nodes: see docs/INSTALLING.md.
   replicas: 3
   serviceName: drumlin-nodes
   # All at once: at the first start no node is ready before the others are there. Updates still go one by one.
   podManagementPolicy: Parallel
   minReadySeconds: 5
+  persistentVolumeClaimRetentionPolicy:
+    whenDeleted: Retain
+    whenScaled: Retain
   selector:
     matchLabels:
       app.kubernetes.io/name: drumlin
@@ -44,6 +48,14 @@ spec:
         - name: drumlin
           image: drumlin:0.2.0
           args: [server, --config, /etc/drumlin/drumlin.toml]
+          env:
+            - name: POD_NAME
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.name
+            # A pod keeps its name, but not its IP address.
+            - name: DRUMLIN_NODE_ADVERTISE
+              value: $(POD_NAME).drumlin-nodes
           envFrom:
             - secretRef:
                 name: drumlin-keys

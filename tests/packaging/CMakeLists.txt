@@ -18,3 +18,11 @@ foreach(name IN ITEMS deb image cluster)
 endforeach()
 set_tests_properties(package_build package_build_image package_deb package_image package_cluster
   PROPERTIES LABELS "package;venv" RUN_SERIAL ON)
+# Needs neither root nor the image.
+add_test(NAME package_helm
+  COMMAND ${PROJECT_SOURCE_DIR}/build/venv/bin/python tests/packaging/helm_test.py
+  WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
+set_tests_properties(package_helm PROPERTIES LABELS "package;venv" TIMEOUT 600 SKIP_RETURN_CODE 77
+  ENVIRONMENT PYTHONDONTWRITEBYTECODE=1)
+# Both may install helm.
+set_tests_properties(package_helm package_cluster PROPERTIES RESOURCE_LOCK helm)

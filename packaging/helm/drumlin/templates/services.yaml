@@ -1,0 +1,35 @@
+# For clients: any node that is ready.
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ .Release.Name }}
+  labels:
+    {{- include "drumlin.labels" . | nindent 4 }}
+spec:
+  selector:
+    {{- include "drumlin.labels" . | nindent 4 }}
+  ports:
+    - name: s3
+      port: 9000
+      targetPort: s3
+---
+# Gives each pod its name, and leads a new pod to the others. Nodes become ready only after they have found each other,
+# so pods that are not ready yet need names too.
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ .Release.Name }}-nodes
+  labels:
+    {{- include "drumlin.labels" . | nindent 4 }}
+spec:
+  clusterIP: None
+  publishNotReadyAddresses: true
+  selector:
+    {{- include "drumlin.labels" . | nindent 4 }}
+  ports:
+    - name: peer
+      port: 9002
+      targetPort: peer
+    - name: api
+      port: 9001
+      targetPort: api
