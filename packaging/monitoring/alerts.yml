@@ -10,10 +10,10 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is down"
           description: >-
-            Prometheus gets no metrics from this node: it has ended, cannot be reached, or refuses the token. A cluster of
-            three serves on without one node, and not without two. The end of its log has the reason
-            (journalctl -u drumlin). See docs/TROUBLESHOOTING.md#a-node-does-not-start; if its disk is gone,
-            docs/TROUBLESHOOTING.md#a-lost-disk.
+            Prometheus gets no metrics from this node: it has ended, cannot be reached, or refuses the token. With three
+            copies a cluster serves on without one node; without two, some or all shards stop. The end of its log has the
+            reason (journalctl -u drumlin). See docs/TROUBLESHOOTING.md#a-node-does-not-start; if its disk is gone,
+            docs/TROUBLESHOOTING.md#a-lost-disk. If you have removed the node, take it out of Prometheus's targets.
 
       - alert: DrumlinShardsLeaderless
         expr: drumlin_shards_leaderless > 0
@@ -38,6 +38,7 @@ groups:
             See docs/TROUBLESHOOTING.md#a-node-runs-but-is-not-ready.
 
       - alert: DrumlinPeerMissing
+        # The value for a removed peer is NaN, which is not 0.
         expr: count by (job, peer) (drumlin_peer_connected == 0) > 0
         for: 5m
         labels: {severity: warning}
@@ -56,6 +57,30 @@ groups:
           description: >-
             All is served, but the next failure may cost objects or stop writes. A node is down, is being filled, or cannot
             keep up. If a disk is lost replace it now. See docs/TROUBLESHOOTING.md#a-lost-disk.
+
+      - alert: DrumlinNodesDead
+        expr: max by (job) (drumlin_nodes_dead) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} nodes of {{ $labels.job }} are dead"
+          description: >-
+            They were silent for cluster.dead_after_ms, and their replicas are rebuilt on other nodes. "drumlin admin
+            cluster" names them. Start them again, or remove them. See docs/SCALING.md#dead-nodes.
+
+      - alert: DrumlinMovesStalled
+        # The gauges change when a move begins or ends, not during it. A node that is cut off keeps old values, and is
+        # not ready.
+        expr: >-
+          max by (job) (drumlin_moves_left > 0 and changes(drumlin_moves_left[1h]) == 0
+          and changes(drumlin_move_bytes_left[1h]) == 0 and drumlin_ready == 1)
+        for: 2h
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} shards of {{ $labels.job }} are to move, and no move has ended for hours"
+          description: >-
+            A node that they need is down or full, or limits.snapshot_bytes_per_s is too low for shards of this size.
+            "drumlin admin cluster" shows the nodes and warnings. See docs/SCALING.md#watch-the-moves.
 
       - alert: DrumlinShardsDamaged
         expr: drumlin_shards_damaged > 0

@@ -142,6 +142,34 @@ class Monitoring(WorldTest):
                                   capture_output=True, text=True, check=False)
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
 
+    def test_alerts_of_a_changing_cluster(self) -> None:
+        promtool = shutil.which("promtool")
+        if promtool is None:
+            self.skipTest("promtool is not here; Debian has it in the package prometheus")
+
+        def case(values: dict[str, str], *firing: str) -> dict[str, object]:
+            """With these series, one value a minute, exactly these alerts fire after four hours."""
+            samples = [{"labels": f'{{alertname="{name}"}}', "value": 1} for name in firing]
+            return {"interval": "1m",
+                    "input_series": [{"series": f'drumlin_{name}{{job="drumlin",instance="a"}}', "values": series}
+                                     for name, series in values.items()],
+                    "promql_expr_test": [{"expr": 'count by (alertname) (ALERTS{alertstate="firing"})',
+                                          "eval_time": "4h", "exp_samples": samples}]}
+
+        stalled = {"ready": "1+0x240", "moves_left": "9+0x240", "move_bytes_left": "1000+0x240"}
+        cases = [case({"peer_connected": "0+0x240"}, "DrumlinPeerMissing"),
+                 case({"peer_connected": "0+0x200" + " NaN" * 40}),
+                 case({"nodes_dead": "0+0x200 1+0x40"}, "DrumlinNodesDead"),
+                 case(stalled, "DrumlinMovesStalled"),
+                 case({**stalled, "moves_left": "9+0x120 8+0x120"}),
+                 case({**stalled, "moves_left": "0+0x240"}),
+                 case({**stalled, "ready": "0+0x240"}, "DrumlinNodeNotReady")]
+        with tempfile.NamedTemporaryFile("w", suffix=".yml", encoding="utf-8") as file:
+            yaml.safe_dump({"rule_files": [str(MONITORING / "alerts.yml")], "tests": cases}, file)
+            file.flush()
+            done = subprocess.run([promtool, "test", "rules", file.name], capture_output=True, text=True, check=False)
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+
     def test_a_missing_node_is_seen(self) -> None:
         one, two, three = self.world.nodes
         to_three = ("drumlin_peer_connected", (("peer", "3"),))
