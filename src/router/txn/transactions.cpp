@@ -186,10 +186,10 @@ Result<Transactions::Ended> Transactions::try_until(const std::shared_ptr<const 
 // A refusal is stored, too: a retry under the same name must not succeed.
 Result<Transactions::Ended> Transactions::record_refusal(const Work& work, Ended ended,
                                                          Instant deadline) {
-  // Only failed conditions are final. Other refusals, such as a stale bucket record, are not.
-  const bool by_conditions = std::all_of(ended.votes.begin(), ended.votes.end(), [](const auto& v) {
-    return v.second.code == Code::kOk || v.second.detail == shard::Detail::kCondition ||
-           is_retryable(v.second);
+  // Only failed conditions are final, also if another shard could not be asked: the client is told
+  // of them either way. Other refusals, such as a stale bucket record, are not.
+  const bool by_conditions = std::ranges::any_of(ended.votes, [](const auto& vote) {
+    return vote.second.detail == shard::Detail::kCondition;
   });
   const std::string named_answer =
       work.request && by_conditions ? work.answer(ended.votes) : std::string();
