@@ -23,6 +23,7 @@
 #include "fuzz/targets/memory_stream.h"
 #include "fuzz/targets/peer_world.h"
 #include "fuzz/targets/tls_talk.h"
+#include "placement/registry.h"
 #include "replica/transport/wire.h"
 #include "rpc/frame.h"
 #include "rpc/handshake.h"
@@ -308,6 +309,13 @@ void replicas(Seeds& seeds) {
   seeds.add("replica_wire", "query", "\x02"s + replica::encode(query));
   replica::QueryReply answer{"reply", Blob("body"), 1, false, false};
   seeds.add("replica_wire", "reply", "\x03"s + replica::encode(answer).joined());
+  const std::vector<NodeId> founders{NodeId(1), NodeId(2), NodeId(3)};
+  auto registry = placement::Registry::of_founders(
+      {{founders[0], {}}, {founders[1], {}}, {founders[2], {}}, {NodeId(4), {}}},
+      placement::plan(founders, 3, 3));
+  registry.shards[1].retarget({{NodeId(4)}, {NodeId(1)}});
+  registry.tokens[7] = {};
+  seeds.add("registry", "moving", registry.encode());
   seeds.add("replica_wire", "audited",
             "\x04"s + replica::encode(replica::Audited{3, LogIndex(5), 6}));
 

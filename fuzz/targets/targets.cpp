@@ -18,6 +18,7 @@ std::span<const Named> all_targets() {
       {"peer_frames", peer_frames},
       {"handshake", handshake},
       {"replica_wire", replica_wire},
+      {"registry", registry},
       {"shard_codec", shard_codec},
       {"shard_apply", shard_apply},
       {"shard_load", shard_load},

@@ -30,6 +30,7 @@ void tokens(std::string_view input);
 void peer_frames(std::string_view input);
 void handshake(std::string_view input);
 void replica_wire(std::string_view input);
+void registry(std::string_view input);
 void shard_codec(std::string_view input);
 void shard_apply(std::string_view input);
 void shard_load(std::string_view input);

@@ -39,7 +39,7 @@ void AuditChecker::diverged(NodeId node, GroupId group, LogIndex index, uint64_t
   verdict_.evaluated("audit");
   wrong_.emplace(node, group);
   const auto& held = held_[group][index];
-  const size_t voters = voters_.at(group).size();
+  const size_t voters = replicas_(group, index);
   const auto holders = static_cast<size_t>(std::count_if(
       held.begin(), held.end(), [&](const auto& entry) { return entry.first == hash; }));
   if (holders * 2 > voters) return;

@@ -1,7 +1,7 @@
 // AuditChecker: compares the states of a shard's replicas at every audit (replica/repair/audit.h).
 //
 //   digest  two nodes have the same state after the same entry, unless one was made to differ
-//   audit   a node discards its state only if a majority of the shard's voters has another one;
+//   audit   a node discards its state only if a majority of the shard's replicas has another one;
 //           from then on it neither leads nor serves reads until its state is replaced
 //
 // It also causes the fault `diverge`: with the next entry that it applies, the replica writes a row
@@ -24,10 +24,11 @@ namespace drumlin::sim {
 
 class AuditChecker {
  public:
+  // The number of replicas that the shard has at an index.
+  using Replicas = std::function<size_t(GroupId, LogIndex)>;
   // `felt`: called when a replica was made to differ.
-  AuditChecker(Verdict& verdict, std::map<GroupId, std::vector<NodeId>> voters,
-               std::function<void()> felt)
-      : verdict_(verdict), voters_(std::move(voters)), felt_(std::move(felt)) {}
+  AuditChecker(Verdict& verdict, Replicas replicas, std::function<void()> felt)
+      : verdict_(verdict), replicas_(std::move(replicas)), felt_(std::move(felt)) {}
 
   void spoil(NodeId node, GroupId group);
   // Groups in which a replica was to be made to differ, even if that did not succeed.
@@ -51,7 +52,7 @@ class AuditChecker {
   using Held = std::map<LogIndex, std::set<std::pair<uint64_t, NodeId>>>;
 
   Verdict& verdict_;
-  std::map<GroupId, std::vector<NodeId>> voters_;
+  Replicas replicas_;
   std::function<void()> felt_;
   std::optional<Replica> armed_;
   std::set<GroupId> spoiled_;

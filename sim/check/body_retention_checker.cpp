@@ -32,7 +32,7 @@ void BodyRetentionChecker::applied(const AppliedCommands::Entry& entry) {
   const auto& [node, boot, at] = draft->second;
   const auto life = cluster_.life(node);
   const Duration age = world_.now() - at;
-  if (life && life->boot == boot &&
+  if (life && life->boot == boot && !cluster_.was_removed(node) &&
       age + kAssumedAge < cluster_.config(node).timers.draft_patience) {
     cluster_.verdict().safety(
         "drafts",

@@ -63,10 +63,12 @@ Result<std::string> unowned_row(node::Node::Parts& parts, const kv::View& view,
   while (cursor->valid()) {
     const std::string key(cursor->key());
     const uint32_t number = Reader(key).u16_be();
-    if (!parts.replicas->holds(number)) return "no replica for row " + hex(key);
+    // The record of the generation stays when a replica is dropped.
+    const bool is_record = key == shard::Keys(number, 0).meta();
+    if (!is_record && !parts.replicas->holds(number)) return "no replica for row " + hex(key);
     const shard::Keys& keys = parts.replicas->group(number)->applier().keys();
     const std::string chunks = bodies::PieceKey::prefix(number, bodies::BodyKey::kChunks);
-    if (key == shard::Keys(number, 0).meta()) {
+    if (is_record) {
       cursor->next();
     } else if (key.starts_with(chunks)) {
       cursor->seek(shard::Keys::after_prefix(chunks));

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <set>
 #include <vector>
 
 #include "base/strong_id.h"
@@ -32,11 +33,17 @@ class Health {
     Instant since = kNever;
     std::vector<NodeId> nodes;
   };
-  // The majority of `voters` that has been healthy and connected for the longest time. The replica
-  // of voters[i] counts from whole[i] on.
-  Majority majority(const std::vector<NodeId>& voters, const std::vector<Instant>& whole) const {
+  // The nodes with a majority of each of `halves` that have been healthy and connected for the
+  // longest time. The replica of voters[i], which are those of all halves, counts from whole[i] on.
+  Majority majority(const std::set<std::set<NodeId>>& halves, const std::vector<NodeId>& voters,
+                    const std::vector<Instant>& whole) const {
     Majority best;
     std::vector<NodeId> nodes;
+    const auto decides = [&nodes](const std::set<NodeId>& half) {
+      const auto in =
+          std::ranges::count_if(nodes, [&](NodeId node) { return half.contains(node); });
+      return 2 * static_cast<size_t>(in) > half.size();
+    };
     for (uint32_t set = 1; set < 1u << voters.size(); ++set) {
       nodes.clear();
       Instant since{};
@@ -45,7 +52,7 @@ class Health {
         nodes.push_back(voters[i]);
         since = std::max(since, whole[i]);
       }
-      if (nodes.size() != voters.size() / 2 + 1) continue;
+      if (!std::ranges::all_of(halves, decides)) continue;
       for (const NodeId one : nodes) {
         for (const NodeId other : nodes)
           since = std::max(since, at(one, other));

@@ -48,8 +48,8 @@ LivenessTracker::LivenessTracker(World& world, Cluster& cluster)
       pasts_(cluster.nodes()),
       health_(cluster.nodes()),
       limits_(limits_of(cluster.config(1))),
-      checker_(cluster.verdict(), cluster.replica_events(), cluster.voters(), health_,
-               world.now_ref(), limits_,
+      checker_(cluster.verdict(), cluster.replica_events(), cluster.raft(), cluster.shards(),
+               health_, world.now_ref(), limits_,
                [&cluster](NodeId node, GroupId group) { return cluster.is_whole(node, group); }) {
   watch();
 }

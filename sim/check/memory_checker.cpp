@@ -96,7 +96,10 @@ void MemoryChecker::applying(NodeId node, GroupId group, const kv::Batch& batch)
   compare(node, group);
   Replica& replica = replicas_[{node, group}];
   replica.batch = &batch;
-  if (!batch.empty()) replica.has_history = false;  // the fault `diverge` has added a row
+  const auto is_of_diverge = [](const kv::Batch::Change& each) {
+    return each.key.ends_with('\x7f');
+  };
+  if (std::ranges::any_of(batch.changes(), is_of_diverge)) replica.has_history = false;
 }
 
 void MemoryChecker::applied(NodeId node, GroupId group, LogIndex index) {

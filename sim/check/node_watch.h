@@ -111,6 +111,10 @@ class NodeWatch : public replica::ReplicaObserver {
     audits_.has_another_state(node_, group);
     memory_.loaded(node_, group);
   }
+  void left(GroupId group, LogIndex index, Term term, bool durable) override {
+    checker_.left(node_, group, index, term, durable);
+    ends_[group] = index;
+  }
   void acknowledged(GroupId group, LogIndex index, Term term, std::string_view reply) override {
     // Not audits_.served(): the command was applied before the replica learned that its state is
     // wrong.

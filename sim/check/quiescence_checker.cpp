@@ -11,12 +11,13 @@ namespace {
 
 // Gauges that describe a state, not an amount of work. All others, including any added later, must
 // be 0 on an idle node.
-constexpr std::array<std::string_view, 12> kStates = {
+constexpr std::array<std::string_view, 13> kStates = {
     "drumlin_ready",
     "drumlin_build_info",
     "drumlin_start_time_seconds",
     "drumlin_peer_connected",
     "drumlin_shards_short_of_copies",  // nodes may stay away
+    "drumlin_nodes_dead",
     "drumlin_disk_free_bytes",
     "drumlin_disk_total_bytes",
     "drumlin_disk_reserve_bytes",

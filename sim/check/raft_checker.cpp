@@ -6,6 +6,16 @@
 
 namespace drumlin::sim {
 
+RaftChecker::RaftChecker(Verdict& verdict, std::map<GroupId, std::vector<NodeId>> founders,
+                         OnPlatter on_platter)
+    : verdict_(verdict), on_platter_(std::move(on_platter)) {
+  for (const auto& [id, nodes] : founders) {
+    groups_[id].founders.voters = {nodes.begin(), nodes.end()};
+    for (const NodeId node : nodes)
+      groups_[id].replicas[node].empty_since.reset();
+  }
+}
+
 std::string RaftChecker::place(NodeId node, GroupId group, LogIndex index) {
   return fmt::format("node {}, shard {}, index {}", node.value(), group.value(), index.value());
 }
@@ -32,7 +42,9 @@ const std::map<LogIndex, Term>& RaftChecker::log(NodeId node, GroupId group) con
 
 bool RaftChecker::needs_more(const std::function<bool(NodeId)>& in_set) const {
   return std::any_of(groups_.begin(), groups_.end(), [&](const auto& entry) {
-    const std::vector<NodeId>& voters = voters_.at(entry.first);
+    raft::Nodes voters;
+    for (const raft::Nodes& half : deciding(entry.first))
+      voters.insert(half.begin(), half.end());
     const bool all_in = std::all_of(voters.begin(), voters.end(), in_set);
     return !all_in && std::any_of(voters.begin(), voters.end(), [&](NodeId voter) {
       const auto replica = entry.second.replicas.find(voter);
@@ -131,6 +143,7 @@ void RaftChecker::recovered(NodeId node, GroupId group, const raft::HardState& s
   replica.stable = replica.log;
   if (same_disk) replica.durable_state = state;
   replica.commit = replica.applied = LogIndex();
+  check_members(node, group, log);
 }
 
 // A new disk must not vote again in a term in which the lost disk had voted. The only exception is
@@ -229,16 +242,17 @@ void RaftChecker::became_leader(NodeId node, GroupId id, Term term, LogIndex las
                     fmt::format("shard {}, term {}: both node {} and node {} lead", id.value(),
                                 term.value(), it->second.value(), node.value()));
   }
-  size_t votes = 0;
-  for (const NodeId voter : voters_.at(id)) {
+  const raft::Membership& members = members_of(node, id);
+  const auto has_voted = [&](NodeId voter) {
     const raft::HardState& state = group.replicas[voter].durable_state;
-    if (state.term > term || (state.term == term && state.vote == node)) ++votes;
-  }
-  if (votes * 2 <= voters_.at(id).size()) {
+    return state.term > term || (state.term == term && state.vote == node);
+  };
+  if (!members.has_quorum(has_voted)) {
     verdict_.safety(
         "election",
         fmt::format("shard {}, term {}: node {} leads with {} of {} votes on disk", id.value(),
-                    term.value(), node.value(), votes, voters_.at(id).size()));
+                    term.value(), node.value(), std::ranges::count_if(members.voters, has_voted),
+                    members.voters.size()));
   }
   verdict_.evaluated("completeness");
   const Replica& replica = group.replicas[node];
@@ -259,6 +273,7 @@ void RaftChecker::became_leader(NodeId node, GroupId id, Term term, LogIndex las
 void RaftChecker::appended(NodeId node, GroupId group, std::span<const raft::Entry> entries) {
   Replica& replica = groups_[group].replicas[node];
   for (const raft::Entry& entry : entries) {
+    if (entry.kind == raft::EntryKind::kMembership) note_change(node, group, entry);
     replica.log.erase(replica.log.lower_bound(entry.index), replica.log.end());
     replica.log[entry.index] = entry.term;
     // After a crash either the old or the new record may be at this place.
@@ -334,23 +349,32 @@ void RaftChecker::committed(NodeId node, GroupId id, LogIndex index, Term term, 
 }
 
 void RaftChecker::check_majority(NodeId node, GroupId id, Group& group, LogIndex index, Term term) {
-  const std::vector<NodeId>& voters = voters_.at(id);
-  size_t holders = 0;
-  for (const NodeId voter : voters) {
+  const auto holds = [&](NodeId voter) {
     const Replica& replica = group.replicas[voter];
     const auto entry = replica.stable.find(index);
     // A leader may count an acknowledgement from before the disk lost the entry. That is why the
     // vote of such a replica does not count.
     const auto lost = replica.lost.find(index);
     const bool had = lost != replica.lost.end() && lost->second == term;
-    if (had || (entry != replica.stable.end() && entry->second == term)) ++holders;
-  }
+    return had || (entry != replica.stable.end() && entry->second == term);
+  };
   verdict_.evaluated("durability");
-  if (holders * 2 <= voters.size()) {
-    verdict_.safety("durability",
-                    place(node, id, index) + fmt::format(": committed while {} of {} disks hold it",
-                                                         holders, voters.size()));
+  // The leader counts among its latest members, and may have appended the next change since.
+  const auto& log = group.replicas[node].log;
+  const raft::Membership& members = members_in(group, log, index);
+  if (members.has_quorum(holds)) return;
+  const auto next = group.changes.lower_bound({index, Term()});
+  if (std::any_of(next, group.changes.end(), [&](const auto& change) {
+        const auto own = log.find(change.first.first);
+        return own != log.end() && own->second == change.first.second &&
+               change.second.has_quorum(holds);
+      })) {
+    return;
   }
+  verdict_.safety("durability",
+                  place(node, id, index) + fmt::format(": committed while {} of {} disks hold it",
+                                                       std::ranges::count_if(members.voters, holds),
+                                                       members.voters.size()));
 }
 
 void RaftChecker::applied(NodeId node, GroupId id, LogIndex index, Term term,
@@ -405,6 +429,7 @@ void RaftChecker::installed(NodeId node, GroupId id, LogIndex index, Term term) 
                                                 replica.applied.value()));
   }
   replica.applied = index;
+  replica.empty_since.reset();
   for (auto it = group.committed.begin(); it != std::next(committed); ++it) {
     const auto stable = replica.stable.find(it->first);
     if (stable == replica.stable.end() || stable->second != it->second) {

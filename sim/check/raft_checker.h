@@ -18,8 +18,11 @@
 //                knows.
 //   take_over    a replaced disk reports that it has lost everything, and does not vote in a term
 //                in which the lost disk may have voted
+//   members      a replica starts with the last members in its log; it becomes a voter only with a
+//                state, and deletes its data only after its removal is committed and on its disk
 //   heal         a node that reports its damage as repaired has all committed entries
 //
+// Majorities are those of the members that the entries name, never of the product's own record.
 // Whether the disk has something is read from the simulated platter, not from the code under test.
 #pragma once
 
@@ -34,6 +37,7 @@
 
 #include "base/strong_id.h"
 #include "raft/log.h"
+#include "raft/membership.h"
 #include "raft/types.h"
 #include "sim/check/verdict.h"
 
@@ -41,11 +45,11 @@ namespace drumlin::sim {
 
 class RaftChecker {
  public:
-  // The voters of each group. `on_platter(node, group, index)`: whether the node's log record of
+  // `founders`: the first voters of each group. `on_platter(node, group, index)`: whether the node's log record of
   // that entry would survive a power cut now.
   using OnPlatter = std::function<bool(NodeId, GroupId, LogIndex)>;
-  RaftChecker(Verdict& verdict, std::map<GroupId, std::vector<NodeId>> voters, OnPlatter on_platter)
-      : verdict_(verdict), voters_(std::move(voters)), on_platter_(std::move(on_platter)) {}
+  RaftChecker(Verdict& verdict, std::map<GroupId, std::vector<NodeId>> founders,
+              OnPlatter on_platter);
 
   // One committed entry of a group, from the first node that applied it.
   struct Applied {
@@ -57,7 +61,13 @@ class RaftChecker {
   LogIndex committed(GroupId group) const;
   // Terms of the entries that the node has passed to its log.
   const std::map<LogIndex, Term>& log(NodeId node, GroupId group) const;
-  const std::vector<NodeId>& voters(GroupId group) const { return voters_.at(group); }
+
+  // In raft_members.cpp. The committed members, at `index` or at the end.
+  const raft::Membership& members(GroupId group, LogIndex index = LogIndex(UINT64_MAX)) const;
+  // The last members in the node's log.
+  const raft::Membership& members_of(NodeId node, GroupId group) const;
+  // The sets of voters of which a leader may need a majority: the committed ones, and later ones.
+  std::set<raft::Nodes> deciding(GroupId group) const;
   // Whether a node of the set may need a vote from outside, because some group has a suspect
   // replica.
   bool needs_more(const std::function<bool(NodeId)>& in_set) const;
@@ -78,10 +88,8 @@ class RaftChecker {
   // earlier votes still count: it must not vote again in their terms.
   void swapped(NodeId node) {
     refused_.insert(node);
-    for (const auto& [group, voters] : voters_) {
-      if (std::find(voters.begin(), voters.end(), node) != voters.end())
-        swapped_.emplace(node, group);
-    }
+    for (const auto& [id, group] : groups_)
+      swapped_.emplace(node, id);
   }
   // An operator has told the other nodes to accept the new disk.
   void let_in(NodeId node) { refused_.erase(node); }
@@ -104,7 +112,8 @@ class RaftChecker {
   // before may have other replies now, the same on all replicas.
   void salvaged(GroupId group, LogIndex index);
   // The replica has discarded its state.
-  void rebuilt(NodeId node, GroupId group) { groups_[group].replicas[node].applied = LogIndex(); }
+  void rebuilt(NodeId node, GroupId group);
+  void left(NodeId node, GroupId group, LogIndex index, Term term, bool durable);
   void acknowledged(NodeId node, GroupId group, LogIndex index, Term term, std::string_view reply);
   void refused(NodeId node, GroupId group, LogIndex index, Term term);
   void read_served(NodeId node, GroupId group, LogIndex read_index, LogIndex applied);
@@ -127,8 +136,13 @@ class RaftChecker {
     raft::HardState durable_state;
     LogIndex commit;
     LogIndex applied;  // since its node started; 0: none so far
+    // Set while it is certain to have no state: the index of its removal, or 0 if it never had one.
+    std::optional<LogIndex> empty_since = LogIndex();
+    bool leaving = false;  // its removal is not on its disk yet
   };
   struct Group {
+    raft::Membership founders;
+    std::map<std::pair<LogIndex, Term>, raft::Membership> changes;  // all that were ever appended
     std::map<Term, NodeId> leaders;
     std::map<LogIndex, Term> committed;
     std::map<LogIndex, Term> committed_by;  // the leader's term at the commit
@@ -136,12 +150,15 @@ class RaftChecker {
     std::map<LogIndex, std::optional<std::string>> replies_after_salvage;
     std::map<NodeId, Replica> replicas;
   };
+  static const raft::Membership& members_in(const Group& group, const std::map<LogIndex, Term>& log,
+                                            LogIndex last = LogIndex(UINT64_MAX));
+  void check_members(NodeId node, GroupId id, const raft::Log& log);
+  void note_change(NodeId node, GroupId id, const raft::Entry& entry);
   void taken_over(NodeId node, GroupId id, const raft::HardState& state);
   void check_majority(NodeId node, GroupId id, Group& group, LogIndex index, Term term);
   static std::string place(NodeId node, GroupId group, LogIndex index);
 
   Verdict& verdict_;
-  std::map<GroupId, std::vector<NodeId>> voters_;
   OnPlatter on_platter_;
   std::map<GroupId, Group> groups_;
   std::set<NodeId> damaged_;

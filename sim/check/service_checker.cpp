@@ -12,27 +12,18 @@ double seconds(Instant at) {
   return to_seconds(at.time_since_epoch());
 }
 
-size_t place_of(const std::vector<NodeId>& voters, NodeId node) {
-  return static_cast<size_t>(std::find(voters.begin(), voters.end(), node) - voters.begin());
-}
-
 }  // namespace
 
 ServiceChecker::ServiceChecker(Verdict& verdict, ReplicaEvents& replica_events,
-                               const std::map<GroupId, std::vector<NodeId>>& voters,
-                               const Health& health, const Instant& now, const Limits& limits,
-                               Counts counts)
+                               const RaftChecker& raft, size_t groups, const Health& health,
+                               const Instant& now, const Limits& limits, Counts counts)
     : verdict_(verdict),
+      raft_(raft),
       health_(health),
       now_(now),
       limits_(limits),
       counts_(std::move(counts)),
-      shards_(voters.size()) {
-  for (const auto& [group, nodes] : voters) {
-    Shard& shard = shards_.at(group.value());
-    shard.voters = nodes;
-    shard.whole.resize(nodes.size());
-  }
+      shards_(groups) {
   replica_events.listen([this](const ReplicaEvent& event) { on_event(event); });
 }
 
@@ -61,7 +52,7 @@ void ServiceChecker::on_event(const ReplicaEvent& event) {
       if (event.term == shard.term) shard.ready = true;
       break;
     case What::kSending:
-      if (event.message->type == Type::kHeartbeat) sent(shard, event);
+      if (event.message->type == Type::kHeartbeat) sent(event);
       break;
     case What::kReceived:
       if (event.message->type == Type::kHeartbeatReply ||
@@ -84,33 +75,52 @@ void ServiceChecker::elected(Shard& shard, const ReplicaEvent& event) const {
   shard.moved = now_;
 }
 
-void ServiceChecker::sent(const Shard& shard, const ReplicaEvent& event) {
+void ServiceChecker::sent(const ReplicaEvent& event) {
   Leadership& leadership = leaderships_[{event.group, event.node}];
-  if (leadership.term != event.term) {
-    leadership = {event.term, std::vector<Silence>(shard.voters.size())};
-  }
-  Silence& silence = leadership.silences.at(place_of(shard.voters, event.peer));
+  if (leadership.term != event.term) leadership = {event.term, {}, {}};
+  Silence& silence = leadership.silences[event.peer];
   if (silence.heartbeats++ == 0) silence.since = now_;
-  const auto silent = static_cast<size_t>(
-      std::count_if(leadership.silences.begin(), leadership.silences.end(),
-                    [this](const Silence& each) { return each.heartbeats > limits_.unanswered; }));
-  if (silent * 2 < shard.voters.size()) return;
+  if (silence.heartbeats <= limits_.unanswered) return;
+  const raft::Membership& members = raft_.members_of(event.node, event.group);
+  const auto answers = [&](NodeId node) {
+    return leadership.silences[node].heartbeats <= limits_.unanswered;
+  };
+  if (members.has_quorum(answers)) return;
   verdict_.liveness(
       "leads_alone",
-      fmt::format("shard {}: node {} still leads in term {}, although {} of {} other voters have "
-                  "not answered its last {} heartbeats, in {:.3f} s",
-                  event.group.value(), event.node.value(), event.term.value(), silent,
-                  shard.voters.size() - 1, limits_.unanswered, to_seconds(now_ - silence.since)));
+      fmt::format("shard {}: node {} still leads in term {}, although no majority of {} has "
+                  "answered its last {} heartbeats, in {:.3f} s",
+                  event.group.value(), event.node.value(), event.term.value(), to_string(members),
+                  limits_.unanswered, to_seconds(now_ - silence.since)));
 }
 
-// There are at most three voters, so the answer of one other voter makes a majority.
 void ServiceChecker::answered(Shard& shard, const ReplicaEvent& event) {
   const auto leadership = leaderships_.find({event.group, event.node});
   if (leadership == leaderships_.end() || leadership->second.term != event.term) return;
-  leadership->second.silences.at(place_of(shard.voters, event.peer)) = {};
-  if (event.node == shard.leader && event.term == shard.term && shard.ready) {
+  leadership->second.silences[event.peer] = {};
+  if (event.node != shard.leader || event.term != shard.term || !shard.ready) return;
+  raft::Nodes& heard = leadership->second.heard;
+  const auto has_answered = [&](NodeId node) {
+    return node == event.node || node == event.peer || heard.contains(node);
+  };
+  if (raft_.members_of(event.node, event.group).has_quorum(has_answered)) {
     shard.served = now_;
+    heard.clear();
+  } else {
+    heard.insert(event.peer);
   }
+}
+
+// A majority of the new voters has been healthy, as voters, only since the change.
+void ServiceChecker::follow_members(GroupId group, Shard& shard) const {
+  std::set<raft::Nodes> halves = raft_.deciding(group);
+  if (halves == shard.halves) return;
+  raft::Nodes voters;
+  for (const raft::Nodes& half : halves)
+    voters.insert(half.begin(), half.end());
+  shard.voters.assign(voters.begin(), voters.end());
+  shard.whole.assign(voters.size(), shard.halves.empty() ? Instant() : now_);
+  shard.halves = std::move(halves);
 }
 
 void ServiceChecker::look() {
@@ -120,10 +130,11 @@ void ServiceChecker::look() {
 }
 
 void ServiceChecker::look(GroupId group, Shard& shard) {
+  follow_members(group, shard);
   for (size_t i = 0; i < shard.voters.size(); ++i) {
     if (!counts_(shard.voters[i], group)) shard.whole[i] = doubted_at_ = now_;
   }
-  const Health::Majority majority = health_.majority(shard.voters, shard.whole);
+  const Health::Majority majority = health_.majority(shard.halves, shard.voters, shard.whole);
   if (majority.since > now_ - std::min(limits_.elects, limits_.applies)) return;
   verdict_.evaluated("stands_still");
   const bool leads = shard.leader != NodeId() && shard.ready;

@@ -16,6 +16,7 @@
 #include "base/strong_id.h"
 #include "base/time.h"
 #include "sim/check/health.h"
+#include "sim/check/raft_checker.h"
 #include "sim/check/replica_events.h"
 #include "sim/check/verdict.h"
 
@@ -30,11 +31,11 @@ class ServiceChecker {
   };
   // Whether the replica is intact: it still has all that it acknowledged.
   using Counts = std::function<bool(NodeId, GroupId)>;
-  // `voters`: of all groups, numbered from 0. `now`: the world's clock. All references must outlive
-  // the checker.
-  ServiceChecker(Verdict& verdict, ReplicaEvents& replica_events,
-                 const std::map<GroupId, std::vector<NodeId>>& voters, const Health& health,
-                 const Instant& now, const Limits& limits, Counts counts);
+  // `raft`: knows the members of the groups, numbered from 0. `now`: the world's clock. All
+  // references must outlive the checker.
+  ServiceChecker(Verdict& verdict, ReplicaEvents& replica_events, const RaftChecker& raft,
+                 size_t groups, const Health& health, const Instant& now, const Limits& limits,
+                 Counts counts);
 
   // Checks all shards. Call several times per second.
   void look();
@@ -43,9 +44,10 @@ class ServiceChecker {
 
  private:
   struct Shard {
-    std::vector<NodeId> voters;
-    std::vector<Instant> whole;  // by voter: since when its replica is intact
-    Term term;                   // the newest with a leader
+    std::set<raft::Nodes> halves;  // as RaftChecker::deciding()
+    std::vector<NodeId> voters;    // of all halves
+    std::vector<Instant> whole;    // by voter: since when its replica is intact
+    Term term;                     // the newest with a leader
     NodeId leader;
     bool ready = false;  // the leader has applied an entry of its term
     Instant served{};    // when the leader could last serve
@@ -59,16 +61,19 @@ class ServiceChecker {
   };
   struct Leadership {
     Term term;
-    std::vector<Silence> silences;  // by voter
+    std::map<NodeId, Silence> silences;
+    raft::Nodes heard;  // the replicas that have answered since the last majority did
   };
   void on_event(const ReplicaEvent& event);
   void elected(Shard& shard, const ReplicaEvent& event) const;
-  void sent(const Shard& shard, const ReplicaEvent& event);
+  void sent(const ReplicaEvent& event);
   void answered(Shard& shard, const ReplicaEvent& event);
+  void follow_members(GroupId group, Shard& shard) const;
   void look(GroupId group, Shard& shard);
   std::string describe(GroupId group, const Health::Majority& majority) const;
 
   Verdict& verdict_;
+  const RaftChecker& raft_;
   const Health& health_;
   const Instant& now_;
   const Limits limits_;

@@ -43,7 +43,7 @@ void StateProbes::elected(const ReplicaEvent& event) {
   if (newest.first < event.term) newest = {event.term, event.node};
   const auto& own = raft_.log(event.node, event.group);
   const Term last = own.empty() ? Term() : own.rbegin()->second;
-  for (const NodeId voter : raft_.voters(event.group)) {
+  for (const NodeId voter : raft_.members(event.group).voters) {
     const auto& log = raft_.log(voter, event.group);
     if (log.empty() || log.rbegin()->first <= event.index || log.rbegin()->second >= last) continue;
     reached_("state.elected_over_a_longer_older_log");

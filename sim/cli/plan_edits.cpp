@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "sim/plan/draw_faults.h"
+#include "sim/plan/draw_membership.h"
 
 namespace drumlin::sim {
 namespace {
@@ -136,7 +137,7 @@ bool strikes_network(FaultKind kind) {
 }
 
 bool strikes_pair(FaultKind kind) {
-  return kind == FaultKind::kCut || kind == FaultKind::kHalfOpen;
+  return kind == FaultKind::kCut || kind == FaultKind::kHalfOpen || kind == FaultKind::kMoveReplica;
 }
 
 // Removes a node and its faults, renumbers the later nodes, and reassigns its operations.
@@ -166,7 +167,11 @@ void remove_node(Plan& plan, uint32_t node) {
   plan.core = moved_set(plan.core);
   plan.old_nodes = moved_set(plan.old_nodes);
   plan.survivor = plan.survivor == node ? 0 : moved(plan.survivor);
+  if (node > plan.founders() || plan.founders() == 1) --plan.joiners;
   --plan.nodes;
+  std::erase_if(plan.faults, [&](const Fault& fault) {
+    return fault.kind == FaultKind::kJoin && fault.a <= plan.founders();
+  });
   if (everybody) plan.core = all_nodes(plan);
 }
 
@@ -179,6 +184,7 @@ void use_shards(Plan& plan, uint32_t count) {
   plan.shards = std::min(plan.shards, count);
   for (Fault& fault : plan.faults) {
     if (fault.kind == FaultKind::kDiverge) fault.b %= plan.shards;
+    if (fault.kind == FaultKind::kMoveReplica) fault.c %= plan.shards;
   }
   for (Aim& aim : plan.aims)
     aim.shard %= plan.shards;
@@ -363,6 +369,7 @@ bool within_budget(const Plan& plan) {
     return false;
   }
   if (plan.budget == 0) return true;
+  if (plan.changes_members() && !membership_within_budget(plan)) return false;
   const std::set<uint32_t> rotten = struck_by(plan, {FaultKind::kRot});
   const std::set<uint32_t> swapped = struck_by(plan, {FaultKind::kRollback, FaultKind::kReplace});
   const std::set<uint32_t> replaced = struck_by(plan, {FaultKind::kNewDisk});

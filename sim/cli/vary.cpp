@@ -23,12 +23,13 @@ constexpr size_t kMaxAims = 4;
 constexpr uint64_t kMaxAimed_ms = 70'000;
 
 // Excludes faults that destroy data, since what they require of the plan depends on their time, and
-// clock faults, since large errors must end.
+// clock faults, since large errors must end. Joins and numbers of copies limit the other faults.
 bool is_movable(const Fault& fault) {
   constexpr std::array kFixed = {FaultKind::kRot,     FaultKind::kImage,   FaultKind::kRollback,
                                  FaultKind::kReplace, FaultKind::kNewDisk, FaultKind::kDiverge,
                                  FaultKind::kUpgrade, FaultKind::kMove,    FaultKind::kClock};
-  return std::find(kFixed.begin(), kFixed.end(), fault.kind) == kFixed.end();
+  return std::find(kFixed.begin(), kFixed.end(), fault.kind) == kFixed.end() &&
+         fault.kind != FaultKind::kJoin && fault.kind != FaultKind::kReplicas;
 }
 
 void sort_faults(Plan& plan) {

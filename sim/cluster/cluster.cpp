@@ -88,7 +88,11 @@ node::Config make_config(const Plan& plan, uint32_t node) {
   }
   config.timers.leader_balance = std::chrono::milliseconds(plan.balance_ms);
   config.timers.audit = std::chrono::milliseconds(plan.audit_ms);
-  for (uint32_t n = 1; n <= plan.nodes; ++n) {
+  config.peer_tls = plan.peer_tls != 0;
+  config.dead_after = std::chrono::milliseconds(plan.dead_after_ms);
+  if (plan.zones != 0) config.zone = fmt::format("zone-{}", node % plan.zones);
+  config.joins = node > plan.founders();
+  for (uint32_t n = 1; n <= plan.founders() && !config.joins; ++n) {
     const std::string host = host_of(plan, n);
     config.members.push_back(
         {NodeId(n), {host, config.peer_port}, {host, config.s3_port}, {host, config.api_port}});
@@ -129,12 +133,17 @@ Cluster::Cluster(World& world, const Plan& plan, Verdict& verdict, observe::LogS
       verdict_(verdict),
       log_(std::move(log)),
       weak_(plan.sync == LogSync::kAlways ? kAll : plan.weak()),
-      table_(node::planned_table(make_config(plan, 1))),
-      raft_(verdict, voters_of(table_),
+      shards_(plan.shards),
+      raft_(verdict, voters_of(node::planned_table(make_config(plan, 1))),
             [this](NodeId node, GroupId group, LogIndex index) {
               return on_platter(node, group, index);
             }),
-      audits_(verdict, voters_of(table_), [&world] { world.counters().effective("diverge"); }),
+      audits_(
+          verdict,
+          [this](GroupId group, LogIndex index) {
+            return raft_.members(group, index).all().size();
+          },
+          [&world] { world.counters().effective("diverge"); }),
       clocks_(
           verdict, [&world] { return world.true_time(); },
           [this] {
@@ -153,6 +162,7 @@ Cluster::Cluster(World& world, const Plan& plan, Verdict& verdict, observe::LogS
     Machine& machine = world.add_machine(NodeId(n));
     auto slot = std::make_unique<Slot>(machine, raft_, audits_, clocks_, memory_, replica_events_);
     slot->config = make_config(plan, n);
+    slot->may_start = !slot->config.joins;
     if (holds(plan.old_nodes, n)) slot->config.feature_level = 0;
     machine.on_exit([this, s = slot.get()](Exit how) { exited(*s, how); });
     machine.disk().set_full_hook([this, s = slot.get()](uint64_t left) { disk_full(*s, left); });
@@ -180,18 +190,20 @@ void Cluster::reached(uint32_t node, std::string_view probe) {
   const auto claim = std::find_if(kClaims.begin(), kClaims.end(),
                                   [&](const auto& each) { return each.first == probe; });
   if (claim == kClaims.end()) return;
+  if (probe == "membership.refused" && was_removed(node)) return;
   // A replica that was made to differ discards its state.
   if (probe == "replica.state_lost" && diverges()) return;
   raft_.claims_damage(NodeId(node), claim->second);
 }
 
-std::map<GroupId, std::vector<NodeId>> Cluster::voters() const {
-  return voters_of(table_);
+raft::Nodes Cluster::replicas_of(uint32_t shard) const {
+  return raft_.members(GroupId(shard)).all();
 }
 
 bool Cluster::is_sound(uint32_t node) const {
   const Slot& slot = *slots_.at(node - 1);
-  return slot.node != nullptr && !slot.told_to_stop && !slot.damaged && weak_ != node;
+  return slot.node != nullptr && !slot.told_to_stop && !slot.damaged && weak_ != node &&
+         !was_removed(node);
 }
 
 bool Cluster::is_whole(NodeId node, GroupId shard) const {
@@ -256,7 +268,7 @@ void Cluster::main(Slot& slot, Runtime& runtime) {
     if (ended.ok()) world_.counters().effective("stop");
     return;
   }
-  if (excused(slot, ended.to_string())) return;
+  if (excused(slot, ended.to_string()) || ends_outside(slot)) return;
   verdict_.crash(fmt::format("node {} stopped: {}", slot.machine.id().value(), ended.to_string()));
 }
 
@@ -271,16 +283,14 @@ bool Cluster::excused(const Slot& slot, std::string_view why) const {
 }
 
 bool Cluster::all_in(Nodes set, uint32_t shard) const {
-  const auto& voters = table_.replicas[shard];
-  return std::all_of(voters.begin(), voters.end(), [&](NodeId voter) {
+  return std::ranges::all_of(replicas_of(shard), [&](NodeId voter) {
     return holds(set, static_cast<uint32_t>(voter.value()));
   });
 }
 
 void Cluster::diverge(uint32_t node, uint32_t shard) {
-  const auto& voters = table_.replicas[shard];
-  const bool votes = std::find(voters.begin(), voters.end(), NodeId(node)) != voters.end();
-  if (!votes || voters.size() < 3 || !all_in(at_the_end_, shard)) return;
+  const raft::Nodes voters = replicas_of(shard);
+  if (!voters.contains(NodeId(node)) || voters.size() < 3 || !all_in(at_the_end_, shard)) return;
   world_.counters().injected("diverge");
   audits_.spoil(NodeId(node), GroupId(shard));
 }
@@ -315,7 +325,8 @@ void Cluster::exited(Slot& slot, Exit how) {
 
 void Cluster::boot(uint32_t node) {
   Slot& slot = *slots_.at(node - 1);
-  if (slot.machine.running()) return;
+  if (slot.machine.running() || !slot.may_start) return;
+  if (slot.config.joins) choose_member_to_join(slot);
   slot.in_order = false;
   clocks_.started(NodeId(node));
   slot.machine.boot([this, &slot](Runtime& runtime) { main(slot, runtime); });
@@ -357,12 +368,15 @@ void Cluster::boot_all(Nodes set) {
 }
 
 bool Cluster::holds_majorities(Nodes set) const {
-  return std::all_of(table_.replicas.begin(), table_.replicas.end(), [&](const auto& voters) {
-    const auto in = std::count_if(voters.begin(), voters.end(), [&](NodeId voter) {
-      return holds(set, static_cast<uint32_t>(voter.value()));
-    });
+  const auto has_majority = [set](const raft::Nodes& voters) {
+    const auto in = std::ranges::count_if(
+        voters, [&](NodeId voter) { return holds(set, static_cast<uint32_t>(voter.value())); });
     return static_cast<size_t>(in) * 2 > voters.size();
-  });
+  };
+  for (uint32_t shard = 0; shard < shards_; ++shard) {
+    if (!std::ranges::all_of(raft_.deciding(GroupId(shard)), has_majority)) return false;
+  }
+  return true;
 }
 
 std::optional<Cluster::Life> Cluster::life(uint32_t node) const {
@@ -405,9 +419,9 @@ void Cluster::lose_all_but(uint32_t survivor) {
 }
 
 bool Cluster::same_terms() const {
-  for (uint32_t shard = 0; shard < table_.shards(); ++shard) {
+  for (uint32_t shard = 0; shard < shards_; ++shard) {
     std::set<Term> terms;
-    for (const NodeId id : table_.replicas[shard]) {
+    for (const NodeId id : replicas_of(shard)) {
       node::Node* const node = slots_.at(id.value() - 1)->node;
       if (node == nullptr || node->parts().replicas == nullptr) return false;
       terms.insert(node->parts().replicas->group(shard)->core().term());
@@ -443,7 +457,7 @@ bool Cluster::on_platter(NodeId node, GroupId group, LogIndex index) {
 // Lists the replicas, the ends of their logs, and which may not lead.
 std::string Cluster::candidates(uint32_t shard) {
   std::string out;
-  for (const NodeId id : table_.replicas[shard]) {
+  for (const NodeId id : replicas_of(shard)) {
     node::Node* const node = slots_.at(id.value() - 1)->node;
     if (node == nullptr || node->parts().replicas == nullptr) continue;
     const auto* const group = node->parts().replicas->group(shard);
@@ -457,7 +471,7 @@ std::string Cluster::candidates(uint32_t shard) {
 }
 
 bool Cluster::serves_all_features() const {
-  std::vector<uint32_t> levels(table_.shards());
+  std::vector<uint32_t> levels(shards_);
   for (const auto& slot : slots_) {
     if (slot->node == nullptr || slot->node->parts().replicas == nullptr) continue;
     for (const replica::ShardStatus& shard : slot->node->parts().replicas->status())
@@ -473,7 +487,7 @@ std::string Cluster::below_newest_level(Nodes set) {
   for (auto& slot : slots_) {
     if (!holds(set, static_cast<uint32_t>(slot->machine.id().value()))) continue;
     for (const replica::ShardStatus& shard : slot->node->parts().replicas->status()) {
-      const auto& voters = table_.replicas[shard.shard];
+      const raft::Nodes voters = replicas_of(shard.shard);
       const bool old = std::any_of(voters.begin(), voters.end(), [this](NodeId voter) {
         return config(static_cast<uint32_t>(voter.value())).feature_level < shard::kNewestLevel;
       });
@@ -486,6 +500,7 @@ std::string Cluster::below_newest_level(Nodes set) {
 }
 
 std::string Cluster::unconverged(Nodes set) {
+  set = without_removed(set);
   std::string why = behind(set);
   if (why.empty()) why = unbalanced(set);
   if (why.empty()) why = untidy(set);
@@ -542,6 +557,7 @@ size_t Cluster::unknown_log_files(const Slot& slot) {
 }
 
 std::string Cluster::behind(Nodes set) {
+  set = without_removed(set);
   const std::string stopping = still_stopping(set);
   if (!stopping.empty()) return "told to stop, and still at work: " + stopping;
   for (auto& slot : slots_) {
@@ -565,6 +581,7 @@ std::string Cluster::behind(Nodes set) {
       }
     }
   }
+  if (std::string why = unsettled(set); !why.empty()) return why;
   for (const GroupId group : audits_.spoiled()) {
     const auto shard = static_cast<uint32_t>(group.value());
     std::string why = all_in(set, shard) ? unequal(shard) : "";
@@ -591,7 +608,7 @@ std::string Cluster::untidy(Slot& slot) {
     return fmt::format("node {} frees no old files: {}", slot.machine.id().value(), why);
   }
   const auto view = parts.kv->snapshot(kv::Access::kBlocking);
-  for (uint32_t shard = 0; shard < table_.shards(); ++shard) {
+  for (uint32_t shard = 0; shard < shards_; ++shard) {
     if (!parts.replicas->holds(shard)) continue;
     const replica::Applier& applier = parts.replicas->group(shard)->applier();
     const auto census =
@@ -623,7 +640,7 @@ std::string Cluster::untidy(Slot& slot) {
 // Compares the replicas that run and have applied the same entries.
 std::string Cluster::unequal(uint32_t shard) {
   std::map<uint64_t, NodeId> hashes;
-  for (const NodeId id : table_.replicas[shard]) {
+  for (const NodeId id : replicas_of(shard)) {
     node::Node* node = slots_.at(id.value() - 1)->node;
     hashes.emplace(node->parts().replicas->group(shard)->applier().state_hash(), id);
   }
@@ -633,13 +650,14 @@ std::string Cluster::unequal(uint32_t shard) {
 }
 
 void Cluster::check_digests(bool converged) {
-  for (uint32_t shard = 0; shard < table_.shards(); ++shard) {
+  for (uint32_t shard = 0; shard < shards_; ++shard) {
     if (!converged && audits_.spoiled().contains(GroupId(shard))) continue;
     std::map<LogIndex, std::pair<NodeId, shard::Digest>> known;
-    for (const NodeId id : table_.replicas[shard]) {
+    for (const NodeId id : replicas_of(shard)) {
       node::Node* node = slots_.at(id.value() - 1)->node;
       if (node == nullptr || node->parts().replicas == nullptr) continue;
       replica::Group* group = node->parts().replicas->group(shard);
+      if (group == nullptr) continue;  // not opened yet
       // An offload job is applying an entry, so the rows may be ahead of the replica's applied
       // index.
       if (group->applier().locked()) continue;

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "node/node.h"
-#include "placement/planner.h"
+#include "placement/registry.h"
 #include "sim/check/audit_checker.h"
 #include "sim/check/clock_checker.h"
 #include "sim/check/disk_owners.h"
@@ -150,8 +150,16 @@ class Cluster {
   // Whether a replica was made to differ from the others.
   bool diverges() const { return !audits_.spoiled().empty(); }
   Verdict& verdict() { return verdict_; }
-  // The nodes that vote in each shard.
-  std::map<GroupId, std::vector<NodeId>> voters() const;
+  uint32_t shards() const { return shards_; }
+  // The committed members of the shard.
+  raft::Nodes replicas_of(uint32_t shard) const;
+
+  // In cluster_members.cpp. From now on this node, which is no founder, can be started. `token`: if
+  // empty, it joins with the secret.
+  void let_join(uint32_t node, const std::string& token);
+  // Whether the node has got its id, or is a founder.
+  bool has_joined(uint32_t node) const { return NodeId(node) <= registry().last_id; }
+  bool was_removed(uint32_t node) const { return registry().was_removed(NodeId(node)); }
   // Whether the node runs, was not told to stop, and has a disk that never lost synced data.
   bool is_sound(uint32_t node) const;
   // Whether the node's replica has kept all that it has acknowledged, as far as it can know.
@@ -161,7 +169,7 @@ class Cluster {
   // Why these nodes have not converged: all must run, know the preferred leader of every shard,
   // have applied all committed entries, have exactly the chunks of the existing large bodies, have
   // come to rest (quiescence_checker.h), and have no row or file without an owner (disk_owners.h).
-  // Empty: they have converged.
+  // All shards must have reached their targets. Empty: they have converged.
   std::string unconverged(Nodes set);
   // The first part of that: it does not look at chunks, and allows work in progress.
   std::string behind(Nodes set);
@@ -184,7 +192,9 @@ class Cluster {
     bool told_to_stop = false;     // the same
     bool in_order = false;         // the last run ended with an orderly stop
     bool damaged = false;
-    bool founds = false;  // it must create a new cluster at its next start
+    bool may_start = true;  // it does not wait for its join, and has not left for good
+    uint32_t refusals = 0;  // starts that have failed since its removal
+    bool founds = false;    // it must create a new cluster at its next start
   };
   void main(Slot& slot, Runtime& runtime);
   void exited(Slot& slot, Exit how);
@@ -200,6 +210,13 @@ class Cluster {
   std::string below_newest_level(Nodes set);
   std::string untidy(Nodes set);
   std::string untidy(Slot& slot);
+  // cluster_members.cpp
+  const placement::Registry& registry() const;
+  Nodes without_removed(Nodes set) const;
+  void choose_member_to_join(Slot& slot);
+  bool ends_outside(Slot& slot);
+  std::string unsettled(Nodes set);
+  std::string misplaced(uint32_t shard, Nodes set) const;
   // cluster_state.cpp
   const shard::Shard* state_machine(NodeId node, GroupId group) const;
   void compare_memory(Nodes set);
@@ -215,7 +232,8 @@ class Cluster {
   std::function<Calm()> calm_ = [] { return Calm(); };
   ReplicaEvents replica_events_;
   std::vector<std::unique_ptr<Slot>> slots_;
-  placement::ShardTable table_;
+  const uint32_t shards_;
+  mutable placement::Registry registry_;  // the newest that any node has had
   RaftChecker raft_;
   AuditChecker audits_;
   ClockChecker clocks_;

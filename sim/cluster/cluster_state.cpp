@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <bit>
 
 #include "node/parts.h"
 #include "placement/leaders.h"
@@ -20,8 +21,8 @@ const shard::Shard* Cluster::state_machine(NodeId node, GroupId group) const {
 
 // No further entry will make MemoryChecker compare the state after the last one.
 void Cluster::compare_memory(Nodes set) {
-  for (uint32_t shard = 0; shard < table_.shards(); ++shard) {
-    for (const NodeId id : table_.replicas[shard]) {
+  for (uint32_t shard = 0; shard < shards_; ++shard) {
+    for (const NodeId id : replicas_of(shard)) {
       const auto number = static_cast<uint32_t>(id.value());
       if (holds(set, number) && !node(number)->parts().replicas->group(shard)->applier().locked())
         memory_.compare(id, GroupId(shard));
@@ -32,17 +33,19 @@ void Cluster::compare_memory(Nodes set) {
 // Only for shards whose replicas are all there, with room on their disks.
 std::string Cluster::unbalanced(Nodes set) {
   if (config(1).timers.leader_balance == Duration(0)) return {};
-  const std::vector<NodeId> preferred = placement::preferred_leaders(table_);
-  const auto replicas_of = [this](NodeId id) -> const replica::ReplicaSet& {
+  const auto first = static_cast<uint32_t>(std::countr_zero(set)) + 1;
+  const std::vector<NodeId> preferred =
+      placement::preferred_leaders(node(first)->parts().registry->table());
+  const auto replicas_on = [this](NodeId id) -> const replica::ReplicaSet& {
     return *node(static_cast<uint32_t>(id.value()))->parts().replicas;
   };
   const auto has_room = [&](NodeId id) {
-    return replicas_of(id).space().level() == replica::Space::Level::kPlenty;
+    return replicas_on(id).space().level() == replica::Space::Level::kPlenty;
   };
-  for (uint32_t shard = 0; shard < table_.shards(); ++shard) {
-    if (!all_in(set, shard) || !std::ranges::all_of(table_.replicas[shard], has_room)) continue;
+  for (uint32_t shard = 0; shard < shards_; ++shard) {
+    if (!all_in(set, shard) || !std::ranges::all_of(replicas_of(shard), has_room)) continue;
     verdict_.evaluated("balance");
-    const NodeId leader = replicas_of(preferred[shard]).leader(shard);
+    const NodeId leader = replicas_on(preferred[shard]).leader(shard);
     if (leader != preferred[shard]) {
       return fmt::format("shard {}: node {} leads instead of node {}", shard, leader.value(),
                          preferred[shard].value());
@@ -54,7 +57,7 @@ std::string Cluster::unbalanced(Nodes set) {
 std::string Cluster::unowned(Nodes set) {
   std::optional<std::set<uint64_t>> recorded;
   std::string why;
-  for (const NodeId id : table_.replicas[0]) {
+  for (const NodeId id : replicas_of(0)) {
     Slot& slot = *slots_.at(id.value() - 1);
     if (recorded || !holds(set, static_cast<uint32_t>(id.value()))) continue;
     node::Node::Parts& parts = slot.node->parts();

@@ -71,6 +71,7 @@ constexpr std::array<std::string_view, shard::Payload::kCount> kNames = {
     "drop index",
     "release held bodies",
     "restore users",
+    "put registry",
 };
 static_assert(!kNames.back().empty(), "every kind of command needs a name");
 
@@ -115,6 +116,8 @@ std::string shortened(std::string_view text) {
 
 CommandSummary summarize(const raft::Entry& entry) {
   if (entry.kind == raft::EntryKind::kNoop) return {"a new leader's first entry", {}};
+  if (entry.kind == raft::EntryKind::kMembership)
+    return {to_string(raft::Membership::decode(entry.data.view()).value()), {}};
   const auto command = shard::decode_command(entry.data.view());
   if (!command.ok()) return {command.status().to_string(), {}};
   const std::string words = command->payload.visit([&](const auto& payload) {

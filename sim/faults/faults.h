@@ -7,6 +7,7 @@
 #include "sim/check/liveness_tracker.h"
 #include "sim/cluster/cluster.h"
 #include "sim/faults/environment.h"
+#include "sim/faults/membership.h"
 #include "sim/faults/names.h"
 #include "sim/faults/swaps.h"
 #include "sim/faults/triggered_faults.h"
@@ -30,6 +31,8 @@ class FaultDriver {
   // have no power, or are isolated, until bring_back().
   void heal(Cluster::Nodes core);
   void bring_back();
+  // Whether the operator has stopped changing the cluster.
+  bool commands_done() const { return membership_.done(); }
   // As EnvironmentFaults's.
   bool clocks_corrected() const { return environment_.clocks_corrected(); }
   void cut_power(Cluster::Nodes set);
@@ -57,6 +60,7 @@ class FaultDriver {
   EnvironmentFaults environment_;
   DiskSwaps swaps_;
   NameFaults names_;
+  MembershipFaults membership_;
   TriggeredFaults triggered_;
   LivenessTracker liveness_;
   Rng back_;  // for the delays of the restarts after power_all

@@ -83,7 +83,7 @@ SalvageDrill::SalvageDrill(World& world, const Plan& plan, Cluster& cluster, Fau
 
 SalvageDrill::Objects SalvageDrill::objects_of(uint32_t shard, bool watch,
                                                std::set<std::string>& names) {
-  const auto node = static_cast<uint32_t>(cluster_.voters().at(GroupId(shard)).front().value());
+  const auto node = static_cast<uint32_t>(cluster_.replicas_of(shard).begin()->value());
   node::Node::Parts& parts = cluster_.node(node)->parts();
   const shard::Keys keys = parts.replicas->group(shard)->applier().keys();
   Objects objects;
@@ -258,7 +258,9 @@ bool SalvageDrill::was_reported(uint32_t shard, const Object& object, bool has_b
 
 void SalvageDrill::judge() {
   Verdict& verdict = cluster_.verdict();
-  for (const auto& [group, voters] : cluster_.voters()) {
+  for (uint32_t number = 0; number < cluster_.shards(); ++number) {
+    const GroupId group(number);
+    const raft::Nodes voters = cluster_.replicas_of(number);
     const auto shard = static_cast<uint32_t>(group.value());
     verdict.evaluated("salvage");
     const auto report = losses_.find(shard);

@@ -11,9 +11,9 @@
 namespace drumlin::sim {
 placement::ShardTable table_of(const Plan& plan) {
   std::vector<NodeId> ids;
-  for (uint32_t n = 1; n <= plan.nodes; ++n)
+  for (uint32_t n = 1; n <= plan.founders(); ++n)
     ids.push_back(NodeId(n));
-  return placement::plan(ids, plan.shards, std::min<size_t>(3, plan.nodes));
+  return placement::plan(ids, plan.shards, std::min<size_t>(3, ids.size()));
 }
 
 size_t count_in(uint32_t set, const std::vector<NodeId>& voters) {
@@ -315,6 +315,11 @@ class FaultDrawer {
       case FaultKind::kImage:    // drawn together with the fault that uses it
       case FaultKind::kStop:     // see draw_stops()
       case FaultKind::kUpgrade:  // see draw_upgrades()
+      case FaultKind::kJoin:     // see draw_membership()
+      case FaultKind::kDrain:
+      case FaultKind::kResume:
+      case FaultKind::kReplicas:
+      case FaultKind::kMoveReplica:
       case FaultKind::kRestart:
       case FaultKind::kHeal:
         break;

@@ -11,7 +11,7 @@
 
 namespace drumlin::sim {
 
-// Which nodes hold each shard.
+// The founders of each shard.
 placement::ShardTable table_of(const Plan& plan);
 // How many of the voters are in a set of nodes, as bits.
 size_t count_in(uint32_t set, const std::vector<NodeId>& voters);

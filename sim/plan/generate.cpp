@@ -3,6 +3,7 @@
 
 #include "base/rng.h"
 #include "sim/plan/draw_faults.h"
+#include "sim/plan/draw_membership.h"
 #include "sim/plan/plan.h"
 #include "sim/plan/themes.h"
 #include "sim/plan/workloads.h"
@@ -356,6 +357,8 @@ Plan generate(uint64_t seed, const Scenario& asked) {
   draw_aims(root.stream("aims"), asked, plan);
   add_workloads(root.stream("intensity"), workloads, scenario, plan);
   draw_holds(root.stream("holds"), workloads, scenario, plan);
+  plan.peer_tls = root.stream("peer tls").chance(1, 16) ? 1 : 0;
+  draw_membership(root.stream("membership"), scenario, plan);
   return plan;
 }
 

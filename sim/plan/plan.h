@@ -130,6 +130,12 @@ enum class FaultKind : uint8_t {
   kMove,      // the node dies and starts b ms later at another address; the old one stays c ms more
   // Replicas. a: node
   kDiverge,  // b: shard whose state on this node differs from its next entry on
+  // Commands of an operator, which the cluster may refuse (sim/faults/membership.h). a: node
+  kJoin,         // the node starts for the first time; b: 1 with a token, 0 with the secret
+  kDrain,        // b: 1 to remove it as soon as it is empty
+  kResume,       // ends its drain
+  kReplicas,     // a: the node that is asked, b: the number of copies
+  kMoveReplica,  // b: the node that gets its replica, c: of this shard
 };
 
 // The word for it in a plan.
@@ -270,6 +276,10 @@ struct Plan {
   uint32_t curator_steps = 0;   // see sim/workload/bucket_config.h
   uint32_t model_steps = 0;     // see sim/workload/model/model_workload.h
   uint32_t operator_steps = 0;  // see sim/workload/operator.h
+  uint32_t joiners = 0;         // the last nodes are no founders, but join in their order
+  uint32_t zones = 0;           // node n is in zone n mod this; 0: there are none
+  uint32_t dead_after_ms = 0;   // until a silent node is emptied; 0: never
+  uint32_t peer_tls = 0;        // 1: the connections between nodes are encrypted
   std::vector<Op> ops;
   std::vector<Fault> faults;
   std::vector<Aim> aims;
@@ -290,6 +300,11 @@ struct Plan {
   // The only node that may lose unsynced data. 0: none, as too few others would have the data.
   uint32_t weak() const { return nodes < 3 ? 0 : 1 + static_cast<uint32_t>(seed % nodes); }
 
+  uint32_t founders() const { return nodes - joiners; }
+  bool changes_members() const {
+    return joiners > 0 ||
+           std::ranges::any_of(faults, [](const Fault& f) { return f.kind >= FaultKind::kJoin; });
+  }
   bool has(FaultKind kind) const {
     return std::any_of(faults.begin(), faults.end(),
                        [kind](const Fault& fault) { return fault.kind == kind; });
@@ -333,7 +348,8 @@ struct Scenario {
       "slow_disk,stall,rot,rollback,replace,new_disk,survivor,partition,one_way,cut,cut_clients,"
       "half_open,damage_all,"
       "refuse,"
-      "latency,reset,corrupt,partial_io,clog,aim,hold,theme,name_lost,name_slow,move,diverge";
+      "latency,reset,corrupt,partial_io,clog,aim,hold,theme,name_lost,name_slow,move,diverge,"
+      "membership";
 
   // One "key = value" of a scenario file or of --set. kInvalidArgument.
   Status set(std::string_view key, std::string_view value);

@@ -101,7 +101,12 @@ const Names<FaultKind>& fault_names() {
                                           {FaultKind::kNameLost, "name_lost"},
                                           {FaultKind::kNameSlow, "name_slow"},
                                           {FaultKind::kMove, "move"},
-                                          {FaultKind::kDiverge, "diverge"}};
+                                          {FaultKind::kDiverge, "diverge"},
+                                          {FaultKind::kJoin, "join"},
+                                          {FaultKind::kDrain, "drain"},
+                                          {FaultKind::kResume, "resume"},
+                                          {FaultKind::kReplicas, "replicas"},
+                                          {FaultKind::kMoveReplica, "move_replica"}};
   return kNames;
 }
 
@@ -191,7 +196,7 @@ struct PlanNumber {
   std::string_view name;
   uint32_t Plan::*field;
 };
-constexpr std::array<PlanNumber, 49> kPlanNumbers = {
+constexpr std::array<PlanNumber, 53> kPlanNumbers = {
     {{"nodes", &Plan::nodes},
      {"shards", &Plan::shards},
      {"buckets", &Plan::buckets},
@@ -240,6 +245,10 @@ constexpr std::array<PlanNumber, 49> kPlanNumbers = {
      {"survivor", &Plan::survivor},
      {"damaged_bits", &Plan::damaged_bits},
      {"old_nodes", &Plan::old_nodes},
+     {"joiners", &Plan::joiners},
+     {"zones", &Plan::zones},
+     {"dead_after_ms", &Plan::dead_after_ms},
+     {"peer_tls", &Plan::peer_tls},
      {"schedules", &Plan::schedules}}};
 
 // Parts of a node that play schedules alone.
@@ -308,7 +317,14 @@ bool sane(const Plan& plan, const Fault& fault) {
     case FaultKind::kNewDisk:
     case FaultKind::kCutClients:
     case FaultKind::kRefuse:
+    case FaultKind::kDrain:
+    case FaultKind::kResume:
+    case FaultKind::kReplicas:
       return node(fault.a);
+    case FaultKind::kJoin:
+      return node(fault.a) && fault.a > plan.founders();
+    case FaultKind::kMoveReplica:
+      return node(fault.a) && node(fault.b) && fault.c < plan.shards;
     case FaultKind::kNameLost:
       return plan.names != 0 && node(fault.a) && fault.c <= 1;
     case FaultKind::kNameSlow:
@@ -372,7 +388,8 @@ bool sane(const Plan& plan) {
       (plan.survivor == 0 || (plan.survivor <= plan.nodes && plan.nodes <= 3)) && plan.names <= 1 &&
       plan.users <= 16 && plan.ledger_steps <= 500 && plan.model_steps <= 10'000 &&
       plan.operator_steps <= 10'000 && plan.core < (1u << plan.nodes) &&
-      plan.old_nodes < (1u << plan.nodes) &&
+      plan.old_nodes < (1u << plan.nodes) && plan.joiners < plan.nodes && plan.peer_tls <= 1 &&
+
       (plan.buckets_per_user == 0 || plan.buckets_per_user >= plan.own_buckets());
   const bool ops = std::all_of(plan.ops.begin(), plan.ops.end(), [&](const Op& op) {
     return op.client < plan.clients && op.node >= 1 && op.node <= plan.nodes &&
@@ -532,9 +549,9 @@ Status Scenario::set(std::string_view key, std::string_view value) {
     for (std::string_view rest = value; !rest.empty();) {
       const std::string_view name = rest.substr(0, rest.find(','));
       FaultKind kind{};
-      // These are not faults at a given time: ways to end the run, aims and holds.
+      // These are not faults at a given time: ways to end the run, and kinds of plans.
       if (name != "survivor" && name != "damage_all" && name != "aim" && name != "hold" &&
-          name != "theme" && !value_of(fault_names(), name, kind))
+          name != "theme" && name != "membership" && !value_of(fault_names(), name, kind))
         return bad("unknown fault");
       rest.remove_prefix(std::min(name.size() + 1, rest.size()));
     }

@@ -11,6 +11,7 @@
 #include "sim/check/body_retention_checker.h"
 #include "sim/check/recovery_checker.h"
 #include "sim/check/refusal_checker.h"
+#include "sim/check/registry_checker.h"
 #include "sim/check/state_probes.h"
 #include "sim/check/two_phase_checker.h"
 #include "sim/faults/faults.h"
@@ -164,7 +165,7 @@ class OneRun {
       return;
     }
     if (!owed(
-            "clients", [&] { return clients_done(); }, nodes) ||
+            "clients", [&] { return clients_done() && faults_.commands_done(); }, nodes) ||
         !writes(nodes) || !answers(nodes)) {
       return;
     }
@@ -365,7 +366,7 @@ class OneRun {
          {"election", "vote", "completeness", "commit", "durability", "gate", "apply", "recovery",
           "floor", "linearizable", "digest", "progress"}) {
       if (verdict_.evaluations().contains(checker)) continue;
-      if (plan_.nodes == 1 && std::string_view(checker) == "gate") continue;  // no peers
+      if (plan_.founders() == 1 && std::string_view(checker) == "gate") continue;  // no peers
       // No progress is required.
       if (plan_.budget == 0 && std::string_view(checker) == "progress") continue;
       out.failure_class = "unchecked";
@@ -418,6 +419,7 @@ class OneRun {
   AppliedCommands commands_{cluster_};
   BodyRetentionChecker retention_{*world_, cluster_, commands_};
   TwoPhaseChecker two_phase_{commands_, verdict_};
+  RegistryChecker registry_{*world_, plan_, cluster_, commands_};
   RefusalChecker refusals_;
   Rng calm_;
 };

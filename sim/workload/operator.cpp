@@ -96,8 +96,8 @@ std::set<std::string> OperatorWorkload::open_transactions() {
 // "node boots"
 std::set<std::string> OperatorWorkload::dead_nodes() {
   std::set<std::string> out;
-  for (uint32_t node = 1; node <= plan_.nodes; ++node) {
-    if (!cluster_.running(node))
+  for (uint32_t node = 1; node <= plan_.founders(); ++node) {
+    if (!cluster_.running(node) && !cluster_.was_removed(node))
       out.insert(fmt::format("{} {}", node, cluster_.machine(node).boots()));
   }
   return out;

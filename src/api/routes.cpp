@@ -8,6 +8,7 @@
 
 #include "api/admin/backup.h"
 #include "api/admin/buckets.h"
+#include "api/admin/cluster_routes.h"
 #include "api/admin/node_routes.h"
 #include "api/admin/users.h"
 #include "api/answers.h"
@@ -37,6 +38,7 @@ constexpr Permission kMaySearch{"kv:SearchNamespace", "s3:SearchBucket"};
 constexpr Permission kMayIndex{"kv:PutIndex", "s3:PutBucketIndex"};
 constexpr Permission kMayGetHealth{"drumlin:GetHealth"};
 constexpr Permission kMayGetStatus{"drumlin:GetStatus"};
+constexpr Permission kMayChangeCluster{"drumlin:ChangeCluster"};
 constexpr Permission kMayListUsers{"drumlin:ListUsers"};
 constexpr Permission kMayChangeUsers{"drumlin:ChangeUsers"};
 
@@ -109,6 +111,14 @@ constexpr Route kRoutes[] = {
      "waste", kStrict},
     {"POST", "/v1/replace", {"drumlin:ReplaceDisks"}, replace_disks, "nodes* accept-loss", kStrict},
     {"POST", "/v1/shards/{number}/accept-loss", {"drumlin:AcceptLoss"}, accept_loss},
+    {"GET HEAD", "/v1/cluster", kMayGetStatus, get_cluster},
+    {"POST", "/v1/cluster/tokens", kMayChangeCluster, create_token, "lifetime", kStrict},
+    {"POST", "/v1/cluster/nodes/{number}/drain", kMayChangeCluster, drain_node, "", kStrict},
+    {"POST", "/v1/cluster/nodes/{number}/resume", kMayChangeCluster, resume_node, "", kStrict},
+    {"DELETE", "/v1/cluster/nodes/{number}", kMayChangeCluster, remove_node, "", kStrict},
+    {"POST", "/v1/cluster/replicas", kMayChangeCluster, set_replicas, "count", kStrict},
+    {"POST", "/v1/cluster/moves", kMayChangeCluster, move_replica, "shard from to", kStrict},
+    {"POST", "/v1/cluster/balance", kMayChangeCluster, set_balance, "off dry-run", kStrict},
     {"GET", "/v1/undelivered", {"drumlin:ListUndelivered"}, list_undelivered,
      "bucket after", kStrict},
     {"POST", "/v1/undelivered", {"drumlin:ChangeUndelivered"}, resend_undelivered,

@@ -19,12 +19,17 @@ constexpr Duration kSettingsTimeout = 2s;
 }  // namespace
 
 Agreement::Agreement(Runtime& runtime, observe::Observer observer, const Config& config,
-                     const Peers& peers, std::function<uint64_t(NodeId)> run)
+                     const PeerSet& peers, std::function<uint64_t(NodeId)> run)
     : runtime_(runtime),
       observer_(observer),
       self_(config.id),
       peers_(peers),
       run_(std::move(run)) {
+  set_own(config);
+}
+
+void Agreement::set_own(const Config& config) {
+  ours_.clear();
   std::string root;
   Writer writer(root);
   writer.bytes("root key");
@@ -79,9 +84,8 @@ std::optional<uint32_t> Agreement::level_of(NodeId node) const {
   const auto asked = asked_.find(node);
   const bool current = asked != asked_.end() && asked->second == run_(node);
   // A stopped peer may return with another release.
-  const bool runs = std::any_of(peers_.begin(), peers_.end(), [&](const auto& peer) {
-    return peer->node() == node && peer->connected(rpc::Lane::kBulk);
-  });
+  const rpc::Peer* const peer = peers_.find(node);
+  const bool runs = peer != nullptr && peer->connected(rpc::Lane::kBulk);
   if (!runs || !current) return std::nullopt;
   return level != levels_.end() ? level->second : 0;
 }
@@ -99,7 +103,8 @@ std::string Agreement::differs_from(size_t more) const {
 
 void Agreement::run(Cancellation& stop) {
   do {
-    for (const auto& peer : peers_) {
+    std::erase_if(others_, [this](const auto& each) { return peers_.find(each.first) == nullptr; });
+    for (rpc::Peer* const peer : peers_.all()) {
       const uint64_t run = run_(peer->node());
       if (!peer->connected(rpc::Lane::kBulk) || asked_[peer->node()] == run) continue;
       const auto answer =

@@ -13,21 +13,22 @@
 #include <vector>
 
 #include "node/config.h"
+#include "node/peer_set.h"
 #include "observe/observer.h"
-#include "rpc/peer.h"
 
 namespace drumlin::node {
 
 class Agreement {
  public:
-  using Peers = std::vector<std::unique_ptr<rpc::Peer>>;
   // All arguments must outlive it. `run`: returns the last known run of another node. (The boot
   // counter is not enough: after a disk replacement the new disk may have the same one.)
-  Agreement(Runtime& runtime, observe::Observer observer, const Config& config, const Peers& peers,
-            std::function<uint64_t(NodeId)> run);
+  Agreement(Runtime& runtime, observe::Observer observer, const Config& config,
+            const PeerSet& peers, std::function<uint64_t(NodeId)> run);
 
   // Asks every other node once in each of its runs, until `stop`, in a fiber of its own.
   void run(Cancellation& stop);
+  // After a change of the secret, which a single node gets before it grows.
+  void set_own(const Config& config);
   // Our encoded settings: the answer to other nodes' requests.
   const std::string& ours() const { return ours_; }
   // Takes a node's answer. Malformed answers are ignored.
@@ -53,7 +54,7 @@ class Agreement {
   Runtime& runtime_;
   observe::Observer observer_;
   const NodeId self_;
-  const Peers& peers_;
+  const PeerSet& peers_;
   const std::function<uint64_t(NodeId)> run_;
   std::map<NodeId, uint64_t> asked_;  // the run in which each node was asked
   Values mine_;

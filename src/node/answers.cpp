@@ -31,7 +31,7 @@ Result<std::string> Node::Parts::answer(const api::GetStatus& /*request*/) {
 
 Result<std::string> Node::Parts::answer(const api::AcceptLoss& request) {
   replica::Group* const group = replicas->group(request.shard);
-  if (group == nullptr) {
+  if (group == nullptr || !group->held()) {
     return Status(Code::kNotFound, fmt::format("this node holds no shard {}", request.shard));
   }
   DRUMLIN_TRY(group->accept_loss());
@@ -77,7 +77,7 @@ Result<std::string> Node::Parts::answer(const api::ReplaceDisks& request) {
 }
 
 Result<std::string> Node::Parts::answer(const api::GetCopies& /*request*/) {
-  return copies_json(replacement->copies(), config.replication());
+  return copies_json(replacement->copies(), registry->get().copies());
 }
 
 // Reads the bucket rows of all shards on this node, but no objects.

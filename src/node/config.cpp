@@ -43,15 +43,36 @@ Status validate_hosts(const Config& config) {
   return {};
 }
 
+Status validate_joining(const Config& config) {
+  constexpr size_t kMaxZoneBytes = 63;
+  if (config.zone.size() > kMaxZoneBytes) return bad("node.zone must have at most 63 bytes");
+  const std::string& host = config.advertise;
+  if (!host.empty() && (host_kind(host) == HostKind::kNeither || is_wildcard(host))) {
+    return bad("node.advertise: \"" + host + "\" is no address or host name that others can reach");
+  }
+  const uint32_t partitions = config.bucket_partitions;
+  if (partitions != 0 && partitions != 16 && partitions != 64 && partitions != 256)
+    return bad("cluster.bucket_partitions must be 0, 16, 64 or 256");
+  if (config.join.empty()) {
+    return config.join_token.empty() ? Status() : bad("--token needs --join HOST:PEER_PORT");
+  }
+  if (Endpoint::parse(config.join).ok()) return {};
+  return bad("--join (cluster.join) wants HOST:PEER_PORT of a node, such as 10.0.0.1:9002, not \"" +
+             config.join + "\"");
+}
+
 // The messages do not repeat the given values, because they are secret.
 Status validate_keys(const Config& config) {
-  if (config.access_key.empty() || config.secret_key.empty()) {
+  // A node that joins gets them from the cluster.
+  const bool given = !config.joins || !config.access_key.empty() || !config.secret_key.empty();
+  if (given && (config.access_key.empty() || config.secret_key.empty())) {
     return bad("auth.access_key and auth.secret_key must be set");
   }
   if (config.access_key.find(':') != std::string::npos) {
     return bad("auth.access_key must not contain a colon (HTTP Basic ends it there)");
   }
-  if (config.secret_key.size() < 8) return bad("auth.secret_key must have at least 8 characters");
+  if (given && config.secret_key.size() < 8)
+    return bad("auth.secret_key must have at least 8 characters");
   const std::string& token = config.metrics_token;
   if (token.empty()) return {};
   if (token.size() < 16) {
@@ -150,16 +171,19 @@ bool is_loopback(const std::string& host) {
   return host_kind(host) == HostKind::kAddress && host.starts_with("127.");
 }
 
+bool is_wildcard(const std::string& host) {
+  return host == "0.0.0.0" || host == "::";
+}
+
 size_t Limits::user_body_bytes() const {
   if (body_bytes_per_user != 0) return body_bytes_per_user;
   return std::max(body_bytes_in_flight / 2, kObjectBytes);
 }
 
 Status Config::validate() {
-  if (id == NodeId()) return bad("node.id must be 1 or more");
-  if (members.empty()) {
-    members.push_back({id, {listen, peer_port}, {listen, s3_port}, {listen, api_port}});
-  }
+  DRUMLIN_TRY(validate_joining(*this));
+  if (id == NodeId() && !joins) return bad("node.id must be 1 or more");
+  if (members.empty() && !joins) members.push_back(self());
   std::sort(members.begin(), members.end(),
             [](const Member& a, const Member& b) { return a.id < b.id; });
   for (size_t i = 0; i < members.size(); ++i) {
@@ -169,7 +193,8 @@ Status Config::validate() {
       return bad("cluster.nodes: id " + members[i].id.to_string() + " appears twice");
     }
   }
-  if (std::none_of(members.begin(), members.end(), [&](const Member& m) { return m.id == id; })) {
+  if (!joins &&
+      std::none_of(members.begin(), members.end(), [&](const Member& m) { return m.id == id; })) {
     return bad("cluster.nodes does not name this node (node.id = " + id.to_string() + ")");
   }
   if (members.size() > 64) return bad("cluster.nodes: at most 64 nodes");
@@ -180,7 +205,7 @@ Status Config::validate() {
     return bad("cluster.features: this release knows levels up to " +
                std::to_string(shard::kNewestLevel));
   }
-  if (cluster_secret.empty() && members.size() > 1 && !is_loopback(listen)) {
+  if (cluster_secret.empty() && members.size() > 1 && !joins && !is_loopback(listen)) {
     return bad("cluster.secret is needed when node.listen is not a loopback address");
   }
   DRUMLIN_TRY(validate_keys(*this));
@@ -222,14 +247,16 @@ Status Config::validate() {
   return {};
 }
 
-const Member& Config::self() const {
+Member Config::self() const {
   for (const Member& m : members) {
-    if (m.id == id) return m;
+    if (m.id == id && advertise.empty()) return m;
   }
-  DRUMLIN_UNREACHABLE("validate() was not called");
+  const std::string& host = advertise.empty() ? listen : advertise;
+  return {id, {host, peer_port}, {host, s3_port}, {host, api_port}};
 }
 
 rpc::ClusterId Config::cluster_id() const {
+  if (enrolled) return enrolled->cluster_id;
   std::string bytes;
   Writer w(bytes);
   w.bytes("drumlin cluster id");

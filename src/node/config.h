@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -28,6 +29,8 @@ struct Member {
 
 // Whether the host is an address, or "localhost", that only this machine can reach.
 bool is_loopback(const std::string& host);
+// Whether the host stands for all addresses of this machine.
+bool is_wildcard(const std::string& host);
 
 #define DRUMLIN_SETTING_FIELD(name, type, field, ...) type field{};
 
@@ -64,10 +67,23 @@ struct Config {
   std::string kv_path;  // directory of the engine's files on this machine (rocksdb)
   // Bodies stay in the log only while their entries are this percentage of it: wal::Wal::lend().
   uint32_t write_once_percent = 87;
+  // With `join`: this node asks for an id, which is node.id if that is not 0.
+  bool joins = false;
+
+  // What a node of a cluster that can change takes from its disk: see membership/enrollment.h.
+  // `members` are then the present nodes.
+  struct Enrolled {
+    rpc::ClusterId cluster_id{};
+    NodeId last_id;
+    std::string founders;    // the encoded placement::ShardTable
+    std::string enrollment;  // as in the superblock at the start
+  };
+  std::optional<Enrolled> enrolled;
 
   // kInvalidArgument with a message for the operator. Fills `members` when empty.
   Status validate();
-  const Member& self() const;
+  // The addresses of this node, whether or not it has an id yet.
+  Member self() const;
   size_t replication() const {
     return members.size() < 3 ? members.size() : 3;
   }

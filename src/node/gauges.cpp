@@ -1,5 +1,7 @@
 #include "node/gauges.h"
 
+#include <algorithm>
+#include <limits>
 #include "node/parts.h"
 
 #include <array>
@@ -41,14 +43,14 @@ constexpr std::array<LoadGauge, 12> kLoadGauges = {{
     {"drumlin_rpc_calls_in_progress", "Requests of this node that other nodes have not answered.",
      [](const Node::Parts& parts) {
        size_t calls = 0;
-       for (const auto& peer : parts.peers)
+       for (const rpc::Peer* const peer : parts.peers.all())
          calls += peer->calls_in_progress();
        return calls;
      }},
     {"drumlin_rpc_queued_bytes", "Bytes that wait to be sent to other nodes.",
      [](const Node::Parts& parts) {
        size_t bytes = 0;
-       for (const auto& peer : parts.peers)
+       for (const rpc::Peer* const peer : parts.peers.all())
          bytes += peer->queued_bytes();
        return bytes;
      }},
@@ -67,11 +69,8 @@ Gauges::Gauges(Node::Parts& parts)
       damaged_(parts.metrics.gauge(
           "drumlin_shards_damaged",
           "Shards on this node that have lost something which is not back yet.")) {
-  for (const auto& peer : parts.peers) {
-    connected_[peer->node()] = &parts.metrics.gauge(
-        "drumlin_peer_connected", "1 while this node is connected to the peer, else 0.",
-        {{"peer", peer->node().to_string()}});
-  }
+  measure_peers();
+  measure_moves();
   for (const LoadGauge& work : kLoadGauges)
     work_.push_back(&parts.metrics.gauge(work.name, work.help));
   parts.metrics
@@ -83,15 +82,47 @@ Gauges::Gauges(Node::Parts& parts)
       .Set(static_cast<double>(unix_nanos(parts.runtime.clock().wall())) * 1e-9);
 }
 
+void Gauges::measure_peers() {
+  // A series cannot be removed, and 0 would raise an alert for a node that has left.
+  for (const auto& [node, gauge] : connected_)
+    gauge->Set(std::numeric_limits<double>::quiet_NaN());
+  for (const rpc::Peer* const peer : parts_.peers.all()) {
+    observe::Gauge*& gauge = connected_[peer->node()];
+    if (gauge == nullptr) {
+      gauge = &parts_.metrics.gauge("drumlin_peer_connected",
+                                    "1 while this node is connected to the peer, else 0.",
+                                    {{"peer", peer->node().to_string()}});
+    }
+    gauge->Set(peer->connected(rpc::Lane::kControl) ? 1 : 0);
+  }
+}
+
+void Gauges::measure_moves() {
+  const placement::Registry& registry = parts_.registry->get();
+  const auto set = [this](const char* name, const char* help, uint64_t value) {
+    parts_.metrics.gauge(name, help).Set(static_cast<double>(value));
+  };
+  set("drumlin_moves_left", "Shards of the cluster that are moving, or planned to.",
+      registry.backlog.moves);
+  set("drumlin_move_bytes_left", "Bytes that those moves must copy.", registry.backlog.bytes);
+  set("drumlin_move_seconds_left", "The time that those moves are expected to take.",
+      registry.backlog.seconds);
+  set("drumlin_nodes_dead", "Nodes that have been silent for so long that they are emptied.",
+      static_cast<uint64_t>(std::ranges::count_if(registry.nodes, [](const auto& each) {
+        return each.second.state == placement::NodeRecord::State::kDead;
+      })));
+}
+
 void Gauges::measure(bool ready) {
   ready_.Set(ready ? 1 : 0);
-  for (const auto& peer : parts_.peers)
-    connected_.at(peer->node())->Set(peer->connected(rpc::Lane::kControl) ? 1 : 0);
+  measure_peers();
+  measure_moves();
+  const size_t copies = parts_.registry->get().copies();
   size_t leaderless = 0;
   size_t short_of_copies = 0;
   size_t damaged = 0;
   for (const replica::ShardStatus& shard : parts_.replicas->status()) {
-    const size_t wanted = parts_.table.replicas[shard.shard].size();
+    const size_t wanted = std::min(copies, shard.members);
     leaderless += shard.leader == NodeId() ? 1 : 0;
     // 0: no leader, or a new one that does not know the number yet.
     short_of_copies += shard.copies != 0 && shard.copies < wanted ? 1 : 0;

@@ -18,7 +18,10 @@ class Gauges {
   void measure(bool ready);
 
  private:
-  const Node::Parts& parts_;
+  void measure_peers();
+  void measure_moves();
+
+  Node::Parts& parts_;
   std::map<NodeId, observe::Gauge*> connected_;
   observe::Gauge& ready_;
   observe::Gauge& leaderless_;

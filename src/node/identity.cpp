@@ -24,6 +24,7 @@ uint64_t draw_name(Runtime& runtime) {
 }  // namespace
 
 placement::ShardTable planned_table(const Config& config) {
+  if (config.enrolled) return placement::ShardTable::decode(config.enrolled->founders).value();
   std::vector<NodeId> nodes;
   for (const Member& member : config.members)
     nodes.push_back(member.id);
@@ -43,6 +44,7 @@ Result<InitialDisk> inspect_disk(Runtime& runtime, const Config& config) {
     first.admitted = false;
     first.shard_table = table;
     first.kv_engine = config.kv_engine;
+    if (config.enrolled) first.enrollment = config.enrolled->enrollment;
     return InitialDisk{true, std::move(first)};
   }
   if (block->node != config.id) {
@@ -50,11 +52,11 @@ Result<InitialDisk> inspect_disk(Runtime& runtime, const Config& config) {
                               block->node.value(), config.id.value()));
   }
   if (block->shard_table != table) {
-    return refuse(
-        fmt::format("data directory {} was made with another cluster.shards or another set of "
-                    "cluster.nodes; both "
-                    "are fixed at the first start",
-                    root));
+    return refuse(fmt::format(
+        "data directory {} was made with another cluster.shards or another set of "
+        "cluster.nodes; both are fixed at the first start. To add a node, start it with "
+        "--join",
+        root));
   }
   // A disk that no other node has recorded has no obligations, so a typing error of the first start
   // may be corrected.

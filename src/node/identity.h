@@ -19,7 +19,7 @@ struct InitialDisk {
   wal::Superblock block;  // from earlier starts, or the content for the first one
 };
 
-// The shard table for this configuration.
+// The founders of each shard.
 placement::ShardTable planned_table(const Config& config);
 
 // Reads the superblock, if there is one, and compares it with the configuration. Yields.

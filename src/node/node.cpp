@@ -6,9 +6,11 @@
 #include <algorithm>
 
 #include "encryption/transit/client.h"
+#include "node/membership/join.h"
 #include "node/parts.h"
 #include "node/readiness.h"
-#include "placement/leaders.h"
+#include "replica/disk/open_groups.h"
+#include "tls/stream.h"
 
 namespace drumlin::node {
 namespace {
@@ -38,7 +40,7 @@ rpc::Identity identity_of(const Config& config, const wal::Superblock& block) {
 
 replica::Options replica_options(const Config& config) {
   replica::Options out;
-  out.alone = config.replication() < 2;
+  out.log_cache_bytes = config.limits.log_cache_bytes;
   out.self = config.id;
   out.tick = config.timers.tick;
   out.heartbeat_ticks = config.timers.heartbeat_ticks;
@@ -100,8 +102,9 @@ constexpr Duration kOwnName = 20s;
 
 }  // namespace
 
-Node::Parts::Parts(Runtime& r, Config c, Hooks h)
+Node::Parts::Parts(Runtime& r, Config g, Config c, Hooks h)
     : runtime(r),
+      given(std::move(g)),
       config(std::move(c)),
       hooks(std::move(h)),
       log(r.clock(), config.id, level_of(config), hooks.log, config.log_lines_per_s),
@@ -110,7 +113,7 @@ Node::Parts::Parts(Runtime& r, Config c, Hooks h)
 Node::Parts::~Parts() = default;
 
 Node::Node(Runtime& runtime, Config config, Hooks hooks)
-    : parts_(std::make_unique<Parts>(runtime, std::move(config), std::move(hooks))) {}
+    : parts_(std::make_unique<Parts>(runtime, config, config, std::move(hooks))) {}
 
 Node::~Node() = default;
 
@@ -193,7 +196,8 @@ Status Node::Parts::bind(Cancellation& stop) {
 }
 
 Status Node::Parts::bind_to(const std::string& address) {
-  if (config.cluster_secret.empty() && config.members.size() > 1 && !is_loopback(address)) {
+  if (config.cluster_secret.empty() && config.members.size() > 1 && !config.joins &&
+      !is_loopback(address)) {
     return {Code::kFailedPrecondition,
             fmt::format("cluster.secret is needed: node.listen = {} is {}, not a loopback address",
                         config.listen, address)};
@@ -265,7 +269,8 @@ Result<replica::RecoveredLogs> Node::Parts::known_logs(const replica::ReplicaSet
   });
   DRUMLIN_TRY(read);
   // Keeps entries in memory for followers that are slightly behind.
-  return replica::RecoveredLogs(bases, alone() ? 0 : config.limits.log_cache_bytes);
+  return replica::RecoveredLogs(bases,
+                                config.members.size() == 1 ? 0 : config.limits.log_cache_bytes);
 }
 
 // The torn tail, which is removed right after this, may have held acknowledged entries. They are
@@ -277,7 +282,9 @@ Status Node::Parts::note_torn_end(const wal::Hole& hole,
       const bool named =
           std::any_of(hole.groups.begin(), hole.groups.end(),
                       [&, id = group](const auto& affected) { return affected.group == id; });
-      if (nodes.size() < 2 || !(hole.any_group || named)) continue;
+      const bool alone = registry->get().shards[group.value()].holders == raft::Nodes{config.id};
+      if (alone || !(hole.any_group || named)) continue;
+      if (!replica::has_taken_part(*hard_states, group, nodes, config.id)) continue;
       wal::Loss& loss = block.losses[group];
       loss.mark = block.boot_counter + 1;
       loss.known_term = Term();
@@ -342,14 +349,11 @@ Status Node::Parts::open_log(const InitialDisk& found, const replica::ReplicaSet
 
 Status Node::Parts::open_disk(Cancellation& stop) {
   DRUMLIN_ASSIGN(const InitialDisk found, inspect_disk(runtime, config));
-  table = planned_table(config);
+  registry = std::make_unique<LocalRegistry>(*this);
+  const placement::ShardTable table = planned_table(config);
   replica::ReplicaSet::Voters voters;
-  for (size_t shard = 0; shard < table.shards(); ++shard) {
-    const auto& nodes = table.replicas[shard];
-    if (std::find(nodes.begin(), nodes.end(), config.id) != nodes.end()) {
-      voters.emplace(GroupId(shard), nodes);
-    }
-  }
+  for (size_t shard = 0; shard < table.shards(); ++shard)
+    voters.emplace(GroupId(shard), table.replicas[shard]);
   if (!found.fresh) {
     DRUMLIN_ASSIGN(superblock, wal::SuperblockStore::open(runtime, observer));
   }
@@ -372,15 +376,51 @@ Status Node::Parts::open_disk(Cancellation& stop) {
   if (end_lost) DRUMLIN_TRY(note_lost_end(voters));
   DRUMLIN_TRY(open_log(found, voters, logs, stop));
   DRUMLIN_TRY(enter_disk(runtime, observer, config, found, superblock));
+  if (hooks.identified) DRUMLIN_TRY(hooks.identified(config));
+  build_services(found);
+
+  replicas =
+      std::make_unique<replica::ReplicaSet>(*services, std::move(voters), replica::Outbox::Peers());
+  router = std::make_unique<router::Router>(
+      runtime, observer, router::Origin{config.id, identity.boot}, registry->table(), *replicas,
+      router::Peers(),
+      router::Settings{config.limits.buckets_per_user, config.limits.remembered_buckets,
+                       config.chunk_bytes, config.limits.body_bytes_in_flight,
+                       config.limits.user_body_bytes(), ring, config.encrypts, config.lifecycle_day,
+                       config.changes_kept, key_server.get(), config.bucket_partitions});
+  registry->apply();
+  const Status replicas_opened = replicas->open(logs);
+  if (!replicas_opened.ok() && !kv->upkeep().damage().ok() && !has_last_copy())
+    DRUMLIN_TRY(note_damaged_kv());
+  if (replicas_opened.is(Code::kCorrupt) && has_last_copy())
+    return with_salvage_remedy(replicas_opened);
+  DRUMLIN_TRY(replicas_opened);
+  if (services->options.reset_members) registry->members_were_reset();
+
+  completeness = std::make_unique<Completeness>(*this);
+  replacement = std::make_unique<Replacement>(runtime, observer, config, *registry, *peer_disks,
+                                              *replicas, peers);
+  agreement = std::make_unique<Agreement>(runtime, observer, config, peers, [this](NodeId node) {
+    const auto seen = peer_disks->seen().find(node);
+    return seen == peer_disks->seen().end() ? 0 : seen->second.run;
+  });
+  services->level_of = [this](NodeId node) { return agreement->level_of(node); };
+  reports = std::make_unique<Reports>(*this);
+  controller = std::make_unique<Controller>(*this);
+  register_handlers();
+  return {};
+}
+
+void Node::Parts::build_services(const InitialDisk& found) {
   identity = identity_of(config, superblock->get());
   identity.found = {wal->found().value(), hard_states->changes()};
+  if (config.peer_tls) identity.encrypt = std::bind_front(&Parts::encrypt, this);
   services = std::make_unique<replica::Services>(
       replica::Services{runtime, observer, *wal, *hard_states, *kv, bodies, hooks.replicas,
                         *superblock, replica_options(config)});
-  services->options.log_may_be_short = end_lost;
-  services->preferred_leaders = placement::preferred_leaders(table);
+  services->options.log_may_be_short = found.block.loose && !found.block.clean;
+  services->options.reset_members = registry->enrollment().resets_members;
   adopt_from_quarantine();
-
   peer_disks = std::make_unique<PeerDisks>(
       runtime, observer, config, *superblock,
       PeerDisks::Events{[this] { replicas->admit(); },
@@ -391,54 +431,36 @@ Status Node::Parts::open_disk(Cancellation& stop) {
                         [this] { runtime.spawn("join", [this] { join(); }); }});
   services->newest_boot = [this](NodeId node) -> uint64_t {
     if (node == config.id) return identity.boot;
+    if (registry->get().was_removed(node)) return UINT64_MAX;
     const auto seen = peer_disks->seen().find(node);
     return seen == peer_disks->seen().end() ? 0 : seen->second.boot;
   };
-  const rpc::PeerOptions peer_options = peer_options_of(config, frame_buffers);
-  std::map<NodeId, rpc::Peer*> others;
-  for (const Member& member : config.members) {
-    if (member.id == config.id) continue;
-    auto peer = std::make_unique<rpc::Peer>(runtime, observer, identity, *peer_disks, member.id,
-                                            member.peer, peer_options);
-    others.emplace(member.id, peer.get());
-    peers.push_back(std::move(peer));
-  }
-  replicas = std::make_unique<replica::ReplicaSet>(*services, std::move(voters), others);
-  const Status replicas_opened = replicas->open(logs);
-  if (!replicas_opened.ok() && !kv->upkeep().damage().ok() && !has_last_copy())
-    DRUMLIN_TRY(note_damaged_kv());
-  if (replicas_opened.is(Code::kCorrupt) && has_last_copy())
-    return with_salvage_remedy(replicas_opened);
-  DRUMLIN_TRY(replicas_opened);
-  completeness = std::make_unique<Completeness>(*this);
-  replacement = std::make_unique<Replacement>(runtime, observer, config, table, *peer_disks,
-                                              *replicas, peers);
-  agreement = std::make_unique<Agreement>(runtime, observer, config, peers, [this](NodeId node) {
-    const auto seen = peer_disks->seen().find(node);
-    return seen == peer_disks->seen().end() ? 0 : seen->second.run;
-  });
-  services->level_of = [this](NodeId node) { return agreement->level_of(node); };
+}
+
+void Node::Parts::register_handlers() {
   dispatcher = std::make_unique<RequestDispatcher>(*replicas);
   replacement->register_handlers(*dispatcher);
-  dispatcher->add(replica::kSettings, [this](NodeId /*from*/, std::string_view /*question*/) {
-    return agreement->ours();
+  const auto add = [this](uint8_t kind, auto answer) {
+    dispatcher->add(kind,
+                    [answer](NodeId /*from*/, std::string_view /*request*/) { return answer(); });
+  };
+  add(replica::kSettings, [this] { return agreement->ours(); });
+  add(replica::kShardsWithoutState, [this] { return completeness->shards_without_state(); });
+  add(replica::kOpenTransactions, [this] { return router->open_transactions_here(); });
+  add(replica::kReport, [this] { return reports->own().encode(); });
+  dispatcher->add(replica::kRegistry, [this](NodeId /*from*/, std::string_view request) {
+    return registry->answer(request);
   });
-  dispatcher->add(replica::kShardsWithoutState,
-                  [this](NodeId /*from*/, std::string_view /*question*/) {
-                    return completeness->shards_without_state();
-                  });
-  dispatcher->add(replica::kOpenTransactions,
-                  [this](NodeId /*from*/, std::string_view /*question*/) {
-                    return router->open_transactions_here();
-                  });
-  router = std::make_unique<router::Router>(
-      runtime, observer, router::Origin{config.id, identity.boot}, table, *replicas,
-      router::Peers(others.begin(), others.end()),
-      router::Settings{config.limits.buckets_per_user, config.limits.remembered_buckets,
-                       config.chunk_bytes, config.limits.body_bytes_in_flight,
-                       config.limits.user_body_bytes(), ring, config.encrypts, config.lifecycle_day,
-                       config.changes_kept, key_server.get()});
-  return {};
+}
+
+void Node::Parts::set_peers() {
+  peers.update(config.members, config.id, [this](const Member& member) {
+    return std::make_unique<rpc::Peer>(runtime, observer, identity, *peer_disks, member.id,
+                                       member.peer, peer_options_of(config, frame_buffers));
+  });
+  replicas->set_peers(peers.by_id());
+  router->set_peers({peers.by_id().begin(), peers.by_id().end()});
+  peer_disks->forget_removed();
 }
 
 // Ends all communication with other nodes, because this disk may contradict promises that it has
@@ -447,8 +469,7 @@ void Node::Parts::not_wanted(const Status& why) {
   if (!fatal.ok()) return;
   fatal = why;
   peer_server->stop();
-  for (auto& peer : peers)
-    peer->stop();
+  peers.stop();
   router->stop();
   failed.cancel();
 }
@@ -461,6 +482,13 @@ void Node::Parts::take_part() {
 
 // For a fresh disk that all others have recorded.
 void Node::Parts::join() {
+  // A new node does not replace a lost disk.
+  while (!failed.cancelled() &&
+         registry->get().nodes.at(config.id).state == placement::NodeRecord::State::kJoining) {
+    runtime.sleep_for(kLookForReady, &failed).ignore();
+  }
+  if (failed.cancelled() || registry->get().nodes.at(config.id).incarnation == identity.incarnation)
+    return;
   std::optional<LostDiskBounds> found = replacement->lost_disk_bounds(failed);
   // The orderly stop in progress must see either all changes or none.
   if (failed.cancelled()) return;
@@ -480,7 +508,7 @@ void Node::Parts::await_copies() {
   while (superblock->get().others_lack) {
     if (!runtime.sleep_for(kLookForCopies, &failed).ok()) return;
     const std::map<size_t, size_t> copies = replacement->copies();
-    if (copies.size() != 1 || copies.begin()->first != config.replication()) continue;
+    if (copies.size() != 1 || copies.begin()->first != registry->get().copies()) continue;
     const Status written =
         superblock->change([](wal::Superblock& block) { block.others_lack = false; });
     if (!written.ok()) runtime.halt("the superblock cannot be written: " + written.to_string());
@@ -501,17 +529,19 @@ void Node::Parts::start() {
   server_options.max_handshakes = config.limits.peer_handshakes;
   server_options.hello_timeout = config.limits.peer_hello_timeout;
   server_options.handshake_timeout = config.limits.peer_handshake_timeout;
+  server_options.on_join = std::bind_front(serve_join, std::ref(*this));
   peer_server = std::make_unique<rpc::Server>(runtime, observer, identity, *peer_disks, *dispatcher,
                                               std::move(peer_listener), server_options);
   peer_server->start();
-  for (auto& peer : peers)
-    peer->start();
+  peers.start();
   if (peer_disks->admitted()) runtime.spawn("introduction", [this] { take_part(); });
   runtime.spawn("settings of peers", [this] { agreement->run(failed); });
   runtime.spawn("completeness", [this] { completeness->run(failed); });
   runtime.spawn("copies", [this] { await_copies(); });
   runtime.spawn("records of peers", [this] { peer_disks->keep_records(failed); });
-  peer_disks->admit_if_complete();
+  runtime.spawn("registry", [this] { registry->run(failed); });
+  runtime.spawn("controller", [this] { controller->run(failed); });
+  admit_if_due();
   services->on_news = [this](uint32_t shard) { router->on_news(shard); };
   router->start();
   if (key_server) runtime.spawn("transit token", [this] { key_server->watch_token(failed); });
@@ -526,7 +556,7 @@ void Node::Parts::start() {
                      {"peer", Endpoint{config.listen, config.peer_port}.to_string()},
                      {"tls", tls != nullptr},
                      {"reactors", 1 + runtime.other_reactors().size()},
-                     {"shards", table.shards()},
+                     {"shards", config.shards},
                      {"nodes", config.members.size()},
                      {"version", hooks.version},
                      {"boot", identity.boot},
@@ -553,15 +583,18 @@ Status Node::Parts::stop_in_order() {
   // Ends requests that wait for a majority, which may have stopped before this node.
   router->stop();
   peer_server->stop();
-  for (auto& peer : peers)
-    peer->stop();
+  peers.stop();
   replicas->stop();
   fronts->drain(after(runtime.clock(), kAnswerTime));
+  // In a cluster that has changed, the lost disk may have had a replica of any shard.
+  std::vector<GroupId> lost_groups;
+  for (const auto& [id, group] : replicas->groups()) {
+    if (lost_disk && (config.enrolled || group->held())) lost_groups.push_back(id);
+  }
   if (lost_disk) {
     // The lost disk may have voted in this term, so this node records a vote for itself, and cannot
     // vote for another.
-    for (const replica::ShardStatus& shard : replicas->status()) {
-      const GroupId group(shard.shard);
+    for (const GroupId group : lost_groups) {
       if (lost_disk->terms[group] != Term())
         hard_states->put(group, {lost_disk->terms[group], config.id});
     }
@@ -572,12 +605,7 @@ Status Node::Parts::stop_in_order() {
   runtime.offload([&] { flushed = kv->flush(); });
   DRUMLIN_TRY(flushed);
   DRUMLIN_TRY(peer_disks->write_records());
-  if (lost_disk) {
-    std::vector<GroupId> groups;
-    for (const replica::ShardStatus& shard : replicas->status())
-      groups.emplace_back(shard.shard);
-    DRUMLIN_TRY(take_over(*superblock, *lost_disk, groups));
-  }
+  if (lost_disk) DRUMLIN_TRY(take_over(*superblock, *lost_disk, lost_groups));
   DRUMLIN_TRY(superblock->change([](wal::Superblock& block) { block.clean = true; }));
   observer.log.info("node", "stopped");
   return {};
@@ -593,18 +621,22 @@ void await_fibers(Runtime& runtime, const observe::Log& log) {
   }
 }
 
+// Starts again after a join, and after learning that the disk replaces a lost one.
 Status Node::run(Cancellation& stop) {
   for (;;) {
+    Parts& last = *parts_;
+    DRUMLIN_ASSIGN(Config config,
+                   last.joined ? *last.joined : config_from_disk(last.runtime, last.given));
+    parts_ = std::make_unique<Parts>(last.runtime, last.given, std::move(config), last.hooks);
     const Status ended = parts_->run(stop);
-    if (!parts_->lost_disk || !ended.ok() || stop.cancelled()) return ended;
-    // Starts the node again, with what it has learned about the lost disk.
-    Parts& p = *parts_;
-    parts_ = std::make_unique<Parts>(p.runtime, p.config, p.hooks);
+    if (!(parts_->lost_disk || parts_->joined) || !ended.ok() || stop.cancelled()) return ended;
   }
 }
 
 Status Node::Parts::run(Cancellation& stop) {
   DRUMLIN_TRY(bind(stop));
+  DRUMLIN_ASSIGN(const bool looks, looks_for_cluster(runtime, config));
+  if (looks) return find_cluster(stop);
   DRUMLIN_TRY(open_disk(stop));
   start();
   // One fiber waits for both a stop and a failure, so the failure is forwarded to it.

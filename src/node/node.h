@@ -31,6 +31,9 @@ struct Hooks {
   // Called once, in a fiber of its own, when /health/ready first reports the node as ready. May be
   // empty.
   std::function<void()> ready;
+  // Called at each start once the disk has the node's identity, with the configuration in effect: a
+  // node that has joined gets id, secret and keys from its cluster. May yield, and be empty.
+  std::function<Status(const Config&)> identified;
   observe::TraceSink* trace = nullptr;           // simulation only
   replica::ReplicaObserver* replicas = nullptr;  // simulation only
   // Replaces kv::open_rocksdb, with the same contract: the simulator runs the engine on a simulated

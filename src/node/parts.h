@@ -14,7 +14,11 @@
 #include "node/frontends.h"
 #include "node/gauges.h"
 #include "node/identity.h"
+#include "node/membership/controller.h"
+#include "node/membership/local_registry.h"
+#include "node/membership/reports.h"
 #include "node/node.h"
+#include "node/peer_set.h"
 #include "node/recovery/completeness.h"
 #include "node/recovery/peer_disks.h"
 #include "node/recovery/replacement.h"
@@ -26,6 +30,7 @@
 #include "router/router.h"
 #include "rpc/peer.h"
 #include "rpc/server.h"
+#include "tls/context.h"
 #include "wal/hardstate.h"
 #include "wal/superblock.h"
 #include "wal/wal.h"
@@ -33,7 +38,8 @@
 namespace drumlin::node {
 
 struct Node::Parts {
-  Parts(Runtime& runtime, Config config, Hooks hooks);
+  // `config`: `given`, completed by what the disk or a join says (membership/enrollment.h).
+  Parts(Runtime& runtime, Config given, Config config, Hooks hooks);
   ~Parts();
 
   Status run(Cancellation& stop);
@@ -42,11 +48,11 @@ struct Node::Parts {
   Status open_key_server();
   Status read_webhooks();
   Status bind_to(const std::string& address);
+  Status find_cluster(Cancellation& stop);
   Status open_disk(Cancellation& stop);
-  bool alone() const { return config.replication() < 2; }  // no other node has the data in our kv
   // As replica::has_last_copy().
   bool has_last_copy() const {
-    return alone() || (superblock != nullptr && superblock->get().others_lack);
+    return registry->has_sole_copies() || (superblock != nullptr && superblock->get().others_lack);
   }
   void await_copies();
   Status open_kv(bool set_aside);
@@ -58,7 +64,14 @@ struct Node::Parts {
   Status note_torn_end(const wal::Hole& hole, const replica::ReplicaSet::Voters& voters);
   Status note_lost_end(const replica::ReplicaSet::Voters& voters);
   Result<replica::RecoveredLogs> known_logs(const replica::ReplicaSet::Voters& voters);
+  void build_services(const InitialDisk& found);
+  void register_handlers();
+  // Passes config.members to the parts that talk to other nodes. Does not yield.
+  void set_peers();
+  // As rpc::Encrypt.
+  std::unique_ptr<Stream> encrypt(std::unique_ptr<Stream> below, std::string key, bool accepting);
   void start();
+  void admit_if_due();
   void take_part();
   void join();
   void not_wanted(const Status& why);
@@ -78,14 +91,20 @@ struct Node::Parts {
   Result<std::string> answer(const api::GetCopies& request);
   Result<std::string> answer(const api::GetMigrations& request);
   Result<std::string> answer(const api::Undelivered& request);
+  // membership/cluster_answers.cpp
+  Result<std::string> answer(const api::GetCluster& request);
+  Result<std::string> answer(const api::ChangeCluster& request);
+  Result<std::string> answer(const api::CreateToken& request);
 
   Runtime& runtime;
-  Config config;
+  const Config given;
+  Config config;  // `members` change with the registry
   Hooks hooks;
   observe::Log log;
   observe::Metrics metrics;
   observe::Observer observer;
-  placement::ShardTable table;
+  std::unique_ptr<LocalRegistry> registry;
+  std::shared_ptr<const tls::Context> peer_tls;  // made at its first use
 
   std::unique_ptr<TlsIdentity> tls;  // null: plain HTTP
   std::unique_ptr<Listener> s3_listener;
@@ -104,12 +123,14 @@ struct Node::Parts {
   rpc::Identity identity;
   BufferPool frame_buffers;
   std::unique_ptr<PeerDisks> peer_disks;
-  std::vector<std::unique_ptr<rpc::Peer>> peers;
+  PeerSet peers;
   std::unique_ptr<replica::Services> services;
   std::unique_ptr<replica::ReplicaSet> replicas;
   std::unique_ptr<Replacement> replacement;
   std::unique_ptr<Agreement> agreement;
   std::unique_ptr<Completeness> completeness;
+  std::unique_ptr<Reports> reports;
+  std::unique_ptr<Controller> controller;
   std::unique_ptr<RequestDispatcher> dispatcher;
   std::unique_ptr<rpc::Server> peer_server;
   encryption::Ring ring;                        // of the configuration
@@ -124,6 +145,8 @@ struct Node::Parts {
   Status fatal;
   // Set when our disk replaces a lost one, and the node must start again.
   std::optional<LostDiskBounds> lost_disk;
+  // Set by find_cluster(): the node must start again with this configuration.
+  std::optional<Config> joined;
 };
 
 // Waits until all other fibers of the calling fiber's reactor have ended, because they use parts.

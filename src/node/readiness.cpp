@@ -13,7 +13,7 @@ namespace {
 
 std::set<uint64_t> unreachable_nodes(const Node::Parts& parts) {
   std::set<uint64_t> away;
-  for (const auto& peer : parts.peers) {
+  for (const rpc::Peer* const peer : parts.peers.all()) {
     if (!peer->connected(rpc::Lane::kControl)) away.insert(peer->node().value());
   }
   return away;
@@ -26,7 +26,7 @@ bool only_others_are_missing(const Node::Parts& parts) {
   if (2 * away.size() > parts.config.members.size()) return false;
   bool serves = false;
   for (const replica::ShardStatus& shard : parts.replicas->status()) {
-    const auto& voters = parts.table.replicas[shard.shard];
+    const auto& voters = parts.registry->table().replicas[shard.shard];
     const auto present =
         std::ranges::count_if(voters, [&](NodeId node) { return !away.contains(node.value()); });
     if (shard.down && static_cast<size_t>(present) >= raft::majority_of(voters.size()))
@@ -50,7 +50,7 @@ std::string why_shards_are_down(const Node::Parts& parts) {
     if (!shard.down) continue;
     ++down;
     lost = lost || !shard.loss.empty();
-    const auto& voters = parts.table.replicas[shard.shard];
+    const auto& voters = parts.registry->table().replicas[shard.shard];
     size_t missing = 0;
     for (const NodeId node : voters) {
       if (!away.contains(node.value())) continue;
@@ -76,11 +76,21 @@ std::string why_shards_are_down(const Node::Parts& parts) {
 
 std::string why_not_ready(const Node::Parts& parts) {
   if (!parts.peer_disks->admitted()) {
+    const auto own = parts.registry->get().nodes.find(parts.config.id);
+    if (own != parts.registry->get().nodes.end() &&
+        own->second.state == placement::NodeRecord::State::kJoining) {
+      return "joining: the leader of shard 0 has not reached this node at " +
+             parts.config.self().peer.to_string() + " yet";
+    }
     const std::string others = parts.peer_disks->waits_for();
     if (others.empty()) return "first start: asking the other nodes whether this one may join";
     return "first start: waiting for " + others;
   }
   if (!parts.replicas->admitted()) return "starting: waiting for the other nodes";
+  if (parts.replicas->status().empty() &&
+      2 * unreachable_nodes(parts).size() > parts.config.members.size()) {
+    return "most other nodes cannot be reached";
+  }
   // Replicas without a state are briefly interim leaders, so such shards may seem to have leaders.
   std::string down = parts.completeness->without_sound_state();
   if (down.empty() && !only_others_are_missing(parts)) down = why_shards_are_down(parts);

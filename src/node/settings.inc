@@ -23,6 +23,13 @@ SETTING("node.id", NodeId, id, NodeId(1),
 SETTING("node.listen", std::string, listen, "127.0.0.1",
     "IP address or host name for all three ports. A [name](CONFIGURING.md#host-names) is "
     "resolved once, at startup.")
+SETTING("node.advertise", std::string, advertise, {},
+    "Address or host name under which other nodes reach a node that "
+    "[joins](SCALING.md#add-a-node). Empty: `node.listen`, or for `0.0.0.0` the address from which "
+    "it joined.")
+SETTING("node.zone", std::string, zone, {},
+    "The node's [zone](SCALING.md#zones), such as a rack; at most 63 bytes. The replicas of a shard "
+    "are spread over the zones.")
 SETTING("node.region", std::string, region, s3::Settings().region,
     "Region that S3 signatures must name. The same on all nodes.")
 
@@ -53,8 +60,24 @@ SETTING("cluster.features", uint32_t, feature_level, shard::kNewestLevel,
     "Highest [feature level](COMPATIBILITY.md) that the node accepts. To allow a rollback during "
     "an upgrade, set the level of the earlier release; remove the setting afterwards.")
 SETTING("cluster.nodes", std::vector<Member>, members, {},
-    "[All nodes](CONFIGURING.md#a-cluster-of-three-nodes), at most 64. Only a file can set it. "
-    "Without it the node runs alone. The ids are fixed at the first start.")
+    "The [founders](CONFIGURING.md#a-cluster-of-three-nodes) of the cluster, at most 64. Only a "
+    "file can set it. Without it the node starts alone. The ids are fixed at the first start.")
+SETTING("cluster.join", std::string, join, {},
+    "`HOST:PEER_PORT` of a node whose cluster this one [joins](SCALING.md#add-a-node) at its first "
+    "start, unless `cluster.nodes` lists it. The flag is `--join`.")
+SETTING("cluster.token", std::string, join_token, {},
+    "Token for `cluster.join`, from `drumlin admin token`. Not needed with `cluster.secret`. The "
+    "flag is `--token`.",
+    {}, kSecret)
+SETTING("cluster.tls", bool, peer_tls, true,
+    "Whether to [encrypt](CONFIGURING.md#ports-and-secrets) the connections to other nodes that "
+    "can. Needs the cluster's secret, and no certificate.")
+SETTING("cluster.dead_after_ms", Duration, dead_after, 30min,
+    "How long a node may be silent before its replicas are [rebuilt "
+    "elsewhere](SCALING.md#dead-nodes). 0: never.")
+SETTING("cluster.bucket_partitions", uint32_t, bucket_partitions, 0,
+    "Number of shards over which a new bucket is spread: 16, 64 or 256. 0: 16 for up to 8 nodes, 64 "
+    "for up to 32, else 256.")
 
 SETTING("tls.certificate", std::string, tls_certificate, {},
     "PEM file with the node's certificate, followed by its chain. Enables "
@@ -197,8 +220,8 @@ LIMIT("limits.peer_queue_bytes", size_t, peer_queue_bytes, rpc::PeerOptions().qu
     {.min = kMaxAppendBytes, .note = "32 MiB, the largest message"})
 LIMIT("limits.snapshot_bytes_per_s", uint64_t, snapshot_bytes_per_s,
     replica::Options().snapshot_bytes_per_s,
-    "Total rate of the snapshots that a node sends, and the missing chunks that it fetches. 0: no "
-    "limit.")
+    "Total rate of the snapshots that a node sends, and the missing chunks that it fetches: the "
+    "budget for [moves](SCALING.md#watch-the-moves). 0: no limit.")
 LIMIT("limits.scrub_bytes_per_s", uint64_t, scrub_bytes_per_s, replica::Options().scrub_bytes_per_s,
     "Rate at which the node reads its data to [find damage](DATA.md#damaged-data). 0: no limit.")
 LIMIT("limits.catch_up_bytes_per_s", uint64_t, catch_up_bytes_per_s,

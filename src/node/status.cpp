@@ -28,15 +28,16 @@ std::string_view role_name(raft::Role role) {
 json::array members_json(const Node::Parts& parts) {
   json::array out;
   for (const Member& member : parts.config.members) {
-    bool connected = member.id == parts.config.id;
-    for (const auto& peer : parts.peers) {
-      if (peer->node() == member.id) connected = peer->connected(rpc::Lane::kControl);
-    }
+    const rpc::Peer* const peer = parts.peers.find(member.id);
+    const bool connected = peer == nullptr || peer->connected(rpc::Lane::kControl);
     out.push_back(json::object{{"id", member.id.value()},
                                {"peer", member.peer.to_string()},
                                {"s3", member.s3.to_string()},
                                {"api", member.api.to_string()},
                                {"connected", connected}});
+    const auto& nodes = parts.registry->get().nodes;
+    if (const auto node = nodes.find(member.id); node != nodes.end())
+      out.back().as_object()["state"] = name_of(node->second.state);
   }
   return out;
 }
@@ -131,7 +132,11 @@ std::string status_json(const Node::Parts& parts) {
   if (parts.quarantine != nullptr && parts.quarantine->stores() != nullptr) {
     out["damaged_store"] = "kept, because " + parts.completeness->why_protected();
   }
-  out["copies_wanted"] = parts.config.replication();
+  out["copies_wanted"] = parts.registry->get().copies();
+  if (const placement::Backlog& left = parts.registry->get().backlog; left.moves > 0) {
+    out["moves"] = json::object{
+        {"moves_left", left.moves}, {"bytes_left", left.bytes}, {"seconds_left", left.seconds}};
+  }
   out["known_feature_level"] = parts.config.feature_level;
   return json::serialize(out) + "\n";
 }

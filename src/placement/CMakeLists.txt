@@ -1,1 +1,1 @@
-drumlin_room(NAME placement DEPS base)
+drumlin_room(NAME placement DEPS base LIBS fmt::fmt)

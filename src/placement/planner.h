@@ -6,8 +6,8 @@
 // within 5 % of the mean (or one replica, if that is more). The first replica of a row is its
 // preferred leader.
 //
-// The table is made once, at the cluster's first start, and stored; later it changes only by
-// explicit moves. Routing never asks who is healthy: two nodes that disagree would make two owners.
+// The table is made once, at the cluster's first start, and stored: it names the founders of each
+// shard. Later changes are in registry.h and moves.h.
 #pragma once
 
 #include <cstdint>

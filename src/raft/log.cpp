@@ -108,9 +108,16 @@ void Log::restore_start(LogIndex index, Term term, const std::optional<Membershi
   if (index < start_) return;
   if (matches(index, term)) {
     compact(index);
+    if (members) set_start(term, members);
   } else {
     reset(index, term, members);
   }
+}
+
+void Log::set_start(Term term, const std::optional<Membership>& members) {
+  start_term_ = term;
+  std::erase_if(memberships_, [this](const MembershipEntry& each) { return each.index <= start_; });
+  if (members) memberships_.insert(memberships_.begin(), {start_, *members});
 }
 
 std::optional<Entry> Log::cached(LogIndex index) const {

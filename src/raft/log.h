@@ -59,7 +59,8 @@ class Log {
   // Recovery: the log is known to begin after `index`. If it has that entry, of that term, what follows
   // stays, else nothing does. One before start() says nothing new.
   void restore_start(LogIndex index, Term term, const std::optional<Membership>& members = {});
-  void set_start_term(Term term) { start_term_ = term; }  // recovery: it was not known
+  // Recovery: term and members at start(), which were not known.
+  void set_start(Term term, const std::optional<Membership>& members = {});
 
   std::optional<Entry> cached(LogIndex index) const;
   bool is_cached(LogIndex index) const { return index <= last_ && index + cache_.size() > last_; }
@@ -69,6 +70,7 @@ class Log {
   // Drops the oldest cached entries up to and with `limit` while the cache is over its size, the last
   // entry included.
   void evict(LogIndex limit);
+  void set_cache_bytes(size_t bytes) { cache_bytes_ = bytes; }
   size_t cached_bytes() const { return bytes_; }
 
  private:

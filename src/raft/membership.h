@@ -59,6 +59,13 @@ struct Membership {
   static Result<Membership> decode(std::string_view bytes);  // kCorrupt
 };
 
+// A leader's statement that `members` are the latest, and committed at `index`, an entry of `term`.
+struct CommittedMembers {
+  Term term;
+  LogIndex index;
+  Membership members;
+};
+
 // "voters 1 2 4, outgoing 1 2 3, learners 5"
 std::string to_string(const Membership& members);
 

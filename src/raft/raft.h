@@ -119,6 +119,7 @@ class Raft {
   // Whether this replica accepts a transfer of leadership, if it is otherwise able to. It does not
   // affect elections after a timeout.
   void set_willing_to_lead(bool willing) { willing_ = willing; }
+  void set_cache_bytes(size_t bytes) { log_.set_cache_bytes(bytes); }
   void step(Message message);
   // kNotLeader, also during a transfer; kExhausted while max_uncommitted_bytes wait for their
   // commit, including those that former leaders left in the log.
@@ -143,6 +144,13 @@ class Raft {
   Status change_voters(const Nodes& voters);
   // Of a leader: whether the replica answers, has lost nothing, and has all but the newest entries.
   bool is_complete(NodeId node) const;
+  // Nothing unless this is the leader, and has applied an entry of its term and the latest change.
+  std::optional<CommittedMembers> committed_members() const;
+  // For a replica that has been removed: its log now begins, empty, after `proof.index`, and its
+  // state counts as lost. The write-ahead log must say so before any data is deleted. The replica
+  // then votes only for candidates that know of the removal, so it may forget what it has
+  // acknowledged. False: `proof` is older than what this replica knows, or includes it.
+  bool leave(const CommittedMembers& proof);
 
   // Completions, in the order in which the work was given out.
   void log_persisted(uint64_t append_id);
@@ -226,6 +234,7 @@ class Raft {
   void hand_to_log(Entry entry);
   void truncate_from(LogIndex first);
   void drop_handed_out(LogIndex last);
+  void reset_log(LogIndex index, Term term, const std::optional<Membership>& members);
   void handle_append(Message& m);
   void handle_append_reply(const Message& m);
   void reject_append(const Message& m);

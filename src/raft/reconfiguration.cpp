@@ -34,6 +34,25 @@ bool Raft::is_complete(NodeId node) const {
          found->second.match >= std::max(checked_commit_, members_index());
 }
 
+std::optional<CommittedMembers> Raft::committed_members() const {
+  if (role_ != Role::kLeader || state_lost_ || applied_ < members_index()) return std::nullopt;
+  if (applied_ < log_.start() || log_.term_at(applied_) != term_) return std::nullopt;
+  return CommittedMembers{term_, applied_, members()};
+}
+
+bool Raft::leave(const CommittedMembers& proof) {
+  if (proof.members.contains(config_.self) || proof.term < term_) return false;
+  // A later entry may have added this replica again.
+  if (std::pair(log_.last_term(), log_.last_index()) > std::pair(proof.term, proof.index))
+    return false;
+  become_follower(proof.term, NodeId());
+  reset_log(proof.index, proof.term, proof.members);
+  state_lost_ = true;
+  applied_ = proof.index;
+  advance_commit(proof.index);
+  return true;
+}
+
 Status Raft::may_change_members() const {
   if (role_ != Role::kLeader) return Status::not_leader(leader_.value());
   if (state_lost_ || disk_stalled_ || transferee_ != NodeId()) return Status::not_leader(0);

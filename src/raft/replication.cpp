@@ -229,6 +229,8 @@ void Raft::note_mark(const Message& m, Progress& progress) {
   if (m.needs_snapshot && !state_lost_ && !progress.sending_state &&
       progress.state != Progress::State::kSnapshot) {
     probe("raft.state_wanted");
+    // No commit waits for a learner, and the snapshot includes the entries that it lacks.
+    if (!members().votes(m.from)) progress.become_snapshot();
     progress.sending_state = true;
     output().snapshots.push_back({m.from, term_});
   }
@@ -238,7 +240,8 @@ void Raft::want_snapshot(NodeId to, Progress& progress) {
   if (state_lost_) return;  // there is none
   probe("raft.snapshot_wanted");
   progress.become_snapshot();
-  output().snapshots.push_back({to, term_});
+  // Two transfers to one replica would abort each other.
+  if (!progress.sending_state) output().snapshots.push_back({to, term_});
 }
 
 void Raft::snapshot_sent(const Output::Snapshot& wanted, LogIndex index) {
@@ -276,6 +279,17 @@ void Raft::drop_handed_out(LogIndex last) {
   });
 }
 
+void Raft::reset_log(LogIndex index, Term term, const std::optional<Membership>& members) {
+  drop_handed_out(log_.last_index());
+  log_.reset(index, term, members);
+  // A campaign of ours was among members that we no longer have.
+  if (role_ != Role::kFollower) become_follower(term_, NodeId());
+  durable_ = index;
+  verified_ = index;
+  for (PendingAppend& append : pending_)
+    append.last = std::min(append.last, index);
+}
+
 bool Raft::install_snapshot(LogIndex index, Term term, const std::optional<Membership>& members) {
   if (index <= commit_) {
     applied(index);
@@ -290,14 +304,7 @@ bool Raft::install_snapshot(LogIndex index, Term term, const std::optional<Membe
     verified_ = std::max(verified_, index);
   } else {
     DRUMLIN_CHECK(role_ != Role::kLeader);  // a leader has every committed entry
-    drop_handed_out(log_.last_index());
-    log_.reset(index, term, members);
-    // A campaign of ours was among members that we no longer have.
-    if (role_ != Role::kFollower) become_follower(term_, NodeId());
-    durable_ = index;
-    verified_ = index;
-    for (PendingAppend& append : pending_)
-      append.last = std::min(append.last, index);
+    reset_log(index, term, members);
   }
   applied_ = index;
   advance_commit(index);

@@ -13,7 +13,7 @@ namespace drumlin::raft {
 enum class EntryKind : uint8_t {
   kNoop = 1,        // a new leader's first entry
   kCommand = 2,     // for the state machine
-  kMembership = 3,  // see membership.h
+  kMembership = 5,  // see membership.h. The write-ahead log uses 3 and 4 for its own records
 };
 
 struct Entry {
@@ -22,6 +22,8 @@ struct Entry {
   EntryKind kind = EntryKind::kNoop;
   Blob data;
   bool operator==(const Entry&) const = default;
+  // Empty for other kinds.
+  std::string_view command() const { return kind == EntryKind::kCommand ? data.view() : ""; }
 };
 
 // What must survive a crash besides the log.

@@ -5,6 +5,7 @@
 #include "shard/large/parts.h"
 #include "shard/large/rows.h"
 #include "shard/query.h"
+#include "shard/read_value.h"
 #include "shard/upkeep.h"
 
 namespace drumlin::replica {
@@ -61,6 +62,21 @@ Result<shard::Installed> pointer_of(const kv::View& view, uint32_t number) {
   return shard::decode_installed(*pointer);
 }
 
+Status read_members(const kv::View& view, const shard::Keys& keys,
+                    std::optional<raft::Membership>& out) {
+  DRUMLIN_ASSIGN(const auto row, view.get(keys.members()));
+  if (!row) return {};
+  DRUMLIN_ASSIGN(out, raft::Membership::decode(*row));
+  return {};
+}
+
+// Ignores the record of the generation, which stays when a replica is dropped.
+bool has_rows(const kv::View& view, uint32_t number) {
+  const auto cursor =
+      view.cursor(shard::Keys(number, 0).meta() + '\0', shard::Keys(number + 1, 0).all());
+  return cursor->valid() || !cursor->status().ok();
+}
+
 }  // namespace
 
 Result<RecoveredLogs::Base> Applier::base(kv::Kv& kv, uint32_t number) {
@@ -68,7 +84,9 @@ Result<RecoveredLogs::Base> Applier::base(kv::Kv& kv, uint32_t number) {
   DRUMLIN_ASSIGN(const shard::Installed last, pointer_of(*view, number));
   shard::Shard shard(number, last.generation);
   DRUMLIN_TRY(shard.load_meta(*view).with_context("shard " + std::to_string(number)));
-  return RecoveredLogs::Base{shard.applied(), shard.applied_term()};
+  RecoveredLogs::Base out{shard.applied(), shard.applied_term()};
+  DRUMLIN_TRY(read_members(*view, shard.keys(), out.members));
+  return out;
 }
 
 Status Applier::load(const kv::View& view) {
@@ -78,7 +96,9 @@ Status Applier::load(const kv::View& view) {
   installed_term_ = last.term;
   shard_ = std::make_unique<shard::Shard>(number_, generation_, services_.options.known_level);
   shard_->set_probes(services_.runtime.probes());
-  return shard_->load(view);
+  DRUMLIN_TRY(shard_->load(view));
+  found_rows_ = applied() != LogIndex() || has_rows(view, number_);
+  return read_members(view, keys(), loaded_members_);
 }
 
 Status Applier::try_apply(const raft::Entry& entry, std::string& reply) {
@@ -123,8 +143,9 @@ kv::Batch Applier::batch_for(const raft::Entry& entry) {
 // Everything except shard_->commit_applied().
 Status Applier::apply_on(const kv::View& view, kv::Access access, const raft::Entry& entry,
                          kv::Batch batch, std::string& reply) {
-  const std::string_view command =
-      entry.kind == raft::EntryKind::kCommand ? entry.data.view() : std::string_view();
+  const std::string_view command = entry.command();
+  if (entry.kind == raft::EntryKind::kMembership)
+    batch.put(keys().members(), std::string(entry.data.view()));
   if (services_.watch != nullptr) {
     services_.watch->applying(group_, entry.index, rows_of(generation_), batch);
   }
@@ -178,6 +199,19 @@ Applier::Leftovers Applier::leftovers(const shard::FeedLimits& limits) {
   if (found.ok()) return std::move(*found);
   if (!can_go_on(services_, found.status())) kv_is_broken(services_, found.status());
   return {};
+}
+
+std::optional<uint64_t> Applier::object_bytes() {
+  const auto view = services_.kv.snapshot(kv::Access::kBlocking);
+  uint64_t bytes = 0;
+  Status read;
+  services_.runtime.offload([&, rows = keys().row("")] {
+    read = shard::each_row<shard::BucketRow>(*view, rows, [&](auto, const shard::BucketRow& row) {
+      if (!row.usage.partial) bytes += row.usage.bytes;
+      return Status();
+    });
+  });
+  return read.ok() ? std::optional(bytes) : std::nullopt;
 }
 
 Applier::Image Applier::image() {
@@ -239,8 +273,11 @@ bool Applier::install(LogIndex index, Term term) {
   auto next = next_shard();
   bool sound = false;
   Status loaded;
+  std::optional<raft::Membership> members;
   in_job([&]() -> Status {
-    loaded = next->load(*services_.kv.snapshot(kv::Access::kBlocking));
+    const auto view = services_.kv.snapshot(kv::Access::kBlocking);
+    loaded = next->load(*view);
+    if (loaded.ok()) loaded = read_members(*view, next->keys(), members);
     sound = loaded.ok() && next->applied() == index;
     if (!sound) return loaded.is(Code::kIo) ? loaded : Status();
     return turn_to(now);
@@ -249,6 +286,7 @@ bool Applier::install(LogIndex index, Term term) {
     must_know(services_, "shard " + group_.to_string() + " cannot take the leader's state", loaded);
   }
   if (!sound) return false;
+  loaded_members_ = std::move(members);
   turned(now, std::move(next));
   return true;
 }

@@ -101,6 +101,12 @@ class Applier {
   // The index of the last installed snapshot; 0: none.
   LogIndex installed() const { return installed_; }
   Term installed_term() const { return installed_term_; }
+  // The members in the state that was opened or installed last. Nothing: the founders.
+  const std::optional<raft::Membership>& loaded_members() const { return loaded_members_; }
+  // Whether the kv had any row or chunk of the shard when it was opened.
+  bool found_rows() const { return found_rows_; }
+  // The sum of the sizes of all objects. Yields; nothing if the kv cannot be read.
+  std::optional<uint64_t> object_bytes();
 
   // As shard::Shard's.
   uint64_t state_hash() const { return shard_->state_hash(); }
@@ -137,6 +143,8 @@ class Applier {
   uint32_t generation_ = 1;
   LogIndex installed_;
   Term installed_term_;
+  std::optional<raft::Membership> loaded_members_;
+  bool found_rows_ = false;
   std::unique_ptr<shard::Shard> shard_;
   std::vector<uint64_t> gone_;
   size_t objects_written_ = 0;

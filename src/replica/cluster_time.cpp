@@ -8,13 +8,25 @@ ClusterTime::ClusterTime(Runtime& runtime, observe::Observer observer, NodeId se
     : runtime_(runtime),
       observer_(observer),
       self_(self),
-      peers_(std::move(peers)),
       own_gauge_(observer.metrics.gauge(
           "drumlin_clock_offset_seconds",
           "How far this node's clock is ahead of the median of the cluster's clocks")),
       peer_gauge_(observer.metrics.gauge(
           "drumlin_clock_peer_offset_seconds",
-          "Offset from the median of the peer's clock that is furthest from it")) {}
+          "Offset from the median of the peer's clock that is furthest from it")) {
+  set_peers(std::move(peers));
+}
+
+void ClusterTime::set_peers(Peers peers) {
+  const bool was_alone = peers_.empty();
+  peers_ = std::move(peers);
+  if (peers_.empty()) {
+    agreed_.reset();
+    median_.set(Median{.alone = true});
+  } else if (was_alone) {
+    median_.set(std::nullopt);
+  }
+}
 
 WallTime ClusterTime::at_zero(WallTime now) const {
   return now - runtime_.clock().now().time_since_epoch();
@@ -51,9 +63,8 @@ ClusterTime::Median ClusterTime::median(const Readings& readings) const {
 
 ClusterTime::Now ClusterTime::now(const Clock& clock) const {
   const WallTime own = clock.wall();
-  if (peers_.empty()) return {own, 1, true};
   const std::optional<Median> last = median_.get();
-  if (!last) return {own, 1, false};
+  if (!last || last->alone) return {own, 1, last.has_value()};
   const Duration up = clock.now().time_since_epoch();
   const WallTime middle = last->nearest(own - up) + up;
   // After a pause of the process, all readings are too old.

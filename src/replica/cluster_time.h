@@ -29,6 +29,7 @@ class ClusterTime {
   // The clocks of all other nodes. They must outlive this object.
   using Peers = std::map<NodeId, const rpc::PeerClock*>;
   ClusterTime(Runtime& runtime, observe::Observer observer, NodeId self, Peers peers);
+  void set_peers(Peers peers);
 
   struct Now {
     WallTime time{};
@@ -68,6 +69,7 @@ class ClusterTime {
     size_t clocks = 1;
     bool sure = false;
     Instant taken{};
+    bool alone = false;  // the cluster has no other node
 
     WallTime nearest(WallTime to) const { return std::clamp(to, earliest, latest); }
   };
@@ -81,7 +83,7 @@ class ClusterTime {
   Runtime& runtime_;
   observe::Observer observer_;
   const NodeId self_;
-  const Peers peers_;
+  Peers peers_;
   Guarded<std::optional<Median>> median_;  // at the last look
   std::optional<WallTime> agreed_;         // the last median that was sure
   std::set<NodeId> wrong_;                 // nodes whose clocks were logged as wrong

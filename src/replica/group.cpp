@@ -44,7 +44,10 @@ Group::Group(Services& services, Loop& loop, GroupId id, std::unique_ptr<raft::R
       auditor_(services, loop, id, *core_, *applier_, snapshots_, applied_,
                [this](shard::Payload command) { return propose_own(std::move(command)); }),
       migrator_(services, id, *core_, *applier_, applied_,
-                [this](shard::Payload command) { return propose_own(std::move(command)); }) {}
+                [this](shard::Payload command) { return propose_own(std::move(command)); }) {
+  vacant_ = !held() && !applier_->found_rows() && core_->damage().mark == 0 &&
+            core_->log().start() == core_->last_index();
+}
 
 Group::~Group() = default;
 
@@ -128,17 +131,17 @@ Result<QueryReply> Group::query(const QueryRequest& request, Instant deadline) {
     to_tell_.insert(NodeId(*node));
     return query_feed(request, deadline);
   }
-  const uint64_t state = auditor_.states_given_up();
+  const uint64_t state = states_discarded();
   DRUMLIN_ASSIGN(const LogIndex index, read_barrier(deadline));
   while (applied() < index) {
-    if (stopped_ || state != auditor_.states_given_up()) return not_leader({});
+    if (stopped_ || state != states_discarded()) return not_leader({});
     if (applied_.wait(deadline) != Wake::kNotified) {
       return Status(Code::kTimeout, "the read index was not applied in time");
     }
   }
   DRUMLIN_TRY(lock_waits_.await_writers(request.query, deadline));
   auto reply = applier_->query(request, deadline);
-  if (reply.is(Code::kCorrupt) && !services_.options.alone && loop_.bodies() != nullptr) {
+  if (reply.is(Code::kCorrupt) && !alone() && loop_.bodies() != nullptr) {
     // Other replicas may have an intact copy of the damaged body.
     (void)loop_.bodies()->restore_damaged(deadline);
     if (stopped_ || core_->role() != raft::Role::kLeader) return not_leader(core_->leader());
@@ -146,7 +149,7 @@ Result<QueryReply> Group::query(const QueryRequest& request, Instant deadline) {
     if (reply.is(Code::kCorrupt)) reply = Status(Code::kUnavailable, reply.status().message());
   }
   // The answer came from a wrong state.
-  if (state != auditor_.states_given_up()) return not_leader({});
+  if (state != states_discarded()) return not_leader({});
   if (reply.ok() && services_.watch != nullptr) services_.watch->read_served(id_, index, applied());
   return reply;
 }
@@ -154,9 +157,9 @@ Result<QueryReply> Group::query(const QueryRequest& request, Instant deadline) {
 // Only committed entries are applied, so events are never wrong, even if this leader was deposed: they
 // may be late.
 Result<QueryReply> Group::query_feed(const QueryRequest& request, Instant deadline) {
-  const uint64_t state = auditor_.states_given_up();
+  const uint64_t state = states_discarded();
   auto reply = applier_->query(request, deadline);
-  return state == auditor_.states_given_up() ? std::move(reply) : not_leader({});
+  return state == states_discarded() ? std::move(reply) : not_leader({});
 }
 
 // Also when this leader is deposed: then they find the next one.
@@ -175,6 +178,7 @@ void Group::tell_of_events() {
 
 void Group::tick() {
   core_->tick();
+  if (silent_ticks_ < services_.options.election_ticks_min) ++silent_ticks_;
   if (!is_down()) leaderless_ticks_ = core_->leader() == NodeId() ? leaderless_ticks_ + 1 : 0;
   const Duration patience = services_.options.tick * services_.options.election_ticks_max;
   if (lost_leadership_ != kNever && services_.runtime.clock().now() - lost_leadership_ > patience) {
@@ -198,8 +202,10 @@ Status Group::transfer_leadership(NodeId to) {
 }
 
 void Group::step(raft::Message message) {
-  if (stopped_) return;
+  if (stopped_ || !occupy()) return;
   if (services_.watch != nullptr) services_.watch->received(id_, message);
+  if (message.type == raft::MessageType::kHeartbeat && message.term >= core_->term())
+    silent_ticks_ = 0;
   core_->step(std::move(message));
   if (core_->has_output()) loop_.wake(id_);
 }
@@ -279,20 +285,24 @@ std::string Group::loss() const {
 void Group::heal(uint64_t mark) {
   if (std::exchange(healing_, true)) return;
   services_.runtime.spawn("heal", [this, mark] {
-    const Status written = services_.superblock.change([&](wal::Superblock& block) {
-      const auto loss = block.losses.find(id_);
-      if (loss != block.losses.end() && loss->second.mark == mark) block.losses.erase(loss);
-    });
+    forget_loss(mark);
     healing_ = false;
-    if (!written.ok()) {
-      services_.runtime.halt("the superblock cannot be written: " + written.to_string());
-    }
     services_.runtime.probe("replica.loss_healed");
     services_.observer.log.info("raft", "lost log entries restored", {{"shard", id_}});
-    if (services_.watch != nullptr) services_.watch->healed(id_);
-    core_->mark_cleared(mark);
     if (!stopped_) loop_.wake(id_);
   });
+}
+
+void Group::forget_loss(uint64_t mark) {
+  const Status written = services_.superblock.change([&](wal::Superblock& block) {
+    const auto loss = block.losses.find(id_);
+    if (loss != block.losses.end() && loss->second.mark == mark) block.losses.erase(loss);
+  });
+  if (!written.ok()) {
+    services_.runtime.halt("the superblock cannot be written: " + written.to_string());
+  }
+  if (services_.watch != nullptr) services_.watch->healed(id_);
+  core_->mark_cleared(mark);
 }
 
 Status Group::accept_loss() {
@@ -319,11 +329,13 @@ void Group::count_uncommitted() {
 // The snapshot contains the effects of earlier entries, but not the replies for their proposers.
 void Group::snapshot_installed(LogIndex index, Term term) {
   if (stopped_) return;
-  services_.observer.log.info("raft", "installed a snapshot", {{"shard", id_}, {"index", index}});
+  const bool repairs = core_->members().votes(services_.options.self);
+  services_.observer.log.write(repairs ? observe::Level::kInfo : observe::Level::kDebug, "raft",
+                               "installed a snapshot", {{"shard", id_}, {"index", index}});
   if (services_.watch != nullptr) services_.watch->installed(id_, index, term);
   auditor_.snapshot_installed();
   core_->set_state_lost(false);
-  if (core_->install_snapshot(index, term)) log_.begin_after_snapshot();
+  if (core_->install_snapshot(index, term, applier_->loaded_members())) log_.begin_after_snapshot();
   waiters_.snapshot_installed(index);
   lock_waits_.unlocked();
   if (loop_.bodies() != nullptr) loop_.bodies()->reconcile(static_cast<uint32_t>(id_.value()));
@@ -416,7 +428,7 @@ std::vector<raft::Entry> Group::next_entries() {
   if (const auto entry = core_->log().cached(next)) return {*entry};
   auto found = log_.read(next, may_apply(), kBytesPerTurn);
   if (found.ok()) return std::move(*found);
-  if (applied() < next) {
+  if (applied() < next && !core_->state_lost()) {
     services_.runtime.halt("the log cannot be read back: " + found.status().to_string());
   }
   return {};
@@ -449,7 +461,7 @@ void Group::tell_bodies(const raft::Entry& entry) {
   ChunkTracker* const bodies = loop_.bodies();
   if (bodies == nullptr) return;
   const auto shard = static_cast<uint32_t>(id_.value());
-  for (const shard::LargeBody& body : shard::chunks_in(entry.data.view()))
+  for (const shard::LargeBody& body : shard::chunks_in(entry.command()))
     bodies->used(shard, body, entry.index <= recovered_);
   if (!applier_->gone().empty()) bodies->gone(shard, applier_->gone());
 }
@@ -470,7 +482,7 @@ void Group::finish_apply(const raft::Entry& entry, const std::string& reply) {
   if (applier_->unlocked()) lock_waits_.unlocked();
   if (!to_tell_.empty() && applier_->last_event() == entry.index) tell_of_events();
   applied_.notify_all();
-  if (const auto question = shard::audit_in(entry.data.view())) {
+  if (const auto question = shard::audit_in(entry.command())) {
     auditor_.applied(entry.index, *question);
   }
 }

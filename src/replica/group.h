@@ -3,6 +3,10 @@
 //   propose() -> Raft core -> WAL, other replicas -> committed, durable here -> applied -> answer
 //
 // A group acts only in its turn (driver.h), and every call runs on the reactor.
+//
+// A node has a Group for every shard of the cluster, from its start to its stop. Where it has no
+// replica the group is vacant: it has no data and ignores all messages, until the shard's placement
+// names this node. So replicas come and go while references to groups stay valid.
 #pragma once
 
 #include <map>
@@ -56,7 +60,27 @@ class Group {
     return core_->leader() == NodeId() && leaderless_ticks_ >= services_.options.election_ticks_min;
   }
 
+  // Whether this node is a member of the shard, as far as it knows.
+  bool held() const;
+  // Whether this node has nothing of the shard, and takes no part in it.
+  bool vacant() const { return vacant_; }
+  // Whether this node is the only member.
+  bool alone() const;
+  // Changes whenever the state is discarded: what was read or stored before may be gone.
+  uint64_t states_discarded() const { return auditor_.states_given_up() + drops_; }
+
   // None of the following yields unless it says so.
+
+  // Whether the group takes messages, snapshots and chunks now. If so it is no longer vacant.
+  bool occupy();
+  // Called with each tick: a leader takes the next step towards the shard's target.
+  // `has_all_bodies`: whether this node could do without the other replicas.
+  void move_to_target(bool has_all_bodies);
+  // Whether the placement does not name this node, and no leader sends anything.
+  bool seems_removed() const;
+  // Deletes the replica, which is vacant afterwards. `erase_chunks` deletes what is not part of the
+  // state. Yields. False: `proof` does not prove the removal, or the replica is still in use.
+  bool drop(const raft::CommittedMembers& proof, const std::function<void()>& erase_chunks);
 
   void tick();
   // Called with each tick while the disk has room. As Auditor::tick() and Auditor::hear().
@@ -78,6 +102,7 @@ class Group {
   // As raft::Raft's.
   void set_disk_stalled(bool stalled);
   void set_willing_to_lead(bool willing) { core_->set_willing_to_lead(willing); }
+  void set_cache_bytes(size_t bytes) { core_->set_cache_bytes(bytes); }
   Status transfer_leadership(NodeId to);
   void step(raft::Message message);
   // The entries of `append` are durable in the WAL.
@@ -119,6 +144,9 @@ class Group {
   void role_changed();
   void snapshot_installed(LogIndex index, Term term);
   void heal(uint64_t mark);
+  void forget_loss(uint64_t mark);
+  Status next_change(const raft::Membership& target, bool has_all_bodies);
+  bool is_ready(NodeId node) const;
   void stand_still(const Status& why);
   LogIndex may_apply() const;
   void apply_committed();
@@ -152,6 +180,10 @@ class Group {
   Term level_raised_in_;          // the last term in which this leader proposed a higher level...
   uint32_t level_raised_to_ = 0;  // ...and which one
   uint32_t leaderless_ticks_ = services_.options.election_ticks_min;  // in a row, up to that limit
+  uint32_t silent_ticks_ = 0;  // since the last message of a leader, up to the same limit
+  uint64_t drops_ = 0;
+  bool vacant_ = false;
+  bool dropping_ = false;
   bool healing_ = false;
   bool was_leader_ = false;
   Instant lost_leadership_ = kNever;

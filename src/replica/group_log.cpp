@@ -65,9 +65,14 @@ void GroupLog::throttle_catch_up(size_t bytes) {
 
 void GroupLog::begin_after_snapshot() {
   const raft::Log& log = core_.log();
-  services_.wal.append({mark_of(id_, log.start(), log.term_at(log.start()))},
-                       wal::Wal::Source::kPeer);
+  services_.wal.append({mark_of(id_, log)}, wal::Wal::Source::kPeer);
   services_.wal.cut(id_, log.start());
+}
+
+Status GroupLog::discard() {
+  const Lsn lsn = services_.wal.append({restart_of(id_, core_.log())}, wal::Wal::Source::kPeer);
+  services_.wal.cut(id_, services_.wal.last_index(id_));
+  return services_.wal.wait_durable(lsn, kNever);
 }
 
 void GroupLog::rewrite() {

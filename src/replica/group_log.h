@@ -26,6 +26,9 @@ class GroupLog {
 
   // Records in the WAL that the log now begins after a snapshot. Does not yield.
   void begin_after_snapshot();
+  // Records in the WAL that the log is empty, after raft::Raft::leave(). Yields until that is
+  // durable. kCancelled: the WAL was closed.
+  Status discard();
   // Writes all entries of the log again at the end of the WAL, so that their old files can be
   // removed. Does nothing if the log changes meanwhile, or exceeds Options::uncommitted_bytes.
   // Yields.

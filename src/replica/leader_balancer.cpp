@@ -13,11 +13,9 @@ constexpr Duration kHandOverPoll = 5ms;
 
 }  // namespace
 
-LeaderBalancer::LeaderBalancer(Services& services, Groups& groups, const Voters& voters,
-                               const Outbox& outbox)
+LeaderBalancer::LeaderBalancer(Services& services, Groups& groups, const Outbox& outbox)
     : services_(services),
       groups_(groups),
-      voters_(voters),
       outbox_(outbox),
       transfers_(services.observer.metrics.counter(
           "drumlin_leadership_transfers_total",
@@ -25,24 +23,21 @@ LeaderBalancer::LeaderBalancer(Services& services, Groups& groups, const Voters&
 
 void LeaderBalancer::tick(bool has_room) {
   if (stopping_) return;
-  const bool balances =
-      services_.options.leader_balance > Duration(0) && !services_.preferred_leaders.empty();
+  const bool balances = services_.options.leader_balance > Duration(0);
   size_t begun = 0;
   for (const auto& [id, group] : groups_) {
-    group->set_willing_to_lead(has_room && reaches_majority(id));
+    if (group->vacant()) continue;
+    group->set_willing_to_lead(has_room && reaches_majority(*group));
     if (!balances || begun == kTransfersPerTick) continue;
-    const NodeId to = services_.preferred_leaders.at(id.value());
+    const NodeId to = services_.placement_of(id).preferred_leader;
     if (is_due(*group, to) && transfer(*group, to)) ++begun;
   }
 }
 
 // A candidate that hears only the leader would depose it, and then lose the election.
-bool LeaderBalancer::reaches_majority(GroupId group) const {
-  const std::vector<NodeId>& voters = voters_.at(group);
-  const auto reached = std::ranges::count_if(voters, [this](NodeId node) {
-    return node == services_.options.self || outbox_.connected(node);
-  });
-  return static_cast<size_t>(reached) >= raft::majority_of(voters.size());
+bool LeaderBalancer::reaches_majority(const Group& group) const {
+  return group.core().members().has_quorum(
+      [this](NodeId node) { return node == services_.options.self || outbox_.connected(node); });
 }
 
 bool LeaderBalancer::is_due(const Group& group, NodeId to) const {

@@ -13,7 +13,7 @@ namespace drumlin::replica {
 class LeaderBalancer {
  public:
   // All arguments must outlive it.
-  LeaderBalancer(Services& services, Groups& groups, const Voters& voters, const Outbox& outbox);
+  LeaderBalancer(Services& services, Groups& groups, const Outbox& outbox);
 
   // Called with each tick. `has_room`: whether this node's disk accepts all writes.
   void tick(bool has_room);
@@ -22,7 +22,7 @@ class LeaderBalancer {
   void hand_over_all();
 
  private:
-  bool reaches_majority(GroupId group) const;
+  bool reaches_majority(const Group& group) const;
   bool is_due(const Group& group, NodeId to) const;
   // `given`: the number of shards that each node has got in this hand-over.
   void hand_over(Group& group, std::map<NodeId, size_t>& given);
@@ -30,7 +30,6 @@ class LeaderBalancer {
 
   Services& services_;
   Groups& groups_;
-  const Voters& voters_;
   const Outbox& outbox_;
   bool stopping_ = false;
   observe::Counter& transfers_;

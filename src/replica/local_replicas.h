@@ -26,6 +26,8 @@ class LocalReplicas {
   virtual bool holds(uint32_t shard) const = 0;
   // As far as this node knows; 0: unknown.
   virtual NodeId leader(uint32_t shard) const = 0;
+  // The nodes that have a replica or are getting one, as far as this node knows. May be empty.
+  virtual raft::Nodes holders(uint32_t /*shard*/) const { return {}; }
   // The feature level of this node's replica of the shard. REQUIRES: holds(shard).
   virtual uint32_t shard_level(uint32_t shard) const = 0;
   // The highest feature level that a node serves; nullopt: it has not said so yet.

@@ -58,6 +58,9 @@ class ReplicaObserver {
   virtual void diverged(GroupId group, LogIndex index, uint64_t hash) = 0;
   // The replica discarded its state, and now has an empty one.
   virtual void rebuilt(GroupId group) = 0;
+  // The replica was removed: its log begins after `index`, and it gives up its state. Called again
+  // with `durable` when the WAL says so, before any data is deleted.
+  virtual void left(GroupId /*group*/, LogIndex /*index*/, Term /*term*/, bool /*durable*/) {}
   // A client of this node was answered for the command at (term, index).
   virtual void acknowledged(GroupId group, LogIndex index, Term term, std::string_view reply) = 0;
   // A client of this node was told that the command at (term, index) will never be applied.

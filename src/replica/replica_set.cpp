@@ -28,16 +28,17 @@ ReplicaSet::ReplicaSet(Services& services, Voters voters, Outbox::Peers peers)
       driver_(services, outbox_),
       space_(services),
       compaction_(services, groups_, space_),
-      health_(services, groups_, voters_, outbox_, space_, compaction_),
-      balancer_(services, groups_, voters_, outbox_),
+      health_(services, groups_, outbox_, space_, compaction_),
+      balancer_(services, groups_, outbox_),
       chunks_(services, groups_, space_),
-      repair_(services, static_cast<Loop&>(*this), groups_, voters_, space_, chunks_),
+      repair_(services, static_cast<Loop&>(*this), groups_, space_, chunks_),
       upkeep_(services, groups_, space_, chunks_, repair_),
       gate_(services, chunks_, repair_),
+      eviction_(services, static_cast<Loop&>(*this), groups_, chunks_, repair_),
       scrub_(services, groups_, repair_),
       verifier_(services, groups_, upkeep_, repair_, scrub_, stopping_),
       requests_(groups_, space_, health_, repair_),
-      inbox_({services, groups_, voters_, requests_, gate_, space_, health_, chunks_, repair_}),
+      inbox_({services, groups_, requests_, gate_, space_, health_, chunks_, repair_}),
       cached_bytes_(services.observer.metrics.counter(
           "drumlin_body_cached_bytes_total",
           "Bytes of bodies that a client's own reactor read from this node's caches")) {
@@ -82,6 +83,13 @@ void ReplicaSet::admit() {
   }
 }
 
+void ReplicaSet::set_peers(const Outbox::Peers& peers) {
+  outbox_.set_peers(peers);
+  clocks_.set_peers(clocks_of(peers));
+  for (auto& [id, group] : groups_)
+    group->set_cache_bytes(peers.empty() ? 0 : services_.options.log_cache_bytes);
+}
+
 void ReplicaSet::stop() {
   stopping_.cancel();
   for (auto& [id, group] : groups_)
@@ -113,13 +121,19 @@ void ReplicaSet::tick() {
       bool migrates = std::any_of(groups_.begin(), groups_.end(), [](const auto& group) {
         return group.second->migrator().running();
       });
+      const bool complete = has_all_bodies();
       for (auto& [id, group] : groups_) {
+        if (group->vacant()) {
+          leads.push_back(false);
+          continue;
+        }
         // The tick would hide a lost wake-up, which only costs time.
         if (services_.watch != nullptr && group->has_work() && !driver_.has_turn(id)) {
           services_.runtime.probe("never.work_without_a_turn");
         }
         group->tick();
         group->raise_level();
+        group->move_to_target(complete);
         group->correct_time();
         group->expire_objects();
         if (room && !migrates) group->migrator().tick();
@@ -128,6 +142,7 @@ void ReplicaSet::tick() {
         leads.push_back(group->core().role() == raft::Role::kLeader);
       }
       balancer_.tick(room);
+      eviction_.tick();
       leadership.look(services_.runtime.clock().now(), leads);
       leads.clear();
     }
@@ -136,6 +151,11 @@ void ReplicaSet::tick() {
     next = std::max(next + services_.options.tick,
                     after(services_.runtime.clock(), services_.options.tick / 2));
   }
+}
+
+// A body that no replica has is not waited for.
+bool ReplicaSet::has_all_bodies() const {
+  return upkeep_.up_to_date() && !repair_.completing() && repair_.tally().waiting == 0;
 }
 
 // Removes rows in the kv that the shards no longer need.
@@ -202,6 +222,11 @@ size_t ReplicaSet::waiting() const {
   return calls;
 }
 
+bool ReplicaSet::holds(uint32_t shard) const {
+  const auto it = groups_.find(GroupId(shard));
+  return it != groups_.end() && it->second->held();
+}
+
 NodeId ReplicaSet::leader(uint32_t shard) const {
   const auto it = groups_.find(GroupId(shard));
   return it == groups_.end() ? NodeId() : it->second->core().leader();
@@ -210,11 +235,13 @@ NodeId ReplicaSet::leader(uint32_t shard) const {
 std::vector<ShardStatus> ReplicaSet::status() const {
   std::vector<ShardStatus> out;
   for (const auto& [id, group] : groups_) {
+    if (!group->held()) continue;
     const raft::Raft& core = group->core();
-    out.push_back(ShardStatus{
-        static_cast<uint32_t>(id.value()), core.role(), core.leader(), core.term(), core.commit(),
-        group->applied(), core.durable(), core.last_index(), group->loss(), core.copies(),
-        group->applier().level(), group->migrator().pending(), group->is_down()});
+    out.push_back(ShardStatus{static_cast<uint32_t>(id.value()), core.role(), core.leader(),
+                              core.term(), core.commit(), group->applied(), core.durable(),
+                              core.last_index(), group->loss(), core.copies(),
+                              core.members().all().size(), group->applier().level(),
+                              group->migrator().pending(), group->is_down()});
   }
   return out;
 }

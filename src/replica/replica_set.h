@@ -21,6 +21,7 @@
 //   verifier.h                  an operator asks whether all data is there
 //   compaction.h                a short log, and the space of removed objects
 //   space.h, disk_health.h      a disk that is full or stalls
+//   members/eviction.h          a replica that has moved to another node
 //   leader_balancer.h           which node leads a shard
 //   cluster_time.h              what time it is
 #pragma once
@@ -42,6 +43,7 @@
 #include "replica/group.h"
 #include "replica/leader_balancer.h"
 #include "replica/local_replicas.h"
+#include "replica/members/eviction.h"
 #include "replica/repair/repair.h"
 #include "replica/repair/scrub.h"
 #include "replica/repair/verifier.h"
@@ -66,6 +68,7 @@ struct ShardStatus {
   LogIndex last;
   std::string loss;       // where entries were lost that have not been restored; empty: none
   size_t copies = 0;      // as Raft::copies()
+  size_t members = 0;     // voters and learners
   uint32_t level = 0;     // its feature level (shard/features.h)
   std::string migration;  // the unfinished migration (migrator.h)
   bool down = false;      // as Group::is_down()
@@ -73,7 +76,6 @@ struct ShardStatus {
 
 class ReplicaSet : public LocalReplicas, public rpc::Handler, private Loop {
  public:
-  // The groups that this node holds, with the nodes that vote in each.
   using Voters = replica::Voters;
   // `services` and the peers must outlive it. Peers: every other node of the cluster.
   ReplicaSet(Services& services, Voters voters, Outbox::Peers peers);
@@ -84,6 +86,8 @@ class ReplicaSet : public LocalReplicas, public rpc::Handler, private Loop {
   // Starts the fibers. Until admit() the node sends no votes and no acknowledgements.
   void start();
   void admit();
+  // Former peers must still outlive it. Does not yield.
+  void set_peers(const Outbox::Peers& peers);
   // Before an orderly stop: as LeaderBalancer::hand_over_all(). Yields.
   void hand_over() { balancer_.hand_over_all(); }
   // Fails all waiting calls and ends the fibers. Does not yield.
@@ -91,7 +95,10 @@ class ReplicaSet : public LocalReplicas, public rpc::Handler, private Loop {
 
   // LocalReplicas.
   bool admitted() const override { return requests_.admitted(); }
-  bool holds(uint32_t shard) const override { return groups_.contains(GroupId(shard)); }
+  bool holds(uint32_t shard) const override;
+  raft::Nodes holders(uint32_t shard) const override {
+    return services_.placement_of(GroupId(shard)).holders;
+  }
   NodeId leader(uint32_t shard) const override;
   uint32_t shard_level(uint32_t shard) const override {
     return groups_.at(GroupId(shard))->applier().level();
@@ -128,8 +135,11 @@ class ReplicaSet : public LocalReplicas, public rpc::Handler, private Loop {
     return inbox_.on_request(from, kind, std::move(payload));
   }
 
+  // Of the shards that this node holds.
   std::vector<ShardStatus> status() const;
+  // Vacant ones too. Null if there is no such shard, or before open().
   Group* group(uint32_t shard);
+  const Groups& groups() const { return groups_; }
   // Of all shards: calls that wait in them, and snapshots that this node sends.
   size_t waiting() const;
   size_t snapshots_in_progress() const {
@@ -173,6 +183,7 @@ class ReplicaSet : public LocalReplicas, public rpc::Handler, private Loop {
   void wal_durable(Lsn lsn);
   void tick();
   void sweep();
+  bool has_all_bodies() const;
 
   Services& services_;
   const Voters voters_;
@@ -189,6 +200,7 @@ class ReplicaSet : public LocalReplicas, public rpc::Handler, private Loop {
   Repair repair_;
   ChunkUpkeep upkeep_;
   Gate gate_;
+  Eviction eviction_;
   Scrub scrub_;
   Verifier verifier_;
   std::map<NodeId, Semaphore> snapshot_turns_;

@@ -23,8 +23,18 @@
 
 namespace drumlin::replica {
 
-// The groups of a node, with the nodes that vote in each.
+// The groups of the cluster, with the founders of each: they vote until its log says otherwise.
 using Voters = std::map<GroupId, std::vector<NodeId>>;
+
+// What this node was last told about a shard. It may be outdated: only the shard's log says who its
+// members are.
+struct ShardPlacement {
+  raft::Nodes holders;  // the nodes that have a replica, or are to get one
+  // What the leader changes the members to. Nothing: the cluster has never changed.
+  std::optional<raft::Membership> target;
+  NodeId preferred_leader;  // 0: none
+  size_t copies = 0;        // the operator's number: a shard that has as many voters keeps them
+};
 
 struct Options {
   NodeId self;
@@ -47,6 +57,8 @@ struct Options {
   // The newest files stay, although the kv has their entries.
   uint64_t wal_retain_bytes = 128u << 20;
   uint64_t wal_max_bytes = 1u << 30;  // upper limit, for followers that are behind
+  size_t log_cache_bytes = 0;         // per group, once the node has peers
+  bool reset_members = false;         // the founders become the members again, at the start
   bool alone = true;                  // no other node has what this one's kv holds
   uint64_t reserve_bytes = 0;         // disk space: see Space. 0: by the size of the disk
   // Its end may be lost, but not what the kv has: see wal::SyncPolicy.
@@ -84,10 +96,12 @@ struct Services {
   std::function<void(uint32_t shard)> on_news{};
   // The highest feature level that a node serves; nothing if it has not said so since it started.
   std::function<std::optional<uint32_t>(NodeId)> level_of{};
-  // The node that should lead each shard; may be empty.
-  std::vector<NodeId> preferred_leaders{};
+  // By shard; may be empty. It is replaced at any wait.
+  std::vector<ShardPlacement> placements{};
   // Reads a whole body from stores that were set aside as damaged; may be empty. Blocks. kNotFound.
   std::function<Result<Blob>(const bodies::BodyKey&)> former_body{};
+
+  const ShardPlacement& placement_of(GroupId group) const;
 };
 
 // Halts this node because its kv failed. Log and other replicas have the correct data: the next

@@ -6,18 +6,19 @@
 
 namespace drumlin::router {
 
-FeatureLevels::FeatureLevels(const replica::LocalReplicas& local, NodeId self, const Peers& peers)
-    : local_(local), nodes_{self} {
-  for (const auto& [node, peer] : peers)
-    nodes_.push_back(node);
+std::vector<NodeId> FeatureLevels::nodes() const {
+  std::vector<NodeId> out{self_};
+  for (const auto& [node, peer] : peers_)
+    out.push_back(node);
+  return out;
 }
 
 bool FeatureLevels::all_serve(uint32_t level) const {
-  return std::ranges::all_of(nodes_, [&](NodeId node) { return local_.level_of(node) >= level; });
+  return std::ranges::all_of(nodes(), [&](NodeId node) { return local_.level_of(node) >= level; });
 }
 
 Status FeatureLevels::require_capture() const {
-  for (const NodeId node : nodes_) {
+  for (const NodeId node : nodes()) {
     if (local_.level_of(node).value_or(shard::kCapture) >= shard::kCapture) continue;
     return {Code::kUnsupported, "node " + node.to_string() +
                                     " does not serve feature level 8 (consumers, indexes and "

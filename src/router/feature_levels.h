@@ -11,8 +11,9 @@ namespace drumlin::router {
 
 class FeatureLevels {
  public:
-  // `local` must outlive it.
-  FeatureLevels(const replica::LocalReplicas& local, NodeId self, const Peers& peers);
+  // `local` and `peers` must outlive it.
+  FeatureLevels(const replica::LocalReplicas& local, NodeId self, const Peers& peers)
+      : local_(local), self_(self), peers_(peers) {}
 
   // Whether every node is known to serve `level`.
   bool all_serve(uint32_t level) const;
@@ -21,8 +22,11 @@ class FeatureLevels {
   Status require_capture() const;
 
  private:
+  std::vector<NodeId> nodes() const;
+
   const replica::LocalReplicas& local_;
-  std::vector<NodeId> nodes_;
+  const NodeId self_;
+  const Peers& peers_;
 };
 
 }  // namespace drumlin::router

@@ -36,7 +36,7 @@ struct Router::Parts {
   const observe::Observer observer;
   const Origin origin;
   replica::LocalReplicas& local;
-  const Peers peers;
+  Peers peers;
   const FeatureLevels levels;
   ShardClient shards;
   Transactions transactions;

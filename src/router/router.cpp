@@ -105,6 +105,14 @@ void Router::stop() {
   parts_->chunks.stop();
 }
 
+void Router::set_peers(Peers peers) {
+  parts_->peers = std::move(peers);
+}
+
+ShardClient& Router::shards() {
+  return parts_->shards;
+}
+
 void Router::sweep_loop() {
   Parts& p = *parts_;
   const auto pause = [&] {

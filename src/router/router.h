@@ -23,6 +23,8 @@ class LocalReplicas;
 
 namespace drumlin::router {
 
+class ShardClient;
+
 class Router : public store::Store {
  public:
   // All references must outlive it.
@@ -35,6 +37,10 @@ class Router : public store::Store {
   // indexes, and the recovery of transactions.
   void start();
   void stop();
+  // After nodes have joined or left. The table changes in place.
+  void set_peers(Peers peers);
+  // For the node's own requests to shards.
+  ShardClient& shards();
   // As replica::Services::on_news.
   void on_news(uint32_t shard);
 

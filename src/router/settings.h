@@ -25,6 +25,7 @@ struct Settings {
   Duration feed_age = 24h;       // how long clients that follow a bucket may stay away
   // For SSE-KMS; must outlive the router. Null: the ring is used.
   encryption::KeyServer* key_server = nullptr;
+  uint32_t bucket_partitions = 0;  // of new buckets; 0: by the number of nodes
 };
 
 }  // namespace drumlin::router

@@ -39,13 +39,13 @@ class ShardClient::Search {
       tried_local_hint_ = local;
       return local;
     }
-    const auto& replicas = client_.replicas_of_[shard_];
+    const std::vector<NodeId> replicas = client_.holders_of(shard_);
     return replicas[turn_++ % replicas.size()];
   }
 
   // Takes the result of an attempt. True: wait a little before the next one.
   bool failed(NodeId asked, const Status& why) {
-    const NodeId hint = known_replica(replica::leader_in(why));
+    const NodeId hint = replica::leader_in(why);
     if (hint != NodeId() && hint != asked && hint != last_hint_) {
       client_.leaders_[shard_] = hint;
       last_hint_ = hint;
@@ -69,11 +69,6 @@ class ShardClient::Search {
   }
 
  private:
-  // A hint may be outdated: only replicas of the shard can lead it.
-  NodeId known_replica(NodeId node) const {
-    const auto& replicas = client_.replicas_of_[shard_];
-    return std::find(replicas.begin(), replicas.end(), node) == replicas.end() ? NodeId() : node;
-  }
   ShardClient& client_;
   uint32_t shard_;
   size_t turn_ = 0;
@@ -99,6 +94,10 @@ ShardClient::ShardClient(Runtime& runtime, observe::Observer observer, Origin or
     numbers_.push_back(std::make_shared<SequenceTicket::Numbers>());
 }
 
+std::vector<NodeId> ShardClient::holders_of(uint32_t shard) const {
+  return with_holders(replicas_of_[shard], local_.holders(shard));
+}
+
 HedgeDelay& ShardClient::hedge_delay_of(NodeId node, bool write) {
   return hedge_delays_.try_emplace({node, write}, kAttemptMin, kAttemptMax).first->second;
 }
@@ -121,7 +120,7 @@ Result<T> ShardClient::search(uint32_t shard, Instant deadline, bool write, Call
     if (node != origin_.node) {
       Duration patience = search.attempt_time(hedge_delay);
       // Pings notice a node that is cut off long before the connection for requests breaks.
-      if (!peers_.at(node)->connected(rpc::Lane::kControl))
+      if (!is_connected(peers_, node, rpc::Lane::kControl))
         patience = std::min(patience, kAttemptMin);
       limit = std::min(deadline, after(runtime_.clock(), patience));
     }
@@ -171,7 +170,7 @@ Result<T> ShardClient::search(uint32_t shard, Instant deadline, bool write, Call
 std::string ShardClient::why_unavailable(uint32_t shard, const Status& last) const {
   std::set<NodeId> missing;
   for (const NodeId node : replicas_of_[shard]) {
-    if (node != origin_.node && !peers_.at(node)->connected(rpc::Lane::kBulk)) missing.insert(node);
+    if (node != origin_.node && !is_connected(peers_, node, rpc::Lane::kBulk)) missing.insert(node);
   }
   if (2 * missing.size() >= replicas_of_[shard].size()) {
     std::string nodes;
@@ -263,7 +262,7 @@ Result<std::string> ShardClient::propose_at(NodeId node, uint32_t shard, Buffer 
   Rope request = replica::encode(
       replica::ProposeRequest{shard, std::move(command), deadline - runtime_.clock().now()});
   DRUMLIN_ASSIGN(const Blob reply,
-                 peers_.at(node)->call(replica::kPropose, std::move(request), deadline));
+                 call_peer(peers_, node, replica::kPropose, std::move(request), deadline));
   return std::string(reply.view());
 }
 
@@ -273,7 +272,7 @@ Result<replica::QueryReply> ShardClient::query_at(NodeId node, const replica::Qu
   replica::QueryRequest timed = request;
   timed.timeout = deadline - runtime_.clock().now();
   DRUMLIN_ASSIGN(const Blob reply,
-                 peers_.at(node)->call(replica::kQuery, replica::encode(timed), deadline));
+                 call_peer(peers_, node, replica::kQuery, replica::encode(timed), deadline));
   return replica::decode_query_reply(reply);
 }
 

@@ -23,7 +23,7 @@ namespace drumlin::router {
 
 class ShardClient {
  public:
-  // replicas_of[s]: the nodes that hold shard s. All references must outlive it.
+  // replicas_of[s]: the voters of shard s, as last reported. All references must outlive it.
   ShardClient(Runtime& runtime, observe::Observer observer, Origin origin,
               const std::vector<std::vector<NodeId>>& replicas_of, replica::LocalReplicas& local,
               const Peers& peers);
@@ -74,6 +74,7 @@ class ShardClient {
   // The node that answered last; 0: none yet.
   NodeId leader(uint32_t shard) const { return leaders_[shard]; }
   uint32_t shards() const { return static_cast<uint32_t>(replicas_of_.size()); }
+  size_t nodes() const { return peers_.size() + 1; }
   const std::vector<NodeId>& replicas_of(uint32_t shard) const { return replicas_of_[shard]; }
   // Whether this node has a connection to the other one, as far as it knows. Of itself: whether `boot` is
   // its present life.
@@ -84,6 +85,7 @@ class ShardClient {
   Result<shard::Reply> send(uint32_t shard, const shard::Command& command, Instant deadline,
                             CallSite site);
   class Search;
+  std::vector<NodeId> holders_of(uint32_t shard) const;
   HedgeDelay& hedge_delay_of(NodeId node, bool write);
   template <typename T, typename Attempt>
   Result<T> search(uint32_t shard, Instant deadline, bool write, CallSite site, Attempt&& attempt);

@@ -20,6 +20,8 @@ struct Hello {
   runs @12 :List(UInt64);    # of the earlier boots, latest first
   foundLsn @13 :UInt64;      # lsn and votes at the start of this boot
   foundVotes @14 :UInt64;
+  joins @15 :Bool;           # the dialer is no member yet; only the versions and `token` are set
+  token @16 :UInt64;         # the public half of its token; 0: it has the cluster's secret
 }
 
 struct Refusal {

@@ -138,13 +138,19 @@ bool proves_outdated(wire::Refusal::Reader refusal, const Transcript& transcript
 Session make_session(const Identity& self, const Transcript& transcript, PeerIdentity peer,
                      uint8_t lane, bool dialer) {
   Session session{peer, transcript.version, lane, {}, {}};
-  if (!self.secret.empty()) {
+  if (transcript.version >= kProtocolWithTls) {
+    session.tls_key = transcript.mac(self.secret, "key of TLS");
+  } else if (!self.secret.empty()) {
     session.send_key =
         transcript.mac(self.secret, dialer ? "frames of dialer" : "frames of acceptor");
     session.receive_key =
         transcript.mac(self.secret, dialer ? "frames of acceptor" : "frames of dialer");
   }
   return session;
+}
+
+uint16_t newest_version(const Identity& self) {
+  return self.encrypt && !self.secret.empty() ? kProtocolWithTls : kProtocolMax;
 }
 
 Status wrong_secret() {
@@ -160,7 +166,7 @@ Result<Session> dial_handshake(Runtime& runtime, Stream& stream, const Identity&
     capnp::MallocMessageBuilder message;
     auto hello = message.initRoot<wire::Hello>();
     hello.setVersionMin(kProtocolMin);
-    hello.setVersionMax(kProtocolMax);
+    hello.setVersionMax(newest_version(self));
     hello.setClusterId(as_data(as_view(self.cluster_id)));
     hello.setFrom(self.node.value());
     hello.setTo(peer.value());
@@ -197,7 +203,7 @@ Result<Session> dial_handshake(Runtime& runtime, Stream& stream, const Identity&
         acceptor.disk = {ok.getLsn(), ok.getVotes()};
         transcript.version = ok.getVersion();
         transcript.nonce = bytes_of(ok.getNonce());
-        if (transcript.version < kProtocolMin || transcript.version > kProtocolMax) {
+        if (transcript.version < kProtocolMin || transcript.version > newest_version(self)) {
           return {Code::kRefused, "node " + peer.to_string() + " speaks protocol version " +
                                       std::to_string(transcript.version) +
                                       ", which we did not offer"};
@@ -243,6 +249,7 @@ struct ParsedHello {
   PeerIdentity dialer;
   uint8_t lane = 0;
   uint16_t version = 0;
+  std::optional<uint64_t> join_token;
 };
 
 // Checks everything that can be checked before the dialer has proven the secret.
@@ -250,6 +257,10 @@ Result<ParsedHello> judge_hello(const std::string& bytes, const Identity& self,
                                 const PeerAdmission& admission) {
   ParsedHello parsed;
   DRUMLIN_TRY(parse<wire::Hello>(bytes, [&](wire::Hello::Reader hello) -> Status {
+    if (hello.getJoins()) {
+      parsed.join_token = hello.getToken();
+      return {};
+    }
     parsed.dialer = {NodeId(hello.getFrom()),
                      hello.getIncarnation(),
                      hello.getBoot(),
@@ -258,7 +269,7 @@ Result<ParsedHello> judge_hello(const std::string& bytes, const Identity& self,
                      {hello.getFoundLsn(), hello.getFoundVotes()},
                      {hello.getLsn(), hello.getVotes()}};
     parsed.lane = hello.getLane();
-    parsed.version = std::min(kProtocolMax, hello.getVersionMax());
+    parsed.version = std::min(newest_version(self), hello.getVersionMax());
     if (parsed.version < kProtocolMin || parsed.version < hello.getVersionMin()) {
       return {Code::kRefused, "no common protocol version: it speaks " +
                                   std::to_string(hello.getVersionMin()) + " to " +
@@ -308,6 +319,14 @@ Result<Session> accept_handshake(Runtime& runtime, Stream& stream, const Identit
   { DRUMLIN_ASSIGN(transcript.hello, receive_message(stream)); }
   const auto hello = judge_hello(transcript.hello, self, admission);
   if (!hello.ok()) return refuse(stream, hello.status());
+  if (hello->join_token) {
+    capnp::MallocMessageBuilder message;
+    message.initRoot<wire::Welcome>().initOk().setVersion(kProtocolWithTls);
+    DRUMLIN_TRY(send_message(stream, message));
+    Session session;
+    session.join_token = hello->join_token;
+    return session;
+  }
   transcript.nonce = nonce(runtime);
   transcript.acceptor = {self.node,         self.incarnation, self.boot,           self.run,
                          self.earlier_runs, self.found,       admission.position()};
@@ -354,6 +373,29 @@ Result<Session> accept_handshake(Runtime& runtime, Stream& stream, const Identit
   DRUMLIN_TRY(send_message(stream, message));
   admission.recorded_by(hello->dialer.node);
   return make_session(self, transcript, hello->dialer, hello->lane, /*dialer=*/false);
+}
+
+std::unique_ptr<Stream> stream_for(const Session& session, const Identity& self,
+                                   std::unique_ptr<Stream> stream, bool accepting) {
+  if (session.tls_key.empty()) return stream;
+  return self.encrypt(std::move(stream), session.tls_key, accepting);
+}
+
+Status dial_to_join(Stream& stream, uint64_t token) {
+  capnp::MallocMessageBuilder message;
+  auto hello = message.initRoot<wire::Hello>();
+  hello.setVersionMin(kProtocolWithTls);
+  hello.setVersionMax(kProtocolWithTls);
+  hello.setJoins(true);
+  hello.setToken(token);
+  DRUMLIN_TRY(send_message(stream, message));
+  DRUMLIN_ASSIGN(const std::string answer, receive_message(stream));
+  return parse<wire::Welcome>(answer, [](wire::Welcome::Reader welcome) -> Status {
+    if (!welcome.isRefused()) return {};
+    if (!for_good(welcome.getRefused()))
+      return {Code::kUnavailable, welcome.getRefused().getMessage().cStr()};
+    return {Code::kRefused, "the node runs a release whose clusters cannot grow: upgrade it"};
+  });
 }
 
 }  // namespace drumlin::rpc

@@ -14,8 +14,15 @@
 // an outdated disk stops that node, and so has a proof of its own: HMAC-SHA256(secret, role of a
 // refusal | the same | code | message). Without a secret nothing can be proven, and a refusal stops
 // no node.
+//
+// From protocol 5 on the connection continues in TLS, with a pre-shared key made like the proofs.
+// The proofs cover the offered versions, so a third party cannot force an older one.
+//
+// A node that wants to join sends a Hello that says so. After the Welcome the connection belongs to
+// node/membership/join.h.
 #pragma once
 
+#include <optional>
 #include <string>
 
 #include "base/status.h"
@@ -24,9 +31,11 @@
 
 namespace drumlin::rpc {
 
-// Oldest and newest supported version. Nodes one version apart can communicate.
+// Oldest and newest supported version.
 inline constexpr uint16_t kProtocolMin = 3;
 inline constexpr uint16_t kProtocolMax = 4;
+// Offered instead of kProtocolMax by a node that has a secret and can encrypt.
+inline constexpr uint16_t kProtocolWithTls = 5;
 
 enum class Lane : uint8_t {
   kControl = 0,  // heartbeats, votes: small, must not wait
@@ -40,6 +49,9 @@ struct Session {
   uint8_t lane = 0;      // below kLanes
   std::string send_key;  // 32 bytes each; empty without a secret
   std::string receive_key;
+  std::string tls_key = {};  // instead of those two, from protocol 5 on
+  // Set if the dialer wants to join. Then nothing else is, and it has proven nothing.
+  std::optional<uint64_t> join_token = {};
 };
 
 // Both yield. The caller sets and clears the stream's deadlines. kRefused: this node or the peer
@@ -49,5 +61,13 @@ Result<Session> dial_handshake(Runtime& runtime, Stream& stream, const Identity&
                                PeerAdmission& admission, NodeId peer, uint8_t lane);
 Result<Session> accept_handshake(Runtime& runtime, Stream& stream, const Identity& self,
                                  PeerAdmission& admission);
+
+// The stream on which the session's frames travel. Does not yield.
+std::unique_ptr<Stream> stream_for(const Session& session, const Identity& self,
+                                   std::unique_ptr<Stream> stream, bool accepting);
+
+// Asks to join. Yields. kRefused: the other side is a node of an older release; kCorrupt: it is no
+// peer port.
+Status dial_to_join(Stream& stream, uint64_t token);
 
 }  // namespace drumlin::rpc

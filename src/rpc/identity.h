@@ -3,11 +3,14 @@
 
 #include <array>
 #include <cstdint>
+#include <functional>
+#include <memory>
 #include <string>
 #include <vector>
 
 #include "base/status.h"
 #include "base/strong_id.h"
+#include "runtime/network.h"
 
 namespace drumlin::rpc {
 
@@ -21,7 +24,11 @@ struct DiskPosition {
   bool operator==(const DiskPosition&) const = default;
 };
 
-// Our identity, fixed for the life of a process.
+// Makes TLS of a stream, under a key that both sides know. Does not yield.
+using Encrypt = std::function<std::unique_ptr<Stream>(std::unique_ptr<Stream> below,
+                                                      std::string key, bool accepting)>;
+
+// Our identity. It changes only while the cluster has no other node.
 struct Identity {
   ClusterId cluster_id{};
   NodeId node;
@@ -32,8 +39,9 @@ struct Identity {
   // Runs of the previous boots on this disk, the latest first, as many as are recorded. A restored
   // disk that was restarted often may have the expected boot counter, but not these runs.
   std::vector<uint64_t> earlier_runs;
-  DiskPosition found;  // position when this boot began
-  std::string secret;  // cluster.secret; empty: frames carry checksums but no MAC
+  DiskPosition found;         // position when this boot began
+  std::string secret;         // cluster.secret; empty: frames carry checksums but no MAC
+  Encrypt encrypt = nullptr;  // null: connections are not encrypted
 };
 
 // A peer as its handshake presents it.

@@ -220,8 +220,9 @@ Result<Session> Peer::shake_hands(LaneState& state, Lane lane, Stream& stream) {
 
 // Logs a name that does not resolve when the problem begins and ends, not at each attempt.
 Result<std::unique_ptr<Stream>> Peer::connect() {
+  const Endpoint endpoint = endpoint_;  // it may be replaced during the wait
   auto stream =
-      runtime_.network().connect(endpoint_, after(runtime_.clock(), options_.connect_timeout));
+      runtime_.network().connect(endpoint, after(runtime_.clock(), options_.connect_timeout));
   const bool nameless = stream.is(Code::kNotFound);
   if (std::exchange(nameless_, nameless) == nameless) return stream;
   if (nameless) {
@@ -249,8 +250,9 @@ Status Peer::run_connection(LaneState& state, Lane lane) {
   observer_.trace("peer.connected", node_.value(), static_cast<uint64_t>(lane));
 
   // Shared, because the connection must outlive both of its fibers.
-  auto frames = std::make_shared<FrameStream>(std::move(stream), session.send_key,
-                                              session.receive_key, session.version);
+  auto frames = std::make_shared<FrameStream>(
+      stream_for(session, self_, std::move(stream), /*accepting=*/false), session.send_key,
+      session.receive_key, session.version);
   state.broken = false;
   state.heard = state.stated_at = runtime_.clock().now();
   state.stated = {};

@@ -64,6 +64,9 @@ class Peer final : public Channel {
   void start();
   void stop();
 
+  // For later connections.
+  void set_endpoint(Endpoint endpoint) { endpoint_ = std::move(endpoint); }
+
   NodeId node() const { return node_; }
   bool connected(Lane lane) const override;
   size_t calls_in_progress() const { return waiting_.calls + prompt_.calls; }

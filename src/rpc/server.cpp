@@ -190,9 +190,15 @@ void Server::serve(std::unique_ptr<Stream> stream) {
         {{"from", stream->peer().to_string()}, {"why", session.status().to_string()}});
     return;
   }
+  if (session->join_token) {
+    const Instant deadline = after(runtime_.clock(), options_.handshake_timeout);
+    if (options_.on_join && !stopping_) options_.on_join(stream, *session->join_token, deadline);
+    return;
+  }
   if (stopping_ || !admission_.current(session->peer)) return;
   stream->set_read_deadline(kNever);
   stream->set_write_deadline(kNever);
+  stream = stream_for(*session, self_, std::move(stream), /*accepting=*/true);
   converse(std::make_shared<Connection>(runtime_, std::move(stream), std::move(*session)));
 }
 

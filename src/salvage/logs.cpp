@@ -13,13 +13,15 @@ namespace drumlin::salvage {
 namespace {
 
 void add_mark(ShardLog& log, const wal::Record& mark) {
-  const LogIndex index(Reader(mark.data.view()).u64());
+  Reader reader(mark.data.view());
+  const LogIndex index(reader.u64());
   const auto named = log.entries.find(index);
   // A snapshot has replaced entries that were never committed.
   if (named != log.entries.end() && named->second.term != mark.term) log.entries.clear();
   if (index < log.start) return;
   log.start = index;
   log.start_term = mark.term;
+  log.start_members = reader.rest();
 }
 
 // An entry that is merely rewritten replaces nothing. The entries after it are then kept, although
@@ -56,6 +58,14 @@ Term ShardLog::term_at(LogIndex index) const {
   return entry == entries.end() ? Term() : entry->second.term;
 }
 
+std::string ShardLog::members_at(LogIndex index) const {
+  std::string out = start_members;
+  for (auto entry = entries.upper_bound(start); entry != entries.end(); ++entry) {
+    if (entry->first <= index && !entry->second.members.empty()) out = entry->second.members;
+  }
+  return out;
+}
+
 uint64_t ShardLog::missing(LogIndex after, LogIndex last) const {
   if (last <= after) return 0;
   const auto there = std::distance(entries.upper_bound(after), entries.upper_bound(last));
@@ -75,6 +85,8 @@ Status Logs::add(BlockingDisk& disk) {
       ShardLog& log = logs[record.group];
       if (record.kind == wal::kMark || record.kind == wal::kRestart) {
         add_mark(log, record);
+      } else if (record.kind == wal::kMembership) {
+        add_entry(log, record.index, {record.term, {}, std::string(record.data.view())});
       } else {
         add_entry(log, record.index, {record.term, FileSpan(file, at, record.data.view())});
       }
@@ -96,7 +108,7 @@ ShardLog Logs::of(uint32_t shard) const {
     if (found == node.end()) continue;
     const ShardLog& log = *logs.emplace_back(&found->second);
     end = std::max(end, {log.term_at(log.last()), log.last()});
-    if (log.start > out.start) out = {{}, log.start, log.start_term};
+    if (log.start > out.start) out = {{}, log.start, log.start_term, log.start_members};
     for (const auto& [index, entry] : log.entries)
       indexes.insert(index);
   }

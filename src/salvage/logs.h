@@ -37,18 +37,22 @@ struct FileSpan {
 struct ShardLog {
   struct Entry {
     Term term;
-    FileSpan command;  // empty: a no-op
+    FileSpan command;          // empty: a no-op
+    std::string members = {};  // of a change of members, which is a no-op otherwise
   };
   std::map<LogIndex, Entry> entries;
   // The latest entry after which a node has truncated its log, and which is therefore committed.
   LogIndex start;
   Term start_term;
+  std::string start_members = {};  // empty: the founders
 
   LogIndex last() const {
     return entries.empty() ? start : std::max(start, entries.rbegin()->first);
   }
   // 0: not known.
   Term term_at(LogIndex index) const;
+  // The encoded members at an index from `start` on, as far as is known. Empty: the founders.
+  std::string members_at(LogIndex index) const;
   // The number of entries in (after, last] that are missing.
   uint64_t missing(LogIndex after, LogIndex last) const;
 };

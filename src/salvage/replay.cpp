@@ -79,6 +79,7 @@ class Replay {
         DRUMLIN_ASSIGN(command, with_present_epochs(rows_, command));
       }
       kv::Batch batch;
+      if (!stored.members.empty()) batch.put(rows_.keys.members(), stored.members);
       const kv::View& view = lenient_ ? static_cast<const kv::View&>(lenient_view) : rows_.view();
       const Status applied = shard_->apply(view, batch, index, stored.term, command).status();
       if (lenient_ && applied.is(Code::kCorrupt)) continue;
@@ -133,7 +134,11 @@ Status replay(ShardRows& rows, const ShardLog& log, LogIndex last) {
 
 Status replay_leniently(ShardRows& rows, const ShardLog& log, LogIndex last,
                         const VersionBases& bases) {
-  return Replay(rows, &bases).run(log, last);
+  DRUMLIN_TRY(Replay(rows, &bases).run(log, last));
+  // Snapshots take the members from this row, which may be lost or outdated.
+  std::string members = last >= log.start ? log.members_at(last) : "";
+  if (!members.empty()) rows.set(rows.keys.members(), std::move(members));
+  return {};
 }
 
 bool use_known_base(shard::State& state, Term term, const VersionBases& bases) {

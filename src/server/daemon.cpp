@@ -26,7 +26,10 @@ size_t usual_reactors(const node::Config& config) {
   const auto here = std::ranges::count_if(config.members, [&config](const node::Member& member) {
     return member.id == config.id || node::is_loopback(member.peer.host);
   });
-  return std::clamp(host::usable_cores() / static_cast<size_t>(here), size_t{1}, kMost);
+  // A node that joins over loopback has at least one neighbour.
+  const bool joins_here = config.joins && node::is_loopback(Endpoint::parse(config.join)->host);
+  const auto sharing = std::max<size_t>(static_cast<size_t>(here), joins_here ? 2 : 1);
+  return std::clamp(host::usable_cores() / sharing, size_t{1}, kMost);
 }
 
 // A node that runs out of files halts at the first that it cannot open, so connections get what is left.
@@ -94,6 +97,23 @@ Result<observe::LogSink> log_sink(const Settings& settings) {
   return host::file_log_sink(path);
 }
 
+// The admin commands find the keys of a node that has joined where they find a founder's.
+Status identify(Runtime& runtime, const node::Config& now, Settings& settings) {
+  node::Config& config = settings.config;
+  if (!now.enrolled) return {};
+  config.id = now.id;
+  config.members.clear();
+  config.shards = now.shards;
+  config.region = now.region;
+  config.cluster_secret = now.cluster_secret;
+  config.access_key = now.access_key;
+  config.secret_key = now.secret_key;
+  Status written;
+  runtime.offload([&] { written = make_local_keys(settings); });
+  settings.local_is_new = false;
+  return written;
+}
+
 // What a start leaves for others is written now that its settings have proven good.
 void welcome(Runtime& runtime, const Settings& settings, bool first) {
   Status written;
@@ -113,7 +133,7 @@ int run_daemon(const Settings& settings) {
   if (!memory.empty()) std::fprintf(stderr, "drumlin: %s\n", memory.c_str());
   const Status mounted = check_mounted(settings.data_dir);
   if (!mounted.ok()) return complain(mounted);
-  if (local) {
+  if (local && !config.joins) {
     const Status kept = make_local_keys(settings);
     if (!kept.ok()) return complain(kept);
   }
@@ -123,7 +143,8 @@ int run_daemon(const Settings& settings) {
   auto created = host::Host::create(options);
   if (!created.ok()) return complain(created.status());
   if (local) {  // at once: to read a long log takes a while
-    say(std::string("Drumlin ") + kVersion + ", one node, data in " +
+    say(std::string("Drumlin ") + kVersion +
+        (config.joins ? ", data in " : ", one node, data in ") +
         host::absolute_path(settings.local_dir) + "\n");
   }
   // Nobody has seen the keys before the first start that went well.
@@ -136,7 +157,13 @@ int run_daemon(const Settings& settings) {
   hooks.read_file = host::read_file;
   node::Node* running = nullptr;
   const auto main = [&](Runtime& runtime, Cancellation& stop) {
-    if (local) hooks.ready = [&] { welcome(runtime, settings, first); };
+    Settings identified = settings;
+    if (local) {
+      hooks.identified = [&](const node::Config& now) {
+        return identify(runtime, now, identified);
+      };
+      hooks.ready = [&] { welcome(runtime, identified, first); };
+    }
     node::Node node(runtime, config, hooks);
     running = &node;
     const Status ended = node.run(stop);

@@ -24,6 +24,11 @@ void add_server(CLI::App& app, Arguments& args) {
       ->add_option("DIR", args.sources.directories,
                    "same as --data; without a configuration or keys, the node creates both there")
       ->type_name("");
+  server
+      ->add_option("--join", args.sources.join, "at the first start, join the cluster of this node")
+      ->type_name("HOST:PEER_PORT");
+  server->add_option("--token", args.sources.token, "for --join, from `drumlin admin token`")
+      ->type_name("TOKEN");
   set_action(*server, args, run_daemon, Role::kNode);
   // Before any settings are read: the listing helps people who have no valid configuration yet.
   server->add_flag_callback(
@@ -187,6 +192,7 @@ int main(int argc, char** argv) {
   CLI::App& admin = *app.add_subcommand("admin", "ask a running node");
   admin.require_subcommand(1);
   add_admin_commands(admin, args);
+  add_cluster_commands(admin, args);
   add_user_commands(admin, args);
   add_kv_commands(app, args);
   add_transfer_commands(app, args);

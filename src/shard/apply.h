@@ -78,6 +78,7 @@ Result<Reply> apply(Context& c, const BuildIndex& build);
 Result<Reply> apply(Context& c, const DropIndex& drop);
 Result<Reply> apply(Context& c, const ReleaseHeld& command);
 Result<Reply> apply(Context& c, const RestoreUsers& restore);
+Result<Reply> apply(Context& c, const PutRegistry& put);
 
 template <int N>
 Result<Reply> apply(Context& /*c*/, const Retired<N>& /*retired*/) {

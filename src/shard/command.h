@@ -25,6 +25,7 @@
 #include "shard/feed/types.h"
 #include "shard/indexes/types.h"
 #include "shard/large/types.h"
+#include "shard/registry/types.h"
 #include "shard/txn/types.h"
 #include "shard/types.h"
 #include "shard/users/types.h"
@@ -313,7 +314,7 @@ using Payload =
           EndCount, SetTags, Batch, Prepare, Decide, Finish, Forget, Fence, Configure, SetLock,
           SetAcl, PutPolicy, DeletePolicy, CreateGroup, DeleteGroup, AttachPolicy, JoinGroup,
           TrimFeed, ExpireObjects, LeaseFeed, AckFeed, BuildIndex, DropIndex, ReleaseHeld,
-          RestoreUsers>;
+          RestoreUsers, PutRegistry>;
 
 struct Command {
   WallTime log_time{};

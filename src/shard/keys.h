@@ -9,6 +9,7 @@
 //     0x07 decided      the same
 //     0x08 dependencies incarnation u64be              of a bucket's objects (shard/txn/types.h)
 //     0x09 eras         -                              that have ended (eras.h)
+//     0x0a members      -                              raft::Membership, once it has changed
 //     0x10 record       bucket name                    catalogue shard only
 //     0x11 row          bucket name                    the partition's copy
 //     0x12 user         id u64be                       catalogue only, as the next three
@@ -18,6 +19,7 @@
 //     0x16 bucket count owner u64be                    catalogue shard only, as the next two
 //     0x17 policy       name                           of users (shard/users/policies.h)
 //     0x18 group        name                           of users
+//     0x19 registry     -                              catalogue shard only (shard/registry/types.h)
 //     0x20 object       incarnation u64be | key
 //     0x21 draft        number u64be                   of a large body (shard/large/types.h)
 //     0x22 large body   number u64be
@@ -71,6 +73,8 @@ class Keys {
   std::string decided(const txn::TransactionId& id) const { return of(0x07, id); }
   std::string dependencies(uint64_t incarnation) const { return numbered(0x08, incarnation); }
   std::string eras() const { return with_class(0x09); }
+  std::string members() const { return with_class(0x0a); }
+  std::string registry() const { return with_class(0x19); }
   std::string records() const { return with_class(0x10); }
   std::string record(std::string_view bucket) const { return records().append(bucket); }
   std::string row(std::string_view bucket) const { return with_class(0x11).append(bucket); }

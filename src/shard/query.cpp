@@ -9,6 +9,7 @@
 #include "shard/feed/codec.h"
 #include "shard/indexes/codec.h"
 #include "shard/large/codec.h"
+#include "shard/registry/codec.h"
 #include "shard/txn/codec.h"
 #include "shard/users/codec.h"
 

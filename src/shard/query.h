@@ -147,9 +147,9 @@ struct GetOutcomeReply {
   std::string reply;  // kAnswered: encode(Reply)
 };
 
-using Query =
-    OneOf<GetObject, ListPartition, GetBucket, ListBuckets, GetUsers, ListUploads, ListParts,
-          GetUsage, GetObjects, GetOutcome, ReadFeed, ReadConsumers, GetIndexes, GetPosition>;
+using Query = OneOf<GetObject, ListPartition, GetBucket, ListBuckets, GetUsers, ListUploads,
+                    ListParts, GetUsage, GetObjects, GetOutcome, ReadFeed, ReadConsumers,
+                    GetIndexes, GetPosition, GetRegistry>;
 
 std::string encode_query(const Query& query);
 Result<Query> decode_query(std::string_view bytes);

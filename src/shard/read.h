@@ -42,6 +42,7 @@ Result<std::string> answer(const Source& from, const ReadFeed& read);
 Result<std::string> answer(const Source& from, const ReadConsumers& read);
 Result<std::string> answer(const Source& from, const GetIndexes& get);
 Result<std::string> answer(const Source& from, const GetPosition& get);
+Result<std::string> answer(const Source& from, const GetRegistry& get);
 
 // Whether a reader that knows (incarnation, epoch) may read: kNone, kRowClosed, or kStaleBucket,
 // which forbids it. A row with an older epoch than the reader's has the same objects. A closed row

@@ -155,6 +155,26 @@ SslContextPtr make_ssl_context(const Library& library, const SSL_METHOD* method)
   return out;
 }
 
+// The key is the SSL object's application data: see shared_key_stream().
+unsigned copy_key(SSL* ssl, unsigned char* into, unsigned room) {
+  const auto& key = *static_cast<const std::string*>(SSL_get_app_data(ssl));
+  if (key.size() > room) return 0;
+  std::copy(key.begin(), key.end(), into);
+  return static_cast<unsigned>(key.size());
+}
+
+unsigned key_of_client(SSL* ssl, const char* /*hint*/, char* identity, unsigned identity_room,
+                       unsigned char* into, unsigned room) {
+  constexpr std::string_view kIdentity = "drumlin";
+  if (identity_room <= kIdentity.size()) return 0;
+  identity[kIdentity.copy(identity, kIdentity.size())] = '\0';
+  return copy_key(ssl, into, room);
+}
+
+unsigned key_of_server(SSL* ssl, const char* /*identity*/, unsigned char* into, unsigned room) {
+  return copy_key(ssl, into, room);
+}
+
 // Days since the epoch to year, month, day (Howard Hinnant's civil_from_days).
 std::string date(WallTime t) {
   const int64_t days = std::chrono::floor<std::chrono::days>(t.time_since_epoch()).count();
@@ -207,6 +227,19 @@ Result<std::shared_ptr<const Context>> Context::server(Runtime& runtime, const P
       EVP_PKEY_is_a(private_key.get(), "ED25519") != 1 &&
       !(EVP_PKEY_is_a(private_key.get(), "EC") == 1 && EVP_PKEY_get_bits(private_key.get()) == 256);
   return std::shared_ptr<const Context>(std::move(out));
+}
+
+std::shared_ptr<const Context> Context::shared_key(Runtime& runtime) {
+  auto parts = std::make_unique<Parts>(runtime);
+  parts->ssl = make_ssl_context(parts->library, TLS_method());
+  SSL_CTX* ctx = parts->ssl.get();
+  DRUMLIN_CHECK(SSL_CTX_set_min_proto_version(ctx, TLS1_3_VERSION) == 1);
+  // Keys from these callbacks work only with SHA-256.
+  DRUMLIN_CHECK(
+      SSL_CTX_set_ciphersuites(ctx, "TLS_AES_128_GCM_SHA256:TLS_CHACHA20_POLY1305_SHA256") == 1);
+  SSL_CTX_set_psk_client_callback(ctx, key_of_client);
+  SSL_CTX_set_psk_server_callback(ctx, key_of_server);
+  return std::shared_ptr<const Context>(new Context(std::move(parts)));
 }
 
 Result<std::shared_ptr<const Context>> Context::client(Runtime& runtime, const Pem& trusted,

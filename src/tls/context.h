@@ -52,6 +52,9 @@ class Context {
   static Result<std::shared_ptr<const Context>> client(Runtime& runtime, const Pem& trusted,
                                                        Trust trust);
 
+  // For both sides of shared_key_stream(): TLS 1.3 without certificates.
+  static std::shared_ptr<const Context> shared_key(Runtime& runtime);
+
   ~Context();
   Context(const Context&) = delete;
   Context& operator=(const Context&) = delete;

@@ -144,6 +144,12 @@ class Connection : public std::enable_shared_from_this<Connection> {
   }
 
   void expect(std::string host);
+  void use_key(std::string key) {
+    shared_key_ = std::move(key);
+    SSL_set_app_data(ssl_.get(), &shared_key_);
+    // No certificate is trusted, so a server cannot present one instead of proving the key.
+    if (SSL_is_server(ssl_.get()) == 0) SSL_set_verify(ssl_.get(), SSL_VERIFY_PEER, nullptr);
+  }
 
   Result<size_t> read(std::span<char> into);
   Result<size_t> write(std::span<const std::string_view> pieces);
@@ -184,6 +190,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   }
 
   Runtime& runtime_;
+  std::string shared_key_;
   const std::shared_ptr<const Context> context_;
   const std::unique_ptr<Stream> below_;
   const StreamOptions options_;
@@ -540,6 +547,15 @@ std::unique_ptr<Stream> client_stream(Runtime& runtime, std::shared_ptr<const Co
   auto connection = std::make_shared<Connection>(runtime, std::move(context), std::move(below),
                                                  std::move(options), /*accepting=*/false);
   connection->expect(address);
+  return std::make_unique<TlsStream>(std::move(connection));
+}
+
+std::unique_ptr<Stream> shared_key_stream(Runtime& runtime, std::shared_ptr<const Context> context,
+                                          std::string key, bool accepting,
+                                          std::unique_ptr<Stream> below) {
+  auto connection = std::make_shared<Connection>(runtime, std::move(context), std::move(below),
+                                                 StreamOptions(), accepting);
+  connection->use_key(std::move(key));
   return std::make_unique<TlsStream>(std::move(connection));
 }
 

@@ -50,4 +50,10 @@ std::unique_ptr<Stream> client_stream(Runtime& runtime, std::shared_ptr<const Co
                                       const std::string& host, std::unique_ptr<Stream> below,
                                       StreamOptions options);
 
+// Either side, where both know `key`, of at most 256 random bytes. `context`: from
+// Context::shared_key(). Does not yield.
+std::unique_ptr<Stream> shared_key_stream(Runtime& runtime, std::shared_ptr<const Context> context,
+                                          std::string key, bool accepting,
+                                          std::unique_ptr<Stream> below);
+
 }  // namespace drumlin::tls

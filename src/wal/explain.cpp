@@ -15,14 +15,15 @@ namespace {
 std::string shown(const Record& record) {
   const std::string group = fmt::format("group {:<4}", record.group.value());
   const bool begins = record.kind == kMark || record.kind == kRestart;
-  if (begins && record.index == LogIndex() && record.data.size() == 8) {
+  if (begins && record.index == LogIndex() && record.data.size() >= 8) {
     return fmt::format("{} {}: its log begins after index {}, of term {}", group,
                        record.kind == kMark ? "mark" : "restart, what is before counts no more",
                        load_le<uint64_t>(record.data.view().data()), record.term.value());
   }
-  const std::string kind = record.kind == 1   ? "no-op of a new leader"
-                           : record.kind == 2 ? "command"
-                                              : fmt::format("kind {}", record.kind);
+  const std::string kind = record.kind == 1             ? "no-op of a new leader"
+                           : record.kind == 2           ? "command"
+                           : record.kind == kMembership ? "change of members"
+                                                        : fmt::format("kind {}", record.kind);
   return fmt::format("{} index {:<8} term {:<5} {}, {} bytes", group, record.index.value(),
                      record.term.value(), kind, record.data.size());
 }

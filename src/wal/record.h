@@ -13,6 +13,9 @@ namespace drumlin::wal {
 // Here because the inspector shows them.
 inline constexpr uint8_t kMark = 3;
 inline constexpr uint8_t kRestart = 4;
+// As raft::EntryKind::kMembership. Synced under every policy: a sole voter that forgot a change of
+// members would go on by itself, beside the others.
+inline constexpr uint8_t kMembership = 5;
 
 // One entry of one group's log. The WAL gives no meaning to `kind` and `data`. Group ids fit in 32
 // bits. `index` >= 1 places the record in its group's log; a record with index 0 is kept and

@@ -23,6 +23,7 @@ constexpr std::string_view kSuperblockMagic = "DrSB";
 // The later one only where it is needed: what has no retired disks can still be opened by earlier builds.
 constexpr uint32_t kSuperblockVersion = 2;
 constexpr uint32_t kSuperblockVersionWithRetired = 3;
+constexpr uint32_t kSuperblockVersionWithEnrollment = 4;
 constexpr size_t kHeaderBytes = 32;
 constexpr size_t kSector = 4096;
 
@@ -74,7 +75,7 @@ Payload encode_payload(const Superblock& s) {
   }
   out.u8(s.kv_damaged ? 1 : 0);
   out.u8(s.loose ? 1 : 0);
-  if (s.retired.empty()) return {kSuperblockVersion, std::move(bytes)};
+  if (s.retired.empty() && s.enrollment.empty()) return {kSuperblockVersion, std::move(bytes)};
   size_t disks = 0;
   for (const auto& [node, retired] : s.retired)
     disks += retired.size();
@@ -87,7 +88,9 @@ Payload encode_payload(const Superblock& s) {
     }
   }
   out.u8(s.others_lack ? 1 : 0);
-  return {kSuperblockVersionWithRetired, std::move(bytes)};
+  if (s.enrollment.empty()) return {kSuperblockVersionWithRetired, std::move(bytes)};
+  out.bytes(s.enrollment);
+  return {kSuperblockVersionWithEnrollment, std::move(bytes)};
 }
 
 Result<Superblock> decode_payload(uint32_t version, std::string_view bytes) {
@@ -129,13 +132,14 @@ Result<Superblock> decode_payload(uint32_t version, std::string_view bytes) {
   }
   s.kv_damaged = in.u8() != 0;
   s.loose = in.u8() != 0;
-  const uint32_t retired = version == kSuperblockVersionWithRetired ? in.u32() : 0;
+  const uint32_t retired = version >= kSuperblockVersionWithRetired ? in.u32() : 0;
   for (uint32_t i = 0; i < retired && in.ok(); ++i) {
     const NodeId node(in.u64());
     const uint64_t incarnation = in.u64();
     s.retired[node].push_back({incarnation, in.u64()});
   }
-  if (version == kSuperblockVersionWithRetired) s.others_lack = in.u8() != 0;
+  if (version >= kSuperblockVersionWithRetired) s.others_lack = in.u8() != 0;
+  if (version >= kSuperblockVersionWithEnrollment) s.enrollment = in.bytes();
   if (!in.done()) return Status(Code::kCorrupt, "superblock: its content does not parse");
   return s;
 }
@@ -219,11 +223,11 @@ Result<SuperblockCopy> choose(const Copies& copies) {
                                       " have a good checksum). In a cluster this disk can be "
                                       "replaced: tell another node `drumlin admin replace`");
   }
-  if (best->version != kSuperblockVersion && best->version != kSuperblockVersionWithRetired) {
+  if (best->version < kSuperblockVersion || best->version > kSuperblockVersionWithEnrollment) {
     return Status(Code::kUnsupported,
                   "superblock version " + std::to_string(best->version) +
-                      "; this build reads versions " + std::to_string(kSuperblockVersion) +
-                      " and " + std::to_string(kSuperblockVersionWithRetired) +
+                      "; this build reads versions " + std::to_string(kSuperblockVersion) + " to " +
+                      std::to_string(kSuperblockVersionWithEnrollment) +
                       " only: the data directory was made by another version of drumlin");
   }
   return *best;
@@ -258,6 +262,8 @@ Status explain_superblock(std::string_view bytes, const Lines& line) {
   if (!s.outdated.empty()) line("  OUTDATED     " + s.outdated);
   line("  kv engine    " + s.kv_engine);
   line("  shard table  " + std::to_string(s.shard_table.size()) + " bytes");
+  if (!s.enrollment.empty())
+    line("  enrollment   " + std::to_string(s.enrollment.size()) + " bytes");
   for (const auto& [node, seen] : s.peers) {
     line("  peer " + node.to_string() + " was last seen as incarnation " +
          std::to_string(seen.incarnation) + ", boot " + std::to_string(seen.boot) + ", run " +

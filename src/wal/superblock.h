@@ -2,7 +2,7 @@
 // needs two equal copies, since a single newest one may be a write in flight or a misdirected read.
 //
 // File `superblock` (little-endian): copy i lies at i * 64 KiB:
-//   0 "DrSB"  4 crc32c of [8, 32 + length)  8 u32 version (2 or 3)  12 u32 copy (0..3)  16 u64 sequence
+//   0 "DrSB"  4 crc32c of [8, 32 + length)  8 u32 version (2 to 4)  12 u32 copy (0..3)  16 u64 sequence
 //  24 u32 length of the payload  28 u32 zero  32 payload, see superblock.cpp
 #pragma once
 
@@ -74,6 +74,9 @@ struct Superblock {
   // Since a disk was replaced not all copies have been there again, so the kv may hold what no
   // other node has: it must not be dropped and rebuilt. Only with retired disks.
   bool others_lack = false;
+  // What the node knows of a cluster whose nodes can change. Opaque, and holds secrets. Not empty:
+  // version 4.
+  std::string enrollment;
   bool operator==(const Superblock&) const = default;
 };
 

@@ -371,6 +371,7 @@ std::vector<const Record*> Wal::State::take() {
 // stay good while others append.
 void Wal::State::write(const std::vector<const Record*>& records) {
   const bool synced_at_once = records.empty() || options.sync == SyncPolicy::kAlways;
+  const bool changes_members = std::ranges::count(records, kMembership, &Record::kind) > 0;
   const Instant start = runtime.clock().now();
   writing_since = start;
   const BatchPlan plan(records);
@@ -399,6 +400,7 @@ void Wal::State::write(const std::vector<const Record*>& records) {
   } else if (unsynced_since == kNever) {
     unsynced_since = start;
   }
+  if (changes_members && !synced_at_once) sync();
   batches_total.Increment();
   bytes_total.Increment(static_cast<double>(plan.length));
   retained.Set(static_cast<double>(files.bytes()));

@@ -57,6 +57,15 @@ struct FakeNode {
   }
   Result<std::string> answer(const GetCopies& /*request*/) const { return task + "\n"; }
   static Result<std::string> answer(const GetMigrations& /*request*/) { return std::string("{}"); }
+  static Result<std::string> answer(const GetCluster& request) {
+    return std::string(request.as_if_balancing ? "plan" : "cluster");
+  }
+  static Result<std::string> answer(const ChangeCluster& request) {
+    return std::to_string(request.node) + " " + std::to_string(request.number);
+  }
+  static Result<std::string> answer(const CreateToken& request) {
+    return std::to_string(request.lifetime_s);
+  }
   Result<std::string> answer(const Undelivered& request) {
     constexpr std::array kTasks = {"list", "resend", "discard"};
     task = kTasks.at(static_cast<size_t>(request.task));

@@ -37,14 +37,16 @@ struct AgreementTest : rpc::test::PeerTest {
 };
 
 TEST_F(AgreementTest, APeersLevelFollowsItsCurrentRelease) {
-  Agreement::Peers peers;
-  peers.push_back(std::make_unique<rpc::Peer>(world, world.observer(), one, members, NodeId(2),
-                                              rpc::test::kThere, options));
+  PeerSet peers;
+  peers.update({{NodeId(2), rpc::test::kThere, {}, {}}}, NodeId(1), [&](const Member& member) {
+    return std::make_unique<rpc::Peer>(world, world.observer(), one, members, member.id,
+                                       member.peer, options);
+  });
   Agreement agreement(world, world.observer(), cluster(2), peers, [&](NodeId) { return boot; });
   Cancellation stop;
   world.run([&] {
     start_node_2(agreement.ours());
-    peers[0]->start();
+    peers.all()[0]->start();
     world.spawn("agreement", [&] { agreement.run(stop); });
     wait();
     EXPECT_EQ(agreement.level_of(NodeId(2)), shard::kNewestLevel);
@@ -55,10 +57,10 @@ TEST_F(AgreementTest, APeersLevelFollowsItsCurrentRelease) {
 
     start_node_2("");
     wait();
-    ASSERT_TRUE(peers[0]->connected(rpc::Lane::kBulk));
+    ASSERT_TRUE(peers.all()[0]->connected(rpc::Lane::kBulk));
     EXPECT_EQ(agreement.level_of(NodeId(2)), 0u) << "it was taken back to 7975b42";
     stop.cancel();
-    peers[0]->stop();
+    peers.all()[0]->stop();
     server->stop();
   });
 }

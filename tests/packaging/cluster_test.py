@@ -104,8 +104,11 @@ class StatefulSet:
         for pod in self.pods:
             pod.wait_ready()
 
-    def recreate(self, pod: Node, address: str) -> None:
+    def recreate(self, pod: Node, address: str, loses_volume: bool = False) -> None:
         self.test.assertEqual(pod.stop(), 0)
+        if loses_volume:
+            pod.container = image_test.Container(self.test)
+            pod.container.machine.write(CONFIG, self.config)
         pod.address = address
         self.publish()
         pod.start(self.container["args"])
@@ -164,6 +167,17 @@ class Scaling(unittest.TestCase):
         cluster.recreate(cluster.pods[0], "127.0.0.31")
         self.assertEqual(cluster.pods[1].stop(), 0)
         machine.read_objects(self, cluster.pods[2].s3())
+
+    def test_a_sole_founder_that_has_lost_its_volume_joins_again(self) -> None:
+        cluster = self.chart("founders=1", "replicas=1", r"settings.cluster\.shards=8")
+        cluster.scale(3)
+        machine.write_objects(cluster.pods[0].s3())
+        cluster.admin("balance")
+        cluster.recreate(cluster.pods[0], "127.0.0.31", loses_volume=True)
+        machine.read_objects(self, cluster.pods[0].s3())
+        cluster.recreate(cluster.pods[0], "127.0.0.32")
+        cluster.admin("balance")
+        self.assertEqual([node["id"] for node in cluster.nodes().values()], [2, 3, 4])
 
     def test_more_pods_than_founders_start_at_once(self) -> None:
         cluster = self.chart("replicas=5", "zones=true", r"settings.cluster\.shards=8")

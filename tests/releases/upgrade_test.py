@@ -31,6 +31,8 @@ from make import SETTINGS as SMALL
 from make import fill_all, has_features
 from world import BINARY, ROOT
 
+import growing  # isort: skip
+
 FIRST = "7975b42"
 old_binary = ""  # set below
 CLIENTS = 6
@@ -284,6 +286,19 @@ class Upgrade(unittest.TestCase):
             self.list_what_early_releases_do_not_have()
         newest = level_of(BINARY)
         wait_until(lambda: self.levels() == {newest}, "a shard stays at an earlier feature level")
+        self.verify()
+
+    def test_the_cluster_grows_after_its_last_node_is_upgraded(self) -> None:
+        self.let_them_work()
+        nodes = self.store.nodes
+        for number in range(3):
+            self.restart(number, BINARY)
+            refused = growing.admin(nodes[0], "token", check=False).returncode != 0
+            self.assertEqual(refused, number < 2)
+        growing.join(self.store.cluster, nodes[0])
+        growing.admin(nodes[3], "drain", 1)
+        self.assertEqual([node["replicas"] for node in growing.view(nodes[0])["nodes"]], [0, 32, 32, 32])
+        self.let_them_work()
         self.verify()
 
     def list_what_early_releases_do_not_have(self) -> None:

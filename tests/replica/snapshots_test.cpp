@@ -368,7 +368,9 @@ TEST_F(BodiesTest, AnOutdatedViewIsFollowedByANewerOne) {
   before_part = [this](const SnapshotPart& part) {
     if (part.offset == 0 && part.continues == 0) {
       write("body 0");
-      leader.services.wal.append({mark_of(GroupId(kCopied), LogIndex(1), Term(1))});
+      raft::Log cut(0);
+      cut.reset(LogIndex(1), Term(1));
+      leader.services.wal.append({mark_of(GroupId(kCopied), cut)});
       leader.storage.settle();
     }
     return Status();

@@ -26,6 +26,13 @@ drumlin_test(
   DEPS base runtime raft wal kv/api bodies/kv shard replica node sim/runtime sim/rocksdb)
 
 drumlin_test(
+  NAME sim_growth_test
+  SOURCES growth_test.cpp
+  DEPS base runtime placement node sim/runtime sim/rocksdb)
+# It takes minutes, so it has only the label of its part.
+set_tests_properties(sim_growth_test PROPERTIES LABELS scenarios TIMEOUT 900)
+
+drumlin_test(
   NAME sim_check_test
   SOURCES access_test.cpp audit_checker_test.cpp history_test.cpp quiescence_checker_test.cpp plan_test.cpp raft_checker_test.cpp
           service_checker_test.cpp

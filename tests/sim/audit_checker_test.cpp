@@ -15,7 +15,7 @@ constexpr LogIndex kAt{9};
 struct AuditCheckerTest : ::testing::Test {
   Verdict verdict;
   int felt = 0;
-  AuditChecker checker{verdict, {{kGroup, {kOne, kTwo, kThree}}}, [this] { ++felt; }};
+  AuditChecker checker{verdict, [](GroupId, LogIndex) { return size_t{3}; }, [this] { ++felt; }};
 };
 
 TEST_F(AuditCheckerTest, EqualReplicasAreFine) {

@@ -61,7 +61,7 @@ TEST(Plan, EveryFamilyStrikesInManySeedsAndIsLeftOutInSome) {
 
 TEST(Plan, OneReplicaAtMostIsMadeToDifferAndNothingElseDependsOnIt) {
   Scenario without;
-  without.faults.resize(without.faults.rfind(",diverge"));
+  without.faults.erase(without.faults.rfind(",diverge"), std::string_view(",diverge").size());
   for (uint64_t seed = 1; seed <= 100; ++seed) {
     Plan plan = generate(seed, Scenario{});
     const size_t struck = std::erase_if(

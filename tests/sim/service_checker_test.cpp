@@ -56,13 +56,12 @@ struct ServiceCheckerTest : ::testing::Test {
   Health health{3};
   Instant now{1s};
   std::set<NodeId> doubtful;
-  ServiceChecker checker{verdict_,
-                         replica_events,
-                         {{kServed, {kFirst, kSecond, kThird}}},
-                         health,
-                         now,
-                         {3s, 3s, 10},
-                         [this](NodeId node, GroupId) { return !doubtful.contains(node); }};
+  RaftChecker raft{verdict_, {{kServed, {kFirst, kSecond, kThird}}}, nullptr};
+  ServiceChecker checker{
+      verdict_,     replica_events,
+      raft,         1,
+      health,       now,
+      {3s, 3s, 10}, [this](NodeId node, GroupId) { return !doubtful.contains(node); }};
 };
 
 TEST_F(ServiceCheckerTest, ALeaderThatIsAnsweredServes) {

@@ -328,14 +328,14 @@ TEST(SuperblockFile, LimitsVersionsAndFailures) {
   std::string& file = other.files["superblock"];
   for (size_t i = 0; i < 4; ++i) {
     char* const copy = file.data() + i * SuperblockStore::kCopyBytes;
-    store_le<uint32_t>(copy + 8, 4);
+    store_le<uint32_t>(copy + 8, 5);
     store_le(copy + 4, crc32c({copy + 8, 24 + load_le<uint32_t>(copy + 24)}));
   }
   Machine newer(other);
   const auto unknown = read(newer);
   EXPECT_TRUE(unknown.is(Code::kUnsupported));
   EXPECT_EQ(unknown.status().message(),
-            "superblock version 4; this build reads versions 2 and 3 only: the data directory was "
+            "superblock version 5; this build reads versions 2 to 4 only: the data directory was "
             "made by "
             "another version of drumlin");
 

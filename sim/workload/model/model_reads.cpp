@@ -229,6 +229,9 @@ bool ModelClient::follow(Store store) {
   std::string target = fmt::format("/v1/changes?{}&before=true&limit={}", parameter_of(store),
                                    rng().chance(1, 4) ? 3 : 1000);
   if (cursor.empty()) {
+    // A transaction that has been answered may finish after a first cursor. Reads wait for it.
+    for (const std::string_view key : kModelKeys)
+      read_key({store, std::string(key)});
     model_.changes(store).clear();
   } else {
     target += "&after=" + uri_encode(cursor, false);

@@ -52,9 +52,33 @@ struct Undelivered {
   std::string after = {};
 };
 
-using NodeRequest =
-    OneOf<GetReady, GetMetrics, GetStatus, AcceptLoss, Verify, GetVerified, GetSegments,
-          CompactSegments, ReplaceDisks, GetCopies, GetMigrations, Undelivered>;
+// The nodes of the cluster, and the moves of replicas between them. All three yield. Refusals are
+// those of placement/changes.h.
+struct GetCluster {
+  bool as_if_balancing = false;  // plans the moves that ChangeCluster::Task::kBalanceOn would cause
+};
+struct ChangeCluster {
+  enum class Task : uint8_t {
+    kDrain,
+    kResume,
+    kRemove,
+    kSetReplicas,
+    kMove,
+    kBalanceOn,
+    kBalanceOff
+  };
+  Task task = Task::kDrain;
+  uint64_t node = 0;    // for kMove, the node that has the replica
+  uint64_t number = 0;  // of replicas; for kMove, of the shard
+  uint64_t to = 0;
+};
+struct CreateToken {
+  uint64_t lifetime_s = 0;
+};
+
+using NodeRequest = OneOf<GetReady, GetMetrics, GetStatus, AcceptLoss, Verify, GetVerified,
+                          GetSegments, CompactSegments, ReplaceDisks, GetCopies, GetMigrations,
+                          Undelivered, GetCluster, ChangeCluster, CreateToken>;
 using AskNode = std::function<Result<std::string>(NodeRequest)>;
 
 }  // namespace drumlin::api

@@ -51,6 +51,13 @@ Result<Ring> Ring::parse(std::string_view text) {
   return out;
 }
 
+std::string Ring::fingerprint() const {
+  std::string out;
+  for (const Key& key : keys_)
+    out += hex(hmac_sha256(key.bytes, "fingerprint of " + key.name));
+  return out;
+}
+
 Result<std::string> Ring::wrapping_key(std::string_view wrapper, Kind kind,
                                        std::string_view name) const {
   const auto found = std::find_if(keys_.begin(), keys_.end(),

@@ -27,6 +27,9 @@ class Ring {
     keys_.push_back({std::move(name), std::move(key)});
   }
 
+  // Equal for rings with the same keys in the same order. It does not reveal them.
+  std::string fingerprint() const;
+
   // The name of the key for new objects. REQUIRES: !empty().
   const std::string& newest() const { return keys_.front().name; }
   // Returns the key that wraps the data keys of such objects. Each key name that clients use yields

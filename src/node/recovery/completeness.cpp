@@ -110,7 +110,7 @@ void Completeness::ask_other_nodes() {
       ++without[in.u32()];
   };
   count(shards_without_state());
-  for (const auto& peer : parts_.peers) {
+  for (rpc::Peer* const peer : parts_.peers.all()) {
     if (without.empty() || parts_.failed.cancelled()) break;
     const auto answer =
         peer->call(replica::kShardsWithoutState, std::string(), after(parts_.runtime.clock(), 1s));
@@ -118,7 +118,8 @@ void Completeness::ask_other_nodes() {
   }
   const auto unsound = static_cast<size_t>(std::ranges::count_if(without, [&](const auto& each) {
     const auto& [shard, replicas] = each;
-    return parts_.replicas->holds(shard) && replicas == parts_.table.replicas[shard].size();
+    return parts_.replicas->holds(shard) &&
+           replicas == parts_.registry->table().replicas[shard].size();
   }));
   if (std::exchange(unsound_shards_, unsound) == unsound || unsound == 0) return;
   parts_.runtime.probe("node.no_sound_state");
@@ -128,7 +129,7 @@ void Completeness::ask_other_nodes() {
 std::string Completeness::without_sound_state() const {
   if (unsound_shards_ == 0) return {};
   return fmt::format("no node has a sound state of {} of {} shards. Nothing was deleted: {}",
-                     unsound_shards_, parts_.table.shards(), kSalvageRemedy);
+                     unsound_shards_, parts_.config.shards, kSalvageRemedy);
 }
 
 }  // namespace drumlin::node

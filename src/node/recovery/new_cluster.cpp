@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "node/identity.h"
+#include "node/membership/enrollment.h"
 #include "node/recovery/replacement.h"
 #include "salvage/quarantine.h"
 #include "wal/superblock.h"
@@ -23,7 +24,51 @@ size_t shards_of(const placement::ShardTable& table, NodeId node) {
       }));
 }
 
-Result<wal::Superblock> read_survivor(Runtime& runtime, const Config& config) {
+Status check_holds_all(size_t held, size_t shards) {
+  if (held == shards) return {};
+  return refused(fmt::format(
+      "this node holds {} of {} shards: it cannot stand for the whole cluster. Bring back a node "
+      "with the others, or copy what its shards have to a new cluster through S3",
+      held, shards));
+}
+
+// The ids of a cluster that has changed are never reused, so further nodes must join.
+Status check_enrolled(const Config& given, const Config& config) {
+  if (given.members.size() > 1) {
+    return refused(
+        "this cluster has changed since its first start, so the survivor starts alone: remove "
+        "cluster.nodes, run this again, and add the other nodes with --join");
+  }
+  DRUMLIN_ASSIGN(const Enrollment stored, Enrollment::decode(config.enrolled->enrollment));
+  const auto held = std::ranges::count_if(stored.registry.shards, [&](const auto& shard) {
+    return (shard.moving ? shard.voters : shard.holders).contains(config.id);
+  });
+  return check_holds_all(static_cast<size_t>(held), config.shards);
+}
+
+// The survivor becomes the only founder. Its next start makes that the members of every shard.
+void enroll_alone(wal::Superblock& block) {
+  // Above any version that shard 0 or another node of the old cluster may have.
+  constexpr uint64_t kVersionLeap = uint64_t{1} << 32;
+  Enrollment enrollment = Enrollment::decode(block.enrollment).value();
+  const placement::Registry old = enrollment.registry;
+  const placement::ShardTable table = placement::plan({block.node}, old.shards.size(), 1);
+  placement::NodeRecord self = old.nodes.at(block.node);
+  self.state = placement::NodeRecord::State::kActive;
+  enrollment.registry = placement::Registry::of_founders({{block.node, self}}, table);
+  enrollment.registry.version = old.version + kVersionLeap;
+  enrollment.registry.cluster_id = old.cluster_id;
+  enrollment.registry.last_id = old.last_id;
+  enrollment.registry.factor = old.factor;
+  enrollment.resets_members = true;
+  block.enrollment = enrollment.encode();
+  block.shard_table = table.encode();
+  block.peers.clear();
+  block.losses.clear();
+}
+
+Result<wal::Superblock> read_survivor(Runtime& runtime, const Config& given) {
+  DRUMLIN_ASSIGN(const Config config, config_from_disk(runtime, given));
   const std::string root = runtime.disk().root();
   DRUMLIN_ASSIGN(auto block, wal::SuperblockStore::read(runtime));
   if (!block) return Status(Code::kNotFound, fmt::format("there is no node's data in {}", root));
@@ -47,19 +92,17 @@ Result<wal::Superblock> read_survivor(Runtime& runtime, const Config& config) {
     return refused(fmt::format("data directory {} was made with storage.kv = \"{}\", not \"{}\"",
                                root, block->kv_engine, config.kv_engine));
   }
+  if (config.enrolled) {
+    DRUMLIN_TRY(check_enrolled(given, config));
+    return std::move(*block);
+  }
   DRUMLIN_ASSIGN(const placement::ShardTable old,
                  placement::ShardTable::decode(block->shard_table));
   if (old.shards() != config.shards) {
     return refused(fmt::format("data directory {} was made with cluster.shards = {}, not {}", root,
                                old.shards(), config.shards));
   }
-  const size_t held = shards_of(old, config.id);
-  if (held < old.shards()) {
-    return refused(fmt::format(
-        "this node holds {} of {} shards: it cannot stand for the whole cluster. Bring back a node "
-        "with the others, or copy what its shards have to a new cluster through S3",
-        held, old.shards()));
-  }
+  DRUMLIN_TRY(check_holds_all(shards_of(old, config.id), old.shards()));
   const placement::ShardTable next = planned_table(config);
   if (shards_of(next, config.id) < next.shards()) {
     return refused(
@@ -74,7 +117,8 @@ Result<wal::Superblock> read_survivor(Runtime& runtime, const Config& config) {
 Result<Survivor> examine_survivor(Runtime& runtime, const Config& config) {
   DRUMLIN_ASSIGN(const wal::Superblock block, read_survivor(runtime, config));
   Survivor out;
-  out.shards = config.shards;
+  out.node = block.node;
+  out.shards = placement::ShardTable::decode(block.shard_table)->shards();
   for (const auto& [group, loss] : block.losses) {
     auto& shards = loss.where == kDiskWasReplaced ? out.unfilled : out.damaged;
     shards.push_back(static_cast<uint32_t>(group.value()));
@@ -91,6 +135,7 @@ Result<Survivor> examine_survivor(Runtime& runtime, const Config& config) {
 Status found_new_cluster(Runtime& runtime, observe::Observer observer, const Config& config) {
   DRUMLIN_TRY(read_survivor(runtime, config).status());
   DRUMLIN_ASSIGN(const auto store, wal::SuperblockStore::open(runtime, observer));
+  if (!store->get().enrollment.empty()) return store->change(enroll_alone);
   return store->change([&](wal::Superblock& block) {
     for (const auto& [node, seen] : block.peers)
       block.retired[node].push_back({seen.incarnation, seen.boot});

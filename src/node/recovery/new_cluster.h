@@ -5,7 +5,7 @@
 // The surviving disk becomes the authority: writes that it lacks are lost, even if the others had
 // acknowledged them. The configuration describes the new cluster: this node alone, or with others
 // that start with empty data directories and are filled. The other disks of the old cluster are
-// refused.
+// refused. The survivor of a cluster that has grown or shrunk starts alone.
 #pragma once
 
 #include <string>
@@ -19,6 +19,7 @@ namespace drumlin::node {
 
 // The state of a surviving disk.
 struct Survivor {
+  NodeId node;
   size_t shards = 0;
   std::vector<uint32_t> damaged;  // shards in which this disk itself has lost data
   // Shards that this disk has not completely restored since it replaced a lost one.

@@ -56,10 +56,29 @@ PeerDisks::PeerDisks(Runtime& runtime, observe::Observer observer, const Config&
       seen_(superblock.get().peers),
       noting_(runtime.scheduler(), runtime.clock()) {}
 
+bool PeerDisks::is_member(NodeId node) const {
+  return std::ranges::count(config_.members, node, &Member::id) > 0;
+}
+
+bool PeerDisks::was_removed(NodeId node) const {
+  return config_.enrolled && node <= config_.enrolled->last_id && !is_member(node);
+}
+
+void PeerDisks::forget_removed() {
+  std::erase_if(seen_, [this](const auto& each) { return was_removed(each.first); });
+}
+
+bool PeerDisks::recorded_by_all() const {
+  return std::ranges::all_of(config_.members, [this](const Member& member) {
+    return member.id == config_.id || recorded_.contains(member.id);
+  });
+}
+
 Status PeerDisks::check_member(NodeId node) const {
-  const bool known = std::any_of(config_.members.begin(), config_.members.end(),
-                                 [&](const Member& member) { return member.id == node; });
-  if (!known) return {Code::kRefused, fmt::format("this cluster has no node {}", node.value())};
+  const bool may_be_new =
+      node > config_.members.back().id && config_.feature_level >= shard::kMembership;
+  if (!is_member(node) && !was_removed(node) && !may_be_new)
+    return {Code::kRefused, fmt::format("this cluster has no node {}", node.value())};
   if (node == config_.id) {
     return {Code::kRefused, fmt::format("there is another node {} in this cluster", node.value())};
   }
@@ -111,6 +130,13 @@ rpc::Judgement PeerDisks::admit(const rpc::PeerIdentity& peer) {
   Status member = check_member(peer.node);
   if (!member.ok()) return {std::move(member), false};
   const Mutex::Guard guard(changing_);
+  if (was_removed(peer.node)) {
+    return {{Code::kRefused,
+             fmt::format("node {} was removed from the cluster. To add its machine again, join "
+                         "with an empty data directory, and not as a founder of cluster.nodes",
+                         peer.node.value())},
+            true};
+  }
   if (is_retired(peer.node, peer.incarnation)) {
     return {
         {Code::kRefused,
@@ -126,7 +152,7 @@ rpc::Judgement PeerDisks::admit(const rpc::PeerIdentity& peer) {
     if (!judged.status.ok()) {
       // Records the evidence for the refusal, which may be only in memory: the peer will ask again,
       // maybe after this node has restarted.
-      if (judged.outdated && superblock_.get().peers.at(peer.node) != known->second) {
+      if (judged.outdated && superblock_.get().peers != seen_) {
         const Status written = superblock_.change([this](wal::Superblock& block) { fill(block); });
         if (!written.ok()) return {written, false};
       }
@@ -145,6 +171,7 @@ rpc::Judgement PeerDisks::admit(const rpc::PeerIdentity& peer) {
   });
   if (!written.ok()) return {written, false};
   seen_[peer.node] = seen;
+  forget_removed();  // during the write
   observer_.log.info("membership", first ? "recorded a peer's disk" : "recorded a peer's start",
                      {{"peer", peer.node},
                       {"incarnation", peer.incarnation},
@@ -263,13 +290,13 @@ void PeerDisks::recorded_by(NodeId peer) {
 
 void PeerDisks::await_recorded(Duration patience, Cancellation& stop) {
   const Instant limit = after(runtime_.clock(), patience);
-  while (recorded_.size() + 1 < config_.members.size()) {
+  while (!recorded_by_all()) {
     if (recording_.wait(limit, &stop) != Wake::kNotified) return;
   }
 }
 
 void PeerDisks::admit_if_complete() {
-  if (admitted() || recorded_.size() + 1 < config_.members.size()) return;
+  if (admitted() || !recorded_by_all()) return;
   if (events_.recorded == nullptr || config_.members.size() == 1) {
     join();
   } else if (!std::exchange(told_recorded_, true)) {

@@ -67,6 +67,10 @@ class PeerDisks : public rpc::PeerAdmission {
   // start.
   void await_recorded(Duration patience, Cancellation& stop);
 
+  // Ends the connections of nodes that have left the cluster. Does not yield.
+  void forget_removed();
+  bool is_member(NodeId node) const;
+
   // The latest known state of the peers' disks. For tests and checkers.
   const std::map<NodeId, wal::LastSeen>& seen() const { return seen_; }
 
@@ -84,6 +88,8 @@ class PeerDisks : public rpc::PeerAdmission {
   // Writes them now if anything has changed. Yields.
   Status write_records();
 
+  // Unknown nodes pass too: a new one may bring the registry that names it, and a removed one must
+  // get the proven refusal of admit().
   Status check_member(NodeId node) const override;
   rpc::DiskPosition position() const override { return events_.position(); }
   rpc::Judgement admit(const rpc::PeerIdentity& peer) override;
@@ -99,6 +105,8 @@ class PeerDisks : public rpc::PeerAdmission {
   void refused_by(NodeId peer, const Status& why, bool outdated) override;
 
  private:
+  bool was_removed(NodeId node) const;
+  bool recorded_by_all() const;
   bool is_retired(NodeId node, uint64_t incarnation) const;
   rpc::Judgement judge(const rpc::PeerIdentity& peer, const wal::LastSeen& seen) const;
   void fill(wal::Superblock& block) const;

@@ -137,7 +137,7 @@ Result<std::map<NodeId, Replacement::View>> Replacement::ask_others(
   for (const NodeId node : nodes)
     out.u64(node.value());
   std::map<NodeId, View> views{{config_.id, view(nodes)}};
-  for (const auto& peer : peers_) {
+  for (rpc::Peer* const peer : peers_.all()) {
     if (std::find(nodes.begin(), nodes.end(), peer->node()) != nodes.end()) continue;
     const auto answer = ask(*peer, replica::kViewDisks, request);
     if (!answer.ok()) {
@@ -163,8 +163,8 @@ Result<Replaced> Replacement::count(const std::vector<NodeId>& nodes,
                                     const std::map<NodeId, View>& views, bool accept_loss) const {
   Replaced out;
   size_t in_doubt = 0;
-  for (size_t shard = 0; shard < table_.shards(); ++shard) {
-    const auto& voters = table_.replicas[shard];
+  for (size_t shard = 0; shard < registry_.table().shards(); ++shard) {
+    const auto& voters = registry_.table().replicas[shard];
     const auto lost = [&](NodeId voter) {
       return std::find(nodes.begin(), nodes.end(), voter) != nodes.end();
     };
@@ -201,8 +201,8 @@ Result<Replaced> Replacement::replace(const std::vector<NodeId>& nodes, bool acc
                     fmt::format("this is node {} itself, and it has a disk: ask another node",
                                 config_.id.value()));
     }
-    const Status member = peer_disks_.check_member(node);
-    if (!member.ok()) return Status(Code::kInvalidArgument, member.message());
+    if (!peer_disks_.is_member(node))
+      return Status(Code::kInvalidArgument, "this cluster has no node " + node.to_string());
   }
   DRUMLIN_ASSIGN(const auto views, ask_others(nodes));
   // Disks that only some nodes have retired are left from an interrupted attempt.
@@ -256,7 +256,7 @@ Result<Replaced> Replacement::replace(const std::vector<NodeId>& nodes, bool acc
     writer.u64(node.value());
     for (const uint64_t disk : disks)
       writer.u64(disk);
-    for (const auto& peer : peers_) {
+    for (rpc::Peer* const peer : peers_.all()) {
       if (lost.contains(peer->node())) continue;
       const auto done = ask(*peer, replica::kRetireDisk, order);
       if (!done.ok()) return done.status();
@@ -269,12 +269,22 @@ Result<Replaced> Replacement::replace(const std::vector<NodeId>& nodes, bool acc
 std::optional<LostDiskBounds> Replacement::lost_disk_bounds(Cancellation& stop) {
   LostDiskBounds lost_disk;
   bool replaces = false;
-  for (const auto& peer : peers_) {
-    for (;;) {
-      const auto answer = ask(*peer, replica::kLostDiskBounds, {});
-      if (answer.is(Code::kUnsupported)) break;  // a release without disk replacement has no answer
-      if (answer.ok() && merge_bounds(*answer, lost_disk, replaces)) break;
-      if (!runtime_.sleep_for(kReplacementRetryDelay, &stop).ok()) return std::nullopt;
+  // The peers may know of further nodes, which must be asked too.
+  for (std::set<NodeId> answered;;) {
+    const std::vector<rpc::Peer*> peers = peers_.all();
+    const auto next = std::ranges::find_if(
+        peers, [&](const rpc::Peer* peer) { return !answered.contains(peer->node()); });
+    if (next == peers.end()) break;
+    // An older release does not know these requests.
+    const Status exchanged = registry_.exchange(**next);
+    const auto answer = exchanged.ok() || exchanged.is(Code::kUnsupported)
+                            ? ask(**next, replica::kLostDiskBounds, {})
+                            : exchanged;
+    if (answer.is(Code::kUnsupported) ||
+        (answer.ok() && merge_bounds(*answer, lost_disk, replaces))) {
+      answered.insert((*next)->node());
+    } else if (!runtime_.sleep_for(kReplacementRetryDelay, &stop).ok()) {
+      return std::nullopt;
     }
   }
   if (!replaces) return std::nullopt;
@@ -290,11 +300,10 @@ std::string Replacement::encode_bounds_of(NodeId node) const {
   Writer out(bytes);
   out.u8(retired.empty() ? 0 : 1);
   out.u64(boot);
-  const auto shards = replicas_.status();
-  out.u32(static_cast<uint32_t>(shards.size()));
-  for (const replica::ShardStatus& shard : shards) {
-    out.u64(shard.shard);
-    out.u64(shard.term.value());
+  out.u32(static_cast<uint32_t>(replicas_.groups().size()));
+  for (const auto& [id, group] : replicas_.groups()) {
+    out.u64(id.value());
+    out.u64(group->core().term().value());
   }
   return bytes;
 }
@@ -313,13 +322,13 @@ std::string Replacement::led() const {
 
 std::map<size_t, size_t> Replacement::copies() {
   std::vector<std::string> answers{led()};
-  for (const auto& peer : peers_) {
+  for (rpc::Peer* const peer : peers_.all()) {
     if (!peer->connected(rpc::Lane::kBulk)) continue;
     auto answer = ask(*peer, replica::kCopies, {});
     if (answer.ok()) answers.push_back(std::move(*answer));
   }
   std::map<uint32_t, size_t> by_shard;
-  for (size_t shard = 0; shard < table_.shards(); ++shard)
+  for (size_t shard = 0; shard < registry_.table().shards(); ++shard)
     by_shard[static_cast<uint32_t>(shard)] = 0;
   for (const std::string& answer : answers) {
     Reader in(answer);

@@ -23,9 +23,10 @@
 #include <vector>
 
 #include "node/config.h"
+#include "node/membership/local_registry.h"
+#include "node/peer_set.h"
 #include "node/recovery/peer_disks.h"
 #include "node/request_dispatcher.h"
-#include "placement/planner.h"
 #include "replica/replica_set.h"
 #include "rpc/peer.h"
 
@@ -49,15 +50,14 @@ struct Replaced {
 
 class Replacement {
  public:
-  using Peers = std::vector<std::unique_ptr<rpc::Peer>>;
   // All arguments must outlive it.
   Replacement(Runtime& runtime, observe::Observer observer, const Config& config,
-              const placement::ShardTable& table, PeerDisks& peer_disks,
-              replica::ReplicaSet& replicas, const Peers& peers)
+              LocalRegistry& registry, PeerDisks& peer_disks, replica::ReplicaSet& replicas,
+              const PeerSet& peers)
       : runtime_(runtime),
         observer_(observer),
         config_(config),
-        table_(table),
+        registry_(registry),
         peer_disks_(peer_disks),
         replicas_(replicas),
         peers_(peers) {}
@@ -92,10 +92,10 @@ class Replacement {
   Runtime& runtime_;
   observe::Observer observer_;
   const Config& config_;
-  const placement::ShardTable& table_;
+  LocalRegistry& registry_;
   PeerDisks& peer_disks_;
   replica::ReplicaSet& replicas_;
-  const Peers& peers_;
+  const PeerSet& peers_;
 };
 
 // Turns the fresh disk of a stopped node into that of a replica that has lost everything.

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "node/identity.h"
+#include "node/membership/enrollment.h"
 #include "node/storage.h"
 #include "runtime/read_file.h"
 #include "salvage/restorer.h"
@@ -47,7 +48,9 @@ class Salvage {
     DRUMLIN_ASSIGN(salvage::DataDirectory own, open_own(found.block, hooks));
     directories.insert(directories.begin(), std::move(own));
     report("reading the logs");
-    const placement::ShardTable table = planned_table(config_);
+    const placement::ShardTable table =
+        config_.enrolled ? Enrollment::decode(config_.enrolled->enrollment)->registry.voters()
+                         : planned_table(config_);
     const auto record_losses = [this](const salvage::ShardReport& shard) {
       if (options_.on_loss) options_.on_loss(shard);
       return storage_.quarantine->add_losses(shard.describe_losses());
@@ -69,7 +72,7 @@ class Salvage {
     }
     std::ranges::sort(reports_, {}, &salvage::ShardReport::shard);
     if (options_.dry_run) return Salvaged{std::move(reports_), {}};
-    DRUMLIN_TRY(finish());
+    DRUMLIN_TRY(finish(table));
     return Salvaged{std::move(reports_), storage_.quarantine->losses_file()};
   }
 
@@ -125,10 +128,13 @@ class Salvage {
 
   // The only replica of a shard has now applied all remaining entries, including those after a
   // hole.
-  Status finish() {
+  Status finish(const placement::ShardTable& table) {
     DRUMLIN_TRY(in_job(runtime_, [&] { return storage_.kv->flush(); }));
-    if (config_.replication() > 1) return {};
-    return superblock_->change([](wal::Superblock& block) { block.losses.clear(); });
+    return superblock_->change([&](wal::Superblock& block) {
+      std::erase_if(block.losses, [&](const auto& loss) {
+        return table.replicas.at(loss.first.value()) == std::vector{config_.id};
+      });
+    });
   }
 
   Runtime& runtime_;
@@ -147,7 +153,8 @@ class Salvage {
 Result<Salvaged> salvage_node(Runtime& runtime, observe::Observer observer, const Config& config,
                               const Hooks& hooks, const SalvageOptions& options,
                               Cancellation& stop) {
-  return Salvage(runtime, observer, config, options, stop).run(hooks);
+  DRUMLIN_ASSIGN(const Config effective, config_from_disk(runtime, config));
+  return Salvage(runtime, observer, effective, options, stop).run(hooks);
 }
 
 Result<bool> discard_quarantine(Runtime& runtime) {

@@ -58,6 +58,7 @@ void ChunkUpkeep::run(Cancellation& stop) {
   services_.runtime.spawn("leftovers", [this, &stop] { end_leftovers(stop); });
   if (!services_.kv.durable()) return;  // a store in memory has no large bodies
   for (const auto& [id, group] : groups_) {
+    if (group->vacant()) continue;
     const auto shard = static_cast<uint32_t>(id.value());
     to_reconcile_.insert(shard);
     if (services_.options.log_may_be_short) lost_ends_[shard] = LogIndex(0);

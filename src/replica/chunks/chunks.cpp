@@ -37,6 +37,11 @@ Chunks::Chunks(Services& services, const Groups& groups, Space& space)
           "drumlin_large_bodies_removed_total",
           "Large bodies whose chunks were removed because no object owns them any more")) {}
 
+bool Chunks::occupies(uint32_t shard) const {
+  const auto group = groups_.find(GroupId(shard));
+  return group != groups_.end() && group->second->occupy();
+}
+
 // Reads the disk if necessary.
 Result<bool> Chunks::is_gone(uint32_t shard, uint64_t body) {
   const auto group = groups_.find(GroupId(shard));
@@ -60,6 +65,7 @@ Status Chunks::store(const ChunkId& id, uint32_t crc, const Blob& bytes, std::st
   }
   DRUMLIN_ASSIGN(bool gone, is_gone(id.shard, id.body));
   if (gone) return {Code::kNotFound, "the body is gone"};
+  if (!occupies(id.shard)) return {Code::kUnavailable, "not a replica"};
   const bool welcome = wanted || space_.level() == Space::Level::kPlenty;
   if (!welcome || !space_.admits_entries(bytes.size())) {
     return {Code::kNoSpace, "the disk of node " + services_.options.self.to_string() + " is full"};
@@ -68,6 +74,7 @@ Status Chunks::store(const ChunkId& id, uint32_t crc, const Blob& bytes, std::st
   const BodyKey key{id.shard, id.body};
   arriving_[key].last = services_.runtime.clock().now();
   Status written;
+  ++storing_[id.shard];
   services_.runtime.offload([&] {
     if (bytes.crc32c() != crc) {
       written = Status(Code::kInvalidArgument, "a chunk does not match its checksum");
@@ -89,6 +96,7 @@ Status Chunks::store(const ChunkId& id, uint32_t crc, const Blob& bytes, std::st
     stored_.Increment(static_cast<double>(bytes.size()));
     if (arriving.bytes >= kSyncBytes) sync(id.shard, id.body);
   }
+  --storing_[id.shard];
   changed_.notify_all();
   // The body may have been deleted during the write.
   DRUMLIN_ASSIGN(gone, is_gone(id.shard, id.body));
@@ -113,7 +121,9 @@ void Chunks::sync(uint32_t shard, uint64_t body) {
 }
 
 Result<Blob> Chunks::read(const ChunkId& id, uint64_t first, uint64_t count) {
-  if (!groups_.contains(GroupId(id.shard))) return Status(Code::kUnavailable, "not a replica");
+  const auto group = groups_.find(GroupId(id.shard));
+  if (group == groups_.end()) return Status(Code::kUnavailable, "not a replica");
+  if (group->second->vacant()) return Status(Code::kFailedPrecondition, "not a replica");
   note_reader(id.shard, id.body, services_.runtime.clock().now());
   Result<Blob> bytes = Status(Code::kCancelled);
   services_.runtime.offload([&] {
@@ -131,7 +141,7 @@ Result<Blob> Chunks::read(const ChunkId& id, uint64_t first, uint64_t count) {
   if (const auto chunk = read_former(id)) {
     return chunk->share(chunk->view().substr(std::min<uint64_t>(first, chunk->size()), count));
   }
-  if (bytes.is(Code::kCorrupt) && services_.options.alone) return bytes;
+  if (bytes.is(Code::kCorrupt) && group->second->alone()) return bytes;
   return Status(Code::kFailedPrecondition, "the chunk is not here: " + bytes.status().message());
 }
 
@@ -271,6 +281,17 @@ Status Chunks::remove(uint32_t shard, uint64_t body) {
   if (!status.ok() && !can_go_on(services_, status)) kv_is_broken(services_, status);
   if (status.ok()) removed_.Increment();
   return status;
+}
+
+void Chunks::erase_all(uint32_t shard) {
+  while (storing_[shard] > 0)
+    await_more(kNever);
+  const std::string rows = bodies::PieceKey::prefix(shard, bodies::BodyKey::kChunks);
+  Status status;
+  services_.runtime.offload(
+      [&] { status = erase(services_.kv, rows, shard::Keys::after_prefix(rows)); });
+  if (!status.ok() && !can_go_on(services_, status)) kv_is_broken(services_, status);
+  std::erase_if(arriving_, [shard](const auto& each) { return each.first.shard == shard; });
 }
 
 Result<Chunks::Census> Chunks::count(const kv::View& view, const bodies::BodyStore& bodies,

@@ -58,6 +58,9 @@ class Chunks {
   // there: call it again later.
   Status remove(uint32_t shard, uint64_t body);
 
+  // Removes all chunks of a shard whose replica is being dropped. Yields.
+  void erase_all(uint32_t shard);
+
   // Whether every chunk is known to be durable here, without reading the disk.
   bool here(uint32_t shard, const shard::LargeBody& body) const;
   // The numbers of the chunks that are missing here. Yields.
@@ -110,6 +113,7 @@ class Chunks {
     Instant last{};      // when its last chunk came
     bool used = false;   // an applied entry gave it an owner
   };
+  bool occupies(uint32_t shard) const;
   Arriving& known(uint32_t shard, uint64_t body);
 
   Services& services_;
@@ -118,7 +122,8 @@ class Chunks {
   Events events_;
   std::map<BodyKey, Arriving> arriving_;
   Guarded<std::map<BodyKey, Instant>> read_at_;
-  WaitQueue changed_;  // notified when a chunk comes
+  std::map<uint32_t, size_t> storing_;  // by shard: chunks that are being written
+  WaitQueue changed_;                   // notified when a chunk comes
   observe::Counter& stored_;
   observe::Counter& removed_;
 };

@@ -31,7 +31,7 @@ size_t Gate::first_lacking(const Group& group, const raft::Message& message) con
   const auto shard = static_cast<uint32_t>(group.id().value());
   for (size_t i = 0; i < message.entries.size(); ++i) {
     const raft::Entry& entry = message.entries[i];
-    const auto bodies = shard::chunks_in(entry.data.view());
+    const auto bodies = shard::chunks_in(entry.command());
     if (bodies.empty() || group.core().log().matches(entry.index, entry.term)) continue;
     const bool here = std::all_of(bodies.begin(), bodies.end(),
                                   [&](const auto& body) { return chunks_.here(shard, body); });
@@ -43,7 +43,7 @@ size_t Gate::first_lacking(const Group& group, const raft::Message& message) con
 // Whether the entry may enter the log.
 bool Gate::fetch(const Group& group, const raft::Entry& entry, Instant deadline) {
   const auto shard = static_cast<uint32_t>(group.id().value());
-  for (const shard::LargeBody& body : shard::chunks_in(entry.data.view())) {
+  for (const shard::LargeBody& body : shard::chunks_in(entry.command())) {
     const Status here = repair_.complete(shard, body, deadline);
     if (here.ok()) continue;
     // No replica has the chunks, although the leader had them when the entry entered its log. So
@@ -57,6 +57,7 @@ bool Gate::fetch(const Group& group, const raft::Entry& entry, Instant deadline)
 }
 
 void Gate::step(Group& group, raft::Message message) {
+  if (!group.occupy()) return;
   const size_t n = first_lacking(group, message);
   if (n < message.entries.size()) {
     hold(group, rest_of(message, n));
@@ -73,11 +74,12 @@ void Gate::hold(Group& group, raft::Message message) {
     const Duration patience = services_.runtime.buggify(
         "replica.hasty_gate", services_.options.request_timeout, 1ms, 200ms);
     const Instant deadline = after(services_.runtime.clock(), patience);
+    const uint64_t state = group.states_discarded();
     size_t n = 0;
     while (n < held.entries.size() && fetch(group, held.entries[n], deadline))
       ++n;
     waiting_.erase(group.id());
-    if (n == 0) return;
+    if (n == 0 || state != group.states_discarded()) return;
     cut(held, n);
     group.step(std::move(held));
   });

@@ -137,7 +137,7 @@ void Compaction::cut(const std::map<GroupId, LogIndex>& kept_by_kv) {
   for (const auto& [id, group] : groups_) {
     const raft::Log& log = group->core().log();
     if (log.start() == LogIndex()) continue;
-    marks.push_back(mark_of(id, log.start(), log.term_at(log.start())));
+    marks.push_back(mark_of(id, log));
     services_.wal.cut(id, log.start());
   }
   if (marks.empty()) return;

@@ -52,7 +52,7 @@ bool DiskHealth::others_can_lead(const Group& group) {
   leaderless = core.leader() == NodeId() ? leaderless + 1 : 0;
   // Another replica that can lead would have been elected by now.
   if (leaderless > kTakeOverTimeouts * services_.options.election_ticks_max) return false;
-  const auto& voters = voters_.at(group.id());
+  const auto& voters = core.members().voters;
   return std::any_of(voters.begin(), voters.end(), [&](NodeId voter) {
     if (voter == services_.options.self || is_full(voter)) return false;
     if (!leads) return true;
@@ -85,7 +85,8 @@ bool DiskHealth::hands_over(const Group& group) const {
   if (!short_since_ || services_.runtime.clock().now() - *short_since_ > kHandOver) return false;
   const auto& progress = group.core().progress();
   return std::any_of(progress.begin(), progress.end(), [&](const auto& entry) {
-    return !is_full(entry.first) && entry.second.recently_active;
+    return group.core().members().votes(entry.first) && !is_full(entry.first) &&
+           entry.second.recently_active;
   });
 }
 

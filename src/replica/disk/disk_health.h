@@ -21,11 +21,10 @@ namespace drumlin::replica {
 class DiskHealth {
  public:
   // All arguments must outlive it.
-  DiskHealth(Services& services, const Groups& groups, const Voters& voters, Outbox& outbox,
-             Space& space, Compaction& compaction)
+  DiskHealth(Services& services, const Groups& groups, Outbox& outbox, Space& space,
+             Compaction& compaction)
       : services_(services),
         groups_(groups),
-        voters_(voters),
         outbox_(outbox),
         space_(space),
         compaction_(compaction) {}
@@ -48,7 +47,6 @@ class DiskHealth {
 
   Services& services_;
   const Groups& groups_;
-  const Voters& voters_;
   Outbox& outbox_;
   Space& space_;
   Compaction& compaction_;

@@ -34,6 +34,12 @@ class OpeningGroups {
     std::map<GroupId, RecoveredLog> logs;
     for (const auto& [id, voters] : voters_)
       logs.emplace(id, recovered.take(id));
+    for (auto& [id, log] : logs) {
+      const bool has_entries = log.log.last_index() != LogIndex() || log.known_index != LogIndex();
+      log.lost =
+          log.lost && (has_entries || has_taken_part(services_.hard_states, id, voters_.at(id),
+                                                     services_.options.self));
+    }
     DRUMLIN_TRY(check_room(logs));
     DRUMLIN_TRY(record_losses(logs));
     Groups out;
@@ -53,8 +59,11 @@ class OpeningGroups {
   Result<std::unique_ptr<Group>> open(GroupId id, std::unique_ptr<Applier> applier, raft::Log log);
   Status adopt_snapshot(GroupId id, const Applier& applier, raft::Log& log);
   Status adopt_state(GroupId id, const Applier& applier, raft::Log& log);
-  Status begin_log_at(GroupId id, LogIndex index, Term term, raft::Log& log);
+  Status begin_log_at(GroupId id, const RecoveredLogs::Base& base, raft::Log& log);
   Status check_state(GroupId id, const Applier& applier, const raft::Log& log) const;
+  raft::Membership founders_of(GroupId id) const;
+  raft::Membership members_of(GroupId id, const raft::Log& log) const;
+  Status reset_members(GroupId id, raft::Log& log);
   raft::Raft::Config config_of(GroupId id) const;
 
   Services& services_;
@@ -108,14 +117,14 @@ Status OpeningGroups::record_losses(const std::map<GroupId, RecoveredLog>& logs)
     services_.runtime.probe("replica.entries_lost");
     services_.observer.log.error(
         "raft",
-        voters_.at(id).size() == 1
+        services_.placement_of(id).holders.size() == 1
             ? "log entries lost, and the shard has no other replica; the shard is stopped"
             : "log entries lost; they will be restored from other replicas",
         {{"shard", id},
          {"where", log.where},
          {"has_up_to", log.log.last_index()},
          {"had_up_to", log.known_index}});
-    records.push_back(restart_of(id, log.log.start(), log.log.term_at(log.log.start())));
+    records.push_back(restart_of(id, log.log));
     for (const raft::Entry& entry : log.again)
       records.push_back(record_of(id, entry));
   }
@@ -154,7 +163,11 @@ Result<std::unique_ptr<Group>> OpeningGroups::open(GroupId id, std::unique_ptr<A
   DRUMLIN_TRY(adopt_snapshot(id, *applier, log));
   if (services_.options.log_may_be_short) DRUMLIN_TRY(adopt_state(id, *applier, log));
   DRUMLIN_TRY(check_state(id, *applier, log));
-  services_.wal.cut(id, log.start());
+  // Entries that a restart record has invalidated would keep their files for ever.
+  services_.wal.cut(id,
+                    log.start() == log.last_index() ? services_.wal.last_index(id) : log.start());
+  if (services_.options.reset_members) DRUMLIN_TRY(reset_members(id, log));
+  const bool votes = members_of(id, log).votes(services_.options.self);
   const bool state_lost = applier->applied() < log.start();
   raft::Raft::Config config = config_of(id);
   const auto slot = services_.hard_states.get(id);
@@ -165,12 +178,13 @@ Result<std::unique_ptr<Group>> OpeningGroups::open(GroupId id, std::unique_ptr<A
   const LogIndex committed = std::max(applier->applied(), log.start());
   auto core = std::make_unique<raft::Raft>(std::move(config), raft::HardState{slot.term, slot.vote},
                                            std::move(log), committed, damage);
-  if (state_lost) {
+  if (state_lost && votes) {
     services_.runtime.probe("replica.state_lost");
     services_.observer.log.error(
         "raft", "shard state lost; it will be restored from other replicas", {{"shard", id}});
-    core->set_state_lost(true);
   }
+  // A new replica is filled by a snapshot, not by the shard's whole history.
+  if (state_lost || (!votes && applier->applied() == LogIndex())) core->set_state_lost(true);
   return std::make_unique<Group>(services_, loop_, id, std::move(core), std::move(applier));
 }
 
@@ -181,10 +195,31 @@ Status OpeningGroups::check_state(GroupId id, const Applier& applier, const raft
   if (applier.applied() > log.last_index()) {
     return {Code::kCorrupt, applied + "ends at " + log.last_index().to_string()};
   }
-  if (applier.applied() < log.start() && services_.options.alone) {
+  if (applier.applied() < log.start() &&
+      members_of(id, log).all() == raft::Nodes{services_.options.self}) {
     return {Code::kCorrupt, applied + "begins after entry " + log.start().to_string()};
   }
   return {};
+}
+
+raft::Membership OpeningGroups::founders_of(GroupId id) const {
+  return {{voters_.at(id).begin(), voters_.at(id).end()}, {}, {}};
+}
+
+raft::Membership OpeningGroups::members_of(GroupId id, const raft::Log& log) const {
+  const auto* const entry = log.membership_at(log.last_index());
+  return entry == nullptr ? founders_of(id) : entry->members;
+}
+
+// The entry has a term of its own, as no leader has made it.
+Status OpeningGroups::reset_members(GroupId id, raft::Log& log) {
+  if (members_of(id, log) == founders_of(id)) return {};
+  const Term term = std::max(services_.hard_states.get(id).term, log.last_term()) + 1;
+  const raft::Entry entry{term, log.last_index() + 1, raft::EntryKind::kMembership,
+                          Blob(founders_of(id).encode())};
+  log.append(entry);
+  if (services_.watch != nullptr) services_.watch->appended(id, {&entry, 1});
+  return write_durably({record_of(id, entry)});
 }
 
 raft::Raft::Config OpeningGroups::config_of(GroupId id) const {
@@ -209,7 +244,7 @@ Status OpeningGroups::adopt_snapshot(GroupId id, const Applier& applier, raft::L
   const LogIndex index = applier.installed();
   if (index <= log.start() || log.matches(index, applier.installed_term())) return {};
   services_.runtime.probe("replica.snapshot_adopted");
-  return begin_log_at(id, index, applier.installed_term(), log);
+  return begin_log_at(id, {index, applier.installed_term(), applier.loaded_members()}, log);
 }
 
 // The log lost its end, and the kv has the effects of the lost entries: the log now begins after
@@ -218,16 +253,21 @@ Status OpeningGroups::adopt_state(GroupId id, const Applier& applier, raft::Log&
   const LogIndex index = applier.applied();
   if (index <= log.start() || log.matches(index, applier.applied_term())) return {};
   services_.runtime.probe("replica.state_adopted");
-  return begin_log_at(id, index, applier.applied_term(), log);
+  return begin_log_at(id, {index, applier.applied_term(), applier.loaded_members()}, log);
 }
 
-Status OpeningGroups::begin_log_at(GroupId id, LogIndex index, Term term, raft::Log& log) {
-  log.restore_start(index, term);
-  const Lsn lsn = services_.wal.append({mark_of(id, index, term)});
+Status OpeningGroups::begin_log_at(GroupId id, const RecoveredLogs::Base& base, raft::Log& log) {
+  log.restore_start(base.applied, base.term, base.members);
+  const Lsn lsn = services_.wal.append({mark_of(id, log)});
   return services_.wal.wait_durable(lsn, kNever);
 }
 
 }  // namespace
+
+bool has_taken_part(const wal::HardStateStore& hard_states, GroupId group,
+                    const std::vector<NodeId>& founders, NodeId self) {
+  return std::ranges::count(founders, self) != 0 || hard_states.get(group).term != Term();
+}
 
 Result<Groups> open_groups(Services& services, Loop& loop, const Voters& voters,
                            RecoveredLogs& logs) {

@@ -12,7 +12,12 @@
 
 namespace drumlin::replica {
 
-// `voters`: the groups that this node holds. Yields. kCorrupt if hard state, log and kv contradict
+// Whether this node may have voted or acknowledged anything in the group. If not, a damaged log has
+// cost the group nothing.
+bool has_taken_part(const wal::HardStateStore& hard_states, GroupId group,
+                    const std::vector<NodeId>& founders, NodeId self);
+
+// `voters`: the founders of every group. Yields. kCorrupt if hard state, log and kv contradict
 // each other; kNoSpace if the disk has no room to repair a damaged log.
 Result<Groups> open_groups(Services& services, Loop& loop, const Voters& voters,
                            RecoveredLogs& logs);

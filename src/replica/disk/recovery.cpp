@@ -8,20 +8,30 @@
 namespace drumlin::replica {
 namespace {
 
-wal::Record beginning_of(uint8_t kind, GroupId group, LogIndex index, Term term) {
+static_assert(wal::kMembership == static_cast<uint8_t>(raft::EntryKind::kMembership));
+
+RecoveredLogs::Base start_of(const raft::Log& log) {
+  RecoveredLogs::Base out{log.start(), log.term_at(log.start())};
+  if (const auto* const entry = log.membership_at(log.start())) out.members = entry->members;
+  return out;
+}
+
+wal::Record beginning_of(uint8_t kind, GroupId group, const raft::Log& log) {
+  const RecoveredLogs::Base start = start_of(log);
   std::string data;
-  Writer(data).u64(index.value());
-  return wal::Record{group, kind, term, LogIndex(), Blob(std::move(data))};
+  Writer(data).u64(start.applied.value());
+  if (start.members) data += start.members->encode();
+  return wal::Record{group, kind, start.term, LogIndex(), Blob(std::move(data))};
 }
 
 }  // namespace
 
-wal::Record mark_of(GroupId group, LogIndex index, Term term) {
-  return beginning_of(wal::kMark, group, index, term);
+wal::Record mark_of(GroupId group, const raft::Log& log) {
+  return beginning_of(wal::kMark, group, log);
 }
 
-wal::Record restart_of(GroupId group, LogIndex index, Term term) {
-  return beginning_of(wal::kRestart, group, index, term);
+wal::Record restart_of(GroupId group, const raft::Log& log) {
+  return beginning_of(wal::kRestart, group, log);
 }
 
 wal::Record record_of(GroupId group, const raft::Entry& entry) {
@@ -57,18 +67,25 @@ Status RecoveredLogs::visit(const wal::Record& record) {
 Status RecoveredLogs::visit_mark(Group& group, const wal::Record& record) {
   Reader reader(record.data.view());
   const LogIndex index(reader.u64());
-  if (!reader.done() || record.index != LogIndex()) {
+  std::optional<raft::Membership> members;
+  bool valid = reader.ok() && record.index == LogIndex();
+  if (valid && reader.remaining() > 0) {
+    auto decoded = raft::Membership::decode(reader.rest());
+    valid = decoded.ok();
+    if (valid) members = std::move(*decoded);
+  }
+  if (!valid) {
     return {Code::kCorrupt, "a malformed mark of shard " + record.group.to_string()};
   }
   if (record.kind == wal::kRestart) {
-    group.log.reset(index, record.term);
+    group.log.reset(index, record.term, members);
     group.begins_nowhere = group.after_hole = group.entries_since = false;
     group.before.clear();
     return {};
   }
   // There may have been more entries between the one that the mark names and the hole.
   if (group.after_hole && !group.entries_since) {
-    group.log.reset(index, record.term);
+    group.log.reset(index, record.term, members);
     group.begins_nowhere = false;
     return {};
   }
@@ -76,9 +93,9 @@ Status RecoveredLogs::visit_mark(Group& group, const wal::Record& record) {
   if (index < group.log.start()) return {};
   // Entries without a known predecessor belong to the log only if they follow the mark's entry.
   if (group.begins_nowhere && index == group.log.start()) {
-    group.log.set_start_term(record.term);
+    group.log.set_start(record.term, members);
   } else {
-    group.log.restore_start(index, record.term);
+    group.log.restore_start(index, record.term, members);
   }
   group.begins_nowhere = group.after_hole = false;
   return {};
@@ -86,7 +103,8 @@ Status RecoveredLogs::visit_mark(Group& group, const wal::Record& record) {
 
 Status RecoveredLogs::visit_entry(Group& group, const wal::Record& record) {
   const auto kind = static_cast<raft::EntryKind>(record.kind);
-  if (kind != raft::EntryKind::kNoop && kind != raft::EntryKind::kCommand) {
+  if (kind != raft::EntryKind::kNoop && kind != raft::EntryKind::kCommand &&
+      kind != raft::EntryKind::kMembership) {
     return {Code::kUnsupported, "the log has an entry of shard " + record.group.to_string() +
                                     " of the unknown kind " + std::to_string(record.kind)};
   }
@@ -133,7 +151,7 @@ Status RecoveredLogs::begin_hole(GroupId id, Group& group, const wal::Wal::Rerea
     // The kv has lost the state on which the log is based, and will get it back or a later one. The
     // log continues from its present start.
     if (!group.begins_nowhere && group.log.start() > group.base.applied) {
-      group.base = {group.log.start(), group.log.term_at(group.log.start())};
+      group.base = start_of(group.log);
     }
     if (!group.begins_nowhere && group.log.last_index() > group.base.applied) {
       DRUMLIN_ASSIGN(std::vector<wal::Record> left,
@@ -152,14 +170,14 @@ Status RecoveredLogs::begin_hole(GroupId id, Group& group, const wal::Wal::Rerea
 // The hole lost nothing if the entries after it continue the state of the kv, either directly or
 // because a mark says so.
 void RecoveredLogs::close_hole(Group& group) {
-  const auto& [applied, term] = group.base;
+  const auto& [applied, term, members] = group.base;
   raft::Log& log = group.log;
   const bool reaches = log.start() <= applied && applied <= log.last_index();
   if (group.after_hole && !group.entries_since) return;
   if (!reaches) return;
   if (group.begins_nowhere)
     log.restore_start(applied, log.start() == applied ? Term() : log.term_at(applied));
-  if (group.begins_nowhere && log.start() == applied) log.set_start_term(term);
+  if (group.begins_nowhere && log.start() == applied) log.set_start(term, members);
   group.begins_nowhere = group.after_hole = false;
 }
 
@@ -170,7 +188,7 @@ Status RecoveredLogs::finish() {
     // says where the log ended.
     const bool only_marks = group.marks_lost && !group.after_hole && !group.begins_nowhere;
     if (only_marks && group.log.last_index() < group.base.applied) {
-      group.log.reset(group.base.applied, group.base.term);
+      group.log.reset(group.base.applied, group.base.term, group.base.members);
       continue;
     }
     const bool no_beginning =
@@ -192,7 +210,7 @@ Status RecoveredLogs::count_loss(Group& group) {
     group.ended = group.log.last_index();
     group.ended_term = group.log.last_term();
   }
-  group.log.reset(group.base.applied, group.base.term);
+  group.log.reset(group.base.applied, group.base.term, group.base.members);
   // The kv has the effects of all lost entries.
   if (group.ended == group.base.applied && group.ended != LogIndex()) return {};
   RecoveredLog& result = group.result;

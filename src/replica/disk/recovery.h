@@ -2,7 +2,8 @@
 //
 // A truncated log begins in the middle: its first entry has no known predecessor until a mark names
 // the entry after which the log begins. A mark is a record of kind wal::kMark with index 0; its
-// term and data are those of the named entry. Marks for all groups are written before old files are
+// term is that of the named entry, and its data are that entry's index and, unless they are the
+// founders, the members at that entry. Marks for all groups are written before old files are
 // removed.
 //
 // Holes. The entries before a hole and those after it cannot be joined by index, as the hole may
@@ -24,8 +25,9 @@
 
 namespace drumlin::replica {
 
-wal::Record mark_of(GroupId group, LogIndex index, Term term);
-wal::Record restart_of(GroupId group, LogIndex index, Term term);
+// For the start of the log.
+wal::Record mark_of(GroupId group, const raft::Log& log);
+wal::Record restart_of(GroupId group, const raft::Log& log);
 wal::Record record_of(GroupId group, const raft::Entry& entry);
 raft::Entry entry_of(wal::Record record);
 
@@ -46,11 +48,12 @@ class RecoveredLogs {
   struct Base {
     LogIndex applied;
     Term term;
+    std::optional<raft::Membership> members = {};  // nothing: the founders
   };
   // `cache_bytes`: size of each group's newest entries that stay in memory.
   RecoveredLogs(const std::vector<GroupId>& groups, size_t cache_bytes);
   RecoveredLogs(const std::map<GroupId, Base>& groups, size_t cache_bytes);
-  // For wal::Wal::open. kCorrupt for a group that this node does not hold, as its log would be lost
+  // For wal::Wal::open. kCorrupt for a group that the cluster does not have, as its log would be lost
   // unnoticed. kUnsupported for a kind of entry that this build does not know.
   Status visit(const wal::Record& record);
   // Handles a hole, but not a torn tail. Yields. Errors are those of `reread`.

@@ -63,7 +63,8 @@ void Auditor::ask() {
   const auto at = propose_(audit_.verdict());
   if (!at.ok()) return;  // the next tick tries again
   next_ = after(services_.runtime.clock(), services_.options.audit);
-  audit_.ask(at->index, core_.progress().size() + 1);
+  asked_ = core_.members().all();
+  audit_.ask(at->index, asked_.size());
 }
 
 // Called while the state is exactly that after entry `index`.
@@ -90,6 +91,7 @@ void Auditor::hear(NodeId from, LogIndex index, uint64_t hash) {
 }
 
 void Auditor::judge(NodeId voter, LogIndex index, uint64_t hash) {
+  if (!asked_.contains(voter)) return;
   const observe::Log& log = services_.observer.log;
   switch (audit_.hear(voter, index, hash)) {
     case Audit::Finding::kNothing:
@@ -143,6 +145,11 @@ void Auditor::rebuild() {
     loop_.wake(group_);
     applier_.sweep();
   });
+}
+
+void Auditor::state_dropped() {
+  wrong_at_ = LogIndex();
+  snapshot_installed();
 }
 
 void Auditor::snapshot_installed() {

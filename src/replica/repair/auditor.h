@@ -38,6 +38,9 @@ class Auditor {
   void hear(NodeId from, LogIndex index, uint64_t hash);
   // The state was replaced by a snapshot.
   void snapshot_installed();
+  // The state is about to be deleted, because the replica was removed.
+  void state_dropped();
+  bool rebuilding() const { return rebuilding_; }
   void stop() { stopped_ = true; }
 
   // The state was found to be wrong and is not replaced yet.
@@ -62,6 +65,7 @@ class Auditor {
   WaitQueue& readers_;
   const Propose propose_;
   Audit audit_;
+  raft::Nodes asked_;  // the members at the last question
   Instant next_ = kNever;
   bool asked_early_ = false;  // the last question was asked before it was due
   // The entry by which the state was last found to be wrong. Earlier verdicts are ignored: the log

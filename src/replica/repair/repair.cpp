@@ -29,12 +29,10 @@ constexpr Duration kRestoreRoundTimeout = 8s;  // for all pieces of a round
 
 }  // namespace
 
-Repair::Repair(Services& services, Loop& loop, const Groups& groups, const Voters& voters,
-               Space& space, Chunks& chunks)
+Repair::Repair(Services& services, Loop& loop, const Groups& groups, Space& space, Chunks& chunks)
     : services_(services),
       loop_(loop),
       groups_(groups),
-      voters_(voters),
       space_(space),
       chunks_(chunks),
       wanted_(services.runtime.scheduler(), services.runtime.clock()),
@@ -71,9 +69,16 @@ void Repair::run(Cancellation& stop) {
 // Orders the leader first or, on the leader, the followers that answer. Other replicas may be
 // unreachable, and asking them delays the entries that wait for their chunks.
 std::vector<NodeId> Repair::others(uint32_t shard) const {
-  std::vector<NodeId> out = voters_.at(GroupId(shard));
-  std::erase(out, services_.options.self);
-  const raft::Raft& core = groups_.at(GroupId(shard))->core();
+  const Group& group = *groups_.at(GroupId(shard));
+  const raft::Raft& core = group.core();
+  // The log of a replica that is being filled does not know the members yet.
+  raft::Nodes nodes = services_.placement_of(group.id()).holders;
+  if (group.held()) nodes.merge(core.members().all());
+  nodes.insert(core.leader());
+  std::vector<NodeId> out;
+  std::ranges::copy_if(nodes, std::back_inserter(out), [this](NodeId node) {
+    return node != NodeId() && node != services_.options.self;
+  });
   std::stable_partition(out.begin(), out.end(), [&core](NodeId peer) {
     const auto follower = core.progress().find(peer);
     return peer == core.leader() || (follower != core.progress().end() &&
@@ -118,6 +123,7 @@ void Repair::want(uint32_t shard, const shard::LargeBody& body) {
 Status Repair::complete(uint32_t shard, const shard::LargeBody& body, Instant deadline, Rate rate) {
   while (!chunks_.here(shard, body)) {
     if (stops()) return {Code::kUnavailable, "this node stops"};
+    if (groups_.at(GroupId(shard))->vacant()) return {Code::kUnavailable, "not a replica"};
     const std::vector<uint32_t> lacking = chunks_.absent(shard, body);
     if (lacking.empty()) {
       chunks_.sync(shard, body.number);
@@ -208,6 +214,7 @@ void Repair::complete_next(RepairJob job) {
   const uint64_t body = job.body.number;
   const Status here = complete(
       shard, job.body, after(services_.runtime.clock(), 2 * kChunkFetchTimeout), Rate::kLimited);
+  if (groups_.at(GroupId(shard))->vacant()) return;
   if (here.is(Code::kUnavailable)) {
     queue_.add(std::move(job), after(services_.runtime.clock(), kBodyRetryDelay));
     return;
@@ -276,7 +283,7 @@ bool Repair::needs_repair(const std::string& key) {
 
 Repair::Found Repair::restore(const std::string& key, Instant deadline) {
   const auto piece = bodies::PieceKey::decode(key);
-  if (!piece || !voters_.contains(GroupId(piece->body.shard))) return Found::kNowhere;
+  if (!piece || !groups_.contains(GroupId(piece->body.shard))) return Found::kNowhere;
   const RowRequest request{piece->body.shard, piece->body.generation == bodies::BodyKey::kChunks,
                            key.substr(bodies::PieceKey::kGenerationEnd)};
   return ask(

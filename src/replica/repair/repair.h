@@ -30,8 +30,7 @@ namespace drumlin::replica {
 class Repair {
  public:
   // All arguments must outlive it.
-  Repair(Services& services, Loop& loop, const Groups& groups, const Voters& voters, Space& space,
-         Chunks& chunks);
+  Repair(Services& services, Loop& loop, const Groups& groups, Space& space, Chunks& chunks);
 
   // Works through the queue until `stop`, in a fiber of its own.
   void run(Cancellation& stop);
@@ -97,7 +96,6 @@ class Repair {
   Services& services_;
   Loop& loop_;
   const Groups& groups_;
-  const Voters& voters_;
   Space& space_;
   Chunks& chunks_;
   RepairQueue queue_;

@@ -20,20 +20,26 @@ Status Verifier::begin(Task task) {
   report_ = {};
   report_.task = task;
   report_.running = true;
-  report_.shards = static_cast<uint32_t>(groups_.size());
-  services_.runtime.spawn("verify", [this] { run(); });
+  std::vector<Group*> held;
+  for (const auto& [id, group] : groups_) {
+    if (group->held()) held.push_back(group.get());
+  }
+  report_.shards = static_cast<uint32_t>(held.size());
+  services_.runtime.spawn("verify", [this, held = std::move(held)] { run(held); });
   return {};
 }
 
 Verifier::Report Verifier::report() const {
   Report out = report_;
   if (reading_) out.read = scrub_.report();
+  // The scrub also passes over the shards that this node does not hold.
+  out.read.shards = out.read.shards * out.shards / groups_.size();
   return out;
 }
 
-void Verifier::run() {
+void Verifier::run(const std::vector<Group*>& held) {
   std::vector<Group*> incomplete;
-  for (const auto& [id, group] : groups_) {
+  for (Group* const group : held) {
     if (stop_.cancelled()) return;
     const Chunks::Census census = check(*group);
     ++report_.shards_done;
@@ -42,9 +48,9 @@ void Verifier::run() {
     report_.incomplete += census.lacking.size();
     report_.orphans += census.orphans.size();
     report_.drafts += census.drafts;
-    if (lost || !census.lacking.empty()) incomplete.push_back(group.get());
+    if (lost || !census.lacking.empty()) incomplete.push_back(group);
     const bool amiss = !census.lacking.empty() || !census.orphans.empty();
-    if (report_.task.repair && amiss) upkeep_.reconcile(static_cast<uint32_t>(id.value()));
+    if (report_.task.repair && amiss) upkeep_.reconcile(static_cast<uint32_t>(group->id().value()));
   }
   if (report_.task.repair && !await_repair(std::move(incomplete))) return;
   if (report_.task.deep && !read_all()) return;
@@ -57,7 +63,7 @@ void Verifier::run() {
 bool Verifier::await_repair(std::vector<Group*> incomplete) {
   uint64_t least = UINT64_MAX;
   Instant deadline = after(services_.runtime.clock(), kRepairPatience);
-  while (!incomplete.empty() && !services_.options.alone &&
+  while (!std::ranges::all_of(incomplete, &Group::alone) &&
          services_.runtime.clock().now() < deadline) {
     if (!services_.runtime.sleep_for(kPause, &stop_).ok()) return false;
     uint64_t bodies = 0;
@@ -66,7 +72,7 @@ bool Verifier::await_repair(std::vector<Group*> incomplete) {
     report_.incomplete_objects.clear();
     std::erase_if(incomplete, [&](Group* group) {
       const Chunks::Census census = check(*group);
-      const bool lost = !group->loss().empty();
+      const bool lost = group->held() && !group->loss().empty();
       shards += lost ? 1 : 0;
       bodies += census.lacking.size();
       missing += census.lacking_chunks + (lost ? 1 : 0);

@@ -53,7 +53,7 @@ class Verifier {
   Report report() const;
 
  private:
-  void run();
+  void run(const std::vector<Group*>& held);
   bool await_repair(std::vector<Group*> incomplete);
   bool read_all();
   Chunks::Census check(Group& group);

@@ -17,7 +17,6 @@ Snapshots::Snapshots(Services& services, Loop& loop, GroupId group, raft::Raft& 
       core_(core),
       applier_(applier),
       installed_(std::move(installed)),
-      rows_left_(!services.options.alone),
       useful_until_(core.last_index() + 1),
       last_part_(services.runtime.clock().now()),
       receiving_(services.runtime.scheduler(), services.runtime.clock()),
@@ -54,6 +53,7 @@ void Snapshots::rebuild() {
   if (stopped_ || !core_.state_lost()) return;
   incoming_.reset();
   applier_.rebuild();
+  rows_left_ = false;
 }
 
 void Snapshots::sweep(bool room) {

@@ -61,7 +61,7 @@ class Snapshots::Source {
         }
         bytes += bytes_of(row);
         if (!row.offered || pieces == Pieces::kKeys) continue;
-        row.hash = xxh3(row.value) | 1U;
+        row.hash = hash_of_offer(row.value);
         withheld_[part.rows.size() - 1] = std::exchange(row.value, {});
       }
       part.last = !cursor_->valid();
@@ -104,7 +104,8 @@ class Snapshots::Source {
 };
 
 bool Snapshots::wanted_still(const raft::Output::Snapshot& wanted) const {
-  return !stopped_ && core_.role() == raft::Role::kLeader && core_.term() == wanted.term;
+  return !stopped_ && core_.role() == raft::Role::kLeader && core_.term() == wanted.term &&
+         core_.members().contains(wanted.peer);
 }
 
 void Snapshots::send(const raft::Output::Snapshot& wanted) {
@@ -163,8 +164,10 @@ Result<LogIndex> Snapshots::send_image(const Applier::Image& image,
   services_.runtime.secure_random(id);  // two transfers must not have the same id
   part.transfer = (load_le<uint64_t>(id.data()) + 2 * static_cast<uint64_t>(round.number)) | 1U;
   part.continues = std::exchange(round.transfer, part.transfer);
-  services_.observer.log.info(
-      "raft", "sending a snapshot",
+  // Snapshots are the usual way to fill a new replica, and a join would log hundreds.
+  const bool repairs = core_.members().votes(wanted.peer);
+  services_.observer.log.write(
+      repairs ? observe::Level::kInfo : observe::Level::kDebug, "raft", "sending a snapshot",
       {{"shard", group_}, {"to", wanted.peer}, {"index", image.index}, {"round", round.number}});
   Source source(services_.runtime, services_.options.snapshot_part_bytes, image);
   while (wanted_still(wanted)) {

@@ -56,6 +56,7 @@ class Snapshots {
     return sending_.empty() ? match : std::max(match, *sending_.begin());
   }
   bool sending() const { return !sending_.empty(); }
+  bool receiving() const { return receiving_.locked(); }
   void stop() { stopped_ = true; }
 
  private:
@@ -98,7 +99,7 @@ class Snapshots {
   Applier& applier_;
   Installed installed_;
   std::optional<Incoming> incoming_;
-  bool rows_left_;         // rows of a transfer, or possibly so
+  bool rows_left_ = true;  // rows of a transfer, or possibly so
   LogIndex useful_until_;  // a replica that has applied this entry does not need those rows
   Instant last_part_;      // or the start
   uint64_t unflushed_bytes_ = 0;

@@ -20,10 +20,14 @@ Result<bool> is_staged(kv::Kv& kv, const kv::View& view, const std::string& key,
   const auto value = view.get(key);
   if (value.is(Code::kCorrupt) && kv.upkeep().damage().ok()) return false;
   DRUMLIN_TRY(value.status());
-  return *value && (xxh3(**value) | 1U) == hash;
+  return *value && hash_of_offer(**value) == hash;
 }
 
 }  // namespace
+
+uint64_t hash_of_offer(std::string_view value) {
+  return xxh3(value) | 1U;
+}
 
 Result<std::vector<uint32_t>> lacking_rows(kv::Kv& kv, const std::string& prefix,
                                            std::span<const SnapshotPart::Row> rows) {

@@ -15,6 +15,9 @@
 
 namespace drumlin::replica {
 
+// For SnapshotPart::Row::hash; never 0.
+uint64_t hash_of_offer(std::string_view value);
+
 // The positions of the offered rows that are absent, or have another hash than the one given, or
 // are damaged.
 Result<std::vector<uint32_t>> lacking_rows(kv::Kv& kv, const std::string& prefix,

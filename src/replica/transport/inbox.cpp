@@ -64,13 +64,13 @@ void Inbox::take_raft(NodeId from, const Blob& payload) {
   }
 }
 
-// For a full disk: keeps only those entries that a new leader must commit before it can serve
-// reads.
+// For a full disk: keeps only changes of members, and the entries that a new leader must commit
+// before it can serve reads.
 void Inbox::keep_required_entries(raft::Message& message) const {
   size_t bytes = 0;
   const auto end =
       std::find_if(message.entries.begin(), message.entries.end(), [&](const raft::Entry& entry) {
-        if (entry.kind == raft::EntryKind::kNoop) return false;
+        if (entry.kind != raft::EntryKind::kCommand) return false;
         bytes += entry_bytes(entry);
         return entry.term == message.term || !parts_.space.admits_old_entries(bytes);
       });
@@ -108,6 +108,8 @@ Result<Rope> Inbox::on_request(NodeId from, uint8_t kind, Buffer payload) {
       return read_chunk(payload.view());
     case kReadRow:
       return read_row(payload.view());
+    case kMembers:
+      return committed_members(payload.view());
     default:
       return Status(Code::kUnsupported, "unknown request kind " + std::to_string(kind));
   }
@@ -139,11 +141,10 @@ Result<Rope> Inbox::query(std::string_view payload) {
 Result<Rope> Inbox::take_snapshot(NodeId from, std::string_view payload) {
   DRUMLIN_ASSIGN(const SnapshotPart part, decode_snapshot_part(payload));
   Group* const group = find(GroupId(part.shard));
-  if (group == nullptr || !parts_.requests.admitted()) {
+  if (group == nullptr || !parts_.requests.admitted() || !group->occupy()) {
     return Status(Code::kUnavailable, "not a replica (yet)");
   }
-  const auto& voters = parts_.voters.at(group->id());
-  if (std::find(voters.begin(), voters.end(), from) == voters.end()) {
+  if (from != group->core().leader() && !group->core().members().contains(from)) {
     return Status(Code::kPermissionDenied, "not a replica of the shard");
   }
   if (parts_.space.level() != Space::Level::kPlenty) {
@@ -171,6 +172,13 @@ Result<Rope> Inbox::read_chunk(std::string_view payload) {
   DRUMLIN_ASSIGN(const ReadChunk wanted, decode_read_chunk(payload));
   DRUMLIN_ASSIGN(const Blob bytes, parts_.chunks.read(wanted.id, wanted.first, wanted.count));
   return Rope({}, bytes);
+}
+
+Result<Rope> Inbox::committed_members(std::string_view payload) const {
+  const Group* const group = find(GroupId(Reader(payload).u32()));
+  const auto proof = group == nullptr ? std::nullopt : group->core().committed_members();
+  if (!proof) return not_leader({});
+  return Rope(encode(*proof));
 }
 
 Result<Rope> Inbox::read_row(std::string_view payload) {

@@ -24,7 +24,6 @@ class Inbox final : public rpc::Handler {
   struct Parts {
     Services& services;
     const Groups& groups;
-    const Voters& voters;
     Requests& requests;
     Gate& gate;
     Space& space;
@@ -52,6 +51,7 @@ class Inbox final : public rpc::Handler {
   Result<Rope> finish_body(std::string_view payload);
   Result<Rope> read_chunk(std::string_view payload);
   Result<Rope> read_row(std::string_view payload);
+  Result<Rope> committed_members(std::string_view payload) const;
   // `asked`: how long the sender waits. Limited to this node's own request timeout.
   Instant deadline(Duration asked = kForever) const;
 

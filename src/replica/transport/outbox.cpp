@@ -63,7 +63,9 @@ void Outbox::send_batches(NodeId to, rpc::Lane lane, uint8_t kind,
 // The simulator injects the faults of real connections: a broken one loses frames, and one that is
 // reopened after a timeout may repeat some.
 void Outbox::send_frame(NodeId to, rpc::Lane lane, uint8_t kind, Rope payload) {
-  rpc::Peer& peer = *peers_.at(to);
+  const auto found = peers_.find(to);
+  if (found == peers_.end()) return;
+  rpc::Peer& peer = *found->second;
   if (services_.runtime.buggify("replica.lose_frame")) return;
   if (services_.runtime.buggify("replica.repeat_frame")) peer.send(lane, kind, payload);
   send_late(to, lane, kind, payload);
@@ -74,7 +76,9 @@ void Outbox::send_frame(NodeId to, rpc::Lane lane, uint8_t kind, Rope payload) {
 void Outbox::send_late(NodeId to, rpc::Lane lane, uint8_t kind, const Rope& payload) {
   const Clock& clock = services_.runtime.clock();
   if (late_ && late_->due <= clock.now()) {
-    peers_.at(late_->to)->send(late_->lane, late_->kind, std::move(late_->payload));
+    const auto peer = peers_.find(late_->to);
+    if (peer != peers_.end())
+      peer->second->send(late_->lane, late_->kind, std::move(late_->payload));
     late_.reset();
   }
   const Duration delay =

@@ -21,6 +21,8 @@ class Outbox {
   using Peers = std::map<NodeId, rpc::Peer*>;
   // `services` and the peers must outlive it. Peers: all other nodes of the cluster.
   Outbox(Services& services, Peers peers);
+  // Messages to other nodes than these are dropped.
+  void set_peers(Peers peers) { peers_ = std::move(peers); }
 
   // Takes the messages of a group's turn, and leaves `messages` empty.
   void post(GroupId group, std::vector<raft::Message>& messages);
@@ -57,7 +59,7 @@ class Outbox {
   };
 
   Services& services_;
-  const Peers peers_;
+  Peers peers_;
   std::map<NodeId, Posted> posted_;
   std::optional<DelayedFrame> late_;
   observe::Counter& messages_sent_;

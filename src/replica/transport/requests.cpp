@@ -32,7 +32,8 @@ Result<QueryReply> Requests::query(const QueryRequest& request, Instant deadline
 }
 
 Status Requests::finish_body(uint32_t shard, const shard::LargeBody& body, Instant deadline) {
-  if (find(shard) == nullptr) return {Code::kUnavailable, "not a replica"};
+  Group* const group = find(shard);
+  if (group == nullptr || !group->occupy()) return {Code::kUnavailable, "not a replica"};
   return repair_.complete(shard, body, deadline);
 }
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/codec.h"
 #include "replica/messages.capnp.h"
 #include "rpc/capnp.h"
 #include "shard/command.h"
@@ -106,12 +107,14 @@ Status read(wire::RaftMessage::Reader in, const Blob& frame, size_t& room, Group
   LogIndex index = m.index;
   for (const auto entry : entries) {
     ++index;
-    if (entry.getKind() != static_cast<uint8_t>(EntryKind::kNoop) &&
-        entry.getKind() != static_cast<uint8_t>(EntryKind::kCommand)) {
+    const auto kind = static_cast<EntryKind>(entry.getKind());
+    if (kind == EntryKind::kMembership) {
+      DRUMLIN_TRY(raft::Membership::decode(bytes_of(entry.getData())).status());
+    } else if (kind != EntryKind::kNoop && kind != EntryKind::kCommand) {
       return malformed("raft entry kind");
     }
-    m.entries.push_back(Entry{Term(entry.getTerm()), index, static_cast<EntryKind>(entry.getKind()),
-                              frame.share(bytes_of(entry.getData()))});
+    m.entries.push_back(
+        Entry{Term(entry.getTerm()), index, kind, frame.share(bytes_of(entry.getData()))});
   }
   return {};
 }
@@ -415,6 +418,22 @@ Result<Audited> decode_audited(std::string_view bytes) {
     out.hash = root.getHash();
     return Status();
   }));
+  return out;
+}
+
+std::string encode(const raft::CommittedMembers& proof) {
+  std::string bytes;
+  Writer out(bytes);
+  out.u64(proof.term.value());
+  out.u64(proof.index.value());
+  return bytes + proof.members.encode();
+}
+
+Result<raft::CommittedMembers> decode_committed_members(std::string_view bytes) {
+  Reader in(bytes);
+  raft::CommittedMembers out{Term(in.u64()), LogIndex(in.u64()), {}};
+  if (!in.ok()) return malformed("members");
+  DRUMLIN_ASSIGN(out.members, raft::Membership::decode(in.rest()));
   return out;
 }
 

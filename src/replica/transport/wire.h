@@ -18,6 +18,7 @@
 #include "base/status.h"
 #include "base/time.h"
 #include "bodies/keys/piece_key.h"
+#include "raft/membership.h"
 #include "raft/types.h"
 #include "rpc/frame.h"
 #include "shard/features.h"
@@ -57,8 +58,15 @@ inline constexpr uint8_t kOpenTransactions = 17;
 inline constexpr uint8_t kNews = 18;
 // Used by node/recovery/completeness.h.
 inline constexpr uint8_t kShardsWithoutState = 19;
+// The payload is u32 shard. Its leader answers with raft::CommittedMembers: see eviction.h.
+inline constexpr uint8_t kMembers = 20;
+// Used by node/membership/local_registry.h.
+inline constexpr uint8_t kRegistry = 21;
+// Used by node/membership/reports.h.
+inline constexpr uint8_t kReport = 22;
 // Requests that wait for no other request: see rpc::PeerOptions::prompt.
-inline constexpr rpc::Kinds kPrompt = {kSnapshot, kStoreChunk, kReadChunk, kReadRow};
+inline constexpr rpc::Kinds kPrompt = {kSnapshot, kStoreChunk, kReadChunk, kReadRow,
+                                       kMembers,  kRegistry,   kReport};
 
 // The approximate size of an entry on the wire and in the log.
 size_t entry_bytes(const raft::Entry& entry);
@@ -187,6 +195,9 @@ struct Audited {
 };
 std::string encode(const Audited& audited);
 Result<Audited> decode_audited(std::string_view bytes);
+
+std::string encode(const raft::CommittedMembers& proof);
+Result<raft::CommittedMembers> decode_committed_members(std::string_view bytes);
 
 // The status of a node that is not the leader names the leader, if it is known.
 Status not_leader(NodeId leader);

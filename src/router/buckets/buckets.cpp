@@ -15,7 +15,13 @@ using shard::Reply;
 using store::Call;
 
 constexpr uint32_t kCatalogue = 0;
-constexpr uint32_t kUsualPartitions = 16;
+
+// Enough to spread one bucket over all nodes, and no more, because a listing asks every partition.
+uint32_t partitions_for(size_t nodes) {
+  if (nodes <= 8) return 16;
+  return nodes <= 32 ? 64 : 256;
+}
+
 // How often a driver may find that another one has changed the record meanwhile.
 constexpr int kRounds = 8;
 constexpr Duration kSweepTimePerBucket = 1s;
@@ -225,7 +231,8 @@ Status Buckets::create(std::string_view name, const Call& call, uint32_t partiti
     return {Code::kInvalidArgument, "the cluster has " + std::to_string(shards) + " shards, and " +
                                         std::to_string(partitions) + " partitions need as many"};
   }
-  if (partitions == 0) partitions = std::min(kUsualPartitions, shards);
+  if (partitions == 0) partitions = std::min(settings_.bucket_partitions, shards);
+  if (partitions == 0) partitions = std::min(partitions_for(shards_.nodes()), shards);
   DRUMLIN_ASSIGN(const Reply reply,
                  catalogue(command_of(shard::CreateBucket{
                                std::string(name), partitions, call.access.who.user,
@@ -421,7 +428,8 @@ Status Buckets::finish_reopen(const BucketRecord& bucket, Instant deadline) {
 }
 
 Status Buckets::roll_forward(const BucketRecord& bucket, Instant deadline) {
-  runtime_.probe("bucket.rolled_forward");
+  // Changes of a bucket's configuration may meet without any fault, and then help each other.
+  if (bucket.state != BucketState::kReopening) runtime_.probe("bucket.rolled_forward");
   switch (bucket.state) {
     case BucketState::kCreating:
       return finish_create(bucket, deadline);
@@ -440,17 +448,36 @@ Status Buckets::roll_forward(const BucketRecord& bucket, Instant deadline) {
   DRUMLIN_UNREACHABLE("bucket state");
 }
 
+// A change whose request is still in progress ends by itself in a moment, and is left out.
+Result<shard::ListBucketsReply> Buckets::settled_page(const shard::ListBuckets& query,
+                                                      Instant deadline) {
+  constexpr Duration kUsualChange = 250ms;
+  DRUMLIN_ASSIGN(const auto first, page(query, deadline));
+  const auto is_active = [](const BucketRecord& each) {
+    return each.state == BucketState::kActive;
+  };
+  if (std::ranges::all_of(first.records, is_active)) return first;
+  DRUMLIN_TRY(runtime_.sleep_for(kUsualChange));
+  DRUMLIN_ASSIGN(auto second, page(query, deadline));
+  std::erase_if(second.records, [&](const BucketRecord& bucket) {
+    const auto before = std::ranges::find(first.records, bucket.name, &BucketRecord::name);
+    return before == first.records.end() || is_active(*before) || before->epoch != bucket.epoch;
+  });
+  return second;
+}
+
 Status Buckets::sweep(Instant deadline) {
   Status first_failure;
   shard::ListBuckets query;
   for (;;) {
-    DRUMLIN_ASSIGN(const auto reply, page(query, deadline));
+    DRUMLIN_ASSIGN(const auto reply, settled_page(query, deadline));
     for (const BucketRecord& bucket : reply.records) {
       if (bucket.state == BucketState::kActive) continue;
       observer_.log.info("bucket", "rolling a half-done change forward", {{"bucket", bucket.name}});
       // A stuck bucket must not delay the following ones.
       const Instant limit = std::min(deadline, after(runtime_.clock(), kSweepTimePerBucket));
       const Status moved = roll_forward(bucket, limit);
+      if (bucket.state == BucketState::kReopening) runtime_.probe("bucket.rolled_forward");
       if (!moved.ok() && first_failure.ok()) first_failure = moved;
     }
     if (!reply.more) return first_failure;

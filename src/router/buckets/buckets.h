@@ -72,6 +72,7 @@ class Buckets {
   using Step = std::function<Result<shard::Reply>(uint32_t shard)>;
   Result<shard::BucketRecord> record(std::string_view name, Instant deadline);
   Result<shard::ListBucketsReply> page(shard::ListBuckets query, Instant deadline);
+  Result<shard::ListBucketsReply> settled_page(const shard::ListBuckets& query, Instant deadline);
   Result<shard::Reply> catalogue(shard::Command command, Instant deadline);
   Result<shard::Reply> take_step(uint32_t shard, shard::Command command, Instant deadline);
   void repeat_late(uint32_t shard, const shard::Command& command);

@@ -30,11 +30,11 @@ Status ChunkClient::store(const std::shared_ptr<QuorumWriter::Body>& body, NodeI
                           std::string_view label, Instant deadline) {
   const auto send = [this, id, crc, bytes, label = std::string(label)](NodeId node, Instant until) {
     if (node == self_) return local_.store_chunk(id, crc, bytes, label);
-    if (!peers_.at(node)->connected(rpc::Lane::kBulk)) {
+    if (!is_connected(peers_, node, rpc::Lane::kBulk)) {
       return Status(Code::kUnavailable, "no connection");
     }
-    return peers_.at(node)
-        ->call(replica::kStoreChunk, replica::encode_chunk(id, crc, bytes, label), until)
+    return call_peer(peers_, node, replica::kStoreChunk,
+                     replica::encode_chunk(id, crc, bytes, label), until)
         .status();
   };
   return writer_.to_majority(body, replicas_of_[id.shard], leader, bytes.size(), send, deadline);
@@ -48,29 +48,34 @@ Status ChunkClient::finish(const std::shared_ptr<QuorumWriter::Body>& spread, No
     Writer writer(payload);
     writer.u32(shard);
     writer.raw(shard::encode(body));
-    return peers_.at(node)->call(replica::kFinishBody, std::move(payload), until).status();
+    return call_peer(peers_, node, replica::kFinishBody, std::move(payload), until).status();
   };
   return writer_.to_majority(spread, replicas_of_[shard], leader, 0, send, deadline);
 }
 
 Result<Blob> ChunkClient::ask(NodeId node, const replica::ReadChunk& wanted, Instant deadline) {
   if (node == self_) return local_.read_chunk(wanted);
-  return peers_.at(node)->call(replica::kReadChunk, replica::encode(wanted), deadline);
+  return call_peer(peers_, node, replica::kReadChunk, replica::encode(wanted), deadline);
 }
 
 Result<Blob> ChunkClient::read(NodeId leader, const replica::ReadChunk& wanted, Instant deadline) {
-  std::vector<NodeId> order = replicas_of_[wanted.id.shard];
   const auto rank = [&](NodeId node) { return node == self_ ? 0 : node == leader ? 1 : 2; };
-  std::stable_sort(order.begin(), order.end(),
-                   [&](NodeId a, NodeId b) { return rank(a) < rank(b); });
   for (;;) {
     if (stopping_.cancelled()) return Status(Code::kUnavailable, "this node stops");
+    std::vector<NodeId> order =
+        with_holders(replicas_of_[wanted.id.shard], local_.holders(wanted.id.shard));
+    std::stable_sort(order.begin(), order.end(),
+                     [&](NodeId a, NodeId b) { return rank(a) < rank(b); });
+    // A replica that was filled after the body was deleted lacks what others keep for readers.
+    Status gone;
     for (const NodeId node : order) {
       const Instant until = std::min(deadline, after(runtime_.clock(), kReadTime));
       auto bytes = ask(node, wanted, until);
-      if (bytes.ok() || bytes.is(Code::kNotFound) || bytes.is(Code::kCorrupt)) return bytes;
+      if (bytes.ok() || bytes.is(Code::kCorrupt)) return bytes;
+      if (bytes.is(Code::kNotFound)) gone = bytes.status();
       runtime_.probe("router.chunk_elsewhere");
     }
+    DRUMLIN_TRY(gone);
     if (runtime_.clock().now() + kPause >= deadline) break;
     DRUMLIN_TRY(runtime_.sleep_for(kPause, &stopping_));
   }

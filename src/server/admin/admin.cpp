@@ -10,6 +10,7 @@
 #include <functional>
 #include <map>
 
+#include "server/admin/cluster.h"
 #include "server/api_call.h"
 
 namespace drumlin::server {
@@ -73,6 +74,8 @@ void print_status(const json::object& status) {
   if (const json::value* const why = status.if_contains("degraded")) {
     fmt::print("DEGRADED: {}\n", text(*why));
   }
+  if (const auto* const moves = status.if_contains("moves"))
+    fmt::print("moving: {}\n", progress_of_moves(*moves));
   if (const json::value* const store = status.if_contains("damaged_store")) {
     fmt::print("a damaged key-value store was set aside, and is {}\n", text(*store));
   }

@@ -56,7 +56,7 @@ Status read_keys(const std::string& directory, Settings& settings) {
   settings.config.cluster_secret = field("cluster_secret");
   const boost::json::value* const nodes = keys == nullptr ? nullptr : keys->if_contains("nodes");
   if (settings.config.access_key.empty() || settings.config.secret_key.empty() ||
-      settings.config.cluster_secret.empty() || nodes == nullptr || !nodes->is_int64()) {
+      !keys->contains("cluster_secret") || nodes == nullptr || !nodes->is_int64()) {
     return bad_input(
         path + ": must be a JSON object with access_key, secret_key, cluster_secret and nodes");
   }
@@ -140,7 +140,7 @@ Result<std::optional<Settings>> local_settings(const Settings& given) {
   const bool has_secret = !given.config.secret_key.empty();
   if (has_access != has_secret)
     return std::optional<Settings>();  // validation reports the missing key
-  DRUMLIN_ASSIGN(const std::vector<std::string> names, host::list_directory(directory));
+  DRUMLIN_ASSIGN(std::vector<std::string> names, host::list_directory(directory));
   if (contains(names, "superblock")) {
     if (has_access) return std::optional<Settings>();
     return Status(bad_input(
@@ -158,6 +158,10 @@ Result<std::optional<Settings>> local_settings(const Settings& given) {
     return std::optional(std::move(out));
   }
   if (has_access) return std::optional<Settings>();
+  // The keys come with the join. A failed attempt may have left the data directory and the log.
+  const bool joins = !given.config.join.empty();
+  if (joins)
+    std::erase_if(names, [](const std::string& name) { return name.starts_with("node-1"); });
   if (!is_empty(names)) {
     return Status(
         bad_input(fmt::format("{} is not empty, and has no {} of a node: choose a new or an empty "
@@ -165,6 +169,7 @@ Result<std::optional<Settings>> local_settings(const Settings& given) {
                               "configuration with --config",
                               directory, kKeys)));
   }
+  if (joins) return std::optional(std::move(out));
   out.config.access_key = random_text(20, kUpper);
   out.config.secret_key = random_text(40, kAll);
   out.config.cluster_secret = random_text(64, "0123456789abcdef");
@@ -190,12 +195,15 @@ std::string local_data_dir(const Settings& settings) {
 Status make_local_keys(const Settings& settings) {
   if (!settings.local_is_new) return {};
   const node::Config& config = settings.config;
+  const auto quoted = [](const std::string& text) {
+    return boost::json::serialize(boost::json::string(text));
+  };
   const Status made = host::write_private_file(
       fmt::format("{}/{}", settings.local_dir, kKeys),
-      fmt::format(
-          "{{\n \"access_key\": \"{}\",\n \"secret_key\": \"{}\",\n \"cluster_secret\": \"{}\",\n "
-          "\"nodes\": 1\n}}\n",
-          config.access_key, config.secret_key, config.cluster_secret),
+      fmt::format("{{\n \"access_key\": {},\n \"secret_key\": {},\n \"cluster_secret\": {},\n "
+                  "\"nodes\": 1\n}}\n",
+                  quoted(config.access_key), quoted(config.secret_key),
+                  quoted(config.cluster_secret)),
       host::Existing::kKeep);
   if (!made.is(Code::kAlreadyExists)) return made;
   return {Code::kFailedPrecondition, "another process has just made a node in " +
@@ -205,6 +213,8 @@ Status make_local_keys(const Settings& settings) {
 Status write_local_config(const Settings& settings) {
   const std::string& directory = settings.local_dir;
   Settings absolute = settings;
+  absolute.config.join.clear();
+  absolute.config.join_token.clear();
   // The file is read from any working directory.
   for (std::string* path :
        {&absolute.data_dir, &absolute.config.tls_certificate, &absolute.config.tls_key}) {
@@ -229,7 +239,7 @@ std::string local_welcome(const Settings& settings, bool first) {
                                 url(settings, config.s3_port), url(settings, config.api_port));
   if (settings.local_keys_given) {
     out += "Keys   those that were given for this start\n";
-  } else if (first) {
+  } else if (first && config.join.empty()) {
     out += fmt::format(
         "Keys   access key {}\n       secret key {}\n       made now, and kept in {}/{}\n",
         config.access_key, config.secret_key, directory, kKeys);
@@ -238,8 +248,9 @@ std::string local_welcome(const Settings& settings, bool first) {
   }
   const std::string aws = aws_command(settings, directory, first);
   // After the first start the example bucket may exist already.
-  const std::string bucket =
-      first ? "first" : "try-" + random_text(6, "abcdefghijklmnopqrstuvwxyz0123456789");
+  const std::string bucket = first && config.join.empty()
+                                 ? "first"
+                                 : "try-" + random_text(6, "abcdefghijklmnopqrstuvwxyz0123456789");
   out += "\nTry, in another terminal:\n\n";
   out += fmt::format("  {} s3 mb s3://{}\n", aws, bucket);
   out += fmt::format("  {} s3 cp /etc/os-release s3://{}/\n", aws, bucket);

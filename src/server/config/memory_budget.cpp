@@ -33,7 +33,7 @@ uint64_t memory_allowed_by(const node::Config& config) {
   const uint64_t alone = kProgramBytes + config.kv_cache_bytes +
                          kWriteBuffers * config.kv_write_buffer_bytes +
                          limits.body_bytes_in_flight / 4 * 5 + limits.wal_queue_bytes;
-  const uint64_t nodes = config.members.size();
+  const uint64_t nodes = config.joins ? 3 : config.members.size();
   if (nodes <= 1) return alone;
   const uint64_t shards = config.shards * std::min<uint64_t>(nodes, 3) / nodes;
   // Entries of other leaders have a queue of their own. One peer may be slow.
@@ -48,7 +48,7 @@ std::string fit_into_memory(uint64_t limit, node::Config& config) {
     config.limits = scaled(given, --share);
   const std::string now = fmt::format(
       "limits.body_bytes_in_flight = {}{}", config.limits.body_bytes_in_flight,
-      config.members.size() > 1
+      config.joins || config.members.size() > 1
           ? fmt::format(" and limits.log_cache_bytes = {}", config.limits.log_cache_bytes)
           : "");
   const uint64_t needed = memory_allowed_by(config);

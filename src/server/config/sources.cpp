@@ -68,6 +68,8 @@ Status apply_flags(const Sources& sources, Settings& settings) {
     settings.config.api_port = static_cast<uint16_t>(sources.port + 1);
     settings.config.peer_port = static_cast<uint16_t>(sources.port + 2);
   }
+  if (!sources.join.empty()) settings.config.join = sources.join;
+  if (!sources.token.empty()) settings.config.join_token = sources.token;
   for (const std::string& item : sources.set) {
     const size_t equals = item.find('=');
     if (equals == std::string::npos)
@@ -98,8 +100,21 @@ Status find_local(const Sources& sources, Role role, Settings& settings) {
   return {};
 }
 
+// One file may serve the founders, which it lists, and the nodes that join them.
+bool is_founder(const Settings& settings) {
+  const node::Config& config = settings.config;
+  if (settings.id_from == Settings::IdFrom::kNumber)
+    return std::ranges::count(config.members, config.id, &node::Member::id) > 0;
+  return id_by_host_name(config.members, host::host_name()).ok();
+}
+
 Status find_id(Role role, Settings& settings) {
   node::Config& config = settings.config;
+  if (!config.join.empty() && !is_founder(settings)) {
+    config.joins = true;
+    if (settings.id_from != Settings::IdFrom::kNumber) config.id = NodeId();
+    return {};
+  }
   // A node does not connect to itself. So node 1, whose id is the default, may call itself
   // "localhost" in a file that has addresses for the others.
   const bool by_name =
@@ -142,9 +157,11 @@ Status read_settings(const Sources& given, Role role, Settings& settings) {
   }
   if (sources.config_file.empty()) {
     DRUMLIN_TRY(find_local(sources, role, settings));
-    const bool no_keys = settings.config.access_key.empty() && settings.config.secret_key.empty();
-    if (role == Role::kClient && no_keys) return explain_missing_keys(settings);
   }
+  const bool no_keys = settings.config.access_key.empty() && settings.config.secret_key.empty();
+  const bool keys_may_be_elsewhere = sources.config_file.empty() || !settings.config.join.empty();
+  if (role == Role::kClient && no_keys && keys_may_be_elsewhere)
+    return explain_missing_keys(settings);
   DRUMLIN_TRY(find_id(role, settings));
   constexpr uint32_t kMaxReactors = 64;
   if (settings.reactors > kMaxReactors) {

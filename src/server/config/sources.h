@@ -18,6 +18,8 @@ struct Sources {
   uint16_t port = 0;
   std::vector<std::string> set;  // NAME=VALUE
   std::string ca_file;
+  std::string join;
+  std::string token;
 };
 
 // Whether the settings are for running a node, or for a command that connects to one.

@@ -17,17 +17,17 @@ std::string list(const Ids& ids) {
   return fmt::format("{}", fmt::join(ids, ", "));
 }
 
-void say_what_may_be_missing(const node::Survivor& found, const node::Config& config) {
+void say_what_may_be_missing(const node::Survivor& found) {
   std::vector<uint64_t> others;
   for (const NodeId node : found.others)
     others.push_back(node.value());
   if (found.unfilled.empty()) {
-    fmt::print("Node {} has copies of all {} shards.\n", config.id.value(), found.shards);
+    fmt::print("Node {} has copies of all {} shards.\n", found.node.value(), found.shards);
   } else {
     fmt::print(
         "Node {} has good copies of only {} of {} shards: its disk took the place of a lost one, "
         "and was not filled. If the disk of another node is left, use that one.\n",
-        config.id.value(), found.shards - found.unfilled.size(), found.shards);
+        found.node.value(), found.shards - found.unfilled.size(), found.shards);
   }
   fmt::print("\nWhat may be MISSING:\n");
   if (!found.unfilled.empty()) {
@@ -65,7 +65,7 @@ int run_force_new_cluster(const Settings& settings, bool accept_loss) {
     const node::Config& config = settings.config;
     const auto found = node::examine_survivor(runtime, config);
     if (!found.ok()) return print_error(found.status());
-    say_what_may_be_missing(*found, config);
+    say_what_may_be_missing(*found);
     if (!accept_loss) {
       fmt::print(
           "\nNothing was changed. To go on without it: repeat the command with "
@@ -80,7 +80,7 @@ int run_force_new_cluster(const Settings& settings, bool accept_loss) {
         "\nThis is the whole of a new cluster now. The disks of the old one are refused: wipe "
         "them.\n"
         "Start this node{}.\n",
-        config.members.size() == 1 ? "" : ", and the others with empty data directories");
+        config.members.size() <= 1 ? "" : ", and the others with empty data directories");
     return 0;
   });
 }

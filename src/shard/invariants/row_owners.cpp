@@ -47,6 +47,7 @@ class RowOwners {
       case 0x01:  // the shard's own records
       case 0x05:
       case 0x09:
+      case 0x0a:
         return key.done();
       case 0x03:  // loaded into memory: see Shard::compare_with_rows()
       case 0x04:
@@ -68,7 +69,7 @@ class RowOwners {
       default:
         break;
     }
-    if (of_class >= 0x10 && of_class <= 0x18) {
+    if (of_class >= 0x10 && of_class <= 0x19) {
       return keys_.shard() == 0 ? in_catalogue(of_class, key, row.value()) : false;
     }
     return in_bucket(of_class, key, row.value());

@@ -80,8 +80,11 @@ Image after_power_cut(Boot& boot) {
   return boot.machine.disk().crash([](size_t) { return size_t{0}; });
 }
 
-TEST(PeerDisks, OnlyConfiguredNodesAreMembers) {
-  Boot boot(cluster(3));
+TEST(PeerDisks, OnlyConfiguredNodesAreMembersUntilNodesCanJoin) {
+  Boot(cluster(3)).run([](PeerDisks& m) { EXPECT_TRUE(m.check_member(NodeId(4)).ok()); });
+  Config earlier = cluster(3);
+  earlier.feature_level = shard::kMembership - 1;
+  Boot boot(earlier);
   boot.run([](PeerDisks& m) {
     EXPECT_TRUE(m.check_member(NodeId(2)).ok());
     EXPECT_TRUE(m.check_member(NodeId(3)).ok());

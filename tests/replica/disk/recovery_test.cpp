@@ -80,8 +80,14 @@ struct Front {
   std::optional<uint64_t> last;
 };
 
+raft::Log log_after(uint64_t index, uint64_t term, std::optional<raft::Membership> members = {}) {
+  raft::Log log(0);
+  log.reset(LogIndex(index), Term(term), members);
+  return log;
+}
+
 wal::Record mark(uint64_t index, uint64_t term) {
-  return mark_of(GroupId(1), LogIndex(index), Term(term));
+  return mark_of(GroupId(1), log_after(index, term));
 }
 
 TEST(RecoveredLogs, ALogThatWasCutBeginsWhereAMarkSays) {
@@ -241,7 +247,7 @@ std::vector<Holed> logs_with_holes() {
       {"a restart record repairs it",
        {record(1, 1, 1)},
        ended(3, 1),
-       {record(1, 4, 1), restart_of(GroupId(1), LogIndex(1), Term(1)), record(1, 2, 2)},
+       {record(1, 4, 1), restart_of(GroupId(1), log_after(1, 1)), record(1, 2, 2)},
        1,
        {2},
        std::nullopt},

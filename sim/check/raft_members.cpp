@@ -1,0 +1,106 @@
+// The part of RaftChecker that follows the members of each group.
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "sim/check/raft_checker.h"
+
+namespace drumlin::sim {
+
+const raft::Membership& RaftChecker::members_in(const Group& group,
+                                                const std::map<LogIndex, Term>& log,
+                                                LogIndex last) {
+  for (auto change = group.changes.rbegin(); change != group.changes.rend(); ++change) {
+    const auto [index, term] = change->first;
+    const auto entry = log.find(index);
+    if (index <= last && entry != log.end() && entry->second == term) return change->second;
+  }
+  return group.founders;
+}
+
+const raft::Membership& RaftChecker::members(GroupId id, LogIndex index) const {
+  const Group& group = groups_.at(id);
+  return members_in(group, group.committed, index);
+}
+
+const raft::Membership& RaftChecker::members_of(NodeId node, GroupId id) const {
+  const Group& group = groups_.at(id);
+  return group.changes.empty() ? group.founders : members_in(group, log(node, id));
+}
+
+std::set<raft::Nodes> RaftChecker::deciding(GroupId id) const {
+  std::set<raft::Nodes> out;
+  const auto add = [&out](const raft::Membership& members) {
+    out.insert(members.voters);
+    if (members.joint()) out.insert(members.outgoing);
+  };
+  add(members(id));
+  const auto& changes = groups_.at(id).changes;
+  for (auto it = changes.lower_bound({committed(id) + 1, Term()}); it != changes.end(); ++it)
+    add(it->second);
+  return out;
+}
+
+void RaftChecker::check_members(NodeId node, GroupId id, const raft::Log& log) {
+  Group& group = groups_.at(id);
+  Replica& replica = group.replicas[node];
+  replica.leaving = false;
+  // It may have installed a snapshot just before its crash.
+  if (replica.empty_since != log.last_index()) replica.empty_since.reset();
+  const auto* const entry = log.membership_at(log.last_index());
+  const raft::Membership& found = entry == nullptr ? group.founders : entry->members;
+  if (found == members_of(node, id)) return;
+  verdict_.safety("members", place(node, id, log.last_index()) +
+                                 fmt::format(": starts with {}, but its log has {}",
+                                             to_string(found), to_string(members_of(node, id))));
+}
+
+void RaftChecker::note_change(NodeId node, GroupId id, const raft::Entry& entry) {
+  Group& group = groups_.at(id);
+  const raft::Membership before = members_in(group, log(node, id), entry.index - 1);
+  const auto [change, fresh] = group.changes.emplace(
+      std::pair(entry.index, entry.term), raft::Membership::decode(entry.data.view()).value());
+  if (!fresh) return;
+  verdict_.evaluated("members");
+  for (const NodeId voter : change->second.voters) {
+    if (before.votes(voter) || !group.replicas[voter].empty_since) continue;
+    verdict_.safety("members", place(node, id, entry.index) +
+                                   fmt::format(": node {} becomes a voter before it has a state",
+                                               voter.value()));
+  }
+}
+
+void RaftChecker::left(NodeId node, GroupId id, LogIndex index, Term term, bool durable) {
+  Group& group = groups_.at(id);
+  Replica& replica = group.replicas[node];
+  replica.leaving = !durable;
+  if (durable) {
+    replica.stable = replica.log;
+    replica.empty_since = index;
+    return;
+  }
+  verdict_.evaluated("members");
+  const auto proof = group.committed.find(index);
+  if (proof == group.committed.end() || proof->second != term ||
+      members(id, index).contains(node)) {
+    return verdict_.safety("members",
+                           place(node, id, index) + ": leaves, but no removal is committed there");
+  }
+  if (!replica.log.empty() && std::pair(replica.log.rbegin()->second, replica.log.rbegin()->first) >
+                                  std::pair(term, index)) {
+    verdict_.safety("members", place(node, id, index) + ": leaves, although it has later entries");
+  }
+  replica.log = {group.committed.begin(), std::next(proof)};
+  replica.stable.clear();  // after a crash either log may come back
+}
+
+void RaftChecker::rebuilt(NodeId node, GroupId id) {
+  Replica& replica = groups_.at(id).replicas[node];
+  if (replica.leaving) {
+    verdict_.safety("members", place(node, id, replica.applied) +
+                                   ": deletes its state before the disk has its removal");
+  }
+  replica.applied = LogIndex();
+}
+
+}  // namespace drumlin::sim

@@ -1,0 +1,38 @@
+// RegistryChecker: checks the registry of a cluster whose members change. Violations ("registry"):
+//
+//   - A version does not follow from the one before it, so a change was lost.
+//   - A node's copy goes back to an earlier version, although its disk is sound.
+//   - A shard gives up voters although no operator has asked for so few copies.
+#pragma once
+
+#include <map>
+#include <set>
+#include <string>
+
+#include "sim/check/applied_commands.h"
+#include "sim/cluster/cluster.h"
+#include "sim/plan/plan.h"
+#include "sim/runtime/world.h"
+
+namespace drumlin::sim {
+
+class RegistryChecker {
+ public:
+  // All arguments must outlive it.
+  RegistryChecker(World& world, const Plan& plan, Cluster& cluster, AppliedCommands& commands);
+
+ private:
+  void applied(const AppliedCommands::Entry& entry);
+  void appended(const ReplicaEvent& event);
+  void watch_copies();
+  void require(bool holds, const std::string& what);
+
+  World& world_;
+  Cluster& cluster_;
+  size_t least_copies_ = 3;
+  uint64_t version_ = 0;  // in shard 0
+  std::set<std::string> written_;
+  std::map<uint32_t, uint64_t> copies_;  // the version that each node had last
+};
+
+}  // namespace drumlin::sim

@@ -1,0 +1,107 @@
+// The parts of Cluster for nodes that join and leave.
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "node/parts.h"
+#include "sim/cluster/cluster.h"
+
+namespace drumlin::sim {
+
+// A node has only versions that shard 0 has committed.
+const placement::Registry& Cluster::registry() const {
+  for (const auto& slot : slots_) {
+    if (slot->node == nullptr || slot->node->parts().registry == nullptr) continue;
+    const placement::Registry& own = slot->node->parts().registry->get();
+    if (own.version > registry_.version || registry_.nodes.empty()) registry_ = own;
+  }
+  return registry_;
+}
+
+Cluster::Nodes Cluster::without_removed(Nodes set) const {
+  for (uint32_t node = 1; node <= nodes(); ++node) {
+    if (was_removed(node)) set &= ~(1U << (node - 1));
+  }
+  return set;
+}
+
+void Cluster::let_join(uint32_t node, const std::string& token) {
+  Slot& slot = *slots_.at(node - 1);
+  slot.may_start = true;
+  if (token.empty()) return;
+  node::Config& config = slot.config;
+  config.join_token = token;
+  config.cluster_secret = config.access_key = config.secret_key = "";
+}
+
+// As an operator would, who tries another member after a failure.
+void Cluster::choose_member_to_join(Slot& slot) {
+  uint32_t chosen = 1;
+  for (uint32_t i = 0; i < nodes(); ++i) {
+    const auto node = static_cast<uint32_t>(1 + ((slot.machine.boots() + i) % nodes()));
+    if (takes_part(node) && !was_removed(node)) chosen = node;
+  }
+  slot.config.join = config(chosen).self().peer.to_string();
+}
+
+// Whether the node has ended because its join has failed, or because it was removed.
+bool Cluster::ends_outside(Slot& slot) {
+  constexpr uint32_t kStartsAfterRemoval = 2;
+  if (!was_removed(static_cast<uint32_t>(slot.machine.id().value())))
+    return slot.node->parts().config.joins;
+  if (++slot.refusals >= kStartsAfterRemoval) slot.may_start = false;
+  return true;
+}
+
+std::string Cluster::misplaced(uint32_t shard, Nodes set) const {
+  const raft::Membership& members = raft_.members(GroupId(shard));
+  const placement::ShardRecord& record = registry_.shards[shard];
+  if (record.moving ||
+      members != raft::Membership{record.target.voters, {}, record.target.learners}) {
+    const raft::Membership target{record.target.voters, {}, record.target.learners};
+    return fmt::format("is moving: it has {}, and its target is {}", to_string(members),
+                       to_string(target));
+  }
+  placement::Nodes usable = registry_.active();
+  std::erase_if(usable, [&](NodeId id) { return !holds(set, static_cast<uint32_t>(id.value())); });
+  // Without enough nodes, some replicas stay where they should not be.
+  if (usable.size() < registry_.factor) return {};
+  if (members.voters.size() != registry_.factor || !std::ranges::includes(usable, members.all()))
+    return fmt::format("has {}, but needs {} copies on active nodes", to_string(members),
+                       registry_.factor);
+  return {};
+}
+
+// REQUIRES: all nodes of the set run.
+std::string Cluster::unsettled(Nodes set) {
+  if (registry().version == 0) return {};
+  verdict_.evaluated("settled");
+  for (uint32_t shard = 0; shard < shards_; ++shard) {
+    const std::string why = misplaced(shard, set);
+    if (!why.empty()) return fmt::format("shard {} {}", shard, why);
+  }
+  if (registry_.backlog.moves > 0) return "the planner does not rest";
+  for (uint32_t number = 1; number <= nodes(); ++number) {
+    const auto is_connected = [this](const rpc::Peer* peer) {
+      return peer->connected(rpc::Lane::kControl) && !registry_.was_removed(peer->node());
+    };
+    if (was_removed(number) && takes_part(number) &&
+        std::ranges::any_of(node(number)->parts().peers.all(), is_connected)) {
+      return fmt::format("node {} was removed, and is still connected", number);
+    }
+    if (!holds(set, number)) continue;
+    const node::Node::Parts& parts = node(number)->parts();
+    if (parts.registry->get().version != registry_.version)
+      return fmt::format("node {} has an outdated registry", number);
+    if (registry_.nodes.at(NodeId(number)).state == placement::NodeRecord::State::kDead)
+      return fmt::format("node {} runs, but counts as dead", number);
+    for (const auto& [id, group] : parts.replicas->groups()) {
+      if (group->vacant() != raft_.members(id).contains(NodeId(number))) continue;
+      return fmt::format("node {}, shard {}: {}", number, id.value(),
+                         group->vacant() ? "is a member, but vacant" : "keeps a removed replica");
+    }
+  }
+  return {};
+}
+
+}  // namespace drumlin::sim

@@ -1,0 +1,85 @@
+#include "sim/faults/membership.h"
+
+#include <fmt/format.h>
+
+#include <boost/json/parse.hpp>
+
+namespace drumlin::sim {
+namespace {
+
+constexpr Duration kOperatorPause = 300ms;
+constexpr int kRemovalAttempts = 25;
+
+}  // namespace
+
+bool MembershipFaults::strike(const Fault& fault) {
+  if (fault.kind < FaultKind::kJoin) return false;
+  if (fault.kind == FaultKind::kJoin) {
+    // Ids are never reused, so a node cannot join after one with a higher id.
+    for (uint32_t node = plan_.founders() + 1; node <= fault.a; ++node) {
+      if (joining_.insert(node).second) spawn({0, FaultKind::kJoin, node, fault.b});
+    }
+  } else {
+    spawn(fault);
+  }
+  return true;
+}
+
+void MembershipFaults::end() {
+  ended_ = true;
+  if (plan_.joiners == 0) return;
+  for (uint32_t node = 1; node <= plan_.founders(); ++node)
+    cluster_.upgrade(node);
+  strike({0, FaultKind::kJoin, plan_.nodes});
+}
+
+void MembershipFaults::spawn(const Fault& fault) {
+  ++busy_;
+  world_.counters().injected(word_of(fault.kind));
+  Runtime& runtime = world_.client_runtime("administrator");
+  runtime.spawn("administrator", [this, &runtime, fault] {
+    ApiClient client(runtime, world_.stream(fmt::format("administrator/{}", clients_++)), cluster_,
+                     1, plan_.nodes);
+    client.choose_node();
+    run(client, fault);
+    --busy_;
+  });
+}
+
+bool MembershipFaults::command(ApiClient& client, std::string_view method,
+                               const std::string& target, std::string* answer) {
+  const ApiClient::Answer last = client.retry_until_answered(method, target, "", false);
+  client.expect("membership", last, {200, 404, 409});
+  if (answer != nullptr && last.status == 200) *answer = last.body;
+  return last.status == 200;
+}
+
+void MembershipFaults::run(ApiClient& client, const Fault& fault) {
+  const std::string node = fmt::format("/v1/cluster/nodes/{}", fault.a);
+  std::string target = node + (fault.kind == FaultKind::kDrain ? "/drain" : "/resume");
+  if (fault.kind == FaultKind::kJoin) return join(client, fault.a, fault.b != 0);
+  if (fault.kind == FaultKind::kReplicas)
+    target = fmt::format("/v1/cluster/replicas?count={}", fault.b);
+  if (fault.kind == FaultKind::kMoveReplica)
+    target = fmt::format("/v1/cluster/moves?shard={}&from={}&to={}", fault.c, fault.a, fault.b);
+  if (!command(client, "POST", target)) return;
+  world_.counters().effective(word_of(fault.kind));
+  if (fault.kind != FaultKind::kDrain || fault.b == 0) return;
+  for (int i = 0; i < kRemovalAttempts && !command(client, "DELETE", node); ++i)
+    client.runtime.sleep_for(kOperatorPause).ignore();
+}
+
+void MembershipFaults::join(ApiClient& client, uint32_t node, bool with_token) {
+  while (!cluster_.has_joined(node - 1))
+    client.runtime.sleep_for(kOperatorPause / 10).ignore();
+  std::string token;
+  if (with_token && !ended_ && command(client, "POST", "/v1/cluster/tokens", &token))
+    token = boost::json::parse(token).at("token").as_string().c_str();
+  cluster_.let_join(node, token);
+  world_.at(world_.now(), [this, node] { cluster_.boot(node); });
+  while (!cluster_.has_joined(node))
+    client.runtime.sleep_for(kOperatorPause).ignore();
+  world_.counters().effective("join");
+}
+
+}  // namespace drumlin::sim

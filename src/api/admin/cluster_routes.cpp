@@ -1,0 +1,85 @@
+#include "api/admin/cluster_routes.h"
+
+#include "api/answers.h"
+#include "base/text/text.h"
+#include "base/text/uri.h"
+
+namespace drumlin::api {
+namespace {
+
+using ClusterTask = ChangeCluster::Task;
+
+constexpr uint64_t kTokenSeconds = 3600;
+constexpr uint64_t kMaxTokenSeconds = uint64_t{30} * 24 * 3600;
+
+std::optional<uint64_t> number_in_query(const AdminCall& call, std::string_view name) {
+  return parse_unsigned(parameter_of(call.exchange.head().target, name).value_or(""));
+}
+
+void answer_change(const AdminCall& call, const Result<std::string>& done) {
+  const std::string message = done.status().message();
+  if (done.is(Code::kNotFound)) return answer_error(call.exchange, 404, "NotFound", message);
+  if (done.is(Code::kInvalidArgument))
+    return answer_error(call.exchange, 400, "InvalidArgument", message);
+  if (done.is(Code::kFailedPrecondition))
+    return answer_error(call.exchange, 409, "Refused", message);
+  answer_with(call.exchange, done);
+}
+
+void change_node(const AdminCall& call, ClusterTask task) {
+  answer_change(call, call.node(ChangeCluster{task, parse_unsigned(call.names[0]).value()}));
+}
+
+}  // namespace
+
+void get_cluster(const AdminCall& call) {
+  answer_with(call.exchange, call.node(GetCluster{}));
+}
+
+void create_token(const AdminCall& call) {
+  const bool given = parameter_of(call.exchange.head().target, "lifetime").has_value();
+  const uint64_t seconds = given ? number_in_query(call, "lifetime").value_or(0) : kTokenSeconds;
+  if (seconds == 0 || seconds > kMaxTokenSeconds) {
+    return answer_error(call.exchange, 400, "BadRequest",
+                        "wanted: ?lifetime=S, seconds from 1 to 2592000 (30 days)");
+  }
+  answer_change(call, call.node(CreateToken{seconds}));
+}
+
+void drain_node(const AdminCall& call) {
+  change_node(call, ClusterTask::kDrain);
+}
+
+void resume_node(const AdminCall& call) {
+  change_node(call, ClusterTask::kResume);
+}
+
+void remove_node(const AdminCall& call) {
+  change_node(call, ClusterTask::kRemove);
+}
+
+void set_replicas(const AdminCall& call) {
+  const auto count = number_in_query(call, "count");
+  if (!count) return answer_error(call.exchange, 400, "BadRequest", "wanted: ?count=1, 3 or 5");
+  answer_change(call, call.node(ChangeCluster{ClusterTask::kSetReplicas, 0, *count}));
+}
+
+void move_replica(const AdminCall& call) {
+  const auto shard = number_in_query(call, "shard");
+  const auto from = number_in_query(call, "from");
+  const auto to = number_in_query(call, "to");
+  if (!shard || !from || !to)
+    return answer_error(call.exchange, 400, "BadRequest", "wanted: ?shard=N&from=NODE&to=NODE");
+  answer_change(call, call.node(ChangeCluster{ClusterTask::kMove, *from, *shard, *to}));
+}
+
+void set_balance(const AdminCall& call) {
+  const std::string_view query = cut(call.exchange.head().target, '?').second;
+  if (query == "dry-run") return answer_with(call.exchange, call.node(GetCluster{true}));
+  if (!query.empty() && query != "off")
+    return answer_error(call.exchange, 400, "BadRequest", "wanted: no query, ?off or ?dry-run");
+  const ClusterTask task = query.empty() ? ClusterTask::kBalanceOn : ClusterTask::kBalanceOff;
+  answer_change(call, call.node(ChangeCluster{task}));
+}
+
+}  // namespace drumlin::api

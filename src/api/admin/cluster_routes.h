@@ -1,0 +1,18 @@
+// The routes that show and change the nodes of the cluster. docs/API.md is the manual. Every
+// function sends a response, and yields. Internal to the room.
+#pragma once
+
+#include "api/admin/call.h"
+
+namespace drumlin::api {
+
+void get_cluster(const AdminCall& call);
+void create_token(const AdminCall& call);
+void drain_node(const AdminCall& call);
+void resume_node(const AdminCall& call);
+void remove_node(const AdminCall& call);
+void set_replicas(const AdminCall& call);
+void move_replica(const AdminCall& call);
+void set_balance(const AdminCall& call);
+
+}  // namespace drumlin::api

@@ -1,0 +1,241 @@
+// The node's answers to the API's requests about the nodes of the cluster.
+#include <fmt/format.h>
+#include <algorithm>
+#include <boost/json.hpp>
+#include "base/codec.h"
+#include "node/membership/join.h"
+#include "node/parts.h"
+#include "placement/changes.h"
+
+namespace drumlin::node {
+namespace {
+
+using placement::Registry;
+
+constexpr Duration kClusterChangeTimeout = 10s;
+
+boost::json::array ids_json(const placement::Nodes& nodes) {
+  boost::json::array out;
+  for (const NodeId node : nodes)
+    out.emplace_back(node.value());
+  return out;
+}
+
+// The registry together with the nodes' reports, for operators.
+class ClusterView {
+ public:
+  ClusterView(const Node::Parts& parts, Registry registry, Survey survey)
+      : parts_(parts),
+        registry_(std::move(registry)),
+        survey_(std::move(survey)),
+        leaders_(survey_.leaders(registry_.shards.size())),
+        load_(survey_.load(registry_.shards.size())),
+        planned_(placement::plan_moves(registry_, load_)) {}
+
+  std::string json() const {
+    const placement::Backlog left =
+        placement::backlog_of(registry_, load_, planned_, expected_bytes_per_s(parts_.config));
+    boost::json::array moving;
+    boost::json::array shards;
+    for (uint32_t number = 0; number < registry_.shards.size(); ++number) {
+      const placement::ShardRecord& shard = registry_.shards[number];
+      if (shard.moving) moving.emplace_back(move_json(number, shard.target));
+      shards.emplace_back(boost::json::object{{"shard", number},
+                                              {"leader", leaders_[number].first.value()},
+                                              {"voters", ids_json(shard.voters)},
+                                              {"holders", ids_json(shard.holders)},
+                                              {"bytes", load_.shards[number].bytes}});
+    }
+    boost::json::array planned;
+    for (const placement::Move& move : planned_) {
+      // The last move of a shard includes the earlier ones.
+      const auto same_shard = [&](const placement::Move& each) { return each.shard == move.shard; };
+      if (&*std::find_if(planned_.rbegin(), planned_.rend(), same_shard) != &move) continue;
+      planned.emplace_back(move_json(move.shard, move.target)).as_object()["reason"] =
+          name_of(move.reason);
+    }
+    const boost::json::object out{
+        {"version", registry_.version}, {"replicas", registry_.factor},
+        {"copies", registry_.copies()}, {"balance", registry_.balance == Registry::Balance::kOn},
+        {"nodes", nodes_json()},        {"shards", std::move(shards)},
+        {"moving", std::move(moving)},  {"planned", std::move(planned)},
+        {"moves_left", left.moves},     {"bytes_left", left.bytes},
+        {"seconds_left", left.seconds}, {"warnings", warnings()}};
+    return boost::json::serialize(out) + "\n";
+  }
+
+ private:
+  boost::json::object move_json(uint32_t number, const placement::Replicas& target) const {
+    const placement::ShardRecord& shard = registry_.shards[number];
+    return {{"shard", number},
+            {"from", ids_json(shard.moving ? shard.voters : shard.holders)},
+            {"to", ids_json(target.all())},
+            {"bytes", placement::bytes_to_copy(shard, target, load_.shards[number].bytes)}};
+  }
+
+  boost::json::object node_json(const Member& member) const {
+    const placement::NodeRecord& node = registry_.nodes.at(member.id);
+    uint64_t bytes = 0;
+    size_t leads = 0;
+    for (uint32_t number = 0; number < registry_.shards.size(); ++number) {
+      if (registry_.shards[number].holders.contains(member.id)) bytes += load_.shards[number].bytes;
+      if (leaders_[number].first == member.id) ++leads;
+    }
+    const auto report = survey_.nodes.find(member.id);
+    const bool up = report != survey_.nodes.end();
+    // A replica counts until the node has deleted it.
+    const size_t replicas =
+        std::max<size_t>(registry_.shards_held_by(member.id), up ? report->second.replicas : 0);
+    boost::json::object out{{"id", member.id.value()},
+                            {"state", name_of(node.state)},
+                            {"up", up},
+                            {"zone", node.zone},
+                            {"peer", member.peer.to_string()},
+                            {"s3", member.s3.to_string()},
+                            {"api", member.api.to_string()},
+                            {"replicas", replicas},
+                            {"leaders", leads},
+                            {"bytes", bytes}};
+    if (up) {
+      out["free_bytes"] = report->second.free;
+      out["total_bytes"] = report->second.capacity;
+    }
+    return out;
+  }
+
+  boost::json::array nodes_json() const {
+    boost::json::array out;
+    for (const Member& member : members_of(registry_, parts_.given.members))
+      out.emplace_back(node_json(member));
+    return out;
+  }
+
+  // Shards that should leave a node or get more copies, and for which no move is planned.
+  size_t stuck_shards() const {
+    const placement::Nodes active = registry_.active();
+    const size_t copies = registry_.copies();
+    size_t stuck = 0;
+    for (uint32_t number = 0; number < registry_.shards.size(); ++number) {
+      const placement::Nodes target = registry_.shards[number].target.all();
+      const bool placed = std::ranges::includes(active, target) && target.size() >= copies;
+      const bool planned = std::ranges::count(planned_, number, &placement::Move::shard) > 0;
+      if (!placed && !planned && load_.shards[number].led) ++stuck;
+    }
+    return stuck;
+  }
+
+  boost::json::array warnings() const {
+    boost::json::array out;
+    std::set<std::string> zones;
+    for (const NodeId id : registry_.active()) {
+      zones.insert(registry_.nodes.at(id).zone);
+      const auto report = survey_.nodes.find(id);
+      if (report == survey_.nodes.end()) {
+        out.emplace_back(fmt::format(
+            "node {0} does not answer, so balancing waits: start it, or drain it", id.value()));
+      } else if (report->second.full) {
+        out.emplace_back(fmt::format("node {} is short of space, and gets no replica", id.value()));
+      }
+    }
+    const auto leaderless = std::ranges::count(load_.shards, false, &placement::ShardLoad::led);
+    if (leaderless > 0)
+      out.emplace_back(fmt::format("{} shards have no leader, and cannot move", leaderless));
+    if (const size_t stuck = stuck_shards()) {
+      out.emplace_back(fmt::format(
+          "{} shards need another node that is up and below 85 % full: join one", stuck));
+    }
+    if (zones.size() == 2)
+      out.emplace_back("with two zones, the loss of one stops shards: add a third");
+    return out;
+  }
+
+  const Node::Parts& parts_;
+  const Registry registry_;
+  const Survey survey_;
+  const std::vector<std::pair<NodeId, const NodeReport::Shard*>> leaders_;
+  const placement::Load load_;
+  const std::vector<placement::Move> planned_;
+};
+
+// The registry may be behind what the leaders have done.
+Status check_empty(const Survey& survey, NodeId node) {
+  size_t replicas = survey.nodes.contains(node) ? survey.nodes.at(node).replicas : 0;
+  size_t memberships = 0;
+  for (const auto& [id, report] : survey.nodes) {
+    for (const NodeReport::Shard& shard : report.led)
+      memberships += shard.members.all().count(node);
+  }
+  replicas = std::max(replicas, memberships);
+  if (replicas == 0) return {};
+  return {Code::kFailedPrecondition,
+          fmt::format("node {0} still has {1} replicas: let `drumlin admin drain {0}` finish",
+                      node.value(), replicas)};
+}
+
+Status check_receiver(const Survey& survey, NodeId node, uint64_t shard) {
+  const auto report = survey.nodes.find(node);
+  if (report == survey.nodes.end())
+    return {Code::kFailedPrecondition, fmt::format("node {} does not answer", node.value())};
+  const uint64_t bytes = survey.load(shard + 1).shards.back().bytes;
+  if (!report->second.full && bytes < report->second.free) return {};
+  return {Code::kFailedPrecondition, fmt::format("node {} lacks the space", node.value())};
+}
+
+Status apply_change(Registry& registry, const api::ChangeCluster& request, const Survey& survey) {
+  using Task = api::ChangeCluster::Task;
+  const NodeId node(request.node);
+  switch (request.task) {
+    case Task::kDrain:
+      return placement::drain(registry, node);
+    case Task::kResume:
+      return placement::resume(registry, node);
+    case Task::kRemove: {
+      const bool present = registry.nodes.contains(node);
+      DRUMLIN_TRY(placement::remove(registry, node));
+      return present ? check_empty(survey, node) : Status();
+    }
+    case Task::kSetReplicas:
+      return placement::set_factor(registry, request.number);
+    case Task::kMove:
+      DRUMLIN_TRY(placement::move_replica(registry, request.number, node, NodeId(request.to)));
+      return check_receiver(survey, NodeId(request.to), request.number);
+    case Task::kBalanceOn:
+    case Task::kBalanceOff:
+      placement::set_balance(registry, request.task == Task::kBalanceOn);
+      return {};
+  }
+  DRUMLIN_UNREACHABLE("task");
+}
+
+}  // namespace
+
+Result<std::string> Node::Parts::answer(const api::GetCluster& request) {
+  Survey survey = reports->survey();
+  Registry shown = registry->get();
+  if (request.as_if_balancing) placement::set_balance(shown, true);
+  return ClusterView(*this, std::move(shown), std::move(survey)).json();
+}
+
+Result<std::string> Node::Parts::answer(const api::ChangeCluster& request) {
+  Survey survey = reports->survey();
+  DRUMLIN_TRY(registry->change([&](Registry& next) { return apply_change(next, request, survey); },
+                               after(runtime.clock(), kClusterChangeTimeout)));
+  return ClusterView(*this, registry->get(), std::move(survey)).json();
+}
+
+Result<std::string> Node::Parts::answer(const api::CreateToken& request) {
+  std::array<char, sizeof(uint64_t)> drawn{};
+  runtime.secure_random(drawn);
+  const uint64_t id = load_le<uint64_t>(drawn.data()) | 1U;
+  const WallTime now = replicas->clocks()->now().time;
+  const Duration lifetime = std::chrono::seconds(request.lifetime_s);
+  DRUMLIN_TRY(registry->change(
+      [&](Registry& next) { return placement::add_token(next, id, now, lifetime); },
+      after(runtime.clock(), kClusterChangeTimeout)));
+  const boost::json::object out{{"token", token_text(config, id)},
+                                {"join", given.self().peer.to_string()},
+                                {"lifetime_s", request.lifetime_s}};
+  return boost::json::serialize(out) + "\n";
+}
+
+}  // namespace drumlin::node

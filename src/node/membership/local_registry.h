@@ -1,0 +1,73 @@
+// LocalRegistry: this node's copy of the registry (placement/registry.h), and its way to change the
+// original in shard 0.
+//
+// The copy is durable before any part of the node acts on it, so a start needs no shard 0. The node
+// that changes the registry sends it to all others. Those that miss it get it from any peer.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <string>
+#include "node/membership/enrollment.h"
+#include "node/node.h"
+#include "rpc/peer.h"
+#include "runtime/sync.h"
+#include "shard/registry/types.h"
+
+namespace drumlin::node {
+
+class LocalRegistry {
+ public:
+  // `parts` must outlive it. Only their configuration is used until apply().
+  explicit LocalRegistry(Node::Parts& parts);
+
+  // The content changes at any wait.
+  const placement::Registry& get() const { return enrollment_.registry; }
+  const Enrollment& enrollment() const { return enrollment_; }
+  // The voters of each shard. The reference stays valid.
+  const placement::ShardTable& table() const { return table_; }
+  // Whether this node is the only voter of any shard.
+  bool has_sole_copies() const;
+
+  // Passes nodes and placements to the other parts. Does not yield.
+  void apply();
+  // Records that the members were reset after `force-new-cluster`. Yields.
+  void members_were_reset();
+
+  // Changes the original, and spreads the result. `edit` may be called several times, and must not
+  // yield; its refusal changes nothing. The first change of a cluster creates the registry. Yields.
+  // kUnavailable: it may or may not be done.
+  using Edit = std::function<Status(placement::Registry&)>;
+  Status change(const Edit& edit, Instant deadline);
+
+  // Afterwards both nodes have the newer copy. Yields. kUnsupported: the peer has an older release.
+  Status exchange(rpc::Peer& peer);
+  // The answer to another node's exchange(). Yields.
+  Result<std::string> answer(std::string_view request);
+
+  // Exchanges copies, and keeps this node's address and zone up to date, until `stop`. In a fiber
+  // of its own.
+  void run(Cancellation& stop);
+
+ private:
+  Status adopt(std::string_view bytes);
+  void adopt(placement::Registry next);
+  void store(const Enrollment& next);
+  void apply_placements();
+  Result<uint64_t> refresh(Instant deadline);
+  Status try_change(const Edit& edit, Instant deadline);
+  Status check_upgraded() const;
+  Status write(uint64_t expected, placement::Registry next, Instant deadline);
+  Result<uint64_t> call(rpc::Peer& peer, std::string_view registry);
+  void correct_own_record(placement::Registry& registry) const;
+
+  Node::Parts& parts_;
+  Enrollment enrollment_;
+  placement::ShardTable table_;
+  Mutex storing_;
+  Mutex changing_;
+  Rng delays_;
+  std::map<NodeId, uint64_t> versions_;  // of the peers' copies, at the last exchange
+};
+
+}  // namespace drumlin::node

@@ -1,0 +1,151 @@
+#include "node/membership/reports.h"
+
+#include <algorithm>
+#include "base/codec.h"
+#include "node/parts.h"
+#include "runtime/fan_out.h"
+
+namespace drumlin::node {
+namespace {
+
+constexpr Duration kReportTimeout = 2s;
+constexpr Duration kSizeLifetime = 5s;
+
+void write_nodes(Writer& out, const placement::Nodes& nodes) {
+  out.u32(static_cast<uint32_t>(nodes.size()));
+  for (const NodeId node : nodes)
+    out.u64(node.value());
+}
+
+placement::Nodes read_nodes(Reader& in) {
+  placement::Nodes out;
+  for (uint32_t left = in.u32(); left > 0 && in.ok(); --left)
+    out.emplace(in.u64());
+  return out;
+}
+
+NodeReport::Shard report_of(uint32_t number, const raft::Raft& core, uint64_t bytes) {
+  const raft::Membership& members = core.members();
+  placement::Replicas replicas{members.joint() ? members.outgoing : members.voters, members.all()};
+  std::erase_if(replicas.learners, [&](NodeId node) { return replicas.voters.contains(node); });
+  const bool settled =
+      core.committed_members() && !members.joint() &&
+      std::ranges::all_of(members.learners, [&](NodeId node) { return core.is_complete(node); });
+  return {number, core.term(), std::move(replicas), settled, bytes};
+}
+
+}  // namespace
+
+// A later release may append fields.
+std::string NodeReport::encode() const {
+  std::string bytes;
+  Writer out(bytes);
+  for (const uint64_t number : {incarnation, version, capacity, free})
+    out.u64(number);
+  out.u8(full ? 1 : 0);
+  out.u32(replicas);
+  write_nodes(out, hears);
+  out.u32(static_cast<uint32_t>(led.size()));
+  for (const Shard& shard : led) {
+    out.u32(shard.number);
+    out.u64(shard.term.value());
+    write_nodes(out, shard.members.voters);
+    write_nodes(out, shard.members.learners);
+    out.u8(shard.settled ? 1 : 0);
+    out.u64(shard.bytes);
+  }
+  out.u8(busy ? 1 : 0);
+  return bytes;
+}
+
+Result<NodeReport> NodeReport::decode(std::string_view bytes) {
+  Reader in(bytes);
+  NodeReport out{in.u64(),     in.u64(), in.u64(),       in.u64(),
+                 in.u8() != 0, in.u32(), read_nodes(in), {}};
+  for (uint32_t left = in.u32(); left > 0 && in.ok(); --left) {
+    out.led.push_back(
+        {in.u32(), Term(in.u64()), {read_nodes(in), read_nodes(in)}, in.u8() != 0, in.u64()});
+  }
+  out.busy = in.u8() != 0;
+  if (!in.ok()) return Status(Code::kCorrupt, "malformed report");
+  return out;
+}
+
+std::vector<std::pair<NodeId, const NodeReport::Shard*>> Survey::leaders(size_t shards) const {
+  std::vector<std::pair<NodeId, const NodeReport::Shard*>> out(shards);
+  for (const auto& [node, report] : nodes) {
+    for (const NodeReport::Shard& shard : report.led) {
+      if (shard.number >= shards) continue;
+      auto& known = out[shard.number];
+      if (known.second == nullptr || known.second->term < shard.term) known = {node, &shard};
+    }
+  }
+  return out;
+}
+
+placement::Load Survey::load(size_t shards) const {
+  placement::Load out;
+  for (const auto& [node, report] : nodes) {
+    out.nodes[node] = {true, report.full, report.capacity, report.free};
+    out.busy = out.busy || report.busy;
+  }
+  for (const auto& [node, shard] : leaders(shards))
+    out.shards.push_back({shard != nullptr, shard == nullptr ? 0 : shard->bytes});
+  return out;
+}
+
+NodeReport Reports::own() {
+  const auto leads = [](const replica::Group& group) {
+    return group.core().role() == raft::Role::kLeader && !group.core().state_lost();
+  };
+  const Clock& clock = parts_.runtime.clock();
+  for (const auto& [id, group] : parts_.replicas->groups()) {
+    Size& size = sizes_[static_cast<uint32_t>(id.value())];
+    if (!leads(*group) || clock.now() < size.valid_until) continue;
+    const auto bytes = group->applier().object_bytes();
+    size = {bytes.value_or(size.bytes), after(clock, kSizeLifetime)};
+  }
+  // No wait from here on, so that the members are those of this version.
+  const replica::Space& space = parts_.replicas->space();
+  NodeReport out;
+  out.incarnation = parts_.identity.incarnation;
+  out.version = parts_.registry->get().version;
+  busy_ <<= 1;
+  busy_[0] = parts_.replicas->waiting() > 0;
+  out.busy = busy_.count() > 1;
+  out.capacity = space.total_bytes();
+  out.free = space.free_bytes();
+  out.full = space.level() != replica::Space::Level::kPlenty;
+  for (const rpc::Peer* const peer : parts_.peers.all()) {
+    if (peer->connected(rpc::Lane::kControl)) out.hears.insert(peer->node());
+  }
+  for (const auto& [id, group] : parts_.replicas->groups()) {
+    const auto number = static_cast<uint32_t>(id.value());
+    if (!group->vacant()) ++out.replicas;
+    // Without a size the shard would be planned as an empty one.
+    if (leads(*group) && sizes_[number].valid_until != Instant())
+      out.led.push_back(report_of(number, group->core(), sizes_[number].bytes));
+  }
+  return out;
+}
+
+Survey Reports::survey() {
+  const std::vector<rpc::Peer*> peers = parts_.peers.all();
+  const Instant deadline = after(parts_.runtime.clock(), kReportTimeout);
+  auto reports = results_of(parts_.runtime, "ask for report", peers.size(), peers.size(),
+                            [peers, deadline](size_t i) -> Result<NodeReport> {
+                              if (!peers[i]->connected(rpc::Lane::kControl))
+                                return Status(Code::kUnavailable);
+                              DRUMLIN_ASSIGN(const Blob answer,
+                                             peers[i]->call(replica::kReport, {}, deadline));
+                              return NodeReport::decode(answer.view());
+                            });
+  Survey out;
+  out.nodes.emplace(parts_.config.id, own());
+  for (size_t i = 0; i < peers.size(); ++i) {
+    if (reports[i].ok()) out.nodes.emplace(peers[i]->node(), std::move(*reports[i]));
+  }
+  return out;
+}
+
+}  // namespace drumlin::node

@@ -1,0 +1,66 @@
+// Reports: what each node says about its disk and about the shards that it leads. The controller
+// plans by them, and operators see them.
+#pragma once
+
+#include <bitset>
+#include <map>
+#include <string>
+#include <string_view>
+#include <vector>
+#include "node/node.h"
+#include "placement/moves.h"
+
+namespace drumlin::node {
+
+struct NodeReport {
+  struct Shard {
+    uint32_t number = 0;
+    Term term;
+    placement::Replicas members;  // in a joint state, the old voters count as the voters
+    bool settled = false;         // they are committed, and all learners are filled
+    uint64_t bytes = 0;
+  };
+  uint64_t incarnation = 0;
+  uint64_t version = 0;  // of its registry
+  uint64_t capacity = 0;
+  uint64_t free = 0;
+  bool full = false;
+  uint32_t replicas = 0;   // shards of which it has anything
+  placement::Nodes hears;  // the peers that it is connected to
+  std::vector<Shard> led;
+  bool busy = false;  // with requests of clients
+
+  std::string encode() const;
+  static Result<NodeReport> decode(std::string_view bytes);  // kCorrupt
+};
+
+// The reports of all nodes that have answered.
+struct Survey {
+  std::map<NodeId, NodeReport> nodes;
+
+  // By shard: the node that leads it in the highest term, and what it says. Null: none does.
+  std::vector<std::pair<NodeId, const NodeReport::Shard*>> leaders(size_t shards) const;
+  placement::Load load(size_t shards) const;
+};
+
+class Reports {
+ public:
+  // `parts` must outlive it.
+  explicit Reports(Node::Parts& parts) : parts_(parts) {}
+
+  // Both yield.
+  NodeReport own();
+  Survey survey();
+
+ private:
+  struct Size {
+    uint64_t bytes = 0;
+    Instant valid_until{};
+  };
+
+  Node::Parts& parts_;
+  std::map<uint32_t, Size> sizes_;  // of shards
+  std::bitset<8> busy_;             // at the last reports
+};
+
+}  // namespace drumlin::node

@@ -1,0 +1,232 @@
+#include "placement/changes.h"
+
+#include <fmt/format.h>
+#include <algorithm>
+
+namespace drumlin::placement {
+namespace {
+
+using State = NodeRecord::State;
+
+constexpr size_t kMaxTokens = 128;
+// The superblock must hold the registry, also while all shards move.
+constexpr size_t kMaxBytesOfNodes = 12 << 10;
+
+Status refusal(std::string message) {
+  return {Code::kFailedPrecondition, std::move(message)};
+}
+
+Result<NodeRecord*> find_node(Registry& registry, NodeId node) {
+  const auto found = registry.nodes.find(node);
+  if (found != registry.nodes.end()) return &found->second;
+  return Status(Code::kNotFound, fmt::format("this cluster has no node {}: `drumlin admin "
+                                             "cluster` lists the nodes",
+                                             node.value()));
+}
+
+void begin_to_balance(Registry& registry) {
+  if (registry.balance == Registry::Balance::kUntilFirstChange)
+    registry.balance = Registry::Balance::kOn;
+}
+
+NodeId node_at(const Registry& registry, const NodeAddress& address) {
+  NodeId out;
+  for (const auto& [id, node] : registry.nodes) {
+    if (node.address.host == address.host && node.address.peer_port == address.peer_port) out = id;
+  }
+  return out;
+}
+
+Status check_room(const Registry& registry) {
+  constexpr size_t kFixedBytesOfNode = 27;
+  size_t bytes = 0;
+  for (const auto& [id, node] : registry.nodes)
+    bytes += kFixedBytesOfNode + node.address.host.size() + node.zone.size();
+  if (registry.nodes.size() <= Registry::kMaxNodes && bytes <= kMaxBytesOfNodes) return {};
+  return refusal(
+      fmt::format("a cluster has at most {} nodes, and {} bytes for their addresses and "
+                  "zones: remove a node, or use shorter host names",
+                  Registry::kMaxNodes, kMaxBytesOfNodes));
+}
+
+Status claim_token(Registry& registry, uint64_t token, NodeId node, WallTime now) {
+  if (token == 0) return {};
+  const auto found = registry.tokens.find(token);
+  if (found == registry.tokens.end() || found->second.expires < now ||
+      (found->second.used_by != NodeId() && found->second.used_by != node)) {
+    return refusal("the token was used or has expired: get a new one with `drumlin admin token`");
+  }
+  found->second.used_by = node;
+  return {};
+}
+
+}  // namespace
+
+Status add_token(Registry& registry, uint64_t token, WallTime now, Duration lifetime) {
+  std::erase_if(registry.tokens, [now](const auto& each) { return each.second.expires < now; });
+  registry.tokens.try_emplace(token, Token{now + lifetime, {}});
+  if (registry.tokens.size() <= kMaxTokens) return {};
+  return refusal(fmt::format("{} tokens are unused: use them, or let them expire", kMaxTokens));
+}
+
+Result<NodeId> join(Registry& registry, const Applicant& applicant, WallTime now) {
+  const NodeId former = node_at(registry, applicant.address);
+  const NodeId wanted = applicant.wanted_id;
+  if (former != NodeId() && registry.nodes.at(former).state == State::kJoining &&
+      (wanted == NodeId() || wanted == former)) {
+    DRUMLIN_TRY(claim_token(registry, applicant.token, former, now));
+    return former;
+  }
+  const NodeId id = wanted == NodeId() ? registry.last_id + 1 : wanted;
+  if (id <= registry.last_id || id.value() > UINT32_MAX) {
+    return refusal(fmt::format(
+        "node.id = {} is not free, as ids are never reused: omit it, or choose one above {}. To "
+        "replace a lost disk, first run `drumlin admin replace {}`",
+        id.value(), registry.last_id.value(), id.value()));
+  }
+  DRUMLIN_TRY(claim_token(registry, applicant.token, id, now));
+  if (former != NodeId()) registry.nodes.at(former).state = State::kDraining;
+  registry.last_id = id;
+  registry.nodes[id] = {State::kJoining, applicant.address, applicant.zone, 0};
+  remove_displaced(registry);
+  DRUMLIN_TRY(check_room(registry));
+  return id;
+}
+
+void remove_displaced(Registry& registry) {
+  std::erase_if(registry.nodes, [&](const auto& each) {
+    return each.second.state == State::kDraining &&
+           node_at(registry, each.second.address) != each.first &&
+           registry.shards_held_by(each.first) == 0;
+  });
+}
+
+void confirm_join(Registry& registry, NodeId node, uint64_t incarnation) {
+  NodeRecord& record = registry.nodes.at(node);
+  record.state = State::kActive;
+  record.incarnation = incarnation;
+  std::erase_if(registry.tokens, [node](const auto& each) { return each.second.used_by == node; });
+  begin_to_balance(registry);
+}
+
+Status use_token(Registry& registry, uint64_t token, NodeId node, WallTime now) {
+  return claim_token(registry, token, node, now);
+}
+
+Status drain(Registry& registry, NodeId node) {
+  DRUMLIN_ASSIGN(NodeRecord* const record, find_node(registry, node));
+  if (record->state == State::kDraining) return {};
+  if (record->state == State::kJoining)
+    return refusal(fmt::format("node {} has not finished its join: remove it", node.value()));
+  record->state = State::kDraining;
+  const size_t left = registry.active().size();
+  if (left == 0) return refusal("no other node could take the data: join one first");
+  if (left < registry.copies()) {
+    return refusal(
+        fmt::format("{} copies need {} nodes, and {} would be left: join a node first, "
+                    "or keep fewer copies with `drumlin admin replicas {}`",
+                    registry.copies(), registry.copies(), left, left < 3 ? 1 : 3));
+  }
+  begin_to_balance(registry);
+  return {};
+}
+
+Status resume(Registry& registry, NodeId node) {
+  DRUMLIN_ASSIGN(NodeRecord* const record, find_node(registry, node));
+  if (record->state == State::kDraining) record->state = State::kActive;
+  return {};
+}
+
+Status remove(Registry& registry, NodeId node) {
+  if (node != NodeId() && registry.was_removed(node)) return {};
+  DRUMLIN_ASSIGN(const NodeRecord* const record, find_node(registry, node));
+  const size_t held = registry.shards_held_by(node);
+  if (held > 0 || record->state == State::kActive) {
+    return refusal(
+        fmt::format("node {0} is {1} and has replicas of {2} shards: run `drumlin admin "
+                    "drain {0}` first, and let it finish",
+                    node.value(), name_of(record->state), held));
+  }
+  registry.nodes.erase(node);
+  return {};
+}
+
+Status set_factor(Registry& registry, uint64_t factor) {
+  if (factor != 1 && factor != 3 && factor != 5)
+    return {Code::kInvalidArgument, "the number of replicas must be 1, 3 or 5"};
+  const size_t nodes = registry.active().size();
+  if (factor > registry.factor && factor > nodes) {
+    return refusal(
+        fmt::format("{0} copies need {0} active nodes, and the cluster has {1}: join "
+                    "more nodes first",
+                    factor, nodes));
+  }
+  registry.factor = static_cast<uint32_t>(factor);
+  begin_to_balance(registry);
+  return {};
+}
+
+Status move_replica(Registry& registry, uint64_t shard, NodeId from, NodeId to) {
+  if (shard >= registry.shards.size()) {
+    return {Code::kNotFound,
+            fmt::format("the shards are numbered from 0 to {}", registry.shards.size() - 1)};
+  }
+  DRUMLIN_TRY(find_node(registry, from).status());
+  DRUMLIN_ASSIGN(const NodeRecord* const destination, find_node(registry, to));
+  ShardRecord& record = registry.shards[shard];
+  const Nodes now = record.target.all();
+  const bool repeated = record.pinned && !now.contains(from) && now.contains(to);
+  if (repeated) return {};
+  if (!now.contains(from))
+    return refusal(fmt::format("node {} has no replica of shard {}", from.value(), shard));
+  if (now.contains(to))
+    return refusal(fmt::format("node {} has a replica of shard {} already", to.value(), shard));
+  if (destination->state != State::kActive) {
+    return refusal(fmt::format("node {} is {}, and only active nodes get replicas", to.value(),
+                               name_of(destination->state)));
+  }
+  if (record.moving) return refusal(fmt::format("shard {} is moving: try again later", shard));
+  Replicas next = record.target;
+  Nodes& role = next.voters.contains(from) ? next.voters : next.learners;
+  role.erase(from);
+  role.insert(to);
+  const auto in_zone = [&](const Nodes& voters) {
+    return static_cast<size_t>(std::ranges::count_if(
+        voters, [&](NodeId id) { return registry.nodes.at(id).zone == destination->zone; }));
+  };
+  if (2 * in_zone(next.voters) > now.size() && 2 * in_zone(record.target.voters) <= now.size() &&
+      now.size() > 1) {
+    return refusal(
+        fmt::format("zone \"{}\" would have a majority of shard {}: choose a node of "
+                    "another zone",
+                    destination->zone, shard));
+  }
+  record.retarget(std::move(next));
+  record.pinned = true;
+  return {};
+}
+
+void set_balance(Registry& registry, bool on) {
+  registry.balance = on ? Registry::Balance::kOn : Registry::Balance::kOff;
+  for (ShardRecord& shard : registry.shards)
+    shard.pinned = shard.pinned && !on;
+}
+
+void observe(Registry& registry, uint32_t shard, const Replicas& members, bool settled) {
+  ShardRecord& record = registry.shards.at(shard);
+  if (members == record.target && (settled || !record.moving)) {
+    record.voters = members.voters;
+    record.holders = members.all();
+    record.moving = false;
+    return;
+  }
+  const auto known = [&](Nodes nodes) {
+    std::erase_if(nodes, [&](NodeId node) { return !registry.nodes.contains(node); });
+    return nodes;
+  };
+  if (!known(members.voters).empty()) record.voters = known(members.voters);
+  record.holders.merge(known(members.all()));
+  record.moving = true;
+}
+
+}  // namespace drumlin::placement

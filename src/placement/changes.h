@@ -1,0 +1,44 @@
+// The changes of the registry that operators, joining nodes and the leaders' reports cause. Pure.
+//
+// Each may be repeated after an unknown outcome. A refusal names cause and remedy, and may leave
+// the registry half changed: kNotFound for an unknown node or shard, kInvalidArgument for a bad
+// number, and else kFailedPrecondition.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include "base/status.h"
+#include "placement/registry.h"
+
+namespace drumlin::placement {
+
+Status add_token(Registry& registry, uint64_t token, WallTime now, Duration lifetime);
+
+struct Applicant {
+  NodeAddress address;
+  std::string zone;
+  NodeId wanted_id;    // 0: the next one
+  uint64_t token = 0;  // 0: it has proven the cluster's secret
+};
+// Returns the node's id. A former node at the same address is drained.
+Result<NodeId> join(Registry& registry, const Applicant& applicant, WallTime now);
+// Removes those former nodes that are empty by now.
+void remove_displaced(Registry& registry);
+// The joining node has answered from this disk.
+void confirm_join(Registry& registry, NodeId node, uint64_t incarnation);
+// Uses up the token of a node that needs no new id, because it replaces a lost disk.
+Status use_token(Registry& registry, uint64_t token, NodeId node, WallTime now);
+
+Status drain(Registry& registry, NodeId node);
+Status resume(Registry& registry, NodeId node);
+Status remove(Registry& registry, NodeId node);
+Status set_factor(Registry& registry, uint64_t factor);
+Status move_replica(Registry& registry, uint64_t shard, NodeId from, NodeId to);
+// Turning it on also releases the shards that move_replica() has pinned.
+void set_balance(Registry& registry, bool on);
+
+// Takes the members that a shard's leader reports. `settled`: they are committed, all learners are
+// filled, and the leader knows the present target.
+void observe(Registry& registry, uint32_t shard, const Replicas& members, bool settled);
+
+}  // namespace drumlin::placement

@@ -1,0 +1,197 @@
+#include "placement/registry.h"
+
+#include <algorithm>
+#include "base/codec.h"
+#include "base/hash/digest.h"
+
+namespace drumlin::placement {
+namespace {
+
+constexpr uint8_t kRegistryFormat = 1;
+constexpr uint8_t kMoving = 1;
+constexpr uint8_t kPinned = 2;
+
+void put_nodes(Writer& out, const Nodes& nodes) {
+  out.u8(static_cast<uint8_t>(nodes.size()));
+  for (const NodeId node : nodes)
+    out.u32(static_cast<uint32_t>(node.value()));
+}
+
+Nodes take_nodes(Reader& in) {
+  Nodes out;
+  for (size_t left = in.u8(); left > 0 && in.ok(); --left)
+    out.emplace(in.u32());
+  return out;
+}
+
+void put_node(Writer& out, const NodeRecord& node) {
+  out.u8(static_cast<uint8_t>(node.state));
+  out.bytes(node.address.host);
+  out.u16(node.address.peer_port);
+  out.u16(node.address.s3_port);
+  out.u16(node.address.api_port);
+  out.bytes(node.zone);
+  out.u64(node.incarnation);
+}
+
+NodeRecord take_node(Reader& in) {
+  NodeRecord out;
+  out.state = static_cast<NodeRecord::State>(in.u8());
+  out.address = {std::string(in.bytes()), in.u16(), in.u16(), in.u16()};
+  out.zone = in.bytes();
+  out.incarnation = in.u64();
+  return out;
+}
+
+// A shard that does not move is where its target says.
+void put_shard(Writer& out, const ShardRecord& shard) {
+  out.u8(static_cast<uint8_t>((shard.moving ? kMoving : 0) | (shard.pinned ? kPinned : 0)));
+  put_nodes(out, shard.target.voters);
+  put_nodes(out, shard.target.learners);
+  if (!shard.moving) return;
+  put_nodes(out, shard.voters);
+  put_nodes(out, shard.holders);
+}
+
+ShardRecord take_shard(Reader& in) {
+  ShardRecord out;
+  const uint8_t flags = in.u8();
+  out.moving = (flags & kMoving) != 0;
+  out.pinned = (flags & kPinned) != 0;
+  out.target = {take_nodes(in), take_nodes(in)};
+  out.voters = out.moving ? take_nodes(in) : out.target.voters;
+  out.holders = out.moving ? take_nodes(in) : out.target.all();
+  return out;
+}
+
+bool is_consistent(const Registry& registry) {
+  const auto valid_node = [&](const auto& each) {
+    return each.first != NodeId() && each.first <= registry.last_id &&
+           each.second.state <= NodeRecord::State::kDead;
+  };
+  const auto valid_shard = [&](const ShardRecord& shard) {
+    const Nodes all = shard.target.all();
+    return !shard.target.voters.empty() && !shard.voters.empty() &&
+           all.size() == shard.target.voters.size() + shard.target.learners.size() &&
+           std::ranges::includes(shard.holders, all) &&
+           std::ranges::includes(shard.holders, shard.voters) &&
+           std::ranges::all_of(shard.holders,
+                               [&](NodeId id) { return registry.nodes.contains(id); });
+  };
+  return registry.factor > 0 && registry.balance <= Registry::Balance::kOff &&
+         !registry.shards.empty() && std::ranges::all_of(registry.nodes, valid_node) &&
+         std::ranges::all_of(registry.shards, valid_shard);
+}
+
+}  // namespace
+
+std::string_view name_of(NodeRecord::State state) {
+  constexpr std::array<std::string_view, 4> kNames = {"joining", "active", "draining", "dead"};
+  return kNames.at(static_cast<size_t>(state));
+}
+
+Nodes Replicas::all() const {
+  Nodes out = voters;
+  out.insert(learners.begin(), learners.end());
+  return out;
+}
+
+void ShardRecord::retarget(Replicas next) {
+  holders.merge(next.all());
+  target = std::move(next);
+  moving = true;
+}
+
+Registry Registry::of_founders(std::map<NodeId, NodeRecord> founders, const ShardTable& table) {
+  Registry out;
+  out.last_id = founders.rbegin()->first;
+  out.nodes = std::move(founders);
+  for (const std::vector<NodeId>& replicas : table.replicas) {
+    const Nodes voters(replicas.begin(), replicas.end());
+    out.shards.push_back({{voters, {}}, voters, voters});
+  }
+  return out;
+}
+
+Nodes Registry::active() const {
+  Nodes out;
+  for (const auto& [id, node] : nodes) {
+    if (node.state == NodeRecord::State::kActive) out.insert(id);
+  }
+  return out;
+}
+
+size_t Registry::copies() const {
+  size_t out = active().size();
+  for (const ShardRecord& shard : shards)
+    out = std::max(out, shard.voters.size());
+  return std::min<size_t>(out, factor);
+}
+
+size_t Registry::shards_held_by(NodeId node) const {
+  return static_cast<size_t>(std::ranges::count_if(
+      shards, [node](const ShardRecord& shard) { return shard.holders.contains(node); }));
+}
+
+ShardTable Registry::voters() const {
+  ShardTable out;
+  for (const ShardRecord& shard : shards)
+    out.replicas.emplace_back(shard.voters.begin(), shard.voters.end());
+  return out;
+}
+
+std::string Registry::encode() const {
+  std::string bytes;
+  Writer out(bytes);
+  out.u8(kRegistryFormat);
+  out.u64(version);
+  out.raw(as_view(cluster_id));
+  out.u32(static_cast<uint32_t>(last_id.value()));
+  out.u32(factor);
+  out.u8(static_cast<uint8_t>(balance));
+  out.u32(backlog.moves);
+  out.u64(backlog.bytes);
+  out.u64(backlog.seconds);
+  out.u32(static_cast<uint32_t>(nodes.size()));
+  for (const auto& [id, node] : nodes) {
+    out.u32(static_cast<uint32_t>(id.value()));
+    put_node(out, node);
+  }
+  out.u32(static_cast<uint32_t>(shards.size()));
+  for (const ShardRecord& shard : shards)
+    put_shard(out, shard);
+  out.u32(static_cast<uint32_t>(tokens.size()));
+  for (const auto& [id, token] : tokens) {
+    out.u64(id);
+    out.i64(unix_nanos(token.expires));
+    out.u32(static_cast<uint32_t>(token.used_by.value()));
+  }
+  return bytes;
+}
+
+Result<Registry> Registry::decode(std::string_view bytes) {
+  Reader in(bytes);
+  if (const uint8_t format = in.u8(); in.ok() && format != kRegistryFormat)
+    return Status(Code::kUnsupported, "the registry has format " + std::to_string(format));
+  Registry out;
+  out.version = in.u64();
+  std::ranges::copy(in.raw(out.cluster_id.size()), out.cluster_id.begin());
+  out.last_id = NodeId(in.u32());
+  out.factor = in.u32();
+  out.balance = static_cast<Balance>(in.u8());
+  out.backlog = {in.u32(), in.u64(), in.u64()};
+  for (uint32_t left = in.u32(); left > 0 && in.ok(); --left) {
+    const NodeId id(in.u32());
+    out.nodes[id] = take_node(in);
+  }
+  for (uint32_t left = in.u32(); left > 0 && in.ok(); --left)
+    out.shards.push_back(take_shard(in));
+  for (uint32_t left = in.u32(); left > 0 && in.ok(); --left) {
+    const uint64_t id = in.u64();
+    out.tokens[id] = {WallTime(Duration(in.i64())), NodeId(in.u32())};
+  }
+  if (!in.done() || !is_consistent(out)) return Status(Code::kCorrupt, "malformed registry");
+  return out;
+}
+
+}  // namespace drumlin::placement

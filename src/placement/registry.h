@@ -1,0 +1,109 @@
+// The registry: the nodes of a cluster, and where each shard should be. Pure.
+//
+// It is one row of shard 0, changed by compare-and-set, and every node keeps a copy. It holds
+// intentions and hints: only a shard's log says who its members are. So an outdated copy costs
+// time, but never a wrong answer.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+#include <string_view>
+#include <vector>
+#include "base/status.h"
+#include "base/strong_id.h"
+#include "base/time.h"
+#include "placement/planner.h"
+
+namespace drumlin::placement {
+
+using Nodes = std::set<NodeId>;
+
+struct NodeAddress {
+  std::string host;
+  uint16_t peer_port = 0;
+  uint16_t s3_port = 0;
+  uint16_t api_port = 0;
+  bool operator==(const NodeAddress&) const = default;
+};
+
+struct NodeRecord {
+  enum class State : uint8_t {
+    kJoining,   // it has its id, but has not answered yet
+    kActive,    // only these get replicas
+    kDraining,  // an operator empties it
+    kDead,      // silent for so long that it is emptied; active again when it answers
+  };
+  State state = State::kActive;
+  NodeAddress address;
+  std::string zone;
+  uint64_t incarnation = 0;  // of the disk with which it joined; 0 for founders
+  bool operator==(const NodeRecord&) const = default;
+};
+std::string_view name_of(NodeRecord::State state);
+
+struct Replicas {
+  Nodes voters;
+  Nodes learners;  // copies that would make the number of voters even
+  Nodes all() const;
+  bool operator==(const Replicas&) const = default;
+};
+
+struct ShardRecord {
+  Replicas target;      // the shard's leader changes the members to these
+  Nodes voters;         // as the leader last reported them
+  Nodes holders;        // all nodes that may have a replica, and the target's
+  bool moving = false;  // the leader has not reported the target yet
+  bool pinned = false;  // an operator chose the target, so balancing leaves it alone
+  bool operator==(const ShardRecord&) const = default;
+
+  void retarget(Replicas next);
+};
+
+struct Token {
+  WallTime expires;
+  NodeId used_by;  // that node may repeat its join until it has answered; 0: unused
+  bool operator==(const Token&) const = default;
+};
+
+// The moves that are in progress or planned.
+struct Backlog {
+  uint32_t moves = 0;
+  uint64_t bytes = 0;
+  uint64_t seconds = 0;  // expected
+  bool operator==(const Backlog&) const = default;
+};
+
+struct Registry {
+  static constexpr size_t kMaxNodes = 128;
+  enum class Balance : uint8_t { kUntilFirstChange, kOn, kOff };
+
+  uint64_t version = 0;  // 0: the founders' own view, which was never stored
+  std::array<unsigned char, 16> cluster_id{};
+  std::map<NodeId, NodeRecord> nodes;
+  NodeId last_id;       // ids are never reused: a lower one that is not in `nodes` was removed
+  uint32_t factor = 3;  // the number of copies, once there are enough nodes
+  Balance balance = Balance::kUntilFirstChange;
+  std::vector<ShardRecord> shards;
+  std::map<uint64_t, Token> tokens;  // by their public half
+  Backlog backlog;                   // for operators
+  bool operator==(const Registry&) const = default;
+
+  // The registry of a new cluster, at version 0.
+  static Registry of_founders(std::map<NodeId, NodeRecord> founders, const ShardTable& table);
+
+  Nodes active() const;
+  bool was_removed(NodeId node) const { return node <= last_id && !nodes.contains(node); }
+  // The number of copies that each shard should have now. It does not fall when nodes die.
+  size_t copies() const;
+  size_t shards_held_by(NodeId node) const;
+  ShardTable voters() const;
+
+  std::string encode() const;
+  // kCorrupt, kUnsupported.
+  static Result<Registry> decode(std::string_view bytes);
+};
+
+}  // namespace drumlin::placement

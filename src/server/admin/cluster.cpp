@@ -1,0 +1,240 @@
+#include "server/admin/cluster.h"
+
+#include <fmt/format.h>
+#include <algorithm>
+#include <boost/json.hpp>
+#include <cstdio>
+#include <functional>
+#include "base/text/text.h"
+#include "server/api_call.h"
+#include "server/shell/units.h"
+
+namespace drumlin::server {
+namespace {
+
+using ClusterJson = boost::json::value;
+
+constexpr Duration kClusterPoll = 300ms;
+constexpr Duration kProgressInterval = 2s;
+constexpr Duration kNodePatience = 60s;  // the node that is asked may restart meanwhile
+
+uint64_t count_in(const ClusterJson& object, std::string_view name) {
+  return object.at(name).to_number<uint64_t>();
+}
+
+std::string text_in(const ClusterJson& object, std::string_view name) {
+  return std::string(object.at(name).as_string());
+}
+
+std::string ids_in(const ClusterJson& object, std::string_view name) {
+  std::string out;
+  for (const ClusterJson& id : object.at(name).as_array())
+    out += (out.empty() ? "" : ",") + std::to_string(id.to_number<uint64_t>());
+  return out;
+}
+
+std::string warnings_of(const ClusterJson& cluster) {
+  std::string out;
+  for (const ClusterJson& warning : cluster.at("warnings").as_array())
+    out += "Warning: " + std::string(warning.as_string()) + "\n";
+  return out;
+}
+
+void print_nodes(const ClusterJson& cluster) {
+  constexpr std::string_view kRow = "{:>4}  {:<14} {:>8} {:>7} {:>10} {:>10}  {:<21} {}\n";
+  fmt::print(kRow, "node", "state", "replicas", "leaders", "objects", "free", "peer", "zone");
+  for (const ClusterJson& node : cluster.at("nodes").as_array()) {
+    const bool up = node.at("up").as_bool();
+    fmt::print(kRow, count_in(node, "id"), text_in(node, "state") + (up ? "" : ", down"),
+               count_in(node, "replicas"), count_in(node, "leaders"),
+               format_bytes(count_in(node, "bytes")),
+               up ? format_bytes(count_in(node, "free_bytes")) : "-", text_in(node, "peer"),
+               text_in(node, "zone"));
+  }
+  fmt::print("Copies of each shard: {} (replicas: {}). Balancing is {}.\n{}\n{}",
+             count_in(cluster, "copies"), count_in(cluster, "replicas"),
+             cluster.at("balance").as_bool() ? "on" : "off", progress_of_moves(cluster),
+             warnings_of(cluster));
+}
+
+void print_plan(const ClusterJson& cluster) {
+  for (const ClusterJson& move : cluster.at("planned").as_array()) {
+    fmt::print("shard {}: nodes {} -> {}, {} ({})\n", count_in(move, "shard"), ids_in(move, "from"),
+               ids_in(move, "to"), format_bytes(count_in(move, "bytes")), text_in(move, "reason"));
+  }
+  fmt::print("{}\n{}Nothing was changed.\n", progress_of_moves(cluster), warnings_of(cluster));
+}
+
+// Whether the awaited state is reached. An error ends the wait.
+using Awaited = std::function<Result<bool>(const ClusterJson& cluster)>;
+
+// A shard that is between two leaders is missing from the plan.
+Result<bool> is_at_rest(const ClusterJson& cluster) {
+  return count_in(cluster, "moves_left") == 0 &&
+         std::ranges::none_of(cluster.at("shards").as_array(), [](const ClusterJson& shard) {
+           return count_in(shard, "leader") == 0;
+         });
+}
+
+Status await_cluster(Runtime& runtime, const Settings& settings, const Awaited& awaited) {
+  std::string shown;
+  Instant show{};
+  Instant give_up = after(runtime.clock(), kNodePatience);
+  for (;;) {
+    const auto answer = ask_api(runtime, settings, "GET", "/v1/cluster");
+    if (!answer.ok() && runtime.clock().now() >= give_up) return answer.status();
+    if (answer.ok()) {
+      give_up = after(runtime.clock(), kNodePatience);
+      const ClusterJson cluster = boost::json::parse(*answer);
+      DRUMLIN_ASSIGN(const bool done, awaited(cluster));
+      if (done) {
+        fmt::print("{}", warnings_of(cluster));
+        return {};
+      }
+      const bool rests = count_in(cluster, "moves_left") == 0;
+      const std::string text = rests ? warnings_of(cluster) : progress_of_moves(cluster) + "\n";
+      if (text != shown && runtime.clock().now() >= show) {
+        fmt::print("{}", shown = text);
+        std::fflush(stdout);
+        show = after(runtime.clock(), kProgressInterval);
+      }
+    }
+    DRUMLIN_TRY(runtime.sleep_for(kClusterPoll));
+  }
+}
+
+struct ClusterCommand {
+  std::string method;
+  std::string target;
+  std::function<void(const ClusterJson&)> accepted;
+  Awaited awaited = nullptr;
+  std::string finished = {};
+};
+
+int run_cluster_command(const Settings& settings, const ClusterCommand& command,
+                        ClusterOutput output) {
+  return run_client([&](Runtime& runtime) {
+    const auto answer = ask_api(runtime, settings, command.method, command.target);
+    if (!answer.ok()) return print_error(answer.status());
+    if (output.json) {
+      fmt::print("{}", *answer);
+      return 0;
+    }
+    command.accepted(boost::json::parse(*answer));
+    if (!command.awaited || output.no_wait) return 0;
+    fmt::print("Ctrl-C ends this command, not the work.\n");
+    std::fflush(stdout);
+    const Status done = await_cluster(runtime, settings, command.awaited);
+    if (!done.ok()) return print_error(done);
+    fmt::print("{}\n", command.finished);
+    return 0;
+  });
+}
+
+std::function<void(const ClusterJson&)> saying(std::string line) {
+  return [line = std::move(line)](const ClusterJson& /*cluster*/) { fmt::print("{}\n", line); };
+}
+
+}  // namespace
+
+std::string progress_of_moves(const ClusterJson& cluster) {
+  const uint64_t seconds = count_in(cluster, "seconds_left");
+  if (count_in(cluster, "moves_left") == 0) return "No shard is moving.";
+  return fmt::format(
+      "{} shards to move, {} to copy, about {}", count_in(cluster, "moves_left"),
+      format_bytes(count_in(cluster, "bytes_left")),
+      seconds < 120 ? fmt::format("{} s", seconds) : fmt::format("{} min", seconds / 60));
+}
+
+int run_admin_cluster(const Settings& settings, bool json) {
+  return run_cluster_command(settings, {"GET", "/v1/cluster", print_nodes}, {json});
+}
+
+int run_admin_token(const Settings& settings, uint64_t lifetime_s, bool json) {
+  const auto print = [](const ClusterJson& answer) {
+    Endpoint member = Endpoint::parse(text_in(answer, "join")).value();
+    if (node::is_wildcard(member.host)) member.host = "THIS_HOST";
+    fmt::print(
+        "One node can join with this token, within {} s. Start it with --data DIR and:\n"
+        "  drumlin server --join {} --token {}\n",
+        count_in(answer, "lifetime_s"), member.to_string(), text_in(answer, "token"));
+  };
+  return run_cluster_command(
+      settings, {"POST", fmt::format("/v1/cluster/tokens?lifetime={}", lifetime_s), print}, {json});
+}
+
+int run_admin_drain(const Settings& settings, uint64_t node, ClusterOutput output) {
+  const Awaited is_empty = [node](const ClusterJson& cluster) -> Result<bool> {
+    for (const ClusterJson& each : cluster.at("nodes").as_array()) {
+      if (count_in(each, "id") != node) continue;
+      if (text_in(each, "state") == "draining") return count_in(each, "replicas") == 0;
+      return Status(Code::kAborted, fmt::format("node {} was resumed meanwhile", node));
+    }
+    return true;
+  };
+  return run_cluster_command(
+      settings,
+      {"POST", fmt::format("/v1/cluster/nodes/{}/drain", node),
+       saying(
+           fmt::format("Node {0} is being emptied; `drumlin admin resume {0}` undoes that.", node)),
+       is_empty, fmt::format("Node {0} is empty. Next: drumlin admin remove {0}", node)},
+      output);
+}
+
+int run_admin_resume(const Settings& settings, uint64_t node, bool json) {
+  return run_cluster_command(settings,
+                             {"POST", fmt::format("/v1/cluster/nodes/{}/resume", node),
+                              saying(fmt::format("Node {} is not being drained.", node))},
+                             {json});
+}
+
+int run_admin_remove(const Settings& settings, uint64_t node, bool json) {
+  return run_cluster_command(
+      settings,
+      {"DELETE", fmt::format("/v1/cluster/nodes/{}", node),
+       saying(
+           fmt::format("Node {} is removed, and stops. Its data directory can be deleted.", node))},
+      {json});
+}
+
+int run_admin_replicas(const Settings& settings, uint64_t count, ClusterOutput output) {
+  const auto print = [count](const ClusterJson& cluster) {
+    fmt::print("Copies of each shard from now on: {}.\n", count_in(cluster, "copies"));
+    if (count == 1) fmt::print("With one copy, the loss of any disk loses data.\n");
+  };
+  return run_cluster_command(settings,
+                             {"POST", fmt::format("/v1/cluster/replicas?count={}", count), print,
+                              is_at_rest, "No shard is moving any more."},
+                             output);
+}
+
+int run_admin_move(const Settings& settings, uint64_t shard, uint64_t from, uint64_t to,
+                   ClusterOutput output) {
+  const Awaited has_moved = [shard, to](const ClusterJson& cluster) -> Result<bool> {
+    const bool moving = std::ranges::any_of(
+        cluster.at("moving").as_array(),
+        [&](const ClusterJson& move) { return count_in(move, "shard") == shard; });
+    const auto& holders = cluster.at("shards").at(shard).at("holders").as_array();
+    if (moving || std::ranges::count(holders, ClusterJson(to)) > 0) return !moving;
+    return Status(Code::kAborted,
+                  fmt::format("the move was cancelled: node {} is down, full or drained", to));
+  };
+  return run_cluster_command(
+      settings,
+      {"POST", fmt::format("/v1/cluster/moves?shard={}&from={}&to={}", shard, from, to),
+       saying(fmt::format("Shard {} moves from node {} to node {}.", shard, from, to)), has_moved,
+       "It has moved, and stays there until the next `drumlin admin balance`."},
+      output);
+}
+
+int run_admin_balance(const Settings& settings, const std::string& mode, ClusterOutput output) {
+  ClusterCommand command{"POST", "/v1/cluster/balance", saying("Balancing is on."), is_at_rest,
+                         "No shard is moving any more."};
+  if (mode != "on") {
+    command = {"POST", command.target + "?" + mode,
+               mode == "off" ? saying("Balancing is off. Drains and repairs go on.") : print_plan};
+  }
+  return run_cluster_command(settings, command, output);
+}
+
+}  // namespace drumlin::server

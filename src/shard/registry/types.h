@@ -1,0 +1,34 @@
+// The registry of the cluster's nodes (placement/registry.h) is one row of shard 0. To the shard it
+// is bytes with a version, replaced by compare-and-set.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include "base/status.h"
+#include "shard/features.h"
+#include "shard/types.h"
+
+namespace drumlin::shard {
+
+struct StoredRegistry {
+  uint64_t version = 0;  // 0: there is none
+  std::string bytes;
+};
+
+// kAborted: the stored version is not `expected`.
+struct PutRegistry {
+  static constexpr bool kGrows = false;  // a full cluster must be able to grow
+  static constexpr Locking kLocks = Locking::kNone;
+  static constexpr uint32_t kLevel = kMembership;
+  uint64_t expected = 0;
+  StoredRegistry next;
+};
+
+// Query. The answer has no bytes unless its version is above `known`.
+struct GetRegistry {
+  uint64_t known = 0;
+};
+Result<StoredRegistry> decode_stored_registry(std::string_view bytes);
+
+}  // namespace drumlin::shard

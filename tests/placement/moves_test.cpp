@@ -1,0 +1,189 @@
+#include "placement/moves.h"
+
+#include <gtest/gtest.h>
+
+#include "base/rng.h"
+#include "tests/placement/moving_cluster.h"
+
+namespace drumlin::placement {
+namespace {
+
+constexpr uint64_t kGiB = MovingCluster::kGiB;
+
+void fill_evenly(MovingCluster& cluster, Rng rng) {
+  for (ShardLoad& shard : cluster.load.shards)
+    shard.bytes = rng.between(kGiB, 2 * kGiB);
+}
+
+// The largest distance of an active node's `measure` from the mean, as a part of the mean.
+template <typename Measure>
+double spread(const MovingCluster& cluster, const Measure& measure) {
+  std::vector<double> values;
+  double mean = 0;
+  const Nodes active = cluster.registry.active();
+  for (const NodeId node : active)
+    mean += values.emplace_back(measure(node)) / static_cast<double>(active.size());
+  return std::max(std::ranges::max(values) - mean, mean - std::ranges::min(values)) / mean;
+}
+
+double spread_of_bytes(const MovingCluster& cluster) {
+  return spread(cluster, [&](NodeId node) { return cluster.bytes_on(node); });
+}
+
+double spread_of_counts(const MovingCluster& cluster) {
+  return spread(cluster, [&](NodeId node) { return cluster.registry.shards_held_by(node); });
+}
+
+void expect_copies(const MovingCluster& cluster, size_t voters, size_t learners = 0) {
+  for (const ShardRecord& shard : cluster.registry.shards) {
+    ASSERT_EQ(shard.target.voters.size(), voters);
+    ASSERT_EQ(shard.target.learners.size(), learners);
+    ASSERT_TRUE(std::ranges::includes(cluster.registry.active(), shard.holders));
+  }
+}
+
+TEST(Moves, NothingMovesBeforeTheFirstChange) {
+  MovingCluster cluster(5);
+  cluster.load.shards[0].bytes = 100 * kGiB;
+  EXPECT_TRUE(plan_moves(cluster.registry, cluster.load).empty());
+}
+
+TEST(Moves, TheSecondNodeGetsLearnersAndTheThirdMakesThreeVoters) {
+  MovingCluster cluster(1);
+  cluster.add_node();
+  cluster.settle();
+  expect_copies(cluster, 1, 1);
+  cluster.add_node();
+  cluster.settle();
+  expect_copies(cluster, 3);
+}
+
+TEST(Moves, EachJoinMovesLittleMoreThanTheNewNodesShare) {
+  for (uint64_t seed = 1; seed <= 2; ++seed) {
+    MovingCluster cluster(3);
+    fill_evenly(cluster, Rng(seed));
+    for (int nodes = 4; nodes <= 12; ++nodes) {
+      const NodeId added = cluster.add_node();
+      const uint64_t copied = cluster.settle();
+      SCOPED_TRACE(testing::Message() << "seed " << seed << ", " << nodes << " nodes");
+      EXPECT_LE(copied, cluster.bytes_on(added) * 6 / 5);
+      EXPECT_LE(spread_of_counts(cluster), 0.05);
+      EXPECT_LE(spread_of_bytes(cluster), 0.051);
+    }
+  }
+}
+
+TEST(Moves, OneLargeBucketIsSpreadByItsBytes) {
+  MovingCluster cluster(3);
+  for (size_t shard = 40; shard < 56; ++shard)
+    cluster.load.shards[shard].bytes = 100 * kGiB;
+  while (cluster.registry.nodes.size() < 12)
+    cluster.add_node();
+  cluster.settle();
+  EXPECT_LT(spread_of_bytes(cluster), 0.001);
+  EXPECT_LE(spread_of_counts(cluster), 0.05);
+}
+
+TEST(Moves, AHundredNodesConverge) {
+  MovingCluster cluster(3, 256, 5);
+  fill_evenly(cluster, Rng(1));
+  while (cluster.registry.nodes.size() < 100)
+    cluster.add_node();
+  cluster.settle();
+  expect_copies(cluster, 3);
+  for (const NodeId node : cluster.registry.active())
+    EXPECT_NEAR(static_cast<double>(cluster.registry.shards_held_by(node)), 7.68, 2);
+}
+
+TEST(Moves, NoZoneKeepsAMajority) {
+  MovingCluster cluster(3, 64, 1);
+  cluster.zone_count = 3;
+  for (int i = 0; i < 4; ++i)
+    cluster.add_node();
+  cluster.settle();
+  for (const ShardRecord& shard : cluster.registry.shards) {
+    std::set<std::string> zones;
+    for (const NodeId node : shard.voters)
+      zones.insert(cluster.registry.nodes.at(node).zone);
+    EXPECT_EQ(zones.size(), 3U);
+  }
+}
+
+TEST(Moves, ASmallDiskIsNotFilled) {
+  MovingCluster cluster(3);
+  fill_evenly(cluster, Rng(1));
+  const NodeId small = cluster.add_node(100 * kGiB);
+  cluster.settle();
+  EXPECT_GT(cluster.bytes_on(small), 0U);
+  ASSERT_TRUE(drain(cluster.registry, NodeId(1)).ok());
+  cluster.settle();
+  EXPECT_LE(cluster.bytes_on(small), 85 * kGiB);
+  EXPECT_GT(cluster.bytes_on(NodeId(1)), 0U) << "a copy without a successor stays";
+}
+
+TEST(Moves, TheNumberOfCopiesDoesNotFollowTheLiveNodes) {
+  MovingCluster cluster(3);
+  cluster.registry.nodes.at(NodeId(3)).state = NodeRecord::State::kDead;
+  cluster.load.nodes.erase(NodeId(3));
+  EXPECT_TRUE(plan_moves(cluster.registry, cluster.load).empty());
+  cluster.add_node();
+  cluster.settle();
+  expect_copies(cluster, 3);
+}
+
+TEST(Moves, FewerCopiesKeepTheVotersThatAnswer) {
+  MovingCluster cluster(3);
+  cluster.load.nodes.erase(NodeId(1));
+  ASSERT_TRUE(set_factor(cluster.registry, 1).ok());
+  cluster.settle();
+  EXPECT_EQ(cluster.registry.shards_held_by(NodeId(1)), 0U);
+}
+
+TEST(Moves, ANodeTakesPartInTwoLargeMovesAtATime) {
+  MovingCluster cluster(3);
+  fill_evenly(cluster, Rng(1));
+  const NodeId added = cluster.add_node();
+  for (int round = 0; round < 2; ++round)
+    begin_moves(cluster.registry, cluster.load, plan_moves(cluster.registry, cluster.load));
+  EXPECT_EQ(cluster.registry.shards_held_by(added), 2U);
+}
+
+TEST(Moves, ABusyClusterBalancesOneShardAtATimeButRepairsMany) {
+  MovingCluster cluster(3);
+  cluster.load.busy = true;
+  const NodeId added = cluster.add_node();
+  begin_moves(cluster.registry, cluster.load, plan_moves(cluster.registry, cluster.load));
+  EXPECT_EQ(cluster.registry.shards_held_by(added), 1U);
+  cluster.registry.nodes.at(NodeId(1)).state = NodeRecord::State::kDead;
+  cluster.load.nodes.erase(NodeId(1));
+  begin_moves(cluster.registry, cluster.load, plan_moves(cluster.registry, cluster.load));
+  EXPECT_GT(cluster.registry.shards_held_by(added), 10U);
+}
+
+TEST(Moves, AnySequenceOfChangesComesToRestWithAllCopies) {
+  for (uint64_t seed = 1; seed <= 60; ++seed) {
+    SCOPED_TRACE(seed);
+    Rng rng(seed);
+    const uint64_t founders = rng.between(3, 6);
+    const uint64_t shards = rng.between(1, 40);
+    MovingCluster cluster(founders, shards, rng.between(1, 4));
+    for (int step = 0; step < 10; ++step) {
+      for (ShardLoad& shard : cluster.load.shards)
+        shard.bytes = rng.chance(1, 4) ? rng.log_uniform(1, 20 * kGiB) : shard.bytes;
+      Registry next = cluster.registry;
+      const NodeId node(rng.between(1, next.last_id.value()));
+      const uint64_t roll = rng.below(4);
+      const Status done = roll == 0   ? drain(next, node)
+                          : roll == 1 ? remove(next, node)
+                                      : set_factor(next, rng.chance(1, 2) ? 3 : 5);
+      if (done.ok()) cluster.registry = next;
+      if (roll == 3) cluster.add_node();
+      cluster.settle();
+      expect_copies(cluster, cluster.registry.factor);
+      ASSERT_EQ(Registry::decode(cluster.registry.encode()).value(), cluster.registry);
+    }
+  }
+}
+
+}  // namespace
+}  // namespace drumlin::placement
