@@ -65,7 +65,7 @@ class Bench(unittest.TestCase):
 
     def test_rolling(self):
         report = self.bench("rolling", "--between", "0.3", "--set", "timers.leader_balance_ms=300", nodes=3)["rolling"]
-        self.assertEqual(sorted(report["leaders"]), [85, 85, 86])
+        self.assertEqual(sorted(report["leaders"]), [5, 5, 6])
         self.assertGreater(report["ledger"]["acknowledged"], 0)
 
     def test_fill(self):
