@@ -12,7 +12,7 @@
 namespace drumlin::shard {
 
 struct StoredRegistry {
-  uint64_t version = 0;  // 0: there is none
+  uint64_t version = 0;  // 0: no registry is stored yet
   std::string bytes;
 };
 
