@@ -31,6 +31,7 @@ Status Raft::transfer_leadership(NodeId to) {
   probe("raft.transfer_begun");
   transferee_ = to;
   transfer_elapsed_ = 0;
+  resigning_ = !members().votes(config_.self);  // a removed leader gets no second attempt
   continue_transfer();
   return {};
 }
