@@ -317,6 +317,8 @@ Result<TransactionRequests::Results> TransactionRequests::transact(
       store::Transacted each = empty;
       for (const auto& [shard, vote] : votes)
         put_results(vote, places.at(shard), each);
+      // An outdated bucket record, beside a failed condition, is no second failed condition.
+      std::ranges::replace_if(each.results, stale, shard::OperationResult());
       auto visible = source_checks.client_results(std::move(each.results));
       const auto failed = [](const shard::OperationResult& one) { return one.code != Code::kOk; };
       if (!visible || std::ranges::any_of(std::span(*visible).last(read_checks), failed))
