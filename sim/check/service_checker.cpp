@@ -77,11 +77,13 @@ void ServiceChecker::elected(Shard& shard, const ReplicaEvent& event) const {
 
 void ServiceChecker::sent(const ReplicaEvent& event) {
   Leadership& leadership = leaderships_[{event.group, event.node}];
-  if (leadership.term != event.term) leadership = {event.term, {}, {}};
+  if (leadership.term != event.term) leadership = {event.term, {}, {}, {}};
+  const raft::Membership& members = raft_.members_of(event.node, event.group);
+  // Each read sends heartbeats to learners, too, without waiting for their answers.
+  if (leadership.members != members) leadership = {event.term, members, {}, leadership.heard};
   Silence& silence = leadership.silences[event.peer];
   if (silence.heartbeats++ == 0) silence.since = now_;
   if (silence.heartbeats <= limits_.unanswered) return;
-  const raft::Membership& members = raft_.members_of(event.node, event.group);
   const auto answers = [&](NodeId node) {
     return leadership.silences[node].heartbeats <= limits_.unanswered;
   };

@@ -61,6 +61,7 @@ class ServiceChecker {
   };
   struct Leadership {
     Term term;
+    raft::Membership members;
     std::map<NodeId, Silence> silences;
     raft::Nodes heard;  // the replicas that have answered since the last majority did
   };

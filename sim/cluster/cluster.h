@@ -157,6 +157,8 @@ class Cluster {
   // In cluster_members.cpp. From now on this node, which is no founder, can be started. `token`: if
   // empty, it joins with the secret.
   void let_join(uint32_t node, const std::string& token);
+  // A token is valid once, so a node that has used one joins again with the cluster's secret.
+  void insert_new_disk(uint32_t node);
   // Whether the node has got its id, or is a founder.
   bool has_joined(uint32_t node) const { return NodeId(node) <= registry().last_id; }
   bool was_removed(uint32_t node) const { return registry().was_removed(NodeId(node)); }

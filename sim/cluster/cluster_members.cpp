@@ -34,6 +34,15 @@ void Cluster::let_join(uint32_t node, const std::string& token) {
   config.cluster_secret = config.access_key = config.secret_key = "";
 }
 
+void Cluster::insert_new_disk(uint32_t node) {
+  machine(node).disk().replace(nullptr);
+  node::Config& own = slots_.at(node - 1)->config;
+  if (std::exchange(own.join_token, "").empty()) return;
+  own.cluster_secret = config(1).cluster_secret;
+  own.access_key = config(1).access_key;
+  own.secret_key = config(1).secret_key;
+}
+
 // As an operator would, who tries another member after a failure.
 void Cluster::choose_member_to_join(Slot& slot) {
   uint32_t chosen = 1;

@@ -67,7 +67,11 @@ void DiskSwaps::plug_in(uint32_t node, FaultKind kind) {
   Machine& machine = cluster_.machine(node);
   if (!machine.running() && may_swap(node, kind)) {
     struck_ = node;
-    machine.disk().replace(kind == FaultKind::kRollback ? images_.at(node).disk : nullptr);
+    if (kind == FaultKind::kRollback) {
+      machine.disk().replace(images_.at(node).disk);
+    } else {
+      cluster_.insert_new_disk(node);
+    }
     if (kind != FaultKind::kNewDisk) world_.counters().effective(name_of(kind));
     world_.event(nullptr, name_of(kind), node);
     cluster_.damaged(node);
@@ -92,7 +96,7 @@ void DiskSwaps::order_replacement(uint32_t node, uint32_t attempt) {
       cluster_.machine(node).kill();
       world_.at(world_.now() + std::chrono::milliseconds(1), [this, node] {
         if (cluster_.machine(node).running()) return;
-        cluster_.machine(node).disk().replace(nullptr);
+        cluster_.insert_new_disk(node);
         cluster_.raft().swapped(cluster_.machine(node).id());
         ordered_ = false;
         cluster_.boot(node);
