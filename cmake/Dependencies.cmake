@@ -8,6 +8,9 @@ find_package(CapnProto CONFIG REQUIRED)
 find_package(CLI11 REQUIRED)
 
 find_library(DRUMLIN_XXHASH xxhash REQUIRED)
+find_library(DRUMLIN_CJOSE cjose REQUIRED)
+find_library(DRUMLIN_JANSSON jansson REQUIRED)  # cjose needs it
+find_path(DRUMLIN_PREACT preact.js PATHS /usr/share/nodejs/preact/src NO_DEFAULT_PATH REQUIRED)
 
 option(DRUMLIN_PORTABLE "link everything but glibc statically, as releases are" OFF)
 if(DRUMLIN_PORTABLE)

@@ -71,7 +71,8 @@ Words words_of(Code code) {
 }
 
 void answer_failure(http::Exchange& exchange, const Status& failed) {
-  const Words words = words_of(failed.code());
+  const Words words =
+      failed.is(Reason::kOverQuota) ? Words{403, "QuotaExceeded"} : words_of(failed.code());
   http::ResponseHead head = head_of(words.status, kJson);
   if (failed.is(Code::kOutcomeUnknown)) head.headers.append("x-drumlin-outcome", "unknown");
   exchange.respond(std::move(head), error_json(words.code, failed.message())).ignore();

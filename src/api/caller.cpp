@@ -1,52 +1,127 @@
 #include "api/caller.h"
 
-#include <string>
-#include <string_view>
-#include <utility>
-
 #include "api/answers.h"
+#include "auth/authorization.h"
 #include "auth/basic.h"
-#include "store/known_key.h"
+#include "base/hash/digest.h"
+#include "http/cookies.h"
 
 namespace drumlin::api {
+namespace {
 
-Result<auth::Principal> find_caller(const http::RequestHead& request, const auth::Credentials& root,
-                                    store::Store& store, Instant deadline) {
-  auth::Principal who;
-  Status unknown;
-  const auto secret_of = [&](std::string_view access_key) -> std::optional<std::string> {
-    if (access_key == root.access_key) {
-      who = auth::Principal::root();
-      return root.secret_key;
-    }
-    auto known = store::known_key(store, access_key, deadline);
-    if (!known.ok()) unknown = known.status();
-    if (!known.ok() || !*known) return std::nullopt;
-    who = std::move((*known)->user);
-    return std::move((*known)->secret);
-  };
-  const std::string_view sent = request.headers.get("authorization");
-  if (auth::verify_basic(sent, secret_of)) return who;
-  if (!unknown.ok()) return unknown.with_context("the users are not known now");
-  return Status(Code::kPermissionDenied, "unknown or wrong credentials");
+constexpr std::string_view kWrongCredentials =
+    "no credentials, or wrong ones: send HTTP Basic with the access key and the secret key of a "
+    "user, or of the configuration; both must be enabled";
+
+// An error of the authenticator as one of find_caller().
+Status as_refusal(const Status& failed) {
+  if (failed.is(Code::kNotFound)) return {Code::kNotFound, std::string(kWrongCredentials)};
+  if (failed.is(Code::kInvalidArgument) || failed.is(Code::kFailedPrecondition))
+    return {Code::kNotFound, failed.message()};
+  if (failed.is(Code::kPermissionDenied)) return failed;
+  return failed.with_context("the caller cannot be identified now");
 }
 
-std::optional<auth::Principal> caller_of(http::Exchange& exchange, const auth::Credentials& root,
-                                         store::Store& store, Instant deadline) {
-  auto who = find_caller(exchange.head(), root, store, deadline);
-  if (who.ok()) {
-    who->address = exchange.peer().host;
-    return std::move(*who);
+Result<Caller> by_key(const http::RequestHead& request, identity::Authenticator& authenticator,
+                      Instant deadline, RequestNote& note) {
+  auto sent = auth::parse_basic(request.headers.get("Authorization"));
+  if (!sent) return Status(Code::kNotFound);
+  DRUMLIN_ASSIGN(auto key,
+                 authenticator.find_key(sent->access_key,
+                                        request.headers.get("x-amz-security-token"), deadline));
+  note.access_key = std::move(sent->access_key);
+  if (!constant_time_equal(sent->secret_key, key.secret)) return Status(Code::kNotFound);
+  return Caller{std::move(key.who), std::move(key.session)};
+}
+
+Result<Caller> by_bearer(std::string_view token, identity::Authenticator& authenticator,
+                         Instant deadline) {
+  if (authenticator.providers() == nullptr) return Status(Code::kNotFound);
+  DRUMLIN_ASSIGN(auth::Session session, authenticator.session_of_bearer(token, deadline));
+  DRUMLIN_ASSIGN(auth::Principal who, authenticator.principal_of(session, deadline));
+  return Caller{std::move(who), std::move(session)};
+}
+
+// SameSite does not keep pages on the S3 port from sending the cookie: they are the same site.
+Result<Caller> by_cookie(const http::RequestHead& request, identity::Authenticator& authenticator,
+                         Instant deadline, RequestNote& note) {
+  const auto cookie = http::only_cookie(request.headers, kSessionCookie);
+  auto session = cookie ? authenticator.tokens().open(*cookie, auth::SessionTokens::Use::kCookie)
+                        : std::nullopt;
+  if (!session) return Status(Code::kNotFound);
+  note.access_key = session->access_key;
+  DRUMLIN_ASSIGN(auth::Principal who, authenticator.principal_of(*session, deadline));
+  note.user = who.name;
+  // Any page can open a WebSocket, and read from it.
+  if (is_from_other_origin(request) || request.headers.has("Upgrade")) {
+    return Status(Code::kPermissionDenied,
+                  "the session cookie is not accepted from other origins, nor for WebSockets");
   }
-  if (!who.is(Code::kPermissionDenied)) {
-    answer_failure(exchange, who.status());
-  } else {
-    answer_error(
-        exchange, 401, "Unauthorized",
-        "no credentials, or wrong ones: send HTTP Basic with the access key and the secret "
-        "key of a user, or of the configuration; both must be enabled");
+  const bool reads = request.method == "GET" || request.method == "HEAD";
+  if (!reads &&
+      !constant_time_equal(request.headers.get(kCsrfHeader), csrf_token(authenticator, *session))) {
+    return Status(Code::kPermissionDenied,
+                  "a change with the session cookie needs the header x-drumlin-csrf, with the "
+                  "csrf_token of GET /v1/session");
   }
-  return std::nullopt;
+  return Caller{std::move(who), std::move(session), /*by_cookie=*/true};
+}
+
+}  // namespace
+
+std::string csrf_token(const identity::Authenticator& authenticator, const auth::Session& session) {
+  return hex(hmac_sha256(authenticator.tokens().secret_key_of(session.access_key), "csrf"));
+}
+
+bool is_from_other_origin(const http::RequestHead& request) {
+  const std::string_view site = request.headers.get("Sec-Fetch-Site");
+  return site == "same-site" || site == "cross-site";
+}
+
+Result<Caller> find_caller(const http::Exchange& exchange, const Settings& settings,
+                           identity::Authenticator& authenticator, Instant deadline,
+                           RequestNote& note) {
+  const http::RequestHead& request = exchange.head();
+  const std::string_view sent = request.headers.get("Authorization");
+  const auto bearer = auth::token_of(sent, "bearer");
+  auto caller = [&]() -> Result<Caller> {
+    if (sent.empty()) return by_cookie(request, authenticator, deadline, note);
+    if (!bearer) return by_key(request, authenticator, deadline, note);
+    if (auth::verify_bearer(sent, settings.metrics_token))
+      return Caller{auth::Principal::metrics()};
+    return by_bearer(*bearer, authenticator, deadline);
+  }();
+  if (!caller.ok()) return as_refusal(caller.status());
+  caller->who.address = exchange.peer().host;
+  note.user = caller->who.name;
+  return caller;
+}
+
+void refuse_caller(http::Exchange& exchange, const Status& failed, bool metrics_token_would_do) {
+  if (!failed.is(Code::kNotFound)) return answer_failure(exchange, failed);
+  const http::Headers& sent = exchange.head().headers;
+  http::ResponseHead head = head_of(401, kJson);
+  // The challenge "Basic" would make the browser show its own prompt over the console.
+  if (sent.has(kCsrfHeader) || sent.get("Referer").ends_with("/console/"))
+    head.headers.set("WWW-Authenticate", "Bearer realm=\"drumlin\"");
+  const std::string message =
+      failed.message() + (metrics_token_would_do ? ", or Bearer with auth.metrics_token" : "");
+  exchange.respond(std::move(head), error_json("Unauthorized", message)).ignore();
+}
+
+std::shared_ptr<const auth::PolicyContext> policy_context(const http::Exchange& exchange,
+                                                          const auth::Principal& who,
+                                                          const Settings& settings, WallTime now) {
+  auto out =
+      std::make_shared<auth::PolicyContext>(auth::policy_caller(who, settings.root.access_key));
+  out->add(auth::PolicyKey::kSourceIp, exchange.peer().host);
+  out->add(auth::PolicyKey::kSecureTransport, settings.tls ? "true" : "false");
+  out->add_endpoint(settings.region, exchange.tls_version());
+  if (const auto agent = exchange.head().headers.find("User-Agent"))
+    out->add(auth::PolicyKey::kUserAgent, std::string(*agent));
+  out->add_time(now);
+  if (who.token_issued) out->add_session(*who.token_issued);
+  return out;
 }
 
 }  // namespace drumlin::api

@@ -1,21 +1,59 @@
-// Authentication for the routes that users may call.
+// Authentication on the API port. Internal to the room.
+//
+//   Authorization: Basic    an access key and its secret; temporary ones with x-amz-security-token
+//   Authorization: Bearer   a token of an identity provider, or the metrics token
+//   a session cookie        of the console (decision 61)
 #pragma once
 
+#include <memory>
 #include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
 
-#include "auth/credentials.h"
-#include "auth/principal.h"
+#include "api/settings.h"
+#include "auth/policy/context.h"
 #include "http/exchange.h"
-#include "store/store.h"
+#include "identity/authenticator.h"
 
 namespace drumlin::api {
 
-// Identifies root or a user by HTTP Basic. kPermissionDenied: the credentials are wrong, or the key
-// is disabled. Yields.
-Result<auth::Principal> find_caller(const http::RequestHead& request, const auth::Credentials& root,
-                                    store::Store& store, Instant deadline);
-// As find_caller(), but on failure sends the error and returns nullopt. Yields.
-std::optional<auth::Principal> caller_of(http::Exchange& exchange, const auth::Credentials& root,
-                                         store::Store& store, Instant deadline);
+inline constexpr std::string_view kSessionCookie = "drumlin_session";
+inline constexpr std::string_view kCsrfHeader = "x-drumlin-csrf";
+
+struct Caller {
+  auth::Principal who;
+  std::optional<auth::Session> session = std::nullopt;  // unless it has sent a lasting key
+  bool by_cookie = false;
+};
+
+// What the audit log says about a request, as far as its head does not tell.
+struct RequestNote {
+  std::string user;
+  std::string access_key;
+  std::string resource;  // empty: the target
+  std::vector<std::string> keys;
+  bool wanted = false;     // whether the log exists, and so needs `keys`
+  bool important = false;  // although it is a GET
+  int status = 0;          // instead of the response's, for a redirect that reports a failure
+};
+
+// kNotFound: the credentials are missing or not accepted. kPermissionDenied: they are, but the
+// request may be forged, or the token gives no access. `note` receives what is known. Yields.
+Result<Caller> find_caller(const http::Exchange& exchange, const Settings& settings,
+                           identity::Authenticator& authenticator, Instant deadline,
+                           RequestNote& note);
+// Sends an error of find_caller(). Yields.
+void refuse_caller(http::Exchange& exchange, const Status& failed, bool metrics_token_would_do);
+
+// The value of kCsrfHeader that changes with this session's cookie need.
+std::string csrf_token(const identity::Authenticator& authenticator, const auth::Session& session);
+// Whether the browser says that a page of another origin has caused the request.
+bool is_from_other_origin(const http::RequestHead& request);
+
+// The values that conditions of policies can test.
+std::shared_ptr<const auth::PolicyContext> policy_context(const http::Exchange& exchange,
+                                                          const auth::Principal& who,
+                                                          const Settings& settings, WallTime now);
 
 }  // namespace drumlin::api

@@ -2,33 +2,46 @@
 
 #include <utility>
 
+#include <fmt/format.h>
+
 #include "api/answers.h"
+#include "api/browser/cors.h"
 #include "auth/access.h"
-#include "auth/authorization.h"
-#include "auth/basic.h"
 
 namespace drumlin::api {
+namespace {
 
-Handler::Handler(Settings settings, AskNode node, std::unique_ptr<UsersApi> users,
-                 std::unique_ptr<BucketsApi> buckets, std::unique_ptr<KvApi> kv,
-                 std::unique_ptr<RequestIds> ids)
+constexpr std::string_view kS3Path = "/v1/s3";
+
+bool is_change(const http::RequestHead& request) {
+  return request.method != "GET" && request.method != "HEAD" && request.method != "OPTIONS";
+}
+
+Handler::Links completed(Handler::Links links, observe::Metrics& metrics) {
+  if (links.callers == nullptr) links.callers = std::make_shared<identity::Shared>(metrics);
+  return links;
+}
+
+// "sandbox" gives a stored page an origin of its own, and no scripts.
+void protect_browsers(http::Exchange& exchange, const Route& route) {
+  exchange.add_header("X-Content-Type-Options", "nosniff");
+  exchange.add_header("Cross-Origin-Resource-Policy", "same-origin");
+  if (!route.is(Route::kConsole))
+    exchange.add_header("Content-Security-Policy", "sandbox allow-downloads; default-src 'none'");
+}
+
+}  // namespace
+
+Handler::Handler(Runtime& runtime, observe::Observer observer, store::Store& store,
+                 Settings settings, AskNode node, Links links)
     : settings_(std::move(settings)),
       node_(std::move(node)),
-      users_(std::move(users)),
-      buckets_(std::move(buckets)),
-      kv_(std::move(kv)),
-      ids_(std::move(ids)) {}
-
-auth::Principal Handler::caller_of(const http::RequestHead& request) const {
-  const std::string_view sent = request.headers.get("authorization");
-  if (auth::verify_bearer(sent, settings_.metrics_token)) return auth::Principal::metrics();
-  const auto secret_of = [this](std::string_view access_key) -> std::optional<std::string> {
-    if (access_key != settings_.access_key) return std::nullopt;
-    return settings_.secret_key;
-  };
-  return auth::verify_basic(sent, secret_of).has_value() ? auth::Principal::root()
-                                                         : auth::Principal();
-}
+      links_(completed(std::move(links), observer.metrics)),
+      authenticator_(runtime, store, settings_.root, links_.callers->providers),
+      services_{runtime, observer, store, settings_, authenticator_, links_.callers->sign_ins},
+      kv_(services_),
+      ids_(runtime, store, settings_.request_timeout),
+      request_ids_(runtime.random().stream("api.request_ids")) {}
 
 http::RequestKind Handler::kind_of(const http::RequestHead& request) {
   const Route* const route = nearest_route(request);
@@ -40,49 +53,134 @@ http::RequestKind Handler::kind_of(const http::RequestHead& request) {
   return waits ? http::RequestKind::kWatcher : http::RequestKind::kOrdinary;
 }
 
-bool Handler::serves(const RouteFunction& function) const {
-  if (function.kv != nullptr) return kv_ != nullptr;
-  if (function.users != nullptr) return users_ != nullptr;
-  return function.buckets == nullptr || buckets_ != nullptr;
-}
-
 void Handler::handle(http::Exchange& exchange) {
   const http::RequestHead& request = exchange.head();
-  RouteMatch match = match_route(request.method, request.target);
-  if (!serves(match.route->function)) match = match_route(request.method, "/");
-  const Route& route = *match.route;
-  const bool for_users = route.function.kv != nullptr;
-  const auth::Access access{caller_of(request), route.permission.action};
-  const bool may = !for_users && auth::authorize(access.who, access.action, {}, {}).ok();
-  if (!may && access.who.kind == auth::Principal::Kind::kMetrics) {
-    return answer_error(exchange, 403, "Forbidden",
-                        "this token, auth.metrics_token, is for GET /metrics and nothing else");
+  const bool opens_page =
+      request.target == "/" && request.headers.get("Accept").starts_with("text/html");
+  const RouteMatch match = match_route(request.method, opens_page ? "/console" : request.target);
+  protect_browsers(exchange, *match.route);
+  if (answer_cors(exchange, settings_)) return;
+  RequestNote note;
+  note.wanted = links_.audit != nullptr;
+  std::string request_id;
+  if (note.wanted && !match.route->is(Route::kS3)) {
+    request_id = fmt::format("{:016X}", request_ids_.next());
+    exchange.add_header("x-amz-request-id", request_id);
   }
-  if (for_users) return kv_->handle(exchange, match);
-  if (!match.method_allowed && route.is(Route::kMethodFirst))
-    return refuse_method(exchange, allowed_methods(route));
-  if (!may && !route.is(Route::kPublic)) {
-    const bool token_may = access.action.name() == "drumlin:GetMetrics";
-    return answer_error(
-        exchange, 401, "Unauthorized",
-        "no credentials, or wrong ones: send HTTP Basic with access key and secret key of the "
-        "configuration" +
-            std::string(token_may ? ", or Bearer with its auth.metrics_token" : ""));
+  if (!serve(exchange, match, note) && note.wanted)
+    record(exchange, *match.route, note, request_id);
+}
+
+bool Handler::serve(http::Exchange& exchange, const RouteMatch& match, RequestNote& note) {
+  const Route& route = *match.route;
+  if (!match.method_allowed && route.is(Route::kMethodFirst)) {
+    refuse_method(exchange, allowed_methods(route));
+    return false;
+  }
+  std::optional<Caller> caller = admit(exchange, route, note);
+  if (route.function.kv != nullptr) {
+    kv_.handle(exchange, match, caller ? &caller->who : nullptr, note);
+  } else if (caller && route.is(Route::kS3) && links_.s3) {
+    std::string target = exchange.head().target.substr(kS3Path.size());
+    if (!target.starts_with('/')) target.insert(0, 1, '/');
+    // Objects may say "Cache-Control: public".
+    exchange.add_header("Vary", "Authorization, Cookie");
+    links_.s3(exchange, std::move(target), std::move(caller->who), std::move(note.access_key));
+    return true;
+  } else if (caller) {
+    serve_admin(exchange, match, *caller, note);
+  }
+  return false;
+}
+
+std::optional<Caller> Handler::admit(http::Exchange& exchange, const Route& route,
+                                     RequestNote& note) {
+  const http::RequestHead& request = exchange.head();
+  const auto refuse = [&exchange](int status, std::string_view code, std::string_view message) {
+    answer_error(exchange, status, code, message);
+    return std::nullopt;
+  };
+  // Browsers remember Basic credentials, too, and send them with the forms of any page.
+  if (is_change(request) && is_from_other_origin(request) && !is_allowed_origin(request, settings_))
+    return refuse(403, "Forbidden", "the page's origin is not in server.cors_origins");
+  Runtime& runtime = services_.runtime;
+  Result<Caller> caller = Caller();
+  if (!route.is(Route::kPublic)) {
+    caller = find_caller(exchange, settings_, authenticator_,
+                         after(runtime.clock(), settings_.request_timeout), note);
+  }
+  const auth::Action action = route.permission.action;
+  if (!caller.ok()) {
+    refuse_caller(exchange, caller.status(), action == "admin:ViewMetrics");
+    return std::nullopt;
+  }
+  const auth::Principal& who = caller->who;
+  if (who.kind == auth::Principal::Kind::kMetrics && !auth::authorize(who, action, {}, {}).ok()) {
+    return refuse(403, "Forbidden",
+                  "this token, auth.metrics_token, is for GET /metrics and nothing else");
+  }
+  if (route.is(Route::kS3)) return std::move(*caller);  // the S3 handler checks the next two
+  if (!links_.callers->rates.admit(runtime, who, exchange)) {
+    note.important = true;
+    return refuse(503, "SlowDown", identity::RateLimits::kRefusal);
+  }
+  // Signing in stays possible, so that an operator can look at the cluster.
+  if (note.wanted && links_.audit->failing() && is_change(request) && !route.is(Route::kPublic))
+    return refuse(503, "Unavailable", audit::Log::kRefusal);
+  return std::move(*caller);
+}
+
+void Handler::serve_admin(http::Exchange& exchange, const RouteMatch& match, const Caller& caller,
+                          RequestNote& note) {
+  const Route& route = *match.route;
+  auth::Access access{caller.who, route.permission.action};
+  if (caller.who.rights || route.is(Route::kAnyUser))
+    access.in.context = policy_context(exchange, caller.who, settings_, authenticator_.now());
+  if (!route.is(Route::kPublic | Route::kAnyUser | Route::kFallback)) {
+    if (const Status may = auth::authorize(access, {}); !may.ok())
+      return answer_failure(exchange, may);
   }
   const auto checked = check_request(exchange);
   if (!checked) return;
-  const auto run = [&](const Attempt& attempt) {
-    serve(match, {exchange, access, match.names, checked->body, attempt, node_});
-  };
-  ids_ == nullptr ? run({}) : ids_->serve(exchange, *checked, access.who.user, run);
+  ids_.serve(exchange, *checked, caller.who.user, [&](const Attempt& attempt) {
+    if (!match.method_allowed) return refuse_method(exchange, allowed_methods(route));
+    route.function.admin(
+        {services_, exchange, caller, access, match.names, checked->body, attempt, node_, note});
+  });
 }
 
-void Handler::serve(const RouteMatch& match, const AdminCall& call) {
-  if (!match.method_allowed) return refuse_method(call.exchange, allowed_methods(*match.route));
-  const RouteFunction& function = match.route->function;
-  if (function.users != nullptr) return (*users_.*function.users)(call);
-  if (function.buckets != nullptr) return (*buckets_.*function.buckets)(call);
-  function.node(call);
+void Handler::record(const http::Exchange& exchange, const Route& route, const RequestNote& note,
+                     std::string_view request_id) const {
+  const http::RequestHead& request = exchange.head();
+  const int status = note.status != 0 ? note.status : exchange.status();
+  // Health checks and the console's files are no reads of anything.
+  const bool important = note.important || is_change(request);
+  if ((route.is(Route::kPublic) && !important) || !links_.audit->wants(important, status)) return;
+  // Only known parameters: a client may have put a secret into another.
+  const std::string_view path = cut(request.target, '?').first;
+  std::string resource = percent_decode(path, /*plus_is_space=*/false).value_or(std::string(path));
+  bool of_bucket = false;
+  char separator = '?';
+  for (const auto& [name, value] : parameters_of(request.target)) {
+    of_bucket = of_bucket || name == "bucket";
+    if (!route.takes(name)) continue;
+    resource.append(1, std::exchange(separator, '&')).append(name);
+    if (!value.empty()) resource.append("=").append(value);
+  }
+  const auth::Action action = of_bucket ? route.permission.on_bucket : route.permission.action;
+  links_.audit->add({authenticator_.now(),
+                     "api",
+                     request_id,
+                     note.user,
+                     note.access_key,
+                     exchange.peer().host,
+                     request.method,
+                     action.name(),
+                     note.resource.empty() ? resource : note.resource,
+                     status,
+                     {},
+                     {},
+                     note.keys});
 }
 
 void Handler::error(int status, std::string_view reason, http::ResponseHead& head,

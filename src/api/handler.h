@@ -1,39 +1,41 @@
-// The API listener: authenticates a request, and calls the function that routes.cpp names for it.
-// Key-value routes, which users may call too, go on to KvApi.
+// The API listener: authenticates a request (caller.h), applies the caller's rates, calls the
+// function that routes.cpp names for it, and tells the audit log. Key-value routes go on to KvApi,
+// and /v1/s3 to the S3 handler.
 //
-// Credentials are the access key and the secret key of the configuration: root's. The token, sent
-// as Bearer, is good for GET and HEAD of /metrics: who watches a cluster need not be able to change
-// it.
+// Responses hold text and files of users, so all but the console's own forbid browsers to run them.
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
+#include <string_view>
 
-#include "api/admin/buckets.h"
 #include "api/admin/call.h"
 #include "api/admin/node.h"
-#include "api/admin/users.h"
 #include "api/kv/kv.h"
 #include "api/request_ids.h"
 #include "api/routes.h"
-#include "auth/principal.h"
+#include "api/settings.h"
+#include "audit/log.h"
 #include "http/server.h"
 
 namespace drumlin::api {
 
-struct Settings {
-  std::string access_key;
-  std::string secret_key;
-  std::string metrics_token = {};  // empty: none is good
-};
-
 class Handler {
  public:
-  // `users`, `buckets` and `kv` may be null: then the API knows nothing of them. `ids` may be null
-  // if no request has an id.
-  Handler(Settings settings, AskNode node, std::unique_ptr<UsersApi> users = nullptr,
-          std::unique_ptr<BucketsApi> buckets = nullptr, std::unique_ptr<KvApi> kv = nullptr,
-          std::unique_ptr<RequestIds> ids = nullptr);
+  // Other parts of the node. Tests may leave them out.
+  struct Links {
+    std::shared_ptr<identity::Shared> callers;
+    audit::Log* audit;
+    ServeS3 s3;
+  };
+
+  // References must outlive it.
+  Handler(Runtime& runtime, observe::Observer observer, store::Store& store, Settings settings,
+          AskNode node, Links links = {});
+  Handler(const Handler&) = delete;
+  Handler& operator=(const Handler&) = delete;
+
   void handle(http::Exchange& exchange);
   // For http::Occupancy.
   static http::RequestKind kind_of(const http::RequestHead& request);
@@ -42,15 +44,23 @@ class Handler {
                     std::string& body);
 
  private:
-  auth::Principal caller_of(const http::RequestHead& request) const;
-  bool serves(const RouteFunction& function) const;
-  void serve(const RouteMatch& match, const AdminCall& call);
+  // Returns true if the S3 handler has served the request, and so has recorded it.
+  bool serve(http::Exchange& exchange, const RouteMatch& match, RequestNote& note);
+  // Sends the refusal if it returns nothing.
+  std::optional<Caller> admit(http::Exchange& exchange, const Route& route, RequestNote& note);
+  void serve_admin(http::Exchange& exchange, const RouteMatch& match, const Caller& caller,
+                   RequestNote& note);
+  void record(const http::Exchange& exchange, const Route& route, const RequestNote& note,
+              std::string_view request_id) const;
+
   const Settings settings_;
   const AskNode node_;
-  std::unique_ptr<UsersApi> users_;
-  std::unique_ptr<BucketsApi> buckets_;
-  std::unique_ptr<KvApi> kv_;
-  std::unique_ptr<RequestIds> ids_;
+  const Links links_;
+  identity::Authenticator authenticator_;
+  const Services services_;
+  KvApi kv_;
+  const RequestIds ids_;
+  Rng request_ids_;
 };
 
 }  // namespace drumlin::api

@@ -8,6 +8,7 @@
 
 #include "api/admin/users_json.h"
 #include "api/answers.h"
+#include "api/caller.h"
 #include "auth/policy/policy.h"
 #include "base/text/edit_distance.h"
 #include "store/request_digest.h"
@@ -117,6 +118,7 @@ Status check_parameters(const Route& route, std::string_view target, bool writes
 }
 
 Status check_own_header(const Route& route, const http::Headers& all, const http::Header& header) {
+  if (http::iequals(header.name, kCsrfHeader)) return {};
   const bool takes_id = route.is(Route::kKeepsAnswer | Route::kBindsId);
   if (takes_id && http::iequals(header.name, store::kRequestIdHeader)) {
     if (!header.value.empty() && header.value == all.get(header.name)) return {};

@@ -10,8 +10,10 @@
 #include "api/admin/buckets.h"
 #include "api/admin/cluster_routes.h"
 #include "api/admin/node_routes.h"
+#include "api/admin/tenants.h"
 #include "api/admin/users.h"
 #include "api/answers.h"
+#include "api/browser/session.h"
 #include "api/changes/changes.h"
 #include "api/changes/consumers.h"
 #include "api/kv/namespaces.h"
@@ -37,10 +39,12 @@ constexpr Permission kMayWatch{"kv:WatchNamespace", "s3:ListenBucketNotification
 constexpr Permission kMaySearch{"kv:SearchNamespace", "s3:SearchBucket"};
 constexpr Permission kMayIndex{"kv:PutIndex", "s3:PutBucketIndex"};
 constexpr Permission kMayGetHealth{"drumlin:GetHealth"};
-constexpr Permission kMayGetStatus{"drumlin:GetStatus"};
-constexpr Permission kMayChangeCluster{"drumlin:ChangeCluster"};
-constexpr Permission kMayListUsers{"drumlin:ListUsers"};
-constexpr Permission kMayChangeUsers{"drumlin:ChangeUsers"};
+constexpr Permission kMayGetStatus{"admin:ViewStatus"};
+constexpr Permission kMayChangeCluster{"admin:ManageCluster"};
+constexpr Permission kMayManageTenants{auth::kManageTenants};
+constexpr Permission kMaySignIn{"session:SignIn"};
+constexpr Permission kMayListUsers{"admin:ViewUsers"};
+constexpr Permission kMayChangeUsers{"admin:ManageUsers"};
 
 // The first pattern that matches selects the path. Among the rows with the same `paths`, the method
 // then selects the route.
@@ -91,26 +95,29 @@ constexpr Route kRoutes[] = {
      "bucket namespace field type order", kStrict | kKeepsAnswer},
     {"DELETE", "/v1/indexes/* /v1/indexes/**", kMayIndex, {delete_index, "Search"},
      "bucket namespace", kStrict | kKeepsAnswer},
-    {"POST", "/v1/backup", {"drumlin:Backup"},
+    {"POST", "/v1/backup", {"admin:Backup"},
      {post_backup_step, "Backup", check_backup_caller}, "", kOwnBody},
 
     {"GET HEAD", "/health/live", kMayGetHealth, get_live, "", kProbe | kPublic | kMethodFirst},
     {"GET HEAD", "/health/ready", kMayGetHealth, get_ready, "", kProbe | kPublic | kMethodFirst},
-    {"GET HEAD", "/metrics", {"drumlin:GetMetrics"}, get_metrics, "", kProbe | kMethodFirst},
+    {"GET HEAD", "/metrics", {"admin:ViewMetrics"}, get_metrics, "", kProbe | kMethodFirst},
     {"GET HEAD", "/v1/status", kMayGetStatus, get_status, "", kProbe | kMethodFirst},
     {"GET HEAD", "/v1/openapi.json", kMayGetStatus, get_openapi, "", kPublic | kMethodFirst},
-    {"GET HEAD", "/v1/buckets", {"drumlin:ListBuckets"}, &BucketsApi::list,
+    {"GET HEAD", "/v1/buckets", {"admin:ViewUsage"}, list_buckets,
      "prefix after limit", kStrict | kMethodFirst},
     {"GET HEAD", "/v1/migrations", kMayGetStatus, get_migrations, "", kMethodFirst},
     {"GET HEAD", "/v1/copies", kMayGetStatus, get_copies},
     {"GET HEAD", "/v1/verify", kMayGetStatus, get_verification},
-    {"POST", "/v1/verify", {"drumlin:Verify"}, start_verification, "deep repair", kStrict},
+    {"POST", "/v1/verify", {"admin:RepairData"}, start_verification, "deep repair", kStrict},
     {"GET HEAD", "/v1/segments", kMayGetStatus, get_segments},
-    {"POST", "/v1/segments/count", {"drumlin:CompactSegments"}, count_segments},
-    {"POST", "/v1/segments/compact", {"drumlin:CompactSegments"}, compact_segments,
+    {"POST", "/v1/segments/count", {"admin:RepairData"}, count_segments},
+    {"POST", "/v1/segments/compact", {"admin:RepairData"}, compact_segments,
      "waste", kStrict},
-    {"POST", "/v1/replace", {"drumlin:ReplaceDisks"}, replace_disks, "nodes* accept-loss", kStrict},
-    {"POST", "/v1/shards/{number}/accept-loss", {"drumlin:AcceptLoss"}, accept_loss},
+    {"POST", "/v1/replace", {"admin:RepairData"}, replace_disks, "nodes* accept-loss", kStrict},
+    {"POST", "/v1/shards/{number}/accept-loss", {"admin:RepairData"}, accept_loss},
+    {"GET HEAD", "/v1/shards/{number}/log", kMayGetStatus, get_shard_log, "limit", kStrict},
+    {"GET HEAD", "/v1/history", kMayGetStatus, get_history, "", kStrict},
+    {"GET", "/v1/audit/verify", {"admin:VerifyAudit"}, verify_audit_log, "", kStrict},
     {"GET HEAD", "/v1/cluster", kMayGetStatus, get_cluster},
     {"POST", "/v1/cluster/tokens", kMayChangeCluster, create_token, "lifetime", kStrict},
     {"POST", "/v1/cluster/nodes/{number}/drain", kMayChangeCluster, drain_node, "", kStrict},
@@ -119,40 +126,66 @@ constexpr Route kRoutes[] = {
     {"POST", "/v1/cluster/replicas", kMayChangeCluster, set_replicas, "count", kStrict},
     {"POST", "/v1/cluster/moves", kMayChangeCluster, move_replica, "shard from to", kStrict},
     {"POST", "/v1/cluster/balance", kMayChangeCluster, set_balance, "off dry-run", kStrict},
-    {"GET", "/v1/undelivered", {"drumlin:ListUndelivered"}, list_undelivered,
+    {"GET", "/v1/undelivered", {"admin:ManageEvents"}, list_undelivered,
      "bucket after", kStrict},
-    {"POST", "/v1/undelivered", {"drumlin:ChangeUndelivered"}, resend_undelivered,
+    {"POST", "/v1/undelivered", {"admin:ManageEvents"}, resend_undelivered,
      "bucket after", kStrict | kKeepsAnswer},
-    {"DELETE", "/v1/undelivered", {"drumlin:ChangeUndelivered"}, discard_undelivered,
+    {"DELETE", "/v1/undelivered", {"admin:ManageEvents"}, discard_undelivered,
      "bucket after", kStrict | kKeepsAnswer},
 
-    {"GET HEAD", "/v1/users", kMayListUsers, &UsersApi::list_users},
-    {"POST", "/v1/users", kMayChangeUsers, &UsersApi::create_user, "", kSmallBody | kKeepsAnswer},
-    {"GET HEAD", "/v1/users/{name}", kMayListUsers, &UsersApi::show_user},
-    {"DELETE", "/v1/users/{name}", kMayChangeUsers, &UsersApi::delete_user, "", kKeepsAnswer},
-    {"POST", "/v1/users/{name}/keys", kMayChangeUsers, &UsersApi::create_key,
+    {"GET HEAD", "/v1/users", kMayListUsers, list_users},
+    {"POST", "/v1/users", kMayChangeUsers, create_user, "", kSmallBody | kKeepsAnswer},
+    {"GET HEAD", "/v1/users/{name}", kMayListUsers, show_user},
+    {"DELETE", "/v1/users/{name}", kMayChangeUsers, delete_user, "", kKeepsAnswer},
+    {"GET HEAD", "/v1/users/{name}/allowed", kMayListUsers, check_access,
+     "action bucket namespace key", kStrict},
+    {"POST", "/v1/users/{name}/keys", kMayChangeUsers, create_key,
      "", kSmallBody | kKeepsAnswer},
-    {"POST", "/v1/users/{name}/enable", kMayChangeUsers, &UsersApi::enable_user, "", kKeepsAnswer},
-    {"POST", "/v1/users/{name}/disable", kMayChangeUsers, &UsersApi::disable_user,
+    {"POST", "/v1/users/{name}/enable", kMayChangeUsers, enable_user, "", kKeepsAnswer},
+    {"POST", "/v1/users/{name}/disable", kMayChangeUsers, disable_user,
      "", kKeepsAnswer},
     {"PUT DELETE", "/v1/users/{name}/policies/{name}", kMayChangeUsers,
-     &UsersApi::change_user_policy, "", kKeepsAnswer},
-    {"DELETE", "/v1/keys/{name}", kMayChangeUsers, &UsersApi::delete_key, "", kKeepsAnswer},
-    {"POST", "/v1/keys/{name}/enable", kMayChangeUsers, &UsersApi::enable_key, "", kKeepsAnswer},
-    {"POST", "/v1/keys/{name}/disable", kMayChangeUsers, &UsersApi::disable_key, "", kKeepsAnswer},
-    {"GET HEAD", "/v1/policies", kMayListUsers, &UsersApi::list_policies},
-    {"GET HEAD", "/v1/policies/{name}", kMayListUsers, &UsersApi::show_policy},
-    {"PUT", "/v1/policies/{name}", kMayChangeUsers, &UsersApi::put_policy,
+     change_user_policy, "", kKeepsAnswer},
+    {"DELETE", "/v1/keys/{name}", kMayChangeUsers, delete_key, "", kKeepsAnswer},
+    {"POST", "/v1/keys/{name}/enable", kMayChangeUsers, enable_key, "", kKeepsAnswer},
+    {"POST", "/v1/keys/{name}/disable", kMayChangeUsers, disable_key, "", kKeepsAnswer},
+    {"GET HEAD", "/v1/policies", kMayListUsers, list_policies},
+    {"GET HEAD", "/v1/policies/{name}", kMayListUsers, show_policy},
+    {"PUT", "/v1/policies/{name}", kMayChangeUsers, put_policy,
      "", kSmallBody | kKeepsAnswer},
-    {"DELETE", "/v1/policies/{name}", kMayChangeUsers, &UsersApi::delete_policy, "", kKeepsAnswer},
-    {"GET HEAD", "/v1/groups", kMayListUsers, &UsersApi::list_groups},
-    {"POST", "/v1/groups", kMayChangeUsers, &UsersApi::create_group, "", kSmallBody | kKeepsAnswer},
-    {"GET HEAD", "/v1/groups/{name}", kMayListUsers, &UsersApi::show_group},
-    {"DELETE", "/v1/groups/{name}", kMayChangeUsers, &UsersApi::delete_group, "", kKeepsAnswer},
+    {"DELETE", "/v1/policies/{name}", kMayChangeUsers, delete_policy, "", kKeepsAnswer},
+    {"GET HEAD", "/v1/groups", kMayListUsers, list_groups},
+    {"POST", "/v1/groups", kMayChangeUsers, create_group, "", kSmallBody | kKeepsAnswer},
+    {"GET HEAD", "/v1/groups/{name}", kMayListUsers, show_group},
+    {"DELETE", "/v1/groups/{name}", kMayChangeUsers, delete_group, "", kKeepsAnswer},
     {"PUT DELETE", "/v1/groups/{name}/members/{name}", kMayChangeUsers,
-     &UsersApi::change_membership, "", kKeepsAnswer},
+     change_membership, "", kKeepsAnswer},
     {"PUT DELETE", "/v1/groups/{name}/policies/{name}", kMayChangeUsers,
-     &UsersApi::change_group_policy, "", kKeepsAnswer},
+     change_group_policy, "", kKeepsAnswer},
+
+    {"GET HEAD", "/v1/tenants", kMayManageTenants, list_tenants, "", kStrict},
+    {"POST", "/v1/tenants", kMayManageTenants, create_tenant,
+     "", kStrict | kSmallBody | kKeepsAnswer},
+    {"DELETE", "/v1/tenants/{name}", kMayManageTenants, delete_tenant, "", kStrict | kKeepsAnswer},
+    {"PUT", "/v1/quotas", {"admin:ManageQuotas"}, change_quota,
+     "bucket namespace user tenant bytes objects requests_per_s bytes_per_s",
+     kStrict | kKeepsAnswer},
+    {"DELETE", "/v1/quotas", {"admin:ManageQuotas"}, change_quota,
+     "bucket namespace user tenant", kStrict | kKeepsAnswer},
+    {"GET HEAD", "/v1/usage", {"admin:ViewUsage"}, get_usage, "", kStrict | kAnyUser},
+
+    {"*", "/v1/s3/** /v1/s3", {"s3:*"}, answer_unknown_path<AdminCall>, "", kAnyUser | kS3},
+    {"POST", "/v1/links", {"s3:GetObject"}, create_link,
+     "bucket key version lifetime", kStrict | kAnyUser},
+    {"GET HEAD", "/v1/session", {"session:Show"}, show_session, "", kStrict | kAnyUser},
+    {"POST", "/v1/session", kMaySignIn, create_session, "", kStrict | kSmallBody | kPublic},
+    {"DELETE", "/v1/session", {"session:SignOut"}, delete_session, "", kStrict | kAnyUser},
+    {"GET HEAD", "/v1/session/providers", kMaySignIn, list_providers, "", kPublic | kMethodFirst},
+    {"GET", "/v1/session/providers/{name}", kMaySignIn, begin_sign_in, "", kPublic | kMethodFirst},
+    // Providers add parameters of their own, and the audit log must not show the code.
+    {"GET", "/v1/session/callback", kMaySignIn, finish_sign_in, "", kPublic | kMethodFirst},
+    {"GET HEAD", "/console/** /console", kMayGetHealth, get_console,
+     "", kPublic | kMethodFirst | kConsole},
 
     // Fallbacks stay last.
     {"*", "/v1/consumers/*/**", kMayConsume,

@@ -14,32 +14,25 @@ namespace drumlin::api {
 
 struct AdminCall;
 struct KvCall;
-class BucketsApi;
-class UsersApi;
 
 struct Permission {
   auth::Action action;
   auth::Action on_bucket = action;  // applies instead if the query names a bucket
 };
 
-// The function of a route. Exactly one of the first four members is set. Only root may call one
-// that takes an AdminCall. Users may call one that takes a KvCall, and the store authorizes them.
+// The function of a route. Exactly one of the first two members is set. The handler authorizes a
+// function that takes an AdminCall, and the store one that takes a KvCall.
 struct RouteFunction {
   // Returns false if it has refused the request.
   using Guard = bool (*)(KvCall&);
 
-  // NOLINTBEGIN(google-explicit-constructor): rows of the table name just the function
-  constexpr RouteFunction(void (*function)(const AdminCall&)) : node(function) {}
-  constexpr RouteFunction(void (UsersApi::*function)(const AdminCall&)) : users(function) {}
-  constexpr RouteFunction(void (BucketsApi::*function)(const AdminCall&)) : buckets(function) {}
-  // NOLINTEND(google-explicit-constructor)
+  // NOLINTNEXTLINE(google-explicit-constructor): rows of the table name just the function
+  constexpr RouteFunction(void (*function)(const AdminCall&)) : admin(function) {}
   constexpr RouteFunction(void (*function)(const KvCall&), std::string_view label,
                           Guard path_guard = nullptr)
       : kv(function), operation(label), guard(path_guard) {}
 
-  void (*node)(const AdminCall&) = nullptr;
-  void (UsersApi::*users)(const AdminCall&) = nullptr;
-  void (BucketsApi::*buckets)(const AdminCall&) = nullptr;
+  void (*admin)(const AdminCall&) = nullptr;
   void (*kv)(const KvCall&) = nullptr;
   std::string_view operation;  // the label in drumlin_kv_requests_total and in the log
   Guard guard = nullptr;       // runs before the method is checked
@@ -60,6 +53,9 @@ struct Route {
     kMethodFirst = 1U << 9U,  // another method gets 405 even without credentials
     kNeedsQuery = 1U << 10U,  // matches only a target with a "?"
     kFallback = 1U << 11U,    // catches unknown paths
+    kAnyUser = 1U << 12U,     // needs credentials, and the function decides what they allow
+    kS3 = 1U << 13U,          // the S3 handler serves it
+    kConsole = 1U << 14U,     // a browser may run the response
   };
   std::string_view methods;  // separated by spaces; "*": all
   // A pattern, and after it any aliases, separated by spaces. Wildcards:

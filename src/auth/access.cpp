@@ -4,7 +4,10 @@
 #include <array>
 #include <string>
 
+#include "auth/policy/names.h"
 #include "auth/rights.h"
+#include "base/tenant.h"
+#include "base/text/text.h"
 
 namespace drumlin::auth {
 namespace {
@@ -13,7 +16,7 @@ constexpr std::string_view kOfNodes = "drumlin:";
 constexpr std::string_view kInternalNamespaces = "~.";  // see shard/buckets/namespaces.h
 constexpr Action kCreateBucket = "s3:CreateBucket";
 constexpr Action kCreateNamespace = "kv:CreateNamespace";
-constexpr Action kGetMetrics = "drumlin:GetMetrics";
+constexpr Action kGetMetrics = "admin:ViewMetrics";
 constexpr Action kGetHealth = "drumlin:GetHealth";
 
 Status denied(const Principal& who, Action action, const Resource& on, std::string_view why) {
@@ -24,7 +27,7 @@ Status denied(const Principal& who, Action action, const Resource& on, std::stri
   return {Code::kPermissionDenied, text.append(": ").append(why)};
 }
 
-bool may_use_node(const Principal& who, Action action) {
+bool needs_no_policy(const Principal& who, Action action) {
   const bool watches = action == kGetMetrics || action == kGetHealth;
   return (who.is_root() && !who.rights) || (who.kind == Principal::Kind::kMetrics && watches);
 }
@@ -217,7 +220,38 @@ Result<bool> by_policy(const Principal& who, Action action, const Resource& on,
   return decision.effect == kAllow && !restricted;
 }
 
+bool in_one_tenant(const Principal& who, uint64_t owner) {
+  return tenant_of_user(who.user) == tenant_of_user(owner);
+}
+
+Status may_administer(const Principal& who, Action action, const Resource& on,
+                      const RequestFacts& in) {
+  if (needs_no_policy(who, action)) return {};
+  const bool of_tenant = is_tenant_action(action.name());
+  if (!of_tenant && tenant_of_user(who.user) != 0)
+    return denied(who, action, {}, "only users of the default tenant administer the cluster");
+  DRUMLIN_ASSIGN(const bool allowed, by_rights(who, action, {}, in, false));
+  if (!allowed && !who.is_root()) return denied(who, action, {}, "no policy allows it");
+  if (!of_tenant || !on.owner || in_one_tenant(who, *on.owner)) return {};
+  return may_administer(who, kManageTenants, {}, in);
+}
+
 }  // namespace
+
+std::optional<Action> Action::named(std::string_view name) {
+  for (const PolicyActionRow& row : policy_actions().subspan(1)) {
+    if (lower(row.name) == lower(name)) return Action(row.name);
+  }
+  return std::nullopt;
+}
+
+std::vector<Action> Action::of_administration() {
+  std::vector<Action> out;
+  for (const PolicyActionRow& row : policy_actions()) {
+    if (row.name.starts_with(kAdminPrefix)) out.push_back(Action(row.name));
+  }
+  return out;
+}
 
 Result<std::optional<uint64_t>> owner_filter(const Principal& who, const RequestFacts& in) {
   if (!may_have_buckets(who)) return Status(Code::kPermissionDenied, std::string(kNoBuckets));
@@ -231,8 +265,9 @@ Result<std::optional<uint64_t>> owner_filter(const Principal& who, const Request
 
 Status authorize(const Principal& who, Action action, const Resource& on, const RequestFacts& in) {
   if (action.name().starts_with(kOfNodes)) {
-    return may_use_node(who, action) ? Status() : denied(who, action, on, "it is not root");
+    return needs_no_policy(who, action) ? Status() : denied(who, action, on, "it is not root");
   }
+  if (action.name().starts_with(kAdminPrefix)) return may_administer(who, action, on, in);
   if (on.bucket.starts_with(kInternalNamespaces) && !who.is_root()) {
     return denied(who, action, on, "the cluster uses this namespace itself");
   }
@@ -253,7 +288,8 @@ Status authorize(const Principal& who, Action action, const Resource& on, const 
   }
   const BucketRules& rules = on.rules == nullptr ? kNoRules : *on.rules;
   const ByList* const by_object = on.key.empty() ? nullptr : find_action(kByObject, action);
-  DRUMLIN_ASSIGN(const bool granted, by_rights(who, action, on, in, by_object != nullptr));
+  DRUMLIN_ASSIGN(const bool by_own_policy, by_rights(who, action, on, in, by_object != nullptr));
+  const bool granted = by_own_policy && in_one_tenant(who, *on.owner);
   const bool owns = who.is_root() || granted || owns_as(who, *on.owner);
   if (owns && rules.policy == nullptr && rules.ownership != Ownership::kWriter) return {};
   if (rules.policy != nullptr) {

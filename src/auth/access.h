@@ -7,6 +7,10 @@
 // If no policy decides, the ACLs of the bucket and the object may allow the request (auth/acl.h).
 // The metrics token allows metrics and health checks. Everything else is denied.
 //
+// A user's policies grant nothing in another tenant (base/tenant.h). Only the bucket's own policy
+// or ACL can. Of the admin actions, users outside the default tenant get only those about their
+// tenant, and users inside it need admin:ManageTenants to reach other tenants.
+//
 // Pure. The owner and the policy come from the bucket's record as it was read. A command that
 // changes that record must compare the owner again when it is applied.
 #pragma once
@@ -28,7 +32,8 @@
 namespace drumlin::auth {
 
 // An action, named as in policies: "s3:GetObject" for S3, "kv:GetValue" for the key-value API and
-// "drumlin:GetMetrics" for the admin API. It is built from literals only, so it never dangles.
+// "admin:ViewStatus" for the admin API. Those with "drumlin:" are root's alone, and no policy names
+// them. It is built from literals only, so it never dangles.
 class Action {
  public:
   template <size_t N>
@@ -36,9 +41,17 @@ class Action {
   constexpr std::string_view name() const { return name_; }
   constexpr bool operator==(const Action&) const = default;
 
+  // The action of policies with this name, in any letter case.
+  static std::optional<Action> named(std::string_view name);
+  static std::vector<Action> of_administration();
+
  private:
+  constexpr explicit Action(std::string_view name) : name_(name) {}
+
   std::string_view name_;
 };
+
+inline constexpr Action kManageTenants = "admin:ManageTenants";
 
 // The access settings of a bucket.
 struct BucketRules {

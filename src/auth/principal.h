@@ -17,6 +17,13 @@ struct Rights;
 // The id of no user.
 inline constexpr uint64_t kNobodysUser = UINT64_MAX;
 
+// Per second, on each node. 0: no limit.
+struct Rates {
+  uint64_t requests = 0;
+  uint64_t bytes = 0;
+  bool any() const { return requests != 0 || bytes != 0; }
+};
+
 struct Principal {
   enum class Kind : uint8_t {
     kNobody,     // nothing has been verified
@@ -32,6 +39,8 @@ struct Principal {
   std::shared_ptr<const Rights> rights = nullptr;
   std::optional<WallTime> token_issued = {};  // of temporary credentials
   std::string address = {};                   // that the request came from; empty: not known
+  Rates own_rates = {};
+  Rates tenant_rates = {};
 
   static Principal root() { return {Kind::kRoot, 0, "drumlin"}; }
   static Principal anonymous() { return {Kind::kAnonymous, kNobodysUser, "anonymous"}; }

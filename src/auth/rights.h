@@ -22,8 +22,9 @@ struct Rights {
   };
   std::vector<Named> policies;
   std::optional<UserPolicy> session;
+  bool federated = false;  // a user of single sign-on may do nothing without a policy
 
-  bool govern() const { return !policies.empty(); }
+  bool govern() const { return federated || !policies.empty(); }
   bool ask_about(PolicyKey key, std::string_view action, std::string_view path,
                  const PolicyContext& context) const;
   // Whether a statement with the effect Deny matches.

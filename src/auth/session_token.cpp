@@ -9,6 +9,23 @@ namespace {
 
 constexpr std::string_view kPurpose = "drumlin session 1";  // the last is the format of the token
 
+std::string_view purpose_of(SessionTokens::Use use) {
+  return use == SessionTokens::Use::kToken ? kPurpose : "drumlin cookie 1";
+}
+
+void write_names(Writer& writer, const std::vector<std::string>& names) {
+  writer.u32(static_cast<uint32_t>(names.size()));
+  for (const std::string& name : names)
+    writer.bytes(name);
+}
+
+std::vector<std::string> read_names(Reader& reader) {
+  std::vector<std::string> out;
+  for (uint32_t left = reader.u32(); left > 0 && reader.ok(); --left)
+    out.emplace_back(reader.bytes());
+  return out;
+}
+
 std::string derive(std::string_view from, std::string_view what) {
   return std::string(as_view(hmac_sha256(from, what)));
 }
@@ -19,7 +36,7 @@ SessionTokens::SessionTokens(std::string_view root_secret_key)
     : token_key_(derive(root_secret_key, "drumlin session tokens")),
       secrets_key_(derive(root_secret_key, "drumlin session secrets")) {}
 
-std::string SessionTokens::seal(const Session& session, std::string_view nonce) const {
+std::string SessionTokens::seal(const Session& session, std::string_view nonce, Use use) const {
   std::string plain;
   Writer writer(plain);
   writer.bytes(session.access_key);
@@ -28,15 +45,20 @@ std::string SessionTokens::seal(const Session& session, std::string_view nonce) 
   writer.bytes(session.name);
   writer.bytes(session.policy);
   writer.i64(unix_nanos(session.issued));  // earlier releases do not read it
-  return base64_encode(std::string(nonce) + aead_seal(token_key_, nonce, plain, kPurpose));
+  if (session.user != 0) {
+    writer.u64(session.user);
+    write_names(writer, session.groups);
+    write_names(writer, session.policies);
+  }
+  return base64_encode(std::string(nonce) + aead_seal(token_key_, nonce, plain, purpose_of(use)));
 }
 
-std::optional<Session> SessionTokens::open(std::string_view token) const {
+std::optional<Session> SessionTokens::open(std::string_view token, Use use) const {
   std::string bytes;
   if (!base64_decode(token, bytes) || bytes.size() <= kAeadNonceBytes) return std::nullopt;
   const std::string_view whole = bytes;
   const auto plain = aead_open(token_key_, whole.substr(0, kAeadNonceBytes),
-                               whole.substr(kAeadNonceBytes), kPurpose);
+                               whole.substr(kAeadNonceBytes), purpose_of(use));
   if (!plain) return std::nullopt;
   Reader reader(*plain);
   Session out;
@@ -48,6 +70,11 @@ std::optional<Session> SessionTokens::open(std::string_view token) const {
   // A token of an earlier release gets the oldest possible issue time, so that a policy that
   // revokes old sessions covers it.
   out.issued = reader.done() ? out.expires - kMaxSessionDuration : WallTime(Duration(reader.i64()));
+  if (!reader.done()) {
+    out.user = reader.u64();
+    out.groups = read_names(reader);
+    out.policies = read_names(reader);
+  }
   if (!reader.ok()) return std::nullopt;
   return out;
 }

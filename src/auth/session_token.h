@@ -10,6 +10,8 @@
 #include <string>
 #include <string_view>
 
+#include <vector>
+
 #include "base/time.h"
 
 namespace drumlin::auth {
@@ -23,16 +25,24 @@ struct Session {
   std::string name;    // chosen by the client
   std::string policy;  // the session policy; empty: none
   WallTime issued{};
+  // After single sign-on, instead of a parent key: the user, and what the provider's claims gave it.
+  uint64_t user = 0;
+  std::vector<std::string> groups = {};
+  std::vector<std::string> policies = {};
 };
 
 class SessionTokens {
  public:
   explicit SessionTokens(std::string_view root_secret_key);
 
+  // A token is visible in presigned URLs, and useless without its secret key. A cookie is a secret
+  // by itself. So neither opens as the other.
+  enum class Use : uint8_t { kToken, kCookie };
+
   // `nonce`: kAeadNonceBytes random bytes.
-  std::string seal(const Session& session, std::string_view nonce) const;
+  std::string seal(const Session& session, std::string_view nonce, Use use = Use::kToken) const;
   // Returns nullopt if this cluster did not issue the token. Does not check the expiry.
-  std::optional<Session> open(std::string_view token) const;
+  std::optional<Session> open(std::string_view token, Use use = Use::kToken) const;
   std::string secret_key_of(std::string_view access_key) const;
 
  private:

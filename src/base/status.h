@@ -53,6 +53,7 @@ enum class Reason : unsigned char {
   kValueTooLarge,        // kTooLarge: one value of the key-value API, not the whole request
   kTlsHandshake,         // the failure happened during a TLS handshake
   kClosedByServer,       // kClosed: an HTTP server closed the connection instead of answering
+  kOverQuota,            // kNoSpace: a quota is used up, not a disk
   kPortInUse,            // kAlreadyExists: a port of the node is taken
 };
 

@@ -67,6 +67,8 @@ observe::LogSink stderr_log_sink();
 
 // A whole file of the operator's, by any path. Errors name it. Blocks: for before run().
 Result<std::string> read_file(const std::string& path);
+// A regular file by any path, as Disk would open it. Blocks.
+Result<std::unique_ptr<BlockingFile>> open_file(const std::string& path, OpenMode mode);
 
 // The environment of the process.
 std::map<std::string, std::string> environment();

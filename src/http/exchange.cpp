@@ -39,7 +39,10 @@ Result<size_t> Exchange::read_body(std::span<char> into) {
   client_waits_ = false;
   stream_.set_read_deadline(reading_.begin());
   auto n = reader_.read_body(into);
-  reading_.moved(n.ok() ? *n : 0);
+  const size_t received = n.ok() ? *n : 0;
+  reading_.moved(received);
+  body_received_ += received;
+  if (meter_ && received > 0) meter_(received);
   return n;
 }
 
@@ -73,6 +76,7 @@ Status Exchange::compose(const ResponseHead& head, std::optional<uint64_t> lengt
   if (head_.expect_continue && !head_.has_body()) out_.append(kContinue);
   append_status_line(out_, head.status);
   append_headers(out_, head.headers);
+  out_.append(common_headers_);
   if (!head.headers.has("Date")) append_header(out_, "Date", format_date(clock_.wall()));
   if (status_has_body(head.status)) {
     if (length) append_header(out_, "Content-Length", *length);
@@ -118,6 +122,7 @@ Status Exchange::respond(ResponseHead head, std::string_view body) {
   const uint64_t length = to_head ? head.content_length.value_or(body.size()) : body.size();
   DRUMLIN_TRY(compose(head, length));
   if (bodyless_) body = {};
+  if (meter_ && !body.empty()) meter_(body.size());
   seal(true);
   std::array<std::string_view, 2> pieces = {out_, body};
   DRUMLIN_TRY(send(pieces));
@@ -160,6 +165,7 @@ Status Exchange::write(std::string_view bytes) {
   if (left_ && bytes.size() > *left_) {
     return broken(Code::kInvalidArgument, "more bytes than Content-Length");
   }
+  if (meter_) meter_(bytes.size());
   seal(false);
   if (chunked_) {
     char size[20];

@@ -89,6 +89,13 @@ class Exchange {
   using Review = std::function<void(int& status, std::string& body)>;
   void before_response(Review review) { review_ = std::move(review); }
 
+  // A header for whichever response is given.
+  void add_header(std::string_view name, std::string_view value) {
+    append_header(common_headers_, name, value);
+  }
+  // `meter` is told the size of each piece of either body, and may yield to slow it down.
+  void meter_bodies(std::function<void(size_t bytes)> meter) { meter_ = std::move(meter); }
+
   // Answers 101, after which the connection speaks another protocol until the handler returns: write()
   // sends bytes as they are.
   Status upgrade(const Headers& headers);
@@ -101,6 +108,7 @@ class Exchange {
   bool stopping() const { return stopping_; }
   int status() const { return status_; }  // of the response; 0 before there is one
   uint64_t body_sent() const { return body_sent_; }
+  uint64_t body_received() const { return body_received_; }
 
  private:
   friend class Server;
@@ -125,6 +133,8 @@ class Exchange {
   const bool& stopping_;
   const Instant started_;
   Review review_;
+  std::function<void(size_t)> meter_;
+  std::string common_headers_;
   std::string out_;  // the head until it leaves
   Phase phase_ = Phase::kWaiting;
   bool client_waits_;  // for "100 Continue"
@@ -135,6 +145,7 @@ class Exchange {
   int status_ = 0;
   std::optional<uint64_t> left_;  // of content_length, if that is known
   uint64_t body_sent_ = 0;
+  uint64_t body_received_ = 0;
 };
 
 }  // namespace drumlin::http

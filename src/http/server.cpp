@@ -49,6 +49,12 @@ Server::Server(Runtime& runtime, observe::Observer observer, std::unique_ptr<Lis
       refused_counter_(observer.metrics.counter(
           "drumlin_http_refused_total", "Requests and connections refused before any handler.",
           {{"listener", listener_->local().to_string()}})),
+      received_counter_(observer.metrics.counter("drumlin_http_received_bytes_total",
+                                                 "Bytes of the bodies of finished requests.",
+                                                 {{"listener", listener_->local().to_string()}})),
+      sent_counter_(observer.metrics.counter("drumlin_http_sent_bytes_total",
+                                             "Bytes of the bodies of finished responses.",
+                                             {{"listener", listener_->local().to_string()}})),
       occupancy_(occupancy != nullptr ? std::move(occupancy)
                                       : std::make_shared<Occupancy>(Occupancy::Capacity{
                                             limits.max_connections, limits.max_refusing})),
@@ -203,6 +209,8 @@ Server::Next Server::serve_request(Connection& connection) {
   Exchange exchange(connection.stream, connection.reader, runtime_.clock(), limits_, head,
                     stopping_);
   handler_(exchange);
+  received_counter_.Increment(static_cast<double>(exchange.body_received()));
+  sent_counter_.Increment(static_cast<double>(exchange.body_sent()));
   if (!exchange.finished() && !exchange.responded()) {
     give_error(exchange, 500, "the request was not answered");
   }

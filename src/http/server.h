@@ -77,6 +77,8 @@ class Server {
   observe::Gauge& open_gauge_;
   observe::Counter& request_counter_;
   observe::Counter& refused_counter_;
+  observe::Counter& received_counter_;
+  observe::Counter& sent_counter_;
   std::map<uint64_t, Connection*> connections_;  // by order of arrival
   uint64_t next_connection_ = 0;
   uint64_t requests_ = 0;

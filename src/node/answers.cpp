@@ -6,6 +6,7 @@
 #include "node/parts.h"
 #include "node/readiness.h"
 #include "node/status.h"
+#include "node/views/shard_log.h"
 #include "shard/buckets/usage.h"
 
 namespace drumlin::node {
@@ -21,6 +22,7 @@ Result<std::string> Node::Parts::answer(const api::GetReady& /*request*/) {
 }
 
 Result<std::string> Node::Parts::answer(const api::GetMetrics& /*request*/) {
+  usage_gauges.refresh();
   gauges->measure(why_not_ready(*this).empty());
   return metrics.render();
 }
@@ -82,18 +84,19 @@ Result<std::string> Node::Parts::answer(const api::GetCopies& /*request*/) {
 
 // Reads the bucket rows of all shards on this node, but no objects.
 Result<std::string> Node::Parts::answer(const api::GetMigrations& /*request*/) {
-  std::vector<shard::Keys> shards;
+  std::vector<std::pair<shard::Keys, uint32_t>> shards;  // with their levels
   size_t below = 0;
   for (const replica::ShardStatus& shard : replicas->status()) {
-    shards.push_back(replicas->group(shard.shard)->applier().keys());
+    shards.emplace_back(replicas->group(shard.shard)->applier().keys(), shard.level);
     if (shard.level < config.feature_level) ++below;
   }
   const auto view = kv->snapshot(kv::Access::kBlocking);
   uint64_t buckets = 0;
   Status read;
   runtime.offload([&] {
-    for (const shard::Keys& keys : shards) {
-      const auto found = shard::count_uncounted(*view, keys);
+    for (const auto& [keys, level] : shards) {
+      // What buckets retain is counted last.
+      const auto found = shard::count_uncounted(*view, keys, level >= shard::kTenants);
       if (!found.ok()) read = found.status();
       if (found.ok()) buckets += *found;
     }
@@ -109,6 +112,29 @@ Result<std::string> Node::Parts::answer(const api::Undelivered& request) {
   if (request.task == api::Undelivered::Task::kDiscard) task = Task::kDiscard;
   DRUMLIN_ASSIGN(const auto page, webhooks->undelivered(task, request.bucket, request.after));
   return boost::json::serialize(page) + "\n";
+}
+
+Result<std::string> Node::Parts::answer(const api::GetHistory& /*request*/) {
+  return history.json();
+}
+
+Result<std::string> Node::Parts::answer(const api::GetShardLog& request) {
+  return shard_log_json(*this, request.shard, request.limit);
+}
+
+Result<std::string> Node::Parts::answer(const api::VerifyAudit& /*request*/) {
+  if (audit == nullptr) return Status(Code::kFailedPrecondition, "this node has no audit.file");
+  const auto verified = audit->verify();
+  if (!verified.is(Code::kCorrupt)) DRUMLIN_TRY(verified.status());
+  boost::json::object out{{"file", config.audit_file}, {"intact", verified.ok()}};
+  if (verified.ok()) {
+    out["first"] = verified->first;
+    out["last"] = verified->last.sequence;
+    out["hash"] = verified->last.hash;
+  } else {
+    out["problem"] = verified.status().message();
+  }
+  return boost::json::serialize(out) + "\n";
 }
 
 }  // namespace drumlin::node

@@ -5,6 +5,7 @@
 #include "base/codec.h"
 #include "base/hash/digest.h"
 #include "bodies/log/compress.h"
+#include "node/access.h"
 #include "node/setting_table.h"
 #include "notify/targets.h"
 #include "observe/log.h"
@@ -236,6 +237,7 @@ Status Config::validate() {
   }
   if (lifecycle_day < 100ms) return bad("lifecycle.day_ms must be at least 100");
   DRUMLIN_TRY(validate_changes(*this));
+  DRUMLIN_TRY(validate_access(*this));
   observe::Level level;
   if (!observe::parse_level(log_level, level)) {
     return bad("log.level must be debug, info, warn or error, not \"" + log_level + "\"");

@@ -6,6 +6,7 @@
 #include "api/handler.h"
 #include "http/dispatcher.h"
 #include "http/server.h"
+#include "node/access.h"
 #include "node/parts.h"
 #include "router/remote_store.h"
 #include "runtime/reactors.h"
@@ -68,28 +69,28 @@ http::Occupancy::Capacity api_capacity(const Limits& limits, const SharedFiles& 
           .shared_files = files};
 }
 
-api::Handler api_handler(Node::Parts& node, Runtime& runtime, observe::Observer observer,
-                         store::Store& store) {
+api::Settings api_settings(const Node::Parts& node) {
   const Config& config = node.config;
-  const Duration timeout = config.limits.request_timeout;
-  const auto ask_node = [&node, &runtime](api::NodeRequest request) {
+  return {{config.access_key, config.secret_key},
+          config.metrics_token,
+          config.limits.request_timeout,
+          config.limits.user_body_bytes(),
+          node.tls != nullptr,
+          config.region,
+          config.cors_origins,
+          config.api_url,
+          config.s3_url,
+          config.s3_port};
+}
+
+api::AskNode ask_node(Node::Parts& node, Runtime& runtime) {
+  return [&node, &runtime](api::NodeRequest request) {
     std::optional<Result<std::string>> answer;
     run_on(runtime, node.runtime, "front request", [&] {
       answer.emplace(request.visit([&node](auto& each) { return node.answer(each); }));
     });
     return std::move(*answer);
   };
-  const api::KvSettings kv{{config.access_key, config.secret_key},
-                           timeout,
-                           config.limits.user_body_bytes(),
-                           node.tls != nullptr,
-                           config.region};
-  return {api::Settings{config.access_key, config.secret_key, config.metrics_token},
-          ask_node,
-          std::make_unique<api::UsersApi>(runtime, observer, store, config.access_key, timeout),
-          std::make_unique<api::BucketsApi>(runtime, store, config.access_key, timeout),
-          std::make_unique<api::KvApi>(runtime, observer, store, kv),
-          std::make_unique<api::RequestIds>(runtime, store, timeout)};
 }
 
 // A port that all frontends share. With a single reactor, its frontend uses the listener directly.
@@ -131,13 +132,17 @@ class Port {
 struct Frontends::Common {
   explicit Common(Node::Parts& node)
       : settings(s3_settings(node)),
-        s3(std::make_shared<s3::Shared>(node.runtime, settings)),
+        providers(make_oidc_client(node)),
+        s3(std::make_shared<s3::Shared>(
+            node.runtime, settings,
+            std::make_shared<identity::Shared>(node.metrics, providers.get()), node.audit.get())),
         files(node.config.limits.shared_files == 0
                   ? nullptr
                   : std::make_shared<Guarded<size_t>>(node.config.limits.shared_files)),
         s3_port(node, std::move(node.s3_listener), s3_capacity(node.config.limits, files)),
         api_port(node, std::move(node.api_listener), api_capacity(node.config.limits, files)) {}
   const s3::Settings settings;
+  const std::unique_ptr<oidc::Client> providers;
   const std::shared_ptr<s3::Shared> s3;
   const SharedFiles files;
   Port s3_port;
@@ -153,7 +158,9 @@ struct Frontends::Front {
         remote(own, *node.router),
         store(reactor == 0 ? static_cast<store::Store&>(*node.router) : remote),
         s3(own, observer, store, common.settings, common.s3),
-        api(api_handler(node, own, observer, store)),
+        api(own, observer, store, api_settings(node), ask_node(node, own),
+            {common.s3->callers, node.audit.get(),
+             std::bind_front(&s3::S3Handler::handle_as, &s3)}),
         s3_server(common.s3_port.server(
             reactor, own, observer, [this](http::Exchange& exchange) { s3.handle(exchange); },
             [this](int status, std::string_view reason, http::ResponseHead& head,

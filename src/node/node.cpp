@@ -6,9 +6,11 @@
 #include <algorithm>
 
 #include "encryption/transit/client.h"
+#include "node/access.h"
 #include "node/membership/join.h"
 #include "node/parts.h"
 #include "node/readiness.h"
+#include "node/views/shard_log.h"
 #include "replica/disk/open_groups.h"
 #include "tls/stream.h"
 
@@ -147,7 +149,12 @@ Status Node::Parts::read_webhooks() {
   webhook_settings = {std::move(targets),      config.private_networks, nullptr,
                       config.webhook_attempts, config.webhook_retry,    config.region,
                       config.access_key};
-  if (!https) return {};
+  if (https) DRUMLIN_TRY(read_webhook_issuers());
+  DRUMLIN_ASSIGN(audit, make_audit_log(*this));
+  return {};
+}
+
+Status Node::Parts::read_webhook_issuers() {
   const std::string& path = config.webhook_ca_file;
   Result<std::string> text = Status(Code::kCancelled);
   runtime.offload([&] { text = hooks.read_file(path); });
@@ -448,6 +455,10 @@ void Node::Parts::register_handlers() {
   add(replica::kShardsWithoutState, [this] { return completeness->shards_without_state(); });
   add(replica::kOpenTransactions, [this] { return router->open_transactions_here(); });
   add(replica::kReport, [this] { return reports->own().encode(); });
+  add(replica::kHistory, [this] { return history.own(); });
+  dispatcher->add(replica::kShardLog, [this](NodeId /*from*/, std::string_view request) {
+    return answer_shard_log(*this, request);
+  });
   dispatcher->add(replica::kRegistry, [this](NodeId /*from*/, std::string_view request) {
     return registry->answer(request);
   });
@@ -548,12 +559,19 @@ void Node::Parts::start() {
   webhooks = std::make_unique<notify::Webhooks>(runtime, observer, *router, webhook_settings);
   webhooks->start();
   gauges = std::make_unique<Gauges>(*this);
+  runtime.spawn("history", [this] { history.run(failed); });
+  if (const Status opened = audit ? audit->start() : Status(); !opened.ok()) {
+    fatal = opened.with_context("audit.file");
+    failed.cancel();
+  }
   fronts = std::make_unique<Frontends>(*this);
   fronts->start();
   observer.log.info("node", "serving",
                     {{"s3", Endpoint{config.listen, config.s3_port}.to_string()},
                      {"api", Endpoint{config.listen, config.api_port}.to_string()},
                      {"peer", Endpoint{config.listen, config.peer_port}.to_string()},
+                     {"console", fmt::format("{}://{}/console/", tls ? "https" : "http",
+                                             Endpoint{config.listen, config.api_port}.to_string())},
                      {"tls", tls != nullptr},
                      {"reactors", 1 + runtime.other_reactors().size()},
                      {"shards", config.shards},
@@ -586,6 +604,7 @@ Status Node::Parts::stop_in_order() {
   peers.stop();
   replicas->stop();
   fronts->drain(after(runtime.clock(), kAnswerTime));
+  if (audit) audit->stop();
   // In a cluster that has changed, the lost disk may have had a replica of any shard.
   std::vector<GroupId> lost_groups;
   for (const auto& [id, group] : replicas->groups()) {

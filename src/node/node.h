@@ -28,6 +28,8 @@ struct Hooks {
   // Reads a file of this machine, for tls.certificate and tls.key. May block, as it is called in an
   // offload job. Errors name the file. Needed only with TLS.
   std::function<Result<std::string>(const std::string& path)> read_file;
+  // Opens a file of this machine, for audit.file. May block. Needed only for an absolute path.
+  std::function<Result<std::unique_ptr<BlockingFile>>(const std::string& path, OpenMode)> open_file;
   // Called once, in a fiber of its own, when /health/ready first reports the node as ready. May be
   // empty.
   std::function<void()> ready;

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "api/admin/node.h"
+#include "audit/log.h"
 #include "bodies/kv/kv_body_store.h"
 #include "encryption/api/ring.h"
 #include "encryption/transit/client.h"
@@ -24,6 +25,8 @@
 #include "node/recovery/replacement.h"
 #include "node/storage.h"
 #include "node/tls_identity.h"
+#include "node/views/history.h"
+#include "node/views/usage_gauges.h"
 #include "notify/webhooks.h"
 #include "placement/planner.h"
 #include "replica/replica_set.h"
@@ -47,6 +50,7 @@ struct Node::Parts {
   Status read_ring();
   Status open_key_server();
   Status read_webhooks();
+  Status read_webhook_issuers();
   Status bind_to(const std::string& address);
   Status find_cluster(Cancellation& stop);
   Status open_disk(Cancellation& stop);
@@ -91,6 +95,9 @@ struct Node::Parts {
   Result<std::string> answer(const api::GetCopies& request);
   Result<std::string> answer(const api::GetMigrations& request);
   Result<std::string> answer(const api::Undelivered& request);
+  Result<std::string> answer(const api::GetHistory& request);
+  Result<std::string> answer(const api::GetShardLog& request);
+  Result<std::string> answer(const api::VerifyAudit& request);
   // membership/cluster_answers.cpp
   Result<std::string> answer(const api::GetCluster& request);
   Result<std::string> answer(const api::ChangeCluster& request);
@@ -139,6 +146,9 @@ struct Node::Parts {
   notify::WebhookSettings webhook_settings;
   std::unique_ptr<notify::Webhooks> webhooks;
   std::unique_ptr<Gauges> gauges;
+  UsageGauges usage_gauges{*this};
+  History history{*this};
+  std::unique_ptr<audit::Log> audit;  // null: none is configured
   std::unique_ptr<Frontends> fronts;
 
   Cancellation failed;  // cancelled when this node must stop; `fatal` has the reason

@@ -47,6 +47,15 @@ SETTING("server.website_domains", std::vector<std::string>, website_domains, {},
     "Domains for [websites](S3.md#websites): with `[\"web.example.com\"]`, the bucket `photos` "
     "is served at `photos.web.example.com`.")
 
+SETTING("server.api_url", std::string, api_url, {},
+    "URL under which browsers reach the API port through a proxy, such as "
+    "`https://drumlin.example.com`. Single sign-on returns there. Empty: the request's host.")
+SETTING("server.s3_url", std::string, s3_url, {},
+    "The same for the S3 port, for the [console's](CONSOLE.md) links. Empty: the request's host "
+    "and `ports.s3`.")
+SETTING("server.cors_origins", std::vector<std::string>, cors_origins, {},
+    "Origins whose pages may [call the API port](API.md#browsers), such as "
+    "`[\"https://app.example.com\"]`, or `[\"*\"]`.")
 SETTING("cluster.name", std::string, cluster_name, "drumlin",
     "Name of the cluster, the same on all nodes. Fixed at the first start.")
 SETTING("cluster.secret", std::string, cluster_secret, {},
@@ -98,6 +107,26 @@ SETTING("auth.metrics_token", std::string, metrics_token, {},
 SETTING("auth.presigned_v2", bool, presigned_v2, s3::Settings().presigned_v2,
     "Accept URLs and forms that are signed with [Signature Version 2](S3.md#version-2).")
 
+SETTING("oidc.providers", std::vector<std::string>, oidc_providers, {},
+    "[Identity providers](SSO.md), each as `\"NAME ISSUER OPTION=VALUE ...\"`. The same on all "
+    "nodes.",
+    {}, kSecret)
+SETTING("oidc.rules", std::vector<std::string>, oidc_rules, {},
+    "[Rules](SSO.md#claims) that give groups and policies to tokens, each as `\"PROVIDER "
+    "CLAIM=PATTERN ... -> group=NAME policy=NAME ...\"`. The same on all nodes.")
+SETTING("oidc.ca_file", std::string, oidc_ca_file, "/etc/ssl/certs/ca-certificates.crt",
+    "PEM file with the certificate issuers for `https` providers.")
+SETTING("audit.file", std::string, audit_file, {},
+    "File of this node's [audit log](AUDIT.md): an absolute path, or a name in the data directory "
+    "that ends in `.log` or `.jsonl`. Empty: none.")
+SETTING("audit.webhook", std::string, audit_webhook, {},
+    "Where the audit log is [posted](AUDIT.md#webhook), as `\"URL [secret=SECRET] [token=TOKEN]\"`. "
+    "Empty: nowhere.",
+    {}, kSecret)
+SETTING("audit.reads", bool, audit_reads, false,
+    "Whether the audit log also has the reads that were allowed.")
+SETTING("audit.required", bool, audit_required, true,
+    "Whether the node refuses changes while it [cannot write](AUDIT.md#failures) `audit.file`.")
 SETTING("storage.kv", std::string, kv_engine, "segment",
     "Storage engine. `\"segment\"`: metadata and bodies below 512 bytes in RocksDB, larger "
     "bodies in append-only files. `\"file\"`: [one file per "

@@ -28,25 +28,7 @@ std::string_view next_word(std::string_view& text) {
   return word;
 }
 
-Status read_url(std::string_view url, Target& out) {
-  const auto [scheme, rest] = cut(cut(url, '#').first, ':');
-  out.https = http::iequals(scheme, "https");
-  if ((!out.https && !http::iequals(scheme, "http")) || !rest.starts_with("//")) {
-    return wrong_target("the URL must begin with http:// or https://");
-  }
-  const size_t path = std::min(rest.size(), rest.find_first_of("/?", 2));
-  out.host = rest.substr(2, path - 2);
-  out.path = rest.substr(path);
-  if (!out.path.starts_with('/')) out.path.insert(0, 1, '/');
-  const bool has_port = out.host.find(':') != std::string::npos && !out.host.ends_with(']');
-  const auto endpoint =
-      Endpoint::parse(has_port ? out.host : out.host + (out.https ? ":443" : ":80"));
-  if (!endpoint.ok() || host_kind(endpoint->host) == HostKind::kNeither) {
-    return wrong_target("the URL needs HOST or HOST:PORT, without a user or password");
-  }
-  out.endpoint = *endpoint;
-  return {};
-}
+}  // namespace
 
 Result<Target> parse_target(std::string_view entry) {
   Target out;
@@ -56,7 +38,7 @@ Result<Target> parse_target(std::string_view entry) {
         "it must begin with a name of letters, digits, \"-\", \"_\" and \".\", then a space and "
         "the URL");
   }
-  DRUMLIN_TRY(read_url(next_word(entry), out));
+  DRUMLIN_ASSIGN(static_cast<http::Url&>(out), http::Url::parse(next_word(entry)));
   while (!trim(entry).empty()) {
     const auto [option, value] = cut(next_word(entry), '=');
     if (value.empty() || (option != "secret" && option != "token")) {
@@ -70,8 +52,6 @@ Result<Target> parse_target(std::string_view entry) {
   }
   return out;
 }
-
-}  // namespace
 
 Result<std::vector<Target>> parse_targets(const std::vector<std::string>& entries) {
   std::vector<Target> out;

@@ -8,22 +8,19 @@
 #include <string_view>
 #include <vector>
 #include "base/status.h"
-#include "runtime/network.h"
+#include "http/url.h"
 
 namespace drumlin::notify {
 
-struct Target {
+struct Target : http::Url {
   std::string name;
-  bool https = false;
-  Endpoint endpoint;
-  std::string host;   // for the header
-  std::string path;   // with the query
   std::string key;    // the signing key; empty: messages are not signed
   std::string token;  // for "Authorization: Bearer"; may be empty
 };
 
 // Parses entries "NAME URL [secret=SECRET] [token=TOKEN]". kInvalidArgument; the message contains
 // no secret.
+Result<Target> parse_target(std::string_view entry);
 Result<std::vector<Target>> parse_targets(const std::vector<std::string>& entries);
 
 // kInvalidArgument unless each is an address or a range in CIDR notation.

@@ -181,6 +181,24 @@ void Metrics::read_gauges(const GaugeReader& reader) const {
   }
 }
 
+double Metrics::total(const std::string& name,
+                      const std::pair<std::string, std::string>& label) const {
+  double out = 0;
+  const auto add = [&](auto& families, const auto& value_of) {
+    const auto* const family = find(families, name);
+    if (family == nullptr) return;
+    for (const auto& [labels, metric] : family->series) {
+      const auto found = labels.find(label.first);
+      if (label.first.empty() || (found != labels.end() && found->second == label.second))
+        out += value_of(metric);
+    }
+  };
+  const FlagLock lock(registry_->busy);
+  add(registry_->counters, [](const Counter& each) { return each.Value(); });
+  add(registry_->histograms, [](const Histogram& each) { return each.Collect().histogram.sum; });
+  return out;
+}
+
 std::string Metrics::render() const {
   std::string out;
   const FlagLock lock(registry_->busy);

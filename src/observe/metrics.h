@@ -81,6 +81,11 @@ class Metrics {
   using GaugeReader =
       std::function<void(const std::string& name, const Labels& labels, double value)>;
   void read_gauges(const GaugeReader& reader) const;
+  // The sum of the counters of that name, or of the observations of such histograms. With `label`,
+  // only of those that have this label and value.
+  double total(const std::string& name,
+               const std::pair<std::string, std::string>& label = {}) const;
+
   // Text exposition format, version 0.0.4: counters, gauges, histograms; each in the order of registration, and
   // with one name by labels.
   std::string render() const;

@@ -118,6 +118,10 @@ class Group {
   void compact(LogIndex index, bool pressed);
   // As GroupLog::rewrite(). Yields.
   void rewrite_log() { log_.rewrite(); }
+  // As GroupLog::read(). Yields.
+  Result<std::vector<raft::Entry>> read_log(LogIndex first, LogIndex last, size_t max_bytes) {
+    return log_.read(first, last, max_bytes);
+  }
   // As Snapshots::receive(). Yields.
   Result<SnapshotReply> receive_snapshot(const SnapshotPart& part) {
     return snapshots_.receive(part);

@@ -4,7 +4,17 @@
 
 #include "base/check.h"
 
+#include "base/tenant.h"
+
 namespace drumlin::router {
+namespace {
+
+uint64_t holder_of(uint64_t user) {
+  const uint32_t tenant = tenant_of_user(user);
+  return tenant == 0 ? user : first_user_of(tenant);
+}
+
+}  // namespace
 
 BodyBudget::BodyBudget(size_t total, size_t share)
     : whole_(total), share_(std::min(share, total)) {}
@@ -30,6 +40,7 @@ void BodyBudget::leave(uint64_t user, size_t n, bool taken) {
 
 Status BodyBudget::take(Runtime& runtime, uint64_t user, size_t n, Instant deadline) {
   if (n == 0) return {};
+  user = holder_of(user);
   SharedSemaphore& share = *shares_.with([&](Shares& shares) {
     Share& own = shares.try_emplace(user, share_).first->second;
     own.in_use += n;
@@ -56,7 +67,7 @@ Status BodyBudget::take(Runtime& runtime, uint64_t user, size_t n, Instant deadl
 void BodyBudget::give_back(uint64_t user, size_t n) {
   if (n == 0) return;
   whole_.release(n);
-  leave(user, n, /*taken=*/true);
+  leave(holder_of(user), n, /*taken=*/true);
 }
 
 }  // namespace drumlin::router

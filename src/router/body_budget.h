@@ -1,5 +1,6 @@
 // BodyBudget: limits a node's memory for received and sent bodies and for listings. Each user has a
-// limited share, so that a slow user cannot occupy all of it.
+// limited share, so that a slow user cannot occupy all of it. The users of a tenant have one share
+// together, except in the default tenant.
 //
 // A request waits first for room in its user's share, in a queue per user, and then for room in the
 // total, in order of arrival, so that small bodies cannot starve a large one. Bytes that wait for

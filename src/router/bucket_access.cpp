@@ -7,6 +7,20 @@
 
 namespace drumlin::router {
 
+namespace {
+
+// What the command may add to the bucket. Completing an upload adds nothing: it was counted.
+std::optional<Quotas::Amount> growth_of(const shard::Payload& payload) {
+  if (const auto* const put = get_if<shard::Put>(&payload)) return {{put->body.size(), 1}};
+  if (const auto* const put = get_if<shard::PutIf>(&payload)) return {{put->body.size(), 1}};
+  if (const auto* const put = get_if<shard::PutLarge>(&payload)) return {{put->large.size, 1}};
+  if (const auto* const put = get_if<shard::PutPart>(&payload)) return {{put->body.size, 0}};
+  if (holds_alternative<shard::BeginUpload>(payload)) return {{0, 1}};
+  return std::nullopt;
+}
+
+}  // namespace
+
 std::optional<uint64_t> version_in(const shard::BucketRecord& bucket, std::optional<uint64_t> id) {
   // In this order, or GCC compares the value of an empty optional, which valgrind reports.
   if (!id || bucket.versioning() != shard::Versioning::kNever || *id != 0) return id;
@@ -51,7 +65,8 @@ Status BucketAccess::may_use_now(const shard::BucketRecord& bucket, std::string_
                                  const store::Call& call) {
   Status may = policies().may_use(bucket, key, call);
   if (!may.is(Code::kFailedPrecondition)) return may;
-  return {Code::kPermissionDenied, "such a request cannot be checkd by its objects"};
+  return {Code::kPermissionDenied,
+          "access depends on the object, which this request does not read"};
 }
 
 bool BucketAccess::may_be_stale(const Status& failure) {
@@ -80,9 +95,27 @@ uint32_t BucketAccess::shard_of(const shard::BucketRecord& bucket, std::string_v
   return shard::shard_of(bucket.name, key, bucket.partitions, shards_.shards());
 }
 
+Result<Quotas::Reservation> BucketAccess::reserve(const Quotas::Write& write, Instant deadline) {
+  auto reserved = quotas_.reserve({&write, 1}, /*atomic=*/true, deadline);
+  // No partition has seen the write, so none has noticed if the bucket has a new quota.
+  if (reserved.status().is(Reason::kOverQuota))
+    DRUMLIN_TRY(check_unchanged(*write.bucket, deadline));
+  return reserved;
+}
+
 Result<store::Written> BucketAccess::write_object(const shard::BucketRecord& bucket,
                                                   std::string_view key, shard::Command& command,
                                                   const store::Call& call, CallSite site) {
+  Quotas::Reservation room;
+  if (const auto growth = growth_of(command.payload)) {
+    DRUMLIN_ASSIGN(const bool covered, quotas_.cover(bucket, call.deadline));
+    if (covered) {
+      const bool of_upload =
+          growth->objects == 0 || holds_alternative<shard::BeginUpload>(command.payload);
+      DRUMLIN_ASSIGN(room,
+                     reserve({&bucket, *growth, std::string(of_upload ? "" : key)}, call.deadline));
+    }
+  }
   command.author = author_in(bucket, call, command.author.means);
   DRUMLIN_ASSIGN(const shard::Reply reply,
                  shards_.write(shard_of(bucket, key), command, call.deadline, site));

@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "router/buckets/buckets.h"
+#include "router/buckets/quotas.h"
 #include "router/function_ref.h"
 #include "router/shard_client.h"
 #include "store/objects.h"
@@ -22,8 +23,8 @@ enum class ObjectCheck : uint8_t {
 class BucketAccess {
  public:
   // All references must outlive it.
-  BucketAccess(Runtime& runtime, ShardClient& shards, Buckets& buckets)
-      : runtime_(runtime), shards_(shards), buckets_(buckets) {}
+  BucketAccess(Runtime& runtime, ShardClient& shards, Buckets& buckets, Quotas& quotas)
+      : runtime_(runtime), shards_(shards), buckets_(buckets), quotas_(quotas) {}
 
   // Runs `use` with the bucket's record, and again with a fresh one if a partition reports ours as
   // stale. `call` must have access to the bucket, and to the key if there is one.
@@ -40,6 +41,9 @@ class BucketAccess {
   Status may_use_now(const shard::BucketRecord& bucket, std::string_view key,
                      const store::Call& call);
   Policies& policies() { return buckets_.policies(); }
+  Quotas& quotas() { return quotas_; }
+  // Quotas::reserve() for one write. kAborted: it was refused by an outdated record of the bucket.
+  Result<Quotas::Reservation> reserve(const Quotas::Write& write, Instant deadline);
 
   // Call it when a partition has closed itself for a delete. If the delete is decided, the bucket
   // is gone, even if the cached record still shows it. kNotFound, kAborted.
@@ -47,6 +51,7 @@ class BucketAccess {
 
   uint32_t shard_of(const shard::BucketRecord& bucket, std::string_view key) const;
   // Sends `command` to the key's shard, with the caller as its author, and translates the reply.
+  // Obeys quotas.
   Result<store::Written> write_object(const shard::BucketRecord& bucket, std::string_view key,
                                       shard::Command& command, const store::Call& call,
                                       CallSite site = CallSite::here());
@@ -65,6 +70,7 @@ class BucketAccess {
   Runtime& runtime_;
   ShardClient& shards_;
   Buckets& buckets_;
+  Quotas& quotas_;
 };
 
 template <typename T>

@@ -17,12 +17,13 @@ bool FeatureLevels::all_serve(uint32_t level) const {
   return std::ranges::all_of(nodes(), [&](NodeId node) { return local_.level_of(node) >= level; });
 }
 
-Status FeatureLevels::require_capture() const {
+Status FeatureLevels::require(uint32_t level) const {
   for (const NodeId node : nodes()) {
-    if (local_.level_of(node).value_or(shard::kCapture) >= shard::kCapture) continue;
-    return {Code::kUnsupported, "node " + node.to_string() +
-                                    " does not serve feature level 8 (consumers, indexes and "
-                                    "backups): upgrade it, or remove its setting cluster.features"};
+    if (local_.level_of(node).value_or(level) >= level) continue;
+    return {Code::kUnsupported, "node " + node.to_string() + " does not serve feature level " +
+                                    std::to_string(level) + " (" +
+                                    std::string(shard::kFeatures.at(level)) +
+                                    "): upgrade it, or remove its setting cluster.features"};
   }
   return {};
 }

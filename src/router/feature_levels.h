@@ -17,9 +17,9 @@ class FeatureLevels {
 
   // Whether every node is known to serve `level`.
   bool all_serve(uint32_t level) const;
-  // kUnsupported if a node is known to be below shard::kCapture. If such a node completed a change
-  // of a bucket, it would drop the bucket's consumers and indexes.
-  Status require_capture() const;
+  // kUnsupported if a node is known to be below `level`. Such a node would ignore a bucket's quota,
+  // or drop its consumers and indexes when it completes a change of the bucket.
+  Status require(uint32_t level) const;
 
  private:
   std::vector<NodeId> nodes() const;

@@ -43,6 +43,7 @@ struct Router::Parts {
   ChunkClient chunks;
   Buckets buckets;
   Users users;
+  Quotas quotas;
   Encryptor encryptor;
   Expiry expiry;
   Feeds feeds;

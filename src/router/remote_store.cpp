@@ -38,7 +38,7 @@ Result<store::Answer> RemoteStore::answer_to(store::Request request, const store
 
 // Only the router refuses, because it first asks the catalogue whether the record is outdated.
 bool RemoteStore::allowed_by_cache(const store::CheckBucket& check, const store::Call& call) {
-  if (!check.acl.empty()) return false;
+  if (!check.acl.empty() || check.conclusive) return false;
   const auto bucket = parts_.buckets.cached(check.bucket);
   return bucket != nullptr && policies_.may_use(*bucket, check.key, call).ok();
 }

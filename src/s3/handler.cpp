@@ -9,6 +9,7 @@
 #include "base/codec.h"
 #include "base/hash/digest.h"
 #include "http/date.h"
+#include "s3/access/actions.h"
 #include "s3/body/checksum.h"
 #include "s3/body/posted_form.h"
 
@@ -178,6 +179,10 @@ bool wants_region(const Error& error) {
          error.code == ErrorCode::kAuthorizationQueryParametersError;
 }
 
+bool is_endless(const Outcome<Response>& outcome) {
+  return outcome.ok() && outcome->stream != nullptr && !outcome->content_length;
+}
+
 std::vector<std::string_view> operation_names() {
   std::vector<std::string_view> out;
   for (size_t i = 0; i < kOperations; ++i)
@@ -187,46 +192,39 @@ std::vector<std::string_view> operation_names() {
 
 }  // namespace
 
-struct S3Handler::Trace {
-  Operation operation = Operation::kNone;
-  std::string request_id;
-  std::string host_id;
-  std::string from;              // the client's address
-  std::string_view tls_version;  // empty: plain HTTP
-  std::string user;              // once it is known
-  auth::Principal::Kind kind = auth::Principal::Kind::kNobody;
-  std::optional<uint64_t> object_size;  // if the answer or the request tells it
-  std::string form_key;                 // a form names its key in the body
-  std::vector<DeletedKey> deleted;      // by DeleteObjects
-  int status = 0;
-  std::string_view error;  // its code, or empty
-  std::string why;         // the store's reason
-};
-
 S3Handler::S3Handler(Runtime& runtime, observe::Observer observer, store::Store& store,
                      Settings settings, std::shared_ptr<Shared> shared)
     : runtime_(runtime),
       observer_(observer),
       store_(store),
       settings_(std::move(settings)),
-      callers_(settings_, store),
-      sts_(runtime, settings_, callers_),
+      shared_(shared != nullptr
+                  ? std::move(shared)
+                  : std::make_shared<Shared>(runtime, settings_,
+                                             std::make_shared<identity::Shared>(observer.metrics))),
+      authenticator_(runtime, store, {settings_.access_key, settings_.secret_key},
+                     shared_->callers->providers),
+      callers_(settings_, store, authenticator_),
+      sts_(runtime, settings_, callers_, authenticator_),
       cors_(store),
       website_(store),
       verifier_{settings_.region, nullptr, settings_.presigned_v2},
-      shared_(shared != nullptr ? std::move(shared) : std::make_shared<Shared>(runtime, settings_)),
       ids_(runtime.random().stream("s3.request_ids")),
       metrics_(observer.metrics, {"drumlin_s3_requests_total", "drumlin_s3_request_seconds", "S3"},
                operation_names()),
       access_log_(runtime, observer, store, settings_) {}
 
 WallTime S3Handler::now() const {
-  const auto agreed = store_.ask(store::GetTime{}, store::for_front(kNever));
-  return agreed.ok() ? *agreed : runtime_.clock().wall();
+  return authenticator_.now();
 }
 
-S3Handler::Trace S3Handler::new_trace() {
+Trace S3Handler::new_trace(http::Exchange* exchange) {
   Trace trace;
+  trace.exchange = exchange;
+  if (exchange != nullptr) {
+    trace.from = exchange->peer().host;
+    trace.tls_version = exchange->tls_version();
+  }
   trace.request_id = upper_hex(ids_.next());
   std::string host(16, '\0');
   store_le(host.data(), ids_.next());
@@ -245,12 +243,14 @@ void S3Handler::add_common(http::Headers& headers, const Trace& trace) {
 // `verify` is given the lookup of secrets, which also finds out whose they are.
 template <typename Verify>
 Outcome<auth::Verified> S3Handler::identify(const Verify& verify, bool by_header,
-                                            std::string_view token, auth::Principal& principal) {
+                                            std::string_view token, auth::Principal& principal,
+                                            Trace& trace) {
   const Instant deadline = after(runtime_.clock(), settings_.request_timeout);
   Callers::Found found;
   auth::VerifyResult result = verify([&](std::string_view access_key) {
-    return callers_.secret_of(access_key, token, now(), deadline, found);
+    return callers_.secret_of(access_key, token, deadline, found);
   });
+  trace.access_key = std::move(found.access_key);
   if (found.refused) return std::move(*found.refused);
   principal = std::move(found.who);
   if (auto* verified = std::get_if<auth::Verified>(&result)) return std::move(*verified);
@@ -262,8 +262,8 @@ Outcome<auth::Verified> S3Handler::identify(const Verify& verify, bool by_header
   return error;
 }
 
-Outcome<auth::Verified> S3Handler::authenticate(const PathStyle& asked,
-                                                auth::Principal& principal) {
+Outcome<auth::Verified> S3Handler::authenticate(const PathStyle& asked, auth::Principal& principal,
+                                                Trace& trace) {
   const http::RequestHead& head = asked.head();
   std::vector<auth::HeaderView> views;
   views.reserve(head.headers.size());
@@ -280,15 +280,15 @@ Outcome<auth::Verified> S3Handler::authenticate(const PathStyle& asked,
   }
   return identify(
       [&](const auth::SecretLookup& lookup) { return verifier_.verify(request, now(), lookup); },
-      by_header, token, principal);
+      by_header, token, principal, trace);
 }
 
-Outcome<auth::Verified> S3Handler::authenticate(const PostedForm& form,
-                                                auth::Principal& principal) {
+Outcome<auth::Verified> S3Handler::authenticate(const PostedForm& form, auth::Principal& principal,
+                                                Trace& trace) {
   DRUMLIN_S3_ASSIGN(const auth::SignedPolicy policy, form.signed_policy());
   return identify(
       [&](const auth::SecretLookup& lookup) { return verifier_.verify_policy(policy, lookup); },
-      false, form.get(kSecurityTokenHeader), principal);
+      false, form.get(kSecurityTokenHeader), principal, trace);
 }
 
 Response S3Handler::serve_sts(const http::RequestHead& head, BodySource& body, Trace& trace) {
@@ -297,6 +297,9 @@ Response S3Handler::serve_sts(const http::RequestHead& head, BodySource& body, T
   trace.user = std::move(answer.user);
   trace.error = answer.error;
   trace.why = std::move(answer.why);
+  trace.sts_action = std::move(answer.action);
+  trace.access_key = std::move(answer.access_key);
+  trace.issued_key = std::move(answer.issued_key);
   return std::move(answer.response);
 }
 
@@ -304,6 +307,17 @@ Response S3Handler::serve_sts(const http::RequestHead& head, BodySource& body, T
 void S3Handler::inform(Caller& caller, const AdmissionRequest& asking) const {
   auth::Access& access = caller.access;
   if (!access.in.context) access.in.context = policy_context(asking, access.who, settings_);
+}
+
+Check S3Handler::admit(const auth::Principal& who, Trace& trace, Permits& turn) {
+  trace.user = who.name;
+  trace.kind = who.kind;
+  trace.over_rate = !shared_->callers->rates.admit(runtime_, who, *trace.exchange);
+  if (trace.over_rate)
+    return Error(ErrorCode::kSlowDown, std::string(identity::RateLimits::kRefusal));
+  if (shared_->audit != nullptr && shared_->audit->failing() && is_change(trace.exchange->head()))
+    return Error(ErrorCode::kServiceUnavailable, std::string(audit::Log::kRefusal));
+  return take_turn(turn);
 }
 
 Check S3Handler::take_turn(Permits& turn) {
@@ -322,11 +336,10 @@ Outcome<Response> S3Handler::serve_form(PostedForm& form, const std::string& buc
   auth::Principal principal = auth::Principal::anonymous();
   auth::Verified verified;
   if (form.is_signed()) {
-    DRUMLIN_S3_ASSIGN(verified, authenticate(form, principal));
+    DRUMLIN_S3_ASSIGN(verified, authenticate(form, principal, trace));
   }
-  trace.user = principal.name;
-  trace.kind = principal.kind;
-  DRUMLIN_S3_TRY(take_turn(turn));
+  trace.action = "s3:PutObject";
+  DRUMLIN_S3_TRY(admit(principal, trace, turn));
   DRUMLIN_S3_TRY(form.check_policy(now()));
   DRUMLIN_S3_TRY(refuse_unbuilt_headers(Operation::kPutObject, form.head().headers));
   const AdmissionRequest asking{trace.operation, form.target(), form.head().headers, verified,
@@ -352,17 +365,22 @@ Outcome<Response> S3Handler::serve(const PathStyle& request, BodySource& body, T
   }
   if (sent.method == "OPTIONS") return answer_preflight(sent, trace, turn);
   if (Sts::is_for(sent)) {
-    DRUMLIN_S3_TRY(take_turn(turn));
+    DRUMLIN_S3_TRY(admit({}, trace, turn));
     return serve_sts(sent, body, trace);
   }
   auth::Principal principal;
   const bool anonymous = is_anonymous(sent);
   if (anonymous) principal = auth::Principal::anonymous();
-  DRUMLIN_S3_ASSIGN(const auth::Verified verified,
-                    anonymous ? unsigned_request(sent.headers) : authenticate(request, principal));
-  trace.user = principal.name;
-  trace.kind = principal.kind;
-  DRUMLIN_S3_TRY(take_turn(turn));
+  DRUMLIN_S3_ASSIGN(const auth::Verified verified, anonymous
+                                                       ? unsigned_request(sent.headers)
+                                                       : authenticate(request, principal, trace));
+  return serve_as(std::move(principal), verified, sent, body, trace, turn);
+}
+
+Outcome<Response> S3Handler::serve_as(auth::Principal who, const auth::Verified& verified,
+                                      const http::RequestHead& sent, BodySource& body, Trace& trace,
+                                      Permits& turn) {
+  DRUMLIN_S3_TRY(admit(who, trace, turn));
   DRUMLIN_S3_ASSIGN(const Target target, parse_target(sent.target));
   const std::optional<http::RequestHead> folded = with_hoisted_headers(sent, target);
   const http::RequestHead& whole = folded.has_value() ? *folded : sent;
@@ -371,13 +389,15 @@ Outcome<Response> S3Handler::serve(const PathStyle& request, BodySource& body, T
   const auto reduced = without_meaningless_headers(trace.operation, whole);
   const http::RequestHead& head = reduced.has_value() ? *reduced : whole;
   DRUMLIN_S3_TRY(refuse_unbuilt_headers(trace.operation, head.headers));
-  return perform(std::move(principal), trace.operation, {head, target, verified, body}, trace);
+  return perform(std::move(who), trace.operation, {head, target, verified, body}, trace);
 }
 
 Outcome<Response> S3Handler::perform(auth::Principal who, Operation operation,
-                                     const Request& request, const Trace& trace) {
+                                     const Request& request, Trace& trace) {
   const AdmissionRequest asking{operation,  request.target, request.head.headers, request.auth,
                                 trace.from, now(),          trace.tls_version};
+  if (shared_->audit != nullptr)
+    trace.action = access_for({}, operation, request.target, request.head.headers).action.name();
   const auto admit = [&](auth::Principal principal) {
     return callers_.admit(std::move(principal), asking,
                           after(runtime_.clock(), settings_.request_timeout));
@@ -456,7 +476,8 @@ void S3Handler::add_cors(const http::RequestHead& head, const Trace& trace,
                          http::Headers& headers) {
   const bool cacheable = (head.method == "GET" || head.method == "HEAD") &&
                          trace.operation != Operation::kNone && trace.status < 500;
-  if (trace.operation == Operation::kPreflight) return;
+  // On the API port a bucket's rules would let other origins read with the user's cookie.
+  if (trace.operation == Operation::kPreflight || trace.on_api_port) return;
   if (!cacheable && !head.headers.has("Origin")) return;
   if (trace.error == info(ErrorCode::kNoSuchBucket).name) return;
   // Without the key, which may be what the error is about.
@@ -482,16 +503,33 @@ Response S3Handler::error_response(const Error& error, const http::RequestHead& 
 }
 
 void S3Handler::handle(http::Exchange& exchange) {
-  Trace trace = new_trace();
-  trace.from = exchange.peer().host;
-  trace.tls_version = exchange.tls_version();
+  Trace trace = new_trace(&exchange);
   Permits turn;  // until the answer has left
   ExchangeBody body(exchange);
   const PathStyle request(exchange.head(), settings_);
   Outcome<Response> outcome = serve(request, body, trace, turn);
-  const bool endless = outcome.ok() && outcome->stream != nullptr && !outcome->content_length;
-  if (endless) turn = Permits();
+  if (is_endless(outcome)) turn = Permits();
   answer(exchange, request.head(), std::move(outcome), trace);
+}
+
+void S3Handler::handle_as(http::Exchange& exchange, std::string target, auth::Principal who,
+                          std::string access_key) {
+  Trace trace = new_trace(&exchange);
+  trace.on_api_port = true;
+  trace.access_key = std::move(access_key);
+  http::RequestHead head = exchange.head();
+  head.target = std::move(target);
+  for (const std::string_view name : {"Authorization", "Cookie", "x-drumlin-csrf"})
+    head.headers.remove(name);
+  head.headers.remove(kSecurityTokenHeader);
+  Permits turn;
+  ExchangeBody body(exchange);
+  const Outcome<auth::Verified> verified = unsigned_request(head.headers);
+  Outcome<Response> outcome = verified.ok()
+                                  ? serve_as(std::move(who), *verified, head, body, trace, turn)
+                                  : Outcome<Response>(verified.error());
+  if (is_endless(outcome)) turn = Permits();
+  answer(exchange, head, std::move(outcome), trace);
 }
 
 // A body that breaks off in the middle ends its connection: the client got less than it was
@@ -561,7 +599,9 @@ void S3Handler::record(const http::Exchange& exchange, const http::RequestHead& 
   access_log_.add({asked, trace.operation, trace.kind, trace.user, trace.from, trace.request_id,
                    trace.host_id, trace.status, trace.error, exchange.body_sent(),
                    trace.object_size, took, trace.form_key, trace.deleted});
-  const observe::Level level = trace.error.empty() ? observe::Level::kDebug : observe::Level::kInfo;
+  if (shared_->audit != nullptr) add_to_audit_log(*shared_->audit, asked, trace, now());
+  const observe::Level level =
+      trace.error.empty() || trace.over_rate ? observe::Level::kDebug : observe::Level::kInfo;
   if (!observer_.log.enabled(level)) return;
   const std::string peer = exchange.peer().to_string();
   // The path only: a presigned query holds a signature.

@@ -14,8 +14,10 @@
 #include <string>
 #include <string_view>
 
+#include "audit/log.h"
 #include "auth/sigv4.h"
 #include "http/server.h"
+#include "identity/shared.h"
 #include "observe/observer.h"
 #include "observe/request_metrics.h"
 #include "runtime/runtime.h"
@@ -28,6 +30,7 @@
 #include "s3/protocol/request.h"
 #include "s3/protocol/virtual_host.h"
 #include "s3/settings.h"
+#include "s3/trace.h"
 #include "store/store.h"
 
 namespace drumlin::s3 {
@@ -35,10 +38,16 @@ namespace drumlin::s3 {
 // What the handlers of a node share, if it has one on each reactor.
 struct Shared {
   // `first`: the reactor that outlives the others.
-  Shared(Runtime& first, const Settings& settings)
-      : turns(settings.max_requests), intake{{}, Md5Queue(first)} {}
+  Shared(Runtime& first, const Settings& settings, std::shared_ptr<identity::Shared> of_callers,
+         audit::Log* audit_log = nullptr)
+      : turns(settings.max_requests),
+        intake{{}, Md5Queue(first)},
+        callers(std::move(of_callers)),
+        audit(audit_log) {}
   SharedSemaphore turns;  // in use: the requests that are being served
   const Intake intake;
+  const std::shared_ptr<identity::Shared> callers;
+  audit::Log* const audit;  // null: there is none
 };
 
 class S3Handler {
@@ -52,6 +61,9 @@ class S3Handler {
 
   // One request, from its head to the end of the answer. On a fiber; yields.
   void handle(http::Exchange& exchange);
+  // The same for a request that the API port has authenticated. `target` is in path style.
+  void handle_as(http::Exchange& exchange, std::string target, auth::Principal who,
+                 std::string access_key);
 
   // Writes what access logs have gathered. Once no requests come any more. Yields.
   void flush_logs(Instant deadline) { access_log_.flush(deadline); }
@@ -60,25 +72,31 @@ class S3Handler {
   void http_error(int status, std::string_view reason, http::ResponseHead& head, std::string& body);
 
  private:
-  struct Trace;  // of one request, for log and metrics
   void answer(http::Exchange& exchange, const http::RequestHead& asked, Outcome<Response> outcome,
               Trace& trace);
   Outcome<Response> serve(const PathStyle& request, BodySource& body, Trace& trace, Permits& turn);
+  Outcome<Response> serve_as(auth::Principal who, const auth::Verified& verified,
+                             const http::RequestHead& sent, BodySource& body, Trace& trace,
+                             Permits& turn);
   // A request for the website of a bucket.
   Response serve_page(const http::RequestHead& head, BodySource& body, Trace& trace, Permits& turn);
   // Once it is known who asks for what.
   Outcome<Response> perform(auth::Principal who, Operation operation, const Request& request,
-                            const Trace& trace);
+                            Trace& trace);
   Outcome<Response> serve_form(PostedForm& form, const std::string& bucket, Trace& trace,
                                Permits& turn);
-  Outcome<auth::Verified> authenticate(const PathStyle& asked, auth::Principal& principal);
-  Outcome<auth::Verified> authenticate(const PostedForm& form, auth::Principal& principal);
+  Outcome<auth::Verified> authenticate(const PathStyle& asked, auth::Principal& principal,
+                                       Trace& trace);
+  Outcome<auth::Verified> authenticate(const PostedForm& form, auth::Principal& principal,
+                                       Trace& trace);
   template <typename Verify>
   Outcome<auth::Verified> identify(const Verify& verify, bool by_header, std::string_view token,
-                                   auth::Principal& principal);
+                                   auth::Principal& principal, Trace& trace);
   // For temporary credentials.
   Response serve_sts(const http::RequestHead& head, BodySource& body, Trace& trace);
   void inform(Caller& caller, const AdmissionRequest& asking) const;
+  // Applies the caller's rates, and takes a turn.
+  Check admit(const auth::Principal& who, Trace& trace, Permits& turn);
   Check take_turn(Permits& turn);
   Outcome<Response> answer_preflight(const http::RequestHead& head, Trace& trace, Permits& turn);
   void add_cors(const http::RequestHead& head, const Trace& trace, http::Headers& headers);
@@ -86,7 +104,7 @@ class S3Handler {
   static Status send_endless(http::Exchange& exchange, const http::ResponseHead& head,
                              BodyStream& stream);
   Response error_response(const Error& error, const http::RequestHead& head, const Trace& trace);
-  Trace new_trace();
+  Trace new_trace(http::Exchange* exchange = nullptr);
   // By which signatures are judged.
   WallTime now() const;
   void add_common(http::Headers& headers, const Trace& trace);
@@ -96,12 +114,13 @@ class S3Handler {
   observe::Observer observer_;
   store::Store& store_;
   const Settings settings_;
+  const std::shared_ptr<Shared> shared_;
+  identity::Authenticator authenticator_;
   Callers callers_;
   Sts sts_;
   Cors cors_;
   Website website_;
   const auth::Verifier verifier_;  // each request brings its lookup
-  const std::shared_ptr<Shared> shared_;
   Rng ids_;
   observe::RequestMetrics metrics_;
   AccessLog access_log_;

@@ -155,6 +155,7 @@ int run_daemon(const Settings& settings) {
   hooks.log = std::move(*sink);
   hooks.version = kVersion;
   hooks.read_file = host::read_file;
+  hooks.open_file = host::open_file;
   node::Node* running = nullptr;
   const auto main = [&](Runtime& runtime, Cancellation& stop) {
     Settings identified = settings;

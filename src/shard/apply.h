@@ -63,6 +63,9 @@ Result<Reply> apply(Context& c, const CreateGroup& create);
 Result<Reply> apply(Context& c, const DeleteGroup& remove);
 Result<Reply> apply(Context& c, const AttachPolicy& attach);
 Result<Reply> apply(Context& c, const JoinGroup& join);
+Result<Reply> apply(Context& c, const CreateTenant& create);
+Result<Reply> apply(Context& c, const DeleteTenant& remove);
+Result<Reply> apply(Context& c, const SetQuota& set);
 
 Result<Reply> apply(Context& c, const Audit& audit);
 Result<Reply> apply(Context& c, const CorrectTime& correct);

@@ -466,6 +466,7 @@ void fields(A& a, BucketRow& v) {
   a.added(5, v.capture, kCapture);
   a.added(6, v.indexed, kCapture);
   a.added(7, v.rank_offset, kCapture);
+  a.added(8, v.retained, kTenants);
 }
 template <typename A>
 void fields(A& a, ListedVersion& v) {

@@ -128,10 +128,12 @@ void fields(A& a, RaiseLevel& v) {
 template <typename A>
 void fields(A& a, BeginCount& v) {
   a(v.bucket);
+  a.added(1, v.retained, kTenants);
 }
 template <typename A>
 void fields(A& a, EndCount& v) {
   a(v.bucket, v.since, v.objects, v.bytes);
+  a.added(1, v.retained, kTenants);
 }
 template <typename A, int N>
 void fields(A& a, Retired<N>& /*v*/) {
@@ -299,6 +301,26 @@ Buffer encode_around_body(const Command& command) {
   if (!gap) return rest;
   const std::string_view bytes = rest;
   return Buffer::around(bytes.substr(0, *gap), command.body, bytes.substr(*gap));
+}
+
+std::string_view kind_name(std::string_view encoded) {
+  // clang-format off
+  static constexpr std::array<std::string_view, kGrows.size()> kNames = {
+      "Put", "Delete", "retired", "ActivateBucket", "BeginDelete", "DecideDelete", "FinishRemove",
+      "FinishReopen", "InstallRow", "CloseRowIfEmpty", "ReopenRow", "RemoveRow", "PutIf",
+      "DeleteIf", "retired", "BeginOwnedDelete", "CreateUser", "DeleteUser", "SetUserState",
+      "CreateKey", "DeleteKey", "SetKeyState", "CreateBucket", "Audit", "BeginBody", "DropBody",
+      "PutLarge", "BeginUpload", "PutPart", "CompleteUpload", "AbortUpload", "ReplaceMetadata",
+      "CorrectTime", "RaiseLevel", "BeginCount", "EndCount", "SetTags", "Batch", "Prepare",
+      "Decide", "Finish", "Forget", "Fence", "Configure", "SetLock", "SetAcl", "PutPolicy",
+      "DeletePolicy", "CreateGroup", "DeleteGroup", "AttachPolicy", "JoinGroup", "TrimFeed",
+      "ExpireObjects", "LeaseFeed", "AckFeed", "BuildIndex", "DropIndex", "ReleaseHeld",
+      "RestoreUsers", "PutRegistry", "CreateTenant", "DeleteTenant", "SetQuota"};
+  // clang-format on
+  static_assert(!kNames.back().empty(), "a command has no name");
+  DRUMLIN_CHECK_GE(encoded.size(), kFixedBytes);
+  const auto kind = static_cast<uint8_t>(encoded[kKindAt]);
+  return kind < kNames.size() ? kNames.at(kind) : "unknown";
 }
 
 bool takes_space(std::string_view encoded) {

@@ -285,6 +285,7 @@ struct BeginCount {
   static constexpr Locking kLocks = Locking::kNone;
   static constexpr uint32_t kLevel = 1;
   std::string bucket;
+  bool retained = false;  // counts BucketRow::retained instead of BucketRow::usage
 };
 // What the bucket held right after the entry `since`, a BeginCount.
 struct EndCount {
@@ -295,6 +296,7 @@ struct EndCount {
   uint64_t since = 0;
   uint64_t objects = 0;
   uint64_t bytes = 0;
+  bool retained = false;
 };
 
 // A kind that earlier builds had, and no released one has written. Its number is not used again.
@@ -314,7 +316,7 @@ using Payload =
           EndCount, SetTags, Batch, Prepare, Decide, Finish, Forget, Fence, Configure, SetLock,
           SetAcl, PutPolicy, DeletePolicy, CreateGroup, DeleteGroup, AttachPolicy, JoinGroup,
           TrimFeed, ExpireObjects, LeaseFeed, AckFeed, BuildIndex, DropIndex, ReleaseHeld,
-          RestoreUsers, PutRegistry>;
+          RestoreUsers, PutRegistry, CreateTenant, DeleteTenant, SetQuota>;
 
 struct Command {
   WallTime log_time{};
@@ -353,6 +355,8 @@ Buffer encode_around_body(const Command& command);
 // Whether the state is larger for good once the command has been applied: kGrows, but for those that
 // say more. REQUIRES: made by encode(), of any release.
 bool takes_space(std::string_view encoded);
+// The name of the command's type, such as "Put".
+std::string_view kind_name(std::string_view encoded);
 // The feature level that a shard must have reached before the command is proposed. The same
 // requirement; UINT32_MAX: this release does not know the command.
 uint32_t level_of(std::string_view encoded);

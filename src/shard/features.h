@@ -19,7 +19,7 @@
 namespace drumlin::shard {
 
 // What each level adds, as shown to operators.
-inline constexpr std::array<std::string_view, 13> kFeatures = {
+inline constexpr std::array<std::string_view, 14> kFeatures = {
     "the first release",
     "feature levels",
     "object tags",
@@ -33,6 +33,7 @@ inline constexpr std::array<std::string_view, 13> kFeatures = {
     "unique upload ids, and safe expiry of older versions",
     "new versions after a restore, and more details of changes",
     "changes of membership",
+    "tenants, quotas and single sign-on",
 };
 inline constexpr uint32_t kObjectTags = 2;
 inline constexpr uint32_t kTransactions = 3;
@@ -53,6 +54,7 @@ inline constexpr uint32_t kEventDetails = 11;         // metadata, and the addre
 // changes only by a bypass.
 inline constexpr uint32_t kStrictObjectChecks = 11;
 inline constexpr uint32_t kMembership = 12;
+inline constexpr uint32_t kTenants = 13;
 inline constexpr uint32_t kNewestLevel = kFeatures.size() - 1;
 
 // Why a node that knows levels up to `known` cannot serve a shard at `level`.

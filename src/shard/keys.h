@@ -20,6 +20,7 @@
 //     0x17 policy       name                           of users (shard/users/policies.h)
 //     0x18 group        name                           of users
 //     0x19 registry     -                              catalogue shard only (shard/registry/types.h)
+//     0x1a tenant       name                           catalogue shard only (shard/users/tenants.h)
 //     0x20 object       incarnation u64be | key
 //     0x21 draft        number u64be                   of a large body (shard/large/types.h)
 //     0x22 large body   number u64be
@@ -87,6 +88,8 @@ class Keys {
   std::string policy(std::string_view name) const { return policies().append(name); }
   std::string groups() const { return with_class(0x18); }
   std::string group(std::string_view name) const { return groups().append(name); }
+  std::string tenants() const { return with_class(0x1a); }
+  std::string tenant(std::string_view name) const { return tenants().append(name); }
   std::string bucket_count(uint64_t owner) const;
   std::string objects(uint64_t incarnation) const;
   std::string object(uint64_t incarnation, std::string_view key) const {

@@ -46,10 +46,13 @@ void fields(A& a, GetUsage& v) {
 template <typename A>
 void fields(A& a, BucketUsage& v) {
   a(v.bucket, v.incarnation, v.objects, v.bytes);
+  a.added(1, v.retained_objects, kTenants);
+  a.added(2, v.retained_bytes, kTenants);
 }
 template <typename A>
 void fields(A& a, GetUsageReply& v) {
   a(v.buckets, v.more, v.counted);
+  a.added(1, v.counts_retained, kTenants);
 }
 template <typename A>
 void fields(A& a, GetObjectReply& v) {

@@ -111,12 +111,15 @@ struct BucketUsage {
   uint64_t incarnation = 0;
   uint64_t objects = 0;
   uint64_t bytes = 0;
+  uint64_t retained_objects = 0;  // BucketRow::retained
+  uint64_t retained_bytes = 0;
 };
 struct GetUsageReply {
   std::vector<BucketUsage> buckets;
   bool more = false;
   bool counted =
       false;  // else some buckets of before the last upgrade are not counted yet, and left out
+  bool counts_retained = false;  // the same for what they retain
 };
 
 // Several objects of a bucket, each as GetObject has it. With their bodies asked for, the inline ones

@@ -294,6 +294,8 @@ struct BucketRow {
   // Added to the version of an entry to give the rank of a new version. Versions that were restored
   // from a backup keep the ids of another log, and new ones must rank above them.
   uint64_t rank_offset = 0;
+  // What quotas count besides `usage`: noncurrent versions, and unfinished uploads with their parts.
+  Usage retained = {};
   bool operator==(const BucketRow&) const = default;
 
   bool records(WallTime instant) const { return capture.consumed || feed.records(instant); }

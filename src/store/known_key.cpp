@@ -10,9 +10,7 @@ Result<std::optional<KnownKey>> known_key(Store& store, std::string_view access_
       found->user->state != shard::UserState::kActive) {
     return std::optional<KnownKey>();
   }
-  KnownKey out{auth::Principal::of_user(found->user->id, found->user->name), found->key->secret};
-  out.user.rights = table->rights_of(found->user->id);
-  return std::optional(std::move(out));
+  return std::optional(KnownKey{table->principal(*found->user), found->key->secret});
 }
 
 }  // namespace drumlin::store

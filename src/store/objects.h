@@ -27,6 +27,8 @@ struct CheckBucket {
   // For a new object. kFailedPrecondition: the bucket has ACLs disabled; kPermissionDenied: it
   // blocks public ACLs.
   std::string acl = {};
+  // Judges by the present record, and refuses if the answer depends on the object.
+  bool conclusive = false;
 };
 
 // kAlreadyExists: it exists (ACTIVE) and is the caller's; kFailedPrecondition: another user owns
@@ -82,6 +84,9 @@ struct BucketUsage {
   shard::BucketRecord bucket;
   uint64_t objects = 0;
   uint64_t bytes = 0;  // of the objects as clients see them, without incomplete uploads
+  // Noncurrent versions and incomplete uploads.
+  uint64_t retained_objects = 0;
+  uint64_t retained_bytes = 0;
 };
 struct UsageListing {
   std::vector<BucketUsage> buckets;  // ascending by name
@@ -89,6 +94,7 @@ struct UsageListing {
   // False: objects from before the last upgrade are still being counted, so the figures are lower
   // bounds.
   bool counted = true;
+  bool counts_retained = true;  // the same for what the buckets retain
 };
 // ListBuckets, with what each bucket holds. kUnsupported: not all nodes run a release that counts.
 struct ListUsage {

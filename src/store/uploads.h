@@ -36,6 +36,7 @@ struct BeginBody {
   encryption::EncryptionRequest encryption = {};
   // The object's seal, if other parts have begun. Then only the SSE-C key of `encryption` is used.
   std::optional<std::string> seal = {};
+  uint64_t size = 0;  // if it is known: a body that exceeds a quota is refused before it is sent
 };
 
 // Stores a chunk, numbered from 0, on a majority. Several may be in flight. After an error the

@@ -1,5 +1,7 @@
 #include "store/users.h"
 
+#include "base/tenant.h"
+
 #include <algorithm>
 #include <map>
 #include <set>
@@ -16,16 +18,34 @@ auth::UserPolicy closed_user_policy() {
   return std::move(*out);
 }
 
+template <typename Record>
+const Record* find_by_name(const std::vector<Record>& all, std::string_view name) {
+  const auto found = std::ranges::find(all, name, &Record::name);
+  return found == all.end() ? nullptr : &*found;
+}
+
+auth::Rates rates_of(const shard::Quota& quota) {
+  const auto rate = [](uint64_t limit) { return limit == shard::Quota::kNone ? 0 : limit; };
+  return {rate(quota.requests_per_s), rate(quota.bytes_per_s)};
+}
+
 }  // namespace
 
 UserTable::UserTable(uint64_t version, std::vector<shard::UserRecord> users,
                      std::vector<shard::PolicyRecord> policies,
-                     std::vector<shard::GroupRecord> groups, const UserTable* before)
+                     std::vector<shard::GroupRecord> groups, const UserTable* before,
+                     std::vector<shard::TenantRecord> tenants)
     : version_(version),
       users_(std::move(users)),
       policies_(std::move(policies)),
-      groups_(std::move(groups)) {
+      groups_(std::move(groups)),
+      tenants_(std::move(tenants)) {
+  for (const shard::TenantRecord& tenant : tenants_) {
+    numbered_tenants_.emplace(tenant.number, &tenant);
+    limits_storage_ = limits_storage_ || tenant.quota.limits_storage();
+  }
   for (const shard::UserRecord& user : users_) {
+    limits_storage_ = limits_storage_ || user.quota.limits_storage();
     for (const shard::AccessKey& key : user.keys)
       keys_.emplace(key.id, Found{&user, &key});
   }
@@ -38,20 +58,67 @@ UserTable::UserTable(uint64_t version, std::vector<shard::UserRecord> users,
     compiled_.emplace(policy.name, parsed.ok() ? std::move(*parsed) : closed_user_policy());
   }
   for (const shard::UserRecord& user : users_) {
-    std::set<std::string_view> names(user.policies.begin(), user.policies.end());
-    for (const shard::GroupRecord& group : groups_) {
-      const auto member = std::find(user.groups.begin(), user.groups.end(), group.name);
-      if (member != user.groups.end()) names.insert(group.policies.begin(), group.policies.end());
-    }
-    auth::Rights rights;
-    for (const std::string_view name : names) {
-      const auto policy = compiled_.find(name);
-      if (policy != compiled_.end()) {
-        rights.policies.push_back({std::string(name), policy->second});
-      }
-    }
+    auth::Rights rights = rights_with(user, {}, {});
     if (rights.govern()) rights_[user.id] = std::make_shared<const auth::Rights>(std::move(rights));
   }
+}
+
+const shard::UserRecord* UserTable::user(uint64_t id) const {
+  const auto found = std::ranges::lower_bound(users_, id, {}, &shard::UserRecord::id);
+  return found != users_.end() && found->id == id ? &*found : nullptr;
+}
+
+const shard::UserRecord* UserTable::federated_user(std::string_view tenant,
+                                                   std::string_view identity) const {
+  const auto found = std::ranges::find_if(users_, [&](const shard::UserRecord& each) {
+    return each.identity == identity && tenant_of_name(each.name) == tenant;
+  });
+  return found == users_.end() ? nullptr : &*found;
+}
+
+const shard::GroupRecord* UserTable::group(std::string_view name) const {
+  return find_by_name(groups_, name);
+}
+
+const shard::TenantRecord* UserTable::tenant(std::string_view name) const {
+  return find_by_name(tenants_, name);
+}
+
+const shard::TenantRecord* UserTable::tenant_of(uint64_t user) const {
+  const auto found = numbered_tenants_.find(tenant_of_user(user));
+  return found == numbered_tenants_.end() ? nullptr : found->second;
+}
+
+const auth::UserPolicy* UserTable::policy(std::string_view name) const {
+  const auto stored = compiled_.find(name);
+  return stored != compiled_.end() ? &stored->second : auth::built_in_policy(without_tenant(name));
+}
+
+auth::Principal UserTable::principal(const shard::UserRecord& user) const {
+  auth::Principal out = auth::Principal::of_user(user.id, user.name);
+  out.rights = rights_of(user.id);
+  out.own_rates = rates_of(user.quota);
+  if (const auto* const tenant = tenant_of(user.id)) out.tenant_rates = rates_of(tenant->quota);
+  return out;
+}
+
+auth::Rights UserTable::rights_with(const shard::UserRecord& user,
+                                    std::span<const std::string> groups,
+                                    std::span<const std::string> policies) const {
+  std::set<std::string_view> names(user.policies.begin(), user.policies.end());
+  names.insert(policies.begin(), policies.end());
+  for (const std::span<const std::string> list : {std::span(user.groups), groups}) {
+    for (const std::string& name : list) {
+      if (const shard::GroupRecord* const found = group(name))
+        names.insert(found->policies.begin(), found->policies.end());
+    }
+  }
+  auth::Rights out;
+  out.federated = !user.identity.empty();
+  for (const std::string_view name : names) {
+    if (const auto* const found = policy(name)) out.policies.push_back({std::string(name), *found});
+  }
+  return out;
 }
 
 bool UserTable::has(const shard::PolicyRecord& policy) const {

@@ -5,9 +5,13 @@
 namespace drumlin::api {
 
 bool check_backup_caller(KvCall& call) {
-  if (call.who.is_root()) return true;
-  answer_error(call.exchange, 403, "Forbidden", "only root may back up and restore");
-  return false;
+  if (!auth::authorize(call.as(call.permission.action).access, {}).ok()) {
+    answer_error(call.exchange, 403, "Forbidden",
+                 "only root, and users with admin:Backup, may back up and restore");
+    return false;
+  }
+  call.who = auth::Principal::root();  // a backup has all data of all tenants
+  return true;
 }
 
 void post_backup_step(const KvCall& call) {

@@ -47,16 +47,16 @@ std::string_view owner_name(const store::UserTable& users, uint64_t owner) {
   return user == all.end() ? std::string_view() : user->name;
 }
 
-void BucketsApi::list(const AdminCall& request) {
+void list_buckets(const AdminCall& request) {
   http::Exchange& exchange = request.exchange;
   const auto page = page_of_buckets(exchange.head().target);
   if (!page) {
     return answer_error(exchange, 400, "BadRequest",
                         "known: prefix=P, after=NAME and limit=N, from 1 to 1000");
   }
-  const store::Call call{after(runtime_.clock(), timeout_), request.access};
-  const auto usage = store_.ask(store::ListUsage{*page}, call);
-  const auto users = store_.ask(store::GetUsers{}, call);
+  const std::string& root_key = request.services.settings.root.access_key;
+  const auto usage = request.ask(store::ListUsage{*page});
+  const auto users = request.ask(store::GetUsers{});
   const Status& failed = usage.ok() ? users.status() : usage.status();
   if (failed.is(Code::kUnsupported)) {
     return answer_error(exchange, 501, "NotSupportedYet", failed.message());
@@ -67,7 +67,7 @@ void BucketsApi::list(const AdminCall& request) {
     const uint64_t owner = each.bucket.owner;
     buckets.push_back(json::object{{"name", each.bucket.name},
                                    {"owner", owner_name(**users, owner)},
-                                   {"owner_id", auth::canonical_user_id(owner, root_access_key_)},
+                                   {"owner_id", auth::canonical_user_id(owner, root_key)},
                                    {"created", rfc3339(each.bucket.created)},
                                    {"objects", each.objects},
                                    {"bytes", each.bytes}});

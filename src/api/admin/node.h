@@ -76,9 +76,20 @@ struct CreateToken {
   uint64_t lifetime_s = 0;
 };
 
-using NodeRequest = OneOf<GetReady, GetMetrics, GetStatus, AcceptLoss, Verify, GetVerified,
-                          GetSegments, CompactSegments, ReplaceDisks, GetCopies, GetMigrations,
-                          Undelivered, GetCluster, ChangeCluster, CreateToken>;
+// The traffic of the cluster in the last hour. Yields.
+struct GetHistory {};
+// The replicas of a shard, and the newest entries of its log. kNotFound. Yields.
+struct GetShardLog {
+  uint32_t shard = 0;
+  uint32_t limit = 0;
+};
+// As audit::Log::verify(), but a broken chain is an answer. Yields.
+struct VerifyAudit {};
+
+using NodeRequest =
+    OneOf<GetReady, GetMetrics, GetStatus, AcceptLoss, Verify, GetVerified, GetSegments,
+          CompactSegments, ReplaceDisks, GetCopies, GetMigrations, Undelivered, GetCluster,
+          ChangeCluster, CreateToken, GetHistory, GetShardLog, VerifyAudit>;
 using AskNode = std::function<Result<std::string>(NodeRequest)>;
 
 }  // namespace drumlin::api

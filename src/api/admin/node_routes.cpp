@@ -84,6 +84,29 @@ void get_migrations(const AdminCall& call) {
   answer_with(call.exchange, call.node(GetMigrations{}));
 }
 
+void get_history(const AdminCall& call) {
+  answer_with(call.exchange, call.node(GetHistory{}));
+}
+
+void get_shard_log(const AdminCall& call) {
+  constexpr uint64_t kMaxEntries = 200;
+  const uint64_t limit = parse_unsigned(call.parameter("limit").value_or("50")).value_or(0);
+  if (limit == 0 || limit > kMaxEntries)
+    return answer_error(call.exchange, 400, "BadRequest", "wanted: ?limit=N, from 1 to 200");
+  const auto shard = static_cast<uint32_t>(parse_unsigned(call.names[0]).value());
+  const auto log = call.node(GetShardLog{shard, static_cast<uint32_t>(limit)});
+  if (log.is(Code::kNotFound))
+    return answer_error(call.exchange, 404, "NoSuchShard", log.status().message());
+  answer_with(call.exchange, log);
+}
+
+void verify_audit_log(const AdminCall& call) {
+  const auto verified = call.node(VerifyAudit{});
+  if (verified.is(Code::kFailedPrecondition))
+    return answer_error(call.exchange, 409, "NoAuditFile", verified.status().message());
+  answer_with(call.exchange, verified);
+}
+
 void get_verification(const AdminCall& call) {
   answer_with(call.exchange, call.node(GetVerified{}));
 }

@@ -12,6 +12,9 @@ void get_metrics(const AdminCall& call);  // Prometheus text format 0.0.4
 void get_status(const AdminCall& call);
 void get_openapi(const AdminCall& call);
 void get_migrations(const AdminCall& call);
+void get_history(const AdminCall& call);
+void get_shard_log(const AdminCall& call);
+void verify_audit_log(const AdminCall& call);
 
 void get_verification(const AdminCall& call);
 void start_verification(const AdminCall& call);

@@ -4,6 +4,7 @@
 #include <optional>
 #include <utility>
 
+#include "api/admin/tenant_scope.h"
 #include "api/admin/users_json.h"
 #include "api/answers.h"
 #include "api/json_reader.h"
@@ -55,110 +56,42 @@ json::object object_of(const shard::UserRecord& user, std::string_view root_acce
           {"created", rfc3339(user.created)},
           {"keys", std::move(keys)},
           {"policies", json::value_from(user.policies)},
-          {"groups", json::value_from(user.groups)}};
+          {"groups", json::value_from(user.groups)},
+          {"tenant", tenant_of_name(user.name)},
+          {"identity", user.identity.empty() ? json::value() : json::value(user.identity)}};
 }
 
-}  // namespace
-
-UsersApi::UsersApi(Runtime& runtime, observe::Observer observer, store::Store& store,
-                   std::string root_access_key, Duration timeout)
-    : runtime_(runtime),
-      observer_(observer),
-      store_(store),
-      root_access_key_(std::move(root_access_key)),
-      timeout_(timeout) {}
-
-void UsersApi::delete_user(const AdminCall& request) {
-  const std::string& name = request.names[0];
-  change(request, "user deleted", name, {shard::DeleteUser{name}});
+const std::string& root_key_of(const AdminCall& request) {
+  return request.services.settings.root.access_key;
 }
 
-void UsersApi::enable_user(const AdminCall& request) {
-  const std::string& name = request.names[0];
-  change(request, "user enabled", name, {shard::SetUserState{name, shard::UserState::kActive}});
+void set_user_state(const AdminCall& request, std::string_view what, shard::UserState state) {
+  if (const auto name = TenantScope(request).resolve(request.names[0]))
+    change_users(request, what, *name, {shard::SetUserState{*name, state}});
 }
 
-void UsersApi::disable_user(const AdminCall& request) {
-  const std::string& name = request.names[0];
-  change(request, "user disabled", name, {shard::SetUserState{name, shard::UserState::kDisabled}});
-}
-
-void UsersApi::delete_key(const AdminCall& request) {
-  const std::string& name = request.names[0];
-  change(request, "key deleted", name, {shard::DeleteKey{name}});
-}
-
-void UsersApi::enable_key(const AdminCall& request) {
-  const std::string& name = request.names[0];
-  change(request, "key enabled", name, {shard::SetKeyState{name, shard::UserState::kActive}});
-}
-
-void UsersApi::disable_key(const AdminCall& request) {
-  const std::string& name = request.names[0];
-  change(request, "key disabled", name, {shard::SetKeyState{name, shard::UserState::kDisabled}});
-}
-
-void UsersApi::list_users(const AdminCall& request) {
-  const auto table = users_now(request);
-  if (!table.ok()) return answer_failure(request.exchange, table.status());
-  json::array users;
-  for (const shard::UserRecord& user : (*table)->users())
-    users.push_back(object_of(user, root_access_key_));
-  answer(request.exchange, 200, kJson, line(json::object{{"users", std::move(users)}}));
-}
-
-void UsersApi::show_user(const AdminCall& request) {
-  const std::string& name = request.names[0];
-  const auto table = users_now(request);
-  if (!table.ok()) return answer_failure(request.exchange, table.status());
-  const shard::UserRecord* const user = (*table)->user(name);
-  if (user == nullptr) {
-    return answer_error(request.exchange, 404, "NotFound", "no user \"" + name + "\"");
+// A key of another tenant is answered like one that does not exist.
+void change_key(const AdminCall& request, std::string_view what, store::ChangeUsers change) {
+  const std::string& key = request.names[0];
+  if (!request.may(auth::kManageTenants).ok()) {
+    const auto table = request.users_now();
+    if (!table.ok()) return answer_failure(request.exchange, table.status());
+    const auto found = (*table)->key(key);
+    if (!found || !TenantScope(request).has(found->user->name))
+      return answer_error(request.exchange, 404, "NotFound", "no access key \"" + key + "\"");
   }
-  answer(request.exchange, 200, kJson, line(object_of(*user, root_access_key_)));
-}
-
-Result<store::UserTablePtr> UsersApi::users_now(const AdminCall& request) {
-  return store_.ask(store::GetUsers{/*now=*/true}, call(request));
-}
-
-bool UsersApi::changed(const AdminCall& request, store::ChangeUsers change) {
-  const bool of_user = holds_alternative<shard::DeleteUser>(change.change);
-  const auto done = store_.ask(std::move(change), call(request));
-  if (!done.ok()) {
-    answer_refusal(request.exchange, done.status(), of_user ? "UserOwnsBuckets" : "InUse");
-  }
-  return done.ok();
-}
-
-void UsersApi::change(const AdminCall& request, std::string_view what, std::string_view of,
-                      store::ChangeUsers change) {
-  if (!changed(request, std::move(change))) return;
-  observer_.log.info("users", what, {{"of", of}});
-  answer(request.exchange, 204, kJson, "");
-}
-
-void UsersApi::create_user(const AdminCall& request) {
-  const auto name = read_name(request.exchange, request.body);
-  if (!name || !changed(request, {shard::CreateUser{*name}})) return;
-  observer_.log.info("users", "user created", {{"of", *name}});
-  const auto table = users_now(request);
-  const shard::UserRecord* const user = table.ok() ? (*table)->user(*name) : nullptr;
-  // It was made, whatever came between.
-  answer(request.exchange, 201, kJson,
-         line(user != nullptr ? object_of(*user, root_access_key_)
-                              : json::object{{"name", *name}, {"state", "active"}}));
+  change_users(request, what, key, std::move(change));
 }
 
 // What the body does not name is random. The shard checks letters and lengths.
-Result<shard::CreateKey> UsersApi::new_key(const AdminCall& request, const std::string& user) {
+Result<shard::CreateKey> new_key(const AdminCall& request, const std::string& user) {
   const bool blank = request.body.find_first_not_of(" \t\r\n") == std::string_view::npos;
   DRUMLIN_ASSIGN(const json::object given,
                  read_json(blank || request.body == "null" ? "{}" : request.body, kKeySchema));
   std::string random = request.attempt.random;
   if (random.empty()) {
     random.resize(Attempt::kRandomBytes);
-    runtime_.secure_random(random);
+    request.services.runtime.secure_random(random);
   }
   shard::CreateKey out{
       user, std::string(kKeyPrefix) + letters_of(random.substr(0, kKeyLetters), kKeyAlphabet),
@@ -167,26 +100,96 @@ Result<shard::CreateKey> UsersApi::new_key(const AdminCall& request, const std::
   if (out.secret.front() == '-') out.secret.front() = '_';
   if (given.contains("access_key")) out.access_key = string_in(given, "access_key");
   if (given.contains("secret_key")) out.secret = string_in(given, "secret_key");
-  if (out.access_key == root_access_key_)
+  if (out.access_key == root_key_of(request))
     return Status(Code::kAlreadyExists, "the access key is root's: choose another");
   return out;
 }
 
-bool UsersApi::has_key(const AdminCall& request, const shard::CreateKey& key) {
-  const auto table = users_now(request);
+bool has_key(const AdminCall& request, const shard::CreateKey& key) {
+  const auto table = request.users_now();
   const auto found = table.ok() ? (*table)->key(key.access_key) : std::nullopt;
   return found && found->user->name == key.user && found->key->secret == key.secret;
 }
 
-void UsersApi::create_key(const AdminCall& request) {
-  const std::string& user = request.names[0];
-  const auto key = new_key(request, user);
-  if (!key.ok()) return answer_refusal(request.exchange, key.status(), "InUse");
-  const bool made_before = request.attempt.repeated && has_key(request, *key);
-  if (!made_before && !changed(request, {*key})) return;
-  observer_.log.info("users", "key created", {{"of", user}, {"access_key", key->access_key}});
+}  // namespace
+
+void delete_user(const AdminCall& request) {
+  if (const auto name = TenantScope(request).resolve(request.names[0]))
+    change_users(request, "user deleted", *name, {shard::DeleteUser{*name}});
+}
+
+void enable_user(const AdminCall& request) {
+  set_user_state(request, "user enabled", shard::UserState::kActive);
+}
+
+void disable_user(const AdminCall& request) {
+  set_user_state(request, "user disabled", shard::UserState::kDisabled);
+}
+
+void delete_key(const AdminCall& request) {
+  change_key(request, "key deleted", {shard::DeleteKey{request.names[0]}});
+}
+
+void enable_key(const AdminCall& request) {
+  change_key(request, "key enabled",
+             {shard::SetKeyState{request.names[0], shard::UserState::kActive}});
+}
+
+void disable_key(const AdminCall& request) {
+  change_key(request, "key disabled",
+             {shard::SetKeyState{request.names[0], shard::UserState::kDisabled}});
+}
+
+void list_users(const AdminCall& request) {
+  const auto table = request.users_now();
+  if (!table.ok()) return answer_failure(request.exchange, table.status());
+  const TenantScope scope(request);
+  json::array users;
+  for (const shard::UserRecord& user : (*table)->users()) {
+    if (scope.has(user.name)) users.push_back(object_of(user, root_key_of(request)));
+  }
+  answer(request.exchange, 200, kJson, line(json::object{{"users", std::move(users)}}));
+}
+
+void show_user(const AdminCall& request) {
+  const auto name = TenantScope(request).resolve(request.names[0]);
+  if (!name) return;
+  const auto table = request.users_now();
+  if (!table.ok()) return answer_failure(request.exchange, table.status());
+  const shard::UserRecord* const user = (*table)->user(*name);
+  if (user == nullptr)
+    return answer_error(request.exchange, 404, "NotFound", "no user \"" + *name + "\"");
+  answer(request.exchange, 200, kJson, line(object_of(*user, root_key_of(request))));
+}
+
+void create_user(const AdminCall& request) {
+  const auto given = read_name(request.exchange, request.body);
+  const auto name = given ? TenantScope(request).resolve(*given) : std::nullopt;
+  if (!name) return;
+  request.note.resource = "/v1/users/" + *name;
+  if (!try_change(request, "user created", *name, {shard::CreateUser{*name}})) return;
+  const auto table = request.users_now();
+  const shard::UserRecord* const user = table.ok() ? (*table)->user(*name) : nullptr;
+  // It was made, whatever came between.
   answer(request.exchange, 201, kJson,
-         line(json::object{{"user", user},
+         line(user != nullptr ? object_of(*user, root_key_of(request))
+                              : json::object{{"name", *name}, {"state", "active"}}));
+}
+
+void create_key(const AdminCall& request) {
+  const auto user = TenantScope(request).resolve(request.names[0]);
+  if (!user) return;
+  const auto key = new_key(request, *user);
+  if (!key.ok()) return answer_refusal(request.exchange, key.status(), "InUse");
+  if (!request.attempt.repeated || !has_key(request, *key)) {
+    const auto done = request.ask(store::ChangeUsers{*key});
+    if (!done.ok()) return answer_refusal(request.exchange, done.status(), "InUse");
+  }
+  request.services.observer.log.info("users", "key created",
+                                     {{"of", *user}, {"access_key", key->access_key}});
+  request.note.keys = {key->access_key};
+  answer(request.exchange, 201, kJson,
+         line(json::object{{"user", *user},
                            {"access_key", key->access_key},
                            {"secret_key", key->secret},
                            {"state", "active"}}));

@@ -46,4 +46,21 @@ void answer_refusal(http::Exchange& exchange, const Status& failed, std::string_
   answer_failure(exchange, failed);
 }
 
+bool try_change(const AdminCall& request, std::string_view what, std::string_view of,
+                store::ChangeUsers change) {
+  const bool of_user = holds_alternative<shard::DeleteUser>(change.change);
+  const auto done = request.ask(std::move(change));
+  if (done.ok()) {
+    request.services.observer.log.info("users", what, {{"of", of}});
+  } else {
+    answer_refusal(request.exchange, done.status(), of_user ? "UserOwnsBuckets" : "InUse");
+  }
+  return done.ok();
+}
+
+void change_users(const AdminCall& request, std::string_view what, std::string_view of,
+                  store::ChangeUsers change) {
+  if (try_change(request, what, of, std::move(change))) answer(request.exchange, 204, kJson, "");
+}
+
 }  // namespace drumlin::api

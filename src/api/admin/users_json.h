@@ -7,6 +7,7 @@
 #include <string>
 #include <string_view>
 
+#include "api/admin/call.h"
 #include "http/exchange.h"
 
 namespace drumlin::api {
@@ -23,5 +24,13 @@ std::optional<std::string> read_name(http::Exchange& exchange, std::string_view 
 // Sends the error of a change to the user table. `in_use` is the error code for deleting something
 // that is still referenced. Yields.
 void answer_refusal(http::Exchange& exchange, const Status& failed, std::string_view in_use);
+
+// Changes the table of users, and logs `what` with the name `of`. Sends the error if it returns
+// false. Yields.
+bool try_change(const AdminCall& request, std::string_view what, std::string_view of,
+                store::ChangeUsers change);
+// The same, and sends 204 on success.
+void change_users(const AdminCall& request, std::string_view what, std::string_view of,
+                  store::ChangeUsers change);
 
 }  // namespace drumlin::api

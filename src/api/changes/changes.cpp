@@ -151,10 +151,11 @@ void pull(const KvCall& call, Watchers::Member& watcher, Subscription subscripti
 
 // Returns false if the caller's key is no longer valid. The store checks permissions on each read.
 bool refresh_caller(KvCall& call) {
-  const auto now = find_caller(call.exchange.head(), call.settings.root, call.store,
-                               after(call.runtime.clock(), call.settings.request_timeout));
-  if (!now.ok()) return !now.is(Code::kPermissionDenied);
-  call.who = *now;
+  const auto now =
+      find_caller(call.exchange, call.settings, call.authenticator,
+                  after(call.runtime.clock(), call.settings.request_timeout), call.note);
+  if (!now.ok()) return !now.is(Code::kNotFound) && !now.is(Code::kPermissionDenied);
+  call.who = now->who;
   return true;
 }
 

@@ -97,11 +97,13 @@ bool check_group(KvCall& call) {
 
 void list_consumers(const KvCall& call) {
   boost::json::array out;
-  if (call.who.is_root() && cut(call.exchange.head().target, '?').second.empty()) {
-    const auto found = call.ask("drumlin:ListConsumers", store::FindConsumed{});
+  constexpr auth::Action kOfAll = "admin:ManageEvents";
+  if (cut(call.exchange.head().target, '?').second.empty() &&
+      auth::authorize(call.as(kOfAll).access, {}).ok()) {
+    const auto found = call.ask(kOfAll, store::FindConsumed{});
     if (!found.ok()) return answer_failure(call.exchange, found.status());
     for (const shard::BucketRecord& bucket : found->buckets) {
-      const auto listing = call.ask("drumlin:ListConsumers", store::ListConsumers{bucket.name});
+      const auto listing = call.ask(kOfAll, store::ListConsumers{bucket.name});
       if (listing.is(Code::kNotFound)) continue;
       if (!listing.ok()) return answer_failure(call.exchange, listing.status());
       add_consumers(*listing, true, out);

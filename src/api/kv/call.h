@@ -35,9 +35,11 @@ inline constexpr uint64_t kMaxObjectBytes = 8 << 20;
 struct KvCall {
   Runtime& runtime;
   store::Store& store;
-  const KvSettings& settings;
+  const Settings& settings;
+  identity::Authenticator& authenticator;
   Watchers& watchers;
   http::Exchange& exchange;
+  RequestNote& note;
   const Permission& permission;        // of the route
   std::span<const std::string> names;  // what the wildcards of the route have matched
   auth::Principal who;

@@ -38,64 +38,53 @@ void KvCall::refuse(const Status& failed) const {
   answer_failure(exchange, failed);
 }
 
-KvApi::KvApi(Runtime& runtime, observe::Observer observer, store::Store& store, KvSettings settings)
-    : runtime_(runtime),
-      observer_(observer),
-      store_(store),
-      settings_(std::move(settings)),
+KvApi::KvApi(const Services& services)
+    : services_(services),
       operations_(all_operations()),
-      metrics_(observer.metrics,
+      metrics_(services.observer.metrics,
                {"drumlin_kv_requests_total", "drumlin_kv_request_seconds", "Key-value"},
                operations_),
-      watchers_(runtime) {}
+      watchers_(services.runtime) {}
 
-void KvApi::handle(http::Exchange& exchange, const RouteMatch& match) {
-  std::string user;
-  const std::string_view operation = serve(exchange, match, user);
+void KvApi::handle(http::Exchange& exchange, const RouteMatch& match, auth::Principal* who,
+                   RequestNote& note) {
+  const std::string_view operation =
+      who == nullptr ? kNoOperation : serve(exchange, match, std::move(*who), note);
   const int status = exchange.status();
   if (status == 0) return;  // the client has gone
-  const Duration took = runtime_.clock().now() - exchange.started();
+  const Duration took = services_.runtime.clock().now() - exchange.started();
   const auto index = std::ranges::find(operations_, operation) - operations_.begin();
   metrics_.record(static_cast<size_t>(index), status, took);
-  const observe::Level level = status >= 500 ? observe::Level::kInfo : observe::Level::kDebug;
-  if (!observer_.log.enabled(level)) return;
-  observer_.log.write(level, "kv", "request",
-                      {{"peer", exchange.peer().to_string()},
-                       {"user", user},
-                       {"operation", operation},
-                       {"path", cut(exchange.head().target, '?').first.substr(0, kLoggedPathBytes)},
-                       {"status", status},
-                       {"us", to_us(took)}});
-}
-
-// The values that conditions of policies can test.
-std::shared_ptr<const auth::PolicyContext> KvApi::context_of(const KvCall& call) const {
-  const http::RequestHead& head = call.exchange.head();
-  auto out = std::make_shared<auth::PolicyContext>(
-      auth::policy_caller(call.who, settings_.root.access_key));
-  out->add(auth::PolicyKey::kSourceIp, call.exchange.peer().host);
-  out->add(auth::PolicyKey::kSecureTransport, settings_.tls ? "true" : "false");
-  out->add_endpoint(settings_.region, call.exchange.tls_version());
-  if (const auto agent = head.headers.find("User-Agent")) {
-    out->add(auth::PolicyKey::kUserAgent, std::string(*agent));
-  }
-  const auto agreed = store_.ask(store::GetTime{}, store::for_front(kNever));
-  out->add_time(agreed.ok() ? *agreed : runtime_.clock().wall());
-  return out;
+  const observe::Level level =
+      status >= 500 && !note.important ? observe::Level::kInfo : observe::Level::kDebug;
+  if (!services_.observer.log.enabled(level)) return;
+  services_.observer.log.write(
+      level, "kv", "request",
+      {{"peer", exchange.peer().to_string()},
+       {"user", note.user},
+       {"operation", operation},
+       {"path", cut(exchange.head().target, '?').first.substr(0, kLoggedPathBytes)},
+       {"status", status},
+       {"us", to_us(took)}});
 }
 
 // Sends the response, and returns the label of the operation.
 std::string_view KvApi::serve(http::Exchange& exchange, const RouteMatch& match,
-                              std::string& user) {
-  auto who = caller_of(exchange, settings_.root, store_,
-                       after(runtime_.clock(), settings_.request_timeout));
-  if (!who) return kNoOperation;
-  user = who->name;
+                              auth::Principal who, RequestNote& note) {
   const Route& route = *match.route;
-  KvCall call{runtime_, store_,           settings_,   watchers_,
-              exchange, route.permission, match.names, std::move(*who)};
+  KvCall call{services_.runtime,
+              services_.store,
+              services_.settings,
+              services_.authenticator,
+              watchers_,
+              exchange,
+              note,
+              route.permission,
+              match.names,
+              std::move(who)};
   const bool below_kv = call.path().starts_with(kKvPath);
-  if (call.who.rights || !below_kv) call.context = context_of(call);
+  if (call.who.rights || !below_kv)
+    call.context = policy_context(exchange, call.who, call.settings, call.authenticator.now());
   const auto checked = check_request(exchange);
   if (!checked) return kNoOperation;
   std::string_view operation = kNoOperation;

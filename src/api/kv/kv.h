@@ -1,5 +1,5 @@
 // KvApi serves the routes that users may call: the key-value API, changes, consumers and searches.
-// It authenticates root and users by HTTP Basic, and records metrics. The store authorizes each
+// It records metrics. The store authorizes each
 // request, with the permission that routes.cpp names.
 //
 // A namespace is a bucket (shard/buckets/namespaces.h), so all requests are as linearizable as
@@ -11,6 +11,7 @@
 #include <string_view>
 #include <vector>
 
+#include "api/admin/call.h"
 #include "api/changes/watchers.h"
 #include "api/routes.h"
 #include "auth/credentials.h"
@@ -22,31 +23,21 @@
 
 namespace drumlin::api {
 
-struct KvSettings {
-  auth::Credentials root;
-  Duration request_timeout = 10s;           // of each call to the store
-  size_t body_bytes_per_user = 128u << 20;  // as for S3: s3/settings.h
-  bool tls = false;                         // clients connect by HTTPS
-  std::string region = {};                  // for policies
-};
-
 class KvApi {
  public:
-  // The references must outlive the object.
-  KvApi(Runtime& runtime, observe::Observer observer, store::Store& store, KvSettings settings);
+  // `services` must outlive the object.
+  explicit KvApi(const Services& services);
 
-  // Authenticates the caller, and always sends a response. REQUIRES: the function of the route
+  // Sends a response, unless `who` is null: then the handler has refused the request. REQUIRES: the function of the route
   // takes a KvCall. Yields.
-  void handle(http::Exchange& exchange, const RouteMatch& match);
+  void handle(http::Exchange& exchange, const RouteMatch& match, auth::Principal* who,
+              RequestNote& note);
 
  private:
-  std::string_view serve(http::Exchange& exchange, const RouteMatch& match, std::string& user);
-  std::shared_ptr<const auth::PolicyContext> context_of(const KvCall& call) const;
+  std::string_view serve(http::Exchange& exchange, const RouteMatch& match, auth::Principal who,
+                         RequestNote& note);
 
-  Runtime& runtime_;
-  observe::Observer observer_;
-  store::Store& store_;
-  const KvSettings settings_;
+  const Services& services_;
   const std::vector<std::string_view> operations_;  // the labels of metrics_
   observe::RequestMetrics metrics_;
   Watchers watchers_;

@@ -453,6 +453,12 @@ void read_and_run(const KvCall& call, OperationsReader::Kind kind) {
     return;
   }
   memory->shrink(memory_for(*parsed, kind));
+  for (size_t i = 0; call.note.wanted && i < parsed->others.size(); ++i) {
+    const store::Operation op = parsed->others.at(i);
+    if (op.kind != store::Operation::Kind::kCheck)
+      call.note.keys.push_back(op.bucket + "/" + op.key);
+    if (op.from && op.from->moves) call.note.keys.push_back(op.from->bucket + "/" + op.from->key);
+  }
   const Status done =
       kind == Kind::kBatch ? run_batch(call, *parsed) : TransactionRun(call, *parsed).run();
   if (!done.ok()) refuse(call, done);
@@ -493,7 +499,8 @@ void find_transaction(const KvCall& call) {
 void list_transactions(const KvCall& call) {
   const auto open = call.ask(store::ListTransactions{});
   if (open.is(Code::kPermissionDenied)) {
-    return answer_error(call.exchange, 403, "Forbidden", "only root sees the transactions of all");
+    return answer_error(call.exchange, 403, "Forbidden",
+                        "only root, and users with admin:ViewStatus, see the transactions of all");
   }
   if (!open.ok()) return refuse(call, open.status());
   json::array transactions, waits, silent;

@@ -16,6 +16,18 @@ constexpr uint16_t kOldAndNewTags = kKeysOfOldTags | kKeysOfNewTags;
 // All rows but the first are sorted by name, for binary search.
 constexpr std::array kPolicyActions = {
     PolicyActionRow{"s3:", ActsOn::kAny},
+    PolicyActionRow{"admin:Backup", ActsOn::kCluster},
+    PolicyActionRow{"admin:ManageCluster", ActsOn::kCluster},
+    PolicyActionRow{"admin:ManageEvents", ActsOn::kCluster},
+    PolicyActionRow{"admin:ManageQuotas", ActsOn::kTenant},
+    PolicyActionRow{"admin:ManageTenants", ActsOn::kCluster},
+    PolicyActionRow{"admin:ManageUsers", ActsOn::kTenant},
+    PolicyActionRow{"admin:RepairData", ActsOn::kCluster},
+    PolicyActionRow{"admin:VerifyAudit", ActsOn::kCluster},
+    PolicyActionRow{"admin:ViewMetrics", ActsOn::kCluster},
+    PolicyActionRow{"admin:ViewStatus", ActsOn::kCluster},
+    PolicyActionRow{"admin:ViewUsage", ActsOn::kTenant},
+    PolicyActionRow{"admin:ViewUsers", ActsOn::kTenant},
     PolicyActionRow{"kv:ConsumeChanges", ActsOn::kNamespace},
     PolicyActionRow{"kv:CreateNamespace", ActsOn::kNamespace},
     PolicyActionRow{"kv:DeleteNamespace", ActsOn::kNamespace},

@@ -45,6 +45,8 @@ enum class PolicyTarget : uint8_t {
   kAccount = 4,  // this and the following are only for user policies
   kNamespace = 8,
   kValue = 16,
+  kCluster = 32,  // administration by users of the default tenant
+  kTenant = 64,   // administration of the caller's tenant
 };
 struct PolicyActionRow {
   std::string_view name;

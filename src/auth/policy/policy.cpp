@@ -114,6 +114,10 @@ std::string explain(const PolicyStatements& statements, const PolicyDecision& de
          (decision.effect == PolicyDecision::Effect::kAllow ? " allows it" : " denies it");
 }
 
+bool is_tenant_action(std::string_view action) {
+  return policy_actions()[policy_action(action)].target == PolicyTarget::kTenant;
+}
+
 bool is_value_action(std::string_view action) {
   return policy_actions()[policy_action(action)].target == PolicyTarget::kValue;
 }
@@ -122,6 +126,7 @@ Status check_condition_keys(const PolicyStatements& statements) {
   const PolicyContext without_values{PolicyCaller()};
   for (const PolicyStatement& statement : statements) {
     if (statement.actions.none()) continue;  // about another service
+    if (!statement.unreadable.empty()) return malformed_policy(statement.unreadable);
     for (const PolicyCondition& condition : statement.conditions) {
       if (!condition.is_unsupported()) continue;
       if (statement.allows && !condition.holds(without_values, /*allows=*/true)) continue;

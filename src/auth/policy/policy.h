@@ -36,6 +36,11 @@ bool is_object_action(std::string_view action);
 // Whether a key-value action applies to single keys rather than to a namespace.
 bool is_value_action(std::string_view action);
 
+// Only statements that name this prefix allow such actions: "*" and NotAction do not.
+inline constexpr std::string_view kAdminPrefix = "admin:";
+// Whether an admin action concerns one tenant, rather than the whole cluster.
+bool is_tenant_action(std::string_view action);
+
 inline constexpr size_t kMaxPolicyBytes = 20 << 10;
 
 struct PolicyDecision {

@@ -171,6 +171,23 @@ bool names(const Json& json, std::string_view lower_name) {
          std::ranges::any_of(json.items, [&](const Json& each) { return names(each, lower_name); });
 }
 
+PolicyActions admin_actions() {
+  PolicyActions out;
+  const auto table = policy_actions();
+  for (size_t i = 0; i < table.size(); ++i)
+    out[i] = table[i].name.starts_with(kAdminPrefix);
+  return out;
+}
+
+// The admin actions that strings with their prefix match.
+PolicyActions named_admin_actions(const Json& json) {
+  PolicyActions out;
+  if (lower(json.text).starts_with(kAdminPrefix)) out = matching_actions(json.text);
+  for (const Json& each : json.items)
+    out |= named_admin_actions(each);
+  return out;
+}
+
 // Each string must match an action that the policy can decide.
 Result<std::vector<PolicyActions>> parse_actions(const Json& json, bool of_bucket,
                                                  std::string& detail) {
@@ -379,20 +396,38 @@ Result<PolicyStatement> PolicyStatement::parse(const PolicyJson& json, std::stri
     detail = "s3:HeadBucket";
     return malformed_statement("Policy has invalid action");
   }
+  // A policy that allows "*" was not written to give away the cluster.
+  const PolicyActions admin = admin_actions();
+  if (out.allows)
+    out.actions &= action.negated ? ~admin : ~admin | named_admin_actions(*action.json);
   // The statement has no effect here, and other services have their own resources and keys.
   if (!of_bucket && out.actions.none()) return out;
-  DRUMLIN_ASSIGN(const Element resource, one_of(json, "Resource"));
-  out.not_resource = resource.negated;
-  DRUMLIN_ASSIGN(
-      out.resources,
-      of_bucket ? parse_resources(*resource.json, bucket, variables, detail)
-                : parse_paths(*resource.json, variables, out.allows != out.not_resource, detail));
-  if (of_bucket && !out.not_resource && !actions_fit(actions, out.resources)) {
-    return malformed_statement("Action does not apply to any resource(s) in statement");
-  }
-  if (const Json* condition = json.find("Condition")) {
-    DRUMLIN_ASSIGN(out.conditions,
-                   parse_conditions(*condition, actions, of_bucket, variables, detail));
+  const bool only_admin = !of_bucket && (out.actions & ~admin).none();
+  const auto read_scope = [&]() -> Status {
+    if (only_admin && json.find("Resource") == nullptr && json.find("NotResource") == nullptr) {
+      out.not_resource = true;  // all but none
+    } else {
+      DRUMLIN_ASSIGN(const Element resource, one_of(json, "Resource"));
+      out.not_resource = resource.negated;
+      DRUMLIN_ASSIGN(out.resources, of_bucket
+                                        ? parse_resources(*resource.json, bucket, variables, detail)
+                                        : parse_paths(*resource.json, variables,
+                                                      out.allows != out.not_resource, detail));
+    }
+    if (of_bucket && !out.not_resource && !actions_fit(actions, out.resources))
+      return malformed_statement("Action does not apply to any resource(s) in statement");
+    if (const Json* condition = json.find("Condition")) {
+      DRUMLIN_ASSIGN(out.conditions,
+                     parse_conditions(*condition, actions, of_bucket, variables, detail));
+    }
+    return {};
+  };
+  if (const Status scope = read_scope(); !scope.ok()) {
+    if (!only_admin) return scope;
+    // Earlier releases stored such statements unread, and the rest of the policy must keep working.
+    out.unreadable = scope.message();
+    out.not_resource = !out.allows;
+    out.resources.clear();
   }
   out.note_keys();
   return out;

@@ -49,6 +49,8 @@ struct PolicyStatement {
   bool not_resource = false;   // NotResource: all but these
   std::vector<PolicyResource> resources = {};
   std::vector<PolicyCondition> conditions = {};
+  // Why a statement about admin actions cannot be read. It then allows nothing, or always denies.
+  std::string unreadable = {};
   std::bitset<64> keys = {};  // by PolicyKey: those of its conditions and variables
 
   // kInvalidArgument with AWS's message; `detail` receives the cause. `bucket` is empty for a user

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include <map>
+
 #include "auth/policy/statement.h"
 
 namespace drumlin::auth {
@@ -40,6 +42,10 @@ bool UserPolicy::asks_about(PolicyKey key, std::string_view action, std::string_
 
 const std::vector<BuiltInPolicy>& built_in_policies() {
   static const std::vector<BuiltInPolicy> kAll = {
+      {"admin", R"({
+  "Version": "2012-10-17",
+  "Statement": {"Effect": "Allow", "Action": ["admin:*", "s3:*", "kv:*"], "Resource": "*"}
+})"},
       {"own-buckets", R"({
   "Version": "2012-10-17",
   "Statement": [
@@ -72,6 +78,17 @@ const std::vector<BuiltInPolicy>& built_in_policies() {
 })"},
   };
   return kAll;
+}
+
+const UserPolicy* built_in_policy(std::string_view name) {
+  static const auto kParsed = [] {
+    std::map<std::string_view, UserPolicy> out;
+    for (const BuiltInPolicy& each : built_in_policies())
+      out.emplace(each.name, UserPolicy::parse(each.text).value());
+    return out;
+  }();
+  const auto found = kParsed.find(name);
+  return found == kParsed.end() ? nullptr : &found->second;
 }
 
 }  // namespace drumlin::auth

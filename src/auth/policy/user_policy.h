@@ -45,5 +45,6 @@ struct BuiltInPolicy {
   std::string_view text;
 };
 const std::vector<BuiltInPolicy>& built_in_policies();
+const UserPolicy* built_in_policy(std::string_view name);  // null: none has that name
 
 }  // namespace drumlin::auth

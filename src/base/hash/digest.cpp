@@ -263,6 +263,23 @@ std::string base64_encode(std::string_view bytes) {
   return out;
 }
 
+std::string base64url_encode(std::string_view bytes) {
+  std::string out = base64_encode(bytes);
+  std::erase(out, '=');
+  std::replace(out.begin(), out.end(), '+', '-');
+  std::replace(out.begin(), out.end(), '/', '_');
+  return out;
+}
+
+bool base64url_decode(std::string_view text, std::string& out) {
+  if (text.find_first_of("+/=") != std::string_view::npos) return false;
+  std::string padded(text);
+  std::replace(padded.begin(), padded.end(), '-', '+');
+  std::replace(padded.begin(), padded.end(), '_', '/');
+  padded.append((4 - (padded.size() % 4)) % 4, '=');
+  return base64_decode(padded, out);
+}
+
 bool base64_decode(std::string_view text, std::string& out) {
   if (text.size() % 4 != 0) return false;
   out.resize(text.size() / 4 * 3);

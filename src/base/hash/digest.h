@@ -92,6 +92,10 @@ std::string base64_encode(std::string_view bytes);
 // False (and `out` unspecified) on anything but canonical, padded base64.
 bool base64_decode(std::string_view text, std::string& out);
 
+// With "-" and "_", and without padding (RFC 4648, section 5).
+std::string base64url_encode(std::string_view bytes);
+bool base64url_decode(std::string_view text, std::string& out);
+
 inline std::string_view as_view(std::span<const unsigned char> bytes) {
   return {reinterpret_cast<const char*>(bytes.data()), bytes.size()};
 }

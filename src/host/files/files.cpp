@@ -1,4 +1,5 @@
 #include "host/files/files.h"
+#include "host/host.h"
 
 #include <dirent.h>
 #include <fcntl.h>
@@ -199,6 +200,15 @@ Result<std::unique_ptr<BlockingPosixFile>> BlockingPosixDisk::open_posix(std::st
   if (::fstat(fd.get(), &info) != 0) return file_error("open", path, errno);
   if (S_ISDIR(info.st_mode)) return file_error("open", path, EISDIR);  // O_RDONLY lets it through
   return std::make_unique<BlockingPosixFile>(std::move(fd), std::move(name));
+}
+
+Result<std::unique_ptr<BlockingFile>> open_file(const std::string& path, OpenMode mode) {
+  Fd fd(
+      retry_interrupted([&] { return ::open(path.c_str(), open_flags(mode) | O_CLOEXEC, 0600); }));
+  struct stat info {};
+  if (!fd.valid() || ::fstat(fd.get(), &info) != 0) return file_error("open", path, errno);
+  if (!S_ISREG(info.st_mode)) return Status(Code::kInvalidArgument, path + " is no regular file");
+  return std::unique_ptr<BlockingFile>(std::make_unique<BlockingPosixFile>(std::move(fd), path));
 }
 
 Result<std::unique_ptr<BlockingFile>> BlockingPosixDisk::open(std::string_view path,

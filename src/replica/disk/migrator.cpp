@@ -32,11 +32,18 @@ std::string Migrator::pending() const {
 
 void Migrator::tick() {
   const Term term = core_.term();
-  if (running_ || applier_.level() == 0 || finished_in_ == term || !leads(term)) return;
+  if (running_ || applier_.level() == 0 || !leads(term)) return;
+  if (finished_in_ == term && finished_at_level_ == applier_.level()) return;
   if (services_.runtime.clock().now() < not_before_) return;
   running_ = true;
   services_.runtime.spawn("migrate", [this, term] {
-    run(term);
+    const uint32_t level = applier_.level();
+    if (run(term, /*retained=*/false) &&
+        (level < shard::kTenants || run(term, /*retained=*/true))) {
+      finished_in_ = term;
+      finished_at_level_ = level;
+      found_work_ = false;
+    }
     // A pending BeginCount may be applied later, and nothing would release its snapshot.
     begun_at_ = LogIndex();
     state_.reset();
@@ -56,14 +63,15 @@ Status Migrator::await(Term term, LogIndex index) {
   return leads(term) ? Status() : Status(Code::kNotLeader, "another node leads the shard");
 }
 
-Status Migrator::count_bucket(Term term, const std::string& bucket) {
-  DRUMLIN_ASSIGN(const raft::Proposed begun, propose_(shard::BeginCount{bucket}));
+Status Migrator::count_bucket(Term term, const std::string& bucket, bool retained) {
+  DRUMLIN_ASSIGN(const raft::Proposed begun, propose_(shard::BeginCount{bucket, retained}));
   begun_at_ = begun.index;
   DRUMLIN_TRY(await(term, begun.index));
   const std::unique_ptr<kv::View> state = std::exchange(state_, nullptr);
   if (state == nullptr) return {Code::kCancelled, "a snapshot took the place of the state"};
   const shard::Keys keys = applier_.keys();
   shard::Count count;
+  count.retained = retained;
   while (!count.finished) {
     const size_t limit =
         services_.runtime.buggify("replica.short_counts", kObjectsPerJob, size_t{1}, size_t{9});
@@ -72,28 +80,24 @@ Status Migrator::count_bucket(Term term, const std::string& bucket) {
     DRUMLIN_TRY(read.with_context("bucket " + bucket));
     if (!leads(term)) return {Code::kNotLeader, "another node leads the shard"};
   }
-  DRUMLIN_ASSIGN(
-      const raft::Proposed ended,
-      propose_(shard::EndCount{bucket, begun.index.value(), count.sum.objects, count.sum.bytes}));
+  DRUMLIN_ASSIGN(const raft::Proposed ended,
+                 propose_(shard::EndCount{bucket, begun.index.value(), count.sum.objects,
+                                          count.sum.bytes, retained}));
   return await(term, ended.index);
 }
 
-void Migrator::run(Term term) {
+// Returns whether all buckets are counted.
+bool Migrator::run(Term term, bool retained) {
   std::string last;
   bool damaged = false;
   while (leads(term)) {
     const auto view = services_.kv.snapshot(kv::Access::kBlocking);
     const shard::Keys keys = applier_.keys();
     Result<std::optional<std::string>> next = Status(Code::kCancelled);
-    services_.runtime.offload([&] { next = shard::next_uncounted(*view, keys, last); });
-    if (next.ok() && !*next) {
-      if (damaged) return;
-      finished_in_ = term;
-      found_work_ = false;
-      return;
-    }
+    services_.runtime.offload([&] { next = shard::next_uncounted(*view, keys, last, retained); });
+    if (next.ok() && !*next) return !damaged;
     found_work_ = true;
-    const Status counted = next.ok() ? count_bucket(term, **next) : next.status();
+    const Status counted = next.ok() ? count_bucket(term, **next, retained) : next.status();
     if (counted.ok()) {
       services_.runtime.probe("replica.bucket_counted");
       last = std::move(**next);
@@ -109,8 +113,9 @@ void Migrator::run(Term term) {
         continue;
       }
     }
-    return;  // the next tick retries
+    break;  // the next tick retries
   }
+  return false;
 }
 
 }  // namespace drumlin::replica

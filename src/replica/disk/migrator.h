@@ -44,8 +44,8 @@ class Migrator {
 
  private:
   bool leads(Term term) const;
-  void run(Term term);
-  Status count_bucket(Term term, const std::string& bucket);
+  bool run(Term term, bool retained);
+  Status count_bucket(Term term, const std::string& bucket, bool retained);
   Status await(Term term, LogIndex index);
 
   Services& services_;
@@ -55,6 +55,7 @@ class Migrator {
   WaitQueue& readers_;
   const Propose propose_;
   Term finished_in_;
+  uint32_t finished_at_level_ = 0;
   Instant not_before_{};  // after damage
   LogIndex begun_at_;     // the entry after which the snapshot is taken
   std::unique_ptr<kv::View> state_;

@@ -64,6 +64,10 @@ inline constexpr uint8_t kMembers = 20;
 inline constexpr uint8_t kRegistry = 21;
 // Used by node/membership/reports.h.
 inline constexpr uint8_t kReport = 22;
+// Used by node/views/shard_log.h.
+inline constexpr uint8_t kShardLog = 23;
+// Used by node/views/history.h.
+inline constexpr uint8_t kHistory = 24;
 // Requests that wait for no other request: see rpc::PeerOptions::prompt.
 inline constexpr rpc::Kinds kPrompt = {kSnapshot, kStoreChunk, kReadChunk, kReadRow,
                                        kMembers,  kRegistry,   kReport};

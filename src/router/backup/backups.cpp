@@ -206,7 +206,7 @@ Result<backup::Nothing> serve(const BackupCall& c, const backup::Confirm& reques
 
 Result<Blob> BackupRequests::on(store::BackupStep& request, const store::Call& call) const {
   DRUMLIN_TRY(auth::authorize(call.access, {}));
-  DRUMLIN_TRY(levels.require_capture());
+  DRUMLIN_TRY(levels.require(shard::kCapture));
   const BackupCall c{*this, call};
   DRUMLIN_ASSIGN(const backup::Request step, backup::decode_request(request.request.view()));
   const auto answer = [&](const auto& each) -> Result<std::string> {

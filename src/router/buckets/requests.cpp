@@ -1,11 +1,17 @@
 #include "router/buckets/requests.h"
 
+#include "router/buckets/usage.h"
+
 namespace drumlin::router {
 
 using store::Call;
 using store::Done;
 
 Result<Done> BucketRequests::on(store::CheckBucket& request, const Call& call) {
+  if (request.conclusive) {
+    DRUMLIN_TRY(access_.lookup_for(request.bucket, request.key, call, /*fresh=*/true).status());
+    return Done{};
+  }
   // A bucket's own ACL is not sent to a partition, so none would detect a stale record.
   const bool fresh = request.key.empty() && !request.acl.empty();
   DRUMLIN_ASSIGN(const auto record, access_.lookup_for(request.bucket, request.key, call, fresh,
@@ -34,6 +40,14 @@ Result<shard::BucketRecord> BucketRequests::on(store::GetBucket& request, const 
 
 Result<store::BucketListing> BucketRequests::on(store::ListBuckets& request, const Call& call) {
   return buckets_.list(request, call);
+}
+
+Result<store::UsageListing> BucketRequests::on(store::ListUsage& request, const Call& call) {
+  DRUMLIN_ASSIGN(store::BucketListing listed, buckets_.list(request.buckets, call));
+  DRUMLIN_ASSIGN(store::UsageListing out,
+                 measure_usage(runtime_, shards_, std::move(listed.buckets), call.deadline));
+  out.truncated = listed.truncated;
+  return out;
 }
 
 }  // namespace drumlin::router

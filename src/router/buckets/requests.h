@@ -16,7 +16,6 @@ class BucketRequests {
   Result<store::Done> on(store::DeleteBucket& request, const store::Call& call);
   Result<shard::BucketRecord> on(store::GetBucket& request, const store::Call& call);
   Result<store::BucketListing> on(store::ListBuckets& request, const store::Call& call);
-  // usage.cpp
   Result<store::UsageListing> on(store::ListUsage& request, const store::Call& call);
 
  private:

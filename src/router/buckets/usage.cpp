@@ -1,60 +1,75 @@
-// The usage of buckets: the sums of the counters in their partitions.
-#include <map>
-#include <set>
+#include "router/buckets/usage.h"
 
-#include "router/buckets/requests.h"
+#include <map>
+#include <utility>
+
 #include "runtime/fan_out.h"
 #include "shard/placement.h"
+#include "shard/query.h"
 
 namespace drumlin::router {
 namespace {
 
 constexpr size_t kShardsAtOnce = 16;
 
-std::set<uint32_t> shards_of(const std::vector<shard::BucketRecord>& buckets, uint32_t shards) {
-  std::set<uint32_t> out;
+// For each shard with a partition, the range of names to ask for.
+std::vector<std::pair<uint32_t, shard::GetUsage>> usage_queries(
+    const std::vector<shard::BucketRecord>& buckets, uint32_t shards) {
+  std::map<uint32_t, shard::GetUsage> out;
   for (const shard::BucketRecord& bucket : buckets) {
-    for (uint32_t i = 0; i < bucket.partitions; ++i)
-      out.insert(shard::shard_of_partition(bucket.name, i, shards));
+    for (uint32_t i = 0; i < bucket.partitions; ++i) {
+      shard::GetUsage& range = out[shard::shard_of_partition(bucket.name, i, shards)];
+      if (range.first.empty()) range.first = bucket.name;
+      range.last = bucket.name;
+    }
   }
-  return out;
+  return {out.begin(), out.end()};
+}
+
+Result<std::vector<shard::GetUsageReply>> read_usage(ShardClient& shards, uint32_t shard,
+                                                     shard::GetUsage range, Instant deadline) {
+  std::vector<shard::GetUsageReply> pages;
+  for (;;) {
+    replica::QueryRequest request;
+    request.shard = shard;
+    request.query = shard::encode_query(range);
+    DRUMLIN_ASSIGN(const auto answer, shards.read(std::move(request), deadline));
+    DRUMLIN_ASSIGN(auto page, shard::decode_get_usage_reply(answer.reply));
+    pages.push_back(std::move(page));
+    if (!pages.back().more || pages.back().buckets.empty()) return pages;
+    range.first = pages.back().buckets.back().bucket + '\0';
+  }
 }
 
 }  // namespace
 
-Result<store::UsageListing> BucketRequests::on(store::ListUsage& request, const store::Call& call) {
-  DRUMLIN_ASSIGN(store::BucketListing listed, buckets_.list(request.buckets, call));
-  store::UsageListing out;
-  out.truncated = listed.truncated;
-  if (listed.buckets.empty()) return out;
-  const std::set<uint32_t> wanted = shards_of(listed.buckets, shards_.shards());
-  const std::vector<uint32_t> shards(wanted.begin(), wanted.end());
-  std::vector<Result<shard::GetUsageReply>> replies(shards.size(), Status(Code::kCancelled));
-  const std::string query =
-      shard::encode_query(shard::GetUsage{listed.buckets.front().name, listed.buckets.back().name});
-  fan_out(runtime_, "usage", shards.size(), kShardsAtOnce, [&](size_t i) {
-    replica::QueryRequest ask;
-    ask.shard = shards[i];
-    ask.query = query;
-    const auto answer = shards_.read(std::move(ask), call.deadline);
-    replies[i] = answer.ok() ? shard::decode_get_usage_reply(answer->reply)
-                             : Result<shard::GetUsageReply>(answer.status());
+Result<store::UsageListing> measure_usage(Runtime& runtime, ShardClient& shards,
+                                          std::vector<shard::BucketRecord> buckets,
+                                          Instant deadline) {
+  const auto queries = usage_queries(buckets, shards.shards());
+  const auto replies = results_of(runtime, "usage", queries.size(), kShardsAtOnce, [&](size_t i) {
+    return read_usage(shards, queries[i].first, queries[i].second, deadline);
   });
+  store::UsageListing out;
   // By incarnation, so that leftovers of a deleted bucket of the same name do not count.
   std::map<std::pair<std::string, uint64_t>, store::BucketUsage> sums;
-  for (Result<shard::GetUsageReply>& reply : replies) {
-    if (reply.is(Code::kUnsupported)) {
+  for (const auto& pages : replies) {
+    if (pages.is(Code::kUnsupported))
       return Status(Code::kUnsupported, "not all nodes run a release that counts objects");
-    }
-    DRUMLIN_TRY(reply.status());
-    out.counted = out.counted && reply->counted && !reply->more;
-    for (const shard::BucketUsage& each : reply->buckets) {
-      store::BucketUsage& sum = sums[{each.bucket, each.incarnation}];
-      sum.objects += each.objects;
-      sum.bytes += each.bytes;
+    DRUMLIN_TRY(pages.status());
+    for (const shard::GetUsageReply& page : *pages) {
+      out.counted = out.counted && page.counted;
+      out.counts_retained = out.counts_retained && page.counts_retained;
+      for (const shard::BucketUsage& each : page.buckets) {
+        store::BucketUsage& sum = sums[{each.bucket, each.incarnation}];
+        sum.objects += each.objects;
+        sum.bytes += each.bytes;
+        sum.retained_objects += each.retained_objects;
+        sum.retained_bytes += each.retained_bytes;
+      }
     }
   }
-  for (shard::BucketRecord& bucket : listed.buckets) {
+  for (shard::BucketRecord& bucket : buckets) {
     store::BucketUsage usage = sums[{bucket.name, bucket.incarnation}];
     usage.bucket = std::move(bucket);
     out.buckets.push_back(std::move(usage));

@@ -27,6 +27,16 @@ Result<store::UserTablePtr> Users::users(Instant deadline) {
   return table_;
 }
 
+Result<store::UserTablePtr> Users::latest(Instant deadline) {
+  if (table_ == nullptr) return users(deadline);
+  if (last_refresh_.ok()) {
+    users(std::min(deadline, after(runtime_.clock(), kFresh))).status().ignore();
+  } else {
+    begin_refresh(after(runtime_.clock(), kBackgroundTime));
+  }
+  return table_;
+}
+
 store::UserTablePtr Users::cached(Instant now) const {
   return published_.with([now](const Published& known) -> store::UserTablePtr {
     return now < known.until ? known.table : nullptr;
@@ -74,9 +84,9 @@ Status Users::refresh(Instant deadline) {
   DRUMLIN_ASSIGN(const auto answer, shards_.read(std::move(request), deadline));
   DRUMLIN_ASSIGN(shard::GetUsersReply reply, shard::decode_get_users_reply(answer.reply));
   if (reply.users) {
-    table_ = std::make_shared<const store::UserTable>(reply.version, std::move(*reply.users),
-                                                      std::move(reply.policies),
-                                                      std::move(reply.groups), table_.get());
+    table_ = std::make_shared<const store::UserTable>(
+        reply.version, std::move(*reply.users), std::move(reply.policies), std::move(reply.groups),
+        table_.get(), std::move(reply.tenants));
   }
   if (table_ == nullptr) return {Code::kCorrupt, "an answer without the table that was asked for"};
   as_of_ = began;

@@ -23,6 +23,8 @@ class Users {
 
   // A table that is at most kFresh old. Yields only if there is none. kUnavailable.
   Result<store::UserTablePtr> users(Instant deadline);
+  // As users(), but an older table if shard 0 does not answer soon.
+  Result<store::UserTablePtr> latest(Instant deadline);
   // A table that needs no refresh yet, or null. Any reactor may call it, with its time.
   store::UserTablePtr cached(Instant now) const;
   // The present table. Yields. kUnavailable.

@@ -56,9 +56,10 @@ Result<store::Changes> ChangeRequests::read_changes(const shard::BucketRecord& b
 }
 
 Result<shard::BucketRecord> ChangeRequests::on(store::Configure& request, const store::Call& call) {
+  if (request.item == shard::kQuotaItem) DRUMLIN_TRY(levels_.require(shard::kTenants));
   if (!is_declaration(request)) return buckets_.configure(request, call);
   DRUMLIN_ASSIGN(const auto before, access_.lookup_for(request.bucket, {}, call, /*fresh=*/true));
-  DRUMLIN_TRY(levels_.require_capture());
+  DRUMLIN_TRY(levels_.require(shard::kCapture));
   // A partition below the feature level would leave the change half done.
   DRUMLIN_TRY(consumers_.list(before, call.deadline).status());
   DRUMLIN_ASSIGN(auto record, buckets_.configure(request, call));

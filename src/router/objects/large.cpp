@@ -56,6 +56,11 @@ Result<std::shared_ptr<OpenDraft>> LargeRequests::open_draft(const store::Draft&
 
 Result<store::BegunBody> LargeRequests::on(store::BeginBody& request, const Call& call) {
   const auto begin = [&](const shard::BucketRecord& record) -> Result<store::BegunBody> {
+    // Only a check: the room is reserved when the body has arrived.
+    if (request.size != 0) {
+      const Quotas::Write write{&record, {request.size, 0}, request.part == 0 ? request.key : ""};
+      DRUMLIN_TRY(access_.reserve(write, call.deadline).status());
+    }
     shard::Command command = command_of(shard::BeginBody{
         record.name, record.incarnation, record.epoch, origin_.node.value(), origin_.boot});
     DRUMLIN_ASSIGN(const Written begun,

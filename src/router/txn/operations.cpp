@@ -116,6 +116,17 @@ void put_results(const shard::Reply& reply, const std::vector<size_t>& places,
     out.results[places[i]] = reply.results[i];
 }
 
+// What the operation adds and replaces, for quotas.
+Quotas::Write quota_write(const shard::BucketRecord& bucket, const store::Operation& op,
+                          const std::vector<shard::LargePiece>& large) {
+  if (op.kind == store::Operation::Kind::kDescribe) return {&bucket, {}};
+  Quotas::Write out{
+      &bucket, {op.body.size(), op.kind == store::Operation::Kind::kPut ? 1U : 0U}, op.key};
+  for (const shard::LargePiece& piece : large)
+    out.adds.bytes += piece.body.size;
+  return out;
+}
+
 Status too_many_changes() {
   return {Code::kAborted, "a bucket or namespace of the request is being deleted"};
 }
@@ -136,6 +147,7 @@ store::Transacted transacted(std::vector<shard::OperationResult> results, std::s
 struct TransactionRequests::Parts {
   std::map<uint32_t, Part> by_shard;
   size_t indexed_bytes = 0;
+  Quotas::Reservation room;
 };
 
 struct TransactionRequests::Results {
@@ -144,11 +156,12 @@ struct TransactionRequests::Results {
   std::string note = {};  // stored with that answer
 };
 
-// Looks up each bucket once, and checks access for each key.
+// Looks up each bucket once, checks access for each key, and reserves room under quotas.
 Result<TransactionRequests::Parts> TransactionRequests::parts_of(
     const std::vector<store::Operation>& operations, const store::Call& call, bool fresh,
-    bool repeatable) {
+    Purpose purpose) {
   Parts out;
+  std::vector<Quotas::Write> limited;
   std::map<std::string, shard::BucketRecord> records;
   for (size_t i = 0; i < operations.size(); ++i) {
     const store::Operation& asked = operations[i];
@@ -160,14 +173,14 @@ Result<TransactionRequests::Parts> TransactionRequests::parts_of(
     }
     const Status may = access_.may_use_now(record->second, asked.key, own);
     // The cached record may be from before access was given.
-    if (!fresh && may.is(Code::kPermissionDenied))
-      return parts_of(operations, call, true, repeatable);
+    if (!fresh && may.is(Code::kPermissionDenied)) return parts_of(operations, call, true, purpose);
     DRUMLIN_TRY(may);
     const uint32_t shard = access_.shard_of(record->second, asked.key);
     DRUMLIN_ASSIGN(auto large, large_of(asked, shard));
     Part& part = out.by_shard[shard];
-    const bool versions = repeatable ? !shard::is_namespace(asked.bucket)
-                                     : record->second.versioning() != shard::Versioning::kNever;
+    const bool versions = purpose == Purpose::kRepeatableBatch
+                              ? !shard::is_namespace(asked.bucket)
+                              : record->second.versioning() != shard::Versioning::kNever;
     if (versions) part.note_version(asked);
     part.places.push_back(i);
     if (part.author.user.empty()) part.author = author_in(record->second, own);
@@ -180,10 +193,19 @@ Result<TransactionRequests::Parts> TransactionRequests::parts_of(
     if (asked.adds_object()) {
       DRUMLIN_TRY(access_.policies().own(record->second, own, attributes));
     }
+    if (asked.kind != store::Operation::Kind::kCheck) {
+      DRUMLIN_ASSIGN(const bool covered, access_.quotas().cover(record->second, call.deadline));
+      if (covered) limited.push_back(quota_write(record->second, asked, large));
+    }
     part.operations.push_back({asked.kind, record->second.name, record->second.incarnation,
                                record->second.epoch, asked.key, asked.when, std::move(attributes),
                                asked.body.view(), std::move(large), asked.modified});
   }
+  auto room = access_.quotas().reserve(limited, purpose == Purpose::kTransaction, call.deadline);
+  // The cached record may be from before the quota was raised.
+  if (!fresh && room.status().is(Reason::kOverQuota))
+    return parts_of(operations, call, true, purpose);
+  DRUMLIN_ASSIGN(out.room, std::move(room));
   return out;
 }
 
@@ -252,7 +274,7 @@ Result<std::optional<store::Transacted>> TransactionRequests::transact_with(
     const store::Transact& request, const std::shared_ptr<Explanation>& explanation,
     const store::Call& call) {
   for (int round = 0; round < kFreshRecords; ++round) {
-    DRUMLIN_ASSIGN(Parts parts, parts_of(all, call, /*fresh=*/round > 0));
+    DRUMLIN_ASSIGN(Parts parts, parts_of(all, call, /*fresh=*/round > 0, Purpose::kTransaction));
     DRUMLIN_ASSIGN(auto results, transact(std::move(parts), all, request, source_checks,
                                           explanation, call.deadline));
     if (results.answered)
@@ -394,7 +416,8 @@ Result<store::Transacted> TransactionRequests::on(store::RunBatch& request,
   }
   store::Transacted out;
   if (request.only_check) {
-    DRUMLIN_ASSIGN(const Parts parts, parts_of(request.operations, call, /*fresh=*/false));
+    DRUMLIN_ASSIGN(const Parts parts,
+                   parts_of(request.operations, call, /*fresh=*/false, Purpose::kBatch));
     out.indexed_bytes = parts.indexed_bytes;
     return out;
   }
@@ -410,8 +433,10 @@ Result<store::Transacted> TransactionRequests::on(store::RunBatch& request,
     for (size_t i = 0; i < rest.size() && (may_seal || round > 0); ++i)
       copies.push_back(request.operations[rest[i]]);
     DRUMLIN_TRY(seal_all(copies, call));
-    DRUMLIN_ASSIGN(Parts parts, parts_of(copies.empty() ? request.operations : copies, call,
-                                         /*fresh=*/round > 0, bool{request.request}));
+    DRUMLIN_ASSIGN(Parts parts,
+                   parts_of(copies.empty() ? request.operations : copies, call,
+                            /*fresh=*/round > 0,
+                            request.request ? Purpose::kRepeatableBatch : Purpose::kBatch));
     std::vector<std::pair<uint32_t, Part>> each(std::make_move_iterator(parts.by_shard.begin()),
                                                 std::make_move_iterator(parts.by_shard.end()));
     std::vector<Result<shard::Reply>> replies(each.size(), Status(Code::kCancelled));

@@ -47,10 +47,14 @@ class TransactionRequests {
 
  private:
   struct Parts;  // the operations of a request, by shard
-  // `repeatable`: a retry must split the operations into the same log entries, whatever has
-  // changed.
+  enum class Purpose : uint8_t {
+    kTransaction,
+    kBatch,
+    // A retry must split the operations into the same log entries, whatever has changed.
+    kRepeatableBatch,
+  };
   Result<Parts> parts_of(const std::vector<store::Operation>& operations, const store::Call& call,
-                         bool fresh, bool repeatable = false);
+                         bool fresh, Purpose purpose);
   Result<std::vector<shard::LargePiece>> large_of(const store::Operation& op, uint32_t shard) const;
   Status seal_all(std::vector<store::Operation>& all, const store::Call& call);
 

@@ -3,11 +3,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "auth/rights.h"
 #include "s3/access/actions.h"
 #include "s3/multipart/upload.h"
 #include "s3/routes.h"
-#include "store/known_key.h"
 
 namespace drumlin::s3 {
 namespace {
@@ -46,51 +44,22 @@ Outcome<auth::Verified> unsigned_request(const http::Headers& headers) {
   return Error(ErrorCode::kAccessDenied, "A request without credentials cannot sign its body.");
 }
 
-std::optional<std::string> Callers::lasting_secret_of(std::string_view access_key, Instant deadline,
-                                                      Found& found) {
-  if (access_key == settings_.access_key) {
-    found.who = auth::Principal::root();
-    return settings_.secret_key;
-  }
-  auto known = store::known_key(store_, access_key, deadline);
-  if (!known.ok()) found.refused = from_store(known.status());
-  if (!known.ok() || !*known) return std::nullopt;
-  found.who = std::move((*known)->user);
-  return std::move((*known)->secret);
-}
-
-// Clients use the same session for many requests.
-Outcome<auth::UserPolicy> Callers::policy_of(const auth::Session& session) {
-  constexpr size_t kRemembered = 1000;
-  const auto known = policies_.find(session.access_key);
-  if (known != policies_.end()) return known->second;
-  auto parsed = auth::UserPolicy::parse(session.policy);
-  if (!parsed.ok()) return ErrorCode::kInvalidToken;
-  if (policies_.size() == kRemembered) policies_.clear();
-  policies_.emplace(session.access_key, *parsed);
-  return std::move(*parsed);
-}
-
 std::optional<std::string> Callers::secret_of(std::string_view access_key, std::string_view token,
-                                              WallTime now, Instant deadline, Found& found) {
-  if (token.empty()) return lasting_secret_of(access_key, deadline, found);
-  const auto session = tokens_.open(token);
-  if (!session || session->access_key != access_key) found.refused = ErrorCode::kInvalidToken;
-  if (!found.refused && session->expires <= now) found.refused = ErrorCode::kExpiredToken;
-  if (found.refused || !lasting_secret_of(session->parent_key, deadline, found))
-    return std::nullopt;
-  found.who.token_issued = session->issued;
-  if (!session->policy.empty()) {
-    const Outcome<auth::UserPolicy> policy = policy_of(*session);
-    if (!policy.ok()) {
-      found.refused = policy.error();
-      return std::nullopt;
-    }
-    auth::Rights rights = found.who.rights ? *found.who.rights : auth::Rights();
-    rights.session = *policy;
-    found.who.rights = std::make_shared<const auth::Rights>(std::move(rights));
+                                              Instant deadline, Found& found) {
+  auto key = authenticator_.find_key(access_key, token, deadline);
+  if (key.ok()) {
+    found.who = std::move(key->who);
+    found.access_key = access_key;
+    return std::move(key->secret);
   }
-  return tokens_.secret_key_of(access_key);
+  if (key.is(Code::kInvalidArgument)) {
+    found.refused = ErrorCode::kInvalidToken;
+  } else if (key.is(Code::kFailedPrecondition)) {
+    found.refused = ErrorCode::kExpiredToken;
+  } else if (!key.is(Code::kNotFound)) {
+    found.refused = from_store(key.status());
+  }
+  return std::nullopt;
 }
 
 Outcome<uint64_t> Callers::expected_owner(const Caller& caller, std::string_view id,

@@ -9,10 +9,9 @@
 #include <string>
 #include <string_view>
 
-#include "auth/policy/user_policy.h"
 #include "auth/principal.h"
-#include "auth/session_token.h"
 #include "http/message.h"
+#include "identity/authenticator.h"
 #include "s3/access/request_context.h"
 #include "s3/protocol/operations.h"
 #include "store/store.h"
@@ -29,18 +28,19 @@ Outcome<auth::Verified> unsigned_request(const http::Headers& headers);
 class Callers {
  public:
   // References outlive it.
-  Callers(const Settings& settings, store::Store& store)
-      : settings_(settings), store_(store), tokens_(settings.secret_key) {}
+  Callers(const Settings& settings, store::Store& store, identity::Authenticator& authenticator)
+      : settings_(settings), store_(store), authenticator_(authenticator) {}
 
   struct Found {
     auth::Principal who;
+    std::string access_key;        // if it exists
     std::optional<Error> refused;  // why that is not known, or what is wrong with the token
   };
   // Returns the secret key of an active access key, and its user in `found`. Returns nothing if there is
   // no such key, or if `found` says why it is refused. `token`: the session token of the request, if it
   // has one. Yields, at most until `deadline`.
   std::optional<std::string> secret_of(std::string_view access_key, std::string_view token,
-                                       WallTime now, Instant deadline, Found& found);
+                                       Instant deadline, Found& found);
 
   // AccessDenied, unless `principal` may do what it asks with the bucket or object that the target
   // names (if it does), and the bucket has the owner that the request expects (if it does). Yields if
@@ -61,16 +61,11 @@ class Callers {
   // added to `access`. Parts cannot repeat the headers that a policy requires of a write.
   Status admit_by_upload(Status denied, const AdmissionRequest& asking, Instant deadline,
                          auth::Access& access);
-  std::optional<std::string> lasting_secret_of(std::string_view access_key, Instant deadline,
-                                               Found& found);
-  // A parsed policy of a session.
-  Outcome<auth::UserPolicy> policy_of(const auth::Session& session);
   // Whom x-amz-expected-bucket-owner names.
   Outcome<uint64_t> expected_owner(const Caller& caller, std::string_view id, Instant deadline);
   const Settings& settings_;
   store::Store& store_;
-  const auth::SessionTokens tokens_;
-  std::map<std::string, auth::UserPolicy, std::less<>> policies_;  // of sessions, by access key
+  identity::Authenticator& authenticator_;
 };
 
 }  // namespace drumlin::s3

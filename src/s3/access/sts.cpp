@@ -7,7 +7,6 @@
 
 #include "auth/canonical.h"
 #include "auth/policy/user_policy.h"
-#include "base/hash/aead.h"
 #include "base/hash/digest.h"
 #include "base/text/text.h"
 #include "base/text/uri.h"
@@ -23,9 +22,7 @@ constexpr uint64_t kMinSeconds = 900;
 constexpr uint64_t kDefaultSeconds = 3600;
 constexpr uint64_t kMaxSeconds = auth::kMaxSessionDuration / 1s;
 constexpr size_t kMaxSessionName = 64;
-constexpr std::string_view kTemporaryKeyPrefix = "DT";
-constexpr size_t kTemporaryKeyLetters = 18;
-constexpr std::string_view kTemporaryKeyAlphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567";
+constexpr std::string_view kWithWebIdentity = "AssumeRoleWithWebIdentity";
 
 bool is_form(std::string_view content_type) {
   constexpr std::string_view kForm = "application/x-www-form-urlencoded";
@@ -45,7 +42,8 @@ std::optional<Parameters> query_of(const http::RequestHead& head) {
 // A limit that is misspelt or given twice would be dropped, and the session could do more than
 // was meant. Returns an empty string if no parameter is ambiguous.
 std::string ambiguous_parameter(const Parameters& form) {
-  for (const std::string_view known : {"Action", "DurationSeconds", "Policy", "RoleSessionName"}) {
+  for (const std::string_view known :
+       {"Action", "DurationSeconds", "Policy", "RoleSessionName", "WebIdentityToken"}) {
     size_t count = 0;
     for (const auto& [name, value] : form) {
       if (http::iequals(name, known) && (name != known || ++count > 1)) return std::string(known);
@@ -76,13 +74,16 @@ struct Sts::ParsedRequest {
   std::string access_key;  // that signed the request
   bool temporary = false;  // that key belongs to a session
   WallTime now{};
+  std::optional<oidc::Identity> identity;  // instead of a signature
+  auth::Session session;                   // to be issued
 };
 
-Sts::Sts(Runtime& runtime, const Settings& settings, Callers& callers)
+Sts::Sts(Runtime& runtime, const Settings& settings, Callers& callers,
+         identity::Authenticator& authenticator)
     : runtime_(runtime),
       settings_(settings),
       callers_(callers),
-      tokens_(settings.secret_key),
+      authenticator_(authenticator),
       // One service for all regions.
       verifier_{.region = {}, .lookup = nullptr, .presigned_v2 = false, .service = "sts"} {}
 
@@ -125,12 +126,14 @@ std::optional<Sts::Failure> Sts::parse(const http::RequestHead& head, const std:
     return Failure{400, "ValidationError", "Give the parameter " + name + " once, spelt like this"};
   }
   const std::string action(find(asked.form, "Action"));
-  if (action == "AssumeRole" || action == "GetSessionToken" || action == "GetCallerIdentity") {
+  if (action == kWithWebIdentity || action == "AssumeRole" || action == "GetSessionToken" ||
+      action == "GetCallerIdentity") {
     return std::nullopt;
   }
   return Failure{400, "InvalidAction",
                  "Could not find operation " + action +
-                     "; known: AssumeRole, GetSessionToken, GetCallerIdentity"};
+                     "; known: AssumeRole, AssumeRoleWithWebIdentity, GetSessionToken, "
+                     "GetCallerIdentity"};
 }
 
 std::optional<Sts::Failure> Sts::verify(const http::RequestHead& head, const std::string& form,
@@ -148,8 +151,9 @@ std::optional<Sts::Failure> Sts::verify(const http::RequestHead& head, const std
   const Instant deadline = after(runtime_.clock(), settings_.request_timeout);
   Callers::Found found;
   const auto verdict = verifier_.verify(request, asked.now, [&](std::string_view access_key) {
-    return callers_.secret_of(access_key, token, asked.now, deadline, found);
+    return callers_.secret_of(access_key, token, deadline, found);
   });
+  asked.access_key = found.access_key;
   if (found.refused) {
     const ErrorInfo& refused = info(found.refused->code);
     return Failure{refused.status, refused.name, found.refused->message};
@@ -170,13 +174,38 @@ std::optional<Sts::Failure> Sts::verify(const http::RequestHead& head, const std
                    "The signature must cover the SHA-256 of the form that was sent"};
   }
   asked.who = std::move(found.who);
-  asked.access_key = verified.access_key;
+  asked.session.parent_key = verified.access_key;
   asked.temporary = !token.empty();
   return std::nullopt;
 }
 
-std::optional<Sts::Failure> Sts::issue_credentials(const ParsedRequest& asked,
-                                                   const XmlNode& result) {
+std::optional<Sts::Failure> Sts::verify_web_identity(ParsedRequest& asked) {
+  // SDKs send the token's file as it is, often with a line break at its end.
+  const std::string_view token = trim(find(asked.form, "WebIdentityToken"), " \t\r\n");
+  if (token.empty()) return Failure{400, "ValidationError", "WebIdentityToken is missing"};
+  const auto identity = authenticator_.verify(token);
+  if (!identity.ok()) {
+    const std::string_view code = identity.is(Code::kUnavailable)          ? "IDPCommunicationError"
+                                  : identity.is(Code::kFailedPrecondition) ? "ExpiredTokenException"
+                                                                           : "InvalidIdentityToken";
+    return Failure{400, code, identity.status().message()};
+  }
+  const Instant deadline = after(runtime_.clock(), settings_.request_timeout);
+  const auto session = authenticator_.session_of(*identity, deadline);
+  const auto who =
+      session.ok() ? authenticator_.principal_of(*session, deadline) : session.status();
+  if (!who.ok()) {
+    const ErrorInfo& error =
+        info(who.is(Code::kNotFound) ? ErrorCode::kAccessDenied : from_store(who.status()).code);
+    return Failure{error.status, error.name, who.status().message()};
+  }
+  asked.identity = *identity;
+  asked.session = *session;
+  asked.who = *who;
+  return std::nullopt;
+}
+
+std::optional<Sts::Failure> Sts::issue_credentials(ParsedRequest& asked, const XmlNode& result) {
   const auto invalid = [](std::string message) {
     return Failure{400, "ValidationError", std::move(message)};
   };
@@ -190,8 +219,7 @@ std::optional<Sts::Failure> Sts::issue_credentials(const ParsedRequest& asked,
       if (name.starts_with(prefix)) return invalid("The parameter " + name + " is not supported");
     }
   }
-  auth::Session session;
-  session.parent_key = asked.access_key;
+  auth::Session& session = asked.session;
   session.name = find(asked.form, "RoleSessionName");
   if (!session.name.empty() && !valid_session_name(session.name)) {
     return invalid("RoleSessionName is 2 to 64 letters, digits or one of _ + = , . @ -");
@@ -223,18 +251,14 @@ std::optional<Sts::Failure> Sts::issue_credentials(const ParsedRequest& asked,
                      policy.status().message() + (detail.empty() ? "" : " (" + detail + ")")};
     }
   }
-  std::string chance(kTemporaryKeyLetters, '\0');
-  runtime_.secure_random(chance);
-  session.access_key = kTemporaryKeyPrefix;
-  for (const char c : chance) {
-    session.access_key +=
-        kTemporaryKeyAlphabet[static_cast<unsigned char>(c) % kTemporaryKeyAlphabet.size()];
+  const std::string token = authenticator_.issue(session, std::chrono::seconds(seconds),
+                                                 auth::SessionTokens::Use::kToken);
+  if (asked.identity) {
+    result.text("SubjectFromWebIdentityToken", asked.identity->subject);
+    result.text("Audience", asked.identity->audience);
+    result.text("Provider", asked.identity->issuer);
   }
-  session.issued = asked.now;
-  session.expires = asked.now + std::chrono::seconds(seconds);
-  std::string nonce(kAeadNonceBytes, '\0');
-  runtime_.secure_random(nonce);
-  if (find(asked.form, "Action") == "AssumeRole") {
+  if (find(asked.form, "Action").starts_with("AssumeRole")) {
     const XmlNode user = result.child("AssumedRoleUser");
     user.text("AssumedRoleId", session.access_key + ":" + session.name);
     user.text("Arn", "arn:aws:sts::" + auth::account_of_user(asked.who.user) + ":assumed-role/" +
@@ -242,8 +266,8 @@ std::optional<Sts::Failure> Sts::issue_credentials(const ParsedRequest& asked,
   }
   const XmlNode keys = result.child("Credentials");
   keys.text("AccessKeyId", session.access_key);
-  keys.text("SecretAccessKey", tokens_.secret_key_of(session.access_key));
-  keys.text("SessionToken", tokens_.seal(session, nonce));
+  keys.text("SecretAccessKey", authenticator_.tokens().secret_key_of(session.access_key));
+  keys.text("SessionToken", token);
   keys.time("Expiration", session.expires);
   return std::nullopt;
 }
@@ -264,10 +288,13 @@ Sts::Answer Sts::answer(const http::RequestHead& head, BodySource& body, WallTim
   std::string form;
   std::optional<Failure> failed = read(head, body, form);
   if (!failed) failed = parse(head, form, asked);
-  if (!failed) failed = verify(head, form, asked);
+  const std::string action(failed ? "" : find(asked.form, "Action"));
+  if (!failed)
+    failed = action == kWithWebIdentity ? verify_web_identity(asked) : verify(head, form, asked);
   out.user = asked.who.name;
+  out.action = "sts:" + action;
+  out.access_key = asked.access_key;
   if (!failed) {
-    const std::string action(find(asked.form, "Action"));
     const XmlDocument document(action + "Response", kStsNamespace);
     const XmlNode result = document.root().child(action + "Result");
     if (action == "GetCallerIdentity") {
@@ -276,6 +303,7 @@ Sts::Answer Sts::answer(const http::RequestHead& head, BodySource& body, WallTim
       failed = issue_credentials(asked, result);
     }
     document.root().child("ResponseMetadata").text("RequestId", request_id);
+    out.issued_key = asked.session.access_key;
     if (!failed) out.response.text = document.to_string();
   }
   if (!failed) return out;

@@ -1,5 +1,5 @@
 // Issues temporary credentials through the API of the AWS Security Token Service, on the S3 port:
-// AssumeRole, GetSessionToken and GetCallerIdentity. Internal to the room.
+// AssumeRole, AssumeRoleWithWebIdentity, GetSessionToken and GetCallerIdentity. Internal to the room.
 // https://docs.aws.amazon.com/STS/latest/APIReference/API_AssumeRole.html
 //
 // There are no roles. Whatever role a request names, the credentials have the caller's rights,
@@ -24,10 +24,14 @@ class Sts {
     std::string user;             // this and the following are for the log
     std::string_view error = {};  // empty: none
     std::string why = {};
+    std::string action = {};
+    std::string access_key = {};  // that signed the request
+    std::string issued_key = {};
   };
 
   // References must outlive this object.
-  Sts(Runtime& runtime, const Settings& settings, Callers& callers);
+  Sts(Runtime& runtime, const Settings& settings, Callers& callers,
+      identity::Authenticator& authenticator);
 
   // Whether the request names no bucket, and is a posted form or has an Action in its query.
   static bool is_for(const http::RequestHead& head);
@@ -43,13 +47,14 @@ class Sts {
                                       ParsedRequest& asked);
   std::optional<Failure> verify(const http::RequestHead& head, const std::string& form,
                                 ParsedRequest& asked);
-  std::optional<Failure> issue_credentials(const ParsedRequest& asked, const XmlNode& result);
+  std::optional<Failure> verify_web_identity(ParsedRequest& asked);
+  std::optional<Failure> issue_credentials(ParsedRequest& asked, const XmlNode& result);
   void describe_caller(const ParsedRequest& asked, const XmlNode& result) const;
 
   Runtime& runtime_;
   const Settings& settings_;
   Callers& callers_;
-  const auth::SessionTokens tokens_;
+  identity::Authenticator& authenticator_;
   const auth::Verifier verifier_;
 };
 

@@ -103,7 +103,9 @@ struct DraftWriter::Pipe {
 DraftWriter::DraftWriter(std::shared_ptr<Pipe> pipe, uint32_t chunk_bytes)
     : pipe_(std::move(pipe)), chunk_bytes_(chunk_bytes) {}
 
-Outcome<std::unique_ptr<DraftWriter>> DraftWriter::begin(Context& context, store::BeginBody draft) {
+Outcome<std::unique_ptr<DraftWriter>> DraftWriter::begin(Context& context, store::BeginBody draft,
+                                                         uint64_t size) {
+  draft.size = size;
   const std::string bucket = draft.bucket;
   const auto begun = context.ask(std::move(draft));
   if (!begun.ok()) return bucket_error(begun.status(), bucket);

@@ -23,7 +23,8 @@ Outcome<Memory> acquire_chunks(Context& context, uint64_t bytes, Instant deadlin
 class DraftWriter {
  public:
   // Yields. As Store's errors for the bucket.
-  static Outcome<std::unique_ptr<DraftWriter>> begin(Context& context, store::BeginBody draft);
+  static Outcome<std::unique_ptr<DraftWriter>> begin(Context& context, store::BeginBody draft,
+                                                     uint64_t size);
   ~DraftWriter();
   DraftWriter(const DraftWriter&) = delete;
   DraftWriter& operator=(const DraftWriter&) = delete;

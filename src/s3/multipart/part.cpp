@@ -33,7 +33,7 @@ Outcome<Response> upload_part(Context& context, const Request& request) {
   }
   DRUMLIN_S3_ASSIGN(const auto memory, acquire_chunks(context, plan.size, context.deadline()));
   DRUMLIN_S3_ASSIGN(const auto writer,
-                    DraftWriter::begin(context, part_draft(target, number, seal, key)));
+                    DraftWriter::begin(context, part_draft(target, number, seal, key), plan.size));
   BodyReader reader(context, request, plan, checksum.kind);
   DRUMLIN_S3_ASSIGN(const Digests digests, writer->take(reader, plan.size));
   Response response;

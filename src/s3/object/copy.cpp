@@ -310,7 +310,8 @@ struct Copying {
                       acquire_chunks(context, size, context.deadline(), /*streams=*/2));
     DRUMLIN_S3_ASSIGN(
         const auto writer,
-        DraftWriter::begin(context, {request.target.bucket, request.target.key, 0, encryption}));
+        DraftWriter::begin(context, {request.target.bucket, request.target.key, 0, encryption},
+                           size));
     DRUMLIN_S3_TRY(pour(context, source, Span{0, size}, writer.get(), digesting));
     describe();
     return context.ask(store::PutLarge{request.target.bucket, request.target.key, attributes,
@@ -456,7 +457,7 @@ Outcome<Response> upload_part_copy(Context& context, const Request& request) {
                       acquire_chunks(context, span.count, context.deadline(), /*streams=*/2));
   }
   DRUMLIN_S3_ASSIGN(const auto writer,
-                    DraftWriter::begin(context, part_draft(target, number, seal, key)));
+                    DraftWriter::begin(context, part_draft(target, number, seal, key), span.count));
   DRUMLIN_S3_TRY(pour(context, source, span, writer.get(), digesting));
   const std::string etag = hex(digesting->md5->finish());
   shard::Pairs checksums;

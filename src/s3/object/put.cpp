@@ -54,7 +54,8 @@ struct Putting {
     DRUMLIN_S3_ASSIGN(const auto memory, acquire_chunks(context, plan.size, context.deadline()));
     DRUMLIN_S3_ASSIGN(
         const auto writer,
-        DraftWriter::begin(context, {request.target.bucket, request.target.key, 0, encryption}));
+        DraftWriter::begin(context, {request.target.bucket, request.target.key, 0, encryption},
+                           plan.size));
     BodyReader reader(context, request, plan);
     DRUMLIN_S3_ASSIGN(Digests digests, writer->take(reader, plan.size));
     describe(std::move(digests));

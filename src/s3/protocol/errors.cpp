@@ -155,6 +155,7 @@ constexpr std::array kTable = {
               "The request signature we calculated does not match the signature you provided. "
               "Check your key and signing method."},
     ErrorInfo{kSlowDown, "SlowDown", 503, "Please reduce your request rate."},
+    ErrorInfo{kQuotaExceeded, "QuotaExceeded", 403, "The write would exceed a quota."},
     ErrorInfo{kTooManyBuckets, "TooManyBuckets", 400,
               "You have attempted to create more buckets than allowed"},
     ErrorInfo{kUnresolvableGrantByEmailAddress, "UnresolvableGrantByEmailAddress", 400,
@@ -239,6 +240,7 @@ Error meaning_of(const Status& status) {
               "Not all nodes of this cluster run a release that can do this, or their setting "
               "cluster.features holds it back. Upgrade all nodes first."};
     case Code::kNoSpace:
+      if (status.is(Reason::kOverQuota)) return {kQuotaExceeded, status.message()};
       return kInsufficientStorage;
     case Code::kTooLarge:
       return kEntityTooLarge;

@@ -89,6 +89,7 @@ enum class ErrorCode : unsigned char {
   kServiceUnavailable,
   kSignatureDoesNotMatch,
   kSlowDown,
+  kQuotaExceeded,
   kTooManyBuckets,
   kUnresolvableGrantByEmailAddress,
   kUriTooLong,

@@ -4,15 +4,17 @@
 
 namespace drumlin::server {
 
+int run_with_settings(const Arguments& args, const CommandAction& action, Role role) {
+  Settings settings;
+  const Status read = read_settings(args.sources, role, settings);
+  if (read.ok()) return action(settings);
+  std::fprintf(stderr, "drumlin: %s\n", read.message().c_str());
+  return read.is(Code::kInvalidArgument) ? kUsage : 1;
+}
+
 void set_action(CLI::App& command, Arguments& args, CommandAction action, Role role) {
   command.callback([&args, role, action = std::move(action)] {
-    args.run = [&args, role, action] {
-      Settings settings;
-      const Status read = read_settings(args.sources, role, settings);
-      if (read.ok()) return action(settings);
-      std::fprintf(stderr, "drumlin: %s\n", read.message().c_str());
-      return read.is(Code::kInvalidArgument) ? kUsage : 1;
-    };
+    args.run = [&args, role, action] { return run_with_settings(args, action, role); };
   });
 }
 

@@ -30,6 +30,8 @@ struct Arguments {
 
 // Runs a command with the settings that were read for it. Returns the exit code.
 using CommandAction = std::function<int(const Settings&)>;
+int run_with_settings(const Arguments& args, const CommandAction& action,
+                      Role role = Role::kClient);
 void set_action(CLI::App& command, Arguments& args, CommandAction action,
                 Role role = Role::kClient);
 
@@ -46,6 +48,7 @@ CLI::Option* add_remote_flags(CLI::App& command, const char* name, const char* h
 void add_admin_commands(CLI::App& admin, Arguments& args);
 void add_cluster_commands(CLI::App& admin, Arguments& args);
 void add_user_commands(CLI::App& admin, Arguments& args);
+void add_tenant_commands(CLI::App& admin, Arguments& args);
 void add_kv_commands(CLI::App& app, Arguments& args);
 void add_transfer_commands(CLI::App& app, Arguments& args);
 void add_capture_commands(CLI::App& app, CLI::App& admin, Arguments& args);

@@ -35,7 +35,8 @@ void add_users(CLI::App& admin, bool keys, Arguments& args, UsersCommand& own) {
     add("enable", "good again", "KEY", "the access key");
   } else {
     add("list", "all users", "USER", "only this one");
-    add("create", "make a user; it needs a key next", "USER", "1 to 64 letters, digits or +=,.@_-");
+    add("create", "make a user; it needs a key next", "USER",
+        "1 to 64 letters, digits or +=,.@_-; in a tenant, TENANT/NAME");
     add("delete", "with its keys; refused while it owns a bucket", "USER", "whom");
     add("disable", "none of its keys is good any more, within a second", "USER", "whom");
     add("enable", "its keys are good again", "USER", "whom");

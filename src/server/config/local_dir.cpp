@@ -237,6 +237,7 @@ std::string local_welcome(const Settings& settings, bool first) {
   const std::string directory = host::absolute_path(settings.local_dir);
   std::string out = fmt::format("S3     {}\nAPI    {}   (health, metrics, status)\n",
                                 url(settings, config.s3_port), url(settings, config.api_port));
+  out += fmt::format("Web    {}/console/\n", url(settings, config.api_port));
   if (settings.local_keys_given) {
     out += "Keys   those that were given for this start\n";
   } else if (first && config.join.empty()) {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -9,6 +10,10 @@ namespace drumlin::server {
 
 // "512 B", "1.5 GiB".
 std::string format_bytes(uint64_t bytes);
+
+// Reads "10GiB", "1.5 TB", "500m" or "4096". "GB" is 10^9; "G", "Gi" and "GiB" are 2^30. Nothing
+// for any other text, and above 2^62.
+std::optional<uint64_t> parse_bytes(std::string_view text);
 
 // Adds quotes. Control characters, which may come from any user, are escaped as in JSON: a terminal
 // would obey them. REQUIRES: UTF-8.

@@ -58,6 +58,15 @@ Result<Reply> apply(Context& c, const RestoreUsers& restore) {
     rows.push_back(c.keys.policy(policy.name));
   for (const GroupRecord& group : restore.table.groups)
     rows.push_back(c.keys.group(group.name));
+  // Any tenant could have the number of a saved one.
+  if (!restore.table.tenants.empty()) {
+    const auto tenants = c.rows.cursor(c.keys.tenants(), Keys::after_prefix(c.keys.tenants()));
+    DRUMLIN_TRY(tenants->status());
+    if (tenants->valid()) {
+      return refused_as(Code::kFailedPrecondition,
+                        "the cluster has tenants: restore into a new cluster");
+    }
+  }
   for (const std::string& row : rows) {
     DRUMLIN_ASSIGN(const auto there, c.rows.get(row));
     if (!there) continue;
@@ -76,6 +85,8 @@ Result<Reply> apply(Context& c, const RestoreUsers& restore) {
     c.write(c.keys.policy(policy.name), policy);
   for (const GroupRecord& group : restore.table.groups)
     c.write(c.keys.group(group.name), group);
+  for (const TenantRecord& tenant : restore.table.tenants)
+    c.write(c.keys.tenant(tenant.name), tenant);
   UsersMeta now;
   now.offset = restore.table.version + 1;
   c.write(c.keys.users_meta(), now);

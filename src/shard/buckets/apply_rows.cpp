@@ -21,6 +21,7 @@ Result<Reply> apply(Context& c, const InstallRow& install) {
   if (!found || found->incarnation < install.incarnation) {
     BucketRow row{install.incarnation, install.epoch, RowState::kOpen, {}};
     if (c.state.level > 0) row.usage.since = c.index();
+    if (c.state.level >= kTenants) row.retained.since = c.index();
     c.write_bucket_row(install.bucket, row);
     return only(Code::kOk);
   }

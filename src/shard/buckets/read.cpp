@@ -46,15 +46,21 @@ Result<std::string> answer(const Source& from, const GetUsage& get) {
   const std::string rows = from.keys.row("");
   const std::string end = rows + get.last + '\0';
   if (get.last < get.first) return encode(reply);
+  bool all_retained = true;
   const auto cursor = from.view.cursor(rows + get.first, end);
   for (; cursor->valid(); cursor->next()) {
     reply.more = reply.buckets.size() == kMaxListedBuckets;
     if (reply.more) break;
     DRUMLIN_ASSIGN(const BucketRow row, decode_value<BucketRow>(cursor->value(), "bucket row"));
-    if (row.state != RowState::kTombstone && !row.usage.complete()) reply.counted = false;
-    if (!row.usage.complete() || row.usage.objects == 0) continue;
-    const std::string name(cursor->key().substr(rows.size()));
-    reply.buckets.push_back({name, row.incarnation, row.usage.objects, row.usage.bytes});
+    if (row.state == RowState::kTombstone) continue;
+    const Usage usage = row.usage.complete() ? row.usage : Usage();
+    const Usage retained = row.retained.complete() ? row.retained : Usage();
+    reply.counted = reply.counted && usage.complete();
+    all_retained = all_retained && retained.complete();
+    reply.counts_retained = all_retained;
+    if (usage.objects == 0 && retained.objects == 0) continue;
+    reply.buckets.push_back({std::string(cursor->key().substr(rows.size())), row.incarnation,
+                             usage.objects, usage.bytes, retained.objects, retained.bytes});
   }
   DRUMLIN_TRY(cursor->status());
   return encode(reply);

@@ -1,6 +1,7 @@
 // Commands on large bodies and multipart uploads (types.h). The commands that turn them into
 // objects are in objects/apply.cpp.
 #include "shard/apply.h"
+#include "shard/buckets/usage.h"
 #include "shard/large/apply.h"
 #include "shard/large/codec.h"
 
@@ -62,6 +63,7 @@ Result<Reply> apply(Context& c, const BeginUpload& begin) {
   const uint64_t number = (shard << kUploadIndexBits) | index_of_upload(c.version());
   const Upload upload{begin.bucket, begin.attributes, begin.checksum, c.date()};
   c.write(c.keys.upload(begin.incarnation, begin.key, number), (upload));
+  DRUMLIN_TRY(count_retained(c, begin.bucket, begin.incarnation, 1, 0));
   return answer_of(Code::kOk, Detail::kNone, number);
 }
 
@@ -80,6 +82,8 @@ Result<Reply> apply(Context& c, const PutPart& put) {
   const Part part{put.part, put.etag, put.checksums, put.body.number, size, put.body.chunk_bytes,
                   c.date()};
   c.write(row, (part));
+  const auto growth = static_cast<int64_t>(size - (before ? before->size : 0));
+  DRUMLIN_TRY(count_retained(c, put.bucket, put.incarnation, 0, growth));
   return answer_of(Code::kOk, Detail::kNone, c.index());
 }
 
@@ -91,26 +95,29 @@ Result<Reply> apply(Context& c, const AbortUpload& abort) {
     if (why != Detail::kNone) return refused(why);
     return answer_of(Code::kFailedPrecondition, Detail::kNoUpload, 0);
   }
-  DRUMLIN_TRY(end_upload(c, abort.incarnation, abort.key, abort.upload, {}));
+  DRUMLIN_TRY(end_upload(c, abort.bucket, abort.incarnation, abort.key, abort.upload, {}));
   return answer_of(Code::kOk, Detail::kNone, c.index());
 }
 
-Status end_upload(Context& c, uint64_t incarnation, std::string_view key, uint64_t upload,
-                  const std::vector<uint64_t>& kept) {
+Status end_upload(Context& c, const std::string& bucket, uint64_t incarnation, std::string_view key,
+                  uint64_t upload, const std::vector<uint64_t>& kept) {
   c.rows.remove(c.keys.upload(incarnation, key, upload));
   const std::string rows = c.keys.parts(upload);
   const auto cursor = c.rows.cursor(rows, Keys::after_prefix(rows));
   auto next = kept.begin();  // `kept` is in the order of the rows
+  int64_t bytes = 0;
   for (; cursor->valid(); cursor->next()) {
     DRUMLIN_ASSIGN(const Part part, decode_value<Part>(cursor->value(), "part"));
     c.rows.remove(cursor->key());
+    bytes += static_cast<int64_t>(part.size);
     if (next != kept.end() && *next == part.body) {
       ++next;
     } else {
       release_large(c, part.body);
     }
   }
-  return cursor->status();
+  DRUMLIN_TRY(cursor->status());
+  return count_retained(c, bucket, incarnation, -1, -bytes);
 }
 
 }  // namespace drumlin::shard

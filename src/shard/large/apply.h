@@ -16,7 +16,7 @@ Result<bool> take_draft(Context& c, const LargeBody& body);
 void release_large(Context& c, uint64_t number);
 // Removes an upload and its parts. `kept`: the bodies that an object has taken over, in the order
 // of the parts.
-Status end_upload(Context& c, uint64_t incarnation, std::string_view key, uint64_t upload,
-                  const std::vector<uint64_t>& kept);
+Status end_upload(Context& c, const std::string& bucket, uint64_t incarnation, std::string_view key,
+                  uint64_t upload, const std::vector<uint64_t>& kept);
 
 }  // namespace drumlin::shard

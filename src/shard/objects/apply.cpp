@@ -398,7 +398,8 @@ Result<Reply> apply(Context& c, const CompleteUpload& complete) {
       kept.push_back(part->body);
       stored.size += part->size;
     }
-    DRUMLIN_TRY(end_upload(c, complete.incarnation, complete.key, complete.upload, kept));
+    DRUMLIN_TRY(
+        end_upload(c, complete.bucket, complete.incarnation, complete.key, complete.upload, kept));
     stored.body = c.new_list_of_parts();
     c.write(c.keys.parts_of_object(stored.body), list);
     ObjectAttributes attributes = std::move(upload->attributes);

@@ -1,6 +1,7 @@
 #include "shard/objects/kept_versions.h"
 
 #include "shard/backups/apply.h"
+#include "shard/buckets/usage.h"
 #include "shard/objects/expiry.h"
 
 namespace drumlin::shard {
@@ -8,6 +9,12 @@ namespace {
 
 std::string row_of(const Context& c, const ObjectName& name, uint64_t rank) {
   return c.keys.version(name.incarnation, name.key, rank);
+}
+
+// `sign`: 1 if the object becomes a noncurrent version, -1 if it ceases to be one.
+Status count_kept(Context& c, const ObjectName& name, const ObjectRecord& object, int64_t sign) {
+  return count_retained(c, name.bucket, name.incarnation, sign,
+                        sign * static_cast<int64_t>(object.size));
 }
 
 void add_kept(Context& c, const ObjectName& name, const KeptVersion& kept) {
@@ -23,7 +30,10 @@ void add_kept(Context& c, const ObjectName& name, const KeptVersion& kept) {
 
 Status drop_kept(Context& c, const ObjectName& name, const FoundVersion& found) {
   const ObjectRecord& object = found.version.object;
-  if (!found.version.marker) DRUMLIN_TRY(retire(c, name, object));
+  if (!found.version.marker) {
+    DRUMLIN_TRY(retire(c, name, object));
+    DRUMLIN_TRY(count_kept(c, name, object, -1));
+  }
   c.rows.remove(row_of(c, name, *found.rank));
   if (object.id == 0) c.rows.remove(c.keys.null_version(name.incarnation, name.key));
   return {};
@@ -58,6 +68,7 @@ Result<uint64_t> displace_present(Context& c, const ObjectName& name, const Foun
   } else {
     const bool dated = backdated && c.state.level >= kSafeExpiry;
     add_kept(c, name, {*before, false, dated ? c.date() : WallTime()});
+    DRUMLIN_TRY(count_kept(c, name, *before, 1));
   }
   return id;
 }
@@ -103,6 +114,7 @@ Result<std::optional<NamedVersion>> remove_version(Context& c, const ObjectName&
   DRUMLIN_ASSIGN(auto latest, latest_kept(c.rows, c.keys, name.incarnation, name.key));
   if (latest && !latest->version.marker) {
     DRUMLIN_CHECK(latest->rank.has_value());
+    DRUMLIN_TRY(count_kept(c, name, latest->version.object, -1));
     after = std::move(latest->version.object);
     // A client that uncovers a version wants to keep it, so its time to live ends.
     after->attributes.ttl_ms = 0;

@@ -4,6 +4,8 @@
 
 #include "shard/users/apply.h"
 
+#include "base/tenant.h"
+
 namespace drumlin::shard {
 
 namespace {
@@ -87,10 +89,9 @@ bool valid_user_name(std::string_view name) {
 }
 
 Result<Reply> apply(Context& c, const CreateUser& create) {
-  if (!valid_user_name(create.user)) {
-    return refused_as(Code::kInvalidArgument,
-                      "a user's name is 1 to 64 letters, digits or one of + = , . @ _ -");
-  }
+  DRUMLIN_ASSIGN(const NewName name,
+                 judge_name(c, create.user, {"user", "users", c.keys.user_name(""), kMaxUsers}));
+  if (name.refusal) return *name.refusal;
   DRUMLIN_ASSIGN(const auto there, c.rows.get(c.keys.user_name(create.user)));
   if (there) return refused_as(Code::kAlreadyExists, "there is a user \"" + create.user + "\"");
   DRUMLIN_ASSIGN(const UsersMeta meta, read_users_meta(c));
@@ -99,7 +100,8 @@ Result<Reply> apply(Context& c, const CreateUser& create) {
                       "there are " + std::to_string(kMaxUsers) + " users, as many as there may be");
   }
   UserRecord made;
-  made.id = number_of_entry(c, meta);
+  made.id = first_user_of(name.tenant) + number_of_entry(c, meta);
+  made.identity = create.identity;
   made.name = create.user;
   made.created = c.date();
   c.write(c.keys.user(made.id), made);

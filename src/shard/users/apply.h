@@ -15,6 +15,18 @@ Reply no_such_user(const std::string& name);
 // The user that the row `index` points to: a row of a name or of an access key.
 Result<std::optional<UserRecord>> read_user(const Context& c, const std::string& index);
 
+struct NameKind {
+  const char* singular;
+  const char* plural;
+  std::string rows;  // the prefix of the rows that are keyed by such names
+  size_t limit;      // in the whole cluster
+};
+struct NewName {
+  std::optional<Reply> refusal = std::nullopt;
+  uint32_t tenant = 0;
+};
+// Checks the letters of a name, and that its tenant exists and has room for it.
+Result<NewName> judge_name(const Context& c, const std::string& name, const NameKind& kind);
 // Must be called after every change of the table of users. `users`: the change in their number.
 Result<Reply> users_changed(Context& c, int users);
 

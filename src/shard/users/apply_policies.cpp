@@ -4,13 +4,22 @@
 #include <functional>
 #include <utility>
 
+#include "base/tenant.h"
 #include "shard/read_value.h"
 #include "shard/users/apply.h"
 
 namespace drumlin::shard {
 namespace {
 
-constexpr const char* kNameRule = " is 1 to 64 letters, digits or one of + = , . @ _ -";
+Reply of_different_tenants(const std::string& one, const std::string& other) {
+  return refused_as(Code::kInvalidArgument,
+                    "\"" + one + "\" and \"" + other + "\" belong to different tenants");
+}
+
+// Below that level a name with a slash is just unknown, and all replicas must say the same.
+bool cross_tenants(const Context& c, const std::string& one, const std::string& other) {
+  return c.state.level >= kTenants && tenant_of_name(one) != tenant_of_name(other);
+}
 
 Reply no_such_policy(const std::string& name) {
   return refused_as(Code::kNotFound, "no policy \"" + name + "\"");
@@ -68,16 +77,24 @@ Result<std::string> first_holder(const Context& c, Holds holds) {
 }  // namespace
 
 Result<Reply> apply(Context& c, const PutPolicy& put) {
-  if (!valid_user_name(put.policy)) {
-    return refused_as(Code::kInvalidArgument, std::string("a policy's name") + kNameRule);
-  }
+  DRUMLIN_ASSIGN(
+      const NewName name,
+      judge_name(c, put.policy, {"policy", "policies", c.keys.policies(), kMaxPolicies}));
+  if (name.refusal) return *name.refusal;
   DRUMLIN_ASSIGN(const auto policies, all_of<PolicyRecord>(c, c.keys.policies(), "policy record"));
   size_t others = 0;
   size_t bytes = put.text.size();
+  size_t tenant_bytes = put.text.size();
   for (const PolicyRecord& policy : policies) {
     if (policy.name == put.policy) continue;
     ++others;
     bytes += policy.text.size();
+    if (!cross_tenants(c, policy.name, put.policy)) tenant_bytes += policy.text.size();
+  }
+  constexpr size_t kShare = kMaxPolicyTexts / kTenantShareDivisor;
+  if (name.tenant != 0 && tenant_bytes > kShare) {
+    return refused_as(Code::kTooLarge, "the tenant's policies together would have more than " +
+                                           std::to_string(kShare) + " bytes: delete some first");
   }
   if (others >= kMaxPolicies) return limit_reached(kMaxPolicies, "policies");
   if (bytes > kMaxPolicyTexts) {
@@ -105,9 +122,9 @@ Result<Reply> apply(Context& c, const DeletePolicy& remove) {
 }
 
 Result<Reply> apply(Context& c, const CreateGroup& create) {
-  if (!valid_user_name(create.group)) {
-    return refused_as(Code::kInvalidArgument, std::string("a group's name") + kNameRule);
-  }
+  DRUMLIN_ASSIGN(const NewName name,
+                 judge_name(c, create.group, {"group", "groups", c.keys.groups(), kMaxGroups}));
+  if (name.refusal) return *name.refusal;
   DRUMLIN_ASSIGN(const auto groups, all_of<GroupRecord>(c, c.keys.groups(), "group record"));
   const bool there = std::any_of(groups.begin(), groups.end(), [&](const GroupRecord& group) {
     return group.name == create.group;
@@ -137,6 +154,8 @@ Result<Reply> apply(Context& c, const DeleteGroup& remove) {
 }
 
 Result<Reply> apply(Context& c, const AttachPolicy& attach) {
+  if (cross_tenants(c, attach.policy, attach.holder))
+    return of_different_tenants(attach.policy, attach.holder);
   if (attach.attached) {
     DRUMLIN_ASSIGN(const auto there, c.rows.get(c.keys.policy(attach.policy)));
     if (!there) return no_such_policy(attach.policy);
@@ -161,6 +180,7 @@ Result<Reply> apply(Context& c, const AttachPolicy& attach) {
 }
 
 Result<Reply> apply(Context& c, const JoinGroup& join) {
+  if (cross_tenants(c, join.group, join.user)) return of_different_tenants(join.group, join.user);
   DRUMLIN_ASSIGN(const auto group, c.rows.get(c.keys.group(join.group)));
   if (!group) return no_such_group(join.group);
   DRUMLIN_ASSIGN(auto user, read_user(c, c.keys.user_name(join.user)));

@@ -35,10 +35,33 @@ void fields(A& a, AccessKey& v) {
   a(v.id, v.secret, v.state, v.created);
 }
 template <typename A>
+void fields(A& a, Quota& v) {
+  a(v.bytes, v.objects, v.requests_per_s, v.bytes_per_s);
+}
+template <typename A>
+void fields(A& a, TenantRecord& v) {
+  a(v.name, v.number, v.created, v.quota);
+}
+template <typename A>
+void fields(A& a, CreateTenant& v) {
+  a(v.tenant);
+}
+template <typename A>
+void fields(A& a, DeleteTenant& v) {
+  a(v.tenant);
+}
+template <typename A>
+void fields(A& a, SetQuota& v) {
+  a(v.holder, v.of_tenant, v.quota);
+}
+template <typename A>
 void fields(A& a, UserRecord& v) {
   a(v.id, v.name, v.state, v.created, v.keys);
   a.added(1, v.policies, kUserPolicies);
   a.added(2, v.groups, kUserPolicies);
+  // A release that dropped these from a backup would restore users with more rights.
+  a.required(128, "identity", v.identity, kTenants);
+  a.required(129, "quota", v.quota, kTenants);
 }
 template <typename A>
 void fields(A& a, PolicyRecord& v) {
@@ -51,6 +74,7 @@ void fields(A& a, GroupRecord& v) {
 template <typename A>
 void fields(A& a, CreateUser& v) {
   a(v.user);
+  a.added(1, v.identity, kTenants);
 }
 template <typename A>
 void fields(A& a, DeleteUser& v) {
@@ -81,6 +105,7 @@ void fields(A& a, GetUsersReply& v) {
   a(v.version, v.users);
   a.added(1, v.policies, kUserPolicies);
   a.added(2, v.groups, kUserPolicies);
+  a.required(128, "tenants", v.tenants, kTenants);
 }
 template <typename A>
 void fields(A& a, PutPolicy& v) {

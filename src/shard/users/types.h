@@ -13,6 +13,7 @@
 
 #include "base/time.h"
 #include "shard/users/policies.h"
+#include "shard/users/tenants.h"
 
 namespace drumlin::shard {
 
@@ -46,13 +47,16 @@ struct UserRecord {
   std::vector<AccessKey> keys;        // in order of creation
   std::vector<std::string> policies;  // names of those attached to the user itself
   std::vector<std::string> groups;    // names
+  std::string identity = {};          // "ISSUER SUBJECT", if single sign-on has created the user
+  Quota quota = {};
 };
 
 // Commands. The field is called `user`: `name` is a bucket's.
 struct CreateUser {
   static constexpr bool kGrows = true;
   static constexpr Locking kLocks = Locking::kNone;
-  std::string user;  // kAlreadyExists; kTooLarge: kMaxUsers
+  std::string user;  // kAlreadyExists; kTooLarge: kMaxUsers; kNotFound: its tenant
+  std::string identity = {};
 };
 struct DeleteUser {
   static constexpr bool kGrows = false;
@@ -93,6 +97,7 @@ struct GetUsersReply {
   std::optional<std::vector<UserRecord>> users;  // by id; nothing: as known, and no other lists
   std::vector<PolicyRecord> policies;            // by name, like groups
   std::vector<GroupRecord> groups;
+  std::vector<TenantRecord> tenants = {};
 };
 
 // Command: the table of a backup. Users keep their ids, which access control lists and policies

@@ -1,0 +1,36 @@
+// TenantScope: the tenants whose users, groups and policies an administrator may see and change.
+// That is its own, or all with admin:ManageTenants. Internal to the room.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "api/admin/call.h"
+#include "base/tenant.h"
+
+namespace drumlin::api {
+
+class TenantScope {
+ public:
+  explicit TenantScope(const AdminCall& call)
+      : call_(call),
+        own_(tenant_of_name(call.access.who.name)),
+        all_(call.may(auth::kManageTenants).ok()) {}
+
+  std::string_view own() const { return own_; }
+  bool has_tenant(std::string_view tenant) const { return all_ || tenant == own_; }
+  bool has(std::string_view name) const { return has_tenant(tenant_of_name(name)); }
+
+  // The name as it is stored. One without a tenant is in the caller's, or in that of `beside`. For
+  // a tenant outside the scope it sends 403, whether or not that exists. Yields then.
+  std::optional<std::string> resolve(std::string_view name,
+                                     std::optional<std::string_view> beside = std::nullopt) const;
+
+ private:
+  const AdminCall& call_;
+  std::string_view own_;
+  bool all_;
+};
+
+}  // namespace drumlin::api

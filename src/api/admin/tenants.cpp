@@ -1,0 +1,168 @@
+#include "api/admin/tenants.h"
+
+#include <array>
+#include <boost/json.hpp>
+
+#include "api/admin/tenant_scope.h"
+#include "api/admin/users_json.h"
+#include "api/answers.h"
+#include "base/text/text.h"
+#include "base/text/utc.h"
+#include "shard/buckets/namespaces.h"
+#include "store/usage.h"
+
+namespace drumlin::api {
+namespace {
+
+using shard::Quota;
+
+// Far above any store, and low enough that sums cannot overflow.
+constexpr uint64_t kMaxLimit = uint64_t{1} << 62U;
+
+struct LimitField {
+  std::string_view name;
+  uint64_t Quota::*field;
+  bool is_rate;
+};
+constexpr std::array kLimitFields = {LimitField{"bytes", &Quota::bytes, false},
+                                     LimitField{"objects", &Quota::objects, false},
+                                     LimitField{"requests_per_s", &Quota::requests_per_s, true},
+                                     LimitField{"bytes_per_s", &Quota::bytes_per_s, true}};
+
+Status wrong_quota(std::string message) {
+  return {Code::kInvalidArgument, std::move(message)};
+}
+
+Result<Quota> changed_quota(const AdminCall& call, Quota quota, bool has_rates) {
+  if (call.exchange.head().method == "DELETE") return Quota();
+  bool any = false;
+  for (const LimitField& each : kLimitFields) {
+    const auto given = call.parameter(each.name);
+    if (!given) continue;
+    any = true;
+    const auto number = parse_unsigned(*given);
+    if (lower(*given) != "none" &&
+        (!number || *number > kMaxLimit || (each.is_rate && *number == 0))) {
+      return wrong_quota(std::string(each.name) + " must be \"none\", or a whole number" +
+                         (each.is_rate ? " above 0" : ""));
+    }
+    if (number && each.is_rate && !has_rates)
+      return wrong_quota("rates limit callers: set them for a user or a tenant");
+    quota.*each.field = number.value_or(Quota::kNone);
+  }
+  if (!any) return wrong_quota("name a limit: bytes, objects, requests_per_s or bytes_per_s");
+  return quota;
+}
+
+Status change_bucket_quota(const AdminCall& call, const std::string& bucket) {
+  DRUMLIN_ASSIGN(const shard::BucketRecord record, call.ask(store::GetBucket{bucket}));
+  DRUMLIN_ASSIGN(const Quota quota, changed_quota(call, shard::quota_of(record), false));
+  return call
+      .ask(store::Configure{bucket, std::string(shard::kQuotaItem), shard::quota_item(quota)})
+      .status();
+}
+
+Status change_holder_quota(const AdminCall& call, const std::string& name, bool of_tenant) {
+  if (of_tenant) DRUMLIN_TRY(call.may(auth::kManageTenants));
+  if (of_tenant && name == kDefaultTenant)
+    return wrong_quota("the default tenant has no quota: limit its users or buckets");
+  DRUMLIN_ASSIGN(const store::UserTablePtr table, call.users_now());
+  Quota now;  // the shard reports a name that does not exist
+  if (const auto* const tenant = table->tenant(name); tenant != nullptr && of_tenant)
+    now = tenant->quota;
+  if (const auto* const user = table->user(name); user != nullptr && !of_tenant) now = user->quota;
+  DRUMLIN_ASSIGN(const Quota quota, changed_quota(call, now, true));
+  return call.ask(store::ChangeUsers{shard::SetQuota{name, of_tenant, quota}}).status();
+}
+
+template <typename Wanted>
+boost::json::array rows_json(const std::vector<store::UsageReport::Row>& rows,
+                             const Wanted& wanted) {
+  boost::json::array out;
+  for (const store::UsageReport::Row& row : rows) {
+    if (!wanted(row.name)) continue;
+    boost::json::object quota;
+    for (const LimitField& each : kLimitFields) {
+      if (row.quota.*each.field != Quota::kNone) quota[each.name] = row.quota.*each.field;
+    }
+    boost::json::object item{{"name", row.name},
+                             {"bytes", row.bytes},
+                             {"objects", row.objects},
+                             {"quota", std::move(quota)}};
+    if (!row.owner.empty()) item["owner"] = row.owner;
+    out.push_back(std::move(item));
+  }
+  return out;
+}
+
+}  // namespace
+
+void list_tenants(const AdminCall& call) {
+  const auto table = call.users_now();
+  if (!table.ok()) return answer_failure(call.exchange, table.status());
+  boost::json::array out;
+  for (const shard::TenantRecord& each : (*table)->tenants())
+    out.push_back(boost::json::object{{"name", each.name}, {"created", rfc3339(each.created)}});
+  answer(call.exchange, 200, kJson, line(boost::json::object{{"tenants", std::move(out)}}));
+}
+
+void create_tenant(const AdminCall& call) {
+  const auto name = read_name(call.exchange, call.body);
+  if (!name) return;
+  call.note.resource = "/v1/tenants/" + *name;
+  if (try_change(call, "tenant created", *name, {shard::CreateTenant{*name}}))
+    answer(call.exchange, 201, kJson, line(boost::json::object{{"name", *name}}));
+}
+
+void delete_tenant(const AdminCall& call) {
+  change_users(call, "tenant deleted", call.names[0], {shard::DeleteTenant{call.names[0]}});
+}
+
+void change_quota(const AdminCall& call) {
+  Parameters holders;
+  for (const char* const kind : {"bucket", "namespace", "user", "tenant"}) {
+    if (auto name = call.parameter(kind)) holders.emplace_back(kind, std::move(*name));
+  }
+  if (holders.size() != 1 || holders[0].second.empty() || shard::is_namespace(holders[0].second)) {
+    return answer_error(call.exchange, 400, "BadRequest",
+                        "name exactly one of bucket, namespace, user and tenant");
+  }
+  const auto& [kind, given] = holders[0];
+  const auto name = kind == "user" ? TenantScope(call).resolve(given) : given;
+  if (!name) return;
+  const Status done =
+      kind == "user" || kind == "tenant"
+          ? change_holder_quota(call, *name, kind == "tenant")
+          : change_bucket_quota(call, kind == "bucket" ? given : shard::bucket_of_namespace(given));
+  if (!done.ok()) return answer_failure(call.exchange, done);
+  call.services.observer.log.info("users", "quota changed", {{"kind", kind}, {"of", *name}});
+  answer(call.exchange, 204, kJson, "");
+}
+
+void get_usage(const AdminCall& call) {
+  const auth::Principal& who = call.access.who;
+  const Status administers = call.may("admin:ViewUsage");
+  if (!administers.ok() && who.rights && who.rights->session)
+    return answer_failure(call.exchange, administers);
+  // Without its policies, a user lists exactly its own buckets.
+  const auth::Access own{auth::Principal::of_user(who.user, who.name), "s3:ListAllMyBuckets"};
+  const auto report = store::report_usage(call.services.store,
+                                          {call.deadline(), administers.ok() ? call.access : own});
+  if (!report.ok()) return answer_failure(call.exchange, report.status());
+  const TenantScope scope(call);
+  const auto tenants = [&](std::string_view name) {
+    return administers.ok() && scope.has_tenant(name);
+  };
+  const auto users = [&](std::string_view name) {
+    return administers.ok() ? scope.has(name) : name == who.name;
+  };
+  const auto all = [](std::string_view /*name*/) { return true; };
+  answer(call.exchange, 200, kJson,
+         line(boost::json::object{{"tenants", rows_json(report->tenants, tenants)},
+                                  {"users", rows_json(report->users, users)},
+                                  {"buckets", rows_json(report->buckets, all)},
+                                  {"namespaces", rows_json(report->namespaces, all)},
+                                  {"counted", report->counted}}));
+}
+
+}  // namespace drumlin::api

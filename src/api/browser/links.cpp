@@ -1,0 +1,84 @@
+// POST /v1/links: a presigned GET on the S3 port. Browsers have no secret key to sign one with.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+#include <boost/json.hpp>
+
+#include "api/admin/users_json.h"
+#include "api/answers.h"
+#include "api/browser/session.h"
+#include "auth/sigv4.h"
+#include "base/text/text.h"
+#include "base/text/utc.h"
+#include "shard/buckets/namespaces.h"
+
+namespace drumlin::api {
+namespace {
+
+constexpr std::string_view kDefaultLinkSeconds = "3600";
+
+std::string s3_url_for(const AdminCall& call) {
+  const Settings& settings = call.services.settings;
+  if (!settings.s3_url.empty()) return settings.s3_url;
+  std::string_view host = call.exchange.head().headers.get("Host");
+  if (!host.ends_with(']')) host = host.substr(0, host.rfind(':'));
+  // Browsers leave the scheme's own port out of the header Host, which is signed.
+  const bool usual_port = settings.s3_port == (settings.tls ? 443 : 80);
+  return fmt::format("{}://{}{}", settings.tls ? "https" : "http", host,
+                     usual_port ? "" : fmt::format(":{}", settings.s3_port));
+}
+
+}  // namespace
+
+void create_link(const AdminCall& call) {
+  const std::string bucket = call.parameter("bucket").value_or("");
+  const std::string key = call.parameter("key").value_or("");
+  const auto version = call.parameter("version");
+  const uint64_t seconds =
+      parse_unsigned(call.parameter("lifetime").value_or(std::string(kDefaultLinkSeconds)))
+          .value_or(0);
+  if (bucket.empty() || shard::is_namespace(bucket) || key.empty() || seconds == 0 ||
+      seconds > auth::kMaxPresignedSeconds) {
+    return answer_error(call.exchange, 400, "BadRequest",
+                        "wanted: ?bucket=B&key=K, and optionally version=V and lifetime=S, in "
+                        "seconds from 1 to 604800 (7 days)");
+  }
+  auth::Access access = call.access;
+  if (version) access.action = "s3:GetObjectVersion";
+  const auto may =
+      call.services.store.ask(store::CheckBucket{bucket, key}, {call.deadline(), access});
+  if (may.is(Code::kPermissionDenied))
+    return answer_error(call.exchange, 403, "Forbidden", "you may not read this object");
+  if (!may.ok()) return answer_failure(call.exchange, may.status());
+
+  identity::Authenticator& authenticator = call.services.authenticator;
+  const WallTime now = authenticator.now();
+  auth::Session session;
+  session.parent_key = call.note.access_key;
+  if (call.caller.session) session = *call.caller.session;
+  Duration lifetime = std::chrono::seconds(seconds);
+  // Only a caller who has shown a lasting secret may make a link that outlives its session.
+  if (call.caller.session && !(call.caller.by_cookie && session.user == 0))
+    lifetime = std::clamp<Duration>(std::chrono::floor<std::chrono::seconds>(session.expires - now),
+                                    1s, lifetime);
+  const std::string token =
+      authenticator.issue(session, lifetime, auth::SessionTokens::Use::kToken);
+  const std::string base = s3_url_for(call);
+  const std::string target = fmt::format(
+      "/{}/{}?{}X-Amz-Security-Token={}", percent_encode(bucket, false), percent_encode(key),
+      version ? "versionId=" + percent_encode(*version, false) + "&" : "",
+      percent_encode(token, false));
+  const std::array<auth::HeaderView, 1> headers{
+      {{"host", std::string_view(base).substr(base.find("//") + 2)}}};
+  const std::string signed_target =
+      auth::presign({"GET", target, headers},
+                    {session.access_key, authenticator.tokens().secret_key_of(session.access_key)},
+                    call.services.settings.region, now, static_cast<uint64_t>(lifetime / 1s));
+  call.note.keys = {session.access_key};  // under which the log shows the link's use
+  answer(call.exchange, 200, kJson,
+         line(boost::json::object{{"url", base + signed_target},
+                                  {"expires", rfc3339(session.expires)}}));
+}
+
+}  // namespace drumlin::api

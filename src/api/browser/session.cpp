@@ -1,0 +1,219 @@
+#include "api/browser/session.h"
+
+#include <fmt/format.h>
+
+#include <boost/json.hpp>
+
+#include "api/admin/users_json.h"
+#include "api/answers.h"
+#include "api/json_reader.h"
+#include "base/hash/digest.h"
+#include "base/tenant.h"
+#include "base/text/text.h"
+#include "base/text/utc.h"
+#include "console/assets.h"
+#include "http/cookies.h"
+
+namespace drumlin::api {
+namespace {
+
+constexpr std::string_view kConsolePath = "/console/";
+constexpr std::string_view kCallbackPath = "/v1/session/callback";
+constexpr std::string_view kSignInCookie = "drumlin_sign_in";
+constexpr Duration kSignInLifetime = 10min;
+constexpr Duration kFailedSignInDelay = 250ms;
+constexpr size_t kSignInRandomBytes = 32;
+constexpr size_t kMaxCredentialBytes = 1024;
+
+constexpr JsonField kSignInFields[] = {
+    {"access_key", JsonField::Type::kString, kMaxCredentialBytes},
+    {"secret_key", JsonField::Type::kString, kMaxCredentialBytes}};
+
+// As the browser reaches this port.
+std::string own_url(const AdminCall& call) {
+  const Settings& settings = call.services.settings;
+  if (!settings.api_url.empty()) return settings.api_url;
+  const http::Headers& sent = call.exchange.head().headers;
+  const bool https = settings.tls || sent.get("X-Forwarded-Proto") == "https";
+  return (https ? "https://" : "http://") + std::string(sent.get("Host"));
+}
+
+// The provider's redirect comes from another site, so the cookie of a sign-in cannot be Strict.
+void set_cookie(const AdminCall& call, std::string_view name, std::string_view value,
+                Duration lifetime) {
+  const bool of_session = name == kSessionCookie;
+  call.exchange.add_header(
+      "Set-Cookie",
+      fmt::format("{}={}; Path={}; Max-Age={}; HttpOnly; SameSite={}{}", name, value,
+                  of_session ? "/v1/" : kCallbackPath, lifetime / 1s, of_session ? "Strict" : "Lax",
+                  own_url(call).starts_with("https:") ? "; Secure" : ""));
+}
+
+void start_session(const AdminCall& call, auth::Session& session) {
+  session.name = "console";
+  const std::string cookie = call.services.authenticator.issue(session, auth::kMaxSessionDuration,
+                                                               auth::SessionTokens::Use::kCookie);
+  set_cookie(call, kSessionCookie, cookie, auth::kMaxSessionDuration);
+  call.note.resource = session.access_key;  // under which the log shows the session's requests
+}
+
+void redirect(const AdminCall& call, std::string_view location) {
+  http::ResponseHead head = head_of(302, "text/plain");
+  head.headers.append("Location", location);
+  call.exchange.respond(std::move(head), "").ignore();
+}
+
+void show_failure(const AdminCall& call, const Status& failed) {
+  call.note.important = true;
+  call.note.status = failed.is(Code::kUnavailable) ? 503 : 401;
+  call.services.observer.log.info("oidc", "a sign-in has failed", {{"why", failed.message()}});
+  redirect(call, fmt::format("{}#/sign-in?error={}", kConsolePath,
+                             percent_encode(failed.message(), /*keep_slash=*/false)));
+}
+
+void describe(const AdminCall& call, const Caller& caller) {
+  const Services& services = call.services;
+  const auth::RequestFacts facts{
+      {},
+      policy_context(call.exchange, caller.who, services.settings, services.authenticator.now())};
+  boost::json::array admin;
+  for (const auth::Action action : auth::Action::of_administration()) {
+    if (auth::authorize(caller.who, action, {}, facts).ok()) admin.emplace_back(action.name());
+  }
+  boost::json::object out{{"user", caller.who.is_root() ? "root" : caller.who.name},
+                          {"root", caller.who.is_root()},
+                          {"tenant", tenant_of_name(caller.who.name)},
+                          {"admin", std::move(admin)}};
+  if (caller.session) out["expires"] = rfc3339(caller.session->expires);
+  if (caller.session && caller.by_cookie)
+    out["csrf_token"] = csrf_token(services.authenticator, *caller.session);
+  answer(call.exchange, 200, kJson, line(out));
+}
+
+// The cookie is "PROVIDER.RANDOM". All values follow from it and root's secret, so that any node
+// can finish the sign-in, and only for the browser that began it.
+oidc::SignIn sign_in_of(const AdminCall& call, std::string_view cookie) {
+  const std::string key = call.services.authenticator.tokens().secret_key_of("sign-in");
+  const auto derive = [&](std::string_view what) {
+    return base64url_encode(as_view(hmac_sha256(key, fmt::format("{} {}", what, cookie))));
+  };
+  return {std::string(cut(cookie, '.').first), own_url(call) + std::string(kCallbackPath),
+          derive("state"), derive("nonce"), derive("verifier")};
+}
+
+Status finish(const AdminCall& call) {
+  identity::Authenticator& authenticator = call.services.authenticator;
+  const auto cookie = http::only_cookie(call.exchange.head().headers, kSignInCookie);
+  const oidc::SignIn sign_in = sign_in_of(call, cookie.value_or(""));
+  if (!cookie || authenticator.providers() == nullptr ||
+      !constant_time_equal(call.parameter("state").value_or(""), sign_in.state)) {
+    return {Code::kInvalidArgument,
+            "this browser did not begin the sign-in at this address in the last ten minutes: try "
+            "again"};
+  }
+  set_cookie(call, kSignInCookie, "", Duration(0));
+  const auto code = call.parameter("code");
+  if (!code) {
+    return {Code::kInvalidArgument,
+            "the provider has refused: " +
+                call.parameter("error_description").value_or(call.parameter("error").value_or(""))};
+  }
+  DRUMLIN_ASSIGN(const oidc::Identity identity,
+                 authenticator.providers()->redeem(call.services.runtime, sign_in, *code,
+                                                   authenticator.now()));
+  DRUMLIN_ASSIGN(auth::Session session, authenticator.session_of(identity, call.deadline()));
+  DRUMLIN_ASSIGN(const auto who, authenticator.principal_of(session, call.deadline()));
+  call.note.user = who.name;
+  start_session(call, session);
+  return {};
+}
+
+}  // namespace
+
+void get_console(const AdminCall& call) {
+  if (call.names.empty()) return redirect(call, kConsolePath);
+  if (!console::serve_asset(call.exchange, call.names[0]))
+    answer_error(call.exchange, 404, "NotFound", "the console is at /console/");
+}
+
+void show_session(const AdminCall& call) {
+  describe(call, call.caller);
+}
+
+void create_session(const AdminCall& call) {
+  const Services& services = call.services;
+  // A page of another origin can make a browser send a form, but not this type.
+  const std::string type = lower(call.exchange.head().headers.get("Content-Type"));
+  const auto sent = read_json(call.body, {kSignInFields});
+  if (!type.starts_with(kJson) || !sent.ok() || sent->size() != std::size(kSignInFields)) {
+    return answer_error(call.exchange, 400, "BadRequest",
+                        R"(send {"access_key": "...", "secret_key": "..."} as application/json)");
+  }
+  const std::string access_key(string_in(*sent, "access_key"));
+  const auto key = services.authenticator.find_key(access_key, {}, call.deadline());
+  if (!key.ok() && !key.is(Code::kNotFound)) return answer_failure(call.exchange, key.status());
+  if (key.ok()) call.note.access_key = access_key;
+  const std::string address = call.exchange.peer().host;
+  const Duration wait =
+      services.sign_ins.begin(address, access_key, services.runtime.clock().now());
+  if (wait > Duration(0)) {
+    const auto seconds = std::chrono::ceil<std::chrono::seconds>(wait).count();
+    call.exchange.add_header("Retry-After", std::to_string(seconds));
+    return answer_error(call.exchange, 429, "TooManyAttempts",
+                        fmt::format("too many sign-ins have failed: wait {} s", seconds));
+  }
+  if (!key.ok() || !constant_time_equal(string_in(*sent, "secret_key"), key->secret)) {
+    services.runtime.sleep_for(kFailedSignInDelay).ignore();
+    return refuse_caller(
+        call.exchange, {Code::kNotFound, "the access key or the secret key is wrong, or disabled"},
+        false);
+  }
+  services.sign_ins.succeeded(address, access_key);
+  Caller caller{key->who, auth::Session(), /*by_cookie=*/true};
+  caller.session->parent_key = access_key;
+  start_session(call, *caller.session);
+  caller.who.token_issued = caller.session->issued;
+  call.note.user = caller.who.name;
+  describe(call, caller);
+}
+
+void delete_session(const AdminCall& call) {
+  set_cookie(call, kSessionCookie, "", Duration(0));
+  answer(call.exchange, 204, kJson, "");
+}
+
+void list_providers(const AdminCall& call) {
+  boost::json::array out;
+  if (const oidc::Client* const providers = call.services.authenticator.providers()) {
+    // The sign-in must begin at the address at which it ends, or its cookie would be missing.
+    for (const std::string& name : providers->for_browsers()) {
+      out.push_back(boost::json::object{
+          {"name", name},
+          {"url", call.services.settings.api_url + "/v1/session/providers/" + name}});
+    }
+  }
+  answer(call.exchange, 200, kJson, line(boost::json::object{{"providers", std::move(out)}}));
+}
+
+void begin_sign_in(const AdminCall& call) {
+  oidc::Client* const providers = call.services.authenticator.providers();
+  if (providers == nullptr || std::ranges::count(providers->for_browsers(), call.names[0]) == 0) {
+    return answer_error(call.exchange, 404, "NotFound",
+                        "oidc.providers has no provider of this name with a client_id");
+  }
+  std::string random(kSignInRandomBytes, '\0');
+  call.services.runtime.secure_random(random);
+  const std::string cookie = call.names[0] + "." + base64url_encode(random);
+  const auto url = providers->authorization_url(call.services.runtime, sign_in_of(call, cookie));
+  if (!url.ok()) return show_failure(call, url.status());
+  set_cookie(call, kSignInCookie, cookie, kSignInLifetime);
+  redirect(call, *url);
+}
+
+void finish_sign_in(const AdminCall& call) {
+  call.note.important = true;
+  const Status done = finish(call);
+  done.ok() ? redirect(call, kConsolePath) : show_failure(call, done);
+}
+
+}  // namespace drumlin::api

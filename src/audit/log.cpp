@@ -1,0 +1,201 @@
+#include "audit/log.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "base/text/uri.h"
+#include "notify/sender.h"
+
+namespace drumlin::audit {
+namespace {
+
+constexpr size_t kUsualEntryBytes = 384;
+constexpr size_t kMessageBytes = 256U << 10U;
+constexpr Duration kFirstRetry = 100ms;
+constexpr Duration kLastRetry = 10s;
+constexpr Duration kSendAtStop = 1s;
+
+double lines_in(std::string_view text) {
+  return static_cast<double>(std::count(text.begin(), text.end(), '\n'));
+}
+
+}  // namespace
+
+Log::Log(Runtime& first, observe::Observer observer, Options options,
+         std::unique_ptr<notify::Sender> webhook)
+    : first_(first),
+      observer_(observer),
+      options_(std::move(options)),
+      file_(options_.open, first.disk().blocking()),
+      webhook_(std::move(webhook)),
+      writer_(first.scheduler(), first.clock()),
+      lines_(observer.metrics.counter("drumlin_audit_lines_total", "Lines of the audit log")),
+      dropped_(observer.metrics.counter(
+          "drumlin_audit_dropped_total",
+          "Requests that the audit log lacks, because its file could not be written")),
+      unsent_(observer.metrics.counter(
+          "drumlin_audit_unsent_total",
+          "Lines of the audit log that its webhook lacks, because it did not accept them in time")),
+      failing_gauge_(observer.metrics.gauge("drumlin_audit_failing",
+                                            "1 while the audit file cannot be written")) {}
+
+Log::~Log() = default;
+
+void Log::add(const Entry& entry) {
+  std::string fields;
+  fields.reserve(kUsualEntryBytes);
+  append_fields(fields, entry, options_.node);
+  queue_.with([&](Queue& queue) {
+    if (queue.entries.size() < kMaxQueuedBytes) {
+      queue.entries.append(fields).append(1, '\n');
+    } else {
+      ++queue.dropped;
+      dropped_.Increment();
+    }
+  });
+}
+
+std::string Log::own_fields(std::string_view action, std::string_view resource) const {
+  Entry entry;
+  entry.time = first_.clock().wall();
+  entry.action = action;
+  entry.resource = resource;
+  entry.status = 200;
+  std::string out;
+  append_fields(out, entry, options_.node);
+  return out;
+}
+
+Status Log::start() {
+  Status opened;
+  std::string lines;
+  const std::string opening = own_fields("audit:Open", "");
+  first_.offload([&] {
+    opened = file_.recover();
+    if (!opened.ok()) return;
+    auto written = file_.append({}, opening);
+    opened = written.status();
+    if (written.ok()) lines = std::move(*written);
+  });
+  // A node on a full disk must start, so that space can be freed.
+  if (!opened.ok() && !opened.is(Code::kNoSpace)) {
+    failing_ = true;
+    return opened;
+  }
+  written_ = file_.extent();
+  unsynced_ = true;
+  queue_for_webhook(lines);
+  writer_.add();
+  first_.spawn("audit log", [this] { write_loop(); });
+  if (webhook_) first_.spawn("audit webhook", [this] { send_loop(); });
+  return {};
+}
+
+Status Log::write(bool sync) {
+  if (unwritten_.empty()) {
+    Queue taken = queue_.with([](Queue& queue) { return std::exchange(queue, {}); });
+    unwritten_ = std::move(taken.entries);
+    if (taken.dropped > 0)
+      unwritten_ += own_fields("audit:Drop", fmt::format("{} requests", taken.dropped)) + "\n";
+  }
+  if (unwritten_.empty() && !(sync && unsynced_)) return {};
+  const std::string opening = own_fields("audit:Open", "");
+  Result<std::string> lines = std::string();
+  Status synced;
+  first_.offload([&] {
+    if (!unwritten_.empty()) lines = file_.append(unwritten_, opening);
+    if (sync && lines.ok()) synced = file_.sync();
+  });
+  DRUMLIN_TRY(lines.status());
+  unwritten_.clear();
+  unsynced_ = !sync;
+  lines_.Increment(static_cast<double>(file_.extent().last.sequence - written_.last.sequence));
+  written_ = file_.extent();
+  queue_for_webhook(*lines);
+  if (synced.ok() || synced.is(Code::kNoSpace)) return {};  // then only audit.head is behind
+  // The page cache may now show lines that the disk lacks.
+  first_.halt("the audit log cannot be synced: " + synced.to_string());
+  DRUMLIN_UNREACHABLE();
+}
+
+void Log::note_outcome(const Status& written) {
+  if (failing_.exchange(!written.ok()) == !written.ok()) return;
+  failing_gauge_.Set(written.ok() ? 0 : 1);
+  if (written.ok()) return observer_.log.info("audit", "the audit file is written again");
+  observer_.log.error("audit", "the audit file cannot be written",
+                      {{"why", written.message()}, {"refuses_changes", options_.required}});
+}
+
+void Log::write_loop() {
+  Instant next_sync = first_.clock().now();
+  while (first_.sleep_for(failing_ ? kFirstRetry : kWriteEvery, &stop_writing_).ok()) {
+    const bool sync = first_.clock().now() >= next_sync;
+    if (sync) next_sync = after(first_.clock(), kSyncEvery);
+    note_outcome(write(sync));
+  }
+  // The first call may only repeat an earlier write.
+  note_outcome(write(/*sync=*/false));
+  note_outcome(write(/*sync=*/true));
+  writer_.done();
+}
+
+void Log::stop() {
+  stop_writing_.cancel();
+  (void)writer_.wait();
+  if (!webhook_) return;
+  const Instant limit = after(first_.clock(), kSendAtStop);
+  while (!messages_.empty() && first_.clock().now() < limit)
+    first_.sleep_for(kWriteEvery).ignore();
+  stop_sending_.cancel();
+  webhook_->stop();
+}
+
+// The first message may be on its way, and is left alone.
+void Log::queue_for_webhook(std::string_view lines) {
+  if (!webhook_) return;
+  while (!lines.empty() && message_bytes_ < kMaxQueuedBytes) {
+    if (messages_.size() < 2 || messages_.back().size() >= kMessageBytes) messages_.emplace_back();
+    const size_t end = std::min(lines.find('\n', kMessageBytes), lines.size() - 1) + 1;
+    messages_.back().append(lines.substr(0, end));
+    message_bytes_ += end;
+    lines.remove_prefix(end);
+  }
+  unsent_.Increment(lines_in(lines));
+}
+
+void Log::send_loop() {
+  Duration retry = kFirstRetry;
+  while (!stop_sending_.cancelled()) {
+    if (messages_.empty()) {
+      first_.sleep_for(kWriteEvery, &stop_sending_).ignore();
+      continue;
+    }
+    std::string list = "[" + messages_.front();
+    std::replace(list.begin(), list.end(), '\n', ',');
+    list.back() = ']';
+    const Position first = position_in(cut(messages_.front(), '\n').first).value();
+    const Status sent = webhook_->send(fmt::format("{}-{}", options_.node, first.sequence), list);
+    if (sent.ok()) {
+      message_bytes_ -= messages_.front().size();
+      messages_.pop_front();
+      retry = kFirstRetry;
+      continue;
+    }
+    if (retry == kFirstRetry)
+      observer_.log.warn("audit", "the webhook does not accept lines", {{"why", sent.message()}});
+    first_.sleep_for(retry, &stop_sending_).ignore();
+    retry = std::min(2 * retry, kLastRetry);
+  }
+}
+
+Result<Log::Verified> Log::verify() {
+  if (!options_.open) return Status(Code::kFailedPrecondition, "this node has no audit.file");
+  const File::Extent expected = written_;
+  Result<uint64_t> first = Status(Code::kCancelled);
+  first_.offload([&] { first = file_.verify(expected); });
+  DRUMLIN_TRY(first.status());
+  return Verified{*first, expected.last};
+}
+
+}  // namespace drumlin::audit

@@ -1,0 +1,173 @@
+// The JSON of the API, as far as the console reads it. Only the type checker loads this file.
+
+/**
+ * @typedef {object} Session
+ * @property {string} user
+ * @property {boolean} root
+ * @property {string} tenant
+ * @property {string} expires
+ * @property {string} csrf_token
+ * @property {string[]} admin
+ */
+
+/** @typedef {{ access_key: string, state: string, created: string }} AccessKey */
+
+/**
+ * @typedef {object} User
+ * @property {string} name
+ * @property {string} owner_id
+ * @property {string} state
+ * @property {string} created
+ * @property {string} tenant
+ * @property {string | null} identity
+ * @property {AccessKey[]} keys
+ * @property {string[]} policies
+ * @property {string[]} groups
+ */
+
+/** @typedef {{ name: string, created: string, members: string[], policies: string[] }} Group */
+/** @typedef {{ name: string, changed: string | null, users: string[], groups: string[] }} Policy */
+/** @typedef {{ name: string, created: string }} Tenant */
+
+/** @typedef {"bytes" | "objects" | "requests_per_s" | "bytes_per_s"} Limit */
+/** @typedef {Partial<Record<Limit, number>>} Quota */
+/** @typedef {"tenant" | "user" | "bucket" | "namespace"} Scope */
+/** @typedef {{ name: string, owner?: string, bytes: number, objects: number, quota: Quota }} Use */
+/** @typedef {Record<`${Scope}s`, Use[]> & { counted: boolean }} Usage */
+
+/**
+ * @typedef {object} Namespace
+ * @property {string} name
+ * @property {string} owner
+ * @property {string} created
+ * @property {number} partitions
+ * @property {number} keys
+ * @property {number} bytes
+ */
+
+/** @typedef {{ key: string, size: number, modified: string, value?: string }} ListedValue */
+
+/**
+ * @typedef {object} Change
+ * @property {string} change
+ * @property {string} key
+ * @property {string} time
+ * @property {string} [by]
+ * @property {string} [means]
+ * @property {number} [size]
+ */
+
+/**
+ * @typedef {object} ClusterNode
+ * @property {number} id
+ * @property {"joining" | "active" | "draining" | "dead"} state
+ * @property {boolean} up
+ * @property {string} zone
+ * @property {string} peer
+ * @property {number} replicas
+ * @property {number} leaders
+ * @property {number} bytes
+ * @property {number} [free_bytes]
+ * @property {number} [total_bytes]
+ */
+
+/**
+ * @typedef {object} Shard
+ * @property {number} shard
+ * @property {number | null} leader
+ * @property {number[]} voters
+ * @property {number[]} holders
+ * @property {number} bytes
+ */
+
+/** @typedef {{ shard: number, from: number[], to: number[], bytes: number }} Move */
+
+/**
+ * @typedef {object} Cluster
+ * @property {ClusterNode[]} nodes
+ * @property {Shard[]} shards
+ * @property {Move[]} moving
+ * @property {Move[]} planned
+ * @property {number} moves_left
+ * @property {number} bytes_left
+ * @property {number | null} seconds_left
+ * @property {number} replicas
+ * @property {number} copies
+ * @property {boolean} balance
+ * @property {string[]} warnings
+ */
+
+/**
+ * @typedef {object} Status
+ * @property {number} node
+ * @property {boolean} ready
+ * @property {string} [why_not_ready]
+ * @property {string} [damaged_store]
+ * @property {{ id: number, connected: boolean }[]} members
+ * @property {{ state: string }} [disk]
+ * @property {{ offset_s: number }} [clock]
+ */
+
+/**
+ * @typedef {object} Sample
+ * @property {number} time
+ * @property {number} requests_per_s
+ * @property {number} errors_per_s
+ * @property {number} received_bytes_per_s
+ * @property {number} sent_bytes_per_s
+ * @property {number} mean_latency_ms
+ */
+
+/** @typedef {{ step_s: number, nodes: number[], samples: Sample[] }} History */
+
+/**
+ * @typedef {object} Replica
+ * @property {number} node
+ * @property {string} role
+ * @property {number} [term]
+ * @property {number} [last]
+ * @property {number} [commit]
+ * @property {number} [applied]
+ */
+
+/** @typedef {{ index: number, term: number, kind: string, bytes: number }} Entry */
+/** @typedef {{ shard: number, node: number, replicas: Replica[], entries: Entry[] }} ShardLog */
+
+/**
+ * @typedef {object} Step
+ * @property {string} step
+ * @property {number} shard
+ * @property {number} attempt
+ * @property {number} sent_ms
+ * @property {number} answered_ms
+ * @property {string} answer
+ * @property {number} [entry]
+ * @property {string} [transaction]
+ * @property {boolean} [commit]
+ */
+
+/** @typedef {{ committed: boolean, message?: string, steps: Step[] }} Outcome */
+
+/**
+ * @typedef {object} OpenTransaction
+ * @property {string} id
+ * @property {number} shard
+ * @property {string} state
+ * @property {number} coordinator
+ * @property {number} age_s
+ * @property {number} [locked_keys]
+ */
+
+/**
+ * @typedef {object} Wait
+ * @property {number} shard
+ * @property {string} [namespace]
+ * @property {string} [bucket]
+ * @property {string} [key]
+ * @property {string} [prefix]
+ * @property {string[]} held_by
+ * @property {number} requests
+ * @property {number} longest_s
+ */
+
+export {};

@@ -1,0 +1,64 @@
+// The only module that imports Preact. It adds a shorter notation and removes two pitfalls.
+
+import { Component, h as createNode, options, render } from "../preact/preact.js";
+
+export { Component, render };
+
+/** @typedef {import("../preact/preact.js").VNode} VNode */
+/** @typedef {import("../preact/preact.js").Child} Child */
+/** @typedef {Record<string, unknown>} Attributes */
+
+// Preact 8 gives the DOM of an unmounted component to the next component of the same class,
+// together with its scroll position and typed text. Leave it nothing to hand over.
+options.beforeUnmount = (component) => {
+  Object.defineProperty(component, "nextBase", { get: () => null, set: () => undefined });
+};
+
+/**
+ * Preact keeps keys in a plain object, where an object named "constructor" would already exist.
+ * @param {unknown} key
+ */
+const safeKey = (key) => (key === undefined ? undefined : `:${key}`);
+
+/**
+ * @param {unknown} value
+ * @returns {value is Attributes}
+ */
+const isAttributes = (value) => Boolean(value) && Object.getPrototypeOf(value) === Object.prototype;
+
+/**
+ * Describes an element. Strings among the children always become text, never markup.
+ * @param {string} selector a tag and its classes, such as "p.hint"
+ * @param {Attributes | Child} [first] the attributes, or the first child
+ * @param {...Child} children
+ * @returns {VNode}
+ */
+export function h(selector, first, ...children) {
+  const [tag, ...classes] = selector.split(".");
+  const given = isAttributes(first) ? first : {};
+  const names = [...classes, given.class].filter(Boolean).join(" ");
+  const attributes = { ...given, key: safeKey(given.key), ...(names && { class: names }) };
+  return createNode(tag, attributes, isAttributes(first) ? children : [first, children]);
+}
+
+/**
+ * Describes a component. A new key replaces the instance, and so resets its state.
+ * @template {object} Props
+ * @param {new (props: Props) => unknown} type
+ * @param {Props} props
+ * @param {string} [key]
+ */
+export function component(type, props, key) {
+  return createNode(type, { ...props, key: safeKey(key) });
+}
+
+/** Moves the keyboard focus to the page's heading, so that screen readers announce it. */
+export function focusHeading() {
+  document.querySelector("h1")?.focus({ preventScroll: true });
+}
+
+/**
+ * The form control that an event comes from.
+ * @param {Event} event
+ */
+export const controlOf = (event) => /** @type {HTMLInputElement} */ (event.target);

@@ -1,0 +1,80 @@
+// The cluster at a glance: health, totals, the last hour and the shards.
+
+import { get, unless } from "../../api/http.js";
+import { h } from "../../lib/dom.js";
+import { bytes, compact, count, list, milliseconds, plural } from "../../lib/format.js";
+import { href } from "../../lib/router.js";
+import { lineChart } from "../../ui/chart.js";
+import { card, empty, link, page, stack } from "../../ui/elements.js";
+import { icon } from "../../ui/icons.js";
+import { load } from "../../ui/load.js";
+import { assessHealth } from "./health.js";
+import { shardMap } from "./shard-map.js";
+
+/** @import { Cluster, History, Status } from "../../api/types.js" */
+
+export const CLUSTER_POLL_MS = 2000;
+
+/** @returns {Promise<Cluster>} */
+export const fetchCluster = () => get("/v1/cluster");
+
+/** @type {import("../../ui/chart.js").Chart[]} */
+const CHARTS = [{
+  title: "Requests per second",
+  format: compact,
+  series: [
+    { label: "All", field: "requests_per_s", color: "color-0" },
+    { label: "Errors", field: "errors_per_s", color: "bad" },
+  ],
+}, {
+  title: "Traffic",
+  format: (value) => `${bytes(value)}/s`,
+  base: 1024,
+  series: [
+    { label: "In", field: "received_bytes_per_s", color: "color-1" },
+    { label: "Out", field: "sent_bytes_per_s", color: "color-2" },
+  ],
+}, {
+  title: "Latency",
+  format: milliseconds,
+  series: [{ label: "Mean", field: "mean_latency_ms", color: "color-3" }],
+}];
+
+const charts = () => load(() => get("/v1/history"), (/** @type {History} */ history) => (
+  history.samples.length === 0
+    ? card({}, empty("pulse", "No measurements yet", "The charts begin within half a minute."))
+    : h("div.charts", CHARTS.map((chart) => lineChart(chart, history)))), { every: 10000 });
+
+/** @param {import("./health.js").Health} health */
+const banner = ({ tone, sentence, remedy }) =>
+  h("div.health", { key: "health", class: tone, role: "status" },
+    icon(tone), h("div", h("strong", sentence), h("p", remedy)));
+
+/** @param {Cluster} cluster */
+function totals({ nodes, shards, copies }) {
+  /** @type {(label: string, value: string, note: string) => ReturnType<typeof h>} */
+  const total = (label, value, note) => h("div", h("dt", label), h("dd", h("strong", value), note));
+  /** @param {(number | undefined)[]} values */
+  const sum = (values) => values.reduce((/** @type {number} */ all, one) => all + (one ?? 0), 0);
+  const zones = [...new Set(nodes.map(({ zone }) => zone).filter(Boolean))];
+  return h("dl.card.totals",
+    total("Nodes up", `${nodes.filter(({ up }) => up).length} of ${nodes.length}`,
+      zones.length === 1 ? `in ${list(zones)}` : zones.length ? `in ${zones.length} zones` : ""),
+    total("Shards with a leader", count(shards.filter(({ leader }) => leader).length),
+      `of ${count(shards.length)}`),
+    total("Stored", bytes(sum(shards.map((shard) => shard.bytes))),
+      `in ${plural(copies, "copy", "copies")}`),
+    total("Free on disks", bytes(sum(nodes.map((node) => node.free_bytes))),
+      `of ${bytes(sum(nodes.map((node) => node.total_bytes)))}`));
+}
+
+/** @returns {Promise<[Status, Cluster | undefined]>} */
+const fetchState = () => Promise.all([get("/v1/status"), unless(fetchCluster(), 500, 501, 503)]);
+
+export const overviewPage = () => page({ title: "Overview" },
+  load(fetchState, ([status, cluster]) => stack(
+    banner(assessHealth(status, cluster)),
+    cluster && totals(cluster),
+    charts(),
+    cluster && card({ title: "Shard leaders", actions: link("Shards and moves", href(["shards"])) },
+      shardMap(cluster, "leader"))), { every: CLUSTER_POLL_MS }));

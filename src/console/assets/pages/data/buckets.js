@@ -1,0 +1,75 @@
+// The list of buckets, and the routes below it.
+
+import { listBuckets, s3, s3Url, setVersioning } from "../../api/s3.js";
+import { count, date } from "../../lib/format.js";
+import { href, navigate } from "../../lib/router.js";
+import { formDialog } from "../../ui/dialog.js";
+import { button, card, empty, itemLink, page, tabs } from "../../ui/elements.js";
+import { checkbox, field } from "../../ui/form.js";
+import { load } from "../../ui/load.js";
+import { namedTable } from "../../ui/table.js";
+import { usageByName, usedBytes } from "../people/quota.js";
+import { bucketSettings } from "./bucket-settings.js";
+import { liveChanges } from "./changes.js";
+import { folderPage } from "./folder.js";
+import { bucketTabs, folderHref } from "./links.js";
+import { objectPage } from "./object.js";
+
+function createBucket() {
+  formDialog({
+    title: "Create bucket",
+    fields: [
+      field("Name", "name", {
+        required: true, hint: "3 to 63 lower-case letters, digits, dots and hyphens.",
+      }),
+      checkbox("Keep versions", "versioning", "Overwritten and deleted objects can be restored."),
+      checkbox("Allow locks", "lock", "Versions can be protected from deletion. This is permanent, "
+        + "and also keeps versions."),
+    ],
+    action: "Create",
+    done: "Bucket created.",
+    async run({ name, versioning, lock }) {
+      await s3("PUT", s3Url({ bucket: name }), undefined,
+        lock ? { "x-amz-bucket-object-lock-enabled": "true" } : {});
+      if (versioning && !lock) await setVersioning(name, "Enabled");
+      return () => navigate(folderHref(name, ""));
+    },
+  });
+}
+
+async function fetchBuckets() {
+  const [buckets, usage] = await Promise.all([listBuckets(), usageByName("bucket")]);
+  return buckets.map((bucket) => ({ ...bucket, use: usage.get(bucket.name) }));
+}
+
+const bucketsPage = () => page({
+  title: "Buckets",
+  about: "Objects of any size, served by the S3 API.",
+  actions: button("Create bucket", createBucket, { icon: "plus", kind: "primary" }),
+}, card({}, load(fetchBuckets, (buckets) => (buckets.length === 0
+  ? empty("bucket", "No buckets yet", "Create a bucket, then drop files into it.")
+  : namedTable("Buckets", buckets, [
+    ["Name", ({ name }) => itemLink("bucket", name, folderHref(name, "")), "main"],
+    ["Owner", ({ use }) => use?.owner ?? "–", "minor"],
+    ["Objects", ({ use }) => (use ? count(use.objects) : "–"), "number minor"],
+    ["Size", ({ use }) => usedBytes(use), "number"],
+    ["Created", ({ created }) => date(created), "minor"],
+  ])))));
+
+/** @param {import("../../lib/router.js").Route} route */
+export function bucketsSection({ path: [bucket, part], query }) {
+  if (bucket === undefined) return bucketsPage();
+  const key = query.get("key");
+  if (part === "object" && key) {
+    return objectPage({ bucket, key, version: query.get("version") ?? undefined });
+  }
+  /** @type {Parameters<typeof page>[0]} */
+  const head = { title: bucket, trail: [["Buckets", href(["buckets"])]] };
+  if (part === "changes") {
+    return page(head, tabs(bucketTabs(bucket), "Live changes"), liveChanges({ bucket }));
+  }
+  if (part === "settings") {
+    return page(head, tabs(bucketTabs(bucket), "Settings"), bucketSettings(bucket));
+  }
+  return folderPage(bucket, query.get("prefix") ?? "");
+}

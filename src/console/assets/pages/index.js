@@ -1,0 +1,63 @@
+// The sections of the console, in the order of the navigation.
+
+import { may } from "../api/session.js";
+import { card, empty, link, page } from "../ui/elements.js";
+import { nodesPage } from "./cluster/nodes.js";
+import { overviewPage } from "./cluster/overview.js";
+import { shardsPage } from "./cluster/shards.js";
+import { bucketsSection } from "./data/buckets.js";
+import { namespacesSection } from "./data/namespaces.js";
+import { logPage } from "./internals/log.js";
+import { transactionsPage } from "./internals/transactions.js";
+import { accessPage } from "./people/access.js";
+import { groupsSection } from "./people/groups.js";
+import { policiesSection } from "./people/policies.js";
+import { tenantsPage } from "./people/tenants.js";
+import { usagePage } from "./people/usage.js";
+import { usersSection } from "./people/users.js";
+
+/**
+ * @typedef {object} Section
+ * @property {string} group
+ * @property {string} path
+ * @property {string} title
+ * @property {import("../ui/icons.js").IconName} icon
+ * @property {(route: import("../lib/router.js").Route) => import("../lib/dom.js").Child} view
+ *   gets the route without the section's own segment
+ * @property {string} [needs] an administrative action
+ */
+
+/** @type {Record<string, [string, string, Section["icon"], Section["view"], string?][]>} */
+const GROUPS = {
+  "Cluster": [
+    ["overview", "Overview", "pulse", overviewPage, "ViewStatus"],
+    ["nodes", "Nodes", "node", nodesPage, "ViewStatus"],
+    ["shards", "Shards", "grid", shardsPage, "ViewStatus"],
+  ],
+  "Data": [
+    ["buckets", "Buckets", "bucket", bucketsSection],
+    ["namespaces", "Namespaces", "braces", namespacesSection],
+    ["usage", "Usage", "gauge", usagePage],
+  ],
+  "People": [
+    ["users", "Users", "user", usersSection, "ViewUsers"],
+    ["groups", "Groups", "group", groupsSection, "ViewUsers"],
+    ["policies", "Policies", "shield", policiesSection, "ViewUsers"],
+    ["access", "Access check", "good", accessPage, "ViewUsers"],
+    ["tenants", "Tenants", "tenant", tenantsPage, "ManageTenants"],
+  ],
+  "How it works": [
+    ["log", "Raft log", "log", logPage, "ViewStatus"],
+    ["transactions", "Transactions", "steps", transactionsPage],
+  ],
+};
+
+/** @type {Section[]} */
+const SECTIONS = Object.entries(GROUPS).flatMap(([group, rows]) =>
+  rows.map(([path, title, icon, view, needs]) => ({ group, path, title, icon, view, needs })));
+
+export const allowedSections = () => SECTIONS.filter(({ needs }) => !needs || may(needs));
+
+export const notFoundPage = () => page({ title: "Page not found" }, card({}, empty(
+  "search", "There is nothing here", "The address is wrong, or you may not see this page.",
+  link("Go to the first page", "#/"))));

@@ -1,0 +1,62 @@
+// The list of groups, and one group with its members and policies.
+
+import { get, path, request } from "../../api/http.js";
+import { may } from "../../api/session.js";
+import { count, date } from "../../lib/format.js";
+import { href, navigate } from "../../lib/router.js";
+import { formDialog } from "../../ui/dialog.js";
+import { button, card, columns, empty, itemLink, page, row, stack } from "../../ui/elements.js";
+import { load } from "../../ui/load.js";
+import { namedTable } from "../../ui/table.js";
+import {
+  deleteButton, fetchGroups, nameField, nameLinks, qualified, relationCard,
+} from "./directory.js";
+
+function createGroup() {
+  formDialog({
+    title: "Create group",
+    fields: nameField(),
+    action: "Create",
+    done: "Group created.",
+    async run({ name }) {
+      await request("POST", "/v1/groups", { json: { name } });
+      return () => navigate(href(["groups", qualified(name)]));
+    },
+  });
+}
+
+const groupsPage = () => page({
+  title: "Groups",
+  about: "A group's policies apply to all its members.",
+  actions: may("ManageUsers")
+    && button("Create group", createGroup, { icon: "plus", kind: "primary" }),
+}, card({}, load(fetchGroups, (groups) => (groups.length === 0
+  ? empty("group", "No groups yet", "Use a group to give a whole team the same rights.")
+  : namedTable("Groups", groups, [
+    ["Name", ({ name }) => itemLink("group", name, href(["groups", name])), "main"],
+    ["Members", ({ members }) => count(members.length), "number"],
+    ["Policies", ({ policies }) => nameLinks("policies", policies)],
+    ["Created", ({ created }) => date(created), "minor"],
+  ])))));
+
+/** @param {import("../../api/types.js").Group} group */
+const groupDetails = ({ name, members, policies }) => stack(
+  columns(
+    relationCard({
+      title: "Members", owner: name, kind: "users", names: members, add: "Add member",
+      none: "No members.",
+      url: (user) => path`/v1/groups/${name}/members/${user}`,
+    }),
+    relationCard({
+      title: "Policies", owner: name, kind: "policies", names: policies, add: "Attach policy",
+      none: "No policies.",
+      url: (policy) => path`/v1/groups/${name}/policies/${policy}`,
+    })),
+  may("ManageUsers") && row(deleteButton("groups", name, "It must have no members.")));
+
+/** @param {import("../../lib/router.js").Route} route */
+export function groupsSection({ path: [name] }) {
+  if (name === undefined) return groupsPage();
+  return page({ title: name, trail: [["Groups", href(["groups"])]] },
+    load(() => get(path`/v1/groups/${name}`), groupDetails));
+}

@@ -1,0 +1,226 @@
+#include "identity/authenticator.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <set>
+
+#include "base/hash/aead.h"
+#include "base/hash/digest.h"
+#include "base/tenant.h"
+#include "base/text/utc.h"
+#include "store/known_key.h"
+
+namespace drumlin::identity {
+namespace {
+
+constexpr size_t kRemembered = 1000;  // policies of sessions, and bearer tokens
+// After this, a new group that a token's claims name takes effect.
+constexpr Duration kBearerRemembered = 5s;
+// Of the groups and policies of a session, so that it fits into a cookie of 4 KiB.
+constexpr size_t kMaxNameBytesOfSession = 2400;
+constexpr std::string_view kTemporaryKeyPrefix = "DT";
+constexpr size_t kTemporaryKeyLetters = 18;
+constexpr std::string_view kTemporaryKeyAlphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567";
+
+Status unknown_caller() {
+  return {Code::kNotFound, "the key or its user does not exist, or is disabled"};
+}
+
+Status no_access(std::string message) {
+  return {Code::kPermissionDenied, std::move(message)};
+}
+
+std::string identity_text(const oidc::Identity& identity) {
+  return identity.issuer + " " + identity.subject;
+}
+
+// "NAME@PROVIDER": people choose their names at some providers, and must not get that of a user whom
+// a bucket policy names. `unique`: with a hash of the identity.
+std::string user_name_for(const oidc::Identity& identity, bool unique) {
+  constexpr size_t kHashDigits = 8;
+  std::string suffix = "@" + identity.provider;
+  if (unique) suffix.insert(0, "-" + hex(sha256(identity_text(identity))).substr(0, kHashDigits));
+  std::string name = identity.name.substr(0, shard::kMaxUserNameBytes - suffix.size());
+  std::ranges::replace_if(
+      name,
+      [](char c) {
+        return c != '.' && !shard::valid_user_name({&c, 1});
+      },
+      '-');
+  return name_in_tenant(identity.tenant, name + suffix);
+}
+
+// Those of `names` that exist in the tenant.
+template <typename Exists>
+std::vector<std::string> existing(const std::vector<std::string>& names, std::string_view tenant,
+                                  const Exists& exists) {
+  std::set<std::string> out;
+  for (const std::string& name : names) {
+    const std::string full = name_in_tenant(tenant, name);
+    if (shard::valid_user_name(name) && exists(full)) out.insert(full);
+  }
+  return {out.begin(), out.end()};
+}
+
+size_t bytes_of(const std::vector<std::string>& names) {
+  size_t out = 0;
+  for (const std::string& name : names)
+    out += sizeof(uint32_t) + name.size();
+  return out;
+}
+
+}  // namespace
+
+Authenticator::Authenticator(Runtime& runtime, store::Store& store, auth::Credentials root,
+                             oidc::Client* providers)
+    : runtime_(runtime),
+      store_(store),
+      root_(std::move(root)),
+      providers_(providers),
+      tokens_(root_.secret_key) {}
+
+WallTime Authenticator::now() const {
+  const auto agreed = store_.ask(store::GetTime{}, store::for_front(kNever));
+  return agreed.ok() ? *agreed : runtime_.clock().wall();
+}
+
+Result<Authenticator::Key> Authenticator::find_lasting_key(std::string_view access_key,
+                                                           Instant deadline) {
+  if (access_key == root_.access_key) return Key{auth::Principal::root(), root_.secret_key};
+  DRUMLIN_ASSIGN(auto known, store::known_key(store_, access_key, deadline));
+  if (!known) return unknown_caller();
+  return Key{std::move(known->user), std::move(known->secret)};
+}
+
+Result<Authenticator::Key> Authenticator::find_key(std::string_view access_key,
+                                                   std::string_view token, Instant deadline) {
+  if (token.empty()) return find_lasting_key(access_key, deadline);
+  auto session = tokens_.open(token);
+  if (!session || session->access_key != access_key)
+    return Status(Code::kInvalidArgument, "the session token is not that of the access key");
+  DRUMLIN_ASSIGN(auth::Principal who, principal_of(*session, deadline));
+  return Key{std::move(who), tokens_.secret_key_of(access_key), std::move(session)};
+}
+
+// Clients use the same session for many requests.
+Result<auth::UserPolicy> Authenticator::policy_of(const auth::Session& session) {
+  const auto known = policies_.find(session.access_key);
+  if (known != policies_.end()) return known->second;
+  DRUMLIN_ASSIGN(auth::UserPolicy parsed, auth::UserPolicy::parse(session.policy));
+  if (policies_.size() == kRemembered) policies_.clear();
+  policies_.emplace(session.access_key, parsed);
+  return parsed;
+}
+
+Result<auth::Principal> Authenticator::principal_of(const auth::Session& session,
+                                                    Instant deadline) {
+  if (session.expires <= now())
+    return Status(Code::kFailedPrecondition, "the session expired at " + rfc3339(session.expires));
+  auth::Principal who;
+  if (session.user == 0) {
+    DRUMLIN_ASSIGN(Key parent, find_lasting_key(session.parent_key, deadline));
+    who = std::move(parent.who);
+  } else {
+    DRUMLIN_ASSIGN(auto table, store_.ask(store::GetUsers{}, store::for_front(deadline)));
+    // Another node may have created the user a moment ago.
+    if (table->version() < session.user - first_user_of(tenant_of_user(session.user))) {
+      DRUMLIN_ASSIGN(table, store_.ask(store::GetUsers{/*now=*/true}, store::for_front(deadline)));
+    }
+    const shard::UserRecord* const user = table->user(session.user);
+    if (user == nullptr || user->identity.empty() || user->state != shard::UserState::kActive)
+      return unknown_caller();
+    who = table->principal(*user);
+    who.rights = std::make_shared<const auth::Rights>(
+        table->rights_with(*user, session.groups, session.policies));
+  }
+  who.token_issued = session.issued;
+  if (session.policy.empty()) return who;
+  auth::Rights rights = who.rights ? *who.rights : auth::Rights();
+  DRUMLIN_ASSIGN(rights.session, policy_of(session));
+  who.rights = std::make_shared<const auth::Rights>(std::move(rights));
+  return who;
+}
+
+Result<oidc::Identity> Authenticator::verify(std::string_view token) {
+  if (providers_ == nullptr)
+    return Status(Code::kInvalidArgument, "no identity provider is configured: see oidc.providers");
+  return providers_->verify(runtime_, token, now());
+}
+
+// Two nodes may do this at once. They choose the same name, so one of them finds the other's user.
+Result<uint64_t> Authenticator::create_user(const oidc::Identity& identity, Instant deadline) {
+  const store::Call call{deadline, {auth::Principal::root(), "drumlin:SignIn"}};
+  for (const bool unique : {false, true}) {
+    const shard::CreateUser create{user_name_for(identity, unique), identity_text(identity)};
+    const Status created = store_.ask(store::ChangeUsers{create}, call).status();
+    if (created.is(Code::kTooLarge) || created.is(Code::kInvalidArgument))
+      return no_access("no user can be created: " + created.message());
+    if (!created.is(Code::kAlreadyExists)) DRUMLIN_TRY(created);
+    DRUMLIN_ASSIGN(const auto table, store_.ask(store::GetUsers{/*now=*/true}, call));
+    if (const auto* const user = table->federated_user(identity.tenant, create.identity))
+      return user->id;
+  }
+  return no_access("another user has the name \"" + user_name_for(identity, true) + "\"");
+}
+
+Result<auth::Session> Authenticator::session_of(const oidc::Identity& identity, Instant deadline) {
+  DRUMLIN_ASSIGN(const auto table,
+                 store_.ask(store::GetUsers{/*now=*/true}, store::for_front(deadline)));
+  if (identity.tenant != kDefaultTenant && table->tenant(identity.tenant) == nullptr)
+    return no_access("there is no tenant \"" + identity.tenant + "\"");
+  auth::Session out;
+  out.issued = now();
+  out.expires = identity.expires;
+  out.groups = existing(identity.groups, identity.tenant,
+                        [&](const std::string& name) { return table->group(name) != nullptr; });
+  out.policies = existing(identity.policies, identity.tenant,
+                          [&](const std::string& name) { return table->policy(name) != nullptr; });
+  if (bytes_of(out.groups) + bytes_of(out.policies) > kMaxNameBytesOfSession)
+    return no_access("the token names too many groups and policies: have the provider send fewer");
+  const auto* const user = table->federated_user(identity.tenant, identity_text(identity));
+  if (user != nullptr && user->state != shard::UserState::kActive)
+    return no_access("the user \"" + user->name + "\" is disabled");
+  const bool has_own_rights = user != nullptr && !(user->policies.empty() && user->groups.empty());
+  if (out.groups.empty() && out.policies.empty() && !has_own_rights) {
+    return no_access(fmt::format(
+        "the token of \"{}\" names no group and no policy that exists here: an administrator must "
+        "create one of its groups, or add a rule to oidc.rules",
+        identity.name));
+  }
+  DRUMLIN_ASSIGN(out.user, user != nullptr ? user->id : create_user(identity, deadline));
+  return out;
+}
+
+Result<auth::Session> Authenticator::session_of_bearer(std::string_view token, Instant deadline) {
+  std::string hash(as_view(sha256(token)));
+  const Instant began = runtime_.clock().now();
+  const auto known = bearers_.find(hash);
+  if (known != bearers_.end() && began < known->second.verified + kBearerRemembered)
+    return known->second.session;
+  DRUMLIN_ASSIGN(const oidc::Identity identity, verify(token));
+  DRUMLIN_ASSIGN(auth::Session session, session_of(identity, deadline));
+  if (bearers_.size() >= kRemembered) bearers_.clear();
+  bearers_.insert_or_assign(std::move(hash), Bearer{session, began});
+  return session;
+}
+
+std::string Authenticator::issue(auth::Session& session, Duration lifetime,
+                                 auth::SessionTokens::Use use) {
+  std::string random(kTemporaryKeyLetters, '\0');
+  runtime_.secure_random(random);
+  session.access_key = kTemporaryKeyPrefix;
+  for (const char c : random) {
+    session.access_key +=
+        kTemporaryKeyAlphabet[static_cast<unsigned char>(c) % kTemporaryKeyAlphabet.size()];
+  }
+  const WallTime time = now();
+  // One that is derived from another keeps its time, by which policies revoke both.
+  if (session.issued == WallTime()) session.issued = time;
+  session.expires = time + lifetime;
+  std::string nonce(kAeadNonceBytes, '\0');
+  runtime_.secure_random(nonce);
+  return tokens_.seal(session, nonce, use);
+}
+
+}  // namespace drumlin::identity

@@ -1,0 +1,73 @@
+// Authenticator: finds the caller behind an access key, a session or a token of an identity
+// provider, and issues sessions. Each frontend has its own.
+//
+// The first token with a new issuer and subject creates a user without keys (decision 58). So such
+// callers own buckets, have quotas, and can be disabled like any other.
+//
+// Errors: kNotFound (no such key or user, or it is disabled), kInvalidArgument (a token is not
+// accepted), kFailedPrecondition (a token has expired), kPermissionDenied (a provider's token is
+// valid, but gives no access), and those of the store. Lookups yield.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "auth/credentials.h"
+#include "auth/session_token.h"
+#include "oidc/client.h"
+#include "runtime/runtime.h"
+#include "store/store.h"
+
+namespace drumlin::identity {
+
+class Authenticator {
+ public:
+  struct Key {
+    auth::Principal who;
+    std::string secret;
+    std::optional<auth::Session> session = std::nullopt;  // of temporary credentials
+  };
+
+  // References must outlive it. `providers` is null if none is configured.
+  Authenticator(Runtime& runtime, store::Store& store, auth::Credentials root,
+                oidc::Client* providers);
+
+  // `token`: the session token of temporary credentials, or empty.
+  Result<Key> find_key(std::string_view access_key, std::string_view token, Instant deadline);
+  Result<auth::Principal> principal_of(const auth::Session& session, Instant deadline);
+
+  Result<oidc::Identity> verify(std::string_view token);
+  // A session without an access key, which expires with the token.
+  Result<auth::Session> session_of(const oidc::Identity& identity, Instant deadline);
+  // Both together. Remembers the answer for a few seconds.
+  Result<auth::Session> session_of_bearer(std::string_view token, Instant deadline);
+
+  // Gives the session an access key and its times, and returns its token or cookie.
+  std::string issue(auth::Session& session, Duration lifetime, auth::SessionTokens::Use use);
+
+  const auth::SessionTokens& tokens() const { return tokens_; }
+  oidc::Client* providers() const { return providers_; }
+  WallTime now() const;  // of the cluster
+
+ private:
+  struct Bearer {
+    auth::Session session;
+    Instant verified{};
+  };
+
+  Result<Key> find_lasting_key(std::string_view access_key, Instant deadline);
+  Result<auth::UserPolicy> policy_of(const auth::Session& session);
+  Result<uint64_t> create_user(const oidc::Identity& identity, Instant deadline);
+
+  Runtime& runtime_;
+  store::Store& store_;
+  const auth::Credentials root_;
+  oidc::Client* const providers_;
+  const auth::SessionTokens tokens_;
+  std::map<std::string, auth::UserPolicy, std::less<>> policies_;  // of sessions, by access key
+  std::map<std::string, Bearer> bearers_;                          // by the token's hash
+};
+
+}  // namespace drumlin::identity

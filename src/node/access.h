@@ -1,0 +1,26 @@
+// Builds, from the configuration, what both ports use to identify and to record their callers.
+#pragma once
+
+#include <memory>
+
+#include "node/node.h"
+
+namespace drumlin::audit {
+class Log;
+}
+namespace drumlin::oidc {
+class Client;
+}
+
+namespace drumlin::node {
+
+// Checks the settings server.*_url, server.cors_origins, oidc.* and audit.*, and gives the URLs
+// their plain form. kInvalidArgument.
+Status validate_access(Config& config);
+
+// Both return null if nothing is configured. REQUIRES: the configuration is valid.
+std::unique_ptr<oidc::Client> make_oidc_client(Node::Parts& parts);
+// Not started yet. Fails if the webhook's certificates cannot be read. Yields.
+Result<std::unique_ptr<audit::Log>> make_audit_log(Node::Parts& parts);
+
+}  // namespace drumlin::node

@@ -1,0 +1,98 @@
+#include "node/views/history.h"
+
+#include <boost/json.hpp>
+#include <map>
+
+#include "base/codec.h"
+#include "node/parts.h"
+#include "node/views/ask_peers.h"
+
+namespace drumlin::node {
+namespace {
+
+constexpr Duration kHistoryStep = 10s;
+constexpr uint64_t kHistorySteps = 1h / kHistoryStep;
+
+uint64_t step_at(WallTime time) {
+  return static_cast<uint64_t>(time.time_since_epoch() / kHistoryStep);
+}
+
+}  // namespace
+
+WallTime History::now() const {
+  return parts_.replicas->clocks()->now().time;
+}
+
+History::Figures History::totals() const {
+  const observe::Metrics& metrics = parts_.metrics;
+  const auto of_both = [&](const std::string& name,
+                           const std::pair<std::string, std::string>& label) {
+    return metrics.total("drumlin_s3_" + name, label) + metrics.total("drumlin_kv_" + name, label);
+  };
+  return {static_cast<uint64_t>(of_both("requests_total", {})),
+          static_cast<uint64_t>(of_both("requests_total", {"class", "5xx"})),
+          static_cast<uint64_t>(metrics.total("drumlin_http_received_bytes_total")),
+          static_cast<uint64_t>(metrics.total("drumlin_http_sent_bytes_total")),
+          static_cast<uint64_t>(of_both("request_seconds", {}) * 1e6)};
+}
+
+// Samples end at multiples of the step in cluster time, so those of all nodes can be added.
+void History::run(Cancellation& stop) {
+  Figures before{};
+  for (;;) {
+    const uint64_t step = step_at(now() + kHistoryStep / 10) + 1;
+    const Duration left = kHistoryStep * static_cast<int64_t>(step) - now().time_since_epoch();
+    if (!parts_.runtime.sleep_for(left, &stop).ok()) return;
+    const Figures after = totals();
+    Sample& sample = samples_.emplace_back(Sample{step});
+    for (size_t i = 0; i < kFigures; ++i)
+      sample.growth.at(i) = after.at(i) - before.at(i);
+    before = after;
+    if (samples_.size() > kHistorySteps) samples_.pop_front();
+  }
+}
+
+std::string History::own() const {
+  std::string out;
+  Writer writer(out);
+  for (const Sample& sample : samples_) {
+    writer.u64(sample.step);
+    for (const uint64_t figure : sample.growth)
+      writer.u64(figure);
+  }
+  return out;
+}
+
+std::string History::json() const {
+  std::map<NodeId, std::string> answers = ask_peers(parts_, replica::kHistory, {});
+  answers.emplace(parts_.config.id, own());
+  boost::json::array nodes;
+  std::map<uint64_t, Figures> sums;
+  for (const auto& [node, bytes] : answers) {
+    nodes.emplace_back(node.value());
+    for (Reader in(bytes); in.remaining() >= sizeof(Sample);) {
+      for (uint64_t& sum : sums[in.u64()])
+        sum += in.u64();
+    }
+  }
+  boost::json::array samples;
+  const uint64_t last = step_at(now());
+  for (const auto& [step, sum] : sums) {
+    if (step + kHistorySteps <= last || step > last) continue;
+    const auto rate = [](uint64_t n) { return static_cast<double>(n) / to_seconds(kHistoryStep); };
+    const auto requests = static_cast<double>(std::max<uint64_t>(sum[kRequests], 1));
+    samples.push_back(boost::json::object{
+        {"time", step * (kHistoryStep / 1s)},
+        {"requests_per_s", rate(sum[kRequests])},
+        {"errors_per_s", rate(sum[kErrors])},
+        {"received_bytes_per_s", rate(sum[kReceived])},
+        {"sent_bytes_per_s", rate(sum[kSent])},
+        {"mean_latency_ms", static_cast<double>(sum[kMicroseconds]) / 1e3 / requests}});
+  }
+  return boost::json::serialize(boost::json::object{{"step_s", kHistoryStep / 1s},
+                                                    {"nodes", std::move(nodes)},
+                                                    {"samples", std::move(samples)}}) +
+         "\n";
+}
+
+}  // namespace drumlin::node

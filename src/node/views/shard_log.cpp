@@ -1,0 +1,114 @@
+#include "node/views/shard_log.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <boost/json.hpp>
+
+#include "base/codec.h"
+#include "node/parts.h"
+#include "node/views/ask_peers.h"
+
+namespace drumlin::node {
+namespace {
+
+// Entries hold bodies, and the console asks every second.
+constexpr size_t kMaxLogBytesRead = 16U << 20U;
+
+std::string_view role_name(const raft::Raft& core, NodeId self) {
+  if (core.role() == raft::Role::kLeader) return "leader";
+  if (core.role() != raft::Role::kFollower) return "candidate";
+  return core.members().votes(self) ? "follower" : "learner";
+}
+
+std::string_view entry_kind(const raft::Entry& entry) {
+  if (entry.kind == raft::EntryKind::kCommand) return shard::kind_name(entry.data.view());
+  return entry.kind == raft::EntryKind::kMembership ? "membership" : "noop";
+}
+
+// The log may be cut while this reads. Then fewer entries are shown.
+boost::json::array newest_entries(replica::Group& group, uint32_t limit) {
+  boost::json::array out;
+  size_t bytes = 0;
+  for (LogIndex index = group.core().durable();
+       index > group.core().log().start() && out.size() < limit && bytes < kMaxLogBytesRead;
+       index = LogIndex(index.value() - 1)) {
+    const auto read = group.read_log(index, index, kMaxLogBytesRead);
+    if (!read.ok() || read->empty()) break;
+    const raft::Entry& entry = read->front();
+    bytes += entry.data.size();
+    out.push_back(boost::json::object{{"index", entry.index.value()},
+                                      {"term", entry.term.value()},
+                                      {"kind", entry_kind(entry)},
+                                      {"bytes", entry.data.size()}});
+  }
+  std::reverse(out.begin(), out.end());
+  return out;
+}
+
+// What those of `nodes` say that answer.
+std::map<NodeId, boost::json::object> ask_replicas(Node::Parts& parts,
+                                                   const placement::Nodes& nodes, uint32_t shard,
+                                                   uint32_t limit) {
+  std::string request;
+  Writer writer(request);
+  writer.u32(shard);
+  writer.u32(limit);
+  auto answers = ask_peers(parts, replica::kShardLog, request,
+                           [&](NodeId node) { return nodes.contains(node); });
+  if (nodes.contains(parts.config.id)) {
+    if (auto own = answer_shard_log(parts, request); own.ok())
+      answers.emplace(parts.config.id, std::move(*own));
+  }
+  std::map<NodeId, boost::json::object> out;
+  for (const auto& [node, text] : answers) {
+    boost::json::error_code error;
+    boost::json::value parsed = boost::json::parse(text, error);
+    if (parsed.is_object()) out.emplace(node, std::move(parsed.get_object()));
+  }
+  return out;
+}
+
+}  // namespace
+
+Result<std::string> answer_shard_log(Node::Parts& parts, std::string_view request) {
+  Reader in(request);
+  replica::Group* const group = parts.replicas->group(in.u32());
+  const uint32_t limit = in.u32();
+  if (!in.ok() || group == nullptr || group->vacant()) return Status(Code::kNotFound);
+  boost::json::array entries = newest_entries(*group, limit);
+  const raft::Raft& core = group->core();
+  return boost::json::serialize(boost::json::object{{"node", parts.config.id.value()},
+                                                    {"role", role_name(core, parts.config.id)},
+                                                    {"term", core.term().value()},
+                                                    {"last", core.last_index().value()},
+                                                    {"commit", core.commit().value()},
+                                                    {"applied", group->applied().value()},
+                                                    {"entries", std::move(entries)}});
+}
+
+Result<std::string> shard_log_json(Node::Parts& parts, uint32_t shard, uint32_t limit) {
+  const auto& shards = parts.registry->get().shards;
+  if (shard >= shards.size())
+    return Status(Code::kNotFound, fmt::format("the shards are 0 to {}", shards.size() - 1));
+  const placement::Nodes holders = shards[shard].holders;
+  auto states = ask_replicas(parts, holders, shard, 0);
+  if (states.empty())
+    return Status(Code::kUnavailable, fmt::format("no replica of shard {} answers", shard));
+  const auto leader =
+      std::ranges::find_if(states, [](auto& each) { return each.second["role"] == "leader"; });
+  const NodeId shown = (leader != states.end() ? leader : states.begin())->first;
+  for (auto& [node, state] : ask_replicas(parts, {shown}, shard, limit))
+    states[node] = std::move(state);
+  boost::json::object out{{"shard", shard}, {"node", shown.value()}};
+  out["entries"] = std::move(states[shown]["entries"]);
+  boost::json::array& replicas = out["replicas"].emplace_array();
+  for (const NodeId node : holders) {
+    states.try_emplace(node, boost::json::object{{"node", node.value()}, {"role", "down"}});
+    states[node].erase("entries");
+    replicas.push_back(std::move(states[node]));
+  }
+  return boost::json::serialize(out) + "\n";
+}
+
+}  // namespace drumlin::node

@@ -1,0 +1,83 @@
+// Client: a node's client of its OpenID Connect providers. It verifies their tokens, and signs
+// browsers in by the authorization code flow with PKCE (RFC 7636).
+//
+// It fetches a provider's discovery document and keys when they are first needed, when they are
+// kKeysMaxAge old, and when no key verifies a token, but at most once in kFetchPause. While the
+// provider does not answer, known keys serve for kKeysGrace.
+//
+// All reactors may call it, each with its own runtime. Its requests run on the first reactor.
+//
+// Errors: kInvalidArgument (the token or code is not accepted), kFailedPrecondition (the token has
+// expired), kUnavailable (the provider does not answer as it should).
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "observe/observer.h"
+#include "oidc/identity.h"
+#include "runtime/runtime.h"
+
+namespace drumlin::oidc {
+
+struct Provider;
+struct Token;
+
+// What must be the same at both ends of one sign-in.
+struct SignIn {
+  std::string provider;
+  std::string redirect_uri;
+  std::string state;
+  std::string nonce;
+  std::string verifier;
+};
+
+class Client {
+ public:
+  static constexpr Duration kKeysMaxAge = 5min;
+  static constexpr Duration kKeysGrace = 1h;
+  static constexpr Duration kFetchPause = 1s;
+
+  using ReadFile = std::function<Result<std::string>(const std::string& path)>;  // may block
+  // `ca_file`: for providers without their own. References must outlive it.
+  Client(Runtime& first, observe::Observer observer, std::vector<Provider> providers,
+         std::string ca_file, ReadFile read_file);
+  ~Client();
+
+  // The names of those with which browsers can sign in.
+  std::vector<std::string> for_browsers() const;
+
+  // All of these yield.
+  Result<Identity> verify(Runtime& here, std::string_view token, WallTime now);
+  // Where to send the browser. kNotFound: no such provider for browsers.
+  Result<std::string> authorization_url(Runtime& here, const SignIn& sign_in);
+  Result<Identity> redeem(Runtime& here, const SignIn& sign_in, std::string_view code,
+                          WallTime now);
+
+ private:
+  struct Metadata;
+  struct Source;
+
+  Result<Source*> source_for(const SignIn& sign_in) const;
+  Result<Identity> verify(Runtime& here, Source& source, const Token& token, WallTime now);
+  // `again`: from a fetch that begins after this call.
+  Result<std::shared_ptr<const Metadata>> metadata(Runtime& here, Source& source, bool again);
+  // These run on the first reactor.
+  Status refresh(Source& source, bool again);
+  Result<Metadata> fetch(const Source& source);
+  // A POST if there is a form, else a GET. Returns the body of a 200.
+  Result<std::string> call(const Source& source, std::string_view url,
+                           std::string_view authorization, std::string_view form = {});
+  Result<std::string> read(const std::string& path);
+
+  Runtime& first_;
+  observe::Observer observer_;
+  const std::string ca_file_;
+  const ReadFile read_file_;
+  std::vector<std::unique_ptr<Source>> sources_;
+};
+
+}  // namespace drumlin::oidc

@@ -1,0 +1,48 @@
+// An identity provider as the operator has configured it, and what its tokens' claims mean. Pure.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "base/status.h"
+#include "base/tenant.h"
+#include "oidc/identity.h"
+#include "oidc/jwt.h"
+
+namespace drumlin::oidc {
+
+struct Provider {
+  // Gives a group or a policy to the tokens whose claims match all patterns.
+  struct Rule {
+    std::vector<std::pair<std::string, std::string>> patterns;  // by claim
+    std::vector<std::string> groups;
+    std::vector<std::string> policies;
+  };
+
+  std::string name;
+  std::string issuer;
+  std::vector<std::string> audiences;  // with the client id
+  std::string client_id;               // empty: browsers cannot sign in
+  std::string client_secret;           // empty: a public client
+  std::string scopes = "openid profile";
+  std::string groups_claim = "groups";
+  std::string policy_claim = "policy";
+  std::string name_claim;  // empty: the first of preferred_username, email and sub
+  std::string tenant{kDefaultTenant};
+  std::string tenant_claim;  // if set, it names the tenant
+  std::string keys_url;      // empty: as discovery says
+  std::string ca_file;       // empty: oidc.ca_file
+  std::string token_file;    // a bearer token for discovery and keys, which Kubernetes requires
+  std::vector<Rule> rules;
+
+  // Whether the token names this issuer and one of the audiences.
+  bool is_for(const Token& token) const;
+  // Checks the claims, but not the signature. Errors as Token::check_time(). REQUIRES: is_for().
+  Result<Identity> identity_in(const Token& token, WallTime now) const;
+};
+
+// Parses the settings oidc.providers and oidc.rules. kInvalidArgument; the message has no secret.
+Result<std::vector<Provider>> parse_providers(const std::vector<std::string>& providers,
+                                              const std::vector<std::string>& rules);
+
+}  // namespace drumlin::oidc

@@ -1,0 +1,45 @@
+// Trace: what the logs and metrics say about one request. Internal to the room.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "audit/log.h"
+#include "http/exchange.h"
+#include "s3/protocol/operations.h"
+#include "s3/protocol/request.h"
+
+namespace drumlin::s3 {
+
+struct Trace {
+  http::Exchange* exchange = nullptr;
+  Operation operation = Operation::kNone;
+  std::string request_id;
+  std::string host_id;
+  std::string from;              // the client's address
+  std::string_view tls_version;  // empty: plain HTTP
+  bool on_api_port = false;
+  std::string user;  // once it is known
+  std::string access_key;
+  auth::Principal::Kind kind = auth::Principal::Kind::kNobody;
+  std::string_view action;  // as policies name it
+  std::string sts_action;   // instead, with the key that was issued
+  std::string issued_key;
+  std::optional<uint64_t> object_size;  // if the answer or the request tells it
+  std::string form_key;                 // a form names its key in the body
+  std::vector<DeletedKey> deleted;      // by DeleteObjects
+  bool over_rate = false;
+  int status = 0;
+  std::string_view error;  // its code, or empty
+  std::string why;         // the store's reason
+};
+
+bool is_change(const http::RequestHead& request);
+
+// Adds the request to the log, if that wants it.
+void add_to_audit_log(audit::Log& log, const http::RequestHead& request, const Trace& trace,
+                      WallTime now);
+
+}  // namespace drumlin::s3
