@@ -10,8 +10,8 @@ export { Component, render };
 
 // Preact 8 gives the DOM of an unmounted component to the next component of the same class,
 // together with its scroll position and typed text. Leave it nothing to hand over.
-options.beforeUnmount = (component) => {
-  Object.defineProperty(component, "nextBase", { get: () => null, set: () => undefined });
+options.beforeUnmount = (instance) => {
+  Object.defineProperty(instance, "nextBase", { get: () => null, set() {} });
 };
 
 /**

@@ -80,12 +80,13 @@ export const numberField = (label, name, options) =>
   field(label, name, { type: "number", min: 1, ...options });
 
 /**
+ * The initial value is the element's text: Preact would remove a defaultValue when it redraws.
  * @param {string} label
  * @param {string} name
  * @param {FieldOptions} [options]
  */
-export const textArea = (label, name, { hint, value, ...attributes } = {}) => labeled(
-  label, h("textarea", { name, rows: 14, ...VERBATIM, defaultValue: value, ...attributes }), hint);
+export const textArea = (label, name, { hint, value, ...attributes } = {}) =>
+  labeled(label, h("textarea", { name, rows: 14, ...VERBATIM, ...attributes }, value), hint);
 
 /**
  * @param {string} label

@@ -25,7 +25,8 @@ function addNode() {
     title: "Add node",
     fields: [
       h("p", "A token admits one node. That node receives the cluster's secret and root's keys."),
-      select("Token valid for", "lifetime", [[3600, "1 hour"], [86400, "1 day"], [604800, "7 days"]]),
+      select("Token valid for", "lifetime",
+        [[3600, "1 hour"], [86400, "1 day"], [604800, "7 days"]]),
     ],
     action: "Create token",
     async run({ lifetime }) {

@@ -19,6 +19,7 @@ import { CLUSTER_POLL_MS, fetchCluster } from "./overview.js";
 import { shardMap } from "./shard-map.js";
 
 /** @import { Cluster } from "../../api/types.js" */
+/** @import { Child } from "../../lib/dom.js" */
 
 const SHOWN_MOVES = 20;
 
@@ -76,7 +77,7 @@ const stopBalancing = () => request("POST", "/v1/cluster/balance", { query: { of
 /** @param {Cluster} cluster */
 function placementCard(cluster) {
   const { copies, replicas, balance } = cluster;
-  /** @type {(label: string, about: string, action: () => unknown) => import("../../lib/dom.js").Child} */
+  /** @type {(label: string, about: string, action: () => unknown) => Child} */
   const offer = (label, about, action) =>
     may("ManageCluster") && button(label, action, { kind: "small", about });
   return card({ title: "Placement" }, body(facts([

@@ -92,8 +92,8 @@ function uploadsCard(bucket) {
       table("Unfinished uploads", uploads, ({ uploadId }) => uploadId, [
         ["Key", ({ key }) => h("span.name", key), "main"],
         ["Started", ({ started }) => date(started), "minor"],
-        ["Actions", (upload) => row(
-          button("Discard", () => discard(upload), { kind: "small", about: upload.key })), "actions"],
+        ["Actions", (upload) => row(button("Discard", () => discard(upload),
+          { kind: "small", about: upload.key })), "actions"],
       ]),
       uploads.length === PAGE_SIZE && body(muted(`Only the first ${PAGE_SIZE} are shown.`)),
     ])));

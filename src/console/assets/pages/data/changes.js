@@ -51,8 +51,11 @@ class LiveChanges extends Component {
       if (stream.readyState !== EventSource.CLOSED) this.setState({ phase: "Connecting" });
       else this.explainFailure();
     };
-    for (const kind of Object.keys(KINDS)) stream.addEventListener(kind, (event) => this.add(event));
-    stream.addEventListener("missed", () => this.setState({ problem: "Some changes were missed." }));
+    for (const kind of Object.keys(KINDS)) {
+      stream.addEventListener(kind, (event) => this.add(event));
+    }
+    stream.addEventListener("missed",
+      () => this.setState({ problem: "Some changes were missed." }));
     stream.addEventListener("end", () => this.explainFailure());
   }
 

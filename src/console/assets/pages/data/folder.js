@@ -59,7 +59,8 @@ function actions(bucket, { kind, key, version, latest }) {
  * @param {Item[]} items
  */
 function itemTable(bucket, prefix, items) {
-  const ordered = items.toSorted((a, b) => Number(b.kind === "folder") - Number(a.kind === "folder"));
+  const ordered = items.toSorted(
+    (a, b) => Number(b.kind === "folder") - Number(a.kind === "folder"));
   /** @param {Item} item */
   const name = ({ kind, key, version, latest }) => {
     const label = key.slice(prefix.length) || "(this folder)";

@@ -51,7 +51,9 @@ function editRetention(target, current) {
     run({ mode, until: chosen, bypass }) {
       if (mode && !chosen) throw new Error("Choose when the retention ends.");
       /** @type {Tree[]} */
-      const rule = mode ? [["Mode", mode], ["RetainUntilDate", new Date(chosen).toISOString()]] : [];
+      const rule = mode
+        ? [["Mode", mode], ["RetainUntilDate", new Date(chosen).toISOString()]]
+        : [];
       return putSetting(target, "retention", ["Retention", rule],
         bypass ? { "x-amz-bypass-governance-retention": "true" } : {});
     },
@@ -67,13 +69,14 @@ export function objectLockCard(target) {
     if (!locks) return body(muted("This bucket does not allow locks."));
     const [retention, hold] = locks;
     const mode = textOf(retention, "Mode").toLowerCase();
+    const until = date(textOf(retention, "RetainUntilDate"));
     const held = textOf(hold, "Status") === "ON";
     const toggleHold = () => act(
       () => putSetting(target, "legal-hold", ["LegalHold", [["Status", held ? "OFF" : "ON"]]]),
       held ? "Legal hold released." : "Legal hold placed.");
     return body(
       facts([
-        ["Retention", mode ? `Until ${date(textOf(retention, "RetainUntilDate"))} (${mode})` : "None"],
+        ["Retention", mode ? `Until ${until} (${mode})` : "None"],
         ["Legal hold", held ? badge("On", "warn") : "Off"],
       ]),
       row(
@@ -94,7 +97,8 @@ function editDefault(bucket, current) {
       !current && h("p", "Versioning must be on. Afterwards, neither can be turned off."),
       modeField(textOf(current, "Mode")),
       h("div.pair",
-        numberField("Retain new versions for", "period", { value: years || textOf(current, "Days") }),
+        numberField("Retain new versions for", "period",
+          { value: years || textOf(current, "Days") }),
         select("Unit", "unit", ["Days", "Years"], { value: years ? "Years" : "Days" })),
     ],
     action: "Save",

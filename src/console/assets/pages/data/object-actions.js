@@ -80,7 +80,8 @@ export async function deleteObject(target, afterwards) {
  * @param {string} prefix
  */
 export async function deleteFolder(bucket, prefix) {
-  const text = `Delete all objects whose names start with "${prefix}"? ${await consequence(bucket)}`;
+  const text = `Delete all objects whose names start with "${prefix}"? `
+    + await consequence(bucket);
   openDialog("Delete folder", (close, closed) => form({
     fields: h("p.name", text),
     action: "Delete",

@@ -122,7 +122,8 @@ function valueTable(namespace, keys) {
       : h("span.mono.clipped", value.slice(0, 100))), "minor"],
     ["Size", ({ size }) => bytes(size), "number"],
     ["Modified", ({ modified }) => muted(date(modified)), "minor"],
-    ["Actions", ({ key }) => row(iconButton("trash", `Delete ${key}`, () => remove(key))), "actions"],
+    ["Actions", ({ key }) => row(iconButton("trash", `Delete ${key}`, () => remove(key))),
+      "actions"],
   ]);
 }
 

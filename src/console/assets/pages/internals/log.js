@@ -13,7 +13,7 @@ import { nodeLabel } from "../cluster/shard-map.js";
 /** @import { Entry, Replica, ShardLog } from "../../api/types.js" */
 /** @import { Tone } from "../../ui/elements.js" */
 
-const DRAWN_ENTRIES = 16;
+const SHOWN_ENTRIES = 16;
 
 /** @type {Record<string, Tone | undefined>} */
 const ROLES = { leader: "good", candidate: "warn", learner: "info", down: "bad" };
@@ -38,25 +38,25 @@ const roleBadge = ({ role }) => badge(capitalize(role), ROLES[role]);
  * @param {Replica} replica
  * @param {Entry} entry
  */
-function cell({ last, commit = 0 }, { index, term }) {
-  if (last === undefined) return h("span.entry.missing", "?");
-  if (index > last) return h("span.entry.missing");
+function cell({ last, commit = 0, term: seen = 0 }, { index, term }) {
+  if (last !== undefined && index > last) return h("span.entry.missing");
+  // A replica that is down, or has not seen the term, may have another entry at this index.
+  if (seen < term) return h("span.entry.missing", "?");
   return h("span.entry", { class: `${termColor(term)} ${index > commit ? "open" : ""}` }, term);
 }
 
 /** @param {ShardLog} log */
 function diagram({ replicas, entries }) {
-  const drawn = entries.slice(-DRAWN_ENTRIES);
   // The table of replicas says the same to screen readers.
   return body(
     h("div.raft", { role: "img", "aria-label": "The newest entries on each replica" },
       h("div.raft-row", h("div.raft-label", muted("Index")),
-        h("div.raft-cells", drawn.map(({ index }) =>
-          h("span.raft-index", { key: index }, index < 1e4 ? index : `…${String(index).slice(-3)}`)))),
+        h("div.raft-cells", entries.map(({ index }) => h("span.raft-index", { key: index },
+          index < 1e4 ? index : `…${String(index).slice(-3)}`)))),
       replicas.map((replica) => h("div.raft-row", { key: replica.node },
         h("div.raft-label", h("strong", `Node ${replica.node}`), roleBadge(replica)),
         h("div.raft-cells",
-          drawn.map((entry) => h("span", { key: entry.index }, cell(replica, entry))))))),
+          entries.map((entry) => h("span", { key: entry.index }, cell(replica, entry))))))),
     h("div.row.muted",
       h("span.entry.sample.color-1"), "Committed",
       h("span.entry.sample.color-1.open"), "Written, not known to be committed",
@@ -103,7 +103,8 @@ const logView = (log) => stack(
     actions: badge("Live", "good"),
   }, log.entries.length > 0
     ? diagram(log)
-    : empty("log", "No entries", "They have been applied and removed. The next write appears here.")),
+    : empty("log", "No entries",
+      "They have been applied and removed. The next write appears here.")),
   h("div.columns",
     stack(replicasCard(log.replicas), glossary()),
     log.entries.length > 0 && entriesCard(log)));
@@ -119,4 +120,5 @@ export const logPage = ({ path: [shard = "0"] }) => page({
     action: "Show",
     run: ({ number }) => navigate(href(["log", number])),
   })),
-}, load(() => get(path`/v1/shards/${shard}/log`, { limit: 50 }), logView, { every: 1000 }));
+}, load(() => get(path`/v1/shards/${shard}/log`, { limit: SHOWN_ENTRIES }), logView,
+  { every: 1000 }));

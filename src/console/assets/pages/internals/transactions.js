@@ -34,7 +34,7 @@ function experiment(namespaces) {
       fields: [
         select("Namespace", "namespace", namespaces.map(({ name }) => name)),
         textArea("Keys, one per line", "keys", {
-          value: "demo/anna\ndemo/bob\ndemo/carol", rows: 4, required: true,
+          value: "demo/cart\ndemo/order\ndemo/stock", rows: 4, required: true,
         }),
         field("Value", "value", { value: "100" }),
         checkbox("Only if the keys are absent", "absent", "Run it twice to see an abort."),
@@ -73,7 +73,7 @@ const openTransactions = ({ transactions, waits, silent_nodes: silent }) => [
       ["Locked keys", ({ locked_keys: keys }) => count(keys ?? 0), "number minor"],
       ["Age", ({ age_s: age }) => seconds(age), "number"],
     ]),
-  waits.length > 0 && h("div", table("Waits", waits.slice(0, PAGE_SIZE), (it) => waits.indexOf(it), [
+  waits.length > 0 && h("div", table("Waits", waits.slice(0, PAGE_SIZE), JSON.stringify, [
     ["Requests wait for", (wait) => h("span.name", lockedBy(wait)), "main"],
     ["Shard", ({ shard }) => shard, "number"],
     ["Locked by", (wait) => h("span.mono", wait.held_by.join(", ")), "minor"],

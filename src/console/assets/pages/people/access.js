@@ -74,7 +74,7 @@ function checker(users, chosen) {
     }))),
     card({ title: "Answer" }, h("div", { role: "status" }, verdict
       ? answer(verdict)
-      : empty("shield", "Describe a request", "It is only checked. Nothing is read or changed.")))));
+      : empty("shield", "Describe a request", "Nothing is read or changed by the check.")))));
 }
 
 /** @param {import("../../lib/router.js").Route} route */

@@ -48,7 +48,8 @@ async function fetchUsersWithUsage() {
 const usersPage = () => page({
   title: "Users",
   about: "Give each person and each application a user of its own.",
-  actions: may("ManageUsers") && button("Create user", createUser, { icon: "plus", kind: "primary" }),
+  actions: may("ManageUsers")
+    && button("Create user", createUser, { icon: "plus", kind: "primary" }),
 }, card({}, load(fetchUsersWithUsage, (users) => (users.length === 0
   ? empty("user", "No users yet", "With users, root's key can stay in a safe.")
   : namedTable("Users", users, [
@@ -127,7 +128,8 @@ function userDetails(user) {
         url: (group) => path`/v1/groups/${group}/members/${name}`,
       }),
       relationCard({
-        title: "Policies", owner: name, kind: "policies", names: user.policies, add: "Attach policy",
+        title: "Policies", owner: name, kind: "policies", names: user.policies,
+        add: "Attach policy",
         none: "None. Without any, also through groups, a user has all rights to its own data.",
         url: (policy) => path`/v1/users/${name}/policies/${policy}`,
       })),
