@@ -23,7 +23,7 @@ ROOT_FILES = ("README.md", "CONTRIBUTING.md", "CHANGELOG.md", "LICENSE", "CMakeL
 # What operators read.
 GUIDES = tuple(f"docs/{name}.md" for name in (
     "OPERATING", "CONFIGURING", "SETTINGS", "API", "METRICS", "DATA", "INSTALLING", "S3", "KEY_VALUE", "USERS",
-    "LIMITS", "COMPATIBILITY", "MOVING", "TROUBLESHOOTING", "SCALING", "CHANGES", "BACKUP"))
+    "TENANTS", "LIMITS", "COMPATIBILITY", "MOVING", "TROUBLESHOOTING", "SCALING", "CHANGES", "BACKUP"))
 MUTANTS = "scenarios/mutants/README.md"
 FENCE = re.compile(r"^(?:    |```)")
 LINK = re.compile(r"\[[^\]]*\]\(([^)\s]+)\)")
