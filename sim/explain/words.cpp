@@ -72,6 +72,9 @@ constexpr std::array<std::string_view, shard::Payload::kCount> kNames = {
     "release held bodies",
     "restore users",
     "put registry",
+    "create tenant",
+    "delete tenant",
+    "set quota",
 };
 static_assert(!kNames.back().empty(), "every kind of command needs a name");
 

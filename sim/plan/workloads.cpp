@@ -32,6 +32,7 @@ std::vector<Area> areas_of(const Workloads& workloads) {
   if (workloads.model) out.insert(out.end(), {{"router/txn/", 100}, {"router/", 80}});
   if (workloads.versions) out.insert(out.end(), {{"router/objects/", 100}, {"router/", 80}});
   if (workloads.configuration) out.insert(out.end(), {{"router/bucket", 100}, {"s3/", 80}});
+  if (workloads.tenants) out.push_back({"router/bucket", 100});
   if (workloads.ledger) {
     out.insert(
         out.end(),
@@ -58,6 +59,7 @@ Workloads draw_workloads(Rng rng, Theme theme, const Scenario& scenario) {
   if (scenario.budget == 0 || scenario.ops == 0) return out;
   out.ledger = scenario.ledger_steps != 0;
   out.model = scenario.model_steps != 0;
+  out.tenants = scenario.tenant_steps != 0;
   out.bank = theme == Theme::kTransactions;
   // These themes are about what the S3 clients write.
   const bool objects = theme == Theme::kBuckets || theme == Theme::kSpace;
@@ -68,9 +70,10 @@ Workloads draw_workloads(Rng rng, Theme theme, const Scenario& scenario) {
   for (int kinds = rng.chance(1, 4) ? 2 : 1; kinds > 0; --kinds)
     out.*rng.pick(kKinds) = true;
   out.versions = out.versions && !out.ledger;
+  out.tenants = rng.chance(1, 5);
   // The limit applies to root too, so these would not get their buckets.
   if (scenario.buckets_per_user != 0)
-    out.versions = out.configuration = out.ledger = out.model = false;
+    out.versions = out.configuration = out.ledger = out.model = out.tenants = false;
   return out;
 }
 
@@ -100,11 +103,14 @@ void add_workloads(Rng rng, const Workloads& workloads, const Scenario& scenario
   if (workloads.model)
     plan.model_steps = scenario.model_steps != 0 ? scenario.model_steps : draw_log(rng, 60, 160);
   // The first release lacks their features.
-  if (workloads.configuration || workloads.ledger || workloads.model) plan.old_nodes = 0;
+  if (workloads.configuration || workloads.ledger || workloads.model || workloads.tenants)
+    plan.old_nodes = 0;
   // Mostly where there are transactions to list.
   const bool transactions = workloads.bank || workloads.ledger || workloads.model;
   if (scenario.budget != 0 && scenario.ops != 0 && rng.chance(transactions ? 4 : 1, 8))
     plan.operator_steps = draw_log(rng, 15, 50);
+  if (workloads.tenants)
+    plan.tenant_steps = scenario.tenant_steps != 0 ? scenario.tenant_steps : draw_log(rng, 60, 160);
 }
 
 void draw_holds(Rng rng, const Workloads& workloads, const Scenario& scenario, Plan& plan) {

@@ -17,9 +17,10 @@ struct Workloads {
   bool configuration = false;  // Plan::curator_steps
   bool ledger = false;         // Plan::ledger_steps
   bool model = false;          // Plan::model_steps
+  bool tenants = false;        // Plan::tenant_steps
 
-  bool any() const { return bank || versions || configuration || ledger || model; }
-  bool need_buckets() const { return versions || configuration || ledger || model; }
+  bool any() const { return bank || need_buckets(); }
+  bool need_buckets() const { return versions || configuration || ledger || model || tenants; }
 };
 
 Workloads draw_workloads(Rng rng, Theme theme, const Scenario& scenario);

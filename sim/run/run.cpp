@@ -24,6 +24,7 @@
 #include "sim/workload/ledger/ledger_workload.h"
 #include "sim/workload/model/model_workload.h"
 #include "sim/workload/operator.h"
+#include "sim/workload/tenants/tenant_workload.h"
 #include "sim/workload/user_policy.h"
 #include "sim/workload/versioning.h"
 
@@ -406,10 +407,11 @@ class OneRun {
   ChangeFeedWorkload change_feed_{*world_, plan_, cluster_, verdict_};
   ModelWorkload model_{*world_, plan_, cluster_};
   OperatorWorkload operator_{*world_, plan_, cluster_};
+  TenantWorkload tenants_{*world_, plan_, cluster_};
   // The order is that of their fibers, so changing it changes the trace of every seed.
   const std::vector<Workload*> workloads_ = {
       &s3_,          &bank_,        &versioning_, &bucket_config_, &expiry_,
-      &user_policy_, &change_feed_, &ledger_,     &model_,         &operator_};
+      &user_policy_, &change_feed_, &ledger_,     &model_,         &operator_, &tenants_};
   Instant next_look_{};
   Instant witnesses_lost_since_ = kNever;
   Instant stuck_from_ = kNever;  // since when no progress is required any more

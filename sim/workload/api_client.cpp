@@ -18,6 +18,10 @@ bool ApiClient::Answer::is(std::string_view error) const {
   return status >= 400 && body.find(fmt::format("\"{}\"", error)) != std::string::npos;
 }
 
+auth::Credentials ApiClient::root_keys() {
+  return {std::string(kAccessKey), std::string(kSecretKey)};
+}
+
 bool ApiClient::expect(const std::string& checker, const Answer& answer,
                        std::initializer_list<int> statuses) const {
   if (std::ranges::count(statuses, answer.status) > 0) return true;
@@ -41,8 +45,7 @@ ApiClient::Answer ApiClient::ask(std::string_view method, const std::string& tar
   head.method = method;
   head.target = target;
   head.headers = headers;
-  head.headers.append("Authorization",
-                      auth::make_basic({std::string(kAccessKey), std::string(kSecretKey)}));
+  head.headers.append("Authorization", auth::make_basic(keys));
   const Instant asked = runtime.clock().now();
   auto response = connection->request(head, body, after(runtime.clock(), kAnswerTime), 1 << 20);
   if (!response.ok()) return {};

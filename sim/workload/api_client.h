@@ -9,6 +9,7 @@
 #include <string>
 #include <string_view>
 
+#include "auth/credentials.h"
 #include "http/client.h"
 #include "runtime/runtime.h"
 #include "sim/cluster/cluster.h"
@@ -48,8 +49,11 @@ class ApiClient {
   bool expect(const std::string& checker, const Answer& answer,
               std::initializer_list<int> statuses) const;
 
+  static auth::Credentials root_keys();
+
   Runtime& runtime;
   Rng rng;
+  auth::Credentials keys = root_keys();
 
  private:
   Cluster& cluster_;
