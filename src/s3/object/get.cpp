@@ -214,9 +214,9 @@ Outcome<Fetched> fetch(Context& context, const Request& request, const Asked& wa
   return from_store(Status(Code::kExhausted));
 }
 
-// Without a signature, any link could change the headers of the answer, such as its Content-Type.
-Check refuse_unsigned_overrides(const Request& request) {
-  if (!request.auth.access_key.empty()) return good();
+// Without credentials, any link could change the headers of the answer, such as its Content-Type.
+Check refuse_anonymous_overrides(const Caller& caller, const Request& request) {
+  if (caller.access.who.kind != auth::Principal::Kind::kAnonymous) return good();
   const bool any = std::any_of(kOverrides.begin(), kOverrides.end(), [&](const Override& each) {
     return request.target.query.has(each.parameter);
   });
@@ -226,7 +226,6 @@ Check refuse_unsigned_overrides(const Request& request) {
 }
 
 Outcome<Asked> asked_for(const Request& request) {
-  DRUMLIN_S3_TRY(refuse_unsigned_overrides(request));
   Asked out;
   out.range_text = request.head.headers.get("Range");
   out.range = parse_range(out.range_text);
@@ -294,6 +293,7 @@ Check add_tags_if_asked(const Context& context, const Request& request, const As
 }
 
 Outcome<Response> answer(Context& context, const Request& request, bool with_body) {
+  DRUMLIN_S3_TRY(refuse_anonymous_overrides(context.caller, request));
   DRUMLIN_S3_ASSIGN(Asked asked, asked_for(request));
   DRUMLIN_S3_ASSIGN(asked.version, version_asked(request));
   DRUMLIN_S3_ASSIGN(asked.customer_key, customer_key_of(request.head.headers));
