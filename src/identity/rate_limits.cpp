@@ -14,14 +14,18 @@ constexpr Duration kMaxByteDebt = 3 * RateLimits::kBurst;
 constexpr Duration kStopCheck = 200ms;
 constexpr size_t kAccountsBeforeCleaning = 4096;
 
-Instant paid_after(Instant paid, Instant now, uint64_t amount, uint64_t per_s) {
+}  // namespace
+
+void RateLimits::Limit::set_rate(uint64_t rate) {
+  if (rate != per_s) *this = {rate};
+}
+
+Instant RateLimits::Limit::paid_after(uint64_t amount, Instant now) const {
   if (per_s == 0) return now;
   const std::chrono::duration<double> cost(static_cast<double>(amount) /
                                            static_cast<double>(per_s));
   return std::max(paid, now) + std::chrono::duration_cast<Duration>(cost);
 }
-
-}  // namespace
 
 RateLimits::RateLimits(observe::Metrics& metrics)
     : refusals_(metrics.counter("drumlin_rate_refusals_total",
@@ -32,18 +36,20 @@ bool RateLimits::take_request(const Payer& payer, Instant now) {
   return accounts_.with([&](Accounts& accounts) {
     if (accounts.size() > kAccountsBeforeCleaning) {
       std::erase_if(accounts, [now](const auto& each) {
-        return std::max(each.second.requests_paid, each.second.bytes_paid) < now;
+        return std::max(each.second.requests.paid, each.second.bytes.paid) < now;
       });
     }
     const std::array<std::pair<Account*, auth::Rates>, 2> both = {
         {{&accounts[payer.user], payer.own},
          {&accounts[first_user_of(tenant_of_user(payer.user))], payer.tenant}}};
     for (const auto& [account, rates] : both) {
-      if (paid_after(account->requests_paid, now, 1, rates.requests) > now + kBurst) return false;
-      if (rates.bytes != 0 && account->bytes_paid > now + kMaxByteDebt) return false;
+      account->requests.set_rate(rates.requests);
+      account->bytes.set_rate(rates.bytes);
+      if (account->requests.paid_after(1, now) > now + kBurst) return false;
+      if (account->bytes.paid > now + kMaxByteDebt) return false;
     }
     for (const auto& [account, rates] : both)
-      account->requests_paid = paid_after(account->requests_paid, now, 1, rates.requests);
+      account->requests.paid = account->requests.paid_after(1, now);
     return true;
   });
 }
@@ -53,9 +59,10 @@ Instant RateLimits::take_bytes(const Payer& payer, size_t bytes, Instant now) {
     Instant due = now;
     const auto take = [&](uint64_t holder, uint64_t per_s) {
       if (per_s == 0) return;
-      Instant& paid = accounts[holder].bytes_paid;
-      due = std::max(due, paid - kBurst);
-      paid = paid_after(paid, now, bytes, per_s);
+      // An account that exists has the rate of the latest request, which may be newer.
+      Limit& limit = accounts.try_emplace(holder, Account{{}, {per_s}}).first->second.bytes;
+      due = std::max(due, limit.paid - kBurst);
+      limit.paid = limit.paid_after(bytes, now);
     };
     take(payer.user, payer.own.bytes);
     take(first_user_of(tenant_of_user(payer.user)), payer.tenant.bytes);

@@ -35,9 +35,17 @@ class RateLimits {
   }
 
  private:
+  struct Limit {
+    uint64_t per_s = 0;  // 0: none
+    Instant paid{};
+
+    // Forgets what is owed at another rate, or a raised limit could stay shut for days.
+    void set_rate(uint64_t rate);
+    Instant paid_after(uint64_t amount, Instant now) const;
+  };
   struct Account {
-    Instant requests_paid{};
-    Instant bytes_paid{};
+    Limit requests;
+    Limit bytes;
   };
   struct Payer {
     uint64_t user = 0;

@@ -19,7 +19,7 @@ constexpr Duration kAnswerTime = 20s;
 
 Code code_of(int status) {
   if (status == 400) return Code::kInvalidArgument;
-  if (status == 401) return Code::kPermissionDenied;
+  if (status == 401 || status == 403) return Code::kPermissionDenied;
   if (status == 404) return Code::kNotFound;
   if (status == 409 || status == 412) return Code::kFailedPrecondition;
   return status == 500 ? Code::kOutcomeUnknown : Code::kUnavailable;

@@ -11,10 +11,8 @@ namespace drumlin::api {
 namespace {
 
 // kPermissionDenied with the reason, or an error of the store.
-Status judge(const AdminCall& request, const auth::Access& access, const std::string& bucket,
-             const std::string& key) {
-  const bool creates = access.action == "s3:CreateBucket" || access.action == "kv:CreateNamespace";
-  if (bucket.empty() || creates) return auth::authorize(access, {bucket});
+Status judge_in_bucket(const AdminCall& request, const auth::Access& access,
+                       const std::string& bucket, const std::string& key) {
   store::Store& store = request.services.store;
   const store::Call call{request.deadline(), access};
   Status may = store.ask(store::CheckBucket{bucket, key, {}, /*conclusive=*/true}, call).status();
@@ -25,6 +23,19 @@ Status judge(const AdminCall& request, const auth::Access& access, const std::st
   DRUMLIN_ASSIGN(const auto got, store.ask(store::GetObject{bucket, key, false}, call));
   if (got.found) return {};
   return {Code::kPermissionDenied, "no policy allows it"};
+}
+
+Status judge(const AdminCall& request, const auth::Access& access, const std::string& bucket,
+             const std::string& key) {
+  const bool creates = access.action == "s3:CreateBucket" || access.action == "kv:CreateNamespace";
+  if (bucket.empty() || creates) return auth::authorize(access, {bucket});
+  Status may = judge_in_bucket(request, access, bucket, key);
+  if (!may.is(Code::kPermissionDenied)) return may;
+  // The reason would show another tenant's policy, and whether its object exists.
+  const Status visible = request.ask(store::GetBucket{bucket}).status();
+  if (visible.is(Code::kPermissionDenied))
+    return {Code::kPermissionDenied, "it belongs to another tenant"};
+  return visible.ok() || visible.is(Code::kNotFound) ? may : visible;
 }
 
 }  // namespace

@@ -188,6 +188,11 @@ PolicyActions named_admin_actions(const Json& json) {
   return out;
 }
 
+bool names_unknown_admin_action(const Json& json) {
+  return (lower(json.text).starts_with(kAdminPrefix) && matching_actions(json.text).none()) ||
+         std::ranges::any_of(json.items, names_unknown_admin_action);
+}
+
 // Each string must match an action that the policy can decide.
 Result<std::vector<PolicyActions>> parse_actions(const Json& json, bool of_bucket,
                                                  std::string& detail) {
@@ -400,6 +405,9 @@ Result<PolicyStatement> PolicyStatement::parse(const PolicyJson& json, std::stri
   const PolicyActions admin = admin_actions();
   if (out.allows)
     out.actions &= action.negated ? ~admin : ~admin | named_admin_actions(*action.json);
+  // A misspelt denial, or one written for another product, must not leave "admin:*" in force.
+  if (!out.allows && !action.negated && names_unknown_admin_action(*action.json))
+    out.actions |= admin;
   // The statement has no effect here, and other services have their own resources and keys.
   if (!of_bucket && out.actions.none()) return out;
   const bool only_admin = !of_bucket && (out.actions & ~admin).none();

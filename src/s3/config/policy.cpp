@@ -7,6 +7,7 @@
 
 #include "auth/acl.h"
 #include "auth/policy/policy.h"
+#include "base/tenant.h"
 #include "s3/protocol/operations.h"
 #include "s3/xml.h"
 
@@ -27,7 +28,8 @@ std::string unknown_among(const std::vector<std::string>& named,
   return {};
 }
 
-// Rejects unknown principals: they are mistakes, and another user may get the name later.
+// Rejects unknown principals: they are mistakes, and another user may get the name later. Users of
+// other tenants are known only by id, so that the answer does not reveal their names.
 Check check_principals(const Context& context, const auth::BucketPolicy& policy) {
   const std::vector<std::string> names = policy.named_users();
   const std::vector<std::string> ids = policy.named_ids();
@@ -35,10 +37,12 @@ Check check_principals(const Context& context, const auth::BucketPolicy& policy)
   const auto table = context.store.ask(store::GetUsers{}, store::for_front(context.deadline()));
   if (!table.ok()) return from_store(table.status());
   const std::string& root = context.settings.access_key;
+  const auth::Principal& who = context.caller.access.who;
   std::vector<std::string> known_names;
   std::vector<std::string> known_ids = {auth::canonical_user_id(shard::kRootUser, root)};
   for (const shard::UserRecord& user : (*table)->users()) {
-    known_names.push_back(user.name);
+    if (who.is_root() || tenant_of_user(user.id) == tenant_of_user(who.user))
+      known_names.push_back(user.name);
     known_ids.push_back(auth::canonical_user_id(user.id, root));
   }
   constexpr std::string_view kInvalid = "Invalid principal in policy";
