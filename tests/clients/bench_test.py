@@ -103,6 +103,14 @@ class Bench(unittest.TestCase):
             self.assertEqual(each["errors"], {})
             self.assertGreater(each["server_cpu_us_per_op"], 0)
 
+    def test_a_tenant_beside_one_above_its_limit(self) -> None:
+        report, = self.bench("tenants", "--nodes", "1", "--op", "get", "--rate-limit", "20", "--rounds", "1",
+                             "--seconds", "1", "--warm-up", "0.2")["tenants"]
+        self.assertEqual([(turn["phase"], turn["quiet"]["errors"], turn["noisy"] and list(turn["noisy"]["errors"]))
+                          for turn in report["turns"]],
+                         [("alone", {}, None), ("limited", {}, ["503 SlowDown"]), ("unlimited", {}, [])])
+        self.assertIn("medians of p99", self.output)
+
     def test_errors_are_told(self):
         report = self.bench("load", "--nodes", "1", "--op", "put", "--bytes", "9m", "--connections", "1",
                             "--seconds", "0.5", "--warm-up", "0", "--set", "storage.kv=memory")  # takes less than 8 MiB

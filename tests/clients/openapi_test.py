@@ -17,6 +17,8 @@ from world import World, WorldTest
 # What needs a fault: full disks, nodes that are away or old, a delete at the same moment.
 NEED_A_FAULT = {500, 501, 503, 507}
 NEED_A_RACE = {(name, 409) for name in ("putValue", "deleteValue", "changeTtl", "runBatch", "runTransaction")}
+# A session policy, which admin_policy_test.py tries.
+NEED_A_SESSION = {("getUsage", 403)}
 
 Json = dict[str, typing.Any]
 Key = tuple[str, str]
@@ -72,7 +74,8 @@ class Document:
         known = {each["name"]: each for each in map(self.resolve, common + operation.get("parameters", []))}
         headers = {"Authorization": "Basic " + base64.b64encode(":".join(key).encode()).decode()}
         query = {}
-        for parameter, value in ((each.replace("_", "-"), value) for each, value in values.items()):
+        for parameter, value in ((each if each in known else each.replace("_", "-"), value)
+                                 for each, value in values.items()):
             text = json.dumps(value) if isinstance(value, bool) else str(value)
             if known[parameter]["in"] == "header":
                 headers[parameter] = text
@@ -125,6 +128,49 @@ class OpenApiTest(WorldTest):
         answer = self.api.call(name, key, body, **values)
         self.assertEqual(answer.status, status, f"{name} {values}: {answer.body!r}")
         return answer
+
+    def administration(self, mine: Key, other: Key) -> None:
+        """`mine` owns the namespace "things"."""
+        basic = {"Authorization": "Basic " + base64.b64encode(":".join(self.root).encode()).decode()}
+        acme = b'{"name": "acme"}'
+        self.expect(201, "createTenant", self.root, acme, x_drumlin_request_id="used")
+        self.expect(409, "createTenant", self.root, acme)
+        self.expect(400, "createTenant", self.root, b'{"name": "a b"}')
+        self.api.send("POST", "/v1/users", b'{"name": "acme/admin"}', basic)
+        self.api.send("PUT", "/v1/users/acme%2Fadmin/policies/admin", None, basic)
+        key = json.loads(self.api.send("POST", "/v1/users/acme%2Fadmin/keys", b"", basic).body)
+        admin = (key["access_key"], key["secret_key"])
+        for _ in self.world.nodes:  # listing makes each read the table of users
+            self.expect(200, "listTenants", self.root)
+        self.expect(403, "listTenants", admin)
+        self.expect(403, "createTenant", admin, acme)
+
+        self.expect(204, "setQuota", self.root, tenant="acme", bytes=1, objects=2, requests_per_s=999, bytes_per_s="none")
+        self.expect(204, "setQuota", self.root, namespace="things", objects=0)
+        self.expect(403, "putValue", mine, b"x", namespace="things", key="above the quota")
+        self.expect(200, "getUsage", self.root)
+        self.expect(200, "getUsage", other)
+        self.expect(204, "removeQuota", self.root, namespace="things")
+        for name, limit in (("setQuota", {"bytes": 1}), ("removeQuota", {})):
+            self.expect(400, name, self.root, **limit)
+            self.expect(403, name, admin, tenant="acme", **limit)
+            self.expect(404, name, self.root, user="nobody", **limit)
+            self.expect(409, name, self.root, tenant="acme", x_drumlin_request_id="used", **limit)
+
+        asked = {"action": "kv:GetValue", "namespace": "things", "key": "k"}
+        self.expect(200, "checkAccess", admin, user="admin", **asked)
+        self.expect(400, "checkAccess", admin, user="admin", action="kv:GetValue")
+        self.expect(403, "checkAccess", admin, user="default/nobody", **asked)
+        self.expect(404, "checkAccess", admin, user="nobody", **asked)
+
+        self.expect(403, "deleteTenant", admin, tenant="acme")
+        self.expect(409, "deleteTenant", self.root, tenant="acme")
+        self.api.send("DELETE", "/v1/users/acme%2Fadmin", None, basic)
+        self.expect(204, "deleteTenant", self.root, tenant="acme")
+        self.expect(404, "deleteTenant", self.root, tenant="acme")
+        for name in ("listTenants", "deleteTenant", "getUsage"):
+            method, path, operation, _ = self.api.operations[name]
+            self.api.judge(name, operation, self.api.send(method, path.format(tenant="acme") + "?all", None, basic))
 
     def test_the_document_is_sound(self) -> None:
         for schema in self.api.text["components"]["schemas"].values():
@@ -227,6 +273,7 @@ class OpenApiTest(WorldTest):
         self.expect(404, "changeTtl", mine, **at, key="none", ttl=1)
 
         self.several(mine, other)
+        self.administration(mine, other)
 
         for name in ("getValue", "headValue", "putValue", "deleteValue"):
             body = b"x" if name == "putValue" else None
@@ -251,7 +298,7 @@ class OpenApiTest(WorldTest):
 
         described = {(name, int(status)) for name, (_, _, operation, _) in self.api.operations.items()
                      for status in operation["responses"] if int(status) not in NEED_A_FAULT}
-        self.assertEqual(described - NEED_A_RACE, self.api.seen)
+        self.assertEqual(described - NEED_A_RACE - NEED_A_SESSION, self.api.seen)
 
 
 class Three(OpenApiTest):

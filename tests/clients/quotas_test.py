@@ -106,7 +106,7 @@ class Storage(WithQuotas):
         self.expect(200, self.user, "POST", "/v1/transactions",
                     {"namespace": space, "writes": [{"key": "a", "delete": True}, writes[2]]})
         self.expect(204, self.user, "PATCH", f"/v1/kv/{space}/b?ttl=1000")
-        eventually(lambda: self.used("namespace", space) == (4, 2))
+        self.assertEqual(self.used("namespace", space), (4, 2))
 
     def test_versions_count(self) -> None:
         self.mine.put_bucket_versioning(Bucket=self.name, VersioningConfiguration={"Status": "Enabled"})
@@ -243,6 +243,17 @@ class Overshoot(WithQuotas):
         self.assertEqual(self.used(), (accepted * size, accepted))
         self.assertGreaterEqual(accepted * size, quota)
         self.assertLessEqual(accepted * size, quota + quota // 100 + writers * size)
+
+    def test_transactions_count_once_they_are_answered(self) -> None:
+        self.limit("bucket", self.name, objects=16)
+        keys = [{"bucket": self.name, "key": str(number)} for number in range(16)]
+        for turn in range(30):
+            self.expect(200, self.user, "POST", "/v1/transactions", {"writes": [{**key, "value": ""} for key in keys]},
+                        node=turn % 3)
+            self.assertFalse(self.write(0, 0))
+            self.expect(200, self.user, "POST", "/v1/transactions", {"writes": [{**key, "delete": True} for key in keys]},
+                        node=turn % 3)
+            self.assertEqual(self.used(), (0, 0))
 
     def test_every_node_obeys_a_buckets_quota_at_once(self) -> None:
         for limit, accepted in (("none", True), (0, False), (100, True)):

@@ -177,6 +177,27 @@ def wait_until(true: Callable[[], bool], what: str, patience: float = PATIENCE_S
         time.sleep(0.02)
 
 
+def wrong_usage(store: Store) -> list[str]:
+    """The buckets whose usage differs from their listed versions and uploads, once all are counted."""
+    wait_until(lambda: store.api("GET", "/v1/usage")["counted"], "earlier data is not counted")
+    s3 = store.client()
+
+    def listed(operation: str, field: str, **which: str) -> list[Json]:
+        pages = s3.get_paginator(operation).paginate(**which)
+        return [item for page in pages for item in page.get(field, [])]
+
+    wrong = []
+    for row in store.api("GET", "/v1/usage")["buckets"]:
+        bucket = row["name"]
+        sizes = [each["Size"] for each in listed("list_object_versions", "Versions", Bucket=bucket)]
+        for upload in uploads_in(s3, bucket):
+            which = {"Bucket": bucket, "Key": upload["Key"], "UploadId": upload["UploadId"]}
+            sizes.append(sum(part["Size"] for part in listed("list_parts", "Parts", **which)))
+        if (row["objects"], row["bytes"]) != (len(sizes), sum(sizes)):
+            wrong.append(f"{row} instead of {len(sizes)} objects with {sum(sizes)} bytes")
+    return wrong
+
+
 def log_of(node: cluster.Node) -> str:
     with open(node.log, encoding="utf-8") as log:
         return log.read()
@@ -236,17 +257,19 @@ def read_upload(s3: Json, bucket: str, listed: Json) -> Json:
     return {**plain(listed), "parts": plain(parts)}
 
 
+def uploads_in(s3: Json, bucket: str) -> list[Json]:
+    try:
+        return s3.list_multipart_uploads(Bucket=bucket).get("Uploads", [])
+    except botocore.exceptions.ClientError as error:
+        if error.response["ResponseMetadata"]["HTTPStatusCode"] != 501:
+            raise
+        return []  # the engine "memory" has none
+
+
 def read_bucket(s3: Json, listed: Json) -> Json:
     name = listed["Name"]
     pages = list(s3.get_paginator("list_objects_v2").paginate(Bucket=name, FetchOwner=True))
-    try:
-        uploads = s3.list_multipart_uploads(Bucket=name).get("Uploads", [])
-    except botocore.exceptions.ClientError as error:
-        if (
-            error.response["ResponseMetadata"]["HTTPStatusCode"] != 501
-        ):  # the engine "memory" has none
-            raise
-        uploads = []
+    uploads = uploads_in(s3, name)
     return {
         **plain(listed),
         "owner": s3.get_bucket_acl(Bucket=name)["Owner"]["ID"],

@@ -126,11 +126,16 @@ def read_features(store: Store, node: int = 0) -> Json:
     settings = {name: getattr(s3, "get_" + name)(Bucket=BUCKET) for name in CONFIGURATION}
     for answer in settings.values():
         del answer["ResponseMetadata"]
+    answers = {path: store.api("GET", path, node=node) for path in ANSWERS}
+    # This policy is built in since 0.2.0, and is not stored data.
+    built_in = {"name": "admin", "changed": None, "users": [], "groups": []}
+    policies = answers["/v1/policies"]["policies"]
+    policies[:] = [each for each in policies if each != built_in]
     return {
         "versions": [read_version(s3, each) for each in listed["Versions"]],
         "markers": plain(listed["DeleteMarkers"]),
         "configuration": plain(settings),
-        "answers": {path: store.api("GET", path, node=node) for path in ANSWERS},
+        "answers": answers,
     }
 
 

@@ -9,7 +9,7 @@ import os
 import pathlib
 import unittest
 
-from contents import ARCHIVES, Json, Store, differences, read, read_surface, wait_until
+from contents import ARCHIVES, Json, Store, differences, read, read_surface, wait_until, wrong_usage
 from later_features import read_features, use_features
 from world import BINARY
 
@@ -75,6 +75,7 @@ class Opened(unittest.TestCase):
         # Any node asks the leaders of the shards; verify() reads what each node itself has.
         self.assertEqual(differences(kept, read(store, secrets)), [])
         self.assertEqual(store.verify(), [])
+        self.assertEqual(wrong_usage(store), [])
 
     def write(self, store: Store, about: Json) -> None:
         s3 = store.client()

@@ -24,7 +24,7 @@ from collections.abc import Callable
 
 import botocore.exceptions
 from botocore.exceptions import ClientError
-from contents import Json, Store, differences, everywhere, log_of, read, wait_until
+from contents import Json, Store, differences, everywhere, log_of, read, wait_until, wrong_usage
 from fill import body_of
 from later_features import level_of, lines, read_features
 from make import SETTINGS as SMALL
@@ -287,6 +287,7 @@ class Upgrade(unittest.TestCase):
         newest = level_of(BINARY)
         wait_until(lambda: self.levels() == {newest}, "a shard stays at an earlier feature level")
         self.verify()
+        self.assertEqual(wrong_usage(self.store), [])
 
     def test_the_cluster_grows_after_its_last_node_is_upgraded(self) -> None:
         self.let_them_work()
