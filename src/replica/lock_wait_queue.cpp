@@ -115,7 +115,8 @@ std::vector<LockWaitQueue::Wait> LockWaitQueue::waits() const {
           const auto holders = locks_().holders_of(claim);
           return std::find(holders.begin(), holders.end(), read->writer) != holders.end();
         });
-    if (locked != read->claims.end()) add(*locked, read->since);
+    // A measurement of usage has no key to show.
+    if (locked != read->claims.end() && !locked->name.empty()) add(*locked, read->since);
   }
   std::vector<Wait> out;
   for (auto& [name, wait] : found)

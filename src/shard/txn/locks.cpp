@@ -322,6 +322,9 @@ std::vector<Claim> claims_of_query(std::string_view query) {
   if (const auto* list = get_if<ListPartition>(&*decoded)) {
     return {{lock_name(list->incarnation, list->prefix), false, true}};
   }
+  // A transaction is acknowledged before all shards have written, and a quota must count it. The
+  // query has no incarnations, so it claims every key.
+  if (get_if<GetUsage>(&*decoded) != nullptr) return {{"", false, true}};
   return {};
 }
 
