@@ -1,5 +1,6 @@
 #include "node/views/history.h"
 
+#include <algorithm>
 #include <boost/json.hpp>
 #include <map>
 
@@ -12,6 +13,8 @@ namespace {
 
 constexpr Duration kHistoryStep = 10s;
 constexpr uint64_t kHistorySteps = 1h / kHistoryStep;
+// These last as long as the client wants, which says nothing about the node's latency.
+constexpr std::array kWaitingOperations{"Changes", "Consumers", "ListenBucketNotification"};
 
 uint64_t step_at(WallTime time) {
   return static_cast<uint64_t>(time.time_since_epoch() / kHistoryStep);
@@ -29,11 +32,18 @@ History::Figures History::totals() const {
                            const std::pair<std::string, std::string>& label) {
     return metrics.total("drumlin_s3_" + name, label) + metrics.total("drumlin_kv_" + name, label);
   };
+  const auto of_timed = [&](const std::string& name) {
+    double sum = of_both(name, {});
+    for (const char* const operation : kWaitingOperations)
+      sum -= of_both(name, {"operation", operation});
+    return std::max(sum, 0.0);
+  };
   return {static_cast<uint64_t>(of_both("requests_total", {})),
           static_cast<uint64_t>(of_both("requests_total", {"class", "5xx"})),
           static_cast<uint64_t>(metrics.total("drumlin_http_received_bytes_total")),
           static_cast<uint64_t>(metrics.total("drumlin_http_sent_bytes_total")),
-          static_cast<uint64_t>(of_both("request_seconds", {}) * 1e6)};
+          static_cast<uint64_t>(of_timed("requests_total")),
+          static_cast<uint64_t>(of_timed("request_seconds") * 1e6)};
 }
 
 // Samples end at multiples of the step in cluster time, so those of all nodes can be added.
@@ -45,8 +55,9 @@ void History::run(Cancellation& stop) {
     if (!parts_.runtime.sleep_for(left, &stop).ok()) return;
     const Figures after = totals();
     Sample& sample = samples_.emplace_back(Sample{step});
+    // Rounding can make a sum smaller than it was.
     for (size_t i = 0; i < kFigures; ++i)
-      sample.growth.at(i) = after.at(i) - before.at(i);
+      sample.growth.at(i) = after.at(i) - std::min(before.at(i), after.at(i));
     before = after;
     if (samples_.size() > kHistorySteps) samples_.pop_front();
   }
@@ -80,7 +91,7 @@ std::string History::json() const {
   for (const auto& [step, sum] : sums) {
     if (step + kHistorySteps <= last || step > last) continue;
     const auto rate = [](uint64_t n) { return static_cast<double>(n) / to_seconds(kHistoryStep); };
-    const auto requests = static_cast<double>(std::max<uint64_t>(sum[kRequests], 1));
+    const auto requests = static_cast<double>(std::max<uint64_t>(sum[kTimed], 1));
     samples.push_back(boost::json::object{
         {"time", step * (kHistoryStep / 1s)},
         {"requests_per_s", rate(sum[kRequests])},

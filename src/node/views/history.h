@@ -24,7 +24,8 @@ class History {
   std::string json() const;
 
  private:
-  enum Figure : uint8_t { kRequests, kErrors, kReceived, kSent, kMicroseconds, kFigures };
+  // kMicroseconds is the time that the kTimed requests took.
+  enum Figure : uint8_t { kRequests, kErrors, kReceived, kSent, kTimed, kMicroseconds, kFigures };
   using Figures = std::array<uint64_t, kFigures>;
   struct Sample {
     uint64_t step = 0;  // since 1970, at its end
