@@ -14,6 +14,7 @@ import subprocess
 import sys
 import typing
 import unittest
+import urllib.parse
 
 from browser_test import CHROMIUM
 from with_api import call_api
@@ -101,6 +102,14 @@ class ConsoleTest(WorldTest):
         self.play("dropAndReplace")
         self.assert_error("404", 404, self.s3.head_bucket, Bucket="dropped")
 
+    def test_unusual_keys(self) -> None:
+        keys = ["/a+b c%20&?#=//ü ", "x/../y", "control\x01\n"]
+        self.s3.create_bucket(Bucket="unusual")
+        for key in keys:
+            self.put("/v1/s3/unusual/" + urllib.parse.quote(key, safe=""), "content")
+        self.play("unusualKeys", keys=json.dumps(keys))
+        self.assertEqual(self.s3.list_objects_v2(Bucket="unusual")["KeyCount"], 0)
+
     def test_undelete_and_restore_a_version(self) -> None:
         self.play("undelete")
         self.assertEqual(self.read("versions", "draft.txt"), b"first draft")
@@ -163,7 +172,7 @@ class ConsoleTest(WorldTest):
     def test_markup_is_text(self) -> None:
         def write(_: str) -> None:
             self.s3.put_object(Bucket="markup", Key=MARKUP, Body=MARKUP, Metadata={"note": MARKUP}, ContentType=MARKUP)
-            self.put("/v1/kv/markup/" + MARKUP.replace(" ", "%20").replace("<", "%3C").replace(">", "%3E"), MARKUP)
+            self.put("/v1/kv/markup/" + urllib.parse.quote(MARKUP), MARKUP)
 
         self.s3.create_bucket(Bucket="markup")
         self.s3.put_bucket_versioning(Bucket="markup", VersioningConfiguration={"Status": "Enabled"})

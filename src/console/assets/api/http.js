@@ -16,6 +16,8 @@ import { parseXml, textOf } from "../lib/xml.js";
  */
 
 export const UNREACHABLE = "The node does not answer. Check that it runs and can be reached.";
+/** S3's own text for this names no cause. */
+const UNAVAILABLE = "The cluster cannot serve this now. Try again, or check if nodes are down.";
 
 /** The server has answered 401. */
 export const unauthorized = new Topic();
@@ -47,7 +49,9 @@ export function refusal(status, body) {
   try {
     if (body.includes("<Error>") && body.startsWith("<")) {
       const error = parseXml(body);
-      return new ApiError(status, textOf(error, "Code"), textOf(error, "Message") || fallback);
+      const code = textOf(error, "Code");
+      const message = code === "ServiceUnavailable" ? UNAVAILABLE : textOf(error, "Message");
+      return new ApiError(status, code, message || fallback);
     }
     const { error, message } = JSON.parse(body);
     return new ApiError(status, error, message || fallback);

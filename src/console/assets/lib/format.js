@@ -8,6 +8,9 @@ const conjunction = new Intl.ListFormat("en-GB");
 const dateAndTime = new Intl.DateTimeFormat("en", {
   dateStyle: "medium", timeStyle: "short", hourCycle: "h23",
 });
+const withSeconds = new Intl.DateTimeFormat("en", {
+  dateStyle: "medium", timeStyle: "medium", hourCycle: "h23",
+});
 const timeOfDay = new Intl.DateTimeFormat("en", { timeStyle: "medium", hourCycle: "h23" });
 
 /** @param {number} value */
@@ -50,11 +53,25 @@ export function date(time) {
   return Number.isNaN(parsed.getTime()) ? "–" : dateAndTime.format(parsed);
 }
 
+/** @param {string} time */
+export const moment = (time) => withSeconds.format(new Date(time));
+
 /** @param {string | number} time */
 export const clock = (time) => timeOfDay.format(new Date(time));
 
 /** @param {string} text */
 export const capitalize = (text) => text.charAt(0).toUpperCase() + text.slice(1);
+
+/**
+ * Indents JSON that is on one line, unless parsing would change it, as it does long numbers.
+ * @param {string} text valid JSON
+ */
+export function indented(text) {
+  const parsed = JSON.parse(text);
+  const dense = text.replace(/("(?:[^"\\]|\\.)*")|\s/g, "$1");
+  const keep = text.trim().includes("\n") || dense !== JSON.stringify(parsed);
+  return keep ? text : JSON.stringify(parsed, null, 2);
+}
 
 /** @param {unknown} error */
 export const messageOf = (error) =>

@@ -2,9 +2,14 @@
 
 /** @typedef {[name: string, content: string | number | Tree[] | undefined]} Tree */
 
+/** The only control characters that XML 1.0 allows. S3 sends others too, as in an error's key. */
+const WHITE_SPACE = [9, 10, 13];
+
 /** @param {string} source */
 export function parseXml(source) {
-  const parsed = new DOMParser().parseFromString(source, "application/xml");
+  const valid = source.replace(/&#(\d+);/g,
+    (reference, code) => (code < 32 && !WHITE_SPACE.includes(Number(code)) ? "\uFFFD" : reference));
+  const parsed = new DOMParser().parseFromString(valid, "application/xml");
   if (parsed.querySelector("parsererror")) throw new Error("The server sent invalid XML.");
   return parsed.documentElement;
 }

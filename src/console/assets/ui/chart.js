@@ -58,7 +58,9 @@ export function lineChart({ title, series, format, base = 1000 }, history) {
   /** @param {Sample} sample */
   const x = (sample) => WIDTH * (1 - (newest.time - sample.time) / (minutes * 60));
 
-  const lines = series.map(({ field, color }) => h("g", { class: color },
+  // A second line that is always zero would only cover the first one.
+  const drawn = series.filter(({ field }, index) => index === 0 || samples.some((it) => it[field]));
+  const lines = drawn.map(({ field, color }) => h("g", { class: color },
     runsOf(history).map((run) => {
       const points = run.map((sample) => `${x(sample)},${HEIGHT * (1 - sample[field] / top)}`);
       const floor = `V${HEIGHT}H${x(run[0])}z`;

@@ -3,10 +3,13 @@
 import { Component, component, h } from "../lib/dom.js";
 import { button } from "./elements.js";
 
+/** For browsers that cannot fit the box to its content. */
+const COLUMNS = 60;
+
 /** @extends {Component<{ label: string, text: string }, { copied?: boolean }>} */
 class CopyField extends Component {
   copy() {
-    this.base?.querySelector("input")?.select();
+    this.base?.querySelector("textarea")?.select();
     // navigator.clipboard does not exist on plain HTTP.
     this.setState({ copied: document.execCommand("copy") });
   }
@@ -15,7 +18,9 @@ class CopyField extends Component {
     const { label, text } = this.props;
     const { copied } = this.state;
     return h("div.copy",
-      h("label.field", h("span", label), h("input.mono", { readOnly: true, value: text })),
+      h("label.field", h("span", label), h("textarea", {
+        readOnly: true, value: text, rows: Math.ceil(text.length / COLUMNS),
+      })),
       button(copied ? "Copied" : "Copy", () => this.copy(), {
         icon: copied ? "good" : "copy", about: label,
       }));

@@ -6,6 +6,7 @@ import { dataChanged } from "../lib/topic.js";
 import { icon } from "./icons.js";
 
 const VISIBLE_MS = { good: 4000, bad: 12000 };
+const MAX_SHOWN = 2;
 
 /**
  * @param {"good" | "bad"} tone
@@ -14,6 +15,7 @@ const VISIBLE_MS = { good: 4000, bad: 12000 };
 export function toast(tone, text) {
   const region = /** @type {HTMLElement} */ (document.getElementById("toasts"));
   const element = render(h("div.toast", { class: tone }, icon(tone), h("span.name", text)), region);
+  if (region.children.length > MAX_SHOWN) region.querySelector(".good")?.remove();
   setTimeout(() => element.remove(), VISIBLE_MS[tone]);
 }
 

@@ -28,6 +28,9 @@ export async function joinAndDrain({ tab, ask }) {
   await ask(await tab.dialog.getByRole("textbox", { name: "Command" }).inputValue());
   await tab.click("Done");
   await tab.see(/^Up$/, tab.row("Node 4"));
+  await tab.go("shards");
+  await tab.main.getByRole("link", { name: /copies on .*4,/ }).first().waitFor();
+  await tab.go("nodes");
   await tab.perform("Drain node 4");
   await tab.see("Drained", tab.row("Node 4"));
   await tab.perform("Remove node 4");

@@ -24,6 +24,17 @@ async function createBucket(tab, name, options) {
   await tab.arrive(name);
 }
 
+/**
+ * Shares the object whose page is open, and reads it by the link.
+ * @param {Tab} tab
+ */
+async function fetchShared(tab) {
+  await tab.perform("Share");
+  const link = await tab.dialog.getByRole("textbox", { name: "Link" }).inputValue();
+  await tab.click("Done");
+  return (await fetch(link)).text();
+}
+
 /** @param {Stage} stage */
 export async function uploadLargeFile({ tab, given }) {
   await createBucket(tab, "large");
@@ -59,10 +70,7 @@ export async function dropAndReplace({ tab }) {
   assert.equal((await download).suggestedFilename(), "a note.txt");
   assert.equal(await text(await (await download).createReadStream()), "second");
 
-  await tab.perform("Share");
-  const link = await tab.dialog.getByRole("textbox", { name: "Link" }).inputValue();
-  assert.equal(await (await fetch(link)).text(), "second");
-  await tab.click("Done");
+  assert.equal(await fetchShared(tab), "second");
 
   await tab.go("buckets/dropped");
   await tab.perform("Delete inbox/");
@@ -70,6 +78,17 @@ export async function dropAndReplace({ tab }) {
   await tab.follow("Settings");
   await tab.perform("Delete bucket");
   await tab.arrive("Buckets");
+}
+
+/** @param {Stage} stage */
+export async function unusualKeys({ tab, given }) {
+  for (const key of JSON.parse(given.keys)) {
+    await tab.go(`buckets/unusual/object?key=${encodeURIComponent(key)}`);
+    await tab.see("content", tab.card("Preview"));
+    assert.equal(await fetchShared(tab), "content", key);
+    await tab.perform("Delete");
+    await tab.see("Create folder");
+  }
 }
 
 /** @param {Stage} stage */

@@ -34,7 +34,9 @@ export async function keyboardAlone({ newTab, given }) {
   await tab.arrive("Sign in");
   await tab.checkAccessibility();
   await tabTo(tab, "Access key");
-  await keyboard.type(`${given.access_key}\twrong\n`);
+  await keyboard.type(given.access_key);
+  await tabTo(tab, "Secret key");
+  await keyboard.type("wrong\n");
   await tab.main.getByRole("alert").waitFor();
   await keyboard.press("Control+A");
   await keyboard.type(`${given.secret_key}\n`);
@@ -127,7 +129,6 @@ export async function userWithQuota({ tab, newTab }) {
   await tab.see("User disabled.");
   await carol.go("usage");
   await carol.see("Your session has ended");
-  return key;
 }
 
 /** @param {Stage} stage */

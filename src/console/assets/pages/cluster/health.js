@@ -27,6 +27,9 @@ export const diskShare = ({ free_bytes: free = 0, total_bytes: total }) =>
 export const liveVoters = (cluster, { voters }) =>
   voters.filter((id) => cluster.nodes.some((node) => node.id === id && node.up)).length;
 
+/** @param {Shard[]} shards only their leaders report their sizes */
+export const sizesKnown = (shards) => shards.every(({ leader }) => leader);
+
 /** @param {Cluster} cluster */
 export function movesLeft({ moves_left: moves, bytes_left: left, seconds_left: seconds }) {
   const time = seconds ? `, about ${duration(seconds)}` : "";

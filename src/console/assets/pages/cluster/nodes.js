@@ -14,7 +14,7 @@ import { select } from "../../ui/form.js";
 import { load } from "../../ui/load.js";
 import { table } from "../../ui/table.js";
 import { act } from "../../ui/toast.js";
-import { diskShare, movesLeft } from "./health.js";
+import { diskShare, movesLeft, sizesKnown } from "./health.js";
 import { CLUSTER_POLL_MS, fetchCluster } from "./overview.js";
 import { nodeLabel } from "./shard-map.js";
 
@@ -85,11 +85,12 @@ const nodesView = (cluster) => stack(
   h("section.card", table("Nodes", cluster.nodes, ({ id }) => id, [
     ["Node", ({ id }) => h("strong", nodeLabel(id))],
     ["State", stateOf],
-    ["Zone", ({ zone }) => zone || muted("–")],
+    ["Zone", ({ zone }) => zone || muted("–"), "minor"],
     ["Peer address", ({ peer }) => h("span.mono", peer), "minor"],
     ["Replicas", ({ replicas }) => count(replicas), "number minor"],
     ["Leads", ({ leaders }) => count(leaders), "number minor"],
-    ["Stored", (node) => bytes(node.bytes), "number minor"],
+    ["Stored", (node) => (sizesKnown(cluster.shards) ? bytes(node.bytes) : muted("–")),
+      "number minor"],
     ["Disk", diskOf, "number"],
     ["Actions", nodeActions, "actions"],
   ])));

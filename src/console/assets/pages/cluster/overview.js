@@ -8,7 +8,7 @@ import { lineChart } from "../../ui/chart.js";
 import { card, empty, link, page, stack } from "../../ui/elements.js";
 import { icon } from "../../ui/icons.js";
 import { load } from "../../ui/load.js";
-import { assessHealth } from "./health.js";
+import { assessHealth, sizesKnown } from "./health.js";
 import { shardMap } from "./shard-map.js";
 
 /** @import { Cluster, History, Status } from "../../api/types.js" */
@@ -62,8 +62,10 @@ function totals({ nodes, shards, copies }) {
       zones.length === 1 ? `in ${list(zones)}` : zones.length ? `in ${zones.length} zones` : ""),
     total("Shards with a leader", count(shards.filter(({ leader }) => leader).length),
       `of ${count(shards.length)}`),
-    total("Stored", bytes(sum(shards.map((shard) => shard.bytes))),
-      `in ${plural(copies, "copy", "copies")}`),
+    sizesKnown(shards)
+      ? total("Stored", bytes(sum(shards.map((shard) => shard.bytes))),
+        `× ${plural(copies, "copy", "copies")}`)
+      : total("Stored", "–", "unknown without leaders"),
     total("Free on disks", bytes(sum(nodes.map((node) => node.free_bytes))),
       `of ${bytes(sum(nodes.map((node) => node.total_bytes)))}`));
 }

@@ -3,7 +3,7 @@
 import { request, unless } from "../../api/http.js";
 import { getVersioning, keyOf, s3, s3Url, setVersioning } from "../../api/s3.js";
 import { h } from "../../lib/dom.js";
-import { date } from "../../lib/format.js";
+import { date, indented } from "../../lib/format.js";
 import { href, navigate } from "../../lib/router.js";
 import { findAll, textOf } from "../../lib/xml.js";
 import { confirmDialog, formDialog } from "../../ui/dialog.js";
@@ -59,7 +59,7 @@ function policyCard(bucket) {
     done: "Policy deleted.",
     run: () => request("DELETE", url()),
   });
-  const fetch = async () => (await unless(request("GET", url()), 404))?.text();
+  const fetch = async () => (await unless(request("GET", url()), 404))?.text().then(indented);
   return card({ title: "Policy", about: "Shares the bucket with other users, or the public." },
     load(fetch, (text) => body(text === undefined
       ? h("div.spread", muted("No policy."),

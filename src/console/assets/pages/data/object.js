@@ -3,7 +3,7 @@
 import { request, unless } from "../../api/http.js";
 import { restoreVersion, s3Url, versionsOf } from "../../api/s3.js";
 import { h } from "../../lib/dom.js";
-import { bytes, count, date } from "../../lib/format.js";
+import { bytes, count, date, moment } from "../../lib/format.js";
 import { navigate } from "../../lib/router.js";
 import {
   badge, body, button, card, empty, facts, iconButton, link, muted, notice, page, row, stack,
@@ -71,14 +71,15 @@ function versionsCard(target) {
   const fetch = (cursor) => versionsOf(target, { "max-keys": 20, ...cursor });
   /** @param {Item} item */
   const name = ({ kind, modified, version, latest }) => row(
-    kind === "object" ? link(date(modified), objectHref({ ...target, version })) : date(modified),
+    kind === "object"
+      ? link(moment(modified), objectHref({ ...target, version }))
+      : moment(modified),
     kind === "marker" && badge("Delete marker", "warn"),
     kind === "object" && latest && badge("Current", "good"));
   return card({ title: "Versions" }, paged(fetch, ({ items }) => (items.length === 0
     ? body(muted("There are no versions."))
     : table("Versions", items, (item) => item.version ?? "", [
       ["Written", name, "main"],
-      ["Version", (item) => h("span.mono.muted.clipped", item.version), "minor"],
       ["Size", (item) => (item.kind === "object" ? bytes(item.size) : "–"), "number"],
       ["Actions", (item) => versionActions(target, item), "actions"],
     ]))));
@@ -99,7 +100,8 @@ function present(target, headers) {
       button("Share", () => shareObject(target), { icon: "link" }),
       button("Delete", () => deleteObject(target, leave), { icon: "trash", kind: "danger" })),
     h("div.columns.with-aside",
-      stack(card({ title: "Preview" }, preview(target, headers)), versionsCard(target)),
+      stack(card({ title: "Preview" }, preview(target, headers)),
+        headers.has("x-amz-version-id") && versionsCard(target)),
       stack(detailsCard(target, headers), tagsCard(target), objectLockCard(target))));
 }
 

@@ -4,7 +4,7 @@ import { get, path } from "../../api/http.js";
 import { h } from "../../lib/dom.js";
 import { bytes, capitalize, count } from "../../lib/format.js";
 import { href, navigate } from "../../lib/router.js";
-import { badge, body, card, empty, facts, muted, page, stack } from "../../ui/elements.js";
+import { badge, body, card, empty, facts, muted, page, row, stack } from "../../ui/elements.js";
 import { form, numberField } from "../../ui/form.js";
 import { load } from "../../ui/load.js";
 import { table } from "../../ui/table.js";
@@ -57,10 +57,10 @@ function diagram({ replicas, entries }) {
         h("div.raft-label", h("strong", `Node ${replica.node}`), roleBadge(replica)),
         h("div.raft-cells",
           entries.map((entry) => h("span", { key: entry.index }, cell(replica, entry))))))),
-    h("div.row.muted",
-      h("span.entry.sample.color-1"), "Committed",
-      h("span.entry.sample.color-1.open"), "Written, not known to be committed",
-      h("span.entry.sample.missing"), "Missing"));
+    h("div.row.muted.raft-legend",
+      row(h("span.entry.sample.neutral"), "Committed"),
+      row(h("span.entry.sample.neutral.open"), "Written, not known to be committed"),
+      row(h("span.entry.sample.missing"), "Missing")));
 }
 
 /** @param {number | undefined} value */

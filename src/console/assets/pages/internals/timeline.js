@@ -54,7 +54,7 @@ function lanes(steps) {
     class: colorOf(step),
     title: `${capitalize(step.step)}: ${meaning(step)}`,
     style: { left: percent(step.sent_ms), width: percent(step.answered_ms - step.sent_ms) },
-  }, step.step);
+  }, h("span", step.step));
   return h("div.timeline", { role: "img", "aria-label": "The steps of the table below, over time" },
     shards.map((shard, index) => h("div.lane",
       h("div", h("strong", `Shard ${shard}`), index === 0 && shards.length > 1 && muted("anchor")),

@@ -40,7 +40,8 @@ export const qualified = (name) =>
 
 export const nameField = () => field("Name", "name", {
   required: true,
-  hint: `Letters, digits and +=,.@_-${may("ManageTenants") ? ". In a tenant: TENANT/NAME." : ""}`,
+  hint: "Letters, digits and any of + = , . @ _ -"
+    + (may("ManageTenants") ? "\nIn a tenant, write TENANT/NAME." : ""),
 });
 
 /**

@@ -3,7 +3,7 @@
 import { path, request } from "../../api/http.js";
 import { may } from "../../api/session.js";
 import { h } from "../../lib/dom.js";
-import { date } from "../../lib/format.js";
+import { date, indented } from "../../lib/format.js";
 import { href, navigate } from "../../lib/router.js";
 import { formDialog } from "../../ui/dialog.js";
 import {
@@ -64,7 +64,7 @@ const policiesPage = () => page({
 function policyDetails(name) {
   const url = () => path`/v1/policies/${name}`;
   const fetch = () => Promise.all([
-    request("GET", url()).then((response) => response.text()), fetchPolicies(),
+    request("GET", url()).then((response) => response.text()).then(indented), fetchPolicies(),
   ]);
   /** @param {string} current */
   const edit = (current) => formDialog({

@@ -109,7 +109,11 @@ export async function saveQuota(scope, name, values, before) {
  * @param {Use} use
  */
 export function quotaButton(scope, { name, quota }) {
-  return may("ManageQuotas") && button("Edit quota", () => formDialog({
+  // Root and the default tenant have no quota, and a tenant cannot change its own.
+  const editable = scope === "tenant"
+    ? name !== "default" && may("ManageTenants")
+    : scope !== "user" || name !== "root";
+  return editable && may("ManageQuotas") && button("Edit quota", () => formDialog({
     title: `Quota of ${name}`,
     fields: [
       h("p.muted", "Versions and unfinished uploads count. Deleting always works."),
