@@ -9,11 +9,13 @@ const MARKUP = "/^(innerHTML|outerHTML|insertAdjacentHTML|dangerouslySetInnerHTM
   + "|setHTMLUnsafe|createContextualFragment)$/";
 
 const columns = {
+  meta: { schema: [{ type: "integer" }] },
   create: (context) => ({
     Program() {
+      const [limit] = context.options;
       context.sourceCode.lines.forEach((text, index) => {
-        if (text.length <= 100) return;
-        context.report({ loc: { line: index + 1, column: 100 }, message: "Over 100 columns." });
+        if (text.length <= limit) return;
+        context.report({ loc: { line: index + 1, column: limit }, message: `Over ${limit} columns.` });
       });
     },
   }),
@@ -24,7 +26,7 @@ export default [
   {
     plugins: { drumlin: { rules: { columns } } },
     rules: {
-      "drumlin/columns": "error",
+      "drumlin/columns": ["error", 100],
       "eqeqeq": "error",
       "max-lines": ["error", 400],
       "no-eval": "error",
@@ -49,5 +51,6 @@ export default [
     // Tests run in Node, and pass functions to the browser.
     files: ["tests/**"],
     languageOptions: { globals: { ...globals.node, ...globals.browser } },
+    rules: { "drumlin/columns": ["error", 120] },
   },
 ];

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import * as Minio from 'minio'
 
-const endpoint = new URL(process.env.AWS_ENDPOINT_URL)
+const endpoint = new URL(process.env.AWS_ENDPOINT_URL ?? '')
 const client = new Minio.Client({
   endPoint: endpoint.hostname,
   port: Number(endpoint.port),
@@ -14,12 +14,13 @@ const client = new Minio.Client({
 const bucket = 'listen-js'
 await client.makeBucket(bucket)
 const poller = client.listenBucketNotification(bucket, 'photos/', '.jpg', ['s3:ObjectCreated:*', 's3:ObjectRemoved:*'])
+/** @type {string[][]} */
 const heard = []
 const both = new Promise((resolve, reject) => {
   poller.on('error', reject)
-  poller.on('notification', (record) => {
+  poller.on('notification', (/** @type {any} */ record) => {
     heard.push([record.eventName, record.s3.bucket.name, record.s3.object.key])
-    if (record.eventName.startsWith('s3:ObjectRemoved')) resolve()
+    if (record.eventName.startsWith('s3:ObjectRemoved')) resolve(null)
   })
 })
 // The listener says nothing of when it has begun.

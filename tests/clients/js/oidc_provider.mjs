@@ -68,19 +68,22 @@ async function interact(request, response) {
   }
   const accountId = new URLSearchParams(await text(request)).get('login') ?? ''
   if (!Object.hasOwn(accounts, accountId)) {
-    await provider.interactionFinished(request, response, { error: 'access_denied', error_description: 'unknown account' })
+    await provider.interactionFinished(request, response,
+      { error: 'access_denied', error_description: 'unknown account' })
     return
   }
   const grant = new provider.Grant({ accountId, clientId: String(params.client_id) })
   grant.addOIDCScope(String(params.scope))
-  await provider.interactionFinished(request, response, { login: { accountId }, consent: { grantId: await grant.save() } })
+  await provider.interactionFinished(request, response,
+    { login: { accountId }, consent: { grantId: await grant.save() } })
 }
 
 /** @type {Record<string, (asked: any) => unknown>} */
 const controls = {
   sign: ({ header, claims }) => {
     const key = header.alg.startsWith('ES') ? keys.ec : keys.rsa
-    return new CompactSign(Buffer.from(JSON.stringify(claims))).setProtectedHeader({ kid: key.kid, ...header }).sign({ ...key })
+    return new CompactSign(Buffer.from(JSON.stringify(claims)))
+      .setProtectedHeader({ kid: key.kid, ...header }).sign({ ...key })
   },
   rotate: () => {
     keys = newKeys()
@@ -114,7 +117,8 @@ const { TLS_CERTIFICATE, TLS_KEY } = process.env
 const server = TLS_CERTIFICATE && TLS_KEY
   ? https.createServer({ cert: readFileSync(TLS_CERTIFICATE), key: readFileSync(TLS_KEY) })
   : http.createServer()
-server.on('request', (request, response) => serve(request, response).catch((error) => response.writeHead(500).end(String(error))))
+server.on('request', (request, response) =>
+  serve(request, response).catch((error) => response.writeHead(500).end(String(error))))
 await new Promise((resolve) => server.listen(0, '127.0.0.1', () => resolve(null)))
 const { port } = /** @type {import('node:net').AddressInfo} */ (server.address())
 const issuer = `${TLS_KEY ? 'https' : 'http'}://127.0.0.1:${port}`

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict'
 import * as Minio from 'minio'
 
-const endpoint = new URL(process.env.AWS_ENDPOINT_URL)
+const endpoint = new URL(process.env.AWS_ENDPOINT_URL ?? '')
 const client = new Minio.Client({
   endPoint: endpoint.hostname,
   port: Number(endpoint.port),
@@ -22,6 +22,7 @@ policy.setUserMetaData({ who: 'me' })
 policy.setExpires(new Date(Date.now() + 60000))
 const { postURL, formData } = await client.presignedPostPolicy(policy)
 
+/** @param {string} content */
 async function post(content) {
   const form = new FormData()
   for (const [name, value] of Object.entries({ ...formData, key: 'js/${filename}' })) form.append(name, value)
