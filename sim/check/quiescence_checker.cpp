@@ -11,7 +11,7 @@ namespace {
 
 // Gauges that describe a state, not an amount of work. All others, including any added later, must
 // be 0 on an idle node.
-constexpr std::array<std::string_view, 13> kStates = {
+constexpr std::array<std::string_view, 17> kStates = {
     "drumlin_ready",
     "drumlin_build_info",
     "drumlin_start_time_seconds",
@@ -22,6 +22,10 @@ constexpr std::array<std::string_view, 13> kStates = {
     "drumlin_disk_total_bytes",
     "drumlin_disk_reserve_bytes",
     "drumlin_wal_retained_bytes",
+    "drumlin_usage_bytes",
+    "drumlin_usage_objects",
+    "drumlin_quota_bytes",
+    "drumlin_quota_objects",
     "drumlin_clock_offset_seconds",
     "drumlin_clock_peer_offset_seconds",
     "drumlin_http_connections",  // clients keep their connections
