@@ -43,17 +43,18 @@ Result<Caller> by_bearer(std::string_view token, identity::Authenticator& authen
 }
 
 // SameSite does not keep pages on the S3 port from sending the cookie: they are the same site.
-Result<Caller> by_cookie(const http::RequestHead& request, identity::Authenticator& authenticator,
-                         Instant deadline, RequestNote& note) {
+Result<Caller> by_cookie(const http::RequestHead& request, const Settings& settings,
+                         identity::Authenticator& authenticator, Instant deadline,
+                         RequestNote& note) {
   const auto cookie = http::only_cookie(request.headers, kSessionCookie);
   auto session = cookie ? authenticator.tokens().open(*cookie, auth::SessionTokens::Use::kCookie)
                         : std::nullopt;
   if (!session) return Status(Code::kNotFound);
   note.access_key = session->access_key;
   DRUMLIN_ASSIGN(auth::Principal who, authenticator.principal_of(*session, deadline));
-  note.user = who.name;
+  note.set_user(who);
   // Any page can open a WebSocket, and read from it.
-  if (is_from_other_origin(request) || request.headers.has("Upgrade")) {
+  if (is_from_other_origin(request, settings) || request.headers.has("Upgrade")) {
     return Status(Code::kPermissionDenied,
                   "the session cookie is not accepted from other origins, nor for WebSockets");
   }
@@ -73,9 +74,15 @@ std::string csrf_token(const identity::Authenticator& authenticator, const auth:
   return hex(hmac_sha256(authenticator.tokens().secret_key_of(session.access_key), "csrf"));
 }
 
-bool is_from_other_origin(const http::RequestHead& request) {
-  const std::string_view site = request.headers.get("Sec-Fetch-Site");
-  return site == "same-site" || site == "cross-site";
+bool is_from_other_origin(const http::RequestHead& request, const Settings& settings) {
+  if (const auto site = request.headers.find("Sec-Fetch-Site"))
+    return *site == "same-site" || *site == "cross-site";
+  // Browsers send that header only over https, and to loopback addresses.
+  const auto origin = request.headers.find("Origin");
+  if (!origin || http::iequals(*origin, settings.api_url)) return false;
+  const size_t scheme_end = origin->find("://");
+  return scheme_end == std::string_view::npos ||
+         !http::iequals(origin->substr(scheme_end + 3), request.headers.get("Host"));
 }
 
 Result<Caller> find_caller(const http::Exchange& exchange, const Settings& settings,
@@ -85,7 +92,7 @@ Result<Caller> find_caller(const http::Exchange& exchange, const Settings& setti
   const std::string_view sent = request.headers.get("Authorization");
   const auto bearer = auth::token_of(sent, "bearer");
   auto caller = [&]() -> Result<Caller> {
-    if (sent.empty()) return by_cookie(request, authenticator, deadline, note);
+    if (sent.empty()) return by_cookie(request, settings, authenticator, deadline, note);
     if (!bearer) return by_key(request, authenticator, deadline, note);
     if (auth::verify_bearer(sent, settings.metrics_token))
       return Caller{auth::Principal::metrics()};
@@ -93,7 +100,7 @@ Result<Caller> find_caller(const http::Exchange& exchange, const Settings& setti
   }();
   if (!caller.ok()) return as_refusal(caller.status());
   caller->who.address = exchange.peer().host;
-  note.user = caller->who.name;
+  note.set_user(caller->who);
   return caller;
 }
 

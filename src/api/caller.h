@@ -2,7 +2,7 @@
 //
 //   Authorization: Basic    an access key and its secret; temporary ones with x-amz-security-token
 //   Authorization: Bearer   a token of an identity provider, or the metrics token
-//   a session cookie        of the console (decision 61)
+//   a session cookie        of the console (decision 58)
 #pragma once
 
 #include <memory>
@@ -18,7 +18,7 @@
 
 namespace drumlin::api {
 
-inline constexpr std::string_view kSessionCookie = "drumlin_session";
+inline constexpr std::string_view kSessionCookie = "drumlin-session";
 inline constexpr std::string_view kCsrfHeader = "x-drumlin-csrf";
 
 struct Caller {
@@ -29,13 +29,20 @@ struct Caller {
 
 // What the audit log says about a request, as far as its head does not tell.
 struct RequestNote {
+  void set_user(const auth::Principal& who) {
+    user = who.name;
+    root = who.is_root();
+  }
+
   std::string user;
+  bool root = false;
   std::string access_key;
   std::string resource;  // empty: the target
   std::vector<std::string> keys;
   bool wanted = false;     // whether the log exists, and so needs `keys`
   bool important = false;  // although it is a GET
-  int status = 0;          // instead of the response's, for a redirect that reports a failure
+  bool over_rate = false;
+  int status = 0;  // instead of the response's, for a redirect that reports a failure
 };
 
 // kNotFound: the credentials are missing or not accepted. kPermissionDenied: they are, but the
@@ -49,7 +56,7 @@ void refuse_caller(http::Exchange& exchange, const Status& failed, bool metrics_
 // The value of kCsrfHeader that changes with this session's cookie need.
 std::string csrf_token(const identity::Authenticator& authenticator, const auth::Session& session);
 // Whether the browser says that a page of another origin has caused the request.
-bool is_from_other_origin(const http::RequestHead& request);
+bool is_from_other_origin(const http::RequestHead& request, const Settings& settings);
 
 // The values that conditions of policies can test.
 std::shared_ptr<const auth::PolicyContext> policy_context(const http::Exchange& exchange,

@@ -1,5 +1,6 @@
 #include "api/handler.h"
 
+#include <algorithm>
 #include <utility>
 
 #include <fmt/format.h>
@@ -15,6 +16,17 @@ constexpr std::string_view kS3Path = "/v1/s3";
 
 bool is_change(const http::RequestHead& request) {
   return request.method != "GET" && request.method != "HEAD" && request.method != "OPTIONS";
+}
+
+bool is_administrator(const auth::Access& access) {
+  return std::ranges::any_of(auth::Action::of_administration(), [&](auth::Action action) {
+    return auth::authorize(access.who, action, {}, access.in).ok();
+  });
+}
+
+bool is_loaded_as_code(const http::RequestHead& request) {
+  const std::string_view use = request.headers.get("Sec-Fetch-Dest");
+  return use == "script" || use == "style" || use.ends_with("worker") || use.ends_with("worklet");
 }
 
 Handler::Links completed(Handler::Links links, observe::Metrics& metrics) {
@@ -63,10 +75,10 @@ void Handler::handle(http::Exchange& exchange) {
   RequestNote note;
   note.wanted = links_.audit != nullptr;
   std::string request_id;
-  if (note.wanted && !match.route->is(Route::kS3)) {
-    request_id = fmt::format("{:016X}", request_ids_.next());
+  if (note.wanted) request_id = fmt::format("{:016X}", request_ids_.next());
+  // The S3 handler sends an id of its own.
+  if (note.wanted && !match.route->is(Route::kS3))
     exchange.add_header("x-amz-request-id", request_id);
-  }
   if (!serve(exchange, match, note) && note.wanted)
     record(exchange, *match.route, note, request_id);
 }
@@ -101,8 +113,15 @@ std::optional<Caller> Handler::admit(http::Exchange& exchange, const Route& rout
     return std::nullopt;
   };
   // Browsers remember Basic credentials, too, and send them with the forms of any page.
-  if (is_change(request) && is_from_other_origin(request) && !is_allowed_origin(request, settings_))
-    return refuse(403, "Forbidden", "the page's origin is not in server.cors_origins");
+  if (is_change(request) && is_from_other_origin(request, settings_) &&
+      !allows_change(request, settings_)) {
+    return refuse(403, "Forbidden",
+                  "a page of another origin has sent this change: name that origin in "
+                  "server.cors_origins, or that of a proxy in server.api_url");
+  }
+  // The console's content security policy trusts its own origin, which serves stored files, too.
+  if (is_loaded_as_code(request) && !route.is(Route::kConsole))
+    return refuse(403, "Forbidden", "pages must load stored scripts and styles from the S3 port");
   Runtime& runtime = services_.runtime;
   Result<Caller> caller = Caller();
   if (!route.is(Route::kPublic)) {
@@ -121,11 +140,12 @@ std::optional<Caller> Handler::admit(http::Exchange& exchange, const Route& rout
   }
   if (route.is(Route::kS3)) return std::move(*caller);  // the S3 handler checks the next two
   if (!links_.callers->rates.admit(runtime, who, exchange)) {
-    note.important = true;
+    note.important = note.over_rate = true;
     return refuse(503, "SlowDown", identity::RateLimits::kRefusal);
   }
-  // Signing in stays possible, so that an operator can look at the cluster.
-  if (note.wanted && links_.audit->failing() && is_change(request) && !route.is(Route::kPublic))
+  // Signing in and out stays possible, so that an operator can look at the cluster.
+  const bool of_session = route.is(Route::kPublic) || action == "session:SignOut";
+  if (note.wanted && links_.audit->failing() && is_change(request) && !of_session)
     return refuse(503, "Unavailable", audit::Log::kRefusal);
   return std::move(*caller);
 }
@@ -136,9 +156,12 @@ void Handler::serve_admin(http::Exchange& exchange, const RouteMatch& match, con
   auth::Access access{caller.who, route.permission.action};
   if (caller.who.rights || route.is(Route::kAnyUser))
     access.in.context = policy_context(exchange, caller.who, settings_, authenticator_.now());
-  if (!route.is(Route::kPublic | Route::kAnyUser | Route::kFallback)) {
-    if (const Status may = auth::authorize(access, {}); !may.ok())
-      return answer_failure(exchange, may);
+  if (!route.is(Route::kPublic | Route::kAnyUser)) {
+    const Status may = auth::authorize(access, {});
+    // Scripts may rely on the 401 that earlier releases documented for such keys.
+    if (!may.ok() && !caller.session && !is_administrator(access))
+      return answer_error(exchange, 401, "Unauthorized", may.message());
+    if (!may.ok() && !route.is(Route::kFallback)) return answer_failure(exchange, may);
   }
   const auto checked = check_request(exchange);
   if (!checked) return;
@@ -180,7 +203,9 @@ void Handler::record(const http::Exchange& exchange, const Route& route, const R
                      status,
                      {},
                      {},
-                     note.keys});
+                     note.keys,
+                     note.over_rate,
+                     note.root});
 }
 
 void Handler::error(int status, std::string_view reason, http::ResponseHead& head,

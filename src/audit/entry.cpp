@@ -49,7 +49,8 @@ void append_fields(std::string& out, const Entry& entry, uint64_t node) {
     append_string(out, value);
   };
   add("{\"time\":", rfc3339(entry.time));
-  add(",\"user\":", entry.user);
+  add(",\"user\":", entry.root ? "root" : entry.user);
+  if (entry.root) out += ",\"root\":true";
   add(",\"key\":", entry.access_key);
   add(",\"address\":", entry.address);
   add(",\"port\":", entry.port);
@@ -60,7 +61,7 @@ void append_fields(std::string& out, const Entry& entry, uint64_t node) {
   for (const std::string& key : entry.keys)
     add(&key == entry.keys.data() ? ",\"keys\":[" : ",", key);
   if (!entry.keys.empty()) out += ']';
-  add(",\"result\":", result_of(entry.status));
+  add(",\"result\":", entry.denied ? "denied" : result_of(entry.status));
   out.append(",\"status\":").append(std::to_string(entry.status));
   if (!entry.error.empty()) add(",\"error\":", entry.error);
   add(",\"request_id\":", entry.request_id);

@@ -24,6 +24,8 @@ struct Entry {
   std::string_view error = {};             // its code
   std::string_view source = {};            // of a copy or a rename
   std::span<const std::string> keys = {};  // that a request for several has named for changes
+  bool denied = false;                     // although its status is not 401, 403 or 429
+  bool root = false;                       // the caller is root, whose name a user may have, too
 };
 
 // Appends a JSON object without its closing brace, and without a line break.

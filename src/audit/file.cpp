@@ -12,6 +12,7 @@ namespace drumlin::audit {
 namespace {
 
 constexpr std::string_view kHeadFile = "audit.head";
+constexpr std::string_view kLineStart = R"({"time":")";
 constexpr size_t kBlockBytes = 1U << 20U;
 constexpr size_t kLineEndBytes = 128;  // enough for the fields "seq" and "hash"
 
@@ -60,9 +61,9 @@ Status File::recover() {
   if (!open_) return {};
   DRUMLIN_ASSIGN(const auto file, open_(OpenMode::kCreate));
   DRUMLIN_ASSIGN(const uint64_t size, file->size());
-  DRUMLIN_ASSIGN(const std::string start, read_range(*file, 0, 1));
+  DRUMLIN_ASSIGN(const std::string start, read_range(*file, 0, kLineStart.size()));
   // A crash can leave zeros in the place of lines that were not synced.
-  if (size > 0 && !start.starts_with('{') && !start.starts_with('\0'))
+  if (!kLineStart.starts_with(start) && start.find_first_not_of('\0') != std::string::npos)
     return {Code::kInvalidArgument, "the file exists, and is no audit log: choose another"};
   DRUMLIN_ASSIGN(const uint64_t end, end_of_lines(*file, size));
   if (end < size) DRUMLIN_TRY(file->truncate(end));
@@ -106,7 +107,11 @@ Result<std::string> File::append(std::string_view entries, std::string_view open
 }
 
 Status File::sync() {
-  if (const auto file = std::exchange(unsynced_, nullptr)) DRUMLIN_TRY(file->sync());
+  const auto file = std::exchange(unsynced_, nullptr);
+  return file != nullptr ? file->sync() : Status();
+}
+
+Status File::save_extent() {
   DRUMLIN_ASSIGN(const auto head, data_.open(kHeadFile, OpenMode::kCreate));
   DRUMLIN_TRY(head->write_at(0, encode_head(extent_)));
   return head->sync();

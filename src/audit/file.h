@@ -34,6 +34,8 @@ class File {
   // lines. A new file, and the first call, begin with `opening`. After an error nothing was added.
   Result<std::string> append(std::string_view entries, std::string_view opening);
   Status sync();
+  // Writes audit.head. REQUIRES: sync() has succeeded, or a crash would look like removed lines.
+  Status save_extent();
   const Extent& extent() const { return extent_; }
 
   // kCorrupt unless the file is one chain with this extent. Returns its first line's number.

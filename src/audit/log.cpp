@@ -30,14 +30,14 @@ Log::Log(Runtime& first, observe::Observer observer, Options options,
       file_(options_.open, first.disk().blocking()),
       webhook_(std::move(webhook)),
       writer_(first.scheduler(), first.clock()),
-      lines_(observer.metrics.counter("drumlin_audit_lines_total", "Lines of the audit log")),
+      lines_(observer.metrics.counter("drumlin_audit_log_lines_total", "Lines of the audit log")),
       dropped_(observer.metrics.counter(
-          "drumlin_audit_dropped_total",
+          "drumlin_audit_log_dropped_total",
           "Requests that the audit log lacks, because its file could not be written")),
       unsent_(observer.metrics.counter(
-          "drumlin_audit_unsent_total",
+          "drumlin_audit_log_unsent_total",
           "Lines of the audit log that its webhook lacks, because it did not accept them in time")),
-      failing_gauge_(observer.metrics.gauge("drumlin_audit_failing",
+      failing_gauge_(observer.metrics.gauge("drumlin_audit_log_failing",
                                             "1 while the audit file cannot be written")) {}
 
 Log::~Log() = default;
@@ -53,6 +53,7 @@ void Log::add(const Entry& entry) {
       ++queue.dropped;
       dropped_.Increment();
     }
+    if (queue.entries.size() >= kMaxQueuedBytes / 2) behind_ = true;
   });
 }
 
@@ -84,6 +85,7 @@ Status Log::start() {
     return opened;
   }
   written_ = file_.extent();
+  lines_.Increment(lines_in(lines));
   unsynced_ = true;
   queue_for_webhook(lines);
   writer_.add();
@@ -94,7 +96,10 @@ Status Log::start() {
 
 Status Log::write(bool sync) {
   if (unwritten_.empty()) {
-    Queue taken = queue_.with([](Queue& queue) { return std::exchange(queue, {}); });
+    Queue taken = queue_.with([this](Queue& queue) {
+      behind_ = false;
+      return std::exchange(queue, {});
+    });
     unwritten_ = std::move(taken.entries);
     if (taken.dropped > 0)
       unwritten_ += own_fields("audit:Drop", fmt::format("{} requests", taken.dropped)) + "\n";
@@ -103,9 +108,14 @@ Status Log::write(bool sync) {
   const std::string opening = own_fields("audit:Open", "");
   Result<std::string> lines = std::string();
   Status synced;
+  Status saved;
   first_.offload([&] {
     if (!unwritten_.empty()) lines = file_.append(unwritten_, opening);
-    if (sync && lines.ok()) synced = file_.sync();
+    // Until audit.head knows a new file, a crash would make its rotation look like removed lines.
+    sync = sync || file_.extent().first != written_.first;
+    if (!sync || !lines.ok()) return;
+    synced = file_.sync();
+    if (synced.ok()) saved = file_.save_extent();
   });
   DRUMLIN_TRY(lines.status());
   unwritten_.clear();
@@ -113,8 +123,10 @@ Status Log::write(bool sync) {
   lines_.Increment(static_cast<double>(file_.extent().last.sequence - written_.last.sequence));
   written_ = file_.extent();
   queue_for_webhook(*lines);
-  if (synced.ok() || synced.is(Code::kNoSpace)) return {};  // then only audit.head is behind
-  // The page cache may now show lines that the disk lacks.
+  if (!saved.ok())
+    observer_.log.warn("audit_log", "audit.head cannot be written", {{"why", saved.message()}});
+  if (synced.ok() || synced.is(Code::kNoSpace) || !options_.required) return synced;
+  // The page cache may now show lines that the disk lacks, so a later success would prove nothing.
   first_.halt("the audit log cannot be synced: " + synced.to_string());
   DRUMLIN_UNREACHABLE();
 }
@@ -122,8 +134,8 @@ Status Log::write(bool sync) {
 void Log::note_outcome(const Status& written) {
   if (failing_.exchange(!written.ok()) == !written.ok()) return;
   failing_gauge_.Set(written.ok() ? 0 : 1);
-  if (written.ok()) return observer_.log.info("audit", "the audit file is written again");
-  observer_.log.error("audit", "the audit file cannot be written",
+  if (written.ok()) return observer_.log.info("audit_log", "the audit file is written again");
+  observer_.log.error("audit_log", "the audit file cannot be written",
                       {{"why", written.message()}, {"refuses_changes", options_.required}});
 }
 
@@ -175,7 +187,9 @@ void Log::send_loop() {
     std::replace(list.begin(), list.end(), '\n', ',');
     list.back() = ']';
     const Position first = position_in(cut(messages_.front(), '\n').first).value();
-    const Status sent = webhook_->send(fmt::format("{}-{}", options_.node, first.sequence), list);
+    // After a crash a number can be used again for another line, so the id has the hash, too.
+    const Status sent = webhook_->send(
+        fmt::format("{}-{}-{:.16}", options_.node, first.sequence, first.hash), list);
     if (sent.ok()) {
       message_bytes_ -= messages_.front().size();
       messages_.pop_front();
@@ -183,7 +197,8 @@ void Log::send_loop() {
       continue;
     }
     if (retry == kFirstRetry)
-      observer_.log.warn("audit", "the webhook does not accept lines", {{"why", sent.message()}});
+      observer_.log.warn("audit_log", "the webhook does not accept lines",
+                         {{"why", sent.message()}});
     first_.sleep_for(retry, &stop_sending_).ignore();
     retry = std::min(2 * retry, kLastRetry);
   }

@@ -1,11 +1,10 @@
-// Log: the audit log of one node (decision 60). Frontends of all reactors add entries after they
-// have answered. One fiber of the first reactor chains them, and passes them to the file and then to
-// the webhook.
+// Log: the audit log of one node (decision 61). Frontends of all reactors add entries after they
+// have answered. One fiber of the first reactor chains them, and passes them to the file and then
+// to the webhook.
 //
 // Entries reach the file within kWriteEvery, and the disk within kSyncEvery. While the file cannot
-// be written, up to kMaxQueuedBytes wait in memory, and failing() is true. Further entries are
-// dropped, and a later line has their number. The webhook has a queue of the same size, and never
-// holds up a request.
+// be written, up to kMaxQueuedBytes wait in memory. Further entries are dropped, and a later line
+// has their number. The webhook has a queue of the same size, and never holds up a request.
 #pragma once
 
 #include <atomic>
@@ -55,8 +54,9 @@ class Log {
     return changes_or_refused || options_.reads || status == 401 || status == 403 || status == 429;
   }
   void add(const Entry& entry);
-  // Whether changes must be refused, because they could not be recorded.
-  bool failing() const { return options_.required && failing_.load(std::memory_order_relaxed); }
+  // Whether changes must be refused, because the last write has failed, or because writes are so
+  // slow that half of the queue is full.
+  bool failing() const { return options_.required && (failing_ || behind_); }
 
   // These run on the first reactor, and yield.
   Status start();
@@ -88,6 +88,7 @@ class Log {
   std::string unwritten_;  // taken from the queue
   bool unsynced_ = false;
   std::atomic<bool> failing_ = false;
+  std::atomic<bool> behind_ = false;
   std::deque<std::string> messages_;  // for the webhook
   size_t message_bytes_ = 0;
   Cancellation stop_writing_;

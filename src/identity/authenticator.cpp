@@ -35,8 +35,8 @@ std::string identity_text(const oidc::Identity& identity) {
   return identity.issuer + " " + identity.subject;
 }
 
-// "NAME@PROVIDER": people choose their names at some providers, and must not get that of a user whom
-// a bucket policy names. `unique`: with a hash of the identity.
+// "NAME@PROVIDER": people choose their names at some providers, and must not get that of a user
+// whom a bucket policy names. `unique`: with a hash of the identity.
 std::string user_name_for(const oidc::Identity& identity, bool unique) {
   constexpr size_t kHashDigits = 8;
   std::string suffix = "@" + identity.provider;

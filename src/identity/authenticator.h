@@ -1,7 +1,7 @@
 // Authenticator: finds the caller behind an access key, a session or a token of an identity
 // provider, and issues sessions. Each frontend has its own.
 //
-// The first token with a new issuer and subject creates a user without keys (decision 58). So such
+// The first token with a new issuer and subject creates a user without keys (decision 60). So such
 // callers own buckets, have quotas, and can be disabled like any other.
 //
 // Errors: kNotFound (no such key or user, or it is disabled), kInvalidArgument (a token is not

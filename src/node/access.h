@@ -14,10 +14,6 @@ class Client;
 
 namespace drumlin::node {
 
-// Checks the settings server.*_url, server.cors_origins, oidc.* and audit.*, and gives the URLs
-// their plain form. kInvalidArgument.
-Status validate_access(Config& config);
-
 // Both return null if nothing is configured. REQUIRES: the configuration is valid.
 std::unique_ptr<oidc::Client> make_oidc_client(Node::Parts& parts);
 // Not started yet. Fails if the webhook's certificates cannot be read. Yields.

@@ -4,11 +4,13 @@
 
 #include "base/codec.h"
 #include "base/hash/digest.h"
+#include "base/text/text.h"
 #include "bodies/log/compress.h"
-#include "node/access.h"
+#include "http/url.h"
 #include "node/setting_table.h"
 #include "notify/targets.h"
 #include "observe/log.h"
+#include "oidc/provider.h"
 #include "wal/wal.h"
 
 namespace drumlin::node {
@@ -163,6 +165,40 @@ Status validate_changes(const Config& config) {
       notify::parse_targets(config.webhooks).status().with_context("notifications.webhooks"));
   return notify::check_networks(config.private_networks)
       .with_context("notifications.private_networks");
+}
+
+// As browsers write an origin: in lower case, without a path and without the scheme's own port.
+Status make_origin(std::string& text, std::string_view setting) {
+  auto url = http::Url::parse(text);
+  if (!url.ok()) return url.status().with_context(setting);
+  if (url->path != "/")
+    return {Code::kInvalidArgument, std::string(setting) + ": the URL must have no path"};
+  const std::string_view usual_port = url->https ? ":443" : ":80";
+  if (url->host.ends_with(usual_port)) url->host.resize(url->host.size() - usual_port.size());
+  text = lower(url->origin());
+  return {};
+}
+
+// Also gives the URLs their plain form.
+Status validate_access(Config& config) {
+  if (!config.api_url.empty()) DRUMLIN_TRY(make_origin(config.api_url, "server.api_url"));
+  if (!config.s3_url.empty()) DRUMLIN_TRY(make_origin(config.s3_url, "server.s3_url"));
+  for (std::string& origin : config.cors_origins) {
+    if (origin != "*") DRUMLIN_TRY(make_origin(origin, "server.cors_origins"));
+  }
+  DRUMLIN_TRY(oidc::parse_providers(config.oidc_providers, config.oidc_rules).status());
+  if (!config.audit_webhook.empty()) {
+    const auto target = notify::parse_target("audit " + config.audit_webhook);
+    DRUMLIN_TRY(target.status().with_context("audit.webhook"));
+  }
+  // No file of the store has such a name.
+  const std::string& file = config.audit_file;
+  const bool own_name =
+      file.find('/') == std::string::npos && (file.ends_with(".log") || file.ends_with(".jsonl"));
+  if (file.empty() || file.starts_with('/') || own_name) return {};
+  return {Code::kInvalidArgument,
+          "audit.file must be an absolute path, or a name in the data directory that ends in .log "
+          "or .jsonl"};
 }
 
 }  // namespace

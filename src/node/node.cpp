@@ -149,12 +149,12 @@ Status Node::Parts::read_webhooks() {
   webhook_settings = {std::move(targets),      config.private_networks, nullptr,
                       config.webhook_attempts, config.webhook_retry,    config.region,
                       config.access_key};
-  if (https) DRUMLIN_TRY(read_webhook_issuers());
-  DRUMLIN_ASSIGN(audit, make_audit_log(*this));
+  if (!https) return {};
+  DRUMLIN_ASSIGN(webhook_settings.tls, read_webhook_issuers());
   return {};
 }
 
-Status Node::Parts::read_webhook_issuers() {
+Result<std::shared_ptr<const tls::Context>> Node::Parts::read_webhook_issuers() {
   const std::string& path = config.webhook_ca_file;
   Result<std::string> text = Status(Code::kCancelled);
   runtime.offload([&] { text = hooks.read_file(path); });
@@ -162,8 +162,7 @@ Status Node::Parts::read_webhook_issuers() {
                      ? tls::Context::client(runtime, {*text, path}, tls::Context::Trust::kIssuer)
                      : text.status();
   if (!context.ok()) return context.status().with_context("notifications.ca_file");
-  webhook_settings.tls = std::move(*context);
-  return {};
+  return context;
 }
 
 // Runs before anything on the disk is changed, so that a port in use or a bad certificate does not
@@ -579,7 +578,7 @@ void Node::Parts::start() {
                      {"version", hooks.version},
                      {"boot", identity.boot},
                      {"incarnation", identity.incarnation}});
-  if (!hooks.ready) return;
+  if (!hooks.ready || failed.cancelled()) return;
   runtime.spawn("say when ready", [this] {
     while (!node::why_not_ready(*this).empty()) {
       if (!runtime.sleep_for(kLookForReady, &failed).ok()) return;
@@ -653,6 +652,7 @@ Status Node::run(Cancellation& stop) {
 }
 
 Status Node::Parts::run(Cancellation& stop) {
+  DRUMLIN_ASSIGN(audit, make_audit_log(*this));
   DRUMLIN_TRY(bind(stop));
   DRUMLIN_ASSIGN(const bool looks, looks_for_cluster(runtime, config));
   if (looks) return find_cluster(stop);

@@ -50,7 +50,7 @@ struct Node::Parts {
   Status read_ring();
   Status open_key_server();
   Status read_webhooks();
-  Status read_webhook_issuers();
+  Result<std::shared_ptr<const tls::Context>> read_webhook_issuers();
   Status bind_to(const std::string& address);
   Status find_cluster(Cancellation& stop);
   Status open_disk(Cancellation& stop);

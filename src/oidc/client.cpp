@@ -64,6 +64,8 @@ struct Client::Source {
   Instant last_ended{};
   Status last;
   WaitQueue fetched;
+  std::string issuers;                      // in PEM
+  std::shared_ptr<const tls::Context> tls;  // trusts them
 };
 
 Client::Client(Runtime& first, observe::Observer observer, std::vector<Provider> providers,
@@ -92,8 +94,19 @@ Result<std::string> Client::read(const std::string& path) {
   return text;
 }
 
-// Reads its files each time, because Kubernetes replaces them while a pod runs.
-Result<std::string> Client::call(const Source& source, std::string_view url,
+// Reads the file each time, because Kubernetes replaces it while a pod runs. Parses it only after a
+// change: the system's file takes tens of milliseconds, and anyone can cause a call.
+Status Client::read_issuers(Source& source) {
+  const std::string& path = source.provider.ca_file.empty() ? ca_file_ : source.provider.ca_file;
+  DRUMLIN_ASSIGN(std::string issuers, read(path));
+  if (source.tls != nullptr && issuers == source.issuers) return {};
+  DRUMLIN_ASSIGN(source.tls,
+                 tls::Context::client(first_, {issuers, path}, tls::Context::Trust::kIssuer));
+  source.issuers = std::move(issuers);
+  return {};
+}
+
+Result<std::string> Client::call(Source& source, std::string_view url,
                                  std::string_view authorization, std::string_view form) {
   const auto target = http::Url::parse(url);
   if (!target.ok()) return provider_failed(fmt::format("\"{}\" is no URL", shortened(url)));
@@ -103,14 +116,10 @@ Result<std::string> Client::call(const Source& source, std::string_view url,
   }
   http::Client::Connect connect;
   if (target->https) {
-    const std::string& path = source.provider.ca_file.empty() ? ca_file_ : source.provider.ca_file;
-    const auto issuers = read(path);
-    const auto context =
-        issuers.ok() ? tls::Context::client(first_, {*issuers, path}, tls::Context::Trust::kIssuer)
-                     : issuers.status();
-    if (!context.ok()) return provider_failed(context.status().message());
-    connect = [this, tls = *context](const Endpoint& to,
-                                     Instant deadline) -> Result<std::unique_ptr<Stream>> {
+    if (const Status read = read_issuers(source); !read.ok())
+      return provider_failed(read.message());
+    connect = [this, tls = source.tls](const Endpoint& to,
+                                       Instant deadline) -> Result<std::unique_ptr<Stream>> {
       DRUMLIN_ASSIGN(auto stream, first_.network().connect(to, deadline));
       return tls::client_stream(first_, tls, to.host, std::move(stream), {deadline, {}, {}});
     };
@@ -132,7 +141,7 @@ Result<std::string> Client::call(const Source& source, std::string_view url,
                                      error.ok() ? shortened(text_in(*error, "error")) : ""));
 }
 
-Result<Client::Metadata> Client::fetch(const Source& source) {
+Result<Client::Metadata> Client::fetch(Source& source) {
   const Provider& provider = source.provider;
   Metadata out;
   out.fetched = first_.clock().now();
@@ -261,8 +270,10 @@ Result<std::string> Client::authorization_url(Runtime& here, const SignIn& sign_
 }
 
 Result<Identity> Client::redeem(Runtime& here, const SignIn& sign_in, std::string_view code,
-                                WallTime now) {
+                                std::string_view issuer, WallTime now) {
   DRUMLIN_ASSIGN(Source* const source, source_for(sign_in));
+  if (!issuer.empty() && issuer != source->provider.issuer)
+    return Status(Code::kInvalidArgument, "the sign-in has returned from another provider");
   DRUMLIN_ASSIGN(const auto known, metadata(here, *source, /*again=*/false));
   const Provider& provider = source->provider;
   Parameters form{{"grant_type", "authorization_code"},

@@ -54,8 +54,9 @@ class Client {
   Result<Identity> verify(Runtime& here, std::string_view token, WallTime now);
   // Where to send the browser. kNotFound: no such provider for browsers.
   Result<std::string> authorization_url(Runtime& here, const SignIn& sign_in);
+  // `issuer`: as the redirect names it (RFC 9207), or empty.
   Result<Identity> redeem(Runtime& here, const SignIn& sign_in, std::string_view code,
-                          WallTime now);
+                          std::string_view issuer, WallTime now);
 
  private:
   struct Metadata;
@@ -67,10 +68,11 @@ class Client {
   Result<std::shared_ptr<const Metadata>> metadata(Runtime& here, Source& source, bool again);
   // These run on the first reactor.
   Status refresh(Source& source, bool again);
-  Result<Metadata> fetch(const Source& source);
+  Result<Metadata> fetch(Source& source);
   // A POST if there is a form, else a GET. Returns the body of a 200.
-  Result<std::string> call(const Source& source, std::string_view url,
-                           std::string_view authorization, std::string_view form = {});
+  Result<std::string> call(Source& source, std::string_view url, std::string_view authorization,
+                           std::string_view form = {});
+  Status read_issuers(Source& source);
   Result<std::string> read(const std::string& path);
 
   Runtime& first_;

@@ -53,17 +53,26 @@ std::optional<WallTime> time_of(const json::value& claim) {
   return WallTime(std::chrono::seconds(static_cast<int64_t>(seconds)));
 }
 
-bool signature_holds(const std::string& token, const std::string& key_json) {
+// Whether the key is strong enough, and its size is that of the token's algorithm and signature.
+bool fits(const cjose_jwk_t& key, const Token& token) {
+  cjose_err error{};
+  const size_t bits = cjose_jwk_get_keysize(&key, &error);
+  const size_t bytes = (bits + 7) / 8;
+  if (cjose_jwk_get_kty(&key, &error) == CJOSE_JWK_KTY_RSA)
+    return bits >= kMinRsaBits && token.signature_bytes == bytes;
+  // RFC 7518, section 3.4: each algorithm has its own curve, and that of ES512 has 521 bits.
+  return token.algorithm == "ES" + std::to_string(std::min<size_t>(bits, 512)) &&
+         token.signature_bytes == 2 * bytes;
+}
+
+bool signature_holds(const Token& token, const std::string& key_json) {
   cjose_err error{};
   const std::unique_ptr<cjose_jwk_t, decltype(&cjose_jwk_release)> key(
       cjose_jwk_import(key_json.data(), key_json.size(), &error), cjose_jwk_release);
   const std::unique_ptr<cjose_jws_t, decltype(&cjose_jws_release)> signature(
-      cjose_jws_import(token.data(), token.size(), &error), cjose_jws_release);
-  const bool strong =
-      key != nullptr && (cjose_jwk_get_kty(key.get(), &error) != CJOSE_JWK_KTY_RSA ||
-                         cjose_jwk_get_keysize(key.get(), &error) >= kMinRsaBits);
-  const bool holds =
-      strong && signature != nullptr && cjose_jws_verify(signature.get(), key.get(), &error);
+      cjose_jws_import(token.text.data(), token.text.size(), &error), cjose_jws_release);
+  const bool holds = key != nullptr && signature != nullptr && fits(*key, token) &&
+                     cjose_jws_verify(signature.get(), key.get(), &error);
   ERR_clear_error();  // TLS streams of this thread read the same queue
   return holds;
 }
@@ -96,7 +105,7 @@ Result<Token> Token::parse(std::string_view text) {
     return bad_token("must be signed with RS, PS or ES and 256, 384 or 512");
   if (header->contains("crit")) return bad_token("needs an extension: its header has \"crit\"");
   return Token{std::string(text), std::string(algorithm), std::string(text_in(*header, "kid")),
-               std::move(*claims)};
+               std::move(*claims), signature.size()};
 }
 
 std::string_view Token::text_of(std::string_view claim) const {
@@ -163,7 +172,7 @@ bool KeySet::verifies(const Token& token) const {
   return std::ranges::any_of(keys_, [&](const Key& key) {
     return key.type == type && (token.key_id.empty() || key.id == token.key_id) &&
            (key.algorithm.empty() || key.algorithm == token.algorithm) &&
-           signature_holds(token.text, key.json);
+           signature_holds(token, key.json);
   });
 }
 

@@ -24,6 +24,7 @@ struct Token {
   std::string algorithm;
   std::string key_id;  // may be empty
   boost::json::object claims;
+  size_t signature_bytes = 0;
 
   // kInvalidArgument, also for an algorithm that is not accepted.
   static Result<Token> parse(std::string_view text);

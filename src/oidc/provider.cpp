@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <array>
+#include <set>
 
 #include "auth/policy/pattern.h"
 #include "base/text/text.h"
@@ -57,7 +58,6 @@ Status set_option(std::string_view word, Provider& out) {
     const auto more = items_of(value, ',');
     out.audiences.insert(out.audiences.end(), more.begin(), more.end());
   } else if (name == "scopes") {
-    out.scopes = "openid";
     for (const std::string& scope : items_of(value, ','))
       out.scopes += scope == "openid" ? "" : " " + scope;
   } else {
@@ -81,8 +81,15 @@ Result<Provider> parse_provider(std::string_view entry) {
   Provider out;
   out.name = words[0];
   out.issuer = words[1];
-  for (size_t i = 2; i < words.size(); ++i)
+  std::set<std::string_view> given;
+  for (size_t i = 2; i < words.size(); ++i) {
+    const std::string_view name = cut(words[i], '=').first;
+    const bool is_first = given.insert(name).second;
+    if (is_first && name == "scopes") out.scopes = "openid";
     DRUMLIN_TRY(set_option(words[i], out));
+    if (!is_first && name != "audience" && name != "scopes")
+      return wrong_entry(fmt::format("give {}= only once", name));
+  }
   if (out.issuer.ends_with("/.well-known/openid-configuration"))
     return wrong_entry("give the issuer as its tokens name it, without \"/.well-known/...\"");
   // With a URL for the keys, the issuer is only compared, and may be any text.
@@ -93,7 +100,9 @@ Result<Provider> parse_provider(std::string_view entry) {
   if (!out.client_id.empty()) out.audiences.push_back(out.client_id);
   if (out.audiences.empty())
     return wrong_entry("it needs client_id= or audience=, or any application's tokens would do");
-  if (!out.tenant_claim.empty() && out.tenant != kDefaultTenant)
+  if (!out.client_secret.empty() && out.client_id.empty())
+    return wrong_entry("client_secret= needs client_id=");
+  if (given.contains("tenant") && given.contains("tenant_claim"))
     return wrong_entry("give tenant= or tenant_claim=, not both");
   return out;
 }

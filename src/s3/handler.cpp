@@ -295,6 +295,7 @@ Response S3Handler::serve_sts(const http::RequestHead& head, BodySource& body, T
   Sts::Answer answer = sts_.answer(head, body, now(), trace.request_id);
   trace.operation = Operation::kSecurityToken;
   trace.user = std::move(answer.user);
+  trace.kind = answer.kind;
   trace.error = answer.error;
   trace.why = std::move(answer.why);
   trace.sts_action = std::move(answer.action);

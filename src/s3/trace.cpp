@@ -39,9 +39,11 @@ void add_to_audit_log(audit::Log& log, const http::RequestHead& request, const T
   for (const std::string_view header : {"x-amz-copy-source", "x-amz-rename-source"}) {
     if (const auto named = request.headers.find(header)) source = resource_of(*named);
   }
-  log.add({now, trace.on_api_port ? "api" : "s3", trace.request_id, trace.user, trace.access_key,
+  using Kind = auth::Principal::Kind;
+  const auto user = trace.kind == Kind::kAnonymous ? std::string_view() : trace.user;
+  log.add({now, trace.on_api_port ? "api" : "s3", trace.request_id, user, trace.access_key,
            trace.from, request.method, trace.sts_action.empty() ? trace.action : trace.sts_action,
-           resource, trace.status, trace.error, source, keys});
+           resource, trace.status, trace.error, source, keys, refused, trace.kind == Kind::kRoot});
 }
 
 }  // namespace drumlin::s3

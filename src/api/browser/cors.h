@@ -7,7 +7,8 @@
 
 namespace drumlin::api {
 
-bool is_allowed_origin(const http::RequestHead& request, const Settings& settings);
+// Whether a page of another origin may make this change.
+bool allows_change(const http::RequestHead& request, const Settings& settings);
 
 // Adds the headers for an allowed origin. Returns true if the request was its preflight, which is
 // answered then. Yields.

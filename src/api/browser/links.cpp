@@ -29,6 +29,19 @@ std::string s3_url_for(const AdminCall& call) {
                      usual_port ? "" : fmt::format(":{}", settings.s3_port));
 }
 
+// To a caller without rights, an object that is missing looks like one that exists.
+Status may_read(const AdminCall& call, const std::string& bucket, const std::string& key,
+                bool of_version) {
+  store::Store& store = call.services.store;
+  store::Call asking{call.deadline(), call.access};
+  if (of_version) asking.access.action = "s3:GetObjectVersion";
+  Status may = store.ask(store::CheckBucket{bucket, key, {}, /*conclusive=*/true}, asking).status();
+  if (!may.is(Code::kPermissionDenied) || of_version) return may;
+  // The object's own ACL or tags may allow it.
+  DRUMLIN_ASSIGN(const auto got, store.ask(store::GetObject{bucket, key}, asking));
+  return got.found ? Status() : may;
+}
+
 }  // namespace
 
 void create_link(const AdminCall& call) {
@@ -44,13 +57,10 @@ void create_link(const AdminCall& call) {
                         "wanted: ?bucket=B&key=K, and optionally version=V and lifetime=S, in "
                         "seconds from 1 to 604800 (7 days)");
   }
-  auth::Access access = call.access;
-  if (version) access.action = "s3:GetObjectVersion";
-  const auto may =
-      call.services.store.ask(store::CheckBucket{bucket, key}, {call.deadline(), access});
+  const Status may = may_read(call, bucket, key, version.has_value());
   if (may.is(Code::kPermissionDenied))
     return answer_error(call.exchange, 403, "Forbidden", "you may not read this object");
-  if (!may.ok()) return answer_failure(call.exchange, may.status());
+  if (!may.ok()) return answer_failure(call.exchange, may);
 
   identity::Authenticator& authenticator = call.services.authenticator;
   const WallTime now = authenticator.now();
@@ -65,10 +75,15 @@ void create_link(const AdminCall& call) {
   const std::string token =
       authenticator.issue(session, lifetime, auth::SessionTokens::Use::kToken);
   const std::string base = s3_url_for(call);
-  const std::string target = fmt::format(
-      "/{}/{}?{}X-Amz-Security-Token={}", percent_encode(bucket, false), percent_encode(key),
-      version ? "versionId=" + percent_encode(*version, false) + "&" : "",
-      percent_encode(token, false));
+  // Browsers would remove such segments from the path, unless their slashes are encoded.
+  const std::string enclosed = "/" + key + "/";
+  const bool keep_slashes =
+      enclosed.find("/./") == std::string::npos && enclosed.find("/../") == std::string::npos;
+  const std::string target =
+      fmt::format("/{}/{}?{}X-Amz-Security-Token={}", percent_encode(bucket, false),
+                  percent_encode(key, keep_slashes),
+                  version ? "versionId=" + percent_encode(*version, false) + "&" : "",
+                  percent_encode(token, false));
   const std::array<auth::HeaderView, 1> headers{
       {{"host", std::string_view(base).substr(base.find("//") + 2)}}};
   const std::string signed_target =

@@ -19,7 +19,7 @@ namespace {
 
 constexpr std::string_view kConsolePath = "/console/";
 constexpr std::string_view kCallbackPath = "/v1/session/callback";
-constexpr std::string_view kSignInCookie = "drumlin_sign_in";
+constexpr std::string_view kSignInCookie = "drumlin-sign-in";
 constexpr Duration kSignInLifetime = 10min;
 constexpr Duration kFailedSignInDelay = 250ms;
 constexpr size_t kSignInRandomBytes = 32;
@@ -38,6 +38,13 @@ std::string own_url(const AdminCall& call) {
   return (https ? "https://" : "http://") + std::string(sent.get("Host"));
 }
 
+// A browser drops a Secure cookie that comes over http, as when an operator bypasses the proxy.
+bool browser_uses_https(const AdminCall& call) {
+  const auto origin = call.exchange.head().headers.find("Origin");
+  if (origin && origin->starts_with("http")) return origin->starts_with("https:");
+  return own_url(call).starts_with("https:");
+}
+
 // The provider's redirect comes from another site, so the cookie of a sign-in cannot be Strict.
 void set_cookie(const AdminCall& call, std::string_view name, std::string_view value,
                 Duration lifetime) {
@@ -46,7 +53,7 @@ void set_cookie(const AdminCall& call, std::string_view name, std::string_view v
       "Set-Cookie",
       fmt::format("{}={}; Path={}; Max-Age={}; HttpOnly; SameSite={}{}", name, value,
                   of_session ? "/v1/" : kCallbackPath, lifetime / 1s, of_session ? "Strict" : "Lax",
-                  own_url(call).starts_with("https:") ? "; Secure" : ""));
+                  browser_uses_https(call) ? "; Secure" : ""));
 }
 
 void start_session(const AdminCall& call, auth::Session& session) {
@@ -118,12 +125,13 @@ Status finish(const AdminCall& call) {
             "the provider has refused: " +
                 call.parameter("error_description").value_or(call.parameter("error").value_or(""))};
   }
-  DRUMLIN_ASSIGN(const oidc::Identity identity,
-                 authenticator.providers()->redeem(call.services.runtime, sign_in, *code,
-                                                   authenticator.now()));
+  DRUMLIN_ASSIGN(
+      const oidc::Identity identity,
+      authenticator.providers()->redeem(call.services.runtime, sign_in, *code,
+                                        call.parameter("iss").value_or(""), authenticator.now()));
   DRUMLIN_ASSIGN(auth::Session session, authenticator.session_of(identity, call.deadline()));
   DRUMLIN_ASSIGN(const auto who, authenticator.principal_of(session, call.deadline()));
-  call.note.user = who.name;
+  call.note.set_user(who);
   start_session(call, session);
   return {};
 }
@@ -173,7 +181,7 @@ void create_session(const AdminCall& call) {
   caller.session->parent_key = access_key;
   start_session(call, *caller.session);
   caller.who.token_issued = caller.session->issued;
-  call.note.user = caller.who.name;
+  call.note.set_user(caller.who);
   describe(call, caller);
 }
 

@@ -453,11 +453,16 @@ void read_and_run(const KvCall& call, OperationsReader::Kind kind) {
     return;
   }
   memory->shrink(memory_for(*parsed, kind));
+  const auto note_key = [&call](const std::string& bucket, const std::string& key) {
+    call.note.keys.push_back(
+        shard::is_namespace(bucket)
+            ? fmt::format("/v1/kv/{}/{}", shard::namespace_of_bucket(bucket), key)
+            : bucket + "/" + key);
+  };
   for (size_t i = 0; call.note.wanted && i < parsed->others.size(); ++i) {
     const store::Operation op = parsed->others.at(i);
-    if (op.kind != store::Operation::Kind::kCheck)
-      call.note.keys.push_back(op.bucket + "/" + op.key);
-    if (op.from && op.from->moves) call.note.keys.push_back(op.from->bucket + "/" + op.from->key);
+    if (op.kind != store::Operation::Kind::kCheck) note_key(op.bucket, op.key);
+    if (op.from && op.from->moves) note_key(op.from->bucket, op.from->key);
   }
   const Status done =
       kind == Kind::kBatch ? run_batch(call, *parsed) : TransactionRun(call, *parsed).run();

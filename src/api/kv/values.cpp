@@ -185,9 +185,6 @@ void get_value(const KvCall& call) {
     head.headers.append("X-Drumlin-Expires", rfc3339(value.expires));
   }
   head.headers.append("Cache-Control", "no-cache");  // caches must revalidate
-  // A browser that knows root's key for this port must not run what a user has stored here.
-  head.headers.append("Content-Security-Policy", "sandbox");
-  head.headers.append("X-Content-Type-Options", "nosniff");
   if (holds == http::Condition::kNotModified) {
     head.status = 304;
     call.exchange.respond(std::move(head), "").ignore();

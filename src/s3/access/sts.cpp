@@ -292,7 +292,8 @@ Sts::Answer Sts::answer(const http::RequestHead& head, BodySource& body, WallTim
   if (!failed)
     failed = action == kWithWebIdentity ? verify_web_identity(asked) : verify(head, form, asked);
   out.user = asked.who.name;
-  out.action = "sts:" + action;
+  out.kind = asked.who.kind;
+  if (!action.empty()) out.action = "sts:" + action;
   out.access_key = asked.access_key;
   if (!failed) {
     const XmlDocument document(action + "Response", kStsNamespace);

@@ -1,5 +1,6 @@
 // Issues temporary credentials through the API of the AWS Security Token Service, on the S3 port:
-// AssumeRole, AssumeRoleWithWebIdentity, GetSessionToken and GetCallerIdentity. Internal to the room.
+// AssumeRole, AssumeRoleWithWebIdentity, GetSessionToken and GetCallerIdentity. Internal to the
+// room.
 // https://docs.aws.amazon.com/STS/latest/APIReference/API_AssumeRole.html
 //
 // There are no roles. Whatever role a request names, the credentials have the caller's rights,
@@ -24,6 +25,7 @@ class Sts {
     std::string user;             // this and the following are for the log
     std::string_view error = {};  // empty: none
     std::string why = {};
+    auth::Principal::Kind kind = auth::Principal::Kind::kNobody;
     std::string action = {};
     std::string access_key = {};  // that signed the request
     std::string issued_key = {};

@@ -1,0 +1,1 @@
+drumlin_test(NAME audit_test DEPS audit)

@@ -1,0 +1,1 @@
+drumlin_test(NAME identity_test DEPS identity)

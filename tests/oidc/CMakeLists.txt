@@ -1,0 +1,1 @@
+drumlin_test(NAME oidc_test DEPS oidc LIBS Boost::json)
