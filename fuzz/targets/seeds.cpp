@@ -12,6 +12,7 @@
 #include <string>
 #include <vector>
 
+#include "audit/chain.h"
 #include "auth/basic.h"
 #include "auth/sigv4.h"
 #include "backup/protocol.h"
@@ -30,6 +31,7 @@
 #include "s3/protocol/list_token.h"
 #include "shard/command.h"
 #include "shard/query.h"
+#include "tests/oidc/tokens.h"
 #include "tests/transfer/archives.h"
 #include "tests/wal/machine.h"
 #include "wal/format.h"
@@ -575,6 +577,24 @@ void captures(Seeds& seeds) {
   seeds.add("capture", "restore", backup::encode(write));
 }
 
+void sessions(Seeds& seeds) {
+  const std::string claims(oidc::test::kClaims);
+  for (const auto& [algorithm, token] : oidc::test::kTokens)
+    seeds.add("web_token", std::string(algorithm), "\x00"s + std::string(token));
+  const std::string header = R"({"alg":"PS256"})";
+  seeds.add("web_token", "parts",
+            "\x01"s + static_cast<char>(header.size()) + header + "\x03sig" + claims);
+  seeds.add("web_token", "keys", "\x02"s + std::string(oidc::test::kKeys));
+  seeds.add("cookies", "several", "a=b; s=\"c=\" ;d\ns2=e");
+  seeds.add("cookies", "twice", "s=a\ns=b");
+  seeds.add("audit_lines", "escapes", "\x07\x03key\x05\"\\\n\xff\x01,\"seq\":1");
+  std::string lines;
+  audit::Position position;
+  audit::append_line(lines, R"({"time":"")" + audit::previous_field(position), position);
+  audit::append_line(lines, R"({"time":"")", position);
+  seeds.add("audit_lines", "chain", "\x07\x00\x00"s + lines);
+}
+
 void transfers(Seeds& seeds) {
   const auto items = transfer::test::sample_items();
   seeds.add("archive", "tar", transfer::test::write_archive(transfer::Format::kTar, items));
@@ -614,5 +634,6 @@ int main(int argc, char** argv) {
   tls_identities(seeds);
   transfers(seeds);
   captures(seeds);
+  sessions(seeds);
   return 0;
 }

@@ -39,6 +39,9 @@ std::span<const Named> all_targets() {
       {"journal", journal},
       {"s3_answers", s3_answers},
       {"capture", capture},
+      {"web_token", web_token},
+      {"cookies", cookies},
+      {"audit_lines", audit_lines},
   };
   return kAll;
 }

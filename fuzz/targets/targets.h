@@ -51,6 +51,9 @@ void archive(std::string_view input);
 void journal(std::string_view input);
 void s3_answers(std::string_view input);
 void capture(std::string_view input);
+void web_token(std::string_view input);
+void cookies(std::string_view input);
+void audit_lines(std::string_view input);
 
 // How a decoder refuses bytes that it cannot take.
 inline bool is_verdict(const Status& status) {
