@@ -118,8 +118,11 @@ def notices() -> str:
     headers = set(re.findall(r"^ +(/usr/\S+)$", output("ninja", "-C", BUILD, "-t", "deps", *objects), re.MULTILINE))
     if not archives or not headers:
         raise ReleaseError("ninja does not say what the daemon was built from")
+    embedded = {name for name in inputs if name.startswith("/usr/share/nodejs/")}  # the console's library
+    if not embedded:
+        raise ReleaseError("ninja does not say what the console was built from")
     packages = set()
-    for line in output("dpkg-query", "--search", *sorted(headers | archives)).splitlines():
+    for line in output("dpkg-query", "--search", *sorted(headers | archives | embedded)).splitlines():
         names, _, _ = line.partition(": ")
         packages.add(names.split(",")[0].split(":")[0])
     head = f"Drumlin {version()} is under the Apache License 2.0; on Debian: /usr/share/common-licenses/Apache-2.0."
