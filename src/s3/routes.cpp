@@ -401,7 +401,8 @@ constexpr std::array kRoutes = {
           .scope = Scope::kService,
           .about = "takes a form or a query, also by GET; [temporary "
                    "credentials](USERS.md#temporary-credentials): "
-                   "AssumeRole, GetSessionToken, GetCallerIdentity"},
+                   "AssumeRole, [AssumeRoleWithWebIdentity](SSO.md#ci-jobs-and-kubernetes), "
+                   "GetSessionToken, GetCallerIdentity"},
 };
 static_assert(kRoutes.size() + 1 == kOperations, "each operation but kNone has one route");
 static_assert(std::ranges::all_of(kRoutes,

@@ -12,6 +12,7 @@ import urllib.request
 
 import jsonschema
 
+from with_sessions import JSON_TYPE, send
 from world import World, WorldTest
 
 # What needs a fault: full disks, nodes that are away or old, a delete at the same moment.
@@ -19,6 +20,8 @@ NEED_A_FAULT = {500, 501, 503, 507}
 NEED_A_RACE = {(name, 409) for name in ("putValue", "deleteValue", "changeTtl", "runBatch", "runTransaction")}
 # A session policy, which admin_policy_test.py tries.
 NEED_A_SESSION = {("getUsage", 403)}
+# A provider, and no audit file: sso_test.py and audit_test.py try them.
+NEED_A_SETTING = {("beginSignIn", 302), ("verifyAuditLog", 409)}
 
 Json = dict[str, typing.Any]
 Key = tuple[str, str]
@@ -109,6 +112,7 @@ class Document:
 
 
 class OpenApiTest(WorldTest):
+    SETTINGS = {"audit.file": "audit.log"}
     api: Document
     root: Key
 
@@ -171,6 +175,40 @@ class OpenApiTest(WorldTest):
         for name in ("listTenants", "deleteTenant", "getUsage"):
             method, path, operation, _ = self.api.operations[name]
             self.api.judge(name, operation, self.api.send(method, path.format(tenant="acme") + "?all", None, basic))
+
+    def by_browser(self, name: str, headers: dict[str, str], query: str = "", **fields: str) -> Answer:
+        """Follows no redirect."""
+        method, path, operation, _ = self.api.operations[name]
+        answer = Answer(*send(method, self.world.nodes[0].api + path.format(shard=0, provider="none") + query, headers,
+                              json.dumps(fields).encode() if fields else None, self.world.cluster.trust()))
+        self.api.judge(name, operation, answer)
+        return answer
+
+    def browsers(self, mine: Key, other: Key) -> None:
+        """test_every_operation() checks that these have got each status."""
+        signed_in = self.by_browser("signIn", JSON_TYPE, access_key=mine[0], secret_key=mine[1])
+        cookie = {"Cookie": signed_in.headers["Set-Cookie"].partition(";")[0]}
+        session = {**cookie, "x-drumlin-csrf": json.loads(signed_in.body)["csrf_token"]}
+        for name in ("getSession", "signOut", "createLink", "verifyAuditLog", "getHistory", "getShardLog"):
+            for headers in (cookie, session):
+                self.by_browser(name, headers)
+            self.by_browser(name, {"Authorization": "Basic " + base64.b64encode(":".join(self.root).encode()).decode()},
+                            "?unknown")
+        for name in ("signIn", "listProviders", "beginSignIn", "finishSignIn"):
+            self.by_browser(name, {})
+        self.by_browser("signIn", {"Sec-Fetch-Site": "cross-site"})
+        for _ in range(20):
+            if self.by_browser("signIn", JSON_TYPE, access_key="unknown", secret_key="wrong").status == 429:
+                break
+        self.expect(200, "verifyAuditLog", self.root)
+        self.expect(200, "getHistory", self.root)
+        self.expect(200, "getShardLog", self.root, shard=0, limit=5)
+        self.expect(404, "getShardLog", self.root, shard=999)
+        self.s3.create_bucket(Bucket="of-root")
+        for name, body in (("putObject", b"x"), ("getObject", None), ("createLink", None)):
+            self.expect(200, name, self.root, body, bucket="of-root", key="k")
+            self.expect(403, name, other, body, bucket="of-root", key="k")
+            self.expect(404, name, self.root, body, bucket="nothing", key="k")
 
     def test_the_document_is_sound(self) -> None:
         for schema in self.api.text["components"]["schemas"].values():
@@ -274,6 +312,7 @@ class OpenApiTest(WorldTest):
 
         self.several(mine, other)
         self.administration(mine, other)
+        self.browsers(mine, other)
 
         for name in ("getValue", "headValue", "putValue", "deleteValue"):
             body = b"x" if name == "putValue" else None
@@ -283,9 +322,10 @@ class OpenApiTest(WorldTest):
         for name in ("getNamespaceOrKeys", "deleteNamespace"):
             self.expect(403, name, other, **at)
             self.expect(404, name, mine, namespace="nothing")
-        for name in self.api.operations:
-            values = {part[1:-1]: "x" for part in self.api.operations[name][1].split("/") if part.startswith("{")}
-            self.expect(401, name, (mine[0], "wrong"), **values)
+        for name, (_, path, operation, _) in self.api.operations.items():
+            values = {part[1:-1]: "1" for part in path.split("/") if part.startswith("{")}
+            if operation.get("security") != []:
+                self.expect(401, name, (mine[0], "wrong"), **values)
 
         self.expect(409, "deleteNamespace", mine, **at)
         self.expect(412, "deleteValue", mine, **one, If_Match=first)
@@ -298,7 +338,7 @@ class OpenApiTest(WorldTest):
 
         described = {(name, int(status)) for name, (_, _, operation, _) in self.api.operations.items()
                      for status in operation["responses"] if int(status) not in NEED_A_FAULT}
-        self.assertEqual(described - NEED_A_RACE - NEED_A_SESSION, self.api.seen)
+        self.assertEqual(described - NEED_A_RACE - NEED_A_SESSION - NEED_A_SETTING, self.api.seen)
 
 
 class Three(OpenApiTest):

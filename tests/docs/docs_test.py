@@ -23,7 +23,8 @@ ROOT_FILES = ("README.md", "CONTRIBUTING.md", "CHANGELOG.md", "LICENSE", "CMakeL
 # What operators read.
 GUIDES = tuple(f"docs/{name}.md" for name in (
     "OPERATING", "CONFIGURING", "SETTINGS", "API", "METRICS", "DATA", "INSTALLING", "S3", "KEY_VALUE", "USERS",
-    "TENANTS", "LIMITS", "COMPATIBILITY", "MOVING", "TROUBLESHOOTING", "SCALING", "CHANGES", "BACKUP"))
+    "TENANTS", "LIMITS", "COMPATIBILITY", "MOVING", "TROUBLESHOOTING", "SCALING", "CHANGES", "BACKUP",
+    "SSO", "AUDIT"))
 MUTANTS = "scenarios/mutants/README.md"
 FENCE = re.compile(r"^(?:    |```)")
 LINK = re.compile(r"\[[^\]]*\]\(([^)\s]+)\)")
