@@ -46,7 +46,7 @@ def routes_of(actions: set[str]) -> set[str]:
 
 class AdminPolicyTest(WithTenants):
     def open_routes(self, user: User | None) -> set[str]:
-        statuses = {route: self.send(user, *route.split())[0] for route in routes_of(set(ROUTES))}
+        statuses = {route: self.status_of(user, route) for route in routes_of(set(ROUTES))}
         self.assertEqual({route: status for route, status in statuses.items() if status >= 500}, {})
         return {route for route, status in statuses.items() if status not in (401, 403)}
 

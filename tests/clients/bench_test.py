@@ -106,9 +106,10 @@ class Bench(unittest.TestCase):
     def test_a_tenant_beside_one_above_its_limit(self) -> None:
         report, = self.bench("tenants", "--nodes", "1", "--op", "get", "--rate-limit", "20", "--rounds", "1",
                              "--seconds", "1", "--warm-up", "0.2")["tenants"]
-        self.assertEqual([(turn["phase"], turn["quiet"]["errors"], turn["noisy"] and list(turn["noisy"]["errors"]))
-                          for turn in report["turns"]],
-                         [("alone", {}, None), ("limited", {}, ["503 SlowDown"]), ("unlimited", {}, [])])
+        self.assertEqual([turn["quiet"]["errors"] for turn in report["turns"]], [{}] * 4)
+        noisy = {turn["phase"]: turn["noisy"] for turn in report["turns"]}
+        self.assertEqual((noisy["alone"], list(noisy["tenfold"]["errors"]), noisy["no limit"]["errors"]),
+                         (None, ["503 SlowDown"], {}))
         self.assertIn("medians of p99", self.output)
 
     def test_errors_are_told(self):

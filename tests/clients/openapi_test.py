@@ -149,7 +149,8 @@ class OpenApiTest(WorldTest):
         self.expect(403, "listTenants", admin)
         self.expect(403, "createTenant", admin, acme)
 
-        self.expect(204, "setQuota", self.root, tenant="acme", bytes=1, objects=2, requests_per_s=999, bytes_per_s="none")
+        self.expect(204, "setQuota", self.root, tenant="acme", bytes=1, objects=2, requests_per_s=999,
+                    bytes_per_s="none")
         self.expect(204, "setQuota", self.root, namespace="things", objects=0)
         self.expect(403, "putValue", mine, b"x", namespace="things", key="above the quota")
         self.expect(200, "getUsage", self.root)

@@ -75,7 +75,7 @@ class Storage(WithQuotas):
         self.expect(201, self.user, "PUT", space)
         self.put("a", 1)
         self.s3.put_object(Bucket=self.new_bucket(self.mine), Key="of-root", Body=b"xx")
-        self.expect(204, self.user, "PUT", space + "/k", b"xxx")
+        self.expect(204, self.user, "PUT", space + "/k", b"abc")
         self.assertIn(f'user "{self.user.name}" is 3 objects', self.full(self.put, "b", 0))
         self.assertEqual(self.expect(403, self.user, "PUT", space + "/l", b"")["error"], "QuotaExceeded")
         self.assertEqual(self.used("user", self.user.name), (6, 3))
@@ -206,8 +206,10 @@ class Storage(WithQuotas):
         before = self.metric("drumlin_quota_refusals_total")
         self.full(self.put, "l", 5)
         self.assertGreater(self.metric("drumlin_quota_refusals_total") or 0, before or 0)
-        wanted = {("drumlin_usage_bytes", "tenant", self.tenant): 5, ("drumlin_usage_objects", "user", self.user.name): 1,
-                  ("drumlin_quota_bytes", "bucket", self.name): 7, ("drumlin_quota_objects", "tenant", self.tenant): 3}
+        wanted = {("drumlin_usage_bytes", "tenant", self.tenant): 5,
+                  ("drumlin_usage_objects", "user", self.user.name): 1,
+                  ("drumlin_quota_bytes", "bucket", self.name): 7,
+                  ("drumlin_quota_objects", "tenant", self.tenant): 3}
         eventually(lambda: {each: self.metric(*each) for each in wanted} == wanted)
         self.limit("bucket", self.name, bytes="none")
         eventually(lambda: self.name not in self.metrics())
@@ -247,12 +249,11 @@ class Overshoot(WithQuotas):
     def test_transactions_count_once_they_are_answered(self) -> None:
         self.limit("bucket", self.name, objects=16)
         keys = [{"bucket": self.name, "key": str(number)} for number in range(16)]
+        puts, deletes = [{**key, "value": ""} for key in keys], [{**key, "delete": True} for key in keys]
         for turn in range(30):
-            self.expect(200, self.user, "POST", "/v1/transactions", {"writes": [{**key, "value": ""} for key in keys]},
-                        node=turn % 3)
+            self.expect(200, self.user, "POST", "/v1/transactions", {"writes": puts}, node=turn % 3)
             self.assertFalse(self.write(0, 0))
-            self.expect(200, self.user, "POST", "/v1/transactions", {"writes": [{**key, "delete": True} for key in keys]},
-                        node=turn % 3)
+            self.expect(200, self.user, "POST", "/v1/transactions", {"writes": deletes}, node=turn % 3)
             self.assertEqual(self.used(), (0, 0))
 
     def test_every_node_obeys_a_buckets_quota_at_once(self) -> None:

@@ -32,6 +32,9 @@ class Isolation(WithTenants):
         self.assertLess(self.send(self.other, "PUT", f"/v1/kv/{self.space}/k", SECRET.encode())[0], 300)
         self.expect(201, self.other, "POST", "/v1/groups", {"name": SECRET})
 
+    def refused(self, request: str, status: int = 403) -> None:
+        self.assertEqual(self.status_of(self.admin, request), status, request)
+
     def test_lists_show_nothing_of_the_other(self) -> None:
         for path in ("/v1/users", "/v1/groups", "/v1/policies", "/v1/buckets", "/v1/usage", "/v1/kv", "/v1/s3/"):
             with self.subTest(path):
@@ -57,12 +60,12 @@ class Isolation(WithTenants):
                             f"GET /v1/groups/{it}", f"DELETE /v1/groups/{it}", f"PUT /v1/groups/{it}/members/{me}",
                             f"PUT /v1/groups/{it}/policies/admin", f"PUT /v1/quotas?user={it}&bytes=1",
                             f"DELETE /v1/quotas?user={it}"):
-                self.expect(403, self.admin, *request.split())
+                self.refused(request)
             self.expect(403, self.admin, "PUT", f"/v1/policies/{it}", policy_of(allow("s3:*")))
             for path in ("/v1/users", "/v1/groups"):
                 self.expect(403, self.admin, "POST", path, {"name": name})
         for request in ("DELETE /v1/keys/{}", "POST /v1/keys/{}/disable", "POST /v1/keys/{}/enable"):
-            self.expect(404, self.admin, *request.format(self.other.key[0]).split())
+            self.refused(request.format(self.other.key[0]), 404)
         self.assertEqual([self.send(self.other, "GET", path) for path in ("/v1/users", "/v1/groups", "/v1/policies")],
                          before)
 
@@ -95,12 +98,12 @@ class Isolation(WithTenants):
 
     def test_values_and_changes_of_the_other_are_closed(self) -> None:
         for request in ("GET {}", "GET {}?values=true", "DELETE {}", "GET {}/k", "PUT {}/k", "DELETE {}/k"):
-            self.expect(403, self.admin, *request.format("/v1/kv/" + self.space).split())
+            self.refused(request.format("/v1/kv/" + self.space))
         for kind, name in (("bucket", self.foreign), ("namespace", self.space)):
             for request in ("GET /v1/changes?", "GET /v1/watch?", "GET /v1/consumers?", "PUT /v1/consumers/c?",
                             "DELETE /v1/consumers/c?", "POST /v1/consumers/c/pull?", "GET /v1/indexes?",
                             "PUT /v1/indexes/i?field=size&", "GET /v1/search?order=i&"):
-                self.expect(403, self.admin, *f"{request}{kind}={name}".split())
+                self.refused(f"{request}{kind}={name}")
             place = {kind: name, "key": "k"}
             self.expect(403, self.admin, "POST", "/v1/batch", {"operations": [place]})
             transactions: list[Json] = [

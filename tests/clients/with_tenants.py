@@ -52,6 +52,11 @@ class WithTenants(WorldTest):
         self.assertEqual(got, status, f"{method} {target}: {answer!r}")
         return json.loads(answer) if answer.startswith(b"{") else {}
 
+    def status_of(self, user: User | None, request: str) -> int:
+        """`request`: "METHOD TARGET"."""
+        method, target = request.split()
+        return self.send(user, method, target)[0]
+
     def spread(self) -> None:
         """Listing makes a node read the table of users, which it otherwise does within a second."""
         for node in range(self.NODES):

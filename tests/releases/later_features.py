@@ -128,7 +128,7 @@ def read_features(store: Store, node: int = 0) -> Json:
         del answer["ResponseMetadata"]
     answers = {path: store.api("GET", path, node=node) for path in ANSWERS}
     # This policy is built in since 0.2.0, and is not stored data.
-    built_in = {"name": "admin", "changed": None, "users": [], "groups": []}
+    built_in: Json = {"name": "admin", "changed": None, "users": [], "groups": []}
     policies = answers["/v1/policies"]["policies"]
     policies[:] = [each for each in policies if each != built_in]
     return {

@@ -17,10 +17,9 @@ import cluster
 
 Json = dict[str, Any]
 
-EXCESS = 10
 QUIET_CONNECTIONS = 16
-# The neighbour is absent, has its limit, or sends as much without one.
-PHASES = ("alone", "limited", "unlimited")
+# How many times its limit the neighbour sends. In the last phase that limit is removed.
+PHASES = {"alone": 0, "at limit": 1, "tenfold": 10, "no limit": 10}
 
 
 def ask(world: Any, method: str, target: str, body: Json | None = None) -> Json:
@@ -47,18 +46,18 @@ def run(options: argparse.Namespace, world: Any, op: str, say: Callable[[str], N
     def load(tenant: str, rate: int, connections: int, *flags: str) -> Json:
         addresses = ",".join(f"{cluster.HOST}:{node.s3_port}" for node in world.nodes)
         done = subprocess.run(
-            [options.client, "run", "--endpoints", addresses, "--op", op, "--bytes", str(options.bytes[0]), "--keys", "256",
-             "--bucket", tenant, "--rate", str(rate), "--connections", str(connections), *flags],
+            [options.client, "run", "--endpoints", addresses, "--op", op, "--bytes", str(options.bytes[0]),
+             "--keys", "256", "--bucket", tenant, "--rate", str(rate), "--connections", str(connections), *flags],
             env=clients[tenant], stdout=subprocess.PIPE, check=True)
         return json.loads(done.stdout)
 
     def measure(phase: str) -> Json:
-        per_node = "none" if phase == "unlimited" else max(1, limit // nodes)
+        per_node = "none" if phase == "no limit" else max(1, limit // nodes)
         ask(world, "PUT", f"/v1/quotas?tenant=noisy&requests_per_s={per_node}")
         flags = ("--no-fill", "--warm-up", str(options.warm_up), "--seconds", str(options.seconds))
         with concurrent.futures.ThreadPoolExecutor(1) as pool:
             # A refusal takes 100 ms, so fewer connections could not keep up the rate.
-            noisy = pool.submit(load, "noisy", EXCESS * limit, 2 * limit, *flags) if phase != "alone" else None
+            noisy = pool.submit(load, "noisy", PHASES[phase] * limit, 2 * limit, *flags) if PHASES[phase] else None
             quiet = load("quiet", limit, QUIET_CONNECTIONS, *flags)
             return {"phase": phase, "quiet": quiet, "noisy": noisy and noisy.result()}
 
@@ -66,13 +65,13 @@ def run(options: argparse.Namespace, world: Any, op: str, say: Callable[[str], N
         load(tenant, limit, 1, "--warm-up", "0", "--seconds", "0.2")
     turns = []
     for number in range(options.rounds):
-        for phase in PHASES[::1 if number % 2 == 0 else -1]:
+        for phase in list(PHASES)[::1 if number % 2 == 0 else -1]:
             turns.append(measure(phase))
             say(f"{nodes} nodes, {op}, {describe(turns[-1])}")
     p99 = {phase: statistics.median(turn["quiet"]["latency_us"]["p99"] for turn in turns if turn["phase"] == phase)
            for phase in PHASES}
-    say("  medians of p99: " + ", ".join(f"{phase} {p99[phase] / 1000:.2f} ms (x{p99[phase] / max(p99['alone'], 1):.2f})"
-                                         for phase in PHASES))
+    say("  medians of p99: " + ", ".join(f"{phase} {us / 1000:.2f} ms (x{us / max(p99['alone'], 1):.2f})"
+                                         for phase, us in p99.items()))
     return {"nodes": nodes, "op": op, "limit": limit, "turns": turns, "p99_us": p99}
 
 

@@ -2,8 +2,8 @@
 //
 //   ?prefix=P&after=NAME&limit=N    names that begin with P and come after NAME; N is 1 to 1000
 //
-// Of the caller's tenant, or of all. `truncated`: more buckets follow. `counted` is false while objects from before an
-// upgrade are still being counted.
+// Of the caller's tenant, or of all. `truncated`: more buckets follow. `counted` is false while
+// objects from before an upgrade are still being counted.
 #pragma once
 
 #include <cstdint>
