@@ -108,6 +108,13 @@ class Storage(WithQuotas):
         self.expect(204, self.user, "PATCH", f"/v1/kv/{space}/b?ttl=1000")
         self.assertEqual(self.used("namespace", space), (4, 2))
 
+    def test_a_large_batch_stops_at_the_quota(self) -> None:
+        self.limit("bucket", self.name, objects=1000)
+        writes = [{"bucket": self.name, "key": str(number), "value": ""} for number in range(5000)]
+        refusal = self.expect(500, self.user, "POST", "/v1/batch", {"operations": writes})
+        self.assertIn("is 1000 objects", refusal["message"])
+        self.assertLessEqual(self.used()[1], 1000)
+
     def test_versions_count(self) -> None:
         self.mine.put_bucket_versioning(Bucket=self.name, VersioningConfiguration={"Status": "Enabled"})
         self.limit("bucket", self.name, bytes=30)
