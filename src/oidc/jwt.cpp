@@ -156,11 +156,16 @@ Result<KeySet> KeySet::parse(std::string_view text) {
     if ((type != "RSA" && type != "EC") || text_in(key, "use") == "enc") continue;
     // cjose gets only the public numbers, and all of them.
     json::object numbers{{"kty", type}};
-    const auto names = type == "RSA" ? std::vector{"n", "e"} : std::vector{"crv", "x", "y"};
-    for (const char* const name : names) {
-      if (!text_in(key, name).empty()) numbers[name] = text_in(key, name);
+    if (type == "EC") numbers["crv"] = text_in(key, "crv");
+    bool complete = true;
+    for (const char* const name : type == "RSA" ? std::array{"n", "e"} : std::array{"x", "y"}) {
+      // Some providers add padding. cjose aborts on padding in the wrong place.
+      const std::string_view number = trim(text_in(key, name), "=");
+      std::string bytes;
+      complete = complete && base64url_decode(number, bytes) && !bytes.empty();
+      numbers[name] = number;
     }
-    if (numbers.size() != 1 + names.size()) continue;
+    if (!complete) continue;
     out.keys_.push_back({std::string(text_in(key, "kid")), std::string(type),
                          std::string(text_in(key, "alg")), json::serialize(numbers)});
   }

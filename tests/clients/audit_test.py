@@ -268,6 +268,20 @@ class Failures(WithAudit):
         self.put("second")
         self.assertIn(("bucket/second", 200), self.mend_file())
 
+    def test_lines_beyond_the_queue_are_counted(self) -> None:
+        self.start()
+        self.break_file()
+        sent = 1000  # each line has 20 kB of escapes
+        for _ in range(sent):
+            self.ask(401, "GET", "/v1/kv/things/" + "%01" * 3400)
+        (self.directory / "away").rename(self.file.parent)
+        eventually(lambda: b"audit:Drop" in self.file.read_bytes() and self.metric("failing") == 0)
+        lines, dropped = self.lines(), int(self.metric("dropped_total"))
+        self.assertEqual([each["resource"] for each in lines if each["action"] == "audit:Drop"],
+                         [f"{dropped} requests"])
+        self.assertEqual(sum(each["status"] == 401 for each in lines), sent - dropped)
+        self.assert_intact()
+
     def test_a_node_does_not_start_with_a_wrong_file(self) -> None:
         other = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory())) / "other.json"
         other.write_text('{"of": "another program"}')

@@ -47,6 +47,15 @@ TEST(Jwt, AKeyServesOnlyItsOwnPurpose) {
   EXPECT_FALSE(verifies(test::kTokenOfShortKey));
 }
 
+TEST(Jwt, AKeyMayHavePaddingOnlyAtItsEnd) {
+  const auto with_exponent = [](std::string_view text) {
+    std::string keys(test::kKeys);
+    return keys.replace(keys.find("AQAB"), 4, text);
+  };
+  EXPECT_TRUE(verifies(test::kTokens[0].second, with_exponent("AAEAAQ==")));
+  EXPECT_FALSE(verifies(test::kTokens[0].second, with_exponent("AQABA=AB")));
+}
+
 TEST(Jwt, RefusesOtherAlgorithmsAndExtensions) {
   EXPECT_TRUE(token_with("{}").ok());
   for (const char* const header : {R"({"alg":"none"})", R"({"alg":"HS256"})", R"({"alg":"rs256"})",

@@ -1,5 +1,7 @@
 #include "api/kv/operations.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <functional>
 #include <utility>
