@@ -4,5 +4,5 @@ configure_file(openapi.cpp.in openapi.cpp @ONLY)
 drumlin_room(
   NAME api
   GENERATED ${CMAKE_CURRENT_BINARY_DIR}/openapi.cpp
-  DEPS base runtime observe http auth shard feed store oidc identity audit console
+  DEPS base runtime observe http auth shard feed store identity audit console
   LIBS Boost::json)

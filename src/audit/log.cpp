@@ -53,8 +53,14 @@ void Log::add(const Entry& entry) {
       ++queue.dropped;
       dropped_.Increment();
     }
-    if (queue.entries.size() >= kMaxQueuedBytes / 2) behind_ = true;
   });
+}
+
+bool Log::failing() const {
+  const auto half_full = [](const Queue& queue) {
+    return queue.entries.size() >= kMaxQueuedBytes / 2;
+  };
+  return options_.required && (write_failed_.get() || queue_.with(half_full));
 }
 
 std::string Log::own_fields(std::string_view action, std::string_view resource) const {
@@ -81,7 +87,7 @@ Status Log::start() {
   });
   // A node on a full disk must start, so that space can be freed.
   if (!opened.ok() && !opened.is(Code::kNoSpace)) {
-    failing_ = true;
+    write_failed_.set(true);
     return opened;
   }
   written_ = file_.extent();
@@ -96,10 +102,7 @@ Status Log::start() {
 
 Status Log::write(bool sync) {
   if (unwritten_.empty()) {
-    Queue taken = queue_.with([this](Queue& queue) {
-      behind_ = false;
-      return std::exchange(queue, {});
-    });
+    Queue taken = queue_.with([](Queue& queue) { return std::exchange(queue, {}); });
     unwritten_ = std::move(taken.entries);
     if (taken.dropped > 0)
       unwritten_ += own_fields("audit:Drop", fmt::format("{} requests", taken.dropped)) + "\n";
@@ -132,7 +135,8 @@ Status Log::write(bool sync) {
 }
 
 void Log::note_outcome(const Status& written) {
-  if (failing_.exchange(!written.ok()) == !written.ok()) return;
+  if (write_failed_.get() == !written.ok()) return;
+  write_failed_.set(!written.ok());
   failing_gauge_.Set(written.ok() ? 0 : 1);
   if (written.ok()) return observer_.log.info("audit_log", "the audit file is written again");
   observer_.log.error("audit_log", "the audit file cannot be written",
@@ -141,7 +145,7 @@ void Log::note_outcome(const Status& written) {
 
 void Log::write_loop() {
   Instant next_sync = first_.clock().now();
-  while (first_.sleep_for(failing_ ? kFirstRetry : kWriteEvery, &stop_writing_).ok()) {
+  while (first_.sleep_for(write_failed_.get() ? kFirstRetry : kWriteEvery, &stop_writing_).ok()) {
     const bool sync = first_.clock().now() >= next_sync;
     if (sync) next_sync = after(first_.clock(), kSyncEvery);
     note_outcome(write(sync));

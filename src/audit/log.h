@@ -7,7 +7,6 @@
 // has their number. The webhook has a queue of the same size, and never holds up a request.
 #pragma once
 
-#include <atomic>
 #include <deque>
 #include <memory>
 #include <string>
@@ -56,7 +55,7 @@ class Log {
   void add(const Entry& entry);
   // Whether changes must be refused, because the last write has failed, or because writes are so
   // slow that half of the queue is full.
-  bool failing() const { return options_.required && (failing_ || behind_); }
+  bool failing() const;
 
   // These run on the first reactor, and yield.
   Status start();
@@ -87,8 +86,7 @@ class Log {
   Guarded<Queue> queue_;
   std::string unwritten_;  // taken from the queue
   bool unsynced_ = false;
-  std::atomic<bool> failing_ = false;
-  std::atomic<bool> behind_ = false;
+  Guarded<bool> write_failed_;
   std::deque<std::string> messages_;  // for the webhook
   size_t message_bytes_ = 0;
   Cancellation stop_writing_;

@@ -8,4 +8,4 @@ add_custom_command(
   DEPENDS ${assets} ${preact} embed.cmake
   COMMENT "Embedding the console"
   VERBATIM)
-drumlin_room(NAME console COLD GENERATED ${CMAKE_CURRENT_BINARY_DIR}/assets.cpp DEPS base runtime observe http)
+drumlin_room(NAME console COLD GENERATED ${CMAKE_CURRENT_BINARY_DIR}/assets.cpp DEPS http)

@@ -1,1 +1,1 @@
-drumlin_room(NAME identity DEPS base runtime observe http auth shard store oidc)
+drumlin_room(NAME identity DEPS base runtime observe http auth store oidc)
