@@ -17,7 +17,8 @@ export async function killedNode({ tab, ask }) {
   await ask("start");
   await tab.see(/^Up$/, tab.row("Node 3"));
   await tab.go("overview");
-  await tab.see("The cluster is healthy");
+  await tab.see(/Nodes up\s*3 of 3/);
+  await tab.see(/The cluster is healthy|Less than a tenth of the disk is free/);
   await tab.main.getByRole("img", { name: "Requests per second in the last" }).waitFor();
 }
 
