@@ -28,8 +28,8 @@ class KvApi {
   // `services` must outlive the object.
   explicit KvApi(const Services& services);
 
-  // Sends a response, unless `who` is null: then the handler has refused the request. REQUIRES: the function of the route
-  // takes a KvCall. Yields.
+  // Sends a response, unless `who` is null: then the handler has refused the request. REQUIRES: the
+  // function of the route takes a KvCall. Yields.
   void handle(http::Exchange& exchange, const RouteMatch& match, auth::Principal* who,
               RequestNote& note);
 
