@@ -72,11 +72,8 @@ struct Answer {
 class Api {
  public:
   Api()
-      : handler_(
-            {kRoot.access_key, kRoot.secret_key},
-            [](const api::NodeRequest& /*request*/) { return std::string("{}\n"); },
-            std::make_unique<api::UsersApi>(world_, world_.observer(), catalogue_, kRoot.access_key,
-                                            5s)) {}
+      : handler_(world_, world_.observer(), catalogue_, {kRoot},
+                 [](const api::NodeRequest& /*request*/) { return std::string("{}\n"); }) {}
 
   Answer ask(std::string_view method, std::string_view target, std::string_view body) {
     const std::string text = std::string(method) + " " + std::string(target) +

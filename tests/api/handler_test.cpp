@@ -66,6 +66,11 @@ struct FakeNode {
   static Result<std::string> answer(const CreateToken& request) {
     return std::to_string(request.lifetime_s);
   }
+  static Result<std::string> answer(const GetHistory& /*request*/) { return std::string("{}"); }
+  static Result<std::string> answer(const GetShardLog& request) {
+    return std::to_string(request.shard) + " " + std::to_string(request.limit);
+  }
+  static Result<std::string> answer(const VerifyAudit& /*request*/) { return std::string("{}"); }
   Result<std::string> answer(const Undelivered& request) {
     constexpr std::array kTasks = {"list", "resend", "discard"};
     task = kTasks.at(static_cast<size_t>(request.task));
@@ -78,9 +83,26 @@ struct FakeNode {
   int measured = 0;
 };
 
+class StoreWithoutUsers : public store::Store {
+ public:
+  void tell(const store::Notice& /*notice*/) override {}
+  static Result<store::UserTablePtr> on(store::GetUsers& /*request*/, const store::Call& /*call*/) {
+    return std::make_shared<const store::UserTable>(1, std::vector<shard::UserRecord>());
+  }
+  template <typename Other>
+  Result<typename Other::Answer> on(Other& /*request*/, const store::Call& /*call*/) {
+    return Status(Code::kUnsupported);
+  }
+
+ protected:
+  Result<store::Answer> answer_to(store::Request request, const store::Call& call) override {
+    return store::answer_with(*this, request, call);
+  }
+};
+
 struct ApiTest : ::testing::Test {
   ApiTest()
-      : handler({"access", "secret key", "a token to look with"},
+      : handler(world, world.observer(), store, {{"access", "secret key"}, "a token to look with"},
                 [this](const NodeRequest& request) {
                   return request.visit([this](const auto& each) { return node.answer(each); });
                 }),
@@ -112,6 +134,7 @@ struct ApiTest : ::testing::Test {
   }
 
   drumlin::test::World world;
+  StoreWithoutUsers store;
   FakeNode node;
   Handler handler;
   http::Server server;

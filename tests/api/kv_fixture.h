@@ -35,14 +35,12 @@ struct KvTest : ::testing::Test {
   void run(const std::function<void()>& body) {
     c.run([&] {
       store = c.router();
+      Settings settings{kKvRoot};
+      settings.request_timeout = 5s;
+      settings.body_bytes_per_user = 8 << 20;
       handler = std::make_unique<Handler>(
-          Settings{kKvRoot.access_key, kKvRoot.secret_key},
-          [](const NodeRequest& /*request*/) { return std::string("{}\n"); },
-          std::make_unique<UsersApi>(c.world, c.world.observer(), *store, kKvRoot.access_key, 5s),
-          std::make_unique<BucketsApi>(c.world, *store, kKvRoot.access_key, 5s),
-          std::make_unique<KvApi>(c.world, c.world.observer(), *store,
-                                  KvSettings{kKvRoot, 5s, 8 << 20}),
-          std::make_unique<RequestIds>(c.world, *store, 5s));
+          c.world, c.world.observer(), *store, settings,
+          [](const NodeRequest& /*request*/) { return std::string("{}\n"); });
       server = std::make_unique<http::Server>(
           c.world, c.world.observer(), *c.world.listen(kKvListener), http::Limits{},
           [this](http::Exchange& exchange) { handler->handle(exchange); }, Handler::error);
@@ -62,7 +60,7 @@ struct KvTest : ::testing::Test {
     });
   }
   void change(auto command) {
-    const store::Call call{c.in(5s), {auth::Principal::root(), "drumlin:ChangeUsers"}};
+    const store::Call call{c.in(5s), {auth::Principal::root(), "admin:ManageUsers"}};
     ASSERT_TRUE(store->ask(store::ChangeUsers{std::move(command)}, call).ok());
   }
 

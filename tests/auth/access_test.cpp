@@ -33,7 +33,7 @@ const Row kRows[] = {
     {kRoot, "s3:GetObject", kBobs, 1, false},
     {kRoot, "s3:CreateBucket", kNew, {}, true},
     {kRoot, "s3:CreateBucket", kNew, 1, true},  // nobody owns it yet
-    {kRoot, "drumlin:ChangeUsers", kNode, {}, true},
+    {kRoot, "admin:ManageUsers", kNode, {}, true},
 
     {kAlice, "s3:CreateBucket", kNew, {}, true},
     {kAlice, "s3:ListBucket", kAlices, {}, true},
@@ -43,12 +43,12 @@ const Row kRows[] = {
     {kAlice, "s3:GetObject", kBobs, 2, false},
     {kAlice, "s3:ListBucket", kRoots, {}, false},
     {kAlice, "s3:ListBucket", kNew, {}, false},  // whoever looks a bucket up must name its owner
-    {kAlice, "drumlin:GetStatus", kNode, {}, false},
-    {kAlice, "drumlin:GetMetrics", kNode, {}, false},
+    {kAlice, "admin:ViewStatus", kNode, {}, false},
+    {kAlice, "admin:ViewMetrics", kNode, {}, false},
 
-    {kMetricsToken, "drumlin:GetMetrics", kNode, {}, true},
+    {kMetricsToken, "admin:ViewMetrics", kNode, {}, true},
     {kMetricsToken, "drumlin:GetHealth", kNode, {}, true},
-    {kMetricsToken, "drumlin:GetStatus", kNode, {}, false},
+    {kMetricsToken, "admin:ViewStatus", kNode, {}, false},
     {kMetricsToken, "s3:ListBucket", kRoots, {}, false},
     {kMetricsToken, "s3:CreateBucket", kNew, {}, false},
 
@@ -71,14 +71,14 @@ TEST(Access, FollowsTheAccessRules) {
 TEST(Access, ADenialNamesCallerActionAndReason) {
   EXPECT_EQ(authorize(kAlice, "s3:PutObject", kBobs, {}).message(),
             "alice may not s3:PutObject on b/key: the bucket is another's, and not open to it");
-  EXPECT_EQ(authorize(kStranger, "drumlin:GetStatus", {}, {}).message(),
-            "an unknown caller may not drumlin:GetStatus: it is not root");
+  EXPECT_EQ(authorize(kStranger, "admin:ViewStatus", {}, {}).message(),
+            "an unknown caller may not admin:ViewStatus: no policy allows it");
 }
 
 TEST(Access, TwoActionsMustBothBeAllowed) {
-  EXPECT_TRUE(authorize({kMetricsToken, "drumlin:GetMetrics", {"drumlin:GetHealth"}}, {}).ok());
-  EXPECT_FALSE(authorize({kMetricsToken, "drumlin:GetMetrics", {"drumlin:GetStatus"}}, {}).ok());
-  EXPECT_FALSE(authorize({kMetricsToken, "drumlin:GetStatus", {"drumlin:GetMetrics"}}, {}).ok());
+  EXPECT_TRUE(authorize({kMetricsToken, "admin:ViewMetrics", {"drumlin:GetHealth"}}, {}).ok());
+  EXPECT_FALSE(authorize({kMetricsToken, "admin:ViewMetrics", {"admin:ViewStatus"}}, {}).ok());
+  EXPECT_FALSE(authorize({kMetricsToken, "admin:ViewStatus", {"admin:ViewMetrics"}}, {}).ok());
 }
 
 // Bob's bucket: all callers may read public/*, Alice may list and delete, and reading secret/* is
@@ -133,7 +133,7 @@ bool naive(const Principal& who, std::string_view action, std::optional<uint64_t
            std::optional<uint64_t> expected) {
   if (who.name == kStranger.name) return false;
   if (who.name == kMetricsToken.name) {
-    return action == "drumlin:GetMetrics" || action == "drumlin:GetHealth";
+    return action == "admin:ViewMetrics" || action == "drumlin:GetHealth";
   }
   const bool root = who.name == kRoot.name;
   if (action.substr(0, 3) != "s3:") return root;
@@ -147,9 +147,9 @@ bool naive(const Principal& who, std::string_view action, std::optional<uint64_t
 // refuse what authorize() allows on a bucket, nor let through what it denies.
 TEST(Access, EveryCaseMatchesANaiveModel) {
   const std::vector<std::optional<uint64_t>> owners = {std::nullopt, 0, 1, 2, kNoOwner};
-  const Action actions[] = {"s3:GetObject",       "s3:PutObject",      "s3:CreateBucket",
-                            "s3:DeleteBucket",    "s3:ListBucket",     "s3:ListAllMyBuckets",
-                            "drumlin:GetMetrics", "drumlin:GetHealth", "drumlin:ChangeUsers"};
+  const Action actions[] = {"s3:GetObject",      "s3:PutObject",      "s3:CreateBucket",
+                            "s3:DeleteBucket",   "s3:ListBucket",     "s3:ListAllMyBuckets",
+                            "admin:ViewMetrics", "drumlin:GetHealth", "admin:ManageUsers"};
   int allowed = 0;
   for (const Principal& who : {kRoot, kAlice, kMetricsToken, kStranger}) {
     for (const auto& expected : owners) {

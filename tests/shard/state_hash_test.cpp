@@ -48,7 +48,7 @@ class Drawer {
     DeleteIf delete_if;
     static_cast<Delete&>(delete_if) = del(name());
     delete_if.request = request();
-    const std::array<Payload, 28> all = {
+    const std::array<Payload, 32> all = {
         some,
         some,
         put_if,
@@ -75,6 +75,10 @@ class Drawer {
         CreateGroup{name()},
         AttachPolicy{name(), name(), rng_.chance(1, 2), rng_.chance(3, 4)},
         JoinGroup{name(), name(), rng_.chance(3, 4)},
+        CreateTenant{name()},
+        DeleteTenant{name()},
+        SetQuota{name(), rng_.chance(1, 2), {1000}},
+        CreateGroup{"a/" + name()},
         Audit{rng_.below(9), rng_.below(9)},
         CorrectTime{}};
     return all[rng_.below(all.size())];

@@ -23,7 +23,7 @@ class FakeBuckets : public store::Store {
  public:
   void tell(const store::Notice& /*notice*/) override {}
   Result<store::UsageListing> on(store::ListUsage& request, const store::Call& call) {
-    EXPECT_EQ(call.access.action, auth::Action("drumlin:ListBuckets"));
+    EXPECT_EQ(call.access.action, auth::Action("admin:ViewUsage"));
     asked = request.buckets;
     DRUMLIN_TRY(fail);
     store::UsageListing out;
@@ -57,10 +57,8 @@ class FakeBuckets : public store::Store {
 
 struct BucketsApiTest : ::testing::Test {
   BucketsApiTest()
-      : handler(
-            {kAdmin.access_key, kAdmin.secret_key},
-            [](const NodeRequest& /*request*/) { return std::string("{}\n"); }, nullptr,
-            std::make_unique<BucketsApi>(world, buckets, kAdmin.access_key, 5s)),
+      : handler(world, world.observer(), buckets, {kAdmin},
+                [](const NodeRequest& /*request*/) { return std::string("{}\n"); }),
         server(
             world, world.observer(), *world.listen(kListener), http::Limits{},
             [this](http::Exchange& exchange) { handler.handle(exchange); }, Handler::error) {

@@ -22,7 +22,7 @@ class FakeUsers : public store::Store {
  public:
   void tell(const store::Notice& /*notice*/) override {}
   Result<store::UserTablePtr> on(store::GetUsers& request, const store::Call& /*call*/) {
-    EXPECT_TRUE(request.now) << "lists are linearizable";
+    linearizable = request.now;
     DRUMLIN_TRY(fail);
     std::vector<shard::UserRecord> all;
     for (const auto& [name, user] : users_)
@@ -30,7 +30,7 @@ class FakeUsers : public store::Store {
     return std::make_shared<const store::UserTable>(1, std::move(all), policies_, groups_);
   }
   Result<store::Done> on(store::ChangeUsers& request, const store::Call& call) {
-    EXPECT_EQ(call.access.action, auth::Action("drumlin:ChangeUsers"));
+    EXPECT_EQ(call.access.action, auth::Action("admin:ManageUsers"));
     DRUMLIN_TRY(auth::authorize(call.access, {}));
     DRUMLIN_TRY(fail);
     const Code code = request.change.visit([&](auto& change) { return apply(change); });
@@ -43,7 +43,8 @@ class FakeUsers : public store::Store {
   }
 
   Status fail;
-  Code refuse = Code::kOk;  // by the shard
+  bool linearizable = false;  // the last read
+  Code refuse = Code::kOk;    // by the shard
   std::map<std::string, shard::UserRecord> users_;
   std::vector<shard::PolicyRecord> policies_;
   std::vector<shard::GroupRecord> groups_;
@@ -54,6 +55,7 @@ class FakeUsers : public store::Store {
   }
 
  private:
+  static Code apply(auto& /*of_tenants*/) { return Code::kUnsupported; }
   Code apply(shard::CreateUser& c) {
     if (refuse != Code::kOk) return refuse;
     if (users_.contains(c.user)) return Code::kAlreadyExists;
@@ -125,10 +127,8 @@ class FakeUsers : public store::Store {
 
 struct UsersApiTest : ::testing::Test {
   UsersApiTest()
-      : handler(
-            {kRoot.access_key, kRoot.secret_key},
-            [](const NodeRequest& /*request*/) { return std::string("{}\n"); },
-            std::make_unique<UsersApi>(world, world.observer(), users, kRoot.access_key, 5s)),
+      : handler(world, world.observer(), users, {kRoot},
+                [](const NodeRequest& /*request*/) { return std::string("{}\n"); }),
         server(
             world, world.observer(), *world.listen(kServer), http::Limits{},
             [this](http::Exchange& exchange) { handler.handle(exchange); }, Handler::error) {
@@ -239,7 +239,12 @@ TEST_F(UsersApiTest, KeysAreDisabledAndDeleted) {
   EXPECT_EQ(brief("POST", "/v1/users/bob/keys"), "404 NotFound");
 }
 
-TEST_F(UsersApiTest, OnlyRootMay) {
+TEST_F(UsersApiTest, ListsAreLinearizable) {
+  EXPECT_EQ(brief("GET", "/v1/users"), "200");
+  EXPECT_TRUE(users.linearizable);
+}
+
+TEST_F(UsersApiTest, NeedsAnAdminAction) {
   call("POST", "/v1/users", "{\"name\":\"alice\"}");
   call("POST", "/v1/users/alice/keys");
   const shard::AccessKey& key = users.users_.at("alice").keys[0];

@@ -25,7 +25,7 @@ struct UsersTest : ::testing::Test {
     });
   }
   Code change(Router& router, auto command) {
-    const Call call{c.in(5s), {auth::Principal::root(), "drumlin:ChangeUsers"}};
+    const Call call{c.in(5s), {auth::Principal::root(), "admin:ManageUsers"}};
     return router.ask(store::ChangeUsers{std::move(command)}, call).code();
   }
   // "none", "active" or "disabled", as this node sees the key now; or the error.
