@@ -107,6 +107,11 @@ void OperatorWorkload::list_transactions(ApiClient& client) {
   const Instant asked = world_.now();
   const std::set<std::string> open_before = open_transactions();
   const std::set<std::string> dead_before = dead_nodes();
+  std::set<std::string> known;  // to the node that is asked
+  if (cluster_.takes_part(client.node())) {
+    for (const auto& member : cluster_.node(client.node())->parts().config.members)
+      known.insert(std::to_string(member.id.value()));
+  }
   const ApiClient::Answer answer = client.ask("GET", "/v1/transactions", "");
   if (!client.expect("operator", answer, {200})) return;
   const boost::json::value list = boost::json::parse(answer.body);
@@ -124,6 +129,8 @@ void OperatorWorkload::list_transactions(ApiClient& client) {
     listed.insert(describe_transaction(open.as_object()));
   for (const std::string& open : open_transactions()) {
     if (!open_before.contains(open) || is_silent(open)) continue;
+    // A node that is cut off says so, but cannot name a node that has joined meanwhile.
+    if (!silent.empty() && !known.contains(open.substr(0, open.find(' ')))) continue;
     require(listed.contains(open.substr(open.find(':') + 2)), "not listed: " + open, answer);
   }
   for (const boost::json::value& wait : list.at("waits").as_array()) {
