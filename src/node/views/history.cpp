@@ -1,5 +1,7 @@
 #include "node/views/history.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <boost/json.hpp>
 #include <map>
@@ -30,7 +32,10 @@ History::Figures History::totals() const {
   const observe::Metrics& metrics = parts_.metrics;
   const auto of_both = [&](const std::string& name,
                            const std::pair<std::string, std::string>& label) {
-    return metrics.total("drumlin_s3_" + name, label) + metrics.total("drumlin_kv_" + name, label);
+    const auto of = [&](std::string_view api) {
+      return metrics.total(fmt::format("drumlin_{}_{}", api, name), label);
+    };
+    return of("s3") + of("kv");
   };
   const auto of_timed = [&](const std::string& name) {
     double sum = of_both(name, {});
