@@ -410,8 +410,8 @@ class OneRun {
   TenantWorkload tenants_{*world_, plan_, cluster_};
   // The order is that of their fibers, so changing it changes the trace of every seed.
   const std::vector<Workload*> workloads_ = {
-      &s3_,          &bank_,        &versioning_, &bucket_config_, &expiry_,
-      &user_policy_, &change_feed_, &ledger_,     &model_,         &operator_, &tenants_};
+      &s3_,          &bank_,   &versioning_, &bucket_config_, &expiry_, &user_policy_,
+      &change_feed_, &ledger_, &model_,      &operator_,      &tenants_};
   Instant next_look_{};
   Instant witnesses_lost_since_ = kNever;
   Instant stuck_from_ = kNever;  // since when no progress is required any more

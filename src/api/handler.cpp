@@ -8,6 +8,7 @@
 #include "api/answers.h"
 #include "api/browser/cors.h"
 #include "auth/access.h"
+#include "auth/authorization.h"
 
 namespace drumlin::api {
 namespace {
@@ -85,7 +86,12 @@ void Handler::handle(http::Exchange& exchange) {
 
 bool Handler::serve(http::Exchange& exchange, const RouteMatch& match, RequestNote& note) {
   const Route& route = *match.route;
-  if (!match.method_allowed && route.is(Route::kMethodFirst)) {
+  const auto misuses_metrics_token = [&] {
+    const std::string_view sent = exchange.head().headers.get("Authorization");
+    return auth::verify_bearer(sent, settings_.metrics_token) &&
+           !auth::authorize(auth::Principal::metrics(), route.permission.action, {}, {}).ok();
+  };
+  if (!match.method_allowed && route.is(Route::kMethodFirst) && !misuses_metrics_token()) {
     refuse_method(exchange, allowed_methods(route));
     return false;
   }
