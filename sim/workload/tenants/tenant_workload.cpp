@@ -222,11 +222,14 @@ void TenantWorkload::intrude(PersistentClient& client, ApiClient& api) {
                                attempt.target, answer.status, answer.body));
 }
 
-// Judged only in a calm cluster: a node that restarts forgets what it has served.
+// A node that restarts forgets what it has served. Too few requests are judged only in a calm
+// cluster, where no delayed request can have used the rate.
 void TenantWorkload::exceed_rate(PersistentClient& client) {
   (void)client.runtime.sleep_for(1100ms);
   client.s3.keys = keys_of_tenant_user("south/sam");
-  const Endpoint node = cluster_.s3(static_cast<uint32_t>(client.rng.between(1, cluster_.nodes())));
+  const auto number = static_cast<uint32_t>(client.rng.between(1, cluster_.nodes()));
+  const Endpoint node = cluster_.s3(number);
+  const auto boots = cluster_.machine(number).boots();
   const Instant began = world_.now();
   uint32_t served = 0;
   for (uint32_t i = 0; i < 3 * kRequestsPerSecond; ++i) {
@@ -234,10 +237,11 @@ void TenantWorkload::exceed_rate(PersistentClient& client) {
     if (!answer.ok() && answer.code != "SlowDown") return;
     if (answer.ok()) ++served;
   }
-  if (began - 2s < cluster_.calm_since()) return;
+  if (cluster_.machine(number).boots() != boots) return;
   cluster_.verdict().evaluated("rate");
   const double seconds = std::chrono::duration<double>(world_.now() - began).count();
-  if (served >= kRequestsPerSecond && served <= kRequestsPerSecond * (1 + seconds) + 1) return;
+  const uint32_t least = began - 2s < cluster_.calm_since() ? 0 : kRequestsPerSecond;
+  if (served >= least && served <= kRequestsPerSecond * (1 + seconds) + 1) return;
   cluster_.verdict().safety(
       "rate", fmt::format("{} requests were served in {:.2f} s under a limit of {} per second",
                           served, seconds, kRequestsPerSecond));
