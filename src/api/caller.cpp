@@ -99,7 +99,7 @@ Result<Caller> find_caller(const http::Exchange& exchange, const Settings& setti
     return by_bearer(*bearer, authenticator, deadline);
   }();
   if (!caller.ok()) return as_refusal(caller.status());
-  caller->who.address = exchange.peer().host;
+  caller->who.address = exchange.client_address();
   note.set_user(caller->who);
   return caller;
 }
@@ -121,8 +121,9 @@ std::shared_ptr<const auth::PolicyContext> policy_context(const http::Exchange& 
                                                           const Settings& settings, WallTime now) {
   auto out =
       std::make_shared<auth::PolicyContext>(auth::policy_caller(who, settings.root.access_key));
-  out->add(auth::PolicyKey::kSourceIp, exchange.peer().host);
-  out->add(auth::PolicyKey::kSecureTransport, settings.tls ? "true" : "false");
+  out->add(auth::PolicyKey::kSourceIp, exchange.client_address());
+  out->add(auth::PolicyKey::kSecureTransport,
+           exchange.forwarded().tls.value_or(settings.tls) ? "true" : "false");
   out->add_endpoint(settings.region, exchange.tls_version());
   if (const auto agent = exchange.head().headers.find("User-Agent"))
     out->add(auth::PolicyKey::kUserAgent, std::string(*agent));

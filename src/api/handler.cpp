@@ -202,7 +202,7 @@ void Handler::record(const http::Exchange& exchange, const Route& route, const R
                      request_id,
                      note.user,
                      note.access_key,
-                     exchange.peer().host,
+                     exchange.client_address(),
                      request.method,
                      action.name(),
                      note.resource.empty() ? resource : note.resource,

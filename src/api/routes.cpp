@@ -147,6 +147,7 @@ constexpr Route kRoutes[] = {
     {"PUT DELETE", "/v1/users/{name}/policies/{name}", kMayChangeUsers,
      change_user_policy, "", kKeepsAnswer},
     {"DELETE", "/v1/keys/{name}", kMayChangeUsers, delete_key, "", kKeepsAnswer},
+    {"POST", "/v1/keys/{name}/check", kMayChangeUsers, check_key, "", kSmallBody},
     {"POST", "/v1/keys/{name}/enable", kMayChangeUsers, enable_key, "", kKeepsAnswer},
     {"POST", "/v1/keys/{name}/disable", kMayChangeUsers, disable_key, "", kKeepsAnswer},
     {"GET HEAD", "/v1/policies", kMayListUsers, list_policies},

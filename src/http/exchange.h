@@ -52,6 +52,12 @@ struct Limits {
   size_t linger_bytes = 16 << 20;
 };
 
+// What a trusted proxy says about its client.
+struct Forwarded {
+  std::string address;  // empty: unknown
+  std::optional<bool> tls;
+};
+
 class Exchange {
  public:
   // `head` and all references outlive the exchange. `stopping`: the server wants connections
@@ -64,6 +70,16 @@ class Exchange {
   const RequestHead& head() const { return head_; }
   Endpoint peer() const { return stream_.peer(); }
   std::string_view tls_version() const { return stream_.tls_version(); }
+  void set_forwarded(Forwarded forwarded) { forwarded_ = std::move(forwarded); }
+  const Forwarded& forwarded() const { return forwarded_; }
+  // For policies and logs: the peer's, unless that is a trusted proxy.
+  std::string client_address() const {
+    return forwarded_.address.empty() ? peer().host : forwarded_.address;
+  }
+  // The same for logs, with the port if it is known.
+  std::string describe_client() const {
+    return forwarded_.address.empty() ? peer().to_string() : forwarded_.address;
+  }
   Instant started() const { return started_; }  // when the head was complete
 
   // At least one byte of the request's body, or 0 at its end. Sends "100 Continue" first if the
@@ -132,6 +148,7 @@ class Exchange {
   const RequestHead& head_;
   const bool& stopping_;
   const Instant started_;
+  Forwarded forwarded_;
   Review review_;
   std::function<void(size_t)> meter_;
   std::string common_headers_;

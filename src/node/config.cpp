@@ -7,6 +7,7 @@
 #include "base/text/text.h"
 #include "bodies/log/compress.h"
 #include "http/url.h"
+#include "identity/trusted_proxies.h"
 #include "node/setting_table.h"
 #include "notify/targets.h"
 #include "observe/log.h"
@@ -186,6 +187,14 @@ Status validate_access(Config& config) {
   for (std::string& origin : config.cors_origins) {
     if (origin != "*") DRUMLIN_TRY(make_origin(origin, "server.cors_origins"));
   }
+  for (const std::string& origin : config.bucket_cors_origins) {
+    if (std::ranges::count(origin, '*') <= 1) continue;
+    return {Code::kInvalidArgument,
+            "server.bucket_cors_origins: \"" + origin + "\" has more than one \"*\""};
+  }
+  DRUMLIN_TRY(identity::TrustedProxies::parse(config.trusted_proxies)
+                  .status()
+                  .with_context("server.trusted_proxies"));
   DRUMLIN_TRY(oidc::parse_providers(config.oidc_providers, config.oidc_rules).status());
   if (!config.audit_webhook.empty()) {
     const auto target = notify::parse_target("audit " + config.audit_webhook);

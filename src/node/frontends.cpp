@@ -6,8 +6,11 @@
 #include "api/handler.h"
 #include "http/dispatcher.h"
 #include "http/server.h"
+#include "identity/trusted_proxies.h"
+#include "minio/health.h"
 #include "node/access.h"
 #include "node/parts.h"
+#include "node/readiness.h"
 #include "router/remote_store.h"
 #include "runtime/reactors.h"
 #include "s3/handler.h"
@@ -23,6 +26,9 @@ s3::Settings s3_settings(const Node::Parts& node) {
   out.region = config.region;
   out.presigned_v2 = config.presigned_v2;
   out.tls = node.tls != nullptr;
+  out.any_region = config.any_region;
+  out.cors_origins = config.bucket_cors_origins;
+  if (!config.s3_url.empty()) out.own_host = config.s3_url.substr(config.s3_url.rfind('/') + 1);
   out.domains = config.domains;
   out.website_domains = config.website_domains;
   for (const notify::Target& target : node.webhook_settings.targets)
@@ -93,6 +99,15 @@ api::AskNode ask_node(Node::Parts& node, Runtime& runtime) {
   };
 }
 
+minio::CheckHealth health_check(Node::Parts& node, Runtime& runtime) {
+  return [&node, &runtime](bool to_stop) {
+    std::string why;
+    run_on(runtime, node.runtime, "front request",
+           [&] { why = to_stop ? why_not_expendable(node) : why_not_ready(node); });
+    return why.empty() ? Status() : Status(Code::kUnavailable, why);
+  };
+}
+
 // A port that all frontends share. With a single reactor, its frontend uses the listener directly.
 class Port {
  public:
@@ -132,6 +147,7 @@ class Port {
 struct Frontends::Common {
   explicit Common(Node::Parts& node)
       : settings(s3_settings(node)),
+        proxies(identity::TrustedProxies::parse(node.config.trusted_proxies).value()),
         providers(make_oidc_client(node)),
         s3(std::make_shared<s3::Shared>(
             node.runtime, settings,
@@ -142,6 +158,7 @@ struct Frontends::Common {
         s3_port(node, std::move(node.s3_listener), s3_capacity(node.config.limits, files)),
         api_port(node, std::move(node.api_listener), api_capacity(node.config.limits, files)) {}
   const s3::Settings settings;
+  const identity::TrustedProxies proxies;
   const std::unique_ptr<oidc::Client> providers;
   const std::shared_ptr<s3::Shared> s3;
   const SharedFiles files;
@@ -153,6 +170,8 @@ struct Frontends::Common {
 struct Frontends::Front {
   Front(Node::Parts& node, Common& common, size_t reactor, Runtime& own)
       : runtime(own),
+        proxies(common.proxies),
+        check_health(health_check(node, own)),
         log(node.log, own.clock()),
         observer{log, node.metrics, node.observer.sink},
         remote(own, *node.router),
@@ -162,14 +181,27 @@ struct Frontends::Front {
             {common.s3->callers, node.audit.get(),
              std::bind_front(&s3::S3Handler::handle_as, &s3)}),
         s3_server(common.s3_port.server(
-            reactor, own, observer, [this](http::Exchange& exchange) { s3.handle(exchange); },
+            reactor, own, observer, [this](http::Exchange& exchange) { serve_s3(exchange); },
             [this](int status, std::string_view reason, http::ResponseHead& head,
                    std::string& body) { s3.http_error(status, reason, head, body); })),
         api_server(common.api_port.server(
-            reactor, own, observer, [this](http::Exchange& exchange) { api.handle(exchange); },
+            reactor, own, observer, [this](http::Exchange& exchange) { serve_api(exchange); },
             api::Handler::error)) {}
 
+  void serve_s3(http::Exchange& exchange) {
+    proxies.apply(exchange);
+    if (minio::is_health_probe(exchange.head()) && !s3.names_bucket_in_host(exchange.head()))
+      return minio::answer_health_probe(exchange, check_health);
+    s3.handle(exchange);
+  }
+  void serve_api(http::Exchange& exchange) {
+    proxies.apply(exchange);
+    api.handle(exchange);
+  }
+
   Runtime& runtime;
+  const identity::TrustedProxies& proxies;
+  const minio::CheckHealth check_health;
   observe::Log log;
   observe::Observer observer;
   router::RemoteStore remote;

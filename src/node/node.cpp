@@ -92,7 +92,6 @@ constexpr Duration kAnswerTime = 500ms;
 // If fibers still run after this time, the log names them.
 constexpr Duration kEndOfFibers = 5s;
 
-constexpr Duration kLookForReady = 20ms;
 constexpr Duration kLookForCopies = 5s;
 
 // How long a start waits until all other nodes have recorded it. Then it takes part without the
@@ -495,7 +494,7 @@ void Node::Parts::join() {
   // A new node does not replace a lost disk.
   while (!failed.cancelled() &&
          registry->get().nodes.at(config.id).state == placement::NodeRecord::State::kJoining) {
-    runtime.sleep_for(kLookForReady, &failed).ignore();
+    runtime.sleep_for(kPollInterval, &failed).ignore();
   }
   if (failed.cancelled() || registry->get().nodes.at(config.id).incarnation == identity.incarnation)
     return;
@@ -578,13 +577,8 @@ void Node::Parts::start() {
                      {"version", hooks.version},
                      {"boot", identity.boot},
                      {"incarnation", identity.incarnation}});
-  if (!hooks.ready || failed.cancelled()) return;
-  runtime.spawn("say when ready", [this] {
-    while (!node::why_not_ready(*this).empty()) {
-      if (!runtime.sleep_for(kLookForReady, &failed).ok()) return;
-    }
-    hooks.ready();
-  });
+  if ((hooks.ready || hooks.prepare) && !failed.cancelled())
+    runtime.spawn("say when ready", [this] { become_ready(*this); });
 }
 
 Status Node::Parts::stop_in_order() {

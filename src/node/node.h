@@ -30,6 +30,9 @@ struct Hooks {
   std::function<Result<std::string>(const std::string& path)> read_file;
   // Opens a file of this machine, for audit.file. May block. Needed only for an absolute path.
   std::function<Result<std::unique_ptr<BlockingFile>>(const std::string& path, OpenMode)> open_file;
+  // Called once the node can serve, and then every second until it succeeds. Until then the node
+  // does not report ready. Yields. May be empty.
+  std::function<Status(observe::Log& log)> prepare;
   // Called once, in a fiber of its own, when /health/ready first reports the node as ready. May be
   // empty.
   std::function<void()> ready;

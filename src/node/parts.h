@@ -107,6 +107,7 @@ struct Node::Parts {
   const Config given;
   Config config;  // `members` change with the registry
   Hooks hooks;
+  std::string unprepared;  // why Hooks::prepare has not succeeded yet
   observe::Log log;
   observe::Metrics metrics;
   observe::Observer observer;

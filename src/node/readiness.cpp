@@ -74,7 +74,9 @@ std::string why_shards_are_down(const Node::Parts& parts) {
   return what + (down == 1 ? "it elects a leader" : "they elect leaders");
 }
 
-std::string why_not_ready(const Node::Parts& parts) {
+namespace {
+
+std::string why_not_serving(const Node::Parts& parts) {
   if (!parts.peer_disks->admitted()) {
     const auto own = parts.registry->get().nodes.find(parts.config.id);
     if (own != parts.registry->get().nodes.end() &&
@@ -95,6 +97,41 @@ std::string why_not_ready(const Node::Parts& parts) {
   std::string down = parts.completeness->without_sound_state();
   if (down.empty() && !only_others_are_missing(parts)) down = why_shards_are_down(parts);
   return down.empty() ? parts.agreement->differs() : down;
+}
+
+}  // namespace
+
+std::string why_not_ready(const Node::Parts& parts) {
+  const std::string why = why_not_serving(parts);
+  if (!why.empty() || !parts.hooks.prepare) return why;
+  return parts.unprepared.empty() ? "applying the declared set-up" : parts.unprepared;
+}
+
+std::string why_not_expendable(const Node::Parts& parts) {
+  if (parts.config.members.size() < 3 || parts.registry->get().factor < 3 ||
+      parts.registry->has_sole_copies()) {
+    return "the data has fewer than three copies";
+  }
+  return unreachable_nodes(parts).empty() ? why_not_ready(parts) : "other nodes are down";
+}
+
+void become_ready(Node::Parts& parts) {
+  constexpr Duration kPrepareInterval = 1s;
+  while (!why_not_serving(parts).empty()) {
+    if (!parts.runtime.sleep_for(kPollInterval, &parts.failed).ok()) return;
+  }
+  while (parts.hooks.prepare) {
+    const Status prepared = parts.hooks.prepare(parts.log);
+    if (prepared.ok()) {
+      parts.hooks.prepare = nullptr;
+      break;
+    }
+    const std::string why = "the declared set-up is not applied: " + prepared.message();
+    if (std::exchange(parts.unprepared, why) != why && !parts.failed.cancelled())
+      parts.log.warn("setup", "cannot apply the set-up; retrying", {{"why", prepared.message()}});
+    if (!parts.runtime.sleep_for(kPrepareInterval, &parts.failed).ok()) return;
+  }
+  if (parts.hooks.ready) parts.hooks.ready();
 }
 
 }  // namespace drumlin::node

@@ -56,6 +56,13 @@ SETTING("server.s3_url", std::string, s3_url, {},
 SETTING("server.cors_origins", std::vector<std::string>, cors_origins, {},
     "Origins whose pages may [call the API port](API.md#browsers), such as "
     "`[\"https://app.example.com\"]`, or `[\"*\"]`.")
+SETTING("server.bucket_cors_origins", std::vector<std::string>, bucket_cors_origins, {},
+    "Origins whose pages may call S3 for [buckets without CORS rules](S3.md#cors), such as "
+    "`[\"https://*.example.com\"]`, or `[\"*\"]`.")
+SETTING("server.trusted_proxies", std::vector<std::string>, trusted_proxies, {},
+    "Addresses and ranges of [proxies](CONFIGURING.md#behind-a-proxy) whose `X-Forwarded-For` and "
+    "`X-Forwarded-Proto` count for policies and logs, such as `[\"10.0.0.0/8\"]`.")
+
 SETTING("cluster.name", std::string, cluster_name, "drumlin",
     "Name of the cluster, the same on all nodes. Fixed at the first start.")
 SETTING("cluster.secret", std::string, cluster_secret, {},
@@ -104,6 +111,8 @@ SETTING("auth.metrics_token", std::string, metrics_token, {},
     "Token that grants access only to `/metrics`, for [monitoring](OPERATING.md#monitoring). At "
     "least 16 letters, digits or `-._~+/=`; must differ from `auth.secret_key`. Empty: none.",
     {}, kSecret)
+SETTING("auth.any_region", bool, any_region, false,
+    "Accept signatures and new buckets that name another region than `node.region`.")
 SETTING("auth.presigned_v2", bool, presigned_v2, s3::Settings().presigned_v2,
     "Accept URLs and forms that are signed with [Signature Version 2](S3.md#version-2).")
 

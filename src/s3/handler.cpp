@@ -206,9 +206,9 @@ S3Handler::S3Handler(Runtime& runtime, observe::Observer observer, store::Store&
                      shared_->callers->providers),
       callers_(settings_, store, authenticator_),
       sts_(runtime, settings_, callers_, authenticator_),
-      cors_(store),
+      cors_(store, settings_.cors_origins),
       website_(store),
-      verifier_{settings_.region, nullptr, settings_.presigned_v2},
+      verifier_{settings_.any_region ? "" : settings_.region, nullptr, settings_.presigned_v2},
       ids_(runtime.random().stream("s3.request_ids")),
       metrics_(observer.metrics, {"drumlin_s3_requests_total", "drumlin_s3_request_seconds", "S3"},
                operation_names()),
@@ -222,8 +222,9 @@ Trace S3Handler::new_trace(http::Exchange* exchange) {
   Trace trace;
   trace.exchange = exchange;
   if (exchange != nullptr) {
-    trace.from = exchange->peer().host;
-    trace.tls_version = exchange->tls_version();
+    trace.from = exchange->client_address();
+    trace.forwarded_tls = exchange->forwarded().tls;
+    if (trace.forwarded_tls.value_or(true)) trace.tls_version = exchange->tls_version();
   }
   trace.request_id = upper_hex(ids_.next());
   std::string host(16, '\0');
@@ -343,8 +344,9 @@ Outcome<Response> S3Handler::serve_form(PostedForm& form, const std::string& buc
   DRUMLIN_S3_TRY(admit(principal, trace, turn));
   DRUMLIN_S3_TRY(form.check_policy(now()));
   DRUMLIN_S3_TRY(refuse_unbuilt_headers(Operation::kPutObject, form.head().headers));
-  const AdmissionRequest asking{trace.operation, form.target(), form.head().headers, verified,
-                                trace.from,      now(),         trace.tls_version};
+  const AdmissionRequest asking{trace.operation,   form.target(),      form.head().headers,
+                                verified,          trace.from,         now(),
+                                trace.tls_version, trace.forwarded_tls};
   DRUMLIN_S3_ASSIGN(Caller caller,
                     callers_.admit(std::move(principal), asking,
                                    after(runtime_.clock(), settings_.request_timeout)));
@@ -395,8 +397,9 @@ Outcome<Response> S3Handler::serve_as(auth::Principal who, const auth::Verified&
 
 Outcome<Response> S3Handler::perform(auth::Principal who, Operation operation,
                                      const Request& request, Trace& trace) {
-  const AdmissionRequest asking{operation,  request.target, request.head.headers, request.auth,
-                                trace.from, now(),          trace.tls_version};
+  const AdmissionRequest asking{operation,         request.target,     request.head.headers,
+                                request.auth,      trace.from,         now(),
+                                trace.tls_version, trace.forwarded_tls};
   if (shared_->audit != nullptr)
     trace.action = access_for({}, operation, request.target, request.head.headers).action.name();
   const auto admit = [&](auth::Principal principal) {
@@ -409,7 +412,8 @@ Outcome<Response> S3Handler::perform(auth::Principal who, Operation operation,
   // once, unless it is a small PUT, whose body is cheaper to keep.
   const bool keeps = operation == Operation::kPutObject && !caller.access.in.context &&
                      request.head.content_length.value_or(UINT64_MAX) <= RepeatableBody::kMostBytes;
-  const bool outlasts_rules = operation == Operation::kListenBucketNotification;
+  const bool outlasts_rules = operation == Operation::kListenBucketNotification ||
+                              operation == Operation::kListenNotification;
   if ((request.head.has_body() && !keeps) || outlasts_rules) inform(caller, asking);
   RepeatableBody kept(request.body);
   const Request repeatable{request.head, request.target, request.auth, keeps ? kept : request.body};
@@ -430,8 +434,9 @@ Outcome<Response> S3Handler::perform(auth::Principal who, Operation operation,
 Response S3Handler::serve_page(const http::RequestHead& head, BodySource& body, Trace& trace,
                                Permits& turn) {
   Target target;
-  const PageRequest visit{head, target, settings_.tls ? "https" : "http", trace.request_id,
-                          trace.host_id};
+  const PageRequest visit{head, target,
+                          trace.forwarded_tls.value_or(settings_.tls) ? "https" : "http",
+                          trace.request_id, trace.host_id};
   const auto show = [&](Page page) {
     trace.error = page.error;
     return std::move(page.response);
@@ -480,12 +485,13 @@ void S3Handler::add_cors(const http::RequestHead& head, const Trace& trace,
   // On the API port a bucket's rules would let other origins read with the user's cookie.
   if (trace.operation == Operation::kPreflight || trace.on_api_port) return;
   if (!cacheable && !head.headers.has("Origin")) return;
-  if (trace.error == info(ErrorCode::kNoSuchBucket).name) return;
   // Without the key, which may be what the error is about.
   const std::string_view path = path_of(head.target);
   const Outcome<Target> target = parse_target(path.substr(0, path.find('/', 1)));
-  if (!target.ok() || target->bucket.empty()) return;
-  cors_.add_headers(head, target->bucket, after(runtime_.clock(), kPatienceForRules), headers);
+  if (!target.ok()) return;
+  const bool missing = trace.error == info(ErrorCode::kNoSuchBucket).name;
+  cors_.add_headers(head, missing ? "" : target->bucket, after(runtime_.clock(), kPatienceForRules),
+                    headers);
 }
 
 Response S3Handler::error_response(const Error& error, const http::RequestHead& head,
@@ -503,11 +509,31 @@ Response S3Handler::error_response(const Error& error, const http::RequestHead& 
   return response;
 }
 
+// Anybody may create a bucket that is named like the S3 endpoint. So unless the settings tell that
+// endpoint's name, a path that names an existing bucket keeps its meaning.
+std::string S3Handler::website_named_by_host(const http::RequestHead& head) {
+  if ((head.method != "GET" && head.method != "HEAD") || !is_anonymous(head)) return {};
+  const std::string host = foreign_host(head.headers.get("Host"), settings_);
+  if (host.empty()) return {};
+  const store::Call call = store::for_front(after(runtime_.clock(), kPatienceForRules));
+  const auto website_of = [&](const std::string& bucket) {
+    return store_.ask(store::GetBucketItem{bucket, std::string(kWebsiteItem)}, call);
+  };
+  if (settings_.domains.empty() && settings_.own_host.empty()) {
+    const std::string_view path = path_of(head.target);
+    const Outcome<Target> target = parse_target(path.substr(0, path.find('/', 1)));
+    if (target.ok() && !target->bucket.empty() && !website_of(target->bucket).is(Code::kNotFound))
+      return {};
+  }
+  const auto website = website_of(host);
+  return website.ok() && !website->value.empty() ? host : "";
+}
+
 void S3Handler::handle(http::Exchange& exchange) {
   Trace trace = new_trace(&exchange);
   Permits turn;  // until the answer has left
   ExchangeBody body(exchange);
-  const PathStyle request(exchange.head(), settings_);
+  const PathStyle request(exchange.head(), settings_, website_named_by_host(exchange.head()));
   Outcome<Response> outcome = serve(request, body, trace, turn);
   if (is_endless(outcome)) turn = Permits();
   answer(exchange, request.head(), std::move(outcome), trace);
@@ -604,7 +630,7 @@ void S3Handler::record(const http::Exchange& exchange, const http::RequestHead& 
   const observe::Level level =
       trace.error.empty() || trace.over_rate ? observe::Level::kDebug : observe::Level::kInfo;
   if (!observer_.log.enabled(level)) return;
-  const std::string peer = exchange.peer().to_string();
+  const std::string peer = exchange.describe_client();
   // The path only: a presigned query holds a signature.
   observer_.log.write(level, "s3", "request",
                       {{"request_id", trace.request_id},

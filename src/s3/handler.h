@@ -65,6 +65,11 @@ class S3Handler {
   void handle_as(http::Exchange& exchange, std::string target, auth::Principal who,
                  std::string access_key);
 
+  // Whether the request's host names a bucket, so that its whole path is a key.
+  bool names_bucket_in_host(const http::RequestHead& head) const {
+    return !PathStyle(head, settings_).bucket_in_host().empty();
+  }
+
   // Writes what access logs have gathered. Once no requests come any more. Yields.
   void flush_logs(Instant deadline) { access_log_.flush(deadline); }
 
@@ -78,6 +83,8 @@ class S3Handler {
   Outcome<Response> serve_as(auth::Principal who, const auth::Verified& verified,
                              const http::RequestHead& sent, BodySource& body, Trace& trace,
                              Permits& turn);
+  // The bucket that is named like the whole host and has a website, or an empty string. Yields.
+  std::string website_named_by_host(const http::RequestHead& head);
   // A request for the website of a bucket.
   Response serve_page(const http::RequestHead& head, BodySource& body, Trace& trace, Permits& turn);
   // Once it is known who asks for what.

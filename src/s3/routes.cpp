@@ -18,6 +18,16 @@ constexpr HeaderSet kNewObject = kAclHeaders | kObjectSettings | kEncryptionHead
 
 // The first row that matches a request is chosen.
 constexpr std::array kRoutes = {
+    Route{.operation = Operation::kListenNotification,
+          .name = "ListenNotification",
+          .method = "GET",
+          .scope = Scope::kService,
+          .parameter = "events",
+          .example = "=s3:ObjectCreated:*",
+          .action = "s3:ListAllMyBuckets",
+          .run = listen_notification,
+          .about = "ListenBucketNotification for all buckets that the caller may list and listen "
+                   "to, up to 256. It notices a new bucket within two seconds"},
     Route{.operation = Operation::kListBuckets,
           .name = "ListBuckets",
           .method = "GET",

@@ -31,6 +31,9 @@ struct Settings {
   std::vector<std::string> domains = {};          // a Host BUCKET.DOMAIN names a bucket
   std::vector<std::string> website_domains = {};  // the same, of its website
   std::vector<std::string> webhooks = {};         // names that notification rules may use
+  std::string own_host = {};                      // the name of the S3 endpoint, if it is known
+  std::vector<std::string> cors_origins = {};     // for buckets without rules
+  bool any_region = false;                        // in signatures, and for new buckets
 
   // Of an object that comes in one request.
   uint64_t max_object_bytes() const { return large_bodies ? max_put_bytes : max_body_bytes; }

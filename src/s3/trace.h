@@ -20,6 +20,7 @@ struct Trace {
   std::string host_id;
   std::string from;              // the client's address
   std::string_view tls_version;  // empty: plain HTTP
+  std::optional<bool> forwarded_tls;
   bool on_api_port = false;
   std::string user;  // once it is known
   std::string access_key;

@@ -9,8 +9,10 @@
 #include "host/host.h"
 #include "host/operator.h"
 #include "node/node.h"
+#include "server/admin/apply.h"
 #include "server/config/local_dir.h"
 #include "server/config/memory_budget.h"
+#include "server/config/minio_start.h"
 #include "server/version.h"
 
 namespace drumlin::server {
@@ -100,7 +102,9 @@ Result<observe::LogSink> log_sink(const Settings& settings) {
 // The admin commands find the keys of a node that has joined where they find a founder's.
 Status identify(Runtime& runtime, const node::Config& now, Settings& settings) {
   node::Config& config = settings.config;
-  if (!now.enrolled) return {};
+  Status written;
+  runtime.offload([&] { written = mark_as_minio(settings); });
+  if (!written.ok() || !now.enrolled) return written;
   config.id = now.id;
   config.members.clear();
   config.shards = now.shards;
@@ -108,7 +112,6 @@ Status identify(Runtime& runtime, const node::Config& now, Settings& settings) {
   config.cluster_secret = now.cluster_secret;
   config.access_key = now.access_key;
   config.secret_key = now.secret_key;
-  Status written;
   runtime.offload([&] { written = make_local_keys(settings); });
   settings.local_is_new = false;
   return written;
@@ -119,7 +122,7 @@ void welcome(Runtime& runtime, const Settings& settings, bool first) {
   Status written;
   runtime.offload([&] { written = write_local_config(settings); });
   if (!written.ok()) complain(written);
-  say(local_welcome(settings, first) + "Ready. Ctrl-C ends the node.\n");
+  if (!settings.quiet) say(local_welcome(settings, first) + "Ready. Ctrl-C ends the node.\n");
 }
 
 }  // namespace
@@ -159,11 +162,13 @@ int run_daemon(const Settings& settings) {
   node::Node* running = nullptr;
   const auto main = [&](Runtime& runtime, Cancellation& stop) {
     Settings identified = settings;
-    if (local) {
-      hooks.identified = [&](const node::Config& now) {
-        return identify(runtime, now, identified);
+    hooks.identified = [&](const node::Config& now) { return identify(runtime, now, identified); };
+    if (local) hooks.ready = [&] { welcome(runtime, identified, first); };
+    if (!settings.setup.empty()) {
+      hooks.prepare = [&](observe::Log& log) {
+        const auto report = [&log](const std::string& change) { log.info("setup", change, {}); };
+        return apply_setup(runtime, identified, settings.setup, {false, report});
       };
-      hooks.ready = [&] { welcome(runtime, identified, first); };
     }
     node::Node node(runtime, config, hooks);
     running = &node;

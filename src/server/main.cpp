@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "minio/start.h"
 #include "server/cli/commands.h"
 #include "server/config/settings_page.h"
 #include "server/daemon.h"
@@ -29,6 +30,15 @@ void add_server(CLI::App& app, Arguments& args) {
       ->type_name("HOST:PEER_PORT");
   server->add_option("--token", args.sources.token, "for --join, from `drumlin admin token`")
       ->type_name("TOKEN");
+  server->add_flag("--quiet", args.sources.quiet, "do not print addresses, keys and examples");
+  for (const drumlin::minio::Flag& flag : drumlin::minio::flags()) {
+    const std::string name(flag.name);
+    const auto keep = [&args, name](const std::string& value) {
+      args.sources.minio_flags[name] = value;
+    };
+    server->add_option_function<std::string>(name, keep, std::string(flag.help))
+        ->type_name(std::string(flag.value));
+  }
   set_action(*server, args, run_daemon, Role::kNode);
   // Before any settings are read: the listing helps people who have no valid configuration yet.
   server->add_flag_callback(
@@ -170,8 +180,7 @@ bool report_unknown_flag(const ResolvedCommand& at, const std::vector<std::strin
     const std::string flag = word.substr(0, word.find('='));
     const std::string args = flag.substr(std::min(flag.find_first_not_of('-'), flag.size()));
     const std::string near = nearest(args, flags_of(at.command));
-    std::string hint = minio_flag_hint(flag);
-    if (hint.empty()) hint = did_you_mean(near.empty() ? near : "--" + near);
+    const std::string hint = did_you_mean(near.empty() ? near : "--" + near);
     std::fprintf(stderr, "drumlin: unknown flag %s%s (%s --help lists them)\n", flag.c_str(),
                  hint.c_str(), at.path.c_str());
     return true;
@@ -182,6 +191,10 @@ bool report_unknown_flag(const ResolvedCommand& at, const std::vector<std::strin
 }  // namespace
 
 int main(int argc, char** argv) {
+  if (argc > 0 && drumlin::minio::begins_with_program_name({argv + 1, argv + argc})) {
+    ++argv;
+    --argc;
+  }
   CLI::App app("Drumlin: a strongly consistent, S3-compatible object store", "drumlin");
   app.require_subcommand(1);
   app.set_version_flag("--version", std::string("drumlin ") + kVersion);

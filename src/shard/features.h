@@ -19,7 +19,7 @@
 namespace drumlin::shard {
 
 // What each level adds, as shown to operators.
-inline constexpr std::array<std::string_view, 14> kFeatures = {
+inline constexpr std::array<std::string_view, 15> kFeatures = {
     "the first release",
     "feature levels",
     "object tags",
@@ -34,6 +34,7 @@ inline constexpr std::array<std::string_view, 14> kFeatures = {
     "new versions after a restore, and more details of changes",
     "changes of membership",
     "tenants, quotas and single sign-on",
+    "roles, and imported keys, dates and version ids",
 };
 inline constexpr uint32_t kObjectTags = 2;
 inline constexpr uint32_t kTransactions = 3;
@@ -55,6 +56,7 @@ inline constexpr uint32_t kEventDetails = 11;         // metadata, and the addre
 inline constexpr uint32_t kStrictObjectChecks = 11;
 inline constexpr uint32_t kMembership = 12;
 inline constexpr uint32_t kTenants = 13;
+inline constexpr uint32_t kImports = 14;  // of what other servers have stored
 inline constexpr uint32_t kNewestLevel = kFeatures.size() - 1;
 
 // Why a node that knows levels up to `known` cannot serve a shard at `level`.

@@ -9,6 +9,7 @@
 #include "api/answers.h"
 #include "api/json_reader.h"
 #include "auth/principal.h"
+#include "base/hash/digest.h"
 #include "base/text/utc.h"
 
 namespace drumlin::api {
@@ -30,6 +31,7 @@ constexpr JsonField kKeyFields[] = {
     {"access_key", JsonField::Type::kString, shard::kMaxAccessKeyBytes},
     {"secret_key", JsonField::Type::kString, shard::kMaxSecretBytes}};
 constexpr JsonSchema kKeySchema{kKeyFields};
+constexpr JsonSchema kSecretSchema{std::span(kKeyFields).last(1)};
 
 std::string letters_of(std::string random, std::string_view alphabet) {
   DRUMLIN_CHECK_EQ(256 % alphabet.size(), 0u);  // or some letters would be likelier
@@ -128,6 +130,22 @@ void disable_user(const AdminCall& request) {
 
 void delete_key(const AdminCall& request) {
   change_key(request, "key deleted", {shard::DeleteKey{request.names[0]}});
+}
+
+void check_key(const AdminCall& request) {
+  const std::string& key = request.names[0];
+  const auto given = read_json(request.body, kSecretSchema);
+  if (!given.ok()) return answer_failure(request.exchange, given.status());
+  if (!given->contains("secret_key"))
+    return answer_error(request.exchange, 400, "BadRequest", "the body needs secret_key");
+  const auto table = request.users_now();
+  if (!table.ok()) return answer_failure(request.exchange, table.status());
+  const auto found = (*table)->key(key);
+  if (!found || !TenantScope(request).has(found->user->name))
+    return answer_error(request.exchange, 404, "NotFound", "no access key \"" + key + "\"");
+  const bool matches =
+      constant_time_equal(found->key->secret, given->at("secret_key").get_string());
+  answer(request.exchange, 200, kJson, line(json::object{{"matches", matches}}));
 }
 
 void enable_key(const AdminCall& request) {

@@ -37,6 +37,7 @@ void disable_user(const AdminCall& request);
 void create_key(const AdminCall& request);
 void delete_key(const AdminCall& request);
 void enable_key(const AdminCall& request);
+void check_key(const AdminCall& request);
 void disable_key(const AdminCall& request);
 // users_policies.cpp
 void list_policies(const AdminCall& request);

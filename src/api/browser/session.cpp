@@ -34,7 +34,7 @@ std::string own_url(const AdminCall& call) {
   const Settings& settings = call.services.settings;
   if (!settings.api_url.empty()) return settings.api_url;
   const http::Headers& sent = call.exchange.head().headers;
-  const bool https = settings.tls || sent.get("X-Forwarded-Proto") == "https";
+  const bool https = call.exchange.forwarded().tls.value_or(settings.tls);
   return (https ? "https://" : "http://") + std::string(sent.get("Host"));
 }
 
@@ -161,7 +161,7 @@ void create_session(const AdminCall& call) {
   const auto key = services.authenticator.find_key(access_key, {}, call.deadline());
   if (!key.ok() && !key.is(Code::kNotFound)) return answer_failure(call.exchange, key.status());
   if (key.ok()) call.note.access_key = access_key;
-  const std::string address = call.exchange.peer().host;
+  const std::string address = call.exchange.client_address();
   const Duration wait =
       services.sign_ins.begin(address, access_key, services.runtime.clock().now());
   if (wait > Duration(0)) {

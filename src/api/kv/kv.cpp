@@ -60,7 +60,7 @@ void KvApi::handle(http::Exchange& exchange, const RouteMatch& match, auth::Prin
   if (!services_.observer.log.enabled(level)) return;
   services_.observer.log.write(
       level, "kv", "request",
-      {{"peer", exchange.peer().to_string()},
+      {{"peer", exchange.describe_client()},
        {"user", note.user},
        {"operation", operation},
        {"path", cut(exchange.head().target, '?').first.substr(0, kLoggedPathBytes)},

@@ -60,9 +60,10 @@ Result<PolicyStatements> parse_policy(std::string_view text, std::string_view bu
   if (!document || !document->is(PolicyJson::Kind::kObject)) {
     return malformed_policy("Policies must be valid JSON and the first byte must be '{'");
   }
-  DRUMLIN_TRY(check_members(*document, {"Version", "Id", "Statement"}));
+  DRUMLIN_TRY(check_members(*document, {"Version", "Id", "ID", "Statement"}));
   DRUMLIN_ASSIGN(const bool variables, parse_version(*document));
   const PolicyJson* id = document->find("Id");
+  if (id == nullptr) id = document->find("ID");  // as other servers write it
   if (id != nullptr && !id->is(PolicyJson::Kind::kString)) {
     return malformed_policy("Invalid policy syntax.");
   }

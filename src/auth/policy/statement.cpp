@@ -280,11 +280,19 @@ Result<std::vector<PolicyResource>> parse_resources(const Json& json, std::strin
     if (!text.starts_with(kArnOfBuckets)) return invalid();
     const std::string_view path = std::string_view(text).substr(kArnOfBuckets.size());
     const auto [name, key] = cut(path, '/');
-    if (name != bucket) return invalid();
-    auto pattern = PolicyPattern::parse(key, {.wildcards = true, .variables = variables});
-    if (!pattern) return invalid();
+    const bool starred = name.ends_with('*') && name.substr(0, name.size() - 1) == bucket;
+    if (name != bucket && !starred) return invalid();
     using Of = PolicyResource::Of;
-    out.push_back({name.size() < path.size() ? Of::kObjects : Of::kBucket, std::move(*pattern)});
+    const Of of = name.size() < path.size() ? Of::kObjects : Of::kBucket;
+    std::vector<std::pair<Of, std::string>> parts = {{of, std::string(key)}};
+    // The star of "bucket*" also matches the beginning of any key.
+    if (starred)
+      parts.emplace_back(Of::kObjects, of == Of::kBucket ? "*" : "*/" + std::string(key));
+    for (const auto& [kind, names] : parts) {
+      auto pattern = PolicyPattern::parse(names, {.wildcards = true, .variables = variables});
+      if (!pattern) return invalid();
+      out.push_back({kind, std::move(*pattern)});
+    }
   }
   return out;
 }
@@ -316,8 +324,9 @@ Result<std::vector<PolicyCondition>> parse_conditions(const Json& json,
                                                       const std::vector<PolicyActions>& actions,
                                                       bool of_bucket, bool variables,
                                                       std::string& detail) {
-  if (!json.is(Json::Kind::kObject)) return bad_syntax();
   std::vector<PolicyCondition> out;
+  if (json.is(Json::Kind::kNull) || (json.is(Json::Kind::kArray) && json.items.empty())) return out;
+  if (!json.is(Json::Kind::kObject)) return bad_syntax();
   for (size_t i = 0; i < json.names.size(); ++i) {
     const Json& keys = json.items[i];
     if (!keys.is(Json::Kind::kObject)) return bad_syntax();
@@ -384,7 +393,8 @@ Result<PolicyStatement> PolicyStatement::parse(const PolicyJson& json, std::stri
       return malformed_statement("Allow with NotPrincipal is not allowed.");
     }
     DRUMLIN_TRY(parse_principals(*principal.json, out.principals, detail));
-  } else if (json.find("Principal") != nullptr || json.find("NotPrincipal") != nullptr) {
+  } else if (json.find("NotPrincipal") != nullptr) {
+    // "Principal" is accepted, as by MinIO: the principal is whoever has the policy.
     return malformed_statement("Policy document should not specify a principal.");
   }
   DRUMLIN_ASSIGN(const Element action, one_of(json, "Action"));

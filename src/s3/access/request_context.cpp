@@ -156,7 +156,8 @@ std::shared_ptr<const PolicyContext> policy_context(const AdmissionRequest& aski
   auto out = std::make_shared<PolicyContext>(auth::policy_caller(who, settings.access_key));
   out->add_time(asking.now);
   out->add(PolicyKey::kSourceIp, std::string(asking.from));
-  out->add(PolicyKey::kSecureTransport, settings.tls ? "true" : "false");
+  out->add(PolicyKey::kSecureTransport,
+           asking.forwarded_tls.value_or(settings.tls) ? "true" : "false");
   out->add_endpoint(settings.region, asking.tls_version);
   if (who.token_issued) out->add_session(*who.token_issued);
   const auto add_given = [&](std::span<const OfHeader> table) {

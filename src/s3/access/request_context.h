@@ -16,9 +16,10 @@ struct AdmissionRequest {
   const Target& target;
   const http::Headers& headers;
   const auth::Verified& verified;
-  std::string_view from;  // the address of the client, or of a proxy
+  std::string_view from;  // the address of the client
   WallTime now;
   std::string_view tls_version = {};  // as Stream::tls_version()
+  std::optional<bool> forwarded_tls = {};
 };
 
 // UploadPart, UploadPartCopy and CompleteMultipartUpload.

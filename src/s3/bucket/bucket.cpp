@@ -18,7 +18,7 @@ constexpr std::string_view kClassicRegion = "us-east-1";
 Check check_location(std::string_view location, std::string_view region) {
   // The older name of the first region in Europe.
   if (location == "EU") location = "eu-west-1";
-  if (location.empty() || location == region) return good();
+  if (location.empty() || region.empty() || location == region) return good();
   return Error(ErrorCode::kInvalidLocationConstraint)
       .with("LocationConstraint", std::string(location));
 }
@@ -28,7 +28,7 @@ struct NewBucket {
   shard::Pairs tags;
 };
 
-// An empty body is a bucket where we are; a location must be our region.
+// An empty body is a bucket where we are; a location must be `region`, unless that is empty.
 Outcome<NewBucket> read_configuration(std::string_view body, std::string_view region) {
   NewBucket out;
   if (body.find_first_not_of(" \t\r\n") == std::string_view::npos) return out;
@@ -134,8 +134,9 @@ Outcome<Response> create_bucket(Context& context, const Request& request) {
   DRUMLIN_S3_ASSIGN(const BodyPlan plan, plan_body(request, kMaxConfigurationBytes, false));
   DRUMLIN_S3_ASSIGN(const auto memory, acquire_body_bytes(context, plan.size, context.deadline()));
   DRUMLIN_S3_ASSIGN(const Body body, read_body(context, request, plan));
-  DRUMLIN_S3_ASSIGN(const NewBucket wanted,
-                    read_configuration(body.bytes, context.settings.region));
+  DRUMLIN_S3_ASSIGN(
+      const NewBucket wanted,
+      read_configuration(body.bytes, context.settings.any_region ? "" : context.settings.region));
   Caller caller = context.caller;
   if (!wanted.location.empty()) {
     auto& keys = caller.access.in.context;

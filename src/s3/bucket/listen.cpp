@@ -1,5 +1,5 @@
-// ListenBucketNotification, which MinIO's clients use for `mc watch`: an endless response with a
-// line of JSON for each change after the request.
+// ListenBucketNotification and ListenNotification, which MinIO's clients use for `mc watch`: an
+// endless response with a line of JSON for each change after the request.
 #include <boost/json/array.hpp>
 #include <boost/json/serialize.hpp>
 #include <utility>
@@ -10,6 +10,7 @@
 #include "base/blob.h"
 #include "base/text/text.h"
 #include "notify/record.h"
+#include "runtime/fan_out.h"
 #include "s3/access/caller.h"
 #include "s3/protocol/operations.h"
 #include "store/known_key.h"
@@ -25,6 +26,7 @@ constexpr Duration kMaxPing = 60s;
 // The answer to a caller with temporary credentials ends after this, and the client asks again.
 constexpr Duration kTemporary = 60s;
 constexpr int kMaxListenFailures = 30;  // steps that may fail in a row
+constexpr size_t kMaxListenedBuckets = 256;
 
 // For temporary credentials, the key that created them. Empty for an anonymous caller.
 std::string lasting_key_of(const Context& context, const Request& request) {
@@ -37,8 +39,7 @@ std::string lasting_key_of(const Context& context, const Request& request) {
 
 class Listener final : public BodyStream {
  public:
-  Listener(Context& context, const Request& request, store::ReadChanges read,
-           std::vector<std::string> events, Duration ping)
+  Listener(Context& context, const Request& request, std::vector<std::string> events, Duration ping)
       : runtime_(context.runtime),
         store_(context.store),
         timeout_(context.settings.request_timeout),
@@ -48,45 +49,29 @@ class Listener final : public BodyStream {
         is_temporary_(access_key_.empty() || access_key_ != request.auth.access_key),
         suffix_(request.target.query.get("suffix")),
         events_(std::move(events)),
-        read_(std::move(read)),
+        bucket_(request.target.bucket),
+        prefix_(request.target.query.get("prefix")),
+        settings_(context.settings),
         ping_(ping),
         begun_(runtime_.clock().now()),
-        sent_(begun_) {
-    source_.bucket = request.target.bucket;
-    source_.region = context.settings.region;
-  }
+        sent_(begun_) {}
 
-  // Finds the first position, and checks that the caller may listen.
-  Status begin(std::string_view root_access_key) {
-    const store::Call call{after(runtime_.clock(), timeout_), access_};
-    DRUMLIN_ASSIGN(store::Changes now, store_.ask(read_, call));
-    read_.after = std::move(now.position);
-    read_.wait = kListenStep;
-    source_.owner = auth::canonical_user_id(now.owner, root_access_key);
-    return {};
-  }
+  // Finds the first positions, and checks that the caller may listen.
+  Status begin() { return read_changes().status(); }
 
   // Empty: nothing has happened.
   Result<Blob> next() override {
     if (!may_go_on()) return Status(Code::kClosed, "the credentials are not good any more");
-    const store::Call call{after(runtime_.clock(), kListenStep + timeout_), access_};
-    auto changes = store_.ask(read_, call);
-    if (!changes.ok()) {
-      const bool passes = !changes.is(Code::kNotFound) && !changes.is(Code::kPermissionDenied);
-      if (!passes || ++failures_ > kMaxListenFailures) return changes.status();
+    auto read = read_changes();
+    if (!read.ok()) {
+      if (is_final(read.status()) || ++failures_ > kMaxListenFailures) return read.status();
       (void)runtime_.sleep_for(kListenStep / 4);
       return Blob();
     }
     failures_ = 0;
-    read_.after = std::move(changes->position);
-    std::string lines;
-    for (const feed::Change& change : changes->changes) {
-      const std::string_view name = notify::event_name(*change.event);
-      if (name.empty() || !notify::is_wanted(events_, name)) continue;
-      if (!change.event->key.ends_with(suffix_)) continue;
-      json::array records{notify::record(source_, change, notify::KeyForm::kPlain)};
-      lines += json::serialize(json::object{{"Records", std::move(records)}}) + "\n";
-    }
+    std::string lines = std::exchange(lines_, "");
+    // Without a bucket nothing has waited.
+    if (*read == 0) (void)runtime_.sleep_for(kListenStep);
     const Instant now = runtime_.clock().now();
     if (lines.empty() && now - sent_ < ping_) return Blob();
     sent_ = now;
@@ -94,6 +79,74 @@ class Listener final : public BodyStream {
   }
 
  private:
+  static bool is_final(const Status& status) {
+    return status.is(Code::kNotFound) || status.is(Code::kPermissionDenied) ||
+           status.is(Code::kInvalidArgument);
+  }
+
+  Result<std::vector<std::string>> buckets() {
+    if (!bucket_.empty()) return std::vector{bucket_};
+    auth::Access listing = access_;
+    listing.action = "s3:ListAllMyBuckets";
+    DRUMLIN_ASSIGN(const store::BucketListing page,
+                   store_.ask(store::ListBuckets{"", "", kMaxListenedBuckets},
+                              {after(runtime_.clock(), timeout_), listing}));
+    if (page.truncated) {
+      return Status(Code::kInvalidArgument, "You have more than " +
+                                                std::to_string(kMaxListenedBuckets) +
+                                                " buckets. Listen to one bucket at a time");
+    }
+    std::vector<std::string> out;
+    for (const shard::BucketRecord& each : page.buckets)
+      out.push_back(each.name);
+    return out;
+  }
+
+  // Adds to `lines_`. Returns the number of buckets that were read.
+  Result<size_t> read_changes() {
+    DRUMLIN_ASSIGN(const std::vector<std::string> names, buckets());
+    std::erase_if(positions_,
+                  [&](const auto& each) { return std::ranges::count(names, each.first) == 0; });
+    access_.action = "s3:ListenBucketNotification";
+    const store::Call call{after(runtime_.clock(), kListenStep + timeout_), access_};
+    auto answers = results_of(runtime_, "listen", names.size(), names.size(), [&](size_t i) {
+      store::ReadChanges read{names[i], prefix_, std::nullopt};
+      if (const auto found = positions_.find(names[i]); found != positions_.end()) {
+        read.after = found->second;
+        read.wait = kListenStep;
+      }
+      return store_.ask(std::move(read), call);
+    });
+    size_t read = 0;
+    Status failed;
+    for (size_t i = 0; i < names.size(); ++i) {
+      if (answers[i].ok()) {
+        ++read;
+        add_lines(names[i], *answers[i]);
+        positions_.insert_or_assign(names[i], std::move(answers[i]->position));
+      } else if (bucket_.empty() && is_final(answers[i].status())) {
+        positions_.erase(names[i]);
+      } else {
+        failed = answers[i].status();
+      }
+    }
+    DRUMLIN_TRY(failed);
+    return read;
+  }
+
+  void add_lines(const std::string& bucket, const store::Changes& changes) {
+    if (changes.changes.empty()) return;
+    const notify::Source source{
+        bucket, auth::canonical_user_id(changes.owner, settings_.access_key), settings_.region};
+    for (const feed::Change& change : changes.changes) {
+      const std::string_view name = notify::event_name(*change.event);
+      if (name.empty() || !notify::is_wanted(events_, name)) continue;
+      if (!change.event->key.ends_with(suffix_)) continue;
+      json::array records{notify::record(source, change, notify::KeyForm::kPlain)};
+      lines_ += json::serialize(json::object{{"Records", std::move(records)}}) + "\n";
+    }
+  }
+
   bool may_go_on() {
     if (is_temporary_ && runtime_.clock().now() - begun_ >= kTemporary) return false;
     if (is_root_ || access_key_.empty()) return true;
@@ -117,12 +170,15 @@ class Listener final : public BodyStream {
   const bool is_temporary_;  // or anonymous
   const std::string suffix_;
   const std::vector<std::string> events_;
-  store::ReadChanges read_;
+  const std::string bucket_;  // empty: all
+  const std::string prefix_;
+  const Settings& settings_;
   const Duration ping_;
   const Instant begun_;
   Instant sent_;
   int failures_ = 0;
-  notify::Source source_;
+  std::map<std::string, feed::Position> positions_;
+  std::string lines_;  // read, and not sent yet
 };
 
 }  // namespace
@@ -141,12 +197,8 @@ Outcome<Response> listen_notification(Context& context, const Request& request) 
     }
     ping = std::chrono::seconds(seconds);
   }
-  store::ReadChanges read;
-  read.bucket = request.target.bucket;
-  read.prefix = query.get("prefix");
-  auto listener =
-      std::make_unique<Listener>(context, request, std::move(read), std::move(events), ping);
-  const Status begun = listener->begin(context.settings.access_key);
+  auto listener = std::make_unique<Listener>(context, request, std::move(events), ping);
+  const Status begun = listener->begin();
   if (!begun.ok()) return bucket_error(begun, request.target.bucket);
   Response response;
   response.headers.append("Content-Type", "text/event-stream");

@@ -13,6 +13,18 @@ Error preflight_refused(std::string_view why, std::string_view method, const Tar
 
 }  // namespace
 
+Result<std::shared_ptr<const CorsRules>> Cors::rules_of(std::string_view bucket, bool now,
+                                                        Instant deadline) {
+  Result<store::BucketItem> item = Status(Code::kNotFound);
+  if (!bucket.empty()) {
+    item = store_.ask(store::GetBucketItem{std::string(bucket), std::string(kCorsItem), now},
+                      store::for_front(deadline));
+  }
+  if (item.is(Code::kNotFound) && !defaults_->rules().empty()) return defaults_;
+  DRUMLIN_TRY(item.status());
+  return item->value.empty() ? defaults_ : rules_.get(std::move(item->value));
+}
+
 Outcome<Response> Cors::preflight(const http::RequestHead& head, const Target& target,
                                   Instant deadline) {
   const std::string_view origin = head.headers.get("Origin");
@@ -24,17 +36,14 @@ Outcome<Response> Cors::preflight(const http::RequestHead& head, const Target& t
     return Error(ErrorCode::kBadRequest,
                  "Invalid Access-Control-Request-Method: " + std::string(method.value_or("null")));
   }
-  if (target.bucket.empty()) return preflight_refused("Bucket not found", *method, target);
-  auto item = store_.ask(store::GetBucketItem{target.bucket, std::string(kCorsItem), /*now=*/true},
-                         store::for_front(deadline));
-  if (item.is(Code::kNotFound)) return preflight_refused("Bucket not found", *method, target);
-  if (!item.ok()) return from_store(item.status());
-  if (item->value.empty()) {
+  const auto rules = rules_of(target.bucket, /*now=*/true, deadline);
+  if (rules.is(Code::kNotFound)) return preflight_refused("Bucket not found", *method, target);
+  if (!rules.ok()) return from_store(rules.status());
+  if ((*rules)->rules().empty()) {
     return preflight_refused("CORS is not enabled for this bucket.", *method, target);
   }
-  auto headers =
-      rules_.get(std::move(item->value))
-          ->allow_preflight(origin, *method, head.headers.get("Access-Control-Request-Headers"));
+  auto headers = (*rules)->allow_preflight(origin, *method,
+                                           head.headers.get("Access-Control-Request-Headers"));
   if (!headers) {
     return preflight_refused(
         "This CORS request is not allowed. This is usually because the evalution of Origin, "
@@ -49,12 +58,10 @@ Outcome<Response> Cors::preflight(const http::RequestHead& head, const Target& t
 
 void Cors::add_headers(const http::RequestHead& head, std::string_view bucket, Instant deadline,
                        http::Headers& answer) {
-  auto item = store_.ask(store::GetBucketItem{std::string(bucket), std::string(kCorsItem)},
-                         store::for_front(deadline));
-  if (!item.ok() || item->value.empty()) return;
+  const auto rules = rules_of(bucket, /*now=*/false, deadline);
+  if (!rules.ok() || (*rules)->rules().empty()) return;
   const auto origin = head.headers.find("Origin");
-  const auto allowed =
-      origin ? rules_.get(std::move(item->value))->allow(*origin, head.method) : std::nullopt;
+  const auto allowed = origin ? (*rules)->allow(*origin, head.method) : std::nullopt;
   if (!allowed) {
     add_cors_vary(answer);
     return;

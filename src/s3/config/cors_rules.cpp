@@ -157,6 +157,31 @@ void add_cors_vary(http::Headers& headers) {
   headers.append("Vary", "Origin, Access-Control-Request-Headers, Access-Control-Request-Method");
 }
 
+CorsRules CorsRules::open_to(const std::vector<std::string>& origins) {
+  CorsRule rule;
+  rule.headers = {"*"};
+  rule.methods.assign(kCorsMethods.begin(), kCorsMethods.end());
+  // Browsers ignore "*" in a request with credentials, so the usual headers are named too.
+  rule.exposed = {"Accept-Ranges",
+                  "Content-Disposition",
+                  "Content-Encoding",
+                  "Content-Range",
+                  "Date",
+                  "ETag",
+                  "Location",
+                  "x-amz-request-id",
+                  "x-amz-version-id",
+                  "*"};
+  for (const std::string& origin : origins) {
+    // For the same reason the answer names the origin.
+    if (origin == "*") rule.origins.emplace_back("http*");
+    rule.origins.push_back(origin);
+  }
+  CorsRules out;
+  if (!origins.empty()) out.rules_.push_back(std::move(rule));
+  return out;
+}
+
 Outcome<CorsRules> CorsRules::parse(std::string_view document) {
   DRUMLIN_S3_ASSIGN(const XmlElement root, read_xml(document, "CORSConfiguration"));
   if (root.children.empty()) return ErrorCode::kMalformedXml;

@@ -27,6 +27,8 @@ class CorsRules {
  public:
   // From the document of PutBucketCors. kMalformedXml; kInvalidRequest says what is wrong.
   static Outcome<CorsRules> parse(std::string_view document);
+  // Allows any request from these origins. Each may hold one "*".
+  static CorsRules open_to(const std::vector<std::string>& origins);
   std::string to_document() const;
 
   const std::vector<CorsRule>& rules() const { return rules_; }

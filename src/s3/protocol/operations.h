@@ -20,6 +20,7 @@ enum class Operation : unsigned char {
   kListObjectsV2,
   kListObjectVersions,
   kListenBucketNotification,  // MinIO's: an answer without an end
+  kListenNotification,        // the same for all buckets
   kDeleteObjects,
   kGetConfiguration,     // of a bucket or an object: policy, cors, acl, ...
   kDeleteConfiguration,  // the same

@@ -6,6 +6,7 @@
 #include "auth/canonical.h"
 #include "base/text/text.h"
 #include "base/text/uri.h"
+#include "runtime/network.h"
 
 namespace drumlin::s3 {
 namespace {
@@ -47,6 +48,19 @@ NamedByHost named_by(std::string_view host, const Settings& settings) {
   return out;
 }
 
+std::string foreign_host(std::string_view host, const Settings& settings) {
+  host = name_of_host(host);
+  if (host.find('.') == std::string_view::npos || host_kind(host) != HostKind::kName) return {};
+  if (http::iequals(host, name_of_host(settings.own_host))) return {};
+  for (const auto* domains : {&settings.domains, &settings.website_domains}) {
+    for (const std::string& domain : *domains) {
+      if (http::iequals(host, name_of_host(domain)) || !below_domain(host, domain).empty())
+        return {};
+    }
+  }
+  return lower(host);
+}
+
 std::string object_url(std::string_view host, const Target& target, const Settings& settings) {
   const std::string path = "/" + percent_encode(target.key);
   const bool in_host = named_by(host, settings).bucket == target.bucket;
@@ -55,9 +69,11 @@ std::string object_url(std::string_view host, const Target& target, const Settin
   return std::string(settings.tls ? "https://" : "http://").append(host).append(whole);
 }
 
-PathStyle::PathStyle(const http::RequestHead& sent, const Settings& settings) : sent_(sent) {
-  if (settings.domains.empty() && settings.website_domains.empty()) return;
-  named_ = named_by(sent.headers.get("Host"), settings);
+PathStyle::PathStyle(const http::RequestHead& sent, const Settings& settings, std::string website)
+    : sent_(sent) {
+  if (website.empty() && settings.domains.empty() && settings.website_domains.empty()) return;
+  named_ = website.empty() ? named_by(sent.headers.get("Host"), settings)
+                           : NamedByHost{std::move(website), true};
   if (const auto forwarded = sent.headers.find("X-Forwarded-Host"); forwarded && !named_.website) {
     // Each proxy adds to the list.
     const std::string_view first = trim(cut(*forwarded, ',').first);

@@ -23,6 +23,10 @@ struct NamedByHost {
 // is one of the domains.
 NamedByHost named_by(std::string_view host, const Settings& settings);
 
+// The name in a Host header, in lower case, if it could be a bucket's and the settings do not say
+// what it stands for. Otherwise, as for an address or a name without a dot, an empty string.
+std::string foreign_host(std::string_view host, const Settings& settings);
+
 // Where an object is, for a client that has sent this Host header.
 std::string object_url(std::string_view host, const Target& target, const Settings& settings);
 
@@ -32,8 +36,8 @@ std::string object_url(std::string_view host, const Target& target, const Settin
 // can name a website.
 class PathStyle {
  public:
-  // `sent` must outlive this object.
-  PathStyle(const http::RequestHead& sent, const Settings& settings);
+  // `sent` must outlive this object. `website`: the bucket whose website the host is known to be.
+  PathStyle(const http::RequestHead& sent, const Settings& settings, std::string website = {});
 
   const http::RequestHead& head() const { return changed_ ? *changed_ : sent_; }
   // The inputs of the signature: the target as sent, and the bucket if the host named it.

@@ -1,5 +1,6 @@
 // The flags of `drumlin admin users`, `keys`, `groups` and `policy`.
 #include "server/admin/users.h"
+#include "server/admin/apply.h"
 #include "server/admin/policy.h"
 #include "server/admin/user_policies.h"
 #include "server/cli/commands.h"
@@ -123,9 +124,21 @@ void add_policy(CLI::App& admin, Arguments& args, UserPolicyCommand& of_users,
   simulate->callback([&] { args.run = [&] { return run_simulate(own); }; });
 }
 
+void add_apply(CLI::App& admin, Arguments& args) {
+  auto& file = args.make<std::string>();
+  auto& dry_run = args.make<bool>();
+  CLI::App& command = add_client_command(
+      admin, "apply", "create and change buckets, users and policies as a file declares", args);
+  command.add_option("FILE", file, "TOML, as in docs/SETUP.md")->required()->type_name("");
+  command.add_flag("--dry-run", dry_run, "only print what would change");
+  set_action(command, args,
+             [&file, &dry_run](const Settings& s) { return run_admin_apply(s, file, dry_run); });
+}
+
 }  // namespace
 
 void add_user_commands(CLI::App& admin, Arguments& args) {
+  add_apply(admin, args);
   add_users(admin, /*keys=*/false, args, args.make<UsersCommand>());
   add_users(admin, /*keys=*/true, args, args.make<UsersCommand>());
   add_groups(admin, args, args.make<GroupsCommand>());

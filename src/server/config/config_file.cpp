@@ -237,6 +237,9 @@ std::vector<Setting> all_settings(Settings& settings) {
                {"node.reactors", &settings.reactors,
                 "[Threads that serve clients](CONFIGURING.md#several-cores), 1 to 64. 0: one per "
                 "available core, up to 8."}});
+  rows.push_back({"setup.file", &settings.setup_file,
+                  "File with a [declared set-up](SETUP.md), which the node applies before it "
+                  "reports ready."});
   return rows;
 }
 
@@ -273,6 +276,11 @@ Status apply_toml(std::string_view text_, std::string_view file_name, Settings& 
     }
     for (const auto& [key, value] : *table) {
       const std::string name = fmt::format("{}.{}", section.str(), key.str());
+      // Only a node reads the declaration, which may name secret files.
+      if (section.str() == "setup" && name != "setup.file") {
+        settings.has_setup_section = true;
+        continue;
+      }
       const Status applied = apply_entry(name, value, settings);
       if (!applied.ok()) {
         return bad_input(
@@ -286,6 +294,7 @@ Status apply_toml(std::string_view text_, std::string_view file_name, Settings& 
 Status apply_setting(std::string_view name, std::string_view value, Settings& settings) {
   for (const Setting& setting : all_settings(settings)) {
     if (setting.name != name) continue;
+    settings.given.emplace(name);
     const Status set = set_field(setting, value, settings);
     return set.ok() ? set : bad_input(fmt::format("{}: {}", name, set.message()));
   }
@@ -301,6 +310,7 @@ Status apply_environment(const std::map<std::string, std::string>& environment, 
     for (const Setting& setting : text_settings(settings)) {
       if (variable_of(setting.name) != variable) continue;
       known = true;
+      settings.given.emplace(setting.name);
       const Status set = set_field(setting, value, settings);
       if (!set.ok()) return bad_input(fmt::format("{}: {}", variable, set.message()));
     }

@@ -3,12 +3,14 @@
 #pragma once
 
 #include <map>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "base/status.h"
 #include "node/config.h"
+#include "setup/declaration.h"
 
 namespace drumlin::node {
 struct Setting;
@@ -25,6 +27,12 @@ struct Settings {
   std::string local_dir;          // of a node without a configuration, see local_dir.h; else empty
   bool local_is_new = false;      // its keys were made for this start
   bool local_keys_given = false;  // flags or environment have other keys for it
+  bool quiet = false;             // a local node prints no welcome
+  bool marks_as_minio = false;    // see minio_start.h
+  std::string setup_file;
+  bool has_setup_section = false;            // in the configuration file
+  setup::Declaration setup;                  // of a node: what it applies before it reports ready
+  std::set<std::string, std::less<>> given;  // the settings that some source has named
   // Where config.id comes from. kUnset: nothing was said, and it is 1 until somebody knows better.
   enum class IdFrom { kUnset, kNumber, kHostName } id_from = IdFrom::kUnset;
 };

@@ -189,6 +189,10 @@ Result<std::optional<Settings>> local_client_settings(const Settings& given) {
   return std::optional(std::move(out));
 }
 
+bool is_local_node(const std::string& directory) {
+  return host::is_file(fmt::format("{}/{}", directory, kKeys));
+}
+
 std::string local_data_dir(const Settings& settings) {
   return settings.local_dir + "/node-1";
 }

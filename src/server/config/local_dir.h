@@ -22,6 +22,9 @@ Result<std::optional<Settings>> local_settings(const Settings& given);
 // if there is no such node.
 Result<std::optional<Settings>> local_client_settings(const Settings& given);
 
+// Whether the directory has the keys of a local node.
+bool is_local_node(const std::string& directory);
+
 // The data directory inside a local node's directory.
 std::string local_data_dir(const Settings& settings);
 

@@ -7,34 +7,13 @@
 #include "host/host.h"
 #include "host/operator.h"
 #include "server/config/local_dir.h"
+#include "server/config/minio_start.h"
 #include "server/config/own_id.h"
+#include "server/config/setup_file.h"
 #include "server/shell/suggestions.h"
 
 namespace drumlin::server {
 namespace {
-
-// Accepts the data directory as a positional argument, as MinIO does.
-Status apply_directories(const Sources& sources, Settings& settings) {
-  if (sources.directories.empty()) return {};
-  const std::string& directory = sources.directories.front();
-  if (sources.directories.size() > 1 || directory.find("...") != std::string::npos ||
-      directory.find("://") != std::string::npos) {
-    return bad_input(
-        "a node has one data directory, and the nodes of a cluster are cluster.nodes of its file "
-        "(--config): see "
-        "docs/CONFIGURING.md");
-  }
-  if (!sources.data.empty())
-    return bad_input("give the data directory once: " + directory + " or --data " + sources.data);
-  // A mistyped subcommand must not become a new data directory.
-  if (directory.find('/') == std::string::npos && directory != "." && directory != ".." &&
-      !host::is_directory(directory)) {
-    return bad_input("there is no directory " + directory +
-                     " here; to make one: drumlin server --data " + directory);
-  }
-  settings.data_dir = directory;
-  return {};
-}
 
 // `--set a.b=1 c.d=2 DIR` gives all three arguments to --set. Takes back those that are clearly
 // directories.
@@ -50,7 +29,7 @@ Sources with_directories(Sources sources) {
 }
 
 Status apply_flags(const Sources& sources, Settings& settings) {
-  if (!sources.data.empty()) settings.data_dir = sources.data;
+  if (!sources.data.empty()) DRUMLIN_TRY(apply_setting("node.data", sources.data, settings));
   DRUMLIN_TRY(apply_directories(sources, settings));
   if (sources.listen.starts_with(':') && !sources.listen.starts_with("::")) {
     return bad_input(
@@ -61,12 +40,13 @@ Status apply_flags(const Sources& sources, Settings& settings) {
     return bad_input("--listen wants an address without a port, not " + sources.listen +
                      "; for the port there is --port N");
   }
-  if (!sources.listen.empty()) settings.config.listen = sources.listen;
+  if (!sources.listen.empty()) DRUMLIN_TRY(apply_setting("node.listen", sources.listen, settings));
   if (sources.port != 0) {
     if (sources.port > 65533) return bad_input("--port is too large");
     settings.config.s3_port = sources.port;
     settings.config.api_port = static_cast<uint16_t>(sources.port + 1);
     settings.config.peer_port = static_cast<uint16_t>(sources.port + 2);
+    settings.given.insert({"ports.s3", "ports.api", "ports.peer"});
   }
   if (!sources.join.empty()) settings.config.join = sources.join;
   if (!sources.token.empty()) settings.config.join_token = sources.token;
@@ -77,6 +57,7 @@ Status apply_flags(const Sources& sources, Settings& settings) {
     DRUMLIN_TRY(apply_setting(item.substr(0, equals), item.substr(equals + 1), settings));
   }
   settings.ca_file = sources.ca_file;
+  settings.quiet = sources.quiet;
   return {};
 }
 
@@ -98,6 +79,12 @@ Status find_local(const Sources& sources, Role role, Settings& settings) {
                               settings.config.secret_key != local->config.secret_key;
   if (role == Role::kNode) settings.data_dir = local_data_dir(settings);
   return {};
+}
+
+Status read_setup(const Sources& sources, Settings& settings) {
+  if (settings.has_setup_section) DRUMLIN_TRY(read_setup_file(sources.config_file, settings.setup));
+  if (settings.setup_file.empty()) return {};
+  return read_setup_file(settings.setup_file, settings.setup).with_context("setup.file");
 }
 
 // One file may serve the founders, which it lists, and the nodes that join them.
@@ -142,6 +129,27 @@ Status explain_missing_keys(const Settings& settings) {
 
 }  // namespace
 
+Status apply_directories(const Sources& sources, Settings& settings) {
+  if (sources.directories.empty()) return {};
+  const std::string& directory = sources.directories.front();
+  if (sources.directories.size() > 1 || directory.find("...") != std::string::npos ||
+      directory.find("://") != std::string::npos) {
+    return bad_input(
+        "a node has one data directory, and the nodes of a cluster are cluster.nodes of its file "
+        "(--config): see "
+        "docs/CONFIGURING.md");
+  }
+  if (!sources.data.empty())
+    return bad_input("give the data directory once: " + directory + " or --data " + sources.data);
+  // A mistyped subcommand must not become a new data directory.
+  if (directory.find('/') == std::string::npos && directory != "." && directory != ".." &&
+      !host::is_directory(directory)) {
+    return bad_input("there is no directory " + directory +
+                     " here; to make one: drumlin server --data " + directory);
+  }
+  return apply_setting("node.data", directory, settings);
+}
+
 Status read_settings(const Sources& given, Role role, Settings& settings) {
   const Sources sources = role == Role::kNode ? with_directories(given) : given;
   if (!sources.config_file.empty()) {
@@ -155,9 +163,13 @@ Status read_settings(const Sources& given, Role role, Settings& settings) {
     std::fprintf(stderr, "drumlin: warning: the environment variable %s is no setting, ignored%s\n",
                  variable.c_str(), did_you_mean(nearest_variable(variable)).c_str());
   }
+  DRUMLIN_ASSIGN(MinioStart minio, MinioStart::read(sources, role));
+  DRUMLIN_TRY(minio.apply_directory_and_keys(settings));
   if (sources.config_file.empty()) {
     DRUMLIN_TRY(find_local(sources, role, settings));
   }
+  if (role == Role::kNode) DRUMLIN_TRY(read_setup(sources, settings));
+  DRUMLIN_TRY(minio.apply_settings(settings));
   const bool no_keys = settings.config.access_key.empty() && settings.config.secret_key.empty();
   const bool keys_may_be_elsewhere = sources.config_file.empty() || !settings.config.join.empty();
   if (role == Role::kClient && no_keys && keys_may_be_elsewhere)

@@ -11,19 +11,24 @@ namespace drumlin::server {
 
 // The values of the flags; empty or 0 if not given.
 struct Sources {
-  std::string config_file;
-  std::string data;
-  std::vector<std::string> directories;  // positional arguments, an alternative to --data
-  std::string listen;
+  std::string config_file = {};
+  std::string data = {};
+  std::vector<std::string> directories = {};  // positional arguments, an alternative to --data
+  std::string listen = {};
   uint16_t port = 0;
-  std::vector<std::string> set;  // NAME=VALUE
-  std::string ca_file;
-  std::string join;
-  std::string token;
+  std::vector<std::string> set = {};  // NAME=VALUE
+  std::string ca_file = {};
+  std::string join = {};
+  std::string token = {};
+  bool quiet = false;
+  std::map<std::string, std::string> minio_flags = {};
 };
 
 // Whether the settings are for running a node, or for a command that connects to one.
 enum class Role { kNode, kClient };
+
+// Accepts the data directory as a positional argument.
+Status apply_directories(const Sources& sources, Settings& settings);
 
 // Reads and validates the settings. Without a file and keys, uses those of a local node
 // (local_dir.h). Warnings go to standard error.

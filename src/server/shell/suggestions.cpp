@@ -53,12 +53,4 @@ std::string did_you_mean(std::string_view name) {
   return name.empty() ? std::string() : "; did you mean " + std::string(name) + "?";
 }
 
-std::string minio_flag_hint(std::string_view flag) {
-  if (flag == "--address") return "; here that is --listen ADDRESS and --port N";
-  if (flag == "--console-address")
-    return "; the console is on the API port, which --port N moves to N+1";
-  if (flag == "--certs-dir") return "; here that is --set tls.certificate=FILE --set tls.key=FILE";
-  return {};
-}
-
 }  // namespace drumlin::server

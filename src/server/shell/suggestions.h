@@ -15,7 +15,4 @@ std::string nearest(std::string_view word, const std::vector<std::string>& names
 // "; did you mean NAME?", to append to an error message; empty if `name` is.
 std::string did_you_mean(std::string_view name);
 
-// A similar hint for a flag of `minio server`, naming Drumlin's equivalent.
-std::string minio_flag_hint(std::string_view flag);
-
 }  // namespace drumlin::server

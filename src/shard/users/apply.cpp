@@ -14,11 +14,8 @@ Reply no_such_key(const std::string& access_key) {
   return refused_as(Code::kNotFound, "no access key \"" + access_key + "\"");
 }
 
-bool valid_access_key(std::string_view key) {
-  return !key.empty() && key.size() <= kMaxAccessKeyBytes &&
-         std::all_of(key.begin(), key.end(), [](char c) {
-           return (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9');
-         });
+size_t min_secret_bytes(uint32_t level) {
+  return level >= kImports ? 8 : 16;
 }
 
 Result<UsersMeta> read_users_meta(const Context& c) {
@@ -50,6 +47,27 @@ uint64_t number_of_entry(const Context& c, const UsersMeta& meta) {
 }
 
 }  // namespace
+
+// No comma, equals sign or slash: these separate the parts of a signature's credential.
+bool valid_access_key(std::string_view key, uint32_t level) {
+  const std::string_view marks = level >= kImports ? "+.@_-" : "";
+  const auto is_allowed = [marks](char c) {
+    return (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') ||
+           marks.find(c) != std::string_view::npos;
+  };
+  return !key.empty() && key.size() <= kMaxAccessKeyBytes && key != "." && key != ".." &&
+         std::all_of(key.begin(), key.end(), is_allowed);
+}
+
+bool valid_secret(std::string_view secret, uint32_t level) {
+  return secret.size() >= min_secret_bytes(level) && secret.size() <= kMaxSecretBytes;
+}
+
+std::string describe_valid_keys(uint32_t level) {
+  return level >= kImports
+             ? "an access key has 1 to 64 letters, digits or + . @ _ -, a secret 8 to 128 bytes"
+             : "an access key has 1 to 64 letters and digits, a secret 16 to 128 bytes";
+}
 
 Reply refused_as(Code code, std::string message) {
   Reply reply;
@@ -134,11 +152,9 @@ Result<Reply> apply(Context& c, const SetUserState& set) {
 }
 
 Result<Reply> apply(Context& c, const CreateKey& create) {
-  if (!valid_access_key(create.access_key) || create.secret.size() < kMinSecretBytes ||
-      create.secret.size() > kMaxSecretBytes) {
-    return refused_as(Code::kInvalidArgument,
-                      "an access key has 1 to 64 letters and digits, a secret "
-                      "16 to 128 bytes");
+  if (!valid_access_key(create.access_key, c.state.level) ||
+      !valid_secret(create.secret, c.state.level)) {
+    return refused_as(Code::kInvalidArgument, describe_valid_keys(c.state.level));
   }
   DRUMLIN_ASSIGN(auto user, read_user(c, c.keys.user_name(create.user)));
   if (!user) return no_such_user(create.user);

@@ -24,11 +24,15 @@ inline constexpr size_t kMaxUsers = 1000;
 inline constexpr size_t kMaxKeysOfUser = 4;
 inline constexpr size_t kMaxUserNameBytes = 64;
 inline constexpr size_t kMaxAccessKeyBytes = 64;
-inline constexpr size_t kMinSecretBytes = 16;
 inline constexpr size_t kMaxSecretBytes = 128;
 
 // 1..64 letters, digits and + = , . @ _ -, as Amazon has it; but not "." and "..".
 bool valid_user_name(std::string_view name);
+// What a shard at this feature level accepts, and the same in words. From kImports on, that includes
+// the keys that other servers allow.
+bool valid_access_key(std::string_view key, uint32_t level);
+bool valid_secret(std::string_view secret, uint32_t level);
+std::string describe_valid_keys(uint32_t level);
 
 enum class UserState : uint8_t { kActive = 1, kDisabled = 2 };
 

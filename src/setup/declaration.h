@@ -1,0 +1,61 @@
+// Declaration: the buckets, users and policies that a cluster should have (docs/SETUP.md). What it
+// does not mention is left as it is.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+
+namespace drumlin::setup {
+
+using Names = std::set<std::string>;
+// By the API's names of the limits. Limits that are missing are removed.
+using Quota = std::map<std::string, uint64_t>;
+
+struct Bucket {
+  bool object_lock = false;
+  std::optional<std::string> policy;  // JSON; empty: none
+  // S3's XML documents by their subresource, such as "lifecycle". Empty: none.
+  std::map<std::string, std::string> documents;
+  std::optional<Quota> quota;
+  bool only_if_new = false;  // an existing bucket is left as it is
+};
+
+struct User {
+  std::optional<bool> enabled;
+  std::optional<std::map<std::string, std::string>> keys;  // secret keys by their access keys
+  std::optional<Names> policies;
+  std::optional<Names> groups;
+  std::optional<Quota> quota;
+};
+
+struct Group {
+  std::optional<Names> policies;
+};
+
+// A tenant or a namespace.
+struct QuotaHolder {
+  std::optional<Quota> quota;
+};
+
+struct Declaration {
+  std::map<std::string, QuotaHolder> tenants;
+  std::map<std::string, std::string> policies;  // JSON
+  std::map<std::string, Group> groups;
+  std::map<std::string, User> users;
+  std::map<std::string, Bucket> buckets;
+  std::map<std::string, QuotaHolder> namespaces;
+
+  bool empty() const {
+    return tenants.empty() && policies.empty() && groups.empty() && users.empty() &&
+           buckets.empty() && namespaces.empty();
+  }
+};
+
+// The bucket policy that lets anybody "download", "upload" or do both ("public"). It is empty for
+// "none" and "private". Nothing for another word.
+std::optional<std::string> anonymous_policy(const std::string& bucket, std::string_view access);
+
+}  // namespace drumlin::setup
