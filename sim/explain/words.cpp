@@ -75,6 +75,8 @@ constexpr std::array<std::string_view, shard::Payload::kCount> kNames = {
     "create tenant",
     "delete tenant",
     "set quota",
+    "put entity",
+    "delete provider",
 };
 static_assert(!kNames.back().empty(), "every kind of command needs a name");
 

@@ -25,7 +25,8 @@ struct Session {
   std::string name;    // chosen by the client
   std::string policy;  // the session policy; empty: none
   WallTime issued{};
-  // After single sign-on, instead of a parent key: the user, and what the token's claims gave it.
+  // The role that was assumed. Or after single sign-on, instead of a parent key: the user, and what
+  // the token's claims gave it.
   uint64_t user = 0;
   std::vector<std::string> groups = {};
   std::vector<std::string> policies = {};

@@ -122,6 +122,9 @@ Result<auth::Principal> Authenticator::principal_of(const auth::Session& session
     DRUMLIN_ASSIGN(Key parent, find_lasting_key(session.parent_key, deadline));
     who = std::move(parent.who);
   } else {
+    // The session of a role also ends with the key that assumed it.
+    if (!session.parent_key.empty())
+      DRUMLIN_TRY(find_lasting_key(session.parent_key, deadline).status());
     DRUMLIN_ASSIGN(auto table, store_.ask(store::GetUsers{}, store::for_front(deadline)));
     // Another node may have created the user a moment ago.
     if (table->version() < session.user - first_user_of(tenant_of_user(session.user))) {
@@ -143,7 +146,7 @@ Result<auth::Principal> Authenticator::principal_of(const auth::Session& session
 }
 
 Result<oidc::Identity> Authenticator::verify(std::string_view token) {
-  if (providers_ == nullptr)
+  if (providers() == nullptr)
     return Status(Code::kInvalidArgument, "no identity provider is configured: see oidc.providers");
   return providers_->verify(runtime_, token, now());
 }
@@ -181,7 +184,9 @@ Result<auth::Session> Authenticator::session_of(const oidc::Identity& identity, 
   const auto* const user = table->federated_user(identity.tenant, identity_text(identity));
   if (user != nullptr && user->state != shard::UserState::kActive)
     return no_access("the user \"" + user->name + "\" is disabled");
-  const bool has_own_rights = user != nullptr && !(user->policies.empty() && user->groups.empty());
+  const bool has_own_rights =
+      user != nullptr &&
+      !(user->groups.empty() && table->rights_with(*user, {}, {}).policies.empty());
   if (out.groups.empty() && out.policies.empty() && !has_own_rights) {
     return no_access(fmt::format(
         "the token of \"{}\" names no group and no policy that exists here: an administrator must "

@@ -30,7 +30,7 @@ class Authenticator {
     std::optional<auth::Session> session = std::nullopt;  // of temporary credentials
   };
 
-  // References must outlive it. `providers` is null if none is configured.
+  // References must outlive it. `providers` may be null.
   Authenticator(Runtime& runtime, store::Store& store, auth::Credentials root,
                 oidc::Client* providers);
 
@@ -48,7 +48,10 @@ class Authenticator {
   std::string issue(auth::Session& session, Duration lifetime, auth::SessionTokens::Use use);
 
   const auth::SessionTokens& tokens() const { return tokens_; }
-  oidc::Client* providers() const { return providers_; }
+  // Null if none is configured.
+  oidc::Client* providers() const {
+    return providers_ != nullptr && providers_->has_providers() ? providers_ : nullptr;
+  }
   WallTime now() const;  // of the cluster
 
  private:

@@ -13,7 +13,7 @@ struct Shared {
 
   RateLimits rates;
   SignInThrottle sign_ins;
-  oidc::Client* const providers;  // null: none is configured
+  oidc::Client* const providers;  // null: no token is accepted
 };
 
 }  // namespace drumlin::identity

@@ -10,7 +10,6 @@ namespace drumlin::node {
 
 std::unique_ptr<oidc::Client> make_oidc_client(Node::Parts& parts) {
   const Config& config = parts.config;
-  if (config.oidc_providers.empty()) return nullptr;
   return std::make_unique<oidc::Client>(
       parts.runtime, parts.observer,
       oidc::parse_providers(config.oidc_providers, config.oidc_rules).value(), config.oidc_ca_file,

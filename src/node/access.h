@@ -14,9 +14,10 @@ class Client;
 
 namespace drumlin::node {
 
-// Both return null if nothing is configured. REQUIRES: the configuration is valid.
+// Both REQUIRE a valid configuration.
 std::unique_ptr<oidc::Client> make_oidc_client(Node::Parts& parts);
-// Not started yet. Fails if the webhook's certificates cannot be read. Yields.
+// Null if none is configured. Not started yet. Fails if the webhook's certificates cannot be read.
+// Yields.
 Result<std::unique_ptr<audit::Log>> make_audit_log(Node::Parts& parts);
 
 }  // namespace drumlin::node

@@ -80,6 +80,11 @@ Client::Client(Runtime& first, observe::Observer observer, std::vector<Provider>
 
 Client::~Client() = default;
 
+bool Client::has_issuer(std::string_view issuer) const {
+  return std::ranges::any_of(sources_,
+                             [&](const auto& each) { return each->provider.issuer == issuer; });
+}
+
 std::vector<std::string> Client::for_browsers() const {
   std::vector<std::string> out;
   for (const auto& source : sources_) {
@@ -224,9 +229,38 @@ Result<std::shared_ptr<const Client::Metadata>> Client::metadata(Runtime& here, 
 // The claims come first: an expired token must not cause a fetch of keys.
 Result<Identity> Client::verify(Runtime& here, Source& source, const Token& token, WallTime now) {
   DRUMLIN_ASSIGN(Identity identity, source.provider.identity_in(token, now));
+  DRUMLIN_TRY(check_signature(here, source, token));
+  return identity;
+}
+
+Client::Source& Client::source_of_issuer(const Provider& provider) {
+  for (const auto& source : sources_) {
+    if (source->provider.issuer == provider.issuer) return *source;
+  }
+  return *added_sources_.with([&](auto& added) {
+    std::shared_ptr<Source>& source = added[provider.issuer];
+    if (source == nullptr) source = std::make_shared<Source>(first_, provider);
+    return source.get();
+  });
+}
+
+Result<Identity> Client::verify_for(Runtime& here, const Token& token,
+                                    const std::vector<std::string>& audiences, WallTime now) {
+  Provider provider;
+  provider.issuer = token.text_of("iss");
+  provider.name = provider.issuer;
+  provider.audiences = audiences;
+  if (!provider.is_for(token))
+    return Status(Code::kInvalidArgument, "the token's audience is no client id of its provider");
+  DRUMLIN_ASSIGN(Identity identity, provider.identity_in(token, now));
+  DRUMLIN_TRY(check_signature(here, source_of_issuer(provider), token));
+  return identity;
+}
+
+Status Client::check_signature(Runtime& here, Source& source, const Token& token) {
   for (const bool again : {false, true}) {
     DRUMLIN_ASSIGN(const auto known, metadata(here, source, again));
-    if (known->keys.verifies(token)) return identity;
+    if (known->keys.verifies(token)) return {};
   }
   return Status(Code::kInvalidArgument,
                 "no key of provider \"" + source.provider.name + "\" verifies the token");

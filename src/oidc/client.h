@@ -12,11 +12,13 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "base/guarded.h"
 #include "observe/observer.h"
 #include "oidc/identity.h"
 #include "runtime/runtime.h"
@@ -47,11 +49,18 @@ class Client {
          std::string ca_file, ReadFile read_file);
   ~Client();
 
+  // Whether oidc.providers has any entry, and one with this issuer.
+  bool has_providers() const { return !sources_.empty(); }
+  bool has_issuer(std::string_view issuer) const;
   // The names of those with which browsers can sign in.
   std::vector<std::string> for_browsers() const;
 
   // All of these yield.
   Result<Identity> verify(Runtime& here, std::string_view token, WallTime now);
+  // The same for a provider that need not be configured. If it is, its entry tells how to fetch the
+  // keys. REQUIRES: the token names an issuer that an administrator of the cluster has approved.
+  Result<Identity> verify_for(Runtime& here, const Token& token,
+                              const std::vector<std::string>& audiences, WallTime now);
   // Where to send the browser. kNotFound: no such provider for browsers.
   Result<std::string> authorization_url(Runtime& here, const SignIn& sign_in);
   // `issuer`: as the redirect names it (RFC 9207), or empty.
@@ -63,7 +72,9 @@ class Client {
   struct Source;
 
   Result<Source*> source_for(const SignIn& sign_in) const;
+  Source& source_of_issuer(const Provider& provider);
   Result<Identity> verify(Runtime& here, Source& source, const Token& token, WallTime now);
+  Status check_signature(Runtime& here, Source& source, const Token& token);
   // `again`: from a fetch that begins after this call.
   Result<std::shared_ptr<const Metadata>> metadata(Runtime& here, Source& source, bool again);
   // These run on the first reactor.
@@ -80,6 +91,7 @@ class Client {
   const std::string ca_file_;
   const ReadFile read_file_;
   std::vector<std::unique_ptr<Source>> sources_;
+  Guarded<std::map<std::string, std::shared_ptr<Source>>> added_sources_;  // by issuer; only grows
 };
 
 }  // namespace drumlin::oidc

@@ -205,7 +205,7 @@ S3Handler::S3Handler(Runtime& runtime, observe::Observer observer, store::Store&
       authenticator_(runtime, store, {settings_.access_key, settings_.secret_key},
                      shared_->callers->providers),
       callers_(settings_, store, authenticator_),
-      sts_(runtime, settings_, callers_, authenticator_),
+      sts_(runtime, settings_, callers_, authenticator_, store, shared_->callers->providers),
       cors_(store, settings_.cors_origins),
       website_(store),
       verifier_{settings_.any_region ? "" : settings_.region, nullptr, settings_.presigned_v2},
@@ -293,7 +293,13 @@ Outcome<auth::Verified> S3Handler::authenticate(const PostedForm& form, auth::Pr
 }
 
 Response S3Handler::serve_sts(const http::RequestHead& head, BodySource& body, Trace& trace) {
-  Sts::Answer answer = sts_.answer(head, body, now(), trace.request_id);
+  const auto within_rate = [&](const auth::Principal& who) {
+    trace.over_rate = !shared_->callers->rates.admit(runtime_, who, *trace.exchange);
+    return !trace.over_rate;
+  };
+  Sts::Answer answer = sts_.answer(
+      head, body,
+      {trace.request_id, now(), trace.from, trace.tls_version, trace.forwarded_tls, within_rate});
   trace.operation = Operation::kSecurityToken;
   trace.user = std::move(answer.user);
   trace.kind = answer.kind;
@@ -301,7 +307,9 @@ Response S3Handler::serve_sts(const http::RequestHead& head, BodySource& body, T
   trace.why = std::move(answer.why);
   trace.sts_action = std::move(answer.action);
   trace.access_key = std::move(answer.access_key);
-  trace.issued_key = std::move(answer.issued_key);
+  trace.resource = std::move(answer.resource);
+  trace.related = std::move(answer.related);
+  trace.changes = answer.changes;
   return std::move(answer.response);
 }
 

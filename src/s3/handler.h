@@ -99,7 +99,7 @@ class S3Handler {
   template <typename Verify>
   Outcome<auth::Verified> identify(const Verify& verify, bool by_header, std::string_view token,
                                    auth::Principal& principal, Trace& trace);
-  // For temporary credentials.
+  // For temporary credentials, and the IAM API.
   Response serve_sts(const http::RequestHead& head, BodySource& body, Trace& trace);
   void inform(Caller& caller, const AdmissionRequest& asking) const;
   // Applies the caller's rates, and takes a turn.

@@ -412,7 +412,7 @@ constexpr std::array kRoutes = {
           .about = "takes a form or a query, also by GET; [temporary "
                    "credentials](USERS.md#temporary-credentials): "
                    "AssumeRole, [AssumeRoleWithWebIdentity](SSO.md#ci-jobs-and-kubernetes), "
-                   "GetSessionToken, GetCallerIdentity"},
+                   "GetSessionToken, GetCallerIdentity; the [IAM API](IAM.md)"},
 };
 static_assert(kRoutes.size() + 1 == kOperations, "each operation but kNone has one route");
 static_assert(std::ranges::all_of(kRoutes,

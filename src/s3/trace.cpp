@@ -26,11 +26,11 @@ void add_to_audit_log(audit::Log& log, const http::RequestHead& request, const T
                       WallTime now) {
   // Some failures of authentication have the status 400.
   const bool refused = trace.over_rate || (trace.user.empty() && trace.status == 400);
-  if (!log.wants(is_change(request) || refused || !trace.issued_key.empty(), trace.status)) return;
-  std::string resource = trace.issued_key.empty() ? resource_of(request.target) : trace.issued_key;
+  if (!log.wants(trace.changes.value_or(is_change(request)) || refused, trace.status)) return;
+  std::string resource = trace.resource.empty() ? resource_of(request.target) : trace.resource;
   if (!trace.form_key.empty())
     resource.append(resource.ends_with('/') ? "" : "/") += trace.form_key;
-  std::vector<std::string> keys;
+  std::vector<std::string> keys = trace.related;
   for (const DeletedKey& each : trace.deleted) {
     keys.push_back(each.key + (each.version_id.empty() ? "" : "?versionId=" + each.version_id) +
                    (each.error ? " (" + std::string(info(*each.error).name) + ")" : ""));

@@ -26,8 +26,11 @@ struct Trace {
   std::string access_key;
   auth::Principal::Kind kind = auth::Principal::Kind::kNobody;
   std::string_view action;  // as policies name it
-  std::string sts_action;   // instead, with the key that was issued
-  std::string issued_key;
+  // Of STS and IAM, as in Sts::Answer.
+  std::string sts_action;
+  std::string resource;
+  std::vector<std::string> related;
+  std::optional<bool> changes;
   std::optional<uint64_t> object_size;  // if the answer or the request tells it
   std::string form_key;                 // a form names its key in the body
   std::vector<DeletedKey> deleted;      // by DeleteObjects

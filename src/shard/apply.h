@@ -66,6 +66,8 @@ Result<Reply> apply(Context& c, const JoinGroup& join);
 Result<Reply> apply(Context& c, const CreateTenant& create);
 Result<Reply> apply(Context& c, const DeleteTenant& remove);
 Result<Reply> apply(Context& c, const SetQuota& set);
+Result<Reply> apply(Context& c, const PutEntity& put);
+Result<Reply> apply(Context& c, const DeleteProvider& remove);
 
 Result<Reply> apply(Context& c, const Audit& audit);
 Result<Reply> apply(Context& c, const CorrectTime& correct);

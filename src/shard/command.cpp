@@ -34,6 +34,7 @@ template <typename A>
 void fields(A& a, PutIf& v) {
   fields(a, static_cast<Put&>(v));
   a(v.when, v.request);
+  a.required(131, "source version", v.source, kImports);
 }
 template <typename A>
 void fields(A& a, DeleteIf& v) {
@@ -43,6 +44,7 @@ void fields(A& a, DeleteIf& v) {
   a.added(1, v.bypasses, kConfiguration);
   a.required(129, "lonely marker", v.only_marker, kAccessLists);
   a.required(130, "behind a version", v.behind, kSafeExpiry);
+  a.required(131, "source version", v.source, kImports);
 }
 template <typename A>
 void fields(A& a, PutLarge& v) {
@@ -315,7 +317,8 @@ std::string_view kind_name(std::string_view encoded) {
       "Decide", "Finish", "Forget", "Fence", "Configure", "SetLock", "SetAcl", "PutPolicy",
       "DeletePolicy", "CreateGroup", "DeleteGroup", "AttachPolicy", "JoinGroup", "TrimFeed",
       "ExpireObjects", "LeaseFeed", "AckFeed", "BuildIndex", "DropIndex", "ReleaseHeld",
-      "RestoreUsers", "PutRegistry", "CreateTenant", "DeleteTenant", "SetQuota"};
+      "RestoreUsers", "PutRegistry", "CreateTenant", "DeleteTenant", "SetQuota", "PutEntity",
+      "DeleteProvider"};
   // clang-format on
   static_assert(!kNames.back().empty(), "a command has no name");
   DRUMLIN_CHECK_GE(encoded.size(), kFixedBytes);

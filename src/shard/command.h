@@ -73,6 +73,7 @@ struct PutIf : Put {
   static constexpr Locking kLocks = Locking::kKey;
   Precondition when;
   RequestDigest request;
+  SourceVersion source = {};
 };
 struct DeleteIf : Delete {
   static constexpr Locking kLocks = Locking::kKey;
@@ -84,6 +85,7 @@ struct DeleteIf : Delete {
   bool only_marker = false;
   // Only while the key still has the later version of this rank; else kCondition. 0: always.
   uint64_t behind = 0;
+  SourceVersion source = {};  // of the delete marker; only without `id`
 };
 
 // The same with a large body, which is a draft until then: kNoBody.
@@ -316,7 +318,8 @@ using Payload =
           EndCount, SetTags, Batch, Prepare, Decide, Finish, Forget, Fence, Configure, SetLock,
           SetAcl, PutPolicy, DeletePolicy, CreateGroup, DeleteGroup, AttachPolicy, JoinGroup,
           TrimFeed, ExpireObjects, LeaseFeed, AckFeed, BuildIndex, DropIndex, ReleaseHeld,
-          RestoreUsers, PutRegistry, CreateTenant, DeleteTenant, SetQuota>;
+          RestoreUsers, PutRegistry, CreateTenant, DeleteTenant, SetQuota, PutEntity,
+          DeleteProvider>;
 
 struct Command {
   WallTime log_time{};

@@ -21,6 +21,7 @@
 //     0x18 group        name                           of users
 //     0x19 registry     -                              catalogue shard only (shard/registry/types.h)
 //     0x1a tenant       name                           catalogue shard only (shard/users/tenants.h)
+//     0x1b entity       name | 0x00 | kind u8          catalogue shard only (shard/users/entities.h)
 //     0x20 object       incarnation u64be | key
 //     0x21 draft        number u64be                   of a large body (shard/large/types.h)
 //     0x22 large body   number u64be
@@ -35,6 +36,7 @@
 //     0x2b indexes      incarnation u64be              their definitions and progress (shard/indexes/types.h)
 //     0x2c index entry  incarnation u64be | id u64be | term | key
 //     0x2d held body    incarnation u64be | index u64be | kind u8 | ordinal u32be     (shard/backups/types.h)
+//     0x2e source id    incarnation u64be | key | 0x00 | source id   -> id of that version
 //     0x30 body         see bodies/keys/piece_key.h
 //
 // Generation 0 is no state. It has a record 0x01: which generation the shard is now (see
@@ -90,6 +92,10 @@ class Keys {
   std::string group(std::string_view name) const { return groups().append(name); }
   std::string tenants() const { return with_class(0x1a); }
   std::string tenant(std::string_view name) const { return tenants().append(name); }
+  std::string entities() const { return with_class(0x1b); }
+  std::string entity(std::string_view name, uint8_t kind) const {
+    return entities().append(name).append({'\0', static_cast<char>(kind)});
+  }
   std::string bucket_count(uint64_t owner) const;
   std::string objects(uint64_t incarnation) const;
   std::string object(uint64_t incarnation, std::string_view key) const {
@@ -121,6 +127,10 @@ class Keys {
   std::string version(uint64_t incarnation, std::string_view key, uint64_t rank) const;
   std::string null_version(uint64_t incarnation, std::string_view key) const {
     return numbered(0x27, incarnation).append(key);
+  }
+  std::string all_source_ids() const { return with_class(0x2e); }
+  std::string source_id(uint64_t incarnation, std::string_view key, std::string_view id) const {
+    return numbered(0x2e, incarnation).append(key).append(1, '\0').append(id);
   }
   std::string all_events() const { return with_class(0x28); }
   std::string events(uint64_t incarnation) const { return numbered(0x28, incarnation); }

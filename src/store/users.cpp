@@ -18,6 +18,11 @@ auth::UserPolicy closed_user_policy() {
   return std::move(*out);
 }
 
+auth::UserPolicy compile(std::string_view text) {
+  auto parsed = auth::UserPolicy::parse(text);
+  return parsed.ok() ? std::move(*parsed) : closed_user_policy();
+}
+
 template <typename Record>
 const Record* find_by_name(const std::vector<Record>& all, std::string_view name) {
   const auto found = std::ranges::find(all, name, &Record::name);
@@ -34,12 +39,15 @@ auth::Rates rates_of(const shard::Quota& quota) {
 UserTable::UserTable(uint64_t version, std::vector<shard::UserRecord> users,
                      std::vector<shard::PolicyRecord> policies,
                      std::vector<shard::GroupRecord> groups, const UserTable* before,
-                     std::vector<shard::TenantRecord> tenants)
+                     std::vector<shard::TenantRecord> tenants,
+                     std::vector<shard::EntityRecord> entities)
     : version_(version),
       users_(std::move(users)),
       policies_(std::move(policies)),
       groups_(std::move(groups)),
-      tenants_(std::move(tenants)) {
+      tenants_(std::move(tenants)),
+      entities_(std::move(entities)) {
+  index_entities(before);
   for (const shard::TenantRecord& tenant : tenants_) {
     numbered_tenants_.emplace(tenant.number, &tenant);
     limits_storage_ = limits_storage_ || tenant.quota.limits_storage();
@@ -54,13 +62,41 @@ UserTable::UserTable(uint64_t version, std::vector<shard::UserRecord> users,
       compiled_.emplace(policy.name, before->compiled_.at(policy.name));
       continue;
     }
-    auto parsed = auth::UserPolicy::parse(policy.text);
-    compiled_.emplace(policy.name, parsed.ok() ? std::move(*parsed) : closed_user_policy());
+    compiled_.emplace(policy.name, compile(policy.text));
   }
   for (const shard::UserRecord& user : users_) {
     auth::Rights rights = rights_with(user, {}, {});
     if (rights.govern()) rights_[user.id] = std::make_shared<const auth::Rights>(std::move(rights));
   }
+}
+
+void UserTable::index_entities(const UserTable* before) {
+  for (const shard::EntityRecord& each : entities_) {
+    named_entities_.emplace(std::pair(each.kind, std::string_view(each.name)), &each);
+    for (const shard::EntityItem& item : each.items) {
+      if (!item.name.starts_with(shard::kInlinePolicyItem)) continue;
+      const bool known = before != nullptr && before->inline_policies_.contains(item.value);
+      inline_policies_.emplace(
+          item.value, known ? before->inline_policies_.at(item.value) : compile(item.value));
+    }
+  }
+}
+
+void UserTable::add_inline_policies(shard::EntityKind kind, std::string_view name,
+                                    auth::Rights& out) const {
+  const shard::EntityRecord* const holder = entity(kind, name);
+  if (holder == nullptr) return;
+  for (const shard::EntityItem& item : holder->items) {
+    if (!item.name.starts_with(shard::kInlinePolicyItem)) continue;
+    out.policies.push_back(
+        {item.name.substr(shard::kInlinePolicyItem.size()) + " (inline, of " + holder->name + ")",
+         inline_policies_.at(item.value)});
+  }
+}
+
+const shard::EntityRecord* UserTable::entity(shard::EntityKind kind, std::string_view name) const {
+  const auto found = named_entities_.find({kind, name});
+  return found == named_entities_.end() ? nullptr : found->second;
 }
 
 const shard::UserRecord* UserTable::user(uint64_t id) const {
@@ -105,15 +141,17 @@ auth::Principal UserTable::principal(const shard::UserRecord& user) const {
 auth::Rights UserTable::rights_with(const shard::UserRecord& user,
                                     std::span<const std::string> groups,
                                     std::span<const std::string> policies) const {
+  auth::Rights out;
+  add_inline_policies(shard::EntityKind::kUser, user.name, out);
   std::set<std::string_view> names(user.policies.begin(), user.policies.end());
   names.insert(policies.begin(), policies.end());
   for (const std::span<const std::string> list : {std::span(user.groups), groups}) {
     for (const std::string& name : list) {
       if (const shard::GroupRecord* const found = group(name))
         names.insert(found->policies.begin(), found->policies.end());
+      add_inline_policies(shard::EntityKind::kGroup, name, out);
     }
   }
-  auth::Rights out;
   out.federated = !user.identity.empty();
   for (const std::string_view name : names) {
     if (const auto* const found = policy(name)) out.policies.push_back({std::string(name), *found});

@@ -30,7 +30,8 @@ class UserTable {
   UserTable(uint64_t version, std::vector<shard::UserRecord> users,
             std::vector<shard::PolicyRecord> policies = {},
             std::vector<shard::GroupRecord> groups = {}, const UserTable* before = nullptr,
-            std::vector<shard::TenantRecord> tenants = {});
+            std::vector<shard::TenantRecord> tenants = {},
+            std::vector<shard::EntityRecord> entities = {});
   UserTable(const UserTable&) = delete;
   UserTable& operator=(const UserTable&) = delete;
 
@@ -39,6 +40,7 @@ class UserTable {
   const std::vector<shard::PolicyRecord>& policies() const { return policies_; }  // by name
   const std::vector<shard::GroupRecord>& groups() const { return groups_; }       // by name
   const std::vector<shard::TenantRecord>& tenants() const { return tenants_; }    // by name
+  const std::vector<shard::EntityRecord>& entities() const { return entities_; }  // by name
   // Whether a user or tenant has a limit on bytes or objects.
   bool limits_storage() const { return limits_storage_; }
   // Also finds disabled keys, and keys of disabled users.
@@ -58,6 +60,7 @@ class UserTable {
   const shard::GroupRecord* group(std::string_view name) const;
   const shard::TenantRecord* tenant(std::string_view name) const;
   const shard::TenantRecord* tenant_of(uint64_t user) const;
+  const shard::EntityRecord* entity(shard::EntityKind kind, std::string_view name) const;
   // A stored policy, or else the built-in one of that name.
   const auth::UserPolicy* policy(std::string_view name) const;
 
@@ -71,12 +74,18 @@ class UserTable {
 
  private:
   bool has(const shard::PolicyRecord& policy) const;
+  void index_entities(const UserTable* before);
+  void add_inline_policies(shard::EntityKind kind, std::string_view name, auth::Rights& out) const;
 
   uint64_t version_ = 0;
   std::vector<shard::UserRecord> users_;
   std::vector<shard::PolicyRecord> policies_;
   std::vector<shard::GroupRecord> groups_;
   std::vector<shard::TenantRecord> tenants_;
+  std::vector<shard::EntityRecord> entities_;
+  std::map<std::pair<shard::EntityKind, std::string_view>, const shard::EntityRecord*>
+      named_entities_;
+  std::map<std::string_view, auth::UserPolicy> inline_policies_;  // by text
   std::map<uint32_t, const shard::TenantRecord*> numbered_tenants_;
   bool limits_storage_ = false;
   std::map<std::string_view, Found> keys_;                 // views into users_
@@ -97,7 +106,8 @@ struct ChangeUsers {
   OneOf<shard::CreateUser, shard::DeleteUser, shard::SetUserState, shard::CreateKey,
         shard::DeleteKey, shard::SetKeyState, shard::PutPolicy, shard::DeletePolicy,
         shard::CreateGroup, shard::DeleteGroup, shard::AttachPolicy, shard::JoinGroup,
-        shard::CreateTenant, shard::DeleteTenant, shard::SetQuota>
+        shard::CreateTenant, shard::DeleteTenant, shard::SetQuota, shard::PutEntity,
+        shard::DeleteProvider>
       change;
 };
 

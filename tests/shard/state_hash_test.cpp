@@ -73,6 +73,7 @@ class Drawer {
         PutPolicy{name(), "text"},
         DeletePolicy{name()},
         CreateGroup{name()},
+        PutEntity{{EntityKind::kGroup, name()}, rng_.chance(1, 2)},
         AttachPolicy{name(), name(), rng_.chance(1, 2), rng_.chance(3, 4)},
         JoinGroup{name(), name(), rng_.chance(3, 4)},
         CreateTenant{name()},

@@ -8,6 +8,7 @@
 #include "api/admin/users_json.h"
 #include "api/answers.h"
 #include "api/json_reader.h"
+#include "auth/new_key.h"
 #include "auth/principal.h"
 #include "base/hash/digest.h"
 #include "base/text/utc.h"
@@ -17,28 +18,13 @@ namespace {
 
 namespace json = boost::json;
 
-// 90 and 240 bits of chance.
-constexpr std::string_view kKeyPrefix = "DK";
-constexpr size_t kKeyLetters = 18;
-constexpr std::string_view kKeyAlphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567";
-constexpr size_t kSecretLetters = 40;
-constexpr std::string_view kSecretAlphabet =
-    "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
-
-static_assert(kKeyLetters + kSecretLetters <= Attempt::kRandomBytes);
+static_assert(auth::kNewKeyRandomBytes <= Attempt::kRandomBytes);
 
 constexpr JsonField kKeyFields[] = {
     {"access_key", JsonField::Type::kString, shard::kMaxAccessKeyBytes},
     {"secret_key", JsonField::Type::kString, shard::kMaxSecretBytes}};
 constexpr JsonSchema kKeySchema{kKeyFields};
 constexpr JsonSchema kSecretSchema{std::span(kKeyFields).last(1)};
-
-std::string letters_of(std::string random, std::string_view alphabet) {
-  DRUMLIN_CHECK_EQ(256 % alphabet.size(), 0u);  // or some letters would be likelier
-  for (char& c : random)
-    c = alphabet[static_cast<unsigned char>(c) % alphabet.size()];
-  return random;
-}
 
 std::string_view text_of(shard::UserState state) {
   return state == shard::UserState::kActive ? "active" : "disabled";
@@ -95,11 +81,8 @@ Result<shard::CreateKey> new_key(const AdminCall& request, const std::string& us
     random.resize(Attempt::kRandomBytes);
     request.services.runtime.secure_random(random);
   }
-  shard::CreateKey out{
-      user, std::string(kKeyPrefix) + letters_of(random.substr(0, kKeyLetters), kKeyAlphabet),
-      letters_of(random.substr(kKeyLetters, kSecretLetters), kSecretAlphabet)};
-  // Commands such as `mc alias set` would take the secret for a flag.
-  if (out.secret.front() == '-') out.secret.front() = '_';
+  const auth::Credentials drawn = auth::new_key(random);
+  shard::CreateKey out{user, drawn.access_key, drawn.secret_key};
   if (given.contains("access_key")) out.access_key = string_in(given, "access_key");
   if (given.contains("secret_key")) out.secret = string_in(given, "secret_key");
   if (out.access_key == root_key_of(request))

@@ -121,7 +121,7 @@ Result<PolicyCondition::Value> PolicyCondition::parse_value(const Operator& op,
 
 Result<PolicyCondition> PolicyCondition::parse(std::string_view op, std::string_view key,
                                                const std::vector<std::string>& values,
-                                               bool variables) {
+                                               bool variables, std::optional<PolicyKeyName> known) {
   PolicyCondition out;
   std::string_view name = op;
   if (const size_t colon = name.find(':'); colon != std::string_view::npos) {
@@ -140,7 +140,7 @@ Result<PolicyCondition> PolicyCondition::parse(std::string_view op, std::string_
   if (out.operator_ == nullptr || (out.operator_->test == Test::kNull && !plain)) {
     return malformed_condition("Invalid Condition type : " + std::string(op));
   }
-  auto known = policy_key(key);
+  if (!known) known = policy_key(key);
   if (!known) return malformed_condition("Policy has an invalid condition key");
   out.key_ = std::move(*known);
   out.key_name_ = lower(key);

@@ -18,8 +18,10 @@ namespace drumlin::auth {
 class PolicyCondition {
  public:
   // `variables`: the policy's version supports variables. kInvalidArgument with AWS's message.
+  // `known`: the key, if policy_key() does not know it.
   static Result<PolicyCondition> parse(std::string_view op, std::string_view key,
-                                       const std::vector<std::string>& values, bool variables);
+                                       const std::vector<std::string>& values, bool variables,
+                                       std::optional<PolicyKeyName> known = std::nullopt);
 
   // `allows`: the statement's effect is Allow. If a variable has no value, a negated test holds for
   // a Deny and fails for an Allow, so it never grants access.

@@ -5,6 +5,7 @@
 
 #include "auth/canonical.h"
 #include "auth/policy/names.h"
+#include "base/text/role_name.h"
 #include "base/text/text.h"
 #include "base/text/uri.h"
 #include "base/text/utc.h"
@@ -32,6 +33,7 @@ std::string_view type_of(PolicyCaller::Kind kind) {
 
 std::string PolicyCaller::arn() const {
   if (kind == Kind::kRoot) return "arn:aws:iam:::root";
+  if (is_role_name(name)) return "arn:aws:iam:::role/" + role_of_user(name);
   return name.empty() ? std::string() : "arn:aws:iam:::user/" + name;
 }
 

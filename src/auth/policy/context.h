@@ -68,6 +68,7 @@ enum class PolicyKey : uint8_t {
   kStorageClass,
   kTlsVersion,
   kVersionId,
+  kOfTrust,      // only in trust policies; the tag names the key
   kAbsent,       // never has a value, nor would it at Amazon: no VPC, no organization, ...
   kUnsupported,  // never has a value, though it might have one at Amazon
 };
@@ -82,7 +83,8 @@ struct PolicyKeyName {
 // Ignores case, except in the tag. Returns nullopt if bucket policies may not use the key.
 std::optional<PolicyKeyName> policy_key(std::string_view name);
 
-// The caller. A user's ARN is "arn:aws:iam:::user/NAME", root's "arn:aws:iam:::root".
+// The caller. A user's ARN is "arn:aws:iam:::user/NAME", root's "arn:aws:iam:::root", and a
+// role's "arn:aws:iam:::role/NAME".
 struct PolicyCaller {
   enum class Kind : uint8_t { kAnonymous, kUser, kRoot };
   Kind kind = Kind::kAnonymous;

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "auth/canonical.h"
+#include "base/text/role_name.h"
 #include "base/text/text.h"
 
 namespace drumlin::auth {
@@ -65,14 +66,14 @@ bool add_aws_principal(std::string_view text, PolicyPrincipals& out) {
   if (!text.starts_with(kArnOfIam)) return false;
   text.remove_prefix(kArnOfIam.size());
   const auto [account, who] = cut(text, ':');
-  constexpr std::string_view kUser = "user/";
+  const auto [type, name] = cut(who, '/');
   if (who == "root" && account.empty()) {
     out.root = true;
   } else if (who == "root" && is_canonical_id(account)) {
     out.ids.emplace_back(account);
-  } else if (who.starts_with(kUser) && who.size() > kUser.size() && account.empty() &&
-             who.find_first_of("*?", kUser.size()) == std::string_view::npos) {
-    out.users.emplace_back(who.substr(kUser.size()));
+  } else if ((type == "user" || type == "role") && !name.empty() && account.empty() &&
+             name.find_first_of("*?") == std::string_view::npos) {
+    out.users.push_back(type == "role" ? user_of_role(name) : std::string(name));
   } else {
     return false;
   }

@@ -86,7 +86,7 @@ Status Users::refresh(Instant deadline) {
   if (reply.users) {
     table_ = std::make_shared<const store::UserTable>(
         reply.version, std::move(*reply.users), std::move(reply.policies), std::move(reply.groups),
-        table_.get(), std::move(reply.tenants));
+        table_.get(), std::move(reply.tenants), std::move(reply.entities));
   }
   if (table_ == nullptr) return {Code::kCorrupt, "an answer without the table that was asked for"};
   as_of_ = began;

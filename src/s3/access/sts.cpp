@@ -6,11 +6,16 @@
 #include <vector>
 
 #include "auth/canonical.h"
+#include "auth/policy/trust_policy.h"
 #include "auth/policy/user_policy.h"
 #include "base/hash/digest.h"
+#include "base/text/role_name.h"
 #include "base/text/text.h"
 #include "base/text/uri.h"
 #include "http/date.h"
+#include "iam/roles.h"
+#include "iam/service.h"
+#include "identity/rate_limits.h"
 
 namespace drumlin::s3 {
 namespace {
@@ -21,6 +26,7 @@ constexpr size_t kMaxSessionPolicyBytes = 2048;
 constexpr uint64_t kMinSeconds = 900;
 constexpr uint64_t kDefaultSeconds = 3600;
 constexpr uint64_t kMaxSeconds = auth::kMaxSessionDuration / 1s;
+constexpr size_t kMaxActionBytes = 100;
 constexpr size_t kMaxSessionName = 64;
 constexpr std::string_view kWithWebIdentity = "AssumeRoleWithWebIdentity";
 
@@ -42,14 +48,24 @@ std::optional<Parameters> query_of(const http::RequestHead& head) {
 // A limit that is misspelt or given twice would be dropped, and the session could do more than
 // was meant. Returns an empty string if no parameter is ambiguous.
 std::string ambiguous_parameter(const Parameters& form) {
-  for (const std::string_view known :
-       {"Action", "DurationSeconds", "Policy", "RoleSessionName", "WebIdentityToken"}) {
+  for (const std::string_view known : {"Action", "DurationSeconds", "ExternalId", "Policy",
+                                       "RoleArn", "RoleSessionName", "WebIdentityToken"}) {
     size_t count = 0;
     for (const auto& [name, value] : form) {
       if (http::iequals(name, known) && (name != known || ++count > 1)) return std::string(known);
     }
   }
   return {};
+}
+
+std::string session_name(const Parameters& form) {
+  const std::string_view given = find(form, "RoleSessionName");
+  return std::string(given.empty() ? "session" : given);
+}
+
+std::string assumed_role_arn(const auth::Principal& who, const std::string& session) {
+  return "arn:aws:sts::" + auth::account_of_user(who.user) + ":assumed-role/" +
+         (is_role_name(who.name) ? role_of_user(who.name) : who.name) + "/" + session;
 }
 
 bool valid_session_name(std::string_view name) {
@@ -66,26 +82,43 @@ struct Sts::Failure {
   int status = 400;
   std::string_view code;  // a literal
   std::string message;
+
+  static Failure of_store(const Status& failed) {
+    const ErrorInfo& error = info(from_store(failed).code);
+    return {error.status, error.name, failed.message()};
+  }
 };
 
 struct Sts::ParsedRequest {
+  ParsedRequest(const http::RequestHead& its_head, const Origin& its_origin)
+      : head(its_head), origin(its_origin) {}
+
+  const http::RequestHead& head;
+  const Origin& origin;
+  Instant deadline{};
   Parameters form;
+  std::string action;  // once it is known to be one
+  bool of_iam = false;
   auth::Principal who;
-  std::string access_key;  // that signed the request
-  bool temporary = false;  // that key belongs to a session
-  WallTime now{};
+  std::string access_key;                  // that signed the request
+  std::string token;                       // of that key's session, if it is temporary
   std::optional<oidc::Identity> identity;  // instead of a signature
+  store::UserTablePtr table;               // which the role points into
+  std::optional<iam::Subject> role;        // to be assumed
   auth::Session session;                   // to be issued
 };
 
 Sts::Sts(Runtime& runtime, const Settings& settings, Callers& callers,
-         identity::Authenticator& authenticator)
+         identity::Authenticator& authenticator, store::Store& store, oidc::Client* providers)
     : runtime_(runtime),
       settings_(settings),
       callers_(callers),
       authenticator_(authenticator),
+      store_(store),
+      providers_(providers),
       // One service for all regions.
-      verifier_{.region = {}, .lookup = nullptr, .presigned_v2 = false, .service = "sts"} {}
+      verifier_{.region = {}, .lookup = nullptr, .presigned_v2 = false, .service = "sts"},
+      iam_verifier_{.region = {}, .lookup = nullptr, .presigned_v2 = false, .service = "iam"} {}
 
 bool Sts::is_for(const http::RequestHead& head) {
   if (cut(head.target, '?').first != "/") return false;
@@ -122,12 +155,14 @@ std::optional<Sts::Failure> Sts::parse(const http::RequestHead& head, const std:
   }
   all->insert(all->end(), of_form->begin(), of_form->end());
   asked.form = std::move(*all);
+  asked.of_iam = find(asked.form, "Version") == iam::kVersion;
   if (const std::string name = ambiguous_parameter(asked.form); !name.empty()) {
     return Failure{400, "ValidationError", "Give the parameter " + name + " once, spelt like this"};
   }
   const std::string action(find(asked.form, "Action"));
-  if (action == kWithWebIdentity || action == "AssumeRole" || action == "GetSessionToken" ||
-      action == "GetCallerIdentity") {
+  if (asked.of_iam || action == kWithWebIdentity || action == "AssumeRole" ||
+      action == "GetSessionToken" || action == "GetCallerIdentity") {
+    asked.action = action.substr(0, kMaxActionBytes);
     return std::nullopt;
   }
   return Failure{400, "InvalidAction",
@@ -148,10 +183,10 @@ std::optional<Sts::Failure> Sts::verify(const http::RequestHead& head, const std
   const std::string_view token = head.headers.has("Authorization")
                                      ? head.headers.get(kSecurityTokenHeader)
                                      : find(asked.form, "X-Amz-Security-Token");
-  const Instant deadline = after(runtime_.clock(), settings_.request_timeout);
   Callers::Found found;
-  const auto verdict = verifier_.verify(request, asked.now, [&](std::string_view access_key) {
-    return callers_.secret_of(access_key, token, deadline, found);
+  const auth::Verifier& verifier = asked.of_iam ? iam_verifier_ : verifier_;
+  const auto verdict = verifier.verify(request, asked.origin.now, [&](std::string_view access_key) {
+    return callers_.secret_of(access_key, token, asked.deadline, found);
   });
   asked.access_key = found.access_key;
   if (found.refused) {
@@ -175,21 +210,77 @@ std::optional<Sts::Failure> Sts::verify(const http::RequestHead& head, const std
   }
   asked.who = std::move(found.who);
   asked.session.parent_key = verified.access_key;
-  asked.temporary = !token.empty();
+  asked.token = token;
   return std::nullopt;
+}
+
+auth::PolicyContext Sts::context_of(const ParsedRequest& asked) const {
+  const Origin& origin = asked.origin;
+  const Target no_target{};
+  const auth::Verified no_signature{};
+  http::Headers headers;
+  copy_client_headers(asked.head.headers, headers);
+  auth::PolicyContext out =
+      *policy_context({Operation::kSecurityToken, no_target, headers, no_signature, origin.from,
+                       origin.now, origin.tls_version, origin.forwarded_tls},
+                      asked.who, settings_);
+  if (!asked.role) return out;
+  out.add({auth::PolicyKey::kOfTrust, std::string(auth::kSessionNameKey)},
+          session_name(asked.form));
+  if (const std::string_view id = find(asked.form, "ExternalId"); !id.empty())
+    out.add({auth::PolicyKey::kOfTrust, std::string(auth::kExternalIdKey)}, std::string(id));
+  return out;
+}
+
+// In the current table: if a new role were missed, the session would get the caller's rights.
+std::optional<Sts::Failure> Sts::find_role(ParsedRequest& asked) {
+  const std::string_view arn = find(asked.form, "RoleArn");
+  if (iam::name_in_arn(arn, iam::Type::kRole).empty()) return std::nullopt;
+  const auto table = store_.ask(store::GetUsers{/*now=*/true}, store::for_front(asked.deadline));
+  if (!table.ok()) return Failure::of_store(table.status());
+  asked.table = *table;
+  asked.role = iam::find_role(*asked.table, arn, asked.who);
+  return std::nullopt;
+}
+
+std::optional<Sts::Failure> Sts::assume_role(ParsedRequest& asked) {
+  if (auto failed = find_role(asked)) return failed;
+  if (!asked.role) return std::nullopt;
+  const Status trusted = iam::admit_caller(*asked.role, context_of(asked));
+  if (!trusted.ok()) return Failure::of_store(trusted);
+  asked.session.user = asked.role->user->id;
+  return std::nullopt;
+}
+
+Result<oidc::Identity> Sts::verify_token(std::string_view token, ParsedRequest& asked) {
+  if (!asked.role || providers_ == nullptr) {
+    asked.role.reset();
+    return authenticator_.verify(token);
+  }
+  return iam::admit_token(*asked.table, *asked.role,
+                          {runtime_, *providers_, token, asked.origin.now}, context_of(asked));
 }
 
 std::optional<Sts::Failure> Sts::verify_web_identity(ParsedRequest& asked) {
   // SDKs send the token's file as it is, often with a line break at its end.
   const std::string_view token = trim(find(asked.form, "WebIdentityToken"), " \t\r\n");
   if (token.empty()) return Failure{400, "ValidationError", "WebIdentityToken is missing"};
-  const auto identity = authenticator_.verify(token);
+  if (auto failed = find_role(asked)) return failed;
+  const auto identity = verify_token(token, asked);
+  if (identity.is(Code::kPermissionDenied)) return Failure::of_store(identity.status());
   if (!identity.ok()) {
     const std::string_view code = identity.is(Code::kUnavailable)          ? "IDPCommunicationError"
                                   : identity.is(Code::kFailedPrecondition) ? "ExpiredTokenException"
                                                                            : "InvalidIdentityToken";
     return Failure{400, code, identity.status().message()};
   }
+  asked.identity = *identity;
+  if (asked.role) {
+    asked.session.user = asked.role->user->id;
+    asked.who = asked.table->principal(*asked.role->user);
+    return std::nullopt;
+  }
+  // Fetching the provider's keys may have used up the request's time.
   const Instant deadline = after(runtime_.clock(), settings_.request_timeout);
   const auto session = authenticator_.session_of(*identity, deadline);
   const auto who =
@@ -199,7 +290,6 @@ std::optional<Sts::Failure> Sts::verify_web_identity(ParsedRequest& asked) {
         info(who.is(Code::kNotFound) ? ErrorCode::kAccessDenied : from_store(who.status()).code);
     return Failure{error.status, error.name, who.status().message()};
   }
-  asked.identity = *identity;
   asked.session = *session;
   asked.who = *who;
   return std::nullopt;
@@ -209,7 +299,7 @@ std::optional<Sts::Failure> Sts::issue_credentials(ParsedRequest& asked, const X
   const auto invalid = [](std::string message) {
     return Failure{400, "ValidationError", std::move(message)};
   };
-  if (asked.temporary) {
+  if (!asked.token.empty()) {
     return Failure{403, "AccessDenied", "Temporary credentials cannot make others"};
   }
   for (const auto& [name, value] : asked.form) {
@@ -220,16 +310,16 @@ std::optional<Sts::Failure> Sts::issue_credentials(ParsedRequest& asked, const X
     }
   }
   auth::Session& session = asked.session;
-  session.name = find(asked.form, "RoleSessionName");
-  if (!session.name.empty() && !valid_session_name(session.name)) {
+  session.name = session_name(asked.form);
+  if (!valid_session_name(session.name)) {
     return invalid("RoleSessionName is 2 to 64 letters, digits or one of _ + = , . @ -");
   }
-  if (session.name.empty()) session.name = "session";
   const std::string_view given = find(asked.form, "DurationSeconds");
   const uint64_t seconds = given.empty() ? kDefaultSeconds : parse_unsigned(given).value_or(0);
-  if (seconds < kMinSeconds || seconds > kMaxSeconds) {
+  const uint64_t most = asked.role ? asked.role->max_session_seconds() : kMaxSeconds;
+  if (seconds < kMinSeconds || seconds > most) {
     return invalid("DurationSeconds is a number from " + std::to_string(kMinSeconds) + " to " +
-                   std::to_string(kMaxSeconds));
+                   std::to_string(most) + (asked.role ? ", the role's MaxSessionDuration" : ""));
   }
   session.policy = find(asked.form, "Policy");
   // A script with an unset variable must not get a session without limits.
@@ -258,11 +348,12 @@ std::optional<Sts::Failure> Sts::issue_credentials(ParsedRequest& asked, const X
     result.text("Audience", asked.identity->audience);
     result.text("Provider", asked.identity->issuer);
   }
-  if (find(asked.form, "Action").starts_with("AssumeRole")) {
+  if (asked.action.starts_with("AssumeRole")) {
     const XmlNode user = result.child("AssumedRoleUser");
     user.text("AssumedRoleId", session.access_key + ":" + session.name);
-    user.text("Arn", "arn:aws:sts::" + auth::account_of_user(asked.who.user) + ":assumed-role/" +
-                         asked.who.name + "/" + session.name);
+    user.text("Arn",
+              assumed_role_arn(asked.role ? asked.table->principal(*asked.role->user) : asked.who,
+                               session.name));
   }
   const XmlNode keys = result.child("Credentials");
   keys.text("AccessKeyId", session.access_key);
@@ -274,49 +365,78 @@ std::optional<Sts::Failure> Sts::issue_credentials(ParsedRequest& asked, const X
 
 void Sts::describe_caller(const ParsedRequest& asked, const XmlNode& result) const {
   const auth::PolicyCaller caller = auth::policy_caller(asked.who, settings_.access_key);
-  result.text("Arn", caller.arn());
+  const auto session =
+      is_role_name(asked.who.name) ? authenticator_.tokens().open(asked.token) : std::nullopt;
+  result.text("Arn", session ? assumed_role_arn(asked.who, session->name) : caller.arn());
   result.text("UserId", caller.id);
   result.text("Account", caller.account);
 }
 
-Sts::Answer Sts::answer(const http::RequestHead& head, BodySource& body, WallTime now,
-                        std::string_view request_id) {
+std::optional<Sts::Failure> Sts::answer_sts(ParsedRequest& asked, Answer& out) {
+  if (asked.action == "AssumeRole") {
+    if (auto failed = assume_role(asked)) return failed;
+  }
+  const XmlDocument document(asked.action + "Response", kStsNamespace);
+  const XmlNode result = document.root().child(asked.action + "Result");
+  if (asked.action == "GetCallerIdentity") {
+    describe_caller(asked, result);
+  } else {
+    if (auto failed = issue_credentials(asked, result)) return failed;
+    out.resource = asked.session.access_key;
+    out.changes = true;
+  }
+  document.root().child("ResponseMetadata").text("RequestId", asked.origin.request_id);
+  out.response.text = document.to_string();
+  return std::nullopt;
+}
+
+std::optional<Sts::Failure> Sts::answer_iam(const ParsedRequest& asked, Answer& out) {
+  out.changes = !iam::only_reads(asked.action);
+  if (!asked.origin.within_rate(asked.who))
+    return Failure{503, "Throttling", std::string(identity::RateLimits::kRefusal)};
+  // A GET would pass while a required audit log is failing.
+  if (*out.changes && asked.head.method != "POST")
+    return Failure{400, "ValidationError", "Send " + asked.action + " by POST"};
+  const auth::RequestFacts facts{{},
+                                 std::make_shared<const auth::PolicyContext>(context_of(asked))};
+  iam::Answer answer =
+      iam::answer({runtime_, store_, providers_, settings_.access_key, asked.action, asked.form,
+                   asked.who, facts, asked.origin.request_id, asked.origin.now, asked.deadline});
+  out.resource = std::move(answer.resource);
+  out.related = std::move(answer.related);
+  if (!answer.error.empty()) return Failure{answer.status, answer.error, std::move(answer.text)};
+  out.response.text = std::move(answer.text);
+  return std::nullopt;
+}
+
+Sts::Answer Sts::answer(const http::RequestHead& head, BodySource& body, const Origin& origin) {
   Answer out;
   out.response.headers.append("Content-Type", "text/xml");
-  ParsedRequest asked;
-  asked.now = now;
+  ParsedRequest asked(head, origin);
   std::string form;
   std::optional<Failure> failed = read(head, body, form);
+  asked.deadline = after(runtime_.clock(), settings_.request_timeout);
   if (!failed) failed = parse(head, form, asked);
-  const std::string action(failed ? "" : find(asked.form, "Action"));
-  if (!failed)
-    failed = action == kWithWebIdentity ? verify_web_identity(asked) : verify(head, form, asked);
+  const bool by_token = !asked.of_iam && asked.action == kWithWebIdentity;
+  if (!failed) failed = by_token ? verify_web_identity(asked) : verify(head, form, asked);
   out.user = asked.who.name;
   out.kind = asked.who.kind;
-  if (!action.empty()) out.action = "sts:" + action;
+  if (!asked.action.empty()) out.action = (asked.of_iam ? "iam:" : "sts:") + asked.action;
   out.access_key = asked.access_key;
-  if (!failed) {
-    const XmlDocument document(action + "Response", kStsNamespace);
-    const XmlNode result = document.root().child(action + "Result");
-    if (action == "GetCallerIdentity") {
-      describe_caller(asked, result);
-    } else {
-      failed = issue_credentials(asked, result);
-    }
-    document.root().child("ResponseMetadata").text("RequestId", request_id);
-    out.issued_key = asked.session.access_key;
-    if (!failed) out.response.text = document.to_string();
-  }
+  if (!failed) failed = asked.of_iam ? answer_iam(asked, out) : answer_sts(asked, out);
+  if (asked.role) out.related.push_back(asked.role->resource());
+  if (asked.role && asked.identity)
+    out.related.push_back(asked.identity->issuer + " " + asked.identity->subject);
   if (!failed) return out;
   out.error = failed->code;
   out.why = failed->message;
   out.response.status = failed->status;
-  const XmlDocument document("ErrorResponse", kStsNamespace);
+  const XmlDocument document("ErrorResponse", asked.of_iam ? iam::kXmlNamespace : kStsNamespace);
   const XmlNode error = document.root().child("Error");
   error.text("Type", failed->status < 500 ? "Sender" : "Receiver");
   error.text("Code", failed->code);
   error.text("Message", failed->message);
-  document.root().text("RequestId", request_id);
+  document.root().text("RequestId", origin.request_id);
   out.response.text = document.to_string();
   return out;
 }

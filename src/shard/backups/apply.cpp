@@ -36,14 +36,22 @@ Result<std::optional<NewVersion>> restored_as(Context& c, const Operation& op) {
   DRUMLIN_ASSIGN(auto row, c.bucket_row(op.bucket));
   DRUMLIN_CHECK(row.has_value(), "the operation was judged");
   DRUMLIN_CHECK(row->incarnation == op.incarnation && row->state == RowState::kOpen);
-  if (row->versioning == Versioning::kNever) return std::optional(NewVersion{c.version()});
+  NewVersion as{.version = c.version(), .source_date = version.source_date};
+  if (row->versioning == Versioning::kNever) return std::optional(as);
   const bool is_past = c.state.era.base != 0 && version.rank < c.version();
   if (version.rank > row->rank_offset && !is_past) {
     row->rank_offset = version.rank;
     c.write_bucket_row(op.bucket, *row);
   }
-  const Versioning versioning = version.null ? Versioning::kSuspended : Versioning::kEnabled;
-  return std::optional(NewVersion{c.version(), versioning, version.rank, op.modified});
+  as.versioning = version.null ? Versioning::kSuspended : Versioning::kEnabled;
+  as.rank = version.rank;
+  as.marked = op.modified;
+  // An import into the bucket may have used the source's id meanwhile.
+  if (version.null || version.source_id.empty()) return std::optional(as);
+  DRUMLIN_ASSIGN(const auto taken,
+                 find_source_id(c.rows, c.keys, op.incarnation, op.key, version.source_id));
+  if (!taken) as.source_id = version.source_id;
+  return std::optional(as);
 }
 
 Result<Reply> apply(Context& c, const RestoreUsers& restore) {
@@ -58,6 +66,8 @@ Result<Reply> apply(Context& c, const RestoreUsers& restore) {
     rows.push_back(c.keys.policy(policy.name));
   for (const GroupRecord& group : restore.table.groups)
     rows.push_back(c.keys.group(group.name));
+  for (const EntityRecord& entity : restore.table.entities)
+    rows.push_back(c.keys.entity(entity.name, static_cast<uint8_t>(entity.kind)));
   // Any tenant could have the number of a saved one.
   if (!restore.table.tenants.empty()) {
     const auto tenants = c.rows.cursor(c.keys.tenants(), Keys::after_prefix(c.keys.tenants()));
@@ -70,9 +80,10 @@ Result<Reply> apply(Context& c, const RestoreUsers& restore) {
   for (const std::string& row : rows) {
     DRUMLIN_ASSIGN(const auto there, c.rows.get(row));
     if (!there) continue;
-    return refused_as(Code::kFailedPrecondition,
-                      "the cluster has a group or policy with the name of one in the backup: "
-                      "restore into a new cluster");
+    return refused_as(
+        Code::kFailedPrecondition,
+        "the cluster has a group or policy with the name of one in the backup, or one "
+        "of its OpenID providers: restore into a new cluster");
   }
   const auto users = restore.table.users.value_or(std::vector<UserRecord>());
   for (const UserRecord& user : users) {
@@ -87,6 +98,8 @@ Result<Reply> apply(Context& c, const RestoreUsers& restore) {
     c.write(c.keys.group(group.name), group);
   for (const TenantRecord& tenant : restore.table.tenants)
     c.write(c.keys.tenant(tenant.name), tenant);
+  for (const EntityRecord& entity : restore.table.entities)
+    c.write(c.keys.entity(entity.name, static_cast<uint8_t>(entity.kind)), entity);
   UsersMeta now;
   now.offset = restore.table.version + 1;
   c.write(c.keys.users_meta(), now);

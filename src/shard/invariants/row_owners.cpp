@@ -69,7 +69,7 @@ class RowOwners {
       default:
         break;
     }
-    if (of_class >= 0x10 && of_class <= 0x1a) {
+    if (of_class >= 0x10 && of_class <= 0x1b) {
       return keys_.shard() == 0 ? in_catalogue(of_class, key, row.value()) : false;
     }
     return in_bucket(of_class, key, row.value());
@@ -141,9 +141,19 @@ class RowOwners {
         return row.capture.backed_up && row.capture.saved < held.version &&
                add_body(held.body, held.size);
       }
+      case 0x2e:
+        return is_owned_source_id(incarnation, key.rest(), Reader(value).u64());
       default:
         return false;
     }
+  }
+
+  Result<bool> is_owned_source_id(uint64_t incarnation, std::string_view rest, uint64_t id) const {
+    const size_t end = rest.find('\0');
+    if (end == std::string_view::npos) return false;
+    DRUMLIN_ASSIGN(const auto found,
+                   find_version(view_, keys_, incarnation, std::string(rest.substr(0, end)), id));
+    return found && found->version.object.source_id == rest.substr(end + 1);
   }
 
   Result<bool> exists(uint64_t user) const {

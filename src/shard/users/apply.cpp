@@ -5,6 +5,7 @@
 #include "shard/users/apply.h"
 
 #include "base/tenant.h"
+#include "base/text/role_name.h"
 
 namespace drumlin::shard {
 
@@ -107,8 +108,9 @@ bool valid_user_name(std::string_view name) {
 }
 
 Result<Reply> apply(Context& c, const CreateUser& create) {
-  DRUMLIN_ASSIGN(const NewName name,
-                 judge_name(c, create.user, {"user", "users", c.keys.user_name(""), kMaxUsers}));
+  NameKind kind{"user", "users", c.keys.user_name(""), kMaxUsers};
+  if (c.state.level >= kImports && create.identity == kRoleIdentity) kind.prefix = kRolePrefix;
+  DRUMLIN_ASSIGN(const NewName name, judge_name(c, create.user, kind));
   if (name.refusal) return *name.refusal;
   DRUMLIN_ASSIGN(const auto there, c.rows.get(c.keys.user_name(create.user)));
   if (there) return refused_as(Code::kAlreadyExists, "there is a user \"" + create.user + "\"");
@@ -135,6 +137,7 @@ Result<Reply> apply(Context& c, const DeleteUser& remove) {
     return refused_as(Code::kFailedPrecondition, "user \"" + remove.user + "\" owns bucket \"" +
                                                      *bucket + "\": delete its buckets first");
   }
+  DRUMLIN_TRY(remove_entity(c, EntityKind::kUser, user->name));
   for (const AccessKey& key : user->keys)
     c.rows.remove(c.keys.access_key(key.id));
   c.rows.remove(c.keys.user_name(user->name));
@@ -158,6 +161,8 @@ Result<Reply> apply(Context& c, const CreateKey& create) {
   }
   DRUMLIN_ASSIGN(auto user, read_user(c, c.keys.user_name(create.user)));
   if (!user) return no_such_user(create.user);
+  if (is_role_name(user->name))
+    return refused_as(Code::kInvalidArgument, "a role has no keys: assume it instead");
   DRUMLIN_ASSIGN(const auto taken, c.rows.get(c.keys.access_key(create.access_key)));
   if (taken) return refused_as(Code::kAlreadyExists, "the access key is in use");
   if (user->keys.size() >= kMaxKeysOfUser) {

@@ -18,8 +18,9 @@ Result<std::optional<UserRecord>> read_user(const Context& c, const std::string&
 struct NameKind {
   const char* singular;
   const char* plural;
-  std::string rows;  // the prefix of the rows that are keyed by such names
-  size_t limit;      // in the whole cluster
+  std::string rows;              // the prefix of the rows that are keyed by such names
+  size_t limit;                  // in the whole cluster
+  std::string_view prefix = {};  // that the name has after its tenant
 };
 struct NewName {
   std::optional<Reply> refusal = std::nullopt;
@@ -27,6 +28,8 @@ struct NewName {
 };
 // Checks the letters of a name, and that its tenant exists and has room for it.
 Result<NewName> judge_name(const Context& c, const std::string& name, const NameKind& kind);
+// Removes the entity, if there is one.
+Status remove_entity(Context& c, EntityKind kind, std::string_view name);
 // Must be called after every change of the table of users. `users`: the change in their number.
 Result<Reply> users_changed(Context& c, int users);
 

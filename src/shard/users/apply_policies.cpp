@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/tenant.h"
+#include "base/text/role_name.h"
 #include "shard/read_value.h"
 #include "shard/users/apply.h"
 
@@ -117,6 +118,7 @@ Result<Reply> apply(Context& c, const DeletePolicy& remove) {
         Code::kFailedPrecondition,
         "policy \"" + remove.policy + "\" is attached to " + holder + ": detach it first");
   }
+  DRUMLIN_TRY(remove_entity(c, EntityKind::kPolicy, remove.policy));
   c.rows.remove(c.keys.policy(remove.policy));
   return users_changed(c, 0);
 }
@@ -149,6 +151,7 @@ Result<Reply> apply(Context& c, const DeleteGroup& remove) {
                                                      "\" has the member \"" + member->name +
                                                      "\": remove its members first");
   }
+  DRUMLIN_TRY(remove_entity(c, EntityKind::kGroup, remove.group));
   c.rows.remove(c.keys.group(remove.group));
   return users_changed(c, 0);
 }
@@ -185,6 +188,8 @@ Result<Reply> apply(Context& c, const JoinGroup& join) {
   if (!group) return no_such_group(join.group);
   DRUMLIN_ASSIGN(auto user, read_user(c, c.keys.user_name(join.user)));
   if (!user) return no_such_user(join.user);
+  if (is_role_name(user->name))
+    return refused_as(Code::kInvalidArgument, "a role is in no group: attach policies to it");
   if (!set_in(user->groups, join.group, join.member, kMaxGroupsOfUser)) {
     return refused_as(Code::kTooLarge, "user \"" + join.user + "\" is in " +
                                            std::to_string(kMaxGroupsOfUser) +

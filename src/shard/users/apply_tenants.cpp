@@ -44,7 +44,8 @@ std::string quota_item(const Quota& quota) {
 
 Result<NewName> judge_name(const Context& c, const std::string& name, const NameKind& kind) {
   const bool prefixed = c.state.level >= kTenants && name.find('/') != std::string::npos;
-  if (!valid_user_name(prefixed ? without_tenant(name) : std::string_view(name))) {
+  const std::string_view own = prefixed ? without_tenant(name) : std::string_view(name);
+  if (!own.starts_with(kind.prefix) || !valid_user_name(own.substr(kind.prefix.size()))) {
     return NewName{refused_as(Code::kInvalidArgument,
                               std::string("a ") + kind.singular +
                                   "'s name is 1 to 64 letters, digits or one of + = , . @ _ -")};
@@ -103,7 +104,8 @@ Result<Reply> apply(Context& c, const DeleteTenant& remove) {
                           users.front().substr(c.keys.user_name("").size()) +
                           "\": delete its users first");
   }
-  for (const std::string& kind : {c.keys.group(prefix), c.keys.policy(prefix)}) {
+  for (const std::string& kind :
+       {c.keys.group(prefix), c.keys.policy(prefix), c.keys.entities() + prefix}) {
     DRUMLIN_ASSIGN(const auto rows, rows_under(c, kind));
     for (const std::string& row : rows)
       c.rows.remove(row);

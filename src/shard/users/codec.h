@@ -21,6 +21,10 @@ constexpr bool is_valid(UserState s) {
   return s >= UserState::kActive && s <= UserState::kDisabled;
 }
 
+constexpr bool is_valid(EntityKind k) {
+  return k >= EntityKind::kUser && k <= EntityKind::kProvider;
+}
+
 template <typename A>
 void fields(A& a, UserRef& v) {
   a(v.id);
@@ -72,6 +76,22 @@ void fields(A& a, GroupRecord& v) {
   a(v.name, v.created, v.policies);
 }
 template <typename A>
+void fields(A& a, EntityItem& v) {
+  a(v.name, v.value, v.date);
+}
+template <typename A>
+void fields(A& a, EntityRecord& v) {
+  a(v.kind, v.name, v.version, v.created, v.items);
+}
+template <typename A>
+void fields(A& a, PutEntity& v) {
+  a(v.entity, v.create, v.policy_text);
+}
+template <typename A>
+void fields(A& a, DeleteProvider& v) {
+  a(v.provider);
+}
+template <typename A>
 void fields(A& a, CreateUser& v) {
   a(v.user);
   a.added(1, v.identity, kTenants);
@@ -106,6 +126,7 @@ void fields(A& a, GetUsersReply& v) {
   a.added(1, v.policies, kUserPolicies);
   a.added(2, v.groups, kUserPolicies);
   a.required(128, "tenants", v.tenants, kTenants);
+  a.required(129, "entities", v.entities, kImports);
 }
 template <typename A>
 void fields(A& a, PutPolicy& v) {

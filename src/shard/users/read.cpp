@@ -27,6 +27,7 @@ Result<std::string> answer(const Source& from, const GetUsers& get) {
   DRUMLIN_TRY(read_all(from, from.keys.policies(), reply.policies));
   DRUMLIN_TRY(read_all(from, from.keys.groups(), reply.groups));
   DRUMLIN_TRY(read_all(from, from.keys.tenants(), reply.tenants));
+  DRUMLIN_TRY(read_all(from, from.keys.entities(), reply.entities));
   return encode(reply);
 }
 

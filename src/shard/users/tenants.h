@@ -51,7 +51,7 @@ struct CreateTenant {
   static constexpr uint32_t kLevel = kTenants;
   std::string tenant;  // kAlreadyExists; kTooLarge: kMaxTenants
 };
-// With its groups and policies.
+// With its groups, policies and entities.
 struct DeleteTenant {
   static constexpr bool kGrows = false;
   static constexpr Locking kLocks = Locking::kNone;

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "base/time.h"
+#include "shard/users/entities.h"
 #include "shard/users/policies.h"
 #include "shard/users/tenants.h"
 
@@ -51,7 +52,7 @@ struct UserRecord {
   std::vector<AccessKey> keys;        // in order of creation
   std::vector<std::string> policies;  // names of those attached to the user itself
   std::vector<std::string> groups;    // names
-  std::string identity = {};          // "ISSUER SUBJECT", if single sign-on has created the user
+  std::string identity = {};          // "ISSUER SUBJECT" after single sign-on, or kRoleIdentity
   Quota quota = {};
 };
 
@@ -102,6 +103,7 @@ struct GetUsersReply {
   std::vector<PolicyRecord> policies;            // by name, like groups
   std::vector<GroupRecord> groups;
   std::vector<TenantRecord> tenants = {};
+  std::vector<EntityRecord> entities = {};
 };
 
 // Command: the table of a backup. Users keep their ids, which access control lists and policies

@@ -1,0 +1,143 @@
+#include "iam/call.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "base/text/role_name.h"
+#include "base/text/text.h"
+#include "base/text/utf8.h"
+
+namespace drumlin::iam {
+
+Status invalid_input(std::string message) {
+  return {Code::kInvalidArgument, std::move(message)};
+}
+
+Status no_such_entity(std::string_view noun, std::string_view name) {
+  return {Code::kNotFound, fmt::format("The {} {} cannot be found", noun, name)};
+}
+
+Status check_text(std::string_view what, std::string_view text, size_t min, size_t max) {
+  const auto is_control = [](unsigned char c) { return c < ' ' && c != '\n' && c != '\t'; };
+  const auto begins_character = [](unsigned char c) { return (c & 0xc0) != 0x80; };
+  const auto length = static_cast<size_t>(std::ranges::count_if(text, begins_character));
+  if (valid_utf8(text) && std::ranges::none_of(text, is_control) && length >= min && length <= max)
+    return {};
+  return invalid_input(fmt::format("{} must have {} to {} printable characters", what, min, max));
+}
+
+std::string member_name(std::string_view list, size_t index, std::string_view field) {
+  return fmt::format("{}.member.{}{}", list, index + 1, field);
+}
+
+std::string_view Call::tenant() const {
+  return tenant_of_name(request.who.name);
+}
+
+std::string Call::get(std::string_view parameter, std::string_view otherwise) const {
+  const auto found = form.find(parameter);
+  return found == form.end() ? std::string(otherwise) : found->second;
+}
+
+std::vector<std::string> Call::list(std::string_view parameter, std::string_view field) const {
+  std::vector<std::string> out;
+  while (has(member_name(parameter, out.size(), field)))
+    out.push_back(get(member_name(parameter, out.size(), field)));
+  return out;
+}
+
+Result<bool> Call::flag(std::string_view parameter) const {
+  const std::string value = get(parameter, "false");
+  if (value == "true" || value == "false") return value == "true";
+  return invalid_input(fmt::format("{} must be true or false", parameter));
+}
+
+Result<Subject> Call::find(Type wanted) const {
+  const TypeNames& names = names_of(wanted);
+  std::string given = get(names.parameter);
+  if (wanted == Type::kUser && !has(names.parameter)) {
+    if (request.who.is_root() || is_role_name(request.who.name))
+      return invalid_input("UserName is required, because the caller is root or a role");
+    given = without_tenant(request.who.name);
+    answer.resource = "user/" + request.who.name;
+  }
+  std::string_view name = given;
+  if (wanted == Type::kPolicy || wanted == Type::kProvider) {
+    name = name_in_arn(given, wanted);
+    if (name.empty()) {
+      return invalid_input(
+          fmt::format("{} must be like arn:aws:iam:::{}/NAME", names.parameter, names.noun));
+    }
+  }
+  if (wanted == Type::kPolicy && tenant_of_name(name) == tenant()) name = without_tenant(name);
+  auto found = find_subject(*table, wanted, tenant(), name);
+  if (found) return std::move(*found);
+  if (given.starts_with("arn:aws:iam::aws:policy/")) {
+    return Status(Code::kNotFound,
+                  "The policies of AWS do not exist here. Use a built-in one, such as "
+                  "arn:aws:iam:::policy/readonly, or create your own");
+  }
+  return no_such_entity(names.noun, given);
+}
+
+std::map<std::string, Subject> Call::all(Type wanted) const {
+  return all_subjects(*table, wanted, tenant());
+}
+
+Status Call::change(store::ChangeUsers command) const {
+  return request.store.ask(std::move(command), permission).status();
+}
+
+Status Call::save(const Subject& subject, std::string policy_text) const {
+  if (subject.type == Type::kPolicy && subject.policy == nullptr) {
+    return invalid_input("The policy " + subject.name +
+                         " is built in: create one of this name to replace it");
+  }
+  Status saved = change({shard::PutEntity{subject.entity, false, std::move(policy_text)}});
+  if (saved.is(Code::kFailedPrecondition)) return {Code::kAborted, saved.message()};
+  return saved;
+}
+
+Result<Subject> Call::create(const Subject& subject, std::string policy_text) {
+  const Status created = change({shard::PutEntity{subject.entity, true, std::move(policy_text)}});
+  if (created.is(Code::kAlreadyExists)) {
+    return Status(Code::kAlreadyExists, fmt::format("The {} {} already exists",
+                                                    names_of(subject.type).noun, subject.name));
+  }
+  DRUMLIN_TRY(created);
+  auto fresh = request.store.ask(store::GetUsers{/*now=*/true}, permission);
+  if (!fresh.ok()) return Status(Code::kOutcomeUnknown, fresh.status().message());
+  table = std::move(*fresh);
+  auto found = find_subject(*table, subject.type, tenant(), subject.name);
+  if (found) return std::move(*found);
+  return Status(Code::kOutcomeUnknown, "another request has deleted it at once");
+}
+
+Result<std::string> Call::policy_document(std::string_view parameter) const {
+  std::string text = get(parameter);
+  std::string detail;
+  const auto policy = auth::UserPolicy::parse_new(text, &detail);
+  if (policy.ok()) return text;
+  return malformed_policy(policy.status().message() + (detail.empty() ? "" : " (" + detail + ")"));
+}
+
+Status Call::malformed_policy(std::string message) const {
+  answer.error = "MalformedPolicyDocument";
+  return invalid_input(std::move(message));
+}
+
+Result<size_t> Call::max_items() const {
+  constexpr uint64_t kMost = 1000;
+  const uint64_t count = parse_unsigned(get("MaxItems", "100")).value_or(0);
+  if (count == 0 || count > kMost) return invalid_input("MaxItems is a number from 1 to 1000");
+  return static_cast<size_t>(count);
+}
+
+void Call::keep_path(std::map<std::string, Subject>& subjects) const {
+  const std::string prefix = get("PathPrefix");
+  std::erase_if(subjects,
+                [&](const auto& each) { return !each.second.path().starts_with(prefix); });
+}
+
+}  // namespace drumlin::iam

@@ -1,0 +1,75 @@
+// Call: one attempt to run an action, on one state of the table of users. Internal to the room.
+//
+// Actions return a Status, whose code selects IAM's error (service.cpp).
+#pragma once
+
+#include <map>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "iam/service.h"
+#include "iam/subject.h"
+#include "xml/writer.h"
+
+namespace drumlin::iam {
+
+using Form = std::map<std::string, std::string, std::less<>>;
+
+Status invalid_input(std::string message);
+Status no_such_entity(std::string_view noun, std::string_view name);
+// kInvalidArgument unless the text is printable UTF-8 of `min` to `max` characters.
+Status check_text(std::string_view what, std::string_view text, size_t min, size_t max);
+// Such as "Tags.member.1.Key", for index 0.
+std::string member_name(std::string_view list, size_t index, std::string_view field);
+
+struct Call {
+  const Request& request;
+  const Form& form;
+  const store::Call& permission;
+  Type type;  // of the action's subject
+  store::UserTablePtr table;
+  XmlNode result;
+  Answer& answer;
+
+  std::string_view tenant() const;
+  bool has(std::string_view parameter) const { return form.contains(parameter); }
+  std::string get(std::string_view parameter, std::string_view otherwise = {}) const;
+  // The members of a list; `field` is like ".Key" for one of structures.
+  std::vector<std::string> list(std::string_view parameter, std::string_view field = {}) const;
+  Result<bool> flag(std::string_view parameter) const;
+
+  // The one that the type's parameter names. Without UserName that is the caller.
+  Result<Subject> find(Type wanted) const;
+  Result<Subject> subject() const { return find(type); }
+  std::map<std::string, Subject> all(Type wanted) const;
+
+  // These yield.
+  Status change(store::ChangeUsers command) const;
+  // kAborted: it has changed since it was read. `policy_text`: as in shard::PutEntity.
+  Status save(const Subject& subject, std::string policy_text = {}) const;
+  // Returns it as stored, from a new table.
+  Result<Subject> create(const Subject& subject, std::string policy_text = {});
+
+  // The text of a policy of users, from this parameter.
+  Result<std::string> policy_document(std::string_view parameter) const;
+  Status malformed_policy(std::string message) const;
+
+  // Removes the entries outside the page that Marker and MaxItems select, and tells the client
+  // whether more follow.
+  template <typename T>
+  Status keep_page(std::map<std::string, T>& entries) const {
+    DRUMLIN_ASSIGN(const size_t most, max_items());
+    if (has("Marker")) entries.erase(entries.begin(), entries.upper_bound(get("Marker")));
+    result.boolean("IsTruncated", entries.size() > most);
+    if (entries.size() <= most) return {};
+    entries.erase(std::next(entries.begin(), static_cast<std::ptrdiff_t>(most)), entries.end());
+    result.text("Marker", entries.rbegin()->first);
+    return {};
+  }
+  Result<size_t> max_items() const;
+  // Removes those outside PathPrefix.
+  void keep_path(std::map<std::string, Subject>& subjects) const;
+};
+
+}  // namespace drumlin::iam

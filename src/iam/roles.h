@@ -1,0 +1,41 @@
+// Roles, as the Security Token Service uses them: finds the one that an ARN names, and decides
+// whether its trust policy admits a caller or a token.
+#pragma once
+
+#include <optional>
+#include <string_view>
+
+#include "iam/subject.h"
+#include "oidc/identity.h"
+#include "runtime/runtime.h"
+
+namespace drumlin::oidc {
+class Client;
+}
+
+namespace drumlin::iam {
+
+// A role's name in an ARN is "[TENANT/][PATH/]NAME". A user finds only the roles of its own tenant,
+// and may leave that out. Root, and a caller who is not known yet, find those of all tenants.
+std::optional<Subject> find_role(const store::UserTable& table, std::string_view arn,
+                                 const auth::Principal& who);
+
+// For AssumeRole by the caller of the context. kPermissionDenied.
+Status admit_caller(const Subject& role, const auth::PolicyContext& context);
+
+struct WebToken {
+  Runtime& runtime;
+  oidc::Client& providers;
+  std::string_view text;
+  WallTime now;
+};
+// For AssumeRoleWithWebIdentity. kPermissionDenied, and the errors of oidc::Client. Yields.
+Result<oidc::Identity> admit_token(const store::UserTable& table, const Subject& role,
+                                   const WebToken& token, auth::PolicyContext context);
+
+// Whether nodes may connect to this issuer: it is configured, or a provider of the default tenant.
+// Otherwise any tenant could make them send requests into the operator's network.
+bool is_approved_issuer(const store::UserTable& table, const oidc::Client* configured,
+                        std::string_view issuer);
+
+}  // namespace drumlin::iam

@@ -1,0 +1,63 @@
+// Entities: what the IAM API stores about a user, role, group or policy beyond its own record, and
+// all of an OpenID provider. They are records of catalogue shard 0, and go to every node with the
+// table of users (types.h). An entity is deleted with what it describes.
+//
+// The shard does not read the items. A frontend replaces the whole record, on condition that nobody
+// has changed it since it was read.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/time.h"
+#include "shard/features.h"
+#include "shard/types.h"
+
+namespace drumlin::shard {
+
+inline constexpr size_t kMaxEntityBytes = 1 << 20;  // of all of them, encoded
+// The item with this prefix and a name holds an inline policy.
+inline constexpr std::string_view kInlinePolicyItem = "policy/";
+// The UserRecord::identity of a role (base/text/role_name.h).
+inline constexpr std::string_view kRoleIdentity = "role";
+
+enum class EntityKind : uint8_t { kUser = 1, kGroup = 2, kPolicy = 3, kProvider = 4 };
+
+struct EntityItem {
+  std::string name;
+  std::string value;
+  WallTime date{};  // of a policy's version
+  bool operator==(const EntityItem&) const = default;
+};
+
+struct EntityRecord {
+  EntityKind kind = EntityKind::kUser;
+  std::string name;      // with its tenant
+  uint64_t version = 0;  // of the table at its last change; 0: not stored
+  WallTime created{};
+  std::vector<EntityItem> items = {};
+  bool operator==(const EntityRecord&) const = default;
+};
+
+// Commands.
+struct PutEntity {
+  static constexpr bool kGrows = true;
+  static constexpr Locking kLocks = Locking::kNone;
+  static constexpr uint32_t kLevel = kImports;
+  // kFailedPrecondition: the stored one has another version. kTooLarge: kMaxEntityBytes.
+  EntityRecord entity;
+  // Also creates what it describes, with that command's refusals. Otherwise that must exist.
+  bool create = false;
+  std::string policy_text = {};  // of a policy; empty: it stays
+};
+struct DeleteProvider {
+  static constexpr bool kGrows = false;
+  static constexpr Locking kLocks = Locking::kNone;
+  static constexpr uint32_t kLevel = kImports;
+  std::string provider;  // kNotFound
+};
+
+}  // namespace drumlin::shard
