@@ -1,6 +1,11 @@
-// Frames of WebSockets, requests of backups, and the texts of webhooks and indexes.
+// Frames of WebSockets, requests and files of backups, and the texts of webhooks and indexes.
+#include "backup/encryption.h"
+#include "backup/header.h"
 #include "backup/protocol.h"
+#include "backup/prune.h"
 #include "base/check.h"
+#include "base/codec.h"
+#include "base/hash/digest.h"
 #include "fuzz/targets/targets.h"
 #include "http/websocket.h"
 #include "notify/rules.h"
@@ -26,7 +31,61 @@ std::vector<std::string> control_frames(std::string_view input, size_t piece) {
   return out;
 }
 
+// A medium on which every file has the same content.
+struct OneFile final : backup::Medium {
+  Result<std::string> read(const std::string& /*name*/, uint64_t offset, uint64_t size) override {
+    return bytes.substr(std::min<uint64_t>(offset, bytes.size()), size);
+  }
+  Status create(const std::string& /*name*/, std::string_view content) override {
+    bytes = content;
+    return {};
+  }
+  Status replace(const std::string& name, std::string_view content) override {
+    return create(name, content);
+  }
+  Status remove(const std::string& name) override { return create(name, {}); }
+  Result<std::vector<Entry>> list(const std::string& /*prefix*/) override {
+    return std::vector<Entry>{{bytes, 0}};
+  }
+  std::string bytes;
+};
+
 }  // namespace
+
+void backup_files(std::string_view input) {
+  if (const auto header = backup::parse_header(input); header.ok()) {
+    DRUMLIN_CHECK(backup::parse_header(backup::encode_header(*header)).value() == *header);
+  } else {
+    DRUMLIN_CHECK(is_verdict(header.status()));
+  }
+  if (const auto key = backup::parse_key(input); key.ok())
+    DRUMLIN_CHECK(key->size() == 32 && backup::parse_key(hex(*key)).value() == *key);
+  if (const auto period = backup::parse_period(input); period.ok())
+    DRUMLIN_CHECK(*period >= 1s && *period <= 36'500 * 24h);
+
+  OneFile medium;
+  medium.bytes = input;
+  for (const auto& file : backup::list_files(medium, backup::FileName::Kind::kPack).value())
+    DRUMLIN_CHECK(file.temporary ? input.starts_with(file.name.text()) : input == file.name.text());
+  medium.bytes.clear();
+  Writer(medium.bytes).u64(xxh3(input));
+  medium.bytes += input;
+  const backup::FileName name{backup::FileName::Kind::kBase, 1, 7, 2};
+  if (const auto base = backup::read_base(medium, name); base.ok()) {
+    DRUMLIN_CHECK(backup::write_base(medium, name, *base).ok());
+    DRUMLIN_CHECK(backup::read_base(medium, name).value().packs == base->packs);
+  } else {
+    DRUMLIN_CHECK(is_verdict(base.status()));
+  }
+
+  const std::string key = backup::backup_key_of("key", "backup");
+  const std::string stored =
+      backup::encrypt_file(key, "a", std::string(backup::kSaltBytes, 's'), input);
+  DRUMLIN_CHECK(backup::decrypt_segments(key, "a", 0, stored, true).value() == input);
+  const std::string_view shorter = std::string_view(stored).substr(0, xxh3(input) % stored.size());
+  for (const std::string_view forged : {input, shorter})
+    DRUMLIN_CHECK(backup::decrypt_segments(key, "a", 0, forged, true).is(Code::kCorrupt));
+}
 
 void capture(std::string_view input) {
   const std::string text(input);

@@ -31,24 +31,18 @@ template <typename A>
 void fields(A& a, Manifest& v) {
   a(v.number, v.time, v.only, v.users, v.buckets, v.records, v.bytes);
 }
+template <typename A>
+void fields(A& a, Base& v) {
+  a(v.manifest, v.packs, v.runs);
+}
 
 namespace {
 
-constexpr char kNameFile[] = "drumlin-backup";
-constexpr size_t kPackBytes = 8u << 20;
+// A directory's file is written under its name, followed by this and six characters.
+constexpr std::string_view kTemporaryMark = ".tmp-";
 
 std::string manifest_file(uint64_t number) {
-  return fmt::format("cuts/{:08}", number);
-}
-
-std::string pack_file(uint64_t run, uint32_t pack) {
-  return fmt::format("packs/{:016x}-{:06}", run, pack);
-}
-
-Status damaged_file(const std::string& name, std::string_view how) {
-  return {Code::kCorrupt,
-          fmt::format("the file {} of the backup is {}: use another copy, or a cut before it", name,
-                      how)};
+  return FileName{FileName::Kind::kCut, number}.text();
 }
 
 Result<std::string> read_needed(Medium& medium, const std::string& name, uint64_t offset,
@@ -62,13 +56,72 @@ Result<std::string> read_needed(Medium& medium, const std::string& name, uint64_
 Result<bool> reaches(Medium& medium, uint64_t number) {
   for (const uint64_t each : {number, number + 1}) {
     const auto first = medium.read(manifest_file(each), 0, 1);
-    if (first.ok()) return true;
+    if (first.ok() || first.is(Code::kCorrupt)) return true;
     if (!first.is(Code::kNotFound)) return first.status();
   }
   return false;
 }
 
+Result<uint64_t> find_last_cut(Medium& medium, uint64_t there) {
+  for (uint64_t step = 1; step > 0;) {
+    DRUMLIN_ASSIGN(const bool found, reaches(medium, there + step));
+    if (found) there += step;
+    step = found ? 2 * step : step / 2;
+  }
+  return there;
+}
+
+Result<std::string> read_checksummed(Medium& medium, const std::string& name) {
+  DRUMLIN_ASSIGN(const std::string bytes, read_needed(medium, name, 0, UINT64_MAX));
+  Reader in(bytes);
+  const uint64_t hash = in.u64();
+  const std::string_view value = in.rest();
+  if (!in.ok() || hash != xxh3(value)) return damaged_file(name, "damaged");
+  return std::string(value);
+}
+
+Status write_checksummed(Medium& medium, const std::string& name, const std::string& value) {
+  std::string bytes;
+  Writer(bytes).u64(xxh3(value));
+  return medium.create(name, bytes + value);
+}
+
 }  // namespace
+
+uint64_t random_id(Runtime& runtime) {
+  std::string bytes(sizeof(uint64_t), '\0');
+  runtime.secure_random(bytes);
+  return Reader(bytes).u64();
+}
+
+std::string pack_file(PackId pack) {
+  return FileName{FileName::Kind::kPack, pack.second, pack.first}.text();
+}
+
+PackId pack_id_of(const FileName& pack) {
+  return {pack.run, static_cast<uint32_t>(pack.number)};
+}
+
+std::string encode_page(const Page& page) {
+  return shard::encode_value(page);
+}
+
+Status damaged_file(const std::string& name, std::string_view how) {
+  return {Code::kCorrupt,
+          fmt::format("the file {} of the backup is {}: use another copy, or a cut before it", name,
+                      how)};
+}
+
+std::set<uint64_t> Manifest::runs() const {
+  std::set<uint64_t> out;
+  for (const SavedBucket& bucket : buckets) {
+    for (const SavedPartition& partition : bucket.partitions) {
+      for (const Extent& page : partition.pages)
+        out.insert(page.run);
+    }
+  }
+  return out;
+}
 
 const SavedBucket* Manifest::find(std::string_view bucket) const {
   const auto at =
@@ -91,49 +144,126 @@ std::vector<uint64_t> chunk_sizes(const shard::ObjectPart& part, bool sealed) {
   return out;
 }
 
-Result<std::string> read_name(Medium& medium) {
-  auto text = medium.read(kNameFile, 0, 64);
-  if (text.is(Code::kNotFound))
-    return Status(Code::kNotFound, "there is no backup: the file drumlin-backup is missing");
-  DRUMLIN_TRY(text.status());
-  const std::string name = text->substr(0, text->find_first_not_of("0123456789abcdef"));
-  if (name.size() != 16) return damaged_file(kNameFile, "damaged");
-  return name;
-}
-
-Status write_name(Medium& medium, const std::string& name) {
-  return medium.create(kNameFile, name + "\n");
-}
-
-Result<uint64_t> count_cuts(Medium& medium) {
-  uint64_t there = 0;
-  for (uint64_t step = 1; step > 0;) {
-    DRUMLIN_ASSIGN(const bool found, reaches(medium, there + step));
-    if (found) there += step;
-    step = found ? 2 * step : step / 2;
+Result<std::vector<StoredFile>> list_files(Medium& medium, FileName::Kind kind) {
+  DRUMLIN_ASSIGN(auto entries, medium.list(std::string(name_prefix(kind))));
+  std::vector<StoredFile> out;
+  for (Medium::Entry& entry : entries) {
+    const size_t mark = entry.name.find(kTemporaryMark);
+    const bool temporary = mark != std::string::npos;
+    if (temporary && entry.name.size() != mark + kTemporaryMark.size() + 6) continue;
+    if (const auto name = parse_file_name(std::string_view(entry.name).substr(0, mark)))
+      out.push_back({*name, std::move(entry.name), entry.size, temporary});
   }
-  return there;
+  return out;
+}
+
+Result<std::optional<FileName>> newest_base(Medium& medium) {
+  DRUMLIN_ASSIGN(const auto bases, list_files(medium, FileName::Kind::kBase));
+  std::optional<FileName> out;
+  for (const StoredFile& base : bases) {
+    if (!base.temporary && (!out || precedes(*out, base.name))) out = base.name;
+  }
+  return out;
+}
+
+Result<Cuts> read_cuts(Medium& medium) {
+  Cuts out;
+  DRUMLIN_ASSIGN(out.base, newest_base(medium));
+  for (;;) {
+    out.first = out.base ? out.base->first_cut : 1;
+    DRUMLIN_ASSIGN(out.last, find_last_cut(medium, out.base ? out.first : 0));
+    // A pruned backup that has lost its base must not pass for an empty one.
+    const Status complete = out.last == 0 ? check_no_cut_is_missing(medium, 1) : Status();
+    // If a prune has ended meanwhile, it may have deleted the manifests that were probed.
+    DRUMLIN_ASSIGN(const auto base, newest_base(medium));
+    if (std::exchange(out.base, base) != base) continue;
+    if (complete.is(Code::kCorrupt)) {
+      return Status(Code::kCorrupt,
+                    "the backup lacks its first cuts, and has no file in bases/ that replaces "
+                    "them: use another copy");
+    }
+    DRUMLIN_TRY(complete);
+    return out;
+  }
+}
+
+Status check_no_cut_is_missing(Medium& medium, uint64_t first) {
+  DRUMLIN_ASSIGN(const auto files, list_files(medium, FileName::Kind::kCut));
+  std::set<uint64_t> numbers;
+  for (const StoredFile& file : files) {
+    if (!file.temporary) numbers.insert(file.name.number);
+  }
+  for (uint64_t number = first; !numbers.empty() && number < *numbers.rbegin(); ++number) {
+    // A listing may lack a file that was created meanwhile.
+    if (!numbers.contains(number))
+      DRUMLIN_TRY(read_needed(medium, manifest_file(number), 0, 1).status());
+  }
+  return {};
+}
+
+Result<uint64_t> last_cut_until(Medium& medium, const Cuts& cuts, WallTime time) {
+  uint64_t low = cuts.first;
+  for (uint64_t high = cuts.last; low < high;) {
+    const uint64_t middle = (low + high + 1) / 2;
+    DRUMLIN_ASSIGN(const Manifest manifest, read_manifest(medium, middle));
+    manifest.time <= time ? low = middle : high = middle - 1;
+  }
+  return low;
+}
+
+Result<Manifest> read_cut(Medium& medium, const Cuts& cuts, uint64_t number) {
+  if (!cuts.base || number != cuts.first) return read_manifest(medium, number);
+  DRUMLIN_ASSIGN(Base base, read_base(medium, *cuts.base));
+  return std::move(base.manifest);
 }
 
 Result<Manifest> read_manifest(Medium& medium, uint64_t number) {
   const std::string name = manifest_file(number);
-  DRUMLIN_ASSIGN(const std::string bytes, read_needed(medium, name, 0, UINT64_MAX));
-  Reader in(bytes);
-  const uint64_t hash = in.u64();
-  const std::string_view value = in.rest();
-  if (!in.ok() || hash != xxh3(value)) return damaged_file(name, "damaged");
+  DRUMLIN_ASSIGN(const std::string value, read_checksummed(medium, name));
   DRUMLIN_ASSIGN(Manifest out, shard::decode_value<Manifest>(value, "manifest of a backup"));
   if (out.number != number) return damaged_file(name, "that of another cut");
   return out;
 }
 
 Status write_manifest(Medium& medium, const Manifest& manifest) {
-  const std::string value = shard::encode_value(manifest);
-  std::string bytes;
-  Writer(bytes).u64(xxh3(value));
-  Status written = medium.create(manifest_file(manifest.number), bytes + value);
-  if (!written.is(Code::kAlreadyExists)) return written;
+  Status written =
+      write_checksummed(medium, manifest_file(manifest.number), shard::encode_value(manifest));
+  if (written.ok()) {
+    // The name is also free if another process has added that cut and a prune has removed it.
+    DRUMLIN_ASSIGN(const auto base, newest_base(medium));
+    if (!base || base->first_cut <= manifest.number) return {};
+  } else if (!written.is(Code::kAlreadyExists)) {
+    return written;
+  }
   return {Code::kAlreadyExists, "another process writes to the same backup: run one at a time"};
+}
+
+Result<Base> read_base(Medium& medium, const FileName& name) {
+  DRUMLIN_ASSIGN(const std::string value, read_checksummed(medium, name.text()));
+  DRUMLIN_ASSIGN(Base out, shard::decode_value<Base>(value, "base of a backup"));
+  if (out.manifest.number != name.first_cut || std::ranges::count(out.runs, name.run) == 0)
+    return damaged_file(name.text(), "that of another prune");
+  return out;
+}
+
+Status write_base(Medium& medium, const FileName& name, const Base& base) {
+  return write_checksummed(medium, name.text(), shard::encode_value(base));
+}
+
+Result<std::vector<std::string>> read_with_gaps(Medium& medium,
+                                                const std::vector<Extent>& extents) {
+  const std::string name = pack_file(extents.front().pack_id());
+  const uint64_t begin = extents.front().offset;
+  const uint64_t size = extents.back().offset + extents.back().size - begin;
+  DRUMLIN_ASSIGN(const std::string bytes, read_needed(medium, name, begin, size));
+  std::vector<std::string> out;
+  for (const Extent& each : extents) {
+    Reader in(bytes);
+    in.raw(each.offset - begin);
+    if (xxh3(out.emplace_back(in.raw(each.size))) != each.hash || !in.ok())
+      return damaged_file(name, "damaged");
+  }
+  return out;
 }
 
 Result<std::vector<std::string>> read_extents(Medium& medium, const std::vector<Extent>& extents) {
@@ -147,7 +277,7 @@ Result<std::vector<std::string>> read_extents(Medium& medium, const std::vector<
       if (next.run != first.run || next.pack != first.pack || next.offset != first.offset + size)
         break;
     }
-    const std::string name = pack_file(first.run, first.pack);
+    const std::string name = pack_file(first.pack_id());
     DRUMLIN_ASSIGN(const std::string bytes, read_needed(medium, name, first.offset, size));
     for (Reader in(bytes); out.size() < end;) {
       const Extent& each = extents[out.size()];
@@ -169,7 +299,7 @@ Status verify(Medium& medium, const Manifest& manifest) {
     DRUMLIN_ASSIGN(const Page page, read_page(medium, where));
     for (const SavedVersion& saved : page.versions) {
       for (const Extent& extent : saved.bytes) {
-        if (!extents.empty() && extents.back().pack != extent.pack) {
+        if (!extents.empty() && extents.back().pack_id() != extent.pack_id()) {
           DRUMLIN_TRY(read_extents(medium, std::exchange(extents, {})).status());
         }
         extents.push_back(extent);
@@ -186,21 +316,55 @@ Status verify(Medium& medium, const Manifest& manifest) {
   return read_extents(medium, extents).status();
 }
 
+Status visit_cuts(Medium& medium, bool verify_each,
+                  const std::function<void(const Manifest&)>& visit) {
+  DRUMLIN_ASSIGN(Cuts cuts, read_cuts(medium));
+  if (cuts.last == 0)
+    return {Code::kNotFound, "the backup has no cut: its first run has not ended"};
+  uint64_t next = 0;
+  const auto visit_rest = [&]() -> Status {
+    for (next = std::max(next, cuts.first); next <= cuts.last; ++next) {
+      DRUMLIN_ASSIGN(const Manifest cut, read_cut(medium, cuts, next));
+      if (verify_each) DRUMLIN_TRY(verify(medium, cut).with_context(fmt::format("cut {}", next)));
+      visit(cut);
+    }
+    if (!verify_each) return {};
+    // The next run needs the latest manifest, even if a base replaces it for restores.
+    DRUMLIN_TRY(read_manifest(medium, cuts.last).status());
+    return check_no_cut_is_missing(medium, cuts.last);
+  };
+  for (;;) {
+    Status visited = visit_rest();
+    if (!visited.is(Code::kCorrupt)) return visited;
+    const auto now = read_cuts(medium);
+    if (!now.ok() || now->base == cuts.base) return visited;
+    cuts = *now;
+  }
+}
+
 Result<Extent> PackWriter::add(std::string_view bytes) {
   DRUMLIN_TRY(failed_);
   const Extent out{run_, pack_, bytes_.size(), bytes.size(), xxh3(bytes)};
   bytes_.append(bytes);
-  if (bytes_.size() >= kPackBytes) DRUMLIN_TRY(flush());
+  added_bytes_ += bytes.size();
+  if (bytes_.size() >= pack_bytes_) DRUMLIN_TRY(flush());
   return out;
 }
 
 Result<Extent> PackWriter::add(const Page& page) {
-  return add(shard::encode_value(page));
+  return add(encode_page(page));
 }
 
 Status PackWriter::flush() {
   if (bytes_.empty()) return failed_;
-  const Status written = medium_.create(pack_file(run_, pack_++), std::exchange(bytes_, {}));
+  const std::string name = pack_file({run_, pack_++});
+  const std::string bytes = std::exchange(bytes_, {});
+  // Other fibers may be creating the marker too.
+  Status written = marker_.empty() ? Status() : medium_.create(std::string(marker_), {});
+  if (written.ok() || written.is(Code::kAlreadyExists)) {
+    marker_.clear();
+    written = medium_.create(name, bytes);
+  }
   if (failed_.ok()) failed_ = written;
   return failed_;
 }

@@ -1,33 +1,54 @@
-// The files of a backup (docs/formats/backup.md). None is ever changed.
+// The files of a backup (docs/formats/backup.md). Only the first is ever changed.
 //
-//   drumlin-backup   the name of the backup as a consumer
+//   drumlin-backup   see header.h
 //   cuts/N           the manifest of cut N, from 1 on; written last
 //   packs/RUN-N      bodies, and pages that list versions, one after the other
+//   bases/...        the whole state at the first cut that a prune has kept
 //
 // A manifest has the checksums of its pages, and a page those of its bodies.
 #pragma once
 
 #include <cstdint>
 #include <functional>
+#include <optional>
+#include <set>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
+#include "backup/names.h"
 #include "backup/protocol.h"
+#include "runtime/runtime.h"
 
 namespace drumlin::backup {
 
 // A directory, or a prefix in a bucket. Calls yield, and may overlap. Errors name the file.
 class Medium {
  public:
+  struct Entry {
+    std::string name;
+    uint64_t size = 0;
+  };
+
   virtual ~Medium() = default;
   // Durable on return. The file never exists in part. kAlreadyExists.
   virtual Status create(const std::string& name, std::string_view bytes) = 0;
   // Fewer bytes only at the end of the file. kNotFound.
   virtual Result<std::string> read(const std::string& name, uint64_t offset, uint64_t size) = 0;
+  // As create(), but over an existing file.
+  virtual Status replace(const std::string& name, std::string_view bytes) = 0;
+  // OK if the file does not exist.
+  virtual Status remove(const std::string& name) = 0;
+  // The files whose names begin with `prefix`, in any order; those with a further '/' may be left
+  // out. It has every file that exists throughout the call, and they are all durable.
+  virtual Result<std::vector<Entry>> list(const std::string& prefix) = 0;
 };
 
 // Receives a line for the operator.
 using Report = std::function<void(const std::string& line)>;
+
+inline constexpr size_t kPackBytes = 8u << 20;
+using PackId = std::pair<uint64_t, uint32_t>;  // run and number
 
 // Bytes in a pack.
 struct Extent {
@@ -36,6 +57,8 @@ struct Extent {
   uint64_t offset = 0;
   uint64_t size = 0;
   uint64_t hash = 0;  // XXH3
+
+  PackId pack_id() const { return {run, pack}; }
 };
 
 struct SavedVersion {
@@ -66,6 +89,28 @@ struct Manifest {
   uint64_t bytes = 0;                // of their bodies
 
   const SavedBucket* find(std::string_view bucket) const;  // null: none
+  std::set<uint64_t> runs() const;                         // whose packs have its pages
+};
+
+// Replaces all cuts up to and including that of its manifest.
+struct Base {
+  Manifest manifest;           // every bucket is `full`
+  std::vector<PackId> packs;   // all that it needs
+  std::vector<uint64_t> runs;  // of the cuts and prunes that it replaces, and its own
+};
+
+// The cuts of a backup. `last` is 0 if there is none.
+struct Cuts {
+  uint64_t first = 1;
+  uint64_t last = 0;
+  std::optional<FileName> base = {};  // that replaces `first`, if the backup was pruned
+};
+
+struct StoredFile {
+  FileName name;
+  std::string path;
+  uint64_t size = 0;
+  bool temporary = false;  // it is being written to get that name, or its writer was killed
 };
 
 // The namespace with the cluster's own key for encryption, which every backup has.
@@ -75,31 +120,58 @@ std::string display_name(std::string_view bucket);
 // The size of each stored chunk of a part.
 std::vector<uint64_t> chunk_sizes(const shard::ObjectPart& part, bool sealed);
 
+uint64_t random_id(Runtime& runtime);
+std::string pack_file(PackId pack);
+PackId pack_id_of(const FileName& pack);
+std::string encode_page(const Page& page);
+// kCorrupt. `how`: "missing", for example.
+Status damaged_file(const std::string& name, std::string_view how);
+
 // All of these yield. kCorrupt: a file is damaged or missing.
-Result<std::string> read_name(Medium& medium);  // kNotFound: there is no backup
-Status write_name(Medium& medium, const std::string& name);
-Result<uint64_t> count_cuts(Medium& medium);
+Result<std::vector<StoredFile>> list_files(Medium& medium, FileName::Kind kind);
+Result<std::optional<FileName>> newest_base(Medium& medium);
+Result<Cuts> read_cuts(Medium& medium);
+// Unlike read_cuts() it lists all manifests, and so finds gaps of any length.
+Status check_no_cut_is_missing(Medium& medium, uint64_t first);
+// The last cut up to that time, or else the first. REQUIRES: there is a cut.
+Result<uint64_t> last_cut_until(Medium& medium, const Cuts& cuts, WallTime time);
+// The manifest to restore from: for the first cut of a pruned backup, that of the base.
+Result<Manifest> read_cut(Medium& medium, const Cuts& cuts, uint64_t number);
 Result<Manifest> read_manifest(Medium& medium, uint64_t number);
 Status write_manifest(Medium& medium, const Manifest& manifest);
+Result<Base> read_base(Medium& medium, const FileName& name);
+Status write_base(Medium& medium, const FileName& name, const Base& base);
 Result<Page> read_page(Medium& medium, const Extent& extent);
 // Adjacent extents are read in one request.
 Result<std::vector<std::string>> read_extents(Medium& medium, const std::vector<Extent>& extents);
+// One request. REQUIRES: at least one extent; all in one pack, in ascending order.
+Result<std::vector<std::string>> read_with_gaps(Medium& medium, const std::vector<Extent>& extents);
 // Reads all that a cut adds, and compares the checksums.
 Status verify(Medium& medium, const Manifest& manifest);
+// Visits the cuts in their order, except those that a prune removes meanwhile. kNotFound: none.
+Status visit_cuts(Medium& medium, bool verify_each,
+                  const std::function<void(const Manifest&)>& visit);
 
 // Several fibers may use it at once.
 class PackWriter {
  public:
-  PackWriter(Medium& medium, uint64_t run) : medium_(medium), run_(run) {}
+  // `marker`, unless it is empty, names an empty file to create before the first pack.
+  PackWriter(Medium& medium, uint64_t run, std::string marker = {}, size_t pack_bytes = kPackBytes)
+      : medium_(medium), run_(run), pack_bytes_(pack_bytes), marker_(std::move(marker)) {}
   Result<Extent> add(std::string_view bytes);
   Result<Extent> add(const Page& page);
   // OK if all that was added is durable. REQUIRES: no add() is under way.
   Status flush();
+  uint32_t packs() const { return pack_; }  // written, or being written
+  uint64_t added_bytes() const { return added_bytes_; }
 
  private:
   Medium& medium_;
   const uint64_t run_;
+  const size_t pack_bytes_;
+  std::string marker_;  // empty once it exists
   uint32_t pack_ = 0;
+  uint64_t added_bytes_ = 0;
   std::string bytes_;
   Status failed_;
 };

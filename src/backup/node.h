@@ -13,6 +13,8 @@ class Node {
   // how long a request is retried while the cluster is unavailable.
   Node(Runtime& runtime, client::ApiClient::Connect connect, std::string_view credentials,
        Duration retry_time);
+  Node(Node&&) = default;
+  virtual ~Node() = default;
 
   // Yields. Fails with the errors listed in protocol.h, or kUnavailable.
   template <typename T>
@@ -23,7 +25,8 @@ class Node {
   Runtime& runtime() const { return api_.runtime(); }
 
  private:
-  Result<std::string> send(const std::string& request);
+  // Virtual, so that tests can answer in place of a cluster.
+  virtual Result<std::string> send(const std::string& request);
   Result<std::string> attempt(const std::string& request);
 
   client::ApiClient api_;

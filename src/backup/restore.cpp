@@ -1,6 +1,8 @@
 #include "backup/restore.h"
 #include <fmt/format.h>
 #include <algorithm>
+#include "backup/header.h"
+#include "backup/hold.h"
 #include "backup/partition_writer.h"
 #include "backup/replay.h"
 #include "base/text/utc.h"
@@ -21,9 +23,9 @@ struct BucketPlan {
 };
 
 // The last cut up to that time.
-Result<uint64_t> cut_before(Medium& medium, uint64_t cuts, WallTime at) {
-  DRUMLIN_ASSIGN(const Manifest first, read_manifest(medium, 1));
-  DRUMLIN_ASSIGN(const Manifest last, read_manifest(medium, cuts));
+Result<uint64_t> cut_before(Medium& medium, const Cuts& cuts, WallTime at) {
+  DRUMLIN_ASSIGN(const Manifest first, read_cut(medium, cuts, cuts.first));
+  DRUMLIN_ASSIGN(const Manifest last, read_cut(medium, cuts, cuts.last));
   // Times are shown in whole milliseconds.
   if (at < first.time || at >= last.time + 1ms) {
     return Status(Code::kInvalidArgument,
@@ -31,13 +33,7 @@ Result<uint64_t> cut_before(Medium& medium, uint64_t cuts, WallTime at) {
                               "a cut by its number",
                               rfc3339(first.time), rfc3339(last.time), rfc3339(at)));
   }
-  uint64_t low = 1;
-  for (uint64_t high = cuts; low < high;) {
-    const uint64_t middle = (low + high + 1) / 2;
-    DRUMLIN_ASSIGN(const Manifest manifest, read_manifest(medium, middle));
-    manifest.time <= at ? low = middle : high = middle - 1;
-  }
-  return low;
+  return last_cut_until(medium, cuts, at);
 }
 
 // The cluster's user with the saved owner's name; otherwise root.
@@ -71,11 +67,15 @@ void configure_for(const Version& version, BucketPlan& plan) {
 
 class Restorer {
  public:
-  Restorer(Node& node, Medium& medium, const RestoreOptions& options)
-      : node_(node), medium_(medium), options_(options), moment_(options.at.value_or(WallTime())) {}
+  Restorer(Node& node, Medium& medium, const Cuts& cuts, const RestoreOptions& options)
+      : node_(node),
+        medium_(medium),
+        cuts_(cuts),
+        options_(options),
+        moment_(options.at.value_or(WallTime())) {}
 
-  Result<Restored> run() {
-    DRUMLIN_TRY(read_cuts());
+  Result<Restored> run(const std::string& backup) {
+    DRUMLIN_TRY(choose_cut(backup));
     DRUMLIN_ASSIGN(const Cut target, node_.ask(TakeCut{/*only_catalogue=*/true}));
     DRUMLIN_TRY(plan_buckets(target));
     DRUMLIN_TRY(collect_pages());
@@ -108,20 +108,21 @@ class Restorer {
     return users.version == 0 ? Status() : node_.ask(WriteUsers{std::move(users)}).status();
   }
 
-  Status read_cuts() {
-    DRUMLIN_ASSIGN(const std::string backup, read_name(medium_));
-    DRUMLIN_ASSIGN(const uint64_t cuts, count_cuts(medium_));
-    if (cuts == 0)
+  Status choose_cut(const std::string& backup) {
+    if (cuts_.last == 0)
       return {Code::kInvalidArgument, "the backup has no cut: its first run has not ended"};
-    if (options_.cut > cuts)
-      return {Code::kInvalidArgument, fmt::format("the backup has the cuts 1 to {}", cuts)};
-    out_.cut = options_.cut != 0 ? options_.cut : cuts;
+    out_.cut = options_.cut;
     if (options_.at) {
-      DRUMLIN_ASSIGN(out_.cut, cut_before(medium_, cuts, *options_.at));
+      DRUMLIN_ASSIGN(out_.cut, cut_before(medium_, cuts_, *options_.at));
     }
-    DRUMLIN_ASSIGN(cut_, read_manifest(medium_, out_.cut));
+    if (out_.cut < cuts_.first || out_.cut > cuts_.last) {
+      return {Code::kInvalidArgument,
+              fmt::format("the backup has the cuts {} to {}{}", cuts_.first, cuts_.last,
+                          out_.cut < cuts_.first ? ": earlier ones were pruned" : "")};
+    }
+    DRUMLIN_ASSIGN(cut_, read_cut(medium_, cuts_, out_.cut));
     out_.time = options_.at.value_or(cut_.time);
-    if (out_.time > cut_.time && out_.cut < cuts) {
+    if (out_.time > cut_.time && out_.cut < cuts_.last) {
       DRUMLIN_ASSIGN(next_, read_manifest(medium_, out_.cut + 1));
     }
     name_ = fmt::format("{} {} {}", backup, out_.cut, unix_nanos(out_.time));
@@ -164,7 +165,7 @@ class Restorer {
   Status collect_pages() {
     for (uint64_t number = cut_.number; !std::ranges::all_of(plans_, &BucketPlan::has_scan);
          --number) {
-      DRUMLIN_ASSIGN(const Manifest manifest, read_manifest(medium_, number));
+      DRUMLIN_ASSIGN(const Manifest manifest, read_cut(medium_, cuts_, number));
       for (BucketPlan& plan : plans_) {
         if (plan.has_scan) continue;
         const SavedBucket* const saved = manifest.find(plan.source);
@@ -310,6 +311,7 @@ class Restorer {
 
   Node& node_;
   Medium& medium_;
+  const Cuts& cuts_;
   const RestoreOptions& options_;
   std::string name_;  // of the backup and the moment
   Manifest cut_;
@@ -319,10 +321,28 @@ class Restorer {
   Restored out_;
 };
 
+Result<Restored> restore_beside_prunes(Node& node, Medium& files, const std::string& backup,
+                                       RestoreOptions options) {
+  DRUMLIN_ASSIGN(Cuts cuts, read_cuts(files));
+  if (options.cut == 0) options.cut = cuts.last;
+  for (;;) {
+    auto restored = Restorer(node, files, cuts, options).run(backup);
+    if (!restored.is(Code::kCorrupt)) return restored;
+    const auto now = read_cuts(files);
+    if (!now.ok() || now->base == cuts.base) return restored;
+    if (options.report) options.report("the backup was pruned meanwhile; the restore continues");
+    cuts = *now;
+  }
+}
+
 }  // namespace
 
 Result<Restored> restore(Node& node, Medium& medium, const RestoreOptions& options) {
-  return Restorer(node, medium, options).run();
+  DRUMLIN_ASSIGN(const OpenBackup backup, OpenBackup::open(node.runtime(), medium, options.key));
+  HoldingMedium files(node.runtime(), backup.files(), options.report);
+  auto restored = restore_beside_prunes(node, files, backup.name(), options);
+  files.release();
+  return restored;
 }
 
 }  // namespace drumlin::backup

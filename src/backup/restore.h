@@ -2,6 +2,9 @@
 //
 // It never overwrites: a bucket must not exist, or be empty. The same call continues a restore that
 // was interrupted. Memory holds the list of versions of `parallel` partitions.
+//
+// Prunes wait for it (hold.h). If one does not, the restore goes on from the new base, unless its
+// own cut was removed.
 #pragma once
 
 #include <map>
@@ -21,6 +24,7 @@ struct RestoreOptions {
   size_t parallel = 4;
   Report report = {};
   uint64_t* copied_bytes = nullptr;  // kept up to date, for a display of progress
+  std::string key = {};              // see OpenBackup
 };
 struct Restored {
   uint64_t cut = 0;  // the last one that was restored completely

@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 #include <algorithm>
 #include <map>
+#include "backup/header.h"
 #include "runtime/fan_out.h"
 #include "shard/buckets/namespaces.h"
 #include "shard/placement.h"
@@ -12,10 +13,10 @@ namespace {
 // A bucket that was created during the scan of the others needs its own scan, and then another cut.
 constexpr int kMaxCuts = 20;
 
-uint64_t random_number(Runtime& runtime) {
-  std::string bytes(sizeof(uint64_t), '\0');
-  runtime.secure_random(bytes);
-  return Reader(bytes).u64();
+// Its marker lets a prune prove that the packs of an interrupted run are not needed.
+PackWriter new_run(Runtime& runtime, Medium& medium, uint64_t cut, size_t pack_bytes) {
+  const uint64_t run = random_id(runtime);
+  return {medium, run, FileName{FileName::Kind::kRunMarker, cut, run}.text(), pack_bytes};
 }
 
 bool is_enrolled(const shard::BucketRecord& bucket, const std::string& backup) {
@@ -29,7 +30,7 @@ class Saver {
         medium_(medium),
         options_(options),
         name_(std::move(name)),
-        packs_(medium, random_number(node.runtime())) {
+        packs_(new_run(node.runtime(), medium, before.number + 1, options.pack_bytes)) {
     manifest_.number = before.number + 1;
     manifest_.time = before.time;
     chosen_before_ = before.only;
@@ -234,15 +235,13 @@ class Saver {
 }  // namespace
 
 Result<Manifest> save(Node& node, Medium& medium, const SaveOptions& options) {
-  auto name = read_name(medium);
-  if (name.is(Code::kNotFound)) {
-    name = fmt::format("{:016x}", random_number(node.runtime()));
-    DRUMLIN_TRY(write_name(medium, *name));
-  }
-  DRUMLIN_TRY(name.status());
-  DRUMLIN_ASSIGN(const uint64_t cuts, count_cuts(medium));
-  DRUMLIN_ASSIGN(Manifest before, cuts > 0 ? read_manifest(medium, cuts) : Manifest());
-  return Saver(node, medium, options, *name, std::move(before)).run();
+  DRUMLIN_ASSIGN(const OpenBackup backup,
+                 OpenBackup::open_or_create(node.runtime(), medium, options.key));
+  Medium& files = backup.files();
+  DRUMLIN_ASSIGN(const Cuts cuts, read_cuts(files));
+  // Not the base, which a prune may replace at any time. No prune removes the latest manifest.
+  DRUMLIN_ASSIGN(Manifest before, cuts.last > 0 ? read_manifest(files, cuts.last) : Manifest());
+  return Saver(node, files, options, backup.name(), std::move(before)).run();
 }
 
 Result<size_t> withdraw(Node& node, const std::string& backup) {

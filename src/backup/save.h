@@ -13,6 +13,8 @@ struct SaveOptions {
   size_t parallel = 4;                 // partitions
   Report report = {};
   uint64_t* copied_bytes = nullptr;  // kept up to date, for a display of progress
+  std::string key = {};              // see OpenBackup
+  size_t pack_bytes = kPackBytes;
 };
 
 // Copies a bucket completely the first time, and afterwards its changes. If it fails or is

@@ -2,36 +2,26 @@
 // tests/clients/backup_test.py and in the simulator.
 #include <gtest/gtest.h>
 
-#include <map>
-
 #include "backup/replay.h"
+#include "tests/backup/fakes.h"
 
 namespace drumlin::backup {
 namespace {
 
-struct Files final : Medium {
-  Status create(const std::string& name, std::string_view bytes) override {
-    return all.emplace(name, bytes).second ? Status() : Status(Code::kAlreadyExists);
-  }
-  Result<std::string> read(const std::string& name, uint64_t offset, uint64_t size) override {
-    if (!all.contains(name)) return Status(Code::kNotFound);
-    return all[name].substr(offset, size);
-  }
-  std::map<std::string, std::string> all;
-};
+using test::Files;
 
 TEST(BackupFiles, AMissingManifestDoesNotHideLaterCuts) {
   Files files;
   Manifest manifest;
   for (manifest.number = 1; manifest.number <= 20; ++manifest.number) {
-    EXPECT_EQ(count_cuts(files).value(), manifest.number - 1);
+    EXPECT_EQ(read_cuts(files)->last, manifest.number - 1);
     EXPECT_TRUE(write_manifest(files, manifest).ok());
     EXPECT_TRUE(write_manifest(files, manifest).is(Code::kAlreadyExists));
   }
   for (uint64_t lost = 1; lost < 20; ++lost) {
     Files others = files;
     others.all.erase(std::next(others.all.begin(), static_cast<std::ptrdiff_t>(lost) - 1));
-    EXPECT_EQ(count_cuts(others).value(), 20u);
+    EXPECT_EQ(read_cuts(others)->last, 20u);
     EXPECT_TRUE(read_manifest(others, lost).is(Code::kCorrupt));
   }
 }

@@ -106,9 +106,10 @@ class Opened(unittest.TestCase):
         )
 
     def restores(self, store: Store, about: Json) -> None:
-        """The release's backup, continued by this build."""
+        """The release's backup, continued and pruned by this build."""
         place = os.path.join(store.cluster.data, "backup")
         self.assertIn(" 0 copied in full", store.command("backup", place))
+        self.assertIn("removed cuts 1 to 1", store.command("backup", place, "--prune", "--keep-last", "2"))
         new = Store(BINARY, 1, about["settings"])
         new.cluster.keys = store.cluster.keys  # root's id depends on them
         with new:

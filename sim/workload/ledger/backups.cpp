@@ -1,6 +1,7 @@
 // LedgerWorkload: runs the product's backup and restore against the ledger.
 #include <fmt/format.h>
 #include <boost/json/parse.hpp>
+#include "backup/header.h"
 #include "backup/replay.h"
 #include "backup/restore.h"
 #include "backup/save.h"
@@ -19,7 +20,8 @@ class MemoryMedium final : public backup::Medium {
       : files_(files), fails_(std::move(fails)) {}
 
   Status create(const std::string& name, std::string_view bytes) override {
-    if (fails_()) return Status(Code::kUnavailable);
+    const bool is_marker = bytes.empty();
+    if (!is_marker && fails_()) return Status(Code::kUnavailable);
     return files_.emplace(name, bytes).second ? Status() : Status(Code::kAlreadyExists);
   }
   Result<std::string> read(const std::string& name, uint64_t offset, uint64_t size) override {
@@ -27,6 +29,21 @@ class MemoryMedium final : public backup::Medium {
     const auto file = files_.find(name);
     if (file == files_.end()) return Status(Code::kNotFound);
     return file->second.substr(offset, size);
+  }
+  Status replace(const std::string& name, std::string_view bytes) override {
+    files_[name] = bytes;
+    return {};
+  }
+  Status remove(const std::string& name) override {
+    files_.erase(name);
+    return {};
+  }
+  Result<std::vector<Entry>> list(const std::string& prefix) override {
+    std::vector<Entry> out;
+    for (const auto& [name, bytes] : files_) {
+      if (name.starts_with(prefix)) out.push_back({name, bytes.size()});
+    }
+    return out;
   }
 
  private:

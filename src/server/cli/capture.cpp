@@ -11,6 +11,8 @@ constexpr const char* kBackupExamples =
     "Examples:\n"
     "  drumlin backup /mnt/backup              full at first, then incremental\n"
     "  drumlin backup /mnt/backup --every 60\n"
+    "  drumlin backup /mnt/backup --prune --keep-within 30d --keep-last 10\n"
+    "  drumlin backup /mnt/encrypted --key-file backup.key\n"
     "  AWS_ACCESS_KEY_ID=... AWS_SECRET_ACCESS_KEY=... \\\n"
     "    drumlin backup s3://backups/drumlin --s3 https://s3.example.com\n";
 
@@ -18,6 +20,11 @@ constexpr const char* kRestoreExamples =
     "Examples:\n"
     "  drumlin restore /mnt/backup             the latest cut, into a new cluster\n"
     "  drumlin restore /mnt/backup --at 2026-12-24T18:30Z --bucket photos=photos-before\n";
+
+// An unset shell variable must not turn encryption or a retention rule off.
+std::string refuse_empty_value(const std::string& value) {
+  return value.empty() ? "the value is empty" : "";
+}
 
 void add_place_flags(CLI::App& command, BackupPlace& own, const char* names) {
   command.add_option("PLACE", own.place, "a directory, or s3://BUCKET/PREFIX")
@@ -34,6 +41,31 @@ void add_place_flags(CLI::App& command, BackupPlace& own, const char* names) {
   command.add_option("--parallel", own.parallel, "partitions copied concurrently; default: 4")
       ->type_name("N")
       ->check(CLI::Range(1, 16).description(""));
+  command
+      .add_option("--key-file", own.key_file,
+                  "the key of an encrypted backup, as from `openssl rand -hex 32`")
+      ->type_name("FILE")
+      ->check(refuse_empty_value);
+}
+
+void add_prune_flags(CLI::App& command, BackupCommand& own) {
+  CLI::Option* const prune =
+      command.add_flag("--prune", own.prune,
+                       "remove the oldest cuts that no --keep flag keeps, and free their space");
+  for (const char* const other :
+       {"--every", "--stop", "--list", "--verify", "--bucket", "--kv", "--parallel"})
+    prune->excludes(command.get_option(other));
+  command.add_option("--keep-last", own.keep_last, "keep the latest N cuts")
+      ->type_name("N")
+      ->check(CLI::Range(1, 99999999).description(""))
+      ->needs(prune);
+  command
+      .add_option("--keep-within", own.keep_within,
+                  "keep every moment of this period before the latest cut, such as 36h or 30d")
+      ->type_name("PERIOD")
+      ->check(refuse_empty_value)
+      ->needs(prune);
+  command.add_flag("--dry-run", own.dry_run, "only print what --prune would do")->needs(prune);
 }
 
 CommandAction declare_backup(CLI::App& command) {
@@ -52,6 +84,7 @@ CommandAction declare_backup(CLI::App& command) {
   command.add_flag("--list", own->list, "list the cuts (restore points)")->excludes(every, stop);
   command.add_flag("--verify", own->verify, "read all files and compare their checksums")
       ->excludes(every, stop);
+  add_prune_flags(command, *own);
   return [own](const Settings& settings) { return run_backup(settings, *own); };
 }
 

@@ -4,6 +4,8 @@
 #include "base/hash/digest.h"
 #include "base/text/uri.h"
 #include "host/files/whole_files.h"
+#include "server/data/long_command.h"
+#include "transfer/listing.h"
 
 namespace drumlin::server {
 namespace {
@@ -23,6 +25,27 @@ class DirectoryMedium final : public backup::Medium {
     runtime_.offload([&] { out = host::read_file_range(path_ + name, offset, size); });
     return out;
   }
+  Status replace(const std::string& name, std::string_view bytes) override {
+    Status out;
+    runtime_.offload([&] { out = host::replace_file(path_ + name, bytes); });
+    return out;
+  }
+  Status remove(const std::string& name) override {
+    Status out;
+    runtime_.offload([&] { out = host::remove_file(path_ + name); });
+    return out;
+  }
+  Result<std::vector<Entry>> list(const std::string& prefix) override {
+    const std::string directory = prefix.substr(0, prefix.rfind('/') + 1);
+    Result<std::vector<host::ListedFile>> files = Status(Code::kCancelled);
+    runtime_.offload(
+        [&] { files = host::list_directory(path_ + directory, prefix.substr(directory.size())); });
+    DRUMLIN_TRY(files.status());
+    std::vector<Entry> out;
+    for (const host::ListedFile& file : *files)
+      out.push_back({directory + file.name, file.size});
+    return out;
+  }
 
  private:
   Runtime& runtime_;
@@ -38,9 +61,8 @@ class BucketMedium final : public backup::Medium {
   }
 
   Status create(const std::string& name, std::string_view bytes) override {
-    transfer::Request put{"PUT", bucket_, prefix_ + name, {}, {{"If-None-Match", "*"}}, bytes};
-    // Buckets with object lock require it.
-    put.headers.append("Content-MD5", base64_encode(as_view(md5(bytes))));
+    transfer::Request put = put_request(name, bytes);
+    put.headers.append("If-None-Match", "*");
     Status sent = client_.send(put).status();
     if (sent.is(Code::kUnsupported)) {
       put.headers.remove("If-None-Match");
@@ -72,10 +94,46 @@ class BucketMedium final : public backup::Medium {
     return out;
   }
 
+  Status replace(const std::string& name, std::string_view bytes) override {
+    return client_.send(put_request(name, bytes)).status();
+  }
+
+  // Old versions are the bucket owner's protection against deletions, so they are not removed.
+  Status remove(const std::string& name) override {
+    const auto deleted = client_.send({"DELETE", bucket_, prefix_ + name});
+    if (!deleted.ok()) return deleted.is(Code::kNotFound) ? Status() : deleted.status();
+    if (deleted->head.headers.get("x-amz-delete-marker") == "true" &&
+        name.starts_with(backup::name_prefix(backup::FileName::Kind::kPack)) &&
+        !std::exchange(reported_versions_, true)) {
+      print_notice("the bucket " + bucket_ +
+                   " keeps versions of deleted files: their space is freed only by a lifecycle "
+                   "rule with NoncurrentVersionExpiration");
+    }
+    return {};
+  }
+
+  Result<std::vector<Entry>> list(const std::string& prefix) override {
+    transfer::Listing listing(client_, bucket_, {prefix_ + prefix});
+    for (std::vector<Entry> out;;) {
+      DRUMLIN_ASSIGN(const transfer::History key, listing.next());
+      if (key.empty()) return out;
+      if (key.back().key.starts_with(prefix_ + prefix))
+        out.push_back({key.back().key.substr(prefix_.size()), key.back().size});
+    }
+  }
+
  private:
+  transfer::Request put_request(const std::string& name, std::string_view bytes) const {
+    // Buckets with object lock require the checksum.
+    return {
+        "PUT", bucket_, prefix_ + name, {}, {{"Content-MD5", base64_encode(as_view(md5(bytes)))}},
+        bytes};
+  }
+
   transfer::Client client_;
   const std::string bucket_;
   std::string prefix_;
+  bool reported_versions_ = false;
 };
 
 }  // namespace

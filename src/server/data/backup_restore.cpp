@@ -5,6 +5,9 @@
 #include <cstdio>
 #include <set>
 #include "auth/policy/values.h"
+#include "backup/encryption.h"
+#include "backup/header.h"
+#include "backup/prune.h"
 #include "backup/restore.h"
 #include "backup/save.h"
 #include "base/text/uri.h"
@@ -12,6 +15,7 @@
 #include "observe/log.h"
 #include "s3/protocol/uri.h"
 #include "server/data/backup_media.h"
+#include "server/data/local_files.h"
 #include "server/data/long_command.h"
 #include "server/shell/units.h"
 #include "shard/buckets/namespaces.h"
@@ -49,21 +53,57 @@ void print_cut(const backup::Manifest& cut) {
   std::fflush(stdout);
 }
 
-Status list_cuts(backup::Medium& medium, bool verify) {
-  DRUMLIN_TRY(backup::read_name(medium).status());
-  DRUMLIN_ASSIGN(const uint64_t cuts, backup::count_cuts(medium));
-  if (cuts == 0) return {Code::kNotFound, "the backup has no cut: its first run has not ended"};
-  for (uint64_t number = 1; number <= cuts; ++number) {
-    DRUMLIN_ASSIGN(const backup::Manifest cut, backup::read_manifest(medium, number));
-    if (verify)
-      DRUMLIN_TRY(backup::verify(medium, cut).with_context(fmt::format("cut {}", number)));
-    print_cut(cut);
-  }
+// Empty without a file. The file may be a pipe.
+Result<std::string> read_backup_key(Runtime& runtime, const std::string& path) {
+  if (path.empty()) return std::string();
+  const auto read = [&]() -> Result<std::string> {
+    DRUMLIN_ASSIGN(const auto file, open_local_file(runtime, path, FileMode::kRead));
+    transfer::FileReader reader(*file);
+    DRUMLIN_ASSIGN(const std::string_view text, reader.take(4096));
+    return backup::parse_key(text);
+  };
+  auto key = read();
+  if (!key.ok()) return key.status().with_context("--key-file");
+  return key;
+}
+
+Status list_cuts(Runtime& runtime, backup::Medium& medium, const std::string& key, bool verify) {
+  DRUMLIN_ASSIGN(const auto opened, backup::OpenBackup::open(runtime, medium, key));
+  DRUMLIN_TRY(backup::visit_cuts(opened.files(), verify, print_cut));
   if (verify) fmt::print("all checksums match\n");
   return {};
 }
 
-Status stop_backup(backup::Node& node, backup::Medium& medium, const std::string& place) {
+Status prune_cuts(Runtime& runtime, backup::Medium& medium, const std::string& key,
+                  const BackupCommand& command, uint64_t& bytes) {
+  if (command.keep_last == 0 && command.keep_within.empty())
+    return {Code::kInvalidArgument, "--prune needs --keep-last, --keep-within or both"};
+  backup::PruneOptions options{command.keep_last, {}, command.dry_run, key};
+  options.copied_bytes = &bytes;
+  if (!command.keep_within.empty()) {
+    const auto period = backup::parse_period(command.keep_within);
+    DRUMLIN_TRY(period.status().with_context("--keep-within"));
+    options.keep_within = *period;
+  }
+  DRUMLIN_ASSIGN(const backup::Pruned done, backup::prune(runtime, medium, options));
+  bytes = 0;
+  const bool dry = command.dry_run;
+  if (done.removed_cuts > 0) {
+    fmt::print("{} cuts {} to {}\n", dry ? "would remove" : "removed",
+               done.first - done.removed_cuts, done.first - 1);
+  }
+  fmt::print("{} cuts {} to {}, from {} on\n", dry ? "would keep" : "kept", done.first, done.last,
+             rfc3339(done.first_time));
+  fmt::print("{} {}, {} {} in {} files\n", dry ? "would write about" : "wrote",
+             format_bytes(done.written_bytes), dry ? "and delete" : "deleted",
+             format_bytes(done.deleted_bytes), done.deleted_files);
+  return {};
+}
+
+// Needs no key, so that a backup whose key is lost can be stopped.
+Status stop_backup(backup::Node& node, backup::Medium& medium, const std::string& key,
+                   const std::string& place) {
+  if (!key.empty()) DRUMLIN_TRY(backup::OpenBackup::open(node.runtime(), medium, key).status());
   const auto name = backup::read_name(medium);
   if (!name.is(Code::kNotFound)) DRUMLIN_TRY(name.status());
   DRUMLIN_ASSIGN(const size_t buckets, backup::withdraw(node, name.ok() ? *name : place));
@@ -72,9 +112,9 @@ Status stop_backup(backup::Node& node, backup::Medium& medium, const std::string
   return {};
 }
 
-Status save_cuts(backup::Node& node, backup::Medium& medium, const BackupCommand& command,
-                 uint64_t& bytes) {
-  backup::SaveOptions options{command.buckets, command.parallel, print_notice, &bytes};
+Status save_cuts(backup::Node& node, backup::Medium& medium, const std::string& key,
+                 const BackupCommand& command, uint64_t& bytes) {
+  backup::SaveOptions options{command.buckets, command.parallel, print_notice, &bytes, key};
   for (const std::string& name : command.namespaces)
     options.only.push_back(shard::bucket_of_namespace(name));
   for (bool first = true;; first = false) {
@@ -135,12 +175,17 @@ int run_backup(const Settings& settings, const BackupCommand& command) {
   uint64_t bytes = 0;
   const auto run = [&](Runtime& runtime, Cancellation& /*signalled*/) -> Status {
     DRUMLIN_ASSIGN(const auto medium, open_medium(runtime, command.place, command.remote));
-    if (command.list || command.verify) return list_cuts(*medium, command.verify);
+    DRUMLIN_ASSIGN(const std::string key, read_backup_key(runtime, command.key_file));
+    if (command.list || command.verify) return list_cuts(runtime, *medium, key, command.verify);
+    if (command.prune) return prune_cuts(runtime, *medium, key, command, bytes);
     DRUMLIN_ASSIGN(backup::Node node, backup_node(runtime, settings));
-    return command.stop ? stop_backup(node, *medium, command.place)
-                        : save_cuts(node, *medium, command, bytes);
+    return command.stop ? stop_backup(node, *medium, key, command.place)
+                        : save_cuts(node, *medium, key, command, bytes);
   };
-  return run_long_command({run, progress_of(bytes), "The cuts that were printed are complete."});
+  return run_long_command({run, progress_of(bytes),
+                           command.prune
+                               ? "The backup is valid, and the same command ends the prune."
+                               : "The cuts that were printed are complete."});
 }
 
 int run_restore(const Settings& settings, const RestoreCommand& command) {
@@ -148,6 +193,7 @@ int run_restore(const Settings& settings, const RestoreCommand& command) {
   const auto run = [&](Runtime& runtime, Cancellation& /*signalled*/) -> Status {
     DRUMLIN_ASSIGN(backup::RestoreOptions options, restore_options(command));
     options.copied_bytes = &bytes;
+    DRUMLIN_ASSIGN(options.key, read_backup_key(runtime, command.key_file));
     DRUMLIN_ASSIGN(const auto medium, open_medium(runtime, command.place, command.remote));
     DRUMLIN_ASSIGN(backup::Node node, backup_node(runtime, settings));
     DRUMLIN_ASSIGN(const backup::Restored done, backup::restore(node, *medium, options));

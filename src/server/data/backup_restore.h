@@ -15,6 +15,7 @@ struct BackupPlace {
   std::vector<std::string> buckets;
   std::vector<std::string> namespaces;
   size_t parallel = 4;
+  std::string key_file;  // empty: the backup is not encrypted
 };
 
 struct BackupCommand : BackupPlace {
@@ -22,6 +23,10 @@ struct BackupCommand : BackupPlace {
   bool list = false;
   bool verify = false;
   bool stop = false;  // then `place` may also be the name of the backup as a consumer
+  bool prune = false;
+  uint64_t keep_last = 0;   // 0: not given
+  std::string keep_within;  // see backup::parse_period()
+  bool dry_run = false;
 };
 int run_backup(const Settings& settings, const BackupCommand& command);
 
