@@ -9,7 +9,7 @@ namespace drumlin::iam {
 namespace {
 
 constexpr size_t kMaxInlineNameBytes = 128;
-constexpr Type kHolders[] = {Type::kUser, Type::kGroup, Type::kRole};
+constexpr Type kHolderTypes[] = {Type::kUser, Type::kGroup, Type::kRole};
 
 Result<std::string> inline_item(const Call& call) {
   const std::string name = call.get("PolicyName");
@@ -110,7 +110,7 @@ Status list_policy_holders(Call& call) {
   if (call.has("EntityFilter") && filter != "User" && filter != "Group" && filter != "Role")
     return invalid_input("EntityFilter must be User, Group or Role");
   std::map<std::string, Subject> holders;  // by resource
-  for (const Type type : kHolders) {
+  for (const Type type : kHolderTypes) {
     if (!filter.empty() && filter != names_of(type).element) continue;
     for (const auto& [name, holder] : call.all(type)) {
       if (is_attached(policy, holder)) holders.emplace(holder.resource(), holder);
@@ -118,7 +118,7 @@ Status list_policy_holders(Call& call) {
   }
   call.keep_path(holders);
   DRUMLIN_TRY(call.keep_page(holders));
-  for (const Type type : kHolders) {
+  for (const Type type : kHolderTypes) {
     const TypeNames& names = names_of(type);
     const XmlNode list = call.result.child(fmt::format("Policy{}", names.plural));
     for (const auto& [resource, holder] : holders) {
