@@ -336,9 +336,9 @@ Status visit_cuts(Medium& medium, bool verify_each,
   for (;;) {
     Status visited = visit_rest();
     if (!visited.is(Code::kCorrupt)) return visited;
-    const auto now = read_cuts(medium);
-    if (!now.ok() || now->base == cuts.base) return visited;
-    cuts = *now;
+    DRUMLIN_ASSIGN(const Cuts now, read_cuts(medium));
+    if (now.base == cuts.base) return visited;
+    cuts = now;
   }
 }
 

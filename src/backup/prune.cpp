@@ -23,11 +23,11 @@ class Pruner {
   Result<Pruned> run() {
     const Status done = plan_and_delete();
     if (done.ok()) return out_;
-    // The files that seem to be missing may have been deleted by another prune.
-    const auto newest = newest_base(files_);
-    const bool overtaken = done.is(Code::kCorrupt) && newest.ok() && *newest != cuts_.base;
     if (marker_) remove_own_files();
-    return overtaken && cuts_.last > 0 ? another_prune() : done;
+    if (!done.is(Code::kCorrupt) || cuts_.last == 0) return done;
+    // The files that seem to be missing may have been deleted by another prune.
+    DRUMLIN_ASSIGN(const auto newest, newest_base(files_));
+    return newest != cuts_.base ? another_prune() : done;
   }
 
  private:

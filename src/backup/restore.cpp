@@ -328,10 +328,10 @@ Result<Restored> restore_beside_prunes(Node& node, Medium& files, const std::str
   for (;;) {
     auto restored = Restorer(node, files, cuts, options).run(backup);
     if (!restored.is(Code::kCorrupt)) return restored;
-    const auto now = read_cuts(files);
-    if (!now.ok() || now->base == cuts.base) return restored;
+    DRUMLIN_ASSIGN(const Cuts now, read_cuts(files));
+    if (now.base == cuts.base) return restored;
     if (options.report) options.report("the backup was pruned meanwhile; the restore continues");
-    cuts = *now;
+    cuts = now;
   }
 }
 

@@ -19,6 +19,20 @@ PackWriter new_run(Runtime& runtime, Medium& medium, uint64_t cut, size_t pack_b
   return {medium, run, FileName{FileName::Kind::kRunMarker, cut, run}.text(), pack_bytes};
 }
 
+// Empty if there is no cut. It does not read the base, which a prune may replace at any time.
+Result<Manifest> latest_manifest(Medium& medium) {
+  DRUMLIN_ASSIGN(Cuts cuts, read_cuts(medium));
+  while (cuts.last > 0) {
+    auto manifest = read_manifest(medium, cuts.last);
+    if (!manifest.is(Code::kCorrupt)) return manifest;
+    // Another process may have added a cut, after which a prune has removed this one.
+    const uint64_t tried = cuts.last;
+    DRUMLIN_ASSIGN(cuts, read_cuts(medium));
+    if (cuts.first <= tried) return manifest;
+  }
+  return Manifest();
+}
+
 bool is_enrolled(const shard::BucketRecord& bucket, const std::string& backup) {
   return !bucket.setting(std::string(shard::kBackupConsumer) + backup).empty();
 }
@@ -238,9 +252,7 @@ Result<Manifest> save(Node& node, Medium& medium, const SaveOptions& options) {
   DRUMLIN_ASSIGN(const OpenBackup backup,
                  OpenBackup::open_or_create(node.runtime(), medium, options.key));
   Medium& files = backup.files();
-  DRUMLIN_ASSIGN(const Cuts cuts, read_cuts(files));
-  // Not the base, which a prune may replace at any time. No prune removes the latest manifest.
-  DRUMLIN_ASSIGN(Manifest before, cuts.last > 0 ? read_manifest(files, cuts.last) : Manifest());
+  DRUMLIN_ASSIGN(Manifest before, latest_manifest(files));
   return Saver(node, files, options, backup.name(), std::move(before)).run();
 }
 
