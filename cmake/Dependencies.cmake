@@ -2,12 +2,14 @@
 # uses in LIBS; tools/layers.py knows which room may include which library's headers.
 find_package(Threads REQUIRED)
 find_package(OpenSSL REQUIRED)
+find_package(ZLIB REQUIRED)
 find_package(Boost 1.81 REQUIRED COMPONENTS context json)
 find_package(RocksDB CONFIG REQUIRED)
 find_package(CapnProto CONFIG REQUIRED)
 find_package(CLI11 REQUIRED)
 
 find_library(DRUMLIN_XXHASH xxhash REQUIRED)
+find_library(DRUMLIN_ARGON2 argon2 REQUIRED)
 find_library(DRUMLIN_CJOSE cjose REQUIRED)
 find_library(DRUMLIN_JANSSON jansson REQUIRED)  # cjose needs it
 find_path(DRUMLIN_PREACT preact.js PATHS /usr/share/nodejs/preact/src NO_DEFAULT_PATH REQUIRED)

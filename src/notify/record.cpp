@@ -102,7 +102,8 @@ json::object record(const Source& source, const feed::Change& change, KeyForm fo
     object["eTag"] = event.etag;
     add_description(event, object);
   }
-  if (event.named) object["versionId"] = store::version_text(event.named->id);
+  if (event.named)
+    object["versionId"] = store::version_text(event.named->id, event.named->source_id);
   const json::object bucket{{"name", source.bucket},
                             {"ownerIdentity", json::object{{"principalId", source.owner}}},
                             {"arn", "arn:aws:s3:::" + source.bucket}};

@@ -10,6 +10,7 @@
 #include "s3/protocol/extensions.h"
 #include "s3/protocol/operations.h"
 #include "s3/protocol/tags.h"
+#include "s3/protocol/version_id.h"
 #include "s3/routes.h"
 
 namespace drumlin::s3 {
@@ -107,6 +108,13 @@ bool is_meaningless(Operation operation, std::string_view method, std::string_vi
 Check refuse_header(Operation operation, const http::Header& header) {
   DRUMLIN_S3_TRY(refuse_extension_header(operation, header));
   if (accepts_header(operation, header.name)) return good();
+  if (http::iequals(header.name, kSourceDateHeader) ||
+      http::iequals(header.name, kSourceIdHeader)) {
+    const bool adds_version = operation == Operation::kPutObject ||
+                              operation == Operation::kCompleteUpload ||
+                              operation == Operation::kDeleteObject;
+    return adds_version ? good() : Check(header_not_implemented(header.name));
+  }
   if (is_about_encryption(header.name)) {
     return invalid_argument(
         std::string(header.name) + " header is not supported for this operation.", header.name,

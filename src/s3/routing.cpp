@@ -130,7 +130,7 @@ Check check_version_id(std::string_view method, const Target& target) {
   if (version->empty()) {
     return invalid_argument("Version id cannot be the empty string", "versionId", *version);
   }
-  if (parse_version(*version)) return good();
+  if (is_version_id(*version)) return good();
   return invalid_argument("Invalid version id specified", "versionId", *version);
 }
 

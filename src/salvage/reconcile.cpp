@@ -31,6 +31,7 @@ class Reconciler {
     DRUMLIN_TRY(reconcile_bodies());
     DRUMLIN_TRY(reconcile_versions());
     DRUMLIN_TRY(reconcile_bodies());
+    DRUMLIN_TRY(rebuild_source_ids());
     DRUMLIN_TRY(reconcile_era());
     DRUMLIN_TRY(rows_.remove_outdated_replies());
     rows_.clear(keys_.expiries());
@@ -139,6 +140,28 @@ class Reconciler {
           losses_.objects.push_back(
               fmt::format("{}/{}, the latest version", buckets_[at.incarnation], at.key));
           return {};
+        });
+  }
+
+  Status rebuild_source_ids() {
+    rows_.clear(keys_.all_source_ids());
+    const auto add = [&](uint64_t incarnation, std::string_view key,
+                         const shard::ObjectRecord& object) {
+      if (object.source_id.empty()) return Status();
+      std::string id;
+      Writer(id).u64(object.id);
+      rows_.set(keys_.source_id(incarnation, key, object.source_id), std::move(id));
+      return Status();
+    };
+    DRUMLIN_TRY(rows_.each<shard::KeptVersion>(
+        keys_.all_versions(), [&](const std::string&, Reader rest, const auto& kept) {
+          const NumberedKey at(rest);
+          return add(at.incarnation, at.key, kept.object);
+        }));
+    return rows_.each<shard::ObjectRecord>(
+        keys_.all_objects(), [&](const std::string&, Reader rest, const auto& object) {
+          const uint64_t incarnation = rest.u64_be();
+          return add(incarnation, rest.rest(), object);
         });
   }
 

@@ -376,6 +376,12 @@ void fields(A& a, ObjectRecord& v) {
   a.added(1, v.id, kConfiguration);
   a.added(2, v.expires, kChangeFeeds);
   a.added(3, v.rank, kCapture);
+  a.added(4, v.source_id, kImports);
+  a.added(5, v.source_date, kImports);
+}
+template <typename A>
+void fields(A& a, SourceVersion& v) {
+  a(v.modified, v.id, v.null);
 }
 // What listings need of the two records above, as views of their bytes. Only for decoding.
 struct ObjectRecordView {
@@ -389,10 +395,12 @@ struct ObjectRecordView {
   uint64_t version = 0;
   WallTime modified{};
   BodyId body;
+  bool source_date = false;
 
   // Reuses the memory of the lists.
   Status read(std::string_view record) {
     attributes.owner.reset();
+    source_date = false;
     return decode_into(record, "object record", *this);
   }
 };
@@ -404,10 +412,12 @@ void fields(A& a, ObjectRecordView::Attributes& v) {
 template <typename A>
 void fields(A& a, ObjectRecordView& v) {
   a(v.attributes, v.size, v.version, v.modified, v.body);
+  a.added(5, v.source_date, kImports);
 }
 template <typename A>
 void fields(A& a, NamedVersion& v) {
   a(v.id, v.marker);
+  a.added(1, v.source_id, kImports);
 }
 template <typename A>
 void fields(A& a, Precondition& v) {
@@ -486,6 +496,8 @@ void fields(A& a, ListedKey& v) {
   a.added(2, v.owner, kAccessLists);
   a.added(3, v.checksum);
   a.added(4, v.replaced);
+  a.added(5, v.source_id, kImports);
+  a.added(6, v.source_date, kImports);
   if ((what & ~(kPrefix | kClassed)) != 0 || classed == v.storage_class.empty()) a.fail();
 }
 

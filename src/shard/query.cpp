@@ -20,6 +20,7 @@ void fields(A& a, GetObject& v) {
   a(v.bucket, v.incarnation, v.epoch, v.key);
   a.required(128, "version", v.id, kConfiguration);
   a.required(129, "held body", v.held, kCapture);
+  a.required(130, "source id", v.source_id, kImports);
 }
 template <typename A>
 void fields(A& a, ListPartition::Versions& v) {

@@ -25,6 +25,8 @@ struct GetObject {
   std::optional<uint64_t> id = {};  // that version; else the present object
   std::optional<BodyId> held =
       {};  // if this body is held (shard/backups/types.h), the answer is about it
+  // If set, the answer has only `named`: the version with this ObjectRecord::source_id, if any.
+  std::string source_id = {};
 };
 struct GetObjectReply {
   Code code = Code::kOk;  // kAborted with kStaleBucket

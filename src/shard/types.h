@@ -125,6 +125,10 @@ struct ObjectRecord {
   uint64_t id = 0;
   WallTime expires{};  // by LogTime::instant; the beginning of time: never
   uint64_t rank = 0;   // of a "null" version, if it is not `version`: see rank_of()
+  // Of an imported version (SourceVersion): the id that clients use in place of `id`, and whether
+  // `modified` is the source's.
+  std::string source_id = {};
+  bool source_date = false;
   bool operator==(const ObjectRecord&) const = default;
 };
 
@@ -135,6 +139,17 @@ inline uint64_t rank_of(const ObjectRecord& object) {
   return object.rank != 0 ? object.rank : object.version;
 }
 
+// What a new object or delete marker keeps of its original on another server. A write with an id
+// fails its condition unless versioning is enabled and the key has no version with that id.
+struct SourceVersion {
+  std::optional<WallTime> modified = {};
+  std::string id = {};  // empty: it gets a new one
+  bool null = false;    // it is the "null" version, and replaces the key's unless that is locked
+  bool operator==(const SourceVersion&) const = default;
+
+  bool any() const { return modified || !id.empty() || null; }
+};
+
 // Whether a bucket keeps what is overwritten and deleted.
 enum class Versioning : uint8_t { kNever = 0, kEnabled = 1, kSuspended = 2 };
 
@@ -142,7 +157,12 @@ enum class Versioning : uint8_t { kNever = 0, kEnabled = 1, kSuspended = 2 };
 struct NamedVersion {
   uint64_t id = 0;      // as ObjectRecord::id
   bool marker = false;  // it is a delete marker
+  std::string source_id = {};
   bool operator==(const NamedVersion&) const = default;
+
+  static NamedVersion of(const ObjectRecord& object, bool is_marker) {
+    return {object.id, is_marker, object.source_id};
+  }
 };
 
 // What a conditional write demands of the object that it finds. Judged when the write is applied,
@@ -325,7 +345,9 @@ struct ListedKey {
   // The name of the object's first checksum, followed by "-" if it is a checksum of the parts'
   // checksums. Empty if the object has no checksum.
   std::string_view checksum = {};
-  WallTime replaced{};  // as KeptVersion::replaced
+  WallTime replaced{};              // as KeptVersion::replaced
+  std::string_view source_id = {};  // as in ObjectRecord; only with `of`
+  bool source_date = false;
 };
 
 }  // namespace drumlin::shard

@@ -109,6 +109,8 @@ struct WriteTerms {
   // (shard/deduplication/outcomes.h).
   shard::RequestDigest request;
   shard::Author::Means means = shard::Author::Means::kRequest;
+  // For an import; the front has authorized it. kUnsupported: not all nodes support it.
+  shard::SourceVersion source = {};
 };
 
 struct Written {
@@ -181,6 +183,15 @@ struct GetObject {
   std::optional<uint64_t> id = {};  // of a version: shard::ObjectRecord::id
   std::string customer_key = {};    // encryption::EncryptionRequest::customer_key
   bool only_parts = false;          // `with_body` only lists the parts, which needs no key
+};
+
+// Answers with `named` alone, if the key has a version with this shard::ObjectRecord::source_id. It
+// is not authorized: the request that uses the id is. kNotFound: no such bucket.
+struct FindSourceId {
+  using Answer = GotObject;
+  std::string bucket;
+  std::string key;
+  std::string source_id;
 };
 
 // Bytes [first, first + count) of a body or chunk, if this node has them in its caches. They are

@@ -34,7 +34,8 @@ using Request =
           BeginUpload, PutPart, CompleteUpload, AbortUpload, ListParts, ListUploads,           //
           GetUsers, ChangeUsers, TakeMemory, GetTime, GetBucketItem,                           //
           Transact, RunBatch, GetObjects, FindTransaction, ListTransactions, ReadChanges,      //
-          PullChanges, AckChanges, ListConsumers, FindConsumed, BackupStep, ListIndexes, Remember>;
+          PullChanges, AckChanges, ListConsumers, FindConsumed, BackupStep, ListIndexes, Remember,
+          FindSourceId>;
 using Answer = OneOf<Done, GotObject, Written, Listing, shard::BucketRecord, BucketListing,
                      UsageListing, BegunBody, Blob, BegunUpload, PartListing, UploadListing,
                      UserTablePtr, WallTime, BucketItem, Transacted, GotObjects, FoundTransaction,

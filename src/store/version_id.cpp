@@ -36,6 +36,10 @@ std::string version_text(uint64_t id) {
   return id == 0 ? std::string(kNull) : fmt::format("{}{:016x}", kFirst, scatter(id));
 }
 
+std::string version_text(uint64_t id, std::string_view source_id) {
+  return source_id.empty() ? version_text(id) : std::string(source_id);
+}
+
 std::optional<uint64_t> parse_version(std::string_view text) {
   if (text == kNull) return 0;
   if (text.size() != 1 + kDigits || text.front() != kFirst) return std::nullopt;

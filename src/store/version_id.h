@@ -1,5 +1,5 @@
 // Version ids as clients see them: "null", or 17 letters and digits without an order, so that no
-// client comes to rely on one.
+// client comes to rely on one. An imported version shows the id that its source gave it.
 #pragma once
 
 #include <cstdint>
@@ -11,7 +11,9 @@ namespace drumlin::store {
 
 // `id`: see shard::ObjectRecord::id.
 std::string version_text(uint64_t id);
-// nullopt: the text is not a valid version id.
+// The same for a version that may be imported: see shard::ObjectRecord::source_id.
+std::string version_text(uint64_t id, std::string_view source_id);
+// nullopt: the text is not an id that Drumlin assigns.
 std::optional<uint64_t> parse_version(std::string_view text);
 
 }  // namespace drumlin::store

@@ -110,7 +110,8 @@ Result<Uploaded> commit(Client& client, const Upload& what, Request& request,
     request.headers.set("If-Match", '"' + *what.replaces + '"');
   }
   if (what.before_commit) DRUMLIN_TRY(what.before_commit(etag));
-  DRUMLIN_ASSIGN(const Response response, client.send(request));
+  DRUMLIN_ASSIGN(const Response response,
+                 what.send_commit ? what.send_commit(request) : client.send(request));
   const http::Headers& headers = response.head.headers;
   Uploaded out{bare_etag(headers.get("ETag")),
                std::string(headers.find("x-amz-version-id").value_or(kNullVersion))};

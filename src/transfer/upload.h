@@ -26,6 +26,8 @@ struct Upload {
   std::function<Status(const std::string& etag)> before_commit = {};
   // A time to live from the write on; 0: none. If the attributes have one too, the earlier counts.
   uint64_t ttl_ms = 0;
+  // If set, it sends the request that makes the object visible, in place of Client::send().
+  std::function<Result<Response>(const Request& request)> send_commit = {};
 };
 
 struct Uploaded {

@@ -75,7 +75,7 @@ json::object change_json(std::string_view bucket, const feed::Change& change, bo
   // Values have no ETag.
   if (!event.etag.empty() || event.what == ChangeKind::kWritten) out["size"] = event.size;
   if (event.named) {
-    out["version_id"] = store::version_text(event.named->id);
+    out["version_id"] = store::version_text(event.named->id, event.named->source_id);
     if (event.named->marker) out["delete_marker"] = true;
   }
   if (!event.transaction.empty()) out["transaction"] = event.transaction;
@@ -83,7 +83,8 @@ json::object change_json(std::string_view bucket, const feed::Change& change, bo
     json::object former{{"version", event.before->version},
                         {"etag", event.before->etag},
                         {"size", event.before->size}};
-    if (event.named) former["version_id"] = store::version_text(event.before->id);
+    if (event.named)
+      former["version_id"] = store::version_text(event.before->id, event.before->source_id);
     out["before"] = std::move(former);
   }
   return out;

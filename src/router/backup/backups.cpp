@@ -127,6 +127,8 @@ Result<backup::Scanned> serve(const BackupCall& c, const backup::Scan& request) 
     Version version{Version::What::kMarker,
                     std::string(item.key),
                     {{}, item.size, item.version, item.modified, {}, item.of->id}};
+    version.object.source_id = item.source_id;
+    version.object.source_date = item.source_date;
     if (!item.of->marker) {
       DRUMLIN_ASSIGN(auto object, fetch(c, from, version, std::nullopt));
       version.what = object ? Version::What::kObject : Version::What::kRemoved;

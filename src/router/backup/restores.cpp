@@ -123,7 +123,8 @@ Result<backup::Nothing> serve(const BackupCall& c, const backup::WriteVersions& 
          item.version.body,
          item.large,
          object.modified,
-         shard::RestoredVersion{shard::rank_of(object), object.id == 0}});
+         shard::RestoredVersion{shard::rank_of(object), object.id == 0, object.source_id,
+                                object.source_date}});
     for (const shard::LargePiece& piece : item.large) {
       if (piece.body.size > 0 && !drafts.insert(piece.body.number).second)
         return Status(Code::kInvalidArgument, "a draft is named twice");

@@ -69,12 +69,13 @@ std::optional<lifecycle::Expiry> Expiry::of(const shard::BucketRecord& bucket, s
 // The object's date is the log's time; the cluster's current time is close enough.
 std::optional<lifecycle::Expiry> Expiry::of_new(const shard::BucketRecord& bucket,
                                                 std::string_view key, uint64_t size,
-                                                const shard::ObjectAttributes& attributes) {
+                                                const shard::ObjectAttributes& attributes,
+                                                std::optional<WallTime> modified) {
   if (bucket.setting(shard::kLifecycleItem).empty()) return std::nullopt;
   shard::ObjectRecord object;
   object.attributes.tags = attributes.tags;
   object.size = size;
-  object.modified = local_.cluster_time(runtime_.clock());
+  object.modified = modified.value_or(local_.cluster_time(runtime_.clock()));
   return of(bucket, key, object);
 }
 

@@ -34,7 +34,8 @@ class Expiry {
                                       const shard::ObjectRecord& object);
   // The same for an object that has just been written.
   std::optional<lifecycle::Expiry> of_new(const shard::BucketRecord& bucket, std::string_view key,
-                                          uint64_t size, const shard::ObjectAttributes& attributes);
+                                          uint64_t size, const shard::ObjectAttributes& attributes,
+                                          std::optional<WallTime> modified = {});
   // The same for an incomplete upload.
   std::optional<lifecycle::Expiry> of_upload(const shard::BucketRecord& bucket,
                                              std::string_view key, WallTime begun);

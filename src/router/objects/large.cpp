@@ -43,6 +43,7 @@ T write_of(const shard::BucketRecord& bucket, const std::string& key,
   out.attributes = attributes;
   out.when = terms.when;
   out.request = terms.request;
+  out.source = terms.source;
   return out;
 }
 
@@ -173,7 +174,8 @@ Result<Written> LargeRequests::on(store::PutLarge& request, const Call& call) {
     large.large = draft->body;
     large.attributes.seal = draft->seal;
     const uint64_t size = draft->body.clear_size(!draft->seal.empty());
-    const auto expiry = expiry_.of_new(record, request.key, size, request.attributes);
+    const auto expiry = expiry_.of_new(record, request.key, size, request.attributes,
+                                       request.terms.source.modified);
     shard::Command command = command_of(std::move(large));
     command.author.means = request.terms.means;
     DRUMLIN_ASSIGN(Written written,

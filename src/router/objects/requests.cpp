@@ -15,7 +15,7 @@ using store::Written;
 // A write without conditions or an id uses the plain command, which every release supports, and for
 // which no idempotency record is stored.
 bool is_plain(const store::WriteTerms& terms) {
-  return !terms.when.any() && !terms.request;
+  return !terms.when.any() && !terms.request && !terms.source.any();
 }
 
 }  // namespace
@@ -29,6 +29,7 @@ Result<Written> ObjectRequests::on(store::PutObject& request, const Call& call) 
     auto& put_if = command.payload.emplace<shard::PutIf>();
     put_if.when = std::move(request.terms.when);
     put_if.request = request.terms.request;
+    put_if.source = request.terms.source;
     put = &put_if;
   }
   put->key = std::move(request.key);
@@ -50,7 +51,8 @@ Result<Written> ObjectRequests::on(store::PutObject& request, const Call& call) 
     command.author.means = means;
     DRUMLIN_ASSIGN(Written written, access_.write_object(record, put->key, command, call));
     written.seal = seal;
-    written.expiry = expiry_.of_new(record, put->key, request.body.size(), put->attributes);
+    written.expiry = expiry_.of_new(record, put->key, request.body.size(), put->attributes,
+                                    request.terms.source.modified);
     return written;
   };
   return access_.with_bucket<Written>(request.bucket, put->key, call, write);
@@ -98,6 +100,29 @@ Result<GotObject> ObjectRequests::on(store::GetObject& request, const Call& call
                                         ObjectCheck::kDeferred);
 }
 
+Result<GotObject> ObjectRequests::on(store::FindSourceId& request, const Call& call) {
+  const auto find = [&](const shard::BucketRecord& record) -> Result<GotObject> {
+    shard::GetObject get{record.name, record.incarnation, record.epoch, request.key};
+    get.source_id = request.source_id;
+    replica::QueryRequest query;
+    query.shard = access_.shard_of(record, request.key);
+    query.query = shard::encode_query(get);
+    const auto answer = shards_.read(std::move(query), call.deadline);
+    GotObject out;
+    if (answer.is(Code::kUnsupported)) return out;  // its release has no imported versions
+    DRUMLIN_TRY(answer.status());
+    DRUMLIN_ASSIGN(const auto reply, shard::decode_get_object_reply(answer->reply));
+    DRUMLIN_TRY(refusal(reply.code, reply.detail, request.bucket));
+    if (reply.detail == shard::Detail::kRowClosed)
+      DRUMLIN_TRY(access_.check_unchanged(record, call.deadline));
+    out.named = reply.named;
+    return out;
+  };
+  // No policy can deny this action.
+  const Call own{call.deadline, {auth::Principal::root(), "drumlin:Serve"}};
+  return access_.with_bucket<GotObject>(request.bucket, {}, own, find);
+}
+
 Result<Written> ObjectRequests::on(store::DeleteObject& request, const Call& call) {
   // No ETag matches a missing object. With `present`, shards of all feature levels refuse it.
   if (!request.terms.when.etags.empty()) request.terms.when.present = true;
@@ -108,8 +133,10 @@ Result<Written> ObjectRequests::on(store::DeleteObject& request, const Call& cal
     if (is_plain(request.terms) && !version) {
       command.payload = std::move(del);
     } else {
-      command.payload = shard::DeleteIf{std::move(del), request.terms.when, request.terms.request,
-                                        version, request.bypasses};
+      shard::DeleteIf with_terms{std::move(del), request.terms.when, request.terms.request, version,
+                                 request.bypasses};
+      with_terms.source = request.terms.source;
+      command.payload = std::move(with_terms);
     }
     return access_.write_object(record, request.key, std::move(command), call);
   });

@@ -16,6 +16,7 @@ class ObjectRequests {
 
   Result<store::Written> on(store::PutObject& request, const store::Call& call);
   Result<store::GotObject> on(store::GetObject& request, const store::Call& call);
+  Result<store::GotObject> on(store::FindSourceId& request, const store::Call& call);
   Result<store::Written> on(store::DeleteObject& request, const store::Call& call);
   Result<store::Written> on(store::SetTags& request, const store::Call& call);
   Result<store::Written> on(store::SetLock& request, const store::Call& call);

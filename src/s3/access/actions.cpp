@@ -6,6 +6,7 @@
 #include "s3/config/acl.h"
 #include "s3/config/lock.h"
 #include "s3/protocol/tags.h"
+#include "s3/protocol/version_id.h"
 #include "s3/routes.h"
 
 namespace drumlin::s3 {
@@ -78,6 +79,9 @@ auth::Access access_for(auth::Principal who, Operation operation, const Target& 
   if (writes && has_acl(headers)) out.also.push_back("s3:PutObjectAcl");
   if (writes && headers.has(kModeHeader)) out.also.push_back("s3:PutObjectRetention");
   if (writes && headers.has(kHoldHeader)) out.also.push_back("s3:PutObjectLegalHold");
+  // A date can be evidence, so only those who could also restore a backup may choose it.
+  if (headers.has(kSourceDateHeader) || headers.has(kSourceIdHeader))
+    out.also.push_back("admin:Backup");
   return out;
 }
 

@@ -3,6 +3,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/text/utc.h"
 #include "s3/access/canonical_users.h"
 #include "s3/body/body.h"
 #include "s3/bucket/list_metadata.h"
@@ -119,10 +120,15 @@ void describe(const XmlNode& node, const shard::ListedKey& item, const Listed& l
     node.text("Key", item.key);
   }
   if (versions) {
-    node.text("VersionId", version_text(item.of ? item.of->id : 0));
+    node.text("VersionId", version_text(item.of ? item.of->id : 0, item.source_id));
     node.boolean("IsLatest", !item.of || item.of->latest);
   }
-  node.time("LastModified", item.modified);
+  // Sync tools compare the milliseconds that the source has listed with the times of files.
+  if (item.source_date) {
+    node.text("LastModified", rfc3339(item.modified));
+  } else {
+    node.time("LastModified", item.modified);
+  }
   const uint64_t owner = item.owner.value_or(listed.page.owner);
   if (item.of && item.of->marker) return owners->describe(node.child("Owner"), owner);
   node.quoted("ETag", item.etag);
@@ -232,10 +238,12 @@ Outcome<Response> list_object_versions(Context& context, const Request& request)
   }
   shard::ListPartition::Versions after;
   if (!version_marker.empty()) {
-    after.after_id = parse_version(version_marker);
-    if (!after.after_id) {
+    if (!is_version_id(version_marker)) {
       return invalid_argument("Invalid version id specified", "version-id-marker", version_marker);
     }
+    DRUMLIN_S3_ASSIGN(after.after_id,
+                      find_version(context.store, context.deadline(), request.target.bucket,
+                                   std::string(key_marker), version_marker));
   }
   DRUMLIN_S3_TRY(fetch(context, position_of(key_marker, listed), listed, after));
   XmlDocument document("ListVersionsResult", kNamespace);
@@ -249,6 +257,7 @@ Outcome<Response> list_object_versions(Context& context, const Request& request)
     root.text("NextKeyMarker", listed.encoded(last.key));
     const auto& version = listed.page.items.back().of;
     if (!last.common_prefix) {
+      // Unlike a source's id, this one marks the place even after the version is deleted.
       root.text("NextVersionIdMarker", version_text(version ? version->id : 0));
     }
   }

@@ -52,7 +52,8 @@ Result<ListedMetadata> read_one(const Context& context, std::string_view bucket,
   store::Call call = context.call();
   if (versions) {
     get.id = item.of ? item.of->id : 0;
-    call.access.in.context = with_version(call.access.in.context, version_text(*get.id));
+    call.access.in.context =
+        with_version(call.access.in.context, version_text(*get.id, item.source_id));
   }
   const auto got = context.store.ask(get, call);
   if (got.is(Code::kPermissionDenied)) return out;

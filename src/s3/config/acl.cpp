@@ -303,7 +303,7 @@ Response show_bucket_acl(const Context& context, const shard::BucketRecord& buck
 }
 
 Outcome<Response> get_object_acl(Context& context, const Request& request) {
-  DRUMLIN_S3_ASSIGN(const auto version, version_asked(request));
+  DRUMLIN_S3_ASSIGN(const auto version, version_asked(context, request.target));
   DRUMLIN_S3_ASSIGN(const FoundAcl found, find_object(context, request, version));
   const std::string_view stored = found.got.object.attributes.acl;
   const std::string& bucket = request.target.bucket;
@@ -321,7 +321,7 @@ Outcome<Response> put_object_acl(Context& context, const Request& request) {
   DRUMLIN_S3_ASSIGN(const BodyPlan plan, plan_body(request, kMaxAclDocument, false));
   DRUMLIN_S3_ASSIGN(const auto memory, acquire_body_bytes(context, plan.size, context.deadline()));
   DRUMLIN_S3_ASSIGN(const Body body, read_body(context, request, plan));
-  DRUMLIN_S3_ASSIGN(const auto version, version_asked(request));
+  DRUMLIN_S3_ASSIGN(const auto version, version_asked(context, request.target));
   DRUMLIN_S3_ASSIGN(const std::string named, acl_in_headers(context, request.head.headers, false));
   if (named.empty() && is_blank(body.bytes)) return ErrorCode::kMissingSecurityHeader;
   const Target& target = request.target;

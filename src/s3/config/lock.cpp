@@ -97,7 +97,7 @@ Outcome<Response> set_lock(const Context& before, const Request& request, bool o
   DRUMLIN_S3_ASSIGN(const Caller caller, admit_lock(before, target, of_hold, lock));
   Context context = before.as(caller);
   DRUMLIN_S3_TRY(must_have_lock(context, request));
-  DRUMLIN_S3_ASSIGN(const auto version, version_asked(request));
+  DRUMLIN_S3_ASSIGN(const auto version, version_asked(context, request.target));
   const auto written = context.ask(store::SetLock{target.bucket, target.key, version, of_hold, lock,
                                                   bypasses_governance(request.head.headers)});
   if (!written.ok()) return bucket_error(written.status(), target.bucket);
@@ -115,7 +115,7 @@ Outcome<Response> set_lock(const Context& before, const Request& request, bool o
 
 Outcome<shard::ObjectLock> lock_now(Context& context, const Request& request) {
   DRUMLIN_S3_TRY(must_have_lock(context, request));
-  DRUMLIN_S3_ASSIGN(const auto version, version_asked(request));
+  DRUMLIN_S3_ASSIGN(const auto version, version_asked(context, request.target));
   const auto got = context.ask(
       store::GetObject{request.target.bucket, request.target.key, false, {}, 0, version});
   if (!got.ok()) return bucket_error(got.status(), request.target.bucket);

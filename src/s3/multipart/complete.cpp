@@ -11,6 +11,7 @@
 #include "s3/body/body.h"
 #include "s3/config/encryption.h"
 #include "s3/config/lifecycle.h"
+#include "s3/config/lock.h"
 #include "s3/multipart/upload.h"
 #include "s3/protocol/attributes.h"
 #include "s3/protocol/conditions.h"
@@ -284,8 +285,10 @@ struct Completing {
         return no_such_upload(request);
       case store::Written::Outcome::kChanged:
         return std::optional<Response>();
+      case store::Written::Outcome::kRetained:
+        return locked_error();
       default:
-        return refused(*written, target.key, condition_name(terms.when));
+        return refused(*written, target.key, condition_name(terms));
     }
   }
 };
@@ -301,6 +304,7 @@ Outcome<Response> complete_upload(Context& context, const Request& request) {
   Completing completing{context, request, upload, {}, plan.checksum.expected, {}};
   plan.checksum.expected.reset();
   DRUMLIN_S3_ASSIGN(completing.terms.when, put_condition(head.headers));
+  DRUMLIN_S3_ASSIGN(completing.terms.source, source_version_of(context, request));
   DRUMLIN_S3_ASSIGN(const auto memory,
                     acquire_body_bytes(context, 4 * plan.size, context.deadline()));
   std::string listed;

@@ -83,7 +83,7 @@ void add_parts(const XmlNode& root, const store::GotObject& got, const Wanted& w
 
 Outcome<Response> get_object_attributes(Context& context, const Request& request) {
   DRUMLIN_S3_ASSIGN(const Wanted wanted, wanted(request.head.headers));
-  DRUMLIN_S3_ASSIGN(const auto version, version_asked(request));
+  DRUMLIN_S3_ASSIGN(const auto version, version_asked(context, request.target));
   DRUMLIN_S3_ASSIGN(const std::string key, customer_key_of(request.head.headers));
   const auto got = context.ask(store::GetObject{request.target.bucket,
                                                 request.target.key,

@@ -29,7 +29,7 @@ constexpr std::string_view kSourceHeader = "x-amz-copy-source";
 Outcome<Target> source_of(const http::Headers& headers) {
   DRUMLIN_S3_ASSIGN(Target source, parse_copy_source(headers.get(kSourceHeader)));
   const auto version = source.query.find("versionId");
-  if (version.has_value() && !parse_version(*version)) {
+  if (version.has_value() && !is_version_id(*version)) {
     return invalid_argument("Invalid version id specified", "versionId", *version);
   }
   return source;
@@ -81,7 +81,7 @@ store::Call call_on_source(const Context& context, const Target& source, auth::A
 
 Check may_read_tags(const Context& context, const Target& source) {
   const auto named = source.query.find("versionId");
-  const auto version = named ? parse_version(*named) : std::nullopt;
+  DRUMLIN_S3_ASSIGN(const auto version, version_asked(context, source));
   const auth::Action get =
       named ? auth::Action("s3:GetObjectVersionTagging") : auth::Action("s3:GetObjectTagging");
   const auto read =
@@ -97,7 +97,7 @@ Outcome<Source> open(Context& context, const Request& request, const Target& tar
   const auto named = target.query.find("versionId");
   store::Call call = call_on_source(context, target, read_action(named.has_value()));
   DRUMLIN_S3_TRY(expect_owner(context, request.head.headers, target, call));
-  const auto version = named.has_value() ? parse_version(*named) : std::nullopt;
+  DRUMLIN_S3_ASSIGN(const auto version, version_asked(context, target));
   DRUMLIN_S3_ASSIGN(const std::string key, customer_key_of(request.head.headers, kSourcePrefix));
   Source out;
   uint64_t room = 0;
@@ -210,7 +210,8 @@ Response result(std::string_view name, std::string_view etag, std::optional<Wall
 }
 
 void add_source_version(const std::optional<shard::NamedVersion>& named, http::Headers& headers) {
-  if (named) headers.append("x-amz-copy-source-version-id", version_text(named->id));
+  if (named)
+    headers.append("x-amz-copy-source-version-id", version_text(named->id, named->source_id));
 }
 
 Outcome<shard::Pairs> tags_for(const http::Headers& headers,

@@ -10,14 +10,17 @@ Outcome<Response> delete_object(Context& context, const Request& request) {
   const std::string& key = request.target.key;
   store::WriteTerms terms;
   DRUMLIN_S3_ASSIGN(terms.when, delete_condition(request.head.headers));
-  DRUMLIN_S3_ASSIGN(const auto version, version_asked(request));
+  DRUMLIN_S3_ASSIGN(const auto version, version_asked(context, request.target));
+  DRUMLIN_S3_ASSIGN(terms.source, source_version_of(context, request));
   const std::string named(request.target.query.get("versionId"));
-  terms.request = request_digest(request, key, terms.when, named);
+  terms.request =
+      request_digest(request, key, terms.when, named + source_version_text(request.head.headers));
   const auto written = context.ask(store::DeleteObject{request.target.bucket, key, terms, version,
                                                        bypasses_governance(request.head.headers)});
   if (!written.ok()) return bucket_error(written.status(), request.target.bucket);
   if (written->outcome == store::Written::Outcome::kRetained) return locked_error();
   if (written->outcome != store::Written::Outcome::kDone) {
+    if (terms.source.any() && !terms.when.any()) return refused(*written, key, kSourceIdHeader);
     return refused_delete(*written, key, named, terms.when);
   }
   Response response;

@@ -28,13 +28,18 @@ constexpr std::string_view kAtomicHeader = "x-drumlin-atomic";
 
 struct Entry {
   std::string key;
-  std::optional<uint64_t> version = {};  // which one is meant; else the present object
-  std::string version_id = {};           // as the client names it
+  std::string version_id = {};           // as the client names it; empty: the present object
   std::optional<std::string> etag = {};  // of its condition, as the client names it
   std::optional<shard::NamedVersion> deleted = {};
   store::WriteTerms terms;
   std::optional<Error> error;
 };
+
+// Drumlin's own ids are also accepted in upper case.
+std::string shown_id(const Entry& entry) {
+  const auto own = parse_version(entry.version_id);
+  return own ? version_text(*own) : entry.version_id;
+}
 
 struct Batch {
   std::vector<Entry> entries;
@@ -51,9 +56,8 @@ Outcome<Entry> read_object(const XmlElement& object) {
       entry.key = child.text;
     } else if (child.name == "VersionId") {
       if (child.text.empty()) continue;
-      entry.version = parse_version(child.text);
       entry.version_id = child.text;
-      if (!entry.version) entry.error = ErrorCode::kNoSuchVersion;
+      if (!is_version_id(child.text)) entry.error = ErrorCode::kNoSuchVersion;
     } else if (child.name == "ETag") {
       etag = child.text;
       entry.etag = child.text;
@@ -81,8 +85,7 @@ Outcome<Batch> parse(const Request& request, std::string_view body) {
       continue;
     }
     DRUMLIN_S3_ASSIGN(Entry entry, read_object(child));
-    const std::string version = entry.version ? version_text(*entry.version) : std::string();
-    entry.terms.request = request_digest(request, entry.key, entry.terms.when, version);
+    entry.terms.request = request_digest(request, entry.key, entry.terms.when, entry.version_id);
     out.entries.push_back(std::move(entry));
   }
   if (out.entries.empty() || out.entries.size() > kMaxObjects) return ErrorCode::kMalformedXml;
@@ -95,18 +98,25 @@ struct Work {
     Entry& entry = entries[i];
     if (entry.error.has_value()) return;
     store::Call own = call;
-    own.access.action = delete_action(entry.version.has_value());
-    if (entry.version) {
-      own.access.in.context = with_version(own.access.in.context, version_text(*entry.version));
+    std::optional<uint64_t> version;
+    if (!entry.version_id.empty()) {
+      const auto found = find_version(store, call.deadline, bucket, entry.key, entry.version_id);
+      if (!found.ok()) {
+        entry.error = found.error();
+        return;
+      }
+      version = *found;
+      own.access.in.context = with_version(own.access.in.context, shown_id(entry));
     }
+    own.access.action = delete_action(version.has_value());
     if (entry.etag) {
       own.access.in.context =
           with_value(own.access.in.context, auth::PolicyKey::kIfMatch, *entry.etag);
     }
     // Whether a condition holds tells something of the object.
     if (entry.terms.when.any()) own.access.also.push_back(read_action(false));
-    const auto written = store.ask(
-        store::DeleteObject{bucket, entry.key, entry.terms, entry.version, bypasses}, own);
+    const auto written =
+        store.ask(store::DeleteObject{bucket, entry.key, entry.terms, version, bypasses}, own);
     if (!written.ok()) {
       entry.error = bucket_error(written.status(), bucket);
     } else if (written->outcome == store::Written::Outcome::kRetained) {
@@ -155,7 +165,8 @@ void delete_together(Context& context, const Request& request, const shard::Buck
                      std::vector<Entry>& entries) {
   for (Entry& entry : entries) {
     const bool only_one = bucket.versioning() == shard::Versioning::kNever;
-    if (!entry.version || entry.error || (only_one && *entry.version == 0)) continue;
+    if (entry.version_id.empty() || entry.error || (only_one && entry.version_id == "null"))
+      continue;
     entry.error = Error(ErrorCode::kNotImplemented,
                         "Versions cannot be deleted all or none: leave out x-drumlin-atomic.");
   }
@@ -198,10 +209,10 @@ void describe_error(const Entry& entry, const Error& error, const XmlNode& node)
 
 void describe_deleted(const Entry& entry, const XmlNode& node) {
   node.text("Key", entry.key);
-  if (entry.version) node.text("VersionId", version_text(*entry.version));
+  if (!entry.version_id.empty()) node.text("VersionId", shown_id(entry));
   if (!entry.deleted || !entry.deleted->marker) return;
   node.boolean("DeleteMarker", true);
-  node.text("DeleteMarkerVersionId", version_text(entry.deleted->id));
+  node.text("DeleteMarkerVersionId", version_text(entry.deleted->id, entry.deleted->source_id));
 }
 
 Response report(std::vector<Entry> entries, bool quiet) {

@@ -295,7 +295,7 @@ Check add_tags_if_asked(const Context& context, const Request& request, const As
 Outcome<Response> answer(Context& context, const Request& request, bool with_body) {
   DRUMLIN_S3_TRY(refuse_anonymous_overrides(context.caller, request));
   DRUMLIN_S3_ASSIGN(Asked asked, asked_for(request));
-  DRUMLIN_S3_ASSIGN(asked.version, version_asked(request));
+  DRUMLIN_S3_ASSIGN(asked.version, version_asked(context, request.target));
   DRUMLIN_S3_ASSIGN(asked.customer_key, customer_key_of(request.head.headers));
   const auto fetch_it = [&] {
     return with_body ? fetch(context, request, asked) : fetch_head(context, request, asked);

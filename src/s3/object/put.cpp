@@ -36,8 +36,9 @@ struct Putting {
 
   void describe(Digests digests) {
     add_digests(std::move(digests), attributes, headers);
-    terms.request =
-        request_digest(request, request.target.key, terms.when, content_of(attributes, encryption));
+    terms.request = request_digest(
+        request, request.target.key, terms.when,
+        content_of(attributes, encryption) + source_version_text(request.head.headers));
   }
 
   Outcome<Result<store::Written>> whole() {
@@ -75,6 +76,7 @@ Outcome<Response> put_object(Context& context, const Request& request) {
   store::WriteTerms terms;
   if (request.form != nullptr) terms.means = shard::Author::Means::kForm;
   DRUMLIN_S3_ASSIGN(terms.when, put_condition(request.head.headers));
+  DRUMLIN_S3_ASSIGN(terms.source, source_version_of(context, request));
   const uint64_t most = context.settings.large_bodies ? context.settings.max_put_bytes
                                                       : context.settings.max_body_bytes;
   DRUMLIN_S3_ASSIGN(const BodyPlan plan, plan_body(request, most, true));
@@ -84,8 +86,9 @@ Outcome<Response> put_object(Context& context, const Request& request) {
   const bool large = context.settings.large_bodies && plan.size > context.settings.inline_bytes;
   DRUMLIN_S3_ASSIGN(const auto written, large ? putting.in_chunks() : putting.whole());
   if (!written.ok()) return bucket_error(written.status(), request.target.bucket);
+  if (written->outcome == store::Written::Outcome::kRetained) return locked_error();
   if (written->outcome != store::Written::Outcome::kDone) {
-    return refused(*written, request.target.key, condition_name(putting.terms.when));
+    return refused(*written, request.target.key, condition_name(putting.terms));
   }
   Response response;
   response.headers = std::move(putting.headers);

@@ -22,7 +22,7 @@ Response done(const Request& request, int status, uint64_t version,
 
 // The object, or that version of it, whose tags are meant.
 Outcome<store::GotObject> find_tagged(Context& context, const Request& request) {
-  DRUMLIN_S3_ASSIGN(const auto version, version_asked(request));
+  DRUMLIN_S3_ASSIGN(const auto version, version_asked(context, request.target));
   auto got = context.ask(
       store::GetObject{request.target.bucket, request.target.key, false, {}, 0, version});
   if (!got.ok()) return bucket_error(got.status(), request.target.bucket);
@@ -33,7 +33,7 @@ Outcome<store::GotObject> find_tagged(Context& context, const Request& request) 
 Outcome<Response> set_tags(Context& context, const Request& request, shard::Pairs tags,
                            int status) {
   const Target& target = request.target;
-  DRUMLIN_S3_ASSIGN(const auto version, version_asked(request));
+  DRUMLIN_S3_ASSIGN(const auto version, version_asked(context, request.target));
   store::Call call = context.call();
   call.access.in.context = with_new_tags(call.access.in.context, tags);
   const auto written =

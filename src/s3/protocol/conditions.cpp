@@ -8,6 +8,7 @@
 #include "base/text/text.h"
 #include "http/date.h"
 #include "s3/protocol/operations.h"
+#include "s3/protocol/version_id.h"
 
 namespace drumlin::s3 {
 namespace {
@@ -138,6 +139,10 @@ std::string_view condition_name(const shard::Precondition& when) {
   if (when.absent || !when.other_than.empty()) return "If-None-Match";
   if (when.present || !when.etags.empty()) return "If-Match";
   return when.size ? kIfMatchSize : kIfMatchTime;
+}
+
+std::string_view condition_name(const store::WriteTerms& terms) {
+  return terms.source.any() && !terms.when.any() ? kSourceIdHeader : condition_name(terms.when);
 }
 
 }  // namespace drumlin::s3

@@ -53,5 +53,6 @@ Error refused(const store::Written& written, std::string_view key, std::string_v
 Error refused_delete(const store::Written& written, std::string_view key,
                      std::string_view version_id, const shard::Precondition& when);
 std::string_view condition_name(const shard::Precondition& when);
+std::string_view condition_name(const store::WriteTerms& terms);
 
 }  // namespace drumlin::s3

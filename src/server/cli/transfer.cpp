@@ -32,6 +32,12 @@ CLI::Option* add_source_flags(CLI::App& command, ImportCommand& own) {
                   "the file that records what was copied; default: " + own.state)
       ->type_name("FILE")
       ->needs(from);
+  command
+      .add_option("--iam", own.iam,
+                  "also create the users, keys, groups and policies in this archive of `mc admin "
+                  "cluster iam export`")
+      ->type_name("FILE")
+      ->needs(from);
   command.add_flag("--delete", own.remove, "delete copies whose original was deleted")->needs(from);
   command.add_option("--verify", own.verify, "what is compared at the end; default: metadata")
       ->check(CLI::IsMember({"listing", "metadata", "content"}))

@@ -2,6 +2,9 @@
 
 #include <fmt/format.h>
 
+#include "host/host.h"
+#include "minio/iam_export.h"
+#include "server/data/iam_import.h"
 #include "server/data/local_files.h"
 #include "server/data/long_command.h"
 #include "server/shell/units.h"
@@ -76,6 +79,16 @@ Status import_from_file(Runtime& runtime, const Settings& settings, const Import
   return {Code::kFailedPrecondition, "some keys were not imported: see the lines above"};
 }
 
+Result<minio::Identities> read_identities(Runtime& runtime, const std::string& path,
+                                          const transfer::Remote& source) {
+  DRUMLIN_ASSIGN(const std::string archive, host::read_file(path));
+  auto read =
+      minio::read_iam_export(archive, source.credentials.access_key, runtime.clock().wall());
+  if (read.ok()) return read;
+  return bad_input(fmt::format("{}: {}. Create it with: mc admin cluster iam export ALIAS", path,
+                               transfer::printable(read.status().message())));
+}
+
 Status import_from_server(Runtime& runtime, const Settings& settings, const ImportCommand& command,
                           Cancellation& signalled, transfer::MirrorCounts& counts) {
   transfer::MirrorOptions options;
@@ -95,6 +108,16 @@ Status import_from_server(Runtime& runtime, const Settings& settings, const Impo
   auto values = transfer::recover_journal(*file);
   if (!values.ok()) return values.status().with_context(command.state);
   transfer::Journal journal(runtime, *file, std::move(*values));
+  options.has_users = !command.iam.empty();
+  if (options.has_users) {
+    DRUMLIN_ASSIGN(const auto identities, read_identities(runtime, command.iam, remote));
+    DRUMLIN_TRY(import_identities(runtime, settings, identities.declaration, source.url(), journal,
+                                  command.overwrite));
+    for (const std::string& what : identities.left_out) {
+      counts.not_copied.push_back(transfer::printable(what));
+      if (command.follow) print_notice("not copied: " + counts.not_copied.back());
+    }
+  }
   transfer::KmsKeys kms_keys(clients->s3, print_notice);
   return transfer::mirror({source, clients->s3, journal, kms_keys, options, counts});
 }
@@ -126,14 +149,17 @@ int run_import(const Settings& settings, const ImportCommand& command) {
 
 int run_import_from_s3(const Settings& settings, const ImportCommand& command) {
   transfer::MirrorCounts counts;
+  const Clock* clock = nullptr;
   LongCommand task;
   task.run = [&](Runtime& runtime, Cancellation& signalled) {
+    clock = &runtime.clock();
     return import_from_server(runtime, settings, command, signalled, counts);
   };
   task.progress = [&] {
-    return fmt::format("{} versions copied ({}), {} updated, {} deleted; {} keys compared",
+    return fmt::format("{} versions copied ({}), {} updated, {} deleted; {} keys compared{}",
                        counts.copied, format_bytes(counts.bytes), counts.updated, counts.removed,
-                       counts.pass.keys);
+                       counts.pass.keys,
+                       counts.compared ? "; " + transfer::describe_lag(counts, clock->now()) : "");
   };
   task.how_to_resume = "Repeat the command to continue";
   task.handles_signal = command.follow;

@@ -30,6 +30,7 @@ struct ImportCommand {
   // From another server.
   RemoteFlags source;
   std::vector<std::string> buckets;
+  std::string iam;  // the archive of `mc admin cluster iam export`; empty: none
   std::string state = "drumlin-import.state";
   std::string verify = "metadata";
   bool remove = false;

@@ -30,7 +30,8 @@ int run_long_command(const LongCommand& command) {
     std::string shown = progress();
     for (Wake wake = Wake::kTimeout; wake == Wake::kTimeout && !result;) {
       wake = ended->wait(after(runtime.clock(), 10s), interruption);
-      if (std::exchange(shown, progress()) != progress()) print_notice(shown);
+      const std::string now = progress();
+      if (std::exchange(shown, now) != now) print_notice(now);
     }
     if (result) return result->ok() ? 0 : print_error(*result);
     print_notice("interrupted. " + command.how_to_resume);

@@ -89,7 +89,8 @@ Status record_events(Context& c) {
     }
     if (of_present && change.before) {
       const ObjectRecord& was = *change.before;
-      event.before = FormerObject{was.version, was.id, was.attributes.etag, was.size};
+      event.before =
+          FormerObject{was.version, was.id, was.attributes.etag, was.size, was.source_id};
     }
     if (c.state.level >= kEventDetails) add_details(change, event);
     if (row->capture.consumed) event.serial = ++row->capture.count;

@@ -22,6 +22,7 @@ void fields(A& a, Eras& v) {
 template <typename A>
 void fields(A& a, FormerObject& v) {
   a(v.version, v.id, v.etag, v.size);
+  a.added(1, v.source_id, kImports);
 }
 template <typename A>
 void fields(A& a, Event& v) {

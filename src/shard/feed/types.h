@@ -28,6 +28,7 @@ struct FormerObject {
   uint64_t id = 0;  // as ObjectRecord::id
   std::string etag;
   uint64_t size = 0;
+  std::string source_id = {};
   bool operator==(const FormerObject&) const = default;
 };
 

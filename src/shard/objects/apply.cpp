@@ -39,6 +39,13 @@ WallTime whole_seconds(WallTime time) {
   return WallTime(std::chrono::floor<std::chrono::seconds>(time.time_since_epoch()));
 }
 
+// Whether `before` counts as replaced now, and not at the date of its successor. An imported
+// successor's date is when the source replaced it, unless the dates are out of order.
+bool is_backdated(const NewVersion& as, std::optional<WallTime> date, const Found& before) {
+  if (!date) return false;
+  return !as.source_date || (before && *date < before->modified);
+}
+
 }  // namespace
 
 Status release(Context& c, const Stored& bytes) {
@@ -107,7 +114,7 @@ bool may_change(const ObjectRecord& object, Versioning versioning) {
 Status write_object(Context& c, const ObjectName& name, Found before, ObjectAttributes attributes,
                     const Stored& stored, const NewVersion& as) {
   DRUMLIN_ASSIGN(const uint64_t id,
-                 displace_present(c, name, before, as, stored.modified.has_value()));
+                 displace_present(c, name, before, as, is_backdated(as, stored.modified, before)));
   Change& change = c.applied.changes.emplace_back();
   change = {Change::What::kObjectWritten,
             name.bucket,
@@ -129,6 +136,7 @@ Status write_object(Context& c, const ObjectName& name, Found before, ObjectAttr
   record.version = as.version;
   record.id = id;
   if (id == 0) record.rank = as.rank;
+  note_source(c, name, as, record);
   record.modified = stored.modified.value_or(c.date());
   record.expires = expiry_of(c, record.attributes, stored.modified);
   c.write(c.keys.object(name.incarnation, name.key), record);
@@ -138,7 +146,8 @@ Status write_object(Context& c, const ObjectName& name, Found before, ObjectAttr
 
 Status remove_object(Context& c, const ObjectName& name, Found before, const NewVersion& as) {
   c.state.last_delete = c.version();
-  DRUMLIN_ASSIGN(const uint64_t id, displace_present(c, name, before, as));
+  const bool backdated = as.source_date && is_backdated(as, as.marked, before);
+  DRUMLIN_ASSIGN(const uint64_t id, displace_present(c, name, before, as, backdated));
   Found kept;
   if (as.versioning != Versioning::kNever) kept = add_marker(c, name, id, as);
   const auto marker = named_by(as, true);
@@ -178,9 +187,43 @@ void update_metadata(Context& c, const ObjectName& name, ObjectRecord before, Ob
 
 namespace {
 
-Result<Reply> put_object(Context& c, const Put& put, Found before, ObjectAttributes attributes,
-                         const Stored& stored) {
-  DRUMLIN_ASSIGN(const NewVersion as, new_version(c, put.bucket));
+// Whether a new version can have the id that `source` asks for.
+Result<Reply> judge_source(const Context& c, const ObjectName& name, const SourceVersion& source) {
+  if (source.id.empty() && !source.null) return done(0);
+  DRUMLIN_ASSIGN(const Versioning versioning, versioning_of(c, name.bucket));
+  const Reply impossible = unmet(Code::kFailedPrecondition, c.state.last_delete);
+  if (versioning != Versioning::kEnabled || (source.null && !source.id.empty())) return impossible;
+  if (!source.null) {
+    DRUMLIN_ASSIGN(const auto taken,
+                   find_source_id(c.rows, c.keys, name.incarnation, name.key, source.id));
+    return taken ? impossible : done(0);
+  }
+  DRUMLIN_ASSIGN(const auto null, find_version(c.rows, c.keys, name.incarnation, name.key, 0));
+  if (!null || may_delete(null->version.object.attributes.lock, c.date(), false)) return done(0);
+  return reply_of(Code::kPermissionDenied, Detail::kRetained, null->version.object.version);
+}
+
+// REQUIRES: judge_source() has allowed it.
+Result<NewVersion> new_version_from(const Context& c, const std::string& bucket,
+                                    const SourceVersion& source) {
+  DRUMLIN_ASSIGN(NewVersion as, new_version(c, bucket));
+  if (source.null) as.versioning = Versioning::kSuspended;
+  as.marked = source.modified;
+  as.source_id = source.id;
+  as.source_date = source.modified.has_value();
+  return as;
+}
+
+Result<Reply> put_object(Context& c, const Put& put, const SourceVersion& source, Found before,
+                         ObjectAttributes attributes, Stored stored) {
+  DRUMLIN_ASSIGN(const NewVersion as, new_version_from(c, put.bucket, source));
+  stored.modified = source.modified;
+  // The sender's time to live counts from now, and the stored one from the object's date.
+  if (source.modified && attributes.ttl_ms != 0) {
+    const int64_t age_ms = to_ms(c.state.time.instant - *source.modified);
+    attributes.ttl_ms = static_cast<uint64_t>(
+        std::max<int64_t>(1, static_cast<int64_t>(attributes.ttl_ms) + age_ms));
+  }
   DRUMLIN_TRY(
       write_object(c, ObjectName::of(put), std::move(before), std::move(attributes), stored, as));
   Reply reply = done(c.version());
@@ -189,10 +232,10 @@ Result<Reply> put_object(Context& c, const Put& put, Found before, ObjectAttribu
 }
 
 // Writes an object whose body is in the entry.
-Result<Reply> put_inline(Context& c, const Put& put, Found before) {
+Result<Reply> put_inline(Context& c, const Put& put, const SourceVersion& source, Found before) {
   const BodyId id = c.new_inline_body();
-  DRUMLIN_ASSIGN(Reply reply,
-                 put_object(c, put, std::move(before), put.attributes, {put.body.size(), id}));
+  DRUMLIN_ASSIGN(Reply reply, put_object(c, put, source, std::move(before), put.attributes,
+                                         {put.body.size(), id}));
   if (!put.body.empty()) {
     c.applied.bodies.push_back({true, id, put.body, put.body.size(), put.bucket + "/" + put.key});
   }
@@ -207,11 +250,16 @@ Result<Reply> put_if(Context& c, const PutIf& put, Write&& write) {
   DRUMLIN_ASSIGN(Found before, read_object(c, ObjectName::of(put)));
   Reply verdict = judge(c, put.when, before);
   if (verdict.code != Code::kOk) return verdict;
+  DRUMLIN_ASSIGN(verdict, judge_source(c, ObjectName::of(put), put.source));
+  if (verdict.code != Code::kOk) return verdict;
   return write(std::move(before));
 }
 
-Result<Reply> delete_object(Context& c, const Delete& del, Found before) {
-  DRUMLIN_ASSIGN(const NewVersion as, new_version(c, del.bucket));
+Result<Reply> delete_object(Context& c, const Delete& del, const SourceVersion& source,
+                            Found before) {
+  DRUMLIN_ASSIGN(const Reply verdict, judge_source(c, ObjectName::of(del), source));
+  if (verdict.code != Code::kOk) return verdict;
+  DRUMLIN_ASSIGN(const NewVersion as, new_version_from(c, del.bucket, source));
   DRUMLIN_TRY(remove_object(c, ObjectName::of(del), std::move(before), as));
   Reply reply = done(c.version());
   reply.named = named_by(as, true);
@@ -257,11 +305,12 @@ Result<Reply> apply(Context& c, const Put& put) {
   DRUMLIN_ASSIGN(const Detail why, c.refuse_write(put.bucket, put.incarnation, put.epoch));
   if (why != Detail::kNone) return refused(why);
   DRUMLIN_ASSIGN(Found before, read_object(c, ObjectName::of(put)));
-  return put_inline(c, put, std::move(before));
+  return put_inline(c, put, {}, std::move(before));
 }
 
 Result<Reply> apply(Context& c, const PutIf& put) {
-  return put_if(c, put, [&](Found before) { return put_inline(c, put, std::move(before)); });
+  return put_if(c, put,
+                [&](Found before) { return put_inline(c, put, put.source, std::move(before)); });
 }
 
 Result<Reply> apply(Context& c, const PutLarge& put) {
@@ -270,7 +319,7 @@ Result<Reply> apply(Context& c, const PutLarge& put) {
     if (!taken) return refused(Detail::kNoBody);
     const BodyId body{c.keys.shard(), put.large.number, BodyKind::kLarge, 0};
     const uint64_t size = put.large.clear_size(!put.attributes.seal.empty());
-    return put_object(c, put, std::move(before), put.attributes, {size, body});
+    return put_object(c, put, put.source, std::move(before), put.attributes, {size, body});
   });
 }
 
@@ -285,6 +334,7 @@ Result<Reply> apply(Context& c, const ReplaceMetadata& replace_metadata) {
     record.attributes.seal = before->attributes.seal;  // of the bytes, which stay
     record.attributes.terms = before->attributes.terms;
     record.modified = c.date();
+    record.source_date = false;
     record.expires = expiry_of(c, record.attributes);
     record.version = c.version();
     update_metadata(c, ObjectName::of(replace_metadata), std::move(*before), std::move(record),
@@ -319,7 +369,7 @@ Result<Reply> edit_object(Context& c, const Set& set, Change::Aspect aspect, Edi
   DRUMLIN_CHECK(record.body == found->version.object.body && record.id == found->version.object.id);
   record.version = c.version();
   Reply reply = done(c.version());
-  if (versioning != Versioning::kNever) reply.named = NamedVersion{record.id, false};
+  if (versioning != Versioning::kNever) reply.named = NamedVersion::of(record, false);
   if (found->rank) {
     keep_rank(c, record, *found->rank);
     c.write(c.keys.version(set.incarnation, set.key, *found->rank), KeptVersion{record, false});
@@ -405,7 +455,8 @@ Result<Reply> apply(Context& c, const CompleteUpload& complete) {
     ObjectAttributes attributes = std::move(upload->attributes);
     attributes.etag = complete.attributes.etag;
     attributes.checksums = complete.attributes.checksums;
-    return put_object(c, complete, std::move(before), std::move(attributes), stored);
+    return put_object(c, complete, complete.source, std::move(before), std::move(attributes),
+                      stored);
   });
 }
 
@@ -415,7 +466,7 @@ Result<Reply> apply(Context& c, const Delete& del) {
   DRUMLIN_ASSIGN(const Detail why, c.refuse_write(del.bucket, del.incarnation, del.epoch));
   if (why != Detail::kNone) return refused(why);
   DRUMLIN_ASSIGN(Found before, read_object(c, ObjectName::of(del)));
-  return delete_object(c, del, std::move(before));
+  return delete_object(c, del, {}, std::move(before));
 }
 
 // A missing object meets every condition except `present`: the client wants it deleted anyway.
@@ -428,7 +479,7 @@ Result<Reply> apply(Context& c, const DeleteIf& del) {
   if (before && !holds(del.when, *before)) {
     return unmet(Code::kFailedPrecondition, before->version);
   }
-  return delete_object(c, del, std::move(before));
+  return delete_object(c, del, del.source, std::move(before));
 }
 
 }  // namespace drumlin::shard

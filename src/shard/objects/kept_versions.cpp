@@ -28,6 +28,11 @@ void add_kept(Context& c, const ObjectName& name, const KeptVersion& kept) {
   c.rows.put(c.keys.null_version(name.incarnation, name.key), std::move(where));
 }
 
+void forget_source(Context& c, const ObjectName& name, const ObjectRecord& object) {
+  if (object.source_id.empty()) return;
+  c.rows.remove(c.keys.source_id(name.incarnation, name.key, object.source_id));
+}
+
 Status drop_kept(Context& c, const ObjectName& name, const FoundVersion& found) {
   const ObjectRecord& object = found.version.object;
   if (!found.version.marker) {
@@ -35,6 +40,7 @@ Status drop_kept(Context& c, const ObjectName& name, const FoundVersion& found) 
     DRUMLIN_TRY(count_kept(c, name, object, -1));
   }
   c.rows.remove(row_of(c, name, *found.rank));
+  forget_source(c, name, object);
   if (object.id == 0) c.rows.remove(c.keys.null_version(name.incarnation, name.key));
   return {};
 }
@@ -48,7 +54,7 @@ Result<Versioning> versioning_of(const Context& c, const std::string& bucket) {
 
 std::optional<NamedVersion> named_by(const NewVersion& as, bool marker) {
   if (as.versioning == Versioning::kNever) return std::nullopt;
-  return NamedVersion{as.id(), marker};
+  return NamedVersion{as.id(), marker, as.source_id};
 }
 
 Result<uint64_t> displace_present(Context& c, const ObjectName& name, const FoundObject& before,
@@ -65,12 +71,23 @@ Result<uint64_t> displace_present(Context& c, const ObjectName& name, const Foun
   if (!before) return id;
   if (as.versioning == Versioning::kNever || replaces) {
     DRUMLIN_TRY(retire(c, name, *before));
+    forget_source(c, name, *before);
   } else {
     const bool dated = backdated && c.state.level >= kSafeExpiry;
     add_kept(c, name, {*before, false, dated ? c.date() : WallTime()});
     DRUMLIN_TRY(count_kept(c, name, *before, 1));
   }
   return id;
+}
+
+void note_source(Context& c, const ObjectName& name, const NewVersion& as, ObjectRecord& object) {
+  object.source_date = as.source_date;
+  if (as.source_id.empty()) return;
+  DRUMLIN_CHECK(object.id != 0, "a null version has no other id");
+  object.source_id = as.source_id;
+  std::string id;
+  Writer(id).u64(object.id);
+  c.rows.put(c.keys.source_id(name.incarnation, name.key, as.source_id), std::move(id));
 }
 
 ObjectRecord add_marker(Context& c, const ObjectName& name, uint64_t id, const NewVersion& as) {
@@ -82,6 +99,7 @@ ObjectRecord add_marker(Context& c, const ObjectName& name, uint64_t id, const N
   marker.object.version = as.version;
   if (id == 0) marker.object.rank = as.rank;
   marker.object.modified = as.marked.value_or(c.date());
+  note_source(c, name, as, marker.object);
   add_kept(c, name, marker);
   return marker.object;
 }
@@ -90,7 +108,7 @@ Result<std::optional<NamedVersion>> remove_version(Context& c, const ObjectName&
                                                    uint64_t id) {
   DRUMLIN_ASSIGN(auto found, find_version(c.rows, c.keys, name.incarnation, name.key, id));
   if (!found) return std::optional<NamedVersion>();
-  const NamedVersion removed{id, found->version.marker};
+  const NamedVersion removed = NamedVersion::of(found->version.object, found->version.marker);
   const auto add_change = [&](FoundObject was, FoundObject is) {
     c.applied.changes.push_back({Change::What::kVersionDeleted, name.bucket, name.incarnation,
                                  name.key, c.version(), std::move(was), std::move(is), removed});
@@ -107,6 +125,7 @@ Result<std::optional<NamedVersion>> remove_version(Context& c, const ObjectName&
     DRUMLIN_CHECK(!removed.marker, "a marker is never the present object");
     before = std::move(found->version.object);
     DRUMLIN_TRY(retire(c, name, *before));
+    forget_source(c, name, *before);
     c.rows.remove(c.keys.object(name.incarnation, name.key));
     c.state.last_delete = c.version();
   }

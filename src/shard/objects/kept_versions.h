@@ -18,6 +18,8 @@ std::optional<NamedVersion> named_by(const NewVersion& as, bool marker);
 // caller writes or removes the row of the present object.
 Result<uint64_t> displace_present(Context& c, const ObjectName& name, const FoundObject& before,
                                   const NewVersion& as, bool backdated = false);
+// Gives a new version the source's id and date flag of `as`. REQUIRES: it has its own id.
+void note_source(Context& c, const ObjectName& name, const NewVersion& as, ObjectRecord& object);
 ObjectRecord add_marker(Context& c, const ObjectName& name, uint64_t id, const NewVersion& as);
 
 // Deletes one version permanently. The latest remaining version becomes the present object, unless

@@ -79,7 +79,7 @@ ListedKey listed_prefix(std::string_view prefix, Arena& texts) {
 }
 
 size_t bytes_of(const ListedKey& item) {
-  return sizeof(ListedKey) + item.key.size() + item.etag.size();
+  return sizeof(ListedKey) + item.key.size() + item.etag.size() + item.source_id.size();
 }
 
 Result<Detail> refuse_read(const Source& from, const std::string& bucket, uint64_t incarnation,
@@ -143,7 +143,7 @@ Result<std::string> answer(const Source& from, const GetOutcome& get) {
 namespace {
 
 void show(KeptVersion version, GetObjectReply& reply) {
-  reply.named = NamedVersion{version.object.id, version.marker};
+  reply.named = NamedVersion::of(version.object, version.marker);
   if (version.marker) {
     reply.marked = version.object.modified;
   } else {
@@ -158,6 +158,12 @@ Result<std::string> answer(const Source& from, const GetObject& get) {
   DRUMLIN_ASSIGN(reply.detail, refuse_read(from, get.bucket, get.incarnation, get.epoch));
   if (reply.detail == Detail::kStaleBucket) {
     reply.code = Code::kAborted;
+    return encode(reply);
+  }
+  if (!get.source_id.empty()) {
+    DRUMLIN_ASSIGN(const auto id,
+                   find_source_id(from.view, from.keys, get.incarnation, get.key, get.source_id));
+    if (id) reply.named = NamedVersion{*id, false, get.source_id};
     return encode(reply);
   }
   if (get.held) {
@@ -177,7 +183,7 @@ Result<std::string> answer(const Source& from, const GetObject& get) {
   const BucketRow* const row = from.buckets.find(get.bucket);
   if (row == nullptr || row->versioning == Versioning::kNever) return encode(reply);
   if (reply.object) {
-    reply.named = NamedVersion{reply.object->id, false};
+    reply.named = NamedVersion::of(*reply.object, false);
   } else {
     DRUMLIN_ASSIGN(auto marker, latest_kept(from.view, from.keys, get.incarnation, get.key));
     if (marker) show(std::move(marker->version), reply);

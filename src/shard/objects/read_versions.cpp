@@ -103,6 +103,7 @@ class VersionLister {
     const ListedVersion of{object.id, rank_of(object), false, true};
     present_->next();
     ListedKey item = listed(key, object, texts);
+    item.source_id = texts.copy(object.source_id);
     item.of = of;
     return item;
   }
@@ -114,6 +115,7 @@ class VersionLister {
     kept_->next();
     ListedKey item = listed(key, kept.object, texts);
     item.replaced = kept.replaced;
+    item.source_id = texts.copy(kept.object.source_id);
     item.of = of;
     return item;
   }

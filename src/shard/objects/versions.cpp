@@ -32,6 +32,14 @@ Result<std::optional<FoundVersion>> find_version(const kv::View& view, const Key
   return kept_at(view, keys, incarnation, key, Reader(*rank).u64());
 }
 
+Result<std::optional<uint64_t>> find_source_id(const kv::View& view, const Keys& keys,
+                                               uint64_t incarnation, const std::string& key,
+                                               std::string_view source_id) {
+  DRUMLIN_ASSIGN(const auto id, view.get(keys.source_id(incarnation, key, source_id)));
+  if (!id) return std::optional<uint64_t>();
+  return std::optional(Reader(*id).u64());
+}
+
 Result<std::optional<FoundVersion>> latest_kept(const kv::View& view, const Keys& keys,
                                                 uint64_t incarnation, const std::string& key) {
   const std::string rows = keys.versions_of(incarnation, key);

@@ -6,7 +6,10 @@
 //
 // A version's id is the version of the entry that made it (time/eras.h), plus
 // BucketRow::rank_offset. Versions written while versioning was not enabled share the id 0, "null",
-// so a key has at most one of them. Internal to the room.
+// so a key has at most one of them.
+//
+// An imported version can also have the id that its source gave it. A row maps that to its own id,
+// which is the only one that commands use. Internal to the room.
 #pragma once
 
 #include <cstdint>
@@ -43,6 +46,10 @@ struct FoundVersion {
 Result<std::optional<FoundVersion>> find_version(const kv::View& view, const Keys& keys,
                                                  uint64_t incarnation, const std::string& key,
                                                  uint64_t id);
+// The id of the version that has this ObjectRecord::source_id.
+Result<std::optional<uint64_t>> find_source_id(const kv::View& view, const Keys& keys,
+                                               uint64_t incarnation, const std::string& key,
+                                               std::string_view source_id);
 // The latest noncurrent version or delete marker.
 Result<std::optional<FoundVersion>> latest_kept(const kv::View& view, const Keys& keys,
                                                 uint64_t incarnation, const std::string& key);

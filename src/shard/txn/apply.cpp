@@ -98,10 +98,11 @@ void describe(Context& c, const ObjectName& name, ObjectRecord before,
   after.attributes.seal = before.attributes.seal;  // of the bytes, which stay
   after.attributes.terms = before.attributes.terms;
   after.modified = c.date();
+  after.source_date = false;
   after.version = as.version;
   const auto named = as.versioning == Versioning::kNever
                          ? std::nullopt
-                         : std::optional(NamedVersion{after.id, false});
+                         : std::optional(NamedVersion::of(after, false));
   update_metadata(c, name, std::move(before), std::move(after), named, Change::Aspect::kAll);
 }
 

@@ -34,6 +34,8 @@ void fields(A& a, LargePiece& v) {
 template <typename A>
 void fields(A& a, RestoredVersion& v) {
   a(v.rank, v.null);
+  a.added(1, v.source_id, kImports);
+  a.added(2, v.source_date, kImports);
 }
 template <typename A>
 void fields(A& a, Operation& v) {

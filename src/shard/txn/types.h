@@ -41,6 +41,8 @@ struct LargePiece {
 struct RestoredVersion {
   uint64_t rank = 0;  // also its id, unless it is the "null" version
   bool null = false;
+  std::string source_id = {};  // these two: as in ObjectRecord
+  bool source_date = false;
   bool operator==(const RestoredVersion&) const = default;
 };
 

@@ -1,5 +1,6 @@
 // Decides what must be done so that a key in the target has the history that it has in the source.
-// Pure functions. The target assigns its own version ids and times, and can only append versions.
+// Pure functions. Copies need not have the ids and times of their originals, and the target can
+// only append versions.
 #pragma once
 
 #include <string>

@@ -2,8 +2,10 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <utility>
 
+#include "base/text/source_id.h"
 #include "base/text/uri.h"
 #include "transfer/mirror/etag_check.h"
 #include "transfer/mirror/history.h"
@@ -12,6 +14,10 @@
 
 namespace drumlin::transfer {
 namespace {
+
+constexpr const char* kSourceDate = "x-amz-drumlin-source-modified";
+constexpr const char* kSourceId = "x-amz-drumlin-source-version-id";
+constexpr Duration kMaxSkew = 10min;  // the target refuses dates that are 15 minutes ahead
 
 // What the journal knows about a version of the target.
 struct CopyRecord {
@@ -76,12 +82,18 @@ class KeyMirror : private MirrorContext {
     if (!task_.target.empty()) present_etag_ = task_.target.back().etag;
     DRUMLIN_TRY(check_conflicts(plan));
     DRUMLIN_TRY(adopt(plan));
+    count_new_names(plan);
+    covers_foreign_ = plan.hidden && task_.versioned;
+    may_write_null_ = !has_copy(kNullVersion) ||
+                      (options.remove && std::ranges::any_of(plan.stale, [&](size_t t) {
+                         return task_.target[t].id == kNullVersion;
+                       }));
     const bool appends = plan.copy_from < task_.source.size();
     for (size_t s = plan.copy_from; s < task_.source.size(); ++s)
       DRUMLIN_TRY(copy(task_.source[s]));
     if (plan.hidden && !appends && !task_.source.empty()) DRUMLIN_TRY(copy(task_.source.back()));
     for (const size_t t : plan.stale) {
-      const bool replaced = appends && !task_.versioned && task_.target[t].id == kNullVersion;
+      const bool replaced = wrote_null_ && task_.target[t].id == kNullVersion;
       if (!replaced) DRUMLIN_TRY(remove(task_.target[t]));
     }
     if (task_.depth == Depth::kListing) return {};
@@ -190,24 +202,72 @@ class KeyMirror : private MirrorContext {
         "write, and keeps them: --overwrite replaces them");
   }
 
+  void count_new_names(const HistoryPlan& plan) {
+    for (const HistoryPlan::Pair& pair : plan.pairs) {
+      const Version& original = task_.source[pair.source];
+      const Version& found = task_.target[pair.target];
+      if (parse_time(original.modified) != parse_time(found.modified)) ++counts.pass.new_dates;
+      if (original.id != found.id) ++counts.pass.new_ids;
+    }
+  }
+
+  bool has_copy(const std::string& id) const {
+    return std::ranges::count(task_.target, id, &Version::id) > 0;
+  }
+
+  // Asks the target to keep the date and id of the original, as far as it can.
+  void add_source(const Version& original, http::Headers& headers) const {
+    // Lifecycle rules would count the target's own version as replaced since that date.
+    const auto date = covers_foreign_ ? std::nullopt : parse_time(original.modified);
+    if (date && *date <= target.runtime().clock().wall() + kMaxSkew)
+      headers.set(kSourceDate, original.modified);
+    const bool keeps_id = original.id == kNullVersion
+                              ? may_write_null_
+                              : is_source_id(original.id) && !has_copy(original.id);
+    if (task_.versioned && keeps_id) headers.set(kSourceId, original.id);
+  }
+
+  // Without the permission or the feature level, the copy gets a new date and id.
+  Result<Response> send_as(const Version& original, const Request& plain) {
+    if (!counts.may_keep_source) return target.send(plain);
+    Request request = plain;
+    add_source(original, request.headers);
+    auto response = target.send(request);
+    const bool denied = response.is(Code::kPermissionDenied);
+    if (!denied && !response.is(Code::kUnsupported)) return response;
+    DRUMLIN_ASSIGN(Response second, target.send(plain));
+    // The cause may also be a lock on the "null" version that it would have replaced.
+    if (denied && task_.versioned && original.id == kNullVersion && has_copy(kNullVersion))
+      return second;
+    counts.may_keep_source = counts.may_keep_source && !denied;
+    if (counts.source_refused.empty()) {
+      counts.source_refused = denied ? "keeping them needs root's keys, or the action admin:Backup"
+                                     : response.status().message();
+      options.report("note: copies get new dates and version ids: " + counts.source_refused);
+    }
+    return second;
+  }
+
   Status copy(const Version& original) {
     CopyRecord record{origin_of(original), "", ""};
-    DRUMLIN_ASSIGN(const Uploaded written,
-                   original.is_marker ? write_marker(record) : write_object(original, record));
+    DRUMLIN_ASSIGN(const Uploaded written, original.is_marker ? write_marker(original, record)
+                                                              : write_object(original, record));
     present_etag_ = record.etag = written.etag;
+    covers_foreign_ = false;
+    wrote_null_ = wrote_null_ || written.version == kNullVersion;
     ++counts.copied;
     counts.bytes += original.size;
     DRUMLIN_TRY(journal.set(record_name(written.version), record.encode()));
     return clear_intent();
   }
 
-  Result<Uploaded> write_marker(const CopyRecord& record) {
+  Result<Uploaded> write_marker(const Version& original, const CopyRecord& record) {
     if (!task_.versioned) return raced();
     DRUMLIN_TRY(journal.set(intent_name(), record.encode()));
     Request request{"DELETE", task_.bucket, task_.key};
     if (!present_etag_.empty()) request.headers.set("If-Match", '"' + present_etag_ + '"');
     target.add_request_id(request.headers);
-    DRUMLIN_ASSIGN(const Response response, target.send(request));
+    DRUMLIN_ASSIGN(const Response response, send_as(original, request));
     return Uploaded{"", std::string(response.head.headers.get("x-amz-version-id"))};
   }
 
@@ -228,6 +288,7 @@ class KeyMirror : private MirrorContext {
       record.etag = etag;
       return journal.set(intent_name(), record.encode());
     };
+    what.send_commit = [&](const Request& request) { return send_as(original, request); };
     return upload(target, what, check.body());
   }
 
@@ -317,7 +378,10 @@ class KeyMirror : private MirrorContext {
 
   KeyTask task_;
   const std::string id_;
-  std::string present_etag_;  // in the target; empty if there is no object
+  std::string present_etag_;     // in the target; empty if there is no object
+  bool covers_foreign_ = false;  // the next copy hides a version that is not a copy
+  bool may_write_null_ = false;  // the target has no "null" version that must stay
+  bool wrote_null_ = false;
 };
 
 }  // namespace

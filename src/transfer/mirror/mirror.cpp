@@ -19,6 +19,7 @@ namespace {
 
 constexpr int kVerificationPasses = 3;
 constexpr Duration kHintPause = 100ms;
+constexpr size_t kListedDifferences = 1000;
 constexpr size_t kRememberedReports = 100'000;
 
 class Mirror : private MirrorContext {
@@ -35,7 +36,9 @@ class Mirror : private MirrorContext {
     std::vector<std::string> names;
     for (const auto& [name, bucket] : buckets_)
       names.push_back(name);
-    std::ranges::move(list_not_copied(source, names), std::back_inserter(counts.not_copied));
+    std::ranges::move(list_not_copied(source, names, options.has_users),
+                      std::back_inserter(counts.not_copied));
+    list_differences();
     if (!*settled) {
       return {Code::kFailedPrecondition,
               "not verified: the source keeps changing. Stop its writers and repeat the command"};
@@ -59,10 +62,25 @@ class Mirror : private MirrorContext {
     return options.follow_until != nullptr && !options.follow_until->cancelled();
   }
 
+  void list_differences() {
+    const MirrorCounts::Pass& last = counts.pass;
+    std::vector<std::string>& out = counts.not_copied;
+    const std::string why = counts.source_refused.empty() ? "" : ": " + counts.source_refused;
+    if (last.new_dates > 0)
+      out.push_back(fmt::format("the dates of {} versions{}", last.new_dates, why));
+    if (last.new_ids > 0) out.push_back(fmt::format("the ids of {} versions{}", last.new_ids, why));
+    out.insert(out.end(), differences_.begin(), differences_.end());
+    if (last.differences > differences_.size()) {
+      out.push_back(fmt::format("{} more of the differences that are reported above",
+                                last.differences - differences_.size()));
+    }
+  }
+
   // Returns whether the last pass found nothing to do.
   Result<bool> copy_objects() {
     DRUMLIN_TRY(pass(Depth::kListing));
     if (options.follow_until != nullptr) DRUMLIN_TRY(follow());
+    counts.compared.reset();
     options.report("verifying");
     bool settled = false;
     for (int i = 1; i <= kVerificationPasses && !settled; ++i) {
@@ -89,6 +107,7 @@ class Mirror : private MirrorContext {
 
   void report_difference(const std::string& name, const std::string& reason) {
     ++counts.pass.differences;
+    if (differences_.size() < kListedDifferences) differences_.push_back(name + ": " + reason);
     const std::string id = fingerprint({name, reason});
     if (reported_.contains(id)) return;
     if (reported_.size() < kRememberedReports) reported_.insert(id);
@@ -106,6 +125,8 @@ class Mirror : private MirrorContext {
   }
 
   Status pass(Depth depth) {
+    const Instant begun = runtime_.clock().now();
+    const uint64_t before = changes();
     std::vector<Selection> selections = options.buckets;
     if (selections.empty()) {
       DRUMLIN_ASSIGN(const std::vector<std::string> names, list_buckets(source));
@@ -113,8 +134,13 @@ class Mirror : private MirrorContext {
     }
     counts.pass = {};
     buckets_.clear();
+    differences_.clear();
     for (const Selection& selection : selections)
       DRUMLIN_TRY(account(selection.name, "", pass_bucket(selection, depth)));
+    if (following()) {
+      counts.compared = MirrorCounts::Comparison{begun, counts.pass.differences + counts.pass.raced,
+                                                 changes() - before};
+    }
     return journal.sync();
   }
 
@@ -178,6 +204,7 @@ class Mirror : private MirrorContext {
     if (buckets_.empty() && counts.pass.differences > 0) return {};  // no bucket can be read
     options.report(
         "following the source. To switch: stop its writers, then press Ctrl-C or send SIGTERM");
+    if (counts.compared) options.report(describe_lag(counts, runtime_.clock().now()));
     Instant next_pass = after(runtime_.clock(), options.interval);
     while (runtime_.sleep_for(kHintPause, options.follow_until).ok()) {
       Status status;
@@ -212,10 +239,19 @@ class Mirror : private MirrorContext {
   Hints hints_;
   std::map<std::string, Bucket> buckets_;  // of the latest pass
   std::set<std::string> reported_;
+  std::vector<std::string> differences_;  // of the latest pass
   bool report_races_ = false;
 };
 
 }  // namespace
+
+std::string describe_lag(const MirrorCounts& counts, Instant now) {
+  const MirrorCounts::Comparison& last = counts.compared.value();
+  return fmt::format("at most {} s behind the source{}; the last comparison found {} changes",
+                     (now - last.begun) / 1s + 1,
+                     last.pending > 0 ? fmt::format(", except for {} keys", last.pending) : "",
+                     last.changes);
+}
 
 Status mirror(const MirrorContext& context) {
   return Mirror(context).run();

@@ -9,6 +9,8 @@
 // and none is replaced without `overwrite`. The source is only read.
 #pragma once
 
+#include <optional>
+#include <string>
 #include <vector>
 
 #include "transfer/client.h"
@@ -27,6 +29,7 @@ struct MirrorOptions {
   size_t parallel = 16;
   bool overwrite = false;  // write over keys and configuration that are not copies
   bool remove = false;     // delete copies whose original was deleted
+  bool has_users = false;  // the caller copies users, groups and policies
   Depth verify = Depth::kMetadata;
   Cancellation* follow_until = nullptr;  // null: do not follow
   Duration interval = 30s;               // between passes while following
@@ -41,10 +44,22 @@ struct MirrorCounts {
   struct Pass {
     uint64_t keys = 0;  // of the source
     uint64_t versions = 0;
-    uint64_t only_in_target = 0;        // keys that are not copies; no difference
-    uint64_t differences = 0;           // each is reported
-    uint64_t raced = 0;                 // keys that changed while they were copied
-  } pass;                               // the latest one
+    uint64_t only_in_target = 0;  // keys that are not copies; no difference
+    uint64_t differences = 0;     // each is reported
+    uint64_t raced = 0;           // keys that changed while they were copied
+    uint64_t new_dates = 0;       // copies whose date is not the original's
+    uint64_t new_ids = 0;         // the same for version ids
+  } pass;                         // the latest one
+  // Set while following: the last complete pass.
+  struct Comparison {
+    Instant begun;         // all earlier changes of the source are copied, except:
+    uint64_t pending = 0;  // keys that differed, or changed while they were copied
+    uint64_t changes = 0;  // that the pass has made
+  };
+  std::optional<Comparison> compared;
+  // Why the target has refused to keep a date or id; empty if it has not.
+  std::string source_refused;
+  bool may_keep_source = true;          // false: these keys lack the permission
   std::vector<std::string> not_copied;  // for the summary: see not_copied.h
 };
 
@@ -57,6 +72,9 @@ struct MirrorContext {
   const MirrorOptions& options;
   MirrorCounts& counts;  // kept up to date meanwhile
 };
+
+// How far the target is behind the source, in words. REQUIRES: counts.compared.
+std::string describe_lag(const MirrorCounts& counts, Instant now);
 
 // OK if the verification finds no difference. kFailedPrecondition if it does, if the source keeps
 // changing, or if the journal is that of another source. Otherwise the errors of Client; while

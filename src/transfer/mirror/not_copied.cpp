@@ -52,8 +52,7 @@ uint64_t quota_in(const json::value& answer) {
   return out;
 }
 
-Status add_of_minio(Client& source, const std::vector<std::string>& buckets,
-                    std::vector<std::string>& out) {
+Status add_groups_and_policies(Client& source, std::vector<std::string>& out) {
   DRUMLIN_ASSIGN(const json::value groups, ask_minio(source, "groups"));
   if (const auto names = names_in(groups); !names.empty())
     out.push_back(fmt::format("the groups {}", fmt::join(names, ", ")));
@@ -61,6 +60,11 @@ Status add_of_minio(Client& source, const std::vector<std::string>& buckets,
   std::vector<std::string> own = names_in(policies);
   std::erase_if(own, [](const auto& name) { return std::ranges::count(kPoliciesOfMinio, name); });
   if (!own.empty()) out.push_back(fmt::format("the policies {}", fmt::join(own, ", ")));
+  return {};
+}
+
+Status add_quotas(Client& source, const std::vector<std::string>& buckets,
+                  std::vector<std::string>& out) {
   for (const std::string& bucket : buckets) {
     std::string query;
     add_parameter(query, "bucket", bucket);
@@ -77,17 +81,21 @@ Status add_of_minio(Client& source, const std::vector<std::string>& buckets,
 
 }  // namespace
 
-std::vector<std::string> list_not_copied(Client& source, const std::vector<std::string>& buckets) {
+std::vector<std::string> list_not_copied(Client& source, const std::vector<std::string>& buckets,
+                                         bool has_users) {
   std::vector<std::string> out{
-      "users with their keys, groups and policies: create them with drumlin admin users",
+      has_users ? "root's key, temporary credentials, and the settings of the server"
+                : "users with their keys, groups and policies: create them with drumlin admin "
+                  "users, or import MinIO's with --iam",
       "owners, access control lists and unfinished uploads"};
   // On another server these paths would be objects of a bucket "minio".
   if (!source.server().starts_with("MinIO")) return out;
-  if (const Status asked = add_of_minio(source, buckets, out); !asked.ok()) {
+  Status asked = has_users ? Status() : add_groups_and_policies(source, out);
+  if (asked.ok()) asked = add_quotas(source, buckets, out);
+  if (!asked.ok()) {
     out.push_back(
-        fmt::format("MinIO's groups, policies and quotas, which it lists only for the keys of an "
-                    "administrator ({})",
-                    asked.message()));
+        fmt::format("MinIO's {}quotas, which it lists only for the keys of an administrator ({})",
+                    has_users ? "" : "groups, policies and ", asked.message()));
   }
   return out;
 }

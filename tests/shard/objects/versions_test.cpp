@@ -7,6 +7,7 @@
 
 #include "base/rng.h"
 #include "shard/check_rows.h"
+#include "shard/invariants/row_owners.h"
 #include "tests/shard/replica.h"
 
 namespace drumlin::shard::test {
@@ -70,6 +71,35 @@ TEST_F(VersionsTest, WritesNameTheirVersionOnlyInBucketsThatHaveVersions) {
   EXPECT_EQ(marker.named, (NamedVersion{marker.version, true}));
   set(Versioning::kSuspended);
   EXPECT_EQ(write("k", "z").named, (NamedVersion{0, false}));
+}
+
+TEST_F(VersionsTest, ASourceIdLeadsToItsVersionUntilThatIsDeleted) {
+  set(Versioning::kEnabled);
+  const auto import = [&](const std::string& id) {
+    return r.run(PutIf{put("k", "x", kIncarnation, epoch), {}, {}, {at(7), id}});
+  };
+  const auto find = [&](const std::string& id) {
+    const Query query = GetObject{"b", kIncarnation, epoch, "k", {}, {}, id};
+    return decode_get_object_reply(r.shard.query(r.kv, encode_query(query)).value())->named;
+  };
+  const Reply older = import("older");
+  DeleteIf marker{del("k", kIncarnation, epoch), {}, {}};
+  marker.source = {at(8), "marker"};
+  const Reply marked = r.run(marker);
+  const Reply newer = import("newer");
+  EXPECT_EQ(import("older").detail, Detail::kCondition);
+  EXPECT_EQ(get("k").object->modified, at(7));
+  EXPECT_EQ(get("k", marked.version).marked, at(8));
+  // The present object, a marker, and a version that has become the present object again.
+  for (const Reply& each : {newer, marked, older}) {
+    const std::string& id = each.named->source_id;
+    ASSERT_TRUE(find(id));
+    EXPECT_EQ(find(id)->id, each.version);
+    EXPECT_EQ(remove("k", each.version).named, each.named);
+    EXPECT_FALSE(find(id));
+    EXPECT_EQ(check_row_owners(r.kv, r.shard.keys(), std::nullopt).value().find("no owner"),
+              std::string::npos);
+  }
 }
 
 TEST_F(VersionsTest, WhatIsOverwrittenOrDeletedStaysUntilItsVersionIsDeleted) {

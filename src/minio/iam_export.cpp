@@ -1,0 +1,309 @@
+#include "minio/iam_export.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <boost/json/parse.hpp>
+#include <iterator>
+
+#include "base/hash/digest.h"
+#include "base/text/text.h"
+#include "base/text/utc.h"
+#include "minio/policy_translation.h"
+#include "minio/zip.h"
+#include "shard/features.h"
+#include "shard/users/types.h"
+
+namespace drumlin::minio {
+namespace {
+
+namespace json = boost::json;
+
+constexpr size_t kMaxUnpackedBytes = size_t{256} << 20;
+constexpr std::string_view kOwnPolicyPrefix = "minio.key-";
+constexpr std::string_view kBuiltInPolicies[] = {"consoleAdmin", "diagnostics", "readonly",
+                                                 "readwrite",    "tablesAdmin", "writeonly"};
+
+// The files of the archive. Each is an object with a member for each name.
+struct Export {
+  json::object policies;
+  json::object users;
+  json::object groups;
+  json::object accounts;
+  json::object user_policies;
+  json::object group_policies;
+  json::object external_policies;
+};
+
+Result<Export> unpack(std::string_view archive) {
+  DRUMLIN_ASSIGN(const auto files, unzip(archive, kMaxUnpackedBytes));
+  Export out;
+  const std::pair<const char*, json::object*> wanted[] = {
+      {"policies.json", &out.policies},
+      {"users.json", &out.users},
+      {"groups.json", &out.groups},
+      {"svcaccts.json", &out.accounts},
+      {"user_mappings.json", &out.user_policies},
+      {"group_mappings.json", &out.group_policies},
+      {"stsuser_mappings.json", &out.external_policies}};
+  for (const auto& [name, into] : wanted) {
+    const std::string path = std::string("iam-assets/") + name;
+    const auto file = files.find(path);
+    // Any of them may be what takes a right away.
+    if (file == files.end()) return Status(Code::kCorrupt, "it lacks " + path);
+    json::error_code error;
+    json::value content = json::parse(file->second, error);
+    if (error || !(content.is_object() || content.is_null()))
+      return Status(Code::kCorrupt, path + " is not a JSON object");
+    if (content.is_object()) *into = std::move(content.get_object());
+  }
+  return out;
+}
+
+// Null if there is none.
+json::value member(const json::value& object, std::string_view name) {
+  const auto* const found = object.is_object() ? object.get_object().if_contains(name) : nullptr;
+  return found != nullptr ? *found : json::value();
+}
+
+std::string text(const json::value& object, std::string_view name) {
+  const json::value found = member(object, name);
+  return found.is_string() ? std::string(found.get_string()) : "";
+}
+
+bool is_enabled(const json::value& record) {
+  const std::string status = text(record, "status");
+  return status == "enabled" || status == "on";
+}
+
+// The name itself if Drumlin accepts it, or else a similar one.
+std::string accepted_name(const std::string& name) {
+  if (shard::valid_user_name(name)) return name;
+  constexpr size_t kKeptBytes = 50;
+  std::string out = name.substr(0, kKeptBytes);
+  std::ranges::replace_if(
+      out, [](char c) { return c != '.' && !shard::valid_user_name(std::string_view(&c, 1)); },
+      '_');
+  return out + "-" + hex(sha256(name)).substr(0, 12);
+}
+
+class ExportTranslator {
+ public:
+  ExportTranslator(Export from, const std::string& source_key, WallTime now)
+      : from_(std::move(from)), source_key_(source_key), now_(now) {}
+
+  Result<Identities> run() && {
+    for (const auto& group : from_.groups)
+      DRUMLIN_TRY(add_group(group.key(), group.value()));
+    for (const auto& user : from_.users)
+      DRUMLIN_TRY(add_user(user.key(), user.value()));
+    for (const auto& account : from_.accounts)
+      DRUMLIN_TRY(add_account(account.key(), account.value()));
+    for (const auto& policy : from_.policies) {
+      if (std::ranges::count(kBuiltInPolicies, std::string_view(policy.key())) == 0)
+        DRUMLIN_TRY(declare_policies({std::string(policy.key())}).status());
+    }
+    list_external(from_.user_policies, from_.users, "user");
+    list_external(from_.external_policies, from_.users, "user");
+    list_external(from_.group_policies, from_.groups, "group");
+    std::ranges::sort(out_.left_out);
+    return std::move(out_);
+  }
+
+ private:
+  void leave_out(std::string what) { out_.left_out.push_back(std::move(what)); }
+
+  void list_external(const json::object& mappings, const json::object& known, const char* kind) {
+    for (const auto& each : mappings) {
+      if (known.contains(each.key()) || text(each.value(), "policy").empty()) continue;
+      leave_out(fmt::format("the policies of the LDAP or OpenID {} {}", kind,
+                            std::string_view(each.key())));
+    }
+  }
+
+  // MinIO ignores the names of policies that do not exist.
+  setup::Names attached(const json::object& mappings, const std::string& holder) const {
+    setup::Names out;
+    const json::value* const mapping = mappings.if_contains(holder);
+    const std::string names = mapping != nullptr ? text(*mapping, "policy") : "";
+    for (const std::string_view name : split(names, ',')) {
+      if (from_.policies.contains(trim(name))) out.emplace(trim(name));
+    }
+    return out;
+  }
+
+  // The policies of a disabled group neither allow nor deny.
+  setup::Names policies_of_group(const std::string& group) const {
+    return is_enabled(from_.groups.at(group)) ? attached(from_.group_policies, group)
+                                              : setup::Names();
+  }
+
+  Result<Statements> statements_of(const std::string& policy,
+                                   const std::optional<std::string>& user, LostRights& lost) const {
+    auto out = translate_policy(from_.policies.at(policy), user, lost);
+    if (!out.ok()) return out.status().with_context("policy " + policy);
+    return out;
+  }
+
+  // Returns their names here.
+  Result<setup::Names> declare_policies(const setup::Names& policies) {
+    setup::Names out;
+    for (const std::string& policy : policies) {
+      const std::string name = accepted_name(std::string(kPolicyPrefix) + policy);
+      out.insert(name);
+      if (out_.declaration.policies.contains(name)) continue;
+      LostRights lost;
+      DRUMLIN_ASSIGN(const Statements statements, statements_of(policy, std::nullopt, lost));
+      out_.declaration.policies[name] = policy_document(statements, lost);
+      for (const std::string& what : lost)
+        leave_out(fmt::format("of the policy {}: {}", policy, what));
+    }
+    return out;
+  }
+
+  Status add_group(const std::string& name, const json::value& record) {
+    const json::value members = member(record, "members");
+    for (const json::value& each : members.is_array() ? members.get_array() : json::array()) {
+      if (each.is_string()) groups_of_[std::string(each.get_string())].insert(name);
+    }
+    DRUMLIN_ASSIGN(out_.declaration.groups[accepted_name(name)].policies,
+                   declare_policies(policies_of_group(name)));
+    if (!is_enabled(record) && !attached(from_.group_policies, name).empty())
+      leave_out(fmt::format("the policies of the group {}, which is disabled", name));
+    return {};
+  }
+
+  bool accepts_key(const std::string& key, const std::string& secret) {
+    const bool valid = shard::valid_access_key(key, shard::kImports) &&
+                       shard::valid_secret(secret, shard::kImports);
+    if (!valid)
+      leave_out(fmt::format("the key {}: {}", key, shard::describe_valid_keys(shard::kImports)));
+    return valid;
+  }
+
+  // A user's name is its access key, and every valid access key is a valid name.
+  Status add_user(const std::string& name, const json::value& record) {
+    const std::string secret = text(record, "secretKey");
+    if (!accepts_key(name, secret)) return {};
+    setup::User user;
+    user.enabled = is_enabled(record);
+    user.keys.emplace().emplace(name, secret);
+    user.groups.emplace();
+    for (const std::string& group : groups_of_[name])
+      user.groups->insert(accepted_name(group));
+    DRUMLIN_ASSIGN(user.policies, declare_policies(attached(from_.user_policies, name)));
+    // Without any policy, a user here may create buckets.
+    if (user.policies->empty()) {
+      LostRights none;
+      out_.declaration.policies[kNoRights] = policy_document({}, none);
+      user.policies->insert(kNoRights);
+    }
+    out_.declaration.users[name] = std::move(user);
+    return {};
+  }
+
+  Result<Statements> rights_of(const std::string& user, LostRights& lost) {
+    setup::Names policies = attached(from_.user_policies, user);
+    for (const std::string& group : groups_of_[user])
+      policies.merge(policies_of_group(group));
+    Statements out;
+    for (const std::string& policy : policies) {
+      DRUMLIN_ASSIGN(Statements statements, statements_of(policy, user, lost));
+      std::ranges::move(statements, std::back_inserter(out));
+    }
+    return out;
+  }
+
+  struct Account {
+    std::string key;
+    std::string secret;
+    std::string parent;
+    bool enabled = false;
+    json::value policy = {};  // null: it has all rights of its parent
+    std::optional<WallTime> expiry = {};
+  };
+
+  static Result<Account> read_account(const std::string& key, const json::value& record) {
+    Account out{key, text(record, "secretKey"), text(record, "parent"), is_enabled(record)};
+    const json::value policy = member(record, "sessionPolicy");
+    const json::value statements = member(policy, "Statement");
+    const bool empty = policy.is_null() || (policy.is_object() &&
+                                            (statements.is_null() || statements == json::array()));
+    if (!empty) {
+      out.policy = policy;
+    } else if (text(member(record, "claims"), "sa-policy") == "embedded-policy") {
+      out.policy = json::object();
+    }
+    // MinIO writes the year 1 or 1970 for "never".
+    const std::string expiry = text(record, "expiration");
+    if (expiry < "1971") return out;
+    out.expiry = parse_rfc3339(expiry);
+    if (out.expiry || expiry > "2261") return out;
+    return Status(Code::kCorrupt, "the expiration of the key " + key + " is not a time");
+  }
+
+  // A service account becomes a key of its parent if it has the same rights, and a user otherwise.
+  Status add_account(const std::string& key, const json::value& record) {
+    DRUMLIN_ASSIGN(const Account account, read_account(key, record));
+    if (account.expiry && *account.expiry <= now_) {
+      leave_out(fmt::format("the key {}, which has expired", key));
+      return {};
+    }
+    const bool of_user = from_.users.contains(account.parent);
+    if (!of_user && account.parent != source_key_) {
+      leave_out(fmt::format(
+          "the key {}: its parent {} is not a user in the archive. If that is root, import with "
+          "root's keys",
+          key, account.parent));
+      return {};
+    }
+    if (!accepts_key(key, account.secret)) return {};
+    const auto parent = out_.declaration.users.find(account.parent);
+    if (of_user && parent != out_.declaration.users.end() && account.enabled && !account.expiry &&
+        account.policy.is_null() && parent->second.keys->size() < shard::kMaxKeysOfUser) {
+      parent->second.keys->emplace(key, account.secret);
+      return {};
+    }
+    return add_as_user(account, of_user);
+  }
+
+  Status add_as_user(const Account& account, bool of_user) {
+    LostRights lost;
+    Statements rights = all_rights();
+    if (of_user) {
+      DRUMLIN_ASSIGN(rights, rights_of(account.parent, lost));
+    }
+    if (!account.policy.is_null()) {
+      const auto own = translate_policy(account.policy, account.parent, lost);
+      DRUMLIN_TRY(own.status().with_context("the policy of the key " + account.key));
+      rights = intersect(rights, *own, lost);
+    }
+    if (account.expiry) rights.push_back(deny_after(rfc3339(*account.expiry)));
+    const std::string policy = accepted_name(std::string(kOwnPolicyPrefix) + account.key);
+    out_.declaration.policies[policy] = policy_document(rights, lost);
+    for (const std::string& what : lost)
+      leave_out(fmt::format("of the key {}: {}", account.key, what));
+    setup::User& user = out_.declaration.users[account.key];
+    user.enabled = account.enabled && (!of_user || is_enabled(from_.users.at(account.parent)));
+    user.keys.emplace().emplace(account.key, account.secret);
+    user.groups.emplace();
+    user.policies.emplace().insert(policy);
+    return {};
+  }
+
+  const Export from_;
+  const std::string& source_key_;
+  const WallTime now_;
+  std::map<std::string, setup::Names> groups_of_;  // by user, with MinIO's names
+  Identities out_;
+};
+
+}  // namespace
+
+Result<Identities> read_iam_export(std::string_view archive, const std::string& source_key,
+                                   WallTime now) {
+  DRUMLIN_ASSIGN(Export files, unpack(archive));
+  return ExportTranslator(std::move(files), source_key, now).run();
+}
+
+}  // namespace drumlin::minio
