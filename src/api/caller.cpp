@@ -5,6 +5,7 @@
 #include "auth/basic.h"
 #include "base/hash/digest.h"
 #include "http/cookies.h"
+#include "identity/policy_context.h"
 
 namespace drumlin::api {
 namespace {
@@ -119,17 +120,8 @@ void refuse_caller(http::Exchange& exchange, const Status& failed, bool metrics_
 std::shared_ptr<const auth::PolicyContext> policy_context(const http::Exchange& exchange,
                                                           const auth::Principal& who,
                                                           const Settings& settings, WallTime now) {
-  auto out =
-      std::make_shared<auth::PolicyContext>(auth::policy_caller(who, settings.root.access_key));
-  out->add(auth::PolicyKey::kSourceIp, exchange.client_address());
-  out->add(auth::PolicyKey::kSecureTransport,
-           exchange.forwarded().tls.value_or(settings.tls) ? "true" : "false");
-  out->add_endpoint(settings.region, exchange.tls_version());
-  if (const auto agent = exchange.head().headers.find("User-Agent"))
-    out->add(auth::PolicyKey::kUserAgent, std::string(*agent));
-  out->add_time(now);
-  if (who.token_issued) out->add_session(*who.token_issued);
-  return out;
+  return identity::policy_context(exchange, who,
+                                  {settings.root.access_key, settings.region, settings.tls}, now);
 }
 
 }  // namespace drumlin::api

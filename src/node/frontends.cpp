@@ -7,6 +7,8 @@
 #include "http/dispatcher.h"
 #include "http/server.h"
 #include "identity/trusted_proxies.h"
+#include "minio/admin/handler.h"
+#include "minio/admin/requests.h"
 #include "minio/health.h"
 #include "node/access.h"
 #include "node/parts.h"
@@ -152,6 +154,13 @@ struct Frontends::Common {
         s3(std::make_shared<s3::Shared>(
             node.runtime, settings,
             std::make_shared<identity::Shared>(node.metrics, providers.get()), node.audit.get())),
+        minio_admin{{settings.access_key, settings.secret_key},
+                    settings.region,
+                    settings.tls,
+                    settings.request_timeout,
+                    node.runtime.clock().now(),
+                    *s3->callers,
+                    node.audit.get()},
         files(node.config.limits.shared_files == 0
                   ? nullptr
                   : std::make_shared<Guarded<size_t>>(node.config.limits.shared_files)),
@@ -161,6 +170,7 @@ struct Frontends::Common {
   const identity::TrustedProxies proxies;
   const std::unique_ptr<oidc::Client> providers;
   const std::shared_ptr<s3::Shared> s3;
+  minio::AdminShared minio_admin;
   const SharedFiles files;
   Port s3_port;
   Port api_port;
@@ -180,6 +190,8 @@ struct Frontends::Front {
         api(own, observer, store, api_settings(node), ask_node(node, own),
             {common.s3->callers, node.audit.get(),
              std::bind_front(&s3::S3Handler::handle_as, &s3)}),
+        minio_admin(own, log, store, common.minio_admin,
+                    [ask = ask_node(node, own)] { return ask(api::GetStatus{}); }),
         s3_server(common.s3_port.server(
             reactor, own, observer, [this](http::Exchange& exchange) { serve_s3(exchange); },
             [this](int status, std::string_view reason, http::ResponseHead& head,
@@ -192,6 +204,8 @@ struct Frontends::Front {
     proxies.apply(exchange);
     if (minio::is_health_probe(exchange.head()) && !s3.names_bucket_in_host(exchange.head()))
       return minio::answer_health_probe(exchange, check_health);
+    if (minio::is_admin_request(exchange.head()) && !s3.names_bucket_in_host(exchange.head()))
+      return minio_admin.handle(exchange);
     s3.handle(exchange);
   }
   void serve_api(http::Exchange& exchange) {
@@ -208,6 +222,7 @@ struct Frontends::Front {
   store::Store& store;
   s3::S3Handler s3;
   api::Handler api;
+  minio::AdminHandler minio_admin;
   http::Server s3_server;
   http::Server api_server;
 };

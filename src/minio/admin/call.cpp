@@ -1,0 +1,41 @@
+#include "minio/admin/call.h"
+
+namespace drumlin::minio {
+
+Status AdminCall::refuse(AdminError as, std::string message) {
+  error = as;
+  return {Code::kInvalidArgument, std::move(message)};
+}
+
+std::string AdminCall::parameter(std::string_view name) const {
+  for (const auto& [each, value] : parameters) {
+    if (each == name) return value;
+  }
+  return {};
+}
+
+std::string AdminCall::random(size_t bytes) const {
+  std::string out(bytes, '\0');
+  runtime.secure_random(out);
+  return out;
+}
+
+Result<std::string> AdminCall::stored_name(std::string_view name) const {
+  if (shard::valid_user_name(name)) return name_in_tenant(tenant(), name);
+  return Status(Code::kInvalidArgument,
+                "the name of a user, group or policy has 1 to 64 letters, digits or + = , . @ _ -");
+}
+
+Result<const shard::UserRecord*> AdminCall::find_user(std::string_view name) {
+  DRUMLIN_ASSIGN(const std::string stored, stored_name(name));
+  if (const shard::UserRecord* const found = table->user(stored)) return found;
+  return refuse({404, "XMinioAdminNoSuchUser"}, "user \"" + stored + "\" does not exist");
+}
+
+Result<const shard::GroupRecord*> AdminCall::find_group(std::string_view name) {
+  DRUMLIN_ASSIGN(const std::string stored, stored_name(name));
+  if (const shard::GroupRecord* const found = table->group(stored)) return found;
+  return refuse({404, "XMinioAdminNoSuchGroup"}, "group \"" + stored + "\" does not exist");
+}
+
+}  // namespace drumlin::minio

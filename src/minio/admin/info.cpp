@@ -1,0 +1,75 @@
+// `mc admin info`.
+#include <boost/json.hpp>
+#include <chrono>
+
+#include "minio/admin/routes.h"
+
+namespace drumlin::minio {
+namespace {
+
+namespace json = boost::json;
+
+// A node knows only its own version and uptime.
+json::array describe_servers(const AdminCall& call, const json::object& status) {
+  json::array out;
+  for (const json::value& member : status.at("members").as_array()) {
+    json::object server{{"endpoint", member.at("s3")},
+                        {"state", member.at("connected").as_bool() ? "online" : "offline"}};
+    if (member.at("id") == status.at("node")) {
+      const Duration uptime = call.runtime.clock().now() - call.shared.started;
+      server["uptime"] = std::chrono::duration_cast<std::chrono::seconds>(uptime).count();
+      if (status.contains("version")) server["version"] = status.at("version");
+    }
+    out.push_back(std::move(server));
+  }
+  return out;
+}
+
+// Of the buckets for which the caller has admin:ViewUsage.
+Status add_usage(const AdminCall& call, json::object& info) {
+  auth::Access access = call.access;
+  access.action = "admin:ViewUsage";
+  DRUMLIN_TRY(auth::authorize(access, {}));
+  uint64_t buckets = 0;
+  uint64_t objects = 0;
+  uint64_t bytes = 0;
+  const Instant deadline = call.deadline();
+  store::ListBuckets page;
+  for (bool more = true; more;) {
+    DRUMLIN_ASSIGN(const store::UsageListing listed,
+                   call.store.ask(store::ListUsage{page}, {deadline, access}));
+    for (const store::BucketUsage& each : listed.buckets) {
+      ++buckets;
+      objects += each.objects;
+      bytes += each.bytes;
+      page.after = each.bucket.name;
+    }
+    more = listed.truncated;
+  }
+  info["buckets"] = json::object{{"count", buckets}};
+  info["objects"] = json::object{{"count", objects}};
+  info["usage"] = json::object{{"size", bytes}};
+  return {};
+}
+
+}  // namespace
+
+Result<std::string> show_cluster(AdminCall& call) {
+  DRUMLIN_ASSIGN(const std::string text, call.node_status());
+  const json::object status = json::parse(text).as_object();
+  const bool ready = status.at("ready").as_bool();
+  json::object info{{"mode", ready ? "online" : "initializing"},
+                    {"region", call.shared.region},
+                    {"deploymentID", status.at("cluster")},
+                    {"servers", describe_servers(call, status)}};
+  // The state of the nodes matters most when the usage cannot be read.
+  const Status counted =
+      ready ? add_usage(call, info) : Status(Code::kUnavailable, "the node is not ready");
+  if (!counted.ok()) {
+    for (const char* const field : {"buckets", "objects", "usage"})
+      info[field] = json::object{{"error", counted.message()}};
+  }
+  return json::serialize(info);
+}
+
+}  // namespace drumlin::minio

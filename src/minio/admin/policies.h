@@ -1,0 +1,24 @@
+// How MinIO's policies are stored. Internal to the room.
+//
+// They are translated, and get kPolicyPrefix, as in an import. A user without policies may do
+// nothing in MinIO, but may use its own buckets here. So users get kNoRights, hidden from mc.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "minio/admin/call.h"
+
+namespace drumlin::minio {
+
+// "a,b", by the names that mc uses.
+std::string shown_policies(const std::vector<std::string>& stored);
+
+// These yield. `user` is a stored name.
+Status attach_no_rights(const AdminCall& call, const std::string& user);
+Status attach_all_rights(AdminCall& call, const std::string& user);
+// Call it before a change that may take the user's last policy away.
+Status prevent_default_rights(const AdminCall& call, const shard::UserRecord& user);
+
+}  // namespace drumlin::minio

@@ -1,0 +1,178 @@
+#include "minio/admin/requests.h"
+
+#include <algorithm>
+#include <boost/json.hpp>
+#include <initializer_list>
+#include <set>
+#include <utility>
+
+#include "base/text/uri.h"
+
+namespace drumlin::minio {
+namespace {
+
+namespace json = boost::json;
+
+constexpr std::string_view kAdminPath = "/minio/admin/";
+constexpr std::string_view kKmsPath = "/minio/kms/";
+
+bool is_unset(const json::value& value) {
+  if (const json::string* const text = value.if_string())
+    return text->empty() || *text == "0001-01-01T00:00:00Z" || *text == "1970-01-01T00:00:00Z";
+  return value.is_null() || (value.is_bool() && !value.get_bool()) ||
+         (value.is_array() && value.get_array().empty());
+}
+
+Status unsupported_field(std::string_view field) {
+  static constexpr std::string_view kNoPolicy =
+      "an access key has the rights of its user, and no policy of its own: add a user for it, and "
+      "attach the policy to that user";
+  static constexpr std::string_view kNoExpiry =
+      "access keys do not expire: omit the expiry, or get temporary credentials with "
+      "`aws sts assume-role`";
+  static constexpr std::string_view kNoLabel = "access keys have no name or description: omit them";
+  static constexpr std::pair<std::string_view, std::string_view> kReasons[] = {
+      {"policy", kNoPolicy},        {"newPolicy", kNoPolicy},     {"expiration", kNoExpiry},
+      {"newExpiration", kNoExpiry}, {"name", kNoLabel},           {"newName", kNoLabel},
+      {"description", kNoLabel},    {"newDescription", kNoLabel}, {"comment", kNoLabel}};
+  for (const auto& [name, reason] : kReasons) {
+    if (name == field) return {Code::kUnsupported, std::string(reason)};
+  }
+  return {Code::kUnsupported,
+          "the field \"" + percent_encode(field.substr(0, 64)) + "\" is not supported: omit it"};
+}
+
+// The fields of a body that are set.
+class BodyFields {
+ public:
+  static Result<BodyFields> parse(std::string_view body,
+                                  std::initializer_list<std::string_view> known) {
+    json::error_code error;
+    const json::value whole = json::parse(body, error);
+    if (error || !whole.is_object())
+      return Status(Code::kInvalidArgument, "the body must be a JSON object");
+    BodyFields out;
+    for (const json::key_value_pair& field : whole.get_object()) {
+      if (is_unset(field.value())) continue;
+      const std::string_view name = field.key();
+      if (std::ranges::find(known, name) == known.end()) return unsupported_field(name);
+      out.fields_[name] = field.value();
+    }
+    return out;
+  }
+
+  bool has(std::string_view name) const { return fields_.contains(name); }
+
+  Result<std::string> text(std::string_view name) const {
+    if (!has(name)) return std::string();
+    if (!fields_.at(name).is_string()) return mistyped(name, "a string");
+    return std::string(fields_.at(name).get_string());
+  }
+
+  Result<bool> flag(std::string_view name) const {
+    if (has(name) && !fields_.at(name).is_bool()) return mistyped(name, "true or false");
+    return has(name);
+  }
+
+  // Sorted, and without repetitions.
+  Result<std::vector<std::string>> names(std::string_view name) const {
+    if (!has(name)) return std::vector<std::string>();
+    if (!fields_.at(name).is_array()) return mistyped(name, "a list of strings");
+    std::set<std::string> out;
+    for (const json::value& each : fields_.at(name).get_array()) {
+      if (!each.is_string()) return mistyped(name, "a list of strings");
+      out.emplace(each.get_string());
+    }
+    return std::vector<std::string>(out.begin(), out.end());
+  }
+
+ private:
+  static Status mistyped(std::string_view name, const std::string& type) {
+    return {Code::kInvalidArgument, "the field \"" + std::string(name) + "\" must be " + type};
+  }
+
+  json::object fields_;
+};
+
+}  // namespace
+
+bool is_admin_request(const http::RequestHead& head) {
+  if (!head.target.starts_with(kAdminPath) && !head.target.starts_with(kKmsPath)) return false;
+  const std::string_view agent = head.headers.get("User-Agent");
+  const std::string_view authorization = head.headers.get("Authorization");
+  if (!agent.starts_with("MinIO ") || authorization.empty()) return false;
+  return agent.find(" madmin-go/") != std::string_view::npos ||
+         authorization.find("//s3/aws4_request") != std::string_view::npos;
+}
+
+std::string_view admin_command_of(std::string_view target) {
+  if (target.starts_with(kKmsPath)) return "kms";
+  if (!target.starts_with(kAdminPath)) return {};
+  const auto [version, command] = cut(cut(target, '?').first.substr(kAdminPath.size()), '/');
+  return version == "v3" || version == "v4" ? command : std::string_view();
+}
+
+Result<bool> parse_enabled(std::string_view status) {
+  if (status == "enabled" || status == "on") return true;
+  if (status == "disabled" || status == "off") return false;
+  return Status(Code::kInvalidArgument, "the status must be \"enabled\" or \"disabled\"");
+}
+
+Result<UserRequest> parse_user_request(std::string_view body) {
+  DRUMLIN_ASSIGN(const BodyFields fields,
+                 BodyFields::parse(body, {"secretKey", "status", "policy"}));
+  if (fields.has("policy"))
+    return Status(Code::kUnsupported, "add the user without a policy, and then attach the policy");
+  UserRequest out;
+  DRUMLIN_ASSIGN(out.secret_key, fields.text("secretKey"));
+  DRUMLIN_ASSIGN(const std::string status, fields.text("status"));
+  DRUMLIN_ASSIGN(out.enabled, parse_enabled(status));
+  return out;
+}
+
+Result<KeyRequest> parse_key_request(std::string_view body) {
+  DRUMLIN_ASSIGN(const BodyFields fields,
+                 BodyFields::parse(body, {"targetUser", "accessKey", "secretKey"}));
+  KeyRequest out;
+  DRUMLIN_ASSIGN(out.user, fields.text("targetUser"));
+  DRUMLIN_ASSIGN(out.access_key, fields.text("accessKey"));
+  DRUMLIN_ASSIGN(out.secret_key, fields.text("secretKey"));
+  return out;
+}
+
+Result<KeyUpdate> parse_key_update(std::string_view body) {
+  DRUMLIN_ASSIGN(const BodyFields fields, BodyFields::parse(body, {"newSecretKey", "newStatus"}));
+  KeyUpdate out;
+  DRUMLIN_ASSIGN(out.secret_key, fields.text("newSecretKey"));
+  DRUMLIN_ASSIGN(const std::string status, fields.text("newStatus"));
+  if (!status.empty()) {
+    DRUMLIN_ASSIGN(out.enabled, parse_enabled(status));
+  }
+  return out;
+}
+
+Result<AttachmentRequest> parse_attachment_request(std::string_view body) {
+  DRUMLIN_ASSIGN(const BodyFields fields, BodyFields::parse(body, {"policies", "user", "group"}));
+  if (!fields.has("policies") || fields.has("user") == fields.has("group"))
+    return Status(Code::kInvalidArgument, "name at least one policy, and either a user or a group");
+  AttachmentRequest out;
+  out.of_group = fields.has("group");
+  DRUMLIN_ASSIGN(out.policies, fields.names("policies"));
+  DRUMLIN_ASSIGN(out.holder, fields.text(out.of_group ? "group" : "user"));
+  return out;
+}
+
+Result<MembersRequest> parse_members_request(std::string_view body) {
+  DRUMLIN_ASSIGN(const BodyFields fields,
+                 BodyFields::parse(body, {"group", "members", "groupStatus", "isRemove"}));
+  DRUMLIN_ASSIGN(const std::string status, fields.text("groupStatus"));
+  if (!status.empty() && status != "enabled")
+    return Status(Code::kUnsupported, "groups cannot be disabled: detach their policies instead");
+  MembersRequest out;
+  DRUMLIN_ASSIGN(out.group, fields.text("group"));
+  DRUMLIN_ASSIGN(out.members, fields.names("members"));
+  DRUMLIN_ASSIGN(out.remove, fields.flag("isRemove"));
+  return out;
+}
+
+}  // namespace drumlin::minio

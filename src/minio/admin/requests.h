@@ -1,0 +1,62 @@
+// Reads the requests of MinIO's admin API: recognises them, and parses their JSON bodies. Pure.
+//
+// The parsers return kInvalidArgument for a malformed body, and kUnsupported for a field that asks
+// for something that Drumlin cannot do. Go sends unset fields as empty values, which are accepted.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/status.h"
+#include "http/message.h"
+
+namespace drumlin::minio {
+
+// The paths are also keys of a bucket named "minio". MinIO's admin clients differ from S3 clients
+// in that they sign for an empty region, or name the library madmin-go as their agent.
+bool is_admin_request(const http::RequestHead& head);
+
+// "add-user" for "/minio/admin/v3/add-user?accessKey=a", and "kms" for all of "/minio/kms/". Empty
+// for other versions of the API.
+std::string_view admin_command_of(std::string_view target);
+
+// Whether "enabled" or "disabled" was given; access keys also have "on" and "off".
+Result<bool> parse_enabled(std::string_view status);
+
+struct UserRequest {
+  std::string secret_key;
+  bool enabled = true;
+};
+Result<UserRequest> parse_user_request(std::string_view body);
+
+// Each field may be empty.
+struct KeyRequest {
+  std::string user;
+  std::string access_key;
+  std::string secret_key;
+};
+Result<KeyRequest> parse_key_request(std::string_view body);
+
+struct KeyUpdate {
+  std::string secret_key;  // empty: unchanged
+  std::optional<bool> enabled;
+};
+Result<KeyUpdate> parse_key_update(std::string_view body);
+
+struct AttachmentRequest {
+  std::vector<std::string> policies;  // sorted, and without repetitions
+  std::string holder;
+  bool of_group = false;
+};
+Result<AttachmentRequest> parse_attachment_request(std::string_view body);
+
+struct MembersRequest {
+  std::string group;
+  std::vector<std::string> members;
+  bool remove = false;
+};
+Result<MembersRequest> parse_members_request(std::string_view body);
+
+}  // namespace drumlin::minio

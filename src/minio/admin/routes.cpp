@@ -1,0 +1,96 @@
+#include "minio/admin/routes.h"
+
+#include "base/text/text.h"
+
+namespace drumlin::minio {
+namespace {
+
+using enum AdminRoute::Trait;
+
+constexpr auth::Action kViewUsers = "admin:ViewUsers";
+constexpr auth::Action kManageUsers = "admin:ManageUsers";
+constexpr unsigned kBothEncrypted = kEncryptedRequest | kEncryptedResponse;
+
+constexpr AdminRoute kAdminRoutes[] = {
+    {"GET", "info", "admin:ViewStatus", show_cluster, "", kWithoutUsers},
+
+    {"PUT", "add-user", kManageUsers, add_user, "accessKey", kEncryptedRequest},
+    {"DELETE", "remove-user", kManageUsers, remove_user, "accessKey"},
+    {"GET", "list-users", kViewUsers, list_users, "", kEncryptedResponse},
+    {"GET", "user-info", kViewUsers, show_user, "accessKey"},
+    {"PUT", "set-user-status", kManageUsers, set_user_status, "accessKey status"},
+
+    {"PUT", "add-service-account", kManageUsers, add_key, "", kBothEncrypted},
+    {"DELETE", "delete-service-account", kManageUsers, remove_key, "accessKey", kNoContent},
+    {"GET", "list-service-accounts", kViewUsers, list_keys, "user", kEncryptedResponse},
+    {"GET", "info-service-account", kViewUsers, show_key, "accessKey", kEncryptedResponse},
+    {"GET", "info-access-key", kViewUsers, show_key, "accessKey", kEncryptedResponse},
+    {"POST", "update-service-account", kManageUsers, update_key, "accessKey",
+     kEncryptedRequest | kNoContent},
+
+    {"PUT", "add-canned-policy", kManageUsers, put_policy, "name"},
+    {"DELETE", "remove-canned-policy", kManageUsers, remove_policy, "name"},
+    {"GET", "list-canned-policies", kViewUsers, list_policies},
+    {"GET", "info-canned-policy", kViewUsers, show_policy, "name v"},
+    {"POST", "idp/builtin/policy/attach", kManageUsers, attach_policies, "", kBothEncrypted},
+    {"POST", "idp/builtin/policy/detach", kManageUsers, detach_policies, "", kBothEncrypted},
+    {"PUT", "set-user-or-group-policy", kManageUsers, set_policies,
+     "policyName userOrGroup isGroup"},
+
+    {"PUT", "update-group-members", kManageUsers, update_members},
+    {"GET", "groups", kViewUsers, list_groups},
+    {"GET", "group", kViewUsers, show_group, "group"},
+};
+
+struct Alternative {
+  std::string_view prefixes;  // of commands, separated by spaces
+  std::string_view advice;
+};
+
+// The first matching row applies.
+constexpr Alternative kAlternatives[] = {
+    {"set-bucket-quota", "use `drumlin admin quota set --bucket NAME --bytes SIZE`"},
+    {"get-bucket-quota", "use `drumlin admin quota list`"},
+    {"datausageinfo accountinfo", "use `drumlin admin usage`"},
+    {"list-access-keys", "use `drumlin admin keys list`"},
+    {"idp/builtin/policy-entities", "use `drumlin admin policy list`"},
+    {"set-group-status", "use `drumlin admin policy detach NAME --group GROUP`"},
+    {"revoke-tokens", "use `drumlin admin keys disable KEY`, which ends the key's sessions"},
+    {"import-iam import-bucket-metadata", "use `drumlin admin apply FILE`, or `drumlin import`"},
+    {"export-iam export-bucket-metadata", "use `drumlin backup`"},
+    {"heal background-heal", "use `drumlin admin verify` and `drumlin admin repair`"},
+    {"pools/decommission pools/cancel", "use `drumlin admin drain NODE`"},
+    {"pools rebalance", "use `drumlin admin cluster` and `drumlin admin balance`"},
+    {"top/locks force-unlock", "use `drumlin admin transactions`"},
+    {"storageinfo healthinfo info", "use `drumlin admin status`"},
+    {"metrics", "use `drumlin admin status`, or GET /metrics on the API port"},
+    {"trace log", "read the node's log, or set audit.file"},
+    {"service update", "restart or upgrade the nodes one by one, with their service manager"},
+    {"idp", "configure an OpenID provider as in docs/SSO.md"},
+    {"kms", "configure encryption keys as in docs/S3.md"},
+    {"config get-config set-config del-config help-config list-config clear-config restore-config",
+     "change the node's configuration; `drumlin server --explain-settings` lists the settings"},
+    {"site-replication set-remote-target list-remote-targets replication",
+     "copy between clusters with `drumlin import --from-s3 URL --follow`"},
+};
+
+}  // namespace
+
+const AdminRoute* find_admin_route(std::string_view method, std::string_view command) {
+  for (const AdminRoute& route : kAdminRoutes) {
+    if (route.method == method && route.command == command) return &route;
+  }
+  return nullptr;
+}
+
+std::string alternative_to(std::string_view command) {
+  const std::string refusal = "Drumlin does not support this command of MinIO: ";
+  for (const Alternative& each : kAlternatives) {
+    for (const std::string_view prefix : split(each.prefixes, ' ')) {
+      if (command.starts_with(prefix)) return refusal + std::string(each.advice);
+    }
+  }
+  return refusal + "`drumlin admin --help` lists its own commands";
+}
+
+}  // namespace drumlin::minio
