@@ -230,7 +230,7 @@ class Users(FromMinio):
                      statement("Allow", "s3:ListBucket", "files",
                                Condition={"StringLike": {"s3:prefix": "home/${aws:userid}/*"}})],
             "by-version": [statement("Allow", "s3:GetObjectVersion s3:DeleteObjectVersion", "other/*")],
-            "no-deletes": [{"Effect": "Allow", "NotAction": ["s3:Delete*"], "Resource": ["arn:aws:s3:::other*"]}],
+            "no-deletes": [statement("Allow", "s3:Get* s3:Put* s3:List*", "other*")],
             "sso": [statement("Allow", "s3:*", "*", Condition={"StringEquals": {"jwt:email": "a@example.com"}})],
         }
         for name, statements in policies.items():
@@ -266,7 +266,7 @@ class Users(FromMinio):
         for lost in ("the key odd~name: an access key has", "the policies of the group former, which is disabled",
                      "of the policy sso: an Allow with the condition StringEquals jwt:email"):
             self.assertIn("not copied: " + lost, output)
-        self.wait_until(lambda: self.may_read("writer") is False and self.may_read("reader"))
+        self.wait_until(lambda: self.may_read("reader"))
         found = {}
         for key in [*users, *keys, "of-root", "of-off", "revoked", "expiring"]:
             with self.subTest(key):
@@ -327,6 +327,36 @@ class Repeats(FromMinio):
         self.assertIn("not copied: the key foreign: its parent uid=x,dc=example is not a user", output)
         self.wait_until(lambda: not any(map(self.may_read, ("bob", "limited", "ending", "ended"))))
         self.assertTrue(self.may_read("alice"))
+
+    def test_policies_that_this_minio_cannot_export(self) -> None:
+        self.source.put_object(Bucket="files", Key="secret", Body=b"x")
+        everything = statement("Allow", "s3:*", "*")
+        only_reads = {"NotAction": ["s3:Put*", "s3:Delete*"], "Resource": ["arn:aws:s3:::files/*"]}
+        # Each allows reading "k", and neither reading "secret" nor writing.
+        hidden = statement("Deny", "s3:GetObject", "files/secret")
+        policies = {
+            "not-action": [{"Effect": "Allow", **only_reads}, hidden],
+            "deny-others": [everything, hidden, {"Effect": "Deny", "NotAction": "s3:Get*", "Resource": "*"}],
+            "not-resource": [{"Effect": "Allow", "Action": "s3:GetObject", "NotResource": "arn:aws:s3:::*/secret"}],
+            "unknown-key": [everything, hidden,
+                            statement("Deny", "s3:PutObject", "*", Condition={"StringEquals": {"ldap:user": "x"}})],
+            "unknown-variable": [everything, hidden, statement("Deny", "s3:PutObject", "${jwt:sub}/*")],
+        }
+        # The denial of one that is too large must not get lost.
+        large = [statement("Allow", "s3:*", f"b{number}/*") for number in range(30)] + [hidden]
+        self.export()
+        self.edit_export("policies.json", lambda old: old | {
+            name: {"Statement": statements} for name, statements in (policies | {"large": large}).items()})
+        self.edit_export("users.json", lambda old: old | {
+            name: {"secretKey": SECRET + name, "status": "enabled"} for name in [*policies, "large"]})
+        self.edit_export("user_mappings.json", lambda old: old | {"large": {"policy": "large,readwrite"}} | {
+            name: {"policy": name + ",deleted"} for name in policies})
+        self.assertIn("of the policy large: all rights", self.finish(self.start("--iam", "iam.zip")))
+        self.wait_until(lambda: all(map(self.may_read, policies)))
+        for name in [*policies, "large"]:
+            s3 = self.as_user(self.world.nodes[0].s3, name)
+            self.assertFalse(allowed(s3.get_object, Bucket="files", Key="secret"), name)
+            self.assertFalse(allowed(s3.put_object, Bucket="files", Key="k"), name)
 
     def test_users_of_the_target_and_bad_archives(self) -> None:
         for words in ("users create alice", "keys create alice --access-key own --secret-key -"):
