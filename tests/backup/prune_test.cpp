@@ -4,6 +4,8 @@
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 
+#include <array>
+
 #include "backup/header.h"
 #include "backup/restore.h"
 #include "backup/save.h"
@@ -355,6 +357,8 @@ void at_each_call(Site& site, const std::function<void(Process& pruner)>& other)
     calls += pruned.ok() ? 0u : 1u;
     EXPECT_EQ(site.cuts().last, 7u);
     site.expect_all_cuts_restore();
+    EXPECT_TRUE(site.keep(99, site.files).ok());
+    site.expect_all_cuts_restore();
     site.expect_no_waste();
   }
 }
@@ -368,6 +372,66 @@ TEST_F(Prunes, MayBeOvertakenAtEveryCall) {
     at_each_call(*this, [&](Process& /*pruner*/) {
       EXPECT_TRUE(keep(world.rng.between(1, 5), files).ok());
     });
+  });
+}
+
+// The first program stalls at a step, then the second, and they end in the same order. This is
+// tried for each pair of steps. Consecutive calls for files of one kind count as one step.
+using Program = std::function<void(Process& process)>;
+void at_each_pair_of_steps(Site& site, const std::array<Program, 2>& programs) {
+  const auto before = site.files.all;
+  std::array<int, 2> most = {1, 1};
+  for (int first = 1; first <= most[0]; ++first) {
+    for (int second = 1; second <= most[1] && !testing::Test::HasFailure(); ++second) {
+      SCOPED_TRACE(fmt::format("steps {} and {}", first, second));
+      site.files.all = before;
+      fan_out(site.world, "process", 2, 2, [&](size_t i) {
+        site.world.pause(i == 0 ? 1s : 2s);
+        Process process(site.world, site.files);
+        int step = 0;
+        std::string kind;
+        process.before = [&](const std::string& name) {
+          if (std::exchange(kind, name.substr(0, 4)) == name.substr(0, 4)) return;
+          most[i] = std::max(most[i], ++step);
+          if (step == (i == 0 ? first : second)) site.world.pause(10s);
+        };
+        programs[i](process);
+      });
+      site.expect_all_cuts_restore();
+    }
+  }
+}
+
+Program pruner_that_keeps(Site& site, uint64_t last) {
+  return [&site, last](Process& process) {
+    const auto pruned = site.keep(last, process);
+    EXPECT_TRUE(pruned.ok() || pruned.is(Code::kAborted)) << pruned.status().to_string();
+  };
+}
+
+TEST_F(Prunes, TwoMayStallAtAnySteps) {
+  world.run([&] {
+    add_cuts(4);
+    const auto before = files.all;
+    at_each_pair_of_steps(*this, {pruner_that_keeps(*this, 1), pruner_that_keeps(*this, 3)});
+    files.all = before;
+    at_each_pair_of_steps(*this, {pruner_that_keeps(*this, 3), pruner_that_keeps(*this, 1)});
+  });
+}
+
+TEST_F(Prunes, ARestoreThatHasBegunToCopyEnds) {
+  world.run([&] {
+    add_cuts(4);
+    const Program restorer = [&](Process& process) {
+      bool reads_packs = false;
+      process.before = [&, stall = process.before](const std::string& name) {
+        reads_packs |= name.starts_with("packs/");
+        stall(name);
+      };
+      const Status restored = restore_cut(process, 2);
+      EXPECT_EQ(restored.code(), reads_packs ? Code::kOk : Code::kInvalidArgument);
+    };
+    at_each_pair_of_steps(*this, {pruner_that_keeps(*this, 1), restorer});
   });
 }
 
