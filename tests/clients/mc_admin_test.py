@@ -158,9 +158,8 @@ class McAdmin(WithTenants):
         self.refused("8 to 128 bytes", "user", "add", "d", user.name, "x" * 129)
         self.refused("does not exist", "policy", "attach", "d", "readwrite", "zzz", "--user", user.name)
         self.refused("does not exist", "group", "add", "d", "team", user.name, "zzz")
-        for action, words in (("admin:CreateUser", "admin:CreateUser"), ("kv:GetValue", "key-value"),
-                              ("s3:GetObjekt", "invalid action")):
-            self.refused(words, "policy", "create", "d", "p", self.policy_file(allow("s3:ListBucket", action)))
+        for action in ("admin:CreateUser", "kv:Get*", "s3:PutObjectAcl", "s3:GetObjekt"):
+            self.refused(action, "policy", "create", "d", "p", self.policy_file(allow("s3:PutObject", action)))
         self.assertEqual([self.expect(200, None, "GET", "/v1/" + kind) for kind in ("users", "groups", "policies")],
                          before)
 

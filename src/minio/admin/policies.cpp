@@ -155,15 +155,41 @@ Result<std::string> report_attachment(AdminCall& call, std::string_view field,
       json::object{{field, std::move(names)}, {"updatedAt", rfc3339(call.runtime.clock().wall())}});
 }
 
+// Whether Drumlin has the action and MinIO does not, so that a translation would drop it.
+bool is_only_drumlins(const json::string& name) {
+  // MinIO has these, but they allow nothing alone, or belong to features that Drumlin lacks.
+  constexpr std::string_view kWithoutEffect =
+      "s3:DeleteObjectVersion s3:DeleteObjectVersionTagging s3:GetObjectVersionForReplication "
+      "s3:GetObjectVersionTagging s3:PutObjectVersionTagging s3:PutReplicationConfiguration "
+      "s3:ReplicateDelete s3:ReplicateObject s3:ReplicateTags s3:RestoreObject";
+  if (lower(name).starts_with("kv:")) return true;
+  const auto action = auth::Action::named(name);
+  return action && std::ranges::count(split(kWithoutEffect, ' '), action->name()) == 0 &&
+         allow_as_minio(json::array(1, name)).empty();
+}
+
+void find_drumlins_actions(const json::value& value, bool in_actions, LostRights& found) {
+  if (value.is_string() && in_actions && is_only_drumlins(value.get_string()))
+    found.insert("the action " + std::string(value.get_string()));
+  if (const json::array* const items = value.if_array()) {
+    for (const json::value& each : *items)
+      find_drumlins_actions(each, in_actions, found);
+  }
+  if (const json::object* const fields = value.if_object()) {
+    for (const json::key_value_pair& each : *fields)
+      find_drumlins_actions(each.value(), each.key() == "Action", found);
+  }
+}
+
 // Refuses a policy that would mean something else than in MinIO.
 Result<std::string> translate_whole(std::string_view text) {
   std::string detail;
   if (const auto parsed = auth::UserPolicy::parse(text, &detail); !parsed.ok())
     return detail.empty() ? parsed.status() : parsed.status().with_suffix(" (" + detail + ")");
   LostRights lost;
-  if (text.find("\"kv:") != std::string_view::npos) lost.insert("actions of the key-value API");
-  DRUMLIN_ASSIGN(const Statements statements,
-                 translate_policy(policy_as_json(text), std::nullopt, lost));
+  const json::value document = policy_as_json(text);
+  find_drumlins_actions(document, /*in_actions=*/false, lost);
+  DRUMLIN_ASSIGN(const Statements statements, translate_policy(document, std::nullopt, lost));
   std::string out = policy_document(statements, lost);
   if (lost.empty()) return out;
   return Status(Code::kInvalidArgument,
