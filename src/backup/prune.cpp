@@ -111,6 +111,7 @@ class Pruner {
     BaseBuilder builder(files_, options_.pack_bytes);
     DRUMLIN_TRY(builder.plan(cuts_, out_.first));
     use_base(builder, next_marker(unfinished));
+    ++out_.deleted_files;  // the marker of the real prune
     return {};
   }
 

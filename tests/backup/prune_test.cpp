@@ -198,6 +198,7 @@ TEST_F(Prunes, ADryRunChangesNothingAndPredictsThePrune) {
       const uint64_t bytes = files.bytes_under("");
       const Pruned done = keep(2, files).value();
       EXPECT_EQ(predicted.removed_cuts, done.removed_cuts);
+      EXPECT_EQ(predicted.deleted_files, done.deleted_files);
       EXPECT_EQ(predicted.deleted_bytes, done.deleted_bytes);
       EXPECT_EQ(predicted.written_bytes, done.written_bytes);
       EXPECT_LT(files.bytes_under(""), bytes / 2 + 5000);
