@@ -15,7 +15,7 @@ PAGE = b"<script>fetch('/v1/users')</script>"
 
 class Sessions(WithSessions):
     NODES = 3
-    SETTINGS = {"server.cors_origins": APP}
+    SETTINGS = {"server.cors_origins": APP, "server.trusted_proxies": "127.0.0.1"}
     TLS = False
 
     def test_the_cookie_is_hidden_from_scripts_and_other_sites(self) -> None:

@@ -417,7 +417,7 @@ class WithoutConfiguration(unittest.TestCase):
     def test_what_is_wrong_makes_nothing(self) -> None:
         self.refuses(2, "log.level", arguments=["--set", "log.level=loud"])
         self.refuses(2, "did you mean log.level?", arguments=["--set", "log.levle=info"])
-        self.refuses(2, "--listen", arguments=["--address", ":9000"])
+        self.refuses(2, "HOST:PORT", arguments=["--address", "9000"])
         self.assertEqual(os.listdir(self.directory), [])
 
     def test_damaged_keys_and_a_cluster(self) -> None:

@@ -11,7 +11,7 @@
 namespace drumlin::s3 {
 namespace {
 
-enum class Place : unsigned char { kRequestHeader, kParameter, kServiceParameter, kElement };
+enum class Place : unsigned char { kRequestHeader, kParameter, kElement };
 enum class Treatment : unsigned char { kObeyed, kHarmless, kRefused };
 using enum Place;
 using enum Treatment;
@@ -67,9 +67,7 @@ constexpr std::array kExtensions = {
               "storing a form's file under several keys", "Upload it once, and use CopyObject"},
     Extension{kRequestHeader, "x-minio-*", kRefused, "another function of a MinIO server",
               kLeaveOut},
-    Extension{kServiceParameter, "events", kRefused, "the changes of all buckets",
-              "Watch each bucket by its name"},
-    Extension{kParameter, "events", kObeyed, "the changes of a bucket",
+    Extension{kParameter, "events", kObeyed, "the changes of one bucket, or of all",
               "See ListenBucketNotification. Reads cause no events"},
     Extension{kParameter, "metadata", kObeyed, "metadata and tags in a listing",
               "They are listed for the objects of which the caller may read them"},
@@ -133,9 +131,8 @@ Check refuse_extension_header(Operation operation, const http::Header& header) {
 
 Check refuse_extension_parameters(const Target& target) {
   for (const auto& [name, value] : target.query.items()) {
-    const Extension* const refused = find_refused(name, [&](const Extension& each) {
-      return each.place == kParameter || (each.place == kServiceParameter && target.bucket.empty());
-    });
+    const Extension* const refused =
+        find_refused(name, [](const Extension& each) { return each.place == kParameter; });
     if (refused == nullptr) continue;
     return Error(ErrorCode::kNotImplemented, why_refused(*refused, percent_encode(name)))
         .with("Parameter", name);
@@ -151,7 +148,7 @@ std::optional<Error> refuse_extension_element(std::string_view name) {
 }
 
 std::string extensions_table() {
-  constexpr std::array kPlaces = {"header", "parameter", "parameter of `GET /`", "XML element"};
+  constexpr std::array kPlaces = {"header", "parameter", "XML element"};
   constexpr std::array kTreatments = {"Obeyed", "Harmless", "Refused"};
   std::string out = "| extension | asks for | here |\n|---|---|---|\n";
   for (const Extension& each : kExtensions) {

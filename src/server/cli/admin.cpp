@@ -3,6 +3,7 @@
 #include "server/admin/buckets.h"
 #include "server/admin/segments.h"
 #include "server/admin/transactions.h"
+#include "server/api_call.h"
 #include "server/cli/commands.h"
 
 namespace drumlin::server {
@@ -13,6 +14,14 @@ void add_status(CLI::App& admin, Arguments& args) {
       add_client_command(admin, "status", "the node, its peers and its shards", args);
   add_json(status, args);
   set_action(status, args, [&](const Settings& s) { return run_admin_status(s, args.json); });
+  set_action(
+      add_client_command(admin, "ready", "exit with 0 if the node is ready, else say why", args),
+      args, [](const Settings& settings) {
+        return run_client([&settings](Runtime& runtime) {
+          const auto ready = ask_api(runtime, settings, "GET", "/health/ready");
+          return ready.ok() ? 0 : print_error(ready.status());
+        });
+      });
   CLI::App& migrations =
       add_client_command(admin, "migrations",
                          "show the data migrations that an upgrade has pending or would run", args);

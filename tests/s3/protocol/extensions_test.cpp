@@ -46,7 +46,6 @@ TEST_F(ExtensionsTest, HarmlessHeadersChangeNothing) {
 
 TEST_F(ExtensionsTest, ParametersDoNotLeadToAnotherOperation) {
   for (const auto& [target, name] : std::vector<std::array<std::string, 2>>{
-           {"/?events=s3:ObjectCreated:*", "events"},
            {"/bucket?replication-metrics=2", "replication-metrics"},
            {"/bucket?qos-metrics", "qos-metrics"},
            {"/bucket/k?lambdaArn=arn", "lambdaArn"}}) {

@@ -1,0 +1,1 @@
+drumlin_test(NAME minio_test DEPS minio)
