@@ -48,7 +48,7 @@ class Drawer {
     DeleteIf delete_if;
     static_cast<Delete&>(delete_if) = del(name());
     delete_if.request = request();
-    const std::array<Payload, 32> all = {
+    const std::array<Payload, 33> all = {
         some,
         some,
         put_if,

@@ -8,6 +8,7 @@ namespace drumlin::shard::test {
 namespace {
 
 struct EntitiesTest : ::testing::Test {
+  EntitiesTest() { run(RaiseLevel{kImports, "imports"}); }
   Code run(auto command) { return r.run(std::move(command), {}, at(9)).code; }
   Code create(EntityKind kind, std::string name, size_t bytes = 1) {
     return run(PutEntity{{kind, std::move(name), 0, {}, {{"item", std::string(bytes, 'x')}}},
