@@ -575,6 +575,12 @@ void captures(Seeds& seeds) {
   write.items.push_back(
       {{backup::Version::What::kObject, "k", {}, "body"}, {{1, {}, {9, 1, 4, {7}}, 3}}});
   seeds.add("capture", "restore", backup::encode(write));
+  seeds.add("backup_files", "header",
+            "drumlin backup 2\n0123456789abcdef\n" + std::string(64, 'a') + "\n");
+  seeds.add("backup_files", "key", std::string(64, 'A') + "\n");
+  seeds.add("backup_files", "period", "30d");
+  seeds.add("backup_files", "pack", "packs/0123456789abcdef-000001.tmp-abcdef");
+  seeds.add("backup_files", "base-name", "bases/00000001-0123456789abcdef-00000002");
 }
 
 void sessions(Seeds& seeds) {
@@ -593,6 +599,20 @@ void sessions(Seeds& seeds) {
   audit::append_line(lines, R"({"time":"")" + audit::previous_field(position), position);
   audit::append_line(lines, R"({"time":"")", position);
   seeds.add("audit_lines", "chain", "\x07\x00\x00"s + lines);
+}
+
+void minio_requests(Seeds& seeds) {
+  seeds.add("minio_admin", "user", "\x00\x00"s + R"({"secretKey":"12345678","status":"enabled"})");
+  seeds.add("minio_admin", "key",
+            "\x01\x10"s + R"({"targetUser":"a","accessKey":"b","policy":null})");
+  seeds.add("minio_admin", "update",
+            "\x02\x21"s + R"({"newSecretKey":"12345678","newStatus":"off"})");
+  seeds.add("minio_admin", "attach", "\x01\x00"s + R"({"policies":["b","a"],"group":"g"})");
+  seeds.add("minio_admin", "members",
+            "\x00\x11"s + R"({"group":"g","members":["a"],"isRemove":true})");
+  seeds.add("minio_admin", "target", "\x00\x00"s + R"(/minio/admin/v3/add-user?accessKey=a)");
+  seeds.add("minio_admin", "full-fragment", "\x01\x10"s);
+  seeds.add("minio_admin", "encrypted", std::string(80, '\0'));
 }
 
 void transfers(Seeds& seeds) {
@@ -635,5 +655,6 @@ int main(int argc, char** argv) {
   transfers(seeds);
   captures(seeds);
   sessions(seeds);
+  minio_requests(seeds);
   return 0;
 }

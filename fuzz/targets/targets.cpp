@@ -39,7 +39,9 @@ std::span<const Named> all_targets() {
       {"journal", journal},
       {"s3_answers", s3_answers},
       {"capture", capture},
+      {"backup_files", backup_files},
       {"web_token", web_token},
+      {"minio_admin", minio_admin},
       {"cookies", cookies},
       {"audit_lines", audit_lines},
   };

@@ -51,7 +51,9 @@ void archive(std::string_view input);
 void journal(std::string_view input);
 void s3_answers(std::string_view input);
 void capture(std::string_view input);
+void backup_files(std::string_view input);
 void web_token(std::string_view input);
+void minio_admin(std::string_view input);
 void cookies(std::string_view input);
 void audit_lines(std::string_view input);
 

@@ -303,7 +303,7 @@ def objects(s: Script) -> None:
 def versions_and_locks(s: Script) -> None:
     s3, k = s.s3, {"Bucket": "versions", "Key": "k"}
     s3.create_bucket(Bucket="versions", ObjectLockEnabledForBucket=True)
-    until = datetime.datetime(2100, 1, 1, tzinfo=datetime.timezone.utc)
+    until = datetime.datetime(2100, 1, 1, tzinfo=datetime.UTC)
     first = s.call("put a version", s3.put_object, "VersionId", **k, Body=b"1", ObjectLockMode="GOVERNANCE",
                    ObjectLockRetainUntilDate=until)["VersionId"]
     s.call("retention", s3.get_object_retention, "Retention", **k)

@@ -336,6 +336,24 @@ class McAdmin(WithTenants):
         self.assertNotIn(SECRET, file.read_text() + self.world.nodes[0].log_tail(1000))
 
 
+class BeforeLevel14(WithTenants):
+    """Such a cluster refuses short secrets only when the key is created."""
+
+    TLS = False
+    SETTINGS = {"cluster.features": "13"}
+
+    def test_a_refused_secret_changes_no_user(self) -> None:
+        mc = Mc(pathlib.Path(self.enterContext(tempfile.TemporaryDirectory())))
+        keys = self.world.cluster.keys
+        mc.alias("d", self.world.nodes[0].s3, keys["access_key"], keys["secret_key"])
+        old = User("old", ("old", "sixteen-bytes-or-more"), "")
+        mc.json("admin", "user", "add", "d", *old.key)
+        for name in ("old", "new"):
+            self.assertIn("16 to 128 bytes", mc.run("admin", "user", "add", "d", name, SECRET).stderr)
+        self.expect(404, None, "GET", "/v1/users/new")
+        self.assertEqual(self.client(old).list_buckets()["Buckets"], [])
+
+
 if __name__ == "__main__":
     skip_without(MC)
     unittest.main()
