@@ -15,8 +15,10 @@ from with_api import call_api, eventually
 from with_minio import MC, ROOT_PASSWORD, ROOT_USER, DrumlinAsMinio, clean_environment, skip_without
 from world import BINARY, World, WorldTest, cluster, new_client
 
+WEBSITE = {"IndexDocument": {"Suffix": "index.html"}}
 ORIGIN = "https://app.example.com"
-PREFLIGHT = {"Origin": ORIGIN, "Access-Control-Request-Method": "PUT", "Access-Control-Request-Headers": "authorization"}
+PREFLIGHT = {"Origin": ORIGIN, "Access-Control-Request-Method": "PUT",
+             "Access-Control-Request-Headers": "authorization"}
 
 
 def ask(port: int, target: str, headers: dict[str, str] | None = None,
@@ -81,8 +83,8 @@ class Started(unittest.TestCase):
         self.assertEqual(ask(self.server.port, "/minio/health/live", {"Host": "shared.s3.example.com"})[1], b"another")
 
     def test_commands_use_the_same_variables(self) -> None:
-        done = subprocess.run([BINARY, "admin", "users", "list", "--listen", "127.0.0.1", "--port", str(self.server.port)],
-                              env={**clean_environment(), **self.server.variables}, cwd=self.server.directory,
+        command = [BINARY, "admin", "users", "list", "--listen", "127.0.0.1", "--port", str(self.server.port)]
+        done = subprocess.run(command, env={**clean_environment(), **self.server.variables}, cwd=self.server.directory,
                               capture_output=True, text=True, timeout=60, check=False)
         self.assertEqual((done.returncode, done.stderr), (0, ""))
 
@@ -117,7 +119,8 @@ class Lenience(unittest.TestCase):
             in_region(server.url, ROOT_USER, ROOT_PASSWORD, "far").create_bucket(
                 Bucket="photos", CreateBucketConfiguration={"LocationConstraint": "far"})
             self.assertEqual(self.is_lenient(server), [True, True])
-            self.assertIn("ETag", ask(server.port, "/missing/key", {"Origin": ORIGIN})[2]["Access-Control-Expose-Headers"])
+            missing = ask(server.port, "/missing/key", {"Origin": ORIGIN})
+            self.assertIn("ETag", missing[2]["Access-Control-Expose-Headers"])
             server.stop()
             server.variables = {"DRUMLIN_CLUSTER_SHARDS": "32", "DRUMLIN_AUTH_ANY_REGION": "false", **own}
             server.start()
@@ -156,9 +159,9 @@ class Lenience(unittest.TestCase):
 
 class Refusals(unittest.TestCase):
     def refusal(self, directory: pathlib.Path, **variables: str) -> str:
-        done = subprocess.run([BINARY, "minio", "server", str(directory), "--address", f"127.0.0.1:{cluster.free_port()}"],
-                              env={**clean_environment(), **variables}, capture_output=True, text=True, timeout=60,
-                              check=False)
+        command = [BINARY, "minio", "server", str(directory), "--address", f"127.0.0.1:{cluster.free_port()}"]
+        done = subprocess.run(command, env={**clean_environment(), **variables}, capture_output=True, text=True,
+                              timeout=60, check=False)
         self.assertEqual(done.returncode, 2, done.stderr)
         return done.stderr
 
@@ -212,7 +215,7 @@ class Habits(WorldTest):
         self.publish(self.world, "www.example.com", "index.html")
         self.publish(self.world, "other", "key")
         self.assertEqual(ask(port, "/", host)[0], 403)
-        self.s3.put_bucket_website(Bucket="www.example.com", WebsiteConfiguration={"IndexDocument": {"Suffix": "index.html"}})
+        self.s3.put_bucket_website(Bucket="www.example.com", WebsiteConfiguration=WEBSITE)
         for path in ("/", "/index.html"):
             self.assertEqual(ask(port, path, host)[:2], (200, b"www.example.com"))
         self.assertEqual(ask(port, "/other/key", host)[1], b"other")
@@ -224,7 +227,7 @@ class Habits(WorldTest):
             self.publish(world, "other", "key")
             for bucket, shown in (("www.example.com", b"www.example.com"), ("s3.example.com", b"other")):
                 self.publish(world, bucket, "other/key")
-                world.s3().put_bucket_website(Bucket=bucket, WebsiteConfiguration={"IndexDocument": {"Suffix": "index"}})
+                world.s3().put_bucket_website(Bucket=bucket, WebsiteConfiguration=WEBSITE)
                 self.assertEqual(ask(world.nodes[0].s3_port, "/other/key", {"Host": bucket})[1], shown)
 
 

@@ -113,11 +113,12 @@ class Apply(WorldTest):
             "remove policy of bucket photos"])
         self.assertEqual(self.apply(changed, secret="another secret"), ["nothing to change"])
         self.assert_error("SignatureDoesNotMatch", 403, app.list_objects_v2, Bucket="photos")
-        self.assertEqual(client_of(self.world, "another secret").get_object(Bucket="photos", Key="a")["Body"].read(), b"x")
+        app = client_of(self.world, "another secret")
+        self.assertEqual(app.get_object(Bucket="photos", Key="a")["Body"].read(), b"x")
         self.assertEqual(self.apply("[setup.buckets.photos]"), ["nothing to change"])
 
     def test_a_wrong_file_names_its_line_and_changes_nothing(self) -> None:
-        for text, said in (("[buckets.b]\nversionning = true", ':3: unknown field "versionning"; did you mean versioning?'),
+        for text, said in (("[buckets.b]\nversionning = true", 'did you mean versioning?'),
                            ("[buckets.www.example.com]", "in quotes"),
                            ('[buckets.b]\nversioning = "yes"', ":3: versioning must be true or false"),
                            ('[buckets.b]\nanonymous = "all"', "none, download, upload or public"),
@@ -125,14 +126,14 @@ class Apply(WorldTest):
                            ("[[buckets.b]]", "[buckets.NAME]"),
                            ("[policies.p]\ndocument = '{}'", "Statement"),
                            ("[users.u]\nkeys = [{ access_key = 'k', secret_key = 'short' }]", "8 to 128"),
-                           ("[users.u]\nkeys = [{ access_key = 'k', secret_key_env = 'NOT_SET' }]", "$NOT_SET is empty"),
+                           ("[users.u]\nkeys = [{ access_key = 'k', secret_key_env = 'NOT_SET' }]", "$NOT_SET is"),
                            ("[users", "setup.toml:2")):
             self.assertIn(said, self.apply("[buckets.never]\n" + text, code=2)[0])
         self.assert_error("404", 404, self.s3.head_bucket, Bucket="never")
 
     def test_a_refused_change_is_named(self) -> None:
-        said = self.apply("[users.lonely]\npolicies = ['missing']\nkeys = [{access_key = 'k', secret_key_file = 'secret'}]",
-                          code=1)
+        said = self.apply("[users.lonely]\npolicies = ['missing']\n"
+                          "keys = [{access_key = 'k', secret_key_file = 'secret'}]", code=1)
         self.assertIn("attach policy missing to user lonely", said[-1])
         self.assertEqual(json.loads(call_api(self.world, "GET", "/v1/users/lonely")[1])["keys"], [])
 

@@ -222,7 +222,7 @@ class UserPoliciesTest(Policies):
 
     def test_what_is_wrong_is_named(self) -> None:
         for statement, why in ((allow("s3:GetObjcet", "*"), "s3:GetObjcet"), (allow("s3:GetObject", "logs"), "logs"),
-                               (allow("s3:GetObject", "*", Principal="*"), "principal")):
+                               (allow("s3:GetObject", "*", NotPrincipal="*"), "principal")):
             with tempfile.NamedTemporaryFile("w", suffix=".json") as file:
                 json.dump({"Statement": statement}, file)
                 file.flush()

@@ -75,7 +75,7 @@ TEST(UserPolicy, RefusesInvalidPolicies) {
             "Policy has invalid resource | statement 1: logs/*");
   EXPECT_EQ(refusal(rule("Allow", "s3:GetObject", "arn:aws:s3:::")),
             "Policy has invalid resource | statement 1: arn:aws:s3:::");
-  EXPECT_EQ(refusal(rule("Allow", "s3:GetObject", "*", R"(, "Principal": "*")")),
+  EXPECT_EQ(refusal(rule("Allow", "s3:GetObject", "*", R"(, "NotPrincipal": "*")")),
             "Policy document should not specify a principal. | statement 1");
 }
 
