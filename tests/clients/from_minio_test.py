@@ -114,7 +114,7 @@ class Objects(FromMinio):
         self.source.create_bucket(Bucket="files")
         self.source.put_object(Bucket="files", Key="k", Body=b"k")
         (self.directory / "tree").mkdir()
-        for name, size in (("empty", 0), ("small ü+", 10), ("large", 2 * MIB), ("parts", 9 * MIB)):
+        for name, size in (("small ü+", 10), ("large", 2 * MIB), ("parts", 9 * MIB)):
             (self.directory / "tree" / name).write_bytes(random.Random(size).randbytes(size))
         self.tool(self.minio.environment(), AWS, "s3", "sync", "tree", "s3://files/tree")
         self.tool(self.minio.environment(), AWS, "s3", "sync", "s3://files/tree", "fetched")

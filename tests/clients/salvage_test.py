@@ -13,6 +13,7 @@ from collections.abc import Callable
 
 import botocore.exceptions
 
+from imported_versions_test import IDS, send
 from with_api import call_api
 from world import BINARY, World
 
@@ -194,6 +195,12 @@ class Cluster(Drill):
 class SingleNode(Drill):
     def test_rows_that_are_lost_everywhere_are_reported_and_their_bodies_kept(self) -> None:
         self.fill(1, SHORT_LOG, LARGE | SMALL)
+        s3 = self.world.s3()
+        s3.create_bucket(Bucket="imported")
+        s3.put_bucket_versioning(Bucket="imported", VersioningConfiguration={"Status": "Enabled"})
+        imported = [(f"key-{n}", version) for n in range(8) for version in IDS[:2]]
+        for key, version in imported:
+            send(s3.put_object, None, version, Bucket="imported", Key=key)
         self.stop()
         node = self.world.nodes[0]
         for key in ("small-020", "small-299"):
@@ -203,6 +210,8 @@ class SingleNode(Drill):
         ranges = [each for shard in json.loads(done.stdout)["shards"] for each in shard["lost_ranges"]]
         self.world.cluster.start()
         missing = self.unreadable()
+        for key, version in imported:
+            self.assertEqual(s3.head_object(Bucket="imported", Key=key, VersionId=version)["VersionId"], version)
         self.assertIn("small-020", missing)
         self.assertNotIn("small-299", missing, "the log has it")
         self.assertLess(len(missing), 100)

@@ -363,6 +363,30 @@ class FromS3(TransferTest):
         self.move(bucket, "--delete", "--overwrite", says="2 other keys")
         self.assertEqual([self.content(bucket, key) for key in ours], [b"source", b"target"] * 2)
 
+    def test_a_null_version_that_changes_stays_null(self) -> None:
+        bucket = self.bucket()
+        versioning(self.s3, bucket, "Suspended")
+        for body in (b"1", None, b"2"):
+            if body:
+                self.s3.put_object(Bucket=bucket, Key="k", Body=body)
+            else:
+                self.s3.delete_object(Bucket=bucket, Key="k")
+            self.move(bucket, "--delete", says="all 1 versions")
+            self.assert_same(bucket)
+            listed = self.copy.list_object_versions(Bucket=bucket)
+            self.assertEqual(listed["Versions" if body else "DeleteMarkers"][0]["VersionId"], "null")
+
+    def test_a_copy_above_a_version_of_the_target_gets_a_new_date(self) -> None:
+        bucket = self.bucket()
+        self.copy.create_bucket(Bucket=bucket)
+        for s3, body in ((self.copy, b"target"), (self.s3, b"source")):
+            versioning(s3, bucket)
+            s3.put_object(Bucket=bucket, Key="k", Body=body)
+        date = self.s3.head_object(Bucket=bucket, Key="k")["LastModified"]
+        self.wait_until(lambda: time.time() > date.timestamp() + 2)
+        self.move(bucket, code=1, says=f'not copied: "{bucket}/k": the target has content')
+        self.move(bucket, "--overwrite", says="not copied: the dates of 1 versions")
+
     def test_kills_duplicate_no_version(self) -> None:
         bucket = self.bucket()
         versioning(self.s3, bucket)

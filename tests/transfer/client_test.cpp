@@ -171,15 +171,16 @@ TEST_F(S3Client, lists_what_only_minio_has) {
         {403, "", minio}},
        [](Client& client) {
          ASSERT_TRUE(client.send({}).ok());
-         const size_t usual = list_not_copied(client, {"a"}).size();
+         const size_t usual = list_not_copied(client, {"a"}, false).size();
          ASSERT_TRUE(client.send({}).ok());
-         const auto found = list_not_copied(client, {"a", "b"});
+         const auto found = list_not_copied(client, {"a", "b"}, false);
          ASSERT_EQ(found.size(), usual + 3);
          EXPECT_TRUE(found[0].starts_with("users"));
          EXPECT_EQ(found[usual], "the groups staff");
          EXPECT_EQ(found[usual + 1], "the policies auditors");
          EXPECT_TRUE(found[usual + 2].starts_with("the quota of \"b\", 1000 bytes"));
-         EXPECT_NE(list_not_copied(client, {}).back().find("administrator"), std::string::npos);
+         EXPECT_NE(list_not_copied(client, {}, false).back().find("administrator"),
+                   std::string::npos);
        });
   EXPECT_EQ(requests.at(5).target, "/minio/admin/v3/get-bucket-quota?bucket=b");
 }

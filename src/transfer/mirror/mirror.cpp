@@ -139,7 +139,7 @@ class Mirror : private MirrorContext {
       DRUMLIN_TRY(account(selection.name, "", pass_bucket(selection, depth)));
     if (following()) {
       counts.compared = MirrorCounts::Comparison{begun, counts.pass.differences + counts.pass.raced,
-                                                 changes() - before};
+                                                 changes() - before, ++comparisons_};
     }
     return journal.sync();
   }
@@ -240,6 +240,7 @@ class Mirror : private MirrorContext {
   std::map<std::string, Bucket> buckets_;  // of the latest pass
   std::set<std::string> reported_;
   std::vector<std::string> differences_;  // of the latest pass
+  uint64_t comparisons_ = 0;
   bool report_races_ = false;
 };
 
@@ -247,10 +248,10 @@ class Mirror : private MirrorContext {
 
 std::string describe_lag(const MirrorCounts& counts, Instant now) {
   const MirrorCounts::Comparison& last = counts.compared.value();
-  return fmt::format("at most {} s behind the source{}; the last comparison found {} changes",
+  return fmt::format("at most {} s behind the source{}; comparison {} found {} changes",
                      (now - last.begun) / 1s + 1,
                      last.pending > 0 ? fmt::format(", except for {} keys", last.pending) : "",
-                     last.changes);
+                     last.number, last.changes);
 }
 
 Status mirror(const MirrorContext& context) {

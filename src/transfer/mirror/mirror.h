@@ -55,6 +55,7 @@ struct MirrorCounts {
     Instant begun;         // all earlier changes of the source are copied, except:
     uint64_t pending = 0;  // keys that differed, or changed while they were copied
     uint64_t changes = 0;  // that the pass has made
+    uint64_t number = 0;   // from 1
   };
   std::optional<Comparison> compared;
   // Why the target has refused to keep a date or id; empty if it has not.
