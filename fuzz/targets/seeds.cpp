@@ -613,6 +613,19 @@ void minio_requests(Seeds& seeds) {
   seeds.add("minio_admin", "target", "\x00\x00"s + R"(/minio/admin/v3/add-user?accessKey=a)");
   seeds.add("minio_admin", "full-fragment", "\x01\x10"s);
   seeds.add("minio_admin", "encrypted", std::string(80, '\0'));
+  const std::string policy =
+      R"({"Version":"2012-10-17","Statement":[{"Effect":"Allow","Action":["s3:Get*"],)"
+      R"("Resource":["arn:aws:s3:::b/*"],"Condition":{"StringLike":{"s3:prefix":["a"]}}}]})";
+  seeds.add("minio_export", "identities",
+            R"({"p":)" + policy + R"(}
+{"ann":{"secretKey":"12345678","status":"enabled"},"ben":{"secretKey":"12345678"}}
+{"g":{"status":"enabled","members":["ann"]}}
+{"k":{"parent":"ann","accessKey":"k","secretKey":"12345678","status":"on","sessionPolicy":)" +
+                policy + R"(}}
+{"ann":{"policy":"p,readonly"}}
+{"g":{"policy":"p"}})");
+  seeds.add("minio_export", "addresses", "[2001:db8::1]:9000, 10.0.0.2:80");
+  seeds.add("minio_export", "buckets", "one,two:public");
 }
 
 void transfers(Seeds& seeds) {

@@ -42,6 +42,7 @@ std::span<const Named> all_targets() {
       {"backup_files", backup_files},
       {"web_token", web_token},
       {"minio_admin", minio_admin},
+      {"minio_export", minio_export},
       {"cookies", cookies},
       {"audit_lines", audit_lines},
   };

@@ -54,6 +54,7 @@ void capture(std::string_view input);
 void backup_files(std::string_view input);
 void web_token(std::string_view input);
 void minio_admin(std::string_view input);
+void minio_export(std::string_view input);
 void cookies(std::string_view input);
 void audit_lines(std::string_view input);
 

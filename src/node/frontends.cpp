@@ -28,6 +28,7 @@ s3::Settings s3_settings(const Node::Parts& node) {
   out.region = config.region;
   out.presigned_v2 = config.presigned_v2;
   out.tls = node.tls != nullptr;
+  out.iam = config.admin_on_s3_port;
   out.any_region = config.any_region;
   out.cors_origins = config.bucket_cors_origins;
   if (!config.s3_url.empty()) out.own_host = config.s3_url.substr(config.s3_url.rfind('/') + 1);
@@ -160,7 +161,8 @@ struct Frontends::Common {
                     settings.request_timeout,
                     node.runtime.clock().now(),
                     *s3->callers,
-                    node.audit.get()},
+                    node.audit.get(),
+                    settings.iam},
         files(node.config.limits.shared_files == 0
                   ? nullptr
                   : std::make_shared<Guarded<size_t>>(node.config.limits.shared_files)),

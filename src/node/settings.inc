@@ -111,6 +111,9 @@ SETTING("auth.metrics_token", std::string, metrics_token, {},
     "Token that grants access only to `/metrics`, for [monitoring](OPERATING.md#monitoring). At "
     "least 16 letters, digits or `-._~+/=`; must differ from `auth.secret_key`. Empty: none.",
     {}, kSecret)
+SETTING("auth.admin_on_s3_port", bool, admin_on_s3_port, true,
+    "Whether the S3 port serves the [IAM API](IAM.md) and [`mc admin`](MOVING.md#mc-admin) to "
+    "administrators. Turn it off if only the API port's network may change users.")
 SETTING("auth.any_region", bool, any_region, false,
     "Accept signatures and new buckets that name another region than `node.region`.")
 SETTING("auth.presigned_v2", bool, presigned_v2, s3::Settings().presigned_v2,

@@ -33,6 +33,7 @@ struct Settings {
   std::vector<std::string> webhooks = {};         // names that notification rules may use
   std::string own_host = {};                      // the name of the S3 endpoint, if it is known
   std::vector<std::string> cors_origins = {};     // for buckets without rules
+  bool iam = true;                                // whether the IAM API is served
   bool any_region = false;                        // in signatures, and for new buckets
 
   // Of an object that comes in one request.

@@ -12,7 +12,7 @@ import unittest
 import botocore.config
 
 from with_api import call_api, eventually
-from with_minio import MC, ROOT_PASSWORD, ROOT_USER, DrumlinAsMinio, clean_environment, skip_without
+from with_minio import MC, ROOT_PASSWORD, ROOT_USER, DrumlinAsMinio, Mc, clean_environment, skip_without
 from world import BINARY, World, WorldTest, cluster, new_client
 
 WEBSITE = {"IndexDocument": {"Suffix": "index.html"}}
@@ -186,6 +186,17 @@ class Habits(WorldTest):
         s3.create_bucket(Bucket=bucket)
         s3.put_object(Bucket=bucket, Key=key, Body=bucket.encode())
         s3.put_bucket_policy(Bucket=bucket, Policy=public_policy(bucket, **more))
+
+    def test_administration_through_the_s3_port_can_be_turned_off(self) -> None:
+        with World(1, {"auth.admin_on_s3_port": "false"}, tls=False) as world:
+            url, keys = world.nodes[0].s3, world.cluster.keys
+            mc = Mc(pathlib.Path(world.directory) / "mc")
+            mc.alias("d", url, keys["access_key"], keys["secret_key"])
+            self.assertIn("auth.admin_on_s3_port", mc.run("admin", "user", "add", "d", "ann", "12345678").stderr)
+            iam = new_client("iam", endpoint_url=url, region_name="us-east-1", aws_access_key_id=keys["access_key"],
+                             aws_secret_access_key=keys["secret_key"])
+            self.assert_error("AccessDenied", 403, iam.create_user, UserName="ann")
+            self.assertEqual(call_api(world, "GET", "/v1/users/ann")[0], 404)
 
     def test_policies_in_minios_style_cover_only_their_bucket(self) -> None:
         port = self.world.nodes[0].s3_port

@@ -132,6 +132,8 @@ Result<std::string> AdminHandler::serve(http::Exchange& exchange, const AdminRou
   signer.over_rate = !shared_.callers.rates.admit(runtime_, access.who, exchange);
   if (signer.over_rate)
     return Status(Code::kExhausted, std::string(identity::RateLimits::kRefusal));
+  if (!shared_.enabled)
+    return Status(Code::kPermissionDenied, "auth.admin_on_s3_port is off: use drumlin admin");
   if (route == nullptr)
     return Status(Code::kUnsupported, alternative_to(admin_command_of(request.target)));
   if (request.method != "GET" && shared_.audit != nullptr && shared_.audit->failing())

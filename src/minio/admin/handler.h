@@ -34,6 +34,7 @@ struct AdminShared {
   Instant started{};
   identity::Shared& callers;
   audit::Log* audit = nullptr;  // null: there is none
+  bool enabled = true;
   SharedSemaphore derivations{1};
 };
 

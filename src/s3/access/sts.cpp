@@ -394,6 +394,8 @@ std::optional<Sts::Failure> Sts::answer_iam(const ParsedRequest& asked, Answer& 
   out.changes = !iam::only_reads(asked.action);
   if (!asked.origin.within_rate(asked.who))
     return Failure{503, "Throttling", std::string(identity::RateLimits::kRefusal)};
+  if (!settings_.iam)
+    return Failure{403, "AccessDenied", "auth.admin_on_s3_port is off: use the API port"};
   // A GET would pass while a required audit log is failing.
   if (*out.changes && asked.head.method != "POST")
     return Failure{400, "ValidationError", "Send " + asked.action + " by POST"};
