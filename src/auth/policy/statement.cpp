@@ -326,7 +326,7 @@ Result<std::vector<PolicyCondition>> parse_conditions(const Json& json,
                                                       bool of_bucket, bool variables,
                                                       std::string& detail) {
   std::vector<PolicyCondition> out;
-  if (json.is(Json::Kind::kNull) || (json.is(Json::Kind::kArray) && json.items.empty())) return out;
+  if (json.is(Json::Kind::kNull)) return out;
   if (!json.is(Json::Kind::kObject)) return bad_syntax();
   for (size_t i = 0; i < json.names.size(); ++i) {
     const Json& keys = json.items[i];
