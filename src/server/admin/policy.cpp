@@ -78,10 +78,13 @@ Result<auth::PolicyDecision> simulate(const SimulateCommand& command, std::strin
   const auto malformed = [&](const Status& status) {
     return wrong(status.message() + (detail.empty() ? "" : " (" + detail + ")"));
   };
-  const auto of_users = auth::UserPolicy::parse(text, &detail);
-  of_user = of_users.ok();
-  if (of_user) return simulate_user_policy(command, *of_users, why);
-  if (text.find("Principal\"") == std::string::npos) return malformed(of_users.status());
+  // A user's policy may have a principal too, but ignores it.
+  of_user = text.find("Principal\"") == std::string::npos;
+  if (of_user) {
+    const auto of_users = auth::UserPolicy::parse(text, &detail);
+    if (!of_users.ok()) return malformed(of_users.status());
+    return simulate_user_policy(command, *of_users, why);
+  }
   if (!auth::is_policy_action(command.action)) {
     return wrong("\"" + command.action +
                  "\" is no action of a bucket's policy: s3:GetObject is one");
