@@ -6,6 +6,8 @@
 
 #include "rpc/peer.h"
 
+#include "node/parts.h"
+
 namespace drumlin::sim {
 namespace {
 
@@ -56,10 +58,30 @@ LivenessTracker::LivenessTracker(World& world, Cluster& cluster)
 
 void LivenessTracker::watch() {
   look();
+  look_for_refused_snapshots();
   for (uint32_t node = 1; node <= cluster_.nodes(); ++node)
     (void)cluster_.goes_by(node);  // checks the time
   checker_.look();
   world_.at(world_.now() + kLookEvery, [this] { watch(); });
+}
+
+// Two injected faults make a node refuse requests for seconds. Raft's messages still arrive, so
+// they excuse only a follower that waits for a snapshot.
+void LivenessTracker::look_for_refused_snapshots() {
+  const auto& probes = world_.chaos().probes();
+  if (!probes.contains("buggify.rpc.crowded") && !probes.contains("buggify.rpc.few_peer_requests"))
+    return;
+  const auto count = probes.find("rpc.request_refused");
+  if (count == probes.end() || std::exchange(refusals_, count->second) == count->second) return;
+  for (uint32_t node = 1; node <= cluster_.nodes(); ++node) {
+    if (!cluster_.takes_part(node)) continue;
+    for (const auto& [id, group] : cluster_.node(node)->parts().replicas->groups()) {
+      for (const auto& [peer, progress] : group->core().progress()) {
+        if (progress.state == raft::Progress::State::kSnapshot)
+          suffers(node, static_cast<uint32_t>(peer.value()), kCatchesUp);
+      }
+    }
+  }
 }
 
 void LivenessTracker::struck(const Fault& fault) {

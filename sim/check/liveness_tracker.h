@@ -46,6 +46,7 @@ class LivenessTracker {
   void look();
   void look(uint32_t node);
   void look(uint32_t one, uint32_t other);
+  void look_for_refused_snapshots();
   bool is_away(uint32_t node);
   void suffers(uint32_t one, uint32_t other, Duration time);
 
@@ -59,6 +60,7 @@ class LivenessTracker {
   Instant wrong_at_{};    // last fault, or last time that a node came or went
   Instant held_until_{};  // the end of the last hold of a fiber
   Instant converged_at_{};
+  uint64_t refusals_ = 0;  // of requests between nodes, at the last poll
 };
 
 }  // namespace drumlin::sim

@@ -8,6 +8,7 @@
 #include <boost/json.hpp>
 #include <memory>
 
+#include "node/parts.h"
 #include "sim/check/body_retention_checker.h"
 #include "sim/check/recovery_checker.h"
 #include "sim/check/refusal_checker.h"
@@ -235,6 +236,18 @@ class OneRun {
     return false;
   }
 
+  // A founder takes part only after all others have answered it once. Faults that begin with the
+  // first start can prevent that until the end.
+  bool awaits_first_admission(Cluster::Nodes nodes) {
+    if (plan_.early == 0 || cluster_.raft().somebody_swapped()) return false;
+    for (uint32_t number = 1; number <= plan_.founders(); ++number) {
+      node::Node* const founder = Cluster::holds(nodes, number) ? cluster_.node(number) : nullptr;
+      if (founder == nullptr || founder->parts().peer_disks == nullptr) continue;
+      if (!founder->parts().peer_disks->admitted()) return true;
+    }
+    return false;
+  }
+
   // If a disk may have forgotten something, the votes of all replicas are needed once, so the nodes
   // outside the core return. A node with another disk never does; then no progress is required, as
   // an operator must decide.
@@ -246,7 +259,7 @@ class OneRun {
     const auto in_set = [&](NodeId node) {
       return Cluster::holds(nodes, static_cast<uint32_t>(node.value()));
     };
-    if (!cluster_.raft().needs_more(in_set)) return;
+    if (!cluster_.raft().needs_more(in_set) && !awaits_first_admission(nodes)) return;
     if (cluster_.raft().somebody_swapped()) {
       world_->chaos().reached("sim.core_cannot_be_completed");
       // Until then the remaining nodes continue, and are checked.
