@@ -171,7 +171,7 @@ Status remove_object(Context& c, const ObjectName& name, Found before, const New
 }
 
 void update_metadata(Context& c, const ObjectName& name, ObjectRecord before, ObjectRecord after,
-                     std::optional<NamedVersion> named, Change::Aspect aspect) {
+                     const std::optional<NamedVersion>& named, Change::Aspect aspect) {
   // The body is neither taken nor released here, and could not be decrypted with another seal.
   DRUMLIN_CHECK(after.body == before.body && after.size == before.size);
   DRUMLIN_CHECK(after.attributes.seal == before.attributes.seal);

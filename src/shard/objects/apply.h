@@ -67,7 +67,7 @@ Status remove_object(Context& c, const ObjectName& name, FoundObject before, con
 bool may_change(const ObjectRecord& object, Versioning versioning);
 // Replaces the record of the present object. REQUIRES: the same body, seal and id.
 void update_metadata(Context& c, const ObjectName& name, ObjectRecord before, ObjectRecord after,
-                     std::optional<NamedVersion> named, Change::Aspect aspect);
+                     const std::optional<NamedVersion>& named, Change::Aspect aspect);
 // Deletes a body that has lost its owner.
 Status release(Context& c, const Stored& bytes);
 
