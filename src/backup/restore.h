@@ -3,8 +3,8 @@
 // It never overwrites: a bucket must not exist, or be empty. The same call continues a restore that
 // was interrupted. Memory holds the list of versions of `parallel` partitions.
 //
-// Prunes wait for it (hold.h). If one does not, the restore goes on from the new base, unless its
-// own cut was removed.
+// A restore blocks prunes (hold.h). If a prune runs anyway, the restore continues from the new
+// base, unless its own cut was removed.
 #pragma once
 
 #include <map>

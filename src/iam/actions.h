@@ -32,7 +32,7 @@ Status add_to_group(Call& call);
 Status remove_from_group(Call& call);
 Status list_groups_of_user(Call& call);
 std::map<std::string, Subject> members_of(const Call& call, const Subject& group);
-// For what nobody can have here, and tools ask for before they delete a user or role.
+// An empty list, for unsupported items such as MFA devices. Tools list them before a deletion.
 Status list_nothing(Call& call);
 Status no_login_profile(Call& call);
 

@@ -27,8 +27,8 @@ Result<json::object> find_or_create(Changes& changes, const std::string& kind,
   return json::object();
 }
 
-// Calls change(name, added) for each difference. It adds first, so that nobody loses a right for
-// a moment. `holder` supplies the tenant of names that have none.
+// Calls change(name, added) for each difference. Additions come first, so that a right that
+// stays is never missing. `holder` supplies the tenant of names that have none.
 template <typename Change>
 Status change_set(const json::array& present, const std::optional<Names>& wanted,
                   const std::string& holder, const Change& change) {

@@ -395,7 +395,7 @@ Result<PolicyStatement> PolicyStatement::parse(const PolicyJson& json, std::stri
     }
     DRUMLIN_TRY(parse_principals(*principal.json, out.principals, detail));
   } else if (json.find("NotPrincipal") != nullptr) {
-    // "Principal" is accepted, as by MinIO: the principal is whoever has the policy.
+    // "Principal" is ignored, as by MinIO: a user policy applies to the users that have it.
     return malformed_statement("Policy document should not specify a principal.");
   }
   DRUMLIN_ASSIGN(const Element action, one_of(json, "Action"));

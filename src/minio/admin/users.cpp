@@ -61,7 +61,7 @@ Status replace_secret(const AdminCall& call, const store::UserTable::Found& old,
   return created;
 }
 
-// The key comes last, so that nobody can use the user before `prepare` has limited its rights. A
+// The key comes last, so that no request is accepted before `prepare` has limited the rights. A
 // user without keys may be left from an interrupted request, and is prepared again.
 template <typename Prepare>
 Status create_with_key(const AdminCall& call, const shard::CreateKey& key, const Prepare& prepare) {

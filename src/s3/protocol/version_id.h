@@ -13,8 +13,8 @@
 namespace drumlin::s3 {
 
 inline constexpr std::string_view kVersionIdHeader = "x-amz-version-id";
-// Signatures must cover headers that begin with "x-amz-", so nobody can add these to a presigned
-// URL.
+// Signatures must cover headers that begin with "x-amz-", so the holder of a presigned URL cannot
+// add these.
 inline constexpr std::string_view kSourceDateHeader = "x-amz-drumlin-source-modified";
 inline constexpr std::string_view kSourceIdHeader = "x-amz-drumlin-source-version-id";
 
