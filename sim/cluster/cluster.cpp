@@ -40,6 +40,8 @@ node::Config make_config(const Plan& plan, uint32_t node) {
   config.kv_path = "kv";
   config.kv_write_buffer_bytes = uint64_t{plan.kv_buffer_kib} << 10;
   config.kv_cache_bytes = uint64_t{plan.kv_cache_kib} << 10;
+  // Small, so that rows are evicted and reads reach the simulated disk.
+  config.kv_row_cache_bytes = config.kv_cache_bytes / 16;
   config.kv_flush_wal_bytes = uint64_t{plan.kv_flush_kib} << 10;
   config.wal_retain_bytes = uint64_t{plan.wal_segment_kib} << 10;
   config.wal_max_bytes = 2 * config.wal_retain_bytes;

@@ -35,6 +35,10 @@ class SimCursor final : public kv::Cursor {
     const HookScope scope(jobs_->hooks());
     inner_->seek(key);
   }
+  void seek_before(std::string_view limit) override {
+    const HookScope scope(jobs_->hooks());
+    inner_->seek_before(limit);
+  }
   std::string_view key() const override { return inner_->key(); }
   std::string_view value() const override {
     const HookScope scope(jobs_->hooks());

@@ -155,6 +155,8 @@ SETTING("storage.compression", std::string, compression, "none",
 SETTING("storage.kv_cache_bytes", uint64_t, kv_cache_bytes, 12u << 20,
     "RocksDB's block cache, for metadata and body locations. Raise it for `storage.kv = "
     "\"rocksdb\"`, where it also caches bodies.")
+SETTING("storage.kv_row_cache_bytes", uint64_t, kv_row_cache_bytes, kv::RocksOptions().row_cache_bytes,
+    "Cache of the metadata and small values of recently used objects and keys. 0: none.")
 SETTING("storage.kv_write_buffer_bytes", uint64_t, kv_write_buffer_bytes,
     kv::RocksOptions().write_buffer_bytes,
     "Size of each of RocksDB's four write buffers. A full buffer is flushed to disk.")

@@ -1,5 +1,7 @@
 #include "node/storage.h"
 
+#include "shard/cached_rows.h"
+
 #include "bodies/file/file_values.h"
 #include "bodies/keys/piece_key.h"
 #include "bodies/separated/separated_kv.h"
@@ -62,6 +64,8 @@ Result<Storage> open_on_disk(Runtime& runtime, observe::Metrics& metrics, const 
   kv::RocksOptions options;
   options.path = config.kv_path;
   options.cache_bytes = config.kv_cache_bytes;
+  options.row_cache_bytes = config.kv_row_cache_bytes;
+  options.cached_rows = shard::is_read_before_written;
   options.write_buffer_bytes = config.kv_write_buffer_bytes;
   options.max_open_files = config.kv_max_open_files;
   if (out.values != nullptr)

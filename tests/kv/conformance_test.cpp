@@ -37,6 +37,25 @@ TEST_P(Conformance, AnEmptyStoreHasNothing) {
   EXPECT_EQ(contents(*engine), Model());
 }
 
+TEST_P(Conformance, ACursorGoesBackWithinItsRange) {
+  for (const char* key : {"a", "b", "c", "d", "e", "f"})
+    write(put(key, key));
+  write(removal("c"));
+  const auto view = engine->snapshot(Access::kBlocking);
+  const auto cursor = view->cursor("b", "f");
+  std::string values;
+  for (cursor->seek_before("z"); cursor->valid(); cursor->seek_before(cursor->key()))
+    values += cursor->value();
+  EXPECT_EQ(values, "edb");
+  cursor->seek_before("d");
+  EXPECT_EQ(cursor->key(), "b");
+  cursor->next();
+  EXPECT_EQ(cursor->key(), "d");
+  cursor->seek_before("a");
+  EXPECT_FALSE(cursor->valid());
+  EXPECT_TRUE(cursor->status().ok());
+}
+
 TEST_P(Conformance, LaterChangesOfABatchWin) {
   write(put("kept", "before"));
   Batch batch;

@@ -200,6 +200,7 @@ class OneNode {
     out.kv_path = "kv";
     out.kv_write_buffer_bytes = 64 << 10;
     out.kv_cache_bytes = 64 << 10;
+    out.kv_row_cache_bytes = 4 << 10;
     out.kv_flush_wal_bytes = 16 << 10;
     out.wal_segment_bytes = out.wal_retain_bytes = 6 << 10;
     out.wal_max_bytes = 64 << 10;

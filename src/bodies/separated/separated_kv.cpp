@@ -69,6 +69,11 @@ class SeparatedCursor final : public kv::Cursor {
     failed_ = Status();
     below_->seek(key);
   }
+  void seek_before(std::string_view limit) override {
+    value_.reset();
+    failed_ = Status();
+    below_->seek_before(limit);
+  }
   std::string_view key() const override { return below_->key(); }
   std::string_view value() const override {
     if (value_) return *value_;
@@ -225,6 +230,8 @@ std::optional<std::string> SeparatedKv::row_to_adopt(const kv::Batch::Change& ch
 
 // Called in writing_.
 Status SeparatedKv::write_now(const kv::Batch& batch, Access access) {
+  const auto is_piece = [this](const kv::Batch::Change& each) { return options_.keys(each.key); };
+  if (std::ranges::none_of(batch.changes(), is_piece)) return below_->write(batch, access);
   // Later changes of a key win. The engine must not store a value that never gets a row.
   std::map<std::string_view, size_t> last;
   for (size_t i = 0; i < batch.changes().size(); ++i)

@@ -49,6 +49,16 @@ class Cursor {
   virtual bool valid() const = 0;  // false at the end, and after an error: look at status()
   virtual void next() = 0;
   virtual void seek(std::string_view key) = 0;  // to the first key >= `key` within the range
+  // To the last key < `limit` within the range. `limit` may be key(). Engines override this scan.
+  virtual void seek_before(std::string_view limit) {
+    const std::string end(limit);
+    std::optional<std::string> last;
+    for (seek({}); valid() && key() < end; next())
+      last = key();
+    if (last && status().ok()) seek(*last);
+    while (!last && valid())
+      next();
+  }
   virtual std::string_view key() const = 0;
   // An engine may read it only now: empty if that fails, and then valid() is false and status()
   // says why.

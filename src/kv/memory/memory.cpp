@@ -185,6 +185,16 @@ class MemoryCursor final : public Cursor {
     }
     stop_at_upper();
   }
+  void seek_before(std::string_view limit) override {
+    if (!upper_.empty()) limit = std::min(limit, std::string_view(upper_));
+    const Node* last = nullptr;
+    for (const Node* node = root_.get(); node != nullptr;) {
+      if (node->key() < limit) last = node;
+      node = node == last ? node->right.get() : node->left.get();
+    }
+    path_.clear();
+    if (last != nullptr && last->key() >= lower_) seek(last->key());
+  }
   std::string_view key() const override {
     DRUMLIN_CHECK(valid());
     return path_.back()->key();

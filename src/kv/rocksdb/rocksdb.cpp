@@ -19,6 +19,7 @@
 #include "base/check.h"
 #include "base/flag_lock.h"
 #include "kv/rocksdb/manifest.h"
+#include "kv/rocksdb/row_cache.h"
 
 namespace drumlin::kv {
 namespace {
@@ -164,7 +165,9 @@ class RocksCursor final : public Cursor {
         waste_(waste),
         lower_(lower),
         upper_(upper),
+        lower_slice_(slice(lower_)),
         upper_slice_(slice(upper_)) {
+    options.iterate_lower_bound = &lower_slice_;
     if (!upper_.empty()) options.iterate_upper_bound = &upper_slice_;
     it_.reset(db.NewIterator(options));
     seek(lower_);
@@ -179,6 +182,11 @@ class RocksCursor final : public Cursor {
   }
   void seek(std::string_view key) override {
     it_->Seek(slice(std::max(key, std::string_view(lower_))));
+  }
+  void seek_before(std::string_view limit) override {
+    const auto at_limit = [&] { return it_->Valid() && view(it_->key()) == limit; };
+    if (!at_limit()) it_->SeekForPrev(slice(limit));
+    if (at_limit()) it_->Prev();
   }
   std::string_view key() const override {
     DRUMLIN_CHECK(valid());
@@ -195,7 +203,8 @@ class RocksCursor final : public Cursor {
   Waste& waste_;
   std::string lower_;
   std::string upper_;
-  rocksdb::Slice upper_slice_;  // the iterator looks at it
+  rocksdb::Slice lower_slice_;  // the iterator looks at these two
+  rocksdb::Slice upper_slice_;
   std::unique_ptr<rocksdb::Iterator> it_;
 };
 
@@ -239,16 +248,19 @@ class RocksView final : public View {
 class RocksKv final : public Kv, private Upkeep {
  public:
   RocksKv(std::unique_ptr<rocksdb::Env> guard, std::unique_ptr<rocksdb::DB> db,
-          std::shared_ptr<Failure> failure, rocksdb::Env& env, std::string path)
+          std::shared_ptr<Failure> failure, rocksdb::Env& env, const RocksOptions& options)
       : guard_(std::move(guard)),
         db_(std::move(db)),
         failure_(std::move(failure)),
         env_(env),
-        path_(std::move(path)),
+        path_(options.path),
+        rows_(options.row_cache_bytes, options.cached_rows),
         waste_(db_->GetOptions().write_buffer_size) {}
 
   Result<std::optional<std::string>> get(std::string_view key) const override {
-    return read(*db_, *failure_, read_options(Access::kNonBlocking, nullptr), key);
+    return rows_.get(key, [this, &key] {
+      return read(*db_, *failure_, read_options(Access::kNonBlocking, nullptr), key);
+    });
   }
   std::unique_ptr<Cursor> cursor(std::string_view lower, std::string_view upper) const override {
     return std::make_unique<RocksCursor>(*db_, failure_, waste_,
@@ -294,7 +306,9 @@ class RocksKv final : public Kv, private Upkeep {
     for (const auto& [key, value] : batch.changes()) {
       DRUMLIN_TRY(status_of(value ? out.Put(key, value->flat(scratch)) : out.Delete(key)));
     }
-    return failure_->seen(db_->Write(options, &out));
+    DRUMLIN_TRY(failure_->seen(db_->Write(options, &out)));
+    rows_.written(batch);
+    return {};
   }
 
   std::unique_ptr<rocksdb::Env> guard_;
@@ -302,6 +316,7 @@ class RocksKv final : public Kv, private Upkeep {
   std::shared_ptr<Failure> failure_;
   rocksdb::Env& env_;
   const std::string path_;
+  mutable RowCache rows_;
   std::atomic_flag noting_;
   mutable Waste waste_;  // cursors count in it
 };
@@ -330,6 +345,9 @@ rocksdb::Options db_options(const RocksOptions& in, rocksdb::Env* env) {
   if (in.write_buffer_bytes >= 4u << 20) {
     out.memtable_insert_with_hint_prefix_extractor.reset(rocksdb::NewFixedPrefixTransform(7));
   }
+  // A read of a row that is not in a write buffer need not search it.
+  out.memtable_whole_key_filtering = true;
+  out.memtable_prefix_bloom_size_ratio = 0.02;
   out.max_background_jobs = 2;
   out.compression = rocksdb::kNoCompression;  // most bytes are bodies, and most of those compressed
   out.level_compaction_dynamic_level_bytes = true;
@@ -449,7 +467,7 @@ Result<std::unique_ptr<Kv>> open(const RocksOptions& options) {
   // It has begun another MANIFEST.
   DRUMLIN_TRY(status_of(note_flushed(*db, *env, options.path)));
   return std::unique_ptr<Kv>(
-      std::make_unique<RocksKv>(std::move(guard), std::move(owned), failure, *env, options.path));
+      std::make_unique<RocksKv>(std::move(guard), std::move(owned), failure, *env, options));
 }
 
 }  // namespace

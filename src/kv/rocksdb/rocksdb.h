@@ -12,7 +12,7 @@
 //
 // kNonBlocking reads look at write buffers and cache; kNonBlocking writes go into the write buffer,
 // or nowhere while RocksDB wants writers to wait. Index and filter blocks are in the cache as well,
-// so memory is cache_bytes + 4 * write_buffer_bytes, and more only by what a batch exceeds its
+// so memory is both caches and 4 * write_buffer_bytes, and more only by what a batch exceeds its
 // buffer. What RocksDB flushes stays in the cache: what could be read at once, still can.
 //
 // After a failed flush or compaction every write and flush fails with the same error until the
@@ -49,6 +49,9 @@ struct RocksOptions {
   std::string path;  // made if it does not exist; its parent must
   uint64_t cache_bytes = 64u << 20;
   uint64_t write_buffer_bytes = 8u << 20;
+  // See row_cache.h, which also says how these rows must be used.
+  uint64_t row_cache_bytes = 32u << 20;
+  std::function<bool(std::string_view key)> cached_rows;
   uint32_t max_open_files = 1024;
   rocksdb::Env* env =
       nullptr;  // RocksDB's operating system, for simulation and tests; null: the real one

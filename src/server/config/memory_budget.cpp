@@ -30,7 +30,7 @@ node::Limits scaled(node::Limits limits, uint64_t share) {
 uint64_t memory_allowed_by(const node::Config& config) {
   const node::Limits& limits = config.limits;
   // A buffer can be a quarter larger than its body.
-  const uint64_t alone = kProgramBytes + config.kv_cache_bytes +
+  const uint64_t alone = kProgramBytes + config.kv_cache_bytes + config.kv_row_cache_bytes +
                          kWriteBuffers * config.kv_write_buffer_bytes +
                          limits.body_bytes_in_flight / 4 * 5 + limits.wal_queue_bytes;
   const uint64_t nodes = config.joins ? 3 : config.members.size();
