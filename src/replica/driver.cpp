@@ -28,23 +28,27 @@ void Driver::wal_durable(Lsn lsn) {
 }
 
 void Driver::run(Cancellation& stop) {
-  std::vector<Group*> turn;
   std::vector<raft::Message> messages;
   while (!stop.cancelled()) {
     if (woken_.empty()) {
       (void)work_.wait(kNever, &stop);
       continue;
     }
-    turn.swap(woken_);
-    for (Group* group : turn) {
+    turn_.swap(woken_);
+    for (Group* group : turn_) {
       is_woken_[group->id()] = false;
-      in_turn_ = group->id();
-      group->pump(messages);
-      in_turn_.reset();
+      group->take_output(messages);
       outbox_.post(group->id(), messages);
     }
-    turn.clear();
     outbox_.flush();
+    // The log and the connections begin their writes, which then overlap with applying.
+    services_.runtime.scheduler().yield();
+    for (Group* group : turn_) {
+      group->pump(messages);
+      outbox_.post(group->id(), messages);
+    }
+    outbox_.flush();
+    turn_.clear();
     // Yields so that a busy group does not starve disk and network.
     services_.runtime.scheduler().yield();
   }

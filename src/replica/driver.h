@@ -6,9 +6,9 @@
 // fiber runs all turns, and never waits for the disk or the network.
 #pragma once
 
+#include <algorithm>
 #include <deque>
 #include <map>
-#include <optional>
 #include <vector>
 
 #include "replica/group.h"
@@ -23,10 +23,11 @@ class Driver {
 
   // Schedules a turn of the group. Does not yield.
   void wake(Group& group);
-  // Whether a turn is scheduled or in progress. A turn yields only if it ends in a halt.
+  // Whether a turn is scheduled or in progress.
   bool has_turn(GroupId group) const {
     const auto woken = is_woken_.find(group);
-    return in_turn_ == group || (woken != is_woken_.end() && woken->second);
+    return (woken != is_woken_.end() && woken->second) ||
+           std::ranges::any_of(turn_, [&](const Group* each) { return each->id() == group; });
   }
   // `append` of the group is in the WAL at `lsn`; calls Group::appended() once it is durable. Does
   // not yield.
@@ -50,7 +51,7 @@ class Driver {
   Outbox& outbox_;
   std::vector<Group*> woken_;
   std::map<GroupId, bool> is_woken_;
-  std::optional<GroupId> in_turn_;
+  std::vector<Group*> turn_;    // in progress
   std::deque<Append> appends_;  // not durable yet, by LSN
   WaitQueue work_;
 };

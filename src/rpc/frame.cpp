@@ -136,7 +136,18 @@ Result<ReceivedFrame> FrameStream::read(const BufferPool& buffers, size_t least_
   if (code > static_cast<uint16_t>(Code::kUnsupported)) return Status(Code::kCorrupt, "frame code");
   frame.code = static_cast<Code>(code);
   frame.call = load_le<uint64_t>(header + 12);
+  ++frames_in_turn_;
+  bytes_in_turn_ += size;
   return frame;
+}
+
+bool FrameStream::should_yield() {
+  constexpr size_t kFramesPerTurn = 32;
+  constexpr size_t kBytesPerTurn = 256 << 10;
+  if (frames_in_turn_ < kFramesPerTurn && bytes_in_turn_ < kBytesPerTurn) return false;
+  frames_in_turn_ = 0;
+  bytes_in_turn_ = 0;
+  return true;
 }
 
 }  // namespace drumlin::rpc

@@ -97,6 +97,10 @@ class FrameStream {
     clock_ = &clock;
     patience_ = patience;
   }
+  // Frames that were read ahead come without waiting, so the reader must let other fibers run. It
+  // yields when this returns true, and not after each frame: requests that arrive together then
+  // share a turn of the replicas, a sync, and the write of their replies.
+  bool should_yield();
   Stream& stream() { return *stream_; }
 
  private:
@@ -123,6 +127,8 @@ class FrameStream {
   std::vector<char> buffer_;  // bytes read ahead: [begin_, end_)
   size_t begin_ = 0;
   size_t end_ = 0;
+  size_t frames_in_turn_ = 0;  // since should_yield() returned true
+  size_t bytes_in_turn_ = 0;
   Guard sending_;
   Guard receiving_;
 };

@@ -388,8 +388,7 @@ void Peer::read_replies(LaneState& state, FrameStream& frames) {
     } else {
       call->second->finish(Status::from_wire(frame->code, frame->payload.view()));
     }
-    // Frames that were read ahead come without waiting, so let other fibers run in between.
-    runtime_.scheduler().yield();
+    if (frames.should_yield()) runtime_.scheduler().yield();
   }
 }
 

@@ -249,8 +249,7 @@ void Server::read_frames(const std::shared_ptr<Connection>& connection) {
       if (!await_reader_of_replies(*connection)) return;
       take_request(connection, std::move(*frame));
     }
-    // Frames that were read ahead come without waiting, so let other fibers run in between.
-    runtime_.scheduler().yield();
+    if (connection->frames.should_yield()) runtime_.scheduler().yield();
   }
 }
 

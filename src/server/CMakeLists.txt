@@ -34,3 +34,7 @@ file(CONFIGURE OUTPUT empty.cpp CONTENT "")
 add_executable(drumlin ${CMAKE_CURRENT_BINARY_DIR}/empty.cpp)
 get_property(hot_rooms GLOBAL PROPERTY DRUMLIN_HOT_ROOMS)
 target_link_libraries(drumlin PRIVATE ${hot_rooms} drumlin_main)
+# Sanitizers bring their own allocator.
+if(NOT DRUMLIN_SANITIZE)
+  target_link_libraries(drumlin PRIVATE ${DRUMLIN_JEMALLOC})
+endif()
