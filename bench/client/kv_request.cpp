@@ -82,15 +82,16 @@ std::vector<Prepared> KvRequests::gets() const {
   return out;
 }
 
-std::vector<Prepared> KvRequests::lists() const {
+std::vector<Prepared> KvRequests::lists(bool consistent) const {
   std::vector<std::string> sorted = keys_;
   std::sort(sorted.begin(), sorted.end());
   std::vector<Prepared> out;
   for (size_t first = 0; first + shape_.each < sorted.size(); first += shape_.each) {
-    out.push_back(make("GET",
-                       fmt::format("/v1/kv/{}?values=true&limit={}&after={}", shape_.space,
-                                   shape_.each, sorted[first]),
-                       {}));
+    out.push_back(
+        make("GET",
+             fmt::format("/v1/kv/{}?values=true&limit={}&after={}{}", shape_.space, shape_.each,
+                         sorted[first], consistent ? "&consistent=true" : ""),
+             {}));
     out.back().mark = "\"value\":";
     out.back().marks = shape_.each;
   }

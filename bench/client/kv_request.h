@@ -33,7 +33,7 @@ class KvRequests {
   std::vector<Prepared> puts() const;
   std::vector<Prepared> gets() const;
   // Pages of `each` keys with their values.
-  std::vector<Prepared> lists() const;
+  std::vector<Prepared> lists(bool consistent = false) const;
   std::vector<Prepared> batches();
   // Writes on the condition that the key is there.
   std::vector<Prepared> transactions();

@@ -19,7 +19,8 @@ constexpr Duration kLongest = 10min;  // signatures made at the start are good f
 constexpr size_t kFillers = 16;
 constexpr size_t kFillSlice = 100'000;
 const std::set<std::string> kS3Operations{"put", "get", "list"};
-const std::set<std::string> kKvOperations{"kv-put", "kv-get", "kv-list", "batch", "transaction"};
+const std::set<std::string> kKvOperations{"kv-put", "kv-get",     "kv-list", "kv-consistent-list",
+                                          "batch",  "transaction"};
 const std::set<std::string> kEtcdOperations{"etcd-put", "etcd-get", "etcd-list",
                                             "etcd-transaction"};
 
@@ -119,6 +120,7 @@ Result<LoadResult> measure_kv(const Settings& settings, const auth::Credentials&
   if (settings.operation == "kv-put") return run_load(options, requests.puts());
   if (settings.operation == "kv-get") return run_load(options, requests.gets());
   if (settings.operation == "kv-list") return run_load(options, requests.lists());
+  if (settings.operation == "kv-consistent-list") return run_load(options, requests.lists(true));
   if (batches) return run_load(options, requests.batches());
   return run_load(options, requests.transactions());
 }

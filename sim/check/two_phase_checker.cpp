@@ -58,14 +58,19 @@ void TwoPhaseChecker::prepare(const Entry& entry, const shard::Prepare& prepare)
   }
   Open& open = open_[prepare.id];
   open.prepared[shard_of(entry)] = entry.index.value();
+  open.staged = prepare.staged;
   if (shard_of(entry) != prepare.id.anchor) return;
   open.others = prepare.others;
   open.name = name;
 }
 
 void TwoPhaseChecker::decide(const Entry& entry, const shard::Decide& decide, Open& open) {
+  if (!open.committed.empty())
+    return finish(entry, {decide.id, decide.commit, decide.prepared}, open);
   if (!decide.commit) return;
-  for (const uint32_t other : open.others) {
+  std::vector<uint32_t> all = open.others;
+  all.push_back(decide.id.anchor);
+  for (const uint32_t other : all) {
     if (open.prepared.contains(other)) continue;
     fail(entry, decide.id, fmt::format("commits, though shard {} is not prepared", other));
   }
@@ -78,8 +83,10 @@ void TwoPhaseChecker::decide(const Entry& entry, const shard::Decide& decide, Op
   }
 }
 
-void TwoPhaseChecker::finish(const Entry& entry, const shard::Finish& finish, const Open& open) {
-  if (finish.commit == open.committed.empty()) {
+void TwoPhaseChecker::finish(const Entry& entry, const shard::Finish& finish, Open& open) {
+  if (open.staged && open.committed.empty()) {
+    decide(entry, {finish.id, finish.commit, {}, {}, finish.prepared}, open);
+  } else if (finish.commit == open.committed.empty()) {
     fail(entry, finish.id,
          finish.commit ? "commits, though its anchor has not"
                        : "is given up, though its anchor has committed");

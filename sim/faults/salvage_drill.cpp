@@ -57,7 +57,7 @@ Result<std::vector<std::string>> pieces_of(const kv::View& view, const shard::Ke
                                            const shard::ObjectRecord& object) {
   using bodies::PieceKey;
   std::vector<std::string> out;
-  if (object.body.kind == shard::BodyKind::kInline && object.size > 0) {
+  if (object.body.kind == shard::BodyKind::kInline && object.body_bytes() > 0) {
     const uint32_t generation = Reader(keys.all().substr(PieceKey::kShardEnd)).u32_be();
     out.push_back(PieceKey::prefix(keys.shard(), generation, object.body.index));
     Writer(out.back()).u32_be(object.body.ordinal);
@@ -113,7 +113,7 @@ SalvageDrill::Objects SalvageDrill::objects_of(uint32_t shard, bool watch,
           if (watch) copies_.watch(object.bucket + "/" + object.key, piece->value());
         }
       }
-      object.readable = bytes >= record.size;  // more if it is encrypted
+      object.readable = bytes >= record.body_bytes();  // more if it is encrypted
       return {};
     };
     DRUMLIN_CHECK_OK(shard::each_row<shard::BucketRecord>(*view, keys.records(), note_rules));

@@ -51,6 +51,8 @@ std::string_view in_words(JsonField::Type type) {
       return "true or false";
     case JsonField::Type::kNumber:
       return "a whole number, 0 or more";
+    case JsonField::Type::kNumeral:
+      return "a number or a string";
     case JsonField::Type::kObject:
       return "an object";
     case JsonField::Type::kStrings:
@@ -97,10 +99,12 @@ class SchemaHandler {
     text_.clear();
     return true;
   }
-  bool on_number_part(Text /*part*/, Error& e) { return step(expect(Type::kNumber), e); }
-  bool on_int64(int64_t n, Text /*text*/, Error& e) { return step(number(n), e); }
-  bool on_uint64(uint64_t n, Text /*text*/, Error& e) { return step(number(n), e); }
-  bool on_double(double n, Text /*text*/, Error& e) { return step(number(n), e); }
+  bool on_number_part(Text part, Error& e) {
+    return step(expects(Type::kNumeral) ? add_to_string(part) : expect(Type::kNumber), e);
+  }
+  bool on_int64(int64_t n, Text text, Error& e) { return end_number(n, text, e); }
+  bool on_uint64(uint64_t n, Text text, Error& e) { return end_number(n, text, e); }
+  bool on_double(double n, Text text, Error& e) { return end_number(n, text, e); }
   bool on_bool(bool is, Error& e) {
     if (!step(expect(Type::kFlag), e)) return false;
     open_.back().value() = is;
@@ -209,11 +213,14 @@ class SchemaHandler {
   }
   Status add_to_string(std::string_view part) {
     if (in_strings()) return add_to_strings(part);
-    DRUMLIN_TRY(expect(Type::kString));
+    if (!expects(Type::kNumeral)) DRUMLIN_TRY(expect(Type::kString));
     const JsonField& field = *open_.back().field;
     if (text_.size() + part.size() > field.max_bytes) return oversized(field);
     text_.append(part);
     return {};
+  }
+  bool end_number(const json::value& value, Text last_part, Error& error) {
+    return expects(Type::kNumeral) ? on_string(last_part, 0, error) : step(number(value), error);
   }
   Status number(const json::value& value) {
     DRUMLIN_TRY(expect(Type::kNumber));

@@ -22,6 +22,7 @@ struct JsonField {
     kString,   // of at most `max_bytes`
     kFlag,     // true or false
     kNumber,   // an unsigned integer: read it with to_number<uint64_t>()
+    kNumeral,  // a number or a string, as its text of at most `max_bytes`
     kObject,   // with the fields of `schema`
     kStrings,  // a map of strings; names and values have at most `max_bytes` together
     kList,     // of objects with the fields of `schema`
@@ -64,7 +65,7 @@ Result<boost::json::object> read_json(std::string_view text, const JsonSchema& s
 // Checks that a short text is JSON of any shape. Errors are those of JsonReader.
 Status check_json_syntax(std::string_view text);
 
-// The value of a kString field, or empty if the field is absent.
+// The value of a kString or kNumeral field, or empty if the field is absent.
 std::string_view string_in(const boost::json::object& from, std::string_view name);
 // The value of a kFlag field, or false if the field is absent.
 bool is_set(const boost::json::object& from, std::string_view name);

@@ -126,6 +126,10 @@ class Raft {
   Result<Proposed> propose(Blob data);
   // kNotLeader. Else `id` comes back in reads_ready or reads_failed.
   Status read_index(uint64_t id);
+  // The same without a round of heartbeats, for a read that comes from another replica. `term` is
+  // one that `asker` had after the read began. Returns the index if the two nodes are a majority of
+  // this term; else use read_index().
+  std::optional<LogIndex> read_index_with(NodeId asker, Term term) const;
   // Nobody waits for the read any more: it may still come back, but does not wait for a round that cannot
   // begin.
   void forget_read(uint64_t id);

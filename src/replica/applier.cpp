@@ -361,23 +361,30 @@ Result<QueryReply> Applier::or_broken(Result<QueryReply> reply) {
   return reply;
 }
 
-// Of several objects.
+Result<Blob> Applier::read_body(const kv::View& view, const shard::BodyId& id, uint64_t first,
+                                uint64_t count) const {
+  auto body = services_.bodies.read(key_of(id, generation_), first, count, view);
+  if (body.is(Code::kNotFound))
+    return Status(Code::kCorrupt, "a body is missing: " + body.status().message());
+  if (body.ok() && body->size() != count)
+    return Status(Code::kCorrupt, "a body is shorter than its record says");
+  return body;
+}
+
+// Of several objects. `values`: those of their records.
 Result<QueryReply> Applier::with_bodies(const kv::View& view, const QueryRequest& request,
+                                        const std::vector<std::string>& values,
                                         QueryReply out) const {
   DRUMLIN_ASSIGN(const auto found, shard::decode_get_objects_reply(out.reply));
   std::string bodies;
-  for (const auto& item : found.items) {
-    if (!item.object || item.object->body.kind != shard::BodyKind::kInline) continue;
-    const uint64_t size = item.object->size;
-    if (size == 0) continue;
-    if (bodies.size() + size > request.max_body) break;
-    const auto body = services_.bodies.read(key_of(item.object->body, generation_), 0, size, view);
-    if (body.is(Code::kNotFound))
-      return Status(Code::kCorrupt, "a body is missing: " + body.status().message());
-    if (!body.ok()) return body.status();
-    if (body->size() != size)
-      return Status(Code::kCorrupt, "a body is shorter than its record says");
-    bodies += body->view();
+  for (size_t i = 0; i < found.items.size(); ++i) {
+    const auto& object = found.items[i].object;
+    if (!object || object->body.kind != shard::BodyKind::kInline || object->size == 0) continue;
+    if (bodies.size() + object->size > request.max_body) break;
+    bodies += values[i];
+    if (!values[i].empty()) continue;
+    DRUMLIN_ASSIGN(const Blob body, read_body(view, object->body, 0, object->size));
+    bodies += body.view();
   }
   out.body = Blob(std::move(bodies));
   return out;
@@ -388,9 +395,13 @@ Result<QueryReply> Applier::query_on(const kv::View& view, const QueryRequest& r
   QueryReply out;
   const size_t max_listed_bytes = services_.runtime.buggify(
       "replica.short_listings", shard::kMaxListedBytes, size_t{1}, size_t{1000});
-  DRUMLIN_ASSIGN(out.reply, shard_->query(view, request.query, max_listed_bytes, cache));
+  shard::QueryBodies bodies{[this, &view](const shard::BodyId& id, uint64_t size) {
+    return read_body(view, id, 0, size);
+  }};
+  DRUMLIN_ASSIGN(out.reply, shard_->query(view, request.query, max_listed_bytes, cache, &bodies));
   if (!request.want_body) return out;
-  if (shard::is_for_several(request.query)) return with_bodies(view, request, std::move(out));
+  if (shard::is_for_several(request.query))
+    return with_bodies(view, request, bodies.values, std::move(out));
   DRUMLIN_ASSIGN(const auto& decoded, shard::decode_get_object_reply(out.reply));
   const std::optional<shard::ObjectRecord>& object = decoded.object;
   if (!object) return out;
@@ -407,17 +418,16 @@ Result<QueryReply> Applier::query_on(const kv::View& view, const QueryRequest& r
   if (elsewhere) {
     DRUMLIN_ASSIGN(out.reply,
                    shard::with_parts(view, keys(), out.reply, extent.first, extent.count));
+    return out;
   }
-  const bodies::BodyKey key = key_of(object->body, generation_);
-  if (out.body_left_out && !elsewhere) out.body_here = key;
-  if (out.body_left_out) return out;
-  auto body = services_.bodies.read(key, extent.first, extent.count, view);
-  if (body.is(Code::kNotFound))
-    return Status(Code::kCorrupt, "a body is missing: " + body.status().message());
-  if (!body.ok()) return body.status();
-  out.body = std::move(*body);
-  if (out.body.size() != extent.count)
-    return Status(Code::kCorrupt, "a body is shorter than its record says");
+  if (bodies.values.size() == 1 && !bodies.values[0].empty()) {
+    std::string& value = bodies.values[0];
+    if (!out.body_left_out) out.body = Blob(std::move(value).substr(extent.first, extent.count));
+  } else if (out.body_left_out) {
+    out.body_here = key_of(object->body, generation_);
+  } else {
+    DRUMLIN_ASSIGN(out.body, read_body(view, object->body, extent.first, extent.count));
+  }
   return out;
 }
 

@@ -126,7 +126,9 @@ class Applier {
   Result<QueryReply> query_on(const kv::View& view, const QueryRequest& request,
                               shard::Shard::Cache cache) const;
   Result<QueryReply> with_bodies(const kv::View& view, const QueryRequest& request,
-                                 QueryReply out) const;
+                                 const std::vector<std::string>& values, QueryReply out) const;
+  Result<Blob> read_body(const kv::View& view, const shard::BodyId& id, uint64_t first,
+                         uint64_t count) const;
   Status or_broken(Status status);
   Result<QueryReply> or_broken(Result<QueryReply> reply);
 

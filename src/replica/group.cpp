@@ -54,8 +54,11 @@ Group::~Group() = default;
 Result<std::string> Group::propose(Buffer command, Instant deadline) {
   std::optional<LockWaitQueue::Ticket> ticket;
   if (!lock_waits_.free()) {
-    auto claims = shard::claims_to_wait_for(command.view());
-    if (lock_waits_.blocks(claims)) ticket.emplace(lock_waits_, std::move(claims));
+    auto [claims, waits] = shard::claims_of_command(command.view());
+    // A range is free only when all its keys are, so transactions must not keep overtaking it.
+    if (!waits && lock_waits_.is_awaited_range(claims))
+      return Status(Code::kAborted, "another transaction waits for a range with these keys");
+    if (waits && lock_waits_.blocks(claims)) ticket.emplace(lock_waits_, std::move(claims));
   }
   for (;;) {
     if (ticket) DRUMLIN_TRY(ticket->wait(deadline));
@@ -71,7 +74,7 @@ Result<std::string> Group::propose(Buffer command, Instant deadline) {
     // A transaction was prepared while the command was in the log.
     services_.runtime.probe("replica.locked_on_the_way");
     command = std::string(sent.view());
-    if (!ticket) ticket.emplace(lock_waits_, shard::claims_to_wait_for(command.view()));
+    if (!ticket) ticket.emplace(lock_waits_, shard::claims_of_command(command.view()).claims);
   }
 }
 
@@ -115,7 +118,8 @@ Result<raft::Proposed> Group::propose_own(shard::Payload command) {
   return at;
 }
 
-Result<LogIndex> Group::read_barrier(Instant deadline) {
+Result<LogIndex> Group::read_barrier(const QueryRequest& request, Instant deadline) {
+  if (const auto index = core_->read_index_with(request.asker, request.term)) return *index;
   const uint64_t id = waiters_.next_read();
   DRUMLIN_TRY(core_->read_index(id));
   loop_.wake(id_);
@@ -132,7 +136,7 @@ Result<QueryReply> Group::query(const QueryRequest& request, Instant deadline) {
     return query_feed(request, deadline);
   }
   const uint64_t state = states_discarded();
-  DRUMLIN_ASSIGN(const LogIndex index, read_barrier(deadline));
+  DRUMLIN_ASSIGN(const LogIndex index, read_barrier(request, deadline));
   while (applied() < index) {
     if (stopped_ || state != states_discarded()) return not_leader({});
     if (applied_.wait(deadline) != Wake::kNotified) {
@@ -242,7 +246,7 @@ bool Group::has_work() const {
   return !stopped_ && (core_->has_output() || (applied() < may_apply() && !applying_slowly_));
 }
 
-void Group::pump(std::vector<raft::Message>& out) {
+void Group::take_output(std::vector<raft::Message>& out) {
   if (stopped_) return;
   while (core_->has_output()) {
     raft::Output output = core_->take_output();
@@ -270,7 +274,6 @@ void Group::pump(std::vector<raft::Message>& out) {
     if (output.healed != 0) heal(output.healed);
   }
   count_uncommitted();
-  apply_committed();
 }
 
 std::string Group::loss() const {
@@ -392,6 +395,7 @@ void Group::stand_still(const Status& why) {
 }
 
 void Group::apply_committed() {
+  if (stopped_) return;
   size_t bytes = 0;
   const size_t most =
       services_.runtime.buggify("replica.short_turns", kEntriesPerTurn, size_t{1}, size_t{3});

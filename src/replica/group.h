@@ -43,8 +43,9 @@ class Group {
 
   // Leader only. Waits for transactions that have locked what the command changes, adds the log
   // time, appends the command, and yields until it is applied here.
-  // Returns the shard's reply. kNotLeader, kExhausted and kUnavailable: it was not applied and
-  // never will be. kOutcomeUnknown: it may still be applied.
+  // Returns the shard's reply. kNotLeader, kExhausted, kAborted and kUnavailable: it was not
+  // applied and never will be.
+  // kOutcomeUnknown: it may still be applied.
   Result<std::string> propose(Buffer command, Instant deadline);
   // Leader only. Linearizable (ReadIndex). Yields. kNotLeader, kTimeout, and the errors of
   // Applier::query.
@@ -110,7 +111,12 @@ class Group {
   void voted(Term term, NodeId vote);
   // Runs one turn: does all work that the core requests, puts messages into `out`, and applies
   // entries.
-  void pump(std::vector<raft::Message>& out);
+  void pump(std::vector<raft::Message>& out) {
+    take_output(out);
+    apply_committed();
+  }
+  // The same without applying entries. A whole turn must follow.
+  void take_output(std::vector<raft::Message>& out);
   // Whether a turn would do anything. Then one must be scheduled.
   bool has_work() const;
   // The log may be truncated up to `index`, which is durable in the kv: see Raft::compact().
@@ -140,7 +146,7 @@ class Group {
   Result<std::string> propose_once(Buffer command, Instant deadline, Blob& sent);
   Result<raft::Proposed> propose_own(shard::Payload command);
   WallTime stamp() const;
-  Result<LogIndex> read_barrier(Instant deadline);
+  Result<LogIndex> read_barrier(const QueryRequest& request, Instant deadline);
   Result<QueryReply> query_feed(const QueryRequest& request, Instant deadline);
   void tell_of_events();
   void count_uncommitted();

@@ -12,15 +12,22 @@ LockWaitQueue::Ticket::Ticket(LockWaitQueue& owner, std::vector<shard::Claim> cl
       claims_(std::move(claims)),
       since_(owner.runtime_.clock().now()),
       interrupts_(owner.interrupts_),
+      arrival_(++owner.arrivals_),
+      has_range_(std::ranges::any_of(claims_, [](const auto& each) { return !each.end.empty(); })),
       wakeup_(owner.runtime_.scheduler(), owner.runtime_.clock()) {
-  for (const shard::Claim& claim : claims_)
-    owner_.queues_[claim.name].push_back(this);
+  for (const shard::Claim& claim : claims_) {
+    std::list<Ticket*>& queue = owner_.queues_[claim.name];
+    // A range may begin at a key that has a claim of its own.
+    if (queue.empty() || queue.back() != this) queue.push_back(this);
+  }
+  if (has_range_) owner_.with_ranges_.push_back(this);
 }
 
 LockWaitQueue::Ticket::~Ticket() {
   owner_.waited_.Observe(to_seconds(waited_));
   for (const shard::Claim& claim : claims_) {
     const auto queue = owner_.queues_.find(claim.name);
+    if (queue == owner_.queues_.end()) continue;
     queue->second.remove(this);
     if (queue->second.empty()) {
       owner_.queues_.erase(queue);
@@ -28,11 +35,30 @@ LockWaitQueue::Ticket::~Ticket() {
       queue->second.front()->wakeup_.notify_all();
     }
   }
+  if (owner_.with_ranges_.empty()) return;
+  owner_.with_ranges_.remove(this);
+  owner_.wake_first();
+}
+
+bool LockWaitQueue::Ticket::range_conflicts_with(const std::vector<shard::Claim>& claims) const {
+  return std::ranges::any_of(claims_, [&](const shard::Claim& own) {
+    return !own.end.empty() && std::ranges::any_of(claims, [&](const shard::Claim& other) {
+      return own.conflicts_with(other);
+    });
+  });
 }
 
 // A ticket joins the queues of all its keys at once, so two tickets have the same order in every
 // queue.
 bool LockWaitQueue::Ticket::first() const {
+  for (const Ticket* const other : owner_.with_ranges_) {
+    if (other->arrival_ < arrival_ && other->range_conflicts_with(claims_)) return false;
+  }
+  for (auto queue = owner_.queues_.begin(); has_range_ && queue != owner_.queues_.end(); ++queue) {
+    for (const Ticket* const other : queue->second) {
+      if (other->arrival_ < arrival_ && range_conflicts_with(other->claims_)) return false;
+    }
+  }
   return std::all_of(claims_.begin(), claims_.end(), [this](const shard::Claim& claim) {
     return owner_.queues_.find(claim.name)->second.front() == this;
   });
@@ -50,9 +76,16 @@ Status LockWaitQueue::Ticket::wait(Instant deadline) {
 }
 
 bool LockWaitQueue::blocks(const std::vector<shard::Claim>& claims) const {
-  return locks_().refuse(claims) ||
-         std::any_of(claims.begin(), claims.end(),
-                     [this](const shard::Claim& claim) { return queues_.contains(claim.name); });
+  return locks_().refuse(claims) || is_awaited_range(claims) ||
+         std::any_of(claims.begin(), claims.end(), [this](const shard::Claim& claim) {
+           const auto queue = queues_.lower_bound(claim.name);
+           return queue != queues_.end() && claim.covers(queue->first);
+         });
+}
+
+bool LockWaitQueue::is_awaited_range(const std::vector<shard::Claim>& claims) const {
+  return std::ranges::any_of(
+      with_ranges_, [&](const Ticket* other) { return other->range_conflicts_with(claims); });
 }
 
 class LockWaitQueue::ReadRegistration {

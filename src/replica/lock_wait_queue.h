@@ -4,7 +4,7 @@
 // The writes of a key are served in order of arrival. So no write starves, and when a key is
 // unlocked, only one command is proposed instead of all that wait for the key. Reads are not
 // queued. A read waits for the transactions that were prepared when it arrived, and sees the state
-// before later ones.
+// before later ones. A command that locks a range has its place in the order of each key in it.
 #pragma once
 
 #include <functional>
@@ -47,16 +47,21 @@ class LockWaitQueue {
    private:
     friend class LockWaitQueue;
     bool first() const;
+    bool range_conflicts_with(const std::vector<shard::Claim>& claims) const;
     LockWaitQueue& owner_;
     const std::vector<shard::Claim> claims_;
     const Instant since_;
     const uint64_t interrupts_;
+    const uint64_t arrival_;  // tickets are numbered in order of arrival
+    const bool has_range_;
     Duration waited_{};
     WaitQueue wakeup_;
   };
 
   // Whether a write with these claims would have to wait now.
   bool blocks(const std::vector<shard::Claim>& claims) const;
+  // Whether a queued command wants a range that conflicts with these claims.
+  bool is_awaited_range(const std::vector<shard::Claim>& claims) const;
   // Whether no lock is held and no write is queued.
   bool free() const { return queues_.empty() && locks_().free(); }
 
@@ -92,6 +97,8 @@ class LockWaitQueue {
   observe::Histogram& waited_;
   const Locks locks_;
   std::map<std::string, std::list<Ticket*>, std::less<>> queues_;  // by lock_name()
+  std::list<Ticket*> with_ranges_;  // in order of arrival; these are in `queues_`, too
+  uint64_t arrivals_ = 0;
   std::list<Read*> reads_;
   uint64_t interrupts_ = 0;
   WaitQueue ended_;

@@ -53,6 +53,7 @@ struct QueryRequest {
   timeoutMs @7 :UInt32;
   maxBody @8 :UInt64;          # bytes: a longer body, or part of it, is left out
   level @9 :UInt32;            # the newest feature level that the sender's release knows
+  term @10 :UInt64;            # of the sender's replica of the shard; 0: it has none
 }
 
 struct QueryReply {

@@ -232,6 +232,12 @@ NodeId ReplicaSet::leader(uint32_t shard) const {
   return it == groups_.end() ? NodeId() : it->second->core().leader();
 }
 
+Term ReplicaSet::term(uint32_t shard) const {
+  const auto it = groups_.find(GroupId(shard));
+  if (!admitted() || it == groups_.end() || it->second->vacant()) return {};
+  return it->second->core().term();
+}
+
 std::vector<ShardStatus> ReplicaSet::status() const {
   std::vector<ShardStatus> out;
   for (const auto& [id, group] : groups_) {

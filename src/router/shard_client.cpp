@@ -15,6 +15,7 @@ constexpr Duration kAttemptMin = 600ms;
 constexpr Duration kAttemptMax = 5s;
 constexpr Duration kPauseMin = 10ms;
 constexpr Duration kPauseMax = 80ms;  // an upper limit for the delay after an election
+constexpr Duration kCompanyWait = 1ms;
 
 }  // namespace
 
@@ -88,6 +89,7 @@ ShardClient::ShardClient(Runtime& runtime, observe::Observer observer, Origin or
       peers_(peers),
       leaders_(replicas_of.size()),
       jitter_(runtime.random().stream("router")),
+      company_(runtime.scheduler(), runtime.clock()),
       retries_(observer.metrics.counter("drumlin_router_retries_total",
                                         "Attempts beyond the first of reads and writes")) {
   for (size_t i = 0; i < replicas_of.size(); ++i)
@@ -107,6 +109,7 @@ HedgeDelay& ShardClient::hedge_delay_of(NodeId node, bool write) {
 template <typename T, typename Attempt>
 Result<T> ShardClient::search(uint32_t shard, Instant deadline, bool write, CallSite site,
                               Attempt&& attempt) {
+  release_waiting();
   runtime_.may_wait(site);
   Search search(*this, shard);
   bool uncertain = false;
@@ -245,9 +248,17 @@ Result<shard::Reply> ShardClient::send(uint32_t shard, const shard::Command& com
 
 Result<replica::QueryReply> ShardClient::read(replica::QueryRequest request, Instant deadline,
                                               CallSite site) {
-  return search<replica::QueryReply>(
+  ++reads_;
+  auto reply = search<replica::QueryReply>(
       request.shard, deadline, /*write=*/false, site,
       [&](NodeId node, Instant limit) { return query_at(node, request, limit); });
+  --reads_;
+  return reply;
+}
+
+void ShardClient::await_company() {
+  // A read may be waiting for the command.
+  if (reads_ == 0) (void)company_.wait(after(runtime_.clock(), kCompanyWait), &stopping_);
 }
 
 Result<std::string> ShardClient::propose_at(NodeId node, uint32_t shard, Buffer command,
@@ -271,6 +282,7 @@ Result<replica::QueryReply> ShardClient::query_at(NodeId node, const replica::Qu
   if (node == origin_.node) return local_.query(request, deadline);
   replica::QueryRequest timed = request;
   timed.timeout = deadline - runtime_.clock().now();
+  timed.term = local_.term(request.shard);
   DRUMLIN_ASSIGN(const Blob reply,
                  call_peer(peers_, node, replica::kQuery, replica::encode(timed), deadline));
   return replica::decode_query_reply(reply);

@@ -17,6 +17,7 @@
 #include "router/origin.h"
 #include "rpc/channel.h"
 #include "runtime/runtime.h"
+#include "runtime/sync.h"
 #include "shard/command.h"
 
 namespace drumlin::router {
@@ -69,6 +70,12 @@ class ShardClient {
   Result<replica::QueryReply> read(replica::QueryRequest request, Instant deadline,
                                    CallSite site = CallSite::here());
 
+  // Yields until this node sends its next request to any shard, but not for long. A command that no
+  // client waits for then shares the frames and syncs of that request.
+  void await_company();
+  // Lets those commands go first: call it before fibers are spawned that may need their effect.
+  void release_waiting() { company_.notify_all(); }
+
   // Ends retries, so that calls return soon.
   void stop() { stopping_.cancel(); }
   // The node that answered last; 0: none yet.
@@ -106,6 +113,8 @@ class ShardClient {
       hedge_delays_;  // true: for writes, which wait for a disk
   Rng jitter_;
   Cancellation stopping_;
+  WaitQueue company_;
+  size_t reads_ = 0;  // in progress
   observe::Counter& retries_;
 };
 

@@ -58,7 +58,7 @@ class OwnerList {
   template <typename Object>
   void add(const std::string& row, uint64_t incarnation, const std::string& key, const char* what,
            const Object& object) {
-    owners_.push_back({row, name_of(incarnation, key) + what, key, object.body, object.size,
+    owners_.push_back({row, name_of(incarnation, key) + what, key, object.body, object.body_bytes(),
                        !object.attributes.seal.empty(), object.attributes.etag});
   }
   Status add_parts(const NumberedKey& at, const shard::Upload& upload) {

@@ -36,6 +36,15 @@ void Encoder::put_added(void* field, uint32_t level, Visitor<Encoder> encode) {
   level_ = std::max({level_, level, encoder.level_});
 }
 
+// The same bytes without an encoder of its own, which would copy a long text once more.
+void Encoder::put_added(std::string_view text, uint32_t level) {
+  DRUMLIN_CHECK_LE(level, kNewestLevel);
+  Writer writer(added_);
+  writer.u32(static_cast<uint32_t>(sizeof(uint32_t) + text.size()));
+  writer.bytes(text);
+  level_ = std::max(level_, level);
+}
+
 void Encoder::finish() {
   DRUMLIN_CHECK_EQ(record_, 0u);  // not inside a nested record
   writer_.raw(added_);
@@ -43,6 +52,7 @@ void Encoder::finish() {
 
 Result<AddedFields> AddedFields::parse(std::string_view bytes) {
   AddedFields out;
+  out.fields_.reserve(4);
   Reader reader(bytes);
   while (reader.ok() && reader.remaining() > 0) {
     Field field;
@@ -53,7 +63,9 @@ Result<AddedFields> AddedFields::parse(std::string_view bytes) {
     out.fields_.push_back(field);
   }
   if (!reader.ok()) return Status(Code::kCorrupt, "malformed added fields");
-  std::stable_sort(out.fields_.begin(), out.fields_.end());
+  // They usually are sorted, and std::stable_sort() allocates.
+  if (!std::is_sorted(out.fields_.begin(), out.fields_.end()))
+    std::stable_sort(out.fields_.begin(), out.fields_.end());
   return out;
 }
 

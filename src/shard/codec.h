@@ -51,7 +51,7 @@ constexpr bool is_valid(RowState s) {
   return s >= RowState::kOpen && s <= RowState::kTombstone;
 }
 constexpr bool is_valid(Detail d) {
-  return d <= Detail::kRetained;
+  return d <= Detail::kStaged;
 }
 constexpr bool is_valid(ObjectLock::Mode m) {
   return m <= ObjectLock::Mode::kCompliance;
@@ -95,6 +95,7 @@ class Encoder {
     value(field, level);
   }
   [[noreturn]] static void fail() { DRUMLIN_UNREACHABLE("an enumerator out of range"); }
+  void reserve_added(size_t bytes) { added_.reserve(bytes); }
   // After all fields of the value.
   void finish();
   // The highest level of the added fields so far.
@@ -111,7 +112,10 @@ class Encoder {
   void value(T& field, uint32_t level) {
     put_added(&field, level, [](Encoder& to, void* v) { to(*static_cast<T*>(v)); });
   }
+  void value(std::string& text, uint32_t level) { put_added(text, level); }
+  void value(std::string_view& text, uint32_t level) { put_added(text, level); }
   void put_added(void* field, uint32_t level, Visitor<Encoder> encode);
+  void put_added(std::string_view text, uint32_t level);
 
   void put(uint8_t v) { writer_.u8(v); }
   void put(bool v) { writer_.u8(v ? 1 : 0); }
@@ -378,6 +382,12 @@ void fields(A& a, ObjectRecord& v) {
   a.added(3, v.rank, kCapture);
   a.added(4, v.source_id, kImports);
   a.added(5, v.source_date, kImports);
+  a.added(6, v.created, kKeyPrimitives);
+  a.added(7, v.value, kKeyPrimitives);
+}
+template <typename A>
+void fields(A& a, KeyRange& v) {
+  a(v.first, v.end);
 }
 template <typename A>
 void fields(A& a, SourceVersion& v) {
@@ -396,11 +406,15 @@ struct ObjectRecordView {
   WallTime modified{};
   BodyId body;
   bool source_date = false;
+  uint64_t created = 0;
+  std::string_view value;
 
   // Reuses the memory of the lists.
   Status read(std::string_view record) {
     attributes.owner.reset();
     source_date = false;
+    created = 0;
+    value = {};
     return decode_into(record, "object record", *this);
   }
 };
@@ -413,6 +427,8 @@ template <typename A>
 void fields(A& a, ObjectRecordView& v) {
   a(v.attributes, v.size, v.version, v.modified, v.body);
   a.added(5, v.source_date, kImports);
+  a.added(6, v.created, kKeyPrimitives);
+  a.added(7, v.value, kKeyPrimitives);
 }
 template <typename A>
 void fields(A& a, NamedVersion& v) {
@@ -424,6 +440,7 @@ void fields(A& a, Precondition& v) {
   a(v.absent, v.present, v.etags, v.size, v.modified);
   a.required(128, "versions", v.versions, kTransactions);
   a.required(129, "other tags", v.other_than, kAccessLists);
+  a.required(130, "created", v.created, kKeyPrimitives);
 }
 template <typename A>
 void fields(A& a, RequestDigest& v) {
@@ -498,6 +515,8 @@ void fields(A& a, ListedKey& v) {
   a.added(4, v.replaced);
   a.added(5, v.source_id, kImports);
   a.added(6, v.source_date, kImports);
+  a.added(7, v.created, kKeyPrimitives);
+  a.added(8, v.value, kKeyPrimitives);
   if ((what & ~(kPrefix | kClassed)) != 0 || classed == v.storage_class.empty()) a.fail();
 }
 

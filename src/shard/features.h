@@ -19,7 +19,7 @@
 namespace drumlin::shard {
 
 // What each level adds, as shown to operators.
-inline constexpr std::array<std::string_view, 15> kFeatures = {
+inline constexpr std::array<std::string_view, 16> kFeatures = {
     "the first release",
     "feature levels",
     "object tags",
@@ -35,6 +35,7 @@ inline constexpr std::array<std::string_view, 15> kFeatures = {
     "changes of membership",
     "tenants, quotas and single sign-on",
     "roles, and imported keys, dates and version ids",
+    "ranges, counters, queues and commits in one round",
 };
 inline constexpr uint32_t kObjectTags = 2;
 inline constexpr uint32_t kTransactions = 3;
@@ -57,6 +58,7 @@ inline constexpr uint32_t kStrictObjectChecks = 11;
 inline constexpr uint32_t kMembership = 12;
 inline constexpr uint32_t kTenants = 13;
 inline constexpr uint32_t kImports = 14;  // of what other servers have stored
+inline constexpr uint32_t kKeyPrimitives = 15;
 inline constexpr uint32_t kNewestLevel = kFeatures.size() - 1;
 
 // Why a node that knows levels up to `known` cannot serve a shard at `level`.

@@ -31,6 +31,14 @@ void fields(A& a, ListPartition& v) {
   a(v.bucket, v.incarnation, v.epoch, v.prefix, v.delimiter, v.after, v.after_is_prefix, v.limit);
   a.required(128, "versions", v.versions, kConfiguration);
   a.required(129, "search", v.search, kCapture);
+  a.added(1, v.before);
+  a.required(130, "descending", v.descending, kKeyPrimitives);
+  a.added(2, v.value_bytes);
+  a.required(131, "locked", v.locked, kKeyPrimitives);
+}
+template <typename A>
+void fields(A& a, ListedState& v) {
+  a(v.applied, v.base, v.last_delete);
 }
 template <typename A>
 void fields(A& a, GetBucket& v) {
@@ -76,6 +84,7 @@ void fields(A& a, GetOutcomeReply& v) {
 template <typename A>
 void fields(A& a, GetObjects& v) {
   a(v.bucket, v.incarnation, v.epoch, v.keys);
+  a.required(128, "locked", v.locked, kKeyPrimitives);
 }
 template <typename A>
 void fields(A& a, GetObjectsReply::Item& v) {
@@ -90,6 +99,7 @@ void fields(A& a, ListPartitionReply& v) {
   a(v.code, v.detail, v.items);
   a.added(1, v.seen, kTransactions);
   a.added(2, v.needs, kTransactions);
+  a.added(3, v.state, kKeyPrimitives);
 }
 template <typename A>
 void fields(A& a, GetBucketReply& v) {
@@ -157,7 +167,19 @@ Result<GetObjectsReply> decode_get_objects_reply(std::string_view bytes) {
   return decode_value<GetObjectsReply>(bytes, "answer about objects");
 }
 std::string encode(const ListPartitionReply& reply) {
-  return encode_value(reply);
+  constexpr size_t kItemBytes = 80;
+  size_t value_bytes = 0;
+  for (const ListedKey& item : reply.items)
+    value_bytes += item.value.size();
+  if (value_bytes == 0) return encode_value(reply);
+  // Growing step by step would copy the values several times.
+  std::string out(1, static_cast<char>(kFormatVersion));
+  out.reserve(kUsualBytes + value_bytes + 2 * kItemBytes * reply.items.size());
+  Encoder encoder(out);
+  encoder.reserve_added(value_bytes + kItemBytes * reply.items.size());
+  fields(encoder, const_cast<ListPartitionReply&>(reply));
+  encoder.finish();
+  return out;
 }
 std::string encode(const GetBucketReply& reply) {
   return encode_value(reply);

@@ -67,6 +67,23 @@ struct ListPartition {
   // of items are entries of that index. To bound the work, every 100th entry that does not match is
   // an item too, with `common_prefix`. kFailedPrecondition: an index is not ready.
   std::vector<IndexRange> search = {};
+
+  // The rest does not go with `versions` or `search`.
+  std::string before = {};  // the list ends before this key. Earlier releases ignore it
+  bool descending = false;  // `after` and `before` follow this order, too
+  // Items have their values, as far as these fit so many bytes together. Earlier releases ignore it.
+  uint64_t value_bytes = 0;
+  bool locked = false;  // the asker's transaction holds the range, so no writer is waited for
+};
+// The keys that a list reads, whatever its limit. nullopt: none.
+std::optional<KeyRange> range_of(const ListPartition& list);
+
+// The state of a shard that a partition's answer shows.
+struct ListedState {
+  uint64_t applied = 0;
+  uint64_t base = 0;         // of its era
+  uint64_t last_delete = 0;  // as in State
+  bool operator==(const ListedState&) const = default;
 };
 struct ListPartitionReply {
   Code code = Code::kOk;
@@ -76,7 +93,8 @@ struct ListPartitionReply {
   // asked for. And what has to be seen of other shards, if this is seen: see Dependencies.
   uint64_t seen = 0;
   std::vector<PreparedAt> needs;
-  Arena texts;  // of the items
+  Arena texts;             // of the items
+  ListedState state = {};  // only of namespaces
 };
 
 // Catalogue. Records of every state, for the router to judge.
@@ -131,6 +149,7 @@ struct GetObjects {
   uint64_t incarnation = 0;
   uint64_t epoch = 0;
   std::vector<std::string> keys;
+  bool locked = false;  // as in ListPartition
 };
 struct GetObjectsReply {
   struct Item {

@@ -12,6 +12,7 @@
 #include "shard/deduplication/outcomes.h"
 #include "shard/keys.h"
 #include "shard/query.h"
+#include "shard/query_bodies.h"
 #include "shard/state.h"
 #include "shard/txn/locks.h"
 
@@ -26,6 +27,7 @@ struct Source {
   const Locks& locks;
   const Outcomes& outcomes;
   size_t max_listed_bytes = kMaxListedBytes;
+  QueryBodies* bodies = nullptr;
 };
 
 Result<std::string> answer(const Source& from, const GetObject& get);

@@ -187,11 +187,11 @@ bool Shard::commit_applied() {
 }
 
 Result<std::string> Shard::query(const kv::View& view, std::string_view bytes,
-                                 size_t max_listed_bytes, Cache cache) const {
+                                 size_t max_listed_bytes, Cache cache, QueryBodies* bodies) const {
   DRUMLIN_ASSIGN(const Query query, decode_query(bytes));
   BucketRows own;
   BucketRows& buckets = cache == Cache::kUse ? buckets_ : own;
-  const Source from{view, keys_, state_, buckets, locks_, outcomes_, max_listed_bytes};
+  const Source from{view, keys_, state_, buckets, locks_, outcomes_, max_listed_bytes, bodies};
   return query.visit([&](const auto& q) { return answer(from, q); });
 }
 

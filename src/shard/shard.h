@@ -48,6 +48,7 @@
 #include "shard/features.h"
 #include "shard/keys.h"
 #include "shard/query.h"
+#include "shard/query_bodies.h"
 #include "shard/state.h"
 #include "shard/txn/locks.h"
 
@@ -91,8 +92,8 @@ class Shard {
   // The reply's bytes (query.h). kWouldBlock, kCorrupt, kIo, kUnsupported.
   // `max_listed_bytes`: see ListPartition; smaller only in tests and simulation.
   Result<std::string> query(const kv::View& view, std::string_view query,
-                            size_t max_listed_bytes = kMaxListedBytes,
-                            Cache cache = Cache::kUse) const;
+                            size_t max_listed_bytes = kMaxListedBytes, Cache cache = Cache::kUse,
+                            QueryBodies* bodies = nullptr) const;
 
   const Keys& keys() const { return keys_; }
   // The transactions that hold keys of this shard, after applied().

@@ -53,6 +53,11 @@ enum class Detail : uint8_t {
   // With kAborted. The bucket keeps the version that would be changed: write a new one instead.
   kKeptVersion = 12,
   kRetained = 13,  // with kPermissionDenied: an object lock forbids it
+  // With kInvalidArgument: the value of a counter is no number, or the sum is too long.
+  kNotANumber = 14,
+  // With kAborted: the value of a counter is not in its record. Send it as Addition::known.
+  kValueApart = 15,
+  kStaged = 16,  // with kUnavailable: see Decide
 };
 
 // What a command must not touch while a prepared transaction has locked it. Every command states
@@ -129,7 +134,32 @@ struct ObjectRecord {
   // `modified` is the source's.
   std::string source_id = {};
   bool source_date = false;
+  uint64_t created = 0;  // of a value, if it is not `version`: see created_of()
+  // A small value of a namespace. Then `body` is only a name, and no body is stored under it.
+  // Answers to queries leave it out.
+  std::string value = {};
   bool operator==(const ObjectRecord&) const = default;
+
+  bool has_value() const { return value.size() == size; }
+  uint64_t body_bytes() const { return size - value.size(); }  // that are stored under `body`
+};
+
+inline constexpr size_t kMaxValueInRecord = 2 << 10;
+
+// The version at which a key of a namespace was created. Later writes keep it, so it is a fencing
+// token for the holder of a lock.
+template <typename Record>
+uint64_t created_of(const Record& value) {
+  return value.created != 0 ? value.created : value.version;
+}
+
+// The keys from `first` up to, but without, `end`. An empty `end` is no bound.
+struct KeyRange {
+  std::string first;
+  std::string end;
+  bool operator==(const KeyRange&) const = default;
+
+  bool contains(std::string_view key) const { return key >= first && (end.empty() || key < end); }
 };
 
 // Versions of a key come in descending order of it. The present object has the one that it will be kept
@@ -176,10 +206,11 @@ struct Precondition {
   std::vector<uint64_t> versions;    // one of these: see ObjectRecord::version
   // If-None-Match: an object with none of these, or no object.
   std::vector<std::string> other_than = {};
+  std::optional<uint64_t> created = {};  // the key exists, and created_of() is this
 
   bool any() const {
     return absent || present || !etags.empty() || size.has_value() || modified.has_value() ||
-           !versions.empty() || !other_than.empty();
+           !versions.empty() || !other_than.empty() || created.has_value();
   }
   bool operator==(const Precondition&) const = default;
 };
@@ -348,6 +379,10 @@ struct ListedKey {
   WallTime replaced{};              // as KeptVersion::replaced
   std::string_view source_id = {};  // as in ObjectRecord; only with `of`
   bool source_date = false;
+  uint64_t created = 0;         // as in ObjectRecord
+  std::string_view value = {};  // see ListPartition::value_bytes
+
+  bool has_value() const { return value.size() == size; }
 };
 
 }  // namespace drumlin::shard

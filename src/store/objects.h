@@ -249,10 +249,13 @@ struct SetAcl {
 };
 
 struct Listing {
-  std::vector<shard::ListedKey> items;  // ascending by key bytes
+  std::vector<shard::ListedKey> items;  // in the order of their keys' bytes
   bool truncated = false;
   uint64_t owner = 0;  // of the bucket
   Arena texts;         // of the items
+  // Of a namespace: its incarnation, and the earliest state of each partition that the items show.
+  uint64_t incarnation = 0;
+  std::vector<shard::ListedState> states = {};
 };
 struct ListObjects {
   using Answer = Listing;
@@ -267,6 +270,14 @@ struct ListObjects {
   // Lists all versions of each key, the latest first; may resume within the key `after`.
   std::optional<shard::ListPartition::Versions> versions = {};
   std::vector<shard::IndexRange> search = {};  // as shard::ListPartition::search
+
+  // The rest is for namespaces.
+  std::string before = {};  // these three: as in shard::ListPartition
+  bool descending = false;
+  bool locked = false;
+  // If not 0, all items have their values, and the page ends after the one that exceeds this total.
+  uint64_t value_bytes = 0;
+  bool consistent = false;  // the page shows all partitions at one moment
 };
 
 // The indexes of a bucket. An index is `ready` if it is ready in all partitions. Configure creates

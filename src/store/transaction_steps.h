@@ -33,6 +33,7 @@ struct TransactionStep {
   uint32_t attempt = 0;   // from 1 on
   bool in_order = false;  // the attempt prepares shards in order, and may wait for locks
   bool commit = true;     // what kDecide and kFinish say
+  bool staged = false;    // the attempt is committed once all shards have prepared
   Answer answer = Answer::kSilence;
   uint64_t entry = 0;   // of the shard's log; 0: none, or not known
   Duration sent{};      // since the client's request

@@ -35,6 +35,8 @@ auth::Access access_of(const Operation& operation, const auth::Access& of_all) {
   using Kind = Operation::Kind;
   if (operation.kind == Kind::kCheck) return reading(operation.bucket, of_all);
   const bool deletes = operation.kind == Kind::kDelete;
+  // The result tells the counter's value.
+  if (!operation.add.empty()) return {of_all.who, kPutValue, {kGetValue}, of_all.in};
   if (shard::is_namespace(operation.bucket)) {
     return {of_all.who, deletes ? kDeleteValue : kPutValue, {}, of_all.in};
   }

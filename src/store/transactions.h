@@ -12,6 +12,7 @@
 #include "shard/txn/types.h"
 #include "store/call.h"
 #include "store/objects.h"
+#include "store/ranges.h"
 #include "store/transaction_steps.h"
 #include "store/uploads.h"
 
@@ -47,6 +48,7 @@ struct Operation {
   std::optional<WallTime> modified = std::nullopt;  // kPut: the object's date, if it is older
   encryption::EncryptionRequest encryption = {};    // kPut
   bool from_other_bucket = false;  // kPut: it is moved, but gets a new owner, as a copy does
+  std::string add = {};            // kPut of a value, instead of `body`: shard::Addition::amount
 
   // False for a move within a bucket and for kDescribe: the object keeps its owner and ACL.
   bool adds_object() const { return kind == Kind::kPut && (!modified || from_other_bucket); }
@@ -67,6 +69,7 @@ struct Transacted {
   std::vector<TransactionStep> steps;  // in the order of their answers, if they were asked for
   std::string note = {};               // under a name: Transact::note of the first transaction
   size_t indexed_bytes = 0;  // RunBatch::only_check: what indexes would take from the values
+  std::vector<RangeResult> ranges = {};  // one for each of Transact::ranges
 };
 
 // Applies all operations or none. No reader sees only some, and all conditions hold at the same
@@ -86,6 +89,9 @@ struct Transact {
   // The number of operations at the end that validate the caller's reads. If one fails, no answer
   // is stored under the name, so that the caller can read again and retry.
   size_t read_checks = 0;
+  // Ranges are locked and then read, as they are before the writes. kTooLarge: a deletion has more
+  // than kMaxRangeKeys keys.
+  std::vector<RangeOperation> ranges = {};
 };
 
 // Stores a text under a name for some minutes, unless the name already has one. Returns the stored
@@ -131,6 +137,7 @@ struct GetObjects {
   };
   std::vector<Name> names;
   bool with_bodies = true;
+  bool locked = false;  // as in shard::ListPartition
 };
 
 // The permissions needed for one operation of a multi-object request, or for reading one object:

@@ -7,8 +7,9 @@
 
 namespace drumlin::txn {
 
-Coordinator::Coordinator(std::vector<uint32_t> shards, uint32_t anchor, bool in_order)
-    : shards_(std::move(shards)), anchor_(anchor), in_order_(in_order) {
+Coordinator::Coordinator(std::vector<uint32_t> shards, uint32_t anchor, bool in_order, bool staged)
+    : shards_(std::move(shards)), anchor_(anchor), in_order_(in_order), staged_(staged) {
+  DRUMLIN_CHECK(!in_order_ || !staged_);
   DRUMLIN_CHECK(std::is_sorted(shards_.begin(), shards_.end()));
   DRUMLIN_CHECK(std::binary_search(shards_.begin(), shards_.end(), anchor_));
 }
@@ -34,11 +35,12 @@ Sends Coordinator::voted(uint32_t shard, Vote vote) {
   if (vote == Vote::kNo) open_.erase(shard);
   if (outcome_ != Outcome::kOpen) return vote == Vote::kNo ? Sends() : end(shard, vote);
   if (vote != Vote::kYes) {
-    Sends out = give_up();
+    Sends out = vote == Vote::kNo ? abort() : give_up();
     if (vote == Vote::kUnclear) out.push_back({Send::What::kFence, shard, false});
     return out;  // participants that have yet to vote are aborted when they do
   }
   ready_.insert(shard);
+  if (staged_) return continue_staged();
   if (ready_.size() == shards_.size()) {
     deciding_ = true;
     return {{Send::What::kDecide, anchor_, true}};
@@ -49,8 +51,34 @@ Sends Coordinator::voted(uint32_t shard, Vote vote) {
   return {{Send::What::kPrepare, next, false}};
 }
 
+Sends Coordinator::continue_staged() {
+  if (ready_.size() == shards_.size() && withdrawal_ != Withdrawal::kSent) {
+    outcome_ = Outcome::kCommitted;
+    Sends out;
+    for (const uint32_t shard : shards_)
+      out.push_back({Send::What::kFinish, shard, true});
+    return out;
+  }
+  // An anchor that has not prepared yet would ignore the withdrawal.
+  if (withdrawal_ != Withdrawal::kWanted || !ready_.contains(anchor_)) return {};
+  withdrawal_ = Withdrawal::kSent;
+  return {{Send::What::kDecide, anchor_, false}};
+}
+
+Sends Coordinator::withdrawn(bool aborted) {
+  if (outcome_ != Outcome::kOpen) return {};
+  withdrawal_ = Withdrawal::kTooLate;
+  return aborted ? abort() : continue_staged();
+}
+
 Sends Coordinator::give_up() {
   if (deciding_ || outcome_ != Outcome::kOpen) return {};
+  if (!staged_) return abort();
+  if (withdrawal_ == Withdrawal::kNone) withdrawal_ = Withdrawal::kWanted;
+  return continue_staged();
+}
+
+Sends Coordinator::abort() {
   outcome_ = Outcome::kAborted;
   Sends out;
   for (const uint32_t ready : ready_)
@@ -70,6 +98,7 @@ Sends Coordinator::decided(bool committed) {
 
 Sends Coordinator::fenced(uint32_t shard, bool prepared) {
   if (!open_.contains(shard)) return {};
+  if (outcome_ == Outcome::kOpen) return voted(shard, prepared ? Vote::kYes : Vote::kNo);
   if (prepared) return {{Send::What::kFinish, shard, false}};
   open_.erase(shard);
   return {};
@@ -78,7 +107,11 @@ Sends Coordinator::fenced(uint32_t shard, bool prepared) {
 Sends Coordinator::finished(uint32_t shard) {
   const bool last = open_.erase(shard) > 0 && open_.empty();
   if (!last || outcome_ != Outcome::kCommitted) return {};
-  return {{Send::What::kForget, anchor_, true}};
+  Sends out;
+  for (const uint32_t each : shards_) {
+    if (staged_ || each == anchor_) out.push_back({Send::What::kForget, each, true});
+  }
+  return out;
 }
 
 }  // namespace drumlin::txn

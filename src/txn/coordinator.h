@@ -17,6 +17,12 @@
 // A transaction waits while it holds a lock only if it prepares the shards in ascending order, so
 // there is no deadlock. The first attempt asks all participants at once, and none waits for a lock.
 // After a conflict it is retried in order, and then a shard queues it until the keys are unlocked.
+//
+// A first attempt is usually *staged*, which saves the round of the decision (decision 65). It is
+// committed as soon as all participants have prepared, so the client is answered after the last
+// yes, and all participants get "finish". No one may abort it for mere silence any more: a resolver
+// must prove that a participant never prepares, and a coordinator that lacks a vote must withdraw
+// the transaction at the anchor before it says "aborted".
 #pragma once
 
 #include <compare>
@@ -31,10 +37,12 @@ struct Send {
   enum class What : uint8_t {
     kPrepare,  // under the transaction's sequence number for this shard
     kFence,    // under the same number, so that a late prepare is never applied
-    kDecide,   // to the anchor: commit. Always under one number: see decided()
-    kFinish,   // the outcome, to each participant that has prepared
-    kForget,   // to the anchor: every participant has finished
-    kAsk,      // to the anchor: asks for the outcome. See resolver.h
+    // To the anchor: commit, always under one number: see start(). Without `commit`: withdraw a
+    // staged transaction, always under another one.
+    kDecide,
+    kFinish,  // the outcome, to each participant that has prepared
+    kForget,  // to those that remember the commit: every participant has finished
+    kAsk,     // asks for the outcome. See resolver.h
   };
   What what = What::kPrepare;
   uint32_t shard = 0;
@@ -54,7 +62,8 @@ enum class Outcome : uint8_t { kOpen, kCommitted, kAborted };
 class Coordinator {
  public:
   // `shards`: all participants including the anchor, ascending. `in_order`: prepare one at a time.
-  Coordinator(std::vector<uint32_t> shards, uint32_t anchor, bool in_order);
+  // REQUIRES: not both `in_order` and `staged`.
+  Coordinator(std::vector<uint32_t> shards, uint32_t anchor, bool in_order, bool staged = false);
 
   // Each call returns what to send next. Every step is repeated until it is answered, kDecide
   // always under the same number: once all participants have finished, a resolver may make the
@@ -63,15 +72,17 @@ class Coordinator {
   Sends voted(uint32_t shard, Vote vote);
   // The anchor's answer to kDecide. False: a resolver has aborted the transaction.
   Sends decided(bool committed);
+  // The anchor's answer to a withdrawal. False: a resolver was first, and the votes tell the outcome.
+  Sends withdrawn(bool aborted);
   // The shard's answer to kFence: whether it had prepared.
   Sends fenced(uint32_t shard, bool prepared);
   Sends finished(uint32_t shard);
 
   // The deadline has passed: aborts the transaction, unless the decision to commit may be in
-  // flight. Then the outcome stays open.
+  // flight, or the transaction is staged. Then the outcome stays open.
   Sends give_up();
 
-  // The outcome for the client. kAborted is final, because only the coordinator decides to commit.
+  // The outcome for the client. Both kCommitted and kAborted are final.
   Outcome outcome() const { return outcome_; }
   // No participant holds a lock for the transaction any more, or will take one.
   bool done() const { return outcome_ != Outcome::kOpen && open_.empty(); }
@@ -80,11 +91,16 @@ class Coordinator {
   auto operator<=>(const Coordinator&) const = default;
 
  private:
+  enum class Withdrawal : uint8_t { kNone, kWanted, kSent, kTooLate };
   static Sends end(uint32_t shard, Vote vote);
+  Sends abort();
+  Sends continue_staged();
 
   std::vector<uint32_t> shards_;
   uint32_t anchor_;
   bool in_order_;
+  bool staged_;
+  Withdrawal withdrawal_ = Withdrawal::kNone;
   std::set<uint32_t> open_;   // asked to prepare, and not known to have ended
   std::set<uint32_t> ready_;  // those of them that have voted kYes
   bool deciding_ = false;

@@ -3,12 +3,18 @@
 namespace drumlin::txn {
 
 Sends Resolver::start() const {
-  return {{Send::What::kAsk, anchor_, false}};
+  return {{Send::What::kAsk, asked_shard(), false}};
 }
 
 Sends Resolver::asked(Answer answer) {
-  if (answer == Answer::kMissing && !fenced_) return {{Send::What::kFence, anchor_, false}};
-  return finish(answer == Answer::kCommitted);
+  if (answer == Answer::kMissing && !fenced_) return {{Send::What::kFence, asked_shard(), false}};
+  if (answer != Answer::kStaged) return finish(answer == Answer::kCommitted);
+  waits_ = unasked_.empty();
+  if (waits_) return {};
+  if (unasked_.size() == 1) return finish(true);
+  unasked_.pop_back();
+  fenced_ = false;
+  return start();
 }
 
 Sends Resolver::fenced(Fenced fenced) {
@@ -18,6 +24,7 @@ Sends Resolver::fenced(Fenced fenced) {
 
 Sends Resolver::finish(bool commit) {
   committed_ = commit;
+  if (!unasked_.empty()) return {{Send::What::kDecide, anchor_, commit}};
   if (shard_ == anchor_) return {};  // kAsk has already ended it there
   return {{Send::What::kFinish, shard_, commit}};
 }

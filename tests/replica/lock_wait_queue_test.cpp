@@ -53,6 +53,28 @@ struct LockWaitQueueTest : ::testing::Test {
   Duration in_line{};
 };
 
+TEST_F(LockWaitQueueTest, LaterWritesDoNotOvertakeARange) {
+  world.run([&] {
+    lock(kFirst, {"c"});
+    world.spawn("range", [this] {
+      const shard::Claim range{claim("b").name, false, false, claim("e").name};
+      LockWaitQueue::Ticket ticket(queue, {claim("b"), range});
+      EXPECT_TRUE(ticket.wait(kNever).ok());
+      served.push_back("range");
+    });
+    write("d");
+    write("e");
+    ASSERT_TRUE(world.sleep_for(10ms).ok());
+    EXPECT_EQ(served, std::vector<std::string>{"e"});
+    EXPECT_TRUE(queue.blocks({claim("bb")}));
+    EXPECT_FALSE(queue.is_awaited_range({{claim("bb").name, false, false}})) << "both only read";
+    unlock(kFirst);
+    ASSERT_TRUE(world.sleep_for(10ms).ok());
+    EXPECT_EQ(served, (std::vector<std::string>{"e", "range", "d"}));
+    EXPECT_TRUE(queue.free());
+  });
+}
+
 TEST_F(LockWaitQueueTest, ReportsWaitersAndHolders) {
   world.run([&] {
     lock(kFirst, {"a", "b", "c"});

@@ -38,6 +38,47 @@ TEST(Coordinator, CommitsWhenAllAgree) {
   EXPECT_TRUE(c.done());
 }
 
+TEST(Coordinator, AStagedTransactionCommitsWithTheLastVote) {
+  Coordinator c({1, 2}, 1, /*in_order=*/false, /*staged=*/true);
+  EXPECT_EQ(text(c.start()), "prepare 1, prepare 2");
+  EXPECT_EQ(text(c.voted(2, Vote::kYes)), "");
+  EXPECT_EQ(text(c.voted(1, Vote::kYes)), "finish 1 commit, finish 2 commit");
+  EXPECT_EQ(c.outcome(), Outcome::kCommitted);
+  EXPECT_EQ(text(c.finished(1)), "");
+  EXPECT_EQ(text(c.finished(2)), "forget 1, forget 2");
+}
+
+TEST(Coordinator, SilenceAbortsAStagedTransactionOnlyThroughItsAnchor) {
+  Coordinator c({1, 2}, 1, /*in_order=*/false, /*staged=*/true);
+  c.start();
+  EXPECT_EQ(text(c.voted(2, Vote::kUnclear)), "fence 2");
+  EXPECT_EQ(text(c.voted(1, Vote::kYes)), "decide 1");
+  EXPECT_EQ(text(c.fenced(2, /*prepared=*/true)), "") << "the withdrawal may still arrive";
+  EXPECT_EQ(c.outcome(), Outcome::kOpen);
+  Coordinator too_late = c;
+  EXPECT_EQ(text(c.withdrawn(true)), "finish 1 abort, finish 2 abort");
+  EXPECT_EQ(c.outcome(), Outcome::kAborted);
+  EXPECT_EQ(text(too_late.withdrawn(false)), "finish 1 commit, finish 2 commit");
+  EXPECT_EQ(too_late.outcome(), Outcome::kCommitted);
+}
+
+TEST(Resolver, TheAnchorDerivesTheOutcomeOfAStagedTransaction) {
+  using Answer = Resolver::Answer;
+  Resolver anchor({1, 7, 1, 5}, 1, {2, 3});
+  EXPECT_EQ(text(anchor.start()), "ask 3");
+  EXPECT_EQ(text(anchor.asked(Answer::kStaged)), "ask 2");
+  EXPECT_EQ(text(anchor.asked(Answer::kMissing)), "fence 2");
+  Resolver aborts = anchor;
+  EXPECT_EQ(aborts.fenced(Resolver::Fenced::kNeverPrepared),
+            (Sends{{Send::What::kDecide, 1, false}}));
+  EXPECT_EQ(text(anchor.fenced(Resolver::Fenced::kUnclear)), "ask 2");
+  EXPECT_EQ(anchor.asked(Answer::kStaged), (Sends{{Send::What::kDecide, 1, true}}));
+
+  Resolver participant({1, 7, 1, 5}, 2);
+  EXPECT_EQ(text(participant.asked(Answer::kStaged)), "");
+  EXPECT_TRUE(participant.waits());
+}
+
 TEST(Coordinator, OneRefusalAborts) {
   Coordinator c({1, 2, 3}, 1, /*in_order=*/false);
   c.start();

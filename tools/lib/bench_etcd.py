@@ -91,8 +91,12 @@ def running(data: str, count: int, port: int) -> Iterator[Etcd]:
 
 def cells(connections: Sequence[int], size: int) -> Iterator[tuple[Cell, Cell]]:
     """For Drumlin and for etcd."""
-    for name, op, each in (("put", "put", 1), ("get", "get", 1), ("transaction of 1 key", "transaction", 1),
-                           (f"range of {RANGE} keys", "list", RANGE)):
-        for ours in cell(name, "transaction" if op == "transaction" else f"kv-{op}", connections, size, each,
-                         requests=KEYS // each):
+    for name, own_op, op, partitions in (("put", "kv-put", "put", 16), ("get", "kv-get", "get", 16),
+                                         ("transaction of 1 key", "transaction", "transaction", 16),
+                                         ("range in 1 partition", "kv-consistent-list", "list", 1),
+                                         ("range in 16", "kv-list", "list", 16),
+                                         ("consistent range in 16", "kv-consistent-list", "list", 16)):
+        each = RANGE if op == "list" else 1
+        for ours in cell(name, own_op, connections, size, each, requests=KEYS // each):
+            ours["partitions"] = partitions
             yield ours, dict(ours, op=f"etcd-{op}")

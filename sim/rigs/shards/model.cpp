@@ -56,7 +56,7 @@ void Model::applied(const AppliedEntry& entry) {
   if (entry.command.empty()) return;
   const shard::Command command = shard::decode_command(entry.command).value();
   const Write* const write =
-      follow_command(command, shard::decode_reply(entry.result.reply).value());
+      follow_command(entry, command, shard::decode_reply(entry.result.reply).value());
   for (const shard::Change& change : entry.result.changes) {
     if (change.key.empty()) {
       bucket_changed(change);
@@ -81,17 +81,29 @@ Write* Model::write_of(const std::vector<shard::Operation>& operations) {
 }
 
 // Returns the write to which the command belongs, if any, and commits it if the command does.
-Write* Model::follow_command(const shard::Command& command, const shard::Reply& reply) {
+Write* Model::follow_command(const AppliedEntry& entry, const shard::Command& command,
+                             const shard::Reply& reply) {
   const shard::Payload& payload = command.payload;
   const bool accepted = reply.code == Code::kOk;
   if (const auto* prepare = get_if<shard::Prepare>(&payload)) {
-    Write*& write = transactions_[prepare->id].write;
-    if (write == nullptr) write = write_of(prepare->operations);
-    return write;
+    Attempt& attempt = transactions_[prepare->id];
+    if (attempt.write == nullptr) attempt.write = write_of(prepare->operations);
+    if (prepare->staged && accepted && reply.version == entry.index) {
+      ++attempt.prepared;
+      attempt.prepared_at = command.log_time;
+      if (entry.shard == prepare->id.anchor) attempt.participants = prepare->others.size() + 1;
+    }
+    return attempt.write;
   }
-  if (const auto* finish = get_if<shard::Finish>(&payload)) return transactions_[finish->id].write;
+  if (const auto* finish = get_if<shard::Finish>(&payload)) {
+    Attempt& attempt = transactions_[finish->id];
+    if (attempt.prepared > 0 && finish->commit) commit_staged(attempt);
+    attempt.aborted = attempt.aborted || !finish->commit;
+    return attempt.write;
+  }
   if (const auto* decide = get_if<shard::Decide>(&payload)) {
     Attempt& attempt = transactions_[decide->id];
+    attempt.aborted = attempt.aborted || reply.code == Code::kAborted;
     if (!decide->commit || !accepted || std::exchange(attempt.committed, true))
       return attempt.write;
     if (!environment_.check(attempt.write != nullptr)) {
@@ -104,7 +116,7 @@ Write* Model::follow_command(const shard::Command& command, const shard::Reply& 
   }
   if (const auto* forget = get_if<shard::Forget>(&payload)) {
     for (const txn::TransactionId& id : forget->ids)
-      forgotten(transactions_[id]);
+      if (entry.shard == id.anchor) forgotten(transactions_[id]);
   }
   Write* write = nullptr;
   if (const shard::Put* put = shard::put_of(payload)) write = write_marked(put->attributes.etag);
@@ -113,6 +125,13 @@ Write* Model::follow_command(const shard::Command& command, const shard::Reply& 
   // A repetition gets the first reply again. object_changed() notices if it has an effect, too.
   if (write != nullptr && accepted && write->committed == kNoTick) commit(*write, command.log_time);
   return write;
+}
+
+void Model::commit_staged(Attempt& attempt) {
+  if (std::exchange(attempt.committed, true)) return;
+  if (environment_.check(attempt.prepared == attempt.participants && !attempt.aborted))
+    return commit(*attempt.write, attempt.prepared_at);
+  environment_.fail("a staged transaction commits although not all shards are prepared");
 }
 
 void Model::forgotten(const Attempt& attempt) {
@@ -279,6 +298,12 @@ Write& Model::add_write(std::vector<Access> accesses, bool named) {
 }
 
 void Model::succeeded(Write& write, const std::vector<uint64_t>& versions) {
+  for (auto& [id, attempt] : transactions_) {
+    if (attempt.write == &write && attempt.participants > 0 && !attempt.aborted &&
+        attempt.prepared == attempt.participants) {
+      commit_staged(attempt);
+    }
+  }
   if (!environment_.check(write.committed != kNoTick)) {
     environment_.fail(fmt::format("write {} is acknowledged, but has not committed", write.number));
     return;

@@ -137,6 +137,11 @@ class Model {
   struct Attempt {
     Write* write = nullptr;
     bool committed = false;
+    // If it is staged, it takes effect when a client is told so, or a shard commits it.
+    size_t participants = 0;  // 0: not staged, or the anchor has not prepared
+    size_t prepared = 0;
+    bool aborted = false;
+    WallTime prepared_at{};
   };
   // The first and the last state of a key that fit a read.
   struct Fit {
@@ -146,7 +151,9 @@ class Model {
 
   Write* write_marked(std::string_view mark);
   Write* write_of(const std::vector<shard::Operation>& operations);
-  Write* follow_command(const shard::Command& command, const shard::Reply& reply);
+  Write* follow_command(const AppliedEntry& entry, const shard::Command& command,
+                        const shard::Reply& reply);
+  void commit_staged(Attempt& attempt);
   void forgotten(const Attempt& attempt);
   void commit(Write& write, WallTime time);
   void set(Key key, KeyState state);

@@ -198,7 +198,8 @@ Result<QueryReply> Node::serve_command(const CallPtr& call, Instant deadline) {
   Replica& own = replicas_[call->shard];
   std::optional<replica::LockWaitQueue::Ticket> ticket;
   if (!own.lock_waits.free()) {
-    auto claims = shard::claims_to_wait_for(call->command);
+    auto [claims, waits] = shard::claims_of_command(call->command);
+    if (!waits) claims.clear();
     if (own.lock_waits.blocks(claims)) ticket.emplace(own.lock_waits, std::move(claims));
   }
   for (;;) {
@@ -207,7 +208,7 @@ Result<QueryReply> Node::serve_command(const CallPtr& call, Instant deadline) {
     QueryReply out;
     DRUMLIN_ASSIGN(out.reply, append(call, deadline));
     if (!shard::was_locked(out.reply)) return out;
-    if (!ticket) ticket.emplace(own.lock_waits, shard::claims_to_wait_for(call->command));
+    if (!ticket) ticket.emplace(own.lock_waits, shard::claims_of_command(call->command).claims);
   }
 }
 

@@ -94,18 +94,23 @@ std::string ShardLog::body_of(const shard::ObjectRecord& object) const {
 
 Result<replica::QueryReply> ShardLog::query(const replica::QueryRequest& request) const {
   replica::QueryReply out;
-  DRUMLIN_ASSIGN(out.reply, state_->query(*rows_, request.query));
+  shard::QueryBodies in_records;
+  DRUMLIN_ASSIGN(out.reply, state_->query(*rows_, request.query, shard::kMaxListedBytes,
+                                          shard::Shard::Cache::kUse, &in_records));
+  const auto bytes_of = [&](size_t i, const shard::ObjectRecord& object) {
+    return in_records.values.at(i).empty() ? body_of(object) : in_records.values[i];
+  };
   if (!request.want_body) return out;
   std::string bodies;
   if (shard::is_for_several(request.query)) {
     DRUMLIN_ASSIGN(const auto found, shard::decode_get_objects_reply(out.reply));
-    for (const auto& item : found.items) {
-      if (item.object) bodies += body_of(*item.object);
+    for (size_t i = 0; i < found.items.size(); ++i) {
+      if (found.items[i].object) bodies += bytes_of(i, *found.items[i].object);
     }
   } else {
     DRUMLIN_ASSIGN(const auto object, shard::object_in_reply(out.reply));
     out.body_left_out = object && object->size > request.max_body;
-    if (object && !out.body_left_out) bodies = body_of(*object);
+    if (object && !out.body_left_out) bodies = bytes_of(0, *object);
   }
   out.body = Blob(std::move(bodies));
   return out;

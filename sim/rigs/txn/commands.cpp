@@ -27,12 +27,12 @@ bool run_words(TxnHarness& harness, std::istringstream& in) {
   if (word == "begin") {
     std::string how;
     in >> how;
-    if (how != "at-once" && how != "in-order") return false;
+    if (how != "at-once" && how != "in-order" && how != "staged") return false;
     std::vector<TxnHarness::Wanted> wanted;
     for (std::string each; in >> each;)
       wanted.push_back(wanted_of(each));
     in.clear();
-    return harness.begin(n, how == "in-order", wanted);
+    return harness.begin(n, how == "in-order", wanted, how == "staged");
   }
   if (word == "write") {
     uint32_t key = 0;

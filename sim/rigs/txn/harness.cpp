@@ -30,10 +30,12 @@ Vote vote_of(const shard::Reply& reply) {
   return reply.detail == shard::Detail::kSession ? Vote::kUnclear : Vote::kNo;
 }
 
-txn::Sends next_steps(txn::Coordinator& coordinator, Send::What step, uint32_t shard,
+txn::Sends next_steps(txn::Coordinator& coordinator, bool staged, Send::What step, uint32_t shard,
                       const shard::Reply& reply) {
   if (step == Send::What::kPrepare) return coordinator.voted(shard, vote_of(reply));
   if (step == Send::What::kFence) return coordinator.fenced(shard, reply.code == Code::kOk);
+  if (step == Send::What::kDecide && staged)
+    return coordinator.withdrawn(reply.code == Code::kAborted);
   if (step == Send::What::kDecide) return coordinator.decided(reply.code == Code::kOk);
   return step == Send::What::kFinish ? coordinator.finished(shard) : txn::Sends();
 }
@@ -47,6 +49,7 @@ txn::Sends next_steps(txn::Resolver& resolver, Send::What step, const shard::Rep
   }
   if (step != Send::What::kAsk) return {};
   if (reply.code == Code::kOk) return resolver.asked(Answer::kCommitted);
+  if (reply.detail == shard::Detail::kStaged) return resolver.asked(Answer::kStaged);
   return resolver.asked(reply.code == Code::kNotFound ? Answer::kMissing : Answer::kAborted);
 }
 
@@ -98,10 +101,12 @@ void TxnHarness::note(const Message& message, const EntryResult& result) {
   const Request& request = *by.request;
   const ShardSet here = bit_of(message.command->shard);
   const auto* const decide = get_if<shard::Decide>(&payload);
-  const bool decides = request.parts.size() < 2 || (decide != nullptr && decide->commit);
+  const auto* const finish = get_if<shard::Finish>(&payload);
+  const bool decides = request.parts.size() < 2 || (decide != nullptr && decide->commit) ||
+                       (request.staged && finish != nullptr && finish->commit);
   if (decides && reply.code == Code::kOk) {
     by.committed = true;
-    by.visible |= here;
+    by.visible |= here & request.visible_in;
   }
   for (const EntryResult::Write& write : result.writes) {
     require(by.committed, "a part of a transaction was written that is not committed");
@@ -193,7 +198,8 @@ void TxnHarness::answer(Message& message, const shard::Reply& reply) {
   if (message.sender == Sender::kClient) {
     order_.answered(of.request->op);
   } else if (message.sender == Sender::kCoordinator) {
-    coordinate(message.transaction, next_steps(*of.coordinator, message.step, shard, reply));
+    coordinate(message.transaction,
+               next_steps(*of.coordinator, of.request->staged, message.step, shard, reply));
   } else if (message.sender == Sender::kResolver) {
     const txn::Sends steps = next_steps(*message.resolver, message.step, reply);
     ask(message.transaction, *message.resolver, steps);
@@ -331,7 +337,8 @@ void TxnHarness::clear_cut(size_t asked, bool moved) {
     each.in_cut = 0;
 }
 
-bool TxnHarness::begin(uint32_t node, bool in_order, const std::vector<Wanted>& wanted) {
+bool TxnHarness::begin(uint32_t node, bool in_order, const std::vector<Wanted>& wanted,
+                       bool staged) {
   if (wanted.empty() || (node != 1 && node != 2)) return false;
   const auto request = new_request('t', node);
   request->in_order = in_order;
@@ -354,7 +361,8 @@ bool TxnHarness::begin(uint32_t node, bool in_order, const std::vector<Wanted>& 
     request->parts[shard].push_back(std::move(op));
   }
   const auto& [anchor, first_part] = *request->parts.begin();
-  request->visible_in |= bit_of(anchor);
+  request->staged = staged && request->parts.size() > 1;
+  if (!request->staged) request->visible_in |= bit_of(anchor);
   if (request->parts.size() == 1) {
     send({.sender = Sender::kClient, .transaction = add(request), .node = node}, anchor,
          shard::Batch{first_part, true, {}});
@@ -368,8 +376,9 @@ bool TxnHarness::begin(uint32_t node, bool in_order, const std::vector<Wanted>& 
   request->decision = take_number(node, anchor);
   request->id = {anchor, nodes_[node].id, nodes_[node].boot, request->numbers[anchor]};
   const size_t transaction = add(request);
-  coordinate(transaction,
-             transactions_[transaction].coordinator.emplace(shards, anchor, in_order).start());
+  coordinate(
+      transaction,
+      transactions_[transaction].coordinator.emplace(shards, anchor, in_order, staged).start());
   return true;
 }
 
@@ -403,15 +412,20 @@ void TxnHarness::take_step(size_t transaction, const Send& step) {
   switch (step.what) {
     case Send::What::kPrepare: {
       shard::Prepare prepare{request.id, {}, request.parts.at(shard), request.in_order, {}};
-      for (const auto& [other, part] : request.parts) {
-        if (shard == request.id.anchor && other != shard) prepare.others.push_back(other);
+      prepare.staged = request.staged;
+      if (request.staged && shard != request.id.anchor) prepare.others = {request.id.anchor};
+      for (const auto& [other, number] : request.numbers) {
+        if (shard != request.id.anchor || other == shard) continue;
+        prepare.others.push_back(other);
+        if (request.staged) prepare.numbers.push_back(number);
       }
       return send(message, shard, std::move(prepare), request.numbers.at(shard));
     }
     case Send::What::kFence:
       return send(message, shard, shard::Fence(), request.numbers.at(shard));
     case Send::What::kDecide:
-      return send(message, shard, shard::Decide{request.id, true, {}, {}}, request.decision);
+      return send(message, shard, shard::Decide{request.id, step.commit, {}, {}, {}, !step.commit},
+                  request.decision);
     case Send::What::kFinish:
       return send(message, shard, shard::Finish{request.id, step.commit});
     case Send::What::kForget:
@@ -443,16 +457,21 @@ void TxnHarness::resolve(uint32_t shard, const shard::Locks::Open& open) {
       transactions_, [&](const Transaction& each) { return each.request->id == open.id; });
   require(found != transactions_.end(), "a shard has a transaction that was never begun");
   const auto transaction = static_cast<size_t>(found - transactions_.begin());
-  if (open.decided) return finish_next(transaction, open.others);
-  const txn::Resolver resolver(open.id, shard);
+  std::vector<uint32_t> others = open.others;
+  if (open.decided) {
+    others.push_back(shard);
+    return finish_next(transaction, std::move(others));
+  }
+  if (open.numbers.empty()) others.clear();
+  const txn::Resolver resolver(open.id, shard, std::move(others));
   ask(transaction, resolver, resolver.start());
 }
 
-// One participant after the other, and then the anchor forgets, as in router::TransactionRecovery.
+// One participant after the other, and then the last shard forgets, as in router::TransactionRecovery.
 void TxnHarness::finish_next(size_t transaction, std::vector<uint32_t> unfinished) {
   const txn::TransactionId& id = transactions_[transaction].request->id;
-  if (unfinished.empty()) {
-    return send({Sender::kAnchor, transaction, Send::What::kForget}, id.anchor,
+  if (unfinished.size() == 1) {
+    return send({Sender::kAnchor, transaction, Send::What::kForget}, unfinished.front(),
                 shard::Forget{{id}});
   }
   const uint32_t shard = unfinished.front();
@@ -467,11 +486,14 @@ void TxnHarness::ask(size_t transaction, const txn::Resolver& resolver, const tx
   const txn::TransactionId& id = transactions_[transaction].request->id;
   Message message{Sender::kResolver, transaction, step.what, resolver};
   if (step.what == Send::What::kFence) {
-    const shard::Session of_prepare{id.node, id.boot, id.number, 0};
+    const uint64_t number = transactions_[transaction].request->numbers.at(step.shard);
+    const shard::Session of_prepare{id.node, id.boot, number, 0};
     message.command = std::make_shared<ShardCommand>(step.shard, of_prepare, shard::Fence());
     messages_.push_back(std::move(message));
   } else if (step.what == Send::What::kAsk) {
     send(std::move(message), step.shard, shard::Decide{id, false, {}, {}});
+  } else if (step.what == Send::What::kDecide) {
+    send(std::move(message), step.shard, shard::Decide{id, step.commit, {}, {}, {}, !step.commit});
   } else {
     send(std::move(message), step.shard, shard::Finish{id, step.commit});
   }
@@ -486,7 +508,14 @@ size_t TxnHarness::committed() const {
 void TxnHarness::check() {
   answer_reads();
   for (const Transaction& each : transactions_) {
-    if (each.told == (each.committed ? txn::Outcome::kAborted : txn::Outcome::kCommitted)) {
+    // Until a shard has ended a staged transaction, its commit lies in the locks of all of them.
+    const auto has_prepared = [&](const auto& part) {
+      return shards_[part.first].shard->locks().prepared(each.request->id);
+    };
+    const bool committed =
+        each.committed || (each.request->staged && each.told == txn::Outcome::kCommitted &&
+                           std::ranges::all_of(each.request->parts, has_prepared));
+    if (each.told == (committed ? txn::Outcome::kAborted : txn::Outcome::kCommitted)) {
       throw BrokenTransaction(each.request->value +
                               " has another outcome than its client was told");
     }

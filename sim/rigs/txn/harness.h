@@ -30,7 +30,7 @@ class TxnHarness {
   };
   // The commands of rig.h. `node` is 1 or 2; keys, messages and open transactions count from 1.
   // These return false if an argument is out of range, and throw BrokenTransaction.
-  bool begin(uint32_t node, bool in_order, const std::vector<Wanted>& wanted);
+  bool begin(uint32_t node, bool in_order, const std::vector<Wanted>& wanted, bool staged = false);
   bool write(uint32_t node, uint32_t key);
   bool read(uint32_t key);
   void cut();
@@ -79,9 +79,10 @@ class TxnHarness {
     std::string value;  // its name, and what it writes to all its keys
     uint32_t node = 0;
     bool in_order = false;
+    bool staged = false;
     std::map<uint32_t, std::vector<shard::Operation>> parts;  // by shard
     size_t puts = 0;
-    ShardSet visible_in = 0;  // the anchor, and the shards with a put
+    ShardSet visible_in = 0;  // the shards with a put, and the anchor unless staged
     txn::TransactionId id;
     std::map<uint32_t, uint64_t> numbers;  // to prepare, by shard
     uint64_t decision = 0;                 // number of the command that decides
@@ -92,7 +93,7 @@ class TxnHarness {
     Fingerprint of_request;
     std::optional<txn::Coordinator> coordinator = {};  // none: one shard, or its node has stopped
     txn::Outcome told = txn::Outcome::kOpen;
-    bool committed = false;  // by its anchor
+    bool committed = false;  // by its anchor; if staged, by any shard
     size_t put = 0;          // keys that have its value
     ShardSet visible = 0;    // those of Request::visible_in that have applied the commit
     ShardSet in_cut = 0;     // those that had when the cut read their position
@@ -109,9 +110,10 @@ class TxnHarness {
     size_t transaction = 0;
     txn::Send::What step = txn::Send::What::kPrepare;  // not of a client
     std::optional<txn::Resolver> resolver = {};
-    std::vector<uint32_t> unfinished = {};  // kAnchor: the participants after this one
-    uint32_t node = 0;                      // of the sender; 0: a leader that resolves
-    bool owns_number = false;               // the reply releases its sequence number
+    // kAnchor: the participants after this one, and last the shard that then forgets.
+    std::vector<uint32_t> unfinished = {};
+    uint32_t node = 0;         // of the sender; 0: a leader that resolves
+    bool owns_number = false;  // the reply releases its sequence number
     std::shared_ptr<const ShardCommand> command = {};
   };
   struct Read {

@@ -32,9 +32,10 @@ bool TxnHarness::awaits_reply(uint32_t node) const {
 
 Fingerprint TxnHarness::fingerprint_of(const Request& request) {
   // `op` stands for the name `value`.
-  const auto& [value, node, in_order, parts, puts, visible_in, id, numbers, decision, op] = request;
+  const auto& [value, node, in_order, staged, parts, puts, visible_in, id, numbers, decision, op] =
+      request;
   Fingerprint out;
-  out.add(value, node, in_order, puts, visible_in, id.to_string(), decision, parts.size());
+  out.add(value, node, in_order, staged, puts, visible_in, id.to_string(), decision, parts.size());
   for (const auto& [shard, operations] : parts)
     out.add(ShardCommand(shard, {}, shard::Batch{operations, true, {}}).fingerprint);
   for (const auto& [shard, number] : numbers)

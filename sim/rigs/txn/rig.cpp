@@ -50,7 +50,7 @@ constexpr std::array<Profile, 5> kProfiles = {{
 
 std::string draw_transaction(Rng& rng, uint64_t keys) {
   std::string out = "begin " + std::to_string(rng.between(1, 2));
-  out += rng.chance(1, 3) ? " in-order" : " at-once";
+  out += rng.chance(1, 3) ? " in-order" : rng.chance(1, 3) ? " at-once" : " staged";
   const uint64_t first = rng.below(keys);
   const uint64_t count = rng.between(1, std::min<uint64_t>(keys, 4));
   for (uint64_t i = 0; i < count; ++i) {

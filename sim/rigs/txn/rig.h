@@ -3,7 +3,7 @@
 // them.
 //
 //   transactions SHARDS KEYS   must be first: keys 1 to KEYS, spread over the shards
-//   begin N HOW OP ...         begins a transaction on node N; HOW: at-once, in-order
+//   begin N HOW OP ...         begins a transaction on node N; HOW: staged, at-once, in-order
 //                              OP: 3= writes key 3, 3- deletes it, 3? checks that it is unchanged
 //   write N K                  a client of node N writes key K outside a transaction
 //   read K                     a client reads key K

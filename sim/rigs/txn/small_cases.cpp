@@ -26,7 +26,15 @@ std::vector<SmallCase> make_small_cases() {
   const Schedule checks_2 = {"begin 2 in-order 3= 2?"};
   const Schedule wide_1 = {"begin 1 in-order 1= 2= 3="};
   const Schedule wide_2 = {"begin 2 in-order 2= 3="};
+  const Schedule staged_1 = {"begin 1 staged 1= 2="};
+  const Schedule staged_2 = {"begin 2 staged 1= 2?"};
+  const Schedule staged_wide = {"begin 1 staged 1= 2= 3="};
+  const SmallCase::Faults resolvers = {.crashes = 1, .resolvers = 2, .timeouts = 1};
   return {
+      {"staged-resolvers", 2, 2, {staged_1, reader}, resolvers, kQuick},
+      {"staged-three-shards", 3, 3, {staged_wide}, resolvers},
+      {"staged-cut", 2, 2, {staged_1, staged_2, cut_of_two}, crash},
+      {"staged-lost-reply", 2, 2, {staged_1, in_order_2}, lost_reply},
       {"conflict-cut", 2, 2, {at_once_1, at_once_2, cut_of_two}, crash, kQuick},
       {"conflict-reader", 2, 2, {at_once_1, at_once_2, reader}, crash},
       {"conflict-timeout", 2, 2, {at_once_1, at_once_2}, timeout},

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <boost/json.hpp>
+#include <map>
 #include <set>
 
 #include "base/text/text.h"
@@ -33,6 +34,7 @@ KeyModel::Value ModelClient::draw_value(Store store) {
   if (rng().chance(5, 6)) fields["n"] = *(out.n = static_cast<int64_t>(rng().below(7)) - 3);
   if (rng().chance(5, 6)) fields["s"] = *(out.s = rng().pick(kModelWords));
   out.bytes = boost::json::serialize(fields);
+  if (store == KeyModel::kNamespace && out.n > 1) out.bytes.resize(kMaxBytesInChange + 1, ' ');
   return out;
 }
 
@@ -207,10 +209,12 @@ void ModelClient::transaction() {
   commit(all, versions);
 }
 
-// A commit has a step that decided so, in an attempt that no shard has refused.
+// A commit has a step that decided so, in an attempt that no shard has refused, or a staged attempt
+// that all shards have prepared and the anchor has not aborted.
 void ModelClient::check_steps(const boost::json::array& steps, bool committed) {
   bool decided = false;
-  std::set<int64_t> refused;  // attempts
+  std::set<int64_t> refused;                          // attempts
+  std::map<int64_t, std::map<int64_t, bool>> staged;  // by attempt and shard: it is prepared
   for (const boost::json::value& step : steps) {
     const auto attempt = step.at("attempt").to_number<int64_t>();
     const bool yes = step.at("answer") == "yes";
@@ -218,11 +222,20 @@ void ModelClient::check_steps(const boost::json::array& steps, bool committed) {
             "a step is answered before it is sent");
     require(!yes || step.as_object().contains("entry"), "a step has no entry");
     if (step.at("step") == "prepare" && step.at("answer") == "condition") refused.insert(attempt);
+    const auto shard = step.at("shard").to_number<int64_t>();
+    if (step.at("step") == "prepare" && step.at("staged") == true) staged[attempt][shard] = yes;
+    if (staged.contains(attempt) && step.at("step") == "fence")
+      staged[attempt][shard] = step.at("answer") == "already";
+    if (step.at("step") == "decide" && step.at("commit") == false && yes) refused.insert(attempt);
     const bool commits =
         step.at("step") == "write" || (step.at("step") == "decide" && step.at("commit") == true);
     const bool repeats = step.at("answer") == "already";
     if (commits && yes) require(!refused.contains(attempt), "a commit despite a refusal");
     decided = decided || (commits && yes) || (committed && repeats);
+  }
+  for (const auto& [attempt, shards] : staged) {
+    const bool all = std::ranges::all_of(shards, [](const auto& each) { return each.second; });
+    decided = decided || (all && !refused.contains(attempt));
   }
   require(decided == committed, "the steps explain another outcome");
 }

@@ -1,16 +1,17 @@
 // Lists the keys of a namespace: a page as one JSON document, or all of them as JSON Lines.
+#include <algorithm>
 #include <boost/json.hpp>
 #include <optional>
 #include <string>
 #include <utility>
-#include <vector>
 
 #include "api/answers.h"
 #include "api/kv/call.h"
-#include "api/kv/operation_json.h"
+#include "api/kv/key_page.h"
 #include "base/text/text.h"
 #include "base/text/uri.h"
-#include "base/text/utc.h"
+#include "base/text/utf8.h"
+#include "feed/position.h"
 #include "observe/log.h"
 
 namespace drumlin::api {
@@ -18,36 +19,42 @@ namespace {
 
 namespace json = boost::json;
 
-constexpr uint64_t kPageKeys = 1000;
-// A page with values ends after the value that exceeds this total.
-constexpr uint64_t kPageValueBytes = 1 << 20;
-// Memory for a page: keys as JSON; values both raw and as JSON.
+// Memory for kPageKeys: keys as JSON; values raw, in a document and as its text.
 constexpr uint64_t kKeysMemory = 512 << 10;
-constexpr uint64_t kValuesMemory = 3 * (kPageValueBytes + kMaxValueBytes);
+constexpr uint64_t kCopiesOfValues = 3;
+constexpr size_t kPageJsonBytes = 512;   // besides its entries
+constexpr size_t kEntryJsonBytes = 160;  // besides key and value
 constexpr std::string_view kKnown =
-    "known: prefix=P, after=KEY, before=KEY, limit=N (1 to 1000; any with format=jsonl), "
-    "values=true, format=json or jsonl, and count=true with the first three";
+    "known: prefix=P, after=KEY, before=KEY, delimiter=D, order=ascending or descending, limit=N "
+    "(1 to 1000; 10000 with consistent=true; any with format=jsonl), values=true, consistent=true, "
+    "cursor=true, format=json or jsonl, and count=true without limit, values, cursor and format";
 
 struct Range {
-  std::string prefix;
-  std::string after;   // keys greater than this
-  std::string before;  // and less than this; empty: up to the last
+  store::ListObjects list;
   std::optional<uint64_t> limit;
   bool values = false;
   bool lines = false;
   bool count = false;
+  bool cursor = false;
 };
 
 std::optional<bool> flag_in(std::string_view text) {
-  if (text == "true" || text == "1" || text.empty()) return true;
-  if (text == "false" || text == "0") return false;
+  if (lower(text) == "true" || text == "1" || text.empty()) return true;
+  if (lower(text) == "false" || text == "0") return false;
   return std::nullopt;
 }
 
 bool read_parameter(const std::string& name, std::string value, Range& out) {
+  store::ListObjects& list = out.list;
   if (name == "prefix" || name == "after" || name == "before") {
-    (name == "prefix" ? out.prefix : name == "after" ? out.after : out.before) = std::move(value);
+    (name == "prefix"  ? list.prefix
+     : name == "after" ? list.after
+                       : list.before) = std::move(value);
     return true;
+  }
+  if (name == "delimiter") {
+    list.delimiter = std::move(value);
+    return valid_utf8(list.delimiter);
   }
   if (name == "limit") {
     out.limit = parse_unsigned(value);
@@ -57,124 +64,126 @@ bool read_parameter(const std::string& name, std::string value, Range& out) {
     out.lines = value == "jsonl";
     return out.lines || value == "json";
   }
-  const auto flag = flag_in(value);
-  if (!flag || (name != "values" && name != "count")) return false;
-  (name == "values" ? out.values : out.count) = *flag;
-  return true;
+  if (name == "order") {
+    list.descending = value == "descending";
+    return list.descending || value == "ascending";
+  }
+  for (const auto& [known, field] :
+       {std::pair("values", &out.values), std::pair("count", &out.count),
+        std::pair("cursor", &out.cursor), std::pair("consistent", &list.consistent)}) {
+    if (name != known) continue;
+    *field = flag_in(value).value_or(false);
+    return flag_in(value).has_value();
+  }
+  return false;
 }
 
-std::optional<Range> range_in(std::string_view target) {
-  auto query = parse_query(cut(target, '?').second);
+std::optional<Range> range_in(const KvCall& call) {
+  auto query = parse_query(cut(call.exchange.head().target, '?').second);
   if (!query) return std::nullopt;
   Range out;
+  store::ListObjects& list = out.list;
   for (auto& [name, value] : *query) {
     if (!read_parameter(name, std::move(value), out)) return std::nullopt;
   }
-  if (out.count && (out.limit || out.values || out.lines)) return std::nullopt;
-  if (!out.lines && out.limit.value_or(0) > kPageKeys) return std::nullopt;
-  return out;
-}
-
-struct Keys {
-  std::vector<shard::ListedKey> items;
-  bool more = false;  // keys follow the last item
-  Arena texts;        // of the items
-};
-
-// REQUIRES: limit > 0.
-Result<Keys> next_keys(const KvCall& call, const Range& range, uint64_t limit) {
-  store::ListObjects list;
   list.bucket = call.bucket;
-  list.prefix = range.prefix;
-  list.after = range.after;
-  const uint64_t page_size = std::min(limit, kPageKeys);
-  list.limit =
-      range.before.empty() ? page_size : page_size + 1;  // the extra key may be out of range
-  DRUMLIN_ASSIGN(store::Listing listed, call.ask(std::move(list)));
-  Keys out{std::move(listed.items), listed.truncated, std::move(listed.texts)};
-  uint64_t bytes = 0;
-  for (size_t i = 0; i < out.items.size(); ++i) {
-    const bool ends = !range.before.empty() && out.items[i].key >= range.before;
-    const bool full = i == page_size || (range.values && bytes > kPageValueBytes);
-    if (ends || full) {
-      out.more = !ends;
-      out.items.resize(i);
-      break;
-    }
-    bytes += out.items[i].size;
-  }
-  return out;
-}
-
-json::object object_of(std::string_view key, uint64_t version, uint64_t size, WallTime modified) {
-  return {{"key", key}, {"version", version}, {"size", size}, {"modified", rfc3339(modified)}};
-}
-
-// Adds the current values. Keys that were deleted since the listing are left out.
-Result<std::vector<json::object>> with_values(const KvCall& call, const Keys& keys) {
-  store::GetObjects get;
-  for (const shard::ListedKey& each : keys.items)
-    get.names.push_back({call.bucket, std::string(each.key)});
-  DRUMLIN_ASSIGN(const store::GotObjects got,
-                 call.store.ask(std::move(get), call.as("kv:GetValue", {"kv:ListKeys"})));
-  std::vector<json::object> out;
-  for (size_t i = 0; i < keys.items.size(); ++i) {
-    const store::GotObject& each = got.objects[i];
-    if (!each.found) continue;
-    json::object& item = out.emplace_back(
-        object_of(keys.items[i].key, each.version, each.object.size, each.object.modified));
-    put_value_into(each.body.view(), item);
-  }
+  list.consistent = list.consistent || out.cursor;
+  const uint64_t most = list.consistent ? store::kMaxRangeKeys : kPageKeys;
+  if (out.count && (out.limit || out.values || out.lines || out.cursor)) return std::nullopt;
+  if (!out.lines && out.limit.value_or(0) > most) return std::nullopt;
+  list.limit = std::min(most, out.limit.value_or(out.lines || out.count ? most : kPageKeys));
+  if (out.values) list.value_bytes = kPageValueBytes * ((list.limit + kPageKeys - 1) / kPageKeys);
   return out;
 }
 
 struct Page {
-  std::vector<json::object> keys;
-  std::optional<std::string> next;  // more keys follow this one
+  store::Listing keys;
+  std::string cursor = {};
 };
 
-Result<Page> next_page(const KvCall& call, const Range& range, uint64_t limit) {
-  DRUMLIN_ASSIGN(Keys keys, next_keys(call, range, limit));
-  Page out;
-  if (keys.more) out.next = keys.items.back().key;
-  if (range.values) {
-    DRUMLIN_ASSIGN(out.keys, with_values(call, keys));
-    return out;
+// The first request for changes makes the partitions record them, so it must precede the list.
+Result<Page> page_with_cursor(const KvCall& call, const store::ListObjects& list) {
+  DRUMLIN_ASSIGN(store::Changes changes,
+                 call.ask("kv:WatchNamespace", store::ReadChanges{call.bucket, list.prefix, {}}));
+  DRUMLIN_ASSIGN(store::Listing keys, call.ask(list));
+  feed::Position& position = changes.position;
+  if (keys.incarnation != position.incarnation)
+    return Status(Code::kUnavailable, "the namespace was replaced during the list: try again");
+  position.marks.clear();
+  for (size_t i = 0; i < keys.states.size(); ++i) {
+    position.delivered.at(i) = keys.states[i].applied;
+    position.marks.push_back(feed::mark_of(keys.states[i].base));
   }
-  for (const shard::ListedKey& each : keys.items)
-    out.keys.push_back(object_of(each.key, each.version, each.size, each.modified));
+  return Page{std::move(keys), feed::to_text(position)};
+}
+
+Result<Page> next_page(const KvCall& call, const Range& range) {
+  Page out;
+  if (range.cursor) {
+    DRUMLIN_ASSIGN(out, page_with_cursor(call, range.list));
+  } else {
+    DRUMLIN_ASSIGN(out.keys, call.ask(range.list));
+  }
+  const bool wants_more = out.keys.truncated && (range.lines || range.count) &&
+                          out.keys.items.size() < range.limit.value_or(UINT64_MAX);
+  if (!wants_more || !range.list.consistent) return out;
+  return Status(Code::kTooLarge,
+                "one moment has room for 10000 keys and 10 MiB of values: narrow the range, or "
+                "read pages with format=json, the first with cursor=true, and follow the changes");
+}
+
+// json::serialize() begins with a small buffer, and so copies a long text many times.
+std::string serialized(const json::object& document, size_t expected_bytes) {
+  json::serializer serializer;
+  serializer.reset(&document);
+  std::string out;
+  while (!serializer.done()) {
+    const size_t used = out.size();
+    out.resize(used + expected_bytes);
+    out.resize(used + serializer.read(&out[used], expected_bytes).size());
+  }
   return out;
 }
 
+void refuse_list(const KvCall& call, const Status& why) {
+  if (why.is(Code::kTooLarge)) return answer_error(call.exchange, 413, "TooLarge", why.message());
+  call.refuse(why);
+}
+
 void answer_page(const KvCall& call, const Range& range) {
-  auto page = next_page(call, range, range.limit.value_or(kPageKeys));
-  if (!page.ok()) return call.refuse(page.status());
-  json::array keys;
-  for (json::object& each : page->keys)
-    keys.push_back(std::move(each));
-  json::object out{{"keys", std::move(keys)}, {"truncated", page->next.has_value()}};
-  if (page->next) out["next"] = *page->next;
-  answer(call.exchange, 200, kJson, json::serialize(out) + "\n");
+  const auto page = next_page(call, range);
+  if (!page.ok()) return refuse_list(call, page.status());
+  size_t bytes = kPageJsonBytes;
+  for (const shard::ListedKey& each : page->keys.items)
+    bytes += kEntryJsonBytes + each.key.size() + each.value.size();
+  json::monotonic_resource memory(2 * bytes);
+  json::object out = page_json(range.list, page->keys, &memory);
+  if (range.cursor) out["cursor"] = page->cursor;
+  std::string text = serialized(out, bytes);
+  answer(call.exchange, 200, kJson, text += '\n');
 }
 
 // An error after the first page can only be reported in the last line.
 void answer_lines(const KvCall& call, Range range) {
   uint64_t left = range.limit.value_or(UINT64_MAX);
-  auto page = next_page(call, range, left);
-  if (!page.ok()) return call.refuse(page.status());
+  auto page = next_page(call, range);
+  if (!page.ok()) return refuse_list(call, page.status());
   if (!call.exchange.begin_chunked(head_of(200, "application/jsonl")).ok()) return;
   json::object last;
   for (;;) {
+    const store::Listing& keys = page->keys;
     std::string lines;
-    for (const json::object& each : page->keys)
-      lines += json::serialize(each) + "\n";
-    left -= page->keys.size();
+    for (const shard::ListedKey& each : keys.items)
+      lines += json::serialize(entry_json(each, range.values)) + "\n";
+    left -= keys.items.size();
     if (!lines.empty() && !call.exchange.write(lines).ok()) return;  // the client is gone
-    last = {{"complete", !page->next.has_value()}};
-    if (page->next) last["next"] = *page->next;
-    if (!page->next || left == 0) break;
-    range.after = *page->next;
-    page = next_page(call, range, left);
+    last = {{"complete", !keys.truncated}};
+    if (keys.truncated) last["next"] = keys.items.back().key;
+    if (range.cursor) last["cursor"] = page->cursor;
+    if (!keys.truncated || left == 0) break;
+    range.list.after = keys.items.back().key;
+    range.list.limit = std::min(left, kPageKeys);
+    page = next_page(call, range);
     if (!page.ok()) {
       last["error"] = words_of(page.code()).code;
       last["message"] = observe::json_safe(page.status().message());
@@ -188,11 +197,11 @@ void answer_lines(const KvCall& call, Range range) {
 void answer_count(const KvCall& call, Range range) {
   uint64_t count = 0;
   for (bool more = true; more;) {
-    const auto keys = next_keys(call, range, kPageKeys);
-    if (!keys.ok()) return call.refuse(keys.status());
-    count += keys->items.size();
-    more = keys->more;
-    if (more) range.after = keys->items.back().key;
+    const auto page = next_page(call, range);
+    if (!page.ok()) return refuse_list(call, page.status());
+    count += page->keys.items.size();
+    more = page->keys.truncated;
+    if (more) range.list.after = page->keys.items.back().key;
   }
   answer(call.exchange, 200, kJson, json::serialize(json::object{{"count", count}}) + "\n");
 }
@@ -200,9 +209,11 @@ void answer_count(const KvCall& call, Range range) {
 }  // namespace
 
 void list_keys(const KvCall& call) {
-  auto range = range_in(call.exchange.head().target);
+  auto range = range_in(call);
   if (!range) return answer_error(call.exchange, 400, "BadRequest", kKnown);
-  const auto memory = call.take_memory(range->values ? kValuesMemory : kKeysMemory);
+  const auto memory = call.take_memory(
+      range->values ? kCopiesOfValues * (range->list.value_bytes + kMaxValueBytes)
+                    : kKeysMemory * ((range->list.limit + kPageKeys - 1) / kPageKeys));
   if (!memory.ok()) return call.refuse(memory.status());
   if (range->count) return answer_count(call, std::move(*range));
   if (range->lines) return answer_lines(call, std::move(*range));

@@ -1,8 +1,10 @@
 // The JSON of operations on several keys. Internal to the room.
 //
 //   place      {"namespace": N, "key": K} or {"bucket": B, "key": K}
-//   condition  "version": V, "absent": true or "present": true, beside the place
-//   write      "value": TEXT, "value_base64": BYTES, "delete": true,
+//   range      in a transaction, "prefix" instead of "key", and the parameters of a list; as a
+//              condition "absent", "present" or "digest"; as a write "delete"
+//   condition  "version": V, "created": V, "absent": true or "present": true, beside the place
+//   write      "value": TEXT, "value_base64": BYTES, "add": NUMBER, "delete": true,
 //              "copy_from": SOURCE or "move_from": SOURCE, a place and maybe its "version";
 //              for objects "content_type" and "metadata": {NAME: TEXT}, which without a value
 //              replace the metadata of the existing object
@@ -10,6 +12,8 @@
 
 #include <boost/json/object.hpp>
 #include <cstddef>
+#include <functional>
+#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -28,12 +32,16 @@ struct Operations {
   OperationList others;
   size_t conditions = 0;
   std::vector<bool> is_read;  // of a batch: for each of its operations
+  std::vector<store::RangeOperation> ranges;
+  // By "reads", "conditions" and "writes": for each position that has a range, its index in `ranges`.
+  std::map<std::string, std::map<size_t, size_t>, std::less<>> ranges_in;
   std::string name;
   bool explain = false;
   // For estimates of memory.
   size_t value_bytes = 0;
   size_t metadata_entries = 0;
 
+  size_t ranges_of(std::string_view list) const;
   // Equal for bodies with the same operations, however their JSON is formatted.
   std::string digest() const;
 };
@@ -50,6 +58,7 @@ class OperationsReader {
 
  private:
   Status add(std::string_view list, const boost::json::object& item);
+  Status add_range(std::string_view list, const boost::json::object& item);
   Status add_to_transaction(std::string_view list, store::Operation operation);
 
   const Kind kind_;

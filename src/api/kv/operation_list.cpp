@@ -8,9 +8,12 @@
 namespace drumlin::api {
 namespace {
 
+constexpr size_t kFixedPackedBytes = 41;
+
 // Nodes compare digests of these bytes, so later releases must keep them as they are.
 std::string pack(const store::Operation& op) {
   std::string bytes;
+  bytes.reserve(kFixedPackedBytes + op.bucket.size() + op.key.size());
   Writer out(bytes);
   out.u8(static_cast<uint8_t>(op.kind));
   out.bytes(op.bucket);
@@ -33,6 +36,10 @@ std::string pack(const store::Operation& op) {
     out.bytes(op.from->key);
     out.u64(op.from->version);
     out.u8(op.from->moves ? 1 : 0);
+  }
+  if (op.when.created || !op.add.empty()) {
+    out.u64(op.when.created.value_or(0));
+    out.bytes(op.add);
   }
   bytes.shrink_to_fit();
   return bytes;
@@ -59,6 +66,10 @@ store::Operation unpack(std::string_view bytes) {
   }
   if (has_source)
     op.from = {std::string(in.bytes()), std::string(in.bytes()), in.u64(), in.u8() != 0};
+  if (in.remaining() > 0) {
+    if (const uint64_t created = in.u64(); created != 0) op.when.created = created;
+    op.add = in.bytes();
+  }
   DRUMLIN_CHECK(in.done());
   return op;
 }

@@ -9,6 +9,7 @@
 
 #include "api/answers.h"
 #include "api/json_writer.h"
+#include "api/kv/key_page.h"
 #include "api/kv/operation_json.h"
 #include "api/kv/transaction_steps.h"
 #include "base/text/uri.h"
@@ -26,6 +27,7 @@ constexpr size_t kMaxUnslicedOperations = 1024;
 constexpr size_t kSliceOperations = 256;
 constexpr size_t kSliceBytes = 256 << 10;    // without values
 constexpr size_t kMaxReadBytes = 32u << 20;  // after which no further slice is read
+constexpr size_t kRangeMemory = 2 * (kPageValueBytes + kMaxValueBytes);
 // How often a transaction is tried if the keys that it has read change before it writes.
 constexpr int kReadRounds = 20;
 // How often a read-only transaction is tried without locks.
@@ -116,12 +118,14 @@ struct ReadValue {
   uint64_t version = 0;
   std::optional<uint64_t> size_left_out;  // too large for this answer: GET it
   Blob body;
+  uint64_t created = 0;  // 0: it is an object
 };
 using ReadValues = std::vector<ReadValue>;
 
 json::object object_of(const ReadValue& got) {
   if (!got.found) return {{"absent", true}};
   json::object out{{"version", got.version}};
+  if (got.created != 0) out["created"] = got.created;
   if (got.size_left_out) {
     out["size"] = *got.size_left_out;
   } else {
@@ -130,15 +134,31 @@ json::object object_of(const ReadValue& got) {
   return out;
 }
 
+std::string_view error_of(shard::Detail refusal) {
+  return refusal == shard::Detail::kNotANumber ? "NotANumber" : "PreconditionFailed";
+}
+
 json::object object_of(const shard::OperationResult& result) {
-  if (result.code == Code::kOk) return {{"version", result.version}};
-  json::object out{{"error", "PreconditionFailed"}};
+  json::object out;
+  if (result.code != Code::kOk) out["error"] = error_of(result.detail);
   if (result.code == Code::kNotFound) {
     out["absent"] = true;
   } else {
     out["version"] = result.version;
   }
+  if (!result.sum.empty()) out["value"] = result.sum;
   return out;
+}
+
+json::object object_of(const store::RangeOperation& range, const store::RangeResult& result,
+                       bool committed) {
+  using Kind = store::RangeOperation::Kind;
+  using State = store::RangeResult::State;
+  if (result.state == State::kFails) return {{"error", "PreconditionFailed"}};
+  if (result.state == State::kUnread) return {};
+  if (range.kind == Kind::kRead) return page_json(range.list, result.page);
+  if (range.kind == Kind::kDelete && committed) return {{"deleted", result.deleted}};
+  return {};
 }
 
 void answer_json(const KvCall& call, int status, const json::object& out) {
@@ -157,9 +177,10 @@ Result<ReadValues> read_all(const KvCall& call, const Operations& parsed, bool w
     DRUMLIN_ASSIGN(const store::GotObjects got,
                    call.ask(store::GetObjects{{names.begin(), names.end()}, with_bodies}));
     for (const store::GotObject& each : got.objects) {
+      const bool is_value = shard::is_namespace(parsed.reads[out.size()].bucket);
       out.push_back({each.found, each.version,
-                     each.body_left_out ? std::optional(each.object.size) : std::nullopt,
-                     each.body});
+                     each.body_left_out ? std::optional(each.object.size) : std::nullopt, each.body,
+                     is_value ? shard::created_of(each.object) : 0});
       bytes += each.body.size();
     }
   }
@@ -278,19 +299,39 @@ shard::RequestDigest name_of(const KvCall& call, std::string_view name) {
   return name_for(call.who.user, "transaction", name);
 }
 
+struct Refusal {
+  shard::Detail detail = shard::Detail::kCondition;
+  std::string message = "nothing was done";
+};
+
 // "nothing was done: key "a" has version 9": the first condition that does not hold.
-std::string why_refused(const OperationList& all, const store::Transacted& done) {
+Refusal why_refused(const Operations& parsed, const store::Transacted& done) {
+  const OperationList& all = parsed.others;
   for (size_t i = 0; i < std::min(all.size(), done.results.size()); ++i) {
     const shard::OperationResult& result = done.results[i];
     if (result.code == Code::kOk) continue;
     const store::Operation op = all.at(i);
     const std::string key = api::quoted(op.from && !op.when.any() ? op.from->key : op.key);
-    return "nothing was done: " +
-           (result.code == Code::kNotFound
-                ? "there is no key " + key
-                : "key " + key + " has version " + std::to_string(result.version));
+    std::string why = "key " + key + " has version " + std::to_string(result.version);
+    if (op.when.created)
+      why += ", and must have been created at " + std::to_string(*op.when.created);
+    if (result.code == Code::kNotFound) why = "there is no key " + key;
+    if (result.detail == shard::Detail::kNotANumber)
+      why = "the value of key " + key + " is no decimal number, or the sum has over 36 digits";
+    return {result.detail, "nothing was done: " + why};
   }
-  return "nothing was done";
+  for (size_t i = 0; i < done.ranges.size(); ++i) {
+    if (done.ranges[i].state != store::RangeResult::State::kFails) continue;
+    using Kind = store::RangeOperation::Kind;
+    const store::RangeOperation& range = parsed.ranges[i];
+    return {shard::Detail::kCondition,
+            fmt::format("nothing was done: the range with the prefix {} {}",
+                        api::quoted(range.list.prefix),
+                        range.kind == Kind::kDigest   ? "has changed"
+                        : range.kind == Kind::kAbsent ? "has keys"
+                                                      : "has no keys")};
+  }
+  return {};
 }
 
 // One request to /v1/transactions.
@@ -302,7 +343,8 @@ class TransactionRun {
   // Sends the response, unless it returns an error.
   Status run() {
     DRUMLIN_TRY(identify());
-    if (parsed_.others.size() == 0 && !parsed_.reads.empty() && !parsed_.explain) {
+    if (parsed_.others.size() == 0 && parsed_.ranges.empty() && !parsed_.reads.empty() &&
+        !parsed_.explain) {
       DRUMLIN_ASSIGN(auto got, read_twice());
       if (got) return answer_outcome({}, Reads(std::move(*got)));
     }
@@ -315,7 +357,10 @@ class TransactionRun {
         if (!done.note.starts_with(digest_)) return name_in_use();
         DRUMLIN_TRY(reads.use_kept(std::string_view(done.note).substr(digest_.size())));
       }
-      if (done.results.size() != parsed_.others.size() + parsed_.reads.size()) return name_in_use();
+      if (done.results.size() != parsed_.others.size() + parsed_.reads.size() ||
+          done.ranges.size() != parsed_.ranges.size()) {
+        return name_in_use();
+      }
       const bool reads_hold =
           std::ranges::all_of(std::span(done.results).last(parsed_.reads.size()),
                               [](const auto& each) { return each.code == Code::kOk; });
@@ -337,7 +382,7 @@ class TransactionRun {
     if (!id.empty()) {
       const auto request = name_for(call_.who.user, "transaction with an id", id, digest_);
       DRUMLIN_TRY(call_.ids().bind(call_.who.user, id, request).status());
-      if (parsed_.others.size() > parsed_.conditions) name_ = request;
+      if (parsed_.others.size() + parsed_.ranges_of("writes") > parsed_.conditions) name_ = request;
     }
     if (!parsed_.name.empty()) name_ = name_of(call_, parsed_.name);
     return {};
@@ -359,7 +404,7 @@ class TransactionRun {
 
   // The store has no reads in transactions: each value read becomes a condition on its version.
   Result<store::Transacted> attempt(const Reads& reads) {
-    store::Transact transact{{}, name_, parsed_.explain, {}, parsed_.reads.size()};
+    store::Transact transact{{}, name_, parsed_.explain, {}, parsed_.reads.size(), parsed_.ranges};
     if (name_) transact.note = digest_ + reads.text_to_keep();
     if (name_ && transact.note == digest_) {
       // An earlier attempt may have read less. Else Reads::use_kept() refuses the request.
@@ -384,23 +429,38 @@ class TransactionRun {
     return done;
   }
 
+  // Writes one list of the response: the results of `keys` keys, and those of the ranges between them.
+  void add_results(JsonWriter& out, std::string_view list, size_t keys,
+                   const store::Transacted& done,
+                   const std::function<json::value(size_t)>& of_key) const {
+    const auto ranges = parsed_.ranges_in.find(list);
+    size_t key = 0;
+    out.add_list(list, keys + parsed_.ranges_of(list), [&](size_t i) -> json::value {
+      if (ranges == parsed_.ranges_in.end() || !ranges->second.contains(i)) return of_key(key++);
+      const size_t range = ranges->second.at(i);
+      return object_of(parsed_.ranges[range], done.ranges[range], done.outcome == Code::kOk);
+    });
+  }
+
   Status answer_outcome(const store::Transacted& done, const Reads& reads) {
     const bool committed = done.outcome == Code::kOk;
-    JsonWriter out(call_.exchange, committed ? 200 : 412);
+    const Refusal why = committed ? Refusal{{}, {}} : why_refused(parsed_, done);
+    const int refused = why.detail == shard::Detail::kNotANumber ? 409 : 412;
+    JsonWriter out(call_.exchange, committed ? 200 : refused);
     out.add("committed", committed);
-    out.add_list("conditions", parsed_.conditions,
-                 [&](size_t i) { return object_of(done.results[i]); });
-    out.add_list("writes", parsed_.others.size() - parsed_.conditions, [&](size_t i) {
+    add_results(out, "conditions", parsed_.conditions, done,
+                [&](size_t i) { return object_of(done.results[i]); });
+    add_results(out, "writes", parsed_.others.size() - parsed_.conditions, done, [&](size_t i) {
       // A write that was not done has no version, only maybe a condition that did not hold.
       const shard::OperationResult& result = done.results[parsed_.conditions + i];
       return committed || result.code != Code::kOk ? object_of(result) : json::object();
     });
     if (!committed) {
-      out.add("error", "PreconditionFailed");
-      out.add("message", json::value(why_refused(parsed_.others, done)));
+      out.add("error", json::value(error_of(why.detail)));
+      out.add("message", json::value(why.message));
     }
-    if (!parsed_.reads.empty())
-      out.add_list("reads", parsed_.reads.size(), [&](size_t i) { return reads.at(i); });
+    if (parsed_.reads.size() + parsed_.ranges_of("reads") > 0)
+      add_results(out, "reads", parsed_.reads.size(), done, [&](size_t i) { return reads.at(i); });
     if (parsed_.explain) out.add("steps", steps_.take());
     out.finish();
     return {};
@@ -455,6 +515,13 @@ void read_and_run(const KvCall& call, OperationsReader::Kind kind) {
     return;
   }
   memory->shrink(memory_for(*parsed, kind));
+  if (!parsed->ranges.empty()) {
+    // The length of the body says nothing about ranges. Release first, so as not to hold and wait.
+    memory->shrink(0);
+    memory = call.take_memory(memory_for(*parsed, kind) +
+                              kRangeMemory * (1 + parsed->ranges_of("reads")));
+    if (!memory.ok()) return refuse(call, memory.status());
+  }
   const auto note_key = [&call](const std::string& bucket, const std::string& key) {
     call.note.keys.push_back(
         shard::is_namespace(bucket)
@@ -465,6 +532,10 @@ void read_and_run(const KvCall& call, OperationsReader::Kind kind) {
     const store::Operation op = parsed->others.at(i);
     if (op.kind != store::Operation::Kind::kCheck) note_key(op.bucket, op.key);
     if (op.from && op.from->moves) note_key(op.from->bucket, op.from->key);
+  }
+  for (const store::RangeOperation& range : parsed->ranges) {
+    if (call.note.wanted && range.kind == store::RangeOperation::Kind::kDelete)
+      note_key(range.list.bucket, range.list.prefix + "*");
   }
   const Status done =
       kind == Kind::kBatch ? run_batch(call, *parsed) : TransactionRun(call, *parsed).run();

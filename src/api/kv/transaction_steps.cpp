@@ -70,6 +70,7 @@ void TransactionSteps::add(const std::vector<TransactionStep>& steps) {
     if (each.entry != 0) out["entry"] = each.entry;
     if (each.id.node != 0) out["transaction"] = each.id.to_string();
     if (each.what == What::kPrepare) out["in_order"] = each.in_order;
+    if (each.what == What::kPrepare) out["staged"] = each.staged;
     if (each.what == What::kDecide || each.what == What::kFinish) out["commit"] = each.commit;
     if (each.in_line > Duration(0)) out["in_line_ms"] = in_ms(each.in_line);
     out_.push_back(std::move(out));

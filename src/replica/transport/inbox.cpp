@@ -97,7 +97,7 @@ Result<Rope> Inbox::on_request(NodeId from, uint8_t kind, Buffer payload) {
     case kPropose:
       return propose(std::move(payload));
     case kQuery:
-      return query(payload.view());
+      return query(from, payload.view());
     case kSnapshot:
       return take_snapshot(from, payload.view());
     case kStoreChunk:
@@ -128,8 +128,9 @@ Result<Rope> Inbox::propose(Buffer payload) {
   return Rope(std::move(reply));
 }
 
-Result<Rope> Inbox::query(std::string_view payload) {
-  DRUMLIN_ASSIGN(const QueryRequest request, decode_query(payload));
+Result<Rope> Inbox::query(NodeId from, std::string_view payload) {
+  DRUMLIN_ASSIGN(QueryRequest request, decode_query(payload));
+  request.asker = from;
   DRUMLIN_ASSIGN(QueryReply reply, parts_.requests.query(request, deadline(request.timeout)));
   if (request.level < shard::kNewestLevel) {
     DRUMLIN_ASSIGN(reply.reply,

@@ -45,7 +45,7 @@ class Inbox final : public rpc::Handler {
   void keep_required_entries(raft::Message& message) const;
   void drop_undecodable(NodeId from, const Status& why);
   Result<Rope> propose(Buffer payload);
-  Result<Rope> query(std::string_view payload);
+  Result<Rope> query(NodeId from, std::string_view payload);
   Result<Rope> take_snapshot(NodeId from, std::string_view payload);
   Result<Rope> store_chunk(const Blob& payload);
   Result<Rope> finish_body(std::string_view payload);

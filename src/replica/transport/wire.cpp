@@ -204,6 +204,7 @@ std::string encode(const QueryRequest& request) {
   root.setShard(request.shard);
   root.setQuery(as_data(request.query));
   root.setWantBody(request.want_body);
+  root.setTerm(request.term.value());
   root.setHasFirst(request.range.first.has_value());
   root.setFirst(request.range.first.value_or(0));
   root.setHasLast(request.range.last.has_value());
@@ -220,6 +221,7 @@ Result<QueryRequest> decode_query(std::string_view bytes) {
     out.shard = root.getShard();
     out.query = bytes_of(root.getQuery());
     out.want_body = root.getWantBody();
+    out.term = Term(root.getTerm());
     if (root.getHasFirst()) out.range.first = root.getFirst();
     if (root.getHasLast()) out.range.last = root.getLast();
     if (out.range.first && out.range.last && *out.range.last < *out.range.first) {

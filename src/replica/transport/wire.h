@@ -109,6 +109,8 @@ struct QueryRequest {
   Duration timeout{};
   uint64_t max_body = UINT64_MAX;        // bytes; if the range has more, the body is left out
   uint32_t level = shard::kNewestLevel;  // the newest that the asker's release knows
+  Term term = {};     // of the asker's own replica when it sent this; 0: it has none
+  NodeId asker = {};  // not encoded: the receiver sets it
 };
 std::string encode(const QueryRequest& request);
 Result<QueryRequest> decode_query(std::string_view bytes);

@@ -11,6 +11,7 @@
 
 #include "router/objects/merge.h"
 #include "runtime/fan_out.h"
+#include "shard/buckets/namespaces.h"
 #include "shard/placement.h"
 #include "shard/query.h"
 
@@ -23,6 +24,13 @@ using store::Listing;
 // How often partitions are asked again because of transactions that end meanwhile.
 constexpr int kListRounds = 100;
 
+std::set<uint32_t> all_partitions(const shard::BucketRecord& bucket) {
+  std::set<uint32_t> out;
+  for (uint32_t i = 0; i < bucket.partitions; ++i)
+    out.insert(out.end(), i);
+  return out;
+}
+
 }  // namespace
 
 struct ListRequests::ListedPart {
@@ -31,23 +39,20 @@ struct ListRequests::ListedPart {
   uint64_t seen = 0;  // `seen` and `needs`: as in shard::ListPartitionReply
   std::vector<shard::PreparedAt> needs;
   Arena texts;  // of the items
+  shard::ListedState state;
 };
 
 Result<ListRequests::ListedPart> ListRequests::list_partition(const shard::BucketRecord& bucket,
                                                               uint32_t partition,
                                                               const store::ListObjects& request,
                                                               size_t limit, Instant deadline) {
-  shard::ListPartition list;
+  shard::ListPartition list = store::query_of(request);
   list.bucket = bucket.name;
   list.incarnation = bucket.incarnation;
   list.epoch = bucket.epoch;
-  list.prefix = request.prefix;
-  list.delimiter = request.delimiter;
-  list.after = request.after;
-  list.after_is_prefix = request.after_is_prefix;
   list.limit = static_cast<uint32_t>(limit);
-  list.versions = request.versions;
-  list.search = request.search;
+  // Twice the partition's share of the page. Values beyond that are read when the page is known.
+  list.value_bytes = std::min(request.value_bytes, 2 * request.value_bytes / bucket.partitions);
   replica::QueryRequest query;
   query.shard = shard::shard_of_partition(bucket.name, partition, shards_.shards());
   query.query = shard::encode_query(list);
@@ -58,9 +63,13 @@ Result<ListRequests::ListedPart> ListRequests::list_partition(const shard::Bucke
     DRUMLIN_TRY(access_.check_unchanged(bucket, deadline));
   const bool cut = reply.detail == shard::Detail::kCut;
   if (cut && reply.items.empty()) return Status(Code::kCorrupt, "a cut listing leads nowhere");
-  const bool more = cut || (!reply.items.empty() && reply.items.size() >= limit);
-  return ListedPart{std::move(reply.items), more, reply.seen, std::move(reply.needs),
-                    std::move(reply.texts)};
+  bool more = cut || (!reply.items.empty() && reply.items.size() >= limit);
+  // Earlier releases ignore the bound.
+  const auto is_past = [&](const shard::ListedKey& item) { return item.key >= request.before; };
+  if (!request.before.empty() && !request.descending && std::erase_if(reply.items, is_past) > 0)
+    more = false;
+  return ListedPart{std::move(reply.items), more,       reply.seen, std::move(reply.needs),
+                    std::move(reply.texts), reply.state};
 }
 
 struct ListRequests::Listed {
@@ -69,15 +78,17 @@ struct ListRequests::Listed {
     uint32_t partition = 0;
     uint64_t seen = 0;
     std::vector<shard::PreparedAt> needs;
+    shard::ListedState state;
   };
 
   Listed(const shard::BucketRecord& bucket, const store::ListObjects& request, uint32_t shards)
-      : page(bucket.partitions, request.limit, !request.delimiter.empty()) {
+      : page(bucket.partitions, request.limit, !request.delimiter.empty(), request.descending,
+             request.value_bytes != 0) {
     for (uint32_t i = 0; i < bucket.partitions; ++i)
       partition_in[shard::shard_of_partition(bucket.name, i, shards)].push_back(i);
   }
   void add(uint32_t partition, ListedPart part) {
-    answers.push_back({partition, part.seen, std::move(part.needs)});
+    answers.push_back({partition, part.seen, std::move(part.needs), part.state});
     page.add(partition, std::move(part.items), part.more, part.texts);
   }
   // Partitions with an answer that lacks what another one shows.
@@ -101,6 +112,16 @@ struct ListRequests::Listed {
   void forget(uint32_t partition) {
     std::erase_if(answers, [&](const Answer& answer) { return answer.partition == partition; });
     page.forget(partition);
+  }
+  Collected take(uint32_t partitions) {
+    Collected out{std::move(page).take(), std::vector<shard::ListedState>(partitions),
+                  answers.size()};
+    for (const Answer& answer : answers)
+      out.latest[answer.partition] = answer.state;
+    out.page.states = out.latest;
+    for (auto answer = answers.rbegin(); answer != answers.rend(); ++answer)
+      out.page.states[answer->partition] = answer->state;
+    return out;
   }
 
   Page page;
@@ -134,16 +155,15 @@ Status ListRequests::list_partitions(const shard::BucketRecord& bucket,
   return {};
 }
 
-Result<Listing> ListRequests::list_all(const shard::BucketRecord& bucket,
-                                       const store::ListObjects& request, Instant deadline) {
+Result<ListRequests::Collected> ListRequests::list_all(const shard::BucketRecord& bucket,
+                                                       const store::ListObjects& request,
+                                                       Instant deadline) {
   Listed out(bucket, request, shards_.shards());
   // In simulations small pages, too, need several queries of a partition.
   const auto asked = [this](size_t keys) {
     return std::min(keys, runtime_.buggify("router.few_keys_asked", keys, size_t{1}, size_t{3}));
   };
-  std::set<uint32_t> next;
-  for (uint32_t i = 0; i < bucket.partitions; ++i)
-    next.insert(next.end(), i);
+  std::set<uint32_t> next = all_partitions(bucket);
   for (int round = 0; round < kListRounds; ++round) {
     DRUMLIN_TRY(list_partitions(bucket, request, next, asked(out.page.quota()), deadline, out));
     while (const auto partition = out.page.wants()) {
@@ -160,8 +180,8 @@ Result<Listing> ListRequests::list_all(const shard::BucketRecord& bucket,
                      list_partition(bucket, number, rest, asked(out.page.refill()), deadline));
       out.add(number, std::move(part));
     }
-    next = out.outdated();
-    if (next.empty()) return std::move(out.page).take();
+    next = request.locked ? std::set<uint32_t>() : out.outdated();
+    if (next.empty()) return out.take(bucket.partitions);
     runtime_.probe("router.transaction_during_listing");
     for (const uint32_t partition : next)
       out.forget(partition);
@@ -169,14 +189,25 @@ Result<Listing> ListRequests::list_all(const shard::BucketRecord& bucket,
   return Status(Code::kExhausted, "transactions change the listed objects all the time");
 }
 
+// Like a list, this waits for the transactions that write to the range.
+Result<std::vector<shard::ListedState>> ListRequests::states_of(const shard::BucketRecord& bucket,
+                                                                const store::ListObjects& request,
+                                                                Instant deadline) {
+  Listed out(bucket, request, shards_.shards());
+  DRUMLIN_TRY(list_partitions(bucket, request, all_partitions(bucket), 0, deadline, out));
+  return out.take(bucket.partitions).latest;
+}
+
 Result<Listing> ListRequests::on(store::ListObjects& request, const Call& call) {
   return access_.with_bucket<Listing>(
       request.bucket, {}, call, [&](const auto& record) -> Result<Listing> {
+        if (shard::is_namespace(record.name) && request.search.empty() && !request.versions)
+          return list_keys(record, request, call);
         store::ListObjects asked = request;
         if (record.versioning() == shard::Versioning::kNever) asked.versions.reset();
-        DRUMLIN_ASSIGN(Listing out, list_all(record, asked, call.deadline));
-        out.owner = record.owner;
-        return out;
+        DRUMLIN_ASSIGN(Collected out, list_all(record, asked, call.deadline));
+        out.page.owner = record.owner;
+        return std::move(out.page);
       });
 }
 

@@ -1,21 +1,29 @@
-// ListRequests: handles the listings of objects (listing.cpp), and of multipart uploads and their
-// parts (uploads.cpp).
+// ListRequests: handles the listings of objects (listing.cpp), of keys with values or at one moment
+// (key_lists.cpp), and of multipart uploads and their parts (uploads.cpp).
 #pragma once
 
 #include <set>
+#include <vector>
 
 #include "router/bucket_access.h"
-#include "store/uploads.h"
+#include "store/store.h"
 
 namespace drumlin::router {
 
 class Expiry;
+class FeatureLevels;
 
 class ListRequests {
  public:
   // All references must outlive it.
-  ListRequests(Runtime& runtime, BucketAccess& access, ShardClient& shards, Expiry& expiry)
-      : runtime_(runtime), access_(access), shards_(shards), expiry_(expiry) {}
+  ListRequests(Runtime& runtime, store::Store& store, BucketAccess& access, ShardClient& shards,
+               Expiry& expiry, const FeatureLevels& levels)
+      : runtime_(runtime),
+        store_(store),
+        access_(access),
+        shards_(shards),
+        expiry_(expiry),
+        levels_(levels) {}
 
   Result<store::Listing> on(store::ListObjects& request, const store::Call& call);
   Result<store::PartListing> on(store::ListParts& request, const store::Call& call);
@@ -30,8 +38,27 @@ class ListRequests {
   Status list_partitions(const shard::BucketRecord& bucket, const store::ListObjects& request,
                          const std::set<uint32_t>& partitions, size_t limit, Instant deadline,
                          Listed& out);
-  Result<store::Listing> list_all(const shard::BucketRecord& bucket,
-                                  const store::ListObjects& request, Instant deadline);
+  // A page, and how it came about.
+  struct Collected {
+    store::Listing page;
+    std::vector<shard::ListedState> latest;  // by partition, as Listing::states has the earliest
+    size_t answers = 0;
+    bool replaced = false;  // a value was read later than its key, and had another version
+  };
+  Result<Collected> list_all(const shard::BucketRecord& bucket, const store::ListObjects& request,
+                             Instant deadline);
+  Result<std::vector<shard::ListedState>> states_of(const shard::BucketRecord& bucket,
+                                                    const store::ListObjects& request,
+                                                    Instant deadline);
+
+  Result<store::Listing> list_keys(const shard::BucketRecord& bucket,
+                                   const store::ListObjects& request, const store::Call& call);
+  Result<Collected> collect(const shard::BucketRecord& bucket, const store::ListObjects& request,
+                            const store::Call& call);
+  Status complete_values(const shard::BucketRecord& bucket, const store::ListObjects& request,
+                         const store::Call& call, Collected& out);
+  Result<bool> is_unchanged(const shard::BucketRecord& bucket, store::ListObjects request,
+                            const Collected& first, Instant deadline);
 
   struct UploadsOf;  // one partition
   Status list_uploads_of(const shard::BucketRecord& bucket, const store::ListUploads& request,
@@ -41,9 +68,11 @@ class ListRequests {
                                                 Instant deadline);
 
   Runtime& runtime_;
+  store::Store& store_;
   BucketAccess& access_;
   ShardClient& shards_;
   Expiry& expiry_;
+  const FeatureLevels& levels_;
 };
 
 }  // namespace drumlin::router

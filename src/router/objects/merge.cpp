@@ -10,18 +10,24 @@ namespace drumlin::router {
 namespace {
 
 // An equal share of the page and the item after it, plus three standard deviations: then about one
-// page in a hundred needs a second query of a partition.
-size_t first_quota(size_t partitions, size_t limit, bool grouped) {
+// page in a hundred needs a second query of a partition. Costly items get two, as that query is
+// cheaper than more of them from every partition.
+size_t first_quota(size_t partitions, size_t limit, bool grouped, bool costly) {
   const size_t all = limit + 1;
   if (grouped || partitions <= 1) return all;
   const double share = static_cast<double>(all) / static_cast<double>(partitions);
-  return std::min(all, static_cast<size_t>(std::ceil(share + 3 * std::sqrt(share))) + 1);
+  const double reserve = costly ? 2 * std::sqrt(share) : 3 * std::sqrt(share) + 1;
+  return std::min(all, static_cast<size_t>(std::ceil(share + reserve)));
 }
 
 }  // namespace
 
-Page::Page(size_t partitions, size_t limit, bool grouped)
-    : limit_(limit), quota_(first_quota(partitions, limit, grouped)), parts_(partitions) {}
+Page::Page(size_t partitions, size_t limit, bool grouped, bool descending, bool costly)
+    : limit_(limit),
+      descending_(descending),
+      costly_(costly),
+      quota_(first_quota(partitions, limit, grouped, costly)),
+      parts_(partitions) {}
 
 void Page::add(size_t partition, std::vector<shard::ListedKey> items, bool more,
                const Arena& texts) {
@@ -52,7 +58,9 @@ std::optional<size_t> Page::walk(Visit&& visit) const {
   const auto item = [this](const Head& head) -> const shard::ListedKey& {
     return parts_[head.part].items[head.at];
   };
-  const auto later = [](const Head& a, const Head& b) { return a.key > b.key; };
+  const auto later = [this](const Head& a, const Head& b) {
+    return descending_ ? a.key < b.key : a.key > b.key;
+  };
   std::priority_queue<Head, std::vector<Head>, decltype(later)> heads(later);
   for (size_t i = 0; i < parts_.size(); ++i) {
     if (!parts_[i].items.empty()) heads.push({i, 0, parts_[i].items.front().key});

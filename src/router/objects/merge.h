@@ -20,13 +20,14 @@ namespace drumlin::router {
 class Page {
  public:
   // `grouped`: with common prefixes, which several partitions may share.
-  Page(size_t partitions, size_t limit, bool grouped);
+  // `costly`: items have values, so fewer are requested in reserve.
+  Page(size_t partitions, size_t limit, bool grouped, bool descending = false, bool costly = false);
 
   // Number of items to request from a partition, at first and later.
   size_t quota() const { return quota_; }
-  size_t refill() const { return limit_ + 1; }
+  size_t refill() const { return costly_ ? quota_ : limit_ + 1; }
 
-  // Adds the next items of a partition, in ascending order and after its earlier ones. `more`:
+  // Adds the next items of a partition, in the order of the page and after its earlier ones. `more`:
   // further items may follow. The page shares their `texts`. REQUIRES: items, or no `more`.
   void add(size_t partition, std::vector<shard::ListedKey> items, bool more, const Arena& texts);
   // The partition has given nothing yet.
@@ -52,6 +53,8 @@ class Page {
   std::optional<size_t> walk(Visit&& visit) const;
 
   size_t limit_;
+  bool descending_;
+  bool costly_;
   size_t quota_;
   std::vector<Part> parts_;
   // Part and position of the merged items, as wants() found them; all of them if `merged_`.

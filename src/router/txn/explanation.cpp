@@ -14,6 +14,8 @@ TransactionStep::Answer answer_in(const TransactionStep& step, const shard::Repl
   if (step.what == What::kFence) {
     return reply.code == Code::kOk ? Answer::kAlready : Answer::kYes;
   }
+  if (step.what == What::kDecide && !step.commit && reply.code == Code::kAborted)
+    return Answer::kYes;
   const bool under_name = reply.detail == shard::Detail::kAnswered;
   if (step.what == What::kPrepare && under_name) return Answer::kAlready;
   if (reply.code == Code::kOk) return Answer::kYes;

@@ -6,26 +6,25 @@
 #include <span>
 
 #include "base/codec.h"
+#include "base/text/decimal.h"
 #include "router/changes/indexes.h"
 #include "router/objects/encryptor.h"
 #include "router/objects/large.h"
 #include "router/txn/copy_sources.h"
+#include "router/txn/locked_ranges.h"
 #include "router/txn/requests.h"
 #include "router/txn/transactions.h"
 #include "runtime/fan_out.h"
 #include "shard/buckets/namespaces.h"
+#include "shard/placement.h"
 #include "store/request_digest.h"
 
 namespace drumlin::router {
 namespace {
 
-// Attempts of a request whose bucket records turn out to be stale.
-constexpr int kFreshRecords = 4;
 // How often the sources of a transaction may change while it is prepared.
 constexpr int kSourceRounds = 20;
 constexpr size_t kBatchesAtOnce = 16;
-constexpr uint64_t kBodiesAtOnce = 2u << 20;  // bytes that one query reads
-constexpr uint64_t kMaxBodies = 32u << 20;    // no query starts once the answer has these bytes
 
 // The operations of one shard, with the place of each in the request.
 struct Part {
@@ -127,19 +126,26 @@ Quotas::Write quota_write(const shard::BucketRecord& bucket, const store::Operat
   return out;
 }
 
-Status too_many_changes() {
-  return {Code::kAborted, "a bucket or namespace of the request is being deleted"};
-}
-
 // The answer to the client, with results in the order of the request.
-store::Transacted transacted(std::vector<shard::OperationResult> results, std::string note = {}) {
+store::Transacted transacted(std::vector<shard::OperationResult> results,
+                             Transactions::Ranges ranges, std::string note = {}) {
   store::Transacted out;
   out.note = std::move(note);
   for (const shard::OperationResult& each : results) {
     if (out.outcome == Code::kOk) out.outcome = each.code;
   }
+  for (const store::RangeResult& each : ranges) {
+    if (each.state == store::RangeResult::State::kFails) out.outcome = Code::kFailedPrecondition;
+  }
   out.results = std::move(results);
+  out.ranges = std::move(ranges);
   return out;
+}
+
+Result<store::Transacted> stored_answer(std::string_view bytes) {
+  DRUMLIN_ASSIGN(auto first, shard::decode_named_answer(bytes));
+  DRUMLIN_ASSIGN(auto ranges, store::decode_range_results(first.ranges));
+  return transacted(std::move(first.results), std::move(ranges), std::move(first.note));
 }
 
 }  // namespace
@@ -152,8 +158,8 @@ struct TransactionRequests::Parts {
 
 struct TransactionRequests::Results {
   std::vector<shard::OperationResult> each;
-  bool answered = false;  // the answer stored under the name, which has no source checks
-  std::string note = {};  // stored with that answer
+  Transactions::Ranges ranges = {};
+  std::string answer = {};  // instead: the answer stored under the name, without source checks
 };
 
 // Looks up each bucket once, checks access for each key, and reserves room under quotas.
@@ -200,6 +206,8 @@ Result<TransactionRequests::Parts> TransactionRequests::parts_of(
     part.operations.push_back({asked.kind, record->second.name, record->second.incarnation,
                                record->second.epoch, asked.key, asked.when, std::move(attributes),
                                asked.body.view(), std::move(large), asked.modified});
+    if (asked.add.empty()) continue;
+    DRUMLIN_ASSIGN(part.operations.back().add, addition_of(asked, call, /*with_value=*/fresh));
   }
   auto room = access_.quotas().reserve(limited, purpose == Purpose::kTransaction, call.deadline);
   // The cached record may be from before the quota was raised.
@@ -207,6 +215,37 @@ Result<TransactionRequests::Parts> TransactionRequests::parts_of(
     return parts_of(operations, call, true, purpose);
   DRUMLIN_ASSIGN(out.room, std::move(room));
   return out;
+}
+
+// Every partition may have keys of a range, so each locks it.
+Status TransactionRequests::add_ranges(const std::vector<store::RangeOperation>& ranges,
+                                       const store::Call& call, bool fresh, Parts& parts) {
+  if (!ranges.empty()) DRUMLIN_TRY(levels_.require(shard::kKeyPrimitives));
+  for (const store::RangeOperation& range : ranges) {
+    const store::Call own = listing_call(call);
+    DRUMLIN_ASSIGN(const auto record, access_.lookup_for(range.list.bucket, {}, own, fresh));
+    const shard::Operation op = lock_of(range, record);
+    std::set<uint32_t> shards;
+    for (uint32_t i = 0; i < record.partitions; ++i)
+      shards.insert(shard::shard_of_partition(record.name, i, shards_.shards()));
+    for (const uint32_t shard : shards) {
+      Part& part = parts.by_shard[shard];
+      part.operations.push_back(op);
+      if (part.author.user.empty()) part.author = author_in(record, own);
+    }
+  }
+  return {};
+}
+
+// A shard cannot read a value that an earlier release has stored apart from its record. It refuses
+// the operation as stale, and the next round brings the value.
+Result<shard::Addition> TransactionRequests::addition_of(const store::Operation& op,
+                                                         const store::Call& call, bool with_value) {
+  if (!with_value) return shard::Addition{op.add};
+  DRUMLIN_ASSIGN(const auto got,
+                 store_.ask(store::GetObject{op.bucket, op.key, true, {}, kMaxDecimalBytes},
+                            {call.deadline, store::reading(op.bucket, call.access)}));
+  return shard::Addition{op.add, got.version, std::string(got.body.view())};
 }
 
 // The drafts of an operation, as its shard knows them.
@@ -275,17 +314,22 @@ Result<std::optional<store::Transacted>> TransactionRequests::transact_with(
     const store::Call& call) {
   for (int round = 0; round < kFreshRecords; ++round) {
     DRUMLIN_ASSIGN(Parts parts, parts_of(all, call, /*fresh=*/round > 0, Purpose::kTransaction));
-    DRUMLIN_ASSIGN(auto results, transact(std::move(parts), all, request, source_checks,
-                                          explanation, call.deadline));
-    if (results.answered)
-      return std::optional(transacted(std::move(results.each), std::move(results.note)));
+    DRUMLIN_TRY(add_ranges(request.ranges, call, /*fresh=*/round > 0, parts));
+    DRUMLIN_ASSIGN(auto results,
+                   transact(std::move(parts), all, request, source_checks, explanation, call));
+    if (!results.answer.empty()) {
+      DRUMLIN_ASSIGN(auto first, stored_answer(results.answer));
+      return std::optional(std::move(first));
+    }
     const bool given_up =
         std::any_of(results.each.begin(), results.each.end(),
                     [](const auto& each) { return each.detail == shard::Detail::kNoBody; });
     if (given_up) return Status(Code::kUnavailable, "the body was given up before it was used");
     if (std::any_of(results.each.begin(), results.each.end(), stale)) continue;
     auto visible = source_checks.client_results(std::move(results.each));
-    return visible ? std::optional(transacted(std::move(*visible))) : std::nullopt;
+    if (!visible) return std::optional<store::Transacted>();
+    results.ranges.resize(request.ranges.size());
+    return std::optional(transacted(std::move(*visible), std::move(results.ranges)));
   }
   return too_many_changes();
 }
@@ -304,19 +348,20 @@ void TransactionRequests::mark_drafts_used(const std::vector<store::Operation>& 
 Result<TransactionRequests::Results> TransactionRequests::transact(
     Parts parts, const std::vector<store::Operation>& all, const store::Transact& request,
     const SourceChecks& source_checks, const std::shared_ptr<Explanation>& explanation,
-    Instant deadline) {
+    const store::Call& call) {
+  const Instant deadline = call.deadline;
   const shard::RequestDigest name = request.name;
   store::Transacted out;
   out.results.resize(all.size());
-  if (parts.by_shard.empty() && !name) return Results{std::move(out.results), false};
-  if (parts.by_shard.size() == 1 && !name) {
+  if (parts.by_shard.empty() && !name) return Results{std::move(out.results)};
+  if (parts.by_shard.size() == 1 && !name && request.ranges.empty()) {
     auto& [shard, part] = *parts.by_shard.begin();
     DRUMLIN_ASSIGN(const shard::Reply reply,
                    transactions_.run_in_one(shard, std::move(part.operations),
                                             std::move(part.author), explanation.get(), deadline));
     put_results(reply, part.places, out);
     if (reply.code == Code::kOk) mark_drafts_used(all);
-    return Results{std::move(out.results), false};
+    return Results{std::move(out.results)};
   }
   std::map<uint32_t, std::vector<size_t>> places;  // by shard
   for (const auto& [shard, part] : parts.by_shard)
@@ -330,12 +375,15 @@ Result<TransactionRequests::Results> TransactionRequests::transact(
   }
   work->anchor = name ? anchor_of(name) : parts.by_shard.begin()->first;
   work->explanation = explanation;
+  if (!request.ranges.empty())
+    work->read_ranges = [&] { return read_locked_ranges(store_, access_, request, all, call); };
   if (name) {
     work->request = name;
     work->parts.try_emplace(work->anchor);
     places.try_emplace(work->anchor);
     work->answer = [places, empty = out, source_checks, note = request.note,
-                    read_checks = request.read_checks](const Transactions::Votes& votes) {
+                    read_checks = request.read_checks, count = request.ranges.size()](
+                       const Transactions::Votes& votes, Transactions::Ranges ranges) {
       store::Transacted each = empty;
       for (const auto& [shard, vote] : votes)
         put_results(vote, places.at(shard), each);
@@ -345,18 +393,19 @@ Result<TransactionRequests::Results> TransactionRequests::transact(
       const auto failed = [](const shard::OperationResult& one) { return one.code != Code::kOk; };
       if (!visible || std::ranges::any_of(std::span(*visible).last(read_checks), failed))
         return std::string();
-      return shard::encode(shard::NamedAnswer{std::move(*visible), note});
+      ranges.resize(count);
+      return shard::encode(shard::NamedAnswer{std::move(*visible), note, store::encode(ranges)});
     };
   }
-  DRUMLIN_ASSIGN(const Transactions::Ended ended, transactions_.run(work, deadline));
-  if (!ended.answer.empty()) {
-    DRUMLIN_ASSIGN(auto first, shard::decode_named_answer(ended.answer));
-    return Results{std::move(first.results), true, std::move(first.note)};
-  }
+  DRUMLIN_ASSIGN(Transactions::Ended ended, transactions_.run(work, deadline));
+  if (!ended.answer.empty()) return Results{{}, {}, std::move(ended.answer)};
   if (ended.committed) mark_drafts_used(all);
   Status failed(Code::kUnavailable, "the transaction was not carried out");
   for (const auto& [shard, vote] : ended.votes) {
     put_results(vote, places.at(shard), out);
+    // The locks of ranges have no place among the results.
+    const auto outdated = std::ranges::find_if(vote.results, stale);
+    if (outdated != vote.results.end() && !request.ranges.empty()) return Results{{*outdated}};
     if (ended.committed || vote.code == Code::kOk || Transactions::is_retryable(vote)) continue;
     if (vote.results.empty()) {
       failed = Status(vote.code, vote.message);  // that shard could not be asked
@@ -364,8 +413,8 @@ Result<TransactionRequests::Results> TransactionRequests::transact(
       out.outcome = vote.code;
     }
   }
-  if (!ended.committed && out.outcome == Code::kOk) return failed;
-  return Results{std::move(out.results), false};
+  if (!ended.committed && out.outcome == Code::kOk && ended.ranges.empty()) return failed;
+  return Results{std::move(out.results), std::move(ended.ranges)};
 }
 
 // The anchor follows from the name, so that any node can find the transaction.
@@ -404,8 +453,8 @@ Result<store::FoundTransaction> TransactionRequests::on(store::FindTransaction& 
   if (found.state == shard::GetOutcomeReply::State::kUnderWay) return {{State::kPending, {}}};
   if (found.state == shard::GetOutcomeReply::State::kUnknown) return {{State::kUnknown, {}}};
   DRUMLIN_ASSIGN(const shard::Reply reply, shard::decode_reply(found.reply));
-  DRUMLIN_ASSIGN(auto first, shard::decode_named_answer(reply.message));
-  return {{State::kEnded, transacted(std::move(first.results), std::move(first.note))}};
+  DRUMLIN_ASSIGN(auto first, stored_answer(reply.message));
+  return {{State::kEnded, std::move(first)}};
 }
 
 Result<store::Transacted> TransactionRequests::on(store::RunBatch& request,
@@ -460,127 +509,6 @@ Result<store::Transacted> TransactionRequests::on(store::RunBatch& request,
   }
   if (!rest.empty()) return too_many_changes();
   return out;
-}
-
-// --- reads ---
-
-struct TransactionRequests::PartitionRead {
-  shard::BucketRecord bucket;
-  uint32_t shard = 0;
-  std::vector<std::string> keys;
-  std::vector<size_t> places;  // of each in the request
-};
-
-Result<store::GotObjects> TransactionRequests::on(store::GetObjects& request,
-                                                  const store::Call& call) {
-  store::GotObjects out;
-  out.objects.resize(request.names.size());
-  std::vector<size_t> rest(request.names.size());
-  std::iota(rest.begin(), rest.end(), size_t{0});
-  for (int round = 0; round < kFreshRecords && !rest.empty(); ++round) {
-    std::map<std::string, shard::BucketRecord> records;
-    std::map<std::pair<std::string, uint32_t>, PartitionRead> parts;  // by bucket and shard
-    Status may;
-    for (const size_t i : rest) {
-      const store::GetObjects::Name& name = request.names[i];
-      const store::Call own{call.deadline, store::reading(name.bucket, call.access)};
-      auto record = records.find(name.bucket);
-      if (record == records.end()) {
-        DRUMLIN_ASSIGN(auto found,
-                       access_.lookup_for(name.bucket, name.key, own, /*fresh=*/round > 0));
-        record = records.emplace(name.bucket, std::move(found)).first;
-      }
-      may = access_.may_use_now(record->second, name.key, own);
-      if (!may.ok()) break;
-      const uint32_t shard = access_.shard_of(record->second, name.key);
-      PartitionRead& part = parts[{name.bucket, shard}];
-      part.bucket = record->second;
-      part.shard = shard;
-      part.keys.push_back(name.key);
-      part.places.push_back(i);
-    }
-    // The cached record may be from before access was given.
-    if (round == 0 && may.is(Code::kPermissionDenied)) continue;
-    DRUMLIN_TRY(may);
-    std::vector<const PartitionRead*> each;
-    for (const auto& [name, part] : parts)
-      each.push_back(&part);
-    std::vector<Status> ended(each.size());
-    fan_out(runtime_, "get objects", each.size(), kBatchesAtOnce, [&](size_t i) {
-      ended[i] = get_part(*each[i], request.with_bodies, out.objects, call.deadline);
-    });
-    rest.clear();
-    for (size_t i = 0; i < each.size(); ++i) {
-      if (ended[i].is(Code::kAborted)) {
-        rest.insert(rest.end(), each[i]->places.begin(), each[i]->places.end());
-      } else {
-        DRUMLIN_TRY(ended[i]);
-      }
-    }
-  }
-  if (!rest.empty()) return too_many_changes();
-  return out;
-}
-
-// As many queries as the bodies need. kAborted: the bucket's record is outdated.
-Status TransactionRequests::get_part(const PartitionRead& wanted, bool with_bodies,
-                                     std::vector<store::GotObject>& out, Instant deadline) {
-  size_t next = 0;
-  while (next < wanted.keys.size()) {
-    const uint64_t read = std::accumulate(
-        out.begin(), out.end(), uint64_t{0},
-        [](uint64_t sum, const store::GotObject& got) { return sum + got.body.size(); });
-    if (read >= kMaxBodies) {
-      return {Code::kTooLarge, "the values have more than 32 MiB together: read fewer at once"};
-    }
-    replica::QueryRequest query;
-    query.shard = wanted.shard;
-    query.query = shard::encode_query(shard::GetObjects{
-        wanted.bucket.name,
-        wanted.bucket.incarnation,
-        wanted.bucket.epoch,
-        {wanted.keys.begin() + static_cast<std::ptrdiff_t>(next), wanted.keys.end()}});
-    query.want_body = with_bodies;
-    query.max_body = kBodiesAtOnce;
-    DRUMLIN_ASSIGN(const replica::QueryReply answer, shards_.read(std::move(query), deadline));
-    DRUMLIN_ASSIGN(shard::GetObjectsReply reply, shard::decode_get_objects_reply(answer.reply));
-    DRUMLIN_TRY(refusal(reply.code, reply.detail, wanted.bucket.name));
-    if (reply.detail == shard::Detail::kRowClosed)
-      DRUMLIN_TRY(access_.check_unchanged(wanted.bucket, deadline));
-    std::string_view bodies = answer.body.view();
-    const size_t first = next;
-    for (auto& item : reply.items) {
-      if (next == wanted.keys.size()) break;
-      store::GotObject& got = out[wanted.places[next]];
-      got.found = item.object.has_value();
-      got.version = item.version;
-      if (item.object) {
-        const uint64_t size = item.object->size;
-        const bool here = item.object->body.kind == shard::BodyKind::kInline;
-        got.body_left_out = with_bodies && !here && size > 0;
-        if (with_bodies && here) {
-          if (bodies.size() < size) break;  // it did not fit: in the next query
-          got.body = Blob(std::string(bodies.substr(0, size)));
-          bodies.remove_prefix(size);
-        }
-        got.object = std::move(*item.object);
-        if (!got.object.attributes.seal.empty()) {
-          const store::GetObject whole{wanted.bucket.name, {}, with_bodies && here};
-          DRUMLIN_TRY(encryptor_.decrypt(whole, deadline, got));
-          if (got.locked && whole.with_body) {
-            return {Code::kInvalidArgument,
-                    "the object " + wanted.keys[next] +
-                        " is encrypted with a key of the client's: only S3's "
-                        "GetObject can read it"};
-          }
-        }
-      }
-      ++next;
-    }
-    if (next > first) continue;
-    return {Code::kTooLarge, "an object is too large to be read with others: get it alone"};
-  }
-  return {};
 }
 
 }  // namespace drumlin::router

@@ -47,34 +47,36 @@ void TransactionRecovery::scan() {
     still.emplace(each, seen);
     const Duration timeout = seen.lost ? kTimeoutAfterDisconnect : kTimeout;
     if (now - seen.since < timeout || !resolving_.insert(each).second) continue;
-    runtime_.spawn("resolve", [this, each, others = open.others, prepared = open.prepared] {
-      resolve(each, others, prepared);
+    runtime_.spawn("resolve", [this, each, found = open] {
+      resolve(each.shard, found);
       resolving_.erase(each);
     });
   }
   seen_ = std::move(still);
 }
 
-void TransactionRecovery::resolve(const Open& open, const std::vector<uint32_t>& others,
-                                  std::vector<shard::PreparedAt> prepared) {
-  const auto write = [this](uint32_t shard, shard::Payload payload) {
-    const auto reply = shards_.write(shard, shard::command_of(std::move(payload)),
+void TransactionRecovery::resolve(uint32_t shard, shard::Locks::Open open) {
+  const auto write = [this](uint32_t to, shard::Payload payload) {
+    const auto reply = shards_.write(to, shard::command_of(std::move(payload)),
                                      after(runtime_.clock(), kAnswerOfShard));
     return reply.ok();
   };
   if (open.decided) {
-    const bool all = std::all_of(others.begin(), others.end(), [&](uint32_t shard) {
-      return write(shard, shard::Finish{open.id, true, prepared});
+    const bool all = std::ranges::all_of(open.others, [&](uint32_t other) {
+      return write(other, shard::Finish{open.id, true, open.prepared});
     });
-    if (all && write(open.shard, shard::Forget{{open.id}})) resolved_.Increment();
+    if (all && write(shard, shard::Forget{{open.id}})) resolved_.Increment();
     return;
   }
-  txn::Resolver resolver(open.id, open.shard);
+  const bool derives = !open.numbers.empty();
+  txn::Resolver resolver(open.id, shard, derives ? open.others : std::vector<uint32_t>());
+  open.prepared = {{shard, open.index}};
   for (Sends next = resolver.start(); !next.empty();) {
-    const auto after_that = ask(resolver, open.id, next.front(), prepared);
-    if (!after_that) return;  // the next scan tries again
+    const auto after_that = ask(resolver, next.front(), open);
+    if (!after_that || resolver.waits()) return;  // the next scan tries again
     next = *after_that;
   }
+  if (derives && resolver.committed()) runtime_.probe("router.commit_derived");
   if (resolver.committed()) runtime_.probe("router.transaction_completed");
   if (!resolver.committed()) runtime_.probe("router.transaction_given_up");
   resolved_.Increment();
@@ -83,27 +85,33 @@ void TransactionRecovery::resolve(const Open& open, const std::vector<uint32_t>&
 }
 
 // nullopt: the shard does not answer.
-std::optional<Sends> TransactionRecovery::ask(txn::Resolver& resolver, const txn::TransactionId& id,
-                                              const Send& step,
-                                              std::vector<shard::PreparedAt>& prepared) {
+std::optional<Sends> TransactionRecovery::ask(txn::Resolver& resolver, const Send& step,
+                                              shard::Locks::Open& open) {
   using Answer = txn::Resolver::Answer;
   using Fenced = txn::Resolver::Fenced;
+  const txn::TransactionId& id = open.id;
   const Instant until = after(runtime_.clock(), kAnswerOfShard);
   if (step.what == Send::What::kFence) {
-    const auto reply = shards_.write_as(step.shard, {id.node, id.boot, id.number, 0},
-                                        command_of(shard::Fence()), until);
+    const auto reply =
+        shards_.write_as(step.shard, {id.node, id.boot, open.number_in(step.shard), 0},
+                         command_of(shard::Fence()), until);
     if (!reply.ok()) return std::nullopt;
     const bool kept_out = reply->code != Code::kOk && reply->detail != shard::Detail::kSession;
     return resolver.fenced(kept_out ? Fenced::kNeverPrepared : Fenced::kUnclear);
   }
-  const bool asks = step.what == Send::What::kAsk;
-  const auto reply = shards_.write(step.shard,
-                                   asks ? command_of(shard::Decide{id, false, {}, {}})
-                                        : command_of(shard::Finish{id, step.commit, prepared}),
-                                   until);
-  if (!reply.ok()) return std::nullopt;
-  if (!asks) return Sends();
-  prepared = reply->prepared;
+  std::ranges::sort(open.prepared, {}, &shard::PreparedAt::shard);
+  shard::Payload payload = shard::Decide{id, false, {}, {}};
+  if (step.what == Send::What::kFinish) payload = shard::Finish{id, step.commit, open.prepared};
+  if (step.what == Send::What::kDecide)
+    payload = shard::Decide{id, step.commit, {}, {}, open.prepared, /*withdraws=*/!step.commit};
+  const auto reply = shards_.write(step.shard, command_of(std::move(payload)), until);
+  if (!reply.ok() || reply->detail == shard::Detail::kSession) return std::nullopt;
+  if (step.what != Send::What::kAsk) return Sends();
+  if (reply->detail == shard::Detail::kStaged) {
+    open.prepared.push_back({step.shard, reply->version});
+    return resolver.asked(Answer::kStaged);
+  }
+  if (reply->code == Code::kOk) open.prepared = reply->prepared;
   return resolver.asked(reply->code == Code::kOk         ? Answer::kCommitted
                         : reply->code == Code::kNotFound ? Answer::kMissing
                                                          : Answer::kAborted);

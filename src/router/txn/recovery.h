@@ -2,7 +2,7 @@
 //
 // Every node scans the shards that it leads. If a transaction has been open there for too long, the
 // node presumes that its coordinator has failed, and asks the anchor for the outcome. The anchor
-// aborts the transaction unless it has decided.
+// aborts the transaction unless it has decided, or the transaction is staged.
 #pragma once
 
 #include <compare>
@@ -50,10 +50,10 @@ class TransactionRecovery {
     bool decided = false;
     auto operator<=>(const Open&) const = default;
   };
-  void resolve(const Open& open, const std::vector<uint32_t>& others,
-               std::vector<shard::PreparedAt> prepared);
-  std::optional<txn::Sends> ask(txn::Resolver& resolver, const txn::TransactionId& id,
-                                const txn::Send& step, std::vector<shard::PreparedAt>& prepared);
+  void resolve(uint32_t shard, shard::Locks::Open open);
+  // Collects the entries that have prepared the transaction in `open.prepared`.
+  std::optional<txn::Sends> ask(txn::Resolver& resolver, const txn::Send& step,
+                                shard::Locks::Open& open);
 
   Runtime& runtime_;
   observe::Observer observer_;

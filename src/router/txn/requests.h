@@ -14,6 +14,7 @@ namespace drumlin::router {
 
 class Encryptor;
 class Explanation;
+class FeatureLevels;
 class LargeRequests;
 class SourceChecks;
 class Transactions;
@@ -23,7 +24,8 @@ class TransactionRequests {
   // All references must outlive it.
   TransactionRequests(Runtime& runtime, store::Store& store, BucketAccess& access,
                       ShardClient& shards, const Peers& peers, Buckets& buckets,
-                      Transactions& transactions, LargeRequests& large, Encryptor& encryptor)
+                      Transactions& transactions, LargeRequests& large, Encryptor& encryptor,
+                      const FeatureLevels& levels)
       : runtime_(runtime),
         store_(store),
         access_(access),
@@ -32,20 +34,28 @@ class TransactionRequests {
         buckets_(buckets),
         transactions_(transactions),
         large_(large),
-        encryptor_(encryptor) {}
+        encryptor_(encryptor),
+        levels_(levels) {}
 
   // operations.cpp
   Result<store::Transacted> on(store::Transact& request, const store::Call& call);
   Result<store::Transacted> on(store::RunBatch& request, const store::Call& call);
-  Result<store::GotObjects> on(store::GetObjects& request, const store::Call& call);
   Result<store::FoundTransaction> on(store::FindTransaction& request, const store::Call& call);
   Result<Blob> on(store::Remember& request, const store::Call& call);
+  // reads.cpp
+  Result<store::GotObjects> on(store::GetObjects& request, const store::Call& call);
   // open_transactions.cpp
   Result<store::OpenTransactions> on(store::ListTransactions& request, const store::Call& call);
   // The answer to another node's kOpenTransactions.
   std::string open_transactions_here() const;
 
  private:
+  // Attempts of a request whose bucket records turn out to be stale.
+  static constexpr int kFreshRecords = 4;
+  static Status too_many_changes() {
+    return {Code::kAborted, "a bucket or namespace of the request is being deleted"};
+  }
+
   struct Parts;  // the operations of a request, by shard
   enum class Purpose : uint8_t {
     kTransaction,
@@ -55,13 +65,18 @@ class TransactionRequests {
   };
   Result<Parts> parts_of(const std::vector<store::Operation>& operations, const store::Call& call,
                          bool fresh, Purpose purpose);
+  Status add_ranges(const std::vector<store::RangeOperation>& ranges, const store::Call& call,
+                    bool fresh, Parts& parts);
+  Result<shard::Addition> addition_of(const store::Operation& op, const store::Call& call,
+                                      bool with_value);
   Result<std::vector<shard::LargePiece>> large_of(const store::Operation& op, uint32_t shard) const;
   Status seal_all(std::vector<store::Operation>& all, const store::Call& call);
 
   struct Results;
   Result<Results> transact(Parts parts, const std::vector<store::Operation>& all,
                            const store::Transact& request, const SourceChecks& source_checks,
-                           const std::shared_ptr<Explanation>& explanation, Instant deadline);
+                           const std::shared_ptr<Explanation>& explanation,
+                           const store::Call& call);
   Result<std::optional<store::Transacted>> transact_with(
       const SourceChecks& source_checks, const std::vector<store::Operation>& all,
       const store::Transact& request, const std::shared_ptr<Explanation>& explanation,
@@ -71,8 +86,8 @@ class TransactionRequests {
   Result<shard::GetOutcomeReply> outcome_under(const shard::RequestDigest& name, Instant deadline);
 
   struct PartitionRead;  // the keys that GetObjects reads from one partition
-  Status get_part(const PartitionRead& wanted, bool with_bodies, std::vector<store::GotObject>& out,
-                  Instant deadline);
+  Status get_part(const PartitionRead& wanted, const store::GetObjects& request,
+                  std::vector<store::GotObject>& out, Instant deadline);
 
   Status name_buckets(std::vector<store::AwaitedLock>& waits, const store::Call& call);
 
@@ -85,6 +100,7 @@ class TransactionRequests {
   Transactions& transactions_;
   LargeRequests& large_;
   Encryptor& encryptor_;
+  const FeatureLevels& levels_;
 };
 
 }  // namespace drumlin::router

@@ -16,6 +16,8 @@ using txn::Vote;
 // the shards may end the transaction, too.
 constexpr Duration kRetryFor = 5s;
 constexpr Duration kAttempt = 2s;
+// How long a staged attempt waits for its votes. The next attempt is in order, and has more time.
+constexpr Duration kStagedVotes = 2s;
 constexpr Duration kContention = 500ms;
 constexpr Duration kScanEvery = 250ms;
 constexpr size_t kForgetAtOnce = 64;
@@ -43,7 +45,13 @@ shard::Reply refusal_of(const Status& status) {
   shard::Reply out;
   out.code = status.code();
   out.message = status.message();
+  if (status.is(Code::kAborted)) out.detail = shard::Detail::kConflict;  // with a queued range
   return out;
+}
+
+bool any_fails(const Transactions::Ranges& ranges) {
+  return std::ranges::count(ranges, store::RangeResult::State::kFails, &store::RangeResult::state) >
+         0;
 }
 
 store::TransactionStep::What name_of(Send::What what) {
@@ -70,13 +78,14 @@ store::TransactionStep::What name_of(Send::What what) {
 // One attempt. Shared by the fibers that take its steps.
 struct Transactions::Run {
   Run(Runtime& runtime, ShardClient& shards, std::shared_ptr<const Work> what, Origin origin,
-      bool order, Instant until)
+      bool order, bool stages, Instant until)
       : work(std::move(what)),
         in_order(order),
+        staged(stages),
         deadline(until),
         decision(shards.take_ticket(work->anchor)),
         changed(runtime.scheduler(), runtime.clock()),
-        coordinator(shards_of(*work), work->anchor, order) {
+        coordinator(shards_of(*work), work->anchor, order, stages) {
     for (const auto& [shard, part] : work->parts)
       tickets.emplace(shard, shards.take_ticket(shard));
     id = {work->anchor, origin.node.value(), origin.boot, tickets.at(work->anchor).number()};
@@ -91,22 +100,28 @@ struct Transactions::Run {
 
   const std::shared_ptr<const Work> work;
   const bool in_order;
+  const bool staged;
   const Instant deadline;
   txn::TransactionId id;
   uint32_t attempt = 0;                                     // for the explanation
   std::map<uint32_t, ShardClient::SequenceTicket> tickets;  // to prepare
   ShardClient::SequenceTicket decision;
   Votes votes;
+  bool reads_ranges = false;  // all have prepared, and the decision waits for Work::read_ranges
+  Ranges ranges;
   shard::Reply answered;  // kAnswered: the anchor's stored answer for the client's name
   WaitQueue changed;
   txn::Coordinator coordinator;
 };
 
 Transactions::Transactions(Runtime& runtime, observe::Observer observer, Origin origin,
-                           ShardClient& shards, replica::LocalReplicas& local)
+                           ShardClient& shards, replica::LocalReplicas& local,
+                           const FeatureLevels& levels)
     : runtime_(runtime),
       origin_(origin),
       shards_(shards),
+      local_(local),
+      levels_(levels),
       recovery_(runtime, observer, shards, local),
       in_one_shard_(observer.metrics.counter(
           "drumlin_transactions_one_shard_total",
@@ -162,14 +177,14 @@ Result<Transactions::Ended> Transactions::run(const std::shared_ptr<const Work>&
 Result<Transactions::Ended> Transactions::try_until(const std::shared_ptr<const Work>& work,
                                                     Instant deadline) {
   for (;;) {
-    const bool in_order = contended(*work);
-    DRUMLIN_ASSIGN(Ended ended, try_once(work, in_order, deadline));
+    DRUMLIN_ASSIGN(Ended ended, try_once(work, deadline));
     if (ended.committed) committed_.Increment();
     if (ended.committed || !ended.answer.empty()) return ended;
     const bool refused = std::any_of(ended.votes.begin(), ended.votes.end(), [](const auto& vote) {
       return vote.second.code != Code::kOk && !is_retryable(vote.second);
     });
-    if (refused) return record_refusal(*work, std::move(ended), deadline);
+    if (refused || any_fails(ended.ranges))
+      return record_refusal(*work, std::move(ended), deadline);
     // Another transaction had locked a key, or a resolver has aborted this attempt.
     const bool conflict = std::any_of(ended.votes.begin(), ended.votes.end(), [](const auto& vote) {
       return vote.second.detail == shard::Detail::kConflict;
@@ -189,10 +204,12 @@ Result<Transactions::Ended> Transactions::record_refusal(const Work& work, Ended
   // Only failed conditions are final, also if another shard could not be asked: the client is told
   // of them either way. Other refusals, such as a stale bucket record, are not.
   const bool by_conditions = std::ranges::any_of(ended.votes, [](const auto& vote) {
-    return vote.second.detail == shard::Detail::kCondition;
+    return vote.second.detail == shard::Detail::kCondition ||
+           vote.second.detail == shard::Detail::kNotANumber;
   });
+  const bool is_final = work.request && (by_conditions || any_fails(ended.ranges));
   const std::string named_answer =
-      work.request && by_conditions ? work.answer(ended.votes) : std::string();
+      is_final ? work.answer(ended.votes, ended.ranges) : std::string();
   if (named_answer.empty()) return ended;
   const Instant sent = runtime_.clock().now();
   DRUMLIN_ASSIGN(
@@ -225,29 +242,60 @@ void Transactions::remember_conflict(const Work& work) {
     contended_until_[shard] = after(runtime_.clock(), kContention);
 }
 
+// A resolver could neither store the answer under a name, nor read ranges.
+bool Transactions::may_stage(const Work& work) const {
+  if (work.request || work.read_ranges || !levels_.all_serve(shard::kKeyPrimitives)) return false;
+  if (runtime_.buggify("router.not_staged")) return false;
+  return std::ranges::all_of(work.parts, [this](const auto& part) {
+    return !local_.holds(part.first) || local_.shard_level(part.first) >= shard::kKeyPrimitives;
+  });
+}
+
+// Runs in the client's fiber, and then sends the decision.
+Status Transactions::read_ranges(const RunPtr& run) {
+  run->reads_ranges = false;
+  auto ranges = run->work->read_ranges();
+  if (!ranges.ok()) {
+    send_all(run, run->coordinator.decided(false));
+    return ranges.status();
+  }
+  run->ranges = std::move(*ranges);
+  send_all(run, {{Send::What::kDecide, run->id.anchor, !any_fails(run->ranges)}});
+  return {};
+}
+
 Result<Transactions::Ended> Transactions::try_once(const std::shared_ptr<const Work>& work,
-                                                   bool in_order, Instant deadline) {
-  const auto run = std::make_shared<Run>(runtime_, shards_, work, origin_, in_order, deadline);
+                                                   Instant deadline) {
+  const bool in_order = contended(*work);
+  const auto run = std::make_shared<Run>(runtime_, shards_, work, origin_, in_order,
+                                         !in_order && may_stage(*work), deadline);
+  // The client's previous transaction may still hold the same keys.
+  shards_.release_waiting();
   send_all(run, run->coordinator.start());
   while (run->coordinator.outcome() == txn::Outcome::kOpen) {
+    if (run->reads_ranges) DRUMLIN_TRY(read_ranges(run));
     if (run->changed.wait(deadline, &stopping_) == Wake::kNotified) continue;
-    const Sends sends = run->coordinator.give_up();
+    const bool undecided = std::exchange(run->reads_ranges, false);
+    send_all(run, undecided ? run->coordinator.decided(false) : run->coordinator.give_up());
     if (run->coordinator.outcome() == txn::Outcome::kOpen) {
       return Status(Code::kOutcomeUnknown, "the transaction was not decided in time");
     }
-    send_all(run, sends);
     return Status(Code::kUnavailable, "not all shards of the transaction answered in time");
   }
   const bool answered = run->answered.detail == shard::Detail::kAnswered;
   return Ended{answered ? run->answered.code == Code::kOk
                         : run->coordinator.outcome() == txn::Outcome::kCommitted,
-               run->votes, run->answered.message};
+               run->votes, run->answered.message, run->ranges};
 }
 
 // Each step has a fiber of its own, so that the client does not wait for the last ones.
 void Transactions::send_all(const RunPtr& run, const Sends& sends) {
   Explanation* const explanation = run->work->explanation.get();
   for (const Send& send : sends) {
+    if (send.what == Send::What::kDecide && run->work->read_ranges && run->ranges.empty()) {
+      run->reads_ranges = true;
+      continue;
+    }
     if (explanation != nullptr) explanation->begin();
     runtime_.spawn("transaction", [this, run, send, explanation] {
       const Sends next = perform(*run, send);
@@ -273,13 +321,15 @@ std::optional<shard::Reply> Transactions::retry_until_answered(Write&& write) {
 Sends Transactions::perform(Run& run, const Send& send) {
   // Simulates a coordinator that fails between any two steps.
   if (runtime_.buggify("router.coordinator_dies")) return {};
+  const bool ends_staged = run.staged && send.what == Send::What::kFinish && send.commit;
+  if (ends_staged && run.work->explanation == nullptr) shards_.await_company();
   const Instant sent = runtime_.clock().now();
   std::optional<shard::Reply> reply;
   Sends next = take_step(run, send, reply);
   if (run.work->explanation != nullptr) {
-    run.work->explanation->add(
-        {name_of(send.what), send.shard, run.id, run.attempt, run.in_order, send.commit}, sent,
-        reply ? &*reply : nullptr);
+    run.work->explanation->add({name_of(send.what), send.shard, run.id, run.attempt, run.in_order,
+                                send.commit, run.staged},
+                               sent, reply ? &*reply : nullptr);
   }
   return next;
 }
@@ -289,30 +339,34 @@ Sends Transactions::take_step(Run& run, const Send& send, std::optional<shard::R
     case Send::What::kPrepare:
       return prepare(run, send.shard, reply);
     case Send::What::kDecide:
-      return decide(run, reply);
+      return send.commit ? decide(run, reply) : withdraw(run, reply);
     case Send::What::kFence: {
       reply = retry_until_answered([&](Instant until) {
         return shards_.write(run.tickets.at(send.shard), command_of(shard::Fence()), until);
       });
-      return reply ? run.coordinator.fenced(send.shard, reply->code == Code::kOk) : Sends();
+      if (!reply || reply->detail == shard::Detail::kSession) return {};
+      // The reply is that of the Prepare, if the Prepare came first.
+      if (run.coordinator.outcome() == txn::Outcome::kOpen) run.votes[send.shard] = *reply;
+      return run.coordinator.fenced(send.shard, reply->code == Code::kOk);
     }
     case Send::What::kFinish: {
+      // A second Finish does nothing, so the shard need not store a reply under a session number.
       reply = retry_until_answered([&](Instant until) {
-        return shards_.write(send.shard,
-                             command_of(shard::Finish{run.id, send.commit, prepared_by(run.votes)}),
-                             until);
+        return shards_.write_as(
+            send.shard, {}, command_of(shard::Finish{run.id, send.commit, prepared_by(run.votes)}),
+            until);
       });
       return reply ? run.coordinator.finished(send.shard) : Sends();
     }
     case Send::What::kForget:
       if (run.work->explanation != nullptr) {  // a batched Forget would come too late
         reply = retry_until_answered([&](Instant until) {
-          return shards_.write(run.id.anchor, command_of(shard::Forget{{run.id}}), until);
+          return shards_.write(send.shard, command_of(shard::Forget{{run.id}}), until);
         });
         return {};
       }
-      forgotten_[run.id.anchor].push_back(run.id);
-      if (forgotten_[run.id.anchor].size() >= kForgetAtOnce) forget();
+      forgotten_[send.shard].push_back(run.id);
+      if (forgotten_[send.shard].size() >= kForgetAtOnce) forget();
       return {};
     case Send::What::kAsk:
       break;  // only resolvers send it
@@ -322,29 +376,57 @@ Sends Transactions::take_step(Run& run, const Send& send, std::optional<shard::R
 
 Sends Transactions::prepare(Run& run, uint32_t shard, std::optional<shard::Reply>& heard) {
   shard::Prepare prepare{run.id, {}, run.work->parts.at(shard), run.in_order, {}};
+  prepare.staged = run.staged;
   if (shard == run.id.anchor) {
     prepare.request = run.work->request;
-    for (const auto& [other, part] : run.work->parts) {
-      if (other != shard) prepare.others.push_back(other);
+    for (const auto& [other, ticket] : run.tickets) {
+      if (other == shard) continue;
+      prepare.others.push_back(other);
+      if (run.staged) prepare.numbers.push_back(ticket.number());
     }
+  } else if (run.staged) {
+    prepare.others = {run.id.anchor};
   }
   shard::Command command = command_of(std::move(prepare));
   const auto author = run.work->authors.find(shard);
   if (author != run.work->authors.end()) command.author = author->second;
-  auto reply = shards_.write(run.tickets.at(shard), std::move(command), run.deadline);
+  const Instant until =
+      run.staged ? std::min(run.deadline, after(runtime_.clock(), kStagedVotes)) : run.deadline;
+  auto reply = shards_.write(run.tickets.at(shard), std::move(command), until);
   const Vote vote = vote_of(reply);
   if (reply.ok() && reply->detail == shard::Detail::kAnswered) run.answered = *reply;
   shard::Reply& recorded = run.votes[shard];
   recorded = reply.ok() ? std::move(*reply) : refusal_of(reply.status());
   if (run.work->explanation != nullptr) heard = recorded;
+  const bool unanswered = reply.is(Code::kUnavailable) || reply.is(Code::kOutcomeUnknown) ||
+                          reply.is(Code::kUnsupported);
+  if (run.staged && unanswered) recorded = shard::refused(shard::Detail::kNone);
   return run.coordinator.voted(shard, vote);
+}
+
+// Aborts at the anchor, which tells whether the transaction was still prepared.
+Sends Transactions::withdraw(Run& run, std::optional<shard::Reply>& reply) {
+  reply = retry_until_answered([&](Instant until) {
+    return shards_.write(run.decision,
+                         command_of(shard::Decide{run.id, false, {}, {}, {}, /*withdraws=*/true}),
+                         until);
+  });
+  const bool aborted = reply && reply->code == Code::kAborted;
+  if (run.staged) {
+    if (aborted) runtime_.probe("router.transaction_withdrawn");
+    const bool known = reply && reply->detail != shard::Detail::kSession;
+    return known ? run.coordinator.withdrawn(aborted) : Sends();
+  }
+  // Otherwise a resolver may have released the locks while the ranges were read.
+  if (!aborted) run.ranges.clear();
+  return run.coordinator.decided(false);
 }
 
 // Always under the same number: see txn::Coordinator::start().
 Sends Transactions::decide(Run& run, std::optional<shard::Reply>& reply) {
   bool uncertain = false;
   const shard::RequestDigest name = run.work->request;
-  const std::string named_answer = name ? run.work->answer(run.votes) : std::string();
+  const std::string named_answer = name ? run.work->answer(run.votes, run.ranges) : std::string();
   const std::vector<shard::PreparedAt> prepared = prepared_by(run.votes);
   reply = retry_until_answered([&](Instant until) -> Result<shard::Reply> {
     auto answer = shards_.write(
@@ -363,9 +445,10 @@ Sends Transactions::decide(Run& run, std::optional<shard::Reply>& reply) {
 }
 
 void Transactions::forget() {
-  for (auto& [anchor, ids] : std::exchange(forgotten_, {})) {
-    runtime_.spawn("forget transactions", [this, shard = anchor, done = std::move(ids)] {
-      // If this fails, the anchor's leader forgets the decision later.
+  for (auto& [to, ids] : std::exchange(forgotten_, {})) {
+    runtime_.spawn("forget transactions", [this, shard = to, done = std::move(ids)] {
+      shards_.await_company();
+      // If this fails, the shard's leader forgets the decision later.
       (void)shards_.write(shard, command_of(shard::Forget{done}),
                           after(runtime_.clock(), kAttempt));
     });

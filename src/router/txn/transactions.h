@@ -12,11 +12,13 @@
 #include "base/blob.h"
 #include "observe/observer.h"
 #include "replica/local_replicas.h"
+#include "router/feature_levels.h"
 #include "router/shard_client.h"
 #include "router/txn/explanation.h"
 #include "router/txn/recovery.h"
 #include "shard/command.h"
 #include "shard/txn/types.h"
+#include "store/ranges.h"
 #include "txn/coordinator.h"
 
 namespace drumlin::router {
@@ -25,10 +27,11 @@ class Transactions {
  public:
   // All references must outlive it.
   Transactions(Runtime& runtime, observe::Observer observer, Origin origin, ShardClient& shards,
-               replica::LocalReplicas& local);
+               replica::LocalReplicas& local, const FeatureLevels& levels);
 
   // The replies of the participants that have answered, by shard.
   using Votes = std::map<uint32_t, shard::Reply>;
+  using Ranges = std::vector<store::RangeResult>;
   struct Work {
     // The operations of each participant, including the anchor, by shard. Bodies are views into
     // `bodies`.
@@ -39,13 +42,16 @@ class Transactions {
     // The client's name for the transaction, if any, and a function that encodes the answer to
     // store under it; empty if a refusal is not final. The anchor must follow from the name alone.
     shard::RequestDigest request = {};
-    std::function<std::string(const Votes&)> answer = {};
+    std::function<std::string(const Votes&, const Ranges&)> answer = {};
     std::shared_ptr<Explanation> explanation = {};  // null: not asked for
+    // Reads the locked ranges, once all participants have prepared. It is called only within run().
+    std::function<Result<Ranges>()> read_ranges = {};
   };
   struct Ended {
     bool committed = false;
     Votes votes;         // if not committed: the reason, from at least one participant
     std::string answer;  // if named: the first stored answer, maybe of an earlier attempt
+    Ranges ranges = {};  // if committed, or if one of them has failed
   };
   // Yields. Retries lock conflicts until the deadline. kUnavailable: nothing was done;
   // kOutcomeUnknown. With an explanation it also waits briefly for the steps after the decision.
@@ -71,13 +77,16 @@ class Transactions {
   struct Run;
   using RunPtr = std::shared_ptr<Run>;
   Result<Ended> try_until(const std::shared_ptr<const Work>& work, Instant deadline);
-  Result<Ended> try_once(const std::shared_ptr<const Work>& work, bool in_order, Instant deadline);
+  Result<Ended> try_once(const std::shared_ptr<const Work>& work, Instant deadline);
+  bool may_stage(const Work& work) const;
+  Status read_ranges(const RunPtr& run);
   void send_all(const RunPtr& run, const txn::Sends& sends);
   txn::Sends perform(Run& run, const txn::Send& send);
   // Each sets `reply`, if there is one.
   txn::Sends take_step(Run& run, const txn::Send& send, std::optional<shard::Reply>& reply);
   txn::Sends prepare(Run& run, uint32_t shard, std::optional<shard::Reply>& reply);
   txn::Sends decide(Run& run, std::optional<shard::Reply>& reply);
+  txn::Sends withdraw(Run& run, std::optional<shard::Reply>& reply);
   Result<Ended> record_refusal(const Work& work, Ended ended, Instant deadline);
   template <typename Write>
   std::optional<shard::Reply> retry_until_answered(Write&& write);
@@ -90,9 +99,11 @@ class Transactions {
   Runtime& runtime_;
   const Origin origin_;
   ShardClient& shards_;
+  const replica::LocalReplicas& local_;
+  const FeatureLevels& levels_;
   TransactionRecovery recovery_;
   std::map<uint32_t, Instant> contended_until_;                    // by shard
-  std::map<uint32_t, std::vector<txn::TransactionId>> forgotten_;  // by anchor; not yet sent
+  std::map<uint32_t, std::vector<txn::TransactionId>> forgotten_;  // by shard; not yet sent
   Cancellation stopping_;
   observe::Counter& in_one_shard_;
   observe::Counter& committed_;

@@ -49,7 +49,7 @@ std::string_view words_for(const json::object& step) {
   const std::string_view answer = text_in(step, "answer");
   if (answer == "yes" && !flag_in(step, "commit")) {
     if (what == "finish") return "is released from its promise: values dropped, keys unlocked";
-    if (what == "decide") return "keeps the refusal as the answer under this name";
+    if (what == "decide") return "DECIDES: aborted. A name keeps the refusal as its answer";
   }
   for (const Words& each : kWords) {
     if ((each.step.empty() || each.step == what) && each.answer == answer) return each.text;
@@ -66,8 +66,11 @@ std::string heading(const json::object& step) {
   if (id != nullptr) {  // "22-1.7.55": see txn/id.h
     const std::string_view name = id->as_string();
     const size_t node = name.find('-') + 1;
-    out += fmt::format("Node {} coordinates transaction {}. Shard {} will decide.\n",
-                       name.substr(node, name.find('.') - node), name, name.substr(0, node - 1));
+    out += fmt::format("Node {} coordinates transaction {}. ",
+                       name.substr(node, name.find('.') - node), name);
+    out += flag_in(step, "staged")
+               ? "It is committed once all shards have prepared.\n"
+               : fmt::format("Shard {} will decide.\n", name.substr(0, node - 1));
   }
   if (flag_in(step, "in_order")) {
     out += "It asks one shard after the other, so that they may let it wait for locked keys.\n";

@@ -8,7 +8,7 @@ namespace drumlin::shard {
 Status retire(Context& c, const ObjectName& name, const ObjectRecord& object) {
   DRUMLIN_ASSIGN(const auto row, c.bucket_row(name.bucket));
   const bool needed = row && row->capture.backed_up && object.version > row->capture.saved;
-  if (!needed || object.size == 0) return release(c, {object.size, object.body});
+  if (!needed || object.size == 0) return release(c, {object.body_bytes(), object.body});
   ObjectRecord held = object;
   held.attributes = {};
   held.attributes.seal = object.attributes.seal;  // the size of its chunks depends on it
@@ -21,7 +21,7 @@ Result<Reply> apply(Context& c, const ReleaseHeld& command) {
     const std::string row = c.keys.held(command.incarnation, body);
     DRUMLIN_ASSIGN(const auto held, c.read<ObjectRecord>(row, "held body"));
     if (!held) continue;
-    DRUMLIN_TRY(release(c, {held->size, held->body}));
+    DRUMLIN_TRY(release(c, {held->body_bytes(), held->body}));
     c.rows.remove(row);
   }
   return reply_of(Code::kOk, Detail::kNone, c.index());

@@ -28,6 +28,7 @@ struct ReleaseHeld {
 struct GetPosition {
   // How long the leader delays new commands, except Finish. 0 ends a pause.
   std::optional<uint32_t> pause_ms;
+  bool awaits_writers = false;  // first waits for the transactions that are prepared
 };
 struct LogPosition {
   uint64_t applied = 0;

@@ -1,6 +1,7 @@
 #include "shard/invariants/lock_holders.h"
 
 #include <map>
+#include <utility>
 #include <vector>
 
 #include "shard/read_value.h"
@@ -41,14 +42,26 @@ std::string_view fault_of_lock(const std::string& name, const LockHolders& holde
 
 Result<std::string> check_lock_holders(const kv::View& view, const Keys& keys, const Locks& locks) {
   std::map<std::string, LockHolders> by_name;
-  const auto add = [&](const Reader& /*key*/, const Prepared& prepared) -> Status {
+  std::vector<Prepared> all;
+  DRUMLIN_TRY(each_row<Prepared>(view, keys.all_prepared(), [&](const Reader&, Prepared prepared) {
+    all.push_back(std::move(prepared));
+    return Status();
+  }));
+  // Two ranges that overlap share the first name of one of them.
+  for (const Prepared& prepared : all) {
     for (const Claim& claim : prepared.claims)
-      by_name[claim.name].add(prepared.id, claim.exclusive);
-    for (const PreparedWrite& write : prepared.writes)
-      by_name[lock_name(write.incarnation, write.key)].add(prepared.id, true);
-    return {};
-  };
-  DRUMLIN_TRY(each_row<Prepared>(view, keys.all_prepared(), add));
+      by_name.try_emplace(claim.name);
+  }
+  for (const Prepared& prepared : all) {
+    for (const Claim& claim : prepared.claims) {
+      for (auto at = by_name.find(claim.name); at != by_name.end() && claim.covers(at->first); ++at)
+        at->second.add(prepared.id, claim.exclusive);
+    }
+    for (const PreparedWrite& write : prepared.writes) {
+      const std::string_view key = write.range ? write.range->first : write.key;
+      by_name[lock_name(write.incarnation, key)].add(prepared.id, true);
+    }
+  }
   for (const auto& [name, holders] : by_name) {
     const std::string_view fault = fault_of_lock(name, holders, locks);
     if (fault.empty()) continue;

@@ -112,13 +112,13 @@ class RowOwners {
     switch (of_class) {
       case 0x20: {
         DRUMLIN_ASSIGN(const ObjectRecord object, decode_value<ObjectRecord>(value, "object"));
-        return row.state == RowState::kOpen && add_body(object.body, object.size);
+        return row.state == RowState::kOpen && add_body(object.body, object.body_bytes());
       }
       case 0x24:
         return row.state != RowState::kTombstone;
       case 0x26: {
         DRUMLIN_ASSIGN(const KeptVersion kept, decode_value<KeptVersion>(value, "version"));
-        return row.state == RowState::kOpen && add_body(kept.object.body, kept.object.size);
+        return row.state == RowState::kOpen && add_body(kept.object.body, kept.object.body_bytes());
       }
       case 0x27: {
         const std::string version = keys_.version(incarnation, key.rest(), Reader(value).u64());
@@ -139,7 +139,7 @@ class RowOwners {
       case 0x2d: {
         DRUMLIN_ASSIGN(const ObjectRecord held, decode_value<ObjectRecord>(value, "held body"));
         return row.capture.backed_up && row.capture.saved < held.version &&
-               add_body(held.body, held.size);
+               add_body(held.body, held.body_bytes());
       }
       case 0x2e:
         return is_owned_source_id(incarnation, key.rest(), Reader(value).u64());
@@ -182,7 +182,7 @@ class RowOwners {
   Result<bool> add_prepared(std::string_view value) {
     DRUMLIN_ASSIGN(const Prepared prepared, decode_value<Prepared>(value, "prepared transaction"));
     return std::ranges::all_of(prepared.writes, [this](const PreparedWrite& write) {
-      return add_body(write.body, write.size);
+      return add_body(write.body, write.body_bytes());
     });
   }
 

@@ -5,6 +5,7 @@
 #include <chrono>
 
 #include "shard/apply.h"
+#include "shard/buckets/namespaces.h"
 #include "shard/large/apply.h"
 #include "shard/large/codec.h"
 #include "shard/large/parts.h"
@@ -27,7 +28,11 @@ Reply unmet(Code code, uint64_t version) {
 
 bool matches_something(const Precondition& when) {
   return when.present || !when.etags.empty() || when.size || when.modified ||
-         !when.versions.empty();
+         !when.versions.empty() || when.created;
+}
+
+uint64_t created_after(const Context& c, const ObjectName& name, const ObjectRecord& before) {
+  return c.state.level >= kKeyPrimitives && is_namespace(name.bucket) ? created_of(before) : 0;
 }
 
 // A "null" version must not move in lists of versions when its attributes change.
@@ -47,6 +52,17 @@ bool is_backdated(const NewVersion& as, std::optional<WallTime> date, const Foun
 }
 
 }  // namespace
+
+Stored store_inline(Context& c, const ObjectName& name, std::string_view bytes) {
+  Stored out{bytes.size(), c.new_inline_body()};
+  if (c.state.level >= kKeyPrimitives && is_namespace(name.bucket) &&
+      bytes.size() <= kMaxValueInRecord) {
+    out.value = bytes;
+  } else if (!bytes.empty()) {
+    c.applied.bodies.push_back({true, out.body, bytes, bytes.size(), name.bucket + "/" + name.key});
+  }
+  return out;
+}
 
 Status release(Context& c, const Stored& bytes) {
   if (bytes.body.kind == BodyKind::kInline) {
@@ -86,6 +102,7 @@ bool holds(const Precondition& when, const ObjectRecord& object) {
                                           object.version) == when.versions.end()) {
     return false;
   }
+  if (when.created && *when.created != created_of(object)) return false;
   if (when.size && *when.size != object.size) return false;
   return !when.modified || whole_seconds(*when.modified) == whole_seconds(object.modified);
 }
@@ -133,6 +150,8 @@ Status write_object(Context& c, const ObjectName& name, Found before, ObjectAttr
   }
   record.size = stored.size;
   record.body = stored.body;
+  record.value = stored.value;
+  if (change.before) record.created = created_after(c, name, *change.before);
   record.version = as.version;
   record.id = id;
   if (id == 0) record.rank = as.rank;
@@ -177,6 +196,7 @@ void update_metadata(Context& c, const ObjectName& name, ObjectRecord before, Ob
   DRUMLIN_CHECK(after.attributes.seal == before.attributes.seal);
   DRUMLIN_CHECK_EQ(after.id, before.id);
   if (named) keep_rank(c, after, rank_of(before));
+  after.created = created_after(c, name, before);
   c.write(c.keys.object(name.incarnation, name.key), after);
   track_expiry(c, name, &before, &after);
   const uint64_t version = after.version;
@@ -233,13 +253,8 @@ Result<Reply> put_object(Context& c, const Put& put, const SourceVersion& source
 
 // Writes an object whose body is in the entry.
 Result<Reply> put_inline(Context& c, const Put& put, const SourceVersion& source, Found before) {
-  const BodyId id = c.new_inline_body();
-  DRUMLIN_ASSIGN(Reply reply, put_object(c, put, source, std::move(before), put.attributes,
-                                         {put.body.size(), id}));
-  if (!put.body.empty()) {
-    c.applied.bodies.push_back({true, id, put.body, put.body.size(), put.bucket + "/" + put.key});
-  }
-  return reply;
+  return put_object(c, put, source, std::move(before), put.attributes,
+                    store_inline(c, ObjectName::of(put), put.body));
 }
 
 // `write(before)` runs if the bucket admits the write and its condition holds.
@@ -475,7 +490,7 @@ Result<Reply> apply(Context& c, const DeleteIf& del) {
   if (why != Detail::kNone) return refused(why);
   if (del.id) return delete_version(c, del);
   DRUMLIN_ASSIGN(Found before, read_object(c, ObjectName::of(del)));
-  if (!before && del.when.present) return nothing_to_delete(c, del.when);
+  if (!before && (del.when.present || del.when.created)) return nothing_to_delete(c, del.when);
   if (before && !holds(del.when, *before)) {
     return unmet(Code::kFailedPrecondition, before->version);
   }

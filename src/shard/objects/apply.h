@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 
 #include "shard/command.h"
 #include "shard/context.h"
@@ -29,7 +30,10 @@ struct Stored {
   uint64_t size = 0;
   BodyId body;
   std::optional<WallTime> modified = std::nullopt;  // of the object; else the date of this entry
+  std::string_view value = {};                      // as in ObjectRecord
 };
+// Stores bytes of the entry: in the record if they are a small value, else as an inline body.
+Stored store_inline(Context& c, const ObjectName& name, std::string_view bytes);
 
 // How a write names and ranks the version that it adds.
 struct NewVersion {

@@ -26,6 +26,7 @@ ListedKey listed(std::string_view key, const Record& object, Arena& texts) {
   item.version = object.version;
   item.modified = object.modified;
   item.source_date = object.source_date;
+  item.created = object.created;
   item.etag = texts.copy(object.attributes.etag);
   item.storage_class = texts.copy(storage_class(object.attributes));
   item.owner = object.attributes.owner;

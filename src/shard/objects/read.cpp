@@ -1,5 +1,7 @@
 #include <algorithm>
+#include <utility>
 
+#include "shard/buckets/namespaces.h"
 #include "shard/codec.h"
 #include "shard/objects/listing.h"
 #include "shard/objects/versions.h"
@@ -14,40 +16,64 @@ constexpr size_t kUsualListed = 100;  // a partition's share of a full page
 // One pass over a partition's keys that fit the request.
 class Lister {
  public:
-  Lister(const ListPartition& request, size_t key_at, size_t most_bytes)
-      : request_(request), key_at_(key_at), most_bytes_(most_bytes) {}
+  Lister(const Source& from, const ListPartition& request, ListPartitionReply& reply)
+      : from_(from),
+        request_(request),
+        reply_(reply),
+        base_(from.keys.objects(request.incarnation)),
+        value_bytes_left_(request.value_bytes) {}
 
   // Whether it went as far as the request says; else a bound of the shard came first.
-  Result<bool> run(kv::Cursor& cursor, const std::string& base, ListPartitionReply& reply) {
-    std::vector<ListedKey>& out = reply.items;
+  Result<bool> run(const KeyRange& range) {
+    std::vector<ListedKey>& out = reply_.items;
+    const std::string end = range.end.empty() ? Keys::after_prefix(base_) : base_ + range.end;
+    const auto cursor = from_.view.cursor(base_ + range.first, end);
+    if (request_.descending) cursor->seek_before(end);
     size_t bytes = 0;
     ObjectRecordView object;
     out.reserve(std::min<size_t>(request_.limit, kUsualListed));
-    while (cursor.valid() && out.size() < request_.limit) {
-      if (out.size() == kMaxListedKeys || bytes >= most_bytes_) return false;
-      const std::string_view key = cursor.key().substr(key_at_);
-      if (!key.starts_with(request_.prefix)) break;
+    while (cursor->valid() && out.size() < request_.limit) {
+      if (out.size() == kMaxListedKeys || bytes >= from_.max_listed_bytes) return false;
+      const std::string_view key = cursor->key().substr(base_.size());
       if (const auto cut = group_in(request_, key)) {
         const std::string_view group = key.substr(0, *cut);
         // `after` may lie inside a group: the group itself does not come after it.
-        if (group > request_.after) {
-          bytes += bytes_of(out.emplace_back(listed_prefix(group, reply.texts)));
+        if (request_.descending || group > request_.after) {
+          bytes += bytes_of(out.emplace_back(listed_prefix(group, reply_.texts)));
         }
-        cursor.seek(Keys::after_prefix(base + std::string(group)));
+        const std::string row = base_ + std::string(group);
+        request_.descending ? cursor->seek_before(row) : cursor->seek(Keys::after_prefix(row));
         continue;
       }
-      DRUMLIN_TRY(object.read(cursor.value()));
-      bytes += bytes_of(out.emplace_back(listed(key, object, reply.texts)));
-      cursor.next();
+      DRUMLIN_TRY(object.read(cursor->value()));
+      bytes += bytes_of(out.emplace_back(listed(key, object, reply_.texts)));
+      DRUMLIN_TRY(add_value(object, out.back()));
+      if (out.size() == request_.limit) break;
+      request_.descending ? cursor->seek_before(cursor->key()) : cursor->next();
     }
-    DRUMLIN_TRY(cursor.status());
+    DRUMLIN_TRY(cursor->status());
     return true;
   }
 
  private:
+  Status add_value(const ObjectRecordView& object, ListedKey& item) {
+    if (object.size == 0 || object.size > value_bytes_left_) return {};
+    value_bytes_left_ -= object.size;
+    if (!object.value.empty()) {
+      item.value = reply_.texts.copy(object.value);
+    } else if (object.body.kind == BodyKind::kInline && from_.bodies != nullptr &&
+               from_.bodies->read) {
+      DRUMLIN_ASSIGN(const Blob body, from_.bodies->read(object.body, object.size));
+      item.value = reply_.texts.copy(body.view());
+    }
+    return {};
+  }
+
+  const Source& from_;
   const ListPartition& request_;
-  size_t key_at_;
-  size_t most_bytes_;
+  ListPartitionReply& reply_;
+  const std::string base_;
+  uint64_t value_bytes_left_;
 };
 
 }  // namespace
@@ -62,6 +88,20 @@ std::optional<std::string> first_listed(const ListPartition& request) {
   std::string next = Keys::after_prefix(after);
   // Nothing comes after a group whose name is all 0xff.
   return next.empty() ? std::nullopt : std::optional<std::string>(std::move(next));
+}
+
+std::optional<KeyRange> range_of(const ListPartition& list) {
+  KeyRange out{list.prefix, Keys::after_prefix(list.prefix)};
+  if (!list.descending) {
+    auto first = first_listed(list);
+    if (!first) return std::nullopt;
+    out.first = std::move(*first);
+  } else if (!list.before.empty()) {
+    out.first = std::max(out.first, list.before + '\0');
+  }
+  const std::string& end = list.descending ? list.after : list.before;
+  if (!end.empty() && (out.end.empty() || end < out.end)) out.end = end;
+  return out.contains(out.first) ? std::optional(std::move(out)) : std::nullopt;
 }
 
 std::optional<size_t> group_in(const ListPartition& request, std::string_view key) {
@@ -100,6 +140,11 @@ Result<Detail> refuse_read(const Source& from, const std::string& bucket, uint64
 
 namespace {
 
+void take_value(const Source& from, std::optional<ObjectRecord>& object) {
+  std::string value = object ? std::exchange(object->value, {}) : std::string();
+  if (from.bodies != nullptr) from.bodies->values.push_back(std::move(value));
+}
+
 // Sets `out.object` and `out.version`.
 template <typename Out>
 Status look_up(const Source& from, uint64_t incarnation, const std::string& key, Out& out) {
@@ -123,8 +168,10 @@ Result<std::string> answer(const Source& from, const GetObjects& get) {
     reply.code = Code::kAborted;
     return encode(reply);
   }
-  for (const std::string& key : get.keys)
+  for (const std::string& key : get.keys) {
     DRUMLIN_TRY(look_up(from, get.incarnation, key, reply.items.emplace_back()));
+    take_value(from, reply.items.back().object);
+  }
   return encode(reply);
 }
 
@@ -151,43 +198,49 @@ void show(KeptVersion version, GetObjectReply& reply) {
   }
 }
 
-}  // namespace
-
-Result<std::string> answer(const Source& from, const GetObject& get) {
-  GetObjectReply reply;
+Status find_object(const Source& from, const GetObject& get, GetObjectReply& reply) {
   DRUMLIN_ASSIGN(reply.detail, refuse_read(from, get.bucket, get.incarnation, get.epoch));
   if (reply.detail == Detail::kStaleBucket) {
     reply.code = Code::kAborted;
-    return encode(reply);
+    return {};
   }
   if (!get.source_id.empty()) {
     DRUMLIN_ASSIGN(const auto id,
                    find_source_id(from.view, from.keys, get.incarnation, get.key, get.source_id));
     if (id) reply.named = NamedVersion{*id, false, get.source_id};
-    return encode(reply);
+    return {};
   }
   if (get.held) {
     DRUMLIN_ASSIGN(reply.object,
                    read_value<ObjectRecord>(from.view, from.keys.held(get.incarnation, *get.held),
                                             "held body"));
-    if (reply.object) return encode(reply);
+    if (reply.object) return {};
   }
   if (get.id) {
     DRUMLIN_ASSIGN(auto found,
                    find_version(from.view, from.keys, get.incarnation, get.key, *get.id));
     reply.version = found ? found->version.object.version : from.state.last_delete;
     if (found) show(std::move(found->version), reply);
-    return encode(reply);
+    return {};
   }
   DRUMLIN_TRY(look_up(from, get.incarnation, get.key, reply));
   const BucketRow* const row = from.buckets.find(get.bucket);
-  if (row == nullptr || row->versioning == Versioning::kNever) return encode(reply);
+  if (row == nullptr || row->versioning == Versioning::kNever) return {};
   if (reply.object) {
     reply.named = NamedVersion::of(*reply.object, false);
   } else {
     DRUMLIN_ASSIGN(auto marker, latest_kept(from.view, from.keys, get.incarnation, get.key));
     if (marker) show(std::move(marker->version), reply);
   }
+  return {};
+}
+
+}  // namespace
+
+Result<std::string> answer(const Source& from, const GetObject& get) {
+  GetObjectReply reply;
+  DRUMLIN_TRY(find_object(from, get, reply));
+  take_value(from, reply.object);
   return encode(reply);
 }
 
@@ -198,6 +251,8 @@ Result<std::string> answer(const Source& from, const ListPartition& list) {
     reply.code = Code::kAborted;
     return encode(reply);
   }
+  if (is_namespace(list.bucket))
+    reply.state = {from.state.applied.value(), from.state.era.base, from.state.last_delete};
   const Claim asked{lock_name(list.incarnation, list.prefix), false, true};
   const auto unfinished = from.locks.first_writer(asked);
   reply.seen = unfinished ? *unfinished - 1 : from.state.applied.value();
@@ -214,12 +269,9 @@ Result<std::string> answer(const Source& from, const ListPartition& list) {
     if (!all) reply.detail = Detail::kCut;
     return encode(reply);
   }
-  const std::string base = from.keys.objects(list.incarnation);
-  Lister lister(list, base.size(), from.max_listed_bytes);
-  const auto first = first_listed(list);
-  if (!first) return encode(reply);
-  const auto cursor = from.view.cursor(base + *first, Keys::after_prefix(base));
-  DRUMLIN_ASSIGN(const bool whole, lister.run(*cursor, base, reply));
+  const auto range = range_of(list);
+  if (!range || list.limit == 0) return encode(reply);
+  DRUMLIN_ASSIGN(const bool whole, Lister(from, list, reply).run(*range));
   // No detail is lost: a closed row has no objects.
   if (!whole) reply.detail = Detail::kCut;
   return encode(reply);

@@ -5,8 +5,10 @@
 #include <set>
 #include <utility>
 
+#include "base/text/decimal.h"
 #include "shard/apply.h"
 #include "shard/backups/apply.h"
+#include "shard/buckets/namespaces.h"
 #include "shard/large/apply.h"
 #include "shard/objects/apply.h"
 #include "shard/objects/kept_versions.h"
@@ -33,9 +35,48 @@ Result<bool> has_drafts(const Context& c, const Operation& op, std::set<uint64_t
   return true;
 }
 
-Result<Evaluation> judge(const Context& c, const Operation& op, std::set<uint64_t>& drafts) {
+void evaluate_addition(const Addition& add, Evaluation& out) {
+  std::string_view current = "0";
+  if (out.found && out.found->size <= kMaxDecimalBytes && !out.found->has_value()) {
+    current = add.known;
+    if (add.known_version != out.found->version) {
+      out.result = {Code::kAborted, Detail::kValueApart, out.found->version};
+      return;
+    }
+  } else if (out.found) {
+    current = out.found->value;
+  }
+  auto sum = add_decimals(current, add.amount);
+  if (!sum) out.result = {Code::kInvalidArgument, Detail::kNotANumber, out.result.version};
+  if (sum) out.result.sum = std::move(*sum);
+}
+
+// A counter keeps its time to live unless the operation sets one.
+ObjectAttributes attributes_of(const Context& c, const Operation& op, const Evaluation& judged) {
+  ObjectAttributes out = op.attributes;
+  if (op.add && out.ttl_ms == 0 && judged.found && judged.found->expires != WallTime()) {
+    const int64_t left_ms = to_ms(judged.found->expires - c.state.time.instant);
+    out.ttl_ms = static_cast<uint64_t>(std::max<int64_t>(1, left_ms));
+  }
+  return out;
+}
+
+// Whether the fields of counters and ranges are used as types.h says.
+bool is_well_formed(const Context& c, const Operation& op, bool prepares) {
+  using Kind = Operation::Kind;
+  if (!op.add && !op.range) return true;
+  if (c.state.level < kKeyPrimitives || !is_namespace(op.bucket) || !op.large.empty()) return false;
+  if (op.add) return op.kind == Kind::kPut && !op.range;
+  return prepares && (op.kind == Kind::kCheck || op.kind == Kind::kDelete) &&
+         op.range->contains(op.range->first);
+}
+
+Result<Evaluation> judge(const Context& c, const Operation& op, std::set<uint64_t>& drafts,
+                         bool prepares) {
   DRUMLIN_ASSIGN(const Detail why, c.refuse_write(op.bucket, op.incarnation, op.epoch));
   if (why != Detail::kNone) return Evaluation{{Code::kAborted, why, 0}, {}};
+  if (!is_well_formed(c, op, prepares)) return Evaluation{{Code::kInvalidArgument}, {}};
+  if (op.range) return Evaluation{};
   DRUMLIN_ASSIGN(FoundObject found, read_object(c, ObjectName::of(op)));
   Precondition when = op.when;
   if (op.kind == Operation::Kind::kDescribe) when.present = true;
@@ -47,6 +88,7 @@ Result<Evaluation> judge(const Context& c, const Operation& op, std::set<uint64_
     out.result = {Code::kUnsupported, Detail::kKeptVersion, out.result.version};
     return out;
   }
+  if (op.add) evaluate_addition(*op.add, out);
   DRUMLIN_ASSIGN(const bool has_all, has_drafts(c, op, drafts));
   if (!has_all) out.result = {Code::kAborted, Detail::kNoBody, 0};
   return out;
@@ -75,17 +117,13 @@ Result<Stored> take_large(Context& c, const Operation& op) {
 }
 
 // Stores the body with this entry, even if a later entry creates the object.
-Result<Stored> store_body(Context& c, const Operation& op) {
+Result<Stored> store_body(Context& c, const Operation& op, const Evaluation& judged) {
   DRUMLIN_CHECK(op.kind == Operation::Kind::kPut);
-  Stored stored{op.body.size(), {}};
+  Stored stored;
   if (op.large.empty()) {
-    stored.body = c.new_inline_body();
+    stored = store_inline(c, ObjectName::of(op), op.add ? judged.result.sum : op.body);
   } else {
     DRUMLIN_ASSIGN(stored, take_large(c, op));
-  }
-  if (!op.body.empty()) {
-    c.applied.bodies.push_back(
-        {true, stored.body, op.body, op.body.size(), op.bucket + "/" + op.key});
   }
   stored.modified = op.modified;
   return stored;
@@ -124,8 +162,10 @@ Status execute(Context& c, const Operation& op, Evaluation& judged) {
     describe(c, ObjectName::of(op), *judged.found.take(), op.attributes, judged.as);
     return {};
   }
-  DRUMLIN_ASSIGN(const Stored stored, store_body(c, op));
-  return write_object(c, ObjectName::of(op), judged.found.take(), op.attributes, stored, judged.as);
+  DRUMLIN_ASSIGN(const Stored stored, store_body(c, op, judged));
+  ObjectAttributes attributes = attributes_of(c, op, judged);
+  return write_object(c, ObjectName::of(op), judged.found.take(), std::move(attributes), stored,
+                      judged.as);
 }
 
 // The first refused operation gives the reply its code.
@@ -143,9 +183,11 @@ Reply combined_reply(Context& c, const std::vector<Evaluation>& judged) {
 
 Result<Reply> apply_in_sequence(Context& c, const Batch& batch) {
   Reply reply = reply_of(Code::kOk, Detail::kNone, c.version());
+  reply.results.reserve(batch.operations.size());
+  c.applied.changes.reserve(batch.operations.size());
   for (const Operation& op : batch.operations) {
     std::set<uint64_t> drafts;
-    DRUMLIN_ASSIGN(Evaluation judged, judge(c, op, drafts));
+    DRUMLIN_ASSIGN(Evaluation judged, judge(c, op, drafts, /*prepares=*/false));
     if (judged.ok()) DRUMLIN_TRY(execute(c, op, judged));
     reply.results.push_back(judged.result);
   }
@@ -153,16 +195,17 @@ Result<Reply> apply_in_sequence(Context& c, const Batch& batch) {
 }
 
 Result<std::vector<Evaluation>> evaluate_all(const Context& c,
-                                             const std::vector<Operation>& operations) {
+                                             const std::vector<Operation>& operations,
+                                             bool prepares) {
   std::vector<Evaluation> out;
   out.reserve(operations.size());
   std::set<uint64_t> drafts;
   std::set<std::pair<uint64_t, std::string_view>> written;
   for (const Operation& op : operations) {
-    DRUMLIN_ASSIGN(Evaluation judged, judge(c, op, drafts));
+    DRUMLIN_ASSIGN(Evaluation judged, judge(c, op, drafts, prepares));
     // A second write would work on the object from before the first.
-    const bool again =
-        op.kind != Operation::Kind::kCheck && !written.emplace(op.incarnation, op.key).second;
+    const bool again = op.kind != Operation::Kind::kCheck && !op.range &&
+                       !written.emplace(op.incarnation, op.key).second;
     if (again && judged.ok()) judged.result = {Code::kInvalidArgument, Detail::kNone, 0};
     out.push_back(std::move(judged));
   }
@@ -189,7 +232,7 @@ Status write_one(Context& c, const PreparedWrite& write, uint64_t version) {
   switch (write.kind) {
     case Operation::Kind::kPut:
       return write_object(c, name, std::move(before), write.attributes,
-                          {write.size, write.body, write.modified}, as);
+                          {write.size, write.body, write.modified, write.value}, as);
     case Operation::Kind::kDelete:
       return remove_object(c, name, std::move(before), as);
     case Operation::Kind::kDescribe:
@@ -200,6 +243,27 @@ Status write_one(Context& c, const PreparedWrite& write, uint64_t version) {
       break;
   }
   DRUMLIN_UNREACHABLE("a prepared write");
+}
+
+Status delete_range(Context& c, const PreparedWrite& write, const Prepared& prepared) {
+  std::set<std::string_view> written;
+  for (const PreparedWrite& other : prepared.writes) {
+    if (!other.range && other.incarnation == write.incarnation) written.insert(other.key);
+  }
+  const std::string base = c.keys.objects(write.incarnation);
+  const KeyRange& range = *write.range;
+  const auto cursor = c.rows.cursor(
+      base + range.first, range.end.empty() ? Keys::after_prefix(base) : base + range.end);
+  std::vector<std::string> keys;
+  for (; cursor->valid(); cursor->next())
+    keys.emplace_back(cursor->key().substr(base.size()));
+  DRUMLIN_TRY(cursor->status());
+  PreparedWrite one = write;
+  for (std::string& key : keys) {
+    one.key = std::move(key);
+    if (!written.contains(one.key)) DRUMLIN_TRY(write_one(c, one, prepared.version()));
+  }
+  return {};
 }
 
 // See Dependencies.
@@ -224,7 +288,8 @@ Status write_all(Context& c, const Prepared& prepared, const std::vector<Prepare
   c.participants = by_all;
   std::set<uint64_t> buckets;
   for (const PreparedWrite& write : prepared.writes) {
-    DRUMLIN_TRY(write_one(c, write, prepared.version()));
+    DRUMLIN_TRY(write.range ? delete_range(c, write, prepared)
+                            : write_one(c, write, prepared.version()));
     buckets.insert(write.incarnation);
   }
   for (const uint64_t incarnation : buckets)
@@ -235,9 +300,23 @@ Status write_all(Context& c, const Prepared& prepared, const std::vector<Prepare
 Status drop_bodies(Context& c, const Prepared& prepared) {
   DRUMLIN_CHECK(c.applied.changes.empty(), "an aborted transaction made changes");
   for (const PreparedWrite& write : prepared.writes) {
-    if (write.kind == Operation::Kind::kPut) DRUMLIN_TRY(release(c, {write.size, write.body}));
+    if (write.kind == Operation::Kind::kPut)
+      DRUMLIN_TRY(release(c, {write.body_bytes(), write.body}));
   }
   return {};
+}
+
+// Locks knows which of its rows exist, which saves a read.
+template <typename Row>
+void write_row(Context& c, const std::string& key, const Row& row, bool exists) {
+  exists ? c.write(key, row) : c.rows.insert(key, encode_value(row));
+}
+
+void remember_commit(Context& c, const Prepared& prepared, const std::vector<PreparedAt>& by_all) {
+  if (prepared.others.empty()) return;
+  const Decided record{prepared.id, prepared.others, by_all};
+  write_row(c, c.keys.decided(prepared.id), record, c.locks.decided(prepared.id));
+  c.locks.decide(record);
 }
 
 Reply answered(const Context& c, Code code, const Decide& decide) {
@@ -250,7 +329,8 @@ Reply answered(const Context& c, Code code, const Decide& decide) {
 
 Result<Reply> apply(Context& c, const Batch& batch) {
   if (!batch.together) return apply_in_sequence(c, batch);
-  DRUMLIN_ASSIGN(std::vector<Evaluation> judged, evaluate_all(c, batch.operations));
+  DRUMLIN_ASSIGN(std::vector<Evaluation> judged,
+                 evaluate_all(c, batch.operations, /*prepares=*/false));
   if (std::all_of(judged.begin(), judged.end(), [](const Evaluation& each) { return each.ok(); })) {
     std::map<uint64_t, int> writes;  // by bucket
     for (size_t i = 0; i < judged.size(); ++i) {
@@ -267,9 +347,11 @@ Result<Reply> apply(Context& c, const Batch& batch) {
 }
 
 Result<Reply> apply(Context& c, const Prepare& prepare) {
-  DRUMLIN_ASSIGN(std::vector<Evaluation> judged, evaluate_all(c, prepare.operations));
-  Prepared prepared{prepare.id, c.index(), prepare.others,  claims_of(Payload(prepare)),
-                    {},         c.author,  c.state.era.base};
+  DRUMLIN_ASSIGN(std::vector<Evaluation> judged,
+                 evaluate_all(c, prepare.operations, /*prepares=*/true));
+  Prepared prepared{
+      prepare.id,       c.index(),      prepare.others, claims_of(Payload(prepare)), {}, c.author,
+      c.state.era.base, prepare.staged, prepare.numbers};
   const Reply verdict = combined_reply(c, judged);
   if (verdict.code != Code::kOk) return verdict;
   prepared.writes.reserve(judged.size());
@@ -278,11 +360,14 @@ Result<Reply> apply(Context& c, const Prepare& prepare) {
     if (op.kind == Operation::Kind::kCheck) continue;
     judged[i].result.version = c.version();
     judged[i].result.named = named_by(judged[i].as, op.kind == Operation::Kind::kDelete);
-    PreparedWrite write{op.kind, op.bucket, op.incarnation, op.key, op.attributes, 0, {}, {}};
+    PreparedWrite write{
+        op.kind, op.bucket, op.incarnation, op.key, attributes_of(c, op, judged[i]), 0, {}, {}};
+    write.range = op.range;
     write.versioning = judged[i].as.versioning;
     if (op.kind == Operation::Kind::kPut) {
-      DRUMLIN_ASSIGN(const Stored stored, store_body(c, op));
+      DRUMLIN_ASSIGN(const Stored stored, store_body(c, op, judged[i]));
       write.size = stored.size;
+      write.value = stored.value;
       write.body = stored.body;
       write.modified = stored.modified;
     }
@@ -290,19 +375,21 @@ Result<Reply> apply(Context& c, const Prepare& prepare) {
   }
   DRUMLIN_CHECK(c.applied.changes.empty(), "nothing is visible before the decision");
   DRUMLIN_CHECK_EQ(prepared.version(), c.version());
-  c.write(c.keys.prepared(prepare.id), prepared);
+  write_row(c, c.keys.prepared(prepare.id), prepared, c.locks.prepared(prepare.id));
   c.locks.prepare(prepared);
   return combined_reply(c, judged);
 }
 
 Result<Reply> apply(Context& c, const Decide& decide) {
-  const std::string decision = c.keys.decided(decide.id);
-  DRUMLIN_ASSIGN(auto decided, c.read<Decided>(decision, "decided transaction"));
+  DRUMLIN_ASSIGN(auto decided, c.read<Decided>(c.keys.decided(decide.id), "decided transaction"));
   if (decided) {
     Reply reply = reply_of(Code::kOk, Detail::kNone, c.index());
     reply.prepared = std::move(decided->prepared);
     return reply;
   }
+  const auto staged_at = c.locks.staged_at(decide.id);
+  if (staged_at && !decide.commit && !decide.withdraws)
+    return reply_of(Code::kUnavailable, Detail::kStaged, *staged_at);
   DRUMLIN_ASSIGN(const auto prepared, take_prepared(c, decide.id));
   const bool answers = decide.request && !decide.answer.empty();
   if (!decide.commit) {
@@ -312,17 +399,14 @@ Result<Reply> apply(Context& c, const Decide& decide) {
   }
   if (!prepared) return reply_of(Code::kNotFound, Detail::kNone, c.index());
   DRUMLIN_TRY(write_all(c, *prepared, decide.prepared));
-  if (!prepared->others.empty()) {
-    const Decided record{decide.id, prepared->others, decide.prepared};
-    c.write(decision, record);
-    c.locks.decide(record);
-  }
+  remember_commit(c, *prepared, decide.prepared);
   return answers ? answered(c, Code::kOk, decide) : reply_of(Code::kOk, Detail::kNone, c.index());
 }
 
 Result<Reply> apply(Context& c, const Finish& finish) {
   DRUMLIN_ASSIGN(const auto prepared, take_prepared(c, finish.id));
   if (prepared && finish.commit) DRUMLIN_TRY(write_all(c, *prepared, finish.prepared));
+  if (prepared && finish.commit && prepared->staged) remember_commit(c, *prepared, finish.prepared);
   if (prepared && !finish.commit) DRUMLIN_TRY(drop_bodies(c, *prepared));
   return reply_of(Code::kOk, Detail::kNone, c.index());
 }

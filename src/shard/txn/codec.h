@@ -38,20 +38,28 @@ void fields(A& a, RestoredVersion& v) {
   a.added(2, v.source_date, kImports);
 }
 template <typename A>
+void fields(A& a, Addition& v) {
+  a(v.amount, v.known_version, v.known);
+}
+template <typename A>
 void fields(A& a, Operation& v) {
   a(v.kind, v.bucket, v.incarnation, v.epoch, v.key, v.when, v.attributes, v.body, v.large,
     v.modified);
   a.added(1, v.restored, kCapture);
+  a.required(128, "add", v.add, kKeyPrimitives);
+  a.required(129, "range", v.range, kKeyPrimitives);
 }
 template <typename A>
 void fields(A& a, OperationResult& v) {
   a(v.code, v.detail, v.version);
   a.added(1, v.named, kConfiguration);
+  a.added(2, v.sum, kKeyPrimitives);
 }
 template <typename A>
 void fields(A& a, NamedAnswer& v) {
   a(v.results);
   a.added(1, v.note);
+  a.added(2, v.ranges);
 }
 // Comes first: chunks_in() reads no more of a command without large bodies.
 template <typename A>
@@ -71,6 +79,8 @@ void fields(A& a, Prepare& v) {
   bool any_large = false;
   large_bodies(a, v.operations, any_large);
   a(v.id, v.others, v.operations, v.waits, v.request);
+  a.required(128, "staged", v.staged, kKeyPrimitives);
+  a.added(2, v.numbers, kKeyPrimitives);
 }
 template <typename A>
 void fields(A& a, PreparedAt& v) {
@@ -79,6 +89,7 @@ void fields(A& a, PreparedAt& v) {
 template <typename A>
 void fields(A& a, Decide& v) {
   a(v.id, v.commit, v.request, v.answer, v.prepared);
+  a.required(128, "withdraws", v.withdraws, kKeyPrimitives);
 }
 template <typename A>
 void fields(A& a, Finish& v) {
@@ -93,17 +104,22 @@ void fields(A& /*a*/, Fence& /*v*/) {}
 template <typename A>
 void fields(A& a, Claim& v) {
   a(v.name, v.exclusive, v.all);
+  a.added(1, v.end, kKeyPrimitives);
 }
 template <typename A>
 void fields(A& a, PreparedWrite& v) {
   a(v.kind, v.bucket, v.incarnation, v.key, v.attributes, v.size, v.body, v.modified);
   a.added(1, v.versioning, kConfiguration);
+  a.added(2, v.value, kKeyPrimitives);
+  a.added(3, v.range, kKeyPrimitives);
 }
 template <typename A>
 void fields(A& a, Prepared& v) {
   a(v.id, v.index, v.others, v.claims, v.writes);
   a.added(1, v.author, kChangeFeeds);
   a.added(2, v.base, kVersionsAfterRestore);
+  a.added(3, v.staged, kKeyPrimitives);
+  a.added(4, v.numbers, kKeyPrimitives);
 }
 template <typename A>
 void fields(A& a, Decided& v) {

@@ -15,16 +15,12 @@
 namespace drumlin::shard {
 namespace {
 
-bool covers(const Claim& claim, std::string_view name) {
-  return claim.all ? name.starts_with(claim.name) : name == claim.name;
-}
-
 // Calls visit(holder) for each lock that the claim covers, until that returns true.
 template <typename Held, typename Visit>
 bool any_held(const Held& held, const Claim& claim, Visit&& visit) {
-  for (auto it = held.lower_bound(claim.name); it != held.end() && covers(claim, it->first); ++it) {
+  for (auto it = held.lower_bound(claim.name); it != held.end() && claim.covers(it->first); ++it) {
     if (visit(it->second)) return true;
-    if (!claim.all) break;
+    if (!claim.all && claim.end.empty()) break;
   }
   return false;
 }
@@ -75,21 +71,37 @@ Status Locks::load(const kv::View& view, const Keys& keys) {
                            });
 }
 
+Locks::Entry Locks::entry_of(const Prepared& prepared) {
+  Entry out{prepared.id,     prepared.index,  prepared.version(),
+            prepared.others, prepared.staged, prepared.numbers};
+  for (const Claim& claim : prepared.claims)
+    (claim.end.empty() ? out.claims : out.ranges).push_back(claim);
+  return out;
+}
+
+bool Locks::Entry::conflicts_with(const Claim& claim) const {
+  for (auto held = std::ranges::lower_bound(claims, claim.name, {}, &Claim::name);
+       held != claims.end() && claim.covers(held->name); ++held) {
+    if (held->exclusive || claim.exclusive) return true;
+  }
+  return std::ranges::any_of(ranges, [&](const Claim& held) { return held.conflicts_with(claim); });
+}
+
 void Locks::prepare(const Prepared& prepared) {
   DRUMLIN_CHECK(!staged_prepare_ && !staged_finish_ && staged_forgets_.empty());
-  const std::vector<Claim>& claims = prepared.claims;
+  Entry entry = entry_of(prepared);
+  const std::vector<Claim>& claims = entry.claims;
   for (size_t i = 0; i < claims.size(); ++i) {
     DRUMLIN_CHECK(!claims[i].all, "held_ has single keys only");
     DRUMLIN_CHECK(i == 0 || claims[i - 1].name < claims[i].name, "claims are out of order");
   }
-  DRUMLIN_CHECK(!refuse(claims), "a key is locked by another transaction");
+  DRUMLIN_CHECK(!refuse(prepared.claims), "a key is locked by another transaction");
   for (const PreparedWrite& write : prepared.writes) {
-    const std::string name = lock_name(write.incarnation, write.key);
-    const auto claim = std::ranges::lower_bound(claims, name, {}, &Claim::name);
-    DRUMLIN_CHECK(claim != claims.end() && claim->name == name && claim->exclusive,
+    const std::string_view key = write.range ? write.range->first : write.key;
+    DRUMLIN_CHECK(entry.conflicts_with({lock_name(write.incarnation, key), false, false}),
                   "a write without an exclusive claim");
   }
-  staged_prepare_ = entry_of(prepared);
+  staged_prepare_ = std::move(entry);
 }
 
 void Locks::finish(const txn::TransactionId& id) {
@@ -98,7 +110,7 @@ void Locks::finish(const txn::TransactionId& id) {
 }
 
 void Locks::decide(const Decided& decided) {
-  DRUMLIN_CHECK(staged_finish_ == decided.id, "the anchor decides and finishes in one entry");
+  DRUMLIN_CHECK(staged_finish_ == decided.id, "a shard decides and finishes in one entry");
   DRUMLIN_CHECK(!staged_decision_);
   DRUMLIN_CHECK(!decided.others.empty(), "no participant needs the decision");
   staged_decision_ = decided;
@@ -120,10 +132,12 @@ void Locks::lock(Entry entry) {
     if (!fresh) ++held->second.count;
   }
   const txn::TransactionId id = entry.id;
+  if (!entry.ranges.empty()) with_ranges_.insert(id);
   prepared_.insert_or_assign(id, std::move(entry));
 }
 
 void Locks::unlock(const Entry& entry) {
+  with_ranges_.erase(entry.id);
   for (const Claim& claim : entry.claims) {
     const auto held = held_.find(claim.name);
     DRUMLIN_CHECK(held != held_.end(), "a claim without its lock");
@@ -133,8 +147,11 @@ void Locks::unlock(const Entry& entry) {
 }
 
 bool Locks::refuse(const Claim& claim) const {
-  return any_held(held_, claim,
-                  [&](const Holder& holder) { return holder.exclusive || claim.exclusive; });
+  const auto conflicts = [&](const Holder& holder) { return holder.exclusive || claim.exclusive; };
+  return any_held(held_, claim, conflicts) ||
+         std::ranges::any_of(with_ranges_, [&](const txn::TransactionId& id) {
+           return prepared_.at(id).conflicts_with(claim);
+         });
 }
 
 bool Locks::refuse(const std::vector<Claim>& claims) const {
@@ -145,16 +162,21 @@ bool Locks::refuse(const std::vector<Claim>& claims) const {
 std::vector<txn::TransactionId> Locks::writers_of(const std::vector<Claim>& claims) const {
   std::vector<txn::TransactionId> out;
   if (free() || claims.empty()) return out;
-  for (const auto& [id, entry] : prepared_) {
-    const bool writes =
-        std::any_of(entry.claims.begin(), entry.claims.end(), [&](const Claim& held) {
-          return held.exclusive && std::any_of(claims.begin(), claims.end(), [&](const Claim& c) {
-                   return covers(c, held.name);
-                 });
-        });
-    if (writes) out.push_back(id);
+  std::vector<Claim> reads = claims;
+  for (Claim& read : reads)
+    read.exclusive = false;
+  std::erase_if(reads, [this](const Claim& read) { return !refuse(read); });
+  for (const auto& each : prepared_) {
+    const auto writes = [&](const Claim& read) { return each.second.conflicts_with(read); };
+    if (std::ranges::any_of(reads, writes)) out.push_back(each.first);
   }
   return out;
+}
+
+std::optional<uint64_t> Locks::staged_at(const txn::TransactionId& id) const {
+  const auto entry = prepared_.find(id);
+  if (entry == prepared_.end() || !entry->second.staged) return std::nullopt;
+  return entry->second.index;
 }
 
 std::optional<uint64_t> Locks::first_writer(const Claim& claim) const {
@@ -177,15 +199,7 @@ uint64_t Locks::oldest() const {
 std::vector<txn::TransactionId> Locks::holders_of(const Claim& claim) const {
   std::vector<txn::TransactionId> out;
   for (const auto& [id, entry] : prepared_) {
-    // claims_of() sorts them by name.
-    auto held =
-        std::lower_bound(entry.claims.begin(), entry.claims.end(), claim.name,
-                         [](const Claim& c, std::string_view name) { return c.name < name; });
-    for (; held != entry.claims.end() && covers(claim, held->name); ++held) {
-      if (!held->exclusive && !claim.exclusive) continue;
-      out.push_back(id);
-      break;
-    }
+    if (entry.conflicts_with(claim)) out.push_back(id);
   }
   return out;
 }
@@ -196,10 +210,17 @@ const Locks::Holder* Locks::writer_of(std::string_view name) const {
   return held != held_.end() && held->second.exclusive ? &held->second : nullptr;
 }
 
+uint64_t Locks::Open::number_in(uint32_t shard) const {
+  if (shard == id.anchor) return id.number;
+  return numbers.at(static_cast<size_t>(std::ranges::find(others, shard) - others.begin()));
+}
+
 std::vector<Locks::Open> Locks::open() const {
   std::vector<Open> out;
-  for (const auto& [id, entry] : prepared_)
-    out.push_back({id, false, entry.others, {}, entry.index, entry.claims.size(), entry.version});
+  for (const auto& [id, entry] : prepared_) {
+    const size_t claims = entry.claims.size() + entry.ranges.size();
+    out.push_back({id, false, entry.others, {}, entry.index, claims, entry.version, entry.numbers});
+  }
   for (const auto& [id, decided] : decided_)
     out.push_back({id, true, decided.others, decided.prepared, 0, 0});
   return out;
@@ -258,22 +279,25 @@ class Claims {
   template <typename T>
   void operator()(const T& command) {
     if constexpr (T::kLocks == Locking::kOperations) {
-      for (const Operation& op : command.operations)
-        add(op.incarnation, op.key, op.kind != Operation::Kind::kCheck);
+      for (const Operation& op : command.operations) {
+        const bool exclusive = op.kind != Operation::Kind::kCheck;
+        op.range ? add(op.incarnation, *op.range, exclusive)
+                 : add(op.incarnation, op.key, exclusive);
+      }
       if constexpr (std::is_same_v<T, Prepare>) {
         if (command.request) by_name_[lock_name(command.request)] = true;
       }
     } else if constexpr (T::kLocks == Locking::kKey) {
       add(command.incarnation, command.key, true);
     } else if constexpr (T::kLocks == Locking::kBucket) {
-      whole_bucket_ = Claim{lock_name(command.incarnation, {}), true, true};
+      ranges_.push_back({lock_name(command.incarnation, {}), true, true});
     }
   }
   std::vector<Claim> take() {
     std::vector<Claim> out;
     for (const auto& [name, exclusive] : by_name_)
       out.push_back({name, exclusive, false});
-    if (whole_bucket_) out.push_back(*whole_bucket_);
+    out.insert(out.end(), ranges_.begin(), ranges_.end());
     return out;
   }
 
@@ -283,8 +307,13 @@ class Claims {
     bool& claimed = by_name_[lock_name(incarnation, key)];
     claimed = claimed || exclusive;
   }
+  void add(uint64_t incarnation, const KeyRange& range, bool exclusive) {
+    const uint64_t last = range.end.empty() ? incarnation + 1 : incarnation;
+    ranges_.push_back(
+        {lock_name(incarnation, range.first), exclusive, false, lock_name(last, range.end)});
+  }
   std::map<std::string, bool> by_name_;
-  std::optional<Claim> whole_bucket_;
+  std::vector<Claim> ranges_;
 };
 
 }  // namespace
@@ -299,12 +328,11 @@ std::vector<Claim> claims_of(const Payload& payload) {
   return claims.take();
 }
 
-std::vector<Claim> claims_to_wait_for(std::string_view command) {
+CommandClaims claims_of_command(std::string_view command) {
   const auto decoded = decode_command(command);
   if (!decoded.ok()) return {};
   const auto* const prepare = get_if<Prepare>(&decoded->payload);
-  if (prepare != nullptr && !prepare->waits) return {};
-  return claims_of(decoded->payload);
+  return {claims_of(decoded->payload), prepare == nullptr || prepare->waits};
 }
 
 std::vector<Claim> claims_of_query(std::string_view query) {
@@ -313,18 +341,20 @@ std::vector<Claim> claims_of_query(std::string_view query) {
   if (const auto* get = get_if<GetObject>(&*decoded)) {
     return {{lock_name(get->incarnation, get->key), false, false}};
   }
-  if (const auto* several = get_if<GetObjects>(&*decoded)) {
+  if (const auto* several = get_if<GetObjects>(&*decoded); several != nullptr && !several->locked) {
     std::vector<Claim> out;
     for (const std::string& key : several->keys)
       out.push_back({lock_name(several->incarnation, key), false, false});
     return out;
   }
-  if (const auto* list = get_if<ListPartition>(&*decoded)) {
+  if (const auto* list = get_if<ListPartition>(&*decoded); list != nullptr && !list->locked) {
     return {{lock_name(list->incarnation, list->prefix), false, true}};
   }
   // A transaction is acknowledged before all shards have written, and a quota must count it. The
   // query has no incarnations, so it claims every key.
   if (get_if<GetUsage>(&*decoded) != nullptr) return {{"", false, true}};
+  const auto* const position = get_if<GetPosition>(&*decoded);
+  if (position != nullptr && position->awaits_writers) return {{"", false, true}};
   return {};
 }
 

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -43,6 +44,9 @@ class Locks {
   // Null: not locked, or not exclusively.
   const Holder* writer_of(std::string_view name) const;
   bool prepared(const txn::TransactionId& id) const { return prepared_.contains(id); }
+  bool decided(const txn::TransactionId& id) const { return decided_.contains(id); }
+  // The entry that prepared the transaction, if it is staged and has not ended.
+  std::optional<uint64_t> staged_at(const txn::TransactionId& id) const;
   // The entry that prepared the oldest transaction that has not ended; 0: there is none.
   uint64_t oldest() const;
 
@@ -50,11 +54,15 @@ class Locks {
   struct Open {
     txn::TransactionId id;
     bool decided = false;                   // true: tell `others`; false: ask the anchor
-    std::vector<uint32_t> others;           // in the anchor: the other participants
+    std::vector<uint32_t> others;           // as in Prepare
     std::vector<PreparedAt> prepared = {};  // decided: by all participants
     uint64_t index = 0;                     // of the entry that prepared it; 0: decided
     size_t keys = 0;                        // that it has locked
     uint64_t version = 0;                   // of its writes; 0: decided
+    std::vector<uint64_t> numbers = {};     // as in Prepare
+
+    // The session number of the Prepare in that shard. REQUIRES: it is the anchor, or in `numbers`.
+    uint64_t number_in(uint32_t shard) const;
   };
   std::vector<Open> open() const;
   size_t size() const { return prepared_.size() + decided_.size(); }
@@ -77,12 +85,15 @@ class Locks {
     uint64_t index = 0;
     uint64_t version = 0;
     std::vector<uint32_t> others;
-    std::vector<Claim> claims;  // ascending by name
+    bool staged = false;
+    std::vector<uint64_t> numbers;
+    std::vector<Claim> claims = {};  // on single keys, ascending by name
+    std::vector<Claim> ranges = {};
     bool operator==(const Entry&) const = default;
+
+    bool conflicts_with(const Claim& claim) const;
   };
-  static Entry entry_of(const Prepared& prepared) {
-    return {prepared.id, prepared.index, prepared.version(), prepared.others, prepared.claims};
-  }
+  static Entry entry_of(const Prepared& prepared);
   void lock(Entry entry);
   void unlock(const Entry& entry);
 
@@ -90,6 +101,7 @@ class Locks {
   std::map<txn::TransactionId, Decided> decided_;
   // By lock_name(). Holder::count is the number of claims in `prepared_` with that name.
   std::map<std::string, Holder, std::less<>> held_;
+  std::set<txn::TransactionId> with_ranges_;  // those in `prepared_` that have any
 
   std::optional<Entry> staged_prepare_;
   std::optional<txn::TransactionId> staged_finish_;
@@ -99,10 +111,14 @@ class Locks {
 
 Locking locking_of(const Payload& payload);
 std::vector<Claim> claims_of(const Payload& payload);  // none for most kinds
-// The claims for which an encoded command waits while they are locked. None for a Prepare that must
-// not wait: its transaction may hold locks that others wait for. REQUIRES: made by encode(), of any
-// release.
-std::vector<Claim> claims_to_wait_for(std::string_view command);
+struct CommandClaims {
+  std::vector<Claim> claims;
+  // Whether the command waits while they are locked. A Prepare that is sent to all shards at once
+  // must not: its transaction may hold locks that others wait for.
+  bool waits = true;
+};
+// REQUIRES: made by encode(), of any release.
+CommandClaims claims_of_command(std::string_view command);
 // The keys that a query reads and a transaction can change.
 std::vector<Claim> claims_of_query(std::string_view query);
 

@@ -2,7 +2,8 @@
 //
 // A Batch needs one entry. If several shards take part, each gets a Prepare: the shard evaluates
 // the conditions, locks the keys and stores the writes, bodies included. Decide commits the writes
-// in the anchor, and Finish in the other shards. txn/coordinator.h describes the protocol.
+// in the anchor, and Finish in the other shards, or in all if the transaction is staged.
+// txn/coordinator.h describes the protocol.
 //
 //   Prepare --> prepared --+--> Decide, Finish --> written, unlocked
 //                          +--> Finish(abort)  --> unlocked
@@ -46,6 +47,15 @@ struct RestoredVersion {
   bool operator==(const RestoredVersion&) const = default;
 };
 
+// Makes a kPut add to the decimal number that the key has; an absent key counts as 0.
+struct Addition {
+  std::string amount;
+  // The key's value at `known_version`, for a value that is stored apart from its record.
+  uint64_t known_version = 0;
+  std::string known = {};
+  bool operator==(const Addition&) const = default;
+};
+
 struct Operation {
   enum class Kind : uint8_t {
     kCheck = 0,  // only the condition counts
@@ -65,6 +75,11 @@ struct Operation {
   std::optional<WallTime> modified = std::nullopt;  // kPut: the object keeps this date
   // In a Batch: kPut, or kDelete for a delete marker. Does nothing if the key has that version.
   std::optional<RestoredVersion> restored = {};
+  std::optional<Addition> add = {};  // kPut: instead of `body`
+  // Only in a Prepare, instead of `key`. kCheck locks these keys, present or not, against writers.
+  // kDelete locks them against all, and at the commit deletes those that the transaction does not
+  // write. The coordinator reads the range under the lock, and so bounds that work.
+  std::optional<KeyRange> range = {};
 };
 
 // The result of one operation.
@@ -73,13 +88,15 @@ struct OperationResult {
   Detail detail = Detail::kNone;
   uint64_t version = 0;                    // as Reply::version
   std::optional<NamedVersion> named = {};  // as Reply::named
+  std::string sum = {};                    // of an Addition
   bool operator==(const OperationResult&) const = default;
 };
 
 // The answer that is stored under a client's request id. Shards treat it as opaque bytes.
 struct NamedAnswer {
   std::vector<OperationResult> results;
-  std::string note = {};  // of the sender; empty in answers from releases before level 11
+  std::string note = {};    // of the sender; empty in answers from releases before level 11
+  std::string ranges = {};  // store::encode() of the results of ranges
 };
 std::string encode(const NamedAnswer& answer);
 Result<NamedAnswer> decode_named_answer(std::string_view bytes);
@@ -103,10 +120,13 @@ struct Prepare {
   static constexpr Locking kLocks = Locking::kOperations;
   static constexpr uint32_t kLevel = kTransactions;
   txn::TransactionId id;
-  std::vector<uint32_t> others;  // for the anchor: the other participants
+  // For the anchor: the other participants. For those: the anchor if `staged`, else none.
+  std::vector<uint32_t> others;
   std::vector<Operation> operations;
   bool waits = false;     // for locked keys: only if the transaction takes its shards in order
   RequestDigest request;  // for the anchor: the client's request id. kAnswered
+  bool staged = false;    // the transaction is committed once all participants have prepared
+  std::vector<uint64_t> numbers = {};  // staged, for the anchor: of the Prepare of each in `others`
 };
 
 // The entry with which a shard has prepared a transaction.
@@ -122,6 +142,9 @@ struct PreparedAt {
 // and `answer`, retries of that request get the answer from now on, with kAnswered; without
 // `commit` its code is kFailedPrecondition. If the request has an answer already, that is the
 // reply, and nothing changes.
+//
+// A staged transaction may be committed already, so a question does not abort it. The reply is then
+// kStaged with the index of the Prepare, and any participant may be asked.
 struct Decide {
   static constexpr bool kGrows = false;
   static constexpr Locking kLocks = Locking::kSelfManaged;
@@ -131,9 +154,11 @@ struct Decide {
   RequestDigest request;
   std::string answer;                     // returned to retries with the same `request`
   std::vector<PreparedAt> prepared = {};  // commit: by all participants
+  bool withdraws = false;                 // without `commit`: aborts a staged transaction, too
 };
 
-// Tells a participant the outcome. Has no effect if the transaction is not prepared there.
+// Tells a participant the outcome. Has no effect if the transaction is not prepared there. The shard
+// remembers that a staged transaction has committed, as the anchor may not know it yet.
 struct Finish {
   static constexpr bool kGrows = false;
   static constexpr Locking kLocks = Locking::kSelfManaged;
@@ -143,7 +168,7 @@ struct Finish {
   std::vector<PreparedAt> prepared = {};  // commit: by all participants
 };
 
-// To the anchor: all participants have finished.
+// To the shards that remember a commit: all participants have finished.
 struct Forget {
   static constexpr bool kGrows = false;
   static constexpr Locking kLocks = Locking::kNone;
@@ -163,8 +188,17 @@ struct Fence {
 struct Claim {
   std::string name;  // see lock_name()
   bool exclusive = true;
-  bool all = false;  // `name` is a prefix of keys
+  bool all = false;      // `name` is a prefix of keys
+  std::string end = {};  // if not empty, the claim is on the names from `name` up to this one
   bool operator==(const Claim&) const = default;
+
+  bool covers(std::string_view other) const {
+    if (!end.empty()) return other >= name && other < end;
+    return all ? other.starts_with(name) : other == name;
+  }
+  bool conflicts_with(const Claim& other) const {
+    return (exclusive || other.exclusive) && (covers(other.name) || other.covers(name));
+  }
 };
 std::string lock_name(uint64_t incarnation, std::string_view key);
 std::string lock_name(const RequestDigest& request);
@@ -182,6 +216,10 @@ struct PreparedWrite {
   BodyId body;
   std::optional<WallTime> modified;
   Versioning versioning = Versioning::kNever;  // of the bucket, as the client was told
+  std::string value = {};                      // as in ObjectRecord
+  std::optional<KeyRange> range = {};          // as in Operation
+
+  uint64_t body_bytes() const { return size - value.size(); }
 };
 struct Prepared {
   txn::TransactionId id;
@@ -190,11 +228,14 @@ struct Prepared {
   std::vector<Claim> claims;
   std::vector<PreparedWrite> writes;
   Author author = {};
-  uint64_t base = 0;  // of that entry's era
+  uint64_t base = 0;    // of that entry's era
+  bool staged = false;  // these two: as in Prepare
+  std::vector<uint64_t> numbers = {};
 
   uint64_t version() const { return index + base; }  // of its writes
 };
-// Stored by the anchor until all participants have finished.
+// Stored until all participants have finished: by the anchor, and by each participant of a staged
+// transaction. `others` must have finished before it is forgotten.
 struct Decided {
   txn::TransactionId id;
   std::vector<uint32_t> others;

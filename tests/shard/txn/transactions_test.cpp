@@ -190,12 +190,14 @@ TEST_F(TransactionsTest, ALockedKeyIsAConflictOnlyWithoutWaiting) {
 // Else two transactions that ask all their shards at once would wait for each other.
 TEST_F(TransactionsTest, OnlyAnOrderedPrepareWaitsForLocks) {
   const auto waits_for = [](bool in_order) {
-    return claims_to_wait_for(
-        encode(command_of(Prepare{kId, {}, {write("a", "1")}, in_order, {}})));
+    return claims_of_command(encode(command_of(Prepare{kId, {}, {write("a", "1")}, in_order, {}})));
   };
-  EXPECT_EQ(waits_for(true).size(), 1u);
-  EXPECT_TRUE(waits_for(false).empty());
-  EXPECT_EQ(claims_to_wait_for(encode(command_of(put("a", "x")))).size(), 1u);
+  EXPECT_EQ(waits_for(true).claims.size(), 1u);
+  EXPECT_TRUE(waits_for(true).waits);
+  EXPECT_FALSE(waits_for(false).waits);
+  const CommandClaims of_put = claims_of_command(encode(command_of(put("a", "x"))));
+  EXPECT_EQ(of_put.claims.size(), 1u);
+  EXPECT_TRUE(of_put.waits);
 }
 
 TEST_F(TransactionsTest, SeveralMayCheckAKey) {

@@ -1,0 +1,74 @@
+// Deletes the keys of a namespace that begin with a prefix.
+#include <boost/json.hpp>
+#include <string>
+#include <utility>
+
+#include "api/answers.h"
+#include "api/kv/call.h"
+#include "base/text/uri.h"
+
+namespace drumlin::api {
+namespace {
+
+// Half of what fits a step, so that keys may be added between its list and its deletion.
+constexpr size_t kKeysOfStep = store::kMaxRangeKeys / 2;
+constexpr int kMaxSteps = 1000;
+constexpr uint64_t kDeletionMemory = 5 << 20;
+
+Result<uint64_t> delete_range(const KvCall& call, store::ListObjects range,
+                              shard::RequestDigest name = {}) {
+  store::Transact transact{{}, name};
+  transact.ranges.push_back({store::RangeOperation::Kind::kDelete, std::move(range)});
+  DRUMLIN_ASSIGN(const store::Transacted done, call.ask(std::move(transact)));
+  return done.ranges.at(0).deleted;
+}
+
+Result<uint64_t> delete_first_keys(const KvCall& call, store::ListObjects range) {
+  range.limit = kKeysOfStep;
+  DRUMLIN_ASSIGN(const store::Listing first, call.ask("kv:ListKeys", range));
+  if (first.items.empty()) return uint64_t{0};
+  range.before = std::string(first.items.back().key) + '\0';
+  return delete_range(call, std::move(range));
+}
+
+Result<boost::json::object> delete_all(const KvCall& call, const store::ListObjects& range,
+                                       shard::RequestDigest name) {
+  uint64_t deleted = 0;
+  for (int step = 0; step < kMaxSteps; ++step) {
+    auto done = delete_range(call, range, name);
+    if (done.ok()) return boost::json::object{{"deleted", deleted + *done}, {"atomic", step == 0}};
+    if (done.is(Code::kTooLarge)) done = delete_first_keys(call, range);
+    if (!done.ok() && deleted == 0) return done.status();
+    if (!done.ok()) {
+      return Status(
+          Code::kOutcomeUnknown,
+          std::to_string(deleted) + " keys are deleted, and then: " + done.status().message());
+    }
+    deleted += *done;
+  }
+  return Status(Code::kOutcomeUnknown,
+                std::to_string(deleted) + " keys are deleted, and more are left: send it again");
+}
+
+}  // namespace
+
+void delete_keys(const KvCall& call) {
+  const auto prefix = parameter_of(call.exchange.head().target, "prefix");
+  if (!prefix) {
+    return answer_error(call.exchange, 400, "BadRequest",
+                        "wanted: ?prefix=P to delete keys, or no query to delete the namespace");
+  }
+  shard::RequestDigest name;
+  if (const std::string_view id = call.request_id(); !id.empty()) {
+    name = name_for(call.who.user, "deletion by prefix", id, call.name + "/" + *prefix);
+    const Status bound = call.ids().bind(call.who.user, id, name).status();
+    if (!bound.ok()) return refuse_id(call.exchange, bound);
+  }
+  const auto memory = call.take_memory(kDeletionMemory);
+  if (!memory.ok()) return call.refuse(memory.status());
+  const auto done = delete_all(call, {call.bucket, *prefix, {}, {}}, name);
+  if (!done.ok()) return call.refuse(done.status());
+  answer(call.exchange, 200, kJson, boost::json::serialize(*done) + "\n");
+}
+
+}  // namespace drumlin::api

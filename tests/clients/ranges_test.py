@@ -1,0 +1,242 @@
+"""Lists of one moment, ranges in transactions, counters and deletion by prefix, on three nodes."""
+
+import base64
+import json
+import random
+import threading
+import typing
+import unittest
+import urllib.error
+import urllib.parse
+import urllib.request
+from collections.abc import Callable
+
+from world import WorldTest
+
+Json = dict[str, typing.Any]
+
+
+class RangeTest(WorldTest):
+    NODES = 3
+
+    def setUp(self) -> None:
+        super().setUp()
+        self.space = self.id().rsplit(".", 1)[1].replace("_", "-")[:60]
+        self.user: tuple[str, str] | None = None
+        self.assertEqual(self.ask("PUT", f"/v1/kv/{self.space}")[0], 201)
+
+    def ask(self, method: str, path: str, body: Json | None = None, node: int = 0,
+            request_id: str = "") -> tuple[int, Json]:
+        keys = self.world.cluster.keys
+        pair = ":".join(self.user or (keys["access_key"], keys["secret_key"]))
+        headers = {"Authorization": "Basic " + base64.b64encode(pair.encode()).decode()}
+        if request_id:
+            headers["x-drumlin-request-id"] = request_id
+        request = urllib.request.Request(self.world.nodes[node].api + path, method=method, headers=headers,
+                                         data=None if body is None else json.dumps(body).encode())
+        try:
+            with self.world.open(request) as answer:
+                return answer.status, json.loads(answer.read() or b"{}")
+        except urllib.error.HTTPError as error:
+            with error:
+                return error.code, json.loads(error.read() or b"{}")
+
+    def transact(self, node: int = 0, request_id: str = "", **fields: object) -> tuple[int, Json]:
+        return self.ask("POST", "/v1/transactions", {"namespace": self.space, **fields}, node, request_id)
+
+    def batch(self, operations: list[Json], node: int = 0) -> list[Json]:
+        status, answer = self.ask("POST", "/v1/batch", {"namespace": self.space, "operations": operations}, node)
+        self.assertEqual(status, 200, answer)
+        return typing.cast(list[Json], answer["results"])
+
+    def put(self, values: dict[str, str]) -> None:
+        self.batch([{"key": key, "value": value} for key, value in values.items()])
+
+    def page(self, node: int = 0, **parameters: object) -> Json:
+        status, answer = self.ask("GET", f"/v1/kv/{self.space}?{urllib.parse.urlencode(parameters)}", node=node)
+        self.assertEqual(status, 200, answer)
+        return answer
+
+    def state(self, node: int = 0) -> dict[str, str]:
+        return {each["key"]: each["value"] for each in self.page(node, values="true", consistent="true")["keys"]}
+
+    def beside(self, writers: list[Callable[[int], None]], read: Callable[[int], None], reads: int) -> None:
+        """Calls each writer over and over in a thread, until `read` has been called so often."""
+        done = threading.Event()
+        failures: list[Exception] = []
+
+        def run(write: Callable[[int], None]) -> None:
+            try:
+                for turn in range(100_000):
+                    write(turn)
+                    if done.is_set():
+                        return
+            except Exception as failure:
+                failures.append(failure)
+
+        threads = [threading.Thread(target=run, args=(each,)) for each in writers]
+        for thread in threads:
+            thread.start()
+        try:
+            for turn in range(reads):
+                read(turn)
+        finally:
+            done.set()
+            for thread in threads:
+                thread.join()
+        self.assertEqual(failures, [])
+
+
+class Ranges(RangeTest):
+    def test_pages_in_both_orders(self) -> None:
+        rng = random.Random(1)
+        values = {"/".join(rng.choices(["a", "b", "é", "c1"], k=rng.randint(1, 4))): "v" * rng.choice([0, 9, 3000])
+                  for _ in range(150)}
+        self.put(values)
+        for _ in range(40):
+            prefix, delimiter = rng.choice(["", "a", "b/", "é/a"]), rng.choice(["", "/", "/a"])
+            descending, limit = rng.random() < 0.5, rng.choice([3, 7, 1000])
+            before = rng.choice(["", "", "b/b", "c1"])
+            wanted = set()
+            for key in values:
+                if key.startswith(prefix) and (not before or (key > before if descending else key < before)):
+                    head, found, _ = key[len(prefix):].partition(delimiter) if delimiter else ("", "", "")
+                    wanted.add(prefix + head + found if found else key)
+            listed: list[str] = []
+            after = ""
+            for _ in range(200):
+                page = self.page(prefix=prefix, delimiter=delimiter, before=before, after=after, limit=limit,
+                                 order="descending" if descending else "ascending", values="true",
+                                 consistent=rng.random() < 0.5)
+                self.assertTrue(all(values[each["key"]] == each["value"] for each in page["keys"]))
+                listed += sorted([each["key"] for each in page["keys"]] + page.get("prefixes", []), reverse=descending)
+                if not page["truncated"]:
+                    break
+                after = page["next"]
+            self.assertEqual(listed, sorted(wanted, reverse=descending), (prefix, delimiter, descending, before))
+
+    def test_large_values_end_a_page(self) -> None:
+        self.put({f"k{i}": str(i) * 400_000 for i in range(5)})
+        page = self.page(values="true", consistent="true")
+        self.assertEqual([(each["key"], each["value"]) for each in page["keys"]],
+                         [(f"k{i}", str(i) * 400_000) for i in range(3)])
+        self.assertEqual(page["next"], "k2")
+        # The transaction's own locks must not delay its read.
+        status, answer = self.transact(reads=[{"prefix": ""}], conditions=[{"prefix": "", "digest": page["digest"]}],
+                                       writes=[{"key": "k1", "value": "new"}])
+        self.assertEqual((status, answer["reads"][0]["keys"]), (200, page["keys"]))
+
+    def test_one_moment_under_transactions(self) -> None:
+        self.put({f"account {i}": "100" for i in range(20)} | {"first": "0", "second": "0"})
+
+        def transfer(turn: int) -> None:
+            one, other = random.sample(range(20), 2)
+            status, answer = self.transact(turn % 3, writes=[{"key": f"account {one}", "add": -7},
+                                                             {"key": f"account {other}", "add": 7}])
+            self.assertEqual(status, 200, answer)
+
+        def count_twice(turn: int) -> None:
+            for key in ("first", "second"):
+                self.batch([{"key": key, "add": 1}], turn % 3)
+
+        def check(turn: int) -> None:
+            state = {key: int(value) for key, value in self.state(turn % 3).items()}
+            self.assertIn(state.pop("first") - state.pop("second"), (0, 1))
+            self.assertEqual(sum(state.values()), 2000)
+
+        self.beside([transfer] * 4 + [count_twice], check, 60)
+        self.assertNotEqual(self.state()["first"], "0")
+
+    def test_no_phantoms(self) -> None:
+        def take_a_seat(turn: int) -> None:
+            seats = self.page(prefix="seat/")
+            key = seats["keys"][0]["key"] if len(seats["keys"]) == 3 else f"seat/{random.random()}"
+            write = {"key": key, "delete": True} if len(seats["keys"]) == 3 else {"key": key, "value": ""}
+            status, answer = self.transact(turn % 3, conditions=[{"prefix": "seat/", "digest": seats["digest"]}],
+                                           writes=[write])
+            self.assertIn(status, (200, 412), answer)
+
+        self.beside([take_a_seat] * 4, lambda _: self.assertLessEqual(len(self.state()), 3), 40)
+        self.assertGreater(len(self.state()), 0)
+
+    def test_ranges_in_a_transaction(self) -> None:
+        self.put({"a/1": "x", "a/2": "y", "b": "z"})
+        status, answer = self.transact(conditions=[{"key": "b", "present": True}, {"prefix": "a/", "absent": True}],
+                                       writes=[{"key": "c", "value": "no"}])
+        self.assertEqual((status, answer["conditions"][1], answer["message"]),
+                         (412, {"error": "PreconditionFailed"},
+                          'nothing was done: the range with the prefix "a/" has keys'))
+        for _ in range(2):
+            status, answer = self.transact(
+                request_id="replace", reads=[{"prefix": "a/", "order": "descending", "limit": 1}, {"key": "b"}],
+                conditions=[{"prefix": "a/", "present": True}, {"prefix": "c", "absent": True}],
+                writes=[{"prefix": "a/", "delete": True}, {"key": "a/2", "value": "kept"}])
+            self.assertEqual(status, 200, answer)
+            self.assertEqual((answer["reads"][0]["keys"][0]["value"], answer["reads"][0]["next"]), ("y", "a/2"))
+            self.assertEqual((answer["reads"][1]["value"], answer["writes"][0]), ("z", {"deleted": 1}))
+        self.assertEqual(self.state(), {"a/2": "kept", "b": "z"})
+        for wrong in ({"reads": [{"prefix": "a", "absent": True}]}, {"conditions": [{"prefix": "a"}]},
+                      {"conditions": [{"prefix": "a", "digest": "1"}]}, {"writes": [{"prefix": "a", "value": "x"}]},
+                      {"writes": [{"prefix": "a", "delete": True, "limit": 1}]}, {"reads": [{"key": "a", "limit": 1}]},
+                      {"reads": [{"prefix": "a", "bucket": "b"}]}):
+            self.assertEqual(self.ask("POST", "/v1/transactions", {"namespace": self.space, **wrong})[0], 400, wrong)
+
+    def test_counters(self) -> None:
+        results = self.batch([{"key": "n", "add": 5}, {"key": "n", "add": "-7.25"}, {"key": "text", "value": "five"},
+                              {"key": "text", "add": 1}, {"key": "line", "value": "41\n"}, {"key": "line", "add": 1}])
+        self.assertEqual([each.get("value", each.get("error")) for each in results],
+                         ["5", "-2.25", None, "NotANumber", None, "42"])
+        status, answer = self.transact(writes=[{"key": "n", "add": 1}, {"key": "text", "add": 1}])
+        self.assertEqual((status, answer["error"]), (409, "NotANumber"))
+        self.assertEqual(self.state(), {"n": "-2.25", "text": "five", "line": "42"})
+        for wrong in ({"add": "one"}, {"add": True}, {"add": 1, "value": "1"}, {"add": 1e40}):
+            self.assertEqual(self.transact(writes=[{"key": "n", **wrong}])[0], 400, wrong)
+
+    def test_created_stays(self) -> None:
+        token = self.batch([{"key": "lock", "value": "me", "ttl": "1h"}])[0]["version"]
+        self.put({"lock": "still me"})
+        self.assertEqual(self.batch([{"key": "lock"}])[0]["created"], token)
+        fenced = {"conditions": [{"key": "lock", "created": token}], "writes": [{"key": "data", "value": "x"}]}
+        self.assertEqual(self.transact(0, "", **fenced)[0], 200)
+        self.batch([{"key": "lock", "delete": True}])
+        self.assertEqual(self.transact(0, "", **fenced)[0], 412)
+        self.put({"lock": "another"})
+        self.assertEqual(self.transact(0, "", **fenced)[0], 412)
+        self.assertGreater(self.page(prefix="lock")["keys"][0]["created"], token)
+
+    def test_deletion_by_prefix(self) -> None:
+        for first in (0, 6000):
+            self.put({f"many/{i}": "" for i in range(first, first + 6000)})
+        self.put({"few/1": "", "few/2": "", "fewer": ""})
+        path = f"/v1/kv/{self.space}"
+        self.assertEqual(self.ask("GET", path + "?count=true&consistent=true")[0], 413)
+        self.assertEqual(self.transact(writes=[{"prefix": "many/", "delete": True}])[0], 413)
+        for _ in range(2):
+            self.assertEqual(self.ask("DELETE", path + "?prefix=few/", request_id="once"),
+                             (200, {"deleted": 2, "atomic": True}))
+        self.assertEqual(self.ask("DELETE", path + "?prefix=many/"), (200, {"deleted": 12000, "atomic": False}))
+        self.assertEqual(self.state(), {"fewer": ""})
+        self.assertEqual([self.ask("DELETE", path + query)[0] for query in ("?", "?after=a")], [409, 400])
+
+    def test_a_policy_protects_keys_in_a_range(self) -> None:
+        self.assertEqual(self.ask("POST", "/v1/users", {"name": "ranger"})[0] // 100, 2)
+        status, key = self.ask("POST", "/v1/users/ranger/keys")
+        self.assertEqual(status // 100, 2, key)
+        policy = {"Version": "2012-10-17", "Statement": [
+            {"Effect": "Allow", "Action": "kv:*", "Resource": "*"},
+            {"Effect": "Deny", "Action": ["kv:DeleteValue", "kv:GetValue"], "Resource": "*/secret*"}]}
+        self.assertEqual(self.ask("PUT", "/v1/policies/ranger", policy)[0] // 100, 2)
+        self.assertEqual(self.ask("PUT", "/v1/users/ranger/policies/ranger")[0] // 100, 2)
+        self.put({"open": "1", "secret": "2"})
+        self.user = (key["access_key"], key["secret_key"])
+        path = f"/v1/kv/{self.space}"
+        self.assertEqual(self.ask("GET", path + "?values=true")[0], 403)
+        self.assertEqual(self.transact(reads=[{"prefix": ""}])[0], 403)
+        self.assertEqual(self.transact(writes=[{"key": "secret", "add": 0}])[0], 403)
+        self.assertEqual(self.ask("DELETE", path + "?prefix=")[0], 403)
+        self.assertEqual(self.ask("DELETE", path + "?prefix=o"), (200, {"deleted": 1, "atomic": True}))
+        self.assertEqual([each["key"] for each in self.page(prefix="")["keys"]], ["secret"])
+
+
+if __name__ == "__main__":
+    unittest.main()
