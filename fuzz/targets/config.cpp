@@ -3,6 +3,10 @@
 #include <string>
 
 #include "base/check.h"
+#include "base/text/decimal.h"
+#include "base/text/duration.h"
+#include "base/text/text.h"
+#include "base/text/uri.h"
 #include "fuzz/targets/targets.h"
 #include "server/config/config_file.h"
 
@@ -30,6 +34,23 @@ void config_file(std::string_view input) {
     DRUMLIN_CHECK(shown.ok(), line, shown.to_string());
   }
   DRUMLIN_CHECK(server::describe(again) == server::describe(settings));
+}
+
+// An accepted duration can be shown and read again, and only a bare number depends on the bare unit.
+void duration_text(std::string_view input) {
+  const auto ms = parse_duration_ms(input, 1);
+  const auto bare = parse_unsigned(input);
+  DRUMLIN_CHECK(bare ? ms == bare : ms == parse_duration_ms(input, 1000));
+  DRUMLIN_CHECK(parse_duration_ms(input, 0) == (bare ? std::nullopt : ms));
+  if (ms) DRUMLIN_CHECK(parse_duration_ms(format_duration_ms(*ms), 0) == ms);
+}
+
+// The order of summands does not matter, and a sum is a number in its final form.
+void decimal_text(std::string_view input) {
+  const auto [a, b] = cut(input, '|');
+  const auto sum = add_decimals(a, b);
+  DRUMLIN_CHECK(sum == add_decimals(b, a));
+  if (sum) DRUMLIN_CHECK(add_decimals(*sum, "0") == sum);
 }
 
 }  // namespace drumlin::fuzz

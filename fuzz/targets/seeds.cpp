@@ -593,6 +593,9 @@ void sessions(Seeds& seeds) {
   seeds.add("web_token", "keys", "\x02"s + std::string(oidc::test::kKeys));
   seeds.add("cookies", "several", "a=b; s=\"c=\" ;d\ns2=e");
   seeds.add("cookies", "twice", "s=a\ns=b");
+  seeds.add("duration_text", "units", "7d2h1m1.5s20ms");
+  seeds.add("decimal_text", "fraction", "-12.50e3|+0.125");
+  seeds.add("duration_text", "bare", "900000");
   seeds.add("audit_lines", "escapes", "\x07\x03key\x05\"\\\n\xff\x01,\"seq\":1");
   std::string lines;
   audit::Position position;

@@ -31,6 +31,8 @@ std::span<const Named> all_targets() {
       {"superblock_content", superblock_content},
       {"salvage", salvage},
       {"config_file", config_file},
+      {"duration_text", duration_text},
+      {"decimal_text", decimal_text},
       {"admin_api", admin_api},
       {"operations_json", operations_json},
       {"tls_files", tls_files},

@@ -32,7 +32,7 @@ struct CommonParameter {
   std::string_view advice;
 };
 constexpr std::string_view kTtlAdvice =
-    "a time to live is ?ttl=MILLISECONDS of PUT or PATCH of a key, or the field \"ttl\" of a write";
+    "a time to live is ?ttl=DURATION of PUT or PATCH of a key, or the field \"ttl\" of a write";
 constexpr CommonParameter kCommonParameters[] = {
     {"ttl", "ttl* *ttl expir* timetolive", false, kTtlAdvice},
     {"ttl", "exp ex px maxage lifetime lease", true, kTtlAdvice},
@@ -45,7 +45,7 @@ constexpr CommonParameter kCommonParameters[] = {
      "send the header x-drumlin-request-id"},
     {"prefix", "recursive recurse", false, "only lists of keys, buckets and changes have a prefix"},
     {"limit", "after", false, "this answer has no pages"},
-    {"wait", "watch", false, "/v1/changes and /v1/watch wait for changes"},
+    {"wait", "watch", false, "/v1/changes, /v1/watch and a GET of a key wait for changes"},
     {"namespace", "bucket", true, "name it in the path, or in the JSON body"},
     {"name", "explain value contenttype accesskey secretkey", true,
      "send it in the body or as a header, as the manual says"},
@@ -124,10 +124,20 @@ Status check_own_header(const Route& route, const http::Headers& all, const http
     if (!header.value.empty() && header.value == all.get(header.name)) return {};
     return bad_request("send x-drumlin-request-id once, and not empty");
   }
+  const bool takes_created = route.is(Route::kConditional) && route.is(Route::kBindsId);
+  if (takes_created && http::iequals(header.name, kIfCreatedHeader)) {
+    if (header.value == all.get(header.name)) return {};
+    return bad_request("send X-Drumlin-If-Created once");
+  }
   const std::string start = fmt::format("this request takes no header {}", header.name);
   const std::string sent = simplified(header.name.substr(kOwnHeaders.size()));
   if (!takes_id && resembles(sent, "request-id"))
     return bad_request(start + ": an id is for writes of keys, users and configuration");
+  if (resembles(sent, "if-created")) {
+    return bad_request(start +
+                       ": X-Drumlin-If-Created is for PUT, PATCH and DELETE of a key, and "
+                       "operations have the field \"created\"");
+  }
   const CommonParameter* const common = find_common_parameter(sent, /*writes=*/true);
   if (common != nullptr) return bad_request(fmt::format("{}: {}", start, common->advice));
   return bad_request(start + (takes_id ? "; known: x-drumlin-request-id" : ": remove it"));

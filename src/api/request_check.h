@@ -12,6 +12,8 @@
 
 namespace drumlin::api {
 
+inline constexpr std::string_view kIfCreatedHeader = "X-Drumlin-If-Created";
+
 struct CheckedRequest {
   const Route* route = nullptr;  // the result of nearest_route(); may be null
   std::string body;              // of a route with kSmallBody

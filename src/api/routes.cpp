@@ -51,7 +51,7 @@ constexpr Permission kMayChangeUsers{"admin:ManageUsers"};
 // clang-format off
 constexpr Route kRoutes[] = {
     {"GET HEAD", "/v1/kv/*/** /v1/kv//**", {"kv:GetValue"},
-     {get_value, "GetValue", parse_kv_path}, "", kConditional},
+     {get_value, "GetValue", parse_kv_path}, "wait", kConditional},
     {"PUT", "/v1/kv/*/** /v1/kv//**", {"kv:PutValue"},
      {put_value, "PutValue", parse_kv_path}, "ttl", kConditional | kOwnBody | kBindsId},
     {"PATCH", "/v1/kv/*/** /v1/kv//**", {"kv:PutValue"},
@@ -66,27 +66,47 @@ constexpr Route kRoutes[] = {
     {"GET HEAD", "/v1/kv /v1/kv/", {"kv:ListNamespaces"},
      {list_namespaces, "ListNamespaces"}, "prefix after limit", kStrict},
     {"GET HEAD", "/v1/kv/*", {"kv:ListKeys"}, {list_keys, "ListKeys", parse_kv_path},
-     "prefix after before limit values format count", kStrict | kNeedsQuery},
+     "prefix after before delimiter order limit values format count consistent cursor", kStrict | kNeedsQuery},
     {"GET HEAD", "/v1/kv/*", {"kv:GetNamespace"}, {show_namespace, "GetNamespace", parse_kv_path}},
     {"PUT", "/v1/kv/*", {"kv:CreateNamespace"},
      {create_namespace, "CreateNamespace", parse_kv_path}, "partitions", kStrict | kKeepsAnswer},
+    {"DELETE", "/v1/kv/*", {"kv:DeleteValue"}, {delete_keys, "DeleteKeys", parse_kv_path},
+     "prefix", kStrict | kNeedsQuery | kBindsId},
     {"DELETE", "/v1/kv/*", {"kv:DeleteNamespace"},
      {delete_namespace, "DeleteNamespace", parse_kv_path}, "", kStrict | kKeepsAnswer},
+    // For generated clients, in which a path and a method can have only one meaning.
+    {"GET HEAD", "/v1/namespaces/{name}", {"kv:GetNamespace"},
+     {show_namespace, "GetNamespace", parse_namespace_path}, "", kStrict},
+    {"DELETE", "/v1/namespaces/{name}", {"kv:DeleteNamespace"},
+     {delete_namespace, "DeleteNamespace", parse_namespace_path}, "", kStrict | kKeepsAnswer},
 
     {"GET", "/v1/changes", kMayWatch, {get_changes, "Changes"},
-     "bucket namespace prefix kinds* after before limit wait", kStrict},
+     "bucket namespace prefix kinds* after before values format limit wait", kStrict},
     {"GET", "/v1/watch", kMayWatch, {watch_changes, "Changes"},
-     "bucket namespace prefix kinds* after before", kStrict | kStream},
+     "bucket namespace prefix kinds* after before values", kStrict | kStream},
     {"GET", "/v1/consumers /v1/consumers/ /v1/consumers//**", kMayConsume,
      {list_consumers, "Consumers"}, "bucket namespace", kStrict},
     {"PUT", "/v1/consumers/* /v1/consumers/*/", kMayConsume,
-     {put_consumer, "Consumers", check_group}, "bucket namespace prefix", kStrict | kKeepsAnswer},
+     {put_consumer, "Consumers", check_group}, "bucket namespace prefix max_attempts",
+     kStrict | kKeepsAnswer},
     {"DELETE", "/v1/consumers/* /v1/consumers/*/", kMayConsume,
      {delete_consumer, "Consumers", check_group}, "bucket namespace", kStrict | kKeepsAnswer},
     {"POST", "/v1/consumers/*/pull", kMayConsume, {pull_group, "Consumers", check_group},
-     "bucket namespace limit wait lease before", kStrict},
+     "bucket namespace format limit wait lease before values", kStrict},
     {"POST", "/v1/consumers/*/ack", kMayConsume, {ack_group, "Consumers", check_group},
      "bucket namespace receipt", kStrict | kKeepsAnswer},
+    {"POST", "/v1/consumers/*/extend", kMayConsume, {extend_lease, "Consumers", check_group},
+     "bucket namespace receipt lease", kStrict | kKeepsAnswer},
+    {"POST", "/v1/consumers/*/release", kMayConsume, {release_lease, "Consumers", check_group},
+     "bucket namespace receipt delay error", kStrict | kKeepsAnswer},
+    {"GET", "/v1/consumers/*/undelivered", kMayConsume, {list_set_aside, "Consumers", check_group},
+     "bucket namespace after id before values", kStrict},
+    {"POST", "/v1/consumers/*/undelivered", kMayConsume,
+     {resend_set_aside, "Consumers", check_group}, "bucket namespace after id",
+     kStrict | kKeepsAnswer},
+    {"DELETE", "/v1/consumers/*/undelivered", kMayConsume,
+     {discard_set_aside, "Consumers", check_group}, "bucket namespace after id",
+     kStrict | kKeepsAnswer},
     {"GET", "/v1/search", kMaySearch, {search_objects, "Search"},
      "bucket namespace where* order prefix limit after", kStrict},
     {"GET", "/v1/indexes /v1/indexes/", kMaySearch, {list_indexes, "Search"},
@@ -315,11 +335,25 @@ bool Route::repeats(std::string_view parameter) const {
   return has_word(parameters, std::string(parameter) + "*");
 }
 
+namespace {
+
+// A bare "?" makes a list of all keys, but no deletion of them.
+bool lacks_query(const Route& route, std::string_view target) {
+  const auto [path, query] = cut(target, '?');
+  return route.is(kNeedsQuery) && (path == target || (query.empty() && route.methods == "DELETE"));
+}
+
+}  // namespace
+
+std::span<const Route> route_table() {
+  return kRoutes;
+}
+
 RouteMatch match_route(std::string_view method, std::string_view target) {
   const std::string_view path = cut(target, '?').first;
   RouteMatch out = match_path(path);
   for (const Route* route = out.route; route != std::end(kRoutes); ++route) {
-    if (route->paths != out.route->paths || (route->is(kNeedsQuery) && path == target)) continue;
+    if (route->paths != out.route->paths || lacks_query(*route, target)) continue;
     if (route->methods == "*" || has_word(route->methods, method))
       return {route, true, std::move(out.names)};
   }
@@ -332,6 +366,7 @@ const Route* nearest_route(const http::RequestHead& request) {
   const std::string_view path = cut(request.target, '?').first;
   for (const Route& route : kRoutes) {
     if (route.is(kFallback)) break;
+    if (lacks_query(route, request.target)) continue;
     if (has_word(route.methods, method) && nearly_matches(pattern_of(route), path)) return &route;
   }
   return nullptr;

@@ -39,8 +39,8 @@ class Merger {
     }
   }
 
-  Merged run(size_t limit, bool divide) && {
-    while (out_.changes.size() < limit) {
+  Merged run(size_t limit, uint64_t max_object_bytes, bool divide) && {
+    while (out_.changes.size() < limit && object_bytes_ < max_object_bytes) {
       Entry* const head = earliest();
       if (head == nullptr) break;
       Entry* const due = position_.ahead.size() < kMaxAhead ? due_before(*head) : nullptr;
@@ -150,6 +150,8 @@ class Merger {
   void take(Entry& entry) {
     if (entry.taken) return;
     out_.changes.insert(out_.changes.end(), entry.changes.begin(), entry.changes.end());
+    for (const Change& change : entry.changes)
+      object_bytes_ += change.event->size;
     if (partitions_[entry.partition].head() != &entry)
       position_.ahead.emplace(entry.partition, entry.index());
     entry.taken = true;
@@ -172,6 +174,7 @@ class Merger {
   std::vector<Partition> partitions_;
   std::map<std::string_view, std::vector<Entry*>> transactions_;  // by id
   size_t entries_ = 0;
+  uint64_t object_bytes_ = 0;  // of the changes taken
   Entry* alone_ = nullptr;
   Merged out_;
 };
@@ -179,10 +182,10 @@ class Merger {
 }  // namespace
 
 Merged merge(std::span<const PartitionChanges> partitions, std::span<const uint32_t> shards,
-             size_t limit, bool divide, Position& position) {
+             size_t limit, bool divide, Position& position, uint64_t max_object_bytes) {
   DRUMLIN_CHECK_EQ(partitions.size(), position.delivered.size());
   DRUMLIN_CHECK_EQ(partitions.size(), shards.size());
-  return Merger(partitions, shards, position).run(limit, divide);
+  return Merger(partitions, shards, position).run(limit, max_object_bytes, divide);
 }
 
 }  // namespace drumlin::feed

@@ -28,8 +28,8 @@ struct Merged {
 // Takes `limit` changes, or more to complete an entry or a transaction, the earliest first, and
 // advances the position past them. `shards` has the shard of each partition. Stops at a transaction
 // that may continue in a partition that has `more`, unless the caller cannot read further and sets
-// `divide`.
+// `divide`. Takes fewer than `limit` once their objects have `max_object_bytes` together.
 Merged merge(std::span<const PartitionChanges> partitions, std::span<const uint32_t> shards,
-             size_t limit, bool divide, Position& position);
+             size_t limit, bool divide, Position& position, uint64_t max_object_bytes = UINT64_MAX);
 
 }  // namespace drumlin::feed

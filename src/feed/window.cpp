@@ -6,6 +6,13 @@
 #include "base/check.h"
 
 namespace drumlin::feed {
+namespace {
+
+size_t value_bytes_of(const Change& change) {
+  return change.event->value ? change.event->value->size() : 0;
+}
+
+}  // namespace
 
 PartitionChanges changes_in(shard::ReadFeedReply reply) {
   PartitionChanges out;
@@ -32,6 +39,7 @@ void PartitionChanges::append(PartitionChanges later) {
 
 void Window::begin(uint64_t from, uint64_t open, shard::Eras eras) {
   changes_.clear();
+  value_bytes_ = 0;
   eras_ = std::move(eras);
   from_ = through_ = from;
   open_ = open;
@@ -40,16 +48,19 @@ void Window::begin(uint64_t from, uint64_t open, shard::Eras eras) {
 
 void Window::add(shard::ReadFeedReply reply) {
   PartitionChanges fetched = changes_in(std::move(reply));
-  std::move(fetched.changes.begin(), fetched.changes.end(), std::back_inserter(changes_));
+  for (Change& change : fetched.changes) {
+    value_bytes_ += value_bytes_of(change);
+    changes_.push_back(std::move(change));
+  }
   eras_.extend(fetched.eras);
   if (fetched.through >= through_) {
     through_ = fetched.through;
     open_ = fetched.open;
   }
-  while (changes_.size() > kMaxChanges) {
+  while (changes_.size() > kMaxChanges || value_bytes_ > kMaxValueBytes) {
     from_ = changes_.front().index;
-    while (!changes_.empty() && changes_.front().index == from_)
-      changes_.pop_front();
+    for (; !changes_.empty() && changes_.front().index == from_; changes_.pop_front())
+      value_bytes_ -= value_bytes_of(changes_.front());
   }
   eras_ = eras_.from(from_);
 }

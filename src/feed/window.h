@@ -38,6 +38,7 @@ struct PartitionChanges {
 class Window {
  public:
   static constexpr size_t kMaxChanges = 2000;
+  static constexpr size_t kMaxValueBytes = 1 << 20;  // in all of its events
 
   // Empties the window and starts it at the entry `from`. Before the first call it covers nothing.
   // `open` and `eras`: as in ReadFeedReply.
@@ -56,6 +57,7 @@ class Window {
 
  private:
   std::deque<Change> changes_;
+  size_t value_bytes_ = 0;  // in changes_
   uint64_t from_ = 0;
   uint64_t through_ = 0;
   uint64_t open_ = 0;

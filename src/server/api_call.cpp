@@ -16,6 +16,7 @@ namespace {
 
 constexpr int kInterrupted = 130;  // as shells have it
 constexpr Duration kAnswerTime = 20s;
+constexpr size_t kMaxAnswerBytes = 512U << 20;  // the values of a transaction, escaped as JSON
 
 Code code_of(int status) {
   if (status == 400) return Code::kInvalidArgument;
@@ -57,7 +58,7 @@ Result<ApiAnswer> call_api(Runtime& runtime, const Settings& settings, std::stri
   head.headers = headers;
   // Exceed the server's timeout, so that its error arrives.
   const Duration timeout = settings.config.limits.request_timeout + kAnswerTime;
-  DRUMLIN_ASSIGN(auto sent, api.send(std::move(head), body, timeout, 16u << 20));
+  DRUMLIN_ASSIGN(auto sent, api.send(std::move(head), body, timeout, kMaxAnswerBytes));
   if (!sent.response.ok()) return no_answer(sent.response.status(), node.endpoint, settings);
   const int status = sent.response->head.status;
   std::string& answer = sent.response->body;

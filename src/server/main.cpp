@@ -1,8 +1,10 @@
 // drumlin: the daemon and the admin commands. Only this file and cli/ use CLI11: they declare the
 // commands, and pass the arguments to the files that do the work.
 #include <CLI/CLI.hpp>
+#include <algorithm>
 #include <cstdio>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "minio/start.h"
@@ -216,6 +218,11 @@ int main(int argc, char** argv) {
 
   const ResolvedCommand at = resolve_command(app, argc, argv);
   if (!at.unknown.empty()) return report_unknown_command(at);
+  if (at.path == "drumlin kv lock") {
+    char** const dashes = std::find(argv, argv + argc, std::string_view("--"));
+    args.after_dashes.assign(std::min(dashes + 1, argv + argc), argv + argc);
+    argc = static_cast<int>(dashes - argv);
+  }
   try {
     app.parse(argc, argv);
   } catch (const CLI::RequiredError& e) {

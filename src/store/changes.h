@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <vector>
@@ -36,6 +37,8 @@ struct ReadChanges {
   std::optional<feed::Position> after;
   size_t limit = 1000;
   Duration wait{};  // for the first change
+  // The answer also ends once the objects of its changes have this size together.
+  uint64_t max_object_bytes = UINT64_MAX;
 };
 
 }  // namespace drumlin::store

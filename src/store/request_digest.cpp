@@ -28,6 +28,7 @@ shard::RequestDigest digest_of(const IdentifiedWrite& write, const shard::Precon
   // Without them the digest is that of earlier releases: a retry may span an upgrade.
   for (const std::string& tag : when.other_than)
     writer.bytes(tag);
+  if (when.created) writer.bytes("created " + std::to_string(*when.created));
   const Sha256Digest digest = sha256(all);
   Reader reader(as_view(digest));
   shard::RequestDigest out;

@@ -152,5 +152,22 @@ TEST(Window, ForgetsTheOldestChangesButNeverAPartOfAnEntry) {
   EXPECT_EQ(fetched.changes[2].index, first + 1);
 }
 
+TEST(Window, BoundsTheBytesOfValues) {
+  constexpr size_t kValueBytes = 2048;
+  constexpr uint64_t kRoom = Window::kMaxValueBytes / kValueBytes;
+  Window window;
+  for (int round = 0; round < 2; ++round) {
+    window.begin(0);
+    shard::ReadFeedReply reply;
+    for (reply.through = 0; reply.through < kRoom + 10;) {
+      reply.items.push_back({++reply.through, {}});
+      reply.items.back().event.value = std::string(kValueBytes, 'x');
+    }
+    window.add(reply);
+    EXPECT_FALSE(window.covers(9));
+    EXPECT_TRUE(window.covers(10));
+  }
+}
+
 }  // namespace
 }  // namespace drumlin::feed

@@ -51,7 +51,8 @@ void KeyModel::remove(const Place& place) {
   const Value* const old = find(place);
   // With versioning, even an absent key gets a delete marker.
   if (old != nullptr || place.store == kVersioned)
-    changes(place.store)[place.key].push_back({"deleted", 0, old != nullptr ? old->version : 0});
+    changes(place.store)[place.key].push_back(
+        old != nullptr ? Change{"deleted", 0, old->version, old->created} : Change{"deleted"});
   stores_.at(place.store).erase(place.key);
 }
 
@@ -64,11 +65,14 @@ void KeyModel::apply(std::span<const Operation> operations, std::span<const uint
     if (op.kind == Kind::kDelete) removed.insert(op.place);
     if (op.kind == Kind::kMove) removed.insert(op.source);
     if (op.kind == Kind::kDelete || op.kind == Kind::kCheck) continue;
-    written.emplace(op.place, value_after(op)).first->second.version = versions[i];
     const Value* const old = find(op.place);
+    Value& value = written.emplace(op.place, value_after(op)).first->second;
+    value.version = versions[i];
+    value.created = old != nullptr ? old->created : versions[i];
     const bool in_place = op.kind == Kind::kDescribe && op.place.store != kVersioned;
-    changes(op.place.store)[op.place.key].push_back(
-        {in_place ? "described" : "written", versions[i], old != nullptr ? old->version : 0});
+    changes(op.place.store)[op.place.key].push_back({in_place ? "described" : "written",
+                                                     versions[i], old != nullptr ? old->version : 0,
+                                                     value.created, value.bytes});
   }
   for (const Place& place : removed) {
     if (!written.contains(place)) remove(place);

@@ -32,6 +32,7 @@ class KeyModel {
     std::optional<std::string> s = {};
     std::optional<std::string> colour = {};  // metadata
     uint64_t version = 0;
+    uint64_t created = 0;  // the version of the write that found the key absent
   };
   struct Operation {
     enum class Kind : uint8_t { kCheck, kPut, kDelete, kCopy, kMove, kDescribe };
@@ -50,6 +51,8 @@ class KeyModel {
     std::string_view kind;  // as in docs/CHANGES.md
     uint64_t version = 0;   // 0: of a deletion
     uint64_t before = 0;    // 0: the key was absent
+    uint64_t created = 0;
+    std::string bytes = {};
   };
 
   // An index's field: a number or a string.

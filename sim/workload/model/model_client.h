@@ -23,6 +23,8 @@ inline constexpr std::array<std::string_view, 4> kModelStores = {"model", "model
 // Some are prefixes of others, as keys and as terms of indexes.
 inline constexpr std::array<std::string_view, 6> kModelKeys = {"a", "a/1", "a/2", "b", "b/1", "c"};
 inline constexpr std::array<std::string_view, 4> kModelWords = {"blue", "red", "redder", "rose"};
+// A change keeps a value up to this size (docs/CHANGES.md).
+inline constexpr size_t kMaxBytesInChange = 2048;
 
 // What outlasts one client's connections.
 class ModelState {
@@ -93,6 +95,8 @@ class ModelClient {
   void search(Store store);
   bool follow(Store store);
   void check_change(Store store, const boost::json::object& change);
+  void check_change_value(const KeyModel::Change& expected, bool is_last,
+                          const boost::json::object& change);
 
   const Plan& plan_;
   Cluster& cluster_;

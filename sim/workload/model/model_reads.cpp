@@ -215,12 +215,32 @@ void ModelClient::check_change(Store store, const boost::json::object& change) {
   if (!require(of_key != pending.end(), "a change that was not made, or comes twice")) return;
   const KeyModel::Change expected = of_key->second.front();
   of_key->second.pop_front();
-  if (of_key->second.empty()) pending.erase(of_key);
+  const bool is_last = of_key->second.empty();
+  if (is_last) pending.erase(of_key);
   const uint64_t before = change.contains("before") ? number_at(change.at("before"), "version") : 0;
   require(text_at(change, "change") == expected.kind && before == expected.before &&
               (expected.version == 0 || number_at(change, "version") == expected.version),
           fmt::format("the next change of {} is \"{}\", from version {} to {}",
                       text_at(change, "key"), expected.kind, expected.before, expected.version));
+  if (store == KeyModel::kNamespace) check_change_value(expected, is_last, change);
+}
+
+// A shard below feature level 15 records neither `created` nor values.
+void ModelClient::check_change_value(const KeyModel::Change& expected, bool is_last,
+                                     const boost::json::object& change) {
+  if (plan_.old_nodes == 0) {
+    require(change.contains("created") && number_at(change, "created") == expected.created,
+            fmt::format("the key of a change was created at version {}", expected.created));
+  }
+  if (expected.kind == "deleted") {
+    require(!change.contains("value") && !change.contains("superseded"), "a deletion has a value");
+  } else if (change.contains("superseded")) {
+    const bool kept = change.contains("created") && expected.bytes.size() <= kMaxBytesInChange;
+    require(!is_last && !kept, "a change lacks its value");
+  } else {
+    require(change.contains("value") && text_at(change, "value") == expected.bytes,
+            "a change has another value than was written");
+  }
 }
 
 // True if no change is outstanding.
@@ -228,6 +248,7 @@ bool ModelClient::follow(Store store) {
   std::string& cursor = state_.cursors.at(store);
   std::string target = fmt::format("/v1/changes?{}&before=true&limit={}", parameter_of(store),
                                    rng().chance(1, 4) ? 3 : 1000);
+  if (store == KeyModel::kNamespace) target += "&values=true";
   if (cursor.empty()) {
     // A transaction that has been answered may finish after a first cursor. Reads wait for it.
     for (const std::string_view key : kModelKeys)

@@ -71,6 +71,7 @@ json::object change_json(std::string_view bucket, const feed::Change& change, bo
                    {"time", rfc3339(event.time)},
                    {"by", observe::json_safe(event.by.user)},
                    {"means", means_name(event.by.means)}};
+  if (event.created != 0) out["created"] = event.created;
   if (!event.etag.empty()) out["etag"] = event.etag;
   // Values have no ETag.
   if (!event.etag.empty() || event.what == ChangeKind::kWritten) out["size"] = event.size;

@@ -10,7 +10,10 @@
 #include "api/bucket_query.h"
 #include "api/caller.h"
 #include "api/changes/change_json.h"
+#include "api/changes/change_page.h"
+#include "api/changes/change_values.h"
 #include "api/changes/watch_stream.h"
+#include "base/text/duration.h"
 #include "base/text/text.h"
 #include "base/text/uri.h"
 #include "feed/position.h"
@@ -22,20 +25,21 @@ namespace {
 namespace json = boost::json;
 
 constexpr size_t kMaxChanges = 1000;
-constexpr uint64_t kMaxPollSeconds = 60;
+constexpr uint64_t kPageValueBytes = 4 << 20;  // a page with values ends once it has this many
 // At this interval a stream checks for a shutdown, and whether the caller may still read.
 constexpr Duration kStep = 1s;
 constexpr Duration kHeartbeat = 10s;
 constexpr int kMaxFailedSteps = 30;  // steps that may fail in a row
 constexpr std::string_view kSharedParameters =
     "known: bucket=B or namespace=N, prefix=P, kinds=written,deleted,described,tagged,acl,locked,"
-    "version-deleted, after=CURSOR and before=true";
+    "version-deleted, after=CURSOR, before=true and values=true";
 
 // What a client asks to follow.
 struct Subscription {
   store::ReadChanges read;
   std::vector<shard::Event::What> kinds;  // empty: all
   bool before = false;
+  bool values = false;
   Duration wait{};
 };
 
@@ -66,7 +70,7 @@ std::optional<Subscription> parse_subscription(const KvCall& call, bool pulls) {
     return std::nullopt;
   };
   const std::string known = std::string(kSharedParameters) +
-                            (pulls ? ", limit=N (1 to 1000) and wait=SECONDS (up to 60)" : "");
+                            (pulls ? ", limit=N (1 to 1000) and wait=DURATION (up to 60s)" : "");
   const auto query = parse_query(cut(call.exchange.head().target, '?').second);
   if (!query)
     return refuse("the query has a \"%\" without two hexadecimal digits: write %25 for it");
@@ -75,6 +79,7 @@ std::optional<Subscription> parse_subscription(const KvCall& call, bool pulls) {
   bool named = false;
   for (const auto& [name, value] : *query) {
     const uint64_t number = parse_unsigned(value).value_or(UINT64_MAX);
+    const uint64_t ms = parse_duration_ms(value, 1000).value_or(UINT64_MAX);
     if (name == "bucket" || name == "namespace") {
       if (named || value.empty()) return refuse("wanted: one bucket=B or namespace=N");
       named = true;
@@ -83,19 +88,26 @@ std::optional<Subscription> parse_subscription(const KvCall& call, bool pulls) {
       out.read.prefix = value;
     } else if (name == "after") {
       if (!read_cursor(call, value, out)) return std::nullopt;
+    } else if (name == "format") {
+      if (!check_page_format(call.exchange)) return std::nullopt;
     } else if (name == "kinds") {
       if (!read_kinds(value, out.kinds)) return refuse(known);
     } else if (name == "before" && (value == "true" || value == "false")) {
       out.before = value == "true";
+    } else if (name == "values" && (value == "true" || value == "false")) {
+      out.values = value == "true";
     } else if (pulls && name == "limit" && number >= 1 && number <= kMaxChanges) {
       out.read.limit = number;
-    } else if (pulls && name == "wait" && number <= kMaxPollSeconds) {
-      out.wait = std::chrono::seconds(number);
+    } else if (pulls && name == "wait" && ms <= kMaxWaitMs) {
+      out.wait = std::chrono::milliseconds(ms);
     } else {
       return refuse(known);
     }
   }
   if (!named) return refuse("wanted: bucket=B or namespace=N. " + known);
+  if (out.values && !shard::is_namespace(out.read.bucket))
+    return refuse(std::string(kValuesNeedNamespace));
+  if (out.values) out.read.max_object_bytes = kPageValueBytes;
   return out;
 }
 
@@ -122,41 +134,75 @@ bool wanted(const Subscription& subscription, const feed::Change& change) {
              subscription.kinds.end();
 }
 
-std::string line_of(const Subscription& subscription, const feed::Change& change) {
-  return json::serialize(change_json(subscription.read.bucket, change, subscription.before));
+// Calls `send(change, json)` for the changes that the subscription wants, until it fails.
+template <typename Send>
+Status send_changes(const KvCall& call, const Subscription& subscription, store::Changes& page,
+                    Send send) {
+  const std::string& bucket = subscription.read.bucket;
+  std::erase_if(page.changes,
+                [&](const feed::Change& change) { return !wanted(subscription, change); });
+  if (subscription.values) DRUMLIN_TRY(may_read_values(call, bucket, page.owner, page.changes));
+  for (size_t i = 0; i < page.changes.size(); ++i) {
+    json::object line = change_json(bucket, page.changes[i], subscription.before);
+    if (subscription.values) DRUMLIN_TRY(add_value(call, bucket, page.changes, i, line));
+    DRUMLIN_TRY(send(page.changes[i], line));
+  }
+  return {};
 }
 
 // Responds when a change matches the subscription, or the wait is over.
-void pull(const KvCall& call, Watchers::Member& watcher, Subscription subscription) {
+void pull(KvCall& call, Watchers::Member& watcher, Subscription subscription) {
   const Instant deadline = after(call.runtime.clock(), subscription.wait);
-  std::string lines;
+  ChangePage page(call.exchange);
   for (;;) {
     const Instant now = call.runtime.clock().now();
     const Duration left = std::max(deadline - now, Duration(0));
-    const auto changes = next(watcher, subscription, std::min(left, kStep));
+    auto changes = next(watcher, subscription, std::min(left, kStep));
     if (!changes.ok()) return refuse(call, subscription, changes.status());
+    if (subscription.values && left > Duration(0) && !changes->changes.empty()) {
+      const Status valid = call.refresh_caller();
+      if (!valid.ok()) return refuse_caller(call.exchange, valid, /*metrics_token_would_do=*/false);
+    }
     const bool began = !subscription.read.after.has_value();
     subscription.read.after = changes->position;
-    for (const feed::Change& change : changes->changes) {
-      if (wanted(subscription, change)) lines += line_of(subscription, change) + "\n";
-    }
+    const Status sent =
+        send_changes(call, subscription, *changes,
+                     [&](const feed::Change&, const json::object& line) { return page.add(line); });
+    if (!sent.ok()) return page.fail(sent);
+    const bool waits = changes->changes.empty() && !changes->gap && left > Duration(0) &&
+                       !call.exchange.stopping() && !began;
+    if (waits) continue;
     json::object last{{"next", feed::to_text(changes->position)}};
     if (changes->gap) last["missed"] = true;
-    const bool waits =
-        lines.empty() && !changes->gap && left > Duration(0) && !call.exchange.stopping() && !began;
-    if (waits) continue;
-    return answer(call.exchange, 200, "application/jsonl", lines + json::serialize(last) + "\n");
+    return page.finish(last);
   }
 }
 
-// Returns false if the caller's key is no longer valid. The store checks permissions on each read.
-bool refresh_caller(KvCall& call) {
-  const auto now =
-      find_caller(call.exchange, call.settings, call.authenticator,
-                  after(call.runtime.clock(), call.settings.request_timeout), call.note);
-  if (!now.ok()) return !now.is(Code::kNotFound) && !now.is(Code::kPermissionDenied);
-  call.who = now->who;
-  return true;
+// Adds the page's changes to the stream, which is flushed whenever it has buffered many bytes.
+Status stream_changes(const KvCall& call, const Subscription& subscription, store::Changes& page,
+                      WatchStream& stream) {
+  size_t buffered = 0;
+  if (page.gap) stream.add("missed", "{\"missed\":true}");
+  // It flushes before an event, since the last one of a page is sent together with the cursor.
+  return send_changes(call, subscription, page,
+                      [&](const feed::Change& change, const json::object& line) {
+                        if (buffered >= kMaxBufferedChangeBytes) {
+                          if (!stream.flush()) return Status(Code::kClosed, "the client is gone");
+                          buffered = 0;
+                        }
+                        const std::string text = json::serialize(line);
+                        buffered += text.size();
+                        stream.add(kind_name(change.event->what), text);
+                        return Status();
+                      });
+}
+
+void end_stream(WatchStream& stream, const Status& why, const feed::Position& cursor) {
+  const json::object end{{"error", words_of(why.code()).code},
+                         {"message", observe::json_safe(why.message())}};
+  stream.add("end", json::serialize(end));
+  stream.add_cursor(feed::to_text(cursor));
+  if (stream.flush()) stream.finish();
 }
 
 void watch(KvCall& call, Watchers::Member& watcher, Subscription subscription) {
@@ -166,38 +212,30 @@ void watch(KvCall& call, Watchers::Member& watcher, Subscription subscription) {
   if (!answer.ok()) return refuse(call, subscription, answer.status());
   const auto stream = WatchStream::open(call);
   if (stream == nullptr) return;
+  std::optional<feed::Position>& cursor = subscription.read.after;
+  if (!cursor) cursor = answer->position;
   Instant sent = call.runtime.clock().now() - kHeartbeat;
   int failures = 0;
   for (;;) {
     const Instant now = call.runtime.clock().now();
     if (answer.ok()) {
       failures = 0;
-      subscription.read.after = answer->position;
-      bool any = answer->gap;
-      if (answer->gap) stream->add("missed", "{\"missed\":true}");
-      for (const feed::Change& change : answer->changes) {
-        if (!wanted(subscription, change)) continue;
-        stream->add(kind_name(change.event->what), line_of(subscription, change));
-        any = true;
-      }
-      if (any || now - sent >= kHeartbeat) {
-        stream->add_cursor(feed::to_text(answer->position));
+      // A part of the page may have been sent, so repeating it here would send changes twice.
+      const Status streamed = stream_changes(call, subscription, *answer, *stream);
+      if (!streamed.ok()) return end_stream(*stream, streamed, *cursor);
+      cursor = answer->position;
+      if (answer->gap || !answer->changes.empty() || now - sent >= kHeartbeat) {
+        stream->add_cursor(feed::to_text(*cursor));
         sent = now;
       }
     } else {
       const bool transient = !answer.is(Code::kNotFound) && !answer.is(Code::kPermissionDenied);
-      if (!transient || ++failures > kMaxFailedSteps) {
-        const json::object end{{"error", words_of(answer.code()).code},
-                               {"message", observe::json_safe(answer.status().message())}};
-        stream->add("end", json::serialize(end));
-        stream->add_cursor(feed::to_text(*subscription.read.after));
-        if (!stream->flush()) return;
-        break;
-      }
+      if (!transient || ++failures > kMaxFailedSteps)
+        return end_stream(*stream, answer.status(), *cursor);
       (void)call.runtime.sleep_for(kStep / 4);
     }
     if (!stream->flush()) return;  // the client is gone
-    if (call.exchange.stopping() || !refresh_caller(call)) break;
+    if (call.exchange.stopping() || !call.refresh_caller().ok()) break;
     answer = next(watcher, subscription, kStep);
   }
   stream->finish();
@@ -214,8 +252,9 @@ Watchers::Member join_watchers(const KvCall& call, const Subscription& subscript
 void get_changes(const KvCall& call) {
   auto subscription = parse_subscription(call, /*pulls=*/true);
   if (!subscription) return;
-  Watchers::Member watcher = join_watchers(call, *subscription);
-  pull(call, watcher, std::move(*subscription));
+  KvCall current = call;  // refresh_caller() updates it
+  Watchers::Member watcher = join_watchers(current, *subscription);
+  pull(current, watcher, std::move(*subscription));
 }
 
 void watch_changes(const KvCall& call) {

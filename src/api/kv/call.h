@@ -29,6 +29,7 @@ inline std::string quoted(std::string_view text) {
   return "\"" + std::string(text) + "\"";
 }
 inline constexpr uint64_t kMaxTtlMs = 3'153'600'000'000;  // a hundred years
+inline constexpr uint64_t kMaxWaitMs = 60'000;            // of a request with `wait`
 // The largest object that any frontend can write as one message.
 inline constexpr uint64_t kMaxObjectBytes = 8 << 20;
 
@@ -38,6 +39,7 @@ struct KvCall {
   const Settings& settings;
   identity::Authenticator& authenticator;
   Watchers& watchers;
+  KeyWaiters& key_waiters;
   http::Exchange& exchange;
   RequestNote& note;
   const Permission& permission;        // of the route
@@ -84,6 +86,9 @@ struct KvCall {
   }
   // Sends the error of the store, in terms of namespaces.
   void refuse(const Status& failed) const;
+  // For requests that last: authenticates the caller again. The errors of find_caller(), if the
+  // credentials are no longer valid. The store checks permissions on each request. Yields.
+  Status refresh_caller();
 };
 
 // values.cpp: one key.
@@ -94,5 +99,7 @@ void change_ttl(const KvCall& call);
 
 // keys.cpp: GET of a namespace with parameters.
 void list_keys(const KvCall& call);
+// delete_prefix.cpp: DELETE of a namespace with a prefix.
+void delete_keys(const KvCall& call);
 
 }  // namespace drumlin::api

@@ -38,13 +38,21 @@ void KvCall::refuse(const Status& failed) const {
   answer_failure(exchange, failed);
 }
 
+Status KvCall::refresh_caller() {
+  const auto now = find_caller(exchange, settings, authenticator,
+                               after(runtime.clock(), settings.request_timeout), note);
+  if (now.ok()) who = now->who;
+  return now.is(Code::kNotFound) || now.is(Code::kPermissionDenied) ? now.status() : Status();
+}
+
 KvApi::KvApi(const Services& services)
     : services_(services),
       operations_(all_operations()),
       metrics_(services.observer.metrics,
                {"drumlin_kv_requests_total", "drumlin_kv_request_seconds", "Key-value"},
                operations_),
-      watchers_(services.runtime) {}
+      watchers_(services.runtime),
+      key_waiters_(services.runtime, services.store, services.settings.request_timeout) {}
 
 void KvApi::handle(http::Exchange& exchange, const RouteMatch& match, auth::Principal* who,
                    RequestNote& note) {
@@ -72,16 +80,9 @@ void KvApi::handle(http::Exchange& exchange, const RouteMatch& match, auth::Prin
 std::string_view KvApi::serve(http::Exchange& exchange, const RouteMatch& match,
                               auth::Principal who, RequestNote& note) {
   const Route& route = *match.route;
-  KvCall call{services_.runtime,
-              services_.store,
-              services_.settings,
-              services_.authenticator,
-              watchers_,
-              exchange,
-              note,
-              route.permission,
-              match.names,
-              std::move(who)};
+  KvCall call{services_.runtime, services_.store, services_.settings, services_.authenticator,
+              watchers_,         key_waiters_,    exchange,           note,
+              route.permission,  match.names,     std::move(who)};
   const bool below_kv = call.path().starts_with(kKvPath);
   if (call.who.rights || !below_kv)
     call.context = policy_context(exchange, call.who, call.settings, call.authenticator.now());

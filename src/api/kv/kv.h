@@ -3,7 +3,7 @@
 // request, with the permission that routes.cpp names.
 //
 // A namespace is a bucket (shard/buckets/namespaces.h), so all requests are as linearizable as
-// those of S3. docs/KEY_VALUE.md is the manual, and openapi.json the exact description.
+// those of S3. docs/KEY_VALUE.md is the manual, and api/openapi the exact description.
 #pragma once
 
 #include <cstddef>
@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "api/admin/call.h"
+#include "api/changes/key_waiters.h"
 #include "api/changes/watchers.h"
 #include "api/routes.h"
 #include "auth/credentials.h"
@@ -41,6 +42,7 @@ class KvApi {
   const std::vector<std::string_view> operations_;  // the labels of metrics_
   observe::RequestMetrics metrics_;
   Watchers watchers_;
+  KeyWaiters key_waiters_;
 };
 
 }  // namespace drumlin::api

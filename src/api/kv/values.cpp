@@ -5,7 +5,10 @@
 #include <vector>
 
 #include "api/answers.h"
+#include "api/caller.h"
 #include "api/kv/call.h"
+#include "api/request_check.h"
+#include "base/text/duration.h"
 #include "base/text/text.h"
 #include "base/text/uri.h"
 #include "base/text/utc.h"
@@ -22,14 +25,37 @@ constexpr std::string_view kStoredHeaders[] = {"Content-Type", "Content-Encoding
 constexpr std::string_view kDefaultType = "application/octet-stream";
 // How often a write is tried if the key changes between the read and the write.
 constexpr int kRounds = 16;
+constexpr std::string_view kCreatedHeader = "X-Drumlin-Created";
+constexpr std::string_view kTtlRange =
+    "a duration such as 30s or 1h30m, or a number of milliseconds, from 1 to 3153600000000";
+// At this interval a waiting GET checks for a shutdown.
+constexpr Duration kWaitStep = 1s;
 
 std::string etag_of(uint64_t version) {
   return "\"" + std::to_string(version) + "\"";
 }
 
 void refuse_condition(const KvCall& call) {
-  answer_error(call.exchange, 412, "PreconditionFailed",
-               "the key is not as If-Match, If-None-Match or If-Unmodified-Since demands");
+  answer_error(
+      call.exchange, 412, "PreconditionFailed",
+      call.exchange.head().headers.has(kIfCreatedHeader)
+          ? "the key is absent, or not as X-Drumlin-If-Created or another condition demands"
+          : "the key is not as If-Match, If-None-Match or If-Unmodified-Since demands");
+}
+
+// Sets `out` if the request has the header. If that is invalid, sends 400 and returns false.
+bool read_if_created(const KvCall& call, std::optional<uint64_t>& out) {
+  const auto text = call.exchange.head().headers.find(kIfCreatedHeader);
+  if (!text) return true;
+  out = parse_unsigned(*text);
+  if (out.value_or(0) != 0) return true;
+  answer_error(call.exchange, 400, "BadRequest",
+               "X-Drumlin-If-Created is the number that X-Drumlin-Created gave, without quotes");
+  return false;
+}
+
+bool has_created(const store::GotObject& got, std::optional<uint64_t> created) {
+  return !created || (got.found && shard::created_of(got.object) == *created);
 }
 
 void refuse_key(const KvCall& call) {
@@ -37,10 +63,11 @@ void refuse_key(const KvCall& call) {
                "the namespace \"" + call.name + "\" has no key \"" + call.key + "\"");
 }
 
-void answer_done(const KvCall& call, uint64_t version, bool with_etag) {
+void answer_done(const KvCall& call, uint64_t version, bool with_etag, bool creates = false) {
   http::ResponseHead head;
   head.status = 204;
   if (with_etag) head.headers.append("ETag", etag_of(version));
+  if (creates) head.headers.append(kCreatedHeader, std::to_string(version));
   call.exchange.respond(std::move(head), "").ignore();
 }
 
@@ -81,12 +108,14 @@ template <typename Write>
 Result<store::Written> read_then_write(const KvCall& call, Write write) {
   http::Headers conditions = call.exchange.head().headers;
   conditions.remove("If-Modified-Since");  // is for GET and HEAD
+  const std::optional<uint64_t> created = write.terms.when.created;
   for (int round = 0; round < kRounds; ++round) {
     DRUMLIN_ASSIGN(const auto got, call.ask(store::GetObject{call.bucket, call.key}));
     const bool holds = got.found ? http::evaluate(conditions, std::to_string(got.version),
                                                   got.object.modified) == http::Condition::kHolds
                                  : !conditions.has("If-Match");
-    if (!holds) return store::Written{store::Written::Outcome::kConditionFailed, got.version};
+    if (!holds || !has_created(got, created))
+      return store::Written{store::Written::Outcome::kConditionFailed, got.version};
     write.terms.when = {};
     write.terms.when.absent = !got.found;
     write.terms.when.present = got.found;
@@ -114,7 +143,8 @@ bool bind_id(const KvCall& call, std::string_view content, const shard::Precondi
 template <typename Write>
 void run_write(const KvCall& call, Write write, std::string_view content) {
   const http::RequestHead& request = call.exchange.head();
-  const WriteCondition condition = write_condition_of(request.headers);
+  WriteCondition condition = write_condition_of(request.headers);
+  if (!read_if_created(call, condition.when.created)) return;
   if (condition.needs_read && !call.request_id().empty()) {
     return answer_error(
         call.exchange, 400, "BadRequest",
@@ -127,14 +157,15 @@ void run_write(const KvCall& call, Write write, std::string_view content) {
       condition.needs_read ? read_then_write(call, write) : call.ask(std::move(write));
   if (!written.ok()) return call.refuse(written.status());
   if (written->outcome != store::Written::Outcome::kDone) return refuse_condition(call);
-  answer_done(call, written->version, std::is_same_v<Write, store::PutObject>);
+  constexpr bool kPuts = std::is_same_v<Write, store::PutObject>;
+  answer_done(call, written->version, kPuts, kPuts && condition.when.absent);
 }
 
 // The query parameter "ttl" in milliseconds, 0 without it. nullopt if it is invalid.
 std::optional<uint64_t> ttl_in(std::string_view target) {
   const auto text = parameter_of(target, "ttl");
   if (!text) return 0;
-  const uint64_t out = parse_unsigned(*text).value_or(0);
+  const uint64_t out = parse_duration_ms(*text, 1).value_or(0);
   return out >= 1 && out <= kMaxTtlMs ? std::optional(out) : std::nullopt;
 }
 
@@ -155,9 +186,7 @@ Result<std::string> read_value(const KvCall& call) {
   }
 }
 
-}  // namespace
-
-void get_value(const KvCall& call) {
+void send_value(const KvCall& call) {
   const bool with_body = call.exchange.head().method == "GET";
   store::GetObject get{call.bucket, call.key, with_body, {}, kMaxValueBytes};
   auto memory = call.take_memory(with_body ? get.max_body : 0);
@@ -181,6 +210,7 @@ void get_value(const KvCall& call) {
   http::ResponseHead head;
   head.headers.append("ETag", etag_of(value.version));
   head.headers.append("Last-Modified", http::format_date(value.modified));
+  head.headers.append(kCreatedHeader, std::to_string(shard::created_of(value)));
   if (value.expires != WallTime()) {
     head.headers.append("X-Drumlin-Expires", rfc3339(value.expires));
   }
@@ -197,14 +227,64 @@ void get_value(const KvCall& call) {
   call.exchange.respond(std::move(head), got->body.view()).ignore();
 }
 
+// Whether a GET would tell the client nothing new: 304, or 404 if it names no version that it has.
+Result<bool> is_unchanged(const KvCall& call) {
+  const http::Headers& conditions = call.exchange.head().headers;
+  DRUMLIN_ASSIGN(const auto got, call.ask(store::GetObject{call.bucket, call.key}));
+  if (!got.found) {
+    return !conditions.has("If-None-Match") && !conditions.has("If-Modified-Since") &&
+           !conditions.has("If-Match");
+  }
+  return http::evaluate(conditions, std::to_string(got.version), got.object.modified) ==
+         http::Condition::kNotModified;
+}
+
+// Returns when the key has changed, at `until`, or when the node stops.
+Status await_change(const KvCall& call, Instant until) {
+  // This read also keeps callers without access from starting the namespace's change feed.
+  DRUMLIN_ASSIGN(bool unchanged, is_unchanged(call));
+  KeyWaiters::Waiter waiter(call.key_waiters, call.bucket, call.key);
+  const Clock& clock = call.runtime.clock();
+  while (unchanged && clock.now() < until) {
+    const Status armed = waiter.arm();
+    DRUMLIN_ASSIGN(unchanged, is_unchanged(call));
+    if (!unchanged) break;
+    DRUMLIN_TRY(armed);
+    while (!waiter.wait(std::min(until, after(clock, kWaitStep)))) {
+      if (clock.now() >= until || call.exchange.stopping()) return {};
+    }
+  }
+  return {};
+}
+
+void wait_and_send_value(KvCall call, std::string_view wait) {
+  const uint64_t ms = parse_duration_ms(wait, 1000).value_or(UINT64_MAX);
+  if (ms > kMaxWaitMs) {
+    return answer_error(call.exchange, 400, "BadRequest",
+                        "wait is a duration such as 30s, or a number of seconds, up to 60s");
+  }
+  if (ms == 0) return send_value(call);
+  const Status waited =
+      await_change(call, after(call.runtime.clock(), std::chrono::milliseconds(ms)));
+  if (!waited.ok()) return call.refuse(waited);
+  const Status valid = call.refresh_caller();
+  if (!valid.ok()) return refuse_caller(call.exchange, valid, /*metrics_token_would_do=*/false);
+  send_value(call);
+}
+
+}  // namespace
+
+void get_value(const KvCall& call) {
+  const auto wait = parameter_of(call.exchange.head().target, "wait");
+  wait ? wait_and_send_value(call, *wait) : send_value(call);
+}
+
 void put_value(const KvCall& call) {
   const http::RequestHead& request = call.exchange.head();
   if (request.content_length.value_or(0) > kMaxValueBytes) return refuse_size(call);
   const auto ttl = ttl_in(request.target);
-  if (!ttl) {
-    return answer_error(call.exchange, 400, "BadRequest",
-                        "ttl is a number of milliseconds, from 1 to 3153600000000");
-  }
+  if (!ttl)
+    return answer_error(call.exchange, 400, "BadRequest", "ttl is " + std::string(kTtlRange));
   // Before the client sends the value.
   const Status may = call.ask(store::CheckBucket{call.bucket, call.key}).status();
   if (!may.ok()) return call.refuse(may);
@@ -237,8 +317,10 @@ void change_ttl(const KvCall& call) {
   const uint64_t ttl = ttl_in(request.target).value_or(0);
   if (ttl == 0 && !removes) {
     return answer_error(call.exchange, 400, "BadRequest",
-                        "wanted: ?ttl=MILLISECONDS, from 1 to 3153600000000, or ?ttl=none");
+                        "wanted: ?ttl=none, or ?ttl= with " + std::string(kTtlRange));
   }
+  std::optional<uint64_t> created;
+  if (!read_if_created(call, created)) return;
   http::Headers conditions = request.headers;
   conditions.remove("If-Modified-Since");  // is for GET and HEAD
   std::string content = std::to_string(ttl);
@@ -247,27 +329,32 @@ void change_ttl(const KvCall& call) {
     for (const std::string_view value : conditions.all(name))
       content.append(value).append(",");
   }
+  if (created) content.append("\n").append(std::to_string(*created));
   shard::RequestDigest digest;
   if (!bind_id(call, content, {}, digest)) return;
+  // The holder of a lock gets the same answer whether the lock has expired or is another's now.
+  const auto refuse_absent = created ? refuse_condition : refuse_key;
   for (int round = 0; round < kRounds; ++round) {
     auto got = call.ask(store::GetObject{call.bucket, call.key});
     if (!got.ok()) return call.refuse(got.status());
     const bool fails =
-        got->found && http::evaluate(conditions, std::to_string(got->version),
-                                     got->object.modified) != http::Condition::kHolds;
-    if (!digest && !got->found) return refuse_key(call);
+        got->found && (!has_created(*got, created) ||
+                       http::evaluate(conditions, std::to_string(got->version),
+                                      got->object.modified) != http::Condition::kHolds);
+    if (!digest && !got->found) return refuse_absent(call);
     if (!digest && fails) return refuse_condition(call);
     // With an id the refusal must come from the shard, which replays or stores the outcome.
     store::WriteTerms terms{{}, digest};
     terms.when.present = true;
     terms.when.absent = fails;
+    terms.when.created = created;
     got->object.attributes.ttl_ms = ttl;
     const auto written = call.ask(store::ReplaceMetadata{
         call.bucket, call.key, got->object.attributes, got->found ? got->version : 0, terms});
     if (!written.ok()) return call.refuse(written.status());
     using Outcome = store::Written::Outcome;
     if (written->outcome == Outcome::kDone) return answer_done(call, written->version, true);
-    if (written->outcome == Outcome::kNothingToMatch) return refuse_key(call);
+    if (written->outcome == Outcome::kNothingToMatch) return refuse_absent(call);
     if (written->outcome == Outcome::kConditionFailed) return refuse_condition(call);
   }
   call.refuse({Code::kExhausted, "others change this key all the time: try again later"});

@@ -253,8 +253,9 @@ Status Feeds::next_changes(Reading& reading) {
     for (const feed::PartitionChanges& fetched : reading.fetched)
       held += fetched.changes.size();
     const bool divide = round >= kMaxRoundsFurther || held >= kMaxHeld;
-    feed::Merged merged = feed::merge(reading.fetched, reading.tail->shards, reading.request.limit,
-                                      divide, reading.out.position);
+    feed::Merged merged =
+        feed::merge(reading.fetched, reading.tail->shards, reading.request.limit, divide,
+                    reading.out.position, reading.request.max_object_bytes);
     set_marks(reading.out.position, reading.fetched);
     reading.out.changes = std::move(merged.changes);
     wanted.clear();

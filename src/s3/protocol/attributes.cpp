@@ -2,10 +2,10 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 
 #include "auth/canonical.h"
 #include "base/codec.h"
+#include "base/text/duration.h"
 #include "base/text/text.h"
 #include "s3/body/checksum.h"
 #include "s3/config/website.h"
@@ -98,13 +98,12 @@ Outcome<shard::ObjectAttributes> attributes_of(const http::Headers& headers) {
 Outcome<uint64_t> ttl_of(const http::Headers& headers) {
   const auto text = headers.find(kTtlHeader);
   if (!text.has_value()) return uint64_t{0};
-  uint64_t seconds = 0;
-  const auto read = std::from_chars(text->data(), text->data() + text->size(), seconds);
-  const bool good = read.ec == std::errc() && read.ptr == text->data() + text->size() &&
-                    seconds >= 1 && seconds <= kMaxTtlSeconds;
-  if (good) return seconds * 1000;
-  return invalid_argument("the time to live is a number of seconds, from 1 to 3153600000",
-                          kTtlHeader, *text);
+  const uint64_t ms = parse_duration_ms(*text, 1000).value_or(0);
+  if (ms >= 1 && ms <= kMaxTtlSeconds * 1000) return ms;
+  return invalid_argument(
+      "the time to live is a number of seconds, from 1 to 3153600000, or a duration such as 90m or "
+      "7d",
+      kTtlHeader, *text);
 }
 
 Check set_storage_class(const http::Headers& headers, shard::ObjectAttributes& attributes) {

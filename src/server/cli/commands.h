@@ -5,6 +5,7 @@
 #include <CLI/CLI.hpp>
 #include <functional>
 #include <memory>
+#include <string>
 #include <vector>
 
 #include "server/config/sources.h"
@@ -18,6 +19,8 @@ inline constexpr int kUsage = 2;  // the exit code for an invalid command line o
 struct Arguments {
   Sources sources;
   bool json = false;
+  // The program that `kv lock` runs. CLI11 does not see it: it would split "[a,b]" into two words.
+  std::vector<std::string> after_dashes;
   std::function<int()> run;  // the selected command
   std::vector<std::shared_ptr<void>> storage;
 

@@ -305,7 +305,7 @@ Status apply_setting(std::string_view name, std::string_view value, Settings& se
 Status apply_environment(const std::map<std::string, std::string>& environment, Settings& settings,
                          std::vector<std::string>& unknown) {
   for (const auto& [variable, value] : environment) {
-    if (!variable.starts_with(kPrefix)) continue;
+    if (!variable.starts_with(kPrefix) || variable == kLockTokenVariable) continue;
     bool known = false;
     for (const Setting& setting : text_settings(settings)) {
       if (variable_of(setting.name) != variable) continue;

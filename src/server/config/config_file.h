@@ -47,6 +47,9 @@ Status apply_toml(std::string_view text, std::string_view file_name, Settings& s
 // DRUMLIN_PORTS_S3 is "ports.s3". kInvalidArgument for an unknown name or a bad value.
 Status apply_setting(std::string_view name, std::string_view value, Settings& settings);
 
+// No setting: `drumlin kv lock` sets it for its command, which may run `drumlin` again.
+inline constexpr std::string_view kLockTokenVariable = "DRUMLIN_LOCK_TOKEN";
+
 // All DRUMLIN_* variables of `environment`; other names are not looked at. Those that are no setting
 // are left alone and named in `unknown`, for a warning: the prefix is not ours alone (Kubernetes
 // sets DRUMLIN_PORT and DRUMLIN_SERVICE_HOST beside a service called drumlin). kInvalidArgument for

@@ -6,8 +6,12 @@
 #include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
 #include <cstdio>
+#include <map>
+#include <utility>
 
+#include "base/text/duration.h"
 #include "base/text/uri.h"
+#include "client/documents.h"
 #include "host/host.h"
 #include "server/api_call.h"
 #include "server/data/transaction_steps.h"
@@ -18,8 +22,16 @@ namespace {
 
 namespace json = boost::json;
 
+constexpr uint64_t kMaxPageKeys = 1000;
+constexpr uint64_t kMaxConsistentKeys = 10'000;
+constexpr Duration kLongestGetWait = 10s;  // of one request, well within the timeout of call_api()
+
+std::string namespace_target(const KvCommand& command) {
+  return "/v1/kv/" + percent_encode(command.name, false);
+}
+
 std::string target_of(const KvCommand& command) {
-  std::string out = "/v1/kv/" + percent_encode(command.name, false);
+  std::string out = namespace_target(command);
   if (command.key) out += "/" + percent_encode(*command.key);
   return out;
 }
@@ -54,22 +66,115 @@ Status over_pages(Runtime& runtime, const Settings& settings, const std::string&
   return {};
 }
 
-Status list_keys(Runtime& runtime, const Settings& settings, const KvCommand& command) {
-  KvCommand space = command;
-  space.key.reset();
-  const std::string target = target_of(space) +
-                             "?prefix=" + percent_encode(command.key.value_or(""), false) +
-                             (command.values ? "&values=true" : "");
-  return over_pages(runtime, settings, target, [&](const json::object& page) {
-    for (const json::value& each : page.at("keys").as_array()) {
-      const std::string line = command.json || command.values
-                                   ? json::serialize(each)
-                                   : std::string(each.at("key").as_string());
-      fmt::print("{}\n", line);
+// Without the parameters that differ between pages.
+std::string list_target(const KvCommand& command) {
+  std::string out =
+      namespace_target(command) + "?prefix=" + percent_encode(command.key.value_or(""), false);
+  if (!command.before.empty()) out += "&before=" + percent_encode(command.before, false);
+  if (!command.delimiter.empty()) out += "&delimiter=" + percent_encode(command.delimiter, false);
+  if (command.descending) out += "&order=descending";
+  if (command.consistent) out += "&consistent=true";
+  if (command.values) out += "&values=true";
+  return out;
+}
+
+// Prints the keys and common prefixes of a page in their order, and returns their number.
+size_t print_page(const json::object& page, const KvCommand& command) {
+  const bool as_json = command.json || command.values || command.cursor;
+  std::map<std::string, std::string> lines;
+  for (const json::value& each : page.at("keys").as_array()) {
+    const std::string key(each.at("key").as_string());
+    lines[key] = as_json ? json::serialize(each) : key;
+  }
+  if (const json::value* const prefixes = page.if_contains("prefixes")) {
+    for (const json::value& each : prefixes->as_array()) {
+      const std::string prefix(each.as_string());
+      lines[prefix] = as_json ? json::serialize(json::object{{"prefix", prefix}}) : prefix;
     }
-    const json::value* const next = page.if_contains("next");
-    return next == nullptr ? std::string() : std::string(next->as_string());
-  });
+  }
+  const auto print = [](const auto& line) { fmt::print("{}\n", line.second); };
+  if (command.descending) {
+    std::for_each(lines.rbegin(), lines.rend(), print);
+  } else {
+    std::for_each(lines.begin(), lines.end(), print);
+  }
+  return lines.size();
+}
+
+Status list_keys(Runtime& runtime, const Settings& settings, const KvCommand& command) {
+  const uint64_t page_size = command.consistent ? kMaxConsistentKeys : kMaxPageKeys;
+  uint64_t left = command.limit == 0 ? UINT64_MAX : command.limit;
+  std::string after = command.after;
+  std::optional<std::string> cursor;  // of the first page, so that no later change is missed
+  while (left > 0) {
+    std::string target =
+        fmt::format("{}&limit={}", list_target(command), std::min(left, page_size));
+    if (!after.empty()) target += "&after=" + percent_encode(after, false);
+    if (command.cursor && !cursor) target += "&cursor=true";
+    DRUMLIN_ASSIGN(const std::string answer, ask_api(runtime, settings, "GET", target));
+    const json::object page = json::parse(answer).as_object();
+    if (command.cursor && !cursor) cursor = std::string(page.at("cursor").as_string());
+    left -= std::min<uint64_t>(left, print_page(page, command));
+    if (!page.at("truncated").as_bool()) break;
+    if (command.consistent && left > 0) {
+      return {Code::kTooLarge,
+              "the list is incomplete: one moment has room for 10,000 keys, and fewer with large "
+              "values. Give a longer PREFIX or a --limit, or omit --consistent"};
+    }
+    after = page.at("next").as_string();
+  }
+  if (cursor) fmt::print("{}\n", json::serialize(json::object{{"cursor", *cursor}}));
+  return {};
+}
+
+// The value, once the key exists and differs from the version that the caller knows.
+Result<std::string> await_value(Runtime& runtime, const Settings& settings,
+                                const KvCommand& command) {
+  const Clock& clock = runtime.clock();
+  const Instant limit = after(clock, std::chrono::milliseconds(*command.wait_ms));
+  http::Headers known;
+  if (command.changed_from)
+    known.append("If-None-Match", fmt::format("\"{}\"", *command.changed_from));
+  const int unchanged = command.changed_from ? 304 : 404;
+  for (;;) {
+    const Duration wait = std::clamp<Duration>(limit - clock.now(), 0ms, kLongestGetWait);
+    const auto wait_ms = std::chrono::ceil<std::chrono::milliseconds>(wait).count();
+    const std::string target = fmt::format("{}?wait={}ms", target_of(command), wait_ms);
+    DRUMLIN_ASSIGN(ApiAnswer got, call_api(runtime, settings, "GET", target, {}, known, unchanged));
+    if (got.status != unchanged) return std::move(got.body);
+    const auto error = client::parse_error_document(got.body);
+    if (error && error->name != "NoSuchKey") return Status(Code::kNotFound, error->message);
+    if (clock.now() < limit) continue;
+    return Status(Code::kTimeout, fmt::format("the key has not {} within {}",
+                                              command.changed_from ? "changed" : "appeared",
+                                              format_duration_ms(*command.wait_ms)));
+  }
+}
+
+Status add_to_counter(Runtime& runtime, const Settings& settings, const KvCommand& command) {
+  json::object write{{"key", *command.key}, {"add", *command.value}};
+  if (command.ttl_ms != 0) write["ttl"] = command.ttl_ms;
+  json::object request{{"namespace", command.name}};
+  request["operations"].emplace_array().push_back(std::move(write));
+  DRUMLIN_ASSIGN(const std::string answer,
+                 ask_api(runtime, settings, "POST", "/v1/batch", json::serialize(request)));
+  const json::object result = json::parse(answer).at("results").at(0).as_object();
+  if (const json::value* const error = result.if_contains("error")) {
+    const std::string_view code = error->as_string();
+    return {Code::kFailedPrecondition,
+            fmt::format("nothing was added: {}",
+                        code == "NotANumber" ? "the key's value is no decimal number" : code)};
+  }
+  fmt::print("{}\n", std::string_view(result.at("value").as_string()));
+  return {};
+}
+
+Status delete_prefix(Runtime& runtime, const Settings& settings, const KvCommand& command) {
+  const std::string target =
+      namespace_target(command) + "?prefix=" + percent_encode(*command.prefix, false);
+  DRUMLIN_ASSIGN(const std::string answer, ask_api(runtime, settings, "DELETE", target));
+  fmt::print("{}\n", json::parse(answer).at("deleted").to_number<uint64_t>());
+  return {};
 }
 
 Status list_namespaces(Runtime& runtime, const Settings& settings, const KvCommand& command) {
@@ -170,11 +275,15 @@ Status carry_out(Runtime& runtime, const Settings& settings, const KvCommand& co
   if (command.verb == "list") return list_keys(runtime, settings, command);
   if (command.verb == "namespaces") return list_namespaces(runtime, settings, command);
   if (command.verb == "get") {
-    DRUMLIN_ASSIGN(const std::string value, ask_api(runtime, settings, "GET", target_of(command)));
+    DRUMLIN_ASSIGN(const std::string value,
+                   command.wait_ms ? await_value(runtime, settings, command)
+                                   : ask_api(runtime, settings, "GET", target_of(command)));
     std::fwrite(value.data(), 1, value.size(), stdout);
     return {};
   }
   if (command.verb == "batch" || command.verb == "txn") return several(runtime, settings, command);
+  if (command.verb == "add") return add_to_counter(runtime, settings, command);
+  if (command.prefix) return delete_prefix(runtime, settings, command);
   if (command.verb == "delete") return write(runtime, settings, command, "DELETE", {});
   if (command.verb == "put") {
     DRUMLIN_ASSIGN(const std::string value, value_of(command));

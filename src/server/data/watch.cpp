@@ -34,6 +34,10 @@ std::string format_change(const json::object& change) {
   if (!by.empty()) out += fmt::format("  by {}", by);
   const std::string_view means = text_of(change, "means");
   if (!means.empty() && means != "request") out += fmt::format("  ({})", means);
+  if (change.contains("value")) out += "  = " + quote_for_terminal(text_of(change, "value"));
+  if (change.contains("value_base64"))
+    out += fmt::format("  = base64:{}", text_of(change, "value_base64"));
+  if (change.contains("superseded")) out += "  (a later change has replaced the value)";
   return out;
 }
 
@@ -63,9 +67,10 @@ std::string print(std::string_view answer, bool as_json) {
 
 Status follow(Runtime& runtime, const Settings& settings, const WatchCommand& command) {
   const auto [name, prefix] = cut(command.what, '/');
-  const std::string target = fmt::format(
-      "/v1/changes?{}={}&prefix={}&wait=10", command.of_namespace ? "namespace" : "bucket",
-      percent_encode(name, false), percent_encode(prefix, false));
+  const std::string target =
+      fmt::format("/v1/changes?{}={}&prefix={}&wait=10{}",
+                  command.of_namespace ? "namespace" : "bucket", percent_encode(name, false),
+                  percent_encode(prefix, false), command.values ? "&values=true" : "");
   std::string cursor = command.after;
   bool answered = false;
   for (;;) {

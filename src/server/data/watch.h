@@ -12,6 +12,7 @@ struct WatchCommand {
   bool of_namespace = false;
   std::string after;  // a cursor; empty: from now on
   bool json = false;
+  bool values = false;
 };
 
 // Runs until an error or a signal. Returns the exit code.

@@ -56,6 +56,13 @@ void add_details(const Change& change, Event& event) {
   }
 }
 
+void add_key_state(const Change& change, Event& event) {
+  const auto& record = change.after ? change.after : change.before;
+  if (!record) return;
+  event.created = created_of(*record);
+  if (change.after && record->has_value()) event.value = std::string(record->value);
+}
+
 }  // namespace
 
 Status record_events(Context& c) {
@@ -93,9 +100,14 @@ Status record_events(Context& c) {
           FormerObject{was.version, was.id, was.attributes.etag, was.size, was.source_id};
     }
     if (c.state.level >= kEventDetails) add_details(change, event);
+    if (c.state.level >= kKeyPrimitives && is_namespace(change.bucket))
+      add_key_state(change, event);
     if (row->capture.consumed) event.serial = ++row->capture.count;
     const auto& image = change.kept ? change.kept : change.after;
-    if (row->capture.backed_up && image) event.image = *image;
+    if (row->capture.backed_up && image) {
+      event.image = *image;
+      event.image->value.clear();  // a backup reads it like any body
+    }
     std::string value = encode_value(event);
     row->feed.bytes += value.size();
     c.rows.insert(c.keys.event(change.incarnation, c.index(), number++), std::move(value));

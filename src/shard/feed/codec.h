@@ -25,6 +25,10 @@ void fields(A& a, FormerObject& v) {
   a.added(1, v.source_id, kImports);
 }
 template <typename A>
+void fields(A& a, Resent& v) {
+  a(v.consumer, v.time);
+}
+template <typename A>
 void fields(A& a, Event& v) {
   a(v.what, v.by, v.key, v.version, v.named, v.etag, v.size, v.time, v.transaction, v.before);
   a.added(1, v.serial, kCapture);
@@ -33,6 +37,9 @@ void fields(A& a, Event& v) {
   a.added(4, v.open, kCapture);
   a.added(5, v.content_type, kEventDetails);
   a.added(6, v.user, kEventDetails);
+  a.added(7, v.value, kKeyPrimitives);
+  a.added(8, v.created, kKeyPrimitives);
+  a.added(9, v.resent, kKeyPrimitives);
 }
 template <typename A>
 void fields(A& a, TrimFeed& v) {

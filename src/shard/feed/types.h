@@ -32,6 +32,13 @@ struct FormerObject {
   bool operator==(const FormerObject&) const = default;
 };
 
+// Marks an event that a consumer group had set aside, and gets again (consumers/types.h).
+struct Resent {
+  std::string consumer;  // no other reader gets the event
+  WallTime time{};       // of the change; Event::time says when it was resent
+  bool operator==(const Resent&) const = default;
+};
+
 // Stored.
 struct Event {
   enum class What : uint8_t {
@@ -64,6 +71,11 @@ struct Event {
   // Of the object, as in its attributes. Not in namespaces.
   std::string content_type = {};
   Pairs user = {};
+  // Only in namespaces: the value, if the record has it, and created_of() the key that was written,
+  // described or deleted. 0: unknown.
+  std::optional<std::string> value = {};
+  uint64_t created = 0;
+  std::optional<Resent> resent = {};
   bool operator==(const Event&) const = default;
 };
 
