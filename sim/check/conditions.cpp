@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "shard/buckets/namespaces.h"
 #include "shard/deduplication/outcomes.h"
 #include "sim/check/history.h"
 
@@ -118,7 +119,9 @@ void History::check_condition(uint32_t shard, LogIndex index, const shard::Comma
   }
   const std::string& bucket = put != nullptr ? put->bucket : del->bucket;
   const std::string& key = put != nullptr ? put->key : del->key;
-  if (transacted_.contains(bucket + "/" + key)) return;  // ModelWorkload judges these
+  // Timelines lack the versions of values and the writes of transactions. ModelWorkload and
+  // SerialWorkload judge these.
+  if (shard::is_namespace(bucket) || transacted_.contains(bucket + "/" + key)) return;
   verdict_.evaluated("condition");
   const auto* states = timeline(bucket, key);
   // BucketConfigWorkload judges these.

@@ -70,6 +70,8 @@ void drop_story(std::string& text) {
   // The number of the schedule's failing command.
   const size_t schedule = text.rfind(" (in a schedule of ");
   if (schedule != std::string::npos) text.erase(schedule);
+  // The requests of a history that is not serializable.
+  if (text.starts_with("no serial order explains")) text.erase(text.find(':'));
   // A list of an object's requests, as in "client 1 at 0.250 s: read -> 200, ...", and the answers
   // that the last one could have got. The last request characterizes the bug best.
   constexpr std::string_view kBefore = "no order of the requests explains the answers: ";

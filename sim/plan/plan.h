@@ -277,6 +277,7 @@ struct Plan {
   uint32_t model_steps = 0;     // see sim/workload/model/model_workload.h
   uint32_t operator_steps = 0;  // see sim/workload/operator.h
   uint32_t tenant_steps = 0;    // see sim/workload/tenants/tenant_workload.h
+  uint32_t serial_steps = 0;    // see sim/workload/serial/serial_workload.h
   uint32_t joiners = 0;         // the last nodes are no founders, but join in their order
   uint32_t zones = 0;           // node n is in zone n mod this; 0: there are none
   uint32_t dead_after_ms = 0;   // until a silent node is emptied; 0: never
@@ -341,6 +342,7 @@ struct Scenario {
   uint32_t ledger_steps = 0;  // in every plan; 0: in some
   uint32_t model_steps = 0;   // the same
   uint32_t tenant_steps = 0;  // the same
+  uint32_t serial_steps = 0;  // the same
   uint32_t bursts = 0;        // 1: all clients work at once, and then pause together
   uint32_t buggify = kDrawn;  // percent of active points
   uint32_t names = kDrawn;    // as in Plan

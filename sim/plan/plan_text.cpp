@@ -196,7 +196,7 @@ struct PlanNumber {
   std::string_view name;
   uint32_t Plan::*field;
 };
-constexpr std::array<PlanNumber, 54> kPlanNumbers = {
+constexpr std::array<PlanNumber, 55> kPlanNumbers = {
     {{"nodes", &Plan::nodes},
      {"shards", &Plan::shards},
      {"buckets", &Plan::buckets},
@@ -232,6 +232,7 @@ constexpr std::array<PlanNumber, 54> kPlanNumbers = {
      {"model_steps", &Plan::model_steps},
      {"operator_steps", &Plan::operator_steps},
      {"tenant_steps", &Plan::tenant_steps},
+     {"serial_steps", &Plan::serial_steps},
      {"encrypted", &Plan::encrypted},
      {"tight", &Plan::tight},
      {"reactors", &Plan::reactors},
@@ -388,7 +389,7 @@ bool sane(const Plan& plan) {
       plan.comeback <= 1 && plan.damaged_bits <= 100 &&
       (plan.survivor == 0 || (plan.survivor <= plan.nodes && plan.nodes <= 3)) && plan.names <= 1 &&
       plan.users <= 16 && plan.ledger_steps <= 500 && plan.model_steps <= 10'000 &&
-      plan.operator_steps <= 10'000 && plan.tenant_steps <= 10'000 &&
+      plan.operator_steps <= 10'000 && plan.tenant_steps <= 10'000 && plan.serial_steps <= 10'000 &&
       plan.core < (1u << plan.nodes) && plan.old_nodes < (1u << plan.nodes) &&
       plan.joiners < plan.nodes && plan.peer_tls <= 1 &&
 
@@ -485,7 +486,7 @@ Result<Plan> Plan::decode(std::string_view text) {
 }
 
 Status Scenario::set(std::string_view key, std::string_view value) {
-  const std::array<std::pair<std::string_view, uint32_t*>, 38> numbers = {
+  const std::array<std::pair<std::string_view, uint32_t*>, 39> numbers = {
       {{"nodes_min", &nodes_min},
        {"nodes_max", &nodes_max},
        {"shards_min", &shards_min},
@@ -522,6 +523,7 @@ Status Scenario::set(std::string_view key, std::string_view value) {
        {"ledger_steps", &ledger_steps},
        {"model_steps", &model_steps},
        {"tenant_steps", &tenant_steps},
+       {"serial_steps", &serial_steps},
        {"buggify", &buggify},
        {"names", &names}}};
   const auto bad = [&](std::string_view why) {

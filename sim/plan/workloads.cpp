@@ -29,6 +29,8 @@ struct Area {
 std::vector<Area> areas_of(const Workloads& workloads) {
   std::vector<Area> out = {{"router/", 50}, {"replica/", 25}};
   if (workloads.bank) out.insert(out.end(), 3, {"router/txn/", 100});
+  if (workloads.serial)
+    out.insert(out.end(), {{"router/txn/", 100}, {"router/objects/", 100}, {"router/", 80}});
   if (workloads.model) out.insert(out.end(), {{"router/txn/", 100}, {"router/", 80}});
   if (workloads.versions) out.insert(out.end(), {{"router/objects/", 100}, {"router/", 80}});
   if (workloads.configuration) out.insert(out.end(), {{"router/bucket", 100}, {"s3/", 80}});
@@ -60,20 +62,23 @@ Workloads draw_workloads(Rng rng, Theme theme, const Scenario& scenario) {
   out.ledger = scenario.ledger_steps != 0;
   out.model = scenario.model_steps != 0;
   out.tenants = scenario.tenant_steps != 0;
+  out.serial = scenario.serial_steps != 0;
+  out.many_shards = rng.stream("many shards").chance(1, 6);
   out.bank = theme == Theme::kTransactions;
   // These themes are about what the S3 clients write.
   const bool objects = theme == Theme::kBuckets || theme == Theme::kSpace;
   if (out.any() || objects || rng.chance(1, 2)) return out;
   constexpr std::array kKinds = {
-      &Workloads::bank,   &Workloads::versions, &Workloads::configuration, &Workloads::ledger,
-      &Workloads::ledger, &Workloads::model,    &Workloads::model};
+      &Workloads::bank,   &Workloads::versions, &Workloads::configuration,
+      &Workloads::ledger, &Workloads::ledger,   &Workloads::model,
+      &Workloads::model,  &Workloads::serial,   &Workloads::serial};
   for (int kinds = rng.chance(1, 4) ? 2 : 1; kinds > 0; --kinds)
     out.*rng.pick(kKinds) = true;
   out.versions = out.versions && !out.ledger;
   out.tenants = rng.chance(1, 5);
   // The limit applies to root too, so these would not get their buckets.
   if (scenario.buckets_per_user != 0)
-    out.versions = out.configuration = out.ledger = out.model = out.tenants = false;
+    out.versions = out.configuration = out.ledger = out.model = out.tenants = out.serial = false;
   return out;
 }
 
@@ -88,7 +93,8 @@ Scenario with_workloads(const Workloads& workloads, Theme theme, Scenario scenar
   prefer(&Scenario::clients, 4);
   // A cluster that is mostly down opens no windows.
   prefer(&Scenario::fault_every_ms, 2 * usual.fault_every_ms);
-  scenario.shards_min = std::clamp(2u, scenario.shards_min, scenario.shards_max);
+  const uint32_t least = !workloads.serial ? 2 : workloads.many_shards ? 16 : 4;
+  scenario.shards_min = std::clamp(least, scenario.shards_min, scenario.shards_max);
   scenario.shards_max = std::clamp(8u, scenario.shards_min, scenario.shards_max);
   scenario.nodes_max = std::clamp(4u, scenario.nodes_min, scenario.nodes_max);
   return scenario;
@@ -106,11 +112,15 @@ void add_workloads(Rng rng, const Workloads& workloads, const Scenario& scenario
   if (workloads.configuration || workloads.ledger || workloads.model || workloads.tenants)
     plan.old_nodes = 0;
   // Mostly where there are transactions to list.
-  const bool transactions = workloads.bank || workloads.ledger || workloads.model;
+  const bool transactions =
+      workloads.bank || workloads.ledger || workloads.model || workloads.serial;
   if (scenario.budget != 0 && scenario.ops != 0 && rng.chance(transactions ? 4 : 1, 8))
     plan.operator_steps = draw_log(rng, 15, 50);
   if (workloads.tenants)
     plan.tenant_steps = scenario.tenant_steps != 0 ? scenario.tenant_steps : draw_log(rng, 60, 160);
+  if (workloads.serial)
+    plan.serial_steps =
+        scenario.serial_steps != 0 ? scenario.serial_steps : draw_log(rng, 100, 240);
 }
 
 void draw_holds(Rng rng, const Workloads& workloads, const Scenario& scenario, Plan& plan) {

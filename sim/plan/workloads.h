@@ -18,9 +18,13 @@ struct Workloads {
   bool ledger = false;         // Plan::ledger_steps
   bool model = false;          // Plan::model_steps
   bool tenants = false;        // Plan::tenant_steps
+  bool serial = false;         // Plan::serial_steps
+  bool many_shards = false;    // enough for a namespace of 16 partitions
 
   bool any() const { return bank || need_buckets(); }
-  bool need_buckets() const { return versions || configuration || ledger || model || tenants; }
+  bool need_buckets() const {
+    return versions || configuration || ledger || model || tenants || serial;
+  }
 };
 
 Workloads draw_workloads(Rng rng, Theme theme, const Scenario& scenario);

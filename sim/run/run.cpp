@@ -25,6 +25,7 @@
 #include "sim/workload/ledger/ledger_workload.h"
 #include "sim/workload/model/model_workload.h"
 #include "sim/workload/operator.h"
+#include "sim/workload/serial/serial_workload.h"
 #include "sim/workload/tenants/tenant_workload.h"
 #include "sim/workload/user_policy.h"
 #include "sim/workload/versioning.h"
@@ -80,6 +81,7 @@ class OneRun {
       cluster_.check_digests(/*converged=*/plan_.budget != 0 && !stuck());
       history_.check();
       s3_.judge();
+      serial_.judge();
     }
     const OpCounts& counts = s3_.counts();
     world_->trace().event(world_->now(), 0, "end", counts.answered, counts.succeeded,
@@ -421,10 +423,11 @@ class OneRun {
   ModelWorkload model_{*world_, plan_, cluster_};
   OperatorWorkload operator_{*world_, plan_, cluster_};
   TenantWorkload tenants_{*world_, plan_, cluster_};
+  SerialWorkload serial_{*world_, plan_, cluster_};
   // The order is that of their fibers, so changing it changes the trace of every seed.
   const std::vector<Workload*> workloads_ = {
-      &s3_,          &bank_,   &versioning_, &bucket_config_, &expiry_, &user_policy_,
-      &change_feed_, &ledger_, &model_,      &operator_,      &tenants_};
+      &s3_,          &bank_,   &versioning_, &bucket_config_, &expiry_,  &user_policy_,
+      &change_feed_, &ledger_, &model_,      &operator_,      &tenants_, &serial_};
   Instant next_look_{};
   Instant witnesses_lost_since_ = kNever;
   Instant stuck_from_ = kNever;  // since when no progress is required any more

@@ -48,11 +48,11 @@ ApiClient::Answer ApiClient::ask(std::string_view method, const std::string& tar
   head.headers.append("Authorization", auth::make_basic(keys));
   const Instant asked = runtime.clock().now();
   auto response = connection->request(head, body, after(runtime.clock(), kAnswerTime), 1 << 20);
-  if (!response.ok()) return {};
+  if (!response.ok()) return {.body = {}, .unsent = response.is(Code::kUnavailable)};
   check_internal_error(cluster_, response->head.status, response->head.headers, response->body);
   check_served(cluster_, asked, response->head.status, request_, response->body);
   return {response->head.status, std::move(response->body), false,
-          std::string(response->head.headers.get("ETag"))};
+          std::string(response->head.headers.get("ETag")), response->head.headers};
 }
 
 ApiClient::Answer ApiClient::retry_until_answered(std::string_view method,
@@ -66,7 +66,7 @@ ApiClient::Answer ApiClient::retry_until_answered(std::string_view method,
     answer.repeated = repeated;
     if (answer.is_definite()) return answer;
     repeated = repeated || answer.status == 0 || answer.status == 500;
-    node_ = 1 + node_ % nodes_;
+    next_node();
     (void)runtime.sleep_for(100ms);
   }
   return answer;

@@ -24,6 +24,8 @@ class ApiClient {
     std::string body;
     bool repeated = false;  // an earlier attempt had an unknown outcome
     std::string etag = {};
+    http::Headers headers = {};
+    bool unsent = false;  // no node has received the request
 
     // Whether it is a result, rather than a transient failure.
     bool is_definite() const { return status != 0 && status < 500; }
@@ -45,6 +47,7 @@ class ApiClient {
   uint32_t node() const { return node_; }
   // The next request goes to a random node first.
   void choose_node() { node_ = static_cast<uint32_t>(rng.between(1, nodes_)); }
+  void next_node() { node_ = 1 + node_ % nodes_; }
   // Whether the answer has one of the statuses. Any other definite one is a violation of `checker`.
   bool expect(const std::string& checker, const Answer& answer,
               std::initializer_list<int> statuses) const;

@@ -65,7 +65,7 @@ drumlin_test(
 
 drumlin_test(
   NAME sim_linearizability_test
-  SOURCES linearizability_test.cpp upload_checker_test.cpp
+  SOURCES linearizability_test.cpp serializability_test.cpp upload_checker_test.cpp
   DEPS base sim/run)
 
 drumlin_test(

@@ -19,7 +19,7 @@ FAMILIES = ("buggify", "client_cut", "clock", "clog", "connection_loss", "corrup
             "sync_error", "torn_write", "write_error")
 CHECKERS = ("election", "vote", "completeness", "commit", "apply", "gate", "durability", "recovery", "floor",
             "linearizable", "listing", "bucket", "body", "answer", "acknowledge", "read", "digest", "progress",
-            "log_time", "skew", "search", "uploads")
+            "log_time", "skew", "search", "uploads", "serializable", "list_cursor")
 
 EXIT_INCONCLUSIVE = 14
 SEEDS_FOR_PROBES = 400  # tools/probes.py lists as rare what so many seeds do not reach
