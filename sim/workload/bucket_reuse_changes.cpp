@@ -103,9 +103,9 @@ void BucketReuse::acknowledge(Client& client, const Receipt& receipt) {
   const Instant began = world_.now();
   const ApiClient::Answer answer =
       ask_api(client, "POST", "/v1/consumers/movers/ack?bucket=tenement&receipt=" + receipt.text);
-  if (!client.api.expect("consumer", answer, {204, 404}) || receipt.of.empty()) return;
+  if (!client.api.expect("consumer", answer, {200, 204, 404}) || receipt.of.empty()) return;
   verdict_.evaluated("consumer");
-  const bool accepted = answer.status == 204;
+  const bool accepted = answer.status != 404;
   const auto explains = [&](const BucketSnapshot& state) {
     const bool same = receipt.of.contains(movers_in(state).since);
     return accepted ? same : !same || receipt.of.size() > 1;

@@ -1,28 +1,16 @@
-// Webhooks: the messages that were set aside. Each is a JSON value under BUCKET/WEBHOOK/ID, so
-// those of a partition are listed in their order.
+// Webhooks: the messages that were set aside (store/undelivered.h).
+#include "store/undelivered.h"
 #include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
 #include "notify/webhooks.h"
 #include "shard/buckets/namespaces.h"
 
 namespace drumlin::notify {
-namespace {
 
-constexpr char kUndelivered[] = "~.undelivered";
-constexpr Duration kUndeliveredKept = 14 * 24h;
-constexpr size_t kUndeliveredPage = 100;
-constexpr Duration kPageTime = 1s;  // after which no further message is sent for one request
-
-}  // namespace
+using store::kUndelivered;
 
 Status Webhooks::set_aside(const std::string& key, const boost::json::object& entry) {
-  store::PutObject put{kUndelivered, key, {}, Blob(boost::json::serialize(entry)), {}};
-  put.attributes.ttl_ms = static_cast<uint64_t>(to_ms(kUndeliveredKept));
-  Status stored = store_.ask(put, call()).status();
-  if (stored.is(Code::kNotFound)) {
-    stored = store_.ask(store::CreateBucket{kUndelivered, 1}, call()).status();
-    if (stored.ok() || stored.is(Code::kAlreadyExists)) stored = store_.ask(put, call()).status();
-  }
+  const Status stored = store::keep_undelivered(store_, key, boost::json::serialize(entry), call());
   if (!stored.ok()) return stored.with_context("a refused message cannot be set aside");
   set_aside_.Increment();
   return {};
@@ -34,6 +22,15 @@ Status Webhooks::resend(const boost::json::object& entry) {
     return value != nullptr && value->is_string() ? std::string_view(value->get_string())
                                                   : std::string_view();
   };
+  if (entry.contains("group")) {
+    store::HandleUndelivered one{store::HandleUndelivered::Task::kResend,
+                                 std::string(text("bucket")),
+                                 std::string(shard::kGroupConsumer).append(text("group"))};
+    one.id = text("id");
+    DRUMLIN_ASSIGN(const auto resent, store_.ask(std::move(one), call()));
+    if (resent.each.empty()) return {Code::kRefused, "the change is gone, or its bucket is"};
+    return {};
+  }
   const auto sender = senders_.find(text("webhook"));
   if (sender == senders_.end() || !entry.contains("message")) {
     return {Code::kRefused, "this node has no such webhook in notifications.webhooks"};
@@ -43,10 +40,10 @@ Status Webhooks::resend(const boost::json::object& entry) {
 
 Result<boost::json::object> Webhooks::undelivered(Task task, const std::string& bucket,
                                                   const std::string& after) {
-  const Instant end = runtime_.clock().now() + kPageTime;
+  const Instant end = runtime_.clock().now() + store::kUndeliveredPageTime;
   const std::string prefix = bucket.empty() ? bucket : bucket + "/";
   auto page = store_.ask(
-      store::ListObjects{kUndelivered, prefix, {}, after, false, kUndeliveredPage}, call());
+      store::ListObjects{kUndelivered, prefix, {}, after, false, store::kUndeliveredPage}, call());
   if (page.is(Code::kNotFound)) page = store::Listing();
   DRUMLIN_TRY(page.status());
   boost::json::array messages;
@@ -65,6 +62,7 @@ Result<boost::json::object> Webhooks::undelivered(Task task, const std::string& 
     if (task != Task::kList && sent.ok()) {
       DRUMLIN_TRY(store_.ask(store::DeleteObject{kUndelivered, key, {}}, call()).status());
     }
+    entry.get_object().erase("event");  // of a group, in the encoding of the shards
     messages.push_back(std::move(entry));
   }
   boost::json::object out;

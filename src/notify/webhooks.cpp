@@ -6,6 +6,7 @@
 #include "base/text/utc.h"
 #include "notify/record.h"
 #include "runtime/fan_out.h"
+#include "store/undelivered.h"
 
 namespace drumlin::notify {
 namespace {
@@ -154,8 +155,7 @@ Status Webhooks::send(const Round& round, const store::Delivery& delivery,
   });
   if (rule == round.rules.end()) return {};
   const std::string id =
-      fmt::format("{:x}-{:x}-{:02x}-{:012x}", unix_nanos(round.bucket.created),
-                  round.bucket.incarnation, delivery.receipt.partition, change.event->serial);
+      store::change_id(round.bucket, delivery.receipt.partition, change.event->serial);
   const boost::json::object message = message_of(*rule, round.source, change);
   Status sent = senders_.at(round.webhook).send(id, boost::json::serialize(message));
   if (sent.ok()) return sent;

@@ -43,7 +43,8 @@ class Webhooks {
 
   enum class Task : uint8_t { kList, kResend, kDiscard };
   // Applies `task` to one page of the messages that were set aside, for one bucket or for all
-  // (empty). Returns the response of /v1/undelivered. Yields.
+  // (empty), including the changes of consumer groups. Returns the response of /v1/undelivered.
+  // Yields.
   Result<boost::json::object> undelivered(Task task, const std::string& bucket,
                                           const std::string& after);
 

@@ -79,6 +79,8 @@ Result<Reply> apply(Context& c, const ExpireObjects& expire);
 
 Result<Reply> apply(Context& c, const LeaseFeed& lease);
 Result<Reply> apply(Context& c, const AckFeed& ack);
+Result<Reply> apply(Context& c, const ExtendLease& extend);
+Result<Reply> apply(Context& c, const ResendEvent& resend);
 Result<Reply> apply(Context& c, const BuildIndex& build);
 Result<Reply> apply(Context& c, const DropIndex& drop);
 Result<Reply> apply(Context& c, const ReleaseHeld& command);

@@ -318,7 +318,7 @@ std::string_view kind_name(std::string_view encoded) {
       "DeletePolicy", "CreateGroup", "DeleteGroup", "AttachPolicy", "JoinGroup", "TrimFeed",
       "ExpireObjects", "LeaseFeed", "AckFeed", "BuildIndex", "DropIndex", "ReleaseHeld",
       "RestoreUsers", "PutRegistry", "CreateTenant", "DeleteTenant", "SetQuota", "PutEntity",
-      "DeleteProvider"};
+      "DeleteProvider", "ExtendLease", "ResendEvent"};
   // clang-format on
   static_assert(!kNames.back().empty(), "a command has no name");
   DRUMLIN_CHECK_GE(encoded.size(), kFixedBytes);

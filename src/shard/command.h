@@ -319,7 +319,7 @@ using Payload =
           SetAcl, PutPolicy, DeletePolicy, CreateGroup, DeleteGroup, AttachPolicy, JoinGroup,
           TrimFeed, ExpireObjects, LeaseFeed, AckFeed, BuildIndex, DropIndex, ReleaseHeld,
           RestoreUsers, PutRegistry, CreateTenant, DeleteTenant, SetQuota, PutEntity,
-          DeleteProvider>;
+          DeleteProvider, ExtendLease, ResendEvent>;
 
 struct Command {
   WallTime log_time{};

@@ -19,6 +19,7 @@ struct Receipt {
   shard::FeedCursor through;
   Duration hold{};         // as shard::AckFeed::hold_ms
   std::string error = {};  // as shard::AckFeed::error
+  bool unused = false;     // as shard::AckFeed::unused
 };
 
 // The next changes of a partition, which is leased to the caller.
@@ -27,6 +28,8 @@ struct Delivery {
   Receipt receipt;        // for all of them
   uint64_t missed = 0;    // changes before them that were removed for lack of space
   uint32_t failures = 0;  // of the first change
+  // Of a group, including this delivery. Empty below feature level kKeyPrimitives.
+  shard::Attempts attempts = {};
 };
 struct Deliveries {
   shard::BucketRecord bucket;
@@ -44,13 +47,48 @@ struct PullChanges {
   bool led_here = false;  // only partitions that this node leads
 };
 
-// Idempotent. After an error some of the receipts may have been applied.
+struct LeaseOutcome {
+  bool lost = false;  // a receipt's lease had ended
+};
+// Idempotent. After an error some of the receipts may have been applied. A receipt counts even if
+// its lease was lost. One whose `through` is zero only gives the changes back.
 struct AckChanges {
-  using Answer = Done;
+  using Answer = LeaseOutcome;
   std::string bucket;
   std::string consumer;
   uint64_t incarnation = 0;
   std::vector<Receipt> receipts;
+};
+
+// Makes the leases that are not lost last at least `lease` from now. kUnsupported: feature level.
+struct ExtendLeases {
+  using Answer = LeaseOutcome;
+  AckChanges of;
+  Duration lease{};
+};
+
+// A change that a group has set aside (undelivered.h).
+struct UndeliveredChange {
+  std::string id;
+  feed::Change change;
+  uint32_t attempts = 0;
+  std::string error;  // of the last attempt; may be empty
+};
+struct UndeliveredChanges {
+  shard::BucketRecord bucket;
+  std::vector<UndeliveredChange> each;  // by id
+  std::string next = {};                // `after` of the next page; empty: there is none
+};
+// Applies `task` to one page of what a group has set aside. A resent change is delivered to the
+// group like a new one. After an error the task may be done for some of the page.
+struct HandleUndelivered {
+  using Answer = UndeliveredChanges;
+  enum class Task : uint8_t { kList, kResend, kDiscard };
+  Task task = Task::kList;
+  std::string bucket;
+  std::string consumer;
+  std::string after = {};
+  std::string id = {};  // only this change
 };
 
 // A consumer in all partitions of its bucket.

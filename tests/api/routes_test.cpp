@@ -42,6 +42,8 @@ TEST_F(Routes, AllowNamesTheMethodsOfThePath) {
       {"GET, HEAD, PUT, DELETE", kRoot, "/v1/policies/p"},
       {"GET, HEAD, PUT, PATCH, DELETE", kUsers, "/v1/kv/n/k /v1/kv/n/k/l/ /v1/kv//k"},
       {"POST", kUsers, "/v1/batch /v1/consumers/g/pull /v1/consumers/g/ack"},
+      {"POST", kUsers, "/v1/consumers/g/extend /v1/consumers/g/release"},
+      {"GET, POST, DELETE", kUsers, "/v1/consumers/g/undelivered"},
       {"POST", kRoot,
        "/v1/segments/count /v1/segments/compact /v1/replace /v1/shards/3/accept-loss "
        "/v1/users/u/keys /v1/users/u/%6beys /v1/users/u/enable /v1/users/u/disable "

@@ -54,6 +54,8 @@ void LedgerWorkload::pull(Client& client) {
       receipt = said.at("receipt").as_string();
       continue;
     }
+    if (said.contains("resent"))
+      verdict_.safety("consumer", "a group got a change that was resent to another");
     const auto& [key, version] =
         changes.emplace_back(said.at("key").as_string(), said.at("version").to_number<uint64_t>());
     const std::string wrong = by_workers_.add_change(key, version, size_in(said));
@@ -66,7 +68,7 @@ void LedgerWorkload::pull(Client& client) {
   for (const auto& change : changes)
     delivered_[change].confirmed = true;
   const auto acknowledged = client.api.retry_until_answered("POST", ack + receipt, {}, stopped_);
-  if (!client.api.expect("consumer", acknowledged, {204})) return;
+  if (!client.api.expect("consumer", acknowledged, {200, 204})) return;
   for (const auto& change : changes)
     delivered_[change].acknowledged = std::min(delivered_[change].acknowledged, world_.now());
   // An old acknowledgement may arrive at any time.
@@ -112,7 +114,8 @@ void LedgerWorkload::check_lag(Client& client) {
   uint64_t lag = 0;
   const boost::json::value listing = boost::json::parse(answer.body);
   for (const boost::json::value& each : listing.at("consumers").as_array()) {
-    if (each.at("kind") != "backup") lag += each.at("lag").to_number<uint64_t>();
+    if (each.at("kind") != "backup" && each.at("name") != "jobs")
+      lag += each.at("lag").to_number<uint64_t>();
   }
   const size_t confirmed =
       of_bucket ? by_webhook_.count()

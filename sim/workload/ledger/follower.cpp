@@ -68,10 +68,13 @@ void LedgerWorkload::read_changes(Client& client) {
     previous = id;
     const std::string key(said.at("key").as_string());
     if (key == kLedgerSource) continue;  // an unanswered write may be applied late (docs/S3.md)
+    const size_t known = follower.received.count();
     const uint64_t size = said.contains("size") ? said.at("size").to_number<uint64_t>() : 0;
     const std::string wrong =
         follower.received.add_change(key, said.at("version").to_number<uint64_t>(), size);
     if (!wrong.empty()) verdict_.safety("feed", wrong);
+    if (wrong.empty() && follower.received.count() == known)
+      verdict_.safety("feed", key + ": a change came again after a later cursor");
   }
 }
 

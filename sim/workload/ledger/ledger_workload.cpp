@@ -91,6 +91,7 @@ bool LedgerWorkload::open(Client& client) {
   if (client.api.rng.chance(1, 2)) by_s3("/ledger?versioning", kVersioning);
   by_s3("/ledger?notification", kNotification);
   begin_to_follow(client);
+  open_queue(client);
   return !stopped_;
 }
 
@@ -101,6 +102,8 @@ void LedgerWorkload::write(Client& client) {
   spawn(&LedgerWorkload::work);
   spawn(&LedgerWorkload::back_up);
   if (follower_) spawn(&LedgerWorkload::follow);
+  for (int i = 0; jobs_ && i < 3; ++i)
+    spawn(&LedgerWorkload::work_on_jobs);
   Rng& rng = client.api.rng;
   while (writing()) {
     // Most steps follow each other at once, so that backup cuts and index builds overlap with some.
@@ -238,6 +241,7 @@ void LedgerWorkload::settle(Client& client) {
   spawn(&LedgerWorkload::restore);
   while (!search(client))
     (void)runtime.sleep_for(500ms);
+  if (jobs_) drain_queue(client);
   while (!by_workers_.all())
     pull(client);
   while (follower_ && !follower_->missed && !follower_->received.all())

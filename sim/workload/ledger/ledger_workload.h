@@ -6,6 +6,8 @@
 //                        in order, and none that is acknowledged or leased. "webhook": so does a
 //                        receiver that fails in various ways. The positions of both cover only
 //                        changes that they have confirmed
+//   queue.cpp            "consumer": the workers of a second group extend leases, give changes
+//                        back, come late, and always fail at some. A JobHistory checks them
 //   follower.cpp         "feed": a client with a cursor gets every change in order, and the changes
 //                        of a transaction together
 //   backups.cpp          "backup": every cut is the state after a step of its time, even if backups
@@ -23,6 +25,7 @@
 #include "http/reader.h"
 #include "sim/check/catalogue_history.h"
 #include "sim/workload/api_client.h"
+#include "sim/workload/ledger/job_history.h"
 #include "sim/workload/ledger/ledger.h"
 #include "sim/workload/persistent_client.h"
 #include "sim/workload/workload.h"
@@ -63,6 +66,15 @@ class LedgerWorkload final : public Workload {
   void receive();
   Status answer_webhook(Stream& stream, http::MessageReader& reader, Rng& rng);
 
+  void open_queue(Client& client);
+  void work_on_jobs(Client& client);
+  void take_jobs(Client& client);
+  bool extend_lease(Client& client, JobHistory::Pull& pull, const std::string& receipt);
+  void release_jobs(Client& client, JobHistory::Pull& pull, const std::string& receipt);
+  void acknowledge_jobs(Client& client, JobHistory::Pull& pull, const std::string& receipt);
+  void handle_set_aside(Client& client);
+  void drain_queue(Client& client);
+
   void begin_to_follow(Client& client);
   void follow(Client& client);
   void read_changes(Client& client);
@@ -95,6 +107,8 @@ class LedgerWorkload final : public Workload {
   };
   std::map<std::pair<std::string, uint64_t>, Delivered> delivered_;  // by key and version
   std::vector<std::string> receipts_;                                // that were acknowledged
+
+  std::optional<JobHistory> jobs_;  // of the group "jobs", if the run has it
 
   struct Follower {
     std::string kind;  // "bucket" or "namespace"

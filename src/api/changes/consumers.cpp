@@ -1,19 +1,34 @@
 #include "api/changes/consumers.h"
+#include <fmt/format.h>
 #include <algorithm>
 #include "api/admin/users_json.h"
 #include "api/answers.h"
 #include "api/bucket_query.h"
 #include "api/changes/change_json.h"
+#include "api/changes/change_page.h"
+#include "api/changes/change_values.h"
 #include "base/codec.h"
+#include "base/text/duration.h"
 #include "feed/position.h"
 #include "observe/log.h"
 
 namespace drumlin::api {
 namespace {
 
-constexpr uint32_t kDefaultLeaseSeconds = 30;
-constexpr uint32_t kMaxLeaseSeconds = 3600;
-constexpr uint32_t kMaxWaitSeconds = 60;
+using Task = store::HandleUndelivered::Task;
+
+// A bare number counts seconds.
+struct DurationParameter {
+  std::string_view name;
+  Duration fallback;
+  Duration min;
+  Duration max;
+};
+constexpr DurationParameter kLeaseParameter{"lease", 30s, 1s, 1h};
+constexpr DurationParameter kWaitParameter{"wait", 0s, 0s, 60s};
+constexpr DurationParameter kDelayParameter{"delay", 0s, 0s, 1h};
+constexpr uint32_t kMaxGroupAttempts = 1000;
+constexpr size_t kMaxErrorBytes = 1024;
 // A waiting pull notices expired leases, and a shutdown of the node, within this time.
 constexpr Duration kPullStep = 1s;
 
@@ -21,8 +36,42 @@ std::string consumer_named(std::string_view group) {
   return std::string(shard::kGroupConsumer).append(group);
 }
 
-std::string_view prefix_of(const shard::BucketRecord& bucket, const std::string& consumer) {
-  return cut(bucket.setting(consumer), '/').second;
+shard::GroupSettings settings_of(const shard::BucketRecord& bucket, const std::string& consumer) {
+  return shard::GroupSettings::parse(bucket.setting(consumer));
+}
+
+// Sends 400 and returns nullopt if the value is invalid.
+std::optional<Duration> read_duration(const KvCall& call, const BucketQuery& query,
+                                      const DurationParameter& parameter) {
+  const std::string text = query.text(parameter.name);
+  if (text.empty()) return parameter.fallback;
+  const auto min = static_cast<uint64_t>(to_ms(parameter.min));
+  const auto max = static_cast<uint64_t>(to_ms(parameter.max));
+  const auto ms = parse_duration_ms(text, 1000);
+  if (ms && *ms >= min && *ms <= max) return std::chrono::milliseconds(*ms);
+  answer_error(call.exchange, 400, "BadRequest",
+               fmt::format("{} is a duration from {} to {}, such as 30s; a bare number is seconds",
+                           parameter.name, format_duration_ms(min), format_duration_ms(max)));
+  return std::nullopt;
+}
+
+// The optional parts of each change in a response.
+struct ChangeParts {
+  bool before = false;
+  bool values = false;
+};
+
+// Sends 400 and returns nullopt if a parameter is invalid.
+std::optional<ChangeParts> read_parts(const KvCall& call, const BucketQuery& query) {
+  for (const auto& [name, value] : query.all()) {
+    if ((name != "before" && name != "values") || value == "true" || value == "false") continue;
+    answer_error(call.exchange, 400, "BadRequest", name + " is true or false");
+    return std::nullopt;
+  }
+  const ChangeParts out{query.text("before") == "true", query.text("values") == "true"};
+  if (!out.values || shard::is_namespace(query.bucket())) return out;
+  answer_error(call.exchange, 400, "BadRequest", kValuesNeedNamespace);
+  return std::nullopt;
 }
 
 void refuse_consumer(const KvCall& call, const BucketQuery& query, const Status& why) {
@@ -46,13 +95,135 @@ std::string receipt_text(const store::AckChanges& ack) {
   return feed::to_token(std::move(bytes));
 }
 
-bool read_receipt(std::string_view text, store::AckChanges& ack) {
-  const std::string bytes = feed::from_token(text).value_or("");
+// Sends 400 and returns nullopt if the receipt is invalid.
+std::optional<store::AckChanges> read_receipt(const KvCall& call, const BucketQuery& query) {
+  store::AckChanges ack{query.bucket(), consumer_named(call.names[0]), 0, {}};
+  const std::string bytes = feed::from_token(query.text("receipt")).value_or("");
   Reader in(bytes);
   ack.incarnation = in.u64();
   while (in.ok() && !in.done())
     ack.receipts.push_back({in.u32(), in.u64(), in.u64(), {in.u64(), in.u64()}});
-  return in.ok();
+  if (in.ok()) return ack;
+  answer_error(call.exchange, 400, "InvalidReceipt",
+               "wanted: receipt=R, from the last line of the answer to a pull");
+  return std::nullopt;
+}
+
+// `if_late`: what has happened instead, if the lease was lost.
+void end_lease(const KvCall& call, const BucketQuery& query, store::AckChanges ack,
+               std::string_view if_late) {
+  const auto done = call.store.ask(std::move(ack), query.store_call());
+  if (!done.ok()) return refuse_consumer(call, query, done.status());
+  if (!done->lost) return answer(call.exchange, 204, kJson, "");
+  const std::string message =
+      fmt::format("{}: pull with a longer lease, or extend it before it ends", if_late);
+  answer(call.exchange, 200, kJson,
+         line(boost::json::object{{"late", true}, {"message", message}}));
+}
+
+// Leaves in `pulled` only the changes that the group wants.
+Status add_deliveries(const KvCall& call, const std::string& consumer, ChangeParts parts,
+                      store::Deliveries& pulled, ChangePage& page) {
+  const shard::BucketRecord& bucket = pulled.bucket;
+  const shard::GroupSettings group = settings_of(bucket, consumer);
+  for (store::Delivery& delivery : pulled.each) {
+    std::erase_if(delivery.changes,
+                  [&](const feed::Change& change) { return !group.wants(*change.event); });
+    if (parts.values)
+      DRUMLIN_TRY(may_read_values(call, bucket.name, bucket.owner, delivery.changes));
+  }
+  for (const store::Delivery& delivery : pulled.each) {
+    for (size_t i = 0; i < delivery.changes.size(); ++i) {
+      const shard::Event& event = *delivery.changes[i].event;
+      boost::json::object one = change_json(bucket.name, delivery.changes[i], parts.before);
+      if (const uint32_t attempt = delivery.attempts.of(event.serial); attempt > 0)
+        one["attempt"] = attempt;
+      if (event.resent) one["resent"] = true;
+      if (parts.values) DRUMLIN_TRY(add_value(call, bucket.name, delivery.changes, i, one));
+      DRUMLIN_TRY(page.add(one));
+    }
+  }
+  return {};
+}
+
+void answer_pull(const KvCall& call, const BucketQuery& query, ChangeParts parts,
+                 store::Deliveries& pulled) {
+  store::AckChanges ack{
+      query.bucket(), consumer_named(call.names[0]), pulled.bucket.incarnation, {}};
+  uint64_t missed = 0;
+  for (const store::Delivery& delivery : pulled.each) {
+    ack.receipts.push_back(delivery.receipt);
+    missed += delivery.missed;
+  }
+  ChangePage page(call.exchange);
+  const Status added = add_deliveries(call, ack.consumer, parts, pulled, page);
+  if (added.ok()) {
+    boost::json::object last{{"receipt", receipt_text(ack)}};
+    if (missed > 0) last["missed"] = missed;
+    return page.finish(last);
+  }
+  // The worker gets no receipt. Unless it has seen a part of the page, this was no attempt.
+  if (!call.exchange.responded()) {
+    for (size_t i = 0; i < ack.receipts.size(); ++i) {
+      ack.receipts[i].through = {};
+      ack.receipts[i].unused = !pulled.each[i].attempts.ranges.empty();
+    }
+    // If this fails, the leases expire.
+    (void)call.store.ask(std::move(ack), query.store_call());
+  }
+  page.fail(added);
+}
+
+Result<boost::json::object> set_aside_json(const KvCall& call, const shard::BucketRecord& bucket,
+                                           const store::UndeliveredChange& each,
+                                           ChangeParts parts) {
+  boost::json::object out = change_json(bucket.name, each.change, parts.before);
+  out["id"] = each.id;
+  out["attempts"] = each.attempts;
+  if (!each.error.empty()) out["error"] = each.error;
+  if (parts.values) {
+    DRUMLIN_TRY(may_read_values(call, bucket.name, bucket.owner, {&each.change, 1}));
+    DRUMLIN_TRY(add_value(call, bucket.name, {&each.change, 1}, 0, out));
+  }
+  return out;
+}
+
+void handle_set_aside(const KvCall& call, Task task) {
+  constexpr size_t kMaxPageBytes = 4 << 20;  // reached only with values
+  const auto query = BucketQuery::of(call);
+  const auto parts = query ? read_parts(call, *query) : std::nullopt;
+  if (!parts) return;
+  const store::HandleUndelivered request{task, query->bucket(), consumer_named(call.names[0]),
+                                         query->text("after"), query->text("id")};
+  // An empty id must not select all changes.
+  if (parameter_of(call.exchange.head().target, "id") &&
+      (request.id.empty() || !request.after.empty())) {
+    return answer_error(call.exchange, 400, "BadRequest",
+                        "wanted: id=ID for one change, or after=NEXT for the next page");
+  }
+  const auto page = call.store.ask(request, query->store_call());
+  if (!page.ok()) return refuse_consumer(call, *query, page.status());
+  if (!request.id.empty() && page->each.empty()) {
+    return answer_error(call.exchange, 404, "NoSuchChange",
+                        "the group has no such change set aside: it was resent or discarded, or "
+                        "is older than 14 days");
+  }
+  boost::json::array changes;
+  std::string next = page->next;
+  uint64_t bytes = 0;
+  for (const store::UndeliveredChange& each : page->each) {
+    auto one = set_aside_json(call, page->bucket, each, *parts);
+    if (!one.ok()) return ChangePage(call.exchange).fail(one.status());
+    changes.push_back(std::move(*one));
+    if (parts->values) bytes += each.change.event->size;
+    if (bytes < kMaxPageBytes) continue;
+    next = each.id;
+    break;
+  }
+  boost::json::object out;
+  out["changes"] = std::move(changes);
+  if (!next.empty()) out["next"] = next;
+  answer(call.exchange, 200, kJson, line(out));
 }
 
 void add_consumers(const store::ConsumerListing& listing, bool for_root, boost::json::array& out) {
@@ -60,18 +231,21 @@ void add_consumers(const store::ConsumerListing& listing, bool for_root, boost::
   const bool is_namespace = shard::is_namespace(bucket);
   for (const store::ConsumerState& each : listing.each) {
     const auto [kind, name] = cut(each.name, ':');
+    const shard::GroupSettings group = settings_of(listing.bucket, each.name);
     boost::json::object one{{is_namespace ? "namespace" : "bucket",
                              is_namespace ? shard::namespace_of_bucket(bucket) : bucket},
                             {"kind", kind},
                             {"name", name},
-                            {"prefix", observe::json_safe(prefix_of(listing.bucket, each.name))},
+                            {"prefix", observe::json_safe(group.prefix)},
                             {"lag", each.lag},
                             {"lag_ms", to_ms(each.age)},
                             {"partitions", listing.bucket.partitions},
                             {"leased", each.leased}};
-    // Errors name addresses of the operator's network.
+    if (group.max_attempts != 0) one["max_attempts"] = group.max_attempts;
+    // The errors of webhooks name addresses of the operator's network.
+    const bool shown = for_root || each.name.starts_with(shard::kGroupConsumer);
     if (!each.error.empty())
-      one["error"] = for_root ? observe::json_safe(each.error) : "the last attempt has failed";
+      one["error"] = shown ? observe::json_safe(each.error) : "the last attempt has failed";
     out.push_back(std::move(one));
   }
 }
@@ -82,9 +256,11 @@ void declare_group(const KvCall& call, bool exists) {
   const std::string prefix = query->text("prefix");
   if (prefix.size() > kMaxKeyBytes)
     return answer_error(call.exchange, 400, "BadRequest", "a prefix has at most 1024 bytes");
+  const auto max_attempts = query->number("max_attempts", 0, 1, kMaxGroupAttempts);
+  if (!max_attempts) return;
+  const std::string value = exists ? shard::GroupSettings{prefix, *max_attempts}.text() : "";
   const auto done = call.store.ask(
-      store::Configure{query->bucket(), consumer_named(call.names[0]), exists ? "/" + prefix : ""},
-      query->store_call());
+      store::Configure{query->bucket(), consumer_named(call.names[0]), value}, query->store_call());
   if (!done.ok()) return refuse_consumer(call, *query, done.status());
   answer(call.exchange, 204, kJson, "");
 }
@@ -127,56 +303,78 @@ void delete_consumer(const KvCall& call) {
 }
 
 void pull_group(const KvCall& call) {
+  if (!check_page_format(call.exchange)) return;
   const auto query = BucketQuery::of(call);
   const auto limit =
       query ? query->number("limit", shard::kMaxEvents, 1, shard::kMaxEvents) : std::nullopt;
-  const auto wait = limit ? query->number("wait", 0, 0, kMaxWaitSeconds) : std::nullopt;
-  const auto lease =
-      wait ? query->number("lease", kDefaultLeaseSeconds, 1, kMaxLeaseSeconds) : std::nullopt;
-  if (!lease) return;
-  const bool before = query->text("before") == "true";
-  if (!before && parameter_of(call.exchange.head().target, "before").value_or("false") != "false")
-    return answer_error(call.exchange, 400, "BadRequest", "before is true or false");
-  const Instant deadline = after(call.runtime.clock(), std::chrono::seconds(*wait));
-  store::PullChanges request{query->bucket(), consumer_named(call.names[0]), *limit,
-                             std::chrono::seconds(*lease)};
+  const auto wait = limit ? read_duration(call, *query, kWaitParameter) : std::nullopt;
+  const auto lease = wait ? read_duration(call, *query, kLeaseParameter) : std::nullopt;
+  const auto parts = lease ? read_parts(call, *query) : std::nullopt;
+  if (!parts) return;
+  const Instant deadline = after(call.runtime.clock(), *wait);
+  store::PullChanges request{query->bucket(), consumer_named(call.names[0]), *limit, *lease};
   for (;;) {
     request.wait = std::clamp(deadline - call.runtime.clock().now(), Duration(0), kPullStep);
     store::Call as = query->store_call();
     as.deadline += request.wait;
-    const auto pulled = call.store.ask(request, as);
+    auto pulled = call.store.ask(request, as);
     if (!pulled.ok()) return refuse_consumer(call, *query, pulled.status());
-    if (pulled->each.empty() && call.runtime.clock().now() < deadline && !call.exchange.stopping())
-      continue;
-    const std::string_view prefix = prefix_of(pulled->bucket, request.consumer);
-    store::AckChanges ack{{}, {}, pulled->bucket.incarnation, {}};
-    std::string lines;
-    uint64_t missed = 0;
-    for (const store::Delivery& delivery : pulled->each) {
-      ack.receipts.push_back(delivery.receipt);
-      missed += delivery.missed;
-      for (const feed::Change& change : delivery.changes) {
-        if (change.event->key.starts_with(prefix))
-          lines += line(change_json(request.bucket, change, before));
-      }
-    }
-    boost::json::object last{{"receipt", receipt_text(ack)}};
-    if (missed > 0) last["missed"] = missed;
-    return answer(call.exchange, 200, "application/jsonl", lines + line(last));
+    if (!pulled->each.empty() || call.runtime.clock().now() >= deadline || call.exchange.stopping())
+      return answer_pull(call, *query, *parts, *pulled);
   }
 }
 
 void ack_group(const KvCall& call) {
   const auto query = BucketQuery::of(call);
-  if (!query) return;
-  store::AckChanges ack{query->bucket(), consumer_named(call.names[0]), 0, {}};
-  if (!read_receipt(query->text("receipt"), ack)) {
-    return answer_error(call.exchange, 400, "InvalidReceipt",
-                        "wanted: receipt=R, from the last line of the answer to a pull");
-  }
-  const auto done = call.store.ask(std::move(ack), query->store_call());
+  auto ack = query ? read_receipt(call, *query) : std::nullopt;
+  if (!ack) return;
+  end_lease(call, *query, std::move(*ack),
+            "the changes are acknowledged, but the lease had ended, so another worker may have "
+            "processed them too, or they were set aside");
+}
+
+void extend_lease(const KvCall& call) {
+  const auto query = BucketQuery::of(call);
+  const auto lease = query ? read_duration(call, *query, kLeaseParameter) : std::nullopt;
+  auto of = lease ? read_receipt(call, *query) : std::nullopt;
+  if (!of) return;
+  const auto done =
+      call.store.ask(store::ExtendLeases{std::move(*of), *lease}, query->store_call());
   if (!done.ok()) return refuse_consumer(call, *query, done.status());
-  answer(call.exchange, 204, kJson, "");
+  if (!done->lost) return answer(call.exchange, 204, kJson, "");
+  answer_error(call.exchange, 409, "LeaseLost",
+               "the lease has ended, and another worker may have the changes: stop processing "
+               "them, release the receipt, and pull again");
+}
+
+void release_lease(const KvCall& call) {
+  const auto query = BucketQuery::of(call);
+  const auto delay = query ? read_duration(call, *query, kDelayParameter) : std::nullopt;
+  auto ack = delay ? read_receipt(call, *query) : std::nullopt;
+  if (!ack) return;
+  const std::string error = query->text("error");
+  if (error.size() > kMaxErrorBytes)
+    return answer_error(call.exchange, 400, "BadRequest", "an error has at most 1024 bytes");
+  for (store::Receipt& receipt : ack->receipts) {
+    receipt.through = {};
+    receipt.hold = *delay;
+    receipt.error = error;
+  }
+  end_lease(call, *query, std::move(*ack),
+            "the lease had ended, so the changes may have been delivered again without the delay, "
+            "or set aside");
+}
+
+void list_set_aside(const KvCall& call) {
+  handle_set_aside(call, Task::kList);
+}
+
+void resend_set_aside(const KvCall& call) {
+  handle_set_aside(call, Task::kResend);
+}
+
+void discard_set_aside(const KvCall& call) {
+  handle_set_aside(call, Task::kDiscard);
 }
 
 }  // namespace drumlin::api

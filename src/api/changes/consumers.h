@@ -14,5 +14,12 @@ void put_consumer(const KvCall& call);    // creates a group, which gets all lat
 void delete_consumer(const KvCall& call);
 void pull_group(const KvCall& call);  // changes as JSON Lines, and a receipt
 void ack_group(const KvCall& call);   // acknowledges the changes of a receipt
+void extend_lease(const KvCall& call);
+void release_lease(const KvCall& call);  // gives the changes of a receipt back
+
+// One page of the changes that a group has set aside.
+void list_set_aside(const KvCall& call);
+void resend_set_aside(const KvCall& call);
+void discard_set_aside(const KvCall& call);
 
 }  // namespace drumlin::api

@@ -12,7 +12,8 @@ constexpr size_t kConsumedAtOnce = 16;  // partitions
 // Each delivery costs two log entries. A waiting consumer that has caught up pauses for this time,
 // so that under load one delivery has many changes.
 constexpr Duration kRest = 200ms;
-constexpr Duration kForProgress = 1s;  // after which a partition is left for the next pull
+constexpr Duration kForProgress = 1s;       // after which a partition is left for the next pull
+constexpr Duration kForSettingAside = 10s;  // the longest lease for that
 constexpr size_t kMaxSeenLeases = 100'000;
 constexpr char kLagGauge[] = "drumlin_consumer_lag_changes";
 constexpr char kAgeGauge[] = "drumlin_consumer_lag_seconds";
@@ -21,15 +22,46 @@ Status no_such_consumer() {
   return {Code::kFailedPrecondition, "the bucket has no such consumer"};
 }
 
+shard::AckFeed ack_of(const shard::BucketRecord& bucket, const std::string& consumer,
+                      const store::Receipt& receipt) {
+  return {bucket.name,
+          bucket.incarnation,
+          consumer,
+          receipt.id,
+          receipt.lease,
+          receipt.through,
+          static_cast<uint32_t>(to_ms(receipt.hold)),
+          receipt.error,
+          0,
+          receipt.unused};
+}
+
+Result<store::LeaseOutcome> outcome_of(const std::vector<Result<shard::Reply>>& replies) {
+  store::LeaseOutcome out;
+  for (const Result<shard::Reply>& reply : replies) {
+    DRUMLIN_TRY(reply.status());
+    if (reply->code == Code::kNotFound) return no_such_consumer();
+    if (reply->code == Code::kFailedPrecondition || reply->detail == shard::Detail::kCondition) {
+      out.lost = true;
+    } else if (reply->code != Code::kOk) {
+      return Status(reply->code,
+                    "the receipt is for changes that were never delivered, or is from before a "
+                    "restore: pull again");
+    }
+  }
+  return out;
+}
+
 }  // namespace
 
 Consumers::Consumers(Runtime& runtime, observe::Observer observer, NodeId self, ShardClient& shards,
-                     replica::LocalReplicas& local)
+                     replica::LocalReplicas& local, store::Store& store)
     : runtime_(runtime),
       observer_(observer),
       self_(self),
       shards_(shards),
       local_(local),
+      dead_letters_(runtime, observer, shards, store),
       turns_(runtime.random().stream("consumers")),
       news_(shards.shards()),
       heard_(runtime.scheduler(), runtime.clock()) {}
@@ -78,6 +110,29 @@ bool Consumers::lease_has_expired(const std::string& name,
   return runtime_.clock().now() > seen.end;
 }
 
+// Divides `limit` among the candidates, in their order. A retry shares its pull with no other
+// delivery, since a failure would not show which of them is at fault.
+std::vector<Consumers::Share> Consumers::share_out(std::vector<Share> candidates, size_t limit) {
+  std::vector<Share> out;
+  size_t deliveries = 0;
+  for (Share& share : candidates) {
+    if (!share.is_for(shard::LeaseFor::kSetAside)) {
+      const bool retries = share.is_for(shard::LeaseFor::kRetry);
+      if (limit == 0 || (retries && deliveries > 0)) continue;
+      share.limit = static_cast<uint32_t>(std::min<size_t>(share.limit, limit));
+      limit = retries ? 0 : limit - share.limit;
+      ++deliveries;
+    }
+    out.push_back(std::move(share));
+  }
+  for (Share& share : out) {
+    if (!share.terms) continue;
+    share.terms->limit = share.limit;
+    share.terms->only_partition = deliveries == 1;
+  }
+  return out;
+}
+
 // The partitions that have changes and are not leased. Begins at a random one, so that none
 // starves.
 Result<std::vector<Consumers::Share>> Consumers::choose(const shard::BucketRecord& bucket,
@@ -98,7 +153,7 @@ Result<std::vector<Consumers::Share>> Consumers::choose(const shard::BucketRecor
                  [&](size_t i) { return read(query, partitions[i], soon); });
   const WallTime now = local_.cluster_time(runtime_.clock());
   std::vector<Share> out;
-  uint64_t left = request.limit;
+  const auto group = shard::GroupSettings::parse(bucket.setting(request.consumer));
   Status failed;
   for (size_t i = 0; i < replies.size(); ++i) {
     if (replies[i].is(Code::kAborted)) return replies[i].status();
@@ -108,31 +163,40 @@ Result<std::vector<Consumers::Share>> Consumers::choose(const shard::BucketRecor
       continue;
     }
     const auto& progress = replies[i]->consumers.front();
-    const uint64_t share = std::min(left, progress.lag);
     const bool outwaited =
         progress.free_at != WallTime() &&
         lease_has_expired(fmt::format("{}/{}/{}", bucket.name, request.consumer, partitions[i]),
                           progress);
-    if (share == 0 || (progress.free_at > now && !outwaited)) continue;
-    out.push_back(
-        {partitions[i], static_cast<uint32_t>(share), outwaited ? progress.consumer.turn : 0});
-    left -= share;
+    Share share{partitions[i],
+                static_cast<uint32_t>(std::min<uint64_t>(progress.lag, shard::kMaxEvents)),
+                outwaited ? progress.consumer.turn : 0};
+    if (replies[i]->counts_attempts && request.consumer.starts_with(shard::kGroupConsumer)) {
+      share.terms = shard::LeaseTerms{bucket.name, group, 0,
+                                      progress.consumer.attempts.next(group.max_attempts)};
+    }
+    const bool is_free = progress.free_at <= now || outwaited ||
+                         (share.is_for(shard::LeaseFor::kSetAside) && progress.consumer.lease == 0);
+    if (share.limit > 0 && is_free) out.push_back(std::move(share));
   }
   if (out.empty()) DRUMLIN_TRY(failed);
-  return out;
+  return share_out(std::move(out), request.limit);
 }
 
-// kFailedPrecondition: another worker was faster. kAborted: the record is outdated.
+// kFailedPrecondition: another worker was faster, or the change was set aside. kAborted: the record
+// is outdated.
 Result<store::Delivery> Consumers::take(const shard::BucketRecord& bucket,
-                                        const store::PullChanges& request, Share share,
+                                        const store::PullChanges& request, const Share& share,
                                         Instant deadline) {
+  const bool sets_aside = share.is_for(shard::LeaseFor::kSetAside);
+  const Duration time = sets_aside ? std::min(request.lease, kForSettingAside) : request.lease;
   const shard::LeaseFeed lease{bucket.incarnation, request.consumer,
-                               static_cast<uint32_t>(to_ms(request.lease)), share.outwaited};
+                               static_cast<uint32_t>(to_ms(time)), share.outwaited, share.terms};
   const uint32_t shard = shard_of(bucket.name, share.partition);
   DRUMLIN_ASSIGN(const shard::Reply leased, shards_.write(shard, command_of(lease), deadline));
   if (leased.code != Code::kOk) return Status(Code::kFailedPrecondition);
   shard::ReadConsumers query{bucket.name, bucket.incarnation, bucket.epoch, request.consumer,
                              share.limit};
+  query.only_leased = share.terms.has_value();
   auto reply = read(query, share.partition, deadline);
   // The record's prefix or rules select the changes to deliver, and the receipt covers all others.
   // So changes that were made under a newer record must not be returned with this one.
@@ -147,19 +211,45 @@ Result<store::Delivery> Consumers::take(const shard::BucketRecord& bucket,
   if (consumer.lease != leased.version) return Status(Code::kFailedPrecondition);
   if (outdated) {
     // Returns the lease, which would otherwise be unused until it expires.
-    const shard::AckFeed nothing{bucket.name, bucket.incarnation, request.consumer,
-                                 consumer.id, leased.version,     consumer.acked};
+    shard::AckFeed nothing{bucket.name, bucket.incarnation, request.consumer,
+                           consumer.id, leased.version,     consumer.acked};
+    nothing.unused = share.terms && !sets_aside;
     DRUMLIN_TRY(shards_.write(shard, command_of(nothing), deadline).status());
     return Status(Code::kAborted, "the bucket has changed");
   }
   store::Delivery out{{},
                       {share.partition, consumer.id, leased.version, page.through},
                       page.missed,
-                      consumer.failures};
-  for (shard::ReadFeedReply::Item& item : page.items)
+                      consumer.failures,
+                      consumer.attempts};
+  for (shard::ReadFeedReply::Item& item : page.items) {
+    if (item.event.resent) item.event.time = item.event.resent->time;
     out.changes.push_back(
         {item.index, std::make_shared<const shard::Event>(std::move(item.event))});
+  }
+  if (sets_aside) return set_aside(bucket, consumer, std::move(out), deadline);
   return out;
+}
+
+// Stores the change before it is acknowledged, so that a crash in between loses nothing. Answers as
+// take() does.
+Result<store::Delivery> Consumers::set_aside(const shard::BucketRecord& bucket,
+                                             const shard::Consumer& consumer,
+                                             store::Delivery delivery, Instant deadline) {
+  const store::Receipt& receipt = delivery.receipt;
+  const auto group = shard::GroupSettings::parse(bucket.setting(consumer.name));
+  for (const feed::Change& change : delivery.changes) {
+    if (!group.wants(*change.event)) continue;
+    DRUMLIN_TRY(dead_letters_.add(bucket, receipt.partition, consumer, *change.event, deadline));
+  }
+  delivery.changes.clear();
+  // A worker must learn of missed changes, so it gets the receipt.
+  if (delivery.missed > 0) return delivery;
+  DRUMLIN_TRY(shards_
+                  .write(shard_of(bucket.name, receipt.partition),
+                         command_of(ack_of(bucket, consumer.name, receipt)), deadline)
+                  .status());
+  return Status(Code::kFailedPrecondition);
 }
 
 Result<store::Deliveries> Consumers::pull(const shard::BucketRecord& bucket,
@@ -189,7 +279,10 @@ Result<store::Deliveries> Consumers::pull(const shard::BucketRecord& bucket,
       }
     }
     // Also if other workers have leased all partitions: each new event would wake this one.
-    if (changes < request.limit)
+    const auto has = [&](shard::LeaseFor purpose) {
+      return std::ranges::any_of(shares, [&](const Share& each) { return each.is_for(purpose); });
+    };
+    if (changes < request.limit && !has(shard::LeaseFor::kRetry))
       resting_[name] = after(runtime_.clock(), out.each.empty() ? kRest / 4 : kRest);
     if (!out.each.empty()) return out;
     DRUMLIN_TRY(failed);
@@ -197,36 +290,36 @@ Result<store::Deliveries> Consumers::pull(const shard::BucketRecord& bucket,
     while (shares.empty() && news_of(bucket) == known) {
       if (heard_.wait(wait_until, &stopping_) != Wake::kNotified) return out;
     }
-    if (runtime_.clock().now() >= wait_until) return out;
+    // The changes behind one that was set aside are due even for a pull that does not wait.
+    const Instant end = has(shard::LeaseFor::kSetAside) ? deadline : wait_until;
+    if (runtime_.clock().now() >= end) return out;
   }
 }
 
-Status Consumers::ack(const shard::BucketRecord& bucket, const store::AckChanges& request,
-                      Instant deadline) {
-  const auto send = [&](size_t i) -> Status {
-    const store::Receipt& receipt = request.receipts[i];
-    const shard::AckFeed ack{bucket.name,
-                             bucket.incarnation,
-                             request.consumer,
-                             receipt.id,
-                             receipt.lease,
-                             receipt.through,
-                             static_cast<uint32_t>(to_ms(receipt.hold)),
-                             receipt.error};
-    DRUMLIN_ASSIGN(const shard::Reply reply, shards_.write(shard_of(bucket.name, receipt.partition),
-                                                           command_of(ack), deadline));
-    if (reply.code == Code::kNotFound) return no_such_consumer();
-    return reply.code == Code::kOk
-               ? Status()
-               : Status(reply.code,
-                        "the receipt is for changes that were never delivered, or is from "
-                        "before a restore: pull again");
-  };
+Result<store::LeaseOutcome> Consumers::ack(const shard::BucketRecord& bucket,
+                                           const store::AckChanges& request, Instant deadline) {
   if (request.incarnation != bucket.incarnation) return no_such_consumer();
-  for (const Status& each :
-       results_of(runtime_, "consumer ack", request.receipts.size(), kConsumedAtOnce, send))
-    DRUMLIN_TRY(each);
-  return {};
+  return outcome_of(
+      results_of(runtime_, "consumer ack", request.receipts.size(), kConsumedAtOnce, [&](size_t i) {
+        const store::Receipt& receipt = request.receipts[i];
+        return shards_.write(shard_of(bucket.name, receipt.partition),
+                             command_of(ack_of(bucket, request.consumer, receipt)), deadline);
+      }));
+}
+
+Result<store::LeaseOutcome> Consumers::extend(const shard::BucketRecord& bucket,
+                                              const store::ExtendLeases& request,
+                                              Instant deadline) {
+  const store::AckChanges& of = request.of;
+  if (of.incarnation != bucket.incarnation) return no_such_consumer();
+  return outcome_of(
+      results_of(runtime_, "consumer lease", of.receipts.size(), kConsumedAtOnce, [&](size_t i) {
+        const store::Receipt& receipt = of.receipts[i];
+        const shard::ExtendLease longer{bucket.incarnation, of.consumer, receipt.id, receipt.lease,
+                                        static_cast<uint32_t>(to_ms(request.lease))};
+        return shards_.write(shard_of(bucket.name, receipt.partition), command_of(longer),
+                             deadline);
+      }));
 }
 
 Result<store::ConsumerListing> Consumers::list(const shard::BucketRecord& bucket,

@@ -6,9 +6,11 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 #include "replica/local_replicas.h"
+#include "router/changes/dead_letters.h"
 #include "router/shard_client.h"
 #include "store/consumers.h"
 
@@ -18,13 +20,16 @@ class Consumers {
  public:
   // References outlive it.
   Consumers(Runtime& runtime, observe::Observer observer, NodeId self, ShardClient& shards,
-            replica::LocalReplicas& local);
+            replica::LocalReplicas& local, store::Store& store);
 
   // All of these yield. kAborted: the record is outdated. kUnavailable: also if a partition has not
   // reached the feature level.
   Result<store::Deliveries> pull(const shard::BucketRecord& bucket,
                                  const store::PullChanges& request, Instant deadline);
-  Status ack(const shard::BucketRecord& bucket, const store::AckChanges& request, Instant deadline);
+  Result<store::LeaseOutcome> ack(const shard::BucketRecord& bucket,
+                                  const store::AckChanges& request, Instant deadline);
+  Result<store::LeaseOutcome> extend(const shard::BucketRecord& bucket,
+                                     const store::ExtendLeases& request, Instant deadline);
   Result<store::ConsumerListing> list(const shard::BucketRecord& bucket, Instant deadline);
   // Asks one partition.
   Result<shard::ReadConsumersReply> read(const shard::ReadConsumers& query, uint32_t partition,
@@ -32,6 +37,8 @@ class Consumers {
 
   // Sets the gauges of the lag to those of these buckets. Yields.
   void measure(const std::vector<shard::BucketRecord>& buckets, Instant deadline);
+
+  DeadLetters& dead_letters() { return dead_letters_; }
 
   // As Feeds::on_news().
   void on_news(uint32_t shard);
@@ -42,13 +49,19 @@ class Consumers {
     uint32_t partition = 0;
     uint32_t limit = 0;
     uint64_t outwaited = 0;  // see shard::LeaseFeed
+    std::optional<shard::LeaseTerms> terms = {};
+    bool is_for(shard::LeaseFor purpose) const { return terms && terms->purpose == purpose; }
   };
+  static std::vector<Share> share_out(std::vector<Share> candidates, size_t limit);
   bool lease_has_expired(const std::string& name,
                          const shard::ReadConsumersReply::Progress& leased);
   Result<std::vector<Share>> choose(const shard::BucketRecord& bucket,
                                     const store::PullChanges& request, Instant deadline);
   Result<store::Delivery> take(const shard::BucketRecord& bucket, const store::PullChanges& request,
-                               Share share, Instant deadline);
+                               const Share& share, Instant deadline);
+  Result<store::Delivery> set_aside(const shard::BucketRecord& bucket,
+                                    const shard::Consumer& consumer, store::Delivery delivery,
+                                    Instant deadline);
   uint32_t shard_of(const std::string& bucket, uint32_t partition) const;
   uint64_t news_of(const shard::BucketRecord& bucket) const;
 
@@ -57,6 +70,7 @@ class Consumers {
   const NodeId self_;
   ShardClient& shards_;
   replica::LocalReplicas& local_;
+  DeadLetters dead_letters_;
   Rng turns_;
   std::vector<uint64_t> news_;  // count of notifications, by shard
   WaitQueue heard_;

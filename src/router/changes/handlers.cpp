@@ -59,7 +59,9 @@ Result<shard::BucketRecord> ChangeRequests::on(store::Configure& request, const 
   if (request.item == shard::kQuotaItem) DRUMLIN_TRY(levels_.require(shard::kTenants));
   if (!is_declaration(request)) return buckets_.configure(request, call);
   DRUMLIN_ASSIGN(const auto before, access_.lookup_for(request.bucket, {}, call, /*fresh=*/true));
-  DRUMLIN_TRY(levels_.require(shard::kCapture));
+  const bool limits_attempts = request.item.starts_with(shard::kGroupConsumer) &&
+                               shard::GroupSettings::parse(request.value).max_attempts != 0;
+  DRUMLIN_TRY(levels_.require(limits_attempts ? shard::kKeyPrimitives : shard::kCapture));
   // A partition below the feature level would leave the change half done.
   DRUMLIN_TRY(consumers_.list(before, call.deadline).status());
   DRUMLIN_ASSIGN(auto record, buckets_.configure(request, call));
@@ -95,11 +97,26 @@ Result<store::Deliveries> ChangeRequests::on(store::PullChanges& request, const 
 }
 
 // With a fresh record: partitions do not check the epoch of an acknowledgement.
-Result<store::Done> ChangeRequests::on(store::AckChanges& request, const store::Call& call) {
+Result<store::LeaseOutcome> ChangeRequests::on(store::AckChanges& request,
+                                               const store::Call& call) {
   DRUMLIN_ASSIGN(const auto record,
                  lookup_with_consumer(request.bucket, request.consumer, call, /*fresh=*/true));
-  DRUMLIN_TRY(consumers_.ack(record, request, call.deadline));
-  return store::Done{};
+  return consumers_.ack(record, request, call.deadline);
+}
+
+Result<store::LeaseOutcome> ChangeRequests::on(store::ExtendLeases& request,
+                                               const store::Call& call) {
+  DRUMLIN_ASSIGN(const auto record, lookup_with_consumer(request.of.bucket, request.of.consumer,
+                                                         call, /*fresh=*/true));
+  DRUMLIN_TRY(levels_.require(shard::kKeyPrimitives));
+  return consumers_.extend(record, request, call.deadline);
+}
+
+Result<store::UndeliveredChanges> ChangeRequests::on(store::HandleUndelivered& request,
+                                                     const store::Call& call) {
+  DRUMLIN_ASSIGN(const auto record,
+                 lookup_with_consumer(request.bucket, request.consumer, call, /*fresh=*/true));
+  return consumers_.dead_letters().handle(record, request, call.deadline);
 }
 
 Result<store::ConsumerListing> ChangeRequests::on(store::ListConsumers& request,

@@ -30,7 +30,9 @@ class ChangeRequests {
   Result<store::Changes> on(store::ReadChanges& request, const store::Call& call);
   Result<shard::BucketRecord> on(store::Configure& request, const store::Call& call);
   Result<store::Deliveries> on(store::PullChanges& request, const store::Call& call);
-  Result<store::Done> on(store::AckChanges& request, const store::Call& call);
+  Result<store::LeaseOutcome> on(store::AckChanges& request, const store::Call& call);
+  Result<store::LeaseOutcome> on(store::ExtendLeases& request, const store::Call& call);
+  Result<store::UndeliveredChanges> on(store::HandleUndelivered& request, const store::Call& call);
   Result<store::ConsumerListing> on(store::ListConsumers& request, const store::Call& call);
   Result<store::BucketListing> on(store::FindConsumed& request, const store::Call& call);
   Result<shard::IndexList> on(store::ListIndexes& request, const store::Call& call);

@@ -63,10 +63,12 @@ int run_admin_undelivered(const Settings& settings, const UndeliveredCommand& co
         const bool done = shown_field(each, "delivered") == "true";
         ++all;
         if (done) ++delivered;
+        const std::string group = shown_field(each, "group");
         fmt::print("{}\n", command.json
                                ? boost::json::serialize(each)
                                : fmt::format("{}  {}  {}/{}  {}", shown_field(each, "time"),
-                                             shown_field(each, "webhook"),
+                                             group.empty() ? shown_field(each, "webhook")
+                                                           : "group " + group,
                                              shown_field(each, "bucket"), shown_field(each, "key"),
                                              done ? "delivered" : shown_field(each, "error")));
       }

@@ -132,7 +132,7 @@ void add_capture_commands(CLI::App& app, CLI::App& admin, Arguments& args) {
   add(app, "restore", "restore a backup, or any point in time that it covers", declare_restore);
   add(admin, "consumers", "show the lag of consumer groups, webhooks and backups",
       declare_consumers);
-  add(admin, "undelivered", "list, resend or discard messages that webhooks have refused",
+  add(admin, "undelivered", "list, resend or discard what webhooks and groups have set aside",
       declare_undelivered);
 }
 

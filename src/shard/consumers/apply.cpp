@@ -1,6 +1,7 @@
 #include "shard/consumers/apply.h"
 #include <algorithm>
 #include <chrono>
+#include <utility>
 #include "shard/apply.h"
 #include "shard/consumers/codec.h"
 #include "shard/feed/rows.h"
@@ -34,6 +35,59 @@ Result<bool> is_of_this_history(const Context& c, uint64_t lease) {
   return eras.has_version(lease, c.index());
 }
 
+// Finds the events that the lease covers, as ReadConsumers will, and counts an attempt for them.
+Status count_attempt(Context& c, uint64_t incarnation, const LeaseTerms& terms,
+                     Consumer& consumer) {
+  const std::string rows = c.keys.events(incarnation);
+  const auto cursor =
+      c.rows.cursor(c.keys.event(incarnation, consumer.acked.index, 0), Keys::after_prefix(rows));
+  FeedCursor through = consumer.acked;
+  size_t events = 0;
+  size_t bytes = 0;
+  size_t wanted = 0;
+  uint64_t last_wanted = 0;
+  for (; cursor->valid(); cursor->next()) {
+    const uint64_t index = Reader(cursor->key().substr(rows.size())).u64_be();
+    if ((events >= terms.limit || bytes >= kMaxEventBytes) && index != through.index) break;
+    DRUMLIN_ASSIGN(const Event event, decode_value<Event>(cursor->value(), "event"));
+    if (event.serial <= consumer.acked.serial) continue;
+    through = {index, event.serial};
+    if (event.resent && event.resent->consumer != consumer.name) continue;
+    ++events;
+    bytes += cursor->value().size();
+    if (!terms.group.wants(event)) continue;
+    ++wanted;
+    last_wanted = event.serial;
+    if (terms.purpose == LeaseFor::kRetry) break;
+  }
+  DRUMLIN_TRY(cursor->status());
+  Attempts& attempts = consumer.attempts;
+  attempts.leased = through.serial;
+  attempts.alone = wanted == 1 && terms.only_partition ? last_wanted : 0;
+  if (wanted > 0) attempts.count(through.serial);
+  if (through.serial > consumer.acked.serial) return {};
+  // All unacknowledged events were removed. The lease covers them, so that a worker is told.
+  DRUMLIN_ASSIGN(const auto row, c.bucket_row(terms.bucket));
+  if (row && row->incarnation == incarnation) attempts.leased = row->capture.count;
+  return {};
+}
+
+// Before the new lease replaces the old one.
+Status begin_attempt(Context& c, uint64_t incarnation, const LeaseTerms& terms,
+                     Consumer& consumer) {
+  if (consumer.lease != 0) consumer.attempts.add_lost(consumer.lease);
+  if (consumer.lease != 0 && !consumer.attempts.ranges.empty())
+    consumer.error = "the lease has expired";
+  if (terms.purpose != LeaseFor::kSetAside) return count_attempt(c, incarnation, terms, consumer);
+  consumer.attempts.leased = consumer.attempts.alone;
+  return {};
+}
+
+bool is_late(const Consumer& consumer, const AckFeed& ack) {
+  if (ack.lease == 0 || ack.lease == consumer.lease) return false;
+  return ack.through.serial > consumer.acked.serial || consumer.attempts.has_lost(ack.lease);
+}
+
 }  // namespace
 
 Status declare_consumers(Context& c, BucketRow& row, const std::vector<std::string>& names) {
@@ -58,15 +112,57 @@ Result<Reply> apply(Context& c, const LeaseFeed& lease) {
   DRUMLIN_ASSIGN(ConsumerList list, read_consumers(c.rows, c.keys, lease.incarnation));
   Consumer* const consumer = find_consumer(list, lease.consumer);
   if (consumer == nullptr) return reply_of(Code::kNotFound, Detail::kNone, c.index());
+  const auto& terms = lease.terms;
+  if (terms && terms->purpose != consumer->attempts.next(terms->group.max_attempts))
+    return reply_of(Code::kFailedPrecondition, Detail::kNone, c.index());
+  // The delay before a retry does not apply to an event that gets none.
+  if (terms && terms->purpose == LeaseFor::kSetAside && consumer->lease == 0)
+    consumer->leased_until = {};
   if (consumer->leased_until > c.state.time.instant && lease.expired_turn != consumer->turn) {
     return reply_of(Code::kFailedPrecondition, Detail::kNone, c.index());
   }
   if (consumer->lease != 0) probe(c.probes, "consumer.lease_expired");
+  if (terms) DRUMLIN_TRY(begin_attempt(c, lease.incarnation, *terms, *consumer));
   consumer->lease = c.version();
   consumer->turn = c.index();
   consumer->leased_until = c.state.time.instant + std::chrono::milliseconds(lease.ms);
   c.write(c.keys.consumers(lease.incarnation), list);
   return reply_of(Code::kOk, Detail::kNone, c.version());
+}
+
+Result<Reply> apply(Context& c, const ExtendLease& extend) {
+  DRUMLIN_ASSIGN(ConsumerList list, read_consumers(c.rows, c.keys, extend.incarnation));
+  Consumer* const consumer = find_consumer(list, extend.consumer);
+  if (consumer == nullptr || consumer->id != extend.id)
+    return reply_of(Code::kNotFound, Detail::kNone, c.index());
+  if (extend.lease == 0 || extend.lease != consumer->lease)
+    return reply_of(Code::kFailedPrecondition, Detail::kNone, c.index());
+  const WallTime end = c.state.time.instant + std::chrono::milliseconds(extend.ms);
+  consumer->leased_until = std::max(consumer->leased_until, end);
+  // Routers that have timed the lease by their own clocks must start again.
+  consumer->turn = c.index();
+  c.write(c.keys.consumers(extend.incarnation), list);
+  return reply_of(Code::kOk, Detail::kNone, c.index());
+}
+
+Result<Reply> apply(Context& c, const ResendEvent& resend) {
+  DRUMLIN_ASSIGN(auto row, c.bucket_row(resend.bucket));
+  DRUMLIN_ASSIGN(ConsumerList list, read_consumers(c.rows, c.keys, resend.incarnation));
+  if (!row || row->incarnation != resend.incarnation ||
+      find_consumer(list, resend.consumer) == nullptr) {
+    return reply_of(Code::kNotFound, Detail::kNone, c.index());
+  }
+  Event event = resend.event;
+  // Trimming and the lag of consumers rely on times that ascend.
+  event.resent = Resent{resend.consumer, std::exchange(event.time, c.date())};
+  event.serial = ++row->capture.count;
+  event.open = c.locks.oldest();
+  std::string value = encode_value(event);
+  row->feed.bytes += value.size();
+  c.rows.insert(c.keys.event(resend.incarnation, c.index(), 0), std::move(value));
+  c.write_bucket_row(resend.bucket, *row);
+  c.applied.has_events = true;
+  return reply_of(Code::kOk, Detail::kNone, c.index());
 }
 
 Result<Reply> apply(Context& c, const AckFeed& ack) {
@@ -81,11 +177,13 @@ Result<Reply> apply(Context& c, const AckFeed& ack) {
   if (!leased_here || ack.through.serial > row->capture.count || ack.through.index > c.index()) {
     return reply_of(Code::kInvalidArgument, Detail::kNone, c.index());
   }
+  const bool late = c.state.level >= kKeyPrimitives && is_late(*consumer, ack);
   const uint64_t acked = consumer->acked.serial;
   if (ack.through.serial > consumer->acked.serial) {
     consumer->acked = ack.through;
     consumer->failures = 0;
     consumer->error.clear();
+    consumer->attempts.forget_through(ack.through.serial);
   }
   consumer->saved = std::max(consumer->saved, ack.saved);
   if (ack.lease != 0 && ack.lease == consumer->lease) {
@@ -94,6 +192,7 @@ Result<Reply> apply(Context& c, const AckFeed& ack) {
     consumer->leased_until = c.state.time.instant + std::chrono::milliseconds(ack.hold_ms);
     consumer->error = ack.error;
     if (!ack.error.empty()) ++consumer->failures;
+    if (ack.unused) consumer->attempts.uncount();
     // Wakes the workers that wait for this partition.
     c.applied.has_events = consumer->acked.serial < row->capture.count;
   }
@@ -104,7 +203,7 @@ Result<Reply> apply(Context& c, const AckFeed& ack) {
     row->capture = now;
     c.write_bucket_row(ack.bucket, *row);
   }
-  return reply_of(Code::kOk, Detail::kNone, c.index());
+  return reply_of(Code::kOk, late ? Detail::kCondition : Detail::kNone, c.index());
 }
 
 }  // namespace drumlin::shard

@@ -8,28 +8,33 @@
 namespace drumlin::shard {
 namespace {
 
-// Fills `items`, `missed` and `through`.
-Status read_events(const Source& from, const BucketRow& row, FeedCursor after, size_t limit,
-                   ReadConsumersReply& out) {
+// Fills `items`, `missed` and `through` with events up to the serial `last`.
+Status read_events(const Source& from, const BucketRow& row, const Consumer& consumer,
+                   FeedCursor after, uint64_t last, size_t limit, ReadConsumersReply& out) {
   out.through = after;
-  if (after.serial >= row.capture.count) return {};
+  if (after.serial >= last) return {};
   const std::string rows = from.keys.events(row.incarnation);
   const auto cursor =
       from.view.cursor(from.keys.event(row.incarnation, after.index, 0), Keys::after_prefix(rows));
   size_t bytes = 0;
+  uint64_t found = 0;
   for (; cursor->valid(); cursor->next()) {
     const uint64_t index = Reader(cursor->key().substr(rows.size())).u64_be();
     const bool full = out.items.size() >= limit || bytes >= kMaxEventBytes;
     if (full && index != out.through.index) break;
     DRUMLIN_ASSIGN(Event event, decode_value<Event>(cursor->value(), "event"));
     if (event.serial <= after.serial) continue;
-    bytes += cursor->value().size();
+    if (event.serial > last) break;
+    ++found;
     out.through = {index, event.serial};
+    if (event.resent && event.resent->consumer != consumer.name) continue;
+    bytes += cursor->value().size();
     out.items.push_back({index, std::move(event)});
   }
   DRUMLIN_TRY(cursor->status());
-  if (out.items.empty()) out.through = {from.state.applied.value(), row.capture.count};
-  out.missed = out.through.serial - after.serial - out.items.size();
+  if (found == 0)
+    out.through = {last == row.capture.count ? from.state.applied.value() : after.index, last};
+  out.missed = out.through.serial - after.serial - found;
   return {};
 }
 
@@ -44,6 +49,7 @@ Result<std::string> answer(const Source& from, const ReadConsumers& read) {
   const BucketRow* const cached = from.buckets.find(read.bucket);
   DRUMLIN_CHECK(cached != nullptr, "refuse_read() caches the row");
   const BucketRow& row = *cached;
+  reply.counts_attempts = from.state.level >= kKeyPrimitives;
   DRUMLIN_ASSIGN(const ConsumerList list, read_consumers(from.view, from.keys, read.incarnation));
   for (const Consumer& consumer : list.each) {
     if (!read.consumer.empty() && consumer.name != read.consumer) continue;
@@ -55,12 +61,15 @@ Result<std::string> answer(const Source& from, const ReadConsumers& read) {
     }
     if (read.consumer.empty()) {
       ReadConsumersReply next;
-      DRUMLIN_TRY(read_events(from, row, consumer.acked, 1, next));
+      DRUMLIN_TRY(read_events(from, row, consumer, consumer.acked, row.capture.count, 1, next));
       if (!next.items.empty()) progress.oldest = next.items.front().event.time;
     } else if (read.limit > 0) {
       const FeedCursor after = read.after.value_or(consumer.acked);
       DRUMLIN_ASSIGN(reply.eras, read_eras(from.view, from.keys, from.state.era, after.index));
-      DRUMLIN_TRY(read_events(from, row, after, std::min(read.limit, kMaxEvents), reply));
+      const uint64_t last = read.only_leased ? std::min(consumer.attempts.leased, row.capture.count)
+                                             : row.capture.count;
+      DRUMLIN_TRY(
+          read_events(from, row, consumer, after, last, std::min(read.limit, kMaxEvents), reply));
     }
     reply.consumers.push_back(std::move(progress));
   }

@@ -1,5 +1,6 @@
 #include "shard/consumers/types.h"
 #include <algorithm>
+#include "base/text/text.h"
 #include "base/text/uri.h"
 #include "shard/consumers/codec.h"
 #include "shard/feed/rows.h"
@@ -32,6 +33,15 @@ bool may_record(const BucketRecord& bucket) {
       [](const auto& item) { return item.first == kFeedItem || declares_consumers(item.first); });
 }
 
+GroupSettings GroupSettings::parse(std::string_view value) {
+  const auto [attempts, keys] = cut(value, '/');
+  return {std::string(keys), static_cast<uint32_t>(parse_unsigned(attempts).value_or(0))};
+}
+
+std::string GroupSettings::text() const {
+  return (max_attempts == 0 ? "" : std::to_string(max_attempts)) + "/" + prefix;
+}
+
 Result<ConsumerList> read_consumers(const kv::View& view, const Keys& keys, uint64_t incarnation) {
   DRUMLIN_ASSIGN(auto list,
                  read_value<ConsumerList>(view, keys.consumers(incarnation), "consumers"));
@@ -40,6 +50,14 @@ Result<ConsumerList> read_consumers(const kv::View& view, const Keys& keys, uint
 
 Result<ReadConsumersReply> decode_read_consumers_reply(std::string_view bytes) {
   return decode_value<ReadConsumersReply>(bytes, "answer about consumers");
+}
+
+std::string encode_event(const Event& event) {
+  return encode_value(event);
+}
+
+Result<Event> decode_event(std::string_view bytes) {
+  return decode_value<Event>(bytes, "event");
 }
 
 }  // namespace drumlin::shard

@@ -15,12 +15,13 @@
 #include <string>
 #include <string_view>
 #include <vector>
+#include "shard/consumers/attempts.h"
 #include "shard/feed/types.h"
 
 namespace drumlin::shard {
 
 // A configuration item with one of these prefixes declares a consumer of the same name.
-inline constexpr std::string_view kGroupConsumer = "group:";  // value: "/" and a prefix of keys
+inline constexpr std::string_view kGroupConsumer = "group:";  // value: GroupSettings
 inline constexpr std::string_view kBackupConsumer = "backup:";
 // The first line of this item lists names of webhooks, separated by spaces (notify/rules.h). Each
 // declares the consumer kWebhookConsumer + name.
@@ -32,6 +33,18 @@ bool declares_consumers(std::string_view item);
 std::vector<std::string> consumers_of(const BucketRecord& bucket);
 // Whether the partitions may be recording events, so that commands must name their author.
 bool may_record(const BucketRecord& bucket);
+
+// The value of a group's item: the limit on attempts if there is one, "/", and the prefix.
+struct GroupSettings {
+  static GroupSettings parse(std::string_view value);
+  std::string text() const;
+  // Whether the group's workers get the event. A resent one may be from before the prefix changed.
+  bool wants(const Event& event) const { return event.resent || event.key.starts_with(prefix); }
+
+  std::string prefix;         // of keys
+  uint32_t max_attempts = 0;  // after which an event is set aside; 0: never
+  bool operator==(const GroupSettings&) const = default;
+};
 
 // The position after an event.
 struct FeedCursor {
@@ -52,12 +65,24 @@ struct Consumer {
   uint32_t failures = 0;    // of the next event
   std::string error = {};   // of the last failure
   uint64_t saved = 0;       // a backup has the bodies up to this ObjectRecord::version
+  Attempts attempts = {};   // of a group
 };
 struct ConsumerList {
   std::vector<Consumer> each;
 };
 
-// Reply::version names the lease. kFailedPrecondition: another lease has not expired. kNotFound.
+// What a partition needs to count the attempts of a group.
+struct LeaseTerms {
+  std::string bucket;
+  GroupSettings group;
+  uint32_t limit = 0;  // as ReadConsumers::limit
+  LeaseFor purpose = LeaseFor::kBatch;
+  bool only_partition = false;  // of its pull
+  bool operator==(const LeaseTerms&) const = default;
+};
+
+// Reply::version names the lease. kFailedPrecondition: another lease has not expired, or
+// Attempts::next() differs from the purpose. kNotFound.
 struct LeaseFeed {
   static constexpr bool kGrows = false;
   static constexpr Locking kLocks = Locking::kNone;
@@ -68,11 +93,37 @@ struct LeaseFeed {
   // A Consumer::turn that has expired by the sender's monotonic clock. Log time alone is not
   // enough: it stands still after the clocks were set back.
   uint64_t expired_turn = 0;
+  std::optional<LeaseTerms> terms = {};
+};
+
+// Makes the latest lease last at least `ms` from now, even if it has expired. kFailedPrecondition:
+// it is not the latest, or has been acknowledged. kNotFound: no consumer has this name and id.
+struct ExtendLease {
+  static constexpr bool kGrows = false;
+  static constexpr Locking kLocks = Locking::kNone;
+  static constexpr uint32_t kLevel = kKeyPrimitives;
+  uint64_t incarnation = 0;
+  std::string consumer;
+  uint64_t id = 0;
+  uint64_t lease = 0;
+  uint32_t ms = 0;
+};
+
+// Records an event that was set aside once more, for this consumer alone. kNotFound.
+struct ResendEvent {
+  static constexpr bool kGrows = true;
+  static constexpr Locking kLocks = Locking::kNone;
+  static constexpr uint32_t kLevel = kKeyPrimitives;
+  std::string bucket;
+  uint64_t incarnation = 0;
+  std::string consumer;
+  Event event;
 };
 
 // Advances the cursor, even after the lease has expired, and ends the lease if it is the latest
 // one. kNotFound: no consumer has this name and id. kInvalidArgument: no such event was recorded,
-// or the lease belongs to a lost history (time/eras.h).
+// or the lease belongs to a lost history (time/eras.h). kOk with kCondition: it came late, after
+// the events were leased again.
 struct AckFeed {
   static constexpr bool kGrows = false;
   static constexpr Locking kLocks = Locking::kNone;
@@ -86,10 +137,11 @@ struct AckFeed {
   uint32_t hold_ms = 0;    // no new lease is granted for this time
   std::string error = {};  // why the event after `through` has failed
   uint64_t saved = 0;      // as Consumer::saved
+  bool unused = false;     // no worker has got the events, so the lease was no attempt
 };
 
 // Query: the progress of one consumer or of all, and the next events of one. An entry's events are
-// never split between two answers.
+// never split between two answers, except by `only_leased`.
 struct ReadConsumers {
   std::string bucket;
   uint64_t incarnation = 0;
@@ -98,6 +150,7 @@ struct ReadConsumers {
   uint32_t limit = 0;                    // of events
   std::optional<FeedCursor> after = {};  // instead of the consumer's cursor
   uint64_t tell = 0;                     // as ReadFeed::tell; also told when a lease is returned
+  bool only_leased = false;              // no events after Attempts::leased
 };
 struct ReadConsumersReply {
   struct Progress {
@@ -111,10 +164,14 @@ struct ReadConsumersReply {
   std::vector<Progress> consumers;
   uint64_t missed = 0;  // events before `items` that were removed for lack of space
   std::vector<ReadFeedReply::Item> items;
-  FeedCursor through;  // after the missed events and the items
-  Eras eras = {};      // from the cursor on, if events were asked for
+  FeedCursor through;            // after the missed events and the items
+  Eras eras = {};                // from the cursor on, if events were asked for
+  bool counts_attempts = false;  // the shard's feature level allows LeaseTerms
 };
 
 Result<ReadConsumersReply> decode_read_consumers_reply(std::string_view bytes);
+// For an event that is set aside. kCorrupt, kUnsupported.
+std::string encode_event(const Event& event);
+Result<Event> decode_event(std::string_view bytes);
 
 }  // namespace drumlin::shard

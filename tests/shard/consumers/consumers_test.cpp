@@ -35,6 +35,18 @@ struct ConsumersTest : ::testing::Test {
         .value();
   }
   Reply lease() { return r.run(LeaseFeed{kIncarnation, "g", 1000}, {}, now); }
+  // Of a group with a limit of two attempts, after any earlier lease has expired.
+  Reply lease_for(LeaseFor purpose) {
+    now += 1s;
+    return r.run(
+        LeaseFeed{kIncarnation, "g", 1000, 0, LeaseTerms{"b", {"", 2}, 100, purpose, true}}, {},
+        now);
+  }
+  ReadConsumersReply read_leased() const {
+    ReadConsumers query{"b", kIncarnation, epoch, "g", 100};
+    query.only_leased = true;
+    return decode_read_consumers_reply(ask(query)).value();
+  }
   Code ack(const std::string& name, FeedCursor through, uint64_t lease = 0, uint64_t saved = 0) {
     const uint64_t id = read(name).consumers.at(0).consumer.id;
     return r.run(AckFeed{"b", kIncarnation, name, id, lease, through, 0, {}, saved}, {}, now).code;
@@ -80,6 +92,72 @@ TEST_F(ConsumersTest, ALeaseCanEndWhileLogTimeStandsStill) {
   const LeaseFeed next{kIncarnation, "g", 1000, lease().version};
   EXPECT_EQ(r.run(next, {}, now - 1h).code, Code::kOk);
   EXPECT_EQ(r.run(next, {}, now - 1h).code, Code::kFailedPrecondition);
+}
+
+TEST_F(ConsumersTest, AnExtensionNeverShortensALeaseAndRestartsItsTiming) {
+  declare({"g"});
+  const uint64_t first = lease().version;
+  for (const uint32_t ms : {5000U, 1U})
+    EXPECT_EQ(r.run(ExtendLease{kIncarnation, "g", epoch, first, ms}, {}, now).code, Code::kOk);
+  now += 4s;
+  EXPECT_EQ(r.run(LeaseFeed{kIncarnation, "g", 1000, first}, {}, now).code,
+            Code::kFailedPrecondition);
+  now += 1s;
+  EXPECT_EQ(lease().code, Code::kOk);
+  EXPECT_EQ(r.run(ExtendLease{kIncarnation, "g", epoch, first, 1}, {}, now).code,
+            Code::kFailedPrecondition);
+}
+
+TEST_F(ConsumersTest, TheEventsOfAFailedEntryAreRetriedOneAtATime) {
+  declare({"g"});
+  r.run(Batch{{operation("good"), operation("bad"), operation("last")}, false, {}});
+  ASSERT_EQ(lease_for(LeaseFor::kBatch).code, Code::kOk);
+  write("after the lease");
+  EXPECT_EQ(read_leased().items.size(), 3u);
+  EXPECT_EQ(lease_for(LeaseFor::kBatch).code, Code::kFailedPrecondition);
+  const uint64_t retry = lease_for(LeaseFor::kRetry).version;
+  ASSERT_EQ(read_leased().items.size(), 1u);
+  ack("g", read_leased().through, retry);
+  EXPECT_EQ(lease_for(LeaseFor::kSetAside).code, Code::kFailedPrecondition);
+  ASSERT_EQ(lease_for(LeaseFor::kRetry).code, Code::kOk);
+  ASSERT_EQ(lease_for(LeaseFor::kSetAside).code, Code::kOk);
+  ASSERT_EQ(read_leased().items.size(), 1u);
+  EXPECT_EQ(read_leased().items[0].event.key, "bad");
+  const Attempts attempts = read("g").consumers.at(0).consumer.attempts;
+  EXPECT_EQ((std::vector{attempts.of(2), attempts.of(3), attempts.of(4)}),
+            (std::vector<uint32_t>{2, 1, 0}));
+}
+
+TEST_F(ConsumersTest, ALeaseReportsEventsThatWereRemoved) {
+  declare({"g"});
+  write("a");
+  upkeep({1s, 1, 1});
+  lease_for(LeaseFor::kBatch);
+  write("b");
+  EXPECT_EQ(read_leased().missed, 1u);
+  ack("g", read_leased().through);
+  EXPECT_EQ(read("g").items.size(), 1u);
+  EXPECT_EQ(read("g").missed, 0u);
+}
+
+TEST_F(ConsumersTest, AResentEventIsForOneConsumer) {
+  declare({"g", "backup:1"});
+  write("k");
+  r.run(ResendEvent{"b", kIncarnation, "g", read("g").items.at(0).event}, {}, now);
+  EXPECT_EQ(read("g").items.size(), 2u);
+  EXPECT_EQ(read("backup:1").items.size(), 1u);
+  EXPECT_EQ(read("backup:1").missed, 0u);
+  EXPECT_EQ(check_rows(r.kv, r.shard.keys()).value(), "");
+}
+
+TEST(Attempts, GrowWithEachDeliveryInBoundedSpace) {
+  Attempts attempts;
+  for (uint32_t last = 1; last <= 100; ++last) {
+    attempts.count(last);
+    EXPECT_EQ(attempts.of(1), last);
+    EXPECT_EQ(attempts.of(last), 1u);
+  }
+  EXPECT_EQ(attempts.ranges.size(), Attempts::kMaxRanges);
 }
 
 TEST_F(ConsumersTest, CanBeDeletedOnAFullDisk) {

@@ -1,0 +1,31 @@
+#include "store/undelivered.h"
+
+#include <fmt/format.h>
+
+#include <utility>
+
+namespace drumlin::store {
+namespace {
+
+constexpr Duration kUndeliveredKept = 14 * 24h;
+
+}  // namespace
+
+std::string change_id_prefix(const shard::BucketRecord& bucket) {
+  return fmt::format("{:x}-{:x}-", unix_nanos(bucket.created), bucket.incarnation);
+}
+
+std::string change_id(const shard::BucketRecord& bucket, uint32_t partition, uint64_t serial) {
+  return fmt::format("{}{:02x}-{:012x}", change_id_prefix(bucket), partition, serial);
+}
+
+Status keep_undelivered(Store& store, const std::string& key, std::string entry, const Call& call) {
+  PutObject put{kUndelivered, key, {}, Blob(std::move(entry)), {}};
+  put.attributes.ttl_ms = static_cast<uint64_t>(to_ms(kUndeliveredKept));
+  Status stored = store.ask(put, call).status();
+  if (!stored.is(Code::kNotFound)) return stored;
+  stored = store.ask(CreateBucket{kUndelivered, 1}, call).status();
+  return stored.ok() || stored.is(Code::kAlreadyExists) ? store.ask(put, call).status() : stored;
+}
+
+}  // namespace drumlin::store
