@@ -1,8 +1,13 @@
-set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS openapi.json)
-file(READ openapi.json DRUMLIN_OPENAPI)
-configure_file(openapi.cpp.in openapi.cpp @ONLY)
+file(GLOB descriptions CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/openapi/*.json)
+add_custom_command(
+  OUTPUT ${CMAKE_CURRENT_BINARY_DIR}/descriptions.cpp
+  COMMAND ${CMAKE_COMMAND} -D OUT=${CMAKE_CURRENT_BINARY_DIR}/descriptions.cpp
+          -P ${CMAKE_CURRENT_SOURCE_DIR}/openapi/embed.cmake
+  DEPENDS ${descriptions} openapi/embed.cmake
+  COMMENT "Embedding the descriptions of the API"
+  VERBATIM)
 drumlin_room(
   NAME api
-  GENERATED ${CMAKE_CURRENT_BINARY_DIR}/openapi.cpp
+  GENERATED ${CMAKE_CURRENT_BINARY_DIR}/descriptions.cpp
   DEPS base runtime observe http auth shard feed store identity audit console
   LIBS Boost::json)

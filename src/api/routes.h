@@ -1,8 +1,10 @@
 // The route table of the API port. It decides which function serves a request, what the caller
 // must be allowed, and which parameters, headers and body the request may have (decision 44).
-// Statuses 404 and 405 and the header Allow follow from it. Internal to the room.
+// Statuses 404 and 405, the header Allow and the OpenAPI document follow from it. Internal to the
+// room.
 #pragma once
 
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -75,6 +77,8 @@ struct Route {
   bool repeats(std::string_view parameter) const;
   std::vector<std::string_view> parameter_names() const;
 };
+
+std::span<const Route> route_table();
 
 struct RouteMatch {
   const Route* route = nullptr;  // if the method is not allowed: the first route of the path

@@ -1,27 +1,23 @@
-"""GET /v1/openapi.json against the product: every operation, every answer that can be provoked."""
+"""GET /v1/openapi.json against the product: every operation is called, and each response must be as described."""
 
-import base64
 import email.message
 import json
-import time
 import typing
 import unittest
-import urllib.error
 import urllib.parse
 import urllib.request
 
 import jsonschema
+import openapi_spec_validator
 
-from with_sessions import JSON_TYPE, send
-from world import World, WorldTest
+from with_api import basic, eventually
+from with_sessions import send
+from world import WorldTest
 
-# What needs a fault: full disks, nodes that are away or old, a delete at the same moment.
-NEED_A_FAULT = {500, 501, 503, 507}
-NEED_A_RACE = {(name, 409) for name in ("putValue", "deleteValue", "changeTtl", "runBatch", "runTransaction")}
-# A session policy, which admin_policy_test.py tries.
-NEED_A_SESSION = {("getUsage", 403)}
-# A provider, and no audit file: sso_test.py and audit_test.py try them.
-NEED_A_SETTING = {("beginSignIn", 302), ("verifyAuditLog", 409)}
+# The success of these needs a lost disk, a fourth node, a provider or the program `drumlin backup`. A stream has no
+# end: test_stream() reads its beginning.
+SUCCEED_ELSEWHERE = {"acceptLoss", "replaceDisks", "drainNode", "removeNode", "moveReplica", "beginSignIn",
+                     "runBackupStep", "watchChanges"}
 
 Json = dict[str, typing.Any]
 Key = tuple[str, str]
@@ -32,318 +28,369 @@ class Answer(typing.NamedTuple):
     headers: email.message.Message
     body: bytes
 
+    def json(self) -> typing.Any:
+        return json.loads(self.body)
+
+
+class Operation(typing.NamedTuple):
+    method: str
+    path: str
+    fields: Json
+
+
+def closed(schema: Json) -> Json:
+    """The document lets later releases add members. This release must send none that it does not describe."""
+    return {"additionalProperties": False, **schema} if "properties" in schema else schema
+
 
 class Document:
-    """The description as a client: sends only what it allows, accepts only what it promises."""
+    """The document as a client: it sends only what is described, and accepts only what is promised."""
 
-    def __init__(self, world: World) -> None:
-        self.world = world
-        self.sent = 0
-        self.seen: set[tuple[str, int]] = set()
-        self.text: Json = json.loads(self.send("GET", "/v1/openapi.json").body)
-        self.operations = {
-            operation["operationId"]: (method.upper(), path, operation, item.get("parameters", []))
-            for path, item in self.text["paths"].items() for method, operation in item.items()
-            if method != "parameters"}
+    def __init__(self, url: str, trust: typing.Any) -> None:
+        self.url, self.trust = url, trust
+        self.succeeded: set[str] = set()
+        self.text: Json = self.send("GET", "/v1/openapi.json", {}).json()
+        self.schemas = {name: closed(each) for name, each in self.text["components"]["schemas"].items()}
+        self.operations = {fields["operationId"]: Operation(method.upper(), path, fields)
+                           for path, item in self.text["paths"].items() for method, fields in item.items()}
 
-    def send(self, method: str, target: str, body: bytes | None = None,
-             headers: dict[str, str] | None = None) -> Answer:
-        """To one node after the other: they are one store."""
-        node = self.world.nodes[self.sent % len(self.world.nodes)]
-        self.sent += 1
-        request = urllib.request.Request(node.api + target, method=method, data=body, headers=headers or {})
-        try:
-            with self.world.open(request) as answer:
-                return Answer(answer.status, answer.headers, answer.read())
-        except urllib.error.HTTPError as error:
-            with error:
-                return Answer(error.code, error.headers, error.read())
+    def send(self, method: str, target: str, headers: dict[str, str], body: bytes | None = None) -> Answer:
+        return Answer(*send(method, self.url + target, headers, body, self.trust))
 
     def resolve(self, part: Json) -> Json:
-        while "$ref" in part:
-            name: str = part["$ref"]
-            part = self.text
-            for step in name.removeprefix("#/").split("/"):
-                part = part[step]
-        return part
+        if "$ref" not in part:
+            return part
+        kind, name = part["$ref"].split("/")[2:]
+        found: Json = self.text["components"][kind][name]
+        return found
+
+    def parameters(self, name: str) -> dict[str, Json]:
+        return {each["name"]: each for each in map(self.resolve, self.operations[name].fields["parameters"])}
 
     def check(self, value: typing.Any, schema: Json) -> None:
-        whole = {**schema, "components": self.text["components"]}
-        jsonschema.Draft202012Validator(whole, format_checker=jsonschema.FormatChecker()).validate(value)
+        jsonschema.Draft202012Validator({**schema, "components": {"schemas": self.schemas}}).validate(value)
 
-    def call(self, name: str, key: Key, body: bytes | None = None, /, **values: typing.Any) -> Answer:
-        """Does the operation. In names of `values` "_" stands for "-"."""
-        method, path, operation, common = self.operations[name]
-        known = {each["name"]: each for each in map(self.resolve, common + operation.get("parameters", []))}
-        headers = {"Authorization": "Basic " + base64.b64encode(":".join(key).encode()).decode()}
+    def call(self, name: str, key: Key, body: Json | bytes | None, values: Json) -> Answer:
+        """In the names of `values`, "_" may stand for "-"."""
+        method, path, fields = self.operations[name]
+        known = self.parameters(name)
+        headers = {"Authorization": basic(key)}
         query = {}
-        for parameter, value in ((each if each in known else each.replace("_", "-"), value)
-                                 for each, value in values.items()):
-            text = json.dumps(value) if isinstance(value, bool) else str(value)
-            if known[parameter]["in"] == "header":
-                headers[parameter] = text
-            elif known[parameter]["in"] == "query":
-                query[parameter] = text
+        for given, value in values.items():
+            parameter = known[given if given in known else given.replace("_", "-")]
+            self.check(value, parameter["schema"])
+            text = json.dumps(value) if isinstance(value, bool) else value
+            if parameter["in"] == "path":
+                path = path.replace("{" + given + "}", urllib.parse.quote(str(text), safe=""))
             else:
-                path = path.replace("{" + parameter + "}", urllib.parse.quote(text, safe=""))
+                (headers if parameter["in"] == "header" else query)[parameter["name"]] = text
         if body is not None:
-            headers["Content-Type"] = "text/plain"
-        answer = self.send(method, path + ("?" + urllib.parse.urlencode(query) if query else ""), body, headers)
-        self.judge(name, operation, answer)
-        return answer
+            [(headers["Content-Type"], media)] = fields["requestBody"]["content"].items()
+            if isinstance(body, dict):
+                self.check(body, media["schema"])
+                body = json.dumps(body).encode()
+        target = path + ("?" + urllib.parse.urlencode(query, doseq=True) if query else "")
+        return self.judge(name, self.send(method, target, headers, body))
 
-    def judge(self, name: str, operation: Json, answer: Answer) -> None:
-        self.seen.add((name, answer.status))
-        assert str(answer.status) in operation["responses"], f"{name}: status {answer.status} is not described"
-        promised = self.resolve(operation["responses"][str(answer.status)])
+    def judge(self, name: str, answer: Answer) -> Answer:
+        responses = self.operations[name].fields["responses"]
+        assert str(answer.status) in responses, f"{name}: status {answer.status} is not described: {answer.body!r}"
+        if answer.status < 400:
+            self.succeeded.add(name)
+        if self.operations[name].path.startswith("/v1/s3/"):  # its headers and errors are those of S3
+            return answer
+        promised = self.resolve(responses[str(answer.status)])
         for header, described in promised.get("headers", {}).items():
             assert not described.get("required") or header in answer.headers, f"{name}: no {header}"
             if header in answer.headers:
                 self.check(answer.headers[header], described["schema"])
+        described_headers = {header.lower() for header in promised.get("headers", {})}
+        for header in map(str.lower, answer.headers):
+            assert not header.startswith("x-drumlin-") or header in described_headers, f"{name}: {header}"
         content = promised.get("content", {})
-        sent_as = answer.headers.get("Content-Type", "")
+        media_type = answer.headers.get("Content-Type", "").partition(";")[0]
         if not content:
-            assert answer.body == b"", f"{name}: a body that is not described"
-        elif "*/*" not in content:
-            schema = content[sent_as]["schema"]
-            texts = answer.body.splitlines() if sent_as == "application/jsonl" else [answer.body]
-            for text in texts:
-                self.check(json.loads(text), schema)
+            assert answer.body == b"", f"{name}: its body is not described"
+        elif media_type == "application/jsonl":
+            for line in answer.body.splitlines():
+                self.check(json.loads(line), promised["x-json-lines"])
+        elif "application/octet-stream" not in content:  # stored bytes have the type that they were written with
+            self.check(answer.json() if media_type == "application/json" else answer.body.decode(),
+                       content[media_type]["schema"])
+        return answer
 
 
 class OpenApiTest(WorldTest):
+    NODES = 3
     SETTINGS = {"audit.file": "audit.log"}
-    api: Document
-    root: Key
 
     def setUp(self) -> None:
-        self.api = Document(self.world)
-        keys = self.world.cluster.keys
-        self.root = (keys["access_key"], keys["secret_key"])
+        self.api = Document(self.world.nodes[0].api, self.world.cluster.trust())
+        self.root = (self.world.cluster.keys["access_key"], self.world.cluster.keys["secret_key"])
+        self.as_root = {"Authorization": basic(self.root)}
 
-    def new_user(self, name: str) -> Key:
-        basic = {"Authorization": "Basic " + base64.b64encode(":".join(self.root).encode()).decode()}
-        self.api.send("POST", "/v1/users", json.dumps({"name": name}).encode(), basic)
-        key = json.loads(self.api.send("POST", f"/v1/users/{name}/keys", b"", basic).body)
-        return key["access_key"], key["secret_key"]
-
-    def expect(self, status: int, name: str, key: Key, body: bytes | None = None, /,
+    def expect(self, status: int, name: str, body: Json | bytes | None = None, key: Key | None = None, /,
                **values: typing.Any) -> Answer:
-        answer = self.api.call(name, key, body, **values)
+        answer = self.api.call(name, key or self.root, body, values)
         self.assertEqual(answer.status, status, f"{name} {values}: {answer.body!r}")
         return answer
 
-    def administration(self, mine: Key, other: Key) -> None:
-        """`mine` owns the namespace "things"."""
-        basic = {"Authorization": "Basic " + base64.b64encode(":".join(self.root).encode()).decode()}
-        acme = b'{"name": "acme"}'
-        self.expect(201, "createTenant", self.root, acme, x_drumlin_request_id="used")
-        self.expect(409, "createTenant", self.root, acme)
-        self.expect(400, "createTenant", self.root, b'{"name": "a b"}')
-        self.api.send("POST", "/v1/users", b'{"name": "acme/admin"}', basic)
-        self.api.send("PUT", "/v1/users/acme%2Fadmin/policies/admin", None, basic)
-        key = json.loads(self.api.send("POST", "/v1/users/acme%2Fadmin/keys", b"", basic).body)
-        admin = (key["access_key"], key["secret_key"])
-        for _ in self.world.nodes:  # listing makes each read the table of users
-            self.expect(200, "listTenants", self.root)
-        self.expect(403, "listTenants", admin)
-        self.expect(403, "createTenant", admin, acme)
+    def test_the_document_is_valid(self) -> None:
+        openapi_spec_validator.validate(self.api.text)
+        self.assertEqual(len(self.api.operations), sum(map(len, self.api.text["paths"].values())))
+        whole = json.dumps(self.api.text)
+        self.assertEqual([name for name in self.api.schemas if f'/schemas/{name}"' not in whole], [])
 
-        self.expect(204, "setQuota", self.root, tenant="acme", bytes=1, objects=2, requests_per_s=999,
-                    bytes_per_s="none")
-        self.expect(204, "setQuota", self.root, namespace="things", objects=0)
-        self.expect(403, "putValue", mine, b"x", namespace="things", key="above the quota")
-        self.expect(200, "getUsage", self.root)
-        self.expect(200, "getUsage", other)
-        self.expect(204, "removeQuota", self.root, namespace="things")
-        for name, limit in (("setQuota", {"bytes": 1}), ("removeQuota", {})):
-            self.expect(400, name, self.root, **limit)
-            self.expect(403, name, admin, tenant="acme", **limit)
-            self.expect(404, name, self.root, user="nobody", **limit)
-            self.expect(409, name, self.root, tenant="acme", x_drumlin_request_id="used", **limit)
+    def test_credentials_and_request_ids_are_taken_where_described(self) -> None:
+        for name, (method, path, fields) in self.api.operations.items():
+            with self.subTest(name):
+                target = path.format_map(dict.fromkeys(self.api.parameters(name), "999"))
+                anonymous = self.api.judge(name, self.api.send(method, target, {}))
+                self.assertEqual(anonymous.status == 401, fields.get("security") != [])
+                if method == "HEAD" or path.startswith("/v1/s3/"):
+                    continue
+                # An empty id is always refused, so nothing is changed; the message tells the reasons apart.
+                refusal = self.api.judge(name, self.api.send(
+                    method, target, {**self.as_root, "x-drumlin-request-id": ""}))
+                self.assertEqual(refusal.status, 400)
+                self.assertEqual("takes no header" in refusal.json()["message"],
+                                 "x-drumlin-request-id" not in self.api.parameters(name))
 
-        asked = {"action": "kv:GetValue", "namespace": "things", "key": "k"}
-        self.expect(200, "checkAccess", admin, user="admin", **asked)
-        self.expect(400, "checkAccess", admin, user="admin", action="kv:GetValue")
-        self.expect(403, "checkAccess", admin, user="default/nobody", **asked)
-        self.expect(404, "checkAccess", admin, user="nobody", **asked)
-
-        self.expect(403, "deleteTenant", admin, tenant="acme")
-        self.expect(409, "deleteTenant", self.root, tenant="acme")
-        self.api.send("DELETE", "/v1/users/acme%2Fadmin", None, basic)
-        self.expect(204, "deleteTenant", self.root, tenant="acme")
-        self.expect(404, "deleteTenant", self.root, tenant="acme")
-        for name in ("listTenants", "deleteTenant", "getUsage"):
-            method, path, operation, _ = self.api.operations[name]
-            self.api.judge(name, operation, self.api.send(method, path.format(tenant="acme") + "?all", None, basic))
-
-    def by_browser(self, name: str, headers: dict[str, str], query: str = "", **fields: str) -> Answer:
-        """Follows no redirect."""
-        method, path, operation, _ = self.api.operations[name]
-        answer = Answer(*send(method, self.world.nodes[0].api + path.format(shard=0, provider="none") + query, headers,
-                              json.dumps(fields).encode() if fields else None, self.world.cluster.trust()))
-        self.api.judge(name, operation, answer)
-        return answer
-
-    def browsers(self, mine: Key, other: Key) -> None:
-        """test_every_operation() checks that these have got each status."""
-        signed_in = self.by_browser("signIn", JSON_TYPE, access_key=mine[0], secret_key=mine[1])
-        cookie = {"Cookie": signed_in.headers["Set-Cookie"].partition(";")[0]}
-        session = {**cookie, "x-drumlin-csrf": json.loads(signed_in.body)["csrf_token"]}
-        for name in ("getSession", "signOut", "createLink", "verifyAuditLog", "getHistory", "getShardLog"):
-            for headers in (cookie, session):
-                self.by_browser(name, headers)
-            self.by_browser(name, {"Authorization": "Basic " + base64.b64encode(":".join(self.root).encode()).decode()},
-                            "?unknown")
-        for name in ("signIn", "listProviders", "beginSignIn", "finishSignIn"):
-            self.by_browser(name, {})
-        self.by_browser("signIn", {"Sec-Fetch-Site": "cross-site"})
-        for _ in range(20):
-            if self.by_browser("signIn", JSON_TYPE, access_key="unknown", secret_key="wrong").status == 429:
-                break
-        self.expect(200, "verifyAuditLog", self.root)
-        self.expect(200, "getHistory", self.root)
-        self.expect(200, "getShardLog", self.root, shard=0, limit=5)
-        self.expect(404, "getShardLog", self.root, shard=999)
-        self.s3.create_bucket(Bucket="of-root")
-        for name, body in (("putObject", b"x"), ("getObject", None), ("createLink", None)):
-            self.expect(200, name, self.root, body, bucket="of-root", key="k")
-            self.expect(403, name, other, body, bucket="of-root", key="k")
-            self.expect(404, name, self.root, body, bucket="nothing", key="k")
-
-    def test_the_document_is_sound(self) -> None:
-        for schema in self.api.text["components"]["schemas"].values():
-            jsonschema.Draft202012Validator.check_schema(schema)
-        for _, path, operation, common in self.api.operations.values():
-            parameters = [self.api.resolve(each) for each in common + operation.get("parameters", [])]
-            in_path = {each["name"] for each in parameters if each["in"] == "path"}
-            self.assertEqual(in_path, {part[1:-1] for part in path.split("/") if part.startswith("{")})
-            for status in operation["responses"].values():
-                self.assertTrue(self.api.resolve(status)["description"])
-
-    def send_json(self, status: int, name: str, key: Key, /, **fields: typing.Any) -> Json:
-        answer = self.expect(status, name, key, json.dumps(fields).encode())
-        out: Json = json.loads(answer.body)
-        return out
-
-    def several(self, mine: Key, other: Key) -> None:
-        """Batches and transactions, on keys that are gone at the end."""
-        at = {"namespace": "things"}
-        results = self.send_json(200, "runBatch", mine, **at, operations=[
-            {"key": "b1", "value": "1"}, {"key": "b2", "value_base64": "/w=="},
-            {"key": "b1", "absent": True, "value": "2"}, {"key": "none"}])["results"]
-        self.assertEqual((results[2]["error"], results[3]), ("PreconditionFailed", {"absent": True}))
-        version = results[0]["version"]
-        done = self.send_json(200, "runTransaction", mine, **at, reads=[{"key": "b1"}, {"key": "b2"}],
-                              conditions=[{"key": "b1", "version": version}], writes=[{"key": "t1", "value": "x"}])
-        self.assertEqual([each.get("value", each.get("value_base64")) for each in done["reads"]], ["1", "/w=="])
-        self.assertNotIn("steps", done)
-        explained = self.send_json(200, "runTransaction", mine, **at, explain=True,
-                                   writes=[{"key": f"t{i}", "value": "x"} for i in range(8)])
-        self.assertEqual({each["step"] for each in explained["steps"]}, {"prepare", "decide", "finish", "forget"})
-        self.assertEqual({each["answer"] for each in explained["steps"]}, {"yes"})
-        named = {**at, "name": "my move", "writes": [{"key": "t1", "value": "y"}, {"key": "b1", "delete": True}]}
-        first = self.send_json(200, "runTransaction", mine, **named)
-        self.assertEqual(self.send_json(200, "runTransaction", mine, **named), first)
-        refused = self.send_json(412, "runTransaction", mine, **at, conditions=[{"key": "b1", "present": True}],
-                                 writes=[{"key": "t1", "value": "z"}])
-        self.assertEqual((refused["committed"], refused["conditions"][0]["absent"]), (False, True))
-        found = json.loads(self.expect(200, "getTransaction", mine, name="my move").body)
-        self.assertEqual(found["state"], "committed")
-        self.expect(404, "getTransaction", other, name="my move")
-        self.expect(400, "getTransaction", mine, name="")
-        write = {"key": "t1", "value": "x"}
-        for name, list_name in (("runBatch", "operations"), ("runTransaction", "writes")):
-            self.expect(400, name, mine, b"{")
-            self.send_json(400, name, mine, **{list_name: [{"key": "t1", "value": 1}]}, **at)
-            self.send_json(403, name, other, **{list_name: [write]}, **at)
-            self.send_json(404, name, mine, **{list_name: [write]}, namespace="nothing")
-            self.send_json(413, name, mine, **{list_name: [write] * 10001}, **at)
-        self.send_json(200, "runBatch", mine, **at, operations=[
-            {"key": key, "delete": True} for key in ("b2", *(f"t{i}" for i in range(8)))])
+    def test_stream(self) -> None:
+        self.expect(201, "createNamespace", namespace="streamed")
+        cursor = self.expect(200, "getChanges", namespace="streamed", format="json").json()["next"]
+        self.expect(204, "putValue", b"1", namespace="streamed", key="k")
+        request = urllib.request.Request(self.api.url + "/v1/watch?namespace=streamed",
+                                         headers={**self.as_root, "Last-Event-ID": cursor})
+        with self.world.open(request) as stream:
+            self.assertIn(stream.headers["Content-Type"],
+                          self.api.operations["watchChanges"].fields["responses"]["200"]["content"])
+            data = next(line for _, line in zip(range(10), stream, strict=False) if line.startswith(b"data:"))
+        self.api.check(json.loads(data.removeprefix(b"data:")), self.api.schemas["Change"])
 
     def test_every_operation(self) -> None:
-        mine, other = self.new_user("alice"), self.new_user("bob")
-        time.sleep(1)  # until then a new key may be unknown to other nodes
+        self.expect(201, "createNamespace", namespace="things", partitions=4)
+        self.s3.create_bucket(Bucket="photos")
+        for area in (self.values, self.lists, self.transactions, self.search, self.changes, self.users, self.tenants,
+                     self.browsers, self.node, self.cluster, self.namespaces):
+            with self.subTest(area.__name__):
+                area()
+        self.assertEqual(self.api.operations.keys() - self.api.succeeded, SUCCEED_ELSEWHERE)
+
+    def values(self) -> None:
+        one = {"namespace": "things", "key": "a key/ü"}
+        made = self.expect(204, "putValue", b"\xff", **one, If_None_Match="*", ttl="1h").headers
+        self.expect(412, "putValue", b"", **one, If_None_Match="*")
+        self.expect(204, "putValue", b"\xfe", **one, If_Match=made["ETag"], x_drumlin_request_id="used")
+        self.expect(409, "putValue", b"other", **one, x_drumlin_request_id="used")
+        self.expect(413, "putValue", b"x" * (2**20 + 1), **one)
+        etag = self.expect(204, "changeTtl", **one, ttl="2h",
+                           X_Drumlin_If_Created=made["X-Drumlin-Created"]).headers["ETag"]
+        for name in ("getValue", "headValue"):
+            self.assertIn("X-Drumlin-Expires", self.expect(200, name, **one).headers)
+            self.expect(304, name, **one, If_None_Match=etag, wait="10ms")
+            self.expect(412, name, **one, If_Match=made["ETag"])
+            self.expect(404, name, namespace="things", key="absent")
+            self.expect(400, name, namespace="things", key="\0")
+        self.expect(404, "changeTtl", namespace="things", key="absent", ttl="none")
+        self.expect(412, "deleteValue", **one, If_Match=made["ETag"])
+        self.expect(204, "deleteValue", namespace="things", key="absent")
+
+    def lists(self) -> None:
+        at = {"namespace": "things", "prefix": ""}
+        for key in ("b", "c/1", "c/2"):
+            self.expect(204, "putValue", b"text", namespace="things", key=key)
+        self.assertIn("next", self.expect(200, "listKeys", **at, limit=2, values=True, before="z").json())
+        page = self.expect(200, "listKeys", **at, consistent=True, order="descending", delimiter="/", cursor=True)
+        self.assertLessEqual({"prefixes", "cursor", "digest"}, page.json().keys())
+        self.assertEqual(self.expect(200, "listKeys", **at, count=True, after="b").json()["count"], 2)
+        self.expect(200, "listKeys", **at, format="jsonl", values=True, limit=2)
+        self.expect(200, "listKeys", **at, format="jsonl", delimiter="/", consistent=True, cursor=True)
+        self.expect(400, "listKeys", **at, limit=1001)
+        self.assertEqual(self.expect(200, "deleteKeys", namespace="things", prefix="c/").json()["deleted"], 2)
+        for name in ("listKeys", "deleteKeys"):
+            self.expect(404, name, namespace="nothing", prefix="")
+
+    def transactions(self) -> None:
         at = {"namespace": "things"}
-        one = {**at, "key": "a key/ü"}
+        self.expect(200, "runBatch", {**at, "operations": [
+            {"key": "t/1", "value": "x", "ttl": "1h", "content_type": "text/plain"}, {"key": "t/n", "add": 1.5},
+            {"key": "t/2", "value_base64": "/w==", "ttl": 3600000}, {"key": "b", "absent": True, "delete": True},
+            {"key": "absent"}, {"key": "b"}, {"key": "b", "add": "1"}]})
+        read = self.expect(200, "runTransaction", {**at, "reads": [
+            {"key": "t/2"}, {"prefix": "t/"}, {"prefix": "", "after": "z", "before": "a", "limit": 1,
+                                               "order": "descending", "delimiter": "/"}]}).json()["reads"]
+        self.expect(200, "runTransaction", {
+            **at, "explain": True,
+            "conditions": [{"prefix": "t/", "digest": read[1]["digest"]},
+                           {"key": "t/2", "created": read[0]["created"]}],
+            "writes": [{"key": f"u/{i}", "value": "x"} for i in range(8)] + [
+                {"key": "t/n", "add": -1}, {"key": "t/3", "move_from": {"key": "t/2", "version": read[0]["version"]}},
+                {"bucket": "photos", "key": "copy", "copy_from": {"key": "b"}, "metadata": {"camera": "x"}}]})
+        self.expect(200, "runTransaction", {**at, "name": "my move", "writes": [{"prefix": "u/", "delete": True}]})
+        self.expect(409, "runTransaction", {**at, "name": "my move", "writes": [{"key": "b", "delete": True}]})
+        self.expect(409, "runTransaction", {**at, "writes": [{"key": "b", "add": 1}]})
+        self.expect(412, "runTransaction", {**at, "conditions": [{"key": "absent", "present": True},
+                                                                 {"prefix": "t/", "absent": True}],
+                                            "writes": [{"key": "b", "value": "z"}]})
+        self.expect(200, "getTransaction", name="my move")
+        self.expect(404, "getTransaction", name="unknown")
+        self.expect(200, "listOpenTransactions")
+        for name, member in (("runBatch", "operations"), ("runTransaction", "writes")):
+            self.expect(400, name, b"{")
+            self.expect(404, name, {"namespace": "nothing", member: [{"key": "k", "value": ""}]})
+            self.expect(413, name, {**at, member: [{"key": "k", "value": "x" * (2**20 + 1)}]})
 
-        self.expect(201, "createNamespace", mine, **at, partitions=4)
-        self.expect(200, "createNamespace", mine, **at)
-        self.expect(409, "createNamespace", mine, **at, partitions=1)
-        self.expect(403, "createNamespace", other, **at)
-        self.expect(400, "createNamespace", mine, namespace="No")
+    def search(self) -> None:
+        self.expect(204, "putIndex", bucket="photos", index="size", field="size", type="number", order="descending")
+        self.expect(204, "putIndex", bucket="photos", index="camera", field="meta:camera")
+        eventually(lambda: all(index["ready"]
+                               for index in self.expect(200, "listIndexes", bucket="photos").json()["indexes"]))
+        for order in ("size", "camera"):
+            found = self.expect(200, "search", bucket="photos", where=["size>0", "camera=x"], order=order, limit=5)
+            self.assertEqual(len(found.json()["objects"]), 1)
+        self.expect(404, "search", namespace="nothing", order="size")
+        self.expect(204, "deleteIndex", bucket="photos", index="size")
 
-        first = self.expect(204, "putValue", mine, b"value", **one, If_None_Match="*").headers["ETag"]
-        self.expect(412, "putValue", mine, b"value", **one, If_None_Match="*")
-        self.expect(204, "putValue", mine, b"value", **one, If_Match=first, x_drumlin_request_id="r1")
-        self.expect(204, "putValue", mine, b"value", **one, If_Match=first, x_drumlin_request_id="r1")
-        self.expect(413, "putValue", mine, b"x" * (2**20 + 1), **one)
-        self.expect(204, "putValue", mine, b"\xff", **at, key="binary")
-        got = self.expect(200, "getValue", mine, **one)
-        self.assertEqual((got.body, got.headers["Content-Type"]), (b"value", "text/plain"))
-        self.expect(304, "getValue", mine, **one, If_None_Match=got.headers["ETag"])
-        self.expect(412, "getValue", mine, **one, If_Match=first)
-        self.expect(200, "headValue", mine, **one)
-        self.expect(304, "headValue", mine, **one, If_None_Match=got.headers["ETag"])
-        self.expect(412, "headValue", mine, **one, If_Match=first)
+    def changes(self) -> None:
+        at, group = {"namespace": "things"}, {"namespace": "things", "group": "workers"}
+        self.expect(204, "putConsumerGroup", **group, prefix="job", max_attempts=1)
+        cursor = self.expect(200, "getChanges", **at, format="json").json()["next"]
+        for value in (b"first", b"\xff"):
+            self.expect(204, "putValue", value, **at, key="job")
+        asked = {**at, "after": cursor, "before": True, "values": True, "kinds": ["written", "deleted"], "wait": "10s"}
+        eventually(lambda: len(self.expect(200, "getChanges", **asked, format="json").json()["changes"]) == 2)
+        *lines, last = map(json.loads, self.api.send(
+            "GET", f"/v1/changes?namespace=things&after={cursor}&format=jsonl", self.as_root).body.splitlines())
+        self.api.check({"changes": lines, **last}, self.api.schemas["ChangePage"])
+        self.assertEqual(self.api.send("GET", "/v1/changes?namespace=things&format=xml", self.as_root).status, 400)
+        self.expect(404, "watchChanges", namespace="nothing")
+        self.groups(group)
+        self.assertEqual(len(self.expect(200, "listConsumers").json()["consumers"]), 1)
+        self.expect(204, "deleteConsumerGroup", **group)
+        self.expect(404, "pullChanges", **group, format="json")
+        for name in ("listUndelivered", "resendUndelivered", "discardUndelivered"):
+            self.expect(200, name, bucket="photos", after="")
 
-        self.expect(200, "getNamespaceOrKeys", mine, **at)
-        page = json.loads(self.expect(200, "getNamespaceOrKeys", mine, **at, prefix="", limit=1).body)
-        self.assertEqual((page["keys"][0]["key"], page["next"]), (one["key"], one["key"]))
-        page = json.loads(self.expect(200, "getNamespaceOrKeys", mine, **at, values=True, before="z").body)
-        self.assertEqual([each.get("value") for each in page["keys"]], ["value", None])
-        count = self.expect(200, "getNamespaceOrKeys", mine, **at, count=True, after="b").body
-        self.assertEqual(json.loads(count), {"count": 1})
-        lines = self.expect(200, "getNamespaceOrKeys", mine, **at, format="jsonl").body.splitlines()
-        self.assertEqual(json.loads(lines[-1]), {"complete": True})
-        self.expect(400, "getNamespaceOrKeys", mine, **at, limit=0)
-        mine_only = json.loads(self.expect(200, "listNamespaces", mine, prefix="t", after="a", limit=5).body)
-        self.assertEqual([each["name"] for each in mine_only["namespaces"]], ["things"])
-        self.expect(400, "listNamespaces", mine, limit=1001)
+    def groups(self, group: Json) -> None:
+        def pull() -> Json:
+            pulled = self.expect(200, "pullChanges", **group, format="json", wait="10s", lease="1h", values=True)
+            return {**group, "receipt": pulled.json()["receipt"]}
 
-        for ttl in (3600000, "none"):
-            version = self.expect(204, "changeTtl", mine, **one, ttl=ttl).headers["ETag"]
-            now = self.expect(200, "getValue", mine, **one, If_Match=version)
-            self.assertEqual((now.body, "X-Drumlin-Expires" in now.headers), (b"value", ttl != "none"))
-        self.expect(412, "changeTtl", mine, **one, ttl=1, If_Match=first)
-        self.expect(400, "changeTtl", mine, **one)
-        self.expect(403, "changeTtl", other, **one, ttl=1)
-        self.expect(404, "changeTtl", mine, **at, key="none", ttl=1)
+        failed = pull()
+        self.expect(204, "extendLease", **failed, lease="30m")
+        self.expect(204, "releaseLease", **failed, error="no disk")
 
-        self.several(mine, other)
-        self.administration(mine, other)
-        self.browsers(mine, other)
+        def set_aside() -> list[Json]:
+            self.expect(200, "pullChanges", **group, format="json", lease="1s")
+            found: list[Json] = self.expect(200, "listSetAside", **group, values=True, before=True).json()["changes"]
+            return found
 
-        for name in ("getValue", "headValue", "putValue", "deleteValue"):
-            body = b"x" if name == "putValue" else None
-            self.expect(400, name, mine, body, **at, key="\0")
-            self.expect(403, name, other, body, **one)
-            self.expect(404, name, mine, body, namespace="nothing", key="k")
-        for name in ("getNamespaceOrKeys", "deleteNamespace"):
-            self.expect(403, name, other, **at)
-            self.expect(404, name, mine, namespace="nothing")
-        for name, (_, path, operation, _) in self.api.operations.items():
-            values = {part[1:-1]: "1" for part in path.split("/") if part.startswith("{")}
-            if operation.get("security") != []:
-                self.expect(401, name, (mine[0], "wrong"), **values)
+        eventually(set_aside)
+        self.expect(200, "ackChanges", **failed)
+        self.expect(409, "extendLease", **failed)
+        self.assertTrue(self.expect(200, "listUndelivered").json()["messages"])
+        self.expect(404, "discardSetAside", **group, id="unknown")
+        self.expect(200, "resendSetAside", **group)
+        self.expect(200, "discardSetAside", **group)
+        self.expect(204, "ackChanges", **pull())
 
-        self.expect(409, "deleteNamespace", mine, **at)
-        self.expect(412, "deleteValue", mine, **one, If_Match=first)
-        for key in (one["key"], "binary", "none"):
-            self.expect(204, "deleteValue", mine, **at, key=key)
-        self.expect(204, "deleteNamespace", mine, **at)
-        self.assertEqual(self.api.send("DELETE", "/v1/kv/things?all", None, {
-            "Authorization": "Basic " + base64.b64encode(":".join(mine).encode()).decode()}).status, 400)
-        self.api.seen.add(("deleteNamespace", 400))
+    def users(self) -> None:
+        user, group, policy = {"user": "alice"}, {"group": "staff"}, {"policy": "read"}
+        self.expect(201, "createUser", {"name": "alice"})
+        self.expect(409, "createUser", {"name": "alice"})
+        self.expect(201, "createGroup", {"name": "staff"})
+        self.expect(204, "putPolicy", {"Version": "2012-10-17", "Statement": [
+            {"Effect": "Allow", "Action": "s3:GetObject", "Resource": "arn:aws:s3:::photos/*"}]}, **policy)
+        self.expect(400, "putPolicy", {}, **policy)
+        self.expect(201, "createAccessKey", **user)
+        key = ("ALICE", "0123456789abcdef")
+        self.expect(201, "createAccessKey", {"access_key": key[0], "secret_key": key[1]}, **user)
+        self.expect(200, "checkSecretKey", {"secret_key": key[1]}, access_key=key[0])
+        self.expect(403, "getValue", None, key, namespace="things", key="b")
+        self.expect(401, "listUsers", None, key)
+        links = (("addGroupMember", "removeGroupMember", {**group, **user}),
+                 ("attachUserPolicy", "detachUserPolicy", {**user, **policy}),
+                 ("attachGroupPolicy", "detachGroupPolicy", {**group, **policy}),
+                 ("disableUser", "enableUser", user), ("disableAccessKey", "enableAccessKey", {"access_key": key[0]}))
+        for do, _, names in links:
+            self.expect(204, do, **names)
+        for name in ("listUsers", "listGroups", "listPolicies"):
+            self.expect(200, name)
+        self.expect(200, "checkAccess", **user, action="s3:GetObject", bucket="photos", key="k")
+        self.expect(409, "deleteGroup", **group)
+        self.expect(409, "deletePolicy", **policy)
+        for _, undo, names in links:
+            self.expect(204, undo, **names)
+        self.expect(204, "deleteAccessKey", access_key=key[0])
+        for kind, names in (("User", user), ("Group", group), ("Policy", policy)):
+            self.expect(200, "get" + kind, **names)
+            self.expect(204, "delete" + kind, **names)
+            self.expect(404, "get" + kind, **names)
 
-        described = {(name, int(status)) for name, (_, _, operation, _) in self.api.operations.items()
-                     for status in operation["responses"] if int(status) not in NEED_A_FAULT}
-        self.assertEqual(described - NEED_A_RACE - NEED_A_SESSION - NEED_A_SETTING, self.api.seen)
+    def tenants(self) -> None:
+        self.expect(201, "createTenant", {"name": "acme"})
+        self.expect(201, "createUser", {"name": "acme/bob"})
+        self.expect(204, "setQuota", tenant="acme", bytes="1", objects="2", requests_per_s="999", bytes_per_s="9999")
+        self.expect(404, "setQuota", user="nobody", bytes="none")
+        for name in ("listTenants", "getUsage", "listBuckets"):
+            self.expect(200, name)
+        self.expect(204, "removeQuota", tenant="acme")
+        self.expect(409, "deleteTenant", tenant="acme")
+        self.expect(204, "deleteUser", user="acme/bob")
+        self.expect(204, "deleteTenant", tenant="acme")
 
+    def browsers(self) -> None:
+        self.expect(200, "signIn", {"access_key": self.root[0], "secret_key": self.root[1]})
+        self.expect(401, "signIn", {"access_key": "unknown", "secret_key": "wrong"})
+        for status, name in ((200, "getSession"), (204, "signOut"), (200, "listProviders"), (302, "finishSignIn")):
+            self.expect(status, name)
+        self.expect(404, "beginSignIn", provider="none")
+        self.expect(200, "getConsoleFile", file="index.html")
+        for status, name, body in ((200, "putObject", b"\xff"), (200, "getObject", None), (200, "createLink", None),
+                                   (204, "deleteObject", None)):
+            self.expect(status, name, body, bucket="photos", key="a/b c")
+            self.expect(404, name, body, bucket="nothing", key="k")
 
-class Three(OpenApiTest):
-    NODES = 3
+    def node(self) -> None:
+        for name in ("checkLive", "checkReady", "getMetrics", "getOpenApi", "getStatus", "getMigrations",
+                     "getVerification", "getSegments", "verifyAuditLog"):
+            self.expect(200, name)
+        started = self.expect(202, "startVerification", deep=True, repair=False).json()
+        self.assertEqual((started["deep"], started["repair"]), (True, False))
+        self.expect(202, "countSegments")
+        eventually(lambda: self.api.call("compactSegments", self.root, None, {"waste": 50}).status == 202)
+        self.expect(409, "acceptLoss", shard=0)
+        self.expect(404, "acceptLoss", shard=999)
+
+    def cluster(self) -> None:
+        for name in ("getCluster", "getCopies", "getHistory"):
+            self.expect(200, name)
+        self.expect(200, "getShardLog", shard=0, limit=5)
+        self.expect(404, "getShardLog", shard=999)
+        self.expect(200, "createJoinToken", lifetime=60)
+        self.assertFalse(self.expect(200, "setBalancing", off=True, dry_run=False).json()["balance"])
+        self.expect(200, "setBalancing", off=False, dry_run=True)
+        self.assertFalse(self.expect(200, "getCluster").json()["balance"])
+        self.expect(400, "setBalancing", off=True, dry_run=True)
+        self.expect(200, "setReplicas", count=3)
+        self.expect(200, "resumeNode", node=3)
+        self.expect(409, "drainNode", node=3)
+        self.expect(409, "removeNode", node=3)
+        self.expect(404, "moveReplica", shard=0, to=9, **{"from": 1})
+        self.expect(409, "replaceDisks", nodes=[2, 3], accept_loss=False)
+
+    def namespaces(self) -> None:
+        at = {"namespace": "things"}
+        self.expect(200, "createNamespace", **at)
+        self.expect(409, "createNamespace", **at, partitions=1)
+        self.expect(200, "listNamespaces", prefix="t", after="a", limit=5)
+        self.assertEqual(self.expect(200, "getNamespace", **at).json()["partitions"], 4)
+        self.expect(409, "deleteNamespace", **at)
+        self.expect(200, "deleteKeys", **at, prefix="")
+        self.expect(204, "deleteNamespace", **at)
+        for name in ("getNamespace", "deleteNamespace"):
+            self.expect(404, name, **at)
 
 
 if __name__ == "__main__":

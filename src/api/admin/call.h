@@ -56,6 +56,12 @@ struct AdminCall {
   std::optional<std::string> parameter(std::string_view name) const {
     return parameter_of(exchange.head().target, name);
   }
+  // "?name" and "?name=true" set a flag. Returns nullopt for any other value but "false".
+  std::optional<bool> flag(std::string_view name) const {
+    const std::string value = parameter(name).value_or("false");
+    if (!value.empty() && value != "true" && value != "false") return std::nullopt;
+    return value != "false";
+  }
 };
 
 }  // namespace drumlin::api

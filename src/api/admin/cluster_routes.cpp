@@ -74,11 +74,12 @@ void move_replica(const AdminCall& call) {
 }
 
 void set_balance(const AdminCall& call) {
-  const std::string_view query = cut(call.exchange.head().target, '?').second;
-  if (query == "dry-run") return answer_with(call.exchange, call.node(GetCluster{true}));
-  if (!query.empty() && query != "off")
+  const auto off = call.flag("off");
+  const auto dry_run = call.flag("dry-run");
+  if (!off || !dry_run || (*off && *dry_run))
     return answer_error(call.exchange, 400, "BadRequest", "wanted: no query, ?off or ?dry-run");
-  const ClusterTask task = query.empty() ? ClusterTask::kBalanceOn : ClusterTask::kBalanceOff;
+  if (*dry_run) return answer_with(call.exchange, call.node(GetCluster{true}));
+  const ClusterTask task = *off ? ClusterTask::kBalanceOff : ClusterTask::kBalanceOn;
   answer_change(call, call.node(ChangeCluster{task}));
 }
 

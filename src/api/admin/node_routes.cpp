@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "api/answers.h"
-#include "api/openapi.h"
+#include "api/openapi/document.h"
 #include "base/text/text.h"
 #include "base/text/uri.h"
 
@@ -22,15 +22,13 @@ std::vector<std::string_view> items_in(std::string_view list, char separator) {
   return out;
 }
 
-std::optional<ReplaceDisks> parse_replacement(std::string_view query) {
-  ReplaceDisks out;
-  for (const std::string_view parameter : items_in(query, '&')) {
-    if (parameter == "accept-loss") {
-      out.accept_loss = true;
-      continue;
-    }
-    if (!parameter.starts_with("nodes=")) return std::nullopt;
-    for (const std::string_view digits : items_in(cut(parameter, '=').second, ',')) {
+std::optional<ReplaceDisks> parse_replacement(const AdminCall& call) {
+  const auto accepts_loss = call.flag("accept-loss");
+  if (!accepts_loss) return std::nullopt;
+  ReplaceDisks out{{}, *accepts_loss};
+  for (const auto& [name, value] : parameters_of(call.exchange.head().target)) {
+    if (name != "nodes") continue;
+    for (const std::string_view digits : items_in(value, ',')) {
       const auto node = parse_unsigned(digits);
       if (!node) return std::nullopt;
       out.nodes.push_back(*node);
@@ -77,7 +75,7 @@ void get_status(const AdminCall& call) {
 }
 
 void get_openapi(const AdminCall& call) {
-  answer(call.exchange, 200, kJson, openapi_document());
+  answer(call.exchange, 200, kJson, make_openapi_document(route_table(), description_files()).text);
 }
 
 void get_migrations(const AdminCall& call) {
@@ -112,15 +110,11 @@ void get_verification(const AdminCall& call) {
 }
 
 void start_verification(const AdminCall& call) {
-  Verify request;
-  if (call.exchange.head().target.find('?') != std::string::npos) {
-    for (const std::string_view flag : split(query_of(call), '&')) {
-      if (flag != "deep" && flag != "repair")
-        return answer_error(call.exchange, 400, "BadRequest", "known: deep, repair");
-      (flag == "deep" ? request.deep : request.repair) = true;
-    }
-  }
-  const auto started = call.node(request);
+  const auto deep = call.flag("deep");
+  const auto repair = call.flag("repair");
+  if (!deep || !repair)
+    return answer_error(call.exchange, 400, "BadRequest", "deep and repair are true or false");
+  const auto started = call.node(Verify{*deep, *repair});
   if (!started.ok())
     return answer_error(call.exchange, 409, "UnderWay", started.status().message());
   answer(call.exchange, 202, kJson, *started);
@@ -149,7 +143,7 @@ void get_copies(const AdminCall& call) {
 }
 
 void replace_disks(const AdminCall& call) {
-  const auto request = parse_replacement(query_of(call));
+  const auto request = parse_replacement(call);
   if (!request) {
     return answer_error(
         call.exchange, 400, "BadRequest",

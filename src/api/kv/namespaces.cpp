@@ -76,6 +76,12 @@ bool parse_kv_path(KvCall& call) {
   return path == encoded_name || valid_key(call);
 }
 
+bool parse_namespace_path(KvCall& call) {
+  call.name = call.names[0];
+  call.bucket = shard::bucket_of_namespace(call.name);
+  return true;
+}
+
 void list_namespaces(const KvCall& call) {
   auto page = page_of_buckets(call.exchange.head().target);
   if (!page) {

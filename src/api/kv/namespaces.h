@@ -9,6 +9,8 @@ namespace drumlin::api {
 // The guard of the routes below /v1/kv/: validates the path, and sets the namespace and the key of
 // `call`.
 bool parse_kv_path(KvCall& call);
+// The same for /v1/namespaces/NAME.
+bool parse_namespace_path(KvCall& call);
 
 void list_namespaces(const KvCall& call);
 void show_namespace(const KvCall& call);
