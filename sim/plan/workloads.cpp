@@ -91,8 +91,8 @@ Scenario with_workloads(const Workloads& workloads, Theme theme, Scenario scenar
   if (!workloads.any()) return scenario;
   prefer(&Scenario::ops, 60);
   prefer(&Scenario::clients, 4);
-  // A cluster that is mostly down opens no windows.
-  prefer(&Scenario::fault_every_ms, 2 * usual.fault_every_ms);
+  // A cluster that is mostly down opens no windows, and a range needs all its partitions.
+  prefer(&Scenario::fault_every_ms, (workloads.serial ? 3 : 2) * usual.fault_every_ms);
   const uint32_t least = !workloads.serial ? 2 : workloads.many_shards ? 16 : 4;
   scenario.shards_min = std::clamp(least, scenario.shards_min, scenario.shards_max);
   scenario.shards_max = std::clamp(8u, scenario.shards_min, scenario.shards_max);
@@ -111,6 +111,8 @@ void add_workloads(Rng rng, const Workloads& workloads, const Scenario& scenario
   // The first release lacks their features.
   if (workloads.configuration || workloads.ledger || workloads.model || workloads.tenants)
     plan.old_nodes = 0;
+  // Its clients have to wait for the last upgrade, which leaves them little time.
+  if (workloads.serial && rng.chance(3, 4)) plan.old_nodes = 0;
   // Mostly where there are transactions to list.
   const bool transactions =
       workloads.bank || workloads.ledger || workloads.model || workloads.serial;

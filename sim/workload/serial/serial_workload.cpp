@@ -18,7 +18,8 @@ namespace {
 
 constexpr std::array<std::string_view, 3> kSerialNamespaces = {"x", "y", "z"};
 constexpr uint32_t kSerialClients = 4;
-constexpr size_t kMaxFollowers = 10;
+constexpr uint32_t kBursts = 10;
+constexpr size_t kMaxFollowers = 16;
 constexpr uint64_t kMaxSearchSteps = 50'000;
 // For how long a calm cluster may take to finish a transaction and report its changes.
 constexpr Duration kChangesArrive = 20s;
@@ -49,6 +50,7 @@ void SerialWorkload::spawn(std::function<void(Client&)> body) {
 }
 
 void SerialWorkload::start() {
+  began_ = world_.now();
   if (plan_.serial_steps > 0) spawn([this](Client& client) { open(client); });
 }
 
@@ -81,22 +83,22 @@ SerialWorkload::CheckedRound& SerialWorkload::current_round() {
 
 void SerialWorkload::work(Client& client) {
   Rng& rng = client.api.rng;
-  // Spreads the requests over the time of the faults. The clients pause together, so that their
-  // requests overlap.
-  const Duration period = std::chrono::milliseconds(plan_.duration_ms / 16 + 1);
-  const uint32_t burst = plan_.serial_steps / 12 / kSerialClients + 1;
-  for (uint32_t own = 1; !stopped_ && steps_ < plan_.serial_steps; ++own) {
+  Runtime& runtime = client.api.runtime;
+  while (!stopped_ && steps_ < plan_.serial_steps) {
     ++steps_;
     if (rng.chance(1, 3)) client.api.choose_node();
     CheckedRound& round = current_round();
-    if (followers_.size() < kMaxFollowers && rng.chance(1, 20)) {
+    if (followers_.size() < kMaxFollowers && rng.chance(1, 12)) {
       begin_to_follow(client, round);
     } else {
       send(client, round, round.round.draw(rng));
     }
-    Runtime& runtime = client.api.runtime;
-    if (own % burst == 0)
-      (void)runtime.sleep_for(period - runtime.clock().now().time_since_epoch() % period);
+    // Bursts spread the requests over the time of the faults, and make them overlap. After an
+    // outage the clients catch up.
+    const uint32_t burst = std::min(kBursts - 1, kBursts * steps_ / plan_.serial_steps);
+    const Instant due =
+        began_ + std::chrono::milliseconds(plan_.duration_ms) * 3 / 4 * burst / kBursts;
+    if (const Instant now = runtime.clock().now(); now < due) (void)runtime.sleep_for(due - now);
     (void)runtime.sleep_for(rng.duration_between(0ms, rng.chance(1, 4) ? 10ms : 1ms));
   }
 }

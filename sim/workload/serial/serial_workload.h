@@ -68,6 +68,7 @@ class SerialWorkload final : public Workload {
   std::deque<CheckedRound> rounds_;
   std::deque<Follower> followers_;
   size_t followed_ = 0;  // followers that have reached the final state
+  Instant began_{};
   uint32_t clients_ = 0;
   uint32_t steps_ = 0;
   uint64_t position_ = 0;  // in the sequence of all requests and answers
