@@ -22,7 +22,7 @@ TEST_F(RequestCheck, RefusesMisleadingParameters) {
     for (const std::string name : {"TTL", "expires", "tll", "ttl_ms", "Expires-In", "ex", "?ttl"})
       expect_refusal("PUT", "/v1/kv/n/k?" + name + "=5000", "did you mean ttl?");
     expect_refusal("PUT", "/v1/kv/n/k?ttl=5000&ttl=6000", "comes twice");
-    expect_refusal("PUT", "/v1/kv/n/k?a=%&ttl=soon", "ttl is a number");
+    expect_refusal("PUT", "/v1/kv/n/k?a=%&ttl=soon", "ttl is a duration");
     expect_refusal("PUT", "/v1/kv/n/k?if-match=3", "If-Match");
     expect_refusal("GET", "/v1/kv/n/k?version=3", "If-Match");
     expect_refusal("DELETE", "/v1/kv/n/k?recursive", "prefix");
