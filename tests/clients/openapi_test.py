@@ -75,7 +75,7 @@ class Document:
         method, path, fields = self.operations[name]
         known = self.parameters(name)
         headers = {"Authorization": basic(key)}
-        query = {}
+        query: Json = {}
         for given, value in values.items():
             parameter = known[given if given in known else given.replace("_", "-")]
             self.check(value, parameter["schema"])
