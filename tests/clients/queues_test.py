@@ -1,5 +1,7 @@
 """Consumer groups as work queues: leases, attempts, what is set aside, and examples/work_queue.py."""
 
+import concurrent.futures
+import functools
 import json
 import os
 import pathlib
@@ -176,6 +178,18 @@ class OneNode(WithGroup):
         self.pull()
         self.assertEqual(len(self.set_aside(user="carol")), 1)
         self.ask(403, "undelivered", "GET", user="carol", values="true")
+
+    def test_a_waiting_pull_of_values_ends_when_its_key_is_deleted(self) -> None:
+        self.create()
+        key = json.loads(call_api(self.world, "POST", "/v1/users/alice/keys", b"")[1])
+        pull = functools.partial(call_api, self.world, "POST", key=(key["access_key"], key["secret_key"]))
+        target = f"/v1/consumers/g/pull?namespace={self.name}&values=true"
+        eventually(lambda: pull(target)[0] == 200)
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            waiting = pool.submit(pull, target + "&wait=25s")
+            pull(target + "&wait=1s")
+            call_api(self.world, "DELETE", "/v1/keys/" + key["access_key"])
+            self.assertEqual(waiting.result()[0], 401)
 
     def test_refusals(self) -> None:
         self.create()

@@ -4,6 +4,7 @@
 #include "api/admin/users_json.h"
 #include "api/answers.h"
 #include "api/bucket_query.h"
+#include "api/caller.h"
 #include "api/changes/change_json.h"
 #include "api/changes/change_page.h"
 #include "api/changes/change_values.h"
@@ -174,6 +175,31 @@ void answer_pull(const KvCall& call, const BucketQuery& query, ChangeParts parts
   page.fail(added);
 }
 
+void pull_for_group(KvCall& call) {
+  if (!check_page_format(call.exchange)) return;
+  const auto query = BucketQuery::of(call);
+  const auto limit =
+      query ? query->number("limit", shard::kMaxEvents, 1, shard::kMaxEvents) : std::nullopt;
+  const auto wait = limit ? read_duration(call, *query, kWaitParameter) : std::nullopt;
+  const auto lease = wait ? read_duration(call, *query, kLeaseParameter) : std::nullopt;
+  const auto parts = lease ? read_parts(call, *query) : std::nullopt;
+  if (!parts) return;
+  const Instant deadline = after(call.runtime.clock(), *wait);
+  store::PullChanges request{query->bucket(), consumer_named(call.names[0]), *limit, *lease};
+  for (;;) {
+    request.wait = std::clamp(deadline - call.runtime.clock().now(), Duration(0), kPullStep);
+    store::Call as = query->store_call();
+    as.deadline += request.wait;
+    auto pulled = call.store.ask(request, as);
+    if (!pulled.ok()) return refuse_consumer(call, *query, pulled.status());
+    if (!pulled->each.empty() || call.runtime.clock().now() >= deadline || call.exchange.stopping())
+      return answer_pull(call, *query, *parts, *pulled);
+    // Values must not reach a caller who has lost access while waiting.
+    const Status valid = parts->values ? call.refresh_caller() : Status();
+    if (!valid.ok()) return refuse_caller(call.exchange, valid, /*metrics_token_would_do=*/false);
+  }
+}
+
 Result<boost::json::object> set_aside_json(const KvCall& call, const shard::BucketRecord& bucket,
                                            const store::UndeliveredChange& each,
                                            ChangeParts parts) {
@@ -303,25 +329,8 @@ void delete_consumer(const KvCall& call) {
 }
 
 void pull_group(const KvCall& call) {
-  if (!check_page_format(call.exchange)) return;
-  const auto query = BucketQuery::of(call);
-  const auto limit =
-      query ? query->number("limit", shard::kMaxEvents, 1, shard::kMaxEvents) : std::nullopt;
-  const auto wait = limit ? read_duration(call, *query, kWaitParameter) : std::nullopt;
-  const auto lease = wait ? read_duration(call, *query, kLeaseParameter) : std::nullopt;
-  const auto parts = lease ? read_parts(call, *query) : std::nullopt;
-  if (!parts) return;
-  const Instant deadline = after(call.runtime.clock(), *wait);
-  store::PullChanges request{query->bucket(), consumer_named(call.names[0]), *limit, *lease};
-  for (;;) {
-    request.wait = std::clamp(deadline - call.runtime.clock().now(), Duration(0), kPullStep);
-    store::Call as = query->store_call();
-    as.deadline += request.wait;
-    auto pulled = call.store.ask(request, as);
-    if (!pulled.ok()) return refuse_consumer(call, *query, pulled.status());
-    if (!pulled->each.empty() || call.runtime.clock().now() >= deadline || call.exchange.stopping())
-      return answer_pull(call, *query, *parts, *pulled);
-  }
+  KvCall current = call;  // refresh_caller() updates it
+  pull_for_group(current);
 }
 
 void ack_group(const KvCall& call) {
