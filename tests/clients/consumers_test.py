@@ -34,7 +34,7 @@ class Groups(WithApi):
         self.assertEqual([(each["key"], each["by"]) for each in first], [("k", "alice")])
         self.api(204, "PUT", "/v1/consumers/g", bucket=self.name)  # as each worker may at its start
         again, receipt = self.pull(wait=12, lease=600)
-        self.assertEqual(again, first)
+        self.assertEqual(again, [{**first[0], "attempt": 2}])
         self.put("k", 2)
         self.assertEqual(self.pull()[0], [], "the partition is leased")
         self.assertRegex(self.admin("consumers"), rf"{self.name} +group +g +2 .* 1/")
