@@ -25,17 +25,20 @@ class RangeTest(WorldTest):
         self.user: tuple[str, str] | None = None
         self.assertEqual(self.ask("PUT", f"/v1/kv/{self.space}")[0], 201)
 
-    def ask(self, method: str, path: str, body: Json | None = None, node: int = 0,
-            request_id: str = "") -> tuple[int, Json]:
+    def request(self, method: str, path: str, body: Json | None = None, node: int = 0,
+                request_id: str = "") -> urllib.request.Request:
         keys = self.world.cluster.keys
         pair = ":".join(self.user or (keys["access_key"], keys["secret_key"]))
         headers = {"Authorization": "Basic " + base64.b64encode(pair.encode()).decode()}
         if request_id:
             headers["x-drumlin-request-id"] = request_id
-        request = urllib.request.Request(self.world.nodes[node].api + path, method=method, headers=headers,
-                                         data=None if body is None else json.dumps(body).encode())
+        return urllib.request.Request(self.world.nodes[node].api + path, method=method, headers=headers,
+                                      data=None if body is None else json.dumps(body).encode())
+
+    def ask(self, method: str, path: str, body: Json | None = None, node: int = 0,
+            request_id: str = "") -> tuple[int, Json]:
         try:
-            with self.world.open(request) as answer:
+            with self.world.open(self.request(method, path, body, node, request_id)) as answer:
                 return answer.status, json.loads(answer.read() or b"{}")
         except urllib.error.HTTPError as error:
             with error:
@@ -146,6 +149,25 @@ class Ranges(RangeTest):
 
         self.beside([transfer] * 4 + [count_twice], check, 60)
         self.assertNotEqual(self.state()["first"], "0")
+
+    def test_a_cursor_follows_a_page_of_several_queries(self) -> None:
+        self.space += "-1"
+        self.assertEqual(self.ask("PUT", f"/v1/kv/{self.space}?partitions=1")[0], 201)
+        self.put({f"{i:04}": "" for i in range(1100)})  # a shard lists 1001 keys at a time
+
+        def write(_: int) -> None:
+            self.put({"1099": ""})
+            self.page(limit=1100, consistent="true")  # leaves the reader time to find its page unchanged
+
+        def read(_: int) -> None:
+            page = self.page(limit=1100, cursor="true")
+            query = urllib.parse.urlencode({"namespace": self.space, "after": page["cursor"]})
+            with self.world.open(self.request("GET", f"/v1/changes?{query}")) as answer:
+                first = json.loads(answer.readline())
+            if "change" in first:
+                self.assertGreater(first["version"], page["keys"][-1]["version"])
+
+        self.beside([write], read, 400)
 
     def test_no_phantoms(self) -> None:
         def take_a_seat(turn: int) -> None:

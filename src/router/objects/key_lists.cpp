@@ -108,7 +108,10 @@ Result<store::Listing> ListRequests::list_keys(const shard::BucketRecord& bucket
     // A node of an earlier release tells no states, and the levels of nodes that are down are unknown.
     if (std::ranges::count(first.page.states, shard::ListedState()) > 0) break;
     DRUMLIN_ASSIGN(const bool unchanged, is_unchanged(bucket, request, first, call.deadline));
-    if (unchanged) return std::move(first.page);
+    if (!unchanged) continue;
+    // A partition's last answer may show changes since its first, and a cursor must not repeat them.
+    first.page.states = std::move(first.latest);
+    return std::move(first.page);
   }
   runtime_.probe("router.list_locked");
   store::Transact locked;
