@@ -33,13 +33,14 @@ def call(method: str, path: str, body: bytes | None = None, **parameters: object
         return answer
 
 
-def run(change: dict[str, Any]) -> None:
-    if change["change"] != "written":  # the deletion of a finished job is a change, too
-        return
-    print(f"attempt {change['attempt']}: {change['value']}", flush=True)
-    time.sleep(float(change["value"]))
-    call("DELETE", f"/v1/kv/{QUEUE}/{change['key']}")
-    print(f"done: {change['value']}", flush=True)
+def run(changes: list[dict[str, Any]]) -> None:
+    for change in changes:
+        if change["change"] != "written":  # the deletion of a finished job is a change, too
+            continue
+        print(f"attempt {change['attempt']}: {change['value']}", flush=True)
+        time.sleep(float(change["value"]))
+        call("DELETE", f"/v1/kv/{QUEUE}/{change['key']}")
+        print(f"done: {change['value']}", flush=True)
 
 
 def work_once(lease: int) -> None:
@@ -47,7 +48,7 @@ def work_once(lease: int) -> None:
                 format="json")
     receipt: dict[str, Any] = {"namespace": QUEUE, "receipt": page["receipt"]}
     with concurrent.futures.ThreadPoolExecutor(1) as pool:
-        running = pool.submit(lambda: [run(change) for change in page["changes"]])
+        running = pool.submit(run, page["changes"])
         while concurrent.futures.wait([running], timeout=lease / 3).not_done:
             call("POST", f"{GROUP}/extend", lease=f"{lease}s", **receipt)
     if error := running.exception():
