@@ -35,6 +35,8 @@ Scheduler::Options scheduler_options(size_t max_fibers) {
   Scheduler::Options options;
   options.stack_bytes = kStackBytes;
   options.max_fibers = max_fibers;
+  // A list or batch takes a fiber for each partition, and mapping a stack costs more than their work.
+  options.pooled_stacks = 1280;
   return options;
 }
 

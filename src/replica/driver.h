@@ -3,7 +3,8 @@
 //   raft output -> hard-state file, WAL, network -> durable? -> raft -> commit -> apply -> answer
 //
 // Messages, ticks and disk completions only mark a group; its next step happens in its turn. One
-// fiber runs all turns, and never waits for the disk or the network.
+// fiber runs all turns, and never waits for the disk or the network. No client waits for a follower
+// to apply an entry, so followers do that some milliseconds later, many entries in a row.
 #pragma once
 
 #include <algorithm>
@@ -26,7 +27,7 @@ class Driver {
   // Whether a turn is scheduled or in progress.
   bool has_turn(GroupId group) const {
     const auto woken = is_woken_.find(group);
-    return (woken != is_woken_.end() && woken->second) ||
+    return (woken != is_woken_.end() && woken->second) || deferred_.contains(group) ||
            std::ranges::any_of(turn_, [&](const Group* each) { return each->id() == group; });
   }
   // `append` of the group is in the WAL at `lsn`; calls Group::appended() once it is durable. Does
@@ -47,11 +48,16 @@ class Driver {
     Term term;
   };
 
+  void finish_turn(std::vector<raft::Message>& messages);
+  bool deferred_are_due() const;
+
   Services& services_;
   Outbox& outbox_;
   std::vector<Group*> woken_;
   std::map<GroupId, bool> is_woken_;
-  std::vector<Group*> turn_;    // in progress
+  std::vector<Group*> turn_;            // in progress
+  std::map<GroupId, Group*> deferred_;  // followers with entries to apply
+  Instant deferred_until_ = kNever;
   std::deque<Append> appends_;  // not durable yet, by LSN
   WaitQueue work_;
 };

@@ -1,46 +1,97 @@
 #include "api/kv/key_page.h"
 
-#include <boost/json/value.hpp>
-#include <utility>
+#include <fmt/format.h>
 
-#include "api/kv/operation_json.h"
+#include <boost/json/serialize.hpp>
+#include <cstring>
+
+#include "base/hash/digest.h"
+#include "base/text/text.h"
 #include "base/text/utc.h"
+#include "base/text/utf8.h"
 #include "store/ranges.h"
 
 namespace drumlin::api {
+namespace {
 
-boost::json::object entry_json(const shard::ListedKey& item, bool with_value,
-                               const boost::json::storage_ptr& memory) {
-  constexpr size_t kFields = 6;
-  boost::json::object out(kFields, memory);
-  out.emplace(item.common_prefix ? "prefix" : "key", item.key);
-  if (item.common_prefix) return out;
-  out.emplace("version", item.version);
-  out.emplace("created", shard::created_of(item));
-  out.emplace("size", item.size);
-  out.emplace("modified", rfc3339(item.modified));
-  if (with_value) put_value_into(item.value, out);
-  return out;
+// Whether the text is ASCII without control characters, quotes and backslashes. Tests eight bytes
+// at once: subtracting sets the high bit of a byte that was less than the subtrahend.
+bool needs_no_escapes(std::string_view text) {
+  constexpr uint64_t kEachByte = 0x0101010101010101;
+  const auto special = [](uint64_t bytes) {
+    return bytes | (bytes - kEachByte * ' ') | ((bytes ^ kEachByte * '"') - kEachByte) |
+           ((bytes ^ kEachByte * '\\') - kEachByte);
+  };
+  uint64_t found = 0;
+  uint64_t bytes = 0;
+  for (; text.size() >= sizeof(bytes); text.remove_prefix(sizeof(bytes))) {
+    std::memcpy(&bytes, text.data(), sizeof(bytes));
+    found |= special(bytes);
+  }
+  for (const char rest : text)
+    found |= special(kEachByte * static_cast<unsigned char>(rest));
+  return (found & kEachByte * 0x80) == 0;
 }
 
-boost::json::object page_json(const store::ListObjects& list, const store::Listing& page,
-                              const boost::json::storage_ptr& memory) {
-  boost::json::array keys(memory);
-  boost::json::array prefixes(memory);
-  keys.reserve(page.items.size());
-  for (const shard::ListedKey& item : page.items) {
-    if (item.common_prefix) {
-      prefixes.emplace_back(item.key);
-    } else {
-      keys.push_back(entry_json(item, list.value_bytes != 0, memory));
+// `before`: the JSON up to the string.
+void append_string(std::string_view before, std::string_view text, std::string& out) {
+  out += before;
+  if (needs_no_escapes(text)) {
+    out.append(1, '"').append(text).append(1, '"');
+  } else {
+    out += boost::json::serialize(boost::json::string_view(text));
+  }
+}
+
+void append_number(std::string_view before, uint64_t number, std::string& out) {
+  const fmt::format_int digits(number);
+  out.append(before).append(digits.data(), digits.size());
+}
+
+}  // namespace
+
+void append_entry(const shard::ListedKey& item, bool with_value, std::string& out) {
+  append_string(item.common_prefix ? R"({"prefix":)" : R"({"key":)", item.key, out);
+  if (!item.common_prefix) {
+    append_number(R"(,"version":)", item.version, out);
+    append_number(R"(,"created":)", shard::created_of(item), out);
+    append_number(R"(,"size":)", item.size, out);
+    append_string(R"(,"modified":)", rfc3339(item.modified), out);
+    if (with_value && needs_no_escapes(item.value)) {
+      out.append(R"(,"value":")").append(item.value).append(1, '"');
+    } else if (with_value && valid_utf8(item.value)) {
+      append_string(R"(,"value":)", item.value, out);
+    } else if (with_value) {
+      append_string(R"(,"value_base64":)", base64_encode(item.value), out);
     }
   }
-  boost::json::object out(memory);
-  out["keys"] = std::move(keys);
-  if (!list.delimiter.empty()) out["prefixes"] = std::move(prefixes);
-  out["truncated"] = page.truncated;
-  if (page.truncated) out["next"] = page.items.back().key;
-  out["digest"] = store::digest_of(page);
+  out += '}';
+}
+
+std::string page_json(const store::ListObjects& list, const store::Listing& page,
+                      std::string_view cursor) {
+  constexpr size_t kEntryBytes = 128;  // besides key and value
+  size_t bytes = 4 * kEntryBytes + cursor.size();
+  for (const shard::ListedKey& item : page.items)
+    bytes += kEntryBytes + item.key.size() + item.value.size();
+  std::string out;
+  out.reserve(bytes);
+  out += R"({"keys":[)";
+  std::string prefixes;
+  for (const shard::ListedKey& item : page.items) {
+    if (item.common_prefix) {
+      append_string(prefixes.empty() ? "" : ",", item.key, prefixes);
+    } else {
+      if (out.back() != '[') out += ',';
+      append_entry(item, list.value_bytes != 0, out);
+    }
+  }
+  if (!list.delimiter.empty()) out.append(R"(],"prefixes":[)").append(prefixes);
+  out += page.truncated ? R"(],"truncated":true)" : R"(],"truncated":false)";
+  if (page.truncated) append_string(R"(,"next":)", page.items.back().key, out);
+  append_string(R"(,"digest":)", store::digest_of(page), out);
+  if (!cursor.empty()) append_string(R"(,"cursor":)", cursor, out);
+  out += '}';
   return out;
 }
 

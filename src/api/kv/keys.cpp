@@ -19,11 +19,9 @@ namespace {
 
 namespace json = boost::json;
 
-// Memory for kPageKeys: keys as JSON; values raw, in a document and as its text.
+// Memory for kPageKeys: keys as JSON; values in the answers of shards, and as JSON.
 constexpr uint64_t kKeysMemory = 512 << 10;
 constexpr uint64_t kCopiesOfValues = 3;
-constexpr size_t kPageJsonBytes = 512;   // besides its entries
-constexpr size_t kEntryJsonBytes = 160;  // besides key and value
 constexpr std::string_view kKnown =
     "known: prefix=P, after=KEY, before=KEY, delimiter=D, order=ascending or descending, limit=N "
     "(1 to 1000; 10000 with consistent=true; any with format=jsonl), values=true, consistent=true, "
@@ -132,19 +130,6 @@ Result<Page> next_page(const KvCall& call, const Range& range) {
                 "read pages with format=json, the first with cursor=true, and follow the changes");
 }
 
-// json::serialize() begins with a small buffer, and so copies a long text many times.
-std::string serialized(const json::object& document, size_t expected_bytes) {
-  json::serializer serializer;
-  serializer.reset(&document);
-  std::string out;
-  while (!serializer.done()) {
-    const size_t used = out.size();
-    out.resize(used + expected_bytes);
-    out.resize(used + serializer.read(&out[used], expected_bytes).size());
-  }
-  return out;
-}
-
 void refuse_list(const KvCall& call, const Status& why) {
   if (why.is(Code::kTooLarge)) return answer_error(call.exchange, 413, "TooLarge", why.message());
   call.refuse(why);
@@ -153,13 +138,7 @@ void refuse_list(const KvCall& call, const Status& why) {
 void answer_page(const KvCall& call, const Range& range) {
   const auto page = next_page(call, range);
   if (!page.ok()) return refuse_list(call, page.status());
-  size_t bytes = kPageJsonBytes;
-  for (const shard::ListedKey& each : page->keys.items)
-    bytes += kEntryJsonBytes + each.key.size() + each.value.size();
-  json::monotonic_resource memory(2 * bytes);
-  json::object out = page_json(range.list, page->keys, &memory);
-  if (range.cursor) out["cursor"] = page->cursor;
-  std::string text = serialized(out, bytes);
+  std::string text = page_json(range.list, page->keys, page->cursor);
   answer(call.exchange, 200, kJson, text += '\n');
 }
 
@@ -173,8 +152,10 @@ void answer_lines(const KvCall& call, Range range) {
   for (;;) {
     const store::Listing& keys = page->keys;
     std::string lines;
-    for (const shard::ListedKey& each : keys.items)
-      lines += json::serialize(entry_json(each, range.values)) + "\n";
+    for (const shard::ListedKey& each : keys.items) {
+      append_entry(each, range.values, lines);
+      lines += '\n';
+    }
     left -= keys.items.size();
     if (!lines.empty() && !call.exchange.write(lines).ok()) return;  // the client is gone
     last = {{"complete", !keys.truncated}};

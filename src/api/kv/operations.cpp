@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <boost/json/parse.hpp>
 #include <functional>
 #include <utility>
 #include <vector>
@@ -156,7 +157,8 @@ json::object object_of(const store::RangeOperation& range, const store::RangeRes
   using State = store::RangeResult::State;
   if (result.state == State::kFails) return {{"error", "PreconditionFailed"}};
   if (result.state == State::kUnread) return {};
-  if (range.kind == Kind::kRead) return page_json(range.list, result.page);
+  if (range.kind == Kind::kRead)
+    return json::parse(page_json(range.list, result.page)).get_object();
   if (range.kind == Kind::kDelete && committed) return {{"deleted", result.deleted}};
   return {};
 }
@@ -226,18 +228,21 @@ class Reads {
 
 // --- batches ---
 
-// The operations from `first` on that fit one slice.
+// The end of the operations from `first` on that fit one slice.
+size_t end_of_slice(const OperationList& all, size_t first) {
+  const size_t most = all.size() <= kMaxUnslicedOperations ? all.size() : kSliceOperations;
+  size_t end = first;
+  for (size_t bytes = 0; end < all.size() && end - first < most && bytes < kSliceBytes; ++end)
+    bytes += all.packed_bytes(end);
+  return end;
+}
+
 std::vector<store::Operation> slice_of(const OperationList& all, size_t first) {
+  const size_t end = end_of_slice(all, first);
   std::vector<store::Operation> out;
-  const size_t max_operations =
-      all.size() <= kMaxUnslicedOperations ? all.size() : kSliceOperations;
-  out.reserve(max_operations);
-  size_t bytes = 0;
-  for (size_t i = first; i < all.size() && out.size() < max_operations && bytes < kSliceBytes;
-       ++i) {
-    bytes += all.packed_bytes(i);
+  out.reserve(end - first);
+  for (size_t i = first; i < end; ++i)
     out.push_back(all.at(i));
-  }
   return out;
 }
 
@@ -247,9 +252,9 @@ Result<std::vector<shard::OperationResult>> write_slices(const KvCall& call,
                                                          shard::RequestDigest request) {
   // Validate all slices before the first is written.
   size_t indexed_bytes = 0;
-  for (size_t first = 0; first < all.size();) {
+  const bool sliced = end_of_slice(all, 0) < all.size();
+  for (size_t first = 0; sliced && first < all.size();) {
     store::RunBatch check{slice_of(all, first), {}, /*only_check=*/true};
-    if (check.operations.size() == all.size()) break;
     first += check.operations.size();
     DRUMLIN_ASSIGN(const store::Transacted checked, call.ask(std::move(check)));
     indexed_bytes += checked.indexed_bytes;
@@ -429,7 +434,7 @@ class TransactionRun {
     return done;
   }
 
-  // Writes one list of the response: the results of `keys` keys, and those of the ranges between them.
+  // Writes one list of the response: the results of `keys` keys, and of the ranges between them.
   void add_results(JsonWriter& out, std::string_view list, size_t keys,
                    const store::Transacted& done,
                    const std::function<json::value(size_t)>& of_key) const {
