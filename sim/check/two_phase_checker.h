@@ -3,7 +3,7 @@
 //
 //   two_phase  - an anchor commits a transaction that a participant has not prepared, or aborted
 //              - a participant finishes a transaction against its anchor's decision
-//              - a shard commits a staged transaction that not all have prepared, or one has aborted
+//              - a shard commits a staged transaction that not all shards hold prepared
 //              - a shard commits without the indexes of all participants' prepare entries, which
 //                listings, feeds and backups need to show the transaction atomically
 //              - two transactions are prepared under the same client-chosen name at once

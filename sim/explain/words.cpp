@@ -77,6 +77,8 @@ constexpr std::array<std::string_view, shard::Payload::kCount> kNames = {
     "set quota",
     "put entity",
     "delete provider",
+    "extend lease",
+    "resend event",
 };
 static_assert(!kNames.back().empty(), "every kind of command needs a name");
 

@@ -1,6 +1,6 @@
 #include "node/storage.h"
 
-#include "shard/cached_rows.h"
+#include "shard/objects/cached_rows.h"
 
 #include "bodies/file/file_values.h"
 #include "bodies/keys/piece_key.h"

@@ -53,15 +53,22 @@ Group::~Group() = default;
 
 Result<std::string> Group::propose(Buffer command, Instant deadline) {
   std::optional<LockWaitQueue::Ticket> ticket;
-  if (!lock_waits_.free()) {
+  bool after_expiry = false;
+  if (!lock_waits_.free() || pause_.active()) {
     auto [claims, waits] = shard::claims_of_command(command.view());
-    // A range is free only when all its keys are, so transactions must not keep overtaking it.
-    if (!waits && lock_waits_.is_awaited_range(claims))
-      return Status(Code::kAborted, "another transaction waits for a range with these keys");
+    // Readers whose locks overlap would keep a key from expiring for ever, so they take turns.
+    after_expiry = expiry_is_due() && std::ranges::any_of(claims, &shard::Claim::is_range);
+    for (shard::Claim& claim : claims)
+      claim.exclusive = claim.exclusive || after_expiry;
+    // A range is free only when all its keys are, so transactions must not keep overtaking it. And a
+    // cut waits for staged transactions, so these must not wait for the end of its pause.
+    if (!waits && (after_expiry || pause_.active() || lock_waits_.is_awaited_range(claims)))
+      return Status(Code::kAborted, "the transaction would have to wait");
     if (waits && lock_waits_.blocks(claims)) ticket.emplace(lock_waits_, std::move(claims));
   }
   for (;;) {
     if (ticket) DRUMLIN_TRY(ticket->wait(deadline));
+    if (after_expiry) expire_objects();
     if (pause_.active() && !shard::is_finish(command.view())) pause_.wait(deadline);
     Blob sent;
     auto reply = propose_once(std::move(command), deadline, sent);

@@ -146,6 +146,7 @@ class Group {
   Result<std::string> propose_once(Buffer command, Instant deadline, Blob& sent);
   Result<raft::Proposed> propose_own(shard::Payload command);
   WallTime stamp() const;
+  bool expiry_is_due() const;
   Result<LogIndex> read_barrier(const QueryRequest& request, Instant deadline);
   Result<QueryReply> query_feed(const QueryRequest& request, Instant deadline);
   void tell_of_events();

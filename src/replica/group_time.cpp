@@ -20,11 +20,14 @@ WallTime Group::stamp() const {
   return now.time;
 }
 
+bool Group::expiry_is_due() const {
+  const WallTime due = applier_->next_expiry();
+  return due != WallTime::max() && due <= std::max(stamp(), applier_->time().instant);
+}
+
 void Group::expire_objects() {
   if (stopped_ || core_->role() != raft::Role::kLeader || expiring_ > applied()) return;
-  if (pause_.active()) return;
-  const WallTime due = applier_->next_expiry();
-  if (due == WallTime::max() || due > std::max(stamp(), applier_->time().instant)) return;
+  if (pause_.active() || !expiry_is_due()) return;
   const auto proposed = propose_own(shard::ExpireObjects());
   if (proposed.ok()) expiring_ = proposed->index;
 }

@@ -13,7 +13,7 @@ LockWaitQueue::Ticket::Ticket(LockWaitQueue& owner, std::vector<shard::Claim> cl
       since_(owner.runtime_.clock().now()),
       interrupts_(owner.interrupts_),
       arrival_(++owner.arrivals_),
-      has_range_(std::ranges::any_of(claims_, [](const auto& each) { return !each.end.empty(); })),
+      has_range_(std::ranges::any_of(claims_, &shard::Claim::is_range)),
       wakeup_(owner.runtime_.scheduler(), owner.runtime_.clock()) {
   for (const shard::Claim& claim : claims_) {
     std::list<Ticket*>& queue = owner_.queues_[claim.name];
@@ -42,9 +42,9 @@ LockWaitQueue::Ticket::~Ticket() {
 
 bool LockWaitQueue::Ticket::range_conflicts_with(const std::vector<shard::Claim>& claims) const {
   return std::ranges::any_of(claims_, [&](const shard::Claim& own) {
-    return !own.end.empty() && std::ranges::any_of(claims, [&](const shard::Claim& other) {
-      return own.conflicts_with(other);
-    });
+    return own.is_range() && std::ranges::any_of(claims, [&](const shard::Claim& other) {
+             return own.conflicts_with(other);
+           });
   });
 }
 
@@ -56,6 +56,7 @@ bool LockWaitQueue::Ticket::first() const {
   }
   for (auto queue = owner_.queues_.begin(); has_range_ && queue != owner_.queues_.end(); ++queue) {
     for (const Ticket* const other : queue->second) {
+      if (other->claims_.front().name != queue->first) continue;  // visit each ticket only once
       if (other->arrival_ < arrival_ && range_conflicts_with(other->claims_)) return false;
     }
   }

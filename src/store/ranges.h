@@ -1,5 +1,5 @@
-// Ranges of keys in transactions (transactions.h), and the digests by which a transaction depends on
-// an earlier list.
+// Ranges of keys in transactions (transactions.h), and the digests by which a transaction depends
+// on an earlier list.
 #pragma once
 
 #include <cstddef>
@@ -15,7 +15,7 @@
 
 namespace drumlin::store {
 
-// Of a consistent page, and of one deletion.
+// Of a consistent page, and of the ranges that one transaction deletes.
 inline constexpr size_t kMaxRangeKeys = 10'000;
 
 struct RangeOperation {

@@ -89,7 +89,7 @@ struct Transact {
   // The number of operations at the end that validate the caller's reads. If one fails, no answer
   // is stored under the name, so that the caller can read again and retry.
   size_t read_checks = 0;
-  // Ranges are locked and then read, as they are before the writes. kTooLarge: a deletion has more
+  // Ranges are locked and then read, as they are before the writes. kTooLarge: deletions have more
   // than kMaxRangeKeys keys.
   std::vector<RangeOperation> ranges = {};
 };

@@ -72,7 +72,7 @@ class Coordinator {
   Sends voted(uint32_t shard, Vote vote);
   // The anchor's answer to kDecide. False: a resolver has aborted the transaction.
   Sends decided(bool committed);
-  // The anchor's answer to a withdrawal. False: a resolver was first, and the votes tell the outcome.
+  // The anchor's answer to a withdrawal. False: a resolver was first, and the votes decide.
   Sends withdrawn(bool aborted);
   // The shard's answer to kFence: whether it had prepared.
   Sends fenced(uint32_t shard, bool prepared);

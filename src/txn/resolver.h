@@ -35,8 +35,8 @@ class Resolver {
     kUnclear,        // it had prepared, or the number has expired: ask again
   };
 
-  // Each returns the next step, which is repeated until it is answered. kFinish and kDecide are last
-  // steps. None: the transaction has ended in this shard, or the resolver waits.
+  // Each returns the next step, which is repeated until it is answered. kFinish and kDecide are
+  // last steps. None: the transaction has ended in this shard, or the resolver waits.
   Sends start() const;
   Sends asked(Answer answer);
   Sends fenced(Fenced fenced);

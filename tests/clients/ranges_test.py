@@ -214,6 +214,33 @@ class Ranges(RangeTest):
         for wrong in ({"add": "one"}, {"add": True}, {"add": 1, "value": "1"}, {"add": 1e40}):
             self.assertEqual(self.transact(writes=[{"key": "n", **wrong}])[0], 400, wrong)
 
+    def test_a_counter_keeps_its_expiry(self) -> None:
+        def expires() -> str:
+            keys = self.world.cluster.keys
+            basic = base64.b64encode(f"{keys['access_key']}:{keys['secret_key']}".encode()).decode()
+            request = urllib.request.Request(f"{self.world.nodes[0].api}/v1/kv/{self.space}/n",
+                                             headers={"Authorization": "Basic " + basic})
+            with self.world.open(request) as answer:
+                return str(answer.headers["X-Drumlin-Expires"])
+
+        self.batch([{"key": "n", "add": 1, "ttl": "1h"}])
+        first = expires()
+        for _ in range(10):
+            self.batch([{"key": "n", "add": 1}])
+            self.assertEqual(self.transact(writes=[{"key": key, "add": 1} for key in "nabcd"])[0], 200)
+        self.assertEqual((expires(), self.state()["n"]), (first, "21"))
+
+    def test_a_key_expires_under_overlapping_readers(self) -> None:
+        self.batch([{"key": "lease", "value": "me", "ttl": "500ms"}])
+
+        def read_range(turn: int) -> None:
+            self.assertEqual(self.transact(turn % 3, reads=[{"prefix": ""}])[0], 200)
+
+        def await_expiry(_: int) -> None:
+            self.assertTrue(any(self.batch([{"key": "lease"}])[0].get("absent") for _ in range(5000)))
+
+        self.beside([read_range] * 8, await_expiry, 1)
+
     def test_created_stays(self) -> None:
         token = self.batch([{"key": "lock", "value": "me", "ttl": "1h"}])[0]["version"]
         self.put({"lock": "still me"})

@@ -609,17 +609,17 @@ TEST_F(DeafTest, IsNotReadSoonerWhenFewerMayWait) {
 
 TEST_F(PeerTest, ManyFramesAtOnceLetOthersRun) {
   run([&] {
-    for (int i = 0; i < 60; ++i)
+    for (int i = 0; i < 640; ++i)
       ASSERT_TRUE(peer->send(Lane::kBulk, 7, "m"));
-    size_t turns = 0;
+    size_t most_in_a_turn = 0;
     world.spawn("other", [&] {
-      while (echo.messages.size() < 60) {
-        if (!echo.messages.empty()) ++turns;
+      for (size_t seen = 0; seen < 640; seen = echo.messages.size()) {
         world.scheduler().yield();
+        most_in_a_turn = std::max(most_in_a_turn, echo.messages.size() - seen);
       }
     });
     ASSERT_TRUE(world.sleep_for(1s).ok());
-    EXPECT_GE(turns, 50u);
+    EXPECT_EQ(most_in_a_turn, 32u);
   });
 }
 

@@ -467,7 +467,7 @@ void TxnHarness::resolve(uint32_t shard, const shard::Locks::Open& open) {
   ask(transaction, resolver, resolver.start());
 }
 
-// One participant after the other, and then the last shard forgets, as in router::TransactionRecovery.
+// One participant after the other, then the last shard forgets, as in TransactionRecovery.
 void TxnHarness::finish_next(size_t transaction, std::vector<uint32_t> unfinished) {
   const txn::TransactionId& id = transactions_[transaction].request->id;
   if (unfinished.size() == 1) {

@@ -33,7 +33,7 @@ struct Operations {
   size_t conditions = 0;
   std::vector<bool> is_read;  // of a batch: for each of its operations
   std::vector<store::RangeOperation> ranges;
-  // By "reads", "conditions" and "writes": for each position that has a range, its index in `ranges`.
+  // By "reads", "conditions" and "writes": the positions of ranges, and their indexes in `ranges`.
   std::map<std::string, std::map<size_t, size_t>, std::less<>> ranges_in;
   std::string name;
   bool explain = false;

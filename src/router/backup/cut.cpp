@@ -67,8 +67,7 @@ Result<Positions> take_cut(Runtime& runtime, ShardClient& shards,
                            const std::function<Status()>& between, Instant deadline) {
   // Writes are not held back unless all shards answer.
   const Instant began = runtime.clock().now();
-  // A staged transaction is acknowledged while it is only prepared, and the cut must include it.
-  DRUMLIN_TRY(collect_positions(runtime, shards, {{}, /*awaits_writers=*/true}, deadline).status());
+  DRUMLIN_TRY(collect_positions(runtime, shards, {}, deadline).status());
   DRUMLIN_TRY(between());
   const Duration pause =
       std::clamp(kRoundsInPause * (runtime.clock().now() - began), kShortestPause, kLongestPause);

@@ -105,11 +105,11 @@ Result<store::Listing> ListRequests::list_keys(const shard::BucketRecord& bucket
   const int rounds = runtime_.buggify("router.list_with_locks") ? 0 : kRoundsWithoutLocks;
   for (int round = 0; round < rounds; ++round) {
     DRUMLIN_ASSIGN(Collected first, collect(bucket, request, call));
-    // A node of an earlier release tells no states, and the levels of nodes that are down are unknown.
+    // A node of an earlier release tells no states, and its level may be unknown.
     if (std::ranges::count(first.page.states, shard::ListedState()) > 0) break;
     DRUMLIN_ASSIGN(const bool unchanged, is_unchanged(bucket, request, first, call.deadline));
     if (!unchanged) continue;
-    // A partition's last answer may show changes since its first, and a cursor must not repeat them.
+    // A partition's last answer may show changes since its first, which a cursor must not repeat.
     first.page.states = std::move(first.latest);
     return std::move(first.page);
   }

@@ -26,19 +26,19 @@ bool holds(const store::RangeOperation& range, const store::Listing& page) {
   return range.kind != RangeKind::kDigest || store::digest_of(page) == range.digest;
 }
 
+Status deletes_too_many() {
+  return {Code::kTooLarge,
+          "nothing was done: a transaction deletes at most 10000 keys by ranges; narrow them, or "
+          "use DELETE /v1/kv/NAMESPACE?prefix=P, which takes several steps"};
+}
+
 // Returns the number of keys that are deleted, and adds them to `written`.
 Result<uint64_t> check_deletion(BucketAccess& access, const std::string& bucket,
                                 const store::Listing& page, const store::Call& call,
                                 WrittenKeys& written) {
-  if (page.truncated) {
-    return Status(Code::kTooLarge,
-                  "nothing was done: a transaction deletes at most 10000 keys of a range; narrow "
-                  "it, or use DELETE /v1/kv/NAMESPACE?prefix=P, which takes several steps");
-  }
   DRUMLIN_ASSIGN(const auto record,
                  access.lookup_for(bucket, {}, listing_call(call), /*fresh=*/false));
-  const store::Call deleting{call.deadline,
-                             {call.access.who, "kv:DeleteValue", {}, call.access.in}};
+  const store::Call deleting = deleting_call(call);
   uint64_t deleted = 0;
   for (const shard::ListedKey& item : page.items) {
     if (!written.emplace(bucket, item.key).second) continue;
@@ -52,6 +52,10 @@ Result<uint64_t> check_deletion(BucketAccess& access, const std::string& bucket,
 
 store::Call listing_call(const store::Call& call) {
   return {call.deadline, {call.access.who, "kv:ListKeys", {}, call.access.in}};
+}
+
+store::Call deleting_call(const store::Call& call) {
+  return {call.deadline, {call.access.who, "kv:DeleteValue", {}, call.access.in}};
 }
 
 shard::Operation lock_of(const store::RangeOperation& range, const shard::BucketRecord& bucket) {
@@ -75,6 +79,7 @@ Result<std::vector<store::RangeResult>> read_locked_ranges(
     if (op.kind != store::Operation::Kind::kCheck) written.emplace(op.bucket, op.key);
   }
   std::vector<store::RangeResult> out;
+  size_t to_delete = 0;
   for (const store::RangeOperation& range : request.ranges) {
     store::ListObjects list = range.list;
     list.locked = true;
@@ -83,6 +88,8 @@ Result<std::vector<store::RangeResult>> read_locked_ranges(
     store::RangeResult& result = out.emplace_back();
     result.state = holds(range, page) ? State::kHolds : State::kFails;
     if (range.kind == RangeKind::kDelete) {
+      to_delete += page.items.size();
+      if (page.truncated || to_delete > store::kMaxRangeKeys) return deletes_too_many();
       DRUMLIN_ASSIGN(result.deleted,
                      check_deletion(access, range.list.bucket, page, call, written));
     }

@@ -10,8 +10,9 @@
 
 namespace drumlin::router {
 
-// The caller's call, with the permission to list keys.
+// The caller's call, with the permission to list keys, or to delete one.
 store::Call listing_call(const store::Call& call);
+store::Call deleting_call(const store::Call& call);
 
 // The operation that locks the range in a partition of `bucket`.
 shard::Operation lock_of(const store::RangeOperation& range, const shard::BucketRecord& bucket);

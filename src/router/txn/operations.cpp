@@ -65,26 +65,31 @@ shard::RequestDigest entry_name(shard::RequestDigest request, int round,
   return store::digest_of({{}, bytes, "entry of a batch", {}, {}, {}}, {});
 }
 
+// Moves the operations of one entry out of the part.
+std::vector<shard::Operation> take_entry(Part& part, size_t first, size_t end) {
+  if (first == 0 && end == part.places.size()) return std::move(part.operations);
+  const auto entry = std::span(part.operations).first(end).subspan(first);
+  return {std::make_move_iterator(entry.begin()), std::make_move_iterator(entry.end())};
+}
+
 // The reply has the results of all entries.
 Result<shard::Reply> write_batch(ShardClient& shards, uint32_t shard, Part& part,
                                  shard::RequestDigest request, int round, Instant deadline) {
   part.entry_ends.push_back(part.operations.size());
   shard::Reply all;
-  auto first = part.operations.begin();
   for (const size_t end : part.entry_ends) {
-    const auto last = part.operations.begin() + static_cast<std::ptrdiff_t>(end);
+    const size_t first = all.results.size();
     const auto places = std::span(part.places).first(end).subspan(all.results.size());
-    shard::Command command =
-        command_of(shard::Batch{{std::make_move_iterator(first), std::make_move_iterator(last)},
-                                false,
-                                entry_name(request, round, places)});
+    shard::Command command = command_of(
+        shard::Batch{take_entry(part, first, end), false, entry_name(request, round, places)});
     command.author = part.author;
-    const auto reply = shards.write(shard, command, deadline);
-    if (!reply.ok() && first != part.operations.begin()) return partly_done(reply.status());
+    auto reply = shards.write(shard, command, deadline);
+    if (!reply.ok() && first > 0) return partly_done(reply.status());
     DRUMLIN_TRY(reply.status());
-    all.results.insert(all.results.end(), reply->results.begin(), reply->results.end());
+    if (first == 0) all.results = std::move(reply->results);
+    if (first > 0)
+      all.results.insert(all.results.end(), reply->results.begin(), reply->results.end());
     all.results.resize(end);
-    first = last;
   }
   return all;
 }
@@ -188,9 +193,15 @@ Result<TransactionRequests::Parts> TransactionRequests::parts_of(
                               ? !shard::is_namespace(asked.bucket)
                               : record->second.versioning() != shard::Versioning::kNever;
     if (versions) part.note_version(asked);
+    // Operations are large, so their vector should rarely grow.
+    if (part.places.empty()) {
+      const size_t share = operations.size() / record->second.partitions;
+      part.operations.reserve(share + share / 2 + 1);
+    }
     part.places.push_back(i);
     if (part.author.user.empty()) part.author = author_in(record->second, own);
-    shard::ObjectAttributes attributes = asked.attributes;
+    shard::Operation& op = part.operations.emplace_back();
+    shard::ObjectAttributes& attributes = op.attributes = asked.attributes;
     attributes.terms = terms_in(shard::indexes_of(record->second), asked.body.view());
     out.indexed_bytes += size_of_pairs(attributes.terms);
     part.bytes += asked.key.size() + asked.body.size() + size_of_attributes(attributes);
@@ -203,11 +214,17 @@ Result<TransactionRequests::Parts> TransactionRequests::parts_of(
       DRUMLIN_ASSIGN(const bool covered, access_.quotas().cover(record->second, call.deadline));
       if (covered) limited.push_back(quota_write(record->second, asked, large));
     }
-    part.operations.push_back({asked.kind, record->second.name, record->second.incarnation,
-                               record->second.epoch, asked.key, asked.when, std::move(attributes),
-                               asked.body.view(), std::move(large), asked.modified});
+    op.kind = asked.kind;
+    op.bucket = record->second.name;
+    op.incarnation = record->second.incarnation;
+    op.epoch = record->second.epoch;
+    op.key = asked.key;
+    op.when = asked.when;
+    op.body = asked.body.view();
+    op.large = std::move(large);
+    op.modified = asked.modified;
     if (asked.add.empty()) continue;
-    DRUMLIN_ASSIGN(part.operations.back().add, addition_of(asked, call, /*with_value=*/fresh));
+    DRUMLIN_ASSIGN(op.add, addition_of(asked, call, /*with_value=*/fresh));
   }
   auto room = access_.quotas().reserve(limited, purpose == Purpose::kTransaction, call.deadline);
   // The cached record may be from before the quota was raised.
@@ -224,6 +241,9 @@ Status TransactionRequests::add_ranges(const std::vector<store::RangeOperation>&
   for (const store::RangeOperation& range : ranges) {
     const store::Call own = listing_call(call);
     DRUMLIN_ASSIGN(const auto record, access_.lookup_for(range.list.bucket, {}, own, fresh));
+    // Each key is checked later, but a caller who may only list must not lock readers out.
+    if (range.kind == store::RangeOperation::Kind::kDelete)
+      DRUMLIN_TRY(access_.may_use_now(record, range.list.prefix + "*", deleting_call(call)));
     const shard::Operation op = lock_of(range, record);
     std::set<uint32_t> shards;
     for (uint32_t i = 0; i < record.partitions; ++i)

@@ -45,7 +45,7 @@ shard::Reply refusal_of(const Status& status) {
   shard::Reply out;
   out.code = status.code();
   out.message = status.message();
-  if (status.is(Code::kAborted)) out.detail = shard::Detail::kConflict;  // with a queued range
+  if (status.is(Code::kAborted)) out.detail = shard::Detail::kConflict;  // see Group::propose()
   return out;
 }
 
@@ -275,6 +275,8 @@ Result<Transactions::Ended> Transactions::try_once(const std::shared_ptr<const W
   while (run->coordinator.outcome() == txn::Outcome::kOpen) {
     if (run->reads_ranges) DRUMLIN_TRY(read_ranges(run));
     if (run->changed.wait(deadline, &stopping_) == Wake::kNotified) continue;
+    // The last answer may have come between the deadline and this fiber's turn.
+    if (run->coordinator.outcome() != txn::Outcome::kOpen) break;
     const bool undecided = std::exchange(run->reads_ranges, false);
     send_all(run, undecided ? run->coordinator.decided(false) : run->coordinator.give_up());
     if (run->coordinator.outcome() == txn::Outcome::kOpen) {

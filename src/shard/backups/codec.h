@@ -13,7 +13,6 @@ void fields(A& a, ReleaseHeld& v) {
 template <typename A>
 void fields(A& a, GetPosition& v) {
   a(v.pause_ms);
-  a.added(1, v.awaits_writers);
 }
 template <typename A>
 void fields(A& a, LogPosition& v) {

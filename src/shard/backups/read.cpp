@@ -20,6 +20,7 @@ Result<std::string> answer(const Source& from, const GetPosition& /*get*/) {
   out.settled = from.state.version();
   for (const Locks::Open& open : from.locks.open()) {
     (open.decided ? out.decided : out.prepared).push_back(open.id);
+    if (from.locks.staged_at(open.id)) out.decided.push_back(open.id);
     if (!open.decided) out.settled = std::min(out.settled, open.version - 1);
   }
   return encode_value(out);

@@ -28,13 +28,13 @@ struct ReleaseHeld {
 struct GetPosition {
   // How long the leader delays new commands, except Finish. 0 ends a pause.
   std::optional<uint32_t> pause_ms;
-  bool awaits_writers = false;  // first waits for the transactions that are prepared
 };
 struct LogPosition {
   uint64_t applied = 0;
   uint64_t settled = 0;  // no later entry writes an object whose version is this or less
   std::vector<txn::TransactionId> prepared;
-  std::vector<txn::TransactionId> decided;  // committed here, and maybe not finished elsewhere
+  // Committed here, and maybe not finished elsewhere; or staged, and so maybe committed.
+  std::vector<txn::TransactionId> decided;
 };
 Result<LogPosition> decode_log_position(std::string_view bytes);
 

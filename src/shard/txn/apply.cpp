@@ -1,6 +1,7 @@
 // Batches, and this shard's part in transactions (types.h). Shard::perform() tests the locks before
 // any of these commands runs.
 #include <algorithm>
+#include <chrono>
 #include <map>
 #include <set>
 #include <utility>
@@ -51,14 +52,18 @@ void evaluate_addition(const Addition& add, Evaluation& out) {
   if (sum) out.result.sum = std::move(*sum);
 }
 
-// A counter keeps its time to live unless the operation sets one.
-ObjectAttributes attributes_of(const Context& c, const Operation& op, const Evaluation& judged) {
-  ObjectAttributes out = op.attributes;
-  if (op.add && out.ttl_ms == 0 && judged.found && judged.found->expires != WallTime()) {
-    const int64_t left_ms = to_ms(judged.found->expires - c.state.time.instant);
-    out.ttl_ms = static_cast<uint64_t>(std::max<int64_t>(1, left_ms));
-  }
-  return out;
+// A counter keeps its expiry unless the operation sets a time to live. An expiry is the date plus
+// whole milliseconds, so the date is rounded down to keep it exact.
+void keep_expiry(const Context& c, const Operation& op, const Evaluation& judged,
+                 ObjectAttributes& attributes, std::optional<WallTime>& modified) {
+  if (!op.add || attributes.ttl_ms != 0 || !judged.found || judged.found->expires == WallTime())
+    return;
+  using std::chrono::milliseconds;
+  const WallTime expires = judged.found->expires;
+  const auto left =
+      std::max(milliseconds(1), std::chrono::ceil<milliseconds>(expires - c.state.time.instant));
+  attributes.ttl_ms = static_cast<uint64_t>(left.count());
+  modified = expires - left;
 }
 
 // Whether the fields of counters and ranges are used as types.h says.
@@ -162,8 +167,9 @@ Status execute(Context& c, const Operation& op, Evaluation& judged) {
     describe(c, ObjectName::of(op), *judged.found.take(), op.attributes, judged.as);
     return {};
   }
-  DRUMLIN_ASSIGN(const Stored stored, store_body(c, op, judged));
-  ObjectAttributes attributes = attributes_of(c, op, judged);
+  DRUMLIN_ASSIGN(Stored stored, store_body(c, op, judged));
+  ObjectAttributes attributes = op.attributes;
+  keep_expiry(c, op, judged, attributes, stored.modified);
   return write_object(c, ObjectName::of(op), judged.found.take(), std::move(attributes), stored,
                       judged.as);
 }
@@ -185,9 +191,14 @@ Result<Reply> apply_in_sequence(Context& c, const Batch& batch) {
   Reply reply = reply_of(Code::kOk, Detail::kNone, c.version());
   reply.results.reserve(batch.operations.size());
   c.applied.changes.reserve(batch.operations.size());
+  // Keys with an addition that will be sent again. Their later operations must follow it.
+  std::set<std::pair<uint64_t, std::string_view>> postponed;
   for (const Operation& op : batch.operations) {
     std::set<uint64_t> drafts;
     DRUMLIN_ASSIGN(Evaluation judged, judge(c, op, drafts, /*prepares=*/false));
+    if (judged.result.detail == Detail::kValueApart) postponed.emplace(op.incarnation, op.key);
+    if (postponed.contains({op.incarnation, op.key}))
+      judged.result = {Code::kAborted, Detail::kValueApart};
     if (judged.ok()) DRUMLIN_TRY(execute(c, op, judged));
     reply.results.push_back(judged.result);
   }
@@ -360,8 +371,7 @@ Result<Reply> apply(Context& c, const Prepare& prepare) {
     if (op.kind == Operation::Kind::kCheck) continue;
     judged[i].result.version = c.version();
     judged[i].result.named = named_by(judged[i].as, op.kind == Operation::Kind::kDelete);
-    PreparedWrite write{
-        op.kind, op.bucket, op.incarnation, op.key, attributes_of(c, op, judged[i]), 0, {}, {}};
+    PreparedWrite write{op.kind, op.bucket, op.incarnation, op.key, op.attributes, 0, {}, {}};
     write.range = op.range;
     write.versioning = judged[i].as.versioning;
     if (op.kind == Operation::Kind::kPut) {
@@ -370,6 +380,7 @@ Result<Reply> apply(Context& c, const Prepare& prepare) {
       write.value = stored.value;
       write.body = stored.body;
       write.modified = stored.modified;
+      keep_expiry(c, op, judged[i], write.attributes, write.modified);
     }
     prepared.writes.push_back(std::move(write));
   }

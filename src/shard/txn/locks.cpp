@@ -353,8 +353,6 @@ std::vector<Claim> claims_of_query(std::string_view query) {
   // A transaction is acknowledged before all shards have written, and a quota must count it. The
   // query has no incarnations, so it claims every key.
   if (get_if<GetUsage>(&*decoded) != nullptr) return {{"", false, true}};
-  const auto* const position = get_if<GetPosition>(&*decoded);
-  if (position != nullptr && position->awaits_writers) return {{"", false, true}};
   return {};
 }
 

@@ -157,7 +157,7 @@ struct Decide {
   bool withdraws = false;                 // without `commit`: aborts a staged transaction, too
 };
 
-// Tells a participant the outcome. Has no effect if the transaction is not prepared there. The shard
+// Tells a participant the outcome. Has no effect if the transaction is not prepared there. A shard
 // remembers that a staged transaction has committed, as the anchor may not know it yet.
 struct Finish {
   static constexpr bool kGrows = false;
@@ -192,8 +192,9 @@ struct Claim {
   std::string end = {};  // if not empty, the claim is on the names from `name` up to this one
   bool operator==(const Claim&) const = default;
 
+  bool is_range() const { return !end.empty(); }
   bool covers(std::string_view other) const {
-    if (!end.empty()) return other >= name && other < end;
+    if (is_range()) return other >= name && other < end;
     return all ? other.starts_with(name) : other == name;
   }
   bool conflicts_with(const Claim& other) const {

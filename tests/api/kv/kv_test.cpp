@@ -44,7 +44,7 @@ TEST_F(KvTest, NamespacesAreSeparateFromBuckets) {
 
     EXPECT_EQ(error_of(ask("DELETE", "/v1/kv/n")), "NotEmpty");
     EXPECT_EQ(status("DELETE", "/v1/kv/small", {}, kBob), 403);
-    EXPECT_EQ(status("DELETE", "/v1/kv/small?prefix=a"), 400);
+    EXPECT_EQ(status("DELETE", "/v1/kv/small?after=a"), 400);
     EXPECT_EQ(status("DELETE", "/v1/kv/small"), 204);
     EXPECT_EQ(status("DELETE", "/v1/kv/small"), 404);
     EXPECT_EQ(status("GET", "/v1/kv/small"), 404);
@@ -59,7 +59,7 @@ TEST_F(KvTest, RefusesInvalidRequests) {
     EXPECT_EQ(status("PUT", "/v1/kv/" + std::string(62, 'a')), 201);
     for (const char* query : {"partitions=3", "partitions=", "partition=1", "partitions=1x"})
       EXPECT_EQ(status("PUT", std::string("/v1/kv/a?") + query), 400) << query;
-    for (const char* query : {"limit=0", "limit=1001", "prefix=%zz", "delimiter=/", "format=xml",
+    for (const char* query : {"limit=0", "limit=1001", "prefix=%zz", "order=up", "format=xml",
                               "values=maybe", "count=true&limit=5"})
       EXPECT_EQ(status("GET", std::string("/v1/kv/n?") + query), 400) << query;
     for (const char* key : {"", "a%00b", "%ff", "%", "a%2"})

@@ -108,9 +108,12 @@ TEST(WireGolden, Requests) {
   query.timeout = 1500ms;
   query.max_body = 0x1234;
   query.level = 9;
+  query.term = Term(3);
+  // The term is an added field: the struct has one more word, which earlier releases skip.
   EXPECT_EQ(to_hex(encode(query)),
-            "000000000800000000000000050001000700000007000000050000000000000009000000"
-            "00000000dc050000090000003412000000000000010000002a0000007175657279000000");
+            "000000000900000000000000060001000700000007000000050000000000000009000000"
+            "00000000dc0500000900000034120000000000000300000000000000010000002a000000"
+            "7175657279000000");
   QueryReply answer;
   answer.reply = "reply";
   answer.body = Blob("body");

@@ -109,8 +109,8 @@ TEST_F(ConditionTest, ReplacingDropsTheFormerBody) {
   run(put_if("k", "one", absent()));
   run(put_if("k", "two", tagged({"one"})));
   ASSERT_EQ(r.applied.bodies.size(), 2u);
-  EXPECT_FALSE(r.applied.bodies[0].put);
-  EXPECT_EQ(r.applied.bodies[1].bytes, "two");
+  EXPECT_EQ(r.applied.bodies[0].bytes, "two");
+  EXPECT_FALSE(r.applied.bodies[1].put);
 }
 
 TEST_F(ConditionTest, DeletesMatchTagSizeAndTime) {

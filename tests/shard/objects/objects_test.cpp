@@ -67,10 +67,10 @@ TEST_F(ObjectTest, OverwriteDropsTheFormerBody) {
   r.run(put("k", "one"));
   r.run(put("k", "two!"));
   ASSERT_EQ(r.applied.bodies.size(), 2u);
-  EXPECT_FALSE(r.applied.bodies[0].put);
-  EXPECT_EQ(r.applied.bodies[0].id.index, 2u);
-  EXPECT_TRUE(r.applied.bodies[1].put);
-  EXPECT_EQ(r.applied.bodies[1].id.index, 3u);
+  EXPECT_TRUE(r.applied.bodies[0].put);
+  EXPECT_EQ(r.applied.bodies[0].id.index, 3u);
+  EXPECT_FALSE(r.applied.bodies[1].put);
+  EXPECT_EQ(r.applied.bodies[1].id.index, 2u);
   EXPECT_EQ(r.get("k").object->size, 4u);
 }
 
