@@ -190,7 +190,19 @@ Request Round::draw_claim(Rng& rng) {
       {{Kind::kCheck, range, {When::kAbsent}}, {Kind::kPut, key, {}, value_name(++values_, 0)}}};
 }
 
+Request Round::draw_plain(Rng& rng) {
+  Request out{Form::kPlain, {{Kind::kRead, {roots_[0], /*range=*/true}}}};
+  if (rng.chance(1, 3)) {
+    out.values = rng.chance(1, 2);
+    return out;
+  }
+  const Selection key{roots_[0] + std::string(rng.pick(kTextKeys))};
+  if (rng.chance(1, 5)) return {Form::kPlain, {{Kind::kDelete, key}}};
+  return {Form::kPlain, {{Kind::kPut, key, {}, value_name(++values_, 0)}}};
+}
+
 Request Round::draw(Rng& rng) {
+  if (plain_) return draw_plain(rng);
   const uint64_t roll = rng.below(100);
   if (roll < 26) return {Form::kPlain, {draw_write(rng, Form::kPlain)}};
   if (roll < 32) return {Form::kPlain, {{Kind::kRead, draw_key(rng, rng.chance(1, 3))}}};

@@ -16,8 +16,9 @@ namespace drumlin::sim::serial {
 
 class Round {
  public:
-  // All keys begin with one of the roots, most with the first.
-  explicit Round(std::array<std::string, 2> roots) : roots_(std::move(roots)) {}
+  // All keys begin with one of the roots, most with the first. `plain`: only single writes and
+  // lists, since the locks of transactions keep writes from overtaking a list.
+  Round(std::array<std::string, 2> roots, bool plain) : roots_(std::move(roots)), plain_(plain) {}
 
   Request draw(Rng& rng);
   void record(Call call);
@@ -41,9 +42,11 @@ class Round {
   void add_check(Rng& rng, Request& transaction);
   Request draw_transaction(Rng& rng, bool writes);
   Request draw_claim(Rng& rng);
+  Request draw_plain(Rng& rng);
   void note(const std::string& key, const Item& item);
 
   const std::array<std::string, 2> roots_;
+  const bool plain_;
   std::vector<Call> history_;
   size_t unknown_ = 0;  // calls in `history_`
   uint64_t values_ = 0;

@@ -71,14 +71,15 @@ void SerialWorkload::open(Client& client) {
 }
 
 // The first round has a namespace to itself, so that its ranges can have an empty prefix.
-SerialWorkload::CheckedRound& SerialWorkload::current_round() {
+SerialWorkload::CheckedRound& SerialWorkload::current_round(Rng& rng) {
   if (!rounds_.empty() && !rounds_.back().round.full()) return rounds_.back();
   const size_t n = rounds_.size();
   const auto root = [&](size_t i) {
     return fmt::format("{}:{}-", kSerialNamespaces.at(1 + i % 2), n);
   };
   const std::string first = n == 0 ? fmt::format("{}:", kSerialNamespaces[0]) : root(n);
-  return rounds_.emplace_back(CheckedRound{serial::Round({first, root(n + 1)})});
+  return rounds_.emplace_back(
+      CheckedRound{serial::Round({first, root(n + 1)}, /*plain=*/rng.chance(1, 3))});
 }
 
 void SerialWorkload::work(Client& client) {
@@ -87,7 +88,7 @@ void SerialWorkload::work(Client& client) {
   while (!stopped_ && steps_ < plan_.serial_steps) {
     ++steps_;
     if (rng.chance(1, 3)) client.api.choose_node();
-    CheckedRound& round = current_round();
+    CheckedRound& round = current_round(rng);
     if (followers_.size() < kMaxFollowers && rng.chance(1, 12)) {
       begin_to_follow(client, round);
     } else {
@@ -129,11 +130,14 @@ std::optional<serial::Reply> SerialWorkload::send(Client& client, CheckedRound& 
     round.repeated = round.repeated || may_be_done;
     answer = client.api.ask(http.method, http.target, http.body, http.headers);
     answered = answer.is_definite() && !is_not_done(answer);
+    // As if the answer were lost.
+    const bool repeats = answered && has_id && attempt == 0 && client.api.rng.chance(1, 5);
+    if (repeats) answered = false;
     if (answered) break;
     may_be_done = may_be_done || (writes && !is_not_done(answer));
     if (stopped_) break;
     client.api.next_node();
-    (void)client.api.runtime.sleep_for(kPause / 2);
+    if (!repeats) (void)client.api.runtime.sleep_for(kPause / 2);
   }
   if (!answered) {
     if (may_be_done) record(serial::unanswered(request));

@@ -54,7 +54,7 @@ class SerialWorkload final : public Workload {
   void spawn(std::function<void(Client&)> body);
   void open(Client& client);
   void work(Client& client);
-  CheckedRound& current_round();
+  CheckedRound& current_round(Rng& rng);
   std::optional<serial::Reply> send(Client& client, CheckedRound& round,
                                     const serial::Request& request);
   std::optional<serial::Page> list_all(Client& client, CheckedRound& round, size_t root);
