@@ -9,7 +9,7 @@ import unittest
 import urllib.error
 import urllib.parse
 import urllib.request
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 
 from world import WorldTest
 
@@ -63,7 +63,7 @@ class RangeTest(WorldTest):
     def state(self, node: int = 0) -> dict[str, str]:
         return {each["key"]: each["value"] for each in self.page(node, values="true", consistent="true")["keys"]}
 
-    def beside(self, writers: list[Callable[[int], None]], read: Callable[[int], None], reads: int) -> None:
+    def beside(self, writers: Sequence[Callable[[int], None]], read: Callable[[int], None], reads: int) -> None:
         """Calls each writer over and over in a thread, until `read` has been called so often."""
         done = threading.Event()
         failures: list[Exception] = []
