@@ -337,10 +337,8 @@ bool Route::repeats(std::string_view parameter) const {
 
 namespace {
 
-// A bare "?" makes a list of all keys, but no deletion of them.
 bool lacks_query(const Route& route, std::string_view target) {
-  const auto [path, query] = cut(target, '?');
-  return route.is(kNeedsQuery) && (path == target || (query.empty() && route.methods == "DELETE"));
+  return route.is(kNeedsQuery) && target.find('?') == std::string_view::npos;
 }
 
 }  // namespace

@@ -32,6 +32,8 @@ class Arena {
   }
   // Keeps all current bytes of `other` alive.
   void share(const Arena& other);
+  // Keeps the bytes of any other owner alive.
+  void keep(std::shared_ptr<const void> owner) { blocks_.push_back(std::move(owner)); }
 
  private:
   void grow(size_t min_size);

@@ -399,6 +399,7 @@ Result<QueryReply> Applier::query_on(const kv::View& view, const QueryRequest& r
     return read_body(view, id, 0, size);
   }};
   DRUMLIN_ASSIGN(out.reply, shard_->query(view, request.query, max_listed_bytes, cache, &bodies));
+  if (!bodies.listed.empty()) out.body = Blob(std::move(bodies.listed));
   if (!request.want_body) return out;
   if (shard::is_for_several(request.query))
     return with_bodies(view, request, bodies.values, std::move(out));

@@ -95,7 +95,6 @@ class Encoder {
     value(field, level);
   }
   [[noreturn]] static void fail() { DRUMLIN_UNREACHABLE("an enumerator out of range"); }
-  void reserve_added(size_t bytes) { added_.reserve(bytes); }
   // After all fields of the value.
   void finish();
   // The highest level of the added fields so far.

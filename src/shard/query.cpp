@@ -167,19 +167,7 @@ Result<GetObjectsReply> decode_get_objects_reply(std::string_view bytes) {
   return decode_value<GetObjectsReply>(bytes, "answer about objects");
 }
 std::string encode(const ListPartitionReply& reply) {
-  constexpr size_t kItemBytes = 80;
-  size_t value_bytes = 0;
-  for (const ListedKey& item : reply.items)
-    value_bytes += item.value.size();
-  if (value_bytes == 0) return encode_value(reply);
-  // Growing step by step would copy the values several times.
-  std::string out(1, static_cast<char>(kFormatVersion));
-  out.reserve(kUsualBytes + value_bytes + 2 * kItemBytes * reply.items.size());
-  Encoder encoder(out);
-  encoder.reserve_added(value_bytes + kItemBytes * reply.items.size());
-  fields(encoder, const_cast<ListPartitionReply&>(reply));
-  encoder.finish();
-  return out;
+  return encode_value(reply);
 }
 std::string encode(const GetBucketReply& reply) {
   return encode_value(reply);

@@ -71,7 +71,8 @@ struct ListPartition {
   // The rest does not go with `versions` or `search`.
   std::string before = {};  // the list ends before this key. Earlier releases ignore it
   bool descending = false;  // `after` and `before` follow this order, too
-  // Items have their values, as far as these fit so many bytes together. Earlier releases ignore it.
+  // The values come as the answer's body, without each that would take it past so many bytes. They
+  // may end early: see take_values(). Earlier releases send none.
   uint64_t value_bytes = 0;
   bool locked = false;  // the asker's transaction holds the range, so no writer is waited for
 };
@@ -96,6 +97,9 @@ struct ListPartitionReply {
   Arena texts;             // of the items
   ListedState state = {};  // only of namespaces
 };
+
+// Points the items to their values in `body`, the body of the answer to `list`.
+void take_values(const ListPartition& list, std::string_view body, std::vector<ListedKey>& items);
 
 // Catalogue. Records of every state, for the router to judge.
 struct GetBucket {

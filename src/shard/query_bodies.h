@@ -18,6 +18,8 @@ struct QueryBodies {
   std::function<Result<Blob>(const BodyId& body, uint64_t size)> read;
   // Receives ObjectRecord::value for GetObject, and for each key of GetObjects.
   std::vector<std::string> values = {};
+  // Receives the values of a list, one after the other: see ListPartition::value_bytes.
+  std::string listed = {};
 };
 
 }  // namespace drumlin::shard

@@ -380,7 +380,7 @@ struct ListedKey {
   std::string_view source_id = {};  // as in ObjectRecord; only with `of`
   bool source_date = false;
   uint64_t created = 0;         // as in ObjectRecord
-  std::string_view value = {};  // see ListPartition::value_bytes
+  std::string_view value = {};  // in a list with values; not in the answers of shards
 
   bool has_value() const { return value.size() == size; }
 };

@@ -253,7 +253,7 @@ struct Listing {
   bool truncated = false;
   uint64_t owner = 0;  // of the bucket
   Arena texts;         // of the items
-  // Of a namespace: its incarnation, and the earliest state of each partition that the items show.
+  // Of a namespace: its incarnation, and the state of each partition that the items show.
   uint64_t incarnation = 0;
   std::vector<shard::ListedState> states = {};
 };

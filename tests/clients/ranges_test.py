@@ -265,7 +265,7 @@ class Ranges(RangeTest):
                              (200, {"deleted": 2, "atomic": True}))
         self.assertEqual(self.ask("DELETE", path + "?prefix=many/"), (200, {"deleted": 12000, "atomic": False}))
         self.assertEqual(self.state(), {"fewer": ""})
-        self.assertEqual([self.ask("DELETE", path + query)[0] for query in ("?", "?after=a")], [409, 400])
+        self.assertEqual([self.ask("DELETE", path + query)[0] for query in ("?", "?after=a")], [400, 400])
 
     def test_a_policy_protects_keys_in_a_range(self) -> None:
         self.assertEqual(self.ask("POST", "/v1/users", {"name": "ranger"})[0] // 100, 2)
@@ -273,7 +273,7 @@ class Ranges(RangeTest):
         self.assertEqual(status // 100, 2, key)
         policy = {"Version": "2012-10-17", "Statement": [
             {"Effect": "Allow", "Action": "kv:*", "Resource": "*"},
-            {"Effect": "Deny", "Action": ["kv:DeleteValue", "kv:GetValue"], "Resource": "*/secret*"}]}
+            {"Effect": "Deny", "Action": ["kv:DeleteValue", "kv:GetValue"], "Resource": "arn:drumlin:kv:::*/secret*"}]}
         self.assertEqual(self.ask("PUT", "/v1/policies/ranger", policy)[0] // 100, 2)
         self.assertEqual(self.ask("PUT", "/v1/users/ranger/policies/ranger")[0] // 100, 2)
         self.put({"open": "1", "secret": "2"})

@@ -158,11 +158,6 @@ void create_namespace(const KvCall& call) {
 }
 
 void delete_namespace(const KvCall& call) {
-  // A client that means to delete some keys must not lose the namespace.
-  if (call.path() != call.exchange.head().target) {
-    return answer_error(call.exchange, 400, "BadRequest",
-                        "DELETE of a namespace has no parameters, and only removes an empty one");
-  }
   const Status gone = call.ask(store::DeleteBucket{call.bucket}).status();
   if (gone.is(Code::kFailedPrecondition)) {
     return answer_error(call.exchange, 409, "NotEmpty",

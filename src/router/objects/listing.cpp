@@ -61,6 +61,11 @@ Result<ListRequests::ListedPart> ListRequests::list_partition(const shard::Bucke
   DRUMLIN_TRY(refusal(reply.code, reply.detail, bucket.name));
   if (reply.detail == shard::Detail::kRowClosed)
     DRUMLIN_TRY(access_.check_unchanged(bucket, deadline));
+  if (!answer.body.empty()) {
+    const auto values = std::make_shared<const Blob>(answer.body);
+    shard::take_values(list, values->view(), reply.items);
+    reply.texts.keep(values);
+  }
   const bool cut = reply.detail == shard::Detail::kCut;
   if (cut && reply.items.empty()) return Status(Code::kCorrupt, "a cut listing leads nowhere");
   bool more = cut || (!reply.items.empty() && reply.items.size() >= limit);

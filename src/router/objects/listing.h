@@ -41,7 +41,7 @@ class ListRequests {
   // A page, and how it came about.
   struct Collected {
     store::Listing page;
-    std::vector<shard::ListedState> latest;  // by partition, as Listing::states has the earliest
+    std::vector<shard::ListedState> latest;  // by partition, while `page.states` has the earliest
     size_t answers = 0;
     bool replaced = false;  // a value was read later than its key, and had another version
   };

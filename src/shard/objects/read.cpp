@@ -21,7 +21,7 @@ class Lister {
         request_(request),
         reply_(reply),
         base_(from.keys.objects(request.incarnation)),
-        value_bytes_left_(request.value_bytes) {}
+        value_bytes_left_(from.bodies != nullptr ? request.value_bytes : 0) {}
 
   // Whether it went as far as the request says; else a bound of the shard came first.
   Result<bool> run(const KeyRange& range) {
@@ -47,7 +47,7 @@ class Lister {
       }
       DRUMLIN_TRY(object.read(cursor->value()));
       bytes += bytes_of(out.emplace_back(listed(key, object, reply_.texts)));
-      DRUMLIN_TRY(add_value(object, out.back()));
+      DRUMLIN_TRY(add_value(object));
       if (out.size() == request_.limit) break;
       request_.descending ? cursor->seek_before(cursor->key()) : cursor->next();
     }
@@ -56,15 +56,18 @@ class Lister {
   }
 
  private:
-  Status add_value(const ObjectRecordView& object, ListedKey& item) {
+  Status add_value(const ObjectRecordView& object) {
     if (object.size == 0 || object.size > value_bytes_left_) return {};
+    std::string& values = from_.bodies->listed;
+    if (values.empty()) values.reserve(std::min(value_bytes_left_, object.size * request_.limit));
     value_bytes_left_ -= object.size;
     if (!object.value.empty()) {
-      item.value = reply_.texts.copy(object.value);
-    } else if (object.body.kind == BodyKind::kInline && from_.bodies != nullptr &&
-               from_.bodies->read) {
+      values += object.value;
+    } else if (object.body.kind == BodyKind::kInline && from_.bodies->read) {
       DRUMLIN_ASSIGN(const Blob body, from_.bodies->read(object.body, object.size));
-      item.value = reply_.texts.copy(body.view());
+      values += body.view();
+    } else {
+      value_bytes_left_ = 0;
     }
     return {};
   }
@@ -102,6 +105,17 @@ std::optional<KeyRange> range_of(const ListPartition& list) {
   const std::string& end = list.descending ? list.after : list.before;
   if (!end.empty() && (out.end.empty() || end < out.end)) out.end = end;
   return out.contains(out.first) ? std::optional(std::move(out)) : std::nullopt;
+}
+
+void take_values(const ListPartition& list, std::string_view body, std::vector<ListedKey>& items) {
+  uint64_t left = list.value_bytes;
+  for (ListedKey& item : items) {
+    if (item.size > left) continue;
+    if (item.size > body.size()) return;
+    item.value = body.substr(0, item.size);
+    body.remove_prefix(item.size);
+    left -= item.size;
+  }
 }
 
 std::optional<size_t> group_in(const ListPartition& request, std::string_view key) {
