@@ -60,8 +60,8 @@ Result<std::string> Group::propose(Buffer command, Instant deadline) {
     after_expiry = expiry_is_due() && std::ranges::any_of(claims, &shard::Claim::is_range);
     for (shard::Claim& claim : claims)
       claim.exclusive = claim.exclusive || after_expiry;
-    // A range is free only when all its keys are, so transactions must not keep overtaking it. And a
-    // cut waits for staged transactions, so these must not wait for the end of its pause.
+    // A Prepare that cannot wait must not overtake a queued range, which would starve. Nor may it
+    // wait for the end of a backup's pause, because the backup waits for staged transactions.
     if (!waits && (after_expiry || pause_.active() || lock_waits_.is_awaited_range(claims)))
       return Status(Code::kAborted, "the transaction would have to wait");
     if (waits && lock_waits_.blocks(claims)) ticket.emplace(lock_waits_, std::move(claims));

@@ -36,11 +36,11 @@ using Request =
           Transact, RunBatch, GetObjects, FindTransaction, ListTransactions, ReadChanges,      //
           PullChanges, AckChanges, ListConsumers, FindConsumed, BackupStep, ListIndexes, Remember,
           ExtendLeases, HandleUndelivered, FindSourceId>;
-using Answer = OneOf<Done, GotObject, Written, Listing, shard::BucketRecord, BucketListing,
-                     UsageListing, BegunBody, Blob, BegunUpload, PartListing, UploadListing,
-                     UserTablePtr, WallTime, BucketItem, Transacted, GotObjects, FoundTransaction,
-                     OpenTransactions, Changes, Deliveries, ConsumerListing, LeaseOutcome,
-                     UndeliveredChanges, shard::IndexList>;
+using Answer =
+    OneOf<Done, GotObject, Written, Listing, shard::BucketRecord, BucketListing, UsageListing,
+          BegunBody, Blob, BegunUpload, PartListing, UploadListing, UserTablePtr, WallTime,
+          BucketItem, Transacted, GotObjects, FoundTransaction, OpenTransactions, Changes,
+          Deliveries, ConsumerListing, LeaseOutcome, UndeliveredChanges, shard::IndexList>;
 
 // Notices have no answer, and do not yield.
 using Notice = OneOf<EndBody, ReturnMemory>;

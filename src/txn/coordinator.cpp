@@ -35,7 +35,7 @@ Sends Coordinator::voted(uint32_t shard, Vote vote) {
   if (vote == Vote::kNo) open_.erase(shard);
   if (outcome_ != Outcome::kOpen) return vote == Vote::kNo ? Sends() : end(shard, vote);
   if (vote != Vote::kYes) {
-    Sends out = vote == Vote::kNo ? abort() : give_up();
+    Sends out = vote == Vote::kNo ? end_aborted() : give_up();
     if (vote == Vote::kUnclear) out.push_back({Send::What::kFence, shard, false});
     return out;  // participants that have yet to vote are aborted when they do
   }
@@ -68,17 +68,17 @@ Sends Coordinator::continue_staged() {
 Sends Coordinator::withdrawn(bool aborted) {
   if (outcome_ != Outcome::kOpen) return {};
   withdrawal_ = Withdrawal::kTooLate;
-  return aborted ? abort() : continue_staged();
+  return aborted ? end_aborted() : continue_staged();
 }
 
 Sends Coordinator::give_up() {
   if (deciding_ || outcome_ != Outcome::kOpen) return {};
-  if (!staged_) return abort();
+  if (!staged_) return end_aborted();
   if (withdrawal_ == Withdrawal::kNone) withdrawal_ = Withdrawal::kWanted;
   return continue_staged();
 }
 
-Sends Coordinator::abort() {
+Sends Coordinator::end_aborted() {
   outcome_ = Outcome::kAborted;
   Sends out;
   for (const uint32_t ready : ready_)

@@ -37,8 +37,8 @@ struct Send {
   enum class What : uint8_t {
     kPrepare,  // under the transaction's sequence number for this shard
     kFence,    // under the same number, so that a late prepare is never applied
-    // To the anchor: commit, always under one number: see start(). Without `commit`: withdraw a
-    // staged transaction, always under another one.
+    // To the anchor: commit, or withdraw a staged transaction. It is always sent under the same
+    // sequence number: see start().
     kDecide,
     kFinish,  // the outcome, to each participant that has prepared
     kForget,  // to those that remember the commit: every participant has finished
@@ -93,7 +93,7 @@ class Coordinator {
  private:
   enum class Withdrawal : uint8_t { kNone, kWanted, kSent, kTooLate };
   static Sends end(uint32_t shard, Vote vote);
-  Sends abort();
+  Sends end_aborted();
   Sends continue_staged();
 
   std::vector<uint32_t> shards_;

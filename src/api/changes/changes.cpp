@@ -237,6 +237,9 @@ void watch(KvCall& call, Watchers::Member& watcher, Subscription subscription) {
     if (!stream->flush()) return;  // the client is gone
     if (call.exchange.stopping() || !call.refresh_caller().ok()) break;
     answer = next(watcher, subscription, kStep);
+    // Values must not reach a caller who has lost access while waiting.
+    const bool has_values = subscription.values && answer.ok() && !answer->changes.empty();
+    if (has_values && !call.refresh_caller().ok()) break;
   }
   stream->finish();
 }

@@ -192,11 +192,11 @@ void pull_for_group(KvCall& call) {
     as.deadline += request.wait;
     auto pulled = call.store.ask(request, as);
     if (!pulled.ok()) return refuse_consumer(call, *query, pulled.status());
+    // Values must not reach a caller who has lost access while waiting.
+    const Status valid = parts->values && *wait > Duration(0) ? call.refresh_caller() : Status();
+    if (!valid.ok()) return refuse_caller(call.exchange, valid, /*metrics_token_would_do=*/false);
     if (!pulled->each.empty() || call.runtime.clock().now() >= deadline || call.exchange.stopping())
       return answer_pull(call, *query, *parts, *pulled);
-    // Values must not reach a caller who has lost access while waiting.
-    const Status valid = parts->values ? call.refresh_caller() : Status();
-    if (!valid.ok()) return refuse_caller(call.exchange, valid, /*metrics_token_would_do=*/false);
   }
 }
 

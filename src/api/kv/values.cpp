@@ -245,7 +245,7 @@ Status await_change(const KvCall& call, Instant until) {
   DRUMLIN_ASSIGN(bool unchanged, is_unchanged(call));
   KeyWaiters::Waiter waiter(call.key_waiters, call.bucket, call.key);
   const Clock& clock = call.runtime.clock();
-  while (unchanged && clock.now() < until) {
+  while (unchanged && clock.now() < until && !call.exchange.stopping()) {
     const Status armed = waiter.arm();
     DRUMLIN_ASSIGN(unchanged, is_unchanged(call));
     if (!unchanged) break;

@@ -9,7 +9,7 @@
 namespace drumlin {
 namespace {
 
-__extension__ using Int128 = __int128;
+using Int128 = __int128_t;
 
 constexpr Int128 kDecimalLimit = Int128{1'000'000'000'000'000'000} * 1'000'000'000'000'000'000;
 constexpr int kMaxScale = kMaxDecimalDigits - 1;

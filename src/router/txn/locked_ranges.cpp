@@ -11,7 +11,7 @@ namespace {
 using RangeKind = store::RangeOperation::Kind;
 using WrittenKeys = std::set<std::pair<std::string, std::string>>;  // bucket and key
 
-// As much as an answer under a name may hold.
+// The most bytes of ranges that a named transaction stores for retries.
 constexpr size_t kMaxKeptRangeBytes = 64 << 10;
 
 size_t limit_of(const store::RangeOperation& range) {
@@ -65,7 +65,7 @@ shard::Operation lock_of(const store::RangeOperation& range, const shard::Bucket
   out.epoch = bucket.epoch;
   out.range = shard::range_of(store::query_of(range.list));
   if (out.range && range.kind == RangeKind::kDelete) out.kind = shard::Operation::Kind::kDelete;
-  // A lock cannot be empty, so this one has a key that no client can write.
+  // An empty range cannot be locked, so lock only the key "", which no client can write.
   if (!out.range) out.range = {"", std::string(1, '\0')};
   return out;
 }

@@ -16,7 +16,7 @@ using txn::Vote;
 // the shards may end the transaction, too.
 constexpr Duration kRetryFor = 5s;
 constexpr Duration kAttempt = 2s;
-// How long a staged attempt waits for its votes. The next attempt is in order, and has more time.
+// How long a staged attempt waits for its votes. The next attempt waits until the deadline.
 constexpr Duration kStagedVotes = 2s;
 constexpr Duration kContention = 500ms;
 constexpr Duration kScanEvery = 250ms;
@@ -242,7 +242,8 @@ void Transactions::remember_conflict(const Work& work) {
     contended_until_[shard] = after(runtime_.clock(), kContention);
 }
 
-// A resolver could neither store the answer under a name, nor read ranges.
+// Named transactions and those with ranges are never staged: recovery could not store their answer
+// or read their ranges.
 bool Transactions::may_stage(const Work& work) const {
   if (work.request || work.read_ranges || !levels_.all_serve(shard::kKeyPrimitives)) return false;
   if (runtime_.buggify("router.not_staged")) return false;

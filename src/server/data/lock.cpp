@@ -74,6 +74,7 @@ class LockRun {
   std::unique_ptr<host::ChildProcess> child_;  // while the command runs
   int signal_ = 0;                             // the last one that came while it did not
   bool lost_ = false;
+  bool expired_ = false;       // a renewal was answered too late
   std::string renewal_error_;  // of the last attempt
   bool ending_ = false;        // no more requests but the release
   bool done_ = false;
@@ -95,10 +96,11 @@ std::string LockRun::describe_holder() const {
   return readable ? quote_for_terminal(name) : "another client";
 }
 
-// After a slow or lost answer too little of the time to live may be left to start the command.
+// A first renewal shows that the cluster can renew at all, which it cannot during an upgrade. It
+// also restores the time to live after a slow or lost answer.
 Result<bool> LockRun::try_acquire() {
   DRUMLIN_ASSIGN(bool held, lock_.try_acquire(kLockRequestTime));
-  if (held && now() >= renew_at() && !ending_) {
+  if (held && !ending_) {
     DRUMLIN_ASSIGN(held, lock_.renew(kLockRequestTime));
     if (held && now() >= renew_at())
       return Status(Code::kUnavailable, "the node answers too slowly for this --ttl");
@@ -133,8 +135,15 @@ Result<bool> LockRun::acquire() {
 void LockRun::keep_renewing() {
   Instant next = renew_at();
   while (runtime_.sleep_until(next).ok() && !ending_) {
+    const Instant latest = terminate_at();
     const auto held = lock_.renew(renewal_timeout());
     if (ending_) return;
+    // After a pause of this process the watchdog may have killed the command.
+    if (now() >= latest) {
+      expired_ = true;
+      changed_.notify_all();
+      return;
+    }
     if (!held.ok()) {
       renewal_error_ = held.status().message();
       next = now() + std::min(kLockRetryDelay, ttl_ / 20);
@@ -162,7 +171,7 @@ int LockRun::run_command() {
   child_ = std::move(*started);
   runtime_.spawn("renew", [this] { keep_renewing(); });
   // The time comes first: after a pause of this process the watchdog has killed the command.
-  while (!lost_ && now() < terminate_at()) {
+  while (!lost_ && !expired_ && now() < terminate_at()) {
     if (const auto code = child_->poll()) return *code;
     (void)changed_.wait(terminate_at());
   }

@@ -317,7 +317,7 @@ Status drop_bodies(Context& c, const Prepared& prepared) {
   return {};
 }
 
-// Locks knows which of its rows exist, which saves a read.
+// `exists` comes from the lock table, which saves reading the row.
 template <typename Row>
 void write_row(Context& c, const std::string& key, const Row& row, bool exists) {
   exists ? c.write(key, row) : c.rows.insert(key, encode_value(row));
