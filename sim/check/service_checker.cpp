@@ -82,6 +82,8 @@ void ServiceChecker::sent(const ReplicaEvent& event) {
   // Each read sends heartbeats to learners, too, without waiting for their answers.
   if (leadership.members != members) leadership = {event.term, members, {}, leadership.heard};
   Silence& silence = leadership.silences[event.peer];
+  // A delayed driver sends the heartbeats of many ticks at once, even from before the last answer.
+  if (silence.heartbeats > 0 && silence.since == now_) return;
   if (silence.heartbeats++ == 0) silence.since = now_;
   if (silence.heartbeats <= limits_.unanswered) return;
   const auto answers = [&](NodeId node) {

@@ -29,7 +29,8 @@ struct ServiceCheckerTest : ::testing::Test {
     publish(What::kAppended, node, term, index);
     publish(What::kApplied, node, term, index);
   }
-  void heartbeat(NodeId leader, uint64_t term) {
+  void heartbeat(NodeId leader, uint64_t term, Duration after = 1ms) {
+    now += after;
     for (const NodeId peer : {kFirst, kSecond, kThird}) {
       if (peer != leader) message(What::kSending, Type::kHeartbeat, leader, peer, term);
     }
@@ -40,7 +41,7 @@ struct ServiceCheckerTest : ::testing::Test {
   // Node A leads, and `peer` answers it.
   void pass(Duration time, NodeId peer) {
     for (const Instant end = now + time; now < end; now += 100ms) {
-      heartbeat(kFirst, 1);
+      heartbeat(kFirst, 1, 0ms);
       answer(peer, kFirst, 1);
       checker.look();
     }
@@ -141,6 +142,17 @@ TEST_F(ServiceCheckerTest, ALeaderWithoutAnswersStepsDown) {
   for (int i = 0; i < 10; ++i)
     heartbeat(kFirst, 1);
   EXPECT_EQ(verdict(), "fine") << "one of two others is enough";
+  heartbeat(kFirst, 1);
+  EXPECT_EQ(verdict(), "leads_alone");
+}
+
+TEST_F(ServiceCheckerTest, HeartbeatsThatWaitedForTheDriverCountAsOne) {
+  elect(kFirst, 1, 1);
+  for (int i = 0; i < 8; ++i)
+    heartbeat(kFirst, 1, 0ms);
+  for (int i = 0; i < 9; ++i)
+    heartbeat(kFirst, 1);
+  EXPECT_EQ(verdict(), "fine");
   heartbeat(kFirst, 1);
   EXPECT_EQ(verdict(), "leads_alone");
 }
