@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <memory>
+#include <optional>
+#include <set>
 #include <utility>
 
 #include "base/hash/digest.h"
@@ -17,6 +19,7 @@ using Kind = RepairJob::Kind;
 constexpr Duration kGivenUpRetryDelay = 600s;  // until a given-up job is retried
 constexpr Duration kRepairHedgeDelay = 1s;     // until another replica is asked too
 
+constexpr size_t kMaxRequestsPerReplica = 8;
 constexpr size_t kMaxConcurrentFetches = 4;
 constexpr Duration kChunkFetchTimeout = 5s;  // per request
 constexpr Duration kChunkPollInterval = 100ms;
@@ -87,20 +90,33 @@ std::vector<NodeId> Repair::others(uint32_t shard) const {
   return out;
 }
 
+// A replica that fails at once may only be busy. It is asked again while another one is silent,
+// which can last for the whole timeout.
 Repair::Found Repair::ask(uint32_t shard, uint8_t kind, const std::string& request, Duration each,
                           Instant deadline, const Take& take) {
-  Found worst = Found::kNowhere;
+  using Answer = std::optional<std::pair<NodeId, Result<std::string>>>;
   const std::vector<NodeId> peers = others(shard);
-  Hedged<Result<std::string>> answers(
-      services_.runtime, "ask replica", peers.size(), kRepairHedgeDelay,
-      [this, peers, kind, request, each, deadline](size_t i) {
+  const auto asked = std::make_shared<std::set<NodeId>>();
+  Hedged<Answer> answers(
+      services_.runtime, "ask replica", kMaxRequestsPerReplica * peers.size(), kRepairHedgeDelay,
+      [this, peers, asked, kind, request, each, deadline](size_t i) -> Answer {
+        const NodeId peer = peers[i % peers.size()];
+        if (!asked->insert(peer).second) {
+          services_.runtime.sleep_for(kChunkPollInterval).ignore();
+          return std::nullopt;
+        }
         const Instant until = std::min(deadline, after(services_.runtime.clock(), each));
-        return loop_.call(peers[i], kind, request, until);
+        return std::pair(peer, loop_.call(peer, kind, request, until));
       });
-  while (auto answer = answers.next()) {
-    const Found found = take(std::move(*answer));
+  Found worst = Found::kNowhere;
+  for (std::set<NodeId> answered; answered.size() < peers.size();) {
+    Answer answer = answers.next().value_or(std::nullopt);
+    if (!answer) continue;
+    const Found found = take(std::move(answer->second));
     if (found == Found::kFetched || found >= Found::kNoRoom) return found;
     worst = std::max(worst, found);
+    answered.insert(answer->first);
+    if (found == Found::kNotYet) asked->erase(answer->first);
   }
   return worst;
 }
