@@ -144,6 +144,7 @@
  * @property {number} [entry]
  * @property {string} [transaction]
  * @property {boolean} [commit]
+ * @property {boolean} [staged]
  */
 
 /** @typedef {{ committed: boolean, message?: string, steps: Step[] }} Outcome */

@@ -44,9 +44,9 @@ export async function internals({ tab }) {
   const keys = Array.from({ length: 8 }, (_, index) => `key-${index}`).join("\n");
   await tab.fill({ "Namespace": "steps", "Keys": keys, "Only if the keys": true }, tab.main);
   await tab.click("Run");
-  await tab.see("so it took two phases");
+  await tab.see("which voted in one round");
   await tab.checkAccessibility();
-  const [, shard, entry] = await tab.row(/^Decide/).getByRole("cell").allInnerTexts();
+  const [, shard, entry] = await tab.row(/^Prepare/).first().getByRole("cell").allInnerTexts();
   await tab.click("Run");
   await tab.see("Aborted.");
 
@@ -55,6 +55,6 @@ export async function internals({ tab }) {
   for (let step = 0; step < Number(shard); step++) await tab.page.keyboard.press("ArrowRight");
   await tab.page.keyboard.press("Enter");
   await tab.arrive(`Raft log of shard ${shard}`);
-  const decisions = await tab.row("Decide").locator("td:first-child").allInnerTexts();
-  assert.ok(decisions.includes(entry), `entry ${entry} is not among ${decisions}`);
+  const votes = await tab.row("Prepare").locator("td:first-child").allInnerTexts();
+  assert.ok(votes.includes(entry), `entry ${entry} is not among ${votes}`);
 }

@@ -33,7 +33,10 @@ const MEANINGS = {
 };
 
 /** @param {Step} step */
-function meaning({ step, answer, commit }) {
+function meaning({ step, answer, commit, staged }) {
+  if (answer === "yes" && staged) {
+    return "Locks its keys, and records its vote. Once all shards have, the transaction is committed.";
+  }
   if (answer === "yes" && commit === false) {
     return step === "decide" ? "Records the abort." : "Drops the new values and unlocks its keys.";
   }
@@ -68,6 +71,13 @@ function summary({ committed, message, steps }) {
   if (!committed) return notice("warn", h("strong", "Aborted. "), capitalize(message ?? ""));
   const shards = new Set(steps.map(({ shard }) => shard)).size;
   const decision = steps.findLast(({ step }) => step === "decide" || step === "write");
+  const attempt = Math.max(...steps.map((step) => step.attempt));
+  const votes = steps.filter((step) => step.staged && step.attempt === attempt);
+  if (votes.length > 0) {
+    return notice("good", h("strong", "Committed"),
+      ` after ${milliseconds(Math.max(...votes.map((vote) => vote.answered_ms)))}, by the last vote. `,
+      `It spans ${plural(shards, "shard")}, which voted in one round.`);
+  }
   return notice("good", h("strong", "Committed"),
     decision && ` after ${milliseconds(decision.answered_ms)}, by entry ${decision.entry} of shard `
       + `${decision.shard}`,

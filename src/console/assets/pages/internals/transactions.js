@@ -43,8 +43,8 @@ function experiment(namespaces) {
       run: async (values) => update({ outcome: await runTransaction(values) }),
     }))),
     card({ title: "Steps" }, outcome ? timeline(outcome) : empty("steps", "No transaction yet",
-      "Each shard first promises to commit. Then one of them, the anchor, records the decision, "
-      + "and the others finish. Every step is an entry in a shard's Raft log."))));
+      "Each shard first locks its keys and votes. Once all have voted yes, the transaction is "
+      + "committed, and the shards finish. Every step is an entry in a shard's Raft log."))));
 }
 
 /** @param {number} value */
