@@ -17,6 +17,19 @@ constexpr Duration kPauseMin = 10ms;
 constexpr Duration kPauseMax = 80ms;  // an upper limit for the delay after an election
 constexpr Duration kCompanyWait = 1ms;
 
+// A write is kept for retries until it is answered. Its operations are large, but only refer to
+// their bodies, which the encoding copies.
+bool is_smaller_encoded(const shard::Command& command) {
+  const auto* batch = command.payload.get_if<shard::Batch>();
+  const auto* prepare = command.payload.get_if<shard::Prepare>();
+  if (batch == nullptr && prepare == nullptr) return false;
+  const auto& operations = batch != nullptr ? batch->operations : prepare->operations;
+  size_t bodies = 0;
+  for (const shard::Operation& op : operations)
+    bodies += op.body.size();
+  return bodies < operations.size() * sizeof(shard::Operation);
+}
+
 }  // namespace
 
 // Numbers the writes in the session with one shard.
@@ -200,7 +213,8 @@ Result<shard::Reply> ShardClient::write(uint32_t shard, shard::Command& command,
   const SequenceTicket ticket = take_ticket(shard);
   command.session = {origin_.node.value(), origin_.boot, ticket.number(),
                      ticket.numbers_->low_water()};
-  return awaited(send(shard, command, deadline, site));
+  return awaited(send(
+      shard, [&] { return shard::encode_around_body(command); }, deadline, site));
 }
 
 Result<shard::Reply> ShardClient::write(const SequenceTicket& ticket, shard::Command&& command,
@@ -224,13 +238,18 @@ Result<shard::Reply> ShardClient::write_as(uint32_t shard, const shard::Session&
                                            shard::Command&& command, Instant deadline,
                                            CallSite site) {
   command.session = session;
-  return send(shard, command, deadline, site);
+  if (!is_smaller_encoded(command))
+    return send(
+        shard, [&] { return shard::encode_around_body(command); }, deadline, site);
+  const std::string encoded = shard::encode(std::exchange(command, {}));
+  return send(
+      shard, [&] { return Buffer(std::string(encoded)); }, deadline, site);
 }
 
-Result<shard::Reply> ShardClient::send(uint32_t shard, const shard::Command& command,
+Result<shard::Reply> ShardClient::send(uint32_t shard, const std::function<Buffer()>& encode,
                                        Instant deadline, CallSite site) {
   const auto attempt = [&](NodeId node, Instant limit) -> Result<shard::Reply> {
-    const auto answer = propose_at(node, shard, shard::encode_around_body(command), limit);
+    const auto answer = propose_at(node, shard, encode(), limit);
     // The answer was too large for a frame, but the write was carried out.
     if (answer.is(Code::kTooLarge)) return Status(Code::kOutcomeUnknown, answer.status().message());
     if (!answer.ok()) return answer.status();

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <set>
@@ -89,7 +90,8 @@ class ShardClient {
 
  private:
   Result<shard::Reply> awaited(Result<shard::Reply> reply);
-  Result<shard::Reply> send(uint32_t shard, const shard::Command& command, Instant deadline,
+  // `encode` is called for each attempt.
+  Result<shard::Reply> send(uint32_t shard, const std::function<Buffer()>& encode, Instant deadline,
                             CallSite site);
   class Search;
   std::vector<NodeId> holders_of(uint32_t shard) const;

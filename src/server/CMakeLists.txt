@@ -1,7 +1,7 @@
 drumlin_room(
   NAME server COLD
   DEPS base auth runtime http client tls wal bodies/log observe shard backup s3 audit transfer xml setup minio node host
-  EXCEPT main.cpp cli/*.cpp
+  EXCEPT main.cpp allocator_options.cpp cli/*.cpp
   LIBS tomlplusplus::tomlplusplus fmt::fmt Boost::json)
 
 set(DRUMLIN_COMMIT "$ENV{DRUMLIN_COMMIT}" CACHE STRING "the commit that `drumlin --version` names; empty: ask git")
@@ -36,5 +36,6 @@ get_property(hot_rooms GLOBAL PROPERTY DRUMLIN_HOT_ROOMS)
 target_link_libraries(drumlin PRIVATE ${hot_rooms} drumlin_main)
 # Sanitizers bring their own allocator.
 if(NOT DRUMLIN_SANITIZE)
+  target_sources(drumlin PRIVATE allocator_options.cpp)
   target_link_libraries(drumlin PRIVATE ${DRUMLIN_JEMALLOC})
 endif()

@@ -275,9 +275,11 @@ class Decoder {
       return;
     }
     v.clear();
-    v.reserve(std::min<size_t>(n, 1024));  // a length that lies must not cost memory
-    for (uint32_t i = 0; i < n && reader_.ok() && valid_; ++i)
+    for (size_t i = 0; i < n && reader_.ok() && valid_; ++i) {
+      // A false length must not cost much memory, nor a true one many reallocations.
+      if (i == v.capacity()) v.reserve(std::min<size_t>(n, std::max<size_t>(1024, 16 * i)));
       take(v.emplace_back());
+    }
   }
   template <typename T>
   void take(std::optional<T>& v) {

@@ -67,8 +67,11 @@ class Memory(unittest.TestCase):
             self.assertEqual(call_api(world, "PUT", target)[0], 201)
 
     def check_alone(self, target: str, document: dict[str, object], extra: int = 0) -> None:
-        """In a new node: memory that an earlier request has freed would hide the peak."""
-        with World() as world:
+        """In a new node: memory that an earlier request has freed would hide the peak.
+
+        The row cache is off: it fills up to its own limit, and is not the request's memory.
+        """
+        with World(1, {"storage.kv_row_cache_bytes": "0"}) as world:
             self.prepare(world)
             self.check(world, 200, "POST", target, compact(document), extra)
 

@@ -153,7 +153,7 @@ Result<shard::Reply> Transactions::run_in_one(uint32_t shard,
   const Instant sent = runtime_.clock().now();
   shard::Command command = command_of(shard::Batch{std::move(operations), true, {}});
   command.author = std::move(author);
-  auto reply = shards_.write(shard, command, deadline);
+  auto reply = shards_.write(shards_.take_ticket(shard), std::move(command), deadline);
   if (reply.ok() && reply->code == Code::kOk) in_one_shard_.Increment();
   if (explanation != nullptr) {
     store::TransactionStep step;
