@@ -4,6 +4,8 @@
 
 #include <array>
 
+#include "raft/membership.h"
+
 namespace drumlin::sim {
 namespace {
 

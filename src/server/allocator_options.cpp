@@ -3,5 +3,5 @@
 // Each arena keeps freed pages for itself. With the default of four arenas per processor, the peak
 // memory of a large request grows with the number of threads that work on it.
 extern "C" {
-const char* malloc_conf = "narenas:1";
+extern const char* const malloc_conf = "narenas:1";
 }

@@ -35,7 +35,7 @@ const MEANINGS = {
 /** @param {Step} step */
 function meaning({ step, answer, commit, staged }) {
   if (answer === "yes" && staged) {
-    return "Locks its keys, and records its vote. Once all shards have, the transaction is committed.";
+    return "Locks its keys and votes. With the last vote, the transaction is committed.";
   }
   if (answer === "yes" && commit === false) {
     return step === "decide" ? "Records the abort." : "Drops the new values and unlocks its keys.";
@@ -74,8 +74,9 @@ function summary({ committed, message, steps }) {
   const attempt = Math.max(...steps.map((step) => step.attempt));
   const votes = steps.filter((step) => step.staged && step.attempt === attempt);
   if (votes.length > 0) {
+    const last = Math.max(...votes.map((vote) => vote.answered_ms));
     return notice("good", h("strong", "Committed"),
-      ` after ${milliseconds(Math.max(...votes.map((vote) => vote.answered_ms)))}, by the last vote. `,
+      ` after ${milliseconds(last)}, by the last vote. `,
       `It spans ${plural(shards, "shard")}, which voted in one round.`);
   }
   return notice("good", h("strong", "Committed"),
