@@ -8,6 +8,7 @@
 #include "base/hash/digest.h"
 #include "base/text/utc.h"
 #include "observe/log.h"
+#include "shard/buckets/namespaces.h"
 #include "shard/placement.h"
 #include "store/undelivered.h"
 

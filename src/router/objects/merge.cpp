@@ -51,8 +51,8 @@ void Page::forget(size_t partition) {
 template <typename Visit>
 std::optional<size_t> Page::walk(Visit&& visit) const {
   struct Head {
-    size_t part;
-    size_t at;
+    size_t part = 0;
+    size_t at = 0;
     std::string_view key;  // of that item
   };
   const auto item = [this](const Head& head) -> const shard::ListedKey& {
