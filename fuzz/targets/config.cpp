@@ -36,7 +36,7 @@ void config_file(std::string_view input) {
   DRUMLIN_CHECK(server::describe(again) == server::describe(settings));
 }
 
-// An accepted duration can be shown and read again, and only a bare number depends on the bare unit.
+// An accepted duration can be printed and parsed again. Only a bare number uses the default unit.
 void duration_text(std::string_view input) {
   const auto ms = parse_duration_ms(input, 1);
   const auto bare = parse_unsigned(input);

@@ -71,8 +71,8 @@ struct ListPartition {
   // The rest does not go with `versions` or `search`.
   std::string before = {};  // the list ends before this key. Earlier releases ignore it
   bool descending = false;  // `after` and `before` follow this order, too
-  // The values come as the answer's body, without each that would take it past so many bytes. They
-  // may end early: see take_values(). Earlier releases send none.
+  // The size limit of the answer's body, which has the values. A value that does not fit is left
+  // out, and the values may end early: see take_values(). Earlier releases send none.
   uint64_t value_bytes = 0;
   bool locked = false;  // the asker's transaction holds the range, so no writer is waited for
 };

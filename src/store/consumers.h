@@ -77,7 +77,7 @@ struct UndeliveredChange {
 struct UndeliveredChanges {
   shard::BucketRecord bucket;
   std::vector<UndeliveredChange> each;  // by id
-  std::string next = {};                // `after` of the next page; empty: there is none
+  std::string next = {};                // `after` for the next page; empty on the last page
 };
 // Applies `task` to one page of what a group has set aside. A resent change is delivered to the
 // group like a new one. After an error the task may be done for some of the page.

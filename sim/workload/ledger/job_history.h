@@ -34,7 +34,7 @@ class JobHistory {
 
   // The result stays valid.
   Pull& add_pull(Pull pull);
-  // Each returns the violation; empty if there is none.
+  // These two methods describe the violation that they find, or return an empty string.
   std::string check(const Pull& pull, Duration clock_error) const;
   std::string add_set_aside(const std::string& key, uint32_t attempts);
 
