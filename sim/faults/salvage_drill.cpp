@@ -8,6 +8,7 @@
 #include "node/recovery/salvage.h"
 #include "runtime/read_only_disk.h"
 #include "shard/large/parts.h"
+#include "shard/placement.h"
 #include "shard/read_value.h"
 #include "sim/rocksdb/rocksdb.h"
 
@@ -240,17 +241,28 @@ bool SalvageDrill::complete() const {
 }
 
 bool SalvageDrill::was_reported(uint32_t shard, const Object& object, bool has_bucket) const {
-  const auto report = losses_.find(shard);
-  if (report == losses_.end()) return false;
+  const auto any_report = [&](uint32_t of, const auto& mentions) {
+    const auto reports = losses_.find(of);
+    return reports != losses_.end() && std::ranges::any_of(reports->second, mentions);
+  };
+  // A salvage that finds the catalogue already rebuilt cannot know that buckets were lost with it.
+  // The catalogue's own report has said so.
+  const auto warns_of_buckets = [](const salvage::Losses& lost) {
+    return std::ranges::any_of(lost.ranges, [](const auto& range) { return range.bucket.empty(); });
+  };
+  if (!has_bucket && losses_.contains(shard) &&
+      (any_report(shard, warns_of_buckets) ||
+       any_report(shard::kCatalogueShard, warns_of_buckets))) {
+    return true;
+  }
   const auto names_it = [&](const std::string& name) {
     return name.find("/" + object.key) != std::string::npos;
   };
   const auto has_it = [&](const salvage::LostRange& range) {
-    if (range.bucket.empty()) return !has_bucket;
-    return range.bucket == object.bucket && object.key > range.after &&
+    return !range.bucket.empty() && range.bucket == object.bucket && object.key > range.after &&
            (range.before.empty() || object.key < range.before);
   };
-  return std::ranges::any_of(report->second, [&](const salvage::Losses& lost) {
+  return any_report(shard, [&](const salvage::Losses& lost) {
     return lost.entries > 0 || std::ranges::any_of(lost.objects, names_it) ||
            std::ranges::any_of(lost.ranges, has_it);
   });

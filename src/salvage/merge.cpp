@@ -19,6 +19,20 @@ std::string end_of_state(const shard::Keys& keys, uint32_t generation) {
   return bodies::PieceKey::prefix(keys.shard(), generation, 0);
 }
 
+// Joins gaps that overlap, so that a report names each range once.
+std::vector<Gap> joined(std::vector<Gap> gaps) {
+  std::ranges::sort(gaps, {}, &Gap::after);
+  std::vector<Gap> out;
+  for (Gap& gap : gaps) {
+    if (out.empty() || (!out.back().before.empty() && out.back().before <= gap.after)) {
+      out.push_back(std::move(gap));
+    } else if (!out.back().before.empty()) {
+      out.back().before = gap.before.empty() ? "" : std::max(out.back().before, gap.before);
+    }
+  }
+  return out;
+}
+
 std::vector<Gap> gaps_between(const kv::DamagedStore& store, const std::string& prefix,
                               const std::string& end) {
   const auto suffix = [&](const std::string& key) {
@@ -41,7 +55,7 @@ std::vector<Gap> common_gaps(const std::vector<Gap>& left, const std::vector<Gap
       if (both.before.empty() || both.after < both.before) out.push_back(std::move(both));
     }
   }
-  return out;
+  return joined(std::move(out));
 }
 
 // The object or version in this row; an empty one for other rows.
