@@ -33,7 +33,7 @@ RARE = {
     "bucket.decided_elsewhere", "buggify.replica.fetch_fails", "disk.refused_all", "wal.out_of_space",
     "buggify.replica.cut_snapshot", "buggify.replica.late_query",
     "buggify.replica.small_snapshot_parts",
-    "buggify.router.coordinator_dies", "replica.locked_on_the_way",
+    "buggify.router.coordinator_dies", "replica.locked_on_the_way", "replica.follower_answered",
     "router.transaction_completed",
     "buggify.router.early_sweep", "buggify.rpc.short_write_timeout", "buggify.rpc.small_queue",
     "raft.pending_append_cut", "replica.append_dropped",

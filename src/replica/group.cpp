@@ -136,6 +136,7 @@ Result<LogIndex> Group::read_barrier(const QueryRequest& request, Instant deadli
 }
 
 Result<QueryReply> Group::query(const QueryRequest& request, Instant deadline) {
+  if (request.confirmed != LogIndex()) return query_confirmed(request, deadline);
   if (stopped_ || core_->role() != raft::Role::kLeader) return not_leader(core_->leader());
   if (const auto pause = shard::pause_in(request.query)) pause_.set(*pause);
   if (const auto node = shard::node_to_tell(request.query)) {
@@ -151,6 +152,12 @@ Result<QueryReply> Group::query(const QueryRequest& request, Instant deadline) {
     }
   }
   DRUMLIN_TRY(lock_waits_.await_writers(request.query, deadline));
+  if (request.asker != NodeId() && request.applied != LogIndex() && request.applied >= applied()) {
+    if (state != states_discarded()) return not_leader({});
+    QueryReply confirmation;
+    confirmation.confirmed = applied();
+    return confirmation;
+  }
   auto reply = applier_->query(request, deadline);
   if (reply.is(Code::kCorrupt) && !alone() && loop_.bodies() != nullptr) {
     // Other replicas may have an intact copy of the damaged body.
@@ -163,6 +170,15 @@ Result<QueryReply> Group::query(const QueryRequest& request, Instant deadline) {
   if (state != states_discarded()) return not_leader({});
   if (reply.ok() && services_.watch != nullptr) services_.watch->read_served(id_, index, applied());
   return reply;
+}
+
+// The leader has passed the read barrier, and waited for the transactions that write these keys.
+// Any state from then on is as good as the leader's.
+Result<QueryReply> Group::query_confirmed(const QueryRequest& request, Instant deadline) {
+  if (stopped_ || vacant_ || !loss().empty() || applied() < request.confirmed)
+    return not_leader({});
+  services_.runtime.probe("replica.follower_answered");
+  return query_feed(request, deadline);
 }
 
 // Only committed entries are applied, so events are never wrong, even if this leader was deposed: they

@@ -148,6 +148,7 @@ class Group {
   WallTime stamp() const;
   bool expiry_is_due() const;
   Result<LogIndex> read_barrier(const QueryRequest& request, Instant deadline);
+  Result<QueryReply> query_confirmed(const QueryRequest& request, Instant deadline);
   Result<QueryReply> query_feed(const QueryRequest& request, Instant deadline);
   void tell_of_events();
   void count_uncommitted();

@@ -28,6 +28,8 @@ class LocalReplicas {
   virtual NodeId leader(uint32_t shard) const = 0;
   // The term of this node's replica, if the replica answers heartbeats; else 0.
   virtual Term term(uint32_t /*shard*/) const { return {}; }
+  // The last entry that this node's replica has applied; 0: it has no state.
+  virtual LogIndex applied(uint32_t /*shard*/) const { return {}; }
   // The nodes that have a replica or are getting one, as far as this node knows. May be empty.
   virtual raft::Nodes holders(uint32_t /*shard*/) const { return {}; }
   // The feature level of this node's replica of the shard. REQUIRES: holds(shard).

@@ -54,6 +54,7 @@ struct QueryRequest {
   maxBody @8 :UInt64;          # bytes: a longer body, or part of it, is left out
   level @9 :UInt32;            # the newest feature level that the sender's release knows
   term @10 :UInt64;            # of the sender's replica of the shard; 0: it has none
+  applied @11 :UInt64;         # by that replica, if the sender would rather read there; else 0
 }
 
 struct QueryReply {
@@ -62,6 +63,7 @@ struct QueryReply {
   first @2 :UInt64;            # where in the object the body begins
   unsatisfiable @3 :Bool;      # the range begins past the end of the object
   bodyLeftOut @4 :Bool;        # it is longer than maxBody
+  confirmed @5 :UInt64;        # not 0: no answer, but the sender's replica is current at this entry
 }
 
 struct Row {

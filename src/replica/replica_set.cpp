@@ -238,6 +238,10 @@ Term ReplicaSet::term(uint32_t shard) const {
   return it->second->core().term();
 }
 
+LogIndex ReplicaSet::applied(uint32_t shard) const {
+  return term(shard) == Term() ? LogIndex() : groups_.at(GroupId(shard))->applied();
+}
+
 std::vector<ShardStatus> ReplicaSet::status() const {
   std::vector<ShardStatus> out;
   for (const auto& [id, group] : groups_) {

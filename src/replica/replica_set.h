@@ -101,6 +101,7 @@ class ReplicaSet : public LocalReplicas, public rpc::Handler, private Loop {
   }
   NodeId leader(uint32_t shard) const override;
   Term term(uint32_t shard) const override;
+  LogIndex applied(uint32_t shard) const override;
   uint32_t shard_level(uint32_t shard) const override {
     return groups_.at(GroupId(shard))->applier().level();
   }

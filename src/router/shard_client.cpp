@@ -265,6 +265,19 @@ Result<shard::Reply> ShardClient::send(uint32_t shard, const std::function<Buffe
   return search<shard::Reply>(shard, deadline, /*write=*/true, site, attempt);
 }
 
+Result<replica::QueryReply> ShardClient::read_nearby(replica::QueryRequest request,
+                                                     Instant deadline, CallSite site) {
+  request.applied = local_.applied(request.shard);
+  auto reply = read(request, deadline, site);
+  if (!reply.ok() || reply->confirmed == LogIndex()) return reply;
+  request.applied = {};
+  request.confirmed = reply->confirmed;
+  reply = local_.query(request, deadline);
+  if (reply.ok()) return reply;
+  request.confirmed = {};
+  return read(std::move(request), deadline, site);
+}
+
 Result<replica::QueryReply> ShardClient::read(replica::QueryRequest request, Instant deadline,
                                               CallSite site) {
   ++reads_;

@@ -70,6 +70,10 @@ class ShardClient {
   // Linearizable. Yields. kUnavailable if no leader answered in time, and the errors of the query.
   Result<replica::QueryReply> read(replica::QueryRequest request, Instant deadline,
                                    CallSite site = CallSite::here());
+  // The same for a large answer: this node's replica gives it, if the leader confirms that the
+  // replica is current.
+  Result<replica::QueryReply> read_nearby(replica::QueryRequest request, Instant deadline,
+                                          CallSite site = CallSite::here());
 
   // Yields until this node sends its next request to any shard, but not for long. A command that no
   // client waits for then shares the frames and syncs of that request.

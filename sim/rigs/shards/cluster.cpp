@@ -26,7 +26,7 @@ Cluster::Cluster(Environment& environment, const Layout& layout, ShardLog::Liste
   table_.replicas.assign(layout.shards, all);
   const auto applied = [this](const AppliedEntry& entry) {
     listener_(entry);
-    node(log(entry.shard).leader()).applied(entry);
+    node(log(entry.shard).leader()).entry_applied(entry);
   };
   for (uint32_t shard = 0; shard < layout.shards; ++shard)
     logs_.push_back(

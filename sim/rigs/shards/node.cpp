@@ -250,7 +250,7 @@ Result<QueryReply> Node::serve_query(const CallPtr& call, Instant deadline) {
   return log.query(call->query);
 }
 
-void Node::applied(const AppliedEntry& entry) {
+void Node::entry_applied(const AppliedEntry& entry) {
   if (entry.unlocked) replicas_[entry.shard].lock_waits.unlocked();
   if (cluster_.log(entry.shard).state().last_event().value() == entry.index)
     tell_of_events(entry.shard);

@@ -35,7 +35,7 @@ class Node final : public replica::LocalReplicas {
   // A request has arrived.
   void serve(const CallPtr& call);
   // This node leads the shard, which has applied an entry.
-  void applied(const AppliedEntry& entry);
+  void entry_applied(const AppliedEntry& entry);
   // The shard's state was replaced.
   void reloaded(uint32_t shard) { replicas_[shard].lock_waits.unlocked(); }
   // Another node leads the shard. With `stale`, this node has not noticed: until the next call it

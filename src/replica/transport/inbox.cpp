@@ -132,7 +132,7 @@ Result<Rope> Inbox::query(NodeId from, std::string_view payload) {
   DRUMLIN_ASSIGN(QueryRequest request, decode_query(payload));
   request.asker = from;
   DRUMLIN_ASSIGN(QueryReply reply, parts_.requests.query(request, deadline(request.timeout)));
-  if (request.level < shard::kNewestLevel) {
+  if (request.level < shard::kNewestLevel && reply.confirmed == LogIndex()) {
     DRUMLIN_ASSIGN(reply.reply,
                    shard::reply_for_level(request.level, request.query, std::move(reply.reply)));
   }

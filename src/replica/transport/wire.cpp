@@ -212,6 +212,7 @@ std::string encode(const QueryRequest& request) {
   root.setTimeoutMs(milliseconds_of(request.timeout));
   root.setMaxBody(request.max_body);
   root.setLevel(request.level);
+  root.setApplied(request.applied.value());
   return std::move(builder).finish();
 }
 
@@ -230,6 +231,7 @@ Result<QueryRequest> decode_query(std::string_view bytes) {
     out.timeout = std::chrono::milliseconds(root.getTimeoutMs());
     out.max_body = root.getMaxBody();
     out.level = root.getLevel();
+    out.applied = LogIndex(root.getApplied());
     return Status();
   }));
   return out;
@@ -243,6 +245,7 @@ Rope encode(const QueryReply& reply) {
   root.setFirst(reply.first);
   root.setUnsatisfiable(reply.unsatisfiable);
   root.setBodyLeftOut(reply.body_left_out);
+  root.setConfirmed(reply.confirmed.value());
   return std::move(builder).finish();
 }
 
@@ -254,6 +257,7 @@ Result<QueryReply> decode_query_reply(const Blob& frame) {
     out.first = root.getFirst();
     out.unsatisfiable = root.getUnsatisfiable();
     out.body_left_out = root.getBodyLeftOut();
+    out.confirmed = LogIndex(root.getConfirmed());
     return Status();
   }));
   return out;

@@ -111,6 +111,10 @@ struct QueryRequest {
   uint32_t level = shard::kNewestLevel;  // the newest that the asker's release knows
   Term term = {};     // of the asker's own replica when it sent this; 0: it has none
   NodeId asker = {};  // not encoded: the receiver sets it
+  // Not 0: the asker's own replica has applied this entry. If the leader has applied no later one,
+  // it only confirms that, and the asker saves the transfer of a large answer.
+  LogIndex applied = {};
+  LogIndex confirmed = {};  // not encoded: with QueryReply::confirmed, a follower answers
 };
 std::string encode(const QueryRequest& request);
 Result<QueryRequest> decode_query(std::string_view bytes);
@@ -121,6 +125,7 @@ struct QueryReply {
   uint64_t first = 0;          // offset in the object at which the body begins
   bool unsatisfiable = false;  // the range begins past the end of the object
   bool body_left_out = false;  // it is longer than max_body
+  LogIndex confirmed = {};     // not 0: instead of an answer; see QueryRequest::applied
   // The key of an inline body that was left out. Not encoded: it is valid only on this node.
   std::optional<bodies::BodyKey> body_here = {};
 };

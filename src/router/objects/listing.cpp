@@ -56,7 +56,7 @@ Result<ListRequests::ListedPart> ListRequests::list_partition(const shard::Bucke
   replica::QueryRequest query;
   query.shard = shard::shard_of_partition(bucket.name, partition, shards_.shards());
   query.query = shard::encode_query(list);
-  DRUMLIN_ASSIGN(const replica::QueryReply answer, shards_.read(std::move(query), deadline));
+  DRUMLIN_ASSIGN(const replica::QueryReply answer, shards_.read_nearby(std::move(query), deadline));
   DRUMLIN_ASSIGN(shard::ListPartitionReply reply, shard::decode_list_partition_reply(answer.reply));
   DRUMLIN_TRY(refusal(reply.code, reply.detail, bucket.name));
   if (reply.detail == shard::Detail::kRowClosed)
