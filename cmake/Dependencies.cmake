@@ -11,6 +11,7 @@ find_package(CLI11 REQUIRED)
 find_library(DRUMLIN_XXHASH xxhash REQUIRED)
 find_library(DRUMLIN_ARGON2 argon2 REQUIRED)
 find_library(DRUMLIN_JEMALLOC jemalloc REQUIRED)
+find_library(DRUMLIN_ISAL isal REQUIRED)
 find_library(DRUMLIN_CJOSE cjose REQUIRED)
 find_library(DRUMLIN_JANSSON jansson REQUIRED)  # cjose needs it
 find_path(DRUMLIN_PREACT preact.js PATHS /usr/share/nodejs/preact/src NO_DEFAULT_PATH REQUIRED)

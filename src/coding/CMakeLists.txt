@@ -1,0 +1,1 @@
+drumlin_room(NAME coding DEPS base LIBS ${DRUMLIN_ISAL})
