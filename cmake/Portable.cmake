@@ -48,5 +48,23 @@ foreach(name IN ITEMS lz4 zstd)
   target_link_libraries(${name} INTERFACE ${name}::${name})
 endforeach()
 
+# ISA-L has no archive, so one is compiled from the source of the installed package. The version is
+# a part of the command, which therefore runs again after an upgrade.
+execute_process(COMMAND dpkg-query --show "--showformat=\${source:Version}" libisal-dev
+  OUTPUT_VARIABLE isal_version RESULT_VARIABLE isal_unknown)
+if(isal_unknown)
+  message(FATAL_ERROR "DRUMLIN_PORTABLE needs Debian's package libisal-dev; run tools/deps")
+endif()
+set(isal_archive ${PROJECT_BINARY_DIR}/portable/libisal.a)
+add_custom_command(OUTPUT ${isal_archive}
+  COMMAND ${CMAKE_CURRENT_LIST_DIR}/portable/isal ${isal_version} ${isal_archive}
+  DEPENDS ${CMAKE_CURRENT_LIST_DIR}/portable/isal
+  COMMENT "Compiling ISA-L ${isal_version} from Debian's source package" VERBATIM)
+add_custom_target(isal_archive DEPENDS ${isal_archive})
+add_library(isal::isal STATIC IMPORTED)
+set_target_properties(isal::isal PROPERTIES IMPORTED_LOCATION ${isal_archive})
+add_dependencies(isal::isal isal_archive)
+set(DRUMLIN_ISAL isal::isal)
+
 add_test(NAME portable COMMAND ${CMAKE_CURRENT_LIST_DIR}/portable/needs $<TARGET_FILE:drumlin>)
 set_tests_properties(portable PROPERTIES LABELS check)

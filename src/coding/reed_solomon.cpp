@@ -9,6 +9,9 @@
 
 #include "base/check.h"
 
+// In a portable binary this name is an unrelated function of OpenSSL: see cmake/portable/isal.
+#pragma GCC poison gf_mul
+
 namespace drumlin::coding {
 namespace {
 
@@ -72,13 +75,15 @@ Matrix row_from_known(Scheme scheme, std::span<const KnownCell> known, uint32_t 
       gf_invert_matrix(known_from_data.data(), data_from_known.data(), scheme.data);
   DRUMLIN_CHECK(singular == 0, "any rows of a Cauchy code are independent");
 
-  const auto wanted = rows_of(from_data, scheme, column, 1);
-  Matrix row(scheme.data, 0);
+  // The product of a row and a matrix is a combination of that matrix's rows.
+  std::vector<std::string_view> inputs;
   for (size_t d = 0; d < scheme.data; ++d) {
     const auto factors = rows_of(data_from_known, scheme, d, 1);
-    for (size_t k = 0; k < scheme.data; ++k)
-      row[k] ^= gf_mul(wanted[d], factors[k]);
+    inputs.emplace_back(reinterpret_cast<const char*>(factors.data()), factors.size());
   }
+  Matrix row(scheme.data);
+  const std::span<char> output(reinterpret_cast<char*>(row.data()), row.size());
+  combine(rows_of(from_data, scheme, column, 1), inputs, std::span(&output, 1));
   return row;
 }
 

@@ -1,0 +1,1 @@
+drumlin_test(NAME coding_test DEPS base coding)
