@@ -1,5 +1,7 @@
 #include "sim/cluster/cluster.h"
 
+#include "replica/chunks/census.h"
+
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -603,6 +605,17 @@ std::string Cluster::untidy(Nodes set) {
   return why;
 }
 
+// The sizes of the shard's whole copies in files.
+static std::map<uint64_t, uint64_t> copies_on(const Machine& machine, uint32_t shard) {
+  std::map<uint64_t, uint64_t> out;
+  const auto files = machine.disk().list(drives::directory_of(shard));
+  for (const DirEntry& file : files.ok() ? *files : std::vector<DirEntry>()) {
+    const auto id = drives::FileId::of_name(shard, file.name);
+    if (id && id->is_copy()) out.emplace(id->body, file.size_bytes);
+  }
+  return out;
+}
+
 std::string Cluster::untidy(Slot& slot) {
   node::Node::Parts& parts = slot.node->parts();
   if (!parts.kv->durable()) return {};
@@ -613,8 +626,8 @@ std::string Cluster::untidy(Slot& slot) {
   for (uint32_t shard = 0; shard < shards_; ++shard) {
     if (!parts.replicas->holds(shard)) continue;
     const replica::Applier& applier = parts.replicas->group(shard)->applier();
-    const auto census =
-        replica::Chunks::count(*view, parts.bodies, shard, applier.keys(), applier.applied());
+    const auto census = replica::Census::count(*view, parts.bodies, applier.keys(),
+                                               applier.applied(), copies_on(slot.machine, shard));
     if (!census.ok()) continue;  // damage from `rot`, which the next reader reports
     verdict_.evaluated("chunks");
     const auto say = [&](std::string_view what, std::optional<uint64_t> number = {}) {

@@ -219,10 +219,27 @@ class JobDisk final : public Calls<Blocking, BlockingDisk> {
   }
 };
 
+// The data directory. Its jobs run like any other.
+class SystemDrive final : public Drive {
+ public:
+  explicit SystemDrive(Process& process) : process_(process), disk_(process) {}
+  void run(std::function<void()> job) override { process_.offload(std::move(job)); }
+  Result<uint64_t> mount() override { return 0; }
+  BlockingDisk& disk() override { return disk_; }
+
+ private:
+  Process& process_;
+  JobDisk disk_;
+};
+
 class FiberDisk final : public Calls<Yielding, Disk> {
  public:
   explicit FiberDisk(Process& process) : Calls(process), blocking_(process) {}
   BlockingDisk& blocking() override { return blocking_; }
+  Result<std::shared_ptr<Drive>> drive(std::string_view path) override {
+    if (!path.empty()) return Disk::drive(path);
+    return std::shared_ptr<Drive>(std::make_shared<SystemDrive>(process_));
+  }
   std::string root() const override { return process_.host().name; }
 
  private:

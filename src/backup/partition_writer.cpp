@@ -77,8 +77,10 @@ Result<shard::LargeBody> PartitionWriter::write_part(const SavedVersion& saved,
     const auto number = static_cast<uint32_t>(body.crcs.size());
     body.size += size;
     body.crcs.push_back(crc32c(bytes.front()));
-    DRUMLIN_TRY(
-        node_.ask(WriteChunk{to_, body.number, number, label, std::move(bytes.front())}).status());
+    DRUMLIN_TRY(node_
+                    .ask(WriteChunk{to_, body.number, number, label, std::move(bytes.front()),
+                                    body.chunk_bytes})
+                    .status());
   }
   DRUMLIN_TRY(node_.ask(FinishDraft{to_, body}).status());
   return body;

@@ -161,6 +161,7 @@ struct WriteChunk {
   uint32_t number = 0;
   std::string label;  // see kv::Batch
   std::string bytes;
+  uint32_t chunk_bytes = 0;  // of the body; 0 from earlier releases
 };
 struct FinishDraft {
   using Answer = Nothing;

@@ -93,6 +93,7 @@ void fields(A& a, BeginDraft& v) {
 template <typename A>
 void fields(A& a, WriteChunk& v) {
   a(v.partition, v.body, v.number, v.label, v.bytes);
+  a.added(1, v.chunk_bytes);
 }
 template <typename A>
 void fields(A& a, FinishDraft& v) {

@@ -19,6 +19,9 @@ Code file_code(int error) {
     case EPERM:
     case EROFS:
       return Code::kPermissionDenied;
+    case EMFILE:
+    case ENFILE:
+      return Code::kExhausted;
     default:
       return Code::kIo;
   }

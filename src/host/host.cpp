@@ -42,7 +42,7 @@ class Host::Impl final : private FirstReactor, public ReactorRuntime {
     DRUMLIN_TRY(open());
     if (!options.data_dir.empty()) {
       DRUMLIN_ASSIGN(DataDir dir, open_data_dir(options.data_dir));
-      disk_.emplace(std::move(dir), files);
+      disk_.emplace(std::move(dir), first, files);
     }
     DRUMLIN_TRY(files.start());
     DRUMLIN_TRY(jobs.start());
@@ -68,6 +68,7 @@ class Host::Impl final : private FirstReactor, public ReactorRuntime {
     // Jobs refer to the stacks of the fibers that wait for them: first the ones, then the others.
     jobs.stop();
     files.stop();
+    if (disk_) disk_->stop_drives();
     for (const auto& thread : threads_)
       thread->pause();
     for (const auto& thread : threads_)

@@ -69,6 +69,10 @@ replica::Options replica_options(const Config& config) {
   out.wal_retain_bytes = config.wal_retain_bytes;
   out.wal_max_bytes = config.wal_max_bytes;
   out.reserve_bytes = config.reserve_bytes;
+  out.copies_in_files = config.kv_engine == "segment" && config.compression == "none";
+  out.coding_age = config.timers.coding_age;
+  out.fragment_check = config.timers.fragment_check;
+  out.coding_bytes_per_s = config.limits.coding_bytes_per_s;
   out.snapshot_bytes_per_s = config.limits.snapshot_bytes_per_s;
   out.catch_up_bytes_per_s = config.limits.catch_up_bytes_per_s;
   return out;
@@ -382,6 +386,7 @@ Status Node::Parts::open_disk(Cancellation& stop) {
   DRUMLIN_TRY(open_log(found, voters, logs, stop));
   DRUMLIN_TRY(enter_disk(runtime, observer, config, found, superblock));
   if (hooks.identified) DRUMLIN_TRY(hooks.identified(config));
+  DRUMLIN_TRY(open_drives());
   build_services(found);
 
   replicas =
@@ -416,6 +421,17 @@ Status Node::Parts::open_disk(Cancellation& stop) {
   return {};
 }
 
+Status Node::Parts::open_drives() {
+  if (!kv->durable()) return {};
+  drives::DriveSet::Options options{config.drives, config.id.value(), superblock->get().incarnation,
+                                    config.reserve_bytes, [this] { return has_last_copy(); }};
+  auto opened = drives::DriveSet::open(runtime, observer, std::move(options));
+  if (!opened.ok()) return opened.status().with_context("drives");
+  drives = std::move(*opened);
+  files = std::make_unique<drives::BodyFiles>(runtime, observer, *drives);
+  return {};
+}
+
 void Node::Parts::build_services(const InitialDisk& found) {
   identity = identity_of(config, superblock->get());
   identity.found = {wal->found().value(), hard_states->changes()};
@@ -425,6 +441,8 @@ void Node::Parts::build_services(const InitialDisk& found) {
                         *superblock, replica_options(config)});
   services->options.log_may_be_short = found.block.loose && !found.block.clean;
   services->options.reset_members = registry->enrollment().resets_members;
+  services->files = files.get();
+  services->protects_files = true;
   adopt_from_quarantine();
   peer_disks = std::make_unique<PeerDisks>(
       runtime, observer, config, *superblock,

@@ -9,6 +9,7 @@
 #include "api/admin/node.h"
 #include "audit/log.h"
 #include "bodies/kv/kv_body_store.h"
+#include "drives/body_files.h"
 #include "encryption/api/ring.h"
 #include "encryption/transit/client.h"
 #include "node/agreement.h"
@@ -68,6 +69,7 @@ struct Node::Parts {
   Status note_torn_end(const wal::Hole& hole, const replica::ReplicaSet::Voters& voters);
   Status note_lost_end(const replica::ReplicaSet::Voters& voters);
   Result<replica::RecoveredLogs> known_logs(const replica::ReplicaSet::Voters& voters);
+  Status open_drives();
   void build_services(const InitialDisk& found);
   void register_handlers();
   // Passes config.members to the parts that talk to other nodes. Does not yield.
@@ -102,6 +104,11 @@ struct Node::Parts {
   Result<std::string> answer(const api::GetCluster& request);
   Result<std::string> answer(const api::ChangeCluster& request);
   Result<std::string> answer(const api::CreateToken& request);
+  // capacity_answers.cpp
+  Result<std::string> answer(const api::GetDrives& request);
+  Result<std::string> answer(const api::ChangeDrive& request);
+  Result<std::string> answer(const api::GetCoding& request);
+  Result<std::string> answer(const api::ChangeCoding& request);
 
   Runtime& runtime;
   const Config given;
@@ -127,6 +134,8 @@ struct Node::Parts {
   bodies::KvBodyStore bodies;
   std::unique_ptr<wal::Wal> wal;
   std::unique_ptr<wal::SuperblockStore> superblock;
+  std::unique_ptr<drives::DriveSet> drives;  // both are null if the kv is in memory
+  std::unique_ptr<drives::BodyFiles> files;
 
   rpc::Identity identity;
   BufferPool frame_buffers;

@@ -145,6 +145,9 @@ SETTING("storage.kv", std::string, kv_engine, "segment",
     "body](DATA.md#a-file-for-each-object). `\"rocksdb\"`: everything in RocksDB. `\"memory\"`: "
     "everything in memory, rebuilt from the log at each start; the log is never truncated, and "
     "objects must be below 8 MiB. Fixed at the first start.")
+SETTING("storage.drives", std::vector<std::string>, drives, {},
+    "Absolute paths of the [data drives](CAPACITY.md#several-drives), which hold the large bodies. "
+    "Empty: the data directory holds them.")
 SETTING("storage.segment_bytes", uint64_t, segment_bytes, 128u << 20,
     "Size at which a segment file is full.",
     {1, kMaxLogFileBytes, "2 GiB"})
@@ -267,6 +270,9 @@ LIMIT("limits.snapshot_bytes_per_s", uint64_t, snapshot_bytes_per_s,
     "budget for [moves](SCALING.md#watch-the-moves). 0: no limit.")
 LIMIT("limits.scrub_bytes_per_s", uint64_t, scrub_bytes_per_s, replica::Options().scrub_bytes_per_s,
     "Rate at which the node reads its data to [find damage](DATA.md#damaged-data). 0: no limit.")
+LIMIT("limits.coding_bytes_per_s", uint64_t, coding_bytes_per_s, replica::Options().coding_bytes_per_s,
+    "Total rate at which a node [codes](CAPACITY.md#erasure-coding) bodies, rebuilds and moves "
+    "fragments, and moves files between its drives. 0: no limit.")
 LIMIT("limits.catch_up_bytes_per_s", uint64_t, catch_up_bytes_per_s,
     replica::Options().catch_up_bytes_per_s,
     "Rate at which old log entries are read for lagging followers, in addition to new writes. A "
@@ -358,6 +364,11 @@ TIMER("timers.draft_patience_ms", Duration, draft_patience, replica::Options().d
     "node has restarted.")
 TIMER("timers.leftovers_ms", Duration, leftovers, replica::Options().leftovers,
     "Time between searches for such uploads and chunks.")
+TIMER("timers.coding_age_ms", Duration, coding_age, replica::Options().coding_age,
+    "Age at which a large body is [coded](CAPACITY.md#erasure-coding), unless space is short.")
+TIMER("timers.fragment_check_ms", Duration, fragment_check, replica::Options().fragment_check,
+    "Time between comparisons of all fragments with their shards. Restarts, deletes and changes of "
+    "drives are acted on at once.")
 TIMER("timers.scrub_ms", Duration, scrub, replica::Options().scrub,
     "Time between scrubs, which read all of the node's data to find damage. 0: never.")
 

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 #include <algorithm>
+#include "placement/slots.h"
 
 namespace drumlin::placement {
 namespace {
@@ -127,6 +128,14 @@ Status drain(Registry& registry, NodeId node) {
                     "or keep fewer copies with `drumlin admin replicas {}`",
                     registry.copies(), registry.copies(), left, left < 3 ? 1 : 3));
   }
+  if (const coding::Scheme scheme = registry.coding.scheme;
+      scheme.data != 0 && left < nodes_needed(scheme)) {
+    return refusal(
+        fmt::format("erasure coding {} needs {} nodes, and {} would be left: join a node first, or "
+                    "choose another "
+                    "scheme with `drumlin admin coding`",
+                    scheme.name(), nodes_needed(scheme), left));
+  }
   begin_to_balance(registry);
   return {};
 }
@@ -204,6 +213,29 @@ Status move_replica(Registry& registry, uint64_t shard, NodeId from, NodeId to) 
   record.retarget(std::move(next));
   record.pinned = true;
   return {};
+}
+
+Status set_coding(Registry& registry, coding::Scheme scheme) {
+  constexpr std::array<coding::Scheme, 3> kOffered = {{{0, 0}, {4, 2}, {8, 3}}};
+  if (std::ranges::count(kOffered, scheme) == 0)
+    return {Code::kInvalidArgument, "the scheme must be 4+2, 8+3 or off"};
+  if (scheme == registry.coding.scheme) return {};
+  const size_t nodes = registry.active().size();
+  if (scheme.data != 0 && nodes < nodes_needed(scheme)) {
+    return refusal(
+        fmt::format("{} needs {} active nodes to survive the loss of one, and the cluster has {}: "
+                    "join more nodes first",
+                    scheme.name(), nodes_needed(scheme), nodes));
+  }
+  registry.coding.scheme = scheme;
+  ++registry.coding.changes;
+  return {};
+}
+
+void hurry_coding(Registry& registry) {
+  if (registry.coding.changes == 0) return;
+  ++registry.coding.hurried;
+  ++registry.coding.changes;
 }
 
 void set_balance(Registry& registry, bool on) {

@@ -34,6 +34,10 @@ Status resume(Registry& registry, NodeId node);
 Status remove(Registry& registry, NodeId node);
 Status set_factor(Registry& registry, uint64_t factor);
 Status move_replica(Registry& registry, uint64_t shard, NodeId from, NodeId to);
+// A scheme without data cells turns erasure coding off.
+Status set_coding(Registry& registry, coding::Scheme scheme);
+// Has the bodies that exist now converted without waiting for their age.
+void hurry_coding(Registry& registry);
 // Turning it on also releases the shards that move_replica() has pinned.
 void set_balance(Registry& registry, bool on);
 

@@ -8,6 +8,8 @@ namespace drumlin::placement {
 namespace {
 
 constexpr uint8_t kRegistryFormat = 1;
+// With a CodingChoice at its end. Earlier releases, which could not read coded bodies, refuse it.
+constexpr uint8_t kRegistryFormatWithCoding = 2;
 constexpr uint8_t kMoving = 1;
 constexpr uint8_t kPinned = 2;
 
@@ -78,7 +80,9 @@ bool is_consistent(const Registry& registry) {
            std::ranges::all_of(shard.holders,
                                [&](NodeId id) { return registry.nodes.contains(id); });
   };
-  return registry.factor > 0 && registry.balance <= Registry::Balance::kOff &&
+  const coding::Scheme scheme = registry.coding.scheme;
+  const bool valid_scheme = scheme == coding::Scheme() || (scheme.sound() && scheme.parity > 0);
+  return valid_scheme && registry.factor > 0 && registry.balance <= Registry::Balance::kOff &&
          !registry.shards.empty() && std::ranges::all_of(registry.nodes, valid_node) &&
          std::ranges::all_of(registry.shards, valid_shard);
 }
@@ -143,7 +147,7 @@ ShardTable Registry::voters() const {
 std::string Registry::encode() const {
   std::string bytes;
   Writer out(bytes);
-  out.u8(kRegistryFormat);
+  out.u8(coding.changes == 0 ? kRegistryFormat : kRegistryFormatWithCoding);
   out.u64(version);
   out.raw(as_view(cluster_id));
   out.u32(static_cast<uint32_t>(last_id.value()));
@@ -166,12 +170,18 @@ std::string Registry::encode() const {
     out.i64(unix_nanos(token.expires));
     out.u32(static_cast<uint32_t>(token.used_by.value()));
   }
+  if (coding.changes == 0) return bytes;
+  out.u64(coding.changes);
+  out.u8(coding.scheme.data);
+  out.u8(coding.scheme.parity);
+  out.u64(coding.hurried);
   return bytes;
 }
 
 Result<Registry> Registry::decode(std::string_view bytes) {
   Reader in(bytes);
-  if (const uint8_t format = in.u8(); in.ok() && format != kRegistryFormat)
+  const uint8_t format = in.u8();
+  if (in.ok() && format != kRegistryFormat && format != kRegistryFormatWithCoding)
     return Status(Code::kUnsupported, "the registry has format " + std::to_string(format));
   Registry out;
   out.version = in.u64();
@@ -189,6 +199,10 @@ Result<Registry> Registry::decode(std::string_view bytes) {
   for (uint32_t left = in.u32(); left > 0 && in.ok(); --left) {
     const uint64_t id = in.u64();
     out.tokens[id] = {WallTime(Duration(in.i64())), NodeId(in.u32())};
+  }
+  if (format == kRegistryFormatWithCoding) {
+    out.coding = {in.u64(), {in.u8(), in.u8()}, in.u64()};
+    if (out.coding.changes == 0) return Status(Code::kCorrupt, "malformed registry");
   }
   if (!in.done() || !is_consistent(out)) return Status(Code::kCorrupt, "malformed registry");
   return out;

@@ -15,6 +15,7 @@
 #include "base/status.h"
 #include "base/strong_id.h"
 #include "base/time.h"
+#include "coding/scheme.h"
 #include "placement/planner.h"
 
 namespace drumlin::placement {
@@ -76,6 +77,14 @@ struct Backlog {
   bool operator==(const Backlog&) const = default;
 };
 
+// The operator's choice for large bodies.
+struct CodingChoice {
+  uint64_t changes = 0;   // of these fields; 0: the cluster has never used erasure coding
+  coding::Scheme scheme;  // without data cells: off
+  uint64_t hurried = 0;   // how often a conversion without waiting was asked for
+  bool operator==(const CodingChoice&) const = default;
+};
+
 struct Registry {
   static constexpr size_t kMaxNodes = 128;
   enum class Balance : uint8_t { kUntilFirstChange, kOn, kOff };
@@ -89,6 +98,7 @@ struct Registry {
   std::vector<ShardRecord> shards;
   std::map<uint64_t, Token> tokens;  // by their public half
   Backlog backlog;                   // for operators
+  CodingChoice coding;
   bool operator==(const Registry&) const = default;
 
   // The registry of a new cluster, at version 0.

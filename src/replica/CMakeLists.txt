@@ -2,5 +2,5 @@ drumlin_schema(replica_schema replica messages.capnp)
 drumlin_room(
   NAME replica
   GENERATED ${replica_schema}
-  DEPS base runtime observe raft wal bodies/api bodies/keys kv/api shard rpc
+  DEPS base runtime observe raft wal bodies/api bodies/keys kv/api coding drives shard rpc
   LIBS CapnProto::capnp CapnProto::kj)

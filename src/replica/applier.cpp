@@ -166,6 +166,7 @@ Status Applier::apply_on(const kv::View& view, kv::Access access, const raft::En
   DRUMLIN_TRY(services_.kv.write(batch, access));
   reply = std::move(applied.reply);
   gone_ = std::move(applied.gone);
+  coded_ = std::move(applied.coded);
   objects_written_ = written;
   objects_deleted_ = deleted;
   // Reported before the reply: after a crash the kv may hold this entry although no client got one.

@@ -55,6 +55,8 @@ class Applier {
 
   // Large bodies that lost their last owner by the last applied entry.
   const std::vector<uint64_t>& gone() const { return gone_; }
+  // Those whose copies it replaced by fragments.
+  const std::vector<uint64_t>& coded() const { return coded_; }
   // Objects that the last applied entry wrote, and deleted.
   size_t objects_written() const { return objects_written_; }
   size_t objects_deleted() const { return objects_deleted_; }
@@ -149,6 +151,7 @@ class Applier {
   bool found_rows_ = false;
   std::unique_ptr<shard::Shard> shard_;
   std::vector<uint64_t> gone_;
+  std::vector<uint64_t> coded_;
   size_t objects_written_ = 0;
   size_t objects_deleted_ = 0;
   bool unlocked_ = false;

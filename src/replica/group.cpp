@@ -491,6 +491,7 @@ void Group::tell_bodies(const raft::Entry& entry) {
   for (const shard::LargeBody& body : shard::chunks_in(entry.command()))
     bodies->used(shard, body, entry.index <= recovered_);
   if (!applier_->gone().empty()) bodies->gone(shard, applier_->gone());
+  if (!applier_->coded().empty()) bodies->coded(shard, applier_->coded());
 }
 
 // Only the leader counts changes, so that each counts once in the cluster.

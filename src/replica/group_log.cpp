@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "replica/disk/recovery.h"
+#include "shard/command.h"
 
 namespace drumlin::replica {
 
@@ -13,13 +14,15 @@ void GroupLog::append(raft::Output::Append batch) {
   std::vector<wal::Record> records;
   records.reserve(batch.entries.size());
   const raft::Entry last = batch.entries.back();
+  bool must_sync = false;
   for (raft::Entry& entry : batch.entries) {
+    must_sync = must_sync || shard::needs_sync(entry.command());
     records.push_back(wal::Record{id_, static_cast<uint8_t>(entry.kind), entry.term, entry.index,
                                   std::move(entry.data)});
   }
   const bool own = core_.role() == raft::Role::kLeader;
-  const Lsn lsn = services_.wal.append(std::move(records),
-                                       own ? wal::Wal::Source::kOwn : wal::Wal::Source::kPeer);
+  const Lsn lsn = services_.wal.append(
+      std::move(records), own ? wal::Wal::Source::kOwn : wal::Wal::Source::kPeer, must_sync);
   loop_.await_append(id_, lsn, batch.id, last.index, last.term);
 }
 

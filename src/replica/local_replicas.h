@@ -45,9 +45,12 @@ class LocalReplicas {
   virtual Status finish_body(uint32_t shard, const shard::LargeBody& body, Instant deadline) = 0;
 
   // As Chunks::store() and Chunks::read() (chunks/chunks.h). They yield.
-  virtual Status store_chunk(const ChunkId& id, uint32_t crc, const Blob& bytes,
-                             std::string_view label) = 0;
+  virtual Status store_chunk(const StoreChunk& chunk) = 0;
   virtual Result<Blob> read_chunk(const ReadChunk& wanted) = 0;
+  // A request of replica/coding/messages.h to this node. Yields.
+  virtual Result<Blob> answer_coding(uint8_t /*kind*/, const Blob& /*request*/) {
+    return Status(Code::kUnsupported, "this node has no fragments");
+  }
   // As store::ReadCached. Any reactor may call it, with its own runtime.
   virtual Result<Blob> read_cached(Runtime& runtime, const bodies::BodyKey& body, uint64_t first,
                                    uint64_t count) = 0;

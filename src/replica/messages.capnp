@@ -104,6 +104,7 @@ struct StoreChunk {
   crc @3 :UInt32;              # crc32c of the bytes
   bytes @4 :Data;
   label @5 :Data;              # for operators: <bucket>/<key>
+  chunkBytes @6 :UInt32;       # of each chunk of the body but the last
 }
 
 # The answer is the bytes themselves.

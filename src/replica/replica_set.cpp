@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "replica/coding/coder.h"
 #include "replica/disk/open_groups.h"
 #include "replica/leadership_log.h"
 
@@ -73,6 +74,46 @@ void ReplicaSet::start() {
   services_.runtime.spawn("repair", [this] { repair_.run(stopping_); });
   services_.runtime.spawn("scrub", [this] { scrub_.run(stopping_); });
   services_.runtime.spawn("space", [this] { space_.run(stopping_); });
+  if (services_.files != nullptr) start_files();
+}
+
+void ReplicaSet::start_files() {
+  drives::BodyFiles& files = *services_.files;
+  coder_ = std::make_unique<Coder>(services_, groups_, outbox_, space_, chunks_, stopping_);
+  relocation_ = std::make_unique<drives::Relocation>(
+      services_.runtime, files, static_cast<uint32_t>(voters_.size()), [this](uint64_t bytes) {
+        return services_.coding_rate.pass(services_.runtime, bytes,
+                                          services_.options.coding_bytes_per_s, &stopping_);
+      });
+  files.set_events({[this] {
+                      upkeep_.drives_changed();
+                      eviction_.look_for_strays();
+                      coder_->drives_changed();
+                    },
+                    [this](const drives::FileId& id) {
+                      id.is_copy() ? repair_.copy_damaged(id.shard, id.body)
+                                   : coder_->fragment_damaged(id.shard);
+                    }});
+  eviction_.look_for_strays();
+  coder_->start();
+  services_.runtime.spawn("drives", [this] { services_.files->drives().run(stopping_); });
+  services_.runtime.spawn("relocation", [this] { relocation_->run(stopping_); });
+}
+
+Result<Blob> ReplicaSet::answer_coding(uint8_t kind, const Blob& request) {
+  if (coder_ == nullptr || !admitted())
+    return Status(Code::kUnavailable, "this node does not take part yet");
+  return coder_->answer(kind, request);
+}
+
+Result<Rope> ReplicaSet::on_request(NodeId from, uint8_t kind, Buffer payload) {
+  if (kind < kStoreCell || kind > kLayout) return inbox_.on_request(from, kind, std::move(payload));
+  DRUMLIN_ASSIGN(const Blob answer, answer_coding(kind, std::move(payload).into_blob()));
+  return Rope({}, answer);
+}
+
+CodingReport ReplicaSet::coding_report() const {
+  return coder_ == nullptr ? CodingReport() : coder_->report();
 }
 
 void ReplicaSet::admit() {
@@ -179,7 +220,11 @@ Result<Blob> ReplicaSet::read_cached(Runtime& runtime, const bodies::BodyKey& bo
   }
   const bool chunk = body.generation == bodies::BodyKey::kChunks;
   if (chunk) chunks_.note_reader(body.shard, body.index, runtime.clock().now());
-  auto bytes = services_.bodies.read(body, first, count, services_.kv);
+  Result<Blob> bytes = Status(Code::kWouldBlock);
+  if (chunk && services_.files != nullptr)
+    bytes =
+        services_.files->read_cached(file_of_copy(body.shard, body.index), body.n, first, count);
+  if (!bytes.ok()) bytes = services_.bodies.read(body, first, count, services_.kv);
   if (!bytes.ok() || bytes->size() != count) {
     if (bytes.is(Code::kNotFound) && !chunk) runtime.probe("replica.cached_body_gone");
     return Status(Code::kWouldBlock);

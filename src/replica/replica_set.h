@@ -16,6 +16,7 @@
 //   snapshots.h                 a replica that is too far behind for the log
 //   chunks.h, chunk_upkeep.h    chunks of large objects: stored here, and removed in the end
 //   repair.h, scrub.h           missing or damaged bytes: found, and fetched from other replicas
+//   coding/coder.h              large bodies as fragments on any nodes, instead of whole copies
 //   auditor.h                   a replica whose state differs from that of the others
 //   migrator.h                  data of before a feature level, brought into its form
 //   verifier.h                  an operator asks whether all data is there
@@ -27,14 +28,17 @@
 #pragma once
 
 #include <map>
+#include <memory>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "drives/relocation.h"
 #include "replica/chunks/chunk_upkeep.h"
 #include "replica/chunks/chunks.h"
 #include "replica/chunks/gate.h"
 #include "replica/cluster_time.h"
+#include "replica/coding/report.h"
 #include "replica/disk/compaction.h"
 #include "replica/disk/disk_health.h"
 #include "replica/disk/recovery.h"
@@ -73,6 +77,8 @@ struct ShardStatus {
   std::string migration;  // the unfinished migration (migrator.h)
   bool down = false;      // as Group::is_down()
 };
+
+class Coder;
 
 class ReplicaSet : public LocalReplicas, public rpc::Handler, private Loop {
  public:
@@ -119,10 +125,8 @@ class ReplicaSet : public LocalReplicas, public rpc::Handler, private Loop {
   Status finish_body(uint32_t shard, const shard::LargeBody& body, Instant deadline) override {
     return requests_.finish_body(shard, body, deadline);
   }
-  Status store_chunk(const ChunkId& id, uint32_t crc, const Blob& bytes,
-                     std::string_view label) override {
-    return chunks_.store(id, crc, bytes, label);
-  }
+  Status store_chunk(const StoreChunk& chunk) override { return chunks_.store(chunk); }
+  Result<Blob> answer_coding(uint8_t kind, const Blob& request) override;
   Result<Blob> read_chunk(const ReadChunk& wanted) override {
     return chunks_.read(wanted.id, wanted.first, wanted.count);
   }
@@ -133,9 +137,7 @@ class ReplicaSet : public LocalReplicas, public rpc::Handler, private Loop {
 
   // rpc::Handler, as Inbox's.
   void on_message(NodeId from, uint8_t kind, Buffer payload) override;
-  Result<Rope> on_request(NodeId from, uint8_t kind, Buffer payload) override {
-    return inbox_.on_request(from, kind, std::move(payload));
-  }
+  Result<Rope> on_request(NodeId from, uint8_t kind, Buffer payload) override;
 
   // Of the shards that this node holds.
   std::vector<ShardStatus> status() const;
@@ -154,6 +156,10 @@ class ReplicaSet : public LocalReplicas, public rpc::Handler, private Loop {
   // The chunks of large bodies on this node.
   Chunks& chunk_store() { return chunks_; }
   ChunkUpkeep& chunk_upkeep() { return upkeep_; }
+  // Of the shards that this node leads.
+  CodingReport coding_report() const;
+  // Whether no body file has to move to another drive.
+  bool files_in_place() const { return relocation_ == nullptr || relocation_->done(); }
   Repair& repair() { return repair_; }
   Scrub& scrub() { return scrub_; }
   Verifier& verifier() { return verifier_; }
@@ -182,6 +188,7 @@ class ReplicaSet : public LocalReplicas, public rpc::Handler, private Loop {
   Cancellation* stopping() override { return &stopping_; }
   Semaphore& snapshot_turns(NodeId peer) override;
 
+  void start_files();
   void wal_durable(Lsn lsn);
   void tick();
   void sweep();
@@ -208,6 +215,9 @@ class ReplicaSet : public LocalReplicas, public rpc::Handler, private Loop {
   std::map<NodeId, Semaphore> snapshot_turns_;
   Requests requests_;
   Inbox inbox_;
+  // Both are null without Services::files.
+  std::unique_ptr<Coder> coder_;
+  std::unique_ptr<drives::Relocation> relocation_;
   observe::Counter& cached_bytes_;
 };
 

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "bodies/api/body_store.h"
+#include "coding/scheme.h"
 #include "kv/api/kv.h"
 #include "observe/observer.h"
 #include "raft/raft.h"
@@ -20,6 +21,10 @@
 #include "wal/hardstate.h"
 #include "wal/superblock.h"
 #include "wal/wal.h"
+
+namespace drumlin::drives {
+class BodyFiles;
+}  // namespace drumlin::drives
 
 namespace drumlin::replica {
 
@@ -34,6 +39,20 @@ struct ShardPlacement {
   std::optional<raft::Membership> target;
   NodeId preferred_leader;  // 0: none
   size_t copies = 0;        // the operator's number: a shard that has as many voters keeps them
+  raft::Nodes voters = {};
+};
+
+// What the operator has chosen for large bodies (coding/coder.h).
+struct CodingPolicy {
+  uint64_t changes = 0;   // 0: this cluster has never used erasure coding
+  coding::Scheme scheme;  // without data cells: whole copies stay
+  uint64_t hurried = 0;   // grows when bodies are to be converted without waiting for their age
+  raft::Nodes nodes;      // all of the cluster
+  // The node for each slot of a stripe set of the shard, whose slots have `current` now. Empty: the
+  // cluster has too few nodes.
+  std::function<std::vector<NodeId>(uint32_t shard, coding::Scheme scheme,
+                                    const std::vector<NodeId>& current)>
+      plan;
 };
 
 struct Options {
@@ -73,6 +92,11 @@ struct Options {
   shard::FeedLimits feeds = {};  // what is kept of the changes of followed buckets
   Duration scrub = 24h * 7;      // interval of scrubs; 0: none
   uint64_t scrub_bytes_per_s = 32u << 20;
+  bool copies_in_files = false;  // else the kv gets the whole copies of large bodies
+  Duration coding_age = 10min;   // of a body before it is coded
+  Duration fragment_check = 6h;  // interval at which all fragments are compared with the shards
+  // For coding, and for rebuilding and moving fragments and files; 0: no limit.
+  uint64_t coding_bytes_per_s = 256u << 20;
   uint32_t known_level = shard::kNewestLevel;  // the highest feature level that this node supports
 };
 
@@ -100,6 +124,12 @@ struct Services {
   std::vector<ShardPlacement> placements{};
   // Reads a whole body from stores that were set aside as damaged; may be empty. Blocks. kNotFound.
   std::function<Result<Blob>(const bodies::BodyKey&)> former_body{};
+  drives::BodyFiles* files = nullptr;  // null if the kv is in memory, and in tests
+  // While this is set, the state may lack rows (node/recovery/completeness.h). So no file is deleted
+  // only because no row refers to it.
+  bool protects_files = false;
+  CodingPolicy coding{};
+  RateLimiter coding_rate{};
 
   const ShardPlacement& placement_of(GroupId group) const;
 };

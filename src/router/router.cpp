@@ -39,7 +39,7 @@ Router::Parts::Parts(store::Store& store, Runtime& node_runtime, observe::Observ
       levels(local, origin.node, peers),
       shards(runtime, observer, origin, table.replicas, local, peers),
       transactions(runtime, observer, origin, shards, local, levels),
-      chunks(runtime, origin.node, table.replicas, local, peers),
+      chunks(runtime, observer.metrics, origin.node, table.replicas, local, peers),
       buckets(runtime, observer, shards, settings),
       users(runtime, observer, shards),
       quotas(runtime, observer, shards, buckets, users, peers),

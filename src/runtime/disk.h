@@ -14,7 +14,7 @@
 // nothing was synced. Some of the bytes may be there, and the same may be written again.
 //
 // Paths are relative to the node's data directory, with '/' between parts; "" is that directory.
-// Errors: kNotFound, kAlreadyExists, kNoSpace, kPermissionDenied, kIo.
+// Errors: kNotFound, kAlreadyExists, kNoSpace, kPermissionDenied, kExhausted (open files), kIo.
 #pragma once
 
 #include <cstdint>
@@ -124,8 +124,32 @@ class File : public FileCalls {
     return then_sync ? write_and_sync(offset, bytes) : write_at(offset, bytes);
   }
 };
+
+// A directory with threads of its own, so that a device that stalls delays only its own jobs.
+class Drive {
+ public:
+  virtual ~Drive() = default;
+  // As Runtime::offload(), on the drive's threads. Only for the first reactor. The drive must not be
+  // destroyed meanwhile.
+  virtual void run(std::function<void()> job) = 0;
+
+  // The other two are for these jobs.
+
+  // Opens the directory, which is never created, and locks it. Returns a number that is the same for
+  // directories of one file system. At most one call may succeed. kNotFound; kFailedPrecondition:
+  // the directory is in use.
+  virtual Result<uint64_t> mount() = 0;
+  // Paths are relative to the directory. REQUIRES: mount() has succeeded.
+  virtual BlockingDisk& disk() = 0;
+};
+
 class Disk : public DiskCalls<File> {
  public:
+  // The directory with this absolute path; "" is the data directory. Touches no device, and does not
+  // yield. kExhausted: out of threads.
+  virtual Result<std::shared_ptr<Drive>> drive(std::string_view /*path*/) {
+    return Status(Code::kUnsupported, "this machine has no drives");
+  }
   virtual BlockingDisk& blocking() = 0;
   // Where the data directory is, for people: messages and admin answers.
   virtual std::string root() const = 0;

@@ -118,9 +118,44 @@ std::optional<Blob> BodyFinder::inline_body(const Owner& owner, const ShardLog& 
   return missed(key);
 }
 
+BodyFinder::Files BodyFinder::files_of(std::span<const DataDirectory> directories, uint32_t shard,
+                                       uint64_t body) {
+  Files out;
+  for (const DataDirectory& directory : directories) {
+    std::vector<BlockingDisk*> disks = directory.drives;
+    disks.push_back(directory.disk);
+    for (BlockingDisk* const disk : disks) {
+      auto file = drives::FileReader::open(*disk, {shard, body, 0, 0, 0});
+      if (file.ok()) out.push_back(std::move(*file));
+    }
+  }
+  return out;
+}
+
+Result<Blob> BodyFinder::read_chunk(const drives::FileReader& file, const shard::LargeBody& body,
+                                    uint32_t number) const {
+  const uint64_t offset = uint64_t{number} * body.chunk_bytes;
+  const auto size = static_cast<uint32_t>(std::min<uint64_t>(body.chunk_bytes, body.size - offset));
+  return file.read_expected(offset, size, body.crcs[number], buffers_);
+}
+
+bool BodyFinder::has_own_file(uint32_t shard, const shard::LargeBody& body) const {
+  const auto is_intact = [&](const auto& file) {
+    for (uint32_t number = 0; number < body.crcs.size(); ++number) {
+      if (!read_chunk(*file, body, number).ok()) return false;
+    }
+    return true;
+  };
+  return std::ranges::any_of(files_of(std::span(directories_).first(1), shard, body.number),
+                             is_intact);
+}
+
 std::optional<Blob> BodyFinder::chunk(uint32_t shard, const shard::LargeBody& body,
                                       uint32_t number) {
   const bodies::BodyKey key{shard, bodies::BodyKey::kChunks, body.number, number};
+  for (const auto& file : files_of(directories_, shard, body.number)) {
+    if (auto bytes = read_chunk(*file, body, number); bytes.ok()) return std::move(*bytes);
+  }
   if (auto bytes = assemble(key); bytes && bytes->crc32c() == body.crcs[number]) return bytes;
   const uint64_t offset = uint64_t{number} * body.chunk_bytes;
   const uint64_t length = std::min<uint64_t>(body.chunk_bytes, body.size - offset);
@@ -136,6 +171,12 @@ std::optional<Blob> BodyFinder::chunk(uint32_t shard, const shard::LargeBody& bo
 
 std::optional<shard::LargeBody> BodyFinder::describe(uint32_t shard, uint64_t number, uint64_t size,
                                                      bool sealed) {
+  for (const auto& file : files_of(directories_, shard, number)) {
+    if (!file->trailer()) continue;
+    const drives::Content& content = file->trailer()->content;
+    shard::LargeBody described{number, content.size, content.chunk_bytes, content.crcs};
+    if (described.clear_size(sealed) == size) return described;
+  }
   shard::LargeBody body{number, 0, 0, {}};
   while (body.clear_size(sealed) < size) {
     const bodies::BodyKey key{shard, bodies::BodyKey::kChunks, number,

@@ -10,11 +10,13 @@
 #include <memory>
 #include <optional>
 #include <set>
+#include <span>
 #include <string>
 #include <tuple>
 #include <vector>
 
 #include "bodies/log/compress.h"
+#include "drives/file_reader.h"
 #include "salvage/logs.h"
 #include "salvage/old_stores.h"
 #include "salvage/owners.h"
@@ -27,6 +29,7 @@ struct DataDirectory {
   NodeId node;
   BlockingDisk* disk = nullptr;
   std::shared_ptr<const OldStores> stores;
+  std::vector<BlockingDisk*> drives = {};  // its data drives, as far as they are at hand
 };
 
 class BodyFinder {
@@ -36,6 +39,8 @@ class BodyFinder {
 
   std::optional<Blob> inline_body(const Owner& owner, const ShardLog& log);
   std::optional<Blob> chunk(uint32_t shard, const shard::LargeBody& body, uint32_t number);
+  // Whether the first directory has a body file with all chunks intact.
+  bool has_own_file(uint32_t shard, const shard::LargeBody& body) const;
   // As DescribeBody of reconcile.h.
   std::optional<shard::LargeBody> describe(uint32_t shard, uint64_t number, uint64_t size,
                                            bool sealed);
@@ -59,6 +64,10 @@ class BodyFinder {
     std::vector<FileName> files;                                  // files that hold only this body
   };
 
+  using Files = std::vector<std::shared_ptr<const drives::FileReader>>;
+  static Files files_of(std::span<const DataDirectory> directories, uint32_t shard, uint64_t body);
+  Result<Blob> read_chunk(const drives::FileReader& file, const shard::LargeBody& body,
+                          uint32_t number) const;
   std::optional<Blob> assemble(const bodies::BodyKey& body);
   const Places& places_of(const bodies::BodyKey& body) const;
   std::optional<Blob> missed(const bodies::BodyKey& body);
@@ -68,6 +77,7 @@ class BodyFinder {
   const std::vector<DataDirectory>& directories_;
   std::map<BodyName, Places> wanted_;
   const Places nowhere_{};
+  const BufferPool buffers_;
   size_t misses_ = 0;
 };
 

@@ -7,6 +7,7 @@
 #include <tuple>
 
 #include "salvage/owners.h"
+#include "shard/coding/codec.h"
 #include "shard/consumers/codec.h"
 #include "shard/feed/rows.h"
 #include "shard/indexes/rows.h"
@@ -31,6 +32,7 @@ class Reconciler {
     DRUMLIN_TRY(reconcile_bodies());
     DRUMLIN_TRY(reconcile_versions());
     DRUMLIN_TRY(reconcile_bodies());
+    DRUMLIN_TRY(reconcile_stripes());
     DRUMLIN_TRY(rebuild_source_ids());
     DRUMLIN_TRY(reconcile_era());
     DRUMLIN_TRY(rows_.remove_outdated_replies());
@@ -105,6 +107,27 @@ class Reconciler {
         if (!used.contains(key)) rows_.remove(key);
       });
     }
+    return {};
+  }
+
+  // The sets get the counts of the bodies that are left. A body without a set cannot be read, and is
+  // reported with those whose bytes are missing.
+  Status reconcile_stripes() {
+    DRUMLIN_TRY(rows_.each<shard::RetiredBody>(
+        keys_.all_retired(),
+        [&](const std::string& key, Reader, const shard::RetiredBody& row) -> Status {
+          DRUMLIN_ASSIGN(const auto live,
+                         rows_.get<shard::LargeBody>(keys_.large_body(row.body.number)));
+          DRUMLIN_ASSIGN(const shard::Stripes stripes, shard::read_stripes(rows_.view(), keys_));
+          const bool outdated = live && live->coding.attempt == row.body.coding.attempt;
+          if (outdated || stripes.find(row.body.coding.set) == nullptr) rows_.remove(key);
+          return {};
+        }));
+    DRUMLIN_ASSIGN(shard::Stripes counted, shard::count_stripes(rows_.view(), keys_));
+    counted.attempt = counted.attempt_set = 0;
+    std::erase_if(counted.sets,
+                  [](const shard::StripeSet& set) { return set.bodies + set.retired == 0; });
+    counted.sets.empty() ? rows_.remove(keys_.stripes()) : rows_.put(keys_.stripes(), counted);
     return {};
   }
 

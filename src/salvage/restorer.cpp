@@ -7,6 +7,7 @@
 
 #include "salvage/replay.h"
 #include "shard/check_rows.h"
+#include "shard/coding/rows.h"
 #include "shard/command.h"
 #include "shard/large/codec.h"
 #include "shard/large/parts.h"
@@ -154,6 +155,12 @@ Result<bool> Restorer::restore_body(const ShardRows& rows, const ShardLog& log,
   for (const shard::ObjectPart& part : parts) {
     DRUMLIN_ASSIGN(const auto body, rows.get<shard::LargeBody>(rows.keys.large_body(part.body)));
     if (!body) continue;  // an empty part
+    // Its bytes are with the holders of its fragments: only the row that names these can be lost.
+    if (body->coded()) {
+      whole = whole && shard::layout_of(rows.view(), rows.keys, part.body).ok();
+      continue;
+    }
+    if (finder_.has_own_file(shard, *body)) continue;
     DRUMLIN_ASSIGN(const bool found, restore_chunks(shard, *body, owner.name));
     whole = whole && found;
   }

@@ -1,1 +1,1 @@
-drumlin_room(NAME shard DEPS base bodies/keys kv/api txn)
+drumlin_room(NAME shard DEPS base coding bodies/keys kv/api txn)

@@ -37,6 +37,12 @@ Result<Reply> apply(Context& c, const BeginUpload& begin);
 Result<Reply> apply(Context& c, const PutPart& put);
 Result<Reply> apply(Context& c, const AbortUpload& abort);
 
+Result<Reply> apply(Context& c, const BeginCoding& begin);
+Result<Reply> apply(Context& c, const FinishCoding& finish);
+Result<Reply> apply(Context& c, const MoveSlot& move);
+Result<Reply> apply(Context& c, const SwitchSlot& next);
+Result<Reply> apply(Context& c, const ForgetFragments& forget);
+
 Result<Reply> apply(Context& c, const CreateBucket& create);
 Result<Reply> apply(Context& c, const ActivateBucket& activate);
 Result<Reply> apply(Context& c, const BeginDelete& begin);

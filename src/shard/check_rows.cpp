@@ -6,6 +6,7 @@
 
 #include "base/codec.h"
 #include "shard/buckets/usage.h"
+#include "shard/coding/rows.h"
 #include "shard/indexes/rows.h"
 #include "shard/large/codec.h"
 #include "shard/objects/versions.h"
@@ -141,6 +142,11 @@ Result<std::string> check_rows(const kv::View& view, const Keys& keys) {
   }
   if (wrong.empty()) {
     DRUMLIN_ASSIGN(wrong, check_indexes(view, keys));
+  }
+  if (wrong.empty()) {
+    DRUMLIN_ASSIGN(const Stripes counted, count_stripes(view, keys));
+    DRUMLIN_ASSIGN(const Stripes stored, read_stripes(view, keys));
+    if (counted != stored) wrong = "a stripe set has wrong counts";
   }
   return wrong.empty() ? check_usage(view, keys) : wrong;
 }

@@ -7,6 +7,7 @@
 
 #include "shard/backups/codec.h"
 #include "shard/codec.h"
+#include "shard/coding/codec.h"
 #include "shard/consumers/codec.h"
 #include "shard/features.h"
 #include "shard/feed/codec.h"
@@ -318,7 +319,8 @@ std::string_view kind_name(std::string_view encoded) {
       "DeletePolicy", "CreateGroup", "DeleteGroup", "AttachPolicy", "JoinGroup", "TrimFeed",
       "ExpireObjects", "LeaseFeed", "AckFeed", "BuildIndex", "DropIndex", "ReleaseHeld",
       "RestoreUsers", "PutRegistry", "CreateTenant", "DeleteTenant", "SetQuota", "PutEntity",
-      "DeleteProvider", "ExtendLease", "ResendEvent"};
+      "DeleteProvider", "ExtendLease", "ResendEvent", "BeginCoding", "FinishCoding", "MoveSlot",
+      "SwitchSlot", "ForgetFragments"};
   // clang-format on
   static_assert(!kNames.back().empty(), "a command has no name");
   DRUMLIN_CHECK_GE(encoded.size(), kFixedBytes);
@@ -362,6 +364,12 @@ std::optional<Audit> audit_in(std::string_view encoded) {
 
 bool is_finish(std::string_view encoded) {
   return encoded.size() > kKindAt && static_cast<uint8_t>(encoded[kKindAt]) == kKindOf<Finish>;
+}
+
+bool needs_sync(std::string_view encoded) {
+  if (encoded.size() <= kKindAt) return false;
+  const auto kind = static_cast<uint8_t>(encoded[kKindAt]);
+  return kind >= kKindOf<BeginCoding> && kind <= kKindOf<ForgetFragments>;
 }
 
 std::vector<LargeBody> chunks_in(std::string_view encoded) {

@@ -20,6 +20,7 @@
 #include "base/one_of.h"
 #include "base/status.h"
 #include "shard/backups/types.h"
+#include "shard/coding/types.h"
 #include "shard/consumers/types.h"
 #include "shard/features.h"
 #include "shard/feed/types.h"
@@ -319,7 +320,8 @@ using Payload =
           SetAcl, PutPolicy, DeletePolicy, CreateGroup, DeleteGroup, AttachPolicy, JoinGroup,
           TrimFeed, ExpireObjects, LeaseFeed, AckFeed, BuildIndex, DropIndex, ReleaseHeld,
           RestoreUsers, PutRegistry, CreateTenant, DeleteTenant, SetQuota, PutEntity,
-          DeleteProvider, ExtendLease, ResendEvent>;
+          DeleteProvider, ExtendLease, ResendEvent, BeginCoding, FinishCoding, MoveSlot, SwitchSlot,
+          ForgetFragments>;
 
 struct Command {
   WallTime log_time{};
@@ -367,6 +369,8 @@ uint32_t level_of(std::string_view encoded);
 std::optional<Audit> audit_in(std::string_view encoded);
 // Whether the command is a Finish. Made by encode(), of any release.
 bool is_finish(std::string_view encoded);
+// Whether the command must be synced under every policy of the log. The same requirement.
+bool needs_sync(std::string_view encoded);
 // The large bodies whose chunks a replica must have before the command is in its log.
 // Made by encode(), of any release.
 std::vector<LargeBody> chunks_in(std::string_view encoded);

@@ -36,7 +36,8 @@ struct BodyEffect {
 struct Applied {
   std::string reply;  // encode(Reply)
   std::vector<BodyEffect> bodies;
-  std::vector<uint64_t> gone;  // numbers of large bodies that no object or part has any more
+  std::vector<uint64_t> gone;   // numbers of large bodies that no object or part has any more
+  std::vector<uint64_t> coded;  // those whose whole copies were replaced by fragments
   std::vector<Change> changes;
   bool has_events = false;  // of feeds (shard/feed/apply.h)
   // The earliest expiry that the entry has set, and the earliest of the whole shard if the entry

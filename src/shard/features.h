@@ -19,7 +19,7 @@
 namespace drumlin::shard {
 
 // What each level adds, as shown to operators.
-inline constexpr std::array<std::string_view, 16> kFeatures = {
+inline constexpr std::array<std::string_view, 17> kFeatures = {
     "the first release",
     "feature levels",
     "object tags",
@@ -36,6 +36,7 @@ inline constexpr std::array<std::string_view, 16> kFeatures = {
     "tenants, quotas and single sign-on",
     "roles, and imported keys, dates and version ids",
     "ranges, counters, queues and commits in one round",
+    "body files and erasure coding",
 };
 inline constexpr uint32_t kObjectTags = 2;
 inline constexpr uint32_t kTransactions = 3;
@@ -59,6 +60,10 @@ inline constexpr uint32_t kMembership = 12;
 inline constexpr uint32_t kTenants = 13;
 inline constexpr uint32_t kImports = 14;  // of what other servers have stored
 inline constexpr uint32_t kKeyPrimitives = 15;
+// Changes nothing that is replicated. It keeps earlier releases, which would not find these bodies,
+// off the disk.
+inline constexpr uint32_t kBodyFiles = 16;
+inline constexpr uint32_t kErasureCoding = 16;
 inline constexpr uint32_t kNewestLevel = kFeatures.size() - 1;
 
 // Why a node that knows levels up to `known` cannot serve a shard at `level`.

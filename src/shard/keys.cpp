@@ -64,6 +64,12 @@ std::string Keys::large_body(uint64_t number) const {
   return numbered(0x22, number);
 }
 
+std::string Keys::retired(uint64_t body, uint64_t attempt) const {
+  std::string out = retired(body);
+  Writer(out).u64_be(attempt);
+  return out;
+}
+
 // The first list that an entry makes has the key that it had when an entry made one at most.
 std::string Keys::parts_of_object(const BodyId& id) const {
   std::string out = numbered(0x23, id.index);

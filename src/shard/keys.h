@@ -10,6 +10,7 @@
 //     0x08 dependencies incarnation u64be              of a bucket's objects (shard/txn/types.h)
 //     0x09 eras         -                              that have ended (eras.h)
 //     0x0a members      -                              raft::Membership, once it has changed
+//     0x0b stripes      -                              the stripe sets (shard/coding/types.h)
 //     0x10 record       bucket name                    catalogue shard only
 //     0x11 row          bucket name                    the partition's copy
 //     0x12 user         id u64be                       catalogue only, as the next three
@@ -37,6 +38,7 @@
 //     0x2c index entry  incarnation u64be | id u64be | term | key
 //     0x2d held body    incarnation u64be | index u64be | kind u8 | ordinal u32be     (shard/backups/types.h)
 //     0x2e source id    incarnation u64be | key | 0x00 | source id   -> id of that version
+//     0x2f retired      body u64be | attempt u64be     fragments that only readers still need
 //     0x30 body         see bodies/keys/piece_key.h
 //
 // Generation 0 is no state. It has a record 0x01: which generation the shard is now (see
@@ -77,6 +79,10 @@ class Keys {
   std::string dependencies(uint64_t incarnation) const { return numbered(0x08, incarnation); }
   std::string eras() const { return with_class(0x09); }
   std::string members() const { return with_class(0x0a); }
+  std::string stripes() const { return with_class(0x0b); }
+  std::string all_retired() const { return with_class(0x2f); }
+  std::string retired(uint64_t body) const { return numbered(0x2f, body); }
+  std::string retired(uint64_t body, uint64_t attempt) const;
   std::string registry() const { return with_class(0x19); }
   std::string records() const { return with_class(0x10); }
   std::string record(std::string_view bucket) const { return records().append(bucket); }

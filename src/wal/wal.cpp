@@ -123,6 +123,7 @@ struct Wal::State {
   Lsn last;                // given out
   Lsn durable;
   Lsn synced;                       // as durable, but under policies that do not wait for it
+  Lsn sync_before_counting;         // batches up to this record are synced under every policy
   Lsn must_sync;                    // somebody waits for it
   Instant unsynced_since = kNever;  // the first write after the last sync
   size_t last_calls = 0;            // of the last batch
@@ -190,7 +191,7 @@ Result<std::unique_ptr<Wal>> Wal::open(Runtime& runtime, observe::Observer obser
   return std::unique_ptr<Wal>(new Wal(std::move(state)));
 }
 
-Lsn Wal::append(std::vector<Record> records, Source source) {
+Lsn Wal::append(std::vector<Record> records, Source source, bool must_sync) {
   State& s = *state_;
   DRUMLIN_CHECK(!s.closing, "append to a closed log");
   if (records.empty()) return s.last;
@@ -207,6 +208,7 @@ Lsn Wal::append(std::vector<Record> records, Source source) {
   DRUMLIN_CHECK_LE(call.bytes, kMaxBatchBytes / 2);
   s.queued_of(source) += call.bytes;
   s.calls.push_back(call);
+  if (must_sync) s.sync_before_counting = s.last;
   s.work.notify_one();
   return s.last;
 }
@@ -400,7 +402,7 @@ void Wal::State::write(const std::vector<const Record*>& records) {
   } else if (unsynced_since == kNever) {
     unsynced_since = start;
   }
-  if (changes_members && !synced_at_once) sync();
+  if ((changes_members || lsn <= sync_before_counting) && !synced_at_once) sync();
   batches_total.Increment();
   bytes_total.Increment(static_cast<double>(plan.length));
   retained.Set(static_cast<double>(files.bytes()));

@@ -142,8 +142,8 @@ class Wal {
   // Queues the records; never yields. The records of one call lie in one batch. A record at or
   // before its group's last index replaces the suffix from there; one further than the next index
   // (a snapshot took the place of what is between) starts the group's log anew. Returns the LSN
-  // that durable() must reach.
-  Lsn append(std::vector<Record> records, Source source = Source::kOwn);
+  // that durable() must reach. `must_sync`: they count only once synced, under every policy.
+  Lsn append(std::vector<Record> records, Source source = Source::kOwn, bool must_sync = false);
 
   // The highest LSN that counts, see SyncPolicy. After open(): all that was found.
   Lsn durable() const;

@@ -157,8 +157,7 @@ Status Node::finish_body(uint32_t /*shard*/, const shard::LargeBody& /*body*/,
   return no_large_bodies();
 }
 
-Status Node::store_chunk(const replica::ChunkId& /*id*/, uint32_t /*crc*/, const Blob& /*bytes*/,
-                         std::string_view /*label*/) {
+Status Node::store_chunk(const replica::StoreChunk& /*chunk*/) {
   return no_large_bodies();
 }
 

@@ -56,8 +56,7 @@ class Node final : public replica::LocalReplicas {
   std::vector<std::pair<uint32_t, replica::LockWaitQueue::Wait>> lock_waits() const override;
   // The rig has no large bodies: these fail.
   Status finish_body(uint32_t shard, const shard::LargeBody& body, Instant deadline) override;
-  Status store_chunk(const replica::ChunkId& id, uint32_t crc, const Blob& bytes,
-                     std::string_view label) override;
+  Status store_chunk(const replica::StoreChunk& chunk) override;
   Result<Blob> read_chunk(const replica::ReadChunk& wanted) override;
   Result<Blob> read_cached(Runtime& runtime, const bodies::BodyKey& body, uint64_t first,
                            uint64_t count) override;

@@ -76,6 +76,23 @@ struct CreateToken {
   uint64_t lifetime_s = 0;
 };
 
+// The drives of this node. Both yield, and answer with the list. Refusals are those of
+// drives::DriveSet.
+struct GetDrives {
+  bool count_files = false;  // lists all directories, which takes time
+};
+struct ChangeDrive {
+  enum class Task : uint8_t { kAdd, kRemove, kForceRemove };
+  Task task = Task::kAdd;
+  std::string drive;  // its path, or for a removal its id
+};
+// The erasure coding of the cluster. Both yield, and answer with its state.
+struct GetCoding {};
+struct ChangeCoding {
+  std::string scheme;  // "4+2", "8+3" or "off"; empty: it stays
+  bool now = false;    // converts the present bodies without waiting for their age
+};
+
 // The traffic of the cluster in the last hour. Yields.
 struct GetHistory {};
 // The replicas of a shard, and the newest entries of its log. kNotFound. Yields.
@@ -89,7 +106,8 @@ struct VerifyAudit {};
 using NodeRequest =
     OneOf<GetReady, GetMetrics, GetStatus, AcceptLoss, Verify, GetVerified, GetSegments,
           CompactSegments, ReplaceDisks, GetCopies, GetMigrations, Undelivered, GetCluster,
-          ChangeCluster, CreateToken, GetHistory, GetShardLog, VerifyAudit>;
+          ChangeCluster, CreateToken, GetHistory, GetShardLog, VerifyAudit, GetDrives, ChangeDrive,
+          GetCoding, ChangeCoding>;
 using AskNode = std::function<Result<std::string>(NodeRequest)>;
 
 }  // namespace drumlin::api

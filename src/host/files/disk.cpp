@@ -53,6 +53,21 @@ class PosixFile final : public File {
 
 }  // namespace
 
+Result<std::shared_ptr<Drive>> PosixDisk::drive(std::string_view path) {
+  auto made = std::make_shared<PosixDrive>(reactor_, path.empty() ? dir_.path : std::string(path),
+                                           !path.empty());
+  DRUMLIN_TRY(made->pool().start());
+  std::erase_if(drives_, [](const auto& each) { return each.expired(); });
+  drives_.push_back(made);
+  return std::shared_ptr<Drive>(std::move(made));
+}
+
+void PosixDisk::stop_drives() {
+  for (const auto& each : drives_) {
+    if (const auto drive = each.lock()) drive->pool().stop();
+  }
+}
+
 Result<std::unique_ptr<File>> PosixDisk::open(std::string_view path, OpenMode mode) {
   DRUMLIN_ASSIGN(auto file, pool_.ask([&] { return blocking_.open_posix(path, mode); }));
   return std::unique_ptr<File>(std::make_unique<PosixFile>(std::move(file), pool_));

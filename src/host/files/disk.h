@@ -2,6 +2,7 @@
 #pragma once
 
 #include "host/files/data_dir.h"
+#include "host/files/drive.h"
 #include "host/files/files.h"
 #include "host/pool.h"
 #include "runtime/disk.h"
@@ -10,8 +11,12 @@ namespace drumlin::host {
 
 class PosixDisk final : public Disk {
  public:
-  PosixDisk(DataDir dir, Pool& pool)
-      : dir_(std::move(dir)), blocking_(dir_.root.get()), pool_(pool) {}
+  PosixDisk(DataDir dir, Reactor& reactor, Pool& pool)
+      : dir_(std::move(dir)), blocking_(dir_.root.get()), reactor_(reactor), pool_(pool) {}
+  // As Pool::stop(), for the threads of all drives.
+  void stop_drives();
+
+  Result<std::shared_ptr<Drive>> drive(std::string_view path) override;
   Result<std::unique_ptr<File>> open(std::string_view path, OpenMode mode) override;
   Status rename(std::string_view from, std::string_view to) override;
   Status remove(std::string_view path) override;
@@ -25,7 +30,9 @@ class PosixDisk final : public Disk {
  private:
   DataDir dir_;
   BlockingPosixDisk blocking_;
+  Reactor& reactor_;
   Pool& pool_;
+  std::vector<std::weak_ptr<PosixDrive>> drives_;
 };
 
 }  // namespace drumlin::host

@@ -83,6 +83,7 @@ class ClusterView {
     }
     const auto report = survey_.nodes.find(member.id);
     const bool up = report != survey_.nodes.end();
+    const std::map<NodeId, uint64_t> slots = survey_.coding().slots;
     // A replica counts until the node has deleted it.
     const size_t replicas =
         std::max<size_t>(registry_.shards_held_by(member.id), up ? report->second.replicas : 0);
@@ -94,6 +95,7 @@ class ClusterView {
                             {"s3", member.s3.to_string()},
                             {"api", member.api.to_string()},
                             {"replicas", replicas},
+                            {"slots", slots.contains(member.id) ? slots.at(member.id) : 0},
                             {"leaders", leads},
                             {"bytes", bytes}};
     if (up) {
@@ -172,6 +174,23 @@ Status check_empty(const Survey& survey, NodeId node) {
                       node.value(), replicas)};
 }
 
+// A leader that has not counted may have given the node a slot.
+Status check_no_slots(const Registry& registry, const Survey& survey, NodeId node) {
+  if (registry.coding.changes == 0) return {};
+  const replica::CodingReport coding = survey.coding();
+  if (coding.slots.contains(node)) {
+    return {Code::kFailedPrecondition,
+            fmt::format(
+                "node {0} still has fragments of {1} slots: let `drumlin admin drain {0}` finish",
+                node.value(), coding.slots.at(node))};
+  }
+  if (coding.shards >= registry.shards.size()) return {};
+  return {Code::kFailedPrecondition,
+          fmt::format(
+              "{} shards have not said where their fragments are: try again when all have a leader",
+              registry.shards.size() - coding.shards)};
+}
+
 Status check_receiver(const Survey& survey, NodeId node, uint64_t shard) {
   const auto report = survey.nodes.find(node);
   if (report == survey.nodes.end())
@@ -192,7 +211,9 @@ Status apply_change(Registry& registry, const api::ChangeCluster& request, const
     case Task::kRemove: {
       const bool present = registry.nodes.contains(node);
       DRUMLIN_TRY(placement::remove(registry, node));
-      return present ? check_empty(survey, node) : Status();
+      if (!present) return {};
+      DRUMLIN_TRY(check_empty(survey, node));
+      return check_no_slots(registry, survey, node);
     }
     case Task::kSetReplicas:
       return placement::set_factor(registry, request.number);

@@ -6,6 +6,7 @@
 #include "base/hash/digest.h"
 #include "node/parts.h"
 #include "placement/leaders.h"
+#include "placement/slots.h"
 #include "router/ask_shard.h"
 #include "runtime/fan_out.h"
 
@@ -56,11 +57,18 @@ void LocalRegistry::apply_placements() {
   std::vector<replica::ShardPlacement> placements;
   for (const placement::ShardRecord& shard : registry.shards) {
     placements.push_back(
-        {shard.holders, std::nullopt, leaders[placements.size()], registry.factor});
+        {shard.holders, std::nullopt, leaders[placements.size()], registry.factor, shard.voters});
     if (registry.version > 0)
       placements.back().target = {shard.target.voters, {}, shard.target.learners};
   }
   parts_.services->placements = std::move(placements);
+  replica::CodingPolicy& policy = parts_.services->coding;
+  policy = {registry.coding.changes, registry.coding.scheme, registry.coding.hurried, {}, {}};
+  for (const auto& [id, node] : registry.nodes)
+    policy.nodes.insert(id);
+  policy.plan = [this](uint32_t shard, coding::Scheme scheme, const std::vector<NodeId>& current) {
+    return placement::plan_slots(get(), shard, scheme, current);
+  };
   parts_.services->options.alone = has_sole_copies();
 }
 
@@ -140,22 +148,22 @@ Result<uint64_t> LocalRegistry::refresh(Instant deadline) {
   return stored.version;
 }
 
-// The router of an older release could not follow a move.
-Status LocalRegistry::check_upgraded() const {
+// The router of an older release could not follow a move, nor read a coded body.
+Status LocalRegistry::check_upgraded(uint32_t needed) const {
   if (!parts_.kv->durable()) {
     return {Code::kFailedPrecondition, "a cluster with storage.kv = \"memory\" cannot change"};
   }
   for (const Member& member : parts_.config.members) {
     const auto level = parts_.replicas->level_of(member.id);
-    if (level && *level < shard::kMembership) {
+    if (level && *level < needed) {
       return {Code::kFailedPrecondition,
               fmt::format("node {} does not serve feature level {}: upgrade it, or remove its "
                           "setting cluster.features",
-                          member.id.value(), shard::kMembership)};
+                          member.id.value(), needed)};
     }
     // A node that is down cannot return with a release below the level of its shards.
     const auto proves = [&](const auto& each) {
-      return each.second->applier().level() >= shard::kMembership &&
+      return each.second->applier().level() >= needed &&
              each.second->core().members().contains(member.id);
     };
     if (!level && std::ranges::none_of(parts_.replicas->groups(), proves)) {
@@ -188,7 +196,7 @@ Status LocalRegistry::try_change(const Edit& edit, Instant deadline) {
   const Mutex::Guard guard(changing_);
   if (parts_.runtime.clock().now() >= deadline)
     return {Code::kAborted, "other changes of the cluster came first"};
-  if (get().version == 0) DRUMLIN_TRY(check_upgraded());
+  if (get().version == 0) DRUMLIN_TRY(check_upgraded(shard::kMembership));
   DRUMLIN_ASSIGN(uint64_t stored, refresh(deadline));
   Registry next = get();
   DRUMLIN_TRY(edit(next));

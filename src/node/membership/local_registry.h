@@ -40,6 +40,9 @@ class LocalRegistry {
   using Edit = std::function<Status(placement::Registry&)>;
   Status change(const Edit& edit, Instant deadline);
 
+  // Whether all nodes serve that feature level; else kFailedPrecondition, or kUnavailable.
+  Status check_upgraded(uint32_t needed) const;
+
   // Afterwards both nodes have the newer copy. Yields. kUnsupported: the peer has an older release.
   Status exchange(rpc::Peer& peer);
   // The answer to another node's exchange(). Yields.
@@ -56,7 +59,6 @@ class LocalRegistry {
   void apply_placements();
   Result<uint64_t> refresh(Instant deadline);
   Status try_change(const Edit& edit, Instant deadline);
-  Status check_upgraded() const;
   Status write(uint64_t expected, placement::Registry next, Instant deadline);
   Result<uint64_t> call(rpc::Peer& peer, std::string_view registry);
   void correct_own_record(placement::Registry& registry) const;

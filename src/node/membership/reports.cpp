@@ -55,6 +55,7 @@ std::string NodeReport::encode() const {
     out.u64(shard.bytes);
   }
   out.u8(busy ? 1 : 0);
+  coding.write(out);
   return bytes;
 }
 
@@ -67,6 +68,7 @@ Result<NodeReport> NodeReport::decode(std::string_view bytes) {
         {in.u32(), Term(in.u64()), {read_nodes(in), read_nodes(in)}, in.u8() != 0, in.u64()});
   }
   out.busy = in.u8() != 0;
+  if (in.remaining() > 0) out.coding = replica::CodingReport::read(in);
   if (!in.ok()) return Status(Code::kCorrupt, "malformed report");
   return out;
 }
@@ -94,6 +96,13 @@ placement::Load Survey::load(size_t shards) const {
   return out;
 }
 
+replica::CodingReport Survey::coding() const {
+  replica::CodingReport out;
+  for (const auto& [node, report] : nodes)
+    out.add(report.coding);
+  return out;
+}
+
 NodeReport Reports::own() {
   const auto leads = [](const replica::Group& group) {
     return group.core().role() == raft::Role::kLeader && !group.core().state_lost();
@@ -115,7 +124,12 @@ NodeReport Reports::own() {
   out.busy = busy_.count() > 1;
   out.capacity = space.total_bytes();
   out.free = space.free_bytes();
-  out.full = space.level() != replica::Space::Level::kPlenty;
+  out.full = space.short_for_bodies();
+  if (parts_.drives != nullptr) {
+    out.capacity += parts_.drives->data_space().total_bytes;
+    out.free += parts_.drives->data_space().free_bytes;
+  }
+  out.coding = parts_.replicas->coding_report();
   for (const rpc::Peer* const peer : parts_.peers.all()) {
     if (peer->connected(rpc::Lane::kControl)) out.hears.insert(peer->node());
   }

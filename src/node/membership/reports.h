@@ -9,6 +9,7 @@
 #include <vector>
 #include "node/node.h"
 #include "placement/moves.h"
+#include "replica/coding/report.h"
 
 namespace drumlin::node {
 
@@ -28,7 +29,8 @@ struct NodeReport {
   uint32_t replicas = 0;   // shards of which it has anything
   placement::Nodes hears;  // the peers that it is connected to
   std::vector<Shard> led;
-  bool busy = false;  // with requests of clients
+  bool busy = false;                  // with requests of clients
+  replica::CodingReport coding = {};  // of the shards that it leads
 
   std::string encode() const;
   static Result<NodeReport> decode(std::string_view bytes);  // kCorrupt
@@ -41,6 +43,7 @@ struct Survey {
   // By shard: the node that leads it in the highest term, and what it says. Null: none does.
   std::vector<std::pair<NodeId, const NodeReport::Shard*>> leaders(size_t shards) const;
   placement::Load load(size_t shards) const;
+  replica::CodingReport coding() const;
 };
 
 class Reports {

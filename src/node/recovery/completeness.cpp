@@ -90,6 +90,7 @@ void Completeness::release() {
     parts_.log.info("node", "this node is complete again, and has deleted its damaged store");
   }
   why_protected_.clear();
+  parts_.services->protects_files = false;
   if (parts_.values != nullptr) parts_.values->protect_old_files(false);
 }
 

@@ -60,6 +60,9 @@ void enroll_alone(wal::Superblock& block) {
   enrollment.registry.cluster_id = old.cluster_id;
   enrollment.registry.last_id = old.last_id;
   enrollment.registry.factor = old.factor;
+  // Whole fragments (see ShardCoder::goal()) follow the replicas, so the survivor has them.
+  if (old.coding.changes != 0)
+    enrollment.registry.coding = {old.coding.changes + 1, {}, old.coding.hurried};
   enrollment.resets_members = true;
   block.enrollment = enrollment.encode();
   block.shard_table = table.encode();
@@ -127,6 +130,10 @@ Result<Survivor> examine_survivor(Runtime& runtime, const Config& config) {
   DRUMLIN_ASSIGN(const std::vector<std::string> set_aside,
                  salvage::set_aside_stores(runtime.disk().list(salvage::kStoreDirectory)));
   out.rebuilding = !set_aside.empty();
+  if (!block.enrollment.empty()) {
+    DRUMLIN_ASSIGN(const Enrollment enrollment, Enrollment::decode(block.enrollment));
+    out.has_used_coding = enrollment.registry.coding.changes != 0;
+  }
   for (const auto& [node, seen] : block.peers)
     out.others.push_back(node);
   return out;

@@ -26,6 +26,7 @@ struct Survivor {
   std::vector<uint32_t> unfilled;
   // The log may have lost its end: storage.sync was not "always", and the node did not shut down
   // cleanly.
+  bool has_used_coding = false;  // one node cannot restore coded bodies
   bool end_may_be_lost = false;
   bool rebuilding = false;     // it has quarantined a store, and is not known to be complete
   std::vector<NodeId> others;  // other nodes of the old cluster that this one has met

@@ -3,8 +3,10 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
+#include "drives/drive_set.h"
 #include "node/identity.h"
 #include "node/membership/enrollment.h"
 #include "node/storage.h"
@@ -46,6 +48,7 @@ class Salvage {
     }
     report("reading the metadata of this node");
     DRUMLIN_ASSIGN(salvage::DataDirectory own, open_own(found.block, hooks));
+    DRUMLIN_ASSIGN(own.drives, open_drives());
     directories.insert(directories.begin(), std::move(own));
     report("reading the logs");
     const placement::ShardTable table =
@@ -112,6 +115,26 @@ class Salvage {
     return salvage::DataDirectory{config_.id, &disk, storage_.quarantine->stores()};
   }
 
+  // Drives that cannot be opened are left out, and the bodies on them count as lost.
+  Result<std::vector<BlockingDisk*>> open_drives() {
+    std::set<std::string> paths(config_.drives.begin(), config_.drives.end());
+    const auto table = in_job(runtime_, [&] {
+      return drives::read_small_file(runtime_.disk().blocking(), drives::kTableFile);
+    });
+    const auto rows = table.ok() ? drives::decode_table(*table) : table.status();
+    for (const drives::TableRow& row : rows.ok() ? *rows : std::vector<drives::TableRow>())
+      paths.insert(row.path);
+    std::vector<BlockingDisk*> out;
+    for (const std::string& path : paths) {
+      DRUMLIN_ASSIGN(const std::shared_ptr<Drive> drive, runtime_.disk().drive(path));
+      Status mounted;
+      drive->run([&] { mounted = drive->mount().status(); });
+      if (!mounted.ok()) report("leaving out a drive: " + mounted.message());
+      if (mounted.ok()) out.push_back(&drives_.emplace_back(drive)->disk());
+    }
+    return out;
+  }
+
   // Returns the shards that need a search of all files.
   Result<std::vector<uint32_t>> restore(salvage::Restorer& restorer,
                                         const std::vector<uint32_t>& shards) {
@@ -143,6 +166,7 @@ class Salvage {
   const SalvageOptions& options_;
   Cancellation& stop_;
   observe::Metrics unused_metrics_;
+  std::vector<std::shared_ptr<Drive>> drives_;
   Storage storage_;  // empty in a dry run
   std::unique_ptr<wal::SuperblockStore> superblock_;
   std::vector<salvage::ShardReport> reports_;

@@ -4,11 +4,13 @@
 #include <utility>
 
 #include "base/text/text.h"
+#include "replica/chunks/census.h"
 
 namespace drumlin::replica {
 namespace {
 
 constexpr Duration kUpkeepPause = 60s;
+constexpr Duration kMovePause = 1s;
 constexpr Duration kUpkeepProposalTimeout = 5s;
 constexpr Duration kRemovalRetryDelay = 10s;  // before a failed removal is retried
 
@@ -27,7 +29,8 @@ ChunkUpkeep::ChunkUpkeep(Services& services, const Groups& groups, const Space& 
 }
 
 void ChunkUpkeep::used(uint32_t shard, const shard::LargeBody& body, bool check) {
-  if (check) {
+  // The body may have been lost with a drive since the gate let its entry in.
+  if (check || !chunks_.here(shard, body)) {
     repair_.want(shard, body);
   } else {
     chunks_.used(shard, body.number);
@@ -42,6 +45,68 @@ void ChunkUpkeep::gone(uint32_t shard, const std::vector<uint64_t>& bodies) {
   removals_.push_back(
       {after(services_.runtime.clock(), services_.options.reader_patience), shard, bodies});
   wanted_.notify_one();
+}
+
+// These copies need not wait for their readers, who go on with the fragments.
+void ChunkUpkeep::coded(uint32_t shard, const std::vector<uint64_t>& bodies) {
+  for (const uint64_t body : bodies) {
+    chunks_.forget(shard, body);
+    repair_.forget(shard, body);
+  }
+  removals_.push_front({services_.runtime.clock().now(), shard, bodies, /*coded=*/true});
+  wanted_.notify_one();
+}
+
+void ChunkUpkeep::drives_changed() {
+  chunks_.drives_changed();
+  for (const auto& [id, group] : groups_) {
+    if (!group->vacant()) reconcile(static_cast<uint32_t>(id.value()));
+  }
+}
+
+size_t ChunkUpkeep::bodies_in_rows() const {
+  size_t out = 0;
+  for (const auto& [shard, bodies] : in_rows_)
+    out += bodies.size();
+  return out;
+}
+
+// One body at a time, at the rate of other background copying. A body that cannot move now is found
+// again by the next census.
+void ChunkUpkeep::move_to_files(Cancellation& stop) {
+  while (services_.runtime.sleep_for(kMovePause, &stop).ok()) {
+    reconcile_postponed();
+    while (!in_rows_.empty() && !stop.cancelled() && !space_.short_for_bodies()) {
+      const uint32_t shard = in_rows_.begin()->first;
+      const uint64_t body = in_rows_.begin()->second.back();
+      const Result<uint64_t> moved = chunks_.move_to_file(shard, body);
+      if (!moved.ok() && !moved.is(Code::kNotFound))
+        move_again_.try_emplace(shard, after(services_.runtime.clock(), kUpkeepPause));
+      std::vector<uint64_t>& left = in_rows_[shard];
+      if (!left.empty() && left.back() == body) left.pop_back();
+      if (left.empty()) in_rows_.erase(shard);
+      services_.snapshots
+          .pass(services_.runtime, moved.ok() ? *moved : 0, services_.options.snapshot_bytes_per_s,
+                &stop)
+          .ignore();
+    }
+  }
+}
+
+void ChunkUpkeep::reconcile_postponed() {
+  const Instant now = services_.runtime.clock().now();
+  const auto schedule_if = [this](uint32_t shard, bool due) {
+    if (due) schedule_reconcile(shard);
+    return due;
+  };
+  std::erase_if(protected_,
+                [&](uint32_t shard) { return schedule_if(shard, !services_.protects_files); });
+  std::erase_if(without_files_, [&](uint32_t shard) {
+    return schedule_if(
+        shard, chunks_.uses_files(shard) && groups_.at(GroupId(shard))->applied() != LogIndex());
+  });
+  std::erase_if(move_again_,
+                [&](const auto& each) { return schedule_if(each.first, each.second <= now); });
 }
 
 void ChunkUpkeep::reconcile(uint32_t shard) {
@@ -63,11 +128,15 @@ void ChunkUpkeep::run(Cancellation& stop) {
     to_reconcile_.insert(shard);
     if (services_.options.log_may_be_short) lost_ends_[shard] = LogIndex(0);
   }
+  if (services_.files != nullptr)
+    services_.runtime.spawn("move to files", [this, &stop] { move_to_files(stop); });
   began_ = true;
   while (!stop.cancelled()) {
     if (to_reconcile_.empty()) {
       const Instant soon = after(services_.runtime.clock(), kUpkeepPause);
-      const Instant next = removals_.empty() ? soon : std::min(soon, removals_.front().due);
+      Instant next = removals_.empty() ? soon : std::min(soon, removals_.front().due);
+      for (const auto& [shard, when] : retry_at_)
+        next = std::min(next, when);
       if (wanted_.wait(next, &stop) == Wake::kCancelled) return;
     }
     for (const auto& [shard, when] : retry_at_) {
@@ -88,13 +157,14 @@ void ChunkUpkeep::reconcile_next() {
   const uint32_t shard = *to_reconcile_.begin();
   to_reconcile_.erase(to_reconcile_.begin());
   retry_at_.erase(shard);
-  const Applier& applier = groups_.at(GroupId(shard))->applier();
-  const shard::Keys keys = applier.keys();
-  const LogIndex applied = applier.applied();
-  const auto view = services_.kv.snapshot(kv::Access::kBlocking);
-  Result<Chunks::Census> census = Status(Code::kCancelled);
-  services_.runtime.offload(
-      [&] { census = Chunks::count(*view, services_.bodies, shard, keys, applied); });
+  Group& group = *groups_.at(GroupId(shard));
+  const LogIndex applied = group.applied();
+  const bool uses_files = chunks_.uses_files(shard) && applied != LogIndex();
+  Result<Census> census = Census::take(services_, group);
+  if (census.is(Code::kUnavailable)) {
+    retry_at_[shard] = after(services_.runtime.clock(), kMovePause);
+    return;
+  }
   if (!census.ok() && !can_go_on(services_, census.status())) {
     kv_is_broken(services_, census.status());
   }
@@ -108,7 +178,11 @@ void ChunkUpkeep::reconcile_next() {
     if (end->second == LogIndex(0)) end->second = census->newest;
     if (end->second <= applied) lost_ends_.erase(end);
   }
-  if (!census->orphans.empty()) {
+  if (!uses_files) without_files_.insert(shard);
+  if (uses_files && !census->in_rows.empty()) in_rows_[shard] = std::move(census->in_rows);
+  if (!census->orphans.empty() && services_.protects_files) {
+    protected_.insert(shard);
+  } else if (!census->orphans.empty()) {
     services_.runtime.probe("chunks.orphans_found");
     gone(shard, census->orphans);
   }
@@ -132,20 +206,20 @@ void ChunkUpkeep::remove_due(const Cancellation& stop) {
   std::vector<PendingRemoval> failed;
   while (!removals_.empty() && !stop.cancelled()) {
     const Instant now = services_.runtime.clock().now();
-    const bool tight = space_.level() != Space::Level::kPlenty;
+    const bool tight = space_.short_for_bodies();
     if (removals_.front().due > now && !tight) break;
     PendingRemoval next = std::move(removals_.front());
     removals_.pop_front();
     const bool in_use = std::any_of(next.bodies.begin(), next.bodies.end(), [&](uint64_t body) {
       return chunks_.has_reader(next.shard, body);
     });
-    if (in_use && !tight) {
+    if (in_use && !tight && !next.coded) {
       services_.runtime.probe("chunks.kept_for_reader");
       next.due = now + services_.options.reader_patience;
       removals_.push_back(std::move(next));
       continue;
     }
-    if (services_.watch != nullptr && !tight) {
+    if (services_.watch != nullptr && !tight && !next.coded) {
       for (const uint64_t body : next.bodies)
         services_.watch->body_unread(GroupId(next.shard), body);
     }
@@ -154,7 +228,8 @@ void ChunkUpkeep::remove_due(const Cancellation& stop) {
       if (stop.cancelled()) return;
       if (!chunks_.remove(next.shard, body).ok()) left.push_back(body);
     }
-    if (!left.empty()) failed.push_back({now + kRemovalRetryDelay, next.shard, std::move(left)});
+    if (!left.empty())
+      failed.push_back({now + kRemovalRetryDelay, next.shard, std::move(left), next.coded});
   }
   // Retry in a later round: on a disk that is short of space this would otherwise be a busy loop.
   if (!failed.empty()) services_.runtime.probe("chunks.removed_later");

@@ -2,8 +2,9 @@
 //
 // Only the shard's state decides what can be removed. A body is deleted once the entry with its
 // number is applied and it is neither a draft nor has an owner. Its chunks stay for a while for
-// clients that still read it. A body that lacks chunks is passed to Repair. The leader also drops
-// drafts that no client writes any more.
+// clients that still read it. A body that lacks chunks is passed to Repair. Bodies that
+// earlier releases stored as rows move to files. The leader also drops drafts that no client writes
+// any more.
 //
 // All calls run on the reactor.
 #pragma once
@@ -40,9 +41,15 @@ class ChunkUpkeep final : public ChunkTracker {
     return began_ && !reconciling_ && to_reconcile_.empty() && retry_at_.empty();
   }
 
+  // The bodies that are still rows of the kv, and should become files.
+  size_t bodies_in_rows() const;
+  // Reconciles all shards, because files may have been lost or have returned. Does not yield.
+  void drives_changed();
+
   // ChunkTracker
   void used(uint32_t shard, const shard::LargeBody& body, bool check) override;
   void gone(uint32_t shard, const std::vector<uint64_t>& bodies) override;
+  void coded(uint32_t shard, const std::vector<uint64_t>& bodies) override;
   void reconcile(uint32_t shard) override;
   std::vector<shard::LargeBody> incomplete(uint32_t shard,
                                            std::vector<shard::LargeBody> bodies) override {
@@ -60,10 +67,13 @@ class ChunkUpkeep final : public ChunkTracker {
     Instant due;
     uint32_t shard = 0;
     std::vector<uint64_t> bodies;
+    bool coded = false;
   };
   void schedule_reconcile(uint32_t shard);
   void check_lost_ends();
   void reconcile_next();
+  void reconcile_postponed();
+  void move_to_files(Cancellation& stop);
   void remove_due(const Cancellation& stop);
   void end_leftovers(Cancellation& stop);
   void trim(Group& group, const shard::Payload& removal, Cancellation& stop);
@@ -80,6 +90,10 @@ class ChunkUpkeep final : public ChunkTracker {
   // Shards whose log has lost its end. Bodies that were begun up to this index may have no owner,
   // which can be decided once the shard has applied that much. 0: not determined yet.
   std::map<uint32_t, LogIndex> lost_ends_;
+  std::set<uint32_t> protected_;  // shards whose orphans stay, see Services::protects_files
+  std::map<uint32_t, std::vector<uint64_t>> in_rows_;  // by shard, as Census::in_rows
+  std::set<uint32_t> without_files_;  // shards whose new bodies became rows at their last census
+  std::map<uint32_t, Instant> move_again_;  // shards with a body that could not move to a file
   bool began_ = false;
   bool reconciling_ = false;
   WaitQueue wanted_;

@@ -3,26 +3,16 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/hash/digest.h"
+#include "replica/read_state.h"
+#include "shard/coding/rows.h"
 #include "shard/large/rows.h"
 
 namespace drumlin::replica {
 namespace {
 
-// Bytes of a body between syncs, so that the sync at its end is short.
-constexpr uint64_t kSyncBytes = 8 << 20;
 // Without a new chunk for so long, a body counts as no longer arriving.
 constexpr Duration kStreamPause = 1s;
 constexpr Duration kForgetPause = 60s;
-
-bodies::BodyKey key_of(const ChunkId& id) {
-  return {id.shard, bodies::BodyKey::kChunks, id.body, id.number};
-}
-
-// The common prefix of the keys of a body's chunks.
-std::string rows_of(uint32_t shard, uint64_t body) {
-  return bodies::PieceKey::prefix(shard, bodies::BodyKey::kChunks, body);
-}
 
 }  // namespace
 
@@ -30,6 +20,7 @@ Chunks::Chunks(Services& services, const Groups& groups, Space& space)
     : services_(services),
       groups_(groups),
       space_(space),
+      store_(services),
       changed_(services.runtime.scheduler(), services.runtime.clock()),
       stored_(services.observer.metrics.counter("drumlin_chunk_bytes_stored_total",
                                                 "Bytes of large bodies written on this node")),
@@ -49,75 +40,108 @@ Result<bool> Chunks::is_gone(uint32_t shard, uint64_t body) {
   const Applier& applier = group->second->applier();
   if (applier.applied() < shard::begun_at(body)) return false;
   const shard::Keys keys = applier.keys();
-  auto known = shard::has_large(services_.kv, keys, body);
+  auto known = shard::needs_copies(services_.kv, keys, body);
   if (known.is(Code::kWouldBlock)) {
     const auto view = services_.kv.snapshot(kv::Access::kBlocking);
-    services_.runtime.offload([&] { known = shard::has_large(*view, keys, body); });
+    services_.runtime.offload([&] { known = shard::needs_copies(*view, keys, body); });
   }
   if (!known.ok()) return known.status();
   return !*known;
 }
 
-Status Chunks::store(const ChunkId& id, uint32_t crc, const Blob& bytes, std::string_view label,
-                     bool wanted) {
+// A replica that is being filled has no level yet. If all its peers serve the level, it is about to
+// be raised in any case.
+bool Chunks::uses_files(uint32_t shard) const {
+  if (services_.files == nullptr || !services_.options.copies_in_files) return false;
+  Group& group = *groups_.at(GroupId(shard));
+  if (group.applied() != LogIndex()) return group.applier().level() >= shard::kBodyFiles;
+  const auto serves_level = [this](NodeId node) {
+    if (node == services_.options.self) return services_.options.known_level >= shard::kBodyFiles;
+    return services_.level_of && services_.level_of(node).value_or(0) >= shard::kBodyFiles;
+  };
+  const raft::Nodes& holders = services_.placement_of(group.id()).holders;
+  return serves_level(services_.options.self) && std::ranges::all_of(holders, serves_level);
+}
+
+// Runs `write`, which stores bytes of the body. kNotFound: the body was deleted meanwhile.
+Status Chunks::while_storing(uint32_t shard, uint64_t body, const std::function<Status()>& write) {
+  ++storing_[shard];
+  Status written = write();
+  --storing_[shard];
+  changed_.notify_all();
+  DRUMLIN_ASSIGN(const bool gone, is_gone(shard, body));
+  if (!gone) return written;
+  services_.runtime.probe("chunks.gone_while_stored");
+  events_.gone(shard, body);
+  return {Code::kNotFound, "the body is gone"};
+}
+
+Status Chunks::store(const StoreChunk& chunk, bool wanted) {
+  const ChunkId& id = chunk.id;
   if (!services_.kv.durable()) {
     return {Code::kUnsupported, "a key-value store in memory cannot store large bodies"};
   }
-  DRUMLIN_ASSIGN(bool gone, is_gone(id.shard, id.body));
+  DRUMLIN_ASSIGN(const bool gone, is_gone(id.shard, id.body));
   if (gone) return {Code::kNotFound, "the body is gone"};
   if (!occupies(id.shard)) return {Code::kUnavailable, "not a replica"};
-  const bool welcome = wanted || space_.level() == Space::Level::kPlenty;
-  if (!welcome || !space_.admits_entries(bytes.size())) {
-    return {Code::kNoSpace, "the disk of node " + services_.options.self.to_string() + " is full"};
-  }
-  space_.took(bytes.size());
+  const bool to_file = chunk.chunk_bytes != 0 && uses_files(id.shard);
+  DRUMLIN_TRY(space_.admit_body(chunk.bytes.size(), wanted, to_file));
   const BodyKey key{id.shard, id.body};
-  arriving_[key].last = services_.runtime.clock().now();
-  Status written;
-  ++storing_[id.shard];
-  services_.runtime.offload([&] {
-    if (bytes.crc32c() != crc) {
-      written = Status(Code::kInvalidArgument, "a chunk does not match its checksum");
-      return;
-    }
-    kv::Batch batch;
-    batch.set_label(std::string(label));
-    written = services_.bodies.put(key_of(id), bytes, batch);
-    if (written.ok()) written = services_.kv.write_logged(batch);
-  });
-  const bool passes = written.is(Code::kNoSpace) || written.is(Code::kInvalidArgument);
-  if (!written.ok() && !passes) kv_is_broken(services_, written);
-  if (written.ok()) {
+  Arriving& before = arriving_[key];
+  // A slow transfer may end after the chunk was fetched from another replica.
+  if (!wanted && before.durable && before.crcs.contains(id.number) &&
+      before.crcs[id.number] == chunk.crc)
+    return {};
+  before.last = services_.runtime.clock().now();
+  return while_storing(id.shard, id.body, [&]() -> Status {
+    DRUMLIN_TRY(store_.write(chunk, to_file));
     Arriving& arriving = arriving_[key];
-    arriving.crcs[id.number] = crc;
-    ++arriving.written;
-    arriving.bytes += bytes.size();
+    arriving.crcs[id.number] = chunk.crc;
+    arriving.durable = false;
+    ++arriving.writes;
     arriving.last = services_.runtime.clock().now();
-    stored_.Increment(static_cast<double>(bytes.size()));
-    if (arriving.bytes >= kSyncBytes) sync(id.shard, id.body);
-  }
-  --storing_[id.shard];
-  changed_.notify_all();
-  // The body may have been deleted during the write.
-  DRUMLIN_ASSIGN(gone, is_gone(id.shard, id.body));
-  if (gone) {
-    services_.runtime.probe("chunks.gone_while_stored");
-    events_.gone(id.shard, id.body);
-    return {Code::kNotFound, "the body is gone"};
-  }
-  return written;
+    stored_.Increment(static_cast<double>(chunk.bytes.size()));
+    return {};
+  });
 }
 
-// Makes all chunks durable that were written so far.
-void Chunks::sync(uint32_t shard, uint64_t body) {
-  Arriving& arriving = known(shard, body);
-  arriving.bytes = 0;
-  const uint64_t written = arriving.written;
-  Status synced;
-  services_.runtime.offload([&] { synced = services_.kv.sync_log(); });
-  if (!synced.ok()) kv_is_broken(services_, synced);
-  const auto still = arriving_.find({shard, body});
-  if (still != arriving_.end()) still->second.durable = std::max(still->second.durable, written);
+Result<std::vector<uint32_t>> Chunks::try_finish(uint32_t shard, const shard::LargeBody& body) {
+  const uint64_t drives_changed = drives_changed_;
+  const Arriving before = known(shard, body.number);
+  bool has_file = false;
+  std::vector<uint32_t> lacking = store_.lacking(shard, body, before.crcs, has_file);
+  if (!lacking.empty()) return lacking;
+  DRUMLIN_TRY(
+      while_storing(shard, body.number, [&] { return store_.finish(shard, body, has_file); }));
+  Arriving& arriving = known(shard, body.number);
+  if (arriving.writes != before.writes || drives_changed != drives_changed_) return lacking;
+  for (uint32_t number = 0; number < body.crcs.size(); ++number)
+    arriving.crcs[number] = body.crcs[number];
+  arriving.durable = true;
+  return lacking;
+}
+
+Result<uint64_t> Chunks::move_to_file(uint32_t shard, uint64_t number) {
+  Group& group = *groups_.at(GroupId(shard));
+  DRUMLIN_ASSIGN(const auto body,
+                 read_state(services_, group, [&](const auto& view, const auto& keys) {
+                   return shard::read_large_body(view, keys, number);
+                 }));
+  if (!body || body->coded() || group.vacant() || !uses_files(shard)) return 0;
+  DRUMLIN_TRY(space_.admit_body(body->size, /*wanted=*/false, /*to_file=*/true));
+  const auto move = [&]() -> Status {
+    DRUMLIN_TRY(store_.finish(shard, *body, /*in_file=*/true));
+    // The file may be from before a crash, which has brought the rows back.
+    return store_.erase_rows(bodies::PieceKey::prefix(shard, bodies::BodyKey::kChunks, number));
+  };
+  DRUMLIN_TRY(while_storing(shard, number, move));
+  return body->size;
+}
+
+void Chunks::drives_changed() {
+  ++drives_changed_;
+  for (auto& [key, arriving] : arriving_)
+    arriving.durable = false;
 }
 
 Result<Blob> Chunks::read(const ChunkId& id, uint64_t first, uint64_t count) {
@@ -125,17 +149,18 @@ Result<Blob> Chunks::read(const ChunkId& id, uint64_t first, uint64_t count) {
   if (group == groups_.end()) return Status(Code::kUnavailable, "not a replica");
   if (group->second->vacant()) return Status(Code::kFailedPrecondition, "not a replica");
   note_reader(id.shard, id.body, services_.runtime.clock().now());
-  Result<Blob> bytes = Status(Code::kCancelled);
-  services_.runtime.offload([&] {
-    const auto view = services_.kv.snapshot(kv::Access::kBlocking);
-    bytes = services_.bodies.read(key_of(id), first, count, *view);
-  });
+  Result<Blob> bytes = store_.read(id, first, count);
   if (bytes.ok()) return bytes;
-  if (!bytes.is(Code::kNotFound) && !bytes.is(Code::kCorrupt)) {
-    kv_is_broken(services_, bytes.status());
-  }
   DRUMLIN_ASSIGN(const bool gone, is_gone(id.shard, id.body));
-  if (gone) return Status(Code::kNotFound, "the body is gone");
+  if (gone) {
+    DRUMLIN_ASSIGN(const auto layout,
+                   read_state(services_, *group->second, [&](const auto& view, const auto& keys) {
+                     return shard::layout_of(view, keys, id.body);
+                   }));
+    return layout ? Status(kCoded, "the body is coded")
+                  : Status(Code::kNotFound, "the body is gone");
+  }
+  if (bytes.is(Code::kUnavailable)) return bytes;
   if (bytes.is(Code::kNotFound)) events_.missing(id.shard);  // otherwise Repair has noted it
   // The asker may be rebuilding too, and would give up on a chunk that is not adopted here yet.
   if (const auto chunk = read_former(id)) {
@@ -149,7 +174,7 @@ std::optional<Blob> Chunks::read_former(const ChunkId& id) {
   const auto read = services_.former_body;  // a copy, as it may be cleared meanwhile
   if (!read) return std::nullopt;
   Result<Blob> chunk = Status(Code::kCancelled);
-  services_.runtime.offload([&] { chunk = read(key_of(id)); });
+  services_.runtime.offload([&] { chunk = read(key_of_chunk(id)); });
   if (!chunk.ok()) return std::nullopt;
   return std::move(*chunk);
 }
@@ -158,9 +183,7 @@ bool Chunks::here(uint32_t shard, const shard::LargeBody& body) const {
   const auto arriving = arriving_.find({shard, body.number});
   if (arriving == arriving_.end()) return false;
   const auto& crcs = arriving->second.crcs;
-  if (crcs.size() < body.crcs.size() || arriving->second.durable < arriving->second.written) {
-    return false;
-  }
+  if (!arriving->second.durable) return false;
   for (uint32_t n = 0; n < body.crcs.size(); ++n) {
     const auto crc = crcs.find(n);
     if (crc == crcs.end() || crc->second != body.crcs[n]) return false;
@@ -175,48 +198,15 @@ Chunks::Arriving& Chunks::known(uint32_t shard, uint64_t body) {
   return it->second;
 }
 
-// Numbers of the missing chunks. They are looked up by key; chunks stored since the start are known
-// to be correct.
-std::vector<uint32_t> Chunks::absent(uint32_t shard, const shard::LargeBody& body) {
-  std::vector<uint32_t> out;
-  Status status;
-  std::map<uint32_t, uint32_t> came;
-  if (const auto known = arriving_.find({shard, body.number}); known != arriving_.end()) {
-    came = known->second.crcs;
-  }
-  services_.runtime.offload([&] {
-    const auto view = services_.kv.snapshot(kv::Access::kBlocking);
-    for (uint32_t n = 0; n < body.crcs.size() && status.ok(); ++n) {
-      const auto found = services_.bodies.has(key_of({shard, body.number, n}), *view);
-      const auto crc = came.find(n);
-      const bool another = crc != came.end() && crc->second != body.crcs[n];
-      const bool lacking = found.ok() ? !*found || another : can_go_on(services_, found.status());
-      if (lacking) out.push_back(n);
-      if (!lacking) status = found.status();
-    }
-  });
-  if (!status.ok()) kv_is_broken(services_, status);
-  return out;
-}
-
 std::vector<shard::LargeBody> Chunks::incomplete(uint32_t shard,
                                                  std::vector<shard::LargeBody> bodies) {
-  std::vector<shard::LargeBody> out;
-  Status status;
-  services_.runtime.offload([&] {
-    const auto view = services_.kv.snapshot(kv::Access::kBlocking);
-    for (shard::LargeBody& body : bodies) {
-      Result<bool> whole = true;
-      for (uint32_t n = 0; n < body.crcs.size() && whole.ok() && *whole; ++n)
-        whole = services_.bodies.has(key_of({shard, body.number, n}), *view);
-      status = whole.status();
-      if (!status.ok()) return;
-      if (!*whole) out.push_back(std::move(body));
-    }
-    if (out.size() < bodies.size()) status = services_.kv.sync_log();
+  std::erase_if(bodies, [&](const shard::LargeBody& body) {
+    if (here(shard, body)) return true;
+    const auto lacking = try_finish(shard, body);
+    used(shard, body.number);
+    return lacking.ok() && lacking->empty();
   });
-  if (!status.ok()) kv_is_broken(services_, status);
-  return out;
+  return bodies;
 }
 
 bool Chunks::still_coming(uint32_t shard, uint64_t body) const {
@@ -267,6 +257,11 @@ void Chunks::forget_old() {
     return now - arriving.second.last >
            (arriving.second.used ? kForgetPause : 2 * services_.options.draft_patience);
   });
+  if (services_.files == nullptr) return;
+  // A late chunk of a complete body begins a partial file that is never finished.
+  for (const drives::FileId& id : services_.files->idle_since(now - kForgetPause)) {
+    if (id.is_copy() && !arriving_.contains({id.shard, id.body})) services_.files->abandon(id);
+  }
 }
 
 // Asks again whether the body is gone, because the state that said so may have been discarded
@@ -274,60 +269,32 @@ void Chunks::forget_old() {
 Status Chunks::remove(uint32_t shard, uint64_t body) {
   DRUMLIN_ASSIGN(const bool gone, is_gone(shard, body));
   if (!gone) return {};
-  const std::string rows = rows_of(shard, body);
-  Status status;
-  services_.runtime.offload(
-      [&] { status = erase(services_.kv, rows, shard::Keys::after_prefix(rows)); });
-  if (!status.ok() && !can_go_on(services_, status)) kv_is_broken(services_, status);
-  if (status.ok()) removed_.Increment();
-  return status;
+  DRUMLIN_TRY(store_.remove(shard, body));
+  removed_.Increment();
+  return {};
 }
 
+// Files that stay, because their drive is away or the node dies, are found by Eviction.
 void Chunks::erase_all(uint32_t shard) {
   while (storing_[shard] > 0)
     await_more(kNever);
-  const std::string rows = bodies::PieceKey::prefix(shard, bodies::BodyKey::kChunks);
-  Status status;
-  services_.runtime.offload(
-      [&] { status = erase(services_.kv, rows, shard::Keys::after_prefix(rows)); });
-  if (!status.ok() && !can_go_on(services_, status)) kv_is_broken(services_, status);
+  erase_files(shard, [] { return true; }).ignore();
+  store_.erase_rows(bodies::PieceKey::prefix(shard, bodies::BodyKey::kChunks)).ignore();
   std::erase_if(arriving_, [shard](const auto& each) { return each.first.shard == shard; });
 }
 
-Result<Chunks::Census> Chunks::count(const kv::View& view, const bodies::BodyStore& bodies,
-                                     uint32_t shard, const shard::Keys& state, LogIndex applied) {
-  Census out;
-  const std::string chunks = bodies::PieceKey::prefix(shard, bodies::BodyKey::kChunks);
-  auto cursor = view.cursor(chunks, shard::Keys::after_prefix(chunks));
-  while (cursor->valid()) {
-    const auto piece = bodies::PieceKey::decode(cursor->key());
-    if (!piece) return Status(Code::kCorrupt, "not the key of a piece: " + hex(cursor->key()));
-    const uint64_t body = piece->body.index;
-    out.newest = std::max(out.newest, shard::begun_at(body));
-    if (shard::begun_at(body) <= applied) {
-      DRUMLIN_ASSIGN(const bool known, shard::has_large(view, state, body));
-      if (!known) out.orphans.push_back(body);
-    }
-    cursor->seek(shard::Keys::after_prefix(rows_of(shard, body)));
+Status Chunks::erase_files(uint32_t shard, const std::function<bool()>& still_unneeded) {
+  if (services_.files == nullptr) return {};
+  std::vector<drives::FileId> ids = services_.files->idle_since(kNever);
+  DRUMLIN_ASSIGN(const auto files, services_.files->list(shard));
+  for (const drives::BodyFiles::Listed& file : files)
+    ids.push_back(file.id);
+  for (const drives::FileId& id : ids) {
+    if (id.shard != shard || !id.is_copy() || !still_unneeded()) continue;
+    forget(shard, id.body);
+    DRUMLIN_TRY(services_.files->remove(id));
   }
-  DRUMLIN_TRY(cursor->status());
-  cursor = view.cursor(state.drafts(), shard::Keys::after_prefix(state.drafts()));
-  for (; cursor->valid(); cursor->next())
-    ++out.drafts;
-  DRUMLIN_TRY(cursor->status());
-  cursor = view.cursor(state.large_bodies(), shard::Keys::after_prefix(state.large_bodies()));
-  for (; cursor->valid(); cursor->next()) {
-    DRUMLIN_ASSIGN(shard::LargeBody body, shard::decode_large_body(cursor->value()));
-    uint64_t lacking = 0;
-    for (uint32_t n = 0; n < body.crcs.size(); ++n) {
-      DRUMLIN_ASSIGN(const bool has, bodies.has(key_of({shard, body.number, n}), view));
-      if (!has) ++lacking;
-    }
-    out.lacking_chunks += lacking;
-    if (lacking > 0) out.lacking.push_back(std::move(body));
-  }
-  DRUMLIN_TRY(cursor->status());
-  return out;
+  return {};
 }
 
 }  // namespace drumlin::replica

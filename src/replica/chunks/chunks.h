@@ -2,9 +2,8 @@
 // its client sends them one by one, before any log entry refers to them. An entry that refers to a
 // body may enter this replica's log only when the chunks are durable here (gate.h). So a committed
 // object has its bytes on a majority, although each replica wrote them once and never in the log.
-// Chunks share syncs: some while they arrive, and one at the end.
 //
-// This class uses only the disk of this node. repair.h fetches missing chunks from other replicas,
+// This class uses only this node's storage (copy_store.h). repair.h fetches missing chunks from other replicas,
 // and chunk_upkeep.h removes the chunks of deleted bodies.
 //
 // All calls but note_reader() run on the first reactor; those that yield say so.
@@ -19,6 +18,7 @@
 #include <vector>
 
 #include "base/guarded.h"
+#include "replica/chunks/copy_store.h"
 #include "replica/disk/space.h"
 #include "replica/group.h"
 #include "replica/services.h"
@@ -40,17 +40,21 @@ class Chunks {
   // Must be called before any other call. The events must not yield.
   void set_events(Events events) { events_ = std::move(events); }
 
-  // Written on return, and durable after sync(). Storing a chunk again is allowed. Yields.
-  // kNotFound: the body is gone. kNoSpace. kUnavailable: not a replica of the shard.
-  // kInvalidArgument: the bytes do not match their checksum. `label`: see kv::Batch. `wanted`: a
-  // committed entry needs the chunk, so it is accepted as long as the disk has room for entries.
-  Status store(const ChunkId& id, uint32_t crc, const Blob& bytes, std::string_view label,
-               bool wanted = false);
-  // Makes all chunks of the body durable that were stored so far. Yields.
-  void sync(uint32_t shard, uint64_t body);
+  // Written on return, and durable after try_finish(). Storing a chunk again is allowed. Yields.
+  // kNotFound: the body is gone. kNoSpace. kUnavailable: not a replica of the shard, or a drive has
+  // failed. kInvalidArgument: the bytes do not match their checksum. `wanted`: a committed entry
+  // needs the chunk, so it is accepted as long as the disk has room for entries.
+  Status store(const StoreChunk& chunk, bool wanted = false);
+  // Returns the numbers of the chunks that are missing here. If there are none, the body is durable.
+  // Yields. kNotFound: the body is gone. Other errors may pass.
+  Result<std::vector<uint32_t>> try_finish(uint32_t shard, const shard::LargeBody& body);
+  // Whether new bodies of the shard become files.
+  bool uses_files(uint32_t shard) const;
+  // Moves a body from rows of the kv to a file, and returns the bytes moved. Yields.
+  Result<uint64_t> move_to_file(uint32_t shard, uint64_t body);
   // Bytes [first, first + count) of the chunk, cut at its end. Yields. kNotFound: the body is gone.
-  // kFailedPrecondition: the chunk is missing or damaged here, and will be fetched from the other
-  // replicas. kCorrupt: there are no other replicas.
+  // kCoded. kFailedPrecondition: the chunk is missing or damaged here, and will be fetched from the
+  // other replicas. kCorrupt: there are no other replicas. kUnavailable.
   Result<Blob> read(const ChunkId& id, uint64_t first, uint64_t count);
   // The whole chunk, if a store that was set aside as damaged has it intact. Yields.
   std::optional<Blob> read_former(const ChunkId& id);
@@ -60,14 +64,15 @@ class Chunks {
 
   // Removes all chunks of a shard whose replica is being dropped. Yields.
   void erase_all(uint32_t shard);
+  // Removes the files of the shard's copies, each if `still_unneeded`. Yields.
+  Status erase_files(uint32_t shard, const std::function<bool()>& still_unneeded);
 
   // Whether every chunk is known to be durable here, without reading the disk.
   bool here(uint32_t shard, const shard::LargeBody& body) const;
-  // The numbers of the chunks that are missing here. Yields.
-  std::vector<uint32_t> absent(uint32_t shard, const shard::LargeBody& body);
   // Returns those bodies that lack chunks here. All others are durable. Yields.
   std::vector<shard::LargeBody> incomplete(uint32_t shard, std::vector<shard::LargeBody> bodies);
-  // Whether no object, upload or draft owns the body any more. Yields if it reads the disk.
+  // Whether the body needs no copy any more: it is coded, or no object, upload or draft owns it.
+  // Yields if it reads the disk.
   Result<bool> is_gone(uint32_t shard, uint64_t body);
 
   // --- Arrival and use of chunks.
@@ -84,19 +89,9 @@ class Chunks {
   void used(uint32_t shard, uint64_t body);
   // Discards what is known of the body's chunks: the disk is read instead.
   void forget(uint32_t shard, uint64_t body) { arriving_.erase({shard, body}); }
-  void forget_old();
-
-  // Comparison of the chunks on disk with the shard's state.
-  struct Census {
-    std::vector<uint64_t> orphans;          // bodies that are gone, but have chunks
-    std::vector<shard::LargeBody> lacking;  // bodies that lack chunks
-    uint64_t lacking_chunks = 0;            // the number of those chunks
-    size_t drafts = 0;                      // bodies without an owner so far
-    LogIndex newest;                        // the newest entry that began a body with chunks here
-  };
-  // Blocks for the disk; for jobs, checkers and tests.
-  static Result<Census> count(const kv::View& view, const bodies::BodyStore& bodies, uint32_t shard,
-                              const shard::Keys& state, LogIndex applied);
+  void forget_old();  // yields
+  // Files may have been lost with a drive.
+  void drives_changed();
 
  private:
   struct BodyKey {
@@ -107,19 +102,21 @@ class Chunks {
   // A body that has received chunks since the start of this node.
   struct Arriving {
     std::map<uint32_t, uint32_t> crcs;  // checksums of the written chunks
-    uint64_t written = 0;               // number of writes; and how many of them were durable then,
-    uint64_t durable = 0;
-    uint64_t bytes = 0;  // since the last sync
-    Instant last{};      // when its last chunk came
-    bool used = false;   // an applied entry gave it an owner
+    uint64_t writes = 0;
+    bool durable = false;  // all chunks are here, and durable
+    Instant last{};        // when its last chunk came
+    bool used = false;     // an applied entry gave it an owner
   };
   bool occupies(uint32_t shard) const;
+  Status while_storing(uint32_t shard, uint64_t body, const std::function<Status()>& write);
   Arriving& known(uint32_t shard, uint64_t body);
 
   Services& services_;
   const Groups& groups_;
   Space& space_;
+  CopyStore store_;
   Events events_;
+  uint64_t drives_changed_ = 0;
   std::map<BodyKey, Arriving> arriving_;
   Guarded<std::map<BodyKey, Instant>> read_at_;
   std::map<uint32_t, size_t> storing_;  // by shard: chunks that are being written

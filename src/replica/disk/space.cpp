@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "drives/body_files.h"
 #include "shard/command.h"
 
 namespace drumlin::replica {
@@ -127,6 +128,19 @@ void Space::set_level(Level level) {
   services_.observer.log.write(worse ? observe::Level::kWarn : observe::Level::kInfo, "disk", what,
                                {{"free_bytes", disk_.free_bytes}, {"reserve_bytes", reserve_}});
   if (on_change_) on_change_(level);
+}
+
+Status Space::admit_body(size_t bytes, bool wanted, bool to_file) {
+  if (to_file && services_.files->drives().has_data_drives()) return {};
+  if ((!wanted && level_ != Level::kPlenty) || !admits_entries(bytes))
+    return {Code::kNoSpace, "the disk of node " + services_.options.self.to_string() + " is full"};
+  took(bytes);
+  return {};
+}
+
+bool Space::short_for_bodies() const {
+  if (level_ != Level::kPlenty) return true;
+  return services_.files != nullptr && services_.files->drives().is_full();
 }
 
 Status Space::admit_little(std::string_view command) {

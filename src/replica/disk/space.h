@@ -56,6 +56,11 @@ class Space {
   }
   // The same for a message without new entries.
   bool admits_old_entries(size_t bytes) const { return !below(reserve_ / 4, with_taken(bytes)); }
+  // Whether these bytes of a large body may be stored; else kNoSpace. They are `wanted` if a
+  // committed entry needs them. Data drives decide for themselves.
+  Status admit_body(size_t bytes, bool wanted, bool to_file);
+  // Whether large bodies are refused, so that deleted ones should not wait for their readers.
+  bool short_for_bodies() const;
   // Counts accepted entries of other leaders, which are not in the log yet.
   void took(size_t bytes) { taken_ += bytes; }
   // Whether the kv may write so many bytes: only the end of the disk limits it, not the reserve.

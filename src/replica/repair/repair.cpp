@@ -7,9 +7,11 @@
 #include <utility>
 
 #include "base/hash/digest.h"
+#include "replica/read_state.h"
 #include "runtime/fan_out.h"
 #include "runtime/hedge.h"
 #include "shard/large/body_owners.h"
+#include "shard/large/rows.h"
 
 namespace drumlin::replica {
 namespace {
@@ -137,25 +139,27 @@ void Repair::want(uint32_t shard, const shard::LargeBody& body) {
 }
 
 Status Repair::complete(uint32_t shard, const shard::LargeBody& body, Instant deadline, Rate rate) {
-  while (!chunks_.here(shard, body)) {
+  for (bool first = true; !chunks_.here(shard, body);) {
     if (stops()) return {Code::kUnavailable, "this node stops"};
     if (groups_.at(GroupId(shard))->vacant()) return {Code::kUnavailable, "not a replica"};
-    const std::vector<uint32_t> lacking = chunks_.absent(shard, body);
-    if (lacking.empty()) {
-      chunks_.sync(shard, body.number);
-      return {};
-    }
+    const Instant began = services_.runtime.clock().now();
+    const auto lacking = chunks_.try_finish(shard, body);
+    if (lacking.ok() && lacking->empty()) return {};
+    // Reading a large damaged file may take longer than any deadline, and must lead to its repair.
+    if (std::exchange(first, false) && is_damaged(file_of_copy(shard, body.number)))
+      deadline = std::max(deadline, after(services_.runtime.clock(),
+                                          std::min(kChunkFetchTimeout, deadline - began)));
     DRUMLIN_ASSIGN(const bool gone, chunks_.is_gone(shard, body.number));
     if (gone) return {};
     if (services_.runtime.clock().now() >= deadline) {
       return {Code::kUnavailable, "not all chunks of the body are here"};
     }
-    if (chunks_.still_coming(shard, body.number)) {
+    if (!lacking.ok() || chunks_.still_coming(shard, body.number)) {
       chunks_.await_more(std::min(deadline, after(services_.runtime.clock(), kChunkPollInterval)));
       continue;
     }
     services_.runtime.probe("chunks.fetched");
-    switch (fetch_all(shard, body, lacking, deadline, rate)) {
+    switch (fetch_all(shard, body, *lacking, deadline, rate)) {
       case Found::kFetched:
         break;
       case Found::kGone:
@@ -179,49 +183,56 @@ Repair::Found Repair::fetch_all(uint32_t shard, const shard::LargeBody& body,
     Found worst = Found::kFetched;
   };
   const auto shared = std::make_shared<Shared>(Shared{body, numbers, Found::kFetched});
-  fan_out(
-      services_.runtime, "fetch chunk", numbers.size(), kMaxConcurrentFetches,
-      [this, shared, shard, deadline, rate](size_t i) {
-        if (shared->worst == Found::kGone) return;
-        const uint32_t n = shared->numbers[i];
-        const Found found = fetch({shard, shared->body.number, n}, shared->body.crcs[n], deadline);
-        shared->worst = std::max(shared->worst, found);
-        if (found != Found::kFetched || rate == Rate::kUnlimited) return;
-        // Afterwards, because a wait before the fetch could use up the deadline every time.
-        const uint64_t bytes = shared->body.size / shared->body.crcs.size();
-        services_.snapshots
-            .pass(services_.runtime, bytes, services_.options.snapshot_bytes_per_s,
-                  loop_.stopping())
-            .ignore();
-      });
+  fan_out(services_.runtime, "fetch chunk", numbers.size(), kMaxConcurrentFetches,
+          [this, shared, shard, deadline, rate](size_t i) {
+            if (shared->worst == Found::kGone) return;
+            const uint32_t n = shared->numbers[i];
+            const Found found = fetch({{shard, shared->body.number, n},
+                                       shared->body.crcs[n],
+                                       {},
+                                       {},
+                                       shared->body.chunk_bytes},
+                                      deadline);
+            shared->worst = std::max(shared->worst, found);
+            if (found != Found::kFetched || rate == Rate::kUnlimited) return;
+            // Afterwards, because a wait before the fetch could use up the deadline every time.
+            const uint64_t bytes = shared->body.size / shared->body.crcs.size();
+            services_.snapshots
+                .pass(services_.runtime, bytes, services_.options.snapshot_bytes_per_s,
+                      loop_.stopping())
+                .ignore();
+          });
   return shared->worst;
 }
 
-Repair::Found Repair::store(const ChunkId& id, uint32_t crc, const Blob& bytes,
-                            observe::Counter& counter) {
-  if (bytes.crc32c() != crc) return Found::kNowhere;
-  const Status stored = chunks_.store(id, crc, bytes, {}, /*wanted=*/true);
+Repair::Found Repair::store(StoreChunk chunk, Blob bytes, observe::Counter& counter) {
+  if (bytes.crc32c() != chunk.crc) return Found::kNowhere;
+  chunk.bytes = std::move(bytes);
+  const Status stored = chunks_.store(chunk, /*wanted=*/true);
   if (stored.is(Code::kNotFound)) return Found::kGone;
   if (!stored.ok()) return Found::kNoRoom;
   counter.Increment();
   return Found::kFetched;
 }
 
-Repair::Found Repair::fetch(const ChunkId& id, uint32_t crc, Instant deadline) {
+Repair::Found Repair::fetch(const StoreChunk& chunk, Instant deadline) {
+  const ChunkId& id = chunk.id;
   if (!space_.admits_entries(0)) return Found::kNoRoom;
+  if (services_.files != nullptr && services_.files->drives().is_full()) return Found::kNoRoom;
   if (const auto former = chunks_.read_former(id)) {
-    const Found found = store(id, crc, *former, adopted_);
+    const Found found = store(chunk, *former, adopted_);
     if (found == Found::kFetched) services_.runtime.probe("chunks.adopted");
     if (found != Found::kNowhere) return found;
   }
   const std::string request = encode(ReadChunk{id, 0, UINT64_MAX});
   return ask(id.shard, kReadChunk, request, kChunkFetchTimeout, deadline,
              [&](Result<std::string> answer) {
-               if (answer.is(Code::kNotFound)) return Found::kGone;
+               if (answer.is(kCoded)) services_.runtime.probe("coding.no_copy_to_fetch");
+               if (answer.is(Code::kNotFound) || answer.is(kCoded)) return Found::kGone;
                // A replica that lacks the chunk says so. All other errors may be temporary.
                if (answer.is(Code::kFailedPrecondition)) return Found::kNowhere;
                if (!answer.ok()) return Found::kNotYet;
-               return store(id, crc, Blob(std::move(*answer)), fetched_);
+               return store(chunk, Blob(std::move(*answer)), fetched_);
              });
 }
 
@@ -247,8 +258,47 @@ void Repair::complete_next(RepairJob job) {
 
 // --- Damaged pieces
 
+bool Repair::is_damaged(const drives::FileId& id) const {
+  return services_.files != nullptr && services_.files->damaged().contains(id);
+}
+
+// A damaged file counts as one piece: its first.
+void Repair::copy_damaged(uint32_t shard, uint64_t body) {
+  chunks_.forget(shard, body);
+  damaged_files_.push_back(bodies::PieceKey{key_of_chunk({shard, body, 0}), 0}.encode());
+}
+
+std::optional<drives::FileId> Repair::damaged_file_of(const std::string& key) const {
+  const auto piece = bodies::PieceKey::decode(key);
+  if (!piece || piece->body.generation != bodies::BodyKey::kChunks) return std::nullopt;
+  const drives::FileId id = file_of_copy(piece->body.shard, piece->body.index);
+  return is_damaged(id) ? std::optional(id) : std::nullopt;
+}
+
+// The row of a draft or of an entry that is not applied yet has no checksums: that has to wait.
+Repair::Found Repair::restore_file(const drives::FileId& id, Instant deadline) {
+  const auto body = read_state(services_, *groups_.at(GroupId(id.shard)),
+                               [&](const auto& view, const auto& keys) {
+                                 return shard::read_large_body(view, keys, id.body);
+                               });
+  const Result<bool> gone = chunks_.is_gone(id.shard, id.body);
+  if (gone.ok() && *gone) return Found::kGone;
+  if (!body.ok() || !*body) return Found::kNotYet;
+  chunks_.forget(id.shard, id.body);
+  const Status whole = complete(id.shard, **body, deadline);
+  chunks_.used(id.shard, id.body);
+  if (whole.is(Code::kNotFound)) return Found::kNowhere;
+  if (!whole.ok() || is_damaged(id)) return Found::kNotYet;
+  services_.runtime.probe("drives.copy_repaired");
+  repaired_.Increment();
+  return Found::kFetched;
+}
+
 void Repair::collect_damaged() {
-  for (std::string& key : services_.kv.upkeep().take_damaged()) {
+  std::vector<std::string> keys = services_.kv.upkeep().take_damaged();
+  keys.insert(keys.end(), damaged_files_.begin(), damaged_files_.end());
+  damaged_files_.clear();
+  for (std::string& key : keys) {
     if (queue_.waiting(Kind::kPiece) >= kMaxQueuedPieces) return;
     if (!queue_.add(RepairJob::of_piece(std::move(key)), services_.runtime.clock().now())) continue;
     ++found_;
@@ -276,7 +326,7 @@ size_t Repair::restore_damaged(Instant deadline) {
     } else if (found == Found::kNowhere) {
       nowhere.push_back(job->piece);
       queue_.give_up(std::move(*job), after(services_.runtime.clock(), kGivenUpRetryDelay));
-    } else {
+    } else if (found != Found::kGone) {
       later.push_back(std::move(*job));
     }
   }
@@ -291,6 +341,7 @@ size_t Repair::restore_damaged(Instant deadline) {
 
 // The piece may have been removed or written again since the repair was given up.
 bool Repair::needs_repair(const std::string& key) {
+  if (damaged_file_of(key)) return true;
   bool damaged = false;
   const auto view = services_.kv.snapshot(kv::Access::kBlocking);
   services_.runtime.offload([&] { damaged = !view->get(key).ok(); });
@@ -300,6 +351,9 @@ bool Repair::needs_repair(const std::string& key) {
 Repair::Found Repair::restore(const std::string& key, Instant deadline) {
   const auto piece = bodies::PieceKey::decode(key);
   if (!piece || !groups_.contains(GroupId(piece->body.shard))) return Found::kNowhere;
+  if (const auto file = damaged_file_of(key)) return restore_file(*file, deadline);
+  // The file was repaired or removed meanwhile, or the rows have moved to a file.
+  if (piece->body.generation == bodies::BodyKey::kChunks && !needs_repair(key)) return Found::kGone;
   const RowRequest request{piece->body.shard, piece->body.generation == bodies::BodyKey::kChunks,
                            key.substr(bodies::PieceKey::kGenerationEnd)};
   return ask(
@@ -360,8 +414,9 @@ std::vector<std::string> Repair::unrepairable() {
       if (view->get(key).ok()) whole.push_back(key);  // repaired, written again, or removed
     }
   });
-  for (const std::string& key : whole)
-    unrepairable_.erase(key);
+  for (const std::string& key : whole) {
+    if (!damaged_file_of(key)) unrepairable_.erase(key);
+  }
   std::set<std::string> out;
   for (const auto& [key, owner] : unrepairable_)
     out.insert(owner);
@@ -381,8 +436,17 @@ Result<std::string> Repair::piece(uint32_t shard, bool chunk, std::string_view s
   const auto view = services_.kv.snapshot(kv::Access::kBlocking);
   services_.runtime.offload([&] { value = view->get(key); });
   if (!value.ok()) return value.status();
-  if (!*value) return Status(Code::kNotFound, "there is no such row");
-  return std::move(**value);
+  if (*value) return std::move(**value);
+  const auto wanted = bodies::PieceKey::decode(key);
+  if (!chunk || !wanted) return Status(Code::kNotFound, "there is no such row");
+  // The asker has rows where this node has a file.
+  const auto bytes = chunks_.read({shard, wanted->body.index, wanted->body.n}, 0, UINT64_MAX);
+  if (bytes.is(Code::kUnavailable)) return bytes.status();
+  kv::Batch rows;
+  if (bytes.ok()) DRUMLIN_TRY(services_.bodies.put(wanted->body, *bytes, rows));
+  if (wanted->piece >= rows.changes().size())
+    return Status(Code::kNotFound, "there is no such row");
+  return rows.changes()[wanted->piece].value->joined();
 }
 
 }  // namespace drumlin::replica

@@ -1,7 +1,7 @@
 // Repair: fetches missing or damaged bytes of bodies from the other replicas of a shard.
 //
 //   a large body lacks chunks   this replica was down when they were sent, or its disk is new
-//   a piece is damaged          its value does not match its checksum (bodies/kv)
+//   a piece is damaged          its value does not match its checksum (bodies/kv, drives/body_file.h)
 //
 // Each other replica is asked once, those known to be up first. After a second without an answer
 // the next is asked too. If none has the bytes, the job is given up for ten minutes. Bytes are
@@ -15,6 +15,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -56,6 +57,8 @@ class Repair {
 
   // --- Damaged pieces
 
+  // Damage was found in the file of this copy. Does not yield.
+  void copy_damaged(uint32_t shard, uint64_t body);
   // Repairs the damaged pieces found so far, and returns how many succeeded. Yields.
   size_t restore_damaged(Instant deadline);
   // Counts since the start.
@@ -83,11 +86,14 @@ class Repair {
   Found ask(uint32_t shard, uint8_t kind, const std::string& request, Duration each,
             Instant deadline, const Take& take);
   bool stops() const;
-  Found store(const ChunkId& id, uint32_t crc, const Blob& bytes, observe::Counter& counter);
-  Found fetch(const ChunkId& id, uint32_t crc, Instant deadline);
+  Found store(StoreChunk chunk, Blob bytes, observe::Counter& counter);
+  Found fetch(const StoreChunk& chunk, Instant deadline);
   Found fetch_all(uint32_t shard, const shard::LargeBody& body,
                   const std::vector<uint32_t>& numbers, Instant deadline, Rate rate);
   void complete_next(RepairJob job);
+  bool is_damaged(const drives::FileId& id) const;
+  std::optional<drives::FileId> damaged_file_of(const std::string& key) const;
+  Found restore_file(const drives::FileId& id, Instant deadline);
   void collect_damaged();
   Found restore(const std::string& key, Instant deadline);
   bool needs_repair(const std::string& key);
@@ -101,7 +107,8 @@ class Repair {
   RepairQueue queue_;
   WaitQueue wanted_;  // run() waits here
   Mutex restoring_;
-  bool completing_ = false;  // a body was taken from the queue, and is not done yet
+  bool completing_ = false;                 // a body was taken from the queue, and is not done yet
+  std::vector<std::string> damaged_files_;  // not queued yet
   uint64_t found_ = 0;
   uint64_t restored_ = 0;
   uint64_t given_up_ = 0;

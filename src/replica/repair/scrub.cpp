@@ -3,13 +3,17 @@
 #include <algorithm>
 
 #include "base/codec.h"
+#include "replica/repair/file_scrub.h"
 
 namespace drumlin::replica {
 namespace {
 
 constexpr uint64_t kScrubPiece = 4 << 20;
 constexpr Duration kScrubRepairTimeout = 8s;  // for repairs after a scrub
-constexpr unsigned kMaxSkipPower = 120;       // see beyond()
+constexpr Duration kResumeAfter = 60s;        // a start, which has other work first
+constexpr Duration kNoteRowPosition = 10s;
+constexpr std::string_view kAfterAllRows = "\xff\xff\xff";  // no shard has such a number
+constexpr unsigned kMaxSkipPower = 120;                     // see beyond()
 
 // Where to continue after damage of the kv itself, whose end is not known: 2^power positions later,
 // as keys begin with numbers (shard/keys.h). The skipped range is at most twice as large as the
@@ -33,19 +37,45 @@ Scrub::Scrub(Services& services, const Groups& groups, Repair& repair)
       repair_(repair),
       wanted_(services.runtime.scheduler(), services.runtime.clock()) {}
 
-void Scrub::run(Cancellation& stop) {
-  Rng rng = services_.runtime.random().stream("scrub");
+// Nodes without an earlier scrub begin at different times. The clock may have been wrong.
+Instant Scrub::first_due() {
+  Runtime& runtime = services_.runtime;
   const Duration each = services_.options.scrub;
-  Instant next = kNever;
-  if (each > Duration(0)) {
-    next =
-        after(services_.runtime.clock(), Duration(rng.below(static_cast<uint64_t>(each.count()))));
+  if (each == Duration(0)) return kNever;
+  if (services_.files != nullptr) {
+    runtime.offload([&] {
+      position_ = drives::ScrubPosition::read(runtime.disk().blocking(), drives::kScrubOfRows);
+    });
   }
+  const Duration soon = std::min(each, kResumeAfter);
+  if (!position_.next.empty()) return after(runtime.clock(), soon);
+  if (position_.finished == WallTime()) {
+    const Duration drawn(
+        runtime.random().stream("scrub").below(static_cast<uint64_t>(each.count())));
+    position_.finished = runtime.clock().wall() + drawn - each;
+    note_position();
+    return after(runtime.clock(), drawn);
+  }
+  return after(runtime.clock(),
+               std::clamp(position_.finished + each - runtime.clock().wall(), soon, each));
+}
+
+void Scrub::note_position() {
+  if (services_.files == nullptr) return;
+  Runtime& runtime = services_.runtime;
+  // If it fails, the next start reads more.
+  runtime.offload(
+      [&] { position_.write(runtime.disk().blocking(), drives::kScrubOfRows).ignore(); });
+}
+
+void Scrub::run(Cancellation& stop) {
+  const Duration each = services_.options.scrub;
+  Instant next = first_due();
   while (!stop.cancelled()) {
     if (!asked_ && wanted_.wait(next, &stop) == Wake::kCancelled) return;
     do {
-      asked_ = false;
-      scrub(rng, stop);
+      if (std::exchange(asked_, false)) position_.next.clear();
+      scrub(stop);
     } while (asked_ && !stop.cancelled());
     if (each > Duration(0)) next = after(services_.runtime.clock(), each);
   }
@@ -57,17 +87,24 @@ uint64_t Scrub::begin() {
   return report_.number + 1;
 }
 
-void Scrub::scrub(Rng& rng, Cancellation& stop) {
+void Scrub::scrub(Cancellation& stop) {
   report_ = {report_.number + 1, true, 0, 0, 0, 0, 0};
   const Repair::Tally before = repair_.tally();
-  std::string middle;
-  Writer(middle).u16_be(static_cast<uint16_t>(rng.below(groups_.empty() ? 1 : groups_.size())));
-  middle_ = static_cast<size_t>(
-      std::distance(groups_.begin(), groups_.lower_bound(GroupId(Reader(middle).u16_be()))));
-  const bool all = read(middle, {}, stop) && read({}, middle, stop);
+  if (!position_.next.empty()) services_.runtime.probe("scrub.resumed");
+  const FileScrub files{position_.next == kAfterAllRows, [&] { return stop.cancelled() || asked_; },
+                        [this](uint64_t bytes) { report_.bytes += bytes; },
+                        [this](bool damaged) {
+                          ++report_.rows;
+                          report_.damaged += damaged ? 1 : 0;
+                        }};
+  const auto shards = static_cast<uint32_t>(groups_.size());
+  const bool all =
+      read_rows(stop) && (services_.files == nullptr || files.run(services_, shards, stop));
   if (stop.cancelled()) return;
   (void)repair_.restore_damaged(after(services_.runtime.clock(), kScrubRepairTimeout));
   if (!all) return;
+  position_ = {services_.runtime.clock().wall(), {}};
+  note_position();
   // The tally includes damage that readers found, and damage of the kv itself has no keys.
   const Repair::Tally now = repair_.tally();
   const uint64_t open = std::min(report_.damaged, now.given_up - before.given_up + now.waiting);
@@ -79,38 +116,33 @@ void Scrub::scrub(Rng& rng, Cancellation& stop) {
       {{"rows", report_.rows}, {"bytes", report_.bytes}, {"damaged", report_.damaged}});
 }
 
-// How many shards have been read when reading continues at `from`.
-// The first half of a scrub begins in the middle and has no `end`; the second half ends there.
-size_t Scrub::shards_before(std::string_view from, std::string_view end) const {
-  const auto before = [&](std::string_view key) {
-    if (key.empty()) return size_t{0};
-    const GroupId shard(Reader(key).u16_be());
-    return static_cast<size_t>(std::distance(groups_.begin(), groups_.lower_bound(shard)));
-  };
-  return end.empty() ? before(from) - middle_ : groups_.size() - middle_ + before(from);
-}
-
-// Reads all rows in [from, end). False: the node stops, or a new scrub was requested.
-bool Scrub::read(std::string from, const std::string& end, Cancellation& stop) {
-  for (bool more = true; more;) {
+// False: the node stops, or a new scrub was requested.
+bool Scrub::read_rows(Cancellation& stop) {
+  Instant noted = services_.runtime.clock().now();
+  std::string& from = position_.next;
+  while (from != kAfterAllRows) {
     if (stop.cancelled() || asked_) return false;
     const uint64_t before = report_.bytes;
     // A new view each time, because an old one would keep files that are no longer needed.
-    more = read_some(*services_.kv.snapshot(kv::Access::kBlocking), from, end);
+    if (!read_some(*services_.kv.snapshot(kv::Access::kBlocking), from)) from = kAfterAllRows;
+    report_.shards = std::min<size_t>(Reader(from).u16_be(), groups_.size());
+    if (from == kAfterAllRows || services_.runtime.clock().now() - noted >= kNoteRowPosition) {
+      note_position();
+      noted = services_.runtime.clock().now();
+    }
     const uint64_t rate = services_.options.scrub_bytes_per_s;
-    report_.shards = more ? shards_before(from, end) : groups_.size() - (end.empty() ? middle_ : 0);
     if (!reading_.pass(services_.runtime, report_.bytes - before, rate, &stop).ok()) return false;
   }
   return true;
 }
 
 // Returns false at the end. The kv records each unreadable value for Repair.
-bool Scrub::read_some(const kv::View& view, std::string& from, const std::string& end) {
+bool Scrub::read_some(const kv::View& view, std::string& from) {
   Report found;
   Status status;
   bool more = false;
   services_.runtime.offload([&] {
-    auto cursor = view.cursor(from, end);
+    auto cursor = view.cursor(from, {});
     while (cursor->valid() && found.bytes < kScrubPiece) {
       from = std::string(cursor->key()) + '\0';
       found.bytes += cursor->key().size() + cursor->value().size();
@@ -132,7 +164,7 @@ bool Scrub::read_some(const kv::View& view, std::string& from, const std::string
     if (found.rows > 0) skipping_ = 0;
     if (skipping_ == 0) ++found.damaged;
     from = skipping_ < kMaxSkipPower ? beyond(from, skipping_++) : std::string();
-    more = !from.empty() && (end.empty() || from < end);
+    more = !from.empty();
   } else {
     skipping_ = 0;
   }

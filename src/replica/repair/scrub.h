@@ -1,14 +1,15 @@
-// Scrub: reads all data in the kv of this node, so that damage is found and repaired before a
+// Scrub: reads all data of this node, the kv and then the body files, so that damage is found and repaired before a
 // client reads it.
 //
-// A scrub begins in the middle of the shards and wraps around, at a time and place that differ with
-// every start. So all data is read eventually, even if the node restarts more often than it scrubs.
+// Its position and the time of its last end are kept on disk. So all data is read in time, even if the
+// node restarts more often than it scrubs.
 #pragma once
 
 #include <cstdint>
 #include <string>
 #include <string_view>
 
+#include "drives/scrub_position.h"
 #include "replica/group.h"
 #include "replica/repair/repair.h"
 #include "replica/services.h"
@@ -26,7 +27,7 @@ class Scrub {
   struct Report {
     uint64_t number = 0;  // counts scrubs since the start
     bool running = false;
-    uint64_t rows = 0;
+    uint64_t rows = 0;  // and files
     uint64_t bytes = 0;
     uint64_t damaged = 0;
     uint64_t repaired = 0;  // known at the end
@@ -39,10 +40,11 @@ class Scrub {
   const Report& last() const { return last_; }  // the last one that was completed
 
  private:
-  void scrub(Rng& rng, Cancellation& stop);
-  bool read(std::string from, const std::string& end, Cancellation& stop);
-  bool read_some(const kv::View& view, std::string& from, const std::string& end);
-  size_t shards_before(std::string_view from, std::string_view end) const;
+  Instant first_due();
+  void note_position();
+  void scrub(Cancellation& stop);
+  bool read_rows(Cancellation& stop);
+  bool read_some(const kv::View& view, std::string& from);
 
   Services& services_;
   const Groups& groups_;
@@ -51,7 +53,7 @@ class Scrub {
   bool asked_ = false;
   Report report_;
   Report last_;
-  size_t middle_ = 0;  // index of the shard with which the scrub began
+  drives::ScrubPosition position_;
   RateLimiter reading_;
   unsigned skipping_ = 0;  // number of consecutive skips over damage of the kv
 };

@@ -41,7 +41,7 @@ void Verifier::run(const std::vector<Group*>& held) {
   std::vector<Group*> incomplete;
   for (Group* const group : held) {
     if (stop_.cancelled()) return;
-    const Chunks::Census census = check(*group);
+    const Census census = check(*group);
     ++report_.shards_done;
     const bool lost = !group->loss().empty();
     report_.lost += lost ? 1 : 0;
@@ -71,7 +71,7 @@ bool Verifier::await_repair(std::vector<Group*> incomplete) {
     uint32_t shards = 0;
     report_.incomplete_objects.clear();
     std::erase_if(incomplete, [&](Group* group) {
-      const Chunks::Census census = check(*group);
+      const Census census = check(*group);
       const bool lost = group->held() && !group->loss().empty();
       shards += lost ? 1 : 0;
       bodies += census.lacking.size();
@@ -99,16 +99,14 @@ bool Verifier::read_all() {
 }
 
 // Unreadable or contradictory data is noted in the report.
-Chunks::Census Verifier::check(Group& group) {
+Census Verifier::check(Group& group) {
   const auto shard = static_cast<uint32_t>(group.id().value());
+  Result<Census> census = Census::take(services_, group);
   const shard::Keys keys = group.applier().keys();
-  const LogIndex applied = group.applier().applied();
   const auto view = services_.kv.snapshot(kv::Access::kBlocking);
-  Result<Chunks::Census> census = Status(Code::kCancelled);
   Result<std::string> owners = Status(Code::kCancelled);
   std::map<shard::BodyName, std::string> incomplete;
   services_.runtime.offload([&] {
-    census = Chunks::count(*view, services_.bodies, shard, keys, applied);
     owners = shard::check_rows(*view, keys);
     std::set<shard::BodyName> lacking;
     for (const shard::LargeBody& body :
@@ -126,7 +124,7 @@ Chunks::Census Verifier::check(Group& group) {
   if (!wrong.empty() && report_.wrong.empty()) {
     report_.wrong = "shard " + std::to_string(shard) + ": " + wrong;
   }
-  return census.ok() ? std::move(*census) : Chunks::Census();
+  return census.ok() ? std::move(*census) : Census();
 }
 
 }  // namespace drumlin::replica

@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "replica/chunks/census.h"
 #include "replica/chunks/chunk_upkeep.h"
 #include "replica/chunks/chunks.h"
 #include "replica/repair/repair.h"
@@ -56,7 +57,7 @@ class Verifier {
   void run(const std::vector<Group*>& held);
   bool await_repair(std::vector<Group*> incomplete);
   bool read_all();
-  Chunks::Census check(Group& group);
+  Census check(Group& group);
 
   Services& services_;
   const Groups& groups_;

@@ -76,7 +76,7 @@ Status Snapshots::get_chunks(const SnapshotPart& part) {
   for (const SnapshotPart::Row& row : part.rows) {
     auto body = shard::large_body_in_row(row.key, row.value);
     if (!body.ok()) return {Code::kAborted, body.status().message()};
-    if (*body) named.push_back(std::move(**body));
+    if (*body && !(*body)->coded()) named.push_back(std::move(**body));
   }
   if (named.empty()) return {};
   for (const auto& body : loop_.bodies()->incomplete(part.shard, std::move(named))) {

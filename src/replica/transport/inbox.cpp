@@ -157,7 +157,7 @@ Result<Rope> Inbox::take_snapshot(NodeId from, std::string_view payload) {
 
 Result<Rope> Inbox::store_chunk(const Blob& payload) {
   DRUMLIN_ASSIGN(const StoreChunk chunk, decode_store_chunk(payload));
-  DRUMLIN_TRY(parts_.chunks.store(chunk.id, chunk.crc, chunk.bytes, chunk.label));
+  DRUMLIN_TRY(parts_.chunks.store(chunk));
   return Rope();
 }
 

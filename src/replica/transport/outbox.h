@@ -37,6 +37,8 @@ class Outbox {
   void tell_all(uint8_t kind);
   // A request. Errors as rpc::Peer::call().
   Result<std::string> call(NodeId to, uint8_t kind, std::string payload, Instant deadline);
+  // The same without copies, for large payloads and answers.
+  Result<Blob> call_shared(NodeId to, uint8_t kind, Rope payload, Instant deadline);
 
  private:
   struct Posted {

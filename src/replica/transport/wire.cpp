@@ -339,15 +339,16 @@ Result<SnapshotReply> decode_snapshot_reply(std::string_view bytes) {
   return out;
 }
 
-Rope encode_chunk(const ChunkId& id, uint32_t crc, const Blob& bytes, std::string_view label) {
-  rpc::RopeBuilder builder(kSmallWords + words_of(bytes) + words_of(label));
+Rope encode(const StoreChunk& chunk) {
+  rpc::RopeBuilder builder(kSmallWords + words_of(chunk.bytes) + words_of(chunk.label));
   auto root = builder.initRoot<wire::StoreChunk>();
-  root.setShard(id.shard);
-  root.setBody(id.body);
-  root.setNumber(id.number);
-  root.setCrc(crc);
-  root.adoptBytes(builder.data(bytes));
-  root.setLabel(as_data(label));
+  root.setShard(chunk.id.shard);
+  root.setBody(chunk.id.body);
+  root.setNumber(chunk.id.number);
+  root.setCrc(chunk.crc);
+  root.adoptBytes(builder.data(chunk.bytes));
+  root.setLabel(as_data(chunk.label));
+  root.setChunkBytes(chunk.chunk_bytes);
   return std::move(builder).finish();
 }
 
@@ -359,6 +360,7 @@ Result<StoreChunk> decode_store_chunk(const Blob& frame) {
         out.crc = root.getCrc();
         out.bytes = frame.share(bytes_of(root.getBytes()));
         out.label = bytes_of(root.getLabel());
+        out.chunk_bytes = root.getChunkBytes();
         if (out.id.body == 0 || out.bytes.empty()) return malformed("chunk");
         return {};
       }));

@@ -68,9 +68,19 @@ inline constexpr uint8_t kReport = 22;
 inline constexpr uint8_t kShardLog = 23;
 // Used by node/views/history.h.
 inline constexpr uint8_t kHistory = 24;
+// Of erasure coding: replica/coding/messages.h defines the payloads.
+inline constexpr uint8_t kStoreCell = 25;
+inline constexpr uint8_t kFinishFragment = 26;
+inline constexpr uint8_t kReadCell = 27;
+inline constexpr uint8_t kListFragments = 28;
+inline constexpr uint8_t kCheckFragments = 29;
+inline constexpr uint8_t kHolderEpochs = 30;
+inline constexpr uint8_t kJudgeFragments = 31;
+inline constexpr uint8_t kLayout = 32;
 // Requests that wait for no other request: see rpc::PeerOptions::prompt.
-inline constexpr rpc::Kinds kPrompt = {kSnapshot, kStoreChunk, kReadChunk, kReadRow,
-                                       kMembers,  kRegistry,   kReport};
+inline constexpr rpc::Kinds kPrompt = {kSnapshot, kStoreChunk,   kReadChunk, kReadRow,
+                                       kMembers,  kRegistry,     kReport,    kStoreCell,
+                                       kReadCell, kHolderEpochs, kLayout};
 
 // The approximate size of an entry on the wire and in the log.
 size_t entry_bytes(const raft::Entry& entry);
@@ -172,14 +182,17 @@ struct ChunkId {
   uint32_t number = 0;
   auto operator<=>(const ChunkId&) const = default;
 };
-Rope encode_chunk(const ChunkId& id, uint32_t crc, const Blob& bytes, std::string_view label);
 struct StoreChunk {
   ChunkId id;
   uint32_t crc = 0;
   Blob bytes;
-  std::string label;  // see kv::Batch
+  std::string label;         // see kv::Batch
+  uint32_t chunk_bytes = 0;  // as LargeBody::chunk_bytes; 0 from earlier releases
 };
+Rope encode(const StoreChunk& chunk);
 Result<StoreChunk> decode_store_chunk(const Blob& frame);
+// The answer of a replica whose body has fragments instead of copies: ask it for the kLayout.
+inline constexpr Code kCoded = Code::kAborted;
 struct ReadChunk {
   ChunkId id;
   uint64_t first = 0;

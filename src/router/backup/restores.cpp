@@ -92,8 +92,12 @@ Result<backup::Draft> serve(const BackupCall& c, const backup::BeginDraft& reque
 Result<backup::Nothing> serve(const BackupCall& c, const backup::WriteChunk& request) {
   const uint32_t shard = c.shard_of(request.partition);
   DRUMLIN_TRY(c.chunks.store(std::make_shared<QuorumWriter::Body>(), c.shards.leader(shard),
-                             {shard, request.body, request.number}, crc32c(request.bytes),
-                             Blob(request.bytes), request.label, c.call.deadline));
+                             {{shard, request.body, request.number},
+                              crc32c(request.bytes),
+                              Blob(request.bytes),
+                              request.label,
+                              request.chunk_bytes},
+                             c.call.deadline));
   return backup::Nothing{};
 }
 

@@ -4,6 +4,7 @@
 #include <optional>
 
 #include "base/codec.h"
+#include "router/objects/coded_chunks.h"
 #include "shard/large/rows.h"
 #include "shard/shard.h"
 
@@ -15,7 +16,7 @@ constexpr Duration kReadTime = 3s;  // timeout of one node
 
 }  // namespace
 
-ChunkClient::ChunkClient(Runtime& runtime, NodeId self,
+ChunkClient::ChunkClient(Runtime& runtime, observe::Metrics& metrics, NodeId self,
                          const std::vector<std::vector<NodeId>>& replicas_of,
                          replica::LocalReplicas& local, const Peers& peers)
     : runtime_(runtime),
@@ -23,21 +24,22 @@ ChunkClient::ChunkClient(Runtime& runtime, NodeId self,
       replicas_of_(replicas_of),
       local_(local),
       peers_(peers),
-      writer_(runtime) {}
+      writer_(runtime),
+      coded_(std::make_unique<CodedChunks>(runtime, metrics, self, local, peers)) {}
+
+ChunkClient::~ChunkClient() = default;
 
 Status ChunkClient::store(const std::shared_ptr<QuorumWriter::Body>& body, NodeId leader,
-                          const replica::ChunkId& id, uint32_t crc, const Blob& bytes,
-                          std::string_view label, Instant deadline) {
-  const auto send = [this, id, crc, bytes, label = std::string(label)](NodeId node, Instant until) {
-    if (node == self_) return local_.store_chunk(id, crc, bytes, label);
+                          const replica::StoreChunk& chunk, Instant deadline) {
+  const auto send = [this, chunk](NodeId node, Instant until) {
+    if (node == self_) return local_.store_chunk(chunk);
     if (!is_connected(peers_, node, rpc::Lane::kBulk)) {
       return Status(Code::kUnavailable, "no connection");
     }
-    return call_peer(peers_, node, replica::kStoreChunk,
-                     replica::encode_chunk(id, crc, bytes, label), until)
-        .status();
+    return call_peer(peers_, node, replica::kStoreChunk, replica::encode(chunk), until).status();
   };
-  return writer_.to_majority(body, replicas_of_[id.shard], leader, bytes.size(), send, deadline);
+  return writer_.to_majority(body, replicas_of_[chunk.id.shard], leader, chunk.bytes.size(), send,
+                             deadline);
 }
 
 Status ChunkClient::finish(const std::shared_ptr<QuorumWriter::Body>& spread, NodeId leader,
@@ -60,17 +62,28 @@ Result<Blob> ChunkClient::ask(NodeId node, const replica::ReadChunk& wanted, Ins
 
 Result<Blob> ChunkClient::read(NodeId leader, const replica::ReadChunk& wanted, Instant deadline) {
   const auto rank = [&](NodeId node) { return node == self_ ? 0 : node == leader ? 1 : 2; };
+  std::string why = "no replica gave the chunk in time";
   for (;;) {
     if (stopping_.cancelled()) return Status(Code::kUnavailable, "this node stops");
     std::vector<NodeId> order =
         with_holders(replicas_of_[wanted.id.shard], local_.holders(wanted.id.shard));
     std::stable_sort(order.begin(), order.end(),
                      [&](NodeId a, NodeId b) { return rank(a) < rank(b); });
+    if (coded_->knows(wanted.id)) {
+      auto bytes = coded_->read(wanted, {leader}, deadline);
+      if (bytes.ok()) return bytes;
+    }
     // A replica that was filled after the body was deleted lacks what others keep for readers.
     Status gone;
     for (const NodeId node : order) {
       const Instant until = std::min(deadline, after(runtime_.clock(), kReadTime));
       auto bytes = ask(node, wanted, until);
+      if (bytes.is(replica::kCoded)) {
+        bytes = coded_->read(wanted, {leader, node}, deadline);
+        if (bytes.ok()) return bytes;
+        why = bytes.status().message();
+        continue;
+      }
       if (bytes.ok() || bytes.is(Code::kCorrupt)) return bytes;
       if (bytes.is(Code::kNotFound)) gone = bytes.status();
       runtime_.probe("router.chunk_elsewhere");
@@ -79,7 +92,7 @@ Result<Blob> ChunkClient::read(NodeId leader, const replica::ReadChunk& wanted, 
     if (runtime_.clock().now() + kPause >= deadline) break;
     DRUMLIN_TRY(runtime_.sleep_for(kPause, &stopping_));
   }
-  return Status(Code::kUnavailable, "no replica gave the chunk in time");
+  return Status(Code::kUnavailable, why);
 }
 
 }  // namespace drumlin::router

@@ -1,10 +1,11 @@
 // ChunkClient: writes chunks of large bodies (replica/chunks/chunks.h) to the replicas of a shard, and
-// reads them from one.
+// reads them from one, or from the holders of their fragments.
 #pragma once
 
 #include <memory>
 #include <vector>
 
+#include "observe/metrics.h"
 #include "replica/local_replicas.h"
 #include "router/objects/quorum_writer.h"
 #include "router/origin.h"
@@ -14,16 +15,19 @@
 
 namespace drumlin::router {
 
+class CodedChunks;
+
 class ChunkClient {
  public:
   // replicas_of[s]: the nodes that hold shard s. All references must outlive it.
-  ChunkClient(Runtime& runtime, NodeId self, const std::vector<std::vector<NodeId>>& replicas_of,
-              replica::LocalReplicas& local, const Peers& peers);
+  ChunkClient(Runtime& runtime, observe::Metrics& metrics, NodeId self,
+              const std::vector<std::vector<NodeId>>& replicas_of, replica::LocalReplicas& local,
+              const Peers& peers);
+  ~ChunkClient();
 
   // Stores a chunk on all replicas: as QuorumWriter::to_majority().
   Status store(const std::shared_ptr<QuorumWriter::Body>& body, NodeId leader,
-               const replica::ChunkId& id, uint32_t crc, const Blob& bytes, std::string_view label,
-               Instant deadline);
+               const replica::StoreChunk& chunk, Instant deadline);
   // The same for a complete body, which is durable there afterwards.
   Status finish(const std::shared_ptr<QuorumWriter::Body>& spread, NodeId leader, uint32_t shard,
                 const shard::LargeBody& body, Instant deadline);
@@ -46,6 +50,7 @@ class ChunkClient {
   replica::LocalReplicas& local_;
   const Peers& peers_;
   QuorumWriter writer_;
+  std::unique_ptr<CodedChunks> coded_;
   Cancellation stopping_;
 };
 

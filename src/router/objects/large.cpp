@@ -98,8 +98,12 @@ Result<Done> LargeRequests::on(store::StoreChunk& request, const Call& call) {
   body.crcs[request.number] = crc;
   body.size += request.bytes.size();
   DRUMLIN_TRY(chunks_.store(draft->replication, shards_.leader(request.draft.shard),
-                            {request.draft.shard, body.number, request.number}, crc, request.bytes,
-                            draft->label, call.deadline));
+                            {{request.draft.shard, body.number, request.number},
+                             crc,
+                             request.bytes,
+                             draft->label,
+                             body.chunk_bytes},
+                            call.deadline));
   return Done{};
 }
 

@@ -47,6 +47,11 @@ void say_what_may_be_missing(const node::Survivor& found) {
         "  - ANY part of any shard: this node has set a damaged key-value store aside, and was not "
         "complete again. Run `drumlin admin salvage` first, and keep the other disks\n");
   }
+  if (found.has_used_coding) {
+    fmt::print(
+        "  - ALL bodies that are erasure coded: one node has too few of their fragments. Keep the "
+        "drives of the other nodes\n");
+  }
   if (found.end_may_be_lost) {
     fmt::print(
         "  - what this node had acknowledged last: storage.sync was not \"always\", and it did not "

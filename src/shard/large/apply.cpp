@@ -2,6 +2,7 @@
 // objects are in objects/apply.cpp.
 #include "shard/apply.h"
 #include "shard/buckets/usage.h"
+#include "shard/coding/apply.h"
 #include "shard/large/apply.h"
 #include "shard/large/codec.h"
 
@@ -18,10 +19,12 @@ Reply answer_of(Code code, Detail detail, uint64_t version) {
 
 }  // namespace
 
-void release_large(Context& c, uint64_t number) {
-  if (number == 0) return;
+Status release_large(Context& c, uint64_t number) {
+  if (number == 0) return {};
+  DRUMLIN_TRY(retire_if_coded(c, number));
   c.rows.remove(c.keys.large_body(number));
   c.applied.gone.push_back(number);
+  return {};
 }
 
 Result<bool> take_draft(Context& c, const LargeBody& body) {
@@ -29,7 +32,7 @@ Result<bool> take_draft(Context& c, const LargeBody& body) {
   if (body.size == 0) return true;
   const std::string row = c.keys.draft(body.number);
   DRUMLIN_ASSIGN(const auto draft, c.rows.get(row));
-  if (!draft) return false;
+  if (!draft || body.coded()) return false;
   c.rows.remove(row);
   c.write(c.keys.large_body(body.number), body);
   return true;
@@ -78,7 +81,7 @@ Result<Reply> apply(Context& c, const PutPart& put) {
   if (!taken) return refused(Detail::kNoBody);
   const std::string row = c.keys.part(put.upload, put.part);
   DRUMLIN_ASSIGN(const auto before, c.read<Part>(row, "part"));
-  if (before) release_large(c, before->body);
+  if (before) DRUMLIN_TRY(release_large(c, before->body));
   const Part part{put.part, put.etag, put.checksums, put.body.number, size, put.body.chunk_bytes,
                   c.date()};
   c.write(row, (part));
@@ -113,7 +116,7 @@ Status end_upload(Context& c, const std::string& bucket, uint64_t incarnation, s
     if (next != kept.end() && *next == part.body) {
       ++next;
     } else {
-      release_large(c, part.body);
+      DRUMLIN_TRY(release_large(c, part.body));
     }
   }
   DRUMLIN_TRY(cursor->status());

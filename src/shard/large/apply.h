@@ -13,7 +13,7 @@ namespace drumlin::shard {
 // Turns the draft into a body that the caller's object or part owns. False: there is no such draft.
 Result<bool> take_draft(Context& c, const LargeBody& body);
 // Deletes a body that has lost its owner. 0 is the empty body, which has nothing to delete.
-void release_large(Context& c, uint64_t number);
+Status release_large(Context& c, uint64_t number);
 // Removes an upload and its parts. `kept`: the bodies that an object has taken over, in the order
 // of the parts.
 Status end_upload(Context& c, const std::string& bucket, uint64_t incarnation, std::string_view key,

@@ -9,8 +9,13 @@
 namespace drumlin::shard {
 
 template <typename A>
+void fields(A& a, Coding& v) {
+  a(v.attempt, v.set, v.crcs);
+}
+template <typename A>
 void fields(A& a, LargeBody& v) {
   a(v.number, v.size, v.chunk_bytes, v.crcs);
+  a.required(128, "erasure coding", v.coding, kErasureCoding);
   if (!v.sound()) a.fail();
 }
 template <typename A>

@@ -12,8 +12,12 @@
 
 namespace drumlin::shard {
 
-// Whether the body is a draft, or belongs to an object or a part.
-Result<bool> has_large(const kv::View& view, const Keys& keys, uint64_t number);
+// Whether replicas must keep the body's chunks: it is a draft, or belongs to an object or a part
+// and is not coded. Once false for a body whose entry is applied, it stays so.
+Result<bool> needs_copies(const kv::View& view, const Keys& keys, uint64_t number);
+// Nothing: no object or part has the body.
+Result<std::optional<LargeBody>> read_large_body(const kv::View& view, const Keys& keys,
+                                                 uint64_t number);
 // Drafts, and uploads whose bucket is deleted.
 Result<Leftovers> leftovers(const kv::View& view, const Keys& keys);
 

@@ -45,12 +45,17 @@ Result<std::optional<LargeBody>> large_body_in_row(std::string_view key, std::st
   return std::optional<LargeBody>(std::move(body));
 }
 
-Result<bool> has_large(const kv::View& view, const Keys& keys, uint64_t number) {
+Result<std::optional<LargeBody>> read_large_body(const kv::View& view, const Keys& keys,
+                                                 uint64_t number) {
+  return read_value<LargeBody>(view, keys.large_body(number), "large body");
+}
+
+Result<bool> needs_copies(const kv::View& view, const Keys& keys, uint64_t number) {
   // Read the draft first: an entry that is applied in between may turn it into a body.
   DRUMLIN_ASSIGN(const auto draft, view.get(keys.draft(number)));
   if (draft) return true;
-  DRUMLIN_ASSIGN(const auto body, view.get(keys.large_body(number)));
-  return body.has_value();
+  DRUMLIN_ASSIGN(const auto body, read_large_body(view, keys, number));
+  return body && !body->coded();
 }
 
 Result<Leftovers> leftovers(const kv::View& view, const Keys& keys) {

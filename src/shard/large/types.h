@@ -41,13 +41,23 @@ uint64_t body_number(LogIndex begun, Term term);
 LogIndex begun_at(uint64_t body);
 std::string body_name(uint64_t body);  // for people: "<index>.<term>"
 
+// Where the fragments of a coded body are (shard/coding/types.h).
+struct Coding {
+  uint64_t attempt = 0;  // 0: the body is not coded, and each replica has a whole copy
+  uint64_t set = 0;
+  std::vector<uint32_t> crcs;  // crc32c of each cell, fragment by fragment
+  bool operator==(const Coding&) const = default;
+};
+
 struct LargeBody {
   uint64_t number = 0;  // 0: an empty one, which has no chunks
   uint64_t size = 0;
   uint32_t chunk_bytes = 0;    // of each chunk but the last
   std::vector<uint32_t> crcs;  // crc32c of each chunk
+  Coding coding = {};
   bool operator==(const LargeBody&) const = default;
 
+  bool coded() const { return coding.attempt != 0; }
   // Has it as many chunks as it should?
   bool sound() const;
   // What clients see of `size`. The chunks of an encrypted object end with a tag each.

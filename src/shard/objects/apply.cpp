@@ -71,7 +71,7 @@ Status release(Context& c, const Stored& bytes) {
   }
   DRUMLIN_ASSIGN(const auto parts, parts_of(c.rows, c.keys, bytes.body, false));
   for (const ObjectPart& part : parts)
-    release_large(c, part.body);
+    DRUMLIN_TRY(release_large(c, part.body));
   if (bytes.body.kind == BodyKind::kParts) c.rows.remove(c.keys.parts_of_object(bytes.body));
   return {};
 }

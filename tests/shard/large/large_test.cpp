@@ -70,7 +70,7 @@ struct LargeTest : testing::Test {
     if (reply.more) out.emplace_back("...", 0);
     return out;
   }
-  bool known(uint64_t number) { return has_large(r.kv, r.shard.keys(), number).value(); }
+  bool known(uint64_t number) { return needs_copies(r.kv, r.shard.keys(), number).value(); }
   Replica r;
 };
 

@@ -1,0 +1,1 @@
+drumlin_room(NAME drives DEPS base runtime observe LIBS fmt::fmt)

@@ -1,0 +1,276 @@
+// Creating, replacing and removing body files.
+#include <algorithm>
+#include <array>
+
+#include "drives/body_files.h"
+#include "drives/body_files_internal.h"
+
+namespace drumlin::drives {
+namespace {
+
+// Far above the largest body, and low enough that no offset overflows.
+constexpr uint64_t kMaxFileBytes = uint64_t{1} << 44;
+
+std::string partial_path(const FileId& id) {
+  return id.path() + std::string(kPartialSuffix);
+}
+
+}  // namespace
+
+Status BodyFiles::prepare(const DrivePtr& drive, uint32_t shard) {
+  if (drive->prepared.contains(shard)) return {};
+  const Status synced =
+      run_on(drive, [directory = directory_of(shard)](BlockingDisk& disk) -> Status {
+        DRUMLIN_TRY(disk.create_dir(kBodyDirectory));
+        DRUMLIN_TRY(disk.create_dir(directory));
+        DRUMLIN_TRY(disk.sync_dir(""));
+        DRUMLIN_TRY(disk.sync_dir(kBodyDirectory));
+        return disk.sync_dir(directory);
+      });
+  DRUMLIN_TRY(drives_.judge(drive, synced));
+  drive->prepared.insert(shard);
+  return {};
+}
+
+// REQUIRES: entry.changing is held.
+Status BodyFiles::begin_partial(Entry& entry, const FileId& id, uint32_t chunk_bytes) {
+  if (entry.partial != nullptr) return {};
+  DRUMLIN_ASSIGN(const DrivePtr drive, drives_.choose(id, chunk_bytes));
+  entry.opening_on = drive.get();
+  Status created = create_partial(entry, id, chunk_bytes, drive);
+  entry.opening_on = nullptr;
+  return created;
+}
+
+Status BodyFiles::create_partial(Entry& entry, const FileId& id, uint32_t chunk_bytes,
+                                 const DrivePtr& drive) {
+  DRUMLIN_TRY(prepare(drive, id.shard));
+  const auto file =
+      run_on(drive, [id](BlockingDisk& disk) -> Result<std::shared_ptr<BlockingFile>> {
+        // A new file, because writes to a discarded one may still be in progress.
+        disk.remove(partial_path(id)).ignore();
+        DRUMLIN_ASSIGN(std::shared_ptr<BlockingFile> created,
+                       disk.open(partial_path(id), OpenMode::kCreateNew));
+        return created;
+      });
+  // Its directory was deleted from outside.
+  if (file.is(Code::kNotFound) || file.is(Code::kAlreadyExists)) {
+    drive->prepared.erase(id.shard);
+    return {Code::kUnavailable, file.status().message()};
+  }
+  DRUMLIN_TRY(drives_.judge(drive, file.status()));
+  if (!drive->usable()) return {Code::kUnavailable, drive->path + " does not respond"};
+  if (drive->is_system() && drives_.has_data_drives()) drive->displaced = true;
+  entry.partial =
+      std::make_shared<Partial>(Partial{drive, *file, chunk_bytes, {}, runtime_.clock().now()});
+  return {};
+}
+
+// REQUIRES: entry.changing is held.
+void BodyFiles::discard(Entry& entry, const FileId& id) {
+  const PartialPtr partial = std::exchange(entry.partial, nullptr);
+  if (partial == nullptr) return;
+  run_on(partial->drive, [id](BlockingDisk& disk) {
+    return disk.remove(partial_path(id));
+  }).ignore();  // list() removes leftovers
+}
+
+// REQUIRES: there is a partial file.
+Status BodyFiles::write_to(Entry& entry, uint32_t chunk_bytes, uint32_t number, uint32_t crc,
+                           const Blob& bytes) {
+  const PartialPtr partial = entry.partial;
+  const uint64_t offset = uint64_t{number} * chunk_bytes;
+  if (chunk_bytes != partial->chunk_bytes || bytes.empty() || bytes.size() > chunk_bytes ||
+      offset > kMaxFileBytes) {
+    return {Code::kInvalidArgument, "a chunk does not fit its body"};
+  }
+  DriveEntry& drive = *partial->drive;
+  if (!drives_.has_room(drive, bytes.size()))
+    return {Code::kNoSpace, "drive " + drive.path + " is full"};
+  drive.space.free_bytes -= std::min<uint64_t>(drive.space.free_bytes, bytes.size());
+  entry.writes.add();
+  auto piece_crcs =
+      run_on(partial->drive,
+             [file = partial->file, offset, crc,
+              bytes](BlockingDisk& /*disk*/) -> Result<std::vector<uint32_t>> {
+               std::vector<uint32_t> crcs = piece_crcs_of(bytes);
+               if (joined_crc(crcs, bytes.size()) != crc)
+                 return Status(Code::kInvalidArgument, "a chunk does not match its checksum");
+               DRUMLIN_TRY(file->write_pieces(offset, std::array{bytes.view()}));
+               return crcs;
+             });
+  entry.writes.done();
+  if (piece_crcs.is(Code::kInvalidArgument)) return piece_crcs.status();
+  if (!piece_crcs.ok()) {
+    partial->chunks.erase(number);
+    return drives_.judge(partial->drive, piece_crcs.status());
+  }
+  if (entry.partial != partial) return {Code::kUnavailable, "the partial file was given up"};
+  partial->chunks[number] = {static_cast<uint32_t>(bytes.size()), crc, std::move(*piece_crcs)};
+  partial->written = runtime_.clock().now();
+  return {};
+}
+
+Status BodyFiles::write(const FileId& id, uint32_t chunk_bytes, uint32_t number, uint32_t crc,
+                        const Blob& bytes) {
+  const Use entry(*this, id);
+  {
+    const Mutex::Guard guard(entry->changing);
+    DRUMLIN_TRY(begin_partial(*entry, id, chunk_bytes));
+  }
+  DRUMLIN_CHECK(entry->partial != nullptr, "nothing yields after begin_partial()");
+  const DrivePtr drive = entry->partial->drive;
+  const Status written = write_to(*entry, chunk_bytes, number, crc, bytes);
+  if (!written.is(Code::kNoSpace)) return written;
+  // The chunks that were written so far are fetched again, to a drive with room.
+  drive->space.free_bytes = 0;
+  const Mutex::Guard guard(entry->changing);
+  const auto other = drives_.choose(id, chunk_bytes);
+  if (!other.ok() || *other == drive) return written;
+  if (entry->partial && entry->partial->drive == drive) discard(*entry, id);
+  return {Code::kUnavailable, written.message()};
+}
+
+// Turns the partial file into the complete one. REQUIRES: entry.changing is held, and the partial
+// file has all chunks.
+Status BodyFiles::seal(Entry& entry, const FileId& id, const Content& content) {
+  const PartialPtr partial = entry.partial;
+  Trailer trailer{id, content, {}};
+  for (uint32_t number = 0; number < content.crcs.size(); ++number) {
+    const std::vector<uint32_t>& crcs = partial->chunks.at(number).piece_crcs;
+    trailer.piece_crcs.insert(trailer.piece_crcs.end(), crcs.begin(), crcs.end());
+  }
+  const auto reader = std::make_shared<const FileReader>(partial->file, std::move(trailer));
+  ++entry.generation;
+  const Status sealed =
+      run_on(partial->drive, [reader, file = partial->file](BlockingDisk& disk) -> Status {
+        const Trailer& end = reader->trailer().value();
+        const std::string bytes = end.encode();
+        DRUMLIN_TRY(file->write_at(end.content.size, bytes));
+        DRUMLIN_ASSIGN(const uint64_t size, file->size());
+        if (size > end.content.size + bytes.size())
+          DRUMLIN_TRY(file->truncate(end.content.size + bytes.size()));
+        DRUMLIN_TRY(file->sync());
+        DRUMLIN_TRY(disk.rename(partial_path(end.id), end.id.path()));
+        return disk.sync_dir(directory_of(end.id.shard));
+      });
+  ++entry.generation;
+  cache_.take(id);
+  if (sealed.is(Code::kNoSpace)) return sealed;
+  entry.partial.reset();
+  if (sealed.is(Code::kNotFound))
+    return {Code::kUnavailable, sealed.message()};  // deleted from outside
+  DRUMLIN_TRY(drives_.judge(partial->drive, sealed));
+  if (!partial->drive->usable()) return {Code::kUnavailable, "the drive does not respond"};
+  cache_.put(id, {reader, partial->drive});
+  damaged_.erase(id);
+  finished_.Increment();
+  return {};
+}
+
+// Fills the gaps of the partial file, and replaces `former` by it. REQUIRES: entry.changing is held.
+Status BodyFiles::rewrite(Entry& entry, const FileId& id, const Content& content,
+                          const OpenBodyFile& former, const Source& source) {
+  if (entry.partial && entry.partial->chunk_bytes != content.chunk_bytes) discard(entry, id);
+  for (uint32_t number = 0; number < content.crcs.size(); ++number) {
+    if (entry.partial && entry.partial->has(content, number)) continue;
+    Result<Blob> bytes = Status(Code::kNotFound, "it has not arrived");
+    if (former.reader != nullptr) bytes = read_expected(former, content, number);
+    if (bytes.is(Code::kCorrupt)) note_damage(id, *former.drive, bytes.status());
+    if (!bytes.ok() && source) bytes = source(number);
+    if (!bytes.ok()) {
+      return {Code::kFailedPrecondition,
+              "chunk " + std::to_string(number) + " is missing: " + bytes.status().message()};
+    }
+    DRUMLIN_TRY(begin_partial(entry, id, content.chunk_bytes));
+    const Status written =
+        write_to(entry, content.chunk_bytes, number, content.crcs[number], *bytes);
+    if (written.is(Code::kNoSpace) && former.reader != nullptr) discard(entry, id);
+    DRUMLIN_TRY(written);
+  }
+  if (!entry.partial || !entry.partial->has_all(content))
+    return {Code::kUnavailable, "the partial file was lost with its drive"};
+  const DrivePtr drive = entry.partial->drive;
+  DRUMLIN_TRY(seal(entry, id, content));
+  // A file that stays is a duplicate, which upkeep removes.
+  if (former.reader != nullptr && former.drive != drive) unlink(entry, former.drive, id).ignore();
+  return {};
+}
+
+Status BodyFiles::finish(const FileId& id, const Content& content, const Source& source) {
+  DRUMLIN_CHECK(content.sound());
+  const Use entry(*this, id);
+  const Mutex::Guard guard(entry->changing);
+  (void)entry->writes.wait();
+  const bool arrived = entry->partial && entry->partial->has_all(content);
+  if (arrived && !damaged_.contains(id)) return seal(*entry, id, content);
+  const Result<OpenBodyFile> found = open(id);
+  const OpenBodyFile former = found.ok() ? *found : OpenBodyFile();
+  const bool sound = found.ok() && !damaged_.contains(id) && former.reader->trailer() &&
+                     former.reader->trailer()->content == content;
+  if (!sound) return rewrite(*entry, id, content, former, source);
+  discard(*entry, id);
+  DRUMLIN_TRY(prepare(former.drive, id.shard));
+  return former.drive->usable() ? Status() : Status(Code::kUnavailable, "the drive is not in use");
+}
+
+// The removal is not synced: a file that returns after a crash is found and removed again.
+// REQUIRES: entry.changing is held.
+Status BodyFiles::unlink(Entry& entry, const DrivePtr& drive, const FileId& id) {
+  ++entry.generation;
+  // The job closes the file, because freeing its blocks takes time.
+  auto reader = std::make_shared<std::shared_ptr<const FileReader>>(cache_.take(id).reader);
+  const Status removed = run_on(drive, [id, reader](BlockingDisk& disk) {
+    reader->reset();
+    return disk.remove(id.path());
+  });
+  ++entry.generation;
+  return removed.is(Code::kNotFound) ? Status() : drives_.judge(drive, removed);
+}
+
+Status BodyFiles::remove(const FileId& id) {
+  const Use entry(*this, id);
+  const Mutex::Guard guard(entry->changing);
+  (void)entry->writes.wait();
+  discard(*entry, id);
+  for (const DrivePtr& drive : drives_.ranked(id))
+    DRUMLIN_TRY(unlink(*entry, drive, id));
+  damaged_.erase(id);
+  return {};
+}
+
+void BodyFiles::abandon(const FileId& id) {
+  const Use entry(*this, id);
+  if (entry->users > 1) return;
+  const Mutex::Guard guard(entry->changing);
+  discard(*entry, id);
+}
+
+Status BodyFiles::move_away(const Listed& file, const Throttle& throttle) {
+  const FileId& id = file.id;
+  DRUMLIN_TRY(throttle(file.bytes));
+  const Use entry(*this, id);
+  const Mutex::Guard guard(entry->changing);
+  (void)entry->writes.wait();
+  DRUMLIN_ASSIGN(const OpenBodyFile leaving, open_on(file.drive, id));
+  if (const Result<OpenBodyFile> other = open(id, file.drive); other.ok()) {
+    const std::optional<Trailer>& trailer = leaving.reader->trailer();
+    const bool same = !trailer || other->reader->trailer() == trailer;
+    if (same && verify(id, *other, [](uint64_t /*bytes*/) { return Status(); }).ok()) {
+      DRUMLIN_TRY(prepare(other->drive, id.shard));
+      if (!other->drive->usable()) return {Code::kUnavailable, "the drive is not in use"};
+      runtime_.probe("drives.duplicate_removed");
+      return unlink(*entry, file.drive, id);
+    }
+  }
+  if (!drives_.is_leaving(*file.drive))
+    return {Code::kCorrupt, "no other drive has the file intact"};
+  if (!leaving.reader->trailer()) return {Code::kCorrupt, "the trailer is damaged"};
+  if (entry->partial && entry->partial->drive == file.drive) discard(*entry, id);
+  DRUMLIN_ASSIGN(const DrivePtr target, drives_.choose(id, file.bytes));
+  if (target == file.drive) return {Code::kNoSpace, "no other drive has room"};
+  runtime_.probe("drives.file_moved");
+  return rewrite(*entry, id, leaving.reader->trailer()->content, leaving, {});
+}
+
+}  // namespace drumlin::drives

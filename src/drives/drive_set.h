@@ -1,0 +1,148 @@
+// DriveSet: the drives on which a node keeps body files, their health, and which one gets a new file.
+//
+// The data directory is the system drive. It gets all files while the node has no data drives. With
+// data drives it gets files only if none of them can, and only until it is half full; they move on
+// later. A data drive that fails, stalls or is missing is left out, and the node goes on. Nothing on
+// such a drive counts as stored.
+//
+// There is no index of files. Each file ranks the drives by a hash that is weighted by their sizes.
+// It is written to one of the first, and looked for in that order.
+//
+// All calls run on the first reactor; those that yield say so.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "drives/body_file.h"
+#include "drives/drive_queue.h"
+#include "drives/labels.h"
+#include "observe/observer.h"
+
+namespace drumlin::drives {
+
+struct DriveEntry {
+  enum class State : uint8_t {
+    kActive,
+    kDraining,    // it gets no new files, and is forgotten when it is empty
+    kStalled,     // a call has not returned; the drive is used again when it does
+    kFailed,      // a write or a sync has failed; it is not used until an operator adds it again
+    kMissing,     // the table lists it, but no directory has its label
+    kUnlabelled,  // a configured directory that is no drive of this node
+  };
+  uint64_t id = 0;   // 0: the system drive, or an unlabelled directory
+  std::string path;  // empty: the system drive
+  TableRow::State recorded = TableRow::State::kActive;
+  std::string problem;                // for operators; may be empty
+  std::shared_ptr<DriveQueue> queue;  // null: it is not mounted
+  uint64_t file_system = 0;
+  DiskSpace space;              // at the last look, less the bytes written since
+  bool displaced = false;       // of the system drive: it has taken a file instead of a data drive
+  std::set<uint32_t> prepared;  // shards whose directories were synced since it was mounted
+
+  bool is_system() const { return path.empty(); }
+  State state() const;
+  bool usable() const { return state() == State::kActive || state() == State::kDraining; }
+};
+std::string_view name_of(DriveEntry::State state);
+using DrivePtr = std::shared_ptr<DriveEntry>;
+
+class DriveSet {
+ public:
+  struct Options {
+    std::vector<std::string> paths;  // of data drives, absolute
+    uint64_t node = 0;
+    uint64_t incarnation = 0;
+    uint64_t reserve_bytes = 0;  // stay free on each data drive; 0: by its size
+    // Whether no other node may have this node's bodies. Then a slow drive is waited for longer.
+    std::function<bool()> has_last_copies = [] { return false; };
+  };
+  static constexpr Duration kTick = 1s;
+  static constexpr uint64_t kUnresponsiveTicks = 5;  // then other drives and nodes are used
+  static constexpr uint64_t kLostTicks = 30;         // then the drive's files are fetched again
+
+  // Mounts the drives. If the node never had data drives, it labels the configured directories that
+  // are empty. Yields. Fails only if the system drive does.
+  static Result<std::unique_ptr<DriveSet>> open(Runtime& runtime, observe::Observer observer,
+                                                Options options);
+  // Watches the drives until `stop`, in a fiber of its own.
+  void run(Cancellation& stop);
+
+  // The system drive is the first.
+  const std::vector<DrivePtr>& all() const { return drives_; }
+  bool has_data_drives() const;
+  // The usable drives, in the order in which to look for the file.
+  std::vector<DrivePtr> ranked(const FileId& id) const;
+  // The drive for a new file. kNoSpace: none has room. The room of a system drive without data
+  // drives is the caller's affair.
+  Result<DrivePtr> choose(const FileId& id, uint64_t bytes) const;
+  bool has_room(const DriveEntry& drive, uint64_t bytes) const;
+  // Whether the node has data drives, and neither they nor the system drive take another chunk.
+  bool is_full() const;
+  // Whether the files of this drive should move to others.
+  bool is_leaving(const DriveEntry& drive) const;
+  // Whether the system drive has taken files for which a data drive has room by now.
+  bool has_displaced_files() const { return drives_[0]->displaced && is_leaving(*drives_[0]); }
+  // Whether a drive has stalled so recently that its files do not count as lost yet.
+  bool awaits_drive() const;
+  // Of the data drives that take new files, without their reserves.
+  DiskSpace data_space() const;
+  // Grows whenever files may have appeared or disappeared with a drive, or should move.
+  uint64_t changes() const { return changes_; }
+  // Called with each such change. Must not yield.
+  void set_on_change(std::function<void()> callback) { on_change_ = std::move(callback); }
+
+  // The result of a job that has changed the drive. Unless it is OK or a passing error, this fails
+  // the drive, and returns kUnavailable; for the system drive it halts the node. Yields then.
+  Status judge(const DrivePtr& drive, const Status& result);
+
+  // For operators. Both yield. Refusals name cause and remedy.
+
+  // Begins to use an empty directory, or uses a failed or draining drive again.
+  Status add(const std::string& path);
+  // `name`: a path, or an id in hex. A usable drive is emptied first, unless `force`.
+  Status remove(std::string_view name, bool force);
+  // Forgets a drive that is being drained, and has no files left. Yields.
+  void emptied(const DrivePtr& drive);
+
+ private:
+  DriveSet(Runtime& runtime, observe::Observer observer, Options options);
+  struct Mounted;
+  // Which directories attach() takes: those in the table, also others with a label of this node, or
+  // also empty ones and failed ones.
+  enum class Accept : uint8_t { kListed, kLabelled, kEmpty };
+  Status open_all();
+  Result<Accept> read_table();
+  Status write_table();
+  void record();
+  Result<Mounted> mount(const std::string& path);
+  Status attach(const std::string& path, Accept accept);
+  Status label(Mounted& mounted, const std::string& path);
+  void note_unusable(const std::string& path, const Status& why);
+  void tick();
+  void watch(const DrivePtr& drive);
+  void look_for_missing();
+  void forget(const DrivePtr& drive);
+  void changed();
+  uint64_t reserve_of(const DriveEntry& drive) const;
+
+  Runtime& runtime_;
+  observe::Observer observer_;
+  const Options options_;
+  std::vector<DrivePtr> drives_;
+  std::set<const DriveEntry*> watched_;  // their looks are in progress
+  // By path. While the queue of a directory exists, the directory is locked, or a job hangs in it.
+  std::map<std::string, std::weak_ptr<DriveQueue>> queue_at_;
+  std::function<void()> on_change_;
+  Mutex recording_;
+  uint64_t changes_ = 0;
+  bool opened_ = false;
+};
+
+}  // namespace drumlin::drives

@@ -1,0 +1,318 @@
+// Which drives a DriveSet has: the table, labels, and the changes that operators make.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include "base/codec.h"
+#include "drives/drive_set.h"
+#include "drives/scrub_position.h"
+
+namespace drumlin::drives {
+namespace {
+
+using State = DriveEntry::State;
+
+Status refusal(std::string message) {
+  return {Code::kFailedPrecondition, std::move(message)};
+}
+
+std::string without_last_slashes(std::string_view path) {
+  while (path.size() > 1 && path.ends_with('/'))
+    path.remove_suffix(1);
+  return std::string(path);
+}
+
+}  // namespace
+
+// A directory, and what it holds.
+struct DriveSet::Mounted {
+  std::shared_ptr<DriveQueue> queue;
+  uint64_t file_system = 0;
+  DiskSpace space;
+  std::optional<Label> label;
+  std::string other_file;  // if it has no label: one of its files
+
+  Status read(BlockingDisk& disk) {
+    DRUMLIN_ASSIGN(space, disk.space());
+    const Result<std::string> text = read_small_file(disk, kLabelFile);
+    if (!text.is(Code::kNotFound)) {
+      DRUMLIN_TRY(text.status());
+      DRUMLIN_ASSIGN(label, Label::decode(*text));
+      return {};
+    }
+    DRUMLIN_ASSIGN(const std::vector<DirEntry> entries, disk.list(""));
+    for (const DirEntry& entry : entries) {
+      const bool harmless = entry.name == "lost+found" || entry.name.starts_with('.') ||
+                            entry.name.starts_with(kLabelFile);
+      if (!harmless) other_file = entry.name;
+    }
+    return {};
+  }
+};
+
+DriveSet::DriveSet(Runtime& runtime, observe::Observer observer, Options options)
+    : runtime_(runtime),
+      observer_(observer),
+      options_(std::move(options)),
+      recording_(runtime.scheduler(), runtime.clock()) {}
+
+Result<std::unique_ptr<DriveSet>> DriveSet::open(Runtime& runtime, observe::Observer observer,
+                                                 Options options) {
+  for (std::string& path : options.paths)
+    path = without_last_slashes(path);
+  std::unique_ptr<DriveSet> out(new DriveSet(runtime, observer, std::move(options)));
+  DRUMLIN_TRY(out->open_all());
+  return out;
+}
+
+Status DriveSet::open_all() {
+  const auto system = std::make_shared<DriveEntry>();
+  DRUMLIN_ASSIGN(auto drive, runtime_.disk().drive(""));
+  system->queue = std::make_shared<DriveQueue>(runtime_, std::move(drive), /*releases=*/false);
+  DRUMLIN_ASSIGN(system->file_system, system->queue->mount());
+  DRUMLIN_ASSIGN(system->space,
+                 system->queue->run([](BlockingDisk& disk) { return disk.space(); }));
+  drives_.push_back(system);
+  DRUMLIN_ASSIGN(const Accept accept, read_table());
+  std::set<std::string> paths(options_.paths.begin(), options_.paths.end());
+  for (const DrivePtr& known : drives_) {
+    if (known->state() == State::kMissing) paths.insert(known->path);
+  }
+  WaitGroup attaching(runtime_.scheduler(), runtime_.clock());
+  for (const std::string& path : paths) {
+    attaching.add();
+    runtime_.spawn("mount drive", [this, &attaching, path, accept] {
+      note_unusable(path, attach(path, accept));
+      attaching.done();
+    });
+  }
+  // The ticks release the mounts of drives that hang.
+  while (attaching.count() > 0) {
+    if (attaching.wait(after(runtime_.clock(), kTick)) == Wake::kTimeout) tick();
+  }
+  for (const DrivePtr& known : drives_) {
+    if (known->usable()) continue;
+    observer_.log.error("drives", "a drive is not used",
+                        {{"path", known->path},
+                         {"state", std::string(name_of(known->state()))},
+                         {"why", known->problem}});
+  }
+  // From now on an empty directory may be the mount point of a missing drive.
+  opened_ = true;
+  if (has_data_drives()) record();
+  return {};
+}
+
+// A damaged table costs only the states: attach() knows the drives by their labels.
+Result<DriveSet::Accept> DriveSet::read_table() {
+  const auto text =
+      drives_[0]->queue->run([](BlockingDisk& disk) { return read_small_file(disk, kTableFile); });
+  if (text.is(Code::kNotFound)) return Accept::kEmpty;
+  DRUMLIN_TRY(text.status());
+  const auto rows = decode_table(*text);
+  if (!rows.ok()) {
+    observer_.log.error("drives", "the table of drives is damaged: using those of storage.drives");
+    return Accept::kLabelled;
+  }
+  for (const TableRow& row : *rows) {
+    const auto drive = std::make_shared<DriveEntry>();
+    drive->id = row.id;
+    drive->path = row.path;
+    drive->recorded = row.state;
+    if (row.state == TableRow::State::kFailed) drive->problem = "it failed before this start";
+    drives_.push_back(drive);
+  }
+  return Accept::kListed;
+}
+
+Status DriveSet::write_table() {
+  const Mutex::Guard guard(recording_);
+  std::vector<TableRow> rows;
+  for (const DrivePtr& drive : drives_) {
+    if (drive->id != 0) rows.push_back({drive->id, drive->recorded, drive->path});
+  }
+  return drives_[0]->queue->run([text = encode_table(rows)](BlockingDisk& disk) {
+    return write_small_file(disk, kTableFile, text);
+  });
+}
+
+// Safety does not depend on the table: a file counts only after it and its directory were synced.
+void DriveSet::record() {
+  const DrivePtr system = drives_[0];
+  const Status written = judge(system, write_table());
+  if (written.ok()) return;
+  observer_.log.error("drives", "the table of drives cannot be written",
+                      {{"why", written.message()}});
+}
+
+Result<DriveSet::Mounted> DriveSet::mount(const std::string& path) {
+  DRUMLIN_ASSIGN(auto drive, runtime_.disk().drive(path));
+  const auto queue = std::make_shared<DriveQueue>(runtime_, std::move(drive), /*releases=*/true);
+  queue_at_[path] = queue;
+  DRUMLIN_ASSIGN(const uint64_t file_system, queue->mount());
+  DRUMLIN_ASSIGN(Mounted out, queue->run([](BlockingDisk& disk) -> Result<Mounted> {
+    Mounted found;
+    DRUMLIN_TRY(found.read(disk));
+    return found;
+  }));
+  out.queue = queue;
+  out.file_system = file_system;
+  return out;
+}
+
+Status DriveSet::label(Mounted& mounted, const std::string& path) {
+  if (!mounted.other_file.empty()) {
+    return refusal(fmt::format("{} is not empty: it has \"{}\". Use an empty directory", path,
+                               mounted.other_file));
+  }
+  std::string drawn(sizeof(uint64_t), '\0');
+  runtime_.secure_random(drawn);
+  mounted.label = Label{Reader(drawn).u64() | 1, options_.node, options_.incarnation};
+  return mounted.queue->run([text = mounted.label->encode()](BlockingDisk& disk) {
+    return write_small_file(disk, kLabelFile, text);
+  });
+}
+
+// Uses the drive that this directory is.
+Status DriveSet::attach(const std::string& path, Accept accept) {
+  if (!queue_at_[path].expired())
+    return {Code::kUnavailable, path + " is busy, or does not respond"};
+  DRUMLIN_ASSIGN(Mounted mounted, mount(path));
+  if (!mounted.label && accept != Accept::kEmpty) {
+    return refusal(fmt::format(
+        "{0} has no label: mount its drive, or run `drumlin admin drive add {0}`", path));
+  }
+  if (!mounted.label) DRUMLIN_TRY(label(mounted, path));
+  const Label found = mounted.label.value();
+  const auto has_id = [&](const DrivePtr& drive) { return drive->id == found.id; };
+  const auto known = std::ranges::find_if(drives_, has_id);
+  if (known == drives_.end() && found.incarnation != options_.incarnation) {
+    return refusal(fmt::format(
+        "{0} belongs to another data directory, of node {1}: use that directory, or empty {0} and "
+        "run `drumlin admin drive add {0}`",
+        path, found.node));
+  }
+  const bool added = known == drives_.end();
+  if (added && accept == Accept::kListed) {
+    return refusal(
+        fmt::format("{0} was removed: to use it, run `drumlin admin drive add {0}`", path));
+  }
+  const DrivePtr drive = added ? drives_.emplace_back(std::make_shared<DriveEntry>()) : *known;
+  if (drive->queue != nullptr)
+    return refusal(fmt::format("{} has the same label as {}: empty the copy", path, drive->path));
+  if (drive->recorded == TableRow::State::kFailed && accept != Accept::kEmpty) return {};
+  const bool moved = std::exchange(drive->path, path) != path;
+  const bool had_failed = drive->recorded == TableRow::State::kFailed;
+  *drive = {found.id,
+            path,
+            had_failed ? TableRow::State::kActive : drive->recorded,
+            {},
+            mounted.queue,
+            mounted.file_system,
+            mounted.space,
+            false,
+            {}};
+  std::erase_if(drives_, [&](const DrivePtr& each) { return each->id == 0 && each->path == path; });
+  observer_.log.info("drives", "using a drive", {{"path", path}});
+  changed();
+  if (opened_ && (moved || had_failed)) record();
+  return {};
+}
+
+// Keeps the reason for operators.
+void DriveSet::note_unusable(const std::string& path, const Status& why) {
+  if (why.ok()) return;
+  const auto at_path = [&](const DrivePtr& drive) { return drive->path == path; };
+  const auto known = std::ranges::find_if(drives_, at_path);
+  const bool configured = std::ranges::count(options_.paths, path) > 0;
+  if (known == drives_.end() && !configured) return;
+  const DrivePtr drive =
+      known == drives_.end() ? drives_.emplace_back(std::make_shared<DriveEntry>()) : *known;
+  drive->path = path;
+  if (drive->state() != State::kFailed && !drive->usable()) drive->problem = why.message();
+}
+
+// A missing drive may return under any of the known paths.
+void DriveSet::look_for_missing() {
+  const auto is_missing = [](const DrivePtr& drive) { return drive->state() == State::kMissing; };
+  if (std::ranges::none_of(drives_, is_missing)) return;
+  for (const DrivePtr& drive : drives_) {
+    if (drive->queue != nullptr || drive->state() == State::kFailed) continue;
+    runtime_.spawn("mount drive", [this, path = drive->path] {
+      note_unusable(path, attach(path, Accept::kListed));
+    });
+  }
+}
+
+Status DriveSet::add(const std::string& given) {
+  const std::string path = without_last_slashes(given);
+  if (!path.starts_with('/') ||
+      path.find_first_of(std::string_view("\n\0", 2)) != std::string::npos)
+    return {Code::kInvalidArgument, "a drive needs an absolute path, such as /mnt/drive1"};
+  const auto in_use = std::ranges::find_if(
+      drives_, [&](const DrivePtr& drive) { return drive->path == path && drive->usable(); });
+  if (in_use == drives_.end()) {
+    const Status attached = attach(path, Accept::kEmpty);
+    if (attached.ok() || attached.is(Code::kUnavailable)) return attached;
+    return refusal(attached.message() +
+                   (attached.is(Code::kNotFound) ? ": create or mount it" : ""));
+  }
+  (*in_use)->recorded = TableRow::State::kActive;
+  changed();
+  record();
+  return {};
+}
+
+Status DriveSet::remove(std::string_view name, bool force) {
+  const std::string path = without_last_slashes(name);
+  // A replaced drive and its successor have the same path: the unusable one is meant.
+  DrivePtr drive;
+  for (const DrivePtr& each : drives_) {
+    const bool named = each->path == path || fmt::format("{:016x}", each->id) == name;
+    if (named && each->id != 0 && (drive == nullptr || drive->usable())) drive = each;
+  }
+  if (drive == nullptr) {
+    return {Code::kNotFound,
+            fmt::format("this node has no drive {}: `drumlin admin drive list` shows them", name)};
+  }
+  if (drive->state() == State::kStalled && !force)
+    return refusal(drive->path + " does not respond: wait, or give its files up with --force");
+  if (drive->usable() && !force) {
+    drive->recorded = TableRow::State::kDraining;
+    changed();
+    record();
+  } else {
+    forget(drive);
+  }
+  return {};
+}
+
+void DriveSet::emptied(const DrivePtr& drive) {
+  if (drive->state() == State::kDraining) forget(drive);
+}
+
+// The label goes first: a directory with this node's label would be used again at the next start.
+void DriveSet::forget(const DrivePtr& drive) {
+  const std::shared_ptr<DriveQueue> queue = std::exchange(drive->queue, nullptr);
+  std::erase(drives_, drive);
+  changed();
+  if (queue != nullptr) {
+    const auto unlabel = [](BlockingDisk& disk) -> Status {
+      DRUMLIN_TRY(disk.remove(kLabelFile));
+      const auto shards = disk.list(kBodyDirectory);
+      for (const DirEntry& shard : shards.ok() ? *shards : std::vector<DirEntry>())
+        disk.remove(fmt::format("{}/{}", kBodyDirectory, shard.name)).ignore();  // only if empty
+      disk.remove(kBodyDirectory).ignore();
+      disk.remove(kScrubOfFiles).ignore();
+      return disk.sync_dir("");
+    };
+    queue->run(unlabel).ignore();  // the drive may be broken
+  }
+  runtime_.probe("drives.removed");
+  observer_.log.info("drives", "a drive was removed", {{"path", drive->path}});
+  record();
+}
+
+}  // namespace drumlin::drives

@@ -1,0 +1,50 @@
+// CodedReader: reads coded bodies from the holders of their fragments. A range needs only the cells
+// that it covers. If a holder fails or is slow, the same range of the cell is decoded from others.
+//
+// Holders check their bytes before they send them. All calls run on the first reactor and yield.
+// kUnavailable: too few holders have given their cells.
+#pragma once
+
+#include <memory>
+
+#include "base/buffer_pool.h"
+#include "observe/metrics.h"
+#include "replica/coding/messages.h"
+#include "runtime/runtime.h"
+
+namespace drumlin::replica {
+
+struct CodedBody {
+  uint32_t shard = 0;
+  shard::Layout layout;
+
+  coding::Geometry geometry() const { return layout.set.geometry_of(layout.body); }
+  uint32_t crc_of(uint32_t stripe, uint32_t column) const;
+  FragmentId fragment(uint32_t slot, const shard::Assignment& assignment) const;
+};
+using CodedBodyPtr = std::shared_ptr<const CodedBody>;
+
+class CodedReader {
+ public:
+  // It must outlive the fibers of the node.
+  CodedReader(Runtime& runtime, observe::Metrics& metrics, NodeCalls nodes);
+
+  // Bytes [first, first + count) of the body, cut at its end.
+  Result<Blob> read(const CodedBodyPtr& body, uint64_t first, uint64_t count, Instant deadline);
+  // A whole cell of any column, which matches the checksum in the body's row. kCorrupt: it does not.
+  Result<Blob> read_cell(const CodedBodyPtr& body, uint32_t stripe, uint32_t column,
+                         Instant deadline);
+
+ private:
+  using Extent = coding::Geometry::Extent;
+  Result<Blob> read_extent(const CodedBodyPtr& body, const Extent& extent, Instant deadline);
+  Result<Blob> ask_holder(const CodedBody& body, const Extent& extent, Instant deadline);
+  Result<Blob> decode(const CodedBodyPtr& body, const Extent& extent, Instant deadline);
+
+  Runtime& runtime_;
+  const NodeCalls nodes_;
+  const BufferPool buffers_;
+  observe::Counter& decoded_;
+};
+
+}  // namespace drumlin::replica

@@ -1,0 +1,189 @@
+#include "replica/coding/coder.h"
+
+#include <algorithm>
+
+#include "replica/read_state.h"
+
+namespace drumlin::replica {
+namespace {
+
+constexpr Duration kCoderTick = 500ms;
+constexpr Duration kPollTimeout = 3s;
+constexpr size_t kCodingWorkers = 4;
+
+}  // namespace
+
+Coder::Coder(Services& services, const Groups& groups, Outbox& outbox, Space& space, Chunks& chunks,
+             Cancellation& stop)
+    : services_(services),
+      groups_(groups),
+      space_(space),
+      chunks_(chunks),
+      stop_(stop),
+      nodes_{
+          services.options.self,
+          [this, &outbox](NodeId node, uint8_t kind, Rope request, Instant deadline) {
+            if (node == nodes_.self) return answer(kind, Blob(request.joined()));
+            return outbox.call_shared(node, kind, std::move(request), deadline);
+          },
+          [this, &outbox](NodeId node) { return node == nodes_.self || outbox.connected(node); }},
+      reader_(services.runtime, services.observer.metrics, nodes_),
+      collector_(services, nodes_),
+      holder_(services, space, collector_),
+      ticked_(services.runtime.scheduler(), services.runtime.clock()) {}
+
+void Coder::start() {
+  hurried_ = services_.coding.hurried;
+  Runtime& runtime = services_.runtime;
+  runtime.spawn("collect fragments", [this] { collector_.run(stop_); });
+  runtime.spawn("coder ticks", [this] {
+    while (services_.runtime.sleep_for(kCoderTick, &stop_).ok())
+      tick();
+  });
+  for (size_t i = 0; i < kCodingWorkers; ++i)
+    runtime.spawn("coder", [this] { work(); });
+}
+
+void Coder::drives_changed() {
+  holder_.drives_changed();
+  collector_.check_all();
+}
+
+// Followers keep the history too, so that a new leader need not wait for bodies to age again.
+void Coder::tick() {
+  const Instant now = services_.runtime.clock().now();
+  const bool hurries =
+      std::exchange(hurried_, services_.coding.hurried) != services_.coding.hurried ||
+      space_.short_for_bodies();
+  for (const auto& [id, group] : groups_) {
+    Shard& shard = shards_[id];
+    shard.history.note(now, group->applied(), services_.options.coding_age);
+    if (hurries) shard.history.hurry(group->applied());
+    if (shard.coder != nullptr && !shard.coder->leads()) shard.coder.reset();
+    // Its state is complete once it has applied an entry of its own term.
+    const raft::Raft& core = group->core();
+    const bool ready = core.role() == raft::Role::kLeader &&
+                       group->applier().applied_term() == core.term() &&
+                       group->applier().level() >= shard::kErasureCoding;
+    if (shard.coder == nullptr && ready && services_.coding.changes != 0) {
+      shard.coder = std::make_shared<ShardCoder>(
+          CodingContext::Parts{services_, chunks_, nodes_, reader_, stop_}, *group);
+      shard.due = now + kCoderTick;  // after the first poll
+    }
+  }
+  if (std::ranges::none_of(shards_,
+                           [](const auto& each) { return each.second.coder != nullptr; })) {
+    epochs_.clear();
+    return;
+  }
+  poll_holders();
+  ticked_.notify_all();
+}
+
+void Coder::poll_holders() {
+  const std::set<NodeId>& nodes = services_.coding.nodes;
+  std::erase_if(epochs_, [&](const auto& each) {
+    return !nodes.contains(each.first) || !nodes_.connected(each.first);
+  });
+  for (const NodeId node : nodes) {
+    if (!nodes_.connected(node) || !polling_.insert(node).second) continue;
+    services_.runtime.spawn("poll holder", [this, node] {
+      auto epochs = ask_epochs(nodes_, node, after(services_.runtime.clock(), kPollTimeout));
+      polling_.erase(node);
+      epochs_.erase(node);
+      if (epochs.ok()) epochs_.emplace(node, std::move(*epochs));
+    });
+  }
+}
+
+Coder::Shard* Coder::next_due() {
+  const Instant now = services_.runtime.clock().now();
+  Shard* best = nullptr;
+  for (auto& [id, shard] : shards_) {
+    if (shard.coder == nullptr || shard.busy || shard.due > now) continue;
+    // A shard that has waited long goes first, since its step may find that it is more urgent.
+    const auto rank = [now](const Shard& each) {
+      constexpr Duration kMaxWait = 10s;
+      return std::tuple(now - each.due > kMaxWait, each.coder->urgency(), now - each.due);
+    };
+    if (best == nullptr || rank(shard) > rank(*best)) best = &shard;
+  }
+  return best;
+}
+
+void Coder::work() {
+  while (!stop_.cancelled()) {
+    Shard* const shard = next_due();
+    if (shard == nullptr) {
+      (void)ticked_.wait(kNever, &stop_);
+      continue;
+    }
+    shard->busy = true;
+    const std::shared_ptr<ShardCoder> coder = shard->coder;
+    const bool more = coder->step(epochs_, shard->history.aged());
+    shard->busy = false;
+    shard->due = services_.runtime.clock().now() + (more ? Duration(0) : kCoderTick / 2);
+  }
+}
+
+CodingReport Coder::report() const {
+  CodingReport out;
+  for (const auto& [id, shard] : shards_) {
+    if (shard.coder != nullptr && shard.coder->leads()) out.add(shard.coder->report());
+  }
+  return out;
+}
+
+Result<Blob> Coder::answer(uint8_t kind, const Blob& request) {
+  if (stop_.cancelled()) return Status(Code::kUnavailable, "this node stops");
+  if (kind == kJudgeFragments) {
+    DRUMLIN_ASSIGN(const auto fragments,
+                   shard::decode_value<CheckFragments>(request.view(), "fragments"));
+    return judge(fragments);
+  }
+  if (kind == kLayout) {
+    DRUMLIN_ASSIGN(const auto body, shard::decode_value<GetLayout>(request.view(), "body"));
+    return layout(body);
+  }
+  return holder_.answer(kind, request);
+}
+
+Result<Group*> Coder::replica_of(uint32_t shard) const {
+  const auto group = groups_.find(GroupId(shard));
+  if (group == groups_.end() || !group->second->held() || !group->second->loss().empty())
+    return Status(Code::kUnavailable, "this node has no sound replica of the shard");
+  return group->second.get();
+}
+
+Result<Blob> Coder::judge(const CheckFragments& request) {
+  DRUMLIN_ASSIGN(Group* const group, replica_of(request.shard));
+  if (services_.protects_files) return Status(Code::kUnavailable, "the state may lack rows");
+  const LogIndex applied =
+      group->applied() < LogIndex(request.applied) ? LogIndex() : group->applied();
+  const auto read = [&](const kv::View& view, const shard::Keys& keys) -> Result<Blob> {
+    DRUMLIN_ASSIGN(const shard::Stripes stripes, shard::read_stripes(view, keys));
+    Verdicts out;
+    for (const shard::FragmentName& fragment : request.fragments) {
+      DRUMLIN_ASSIGN(const shard::Verdict verdict,
+                     shard::judge_fragment(view, keys, stripes, applied, fragment));
+      out.each.push_back(static_cast<uint8_t>(verdict));
+    }
+    return Blob(shard::encode_value(out));
+  };
+  return read_state(services_, *group, read);
+}
+
+Result<Blob> Coder::layout(const GetLayout& request) {
+  DRUMLIN_ASSIGN(Group* const group, replica_of(request.shard));
+  DRUMLIN_ASSIGN(auto found,
+                 read_state(services_, *group, [&](const kv::View& view, const shard::Keys& keys) {
+                   return shard::layout_of(view, keys, request.body);
+                 }));
+  if (!found) return Status(Code::kNotFound, "the body has no fragments");
+  if (const auto& coder = shards_[group->id()].coder)
+    coder->note_reader(request.body, found->body.coding.attempt);
+  const auto valid_ms = static_cast<uint64_t>(to_ms(services_.options.reader_patience / 4));
+  return Blob(shard::encode_value(GotLayout{std::move(*found), valid_ms}));
+}
+
+}  // namespace drumlin::replica

@@ -1,0 +1,69 @@
+// Coder: all erasure coding of a node. shard/coding/types.h describes the protocol.
+//
+//   as a leader    shard_coder.h converts bodies, restores fragments and moves slots
+//   as a replica   it tells readers the layout of a body, and holders what is garbage
+//   as a holder    holder.h stores fragments, and fragment_collector.h deletes them
+//
+// A few shards are worked on at a time, those with the least redundancy first. Nothing runs in a
+// cluster that has never used coding. All calls run on the first reactor.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <set>
+
+#include "replica/coding/holder.h"
+#include "replica/coding/shard_coder.h"
+#include "replica/transport/outbox.h"
+
+namespace drumlin::replica {
+
+class Coder {
+ public:
+  // All arguments must outlive it. REQUIRES: Services::files.
+  Coder(Services& services, const Groups& groups, Outbox& outbox, Space& space, Chunks& chunks,
+        Cancellation& stop);
+
+  // Starts the fibers.
+  void start();
+  // Answers any request of messages.h. Yields.
+  Result<Blob> answer(uint8_t kind, const Blob& request);
+
+  // These do not yield.
+  void drives_changed();
+  void fragment_damaged(uint32_t shard) { holder_.fragment_damaged(shard); }
+  // Of the shards that this node leads.
+  CodingReport report() const;
+
+ private:
+  struct Shard {
+    AppliedHistory history;
+    std::shared_ptr<ShardCoder> coder;  // null: this node does not lead it
+    bool busy = false;                  // a worker has it
+    Instant due{};
+  };
+  void tick();
+  void poll_holders();
+  void work();
+  Shard* next_due();
+  Result<Blob> judge(const CheckFragments& request);
+  Result<Blob> layout(const GetLayout& request);
+  Result<Group*> replica_of(uint32_t shard) const;
+
+  Services& services_;
+  const Groups& groups_;
+  Space& space_;
+  Chunks& chunks_;
+  Cancellation& stop_;
+  const NodeCalls nodes_;
+  CodedReader reader_;
+  FragmentCollector collector_;
+  Holder holder_;
+  std::map<GroupId, Shard> shards_;
+  Rebuilder::Epochs epochs_;
+  std::set<NodeId> polling_;
+  uint64_t hurried_ = 0;
+  WaitQueue ticked_;
+};
+
+}  // namespace drumlin::replica

@@ -1,0 +1,127 @@
+#include "replica/coding/holder.h"
+
+#include "base/codec.h"
+
+namespace drumlin::replica {
+namespace {
+
+constexpr size_t kMaxListedFragments = 256 << 10;
+
+uint64_t random_epoch(Runtime& runtime) {
+  std::string drawn(sizeof(uint64_t), '\0');
+  runtime.secure_random(drawn);
+  return Reader(drawn).u64();
+}
+
+template <typename Request>
+Result<Request> request_in(const Blob& bytes) {
+  return shard::decode_value<Request>(bytes.view(), "request about fragments");
+}
+
+// Attempt 0 would name a whole copy.
+Result<drives::FileId> checked_file_of(const Services& services, const FragmentId& id) {
+  if (id.name.attempt == 0 || id.shard >= services.placements.size())
+    return Status(Code::kInvalidArgument, "not the name of a fragment");
+  return file_of(id.shard, id.name);
+}
+
+}  // namespace
+
+Holder::Holder(Services& services, Space& space, FragmentCollector& collector)
+    : services_(services),
+      space_(space),
+      collector_(collector),
+      base_epoch_(random_epoch(services.runtime)),
+      stored_(services.observer.metrics.counter("drumlin_fragment_bytes_stored_total",
+                                                "Bytes of fragments written on this node")) {}
+
+HolderEpochs Holder::epochs() const {
+  return {base_epoch_, {added_epochs_.begin(), added_epochs_.end()}};
+}
+
+Result<Blob> Holder::answer(uint8_t kind, const Blob& request) {
+  switch (kind) {
+    case kStoreCell:
+      DRUMLIN_TRY(store(request));
+      return Blob();
+    case kFinishFragment: {
+      DRUMLIN_ASSIGN(const auto fragment, request_in<FinishFragment>(request));
+      DRUMLIN_TRY(finish(fragment));
+      return Blob();
+    }
+    case kReadCell: {
+      DRUMLIN_ASSIGN(const auto cell, request_in<ReadCell>(request));
+      return read(cell);
+    }
+    case kListFragments: {
+      DRUMLIN_ASSIGN(const auto wanted, request_in<ListFragments>(request));
+      return list(wanted);
+    }
+    case kCheckFragments: {
+      DRUMLIN_ASSIGN(const auto hint, request_in<CheckFragments>(request));
+      if (hint.shard < services_.placements.size()) collector_.check(hint);
+      return Blob();
+    }
+    case kHolderEpochs:
+      return Blob(shard::encode_value(epochs()));
+    default:
+      return Status(Code::kUnsupported, "unknown request kind " + std::to_string(kind));
+  }
+}
+
+// Fragments may use the reserve like committed entries: they restore redundancy, or free copies.
+Status Holder::store(const Blob& request) {
+  DRUMLIN_ASSIGN(const auto decoded, decode_cell(request));
+  const auto& [cell, bytes] = decoded;
+  DRUMLIN_ASSIGN(const drives::FileId id, checked_file_of(services_, cell.id));
+  DRUMLIN_TRY(space_.admit_body(bytes.size(), /*wanted=*/true, /*to_file=*/true));
+  DRUMLIN_TRY(services_.files->write(id, cell.chunk_bytes, cell.stripe, cell.crc, bytes));
+  stored_.Increment(static_cast<double>(bytes.size()));
+  return {};
+}
+
+Status Holder::finish(const FinishFragment& request) {
+  DRUMLIN_ASSIGN(const drives::FileId id, checked_file_of(services_, request.id));
+  const drives::Content content{request.size, request.chunk_bytes, request.crcs};
+  if (!content.sound()) return {Code::kInvalidArgument, "wrong number of checksums"};
+  Status finished = services_.files->finish(id, content);
+  // The attempt may fail, or have failed already, and then no leader knows of this file.
+  collector_.check_later(id.shard, request.id.name);
+  return finished;
+}
+
+Result<Blob> Holder::read(const ReadCell& request) {
+  DRUMLIN_ASSIGN(const drives::FileId id, checked_file_of(services_, request.id));
+  Result<Blob> bytes = services_.files->read(id, request.stripe, request.first, request.count);
+  // The file may have been deleted from outside. A leader that is rebuilding it asks too, and must
+  // not cause a listing each time.
+  if (bytes.is(Code::kNotFound) && services_.runtime.clock().now() >= next_doubt_[id.shard]) {
+    next_doubt_[id.shard] = after(services_.runtime.clock(), services_.options.leftovers);
+    fragment_damaged(id.shard);
+  }
+  return bytes;
+}
+
+Result<Blob> Holder::list(const ListFragments& request) {
+  if (request.shard >= services_.placements.size())
+    return Status(Code::kInvalidArgument, "no such shard");
+  ListedFragments out{epochs().of(request.shard), {}, 0};
+  DRUMLIN_ASSIGN(const auto files, services_.files->list(request.shard));
+  const size_t most =
+      services_.runtime.buggify("coding.short_listing", kMaxListedFragments, size_t{1}, size_t{3});
+  for (const drives::BodyFiles::Listed& file : files) {
+    const drives::FileId& id = file.id;
+    if (id.is_copy() || id.slot != request.slot || id.assignment != request.assignment ||
+        id.body < request.from_body || services_.files->damaged().contains(id)) {
+      continue;
+    }
+    if (out.fragments.size() >= most && out.fragments.back().first != id.body) {
+      out.next_body = id.body;
+      break;
+    }
+    out.fragments.emplace_back(id.body, id.attempt);
+  }
+  return Blob(shard::encode_value(out));
+}
+
+}  // namespace drumlin::replica

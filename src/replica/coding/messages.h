@@ -1,0 +1,159 @@
+// The requests that nodes exchange about fragments (shard/coding/types.h). Their kinds are in
+// transport/wire.h. They are encoded like the values of a shard, so fields can be added.
+#pragma once
+
+#include <functional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "replica/transport/wire.h"
+#include "shard/coding/codec.h"
+#include "shard/coding/rows.h"
+
+namespace drumlin::replica {
+
+// How the parts of erasure coding reach any node, their own included.
+struct NodeCalls {
+  NodeId self;
+  // Yields. Errors as rpc::Channel::call().
+  std::function<Result<Blob>(NodeId node, uint8_t kind, Rope request, Instant deadline)> call;
+  std::function<bool(NodeId node)> connected;
+};
+
+struct FragmentId {
+  uint32_t shard = 0;
+  shard::FragmentName name;
+};
+
+// -- To holders.
+
+// The answer is empty. The cell's bytes follow the message: see encode_cell().
+struct StoreCell {
+  FragmentId id;
+  uint32_t chunk_bytes = 0;
+  uint32_t stripe = 0;
+  uint32_t crc = 0;
+};
+// The empty answer means that the fragment is complete and durable.
+struct FinishFragment {
+  FragmentId id;
+  uint64_t size = 0;
+  uint32_t chunk_bytes = 0;
+  std::vector<uint32_t> crcs;
+};
+// The answer is the bytes.
+struct ReadCell {
+  FragmentId id;
+  uint32_t stripe = 0;
+  uint32_t first = 0;
+  uint32_t count = 0;
+};
+// The fragments of one assignment that are complete and not known to be damaged.
+struct ListFragments {
+  uint32_t shard = 0;
+  uint32_t slot = 0;
+  uint64_t assignment = 0;
+  uint64_t from_body = 0;
+};
+struct ListedFragments {
+  uint64_t epoch = 0;                                    // of the shard, before the listing began
+  std::vector<std::pair<uint64_t, uint64_t>> fragments;  // body and attempt, in order
+  uint64_t next_body = 0;  // where the next page begins; 0: there is none
+};
+// A hint that these fragments, or with none any of the shard, are garbage after entry `applied`. The
+// holder asks the voters before it deletes them.
+struct CheckFragments {
+  uint32_t shard = 0;
+  uint64_t applied = 0;
+  std::vector<shard::FragmentName> fragments;
+};
+// The answer to an empty request. The epoch of a shard changes whenever the holder may have lost
+// fragments of it.
+struct HolderEpochs {
+  uint64_t base = 0;
+  std::vector<std::pair<uint32_t, uint64_t>> added;  // by shard, in order
+
+  uint64_t of(uint32_t shard) const;
+};
+
+// -- To replicas.
+
+// The answer to kJudgeFragments, whose request is a CheckFragments. A replica that has not applied
+// its entry is undecided.
+struct Verdicts {
+  std::vector<uint8_t> each;  // shard::Verdict
+};
+// kNotFound: the replica knows of no fragments of the body.
+struct GetLayout {
+  uint32_t shard = 0;
+  uint64_t body = 0;
+};
+struct GotLayout {
+  shard::Layout layout;
+  // Asking again within this time keeps the fragments of a deleted body for the reader.
+  uint64_t valid_ms = 0;
+};
+
+template <typename A>
+void fields(A& a, FragmentId& v) {
+  a(v.shard, v.name);
+}
+template <typename A>
+void fields(A& a, StoreCell& v) {
+  a(v.id, v.chunk_bytes, v.stripe, v.crc);
+}
+template <typename A>
+void fields(A& a, FinishFragment& v) {
+  a(v.id, v.size, v.chunk_bytes, v.crcs);
+}
+template <typename A>
+void fields(A& a, ReadCell& v) {
+  a(v.id, v.stripe, v.first, v.count);
+}
+template <typename A>
+void fields(A& a, ListFragments& v) {
+  a(v.shard, v.slot, v.assignment, v.from_body);
+}
+template <typename A>
+void fields(A& a, ListedFragments& v) {
+  a(v.epoch, v.fragments, v.next_body);
+}
+template <typename A>
+void fields(A& a, CheckFragments& v) {
+  a(v.shard, v.applied, v.fragments);
+}
+template <typename A>
+void fields(A& a, HolderEpochs& v) {
+  a(v.base, v.added);
+}
+template <typename A>
+void fields(A& a, Verdicts& v) {
+  a(v.each);
+}
+template <typename A>
+void fields(A& a, GetLayout& v) {
+  a(v.shard, v.body);
+}
+template <typename A>
+void fields(A& a, GotLayout& v) {
+  a(v.layout.body, v.layout.set, v.valid_ms);
+}
+
+Rope encode_cell(const StoreCell& cell, const Blob& bytes);
+// kCorrupt.
+Result<std::pair<StoreCell, Blob>> decode_cell(const Blob& request);
+// Also checks that body and set fit each other. kCorrupt, kUnsupported.
+Result<GotLayout> decode_layout(std::string_view answer);
+
+// Yields.
+Result<HolderEpochs> ask_epochs(const NodeCalls& nodes, NodeId node, Instant deadline);
+// Sends a request whose answer is a message. Yields.
+template <typename Answer, typename Request>
+Result<Answer> ask_node(const NodeCalls& nodes, NodeId node, uint8_t kind, const Request& request,
+                        Instant deadline) {
+  DRUMLIN_ASSIGN(const Blob answer, nodes.call(node, kind, shard::encode_value(request), deadline));
+  return shard::decode_value<Answer>(answer.view(), "answer about fragments");
+}
+
+}  // namespace drumlin::replica

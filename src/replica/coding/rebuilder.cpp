@@ -1,0 +1,209 @@
+#include "replica/coding/rebuilder.h"
+
+#include <algorithm>
+
+#include "replica/read_state.h"
+#include "shard/read_value.h"
+
+namespace drumlin::replica {
+namespace {
+
+constexpr size_t kRebuiltBodies = 64;  // in one step, so that other shards get their turn
+constexpr uint64_t kRebuiltBytes = 64 << 20;
+constexpr Duration kRebuildRetryDelay = 5s;
+constexpr Duration kListingTimeout = 60s;
+
+}  // namespace
+
+Rebuilder::Rebuilder(CodingContext& context)
+    : context_(context),
+      rebuilt_(context.parts.services.observer.metrics.counter(
+          "drumlin_fragments_rebuilt_total",
+          "Fragments that this node has rebuilt or moved for their holders")) {}
+
+std::vector<Rebuilder::Target> Rebuilder::targets() const {
+  std::vector<Target> out;
+  for (const shard::StripeSet& set : context_.stripes.sets) {
+    for (uint32_t slot = 0; slot < set.slots.size(); ++slot) {
+      for (const shard::Assignment& each : {set.slots[slot].holder, set.slots[slot].successor}) {
+        if (each.node != 0) out.push_back({set.id, slot, each.number, each.node});
+      }
+    }
+  }
+  return out;
+}
+
+bool Rebuilder::is_holder(const Target& target) const {
+  const shard::StripeSet* const set = context_.stripes.find(target.set);
+  return set != nullptr && set->slots[target.slot].holder.number == target.assignment;
+}
+
+bool Rebuilder::is_current(const Target& target, const Epochs& epochs) const {
+  const auto known = compared_.find(target);
+  const auto epoch = epochs.find(NodeId(target.node));
+  if (epoch == epochs.end()) return true;  // it cannot be asked
+  // The listing may be newer than the last poll. Epochs of other runs are far apart.
+  constexpr uint64_t kMaxEpochsAhead = 1 << 20;
+  return known != compared_.end() && known->second.valid_until > context_.now() &&
+         known->second.epoch - epoch->second.of(context_.shard()) < kMaxEpochsAhead;
+}
+
+// `epoch`: gets that of the first page.
+Result<Rebuilder::Fragments> Rebuilder::list(const Target& target, uint64_t& epoch) {
+  Fragments out;
+  ListFragments request{context_.shard(), target.slot, target.assignment, 0};
+  do {
+    DRUMLIN_ASSIGN(const auto page, ask_node<ListedFragments>(
+                                        context_.parts.nodes, NodeId(target.node), kListFragments,
+                                        request, context_.now() + kListingTimeout));
+    if (request.from_body == 0) epoch = page.epoch;
+    out.insert(out.end(), page.fragments.begin(), page.fragments.end());
+    request.from_body = page.next_body;
+  } while (request.from_body != 0 && context_.leads());
+  return out;
+}
+
+Status Rebuilder::compare(const Epochs& epochs) {
+  const std::vector<Target> all = targets();
+  std::erase_if(compared_,
+                [&](const auto& each) { return std::ranges::count(all, each.first) == 0; });
+  std::map<Target, std::pair<Fragments, Comparison>> listed;
+  for (const Target& target : all) {
+    if (is_current(target, epochs) || !context_.leads()) continue;
+    Comparison fresh{0, context_.now() + context_.parts.services.options.fragment_check, {}};
+    Result<Fragments> fragments = list(target, fresh.epoch);
+    if (fragments.ok()) listed[target] = {std::move(*fragments), fresh};
+  }
+  if (listed.empty()) return {};
+  const auto note_missing = [&](Reader /*key*/, const shard::LargeBody& body) {
+    for (auto& [target, each] : listed) {
+      if (body.coding.set == target.set &&
+          !std::ranges::binary_search(each.first, std::pair(body.number, body.coding.attempt))) {
+        each.second.missing.insert(each.second.missing.end(), body.number);
+      }
+    }
+    return Status();
+  };
+  DRUMLIN_TRY(read_state(
+      context_.parts.services, context_.group, [&](const kv::View& view, const shard::Keys& keys) {
+        return shard::each_row<shard::LargeBody>(view, keys.large_bodies(), note_missing);
+      }));
+  if (!context_.leads()) return not_leader({});
+  for (auto& [target, each] : listed)
+    compared_[target] = std::move(each.second);
+  fill_queue();
+  return {};
+}
+
+void Rebuilder::fill_queue() {
+  std::map<uint64_t, size_t> lacks;
+  for (const auto& [target, comparison] : compared_) {
+    const size_t weight = is_holder(target) ? 1 : 0;
+    for (const uint64_t body : comparison.missing)
+      lacks[body] += weight;
+  }
+  queue_.clear();
+  for (const auto& [body, count] : lacks)
+    queue_.emplace_back(count, body);
+  std::ranges::sort(queue_, std::greater());
+  retry_at_ = context_.now() + kRebuildRetryDelay;
+}
+
+Status Rebuilder::restore(const CodedBodyPtr& body, const Target& target) {
+  const coding::Geometry geometry = body->geometry();
+  const uint32_t column = body->layout.set.column_of(body->layout.body.number, target.slot);
+  const shard::Assignment to{target.node, target.assignment};
+  for (uint32_t stripe = 0; stripe < geometry.stripes(); ++stripe) {
+    DRUMLIN_TRY(context_.throttle(geometry.cell_bytes(stripe)));
+    DRUMLIN_ASSIGN(const Blob cell,
+                   context_.parts.reader.read_cell(body, stripe, column, context_.deadline()));
+    DRUMLIN_TRY(
+        context_.store_cell(*body, target.slot, to, stripe, body->crc_of(stripe, column), cell));
+  }
+  return context_.finish_fragment(*body, target.slot, to);
+}
+
+// Fragments that cannot be restored now stay missing.
+Status Rebuilder::rebuild(uint64_t number, uint64_t& bytes) {
+  DRUMLIN_ASSIGN(const CodedBodyPtr body, context_.coded_body(number));
+  for (auto& [target, comparison] : compared_) {
+    if (!comparison.missing.contains(number)) continue;
+    if (body != nullptr && body->layout.set.id == target.set) {
+      if (!context_.parts.nodes.connected(NodeId(target.node))) continue;
+      bytes += body->geometry().fragment_bytes();
+      if (!restore(body, target).ok()) continue;
+      if (is_holder(target)) context_.runtime().probe("coding.fragment_rebuilt");
+      rebuilt_.Increment();
+    }
+    comparison.missing.erase(number);
+  }
+  return {};
+}
+
+// A successor may lack only what the holder is known to lack too: those bodies are lost either way.
+Status Rebuilder::switch_slots() {
+  for (const Target& target : targets()) {
+    const shard::StripeSet* const set = context_.stripes.find(target.set);
+    if (set == nullptr || is_holder(target) || !compared_.contains(target)) continue;
+    const shard::Assignment& holder = set->slots[target.slot].holder;
+    const auto of_holder = compared_.find({target.set, target.slot, holder.number, holder.node});
+    const std::set<uint64_t>& missing = compared_.at(target).missing;
+    const bool equally_lost = queue_.empty() && of_holder != compared_.end() &&
+                              context_.parts.nodes.connected(NodeId(holder.node)) &&
+                              std::ranges::includes(of_holder->second.missing, missing);
+    if (!missing.empty() && !equally_lost) continue;
+    // The successor may have lost a drive while it was filled.
+    const auto epochs = ask_epochs(context_.parts.nodes, NodeId(target.node), context_.deadline());
+    if (!epochs.ok() || epochs->of(context_.shard()) != compared_.at(target).epoch) continue;
+    shard::SwitchSlot next;
+    next.set = target.set;
+    next.slot = target.slot;
+    next.assignment = target.assignment;
+    DRUMLIN_TRY(context_.propose(next).status());
+    context_.runtime().probe("coding.slot_moved");
+  }
+  return {};
+}
+
+Result<bool> Rebuilder::rebuild_some() {
+  if (queue_.empty() && context_.now() >= retry_at_) fill_queue();
+  uint64_t bytes = 0;
+  for (size_t n = 0; n < kRebuiltBodies && bytes < kRebuiltBytes && !queue_.empty(); ++n) {
+    const uint64_t body = queue_.front().second;
+    queue_.pop_front();
+    retry_at_ = context_.now() + kRebuildRetryDelay;
+    DRUMLIN_TRY(rebuild(body, bytes));
+  }
+  DRUMLIN_TRY(switch_slots());
+  return !queue_.empty();
+}
+
+Rebuilder::Health Rebuilder::health(const Epochs& epochs) const {
+  Health out;
+  for (const shard::StripeSet& set : context_.stripes.sets) {
+    size_t down = 0;
+    std::map<uint64_t, size_t> lacks;
+    for (const Target& target : targets()) {
+      if (target.set != set.id) continue;
+      const bool answers = epochs.contains(NodeId(target.node));
+      const auto known = compared_.find(target);
+      out.compared = out.compared && is_current(target, epochs);
+      if (known != compared_.end()) out.to_restore += known->second.missing.size();
+      if (!is_holder(target)) continue;
+      if (!answers) ++down;
+      if (!answers || known == compared_.end()) continue;
+      for (const uint64_t body : known->second.missing)
+        ++lacks[body];
+    }
+    out.degraded += down > 0 ? set.bodies : lacks.size();
+    const auto is_unreadable = [&](const auto& body) {
+      return down + body.second > set.scheme.parity;
+    };
+    out.unreadable += down > set.scheme.parity
+                          ? set.bodies
+                          : static_cast<uint64_t>(std::ranges::count_if(lacks, is_unreadable));
+  }
+  return out;
+}
+
+}  // namespace drumlin::replica

@@ -1,0 +1,74 @@
+// Rebuilder: finds the fragments of one shard that holders and successors lack, and restores them.
+// So one mechanism repairs damage, refills a drive or a node, and moves a slot.
+//
+// A holder's listing is compared with the rows whenever its epoch has changed. A missing fragment is
+// copied from the slot's holder or decoded from others, checked against the row, and stored. Bodies
+// with the fewest fragments come first.
+#pragma once
+
+#include <compare>
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <set>
+#include <vector>
+
+#include "replica/coding/context.h"
+
+namespace drumlin::replica {
+
+class Rebuilder {
+ public:
+  using Epochs = std::map<NodeId, HolderEpochs>;  // of the nodes that answer
+
+  // `context` must outlive it.
+  explicit Rebuilder(CodingContext& context);
+
+  // Compares the listings that are outdated. REQUIRES: no attempt is open. Yields.
+  Status compare(const Epochs& epochs);
+  // Restores the fragments of some bodies, and switches slots whose successors are complete. Returns
+  // whether more can be done at once. Yields.
+  Result<bool> rebuild_some();
+
+  struct Health {
+    uint64_t degraded = 0;    // bodies that lack a fragment, or have one on a node that is down
+    uint64_t unreadable = 0;  // those of them with too few fragments
+    uint64_t to_restore = 0;  // fragments, including those of moves
+    bool compared = true;     // with the present listings of all nodes that answer
+  };
+  Health health(const Epochs& epochs) const;
+  // The most fragments that a body in the queue lacks.
+  size_t urgency() const { return queue_.empty() ? 0 : queue_.front().first; }
+
+ private:
+  // A holder or a successor.
+  struct Target {
+    uint64_t set = 0;
+    uint32_t slot = 0;
+    uint64_t assignment = 0;
+    uint64_t node = 0;
+    auto operator<=>(const Target&) const = default;
+  };
+  struct Comparison {
+    uint64_t epoch = 0;
+    Instant valid_until{};
+    std::set<uint64_t> missing;  // bodies
+  };
+  using Fragments = std::vector<std::pair<uint64_t, uint64_t>>;
+  std::vector<Target> targets() const;
+  bool is_holder(const Target& target) const;
+  bool is_current(const Target& target, const Epochs& epochs) const;
+  Result<Fragments> list(const Target& target, uint64_t& epoch);
+  void fill_queue();
+  Status rebuild(uint64_t number, uint64_t& bytes);
+  Status restore(const CodedBodyPtr& body, const Target& target);
+  Status switch_slots();
+
+  CodingContext& context_;
+  std::map<Target, Comparison> compared_;
+  std::deque<std::pair<size_t, uint64_t>> queue_;  // fragments that holders lack, and the body
+  Instant retry_at_{};                             // of the bodies that were not restored
+  observe::Counter& rebuilt_;
+};
+
+}  // namespace drumlin::replica

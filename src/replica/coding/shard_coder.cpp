@@ -1,0 +1,245 @@
+#include "replica/coding/shard_coder.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "replica/read_state.h"
+#include "shard/read_value.h"
+
+namespace drumlin::replica {
+namespace {
+
+constexpr Duration kAfterFailedAttempt = 3s;
+constexpr Duration kHintTimeout = 2s;
+constexpr Duration kHealthInterval = 1s;
+constexpr size_t kForgottenAtOnce = 1024;
+
+std::vector<NodeId> nodes_of(const shard::StripeSet& set) {
+  std::vector<NodeId> out;
+  out.reserve(set.slots.size());
+  for (const shard::Slot& slot : set.slots)
+    out.emplace_back(slot.holder.node);
+  return out;
+}
+
+}  // namespace
+
+bool ShardCoder::step(const Rebuilder::Epochs& epochs, LogIndex aged) {
+  const uint64_t policy = context_.parts.services.coding.changes;
+  if (policy != reported_policy_) converter_.count_soon();
+  const Result<bool> more = work(epochs, aged);
+  if (more.ok()) reported_policy_ = policy;
+  update_report(epochs, more.ok());
+  return more.ok() && *more;
+}
+
+Result<bool> ShardCoder::work(const Rebuilder::Epochs& epochs, LogIndex aged) {
+  DRUMLIN_TRY(context_.refresh());
+  if (context_.stripes.attempt != 0) {
+    context_.runtime().probe("coding.attempt_dropped");
+    shard::FinishCoding drop;
+    drop.attempt = context_.stripes.attempt;
+    DRUMLIN_TRY(context_.propose(std::move(drop)).status());
+  }
+  DRUMLIN_TRY(forget_retired());
+  const shard::Stripes before = context_.stripes;
+  Result<bool> restoring = restore_some(epochs);
+  hint_holders(before);
+  if (!restoring.ok()) return restoring;
+  DRUMLIN_ASSIGN(const bool converting, convert_some(epochs, aged, /*only_count=*/*restoring));
+  return *restoring || converting;
+}
+
+Result<bool> ShardCoder::restore_some(const Rebuilder::Epochs& epochs) {
+  DRUMLIN_TRY(plan_moves());
+  DRUMLIN_TRY(rebuilder_.compare(epochs));
+  return rebuilder_.rebuild_some();
+}
+
+// The parts of an object are retired by one entry, and stay while any of them is read.
+Status ShardCoder::forget_retired() {
+  Services& services = context_.parts.services;
+  const Duration patience = services.options.reader_patience;
+  retired_history_.note(context_.now(), context_.group.applied(), patience);
+  std::erase_if(readers_,
+                [&](const auto& each) { return context_.now() - each.second > patience; });
+  const auto has_retired = [](const shard::StripeSet& set) { return set.retired > 0; };
+  if (context_.now() < forget_again_ || std::ranges::none_of(context_.stripes.sets, has_retired))
+    return {};
+  struct Row {
+    uint64_t body, attempt, set, since;
+  };
+  std::vector<Row> rows;
+  const auto note = [&, aged = retired_history_.aged()](Reader /*key*/,
+                                                        const shard::RetiredBody& row) {
+    if (LogIndex(row.since) <= aged)
+      rows.push_back({row.body.number, row.body.coding.attempt, row.body.coding.set, row.since});
+    return Status();
+  };
+  DRUMLIN_TRY(
+      read_state(services, context_.group, [&](const kv::View& view, const shard::Keys& keys) {
+        return shard::each_row<shard::RetiredBody>(view, keys.all_retired(), note);
+      }));
+  forget_again_ = context_.now() + patience / 8;
+  std::set<uint64_t> read;  // entries
+  for (const Row& row : rows) {
+    if (readers_.contains({row.body, row.attempt})) read.insert(row.since);
+  }
+  if (!read.empty()) context_.runtime().probe("coding.kept_for_reader");
+  std::erase_if(rows, [&](const Row& row) { return read.contains(row.since); });
+  for (size_t first = 0; first < rows.size(); first += kForgottenAtOnce) {
+    shard::ForgetFragments forget;
+    std::map<NodeId, CheckFragments> hints;
+    for (size_t i = first; i < std::min(rows.size(), first + kForgottenAtOnce); ++i) {
+      forget.bodies.push_back({rows[i].body, rows[i].attempt});
+      const shard::StripeSet* const set = context_.stripes.find(rows[i].set);
+      for (uint32_t slot = 0; set != nullptr && slot < set->slots.size(); ++slot) {
+        for (const shard::Assignment& each :
+             {set->slots[slot].holder, set->slots[slot].successor}) {
+          if (each.node == 0) continue;
+          hints[NodeId(each.node)].fragments.push_back(
+              {rows[i].body, rows[i].attempt, slot, each.number});
+        }
+      }
+    }
+    const Status forgotten = context_.propose(std::move(forget)).status();
+    for (auto& [node, hint] : hints) {
+      hint.shard = context_.shard();
+      if (!forgotten.ok() || !send_hint(node, std::move(hint))) to_hint_.insert(node);
+    }
+    DRUMLIN_TRY(forgotten);
+  }
+  return {};
+}
+
+bool ShardCoder::send_hint(NodeId node, CheckFragments hint) {
+  const NodeCalls& nodes = context_.parts.nodes;
+  hint.applied = context_.group.applied().value();
+  return nodes.connected(node) &&
+         nodes.call(node, kCheckFragments, shard::encode_value(hint), context_.now() + kHintTimeout)
+             .ok();
+}
+
+// Nodes that have lost an assignment check all their fragments of the shard.
+void ShardCoder::hint_holders(const shard::Stripes& before) {
+  for (const shard::StripeSet& set : before.sets) {
+    const shard::StripeSet* const now = context_.stripes.find(set.id);
+    for (size_t slot = 0; now != nullptr && slot < set.slots.size(); ++slot) {
+      for (const shard::Assignment& each : {set.slots[slot].holder, set.slots[slot].successor}) {
+        if (each.node != 0 && each != now->slots[slot].holder && each != now->slots[slot].successor)
+          to_hint_.emplace(each.node);
+      }
+    }
+  }
+  for (const NodeId node : std::set(to_hint_)) {
+    if (send_hint(node, {context_.shard(), 0, {}})) to_hint_.erase(node);
+  }
+}
+
+Status ShardCoder::plan_moves() {
+  for (const shard::StripeSet& set : std::vector(context_.stripes.sets)) {
+    const std::vector<NodeId> planned =
+        context_.parts.services.coding.plan(context_.shard(), set.scheme, nodes_of(set));
+    for (uint32_t slot = 0; slot < set.slots.size(); ++slot) {
+      const bool stays = planned.empty() || planned[slot].value() == set.slots[slot].holder.node;
+      shard::MoveSlot move;
+      move.set = set.id;
+      move.slot = slot;
+      move.node = stays ? 0 : planned[slot].value();
+      if (move.node == set.slots[slot].successor.node) continue;
+      if (move.node != 0) ++report_.slots[NodeId(move.node)];
+      DRUMLIN_TRY(context_.propose(move).status());
+    }
+  }
+  return {};
+}
+
+// Without a scheme, coded bodies get one whole fragment on each replica. So a return to copies needs
+// no protocol of its own, and a deleted copy is never wanted again.
+Converter::Goal ShardCoder::goal() const {
+  const Services& services = context_.parts.services;
+  if (services.coding.scheme.data != 0) return {services.coding.scheme, true};
+  const auto& target = services.placement_of(context_.group.id()).target;
+  const size_t copies =
+      target ? target->all().size() : context_.group.core().members().all().size();
+  return {{1, static_cast<uint8_t>(copies - 1)}, false};
+}
+
+// A set with the id 0 is still to be created. Errors say why none can take new bodies now.
+Result<shard::StripeSet> ShardCoder::set_for(coding::Scheme scheme,
+                                             const Rebuilder::Epochs& epochs) const {
+  const auto found = std::ranges::find(context_.stripes.sets, scheme, &shard::StripeSet::scheme);
+  shard::StripeSet set = found == context_.stripes.sets.end() ? shard::StripeSet() : *found;
+  const std::vector<NodeId> planned =
+      context_.parts.services.coding.plan(context_.shard(), scheme, nodes_of(set));
+  if (planned.empty()) {
+    return Status(Code::kFailedPrecondition,
+                  fmt::format("the cluster has too few active nodes for {}", scheme.name()));
+  }
+  set.scheme = scheme;
+  for (size_t slot = set.slots.size(); slot < planned.size(); ++slot)
+    set.slots.push_back({{planned[slot].value(), 0}, {}});
+  if (set.moving() || nodes_of(set) != planned)
+    return Status(Code::kUnavailable, "slots are moving");
+  for (const NodeId node : planned) {
+    if (!epochs.contains(node))
+      return Status(Code::kUnavailable, fmt::format("node {} does not answer", node.value()));
+  }
+  return set;
+}
+
+Result<bool> ShardCoder::convert_some(const Rebuilder::Epochs& epochs, LogIndex aged,
+                                      bool only_count) {
+  const Converter::Goal wanted = goal();
+  const Result<shard::StripeSet> set = set_for(wanted.scheme, epochs);
+  const bool may_convert = !only_count && set.ok() && context_.now() >= convert_again_;
+  DRUMLIN_ASSIGN(const auto batch, converter_.next_batch(wanted, aged, may_convert));
+  if (converter_.backlog().bodies == 0) report_.problem.clear();
+  if (converter_.backlog().bodies > 0 && !set.ok()) report_.problem = set.status().message();
+  if (batch.empty()) return false;
+  for (const NodeId node : nodes_of(*set))
+    report_.slots.try_emplace(node, 1);
+  const Status converted = converter_.convert(batch, *set);
+  report_.problem = converted.message();
+  if (!converted.ok()) convert_again_ = context_.now() + kAfterFailedAttempt;
+  return converted.ok();
+}
+
+void ShardCoder::update_report(const Rebuilder::Epochs& epochs, bool counted) {
+  // While fragments are restored, the count takes time.
+  if (health_.to_restore == 0 || context_.now() >= health_again_ || rebuilder_.urgency() == 0) {
+    health_ = rebuilder_.health(epochs);
+    health_again_ = context_.now() + kHealthInterval;
+  }
+  CodingReport next;
+  next.shards = counted && health_.compared ? 1 : 0;
+  next.problem = report_.problem;
+  for (const shard::StripeSet& set : context_.stripes.sets) {
+    next.coded_bodies += set.bodies;
+    next.coded_bytes += set.bytes;
+    next.fragment_bytes += set.fragment_bytes * set.scheme.slots();
+    next.retired_bodies += set.retired;
+    for (const shard::Slot& slot : set.slots) {
+      ++next.slots[NodeId(slot.holder.node)];
+      if (slot.successor.node == 0) continue;
+      ++next.slots[NodeId(slot.successor.node)];
+      ++next.moving_slots;
+    }
+  }
+  next.backlog_bodies = converter_.backlog().bodies;
+  next.backlog_bytes = converter_.backlog().bytes;
+  next.copied_bytes = converter_.backlog().copied_bytes;
+  next.degraded_bodies = health_.degraded;
+  next.unreadable_bodies = health_.unreadable;
+  next.fragments_to_restore = health_.to_restore;
+  report_ = std::move(next);
+}
+
+CodingReport ShardCoder::report() const {
+  CodingReport out = report_;
+  if (reported_policy_ != context_.parts.services.coding.changes) out.shards = 0;
+  return out;
+}
+
+}  // namespace drumlin::replica

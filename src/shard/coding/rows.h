@@ -1,0 +1,39 @@
+// Reads the rows of erasure coding (types.h). Errors are those of the view, and of decoding.
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "kv/api/kv.h"
+#include "shard/coding/types.h"
+#include "shard/keys.h"
+
+namespace drumlin::shard {
+
+Result<Stripes> read_stripes(const kv::View& view, const Keys& keys);
+
+// All that is needed to read or rebuild a coded body.
+struct Layout {
+  LargeBody body;
+  StripeSet set;
+};
+// Of the body as it is coded now; of a deleted body, as it was coded last. Nothing: it has whole
+// copies, or is gone for good. kCorrupt also if the rows contradict each other.
+Result<std::optional<Layout>> layout_of(const kv::View& view, const Keys& keys, uint64_t body);
+
+struct FragmentName {
+  uint64_t body = 0;
+  uint64_t attempt = 0;
+  uint32_t slot = 0;
+  uint64_t assignment = 0;
+};
+enum class Verdict : uint8_t { kUndecided, kNeeded, kGarbage };
+// What the state after entry `applied`, with these stripes, says of a fragment.
+Result<Verdict> judge_fragment(const kv::View& view, const Keys& keys, const Stripes& stripes,
+                               LogIndex applied, const FragmentName& fragment);
+
+// The stripe sets with the counts that follow from the rows of the bodies. A body whose set was lost
+// in a salvage is left out.
+Result<Stripes> count_stripes(const kv::View& view, const Keys& keys);
+
+}  // namespace drumlin::shard
