@@ -81,6 +81,11 @@ constexpr std::array<std::string_view, shard::Payload::kCount> kNames = {
     "delete provider",
     "extend lease",
     "resend event",
+    "begin coding",
+    "finish coding",
+    "move slot",
+    "switch slot",
+    "forget fragments",
 };
 static_assert(!kNames.back().empty(), "every kind of command needs a name");
 

@@ -4,10 +4,13 @@
 
 #include <algorithm>
 
+#include "base/hash/digest.h"
+#include "drives/body_file.h"
 #include "node/parts.h"
 #include "node/recovery/salvage.h"
 #include "runtime/read_only_disk.h"
 #include "shard/large/parts.h"
+#include "shard/large/rows.h"
 #include "shard/placement.h"
 #include "shard/read_value.h"
 #include "sim/rocksdb/rocksdb.h"
@@ -71,6 +74,19 @@ Result<std::vector<std::string>> pieces_of(const kv::View& view, const shard::Ke
   return out;
 }
 
+// The intact chunks in the file of a body's copy.
+std::vector<std::string> chunks_in_file(const Machine& machine, uint32_t shard,
+                                        const shard::LargeBody& body) {
+  std::vector<std::string> out;
+  const std::string path = drives::FileId{shard, body.number, 0, 0, 0}.path();
+  const std::string bytes = machine.disk().cache_read(path, 0, body.size);
+  for (size_t at = 0; at < bytes.size(); at += body.chunk_bytes) {
+    std::string chunk = bytes.substr(at, body.chunk_bytes);
+    if (crc32c(chunk) == body.crcs[at / body.chunk_bytes]) out.push_back(std::move(chunk));
+  }
+  return out;
+}
+
 }  // namespace
 
 SalvageDrill::SalvageDrill(World& world, const Plan& plan, Cluster& cluster, FaultDriver& faults)
@@ -112,6 +128,18 @@ SalvageDrill::Objects SalvageDrill::objects_of(uint32_t shard, bool watch,
         for (; piece->valid() && !piece->value().empty(); piece->next()) {
           bytes += piece->value().size() - bodies::KvBodyStore::kHeaderBytes;
           if (watch) copies_.watch(object.bucket + "/" + object.key, piece->value());
+        }
+      }
+      DRUMLIN_ASSIGN(const auto large, shard::parts_of(*view, keys, record.body, false));
+      for (const shard::ObjectPart& part : large) {
+        DRUMLIN_ASSIGN(const auto body, shard::read_large_body(*view, keys, part.body));
+        if (!body) continue;
+        if (body->coded()) bytes += body->size;
+        for (const std::string& chunk : chunks_in_file(cluster_.machine(node), shard, *body)) {
+          bytes += chunk.size();
+          if (watch)
+            copies_.watch(object.bucket + "/" + object.key,
+                          std::string(bodies::KvBodyStore::kHeaderBytes, '\0') + chunk);
         }
       }
       object.readable = bytes >= record.body_bytes();  // more if it is encrypted
