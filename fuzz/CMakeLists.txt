@@ -22,7 +22,7 @@ drumlin_campaign(sigv4_campaign LIBS drumlin_auth OpenSSL::Crypto)
 drumlin_batches(batches fuzz_decoders
   targets/api.cpp targets/auth.cpp targets/config.cpp targets/damage.cpp targets/http.cpp
   targets/peers.cpp targets/registry.cpp targets/rows.cpp targets/s3.cpp targets/segment.cpp targets/shard.cpp
-  targets/storage.cpp targets/damaged_files.cpp
+  targets/storage.cpp targets/damaged_files.cpp targets/body_files.cpp
   targets/tls.cpp targets/bucket_settings.cpp
   ../src/node/config.cpp ../src/node/setting_table.cpp
   ../src/server/config/config_file.cpp ../src/server/shell/suggestions.cpp ../src/server/shell/numbers.cpp
@@ -34,7 +34,7 @@ drumlin_use_precompiled(fuzz_decoders drumlin_headers)
 target_link_libraries(fuzz_decoders PUBLIC
   drumlin_flags drumlin_base drumlin_runtime drumlin_observe drumlin_auth drumlin_http drumlin_s3
   drumlin_rpc drumlin_kv_rocksdb drumlin_bodies_log drumlin_replica drumlin_router drumlin_shard drumlin_wal drumlin_api drumlin_tls
-  drumlin_placement drumlin_transfer drumlin_backup drumlin_notify drumlin_oidc drumlin_audit drumlin_identity drumlin_minio
+  drumlin_drives drumlin_placement drumlin_transfer drumlin_backup drumlin_notify drumlin_oidc drumlin_audit drumlin_identity drumlin_minio
   Boost::json CapnProto::capnp CapnProto::kj OpenSSL::SSL OpenSSL::Crypto fmt::fmt
   tomlplusplus::tomlplusplus)
 

@@ -21,10 +21,13 @@
 #include "base/hash/digest.h"
 #include "base/text/uri.h"
 #include "bodies/log/format.h"
+#include "drives/body_file.h"
+#include "drives/labels.h"
 #include "fuzz/targets/memory_stream.h"
 #include "fuzz/targets/peer_world.h"
 #include "fuzz/targets/tls_talk.h"
 #include "placement/registry.h"
+#include "replica/coding/messages.h"
 #include "replica/transport/wire.h"
 #include "rpc/frame.h"
 #include "rpc/handshake.h"
@@ -318,6 +321,18 @@ void replicas(Seeds& seeds) {
   registry.shards[1].retarget({{NodeId(4)}, {NodeId(1)}});
   registry.tokens[7] = {};
   seeds.add("registry", "moving", registry.encode());
+  registry.coding = {2, {4, 2}, 1};
+  seeds.add("registry", "coding", registry.encode());
+  const drives::FileId fragment{1, 2, 3, 4, 5};
+  seeds.add("body_files", "trailer", drives::Trailer{fragment, {6, 7, {8}}, {9}}.encode());
+  seeds.add("body_files", "name", fragment.path().substr(drives::directory_of(1).size() + 1));
+  seeds.add("body_files", "label", drives::Label{1, 2, 3}.encode());
+  seeds.add("body_files", "table", drives::encode_table({{1, {}, "/mnt/a"}}));
+  const shard::Layout layout{{1, 15, 10, {1, 2}, {3, 3, {7, 8, 9}}}, {3, {2, 1}, {{}, {}, {}}}};
+  seeds.add("coding_wire", "layout", shard::encode_value(replica::GotLayout{layout, 5}));
+  seeds.add("coding_wire", "cell", replica::encode_cell({}, Blob("cell")).joined());
+  seeds.add("coding_wire", "check",
+            shard::encode_value(replica::CheckFragments{1, 2, {{3, 4, 5, 6}}}));
   seeds.add("replica_wire", "audited",
             "\x04"s + replica::encode(replica::Audited{3, LogIndex(5), 6}));
 

@@ -19,6 +19,8 @@ std::span<const Named> all_targets() {
       {"handshake", handshake},
       {"replica_wire", replica_wire},
       {"registry", registry},
+      {"body_files", body_files},
+      {"coding_wire", coding_wire},
       {"shard_codec", shard_codec},
       {"shard_apply", shard_apply},
       {"shard_load", shard_load},

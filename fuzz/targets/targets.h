@@ -31,6 +31,8 @@ void peer_frames(std::string_view input);
 void handshake(std::string_view input);
 void replica_wire(std::string_view input);
 void registry(std::string_view input);
+void body_files(std::string_view input);
+void coding_wire(std::string_view input);
 void shard_codec(std::string_view input);
 void shard_apply(std::string_view input);
 void shard_load(std::string_view input);

@@ -7,6 +7,7 @@
 
 #include "base/hash/digest.h"
 #include "bodies/kv/kv_body_store.h"
+#include "replica/chunks/census.h"
 #include "replica/replica_set.h"
 #include "shard/command.h"
 #include "tests/support/storage.h"
@@ -102,7 +103,7 @@ struct ChunksTest : ::testing::Test {
   Status store(uint64_t body, uint32_t number, const std::string& bytes) {
     Status out;
     world.run([&] {
-      out = set->chunk_store().store({0, body, number}, crc32c(bytes), Blob(bytes), {});
+      out = set->chunk_store().store({{0, body, number}, crc32c(bytes), Blob(bytes), {}, kChunk});
     });
     return out;
   }
@@ -137,10 +138,10 @@ struct ChunksTest : ::testing::Test {
       stop.cancel();
     });
   }
-  Chunks::Census census() {
+  Census census() {
     const Applier& applier = set->group(0)->applier();
-    return Chunks::count(*storage->kv.snapshot(kv::Access::kBlocking), bodies, 0, applier.keys(),
-                         applier.applied())
+    return Census::count(*storage->kv.snapshot(kv::Access::kBlocking), bodies, applier.keys(),
+                         applier.applied(), {})
         .value();
   }
 
@@ -296,7 +297,7 @@ TEST_F(ChunksTest, AreCheckedOnArrival) {
   lead();
   const uint64_t n = begin();
   Status out;
-  world.run([&] { out = set->chunk_store().store({0, n, 0}, 1, Blob(chunks[0]), {}); });
+  world.run([&] { out = set->chunk_store().store({{0, n, 0}, 1, Blob(chunks[0]), {}, kChunk}); });
   EXPECT_TRUE(out.is(Code::kInvalidArgument));
   EXPECT_TRUE(read(n, 0).is(Code::kFailedPrecondition));
 }
@@ -428,7 +429,9 @@ TEST_F(GateTest, AnEntryWaitsForItsChunksAndThoseBeforeItDoNot) {
   EXPECT_EQ(last(), LogIndex(1));
   world.spawn("chunks come", [&] {
     for (uint32_t i = 0; i < 2; ++i)
-      EXPECT_TRUE(set->chunk_store().store({0, first, i}, body.crcs[i], Blob(chunks[i]), {}).ok());
+      EXPECT_TRUE(set->chunk_store()
+                      .store({{0, first, i}, body.crcs[i], Blob(chunks[i]), {}, kChunk})
+                      .ok());
   });
   const size_t syncs = storage->kv.flushes;
   world.run([&] { world.sleep_for(2s).ignore(); });

@@ -197,7 +197,7 @@ TEST(Wire, SharedEntriesRoundTripWithoutTheirNeighbours) {
 
 TEST(Wire, ALargeBodyIsSharedWithTheFramesOfBothSides) {
   const Blob body(std::string(Rope::kMinSharedBytes + 3, 'b'));
-  const Rope chunk = encode_chunk({1, 2, 3}, 4, body, "label");
+  const Rope chunk = encode(StoreChunk{{1, 2, 3}, 4, body, "label", 5});
   EXPECT_TRUE(drumlin::test::shares(chunk, body.view()));
   const Blob frame(chunk.joined());
   const StoreChunk got = decode_store_chunk(frame).value();

@@ -1,0 +1,1 @@
+drumlin_test(NAME drives_test DEPS base runtime observe drives)

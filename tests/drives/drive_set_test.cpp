@@ -1,0 +1,168 @@
+// Several drives: labels, failures, stalls, and the changes that operators make.
+#include "tests/drives/fixture.h"
+
+namespace drumlin::drives::test {
+namespace {
+
+class DriveSetTest : public DrivesTest {
+ protected:
+  DriveSetTest() {
+    device("/a");
+    device("/b");
+  }
+  const std::vector<std::string> both = {"/a", "/b/"};
+};
+
+TEST_F(DriveSetTest, FilesAreSpreadBySizeAndFoundAfterPathsAreSwapped) {
+  device("/b").room = {uint64_t{3} << 40, uint64_t{3} << 40};
+  run(both, [&] { store_bodies(1, 401); });
+  EXPECT_EQ(device("").body_files(), 0U);
+  EXPECT_NEAR(static_cast<double>(device("/a").body_files()), 100, 30);
+  std::swap(runtime.machine.mounts["/a"], runtime.machine.mounts["/b"]);
+  run(both, [&] { EXPECT_EQ(readable(1, 401), 400U); });
+}
+
+TEST_F(DriveSetTest, TwoFragmentsOfABodyGetDifferentDrives) {
+  run(both, [&] {
+    for (uint64_t body = 1; body < 20; ++body) {
+      for (const uint32_t slot : {1U, 3U})
+        ASSERT_TRUE(store({0, body, 9, slot, 9}, "cell").ok());
+      ASSERT_EQ(device("/a").body_files(), body);
+    }
+  });
+}
+
+TEST_F(DriveSetTest, AMissingMountIsNotWrittenToAndItsDriveMayReturn) {
+  run(both, [&] { store_bodies(1, 21); });
+  const auto away = std::exchange(runtime.machine.mounts["/b"], std::make_shared<Device>());
+  run(both, [&] {
+    EXPECT_EQ(state_of("/b"), "missing");
+    EXPECT_EQ(readable(1, 21), 20 - away->body_files());
+    store_bodies(1, 21);
+    EXPECT_TRUE(device("/b").memory.files.empty());
+    runtime.machine.mounts["/b"] = away;
+    wait(60s);
+    EXPECT_EQ(state_of("/b"), "active");
+    EXPECT_EQ(device("/a").body_files() + device("/b").body_files(), 20U);
+    EXPECT_EQ(readable(1, 21), 20U);
+  });
+}
+
+TEST_F(DriveSetTest, OfTwoDuplicatesTheIntactOneStays) {
+  run(both, [&] { store_bodies(1, 21); });
+  for (const auto& [from, to] : {std::pair("/a", "/b"), std::pair("/b", "/a")}) {
+    for (const auto& [name, bytes] : device(from).memory.files) {
+      if (!name.starts_with(kBodyDirectory) || device(to).memory.files.contains(name)) continue;
+      (*(device(to).memory.files[name] = std::make_shared<std::string>(*bytes)))[0] ^= 1;
+    }
+  }
+  run(both, [&] {
+    wait(60s);
+    EXPECT_EQ(device("/a").body_files() + device("/b").body_files(), 20U);
+    EXPECT_EQ(readable(1, 21), 20U);
+  });
+}
+
+TEST_F(DriveSetTest, AFailedSyncFailsTheDriveUntilItIsAddedAgain) {
+  run({"/a"}, [&] {
+    store_bodies(1, 2);
+    device("/a").memory.sync = Status(Code::kIo, "broken");
+    EXPECT_EQ(store(id_of(2), bytes_of(2)).code(), Code::kUnavailable);
+    EXPECT_EQ(state_of("/a"), "failed");
+    EXPECT_EQ(readable(1, 3), 0U);
+    store_bodies(2, 3);
+    EXPECT_EQ(device("").body_files(), 1U);
+  });
+  device("/a").memory.sync = Status();
+  run({"/a"}, [&] {
+    wait(60s);
+    EXPECT_EQ(state_of("/a"), "failed");
+    ASSERT_TRUE(set->add("/a").ok());
+    wait(60s);
+    EXPECT_EQ(readable(1, 3), 2U);
+    EXPECT_EQ(device("").body_files(), 0U);
+  });
+}
+
+TEST_F(DriveSetTest, AStalledDriveReleasesItsCallersAndIsUsedAgain) {
+  run(both, [&] {
+    store_bodies(1, 21);
+    const Instant began = runtime.clock().now();
+    device("/b").stalled_until = began + 100s;
+    EXPECT_EQ(readable(1, 21), device("/a").body_files());
+    EXPECT_LT(runtime.clock().now() - began, 10s);
+    EXPECT_EQ(state_of("/b"), "stalled");
+    EXPECT_EQ(files->list(0).code(), Code::kUnavailable);
+    store_bodies(21, 41);
+    wait(40s);
+    EXPECT_TRUE(files->list(0).ok());
+    wait(70s);
+    EXPECT_EQ(readable(1, 41), 40U);
+  });
+}
+
+TEST_F(DriveSetTest, ADriveThatHangsDoesNotPreventTheStart) {
+  run(both, [] {});
+  device("/b").stalled_until = runtime.clock().now() + 100s;
+  run(both, [&] {
+    EXPECT_LT(runtime.clock().now() + 60s, device("/b").stalled_until);
+    store_bodies(1, 5);
+    wait(120s);
+    EXPECT_EQ(state_of("/b"), "active");
+  });
+}
+
+TEST_F(DriveSetTest, ARemovedDriveIsEmptiedFirstAndStaysRemoved) {
+  run(both, [&] {
+    store_bodies(1, 21);
+    ASSERT_TRUE(set->remove("/b", false).ok());
+    EXPECT_EQ(state_of("/b"), "draining");
+    wait(60s);
+    EXPECT_EQ(state_of("/b"), "");
+    EXPECT_TRUE(device("/b").memory.files.empty());
+    EXPECT_EQ(readable(1, 21), 20U);
+    EXPECT_EQ(set->remove("/b", false).code(), Code::kNotFound);
+  });
+  run(both, [&] { EXPECT_EQ(state_of("/b"), "unlabelled"); });
+}
+
+TEST_F(DriveSetTest, ADriveIsNotRemovedWhileItsFilesHaveNoRoomElsewhere) {
+  device("").room.free_bytes = 1 << 30;  // more than half full
+  run({"/a"}, [&] {
+    store_bodies(1, 5);
+    ASSERT_TRUE(set->remove("/a", false).ok());
+    wait(100s);
+    EXPECT_EQ(state_of("/a"), "draining");
+    EXPECT_EQ(store(id_of(5), bytes_of(5)).code(), Code::kNoSpace);
+    ASSERT_TRUE(set->add("/b").ok());
+    wait(100s);
+    EXPECT_EQ(state_of("/a"), "");
+    EXPECT_EQ(readable(1, 5), 4U);
+  });
+}
+
+TEST_F(DriveSetTest, OnlyEmptyDirectoriesAreAdded) {
+  device("/b").memory.files["holiday.jpg"] = std::make_shared<std::string>();
+  run({"/a"}, [&] {
+    EXPECT_EQ(set->add("relative").code(), Code::kInvalidArgument);
+    EXPECT_EQ(set->add("/nowhere").code(), Code::kFailedPrecondition);
+    EXPECT_EQ(set->add("/b").code(), Code::kFailedPrecondition);
+    store_bodies(1, 2);
+  });
+  runtime.machine.mounts[""] = std::make_shared<Device>();
+  ++incarnation;
+  run({"/a"}, [&] {
+    EXPECT_EQ(set->add("/a").code(), Code::kFailedPrecondition);
+    EXPECT_EQ(readable(1, 2), 0U);
+    EXPECT_EQ(device("/a").body_files(), 1U);
+  });
+}
+
+TEST_F(DriveSetTest, ADamagedTableLosesNoDrive) {
+  run(both, [&] { store_bodies(1, 21); });
+  (*device("").memory.files.at(std::string(kTableFile)))[20] ^= 1;
+  run(both, [&] { EXPECT_EQ(readable(1, 21), 20U); });
+}
+
+}  // namespace
+}  // namespace drumlin::drives::test
