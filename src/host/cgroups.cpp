@@ -53,6 +53,14 @@ std::optional<uint64_t> memory_limit(const std::string& root) {
   return out;
 }
 
+std::optional<uint64_t> usable_memory(const std::string& root) {
+  std::optional<uint64_t> out = memory_limit(root);
+  std::istringstream text(read_or_empty(root + "/proc/meminfo"));  // begins "MemTotal: NUMBER kB"
+  std::string name;
+  if (uint64_t kib = 0; text >> name >> kib && name == "MemTotal:") tighten(out, kib << 10);
+  return out;
+}
+
 std::optional<uint64_t> cpu_limit(const std::string& root) {
   std::optional<uint64_t> out;
   for (const std::string& directory : directories(root, "")) {

@@ -156,8 +156,9 @@ SETTING("storage.compression", std::string, compression, "none",
     "bodies. A body that would shrink by less than a sixteenth is stored uncompressed. Requires "
     "`storage.kv = \"segment\"`.")
 SETTING("storage.kv_cache_bytes", uint64_t, kv_cache_bytes, 12u << 20,
-    "RocksDB's block cache, for metadata and body locations. Raise it for `storage.kv = "
-    "\"rocksdb\"`, where it also caches bodies.")
+    "RocksDB's block cache, for metadata and body locations; with `storage.kv = \"rocksdb\"` also "
+    "for bodies. Unless it is set, it is raised to a sixteenth of the memory of the machine or "
+    "container, as far as the other limits leave room.")
 SETTING("storage.kv_row_cache_bytes", uint64_t, kv_row_cache_bytes, kv::RocksOptions().row_cache_bytes,
     "Cache of the metadata and small values of recently used objects and keys. 0: none.")
 SETTING("storage.kv_write_buffer_bytes", uint64_t, kv_write_buffer_bytes,

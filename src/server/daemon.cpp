@@ -134,6 +134,8 @@ int run_daemon(const Settings& settings) {
   if (!fits.ok()) return complain(fits);
   const std::string memory = fit_into_memory(host::memory_limit().value_or(UINT64_MAX), config);
   if (!memory.empty()) std::fprintf(stderr, "drumlin: %s\n", memory.c_str());
+  if (!settings.given.contains("storage.kv_cache_bytes"))
+    grow_kv_cache(host::usable_memory().value_or(0), config);
   const Status mounted = check_mounted(settings.data_dir);
   if (!mounted.ok()) return complain(mounted);
   if (local && !config.joins) {

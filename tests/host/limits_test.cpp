@@ -62,6 +62,17 @@ TEST_F(HostCgroups, TheLowestLimitAboveTheProcessCounts) {
   EXPECT_EQ(cpu_limit(root.path()), 2u);
 }
 
+TEST_F(HostCgroups, UsableMemoryIsThatOfTheMachineOrLess) {
+  EXPECT_EQ(usable_memory(root.path()), std::nullopt);
+  write("proc/meminfo", "MemTotal:        4 kB\nMemFree:         1 kB");
+  EXPECT_EQ(usable_memory(root.path()), 4096u);
+  write("proc/self/cgroup", "0::/");
+  write("sys/fs/cgroup/memory.max", "5000");
+  EXPECT_EQ(usable_memory(root.path()), 4096u);
+  write("sys/fs/cgroup/memory.max", "700");
+  EXPECT_EQ(usable_memory(root.path()), 700u);
+}
+
 TEST_F(HostCgroups, AContainerOfVersion1SeesItsGroupAtTheTop) {
   write("proc/self/cgroup", "5:cpuset:/\n4:memory:/docker/abc\n0::/");
   write("sys/fs/cgroup/memory/memory.limit_in_bytes", "9223372036854771712");

@@ -65,4 +65,12 @@ std::string fit_into_memory(uint64_t limit, node::Config& config) {
       limit / kMiB, needed / kMiB, now);
 }
 
+// Most of the memory is left to the page cache, which has the bodies.
+void grow_kv_cache(uint64_t memory, node::Config& config) {
+  constexpr uint64_t kPartOfMemory = 16;
+  const uint64_t room = memory - std::min(memory, memory_allowed_by(config));
+  config.kv_cache_bytes =
+      std::clamp(memory / kPartOfMemory, config.kv_cache_bytes, config.kv_cache_bytes + room);
+}
+
 }  // namespace drumlin::server

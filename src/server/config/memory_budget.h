@@ -17,4 +17,7 @@ uint64_t memory_allowed_by(const node::Config& config);
 // warning if it does not suffice; empty if nothing had to change.
 std::string fit_into_memory(uint64_t limit, node::Config& config);
 
+// Raises storage.kv_cache_bytes to a sixteenth of `memory`, as far as the estimate leaves room.
+void grow_kv_cache(uint64_t memory, node::Config& config);
+
 }  // namespace drumlin::server

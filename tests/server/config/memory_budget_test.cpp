@@ -36,6 +36,20 @@ TEST(MemoryBudget, ChosenSettingsStayAndGetAWarning) {
   EXPECT_EQ(config.limits.body_bytes_in_flight, 1024 * kMiB);
 }
 
+TEST(MemoryBudget, TheKvCacheGrowsWithMemoryThatIsLeft) {
+  const auto cache_with = [](uint64_t memory) {
+    node::Config config = of_nodes(3);
+    grow_kv_cache(memory, config);
+    return config.kv_cache_bytes;
+  };
+  const uint64_t least = node::Config().kv_cache_bytes;
+  const uint64_t needed = memory_allowed_by(of_nodes(3));
+  EXPECT_EQ(cache_with(0), least);
+  EXPECT_EQ(cache_with(needed), least);
+  EXPECT_EQ(cache_with(needed + kMiB), least + kMiB);
+  EXPECT_EQ(cache_with(16'384 * kMiB), 1024 * kMiB);
+}
+
 TEST(MemoryBudget, TheShareOfAUserStillFits) {
   node::Config config = of_nodes(1);
   config.limits.body_bytes_per_user = 100 * kMiB;
