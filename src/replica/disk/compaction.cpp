@@ -15,7 +15,8 @@ Compaction::Compaction(Services& services, Groups& groups, const Space& space)
     : services_(services),
       groups_(groups),
       space_(space),
-      wanted_(services.runtime.scheduler(), services.runtime.clock()) {}
+      wanted_(services.runtime.scheduler(), services.runtime.clock()),
+      tidying_wanted_(services.runtime.scheduler(), services.runtime.clock()) {}
 
 bool Compaction::due() const {
   const uint64_t grown = services_.wal.bytes_appended() - flushed_at_bytes_;
@@ -32,7 +33,8 @@ bool Compaction::ahead_due() const {
 }
 
 void Compaction::look() {
-  if (due() || ahead_due() || may_tidy()) wanted_.notify_one();
+  if (due() || ahead_due()) wanted_.notify_one();
+  if (may_tidy()) tidying_wanted_.notify_one();
 }
 
 void Compaction::press() {
@@ -42,32 +44,37 @@ void Compaction::press() {
 
 void Compaction::tidy_now() {
   tidy_failed_ = false;
-  wanted_.notify_one();
+  tidying_wanted_.notify_one();
 }
 
 void Compaction::run(Cancellation& stop) {
+  services_.runtime.spawn("tidying", [this, &stop] { run_tidying(stop); });
   while (!stop.cancelled()) {
     // Checked before waiting, as a notification during the work below found no waiting fiber.
-    if (!due() && !may_tidy() && wanted_.wait(kNever, &stop) == Wake::kCancelled) return;
+    if (!due() && wanted_.wait(kNever, &stop) == Wake::kCancelled) return;
     if (!due()) {
       if (ahead_due()) flush_ahead();
-      tidy(stop);
       continue;
     }
-    pressed_ = tidy_failed_ = false;
-    flushed_at_bytes_ = services_.wal.bytes_appended();
-    // Entries reach the kv only after they are durable in the log, so the kv is never ahead of the
-    // log.
-    std::map<GroupId, LogIndex> applied;
-    for (const auto& [id, group] : groups_)
-      applied.emplace(id, group->applied());
-    flush();
-    if (stop.cancelled()) return;
-    if (!services_.kv.durable()) continue;
-    if (tight() || !has_unrestored_loss()) cut(applied);
-    if (!tight()) move_stragglers();
-    tidy(stop);
+    flushing_ = true;
+    flush_and_cut(stop);
+    flushing_ = tidy_failed_ = false;
+    tidying_wanted_.notify_one();
   }
+}
+
+void Compaction::flush_and_cut(const Cancellation& stop) {
+  pressed_ = false;
+  flushed_at_bytes_ = services_.wal.bytes_appended();
+  // Entries reach the kv only after they are durable in the log, so the kv is never ahead of the
+  // log.
+  std::map<GroupId, LogIndex> applied;
+  for (const auto& [id, group] : groups_)
+    applied.emplace(id, group->applied());
+  flush();
+  if (stop.cancelled() || !services_.kv.durable()) return;
+  if (tight() || !has_unrestored_loss()) cut(applied);
+  if (!tight()) move_stragglers();
 }
 
 // The entries behind a hole are no longer part of a shard's log. Until a leader restores them, the
@@ -79,8 +86,9 @@ bool Compaction::has_unrestored_loss() const {
   });
 }
 
-// Tidying also flushes.
+// Tidying also flushes. On a disk that is short of space it must not take the room of another flush.
 bool Compaction::may_tidy() const {
+  if (tight() && (flushing_ || due())) return false;
   return !tidy_failed_ && has_room_to_tidy() && services_.kv.upkeep().untidy(tight());
 }
 
@@ -90,9 +98,12 @@ bool Compaction::has_room_to_tidy() const {
 
 // If the disk lacks room or a value is damaged, it is tried again after the next flush: the value
 // may be repaired from another replica (repair.h). Only a damaged kv halts the node.
-void Compaction::tidy(Cancellation& stop) {
-  while (may_tidy() && !due() && !stop.cancelled()) {
-    if (ahead_due()) flush_ahead();
+void Compaction::run_tidying(Cancellation& stop) {
+  while (!stop.cancelled()) {
+    if (!may_tidy()) {
+      if (tidying_wanted_.wait(kNever, &stop) == Wake::kCancelled) return;
+      continue;
+    }
     Status done;
     services_.runtime.offload([&] { done = services_.kv.upkeep().tidy(); });
     if (done.ok()) continue;

@@ -10,7 +10,8 @@
 // as it has no majority, keeps them, but they are written again at the end of the log so that their
 // old files can be removed.
 //
-// Then the kv frees the space that it no longer needs (kv::Upkeep::tidy).
+// In a second fiber the kv frees the space that it no longer needs (kv::Upkeep::tidy). The log never
+// waits for that.
 //
 // While the disk is short of space all of this happens earlier, and no log files are retained.
 #pragma once
@@ -29,7 +30,7 @@ class Compaction {
   // All arguments must outlive it.
   Compaction(Services& services, Groups& groups, const Space& space);
 
-  // Runs until `stop`, in a fiber of its own. Halts the node if the disk fails.
+  // Runs until `stop`, in a fiber of its own, and starts the second. Halts the node if the disk fails.
   void run(Cancellation& stop);
   // Starts work that is due: the log may have grown, or readers may have ended or met many dead
   // rows. Does not yield.
@@ -47,21 +48,23 @@ class Compaction {
   bool ahead_due() const;
   void flush_ahead();
   bool tight() const { return space_.level() != Space::Level::kPlenty; }
+  void flush_and_cut(const Cancellation& stop);
   void flush();
   bool has_unrestored_loss() const;
   void cut(const std::map<GroupId, LogIndex>& kept_by_kv);
   void move_stragglers();
   bool may_tidy() const;
-  // Tidies until nothing is left to free, or the kv must be flushed.
-  void tidy(Cancellation& stop);
+  void run_tidying(Cancellation& stop);
 
   Services& services_;
   Groups& groups_;
   const Space& space_;
   WaitQueue wanted_;
+  WaitQueue tidying_wanted_;
   uint64_t flushed_at_bytes_ = 0;  // 0, so that a log that is long at the start causes a flush
   uint64_t ahead_at_bytes_ = 0;
   bool pressed_ = false;
+  bool flushing_ = false;  // until the log is cut
   bool tidy_failed_ = false;
 };
 
