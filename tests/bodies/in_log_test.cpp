@@ -38,8 +38,7 @@ class InLog : public Separated {
   }
   // Runs the garbage collection that normally starts once enough has been written.
   void collect() {
-    for (int i = 0; i < 64; ++i)
-      remove("b never written");
+    ASSERT_TRUE(kv->upkeep().tidy().ok());
     tidy();
   }
   using Names = std::vector<std::string>;

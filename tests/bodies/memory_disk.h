@@ -60,6 +60,7 @@ class MemoryFile final : public BlockingFile {
 class MemoryDisk final : public BlockingDisk, public MemoryFile::Ways {
  public:
   Result<std::unique_ptr<BlockingFile>> open(std::string_view path, OpenMode mode) override {
+    ++opened;
     const bool there = files.contains(std::string(path));
     if (there && mode == OpenMode::kCreateNew) return Status(Code::kAlreadyExists, "there");
     if (!there && (mode == OpenMode::kRead || mode == OpenMode::kReadWrite)) {
@@ -102,6 +103,7 @@ class MemoryDisk final : public BlockingDisk, public MemoryFile::Ways {
   std::string stays;  // a file that cannot be removed
   uint64_t free_bytes = 0;
   bool links = true;
+  size_t opened = 0;  // calls of open()
 };
 
 inline std::string noise(size_t size, uint64_t seed) {

@@ -1,6 +1,7 @@
 // bodies/log: a kv that keeps large values apart, over one in memory and a disk that is a map.
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <functional>
 #include <map>
 #include <memory>
@@ -202,10 +203,9 @@ TEST_F(Separated, WhatIsEmptyGoesThoughNothingCanBeMoved) {
   EXPECT_EQ(get("b3"), noise(6'000, 3));
 }
 
-// Each round costs walks over all rows, so a disk that has room is used.
+// Each round costs a flush, so a disk that has room is used.
 TEST_F(Separated, WhatIsMovedAtATimeDependsOnTheDisk) {
   const std::string large(33 << 20, 'x');
-  uint64_t rounds = 0;
   for (const uint64_t gib : {uint64_t{0}, uint64_t{2}}) {
     for (const std::string half : {"b1", "b2"}) {
       kv::Batch batch;
@@ -215,15 +215,14 @@ TEST_F(Separated, WhatIsMovedAtATimeDependsOnTheDisk) {
       remove(half + "gone");
     }
     disk.free_bytes = gib << 30;
-    const uint64_t before = segments->report().counts;
     segments->compact(1);
-    tidy();
-    EXPECT_EQ(disk.files.size(), 2u);
-    const uint64_t took = segments->report().counts - before;
-    if (gib > 0) {
-      EXPECT_LT(took, rounds);
+    size_t most_files = 0;
+    while (kv->upkeep().untidy(false)) {
+      ASSERT_TRUE(kv->upkeep().tidy().ok());
+      most_files = std::max(most_files, disk.files.size());
     }
-    rounds = took;
+    EXPECT_EQ(disk.files.size(), 2u);
+    EXPECT_EQ(most_files, gib == 0 ? 3u : 4u);
   }
 }
 
@@ -353,7 +352,7 @@ TEST_F(Separated, WhoWaitsForSpaceGetsItSooner) {
   for (int i = 0; i < kMany; ++i)
     ASSERT_TRUE(put("b" + std::to_string(i), noise(1000, static_cast<uint64_t>(i))).ok());
   tidy();
-  for (int i = 0; i < kMany / 10; ++i)
+  for (int i = 0; i < 20; ++i)
     remove("b" + std::to_string(i));
   EXPECT_FALSE(kv->upkeep().untidy(false));
   EXPECT_TRUE(kv->upkeep().untidy(true));
@@ -364,7 +363,7 @@ TEST_F(Separated, ToCountRemovesNothing) {
   for (int i = 0; i < 100; ++i)
     ASSERT_TRUE(put("b" + std::to_string(i), noise(1000, static_cast<uint64_t>(i))).ok());
   tidy();
-  for (int i = 0; i < 20; ++i)
+  for (int i = 0; i < 10; ++i)
     remove("b" + std::to_string(i));
   ASSERT_FALSE(kv->upkeep().untidy(false));
   const size_t files = disk.files.size();
@@ -478,6 +477,7 @@ TEST_F(Separated, AdoptsAFormerRowOnlyIfItLeadsToTheSameBytes) {
   delete std::exchange(below, nullptr);
   former_rows = [&](std::string_view /*key*/) { return std::vector<std::string>{"no row", row}; };
   open();
+  segments->protect_old_files(true);
   const uint64_t stored = segments->volume().stored;
   ASSERT_TRUE(put("b1", noise(600, 1)).ok());
   EXPECT_EQ(segments->volume().stored, stored);

@@ -183,7 +183,7 @@ struct Known {
 using enum BodyHarness::Meanwhile;
 void run_meanwhile(BodyHarness& harness, Words& words);
 
-constexpr std::array<Known, 24> kCommands = {{
+constexpr std::array<Known, 25> kCommands = {{
     {"write", run_write, kWrite},
     {"chunk", run_chunk, kWrite},
     {"sync-log", [](BodyHarness& harness, Words&) { harness.sync_log(); }, {}},
@@ -202,6 +202,7 @@ constexpr std::array<Known, 24> kCommands = {{
     {"close", [](BodyHarness& harness, Words& words) { harness.close(words.small()); }, kRead},
     {"restart", [](BodyHarness& harness, Words&) { harness.restart(/*power=*/false); }, {}},
     {"power", [](BodyHarness& harness, Words&) { harness.restart(/*power=*/true); }, {}},
+    {"upgrade", [](BodyHarness& harness, Words&) { harness.upgrade(); }, {}},
     {"crash", run_crash, {}},
     {"fail", run_fail, {}},
     {"full", [](BodyHarness& harness, Words& words) { harness.fill_disk(words.number()); }, {}},

@@ -20,6 +20,7 @@
 //   view K, cursor K            opens a snapshot reader named K
 //   read K BODY, walk K N, close K   reads a body, reads N rows, closes the reader
 //   restart, power              kills the process, or cuts the power; then restarts
+//   upgrade                     restarts with a store in which no segment has a summary
 //   crash N [power]             the same at the N-th disk call from now
 //   fail read|write|sync N [TIMES]   fails TIMES such calls, from the N-th from now
 //   full BYTES, room            limits the free disk space; removes the limit

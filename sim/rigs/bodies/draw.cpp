@@ -68,6 +68,7 @@ class Drawing {
     const std::string engine = rng_.pick(kEngines);
     std::string out = "bodies " + engine + number(" seed=", rng_.below(1000));
     many_ = rng_.between(2, 12);
+    stride_ = rng_.log_uniform(1, 64);
     // A body of several pieces takes as long as a whole schedule of small ones.
     largest_ = rng_.chance(1, 50) ? 2 * kPieceBytes + 1 : rng_.log_uniform(64, 4096);
     if (engine == "plain") return out;
@@ -89,7 +90,7 @@ class Drawing {
     const uint64_t shard = rng_.chance(1, 6) ? 2 : 1;
     const uint64_t generation = rng_.chance(1, 8) ? 2 : 1;
     std::string out = number("", shard) + number(".", generation);
-    out += number(".", rng_.between(1, many_));
+    out += number(".", stride_ * rng_.between(1, many_));
     return out + (rng_.chance(1, 6) ? ".1" : ".0");
   }
   std::string chunk() {
@@ -222,6 +223,7 @@ class Drawing {
       case Kind::kMeanwhile:
         return meanwhile();
       case Kind::kRestart:
+        if (rng_.chance(1, 5)) return "upgrade";
         return rng_.chance(1, 2) ? "restart" : "power";
       case Kind::kCrash:
         return crash();
@@ -243,6 +245,7 @@ class Drawing {
 
   Rng rng_;
   uint64_t many_ = 1;     // indexes of bodies
+  uint64_t stride_ = 1;   // between them, so that they lie in several ranges of a summary
   uint64_t largest_ = 1;  // body
   const uint64_t chunk_bytes_ = 512;
   std::vector<std::string> written_;

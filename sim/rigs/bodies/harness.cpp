@@ -4,6 +4,7 @@
 #include <iterator>
 
 #include "base/hash/digest.h"
+#include "bodies/log/summary_rows.h"
 
 namespace drumlin::sim {
 
@@ -158,6 +159,15 @@ void BodyHarness::restart(bool power) {
   start();
 }
 
+void BodyHarness::upgrade() {
+  say("the process ends, and was of a release without summaries");
+  readers_.clear();
+  armed_.clear();
+  node_.end(/*power=*/false);
+  node_.drop_summaries();
+  start();
+}
+
 // The node may die or meet another fault while it starts.
 void BodyHarness::start() {
   for (;;) {
@@ -183,11 +193,13 @@ void BodyHarness::start() {
 
 // Checks what the previous process left. False if the node dies first.
 bool BodyHarness::verify() {
+  check_summaries();
   const auto view = node_.kv().snapshot(Access::kBlocking);
   DurableKv::Rows found;
   std::set<std::string, std::less<>> maybe_damaged;
   for (const auto& row : node_.below().rows()) {
     const std::string& key = row.first;
+    if (key >= bodies::Values::kOwnKeys) break;
     const auto read = view->get(key);
     if (!node_.lives()) return false;
     const bool damaged = read.is(Code::kCorrupt);
@@ -208,6 +220,19 @@ bool BodyHarness::verify() {
   suspects_.insert(maybe_damaged.begin(), maybe_damaged.end());
   model_.now().maybe_damaged = std::move(maybe_damaged);
   return true;
+}
+
+// A row that a summary lacks loses its value only later, if its segment is emptied.
+void BodyHarness::check_summaries() {
+  if (node_.segments() == nullptr) return;
+  const DurableKv::Rows& rows = node_.below().rows();
+  const auto heads = bodies::read_heads(*node_.below().snapshot(Access::kBlocking)).value();
+  for (const auto& row : rows) {
+    const auto place = bodies::decode_place(*row.second);
+    if (!place || !heads.contains(place->segment)) continue;
+    check(rows.contains(bodies::RangeRow(place->segment, row.first).key),
+          [&] { return "after a start the summary of its segment lacks " + hex(row.first); });
+  }
 }
 
 void BodyHarness::settle() {

@@ -59,6 +59,7 @@ class BodyHarness {
 
   // -- Faults
   void restart(bool power);
+  void upgrade();  // a restart after which no segment has a summary
   void crash_at(uint64_t call, bool power);
   void fail(Calls which, uint64_t call, uint32_t times);
   void fill_disk(std::optional<uint64_t> free_bytes);
@@ -119,6 +120,7 @@ class BodyHarness {
   void check_failed();
   void start();
   bool verify();
+  void check_summaries();
   // `what` returns the message of the violation.
   template <typename What>
   void check(bool holds, const What& what) {

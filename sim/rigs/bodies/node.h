@@ -45,6 +45,8 @@ class BodyNode {
   Status start();
   // Kills the process, if any, and closes the store. REQUIRES: no open views.
   void end(bool power);
+  // Leaves the store as a release without summaries of segments does. REQUIRES: right after end().
+  void drop_summaries() { durable_kv_.drop_from(bodies::Values::kOwnKeys); }
 
   bool lives() const { return machine_.running(); }
   Machine& machine() { return machine_; }

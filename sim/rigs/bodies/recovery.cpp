@@ -139,6 +139,9 @@ void BodyHarness::check_nothing_left() {
   }
   ++checks_;
   const auto files = node_.files();
+  const DurableKv::Rows& rows = node_.below().rows();
+  if (files.empty() && rows.lower_bound(bodies::Values::kOwnKeys) != rows.end())
+    throw NoProgress("there are no segments, and still rows of summaries");
   if (files.empty()) return;
   throw NoProgress("there are no bodies, and still " + std::to_string(files.size()) +
                    " files, as " + files.front().path);

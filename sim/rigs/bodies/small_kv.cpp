@@ -83,6 +83,10 @@ void DurableKv::crash(size_t left) {
   synced_ = 0;
 }
 
+void DurableKv::drop_from(std::string_view key) {
+  flushed_ = std::make_shared<Rows>(flushed_->begin(), flushed_->lower_bound(key));
+}
+
 Status SmallKv::refusal(Access access) const {
   if (access == Access::kBlocking || refusals_ == 0) return {};
   --refusals_;

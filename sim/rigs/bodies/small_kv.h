@@ -25,6 +25,8 @@ class DurableKv {
   std::shared_ptr<const Rows> flushed() const { return flushed_; }
   // Simulates a crash that keeps the first `left` of the logged but unsynced batches.
   void crash(size_t left);
+  // Removes the rows from this key on. REQUIRES: right after crash().
+  void drop_from(std::string_view key);
   size_t unsynced() const { return logged_.size() - synced_; }
 
  private:

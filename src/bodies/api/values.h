@@ -22,6 +22,10 @@ namespace drumlin::bodies {
 
 class Values {
  public:
+  // An engine may keep rows of its own in the kv, with keys from this one on. Cursors of the
+  // combined kv end before them.
+  static constexpr std::string_view kOwnKeys = "\xff\xff\xff\xff\xff\xff\xff\xff";
+
   struct Value {
     std::string_view key;
     const Rope* data = nullptr;
@@ -88,6 +92,12 @@ class Values {
   virtual Status forget(std::span<const Lost> keys, const kv::Kv& rows, kv::Access access) = 0;
   virtual Status append(std::span<const Value> values, const kv::Kv& rows, kv::Access access,
                         std::vector<std::string>& out) = 0;
+  // Called after these two, to write the batch with its rows. An engine may add rows of its own.
+  virtual Status write_rows(const kv::Batch& batch, kv::Kv& rows, kv::Access access) {
+    return rows.write(batch, access);
+  }
+  // The same for rows that were written before, and now go to the kv's log.
+  virtual Status log_rows(const kv::Batch& batch, kv::Kv& rows) { return rows.write_logged(batch); }
   // Makes all appended values durable. After a failure every append() and sync() fails with the
   // same error.
   virtual Status sync() = 0;

@@ -16,7 +16,7 @@
 namespace drumlin::bodies {
 
 struct SegmentFile {
-  FileHeader header;
+  FileHeader header;  // of a file from before the start: only the number
   std::string path;
   bool of_log = false;               // a file of the log, which writes and syncs it
   std::atomic<uint64_t> bytes = 0;   // size, including appended bytes

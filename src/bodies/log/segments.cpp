@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <utility>
 
 #include "base/check.h"
 #include "base/hash/digest.h"
@@ -56,39 +57,53 @@ Status Segments::find() {
   DRUMLIN_TRY(disk_.create_dir(directory));
   DRUMLIN_TRY(disk_.sync_dir(""));
   DRUMLIN_ASSIGN(const std::vector<DirEntry> entries, disk_.list(directory));
-  auto found = std::make_shared<Files>();
+  std::vector<std::shared_ptr<SegmentFile>> found;
+  std::shared_ptr<SegmentFile> last_written;
   for (const DirEntry& entry : entries) {
     const auto number = parse_name(entry.name);
     if (!number || entry.is_directory) continue;
-    next_ = std::max(next_, *number + 1);
-    const std::string path = directory + "/" + entry.name;
-    auto file = std::make_shared<SegmentFile>();
-    DRUMLIN_ASSIGN(const auto opened, disk_.open(path, OpenMode::kRead));
-    std::string header(std::min<uint64_t>(entry.size_bytes, kFileHeaderBytes), '\0');
-    // Locations have checksums of their own, so a damaged header only prevents reading the segment
-    // without the kv.
-    if (!read_whole(*opened, 0, header).ok()) header.clear();
-    if (auto read = decode_file_header(header); read.ok()) {
-      file->header = *read;
-    } else if (read.is(Code::kUnsupported)) {
-      return read.status().with_context(path);
-    }
+    const auto file = found.emplace_back(std::make_shared<SegmentFile>());
     file->header.number = *number;
-    file->path = path;
+    file->path = directory + "/" + entry.name;
     file->of_log = entry.name.ends_with(kLogSuffix);
     file->bytes = file->synced = entry.size_bytes;
     written_ += entry.size_bytes;
-    found->emplace(*number, std::move(file));
+    newest_old_ = std::max(newest_old_, *number);
+    if (file->of_log) to_measure_ = {*number};
+    if (!file->of_log && entry.size_bytes > kFileHeaderBytes) last_written = file;
   }
-  files_ = std::move(found);
-  return {};
+  files_ = std::make_shared<Files>(found);
+  newest_ = newest_old_;
+  next_ = newest_old_ + 1;
+  // If a later release has written another format, the last file has it.
+  return last_written == nullptr ? Status() : check_version(*last_written);
 }
 
-void Segments::change(const std::function<void(Files&)>& how) {
+// Locations have checksums of their own, so a damaged header only prevents reading the segment
+// without the kv.
+Status Segments::check_version(const SegmentFile& file) {
+  DRUMLIN_ASSIGN(const auto opened, disk_.open(file.path, OpenMode::kRead));
+  std::string header(kFileHeaderBytes, '\0');
+  if (!read_whole(*opened, 0, header).ok()) return {};
+  const Result<FileHeader> read = decode_file_header(header);
+  return read.is(Code::kUnsupported) ? read.status().with_context(file.path) : Status();
+}
+
+uint64_t Segments::identify(uint32_t number) const {
+  const std::shared_ptr<SegmentFile> file = files()->find(number);
+  if (file == nullptr) return 0;
+  if (number > newest_old_ && !file->of_log) return xxh3(encode(file->header));
+  const auto opened = open_.get(file, kv::Access::kBlocking);
+  std::string header(kFileHeaderBytes, '\0');
+  return opened.ok() && read_whole(**opened, 0, header).ok() ? xxh3(header) : 0;
+}
+
+// Null removes it.
+void Segments::set_file(uint32_t number, std::shared_ptr<SegmentFile> file) {
   const FlagLock lock(changing_);
-  auto changed = std::make_shared<Files>(*files_);
-  how(*changed);
-  files_ = std::move(changed);
+  if (file != nullptr && file->grows) to_sync_.insert(number);
+  files_ = std::make_shared<Files>(files_->with(number, std::move(file)));
+  newest_ = std::max<uint32_t>(newest_, number);
 }
 
 Status Segments::failed() const {
@@ -107,8 +122,7 @@ Status Segments::begin_file() {
   file->bytes = header.size();
   file->grows = true;
   open_.add(file, last_file_);
-  ++next_;
-  change([&](Files& files) { files.emplace(file->header.number, file); });
+  set_file(next_++, file);
   last_ = std::move(file);
   return {};
 }
@@ -180,7 +194,8 @@ Result<std::shared_ptr<SegmentFile>> Segments::link(std::string_view path) {
   file->of_log = true;
   if (!disk_.link(path, file->path).ok()) return std::shared_ptr<SegmentFile>();
   DRUMLIN_TRY(disk_.sync_dir(options_.directory));
-  change([&](Files& files) { files.emplace(file->header.number, file); });
+  set_file(file->header.number, file);
+  to_measure_.insert(file->header.number);
   ++links_;
   return file;
 }
@@ -188,24 +203,25 @@ Result<std::shared_ptr<SegmentFile>> Segments::link(std::string_view path) {
 // The others get their final size: what the log wrote after their last value is waste too.
 void Segments::keep_borrowed(size_t newest) {
   for (; borrowed_.size() > newest; borrowed_.erase(borrowed_.begin())) {
-    const std::shared_ptr<SegmentFile>& file = borrowed_.begin()->second;
-    if (file == nullptr) continue;
-    const auto opened = open_.get(file, kv::Access::kBlocking);
-    if (!opened.ok()) continue;  // its readers report that
-    if (const auto size = (*opened)->size(); size.ok()) extend(*file, *size);
+    if (borrowed_.begin()->second != nullptr) measure(borrowed_.begin()->second);
   }
 }
 
-Status Segments::measure_borrowed() {
-  const Set set = files();
-  if (std::ranges::none_of(*set, [](const auto& each) { return each.second->of_log; })) return {};
-  DRUMLIN_ASSIGN(const std::vector<DirEntry> entries, disk_.list(options_.directory));
+std::set<uint32_t> Segments::measure_links() {
   const FlagLock lock(appending_);
-  for (const DirEntry& entry : entries) {
-    const auto file = set->find(parse_name(entry.name).value_or(0));
-    if (file != set->end() && file->second->of_log) extend(*file->second, entry.size_bytes);
+  const Set set = files();
+  std::set<uint32_t> numbers = std::exchange(to_measure_, {});
+  for (const uint32_t number : numbers) {
+    if (const auto file = set->find(number)) measure(file);
   }
-  return {};
+  if (!numbers.empty()) to_measure_ = {*numbers.rbegin()};
+  return numbers;
+}
+
+void Segments::measure(const std::shared_ptr<SegmentFile>& link) {
+  const auto opened = open_.get(link, kv::Access::kBlocking);
+  if (!opened.ok()) return;  // its readers report that
+  if (const auto size = (*opened)->size(); size.ok()) extend(*link, *size);
 }
 
 void Segments::extend(SegmentFile& file, uint64_t bytes) {
@@ -214,11 +230,23 @@ void Segments::extend(SegmentFile& file, uint64_t bytes) {
   file.bytes = bytes;
 }
 
+std::vector<std::shared_ptr<SegmentFile>> Segments::files_to_sync() {
+  const FlagLock lock(changing_);
+  std::vector<std::shared_ptr<SegmentFile>> out;
+  std::erase_if(to_sync_, [&](uint32_t number) {
+    std::shared_ptr<SegmentFile> file = files_->find(number);
+    // In this order, because its size is final only when it has stopped growing.
+    if (file == nullptr || (!file->grows && !file->unsynced())) return true;
+    out.push_back(std::move(file));
+    return false;
+  });
+  return out;
+}
+
 Status Segments::sync() {
   const FlagLock lock(syncing_);
   DRUMLIN_TRY(failed());
-  const Set set = files();
-  for (const auto& [number, file] : *set) {
+  for (const std::shared_ptr<SegmentFile>& file : files_to_sync()) {
     const uint64_t written = file->bytes;
     if (!file->unsynced()) continue;
     DRUMLIN_ASSIGN(const auto open, open_.get(file, kv::Access::kBlocking));
@@ -242,9 +270,9 @@ Result<std::string> Segments::read(const Files& files, const Place& place,
 
 Status Segments::read_into(const Files& files, const Place& place, kv::Access access,
                            std::span<char> into) const {
-  const auto it = files.find(place.segment);
-  if (it == files.end()) return {Code::kNotFound, where(place) + ": the file is missing"};
-  DRUMLIN_ASSIGN(const auto file, open_.get(it->second, access));
+  const std::shared_ptr<SegmentFile> segment = files.find(place.segment);
+  if (segment == nullptr) return {Code::kNotFound, where(place) + ": the file is missing"};
+  DRUMLIN_ASSIGN(const auto file, open_.get(segment, access));
   const std::span<char> data = into.subspan(place.head.copy(into.data(), into.size()));
   if (access == kv::Access::kNonBlocking) {
     if (!file->read_cached(place.offset, data)) return later("not in the page cache");
@@ -289,10 +317,10 @@ void Segments::end_file() {
 Status Segments::remove(std::span<const uint32_t> numbers) {
   const Set known = files();
   for (const uint32_t number : numbers) {
-    const auto file = known->find(number);
-    if (file == known->end()) continue;
-    DRUMLIN_TRY(open_.remove(file->second));
-    change([&](Files& files) { files.erase(number); });
+    const std::shared_ptr<SegmentFile> file = known->find(number);
+    if (file == nullptr) continue;
+    DRUMLIN_TRY(open_.remove(file));
+    set_file(number, nullptr);
   }
   return numbers.empty() ? Status() : disk_.sync_dir(options_.directory);
 }

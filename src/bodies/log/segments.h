@@ -10,16 +10,17 @@
 #pragma once
 
 #include <atomic>
-#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "base/flag_lock.h"
+#include "bodies/log/file_table.h"
 #include "bodies/log/format.h"
 #include "bodies/log/open_files.h"
 #include "kv/api/kv.h"
@@ -38,8 +39,8 @@ class Segments {
     uint64_t salt = 0;                    // drawn at random for each opening
     size_t most_open = 128;               // number of open files: see OpenFiles
   };
-  // By number. A caller that holds a file can read it even after its removal.
-  using Files = std::map<uint32_t, std::shared_ptr<SegmentFile>>;
+  // A caller that holds a file can read it even after its removal.
+  using Files = FileTable;
   using Set = std::shared_ptr<const Files>;
   struct Value {
     std::string_view key;
@@ -58,8 +59,15 @@ class Segments {
   // log files have replaced this one. Later files of the log must have greater names.
   Result<std::optional<uint32_t>> borrow(const kv::FileBytes& bytes, kv::Access access);
   uint64_t links() const { return links_; }  // made since the start
-  // Reads the sizes of the linked log files again: the log may have appended to them.
-  Status measure_borrowed();
+  // Reads the sizes of the links again to which the log may have appended since the last call, and
+  // returns their numbers.
+  std::set<uint32_t> measure_links();
+  // A hash of the file's header, which tells it from other files that had its number. 0 if the
+  // header cannot be read.
+  uint64_t identify(uint32_t number) const;
+  // The highest number that a segment has had since the start, and the same at the start. 0: none.
+  uint32_t newest() const { return newest_; }
+  uint32_t newest_old() const { return newest_old_; }
 
   // Returns the current files together with the result of `with`: no file is removed in between.
   template <typename With>
@@ -94,25 +102,32 @@ class Segments {
   Segments(BlockingDisk& disk, Options options)
       : disk_(disk), options_(std::move(options)), open_(disk, options_.most_open) {}
   Status find();
+  Status check_version(const SegmentFile& file);
   Status begin_file();
   void end_file();
   Result<std::shared_ptr<SegmentFile>> link(std::string_view path);
   void keep_borrowed(size_t newest);
+  void measure(const std::shared_ptr<SegmentFile>& link);
   void extend(SegmentFile& file, uint64_t bytes);
-  void change(const std::function<void(Files&)>& how);
+  void set_file(uint32_t number, std::shared_ptr<SegmentFile> file);
+  std::vector<std::shared_ptr<SegmentFile>> files_to_sync();
   Status failed() const;
 
   BlockingDisk& disk_;
   const Options options_;
   mutable OpenFiles open_;
-  mutable std::atomic_flag changing_;  // protects files_
+  mutable std::atomic_flag changing_;  // protects the next two members
   Set files_ = std::make_shared<Files>();
-  mutable std::atomic_flag appending_;  // protects the next four members
+  std::set<uint32_t> to_sync_;          // the files that grow, or have bytes that are not durable
+  mutable std::atomic_flag appending_;  // protects the next five members
   std::shared_ptr<SegmentFile> last_;   // null: the next append creates one
   std::shared_ptr<BlockingFile> last_file_;
   // The files of the log that may still get values, by their paths there. Null: the link has failed.
   std::map<std::string, std::shared_ptr<SegmentFile>, std::less<>> borrowed_;
+  std::set<uint32_t> to_measure_;  // the newest link at the last measure_links(), and later ones
   uint32_t next_ = 1;
+  uint32_t newest_old_ = 0;
+  std::atomic<uint32_t> newest_ = 0;
   std::atomic<uint64_t> written_ = 0;
   std::atomic<uint64_t> links_ = 0;
   std::atomic_flag syncing_;

@@ -1,5 +1,6 @@
 #include "bodies/separated/separated_kv.h"
 
+#include <algorithm>
 #include <atomic>
 #include <map>
 #include <optional>
@@ -12,6 +13,11 @@ namespace drumlin::bodies {
 namespace {
 
 using kv::Access;
+
+// The end of a cursor that must not show the engine's own rows.
+std::string_view before_own_keys(std::string_view upper) {
+  return upper.empty() ? Values::kOwnKeys : std::min(upper, Values::kOwnKeys);
+}
 
 // Keys of the values that were found damaged, in any thread.
 class Damage {
@@ -112,7 +118,8 @@ class SeparatedView final : public kv::View {
   }
   std::unique_ptr<kv::Cursor> cursor(std::string_view lower,
                                      std::string_view upper) const override {
-    return std::make_unique<SeparatedCursor>(below_->cursor(lower, upper), reading_);
+    return std::make_unique<SeparatedCursor>(below_->cursor(lower, before_own_keys(upper)),
+                                             reading_);
   }
 
  private:
@@ -130,7 +137,7 @@ class SeparatedKv final : public kv::Kv, private kv::Upkeep, private Values::Row
   std::unique_ptr<kv::Cursor> cursor(std::string_view lower,
                                      std::string_view upper) const override {
     std::unique_ptr<kv::Cursor> below;
-    auto reader = values_->reader([&] { below = below_->cursor(lower, upper); });
+    auto reader = values_->reader([&] { below = below_->cursor(lower, before_own_keys(upper)); });
     return std::make_unique<SeparatedCursor>(std::move(below),
                                              reading(std::move(reader), Access::kNonBlocking));
   }
@@ -251,7 +258,7 @@ Status SeparatedKv::write_now(const kv::Batch& batch, Access access) {
     }
   }
   if (!lost.empty()) DRUMLIN_TRY(values_->forget(lost, *below_, access));
-  if (apart.empty() && adopted.empty()) return below_->write(batch, access);
+  if (apart.empty() && adopted.empty()) return values_->write_rows(batch, *below_, access);
   std::vector<std::string> rows;
   if (!apart.empty()) DRUMLIN_TRY(values_->append(apart, *below_, access, rows));
   kv::Batch below;
@@ -265,7 +272,7 @@ Status SeparatedKv::write_now(const kv::Batch& batch, Access access) {
       below.add(change);
     }
   }
-  return below_->write(below, access);
+  return values_->write_rows(below, *below_, access);
 }
 
 Status SeparatedKv::write_logged(const kv::Batch& batch) {
@@ -302,7 +309,7 @@ Status SeparatedKv::log_rows(const std::vector<std::string>& keys) {
   kv::Batch now;
   DRUMLIN_TRY(rows_of(keys, now));
   if (now != rows) DRUMLIN_TRY(values_->sync());  // some values were moved meanwhile
-  return below_->write_logged(now);
+  return values_->log_rows(now, *below_);
 }
 
 // Reads the rows that the lower kv has under the keys.
