@@ -153,6 +153,13 @@ void run_tidy(BodyHarness& harness, Words& words) {
 void run_compact(BodyHarness& harness, Words& words) {
   harness.compact(words.more() ? std::optional(words.small()) : std::nullopt);
 }
+void run_race(BodyHarness& harness, Words& words) {
+  constexpr uint32_t kSteps = 16;
+  harness.at_next_read(
+      [&harness, line = "write " + std::string(words.all())] { run_command(harness, line); });
+  harness.compact(1);
+  harness.tidy(kSteps);
+}
 void run_read(BodyHarness& harness, Words& words) {
   const uint32_t slot = words.small();
   harness.read_in(slot, words.body());
@@ -183,7 +190,7 @@ struct Known {
 using enum BodyHarness::Meanwhile;
 void run_meanwhile(BodyHarness& harness, Words& words);
 
-constexpr std::array<Known, 25> kCommands = {{
+constexpr std::array<Known, 26> kCommands = {{
     {"write", run_write, kWrite},
     {"chunk", run_chunk, kWrite},
     {"sync-log", [](BodyHarness& harness, Words&) { harness.sync_log(); }, {}},
@@ -209,6 +216,7 @@ constexpr std::array<Known, 25> kCommands = {{
     {"room", [](BodyHarness& harness, Words&) { harness.fill_disk(std::nullopt); }, {}},
     {"flip", run_flip, {}},
     {"refuse", [](BodyHarness& harness, Words& words) { harness.refuse(words.small()); }, {}},
+    {"race", run_race, {}},
     {"meanwhile", run_meanwhile, {}},
 }};
 

@@ -28,6 +28,7 @@
 //   refuse N                    the kv refuses the next N calls that may not block
 //   meanwhile N COMMAND         runs COMMAND at the N-th disk or kv call of a job: write, chunk,
 //                               flush, compact, or a read. Or runs tidy during a get
+//   race CHANGE...              compacts, and writes the batch when the first value is read
 #pragma once
 
 #include <string>

@@ -213,7 +213,7 @@ class Drawing {
       case Kind::kFlush:
         return rng_.chance(1, 4) ? "flush-ahead" : "flush";
       case Kind::kTidy:
-        return "tidy" + number(" ", rng_.log_uniform(1, 8));
+        return "tidy" + number(" ", rng_.log_uniform(1, 16));
       case Kind::kView:
         return open();
       case Kind::kRead:
@@ -221,6 +221,7 @@ class Drawing {
       case Kind::kCompact:
         return compact();
       case Kind::kMeanwhile:
+        if (rng_.chance(1, 6)) return "race -" + any_body();
         return meanwhile();
       case Kind::kRestart:
         if (rng_.chance(1, 5)) return "upgrade";

@@ -66,6 +66,7 @@ class BodyHarness {
   void flip_bit(uint64_t where, unsigned bit);
   void refuse(uint32_t calls);
   void meanwhile(uint64_t call, Meanwhile what, std::function<void()> command);
+  void at_next_read(std::function<void()> command);  // a write, when a job reads a file
   // Call after each command. Restarts the node if it has died.
   void settle();
 
@@ -83,7 +84,8 @@ class BodyHarness {
     ExpectedView expected_view;
   };
   struct Armed {
-    uint64_t in = 0;  // calls from now
+    static constexpr uint64_t kAtRead = UINT64_MAX;
+    uint64_t in = 0;  // calls from now, or kAtRead
     Meanwhile what = Meanwhile::kRead;
     std::function<void()> command;
   };

@@ -13,6 +13,9 @@ Status BodyHarness::disk_call(const IoCall& call) {
   }
   const bool reads = call.kind == IoKind::kRead;
   const bool syncs = call.kind == IoKind::kSync || call.kind == IoKind::kSyncDir;
+  for (Armed& one : armed_) {
+    if (reads && in_job_ && one.in == Armed::kAtRead) one.in = 0;
+  }
   run_concurrent_commands(reads || syncs || call.kind == IoKind::kList,
                           reads || call.kind == IoKind::kWrite);
   const bool fails = (reads && injected(Calls::kRead)) || (syncs && injected(Calls::kSync)) ||
@@ -59,8 +62,9 @@ void BodyHarness::run_armed(const May& may) {
 // `may_write`, `may_flush`: no engine blocks a write, or a flush, during this call.
 void BodyHarness::run_concurrent_commands(bool may_write, bool may_flush) {
   if (!in_job_ || meanwhile_ || at_once_ || armed_.empty()) return;
-  for (Armed& one : armed_)
-    one.in -= std::min<uint64_t>(one.in, 1);
+  for (Armed& one : armed_) {
+    if (one.in != 0 && one.in != Armed::kAtRead) --one.in;
+  }
   run_armed([&](Meanwhile what) {
     switch (what) {
       case Meanwhile::kRead:
@@ -89,6 +93,10 @@ bool BodyHarness::writers_wait() {
 
 void BodyHarness::meanwhile(uint64_t call, Meanwhile what, std::function<void()> command) {
   armed_.push_back({call, what, std::move(command)});
+}
+
+void BodyHarness::at_next_read(std::function<void()> command) {
+  meanwhile(Armed::kAtRead, Meanwhile::kWrite, std::move(command));
 }
 
 void BodyHarness::crash_at(uint64_t call, bool power) {
