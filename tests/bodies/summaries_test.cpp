@@ -130,7 +130,7 @@ class Summarized : public testing::Test, private ProbeSink {
     options.directory = "segments";
     options.segment_bytes = kInSegment * record_bytes(key_of(0).size(), kBytes);
     options.salt = ++openings << 32;
-    return std::move(Segments::open(disk, options).value());
+    return Segments::open(disk, options).value();
   }
   void open() {
     kv.reset();
