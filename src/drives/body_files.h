@@ -37,8 +37,9 @@ class BodyFiles {
 
   // Writes a chunk to the partial file. All chunks but the last have `chunk_bytes`. Writing a chunk
   // again is allowed. kInvalidArgument: the bytes do not match `crc`, or do not fit. kNoSpace.
+  // `siblings`: other fragments of the body on this node. The file gets another drive if it can.
   Status write(const FileId& id, uint32_t chunk_bytes, uint32_t number, uint32_t crc,
-               const Blob& bytes);
+               const Blob& bytes, const std::vector<FileId>& siblings = {});
 
   struct Lack {
     bool has_file = false;         // partial or complete, sound or not
@@ -72,7 +73,8 @@ class BodyFiles {
   using Throttle = std::function<Status(uint64_t bytes)>;
   Status verify(const Listed& file, const Throttle& throttle);
   // Removes the file from its drive, after another drive has it verified and durable.
-  Status move_away(const Listed& file, const Throttle& throttle);
+  Status move_away(const Listed& file, const Throttle& throttle,
+                   const std::vector<FileId>& siblings = {});
 
   // These do not yield.
 
@@ -97,6 +99,7 @@ class BodyFiles {
   Result<OpenBodyFile> open(const FileId& id, const DrivePtr& except = nullptr);
   Result<Blob> read_expected(const OpenBodyFile& file, const Content& content, uint32_t chunk);
   Status verify(const FileId& id, const OpenBodyFile& file, const Throttle& throttle);
+  std::vector<const DriveEntry*> drives_of(const std::vector<FileId>& files);
   Status begin_partial(Entry& entry, const FileId& id, uint32_t chunk_bytes);
   Status create_partial(Entry& entry, const FileId& id, uint32_t chunk_bytes,
                         const DrivePtr& drive);

@@ -43,6 +43,7 @@ struct BodyFiles::Entry {
   Mutex changing;
   WaitGroup writes;
   PartialPtr partial;
+  std::vector<FileId> siblings;            // see write()
   const DriveEntry* opening_on = nullptr;  // while the partial file is being created
   // Odd while the complete file is being replaced or removed. A file that was opened under another
   // number must not be cached.

@@ -32,10 +32,27 @@ Status BodyFiles::prepare(const DrivePtr& drive, uint32_t shard) {
   return {};
 }
 
+// Partial files come last, because they may be begun during the lookups.
+std::vector<const DriveEntry*> BodyFiles::drives_of(const std::vector<FileId>& files) {
+  std::vector<const DriveEntry*> out;
+  if (!drives_.has_data_drives()) return out;
+  for (const FileId& id : files) {
+    if (const Result<OpenBodyFile> file = open(id); file.ok()) out.push_back(file->drive.get());
+  }
+  for (const FileId& id : files) {
+    const auto entry = entries_.find(id);
+    if (entry == entries_.end()) continue;
+    const PartialPtr& partial = entry->second->partial;
+    out.push_back(partial != nullptr ? partial->drive.get() : entry->second->opening_on);
+  }
+  return out;
+}
+
 // REQUIRES: entry.changing is held.
 Status BodyFiles::begin_partial(Entry& entry, const FileId& id, uint32_t chunk_bytes) {
   if (entry.partial != nullptr) return {};
-  DRUMLIN_ASSIGN(const DrivePtr drive, drives_.choose(id, chunk_bytes));
+  DRUMLIN_ASSIGN(const DrivePtr drive,
+                 drives_.choose(id, chunk_bytes, drives_of(std::vector(entry.siblings))));
   entry.opening_on = drive.get();
   Status created = create_partial(entry, id, chunk_bytes, drive);
   entry.opening_on = nullptr;
@@ -112,8 +129,9 @@ Status BodyFiles::write_to(Entry& entry, uint32_t chunk_bytes, uint32_t number, 
 }
 
 Status BodyFiles::write(const FileId& id, uint32_t chunk_bytes, uint32_t number, uint32_t crc,
-                        const Blob& bytes) {
+                        const Blob& bytes, const std::vector<FileId>& siblings) {
   const Use entry(*this, id);
+  entry->siblings = siblings;
   {
     const Mutex::Guard guard(entry->changing);
     DRUMLIN_TRY(begin_partial(*entry, id, chunk_bytes));
@@ -246,7 +264,8 @@ void BodyFiles::abandon(const FileId& id) {
   discard(*entry, id);
 }
 
-Status BodyFiles::move_away(const Listed& file, const Throttle& throttle) {
+Status BodyFiles::move_away(const Listed& file, const Throttle& throttle,
+                            const std::vector<FileId>& siblings) {
   const FileId& id = file.id;
   DRUMLIN_TRY(throttle(file.bytes));
   const Use entry(*this, id);
@@ -270,6 +289,7 @@ Status BodyFiles::move_away(const Listed& file, const Throttle& throttle) {
   DRUMLIN_ASSIGN(const DrivePtr target, drives_.choose(id, file.bytes));
   if (target == file.drive) return {Code::kNoSpace, "no other drive has room"};
   runtime_.probe("drives.file_moved");
+  entry->siblings = siblings;
   return rewrite(*entry, id, leaving.reader->trailer()->content, leaving, {});
 }
 

@@ -82,9 +82,8 @@ bool DriveSet::has_room(const DriveEntry& drive, uint64_t bytes) const {
   return drive.space.free_bytes >= reserve_of(drive) + bytes;
 }
 
-// The fragments of a body share their ranks, and each begins at another place among them. So they
-// get different drives, as far as the node has enough.
-Result<DrivePtr> DriveSet::choose(const FileId& id, uint64_t bytes) const {
+Result<DrivePtr> DriveSet::choose(const FileId& id, uint64_t bytes,
+                                  const std::vector<const DriveEntry*>& avoided) const {
   std::vector<DrivePtr> able = ranked(id);
   std::erase_if(able, [&](const DrivePtr& drive) {
     return drive->state() != State::kActive || !has_room(*drive, bytes);
@@ -94,7 +93,10 @@ Result<DrivePtr> DriveSet::choose(const FileId& id, uint64_t bytes) const {
                   "the drives of node " + std::to_string(options_.node) + " are full");
   }
   if (able.size() > 1 && able.back()->is_system()) able.pop_back();
-  if (!id.is_copy()) return able[id.slot % able.size()];
+  const auto is_avoided = [&](const DrivePtr& drive) {
+    return std::ranges::count(avoided, drive.get()) > 0;
+  };
+  if (!std::ranges::all_of(able, is_avoided)) std::erase_if(able, is_avoided);
   if (able.size() == 1) return able[0];
   const bool second = free_share(*able[1]) > free_share(*able[0]) + kEmptierBy ||
                       able[0]->queue->jobs() > able[1]->queue->jobs() + kBusierBy;

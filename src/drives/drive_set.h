@@ -80,8 +80,9 @@ class DriveSet {
   // The usable drives, in the order in which to look for the file.
   std::vector<DrivePtr> ranked(const FileId& id) const;
   // The drive for a new file. kNoSpace: none has room. The room of a system drive without data
-  // drives is the caller's affair.
-  Result<DrivePtr> choose(const FileId& id, uint64_t bytes) const;
+  // drives is the caller's affair. `avoided`: are chosen only if no other data drive can be.
+  Result<DrivePtr> choose(const FileId& id, uint64_t bytes,
+                          const std::vector<const DriveEntry*>& avoided = {}) const;
   bool has_room(const DriveEntry& drive, uint64_t bytes) const;
   // Whether the node has data drives, and neither they nor the system drive take another chunk.
   bool is_full() const;

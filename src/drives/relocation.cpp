@@ -54,8 +54,15 @@ bool Relocation::relocate(uint32_t shard, const Cancellation& stop) {
                            (i + 1 < files->size() && (*files)[i + 1].id == file.id);
     if (!duplicate && !files_.drives().is_leaving(*file.drive)) continue;
     idle = false;
+    std::vector<FileId> siblings;
+    const auto body_of = [](const BodyFiles::Listed& each) { return each.id.body; };
+    for (auto other = std::ranges::lower_bound(*files, file.id.body, {}, body_of);
+         other != files->end() && other->id.body == file.id.body; ++other) {
+      if (other->id.attempt == file.id.attempt && other->id != file.id)
+        siblings.push_back(other->id);
+    }
     // The last of duplicates stays, because no other drive has it. Failed moves are retried.
-    files_.move_away(file, throttle_).ignore();
+    files_.move_away(file, throttle_, siblings).ignore();
   }
   return idle;
 }

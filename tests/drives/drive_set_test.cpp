@@ -25,8 +25,10 @@ TEST_F(DriveSetTest, FilesAreSpreadBySizeAndFoundAfterPathsAreSwapped) {
 TEST_F(DriveSetTest, TwoFragmentsOfABodyGetDifferentDrives) {
   run(both, [&] {
     for (uint64_t body = 1; body < 20; ++body) {
-      for (const uint32_t slot : {1U, 3U})
-        ASSERT_TRUE(store({0, body, 9, slot, 9}, "cell").ok());
+      const FileId first{0, body, 9, 1, 9};
+      const FileId second{0, body, 9, 3, 9};
+      ASSERT_TRUE((body % 2 == 0 ? store(first, "cell") : write(first, "cell", 0)).ok());
+      ASSERT_TRUE(files->write(second, kChunk, 0, crc32c("cell"), Blob("cell"), {first}).ok());
       ASSERT_EQ(device("/a").body_files(), body);
     }
   });

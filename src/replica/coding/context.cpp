@@ -60,7 +60,14 @@ Status CodingContext::throttle(uint64_t bytes) {
 
 Status CodingContext::store_cell(const CodedBody& body, uint32_t slot, const shard::Assignment& to,
                                  uint32_t stripe, uint32_t crc, const Blob& bytes) {
-  const StoreCell cell{body.fragment(slot, to), body.layout.body.chunk_bytes, stripe, crc};
+  StoreCell cell{body.fragment(slot, to), body.layout.body.chunk_bytes, stripe, crc};
+  const std::vector<shard::Slot>& slots = body.layout.set.slots;
+  for (uint32_t other = 0; other < slots.size(); ++other) {
+    for (const shard::Assignment& each : {slots[other].holder, slots[other].successor}) {
+      if (other != slot && each.node == to.node)
+        cell.siblings.push_back(body.fragment(other, each).name);
+    }
+  }
   return parts.nodes.call(NodeId(to.node), kStoreCell, encode_cell(cell, bytes), deadline())
       .status();
 }

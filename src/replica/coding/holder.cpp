@@ -75,7 +75,10 @@ Status Holder::store(const Blob& request) {
   const auto& [cell, bytes] = decoded;
   DRUMLIN_ASSIGN(const drives::FileId id, checked_file_of(services_, cell.id));
   DRUMLIN_TRY(space_.admit_body(bytes.size(), /*wanted=*/true, /*to_file=*/true));
-  DRUMLIN_TRY(services_.files->write(id, cell.chunk_bytes, cell.stripe, cell.crc, bytes));
+  std::vector<drives::FileId> siblings;
+  for (const shard::FragmentName& name : cell.siblings)
+    siblings.push_back(file_of(id.shard, name));
+  DRUMLIN_TRY(services_.files->write(id, cell.chunk_bytes, cell.stripe, cell.crc, bytes, siblings));
   stored_.Increment(static_cast<double>(bytes.size()));
   return {};
 }

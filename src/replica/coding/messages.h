@@ -34,6 +34,7 @@ struct StoreCell {
   uint32_t chunk_bytes = 0;
   uint32_t stripe = 0;
   uint32_t crc = 0;
+  std::vector<shard::FragmentName> siblings = {};  // of the same body, on the same holder
 };
 // The empty answer means that the fragment is complete and durable.
 struct FinishFragment {
@@ -101,7 +102,7 @@ void fields(A& a, FragmentId& v) {
 }
 template <typename A>
 void fields(A& a, StoreCell& v) {
-  a(v.id, v.chunk_bytes, v.stripe, v.crc);
+  a(v.id, v.chunk_bytes, v.stripe, v.crc, v.siblings);
 }
 template <typename A>
 void fields(A& a, FinishFragment& v) {
