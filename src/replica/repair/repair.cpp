@@ -321,12 +321,12 @@ size_t Repair::restore_damaged(Instant deadline) {
     if (job->given_up && !needs_repair(job->piece)) continue;
     const Found found = restore(job->piece, deadline);
     room = found != Found::kNoRoom;
-    if (found == Found::kFetched) {
+    if (found == Found::kFetched || found == Found::kGone) {
       ++whole;
     } else if (found == Found::kNowhere) {
       nowhere.push_back(job->piece);
       queue_.give_up(std::move(*job), after(services_.runtime.clock(), kGivenUpRetryDelay));
-    } else if (found != Found::kGone) {
+    } else {
       later.push_back(std::move(*job));
     }
   }
