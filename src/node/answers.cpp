@@ -102,7 +102,8 @@ Result<std::string> Node::Parts::answer(const api::GetMigrations& /*request*/) {
     }
   });
   DRUMLIN_TRY(read);
-  return migrations_json({config.feature_level, shards.size(), below, buckets});
+  return migrations_json({config.feature_level, shards.size(), below, buckets,
+                          replicas->chunk_upkeep().bodies_in_rows()});
 }
 
 Result<std::string> Node::Parts::answer(const api::Undelivered& request) {

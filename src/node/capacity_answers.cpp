@@ -1,10 +1,10 @@
 // The node's answers to the API's requests about drives and erasure coding.
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <boost/json.hpp>
 
 #include "node/parts.h"
+#include "node/views/capacity.h"
 #include "placement/changes.h"
 #include "placement/slots.h"
 
@@ -31,23 +31,74 @@ void count_files(Node::Parts& parts, const drives::DrivePtr& drive, boost::json:
   out["file_bytes"] = bytes;
 }
 
-boost::json::array drive_warnings(const Node::Parts& parts) {
-  boost::json::array out;
-  std::map<uint64_t, std::string> file_systems;
-  for (const drives::DrivePtr& drive : parts.drives->all()) {
-    if (drive->is_system() || !drive->usable()) continue;
-    const auto [first, fresh] = file_systems.try_emplace(drive->file_system, drive->path);
-    if (fresh) continue;
-    out.emplace_back(
-        fmt::format("{} and {} are on one file system: they share their space, and fail together",
-                    first->second, drive->path));
+std::string nodes_text(size_t count) {
+  return count == 1 ? "one node" : fmt::format("{} nodes", count);
+}
+
+// The fewest nodes with which the scheme survives the loss of any two.
+size_t nodes_for_two_losses(coding::Scheme scheme) {
+  return scheme.slots() - (scheme.parity - 2);
+}
+
+void note_tolerance(const placement::Registry& cluster, placement::Tolerance tolerance,
+                    boost::json::array& notes) {
+  const coding::Scheme scheme = cluster.coding.scheme;
+  const size_t nodes = cluster.active().size();
+  notes.emplace_back(fmt::format(
+      "On these {} nodes, coded bodies survive the loss of any {}{}.", nodes,
+      nodes_text(tolerance.nodes),
+      tolerance.zones == 0 ? "" : fmt::format(", or of any {} of the zones", tolerance.zones)));
+  if (tolerance.nodes > 1) return;
+  const bool bare = (scheme.slots() + nodes - 1) / nodes >= scheme.parity;
+  notes.emplace_back(bare ? "While a node is down, they have no redundancy: a damaged sector or a "
+                            "failed drive then loses data."
+                          : "While a node is down, they may not survive the loss of another.");
+  if (nodes >= nodes_for_two_losses(scheme)) return;
+  notes.emplace_back(
+      fmt::format("With {} nodes they survive the loss of two.", nodes_for_two_losses(scheme)));
+}
+
+// A coded body is found through its shard, so it is only as safe as that.
+void note_metadata(size_t copies, boost::json::array& notes) {
+  if (copies == 1) {
+    notes.emplace_back(
+        "Metadata and small bodies have one copy: the loss of a node loses its shards with all "
+        "their objects, coded or not. `drumlin admin replicas 3` prevents that.");
+    return;
   }
-  if (parts.drives->has_data_drives() && !parts.services->options.copies_in_files) {
-    out.emplace_back(
-        "with this storage.kv or storage.compression, whole copies stay in the data "
-        "directory: the drives get only fragments");
+  const size_t majority_lost = (copies + 1) / 2;
+  notes.emplace_back(fmt::format(
+      "Metadata and small bodies keep {} copies: with {} down, some shards stop, and none of their "
+      "objects can be read.{}",
+      copies, nodes_text(majority_lost),
+      copies < 5 ? " With `drumlin admin replicas 5`, all serve without any two nodes." : ""));
+}
+
+// Adds what the scheme costs and survives on this cluster.
+void describe_scheme(const placement::Registry& cluster, boost::json::object& out) {
+  const coding::Scheme scheme = cluster.coding.scheme;
+  boost::json::array notes;
+  if (scheme.data == 0) {
+    notes.emplace_back(fmt::format(
+        "Each replica of a shard has its bodies whole, so a byte costs {}.", cluster.copies()));
+    out["notes"] = std::move(notes);
+    return;
   }
-  return out;
+  const double cost = static_cast<double>(scheme.slots()) / scheme.data;
+  out["scheme_cost"] = cost;
+  notes.emplace_back(fmt::format("A byte of a large body costs {} once it is coded, and {} before.",
+                                 cost, cluster.copies()));
+  if (cluster.active().size() >= placement::nodes_needed(scheme)) {
+    const placement::Tolerance tolerance = placement::tolerance_of(cluster, scheme);
+    out["survives_nodes"] = tolerance.nodes;
+    out["survives_zones"] = tolerance.zones;
+    note_tolerance(cluster, tolerance, notes);
+  } else {
+    notes.emplace_back(fmt::format("Nothing is coded until {} nodes are active.",
+                                   placement::nodes_needed(scheme)));
+  }
+  note_metadata(cluster.copies(), notes);
+  out["notes"] = std::move(notes);
 }
 
 Result<coding::Scheme> parse_scheme(const std::string& text) {
@@ -64,18 +115,8 @@ Result<std::string> Node::Parts::answer(const api::GetDrives& request) {
   if (drives == nullptr) return no_drives();
   boost::json::array list;
   for (const drives::DrivePtr& drive : std::vector(drives->all())) {
-    if (drive->is_system())
-      drive->space = {replicas->space().free_bytes(), replicas->space().total_bytes()};
-    boost::json::object out{{"path", drive->is_system() ? runtime.disk().root() : drive->path},
-                            {"id", drive->id == 0 ? "" : fmt::format("{:016x}", drive->id)},
-                            {"system", drive->is_system()},
-                            {"state", name_of(drive->state())},
-                            {"problem", drive->problem}};
-    if (drive->usable()) {
-      out["free_bytes"] = drive->space.free_bytes;
-      out["total_bytes"] = drive->space.total_bytes;
-      if (request.count_files) count_files(*this, drive, out);
-    }
+    boost::json::object out = drive_json(*this, *drive);
+    if (request.count_files && drive->usable()) count_files(*this, drive, out);
     list.emplace_back(std::move(out));
   }
   const boost::json::object out{
@@ -84,13 +125,18 @@ Result<std::string> Node::Parts::answer(const api::GetDrives& request) {
       {"moving_files", !replicas->files_in_place()},
       {"refilling", !replicas->chunk_upkeep().up_to_date() || replicas->repair().completing()},
       {"bodies_in_segments", replicas->chunk_upkeep().bodies_in_rows()},
-      {"warnings", drive_warnings(*this)}};
+      {"warnings", boost::json::value_from(drive_warnings(*this))}};
   return boost::json::serialize(out) + "\n";
 }
 
 Result<std::string> Node::Parts::answer(const api::ChangeDrive& request) {
   using Task = api::ChangeDrive::Task;
   if (drives == nullptr) return no_drives();
+  if ((request.drive + "/").starts_with(runtime.disk().root() + "/") &&
+      request.task == Task::kAdd) {
+    return Status(Code::kFailedPrecondition,
+                  request.drive + " is the data directory or in it: use a directory outside it");
+  }
   DRUMLIN_TRY(request.task == Task::kAdd
                   ? drives->add(request.drive)
                   : drives->remove(request.drive, request.task == Task::kForceRemove));
@@ -100,46 +146,10 @@ Result<std::string> Node::Parts::answer(const api::ChangeDrive& request) {
 Result<std::string> Node::Parts::answer(const api::GetCoding& /*request*/) {
   const Survey survey = reports->survey();
   const placement::Registry& cluster = registry->get();
-  const coding::Scheme scheme = cluster.coding.scheme;
-  const replica::CodingReport report = survey.coding();
-  uint64_t object_bytes = 0;
-  for (const placement::ShardLoad& shard : survey.load(cluster.shards.size()).shards)
-    object_bytes += shard.bytes;
-  // The sizes of shards are some seconds old, and leave out older versions and open uploads.
-  object_bytes = std::max(object_bytes, report.coded_bytes + report.copied_bytes);
-  const uint64_t stored_bytes =
-      report.fragment_bytes + (object_bytes - report.coded_bytes) * cluster.copies();
-  const uint64_t uncounted =
-      cluster.coding.changes == 0
-          ? 0
-          : cluster.shards.size() - std::min<uint64_t>(report.shards, cluster.shards.size());
-  boost::json::object out{
-      {"scheme", scheme.data == 0 ? "off" : scheme.name()},
-      {"copies", cluster.copies()},
-      {"active_nodes", cluster.active().size()},
-      {"object_bytes", object_bytes},
-      {"stored_bytes", stored_bytes},
-      {"cost_per_byte",
-       object_bytes == 0 ? 0.0
-                         : static_cast<double>(stored_bytes) / static_cast<double>(object_bytes)},
-      {"coded_bodies", report.coded_bodies},
-      {"coded_bytes", report.coded_bytes},
-      {"fragment_bytes", report.fragment_bytes},
-      {"backlog_bodies", report.backlog_bodies},
-      {"backlog_bytes", report.backlog_bytes},
-      {"retired_bodies", report.retired_bodies},
-      {"degraded_bodies", report.degraded_bodies},
-      {"unreadable_bodies", report.unreadable_bodies},
-      {"fragments_to_restore", report.fragments_to_restore},
-      {"moving_slots", report.moving_slots},
-      {"uncounted_shards", uncounted},
-      {"problem", report.problem}};
-  if (scheme.data != 0) out["scheme_cost"] = static_cast<double>(scheme.slots()) / scheme.data;
-  if (scheme.data != 0 && cluster.active().size() >= placement::nodes_needed(scheme)) {
-    const placement::Tolerance tolerance = placement::tolerance_of(cluster, scheme);
-    out["survives_nodes"] = tolerance.nodes;
-    out["survives_zones"] = tolerance.zones;
-  }
+  boost::json::object out = cluster_coding_json(cluster, survey);
+  out["active_nodes"] = cluster.active().size();
+  describe_scheme(cluster, out);
+  out["warnings"] = boost::json::value_from(coding_warnings(survey.coding()));
   return boost::json::serialize(out) + "\n";
 }
 

@@ -156,6 +156,30 @@ Status validate_sizes(const Config& config) {
   return validate_connections(limits);
 }
 
+// Also removes slashes at the ends. Other spellings of a path would escape the comparisons.
+Status validate_drives(Config& config) {
+  if (!config.drives.empty() && config.kv_engine == "memory")
+    return bad("storage.drives does not work with storage.kv = \"memory\", which has no files");
+  std::vector<std::string> seen;
+  for (std::string& path : config.drives) {
+    while (path.size() > 1 && path.ends_with('/'))
+      path.pop_back();
+    const std::string closed = path + "/";
+    const auto has = [&](std::string_view part) { return closed.find(part) != std::string::npos; };
+    if (!path.starts_with('/') || has("//") || has("/./") || has("/../") || has("\n")) {
+      return bad("storage.drives: \"" + path +
+                 "\" must be a plain absolute path of a directory, such as /mnt/drive1");
+    }
+    for (const std::string& other : seen) {
+      if (other == path) return bad("storage.drives: " + path + " appears twice");
+      if (closed.starts_with(other + "/") || other.starts_with(closed))
+        return bad("storage.drives: one of " + other + " and " + path + " is inside the other");
+    }
+    seen.push_back(path);
+  }
+  return {};
+}
+
 Status validate_changes(const Config& config) {
   if (config.changes_kept < 1s) return bad("changes.keep_ms must be at least 1000");
   if (config.consumer_bytes == 0) return bad("changes.consumer_bytes must not be 0");
@@ -277,6 +301,7 @@ Status Config::validate() {
   for (const Setting& setting : settings_of(*this))
     DRUMLIN_TRY(check_range(setting));
   DRUMLIN_TRY(validate_sizes(*this));
+  DRUMLIN_TRY(validate_drives(*this));
   if (transit_url.empty() && !transit_token_file.empty()) {
     return bad("encryption.transit_token_file needs encryption.transit_url");
   }

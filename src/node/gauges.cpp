@@ -1,10 +1,11 @@
 #include "node/gauges.h"
 
 #include <algorithm>
-#include <limits>
-#include "node/parts.h"
-
 #include <array>
+#include <limits>
+
+#include "node/parts.h"
+#include "node/views/capacity.h"
 
 namespace drumlin::node {
 namespace {
@@ -56,6 +57,58 @@ constexpr std::array<LoadGauge, 12> kLoadGauges = {{
      }},
 }};
 
+void set_gauge(Node::Parts& parts, const char* name, const char* help, uint64_t value,
+               const observe::Labels& labels = {}) {
+  parts.metrics.gauge(name, help, labels).Set(static_cast<double>(value));
+}
+
+// By state and not by path, because the series of a removed drive could not be removed.
+void measure_drives(Node::Parts& parts) {
+  using State = drives::DriveEntry::State;
+  const std::vector<drives::DrivePtr> none;
+  const std::vector<drives::DrivePtr>& all = parts.drives != nullptr ? parts.drives->all() : none;
+  for (const State state : {State::kActive, State::kDraining, State::kStalled, State::kFailed,
+                            State::kMissing, State::kUnlabelled}) {
+    const auto count = std::ranges::count_if(all, [state](const drives::DrivePtr& drive) {
+      return !drive->is_system() && drive->state() == state;
+    });
+    set_gauge(parts, "drumlin_drives", "Data drives of this node in each state.",
+              static_cast<uint64_t>(count), {{"state", std::string(name_of(state))}});
+  }
+  const DiskSpace space = parts.drives != nullptr ? parts.drives->data_space() : DiskSpace();
+  set_gauge(parts, "drumlin_drives_free_bytes",
+            "Free space on the active data drives, without their reserves.", space.free_bytes);
+  set_gauge(parts, "drumlin_drives_total_bytes", "Size of the active data drives.",
+            space.total_bytes);
+  set_gauge(parts, "drumlin_bodies_in_segments",
+            "Large bodies that are still to move from segments to files.",
+            parts.replicas->chunk_upkeep().bodies_in_rows());
+}
+
+void measure_coding(Node::Parts& parts) {
+  const replica::CodingReport report = parts.replicas->coding_report();
+  set_gauge(parts, "drumlin_coding_body_bytes",
+            "Bytes of the bodies that are coded or wait for it, in shards led by this node.",
+            report.coded_bytes + report.copied_bytes);
+  set_gauge(parts, "drumlin_coding_stored_bytes", "What those bodies take on all drives.",
+            stored_bytes_of(parts.registry->get(), report));
+  set_gauge(parts, "drumlin_coding_backlog_bodies",
+            "Bodies that wait for their conversion, in shards led by this node.",
+            report.backlog_bodies);
+  set_gauge(parts, "drumlin_coding_backlog_bytes", "Bytes of those bodies.", report.backlog_bytes);
+  set_gauge(parts, "drumlin_coding_blocked",
+            "1 while a shard led by this node cannot convert its bodies, else 0.",
+            report.problem.empty() ? 0 : 1);
+  set_gauge(parts, "drumlin_coding_degraded_bodies",
+            "Coded bodies that lack a fragment, in shards led by this node.",
+            report.degraded_bodies);
+  set_gauge(parts, "drumlin_coding_unreadable_bodies",
+            "Those of them that have too few fragments to be read.", report.unreadable_bodies);
+  set_gauge(parts, "drumlin_coding_fragments_to_restore",
+            "Fragments that are to be rebuilt or moved, in shards led by this node.",
+            report.fragments_to_restore);
+}
+
 }  // namespace
 
 Gauges::Gauges(Node::Parts& parts)
@@ -100,7 +153,7 @@ void Gauges::measure_peers() {
 void Gauges::measure_moves() {
   const placement::Registry& registry = parts_.registry->get();
   const auto set = [this](const char* name, const char* help, uint64_t value) {
-    parts_.metrics.gauge(name, help).Set(static_cast<double>(value));
+    set_gauge(parts_, name, help, value);
   };
   set("drumlin_moves_left", "Shards of the cluster that are moving, or planned to.",
       registry.backlog.moves);
@@ -117,6 +170,8 @@ void Gauges::measure(bool ready) {
   ready_.Set(ready ? 1 : 0);
   measure_peers();
   measure_moves();
+  measure_drives(parts_);
+  measure_coding(parts_);
   const size_t copies = parts_.registry->get().copies();
   size_t leaderless = 0;
   size_t short_of_copies = 0;

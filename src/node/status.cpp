@@ -5,6 +5,7 @@
 #include "base/hash/digest.h"
 #include "node/parts.h"
 #include "node/readiness.h"
+#include "node/views/capacity.h"
 
 namespace drumlin::node {
 namespace {
@@ -107,6 +108,25 @@ json::object clock_json(const replica::ClusterTime& clocks) {
           {"peers", std::move(peers)}};
 }
 
+// Each member is left out if it would be empty.
+void add_capacity(const Node::Parts& parts, json::object& out) {
+  if (parts.drives != nullptr && parts.drives->all().size() > 1) {
+    json::array list;
+    for (const drives::DrivePtr& drive : parts.drives->all()) {
+      if (!drive->is_system()) list.emplace_back(drive_json(parts, *drive));
+    }
+    out["drives"] = std::move(list);
+  }
+  std::vector<std::string> warnings = drive_warnings(parts);
+  if (const placement::Registry& registry = parts.registry->get(); registry.coding.changes != 0) {
+    const replica::CodingReport report = parts.replicas->coding_report();
+    out["coding"] = led_coding_json(registry, report);
+    for (const std::string& warning : coding_warnings(report))
+      warnings.push_back("in the shards led here, " + warning);
+  }
+  if (!warnings.empty()) out["warnings"] = json::value_from(warnings);
+}
+
 }  // namespace
 
 std::string status_json(const Node::Parts& parts) {
@@ -137,6 +157,7 @@ std::string status_json(const Node::Parts& parts) {
     out["moves"] = json::object{
         {"moves_left", left.moves}, {"bytes_left", left.bytes}, {"seconds_left", left.seconds}};
   }
+  add_capacity(parts, out);
   out["known_feature_level"] = parts.config.feature_level;
   return json::serialize(out) + "\n";
 }
@@ -184,7 +205,8 @@ std::string migrations_json(const Migrations& now) {
   const json::object out{{"known_feature_level", now.known_level},
                          {"shards", now.shards},
                          {"shards_below", now.below},
-                         {"buckets_to_count", now.buckets}};
+                         {"buckets_to_count", now.buckets},
+                         {"bodies_in_segments", now.bodies}};
   return json::serialize(out) + "\n";
 }
 

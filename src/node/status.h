@@ -33,6 +33,7 @@ struct Migrations {
   size_t shards = 0;     // on this node,
   size_t below = 0;      // shards that wait for nodes of an earlier release
   uint64_t buckets = 0;  // partitions of buckets whose objects are still to be counted
+  uint64_t bodies = 0;   // large ones that are still to move from segments to files
 };
 std::string migrations_json(const Migrations& now);
 std::string segments_json(const bodies::SegmentValues::Report& report, uint64_t boot);

@@ -73,6 +73,20 @@ Status check_mounted(const std::string& data) {
               place + " that is not mounted: mount it, or remove it from /etc/fstab if it is gone"};
 }
 
+// A node without a table of drives labels empty directories, and would take a mount point for a
+// drive.
+Status check_drives_mounted(const Settings& settings) {
+  if (host::is_file(settings.data_dir + "/drives")) return {};
+  for (const std::string& drive : settings.config.drives) {
+    const std::string place = host::missing_mount(drive);
+    if (place.empty()) continue;
+    return {Code::kFailedPrecondition, "storage.drives has the new drive " + drive +
+                                           ", and /etc/fstab names a file system " + "for " +
+                                           place + " that is not mounted: mount it"};
+  }
+  return {};
+}
+
 int complain(const Status& status) {
   std::fprintf(stderr, "drumlin: %s\n", status.message().c_str());
   return 1;
@@ -138,6 +152,7 @@ int run_daemon(const Settings& settings) {
     grow_kv_cache(host::usable_memory().value_or(0), config);
   const Status mounted = check_mounted(settings.data_dir);
   if (!mounted.ok()) return complain(mounted);
+  if (const Status drives = check_drives_mounted(settings); !drives.ok()) return complain(drives);
   if (local && !config.joins) {
     const Status kept = make_local_keys(settings);
     if (!kept.ok()) return complain(kept);

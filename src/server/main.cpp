@@ -208,6 +208,7 @@ int main(int argc, char** argv) {
   admin.require_subcommand(1);
   add_admin_commands(admin, args);
   add_cluster_commands(admin, args);
+  add_capacity_commands(admin, args);
   add_user_commands(admin, args);
   add_tenant_commands(admin, args);
   add_kv_commands(app, args);

@@ -66,6 +66,17 @@ struct FakeNode {
   static Result<std::string> answer(const CreateToken& request) {
     return std::to_string(request.lifetime_s);
   }
+  static Result<std::string> answer(const GetDrives& request) {
+    return std::string(request.count_files ? "files" : "drives");
+  }
+  static Result<std::string> answer(const ChangeDrive& request) {
+    constexpr std::array kTasks = {"add ", "remove ", "force "};
+    return kTasks.at(static_cast<size_t>(request.task)) + request.drive;
+  }
+  static Result<std::string> answer(const GetCoding& /*request*/) { return std::string("coding"); }
+  static Result<std::string> answer(const ChangeCoding& request) {
+    return request.scheme + (request.now ? " now" : "");
+  }
   static Result<std::string> answer(const GetHistory& /*request*/) { return std::string("{}"); }
   static Result<std::string> answer(const GetShardLog& request) {
     return std::to_string(request.shard) + " " + std::to_string(request.limit);

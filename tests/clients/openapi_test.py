@@ -2,6 +2,7 @@
 
 import email.message
 import json
+import tempfile
 import typing
 import unittest
 import urllib.parse
@@ -362,6 +363,13 @@ class OpenApiTest(WorldTest):
         eventually(lambda: self.api.call("compactSegments", self.root, None, {"waste": 50}).status == 202)
         self.expect(409, "acceptLoss", shard=0)
         self.expect(404, "acceptLoss", shard=999)
+        drive = tempfile.mkdtemp(dir=self.world.directory)
+        self.expect(200, "addDrive", path=drive)
+        self.expect(409, "addDrive", path=drive + "/nowhere")
+        self.assertEqual(self.expect(200, "listDrives", count=True).json()["drives"][1]["path"], drive)
+        self.assertEqual(self.expect(200, "getStatus").json()["drives"][0]["state"], "active")
+        self.expect(200, "removeDrive", drive=drive, force=False)
+        self.expect(404, "removeDrive", drive="/nowhere", force=True)
 
     def cluster(self) -> None:
         for name in ("getCluster", "getCopies", "getHistory"):
@@ -379,6 +387,12 @@ class OpenApiTest(WorldTest):
         self.expect(409, "removeNode", node=3)
         self.expect(404, "moveReplica", shard=0, to=9, **{"from": 1})
         self.expect(409, "replaceDisks", nodes=[2, 3], accept_loss=False)
+        self.expect(409, "setCoding", scheme="8+3")
+        self.assertEqual(self.expect(200, "setCoding", scheme="4+2", now=False).json()["survives_nodes"], 1)
+        for name in ("getCluster", "getStatus"):
+            self.assertEqual(self.expect(200, name).json()["coding"]["scheme"], "4+2")
+        self.expect(200, "setCoding", scheme="off", now=True)
+        self.expect(200, "getCoding")
 
     def namespaces(self) -> None:
         at = {"namespace": "things"}

@@ -1,5 +1,7 @@
 #include "api/admin/cluster_routes.h"
 
+#include <algorithm>
+
 #include "api/answers.h"
 #include "base/text/text.h"
 #include "base/text/uri.h"
@@ -81,6 +83,45 @@ void set_balance(const AdminCall& call) {
   if (*dry_run) return answer_with(call.exchange, call.node(GetCluster{true}));
   const ClusterTask task = *off ? ClusterTask::kBalanceOff : ClusterTask::kBalanceOn;
   answer_change(call, call.node(ChangeCluster{task}));
+}
+
+void get_drives(const AdminCall& call) {
+  const auto count = call.flag("count");
+  if (!count) return answer_error(call.exchange, 400, "BadRequest", "wanted: no query, or ?count");
+  answer_change(call, call.node(GetDrives{*count}));
+}
+
+void add_drive(const AdminCall& call) {
+  const std::string path = call.parameter("path").value_or("");
+  if (path.empty()) return answer_error(call.exchange, 400, "BadRequest", "wanted: ?path=PATH");
+  answer_change(call, call.node(ChangeDrive{ChangeDrive::Task::kAdd, path}));
+}
+
+void remove_drive(const AdminCall& call) {
+  const std::string drive = call.parameter("drive").value_or("");
+  const auto force = call.flag("force");
+  if (drive.empty() || !force) {
+    return answer_error(call.exchange, 400, "BadRequest",
+                        "wanted: ?drive=PATH or ?drive=ID, and optionally &force");
+  }
+  const auto task = *force ? ChangeDrive::Task::kForceRemove : ChangeDrive::Task::kRemove;
+  answer_change(call, call.node(ChangeDrive{task, drive}));
+}
+
+void get_coding(const AdminCall& call) {
+  answer_with(call.exchange, call.node(GetCoding{}));
+}
+
+void change_coding(const AdminCall& call) {
+  std::optional<std::string> scheme = call.parameter("scheme");
+  const auto now = call.flag("now");
+  if (!now || (scheme ? scheme->empty() : !*now)) {
+    return answer_error(call.exchange, 400, "BadRequest",
+                        "wanted: ?scheme=4+2, 8+3 or off; ?now; or both");
+  }
+  // In a query, a "+" that was not encoded is a space.
+  if (scheme) std::ranges::replace(*scheme, ' ', '+');
+  answer_change(call, call.node(ChangeCoding{scheme.value_or(""), *now}));
 }
 
 }  // namespace drumlin::api

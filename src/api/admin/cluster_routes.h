@@ -1,5 +1,5 @@
-// The routes that show and change the nodes of the cluster. docs/API.md is the manual. Every
-// function sends a response, and yields. Internal to the room.
+// The routes that show and change the nodes of the cluster, their drives, and erasure coding.
+// docs/API.md is the manual. Every function sends a response, and yields. Internal to the room.
 #pragma once
 
 #include "api/admin/call.h"
@@ -14,5 +14,11 @@ void remove_node(const AdminCall& call);
 void set_replicas(const AdminCall& call);
 void move_replica(const AdminCall& call);
 void set_balance(const AdminCall& call);
+
+void get_drives(const AdminCall& call);
+void add_drive(const AdminCall& call);
+void remove_drive(const AdminCall& call);
+void get_coding(const AdminCall& call);
+void change_coding(const AdminCall& call);
 
 }  // namespace drumlin::api

@@ -5,6 +5,7 @@
 #include "base/codec.h"
 #include "node/membership/join.h"
 #include "node/parts.h"
+#include "node/views/capacity.h"
 #include "placement/changes.h"
 
 namespace drumlin::node {
@@ -54,13 +55,14 @@ class ClusterView {
       planned.emplace_back(move_json(move.shard, move.target)).as_object()["reason"] =
           name_of(move.reason);
     }
-    const boost::json::object out{
+    boost::json::object out{
         {"version", registry_.version}, {"replicas", registry_.factor},
         {"copies", registry_.copies()}, {"balance", registry_.balance == Registry::Balance::kOn},
         {"nodes", nodes_json()},        {"shards", std::move(shards)},
         {"moving", std::move(moving)},  {"planned", std::move(planned)},
         {"moves_left", left.moves},     {"bytes_left", left.bytes},
         {"seconds_left", left.seconds}, {"warnings", warnings()}};
+    if (registry_.coding.changes != 0) out["coding"] = cluster_coding_json(registry_, survey_);
     return boost::json::serialize(out) + "\n";
   }
 
@@ -101,6 +103,7 @@ class ClusterView {
     if (up) {
       out["free_bytes"] = report->second.free;
       out["total_bytes"] = report->second.capacity;
+      out["unusable_drives"] = report->second.unusable_drives;
     }
     return out;
   }
@@ -139,6 +142,14 @@ class ClusterView {
         out.emplace_back(fmt::format("node {} is short of space, and gets no replica", id.value()));
       }
     }
+    for (const auto& [id, report] : survey_.nodes) {
+      if (report.unusable_drives == 0) continue;
+      out.emplace_back(
+          fmt::format("node {} does not use {} of its drives: run `drumlin admin drive list` there",
+                      id.value(), report.unusable_drives));
+    }
+    for (const std::string& warning : coding_warnings(survey_.coding()))
+      out.emplace_back(warning);
     const auto leaderless = std::ranges::count(load_.shards, false, &placement::ShardLoad::led);
     if (leaderless > 0)
       out.emplace_back(fmt::format("{} shards have no leader, and cannot move", leaderless));

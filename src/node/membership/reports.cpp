@@ -3,6 +3,7 @@
 #include <algorithm>
 #include "base/codec.h"
 #include "node/parts.h"
+#include "node/views/capacity.h"
 #include "runtime/fan_out.h"
 
 namespace drumlin::node {
@@ -56,6 +57,7 @@ std::string NodeReport::encode() const {
   }
   out.u8(busy ? 1 : 0);
   coding.write(out);
+  out.u32(unusable_drives);
   return bytes;
 }
 
@@ -69,6 +71,7 @@ Result<NodeReport> NodeReport::decode(std::string_view bytes) {
   }
   out.busy = in.u8() != 0;
   if (in.remaining() > 0) out.coding = replica::CodingReport::read(in);
+  if (in.remaining() > 0) out.unusable_drives = in.u32();
   if (!in.ok()) return Status(Code::kCorrupt, "malformed report");
   return out;
 }
@@ -130,6 +133,7 @@ NodeReport Reports::own() {
     out.free += parts_.drives->data_space().free_bytes;
   }
   out.coding = parts_.replicas->coding_report();
+  out.unusable_drives = count_unusable_drives(parts_);
   for (const rpc::Peer* const peer : parts_.peers.all()) {
     if (peer->connected(rpc::Lane::kControl)) out.hears.insert(peer->node());
   }

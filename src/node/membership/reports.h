@@ -31,6 +31,7 @@ struct NodeReport {
   std::vector<Shard> led;
   bool busy = false;                  // with requests of clients
   replica::CodingReport coding = {};  // of the shards that it leads
+  uint32_t unusable_drives = 0;
 
   std::string encode() const;
   static Result<NodeReport> decode(std::string_view bytes);  // kCorrupt

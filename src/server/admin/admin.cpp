@@ -10,6 +10,7 @@
 #include <functional>
 #include <map>
 
+#include "server/admin/capacity.h"
 #include "server/admin/cluster.h"
 #include "server/api_call.h"
 
@@ -141,6 +142,7 @@ void print_status(const json::object& status) {
              text(disk.at("state")), gib("free_bytes"), gib("total_bytes"), gib("reserve_bytes"));
   if (const json::value* const clock = status.if_contains("clock"))
     print_clocks(clock->as_object());
+  fmt::print("{}", capacity_in_status(status));
 }
 
 void print_wal(const json::object& wal) {
@@ -212,12 +214,13 @@ int run_admin_migrations(const Settings& settings, bool as_json) {
           "release, and serve that level\n",
           number("shards_below"), number("shards"), number("known_feature_level"));
     }
-    if (number("buckets_to_count") == 0) {
-      fmt::print("there is nothing to migrate\n");
-    } else {
-      fmt::print("to do: count the objects of {} parts of buckets, in the background\n",
-                 number("buckets_to_count"));
-    }
+    const uint64_t buckets = number("buckets_to_count");
+    const uint64_t bodies = now.contains("bodies_in_segments") ? number("bodies_in_segments") : 0;
+    if (buckets + bodies == 0) fmt::print("there is nothing to migrate\n");
+    if (buckets > 0)
+      fmt::print("to do: count the objects of {} parts of buckets, in the background\n", buckets);
+    if (bodies > 0)
+      fmt::print("to do: move {} large bodies from segments to files, in the background\n", bodies);
   };
   return show(settings, as_json, "/v1/migrations", nullptr, print);
 }

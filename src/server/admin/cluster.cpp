@@ -12,19 +12,9 @@
 namespace drumlin::server {
 namespace {
 
-using ClusterJson = boost::json::value;
-
 constexpr Duration kClusterPoll = 300ms;
 constexpr Duration kProgressInterval = 2s;
 constexpr Duration kNodePatience = 60s;  // the node that is asked may restart meanwhile
-
-uint64_t count_in(const ClusterJson& object, std::string_view name) {
-  return object.at(name).to_number<uint64_t>();
-}
-
-std::string text_in(const ClusterJson& object, std::string_view name) {
-  return std::string(object.at(name).as_string());
-}
 
 std::string ids_in(const ClusterJson& object, std::string_view name) {
   std::string out;
@@ -33,28 +23,39 @@ std::string ids_in(const ClusterJson& object, std::string_view name) {
   return out;
 }
 
-std::string warnings_of(const ClusterJson& cluster) {
-  std::string out;
-  for (const ClusterJson& warning : cluster.at("warnings").as_array())
-    out += "Warning: " + std::string(warning.as_string()) + "\n";
-  return out;
+// Nodes of earlier releases have no slots.
+uint64_t slots_of(const ClusterJson& node) {
+  return node.as_object().contains("slots") ? count_in(node, "slots") : 0;
+}
+
+// Of the member "coding", which a cluster has once it has used erasure coding.
+uint64_t coding_count_in(const ClusterJson& cluster, std::string_view name) {
+  return cluster.as_object().contains("coding") ? count_in(cluster.at("coding"), name) : 0;
+}
+
+std::string progress_of_slots(const ClusterJson& cluster) {
+  const uint64_t slots = coding_count_in(cluster, "moving_slots");
+  if (slots == 0) return {};
+  return fmt::format("{} slots to move, {} fragments to copy\n", slots,
+                     coding_count_in(cluster, "fragments_to_restore"));
 }
 
 void print_nodes(const ClusterJson& cluster) {
-  constexpr std::string_view kRow = "{:>4}  {:<14} {:>8} {:>7} {:>10} {:>10}  {:<21} {}\n";
-  fmt::print(kRow, "node", "state", "replicas", "leaders", "objects", "free", "peer", "zone");
+  constexpr std::string_view kRow = "{:>4}  {:<14} {:>8} {:>7} {:>5} {:>10} {:>10}  {:<21} {}\n";
+  fmt::print(kRow, "node", "state", "replicas", "leaders", "slots", "objects", "free", "peer",
+             "zone");
   for (const ClusterJson& node : cluster.at("nodes").as_array()) {
     const bool up = node.at("up").as_bool();
     fmt::print(kRow, count_in(node, "id"), text_in(node, "state") + (up ? "" : ", down"),
-               count_in(node, "replicas"), count_in(node, "leaders"),
+               count_in(node, "replicas"), count_in(node, "leaders"), slots_of(node),
                format_bytes(count_in(node, "bytes")),
                up ? format_bytes(count_in(node, "free_bytes")) : "-", text_in(node, "peer"),
                text_in(node, "zone"));
   }
-  fmt::print("Copies of each shard: {} (replicas: {}). Balancing is {}.\n{}\n{}",
+  fmt::print("Copies of each shard: {} (replicas: {}). Balancing is {}.\n{}\n{}{}",
              count_in(cluster, "copies"), count_in(cluster, "replicas"),
              cluster.at("balance").as_bool() ? "on" : "off", progress_of_moves(cluster),
-             warnings_of(cluster));
+             progress_of_slots(cluster), warnings_of(cluster));
 }
 
 void print_plan(const ClusterJson& cluster) {
@@ -65,9 +66,6 @@ void print_plan(const ClusterJson& cluster) {
   fmt::print("{}\n{}Nothing was changed.\n", progress_of_moves(cluster), warnings_of(cluster));
 }
 
-// Whether the awaited state is reached. An error ends the wait.
-using Awaited = std::function<Result<bool>(const ClusterJson& cluster)>;
-
 // A shard that is between two leaders is missing from the plan.
 Result<bool> is_at_rest(const ClusterJson& cluster) {
   return count_in(cluster, "moves_left") == 0 &&
@@ -77,30 +75,19 @@ Result<bool> is_at_rest(const ClusterJson& cluster) {
 }
 
 Status await_cluster(Runtime& runtime, const Settings& settings, const Awaited& awaited) {
-  std::string shown;
-  Instant show{};
-  Instant give_up = after(runtime.clock(), kNodePatience);
-  for (;;) {
-    const auto answer = ask_api(runtime, settings, "GET", "/v1/cluster");
-    if (!answer.ok() && runtime.clock().now() >= give_up) return answer.status();
-    if (answer.ok()) {
-      give_up = after(runtime.clock(), kNodePatience);
-      const ClusterJson cluster = boost::json::parse(*answer);
-      DRUMLIN_ASSIGN(const bool done, awaited(cluster));
-      if (done) {
-        fmt::print("{}", warnings_of(cluster));
-        return {};
-      }
-      const bool rests = count_in(cluster, "moves_left") == 0;
-      const std::string text = rests ? warnings_of(cluster) : progress_of_moves(cluster) + "\n";
-      if (text != shown && runtime.clock().now() >= show) {
-        fmt::print("{}", shown = text);
-        std::fflush(stdout);
-        show = after(runtime.clock(), kProgressInterval);
-      }
+  ProgressLines progress(runtime);
+  const auto step = [&](const ClusterJson& cluster) -> Result<bool> {
+    DRUMLIN_ASSIGN(const bool done, awaited(cluster));
+    if (done) {
+      fmt::print("{}", warnings_of(cluster));
+    } else if (count_in(cluster, "moves_left") == 0) {
+      progress.show(progress_of_slots(cluster) + warnings_of(cluster));
+    } else {
+      progress.show(progress_of_moves(cluster) + "\n" + progress_of_slots(cluster));
     }
-    DRUMLIN_TRY(runtime.sleep_for(kClusterPoll));
-  }
+    return done;
+  };
+  return await_answer(runtime, settings, "/v1/cluster", kClusterPoll, step);
 }
 
 struct ClusterCommand {
@@ -113,22 +100,14 @@ struct ClusterCommand {
 
 int run_cluster_command(const Settings& settings, const ClusterCommand& command,
                         ClusterOutput output) {
-  return run_client([&](Runtime& runtime) {
-    const auto answer = ask_api(runtime, settings, command.method, command.target);
-    if (!answer.ok()) return print_error(answer.status());
-    if (output.json) {
-      fmt::print("{}", *answer);
-      return 0;
-    }
-    command.accepted(boost::json::parse(*answer));
-    if (!command.awaited || output.no_wait) return 0;
-    fmt::print("Ctrl-C ends this command, not the work.\n");
-    std::fflush(stdout);
-    const Status done = await_cluster(runtime, settings, command.awaited);
-    if (!done.ok()) return print_error(done);
+  const auto report = [&](Runtime& runtime, const ClusterJson& answer) -> Status {
+    command.accepted(answer);
+    if (!command.awaited || output.no_wait) return {};
+    DRUMLIN_TRY(await_cluster(runtime, settings, command.awaited));
     fmt::print("{}\n", command.finished);
-    return 0;
-  });
+    return {};
+  };
+  return run_request(settings, command.method, command.target, output.json, report);
 }
 
 std::function<void(const ClusterJson&)> saying(std::string line) {
@@ -136,6 +115,60 @@ std::function<void(const ClusterJson&)> saying(std::string line) {
 }
 
 }  // namespace
+
+uint64_t count_in(const ClusterJson& object, std::string_view name) {
+  return object.at(name).to_number<uint64_t>();
+}
+
+std::string text_in(const ClusterJson& object, std::string_view name) {
+  return std::string(object.at(name).as_string());
+}
+
+std::string warnings_of(const ClusterJson& object) {
+  std::string out;
+  for (const ClusterJson& warning : object.at("warnings").as_array())
+    out += "Warning: " + std::string(warning.as_string()) + "\n";
+  return out;
+}
+
+int run_request(const Settings& settings, std::string_view method, const std::string& target,
+                bool json, const std::function<Status(Runtime&, const ClusterJson&)>& report) {
+  return run_client([&](Runtime& runtime) {
+    const auto answer = ask_api(runtime, settings, method, target);
+    if (!answer.ok()) return print_error(answer.status());
+    if (json) {
+      fmt::print("{}", *answer);
+      return 0;
+    }
+    const Status done = report(runtime, boost::json::parse(*answer));
+    return done.ok() ? 0 : print_error(done);
+  });
+}
+
+Status await_answer(Runtime& runtime, const Settings& settings, std::string_view target,
+                    Duration interval, const Awaited& awaited) {
+  fmt::print("Ctrl-C ends this command, not the work.\n");
+  std::fflush(stdout);
+  Instant give_up = after(runtime.clock(), kNodePatience);
+  for (;;) {
+    const auto answer = ask_api(runtime, settings, "GET", target);
+    if (!answer.ok() && runtime.clock().now() >= give_up) return answer.status();
+    if (answer.ok()) {
+      DRUMLIN_ASSIGN(const bool done, awaited(boost::json::parse(*answer)));
+      if (done) return {};
+      give_up = after(runtime.clock(), kNodePatience);
+    }
+    DRUMLIN_TRY(runtime.sleep_for(interval));
+  }
+}
+
+void ProgressLines::show(const std::string& lines) {
+  if (lines == shown_ || runtime_.clock().now() < next_) return;
+  shown_ = lines;
+  fmt::print("{}", lines);
+  std::fflush(stdout);
+  next_ = after(runtime_.clock(), kProgressInterval);
+}
 
 std::string progress_of_moves(const ClusterJson& cluster) {
   const uint64_t seconds = count_in(cluster, "seconds_left");
@@ -167,8 +200,11 @@ int run_admin_drain(const Settings& settings, uint64_t node, ClusterOutput outpu
   const Awaited is_empty = [node](const ClusterJson& cluster) -> Result<bool> {
     for (const ClusterJson& each : cluster.at("nodes").as_array()) {
       if (count_in(each, "id") != node) continue;
-      if (text_in(each, "state") == "draining") return count_in(each, "replicas") == 0;
-      return Status(Code::kAborted, fmt::format("node {} was resumed meanwhile", node));
+      if (text_in(each, "state") != "draining")
+        return Status(Code::kAborted, fmt::format("node {} was resumed meanwhile", node));
+      // The slots of a shard are unknown until its leader has counted them.
+      return count_in(each, "replicas") == 0 && slots_of(each) == 0 &&
+             coding_count_in(cluster, "uncounted_shards") == 0;
     }
     return true;
   };

@@ -4,7 +4,11 @@
 
 #include <boost/json/fwd.hpp>
 #include <cstdint>
+#include <functional>
 #include <string>
+#include <string_view>
+
+#include "runtime/runtime.h"
 #include "server/config/config_file.h"
 
 namespace drumlin::server {
@@ -12,6 +16,36 @@ namespace drumlin::server {
 struct ClusterOutput {
   bool json = false;     // prints the API's answer, and does not wait
   bool no_wait = false;  // returns once the change is recorded, before replicas have moved
+};
+
+using ClusterJson = boost::json::value;
+
+// These throw if the member is missing or has another type.
+uint64_t count_in(const ClusterJson& object, std::string_view name);
+std::string text_in(const ClusterJson& object, std::string_view name);
+// A line for each item of the member "warnings".
+std::string warnings_of(const ClusterJson& object);
+
+// Sends the request. With `json` it prints the answer, and else passes it to `report`.
+int run_request(const Settings& settings, std::string_view method, const std::string& target,
+                bool json, const std::function<Status(Runtime&, const ClusterJson&)>& report);
+
+// Whether the awaited state is reached. An error ends the wait.
+using Awaited = std::function<Result<bool>(const ClusterJson& answer)>;
+// Gets `target` at intervals, also across a restart of the node. Yields.
+Status await_answer(Runtime& runtime, const Settings& settings, std::string_view target,
+                    Duration interval, const Awaited& awaited);
+
+// Prints the progress of a wait when it has changed, but not too often.
+class ProgressLines {
+ public:
+  explicit ProgressLines(Runtime& runtime) : runtime_(runtime) {}
+  void show(const std::string& lines);
+
+ private:
+  Runtime& runtime_;
+  std::string shown_;
+  Instant next_{};
 };
 
 // A line from the fields moves_left, bytes_left and seconds_left.

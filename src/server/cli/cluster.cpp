@@ -31,7 +31,7 @@ class ClusterCommands {
         [&](const Settings& s) { return run_admin_token(s, own.lifetime_s, args.json); })
         .add_option("--lifetime", own.lifetime_s, "seconds until it expires")
         ->capture_default_str();
-    CLI::App& drain = add_waiting("drain", "move all replicas off a node", [&](const Settings& s) {
+    CLI::App& drain = add_waiting("drain", "move all data off a node", [&](const Settings& s) {
       return run_admin_drain(s, own.node, {args.json, own.no_wait});
     });
     CLI::App& resume =

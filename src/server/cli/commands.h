@@ -50,6 +50,7 @@ CLI::Option* add_remote_flags(CLI::App& command, const char* name, const char* h
 // One function for each file of this folder.
 void add_admin_commands(CLI::App& admin, Arguments& args);
 void add_cluster_commands(CLI::App& admin, Arguments& args);
+void add_capacity_commands(CLI::App& admin, Arguments& args);
 void add_user_commands(CLI::App& admin, Arguments& args);
 void add_tenant_commands(CLI::App& admin, Arguments& args);
 void add_kv_commands(CLI::App& app, Arguments& args);

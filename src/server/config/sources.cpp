@@ -119,6 +119,19 @@ Status find_id(Role role, Settings& settings) {
   return {};
 }
 
+// The paths of drives are not resolved, because that would wait for a drive that hangs. The node
+// notices a link to the data directory: it is not empty.
+Status check_drives_apart(const Settings& settings) {
+  const std::string data = std::string(trim(host::absolute_path(settings.data_dir), "/")) + "/";
+  for (const std::string& drive : settings.config.drives) {
+    const std::string path = drive.substr(1) + "/";
+    if (!path.starts_with(data) && !data.starts_with(path)) continue;
+    return bad_input("storage.drives: " + drive + " overlaps with the data directory " +
+                     settings.data_dir + ": give each a directory of its own");
+  }
+  return {};
+}
+
 Status explain_missing_keys(const Settings& settings) {
   return bad_input(
       "auth.access_key and auth.secret_key must be set, with --config FILE or in the environment; "
@@ -135,9 +148,8 @@ Status apply_directories(const Sources& sources, Settings& settings) {
   if (sources.directories.size() > 1 || directory.find("...") != std::string::npos ||
       directory.find("://") != std::string::npos) {
     return bad_input(
-        "a node has one data directory, and the nodes of a cluster are cluster.nodes of its file "
-        "(--config): see "
-        "docs/CONFIGURING.md");
+        "a node has one data directory; further drives are storage.drives, and the nodes of a "
+        "cluster are cluster.nodes of its file (--config): see docs/CONFIGURING.md");
   }
   if (!sources.data.empty())
     return bad_input("give the data directory once: " + directory + " or --data " + sources.data);
@@ -181,7 +193,8 @@ Status read_settings(const Sources& given, Role role, Settings& settings) {
                      std::to_string(settings.reactors));
   }
   settings.config.kv_path = settings.data_dir + "/kv";
-  return settings.config.validate();
+  DRUMLIN_TRY(settings.config.validate());
+  return role == Role::kNode ? check_drives_apart(settings) : Status();
 }
 
 }  // namespace drumlin::server

@@ -1,0 +1,172 @@
+#include "node/views/capacity.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <boost/json.hpp>
+#include <map>
+
+#include "node/parts.h"
+
+namespace drumlin::node {
+namespace {
+
+std::string id_text_of(const drives::DriveEntry& drive) {
+  return drive.id == 0 ? "" : fmt::format("{:016x}", drive.id);
+}
+
+// Empty: the drive is usable.
+std::string drive_warning(const drives::DriveEntry& drive) {
+  using State = drives::DriveEntry::State;
+  switch (drive.state()) {
+    case State::kActive:
+    case State::kDraining:
+      return {};
+    case State::kStalled:
+      return fmt::format("drive {} does not respond: check it; it is used again when it does",
+                         drive.path);
+    case State::kFailed:
+      return fmt::format(
+          "drive {0} has failed ({1}): repair it and run `drumlin admin drive add {0}`, or give it "
+          "up with `drumlin admin drive remove {2}`",
+          drive.path, drive.problem, id_text_of(drive));
+    case State::kMissing:
+      return fmt::format(
+          "drive {} is missing: mount it, or give it up with `drumlin admin drive remove {}`",
+          drive.path, id_text_of(drive));
+    case State::kUnlabelled:
+      return "a directory of storage.drives is not used: " + drive.problem;
+  }
+  DRUMLIN_UNREACHABLE("state of a drive");
+}
+
+// A leader that has an older registry may have counted for another scheme.
+uint64_t count_uncounted_shards(const placement::Registry& registry, const Survey& survey) {
+  if (registry.coding.changes == 0) return 0;
+  uint64_t counted = 0;
+  for (const auto& [node, report] : survey.nodes) {
+    if (report.version >= registry.version) counted += report.coding.shards;
+  }
+  return registry.shards.size() - std::min<uint64_t>(counted, registry.shards.size());
+}
+
+boost::json::object coding_counts_json(const placement::Registry& registry,
+                                       const replica::CodingReport& report, uint64_t bytes,
+                                       uint64_t stored_bytes) {
+  const coding::Scheme scheme = registry.coding.scheme;
+  return {{"scheme", scheme.data == 0 ? "off" : scheme.name()},
+          {"copies", registry.copies()},
+          {"object_bytes", bytes},
+          {"stored_bytes", stored_bytes},
+          {"cost_per_byte",
+           bytes == 0 ? 0.0 : static_cast<double>(stored_bytes) / static_cast<double>(bytes)},
+          {"coded_bodies", report.coded_bodies},
+          {"coded_bytes", report.coded_bytes},
+          {"fragment_bytes", report.fragment_bytes},
+          {"backlog_bodies", report.backlog_bodies},
+          {"backlog_bytes", report.backlog_bytes},
+          {"retired_bodies", report.retired_bodies},
+          {"degraded_bodies", report.degraded_bodies},
+          {"unreadable_bodies", report.unreadable_bodies},
+          {"fragments_to_restore", report.fragments_to_restore},
+          {"moving_slots", report.moving_slots},
+          {"problem", observe::json_safe(report.problem)}};
+}
+
+}  // namespace
+
+boost::json::object drive_json(const Node::Parts& parts, const drives::DriveEntry& drive) {
+  const std::string path = drive.is_system() ? parts.runtime.disk().root() : drive.path;
+  boost::json::object out{{"path", observe::json_safe(path)},
+                          {"id", id_text_of(drive)},
+                          {"system", drive.is_system()},
+                          {"state", name_of(drive.state())},
+                          {"problem", observe::json_safe(drive.problem)}};
+  if (!drive.usable()) return out;
+  // A DriveSet without data drives does not look at its space.
+  const replica::Space& system = parts.replicas->space();
+  out["free_bytes"] = drive.is_system() ? system.free_bytes() : drive.space.free_bytes;
+  out["total_bytes"] = drive.is_system() ? system.total_bytes() : drive.space.total_bytes;
+  return out;
+}
+
+uint32_t count_unusable_drives(const Node::Parts& parts) {
+  if (parts.drives == nullptr) return 0;
+  return static_cast<uint32_t>(std::ranges::count_if(
+      parts.drives->all(), [](const drives::DrivePtr& drive) { return !drive->usable(); }));
+}
+
+std::vector<std::string> drive_warnings(const Node::Parts& parts) {
+  std::vector<std::string> out;
+  if (parts.drives == nullptr) return out;
+  std::map<uint64_t, std::string> file_systems;
+  for (const drives::DrivePtr& drive : parts.drives->all()) {
+    if (drive->is_system()) continue;
+    if (!drive->usable()) {
+      out.push_back(drive_warning(*drive));
+      continue;
+    }
+    const auto [first, fresh] = file_systems.try_emplace(drive->file_system, drive->path);
+    if (fresh) continue;
+    out.push_back(
+        fmt::format("{} and {} are on one file system: they share their space, and fail together",
+                    first->second, drive->path));
+  }
+  if (const DiskSpace space = parts.drives->data_space();
+      space.total_bytes > 0 && space.free_bytes == 0) {
+    out.emplace_back("the data drives are full: delete objects, or run `drumlin admin drive add`");
+  }
+  if (parts.drives->has_data_drives() && !parts.services->options.copies_in_files) {
+    out.emplace_back(
+        "with this storage.kv or storage.compression, whole copies stay in the data "
+        "directory: the drives get only fragments");
+  }
+  for (std::string& warning : out)
+    warning = observe::json_safe(warning);
+  return out;
+}
+
+boost::json::object cluster_coding_json(const placement::Registry& registry, const Survey& survey) {
+  const replica::CodingReport report = survey.coding();
+  uint64_t bytes = 0;
+  for (const placement::ShardLoad& shard : survey.load(registry.shards.size()).shards)
+    bytes += shard.bytes;
+  // The sizes of shards are some seconds old, and leave out older versions and open uploads.
+  bytes = std::max(bytes, report.coded_bytes + report.copied_bytes);
+  boost::json::object out =
+      coding_counts_json(registry, report, bytes,
+                         report.fragment_bytes + (bytes - report.coded_bytes) * registry.copies());
+  out["uncounted_shards"] = count_uncounted_shards(registry, survey);
+  return out;
+}
+
+boost::json::object led_coding_json(const placement::Registry& registry,
+                                    const replica::CodingReport& report) {
+  return coding_counts_json(registry, report, report.coded_bytes + report.copied_bytes,
+                            stored_bytes_of(registry, report));
+}
+
+std::vector<std::string> coding_warnings(const replica::CodingReport& report) {
+  std::vector<std::string> out;
+  if (report.unreadable_bodies > 0) {
+    out.push_back(
+        fmt::format("{} coded bodies have too few fragments, and cannot be read: bring back the "
+                    "nodes and drives that are missing",
+                    report.unreadable_bodies));
+  }
+  if (report.degraded_bodies > report.unreadable_bodies) {
+    out.push_back(
+        fmt::format("{} coded bodies have lost redundancy: lost fragments are being rebuilt; if a "
+                    "node is down, start it or drain it",
+                    report.degraded_bodies - report.unreadable_bodies));
+  }
+  if (!report.problem.empty())
+    out.push_back("bodies wait for their conversion: " + observe::json_safe(report.problem));
+  return out;
+}
+
+uint64_t stored_bytes_of(const placement::Registry& registry, const replica::CodingReport& report) {
+  return report.fragment_bytes + report.copied_bytes * registry.copies();
+}
+
+}  // namespace drumlin::node

@@ -1,0 +1,33 @@
+// Drives and erasure coding, as operators see them: the parts of JSON answers, and their warnings.
+// Nothing here yields.
+#pragma once
+
+#include <boost/json/fwd.hpp>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "drives/drive_set.h"
+#include "node/membership/reports.h"
+#include "placement/registry.h"
+#include "replica/coding/report.h"
+
+namespace drumlin::node {
+
+boost::json::object drive_json(const Node::Parts& parts, const drives::DriveEntry& drive);
+// The data drives of this node whose files do not count as stored.
+uint32_t count_unusable_drives(const Node::Parts& parts);
+// Each names cause and remedy.
+std::vector<std::string> drive_warnings(const Node::Parts& parts);
+
+// The state of erasure coding in the whole cluster.
+boost::json::object cluster_coding_json(const placement::Registry& registry, const Survey& survey);
+// The same for the shards that this node leads. Its costs are those of their large bodies.
+boost::json::object led_coding_json(const placement::Registry& registry,
+                                    const replica::CodingReport& report);
+std::vector<std::string> coding_warnings(const replica::CodingReport& report);
+
+// What the coded bodies and the backlog of a report take on all drives.
+uint64_t stored_bytes_of(const placement::Registry& registry, const replica::CodingReport& report);
+
+}  // namespace drumlin::node
