@@ -71,10 +71,20 @@ std::vector<DrivePtr> DriveSet::ranked(const FileId& id) const {
   return out;
 }
 
+// When the last data drives are removed, the system drive is to hold all files again. It then keeps
+// only enough free that the log is not short of space.
 uint64_t DriveSet::reserve_of(const DriveEntry& drive) const {
-  if (drive.is_system()) return drive.space.total_bytes / 2;
-  if (options_.reserve_bytes != 0) return options_.reserve_bytes;
-  return std::min(kDefaultDriveReserve, drive.space.total_bytes / kDefaultReserveShare);
+  constexpr uint64_t kReservesOfLastDrive = 4;
+  const uint64_t usual =
+      options_.reserve_bytes != 0
+          ? options_.reserve_bytes
+          : std::min(kDefaultDriveReserve, drive.space.total_bytes / kDefaultReserveShare);
+  if (!drive.is_system()) return usual;
+  const bool is_last = std::ranges::all_of(drives_, [](const DrivePtr& each) {
+    return each->id == 0 || each->state() == State::kDraining;
+  });
+  const uint64_t half = drive.space.total_bytes / 2;
+  return is_last ? std::min(half, kReservesOfLastDrive * usual) : half;
 }
 
 bool DriveSet::has_room(const DriveEntry& drive, uint64_t bytes) const {
