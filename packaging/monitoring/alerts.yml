@@ -82,6 +82,69 @@ groups:
             A node that they need is down or full, or limits.snapshot_bytes_per_s is too low for shards of this size.
             "drumlin admin cluster" shows the nodes and warnings. See docs/SCALING.md#watch-the-moves.
 
+      - alert: DrumlinBodiesUnreadable
+        expr: sum by (job) (drumlin_coding_unreadable_bodies) > 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $value }} coded bodies of {{ $labels.job }} have too few fragments"
+          description: >-
+            Their objects cannot be read. Bring back the nodes and drives that are missing, and wipe none of them.
+            See docs/CAPACITY.md#lost-fragments.
+
+      - alert: DrumlinBodiesDegraded
+        expr: sum by (job) (drumlin_coding_degraded_bodies) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} coded bodies of {{ $labels.job }} have lost redundancy"
+          description: >-
+            They are served, but the next failure may cost objects. Lost fragments are being rebuilt. If a node is down,
+            start it or drain it. See docs/CAPACITY.md#lost-fragments.
+
+      - alert: DrumlinCodingBlocked
+        expr: max by (job) (drumlin_coding_blocked) > 0
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "bodies of {{ $labels.job }} cannot be converted"
+          description: >-
+            New bodies keep their whole copies, which take more space. "drumlin admin coding" says why.
+            See docs/CAPACITY.md#conversion.
+
+      - alert: DrumlinCodingFallsBehind
+        # Steady uploads leave a steady backlog, of the bodies that are too young.
+        expr: >-
+          sum by (job) (drumlin_coding_backlog_bytes) > 1e10
+          and sum by (job) (drumlin_coding_backlog_bytes) > 1.02 * sum by (job) (drumlin_coding_backlog_bytes offset 1h)
+        for: 6h
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value | humanize1024 }}B of {{ $labels.job }} wait for their conversion, and they grow"
+          description: >-
+            Uploads are faster than the conversion, and are not slowed down. Raise limits.coding_bytes_per_s, or provide
+            space for whole copies. See docs/CAPACITY.md#conversion.
+
+      - alert: DrumlinDriveNotUsed
+        expr: drumlin_drives{state!~"active|draining"} > 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} drives of {{ $labels.instance }} are {{ $labels.state }}"
+          description: >-
+            The node goes on with its other drives, and refills them from other nodes; a single node cannot.
+            "drumlin admin drive list" names the drives and the remedy. See docs/CAPACITY.md#a-drive-fails.
+
+      - alert: DrumlinDrivesShort
+        expr: drumlin_drives_free_bytes / (drumlin_drives_total_bytes > 0) < 0.1
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value | humanizePercentage }} of the data drives of {{ $labels.instance }} are free"
+          description: >-
+            When they are full, the node takes no more large bodies. Add a drive or a node, or delete objects.
+            See docs/CAPACITY.md#add-and-remove-drives.
+
       - alert: DrumlinShardsDamaged
         expr: drumlin_shards_damaged > 0
         for: 1h

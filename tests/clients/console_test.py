@@ -21,6 +21,8 @@ from with_api import call_api
 from with_oidc import Provider
 from world import BINARY, ROOT, WorldTest, cluster, needs_large_bodies
 
+from growing import admin  # isort: skip
+
 MARKUP = "<img src=x onerror=alert(1)>"
 SCRIPT = "<script>localStorage.setItem('ran', 'yes')</script>"
 
@@ -159,6 +161,18 @@ class ConsoleTest(WorldTest):
 
         self.play("joinAndDrain", join)
 
+    @needs_large_bodies
+    def test_erasure_coding_and_a_missing_drive(self) -> None:
+        node, drive = self.world.nodes[0], os.path.join(self.world.directory, MARKUP)
+        os.mkdir(drive)
+        self.s3.create_bucket(Bucket="coded")
+        self.s3.put_object(Bucket="coded", Key="large", Body=bytes(4 << 20))
+        admin(node, "drive", "add", drive)
+        self.addCleanup(admin, node, "coding", "off", "--now")
+        self.addCleanup(admin, node, "drive", "remove", drive)
+        admin(node, "coding", "4+2", "--now")
+        self.play("capacity", lambda _: os.remove(os.path.join(drive, "drumlin-drive")), drive=MARKUP)
+
     def test_a_transaction_and_its_entry_in_the_log(self) -> None:
         self.put("/v1/kv/steps")
         self.play("internals")
@@ -167,7 +181,7 @@ class ConsoleTest(WorldTest):
         self.play("loadingAndFailure")
 
     def test_whole_navigation_is_accessible_and_fits_a_phone(self) -> None:
-        self.assertEqual(self.play("everySection"), 13)
+        self.assertEqual(self.play("everySection"), 14)
 
     def test_markup_is_text(self) -> None:
         def write(_: str) -> None:

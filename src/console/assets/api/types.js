@@ -65,6 +65,8 @@
  * @property {string} zone
  * @property {string} peer
  * @property {number} replicas
+ * @property {number} slots
+ * @property {number} [unusable_drives]
  * @property {number} leaders
  * @property {number} bytes
  * @property {number} [free_bytes]
@@ -95,7 +97,38 @@
  * @property {number} copies
  * @property {boolean} balance
  * @property {string[]} warnings
+ * @property {Coding} [coding] once the cluster has used it
  */
+
+/**
+ * @typedef {object} Coding
+ * @property {string} scheme
+ * @property {number} object_bytes
+ * @property {number} stored_bytes
+ * @property {number} cost_per_byte
+ * @property {number} coded_bodies
+ * @property {number} coded_bytes
+ * @property {number} backlog_bodies
+ * @property {number} backlog_bytes
+ * @property {number} degraded_bodies
+ * @property {number} unreadable_bodies
+ * @property {number} fragments_to_restore
+ * @property {number} uncounted_shards
+ */
+
+/** @typedef {{ notes: string[], warnings: string[] }} CodingDetails */
+
+/**
+ * @typedef {object} Drive
+ * @property {string} path
+ * @property {string} id
+ * @property {boolean} system
+ * @property {string} state
+ * @property {number} [free_bytes]
+ * @property {number} [total_bytes]
+ */
+
+/** @typedef {{ node: number, drives: Drive[], warnings: string[] }} DriveList */
 
 /**
  * @typedef {object} Status

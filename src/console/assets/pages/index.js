@@ -2,6 +2,7 @@
 
 import { may } from "../api/session.js";
 import { card, empty, link, page } from "../ui/elements.js";
+import { capacityPage } from "./cluster/capacity.js";
 import { nodesPage } from "./cluster/nodes.js";
 import { overviewPage } from "./cluster/overview.js";
 import { shardsPage } from "./cluster/shards.js";
@@ -33,6 +34,7 @@ const GROUPS = {
     ["overview", "Overview", "pulse", overviewPage, "ViewStatus"],
     ["nodes", "Nodes", "node", nodesPage, "ViewStatus"],
     ["shards", "Shards", "grid", shardsPage, "ViewStatus"],
+    ["capacity", "Capacity", "drive", capacityPage, "ViewStatus"],
   ],
   "Data": [
     ["buckets", "Buckets", "bucket", bucketsSection],

@@ -7,6 +7,7 @@ const PATHS = {
   pulse: "M3 12h4l3-7 4 14 3-7h4",
   node: "M4 4h16v7H4zM4 13h16v7H4zM8 7.5h.01M8 16.5h.01",
   grid: "M4 4h6v6H4zM14 4h6v6h-6zM4 14h6v6H4zM14 14h6v6h-6z",
+  drive: "M3 13l3-8h12l3 8v6H3zM3 13h18M17 16h.01",
   bucket: "M4 7a8 3 0 1 0 16 0a8 3 0 1 0-16 0l2 11c1 3.5 11 3.5 12 0l2-11",
   braces: "M9 4C4 4 9 12 4 12c5 0 0 8 5 8M15 4c5 0 0 8 5 8-5 0 0 8-5 8",
   gauge: "M5 19a9 9 0 1 1 14 0M12 14l4-5",

@@ -39,6 +39,20 @@ export async function joinAndDrain({ tab, ask }) {
 }
 
 /** @param {Stage} stage */
+export async function capacity({ tab, ask, given: { drive } }) {
+  await tab.go("capacity");
+  await tab.see(/Scheme\s*4\+2/);
+  await tab.see("While a node is down, they have no redundancy");
+  await tab.see("Active", tab.row(drive));
+  await ask("unmount");
+  await tab.see("Missing", tab.row(drive));
+  await tab.checkAccessibility();
+  await tab.go("overview");
+  await tab.see("with erasure coding");
+  await tab.see(/Drives of node 1 are not in use|Less than a tenth of the disk is free/);
+}
+
+/** @param {Stage} stage */
 export async function internals({ tab }) {
   await tab.go("transactions");
   const keys = Array.from({ length: 8 }, (_, index) => `key-${index}`).join("\n");

@@ -2,7 +2,7 @@
 
 import { bytes, capitalize, count, duration, list, plural } from "../../lib/format.js";
 
-/** @import { Cluster, ClusterNode, Shard, Status } from "../../api/types.js" */
+/** @import { Cluster, ClusterNode, Drive, Shard, Status } from "../../api/types.js" */
 /** @import { Tone } from "../../ui/elements.js" */
 
 /** @typedef {{ tone: Tone, sentence: string, remedy: string }} Health */
@@ -16,7 +16,11 @@ const nodes = (ids) => `${ids.length === 1 ? "node" : "nodes"} ${list(ids)}`;
 /** @param {number[]} ids */
 const areDown = (ids) => `${nodes(ids)} ${ids.length === 1 ? "is" : "are"} down`;
 
-/** @param {ClusterNode} node the used share of its disk, or 0 if that is unknown */
+/** @param {number} bodies */
+const lostRedundancy = (bodies) =>
+  `${plural(bodies, "coded body has", "coded bodies have")} lost redundancy.`;
+
+/** @param {ClusterNode | Drive} disk its used share, or 0 if that is unknown */
 export const diskShare = ({ free_bytes: free = 0, total_bytes: total }) =>
   (total ? 1 - free / total : 0);
 
@@ -26,6 +30,9 @@ export const diskShare = ({ free_bytes: free = 0, total_bytes: total }) =>
  */
 export const liveVoters = (cluster, { voters }) =>
   voters.filter((id) => cluster.nodes.some((node) => node.id === id && node.up)).length;
+
+/** @param {ClusterNode} node */
+export const isEmpty = ({ replicas, slots }) => replicas === 0 && !slots;
 
 /** @param {Shard[]} shards only their leaders report their sizes */
 export const sizesKnown = (shards) => shards.every(({ leader }) => leader);
@@ -54,10 +61,20 @@ function availability(cluster) {
       remedy: `Start ${them}: a shard needs a majority of its copies for reads and writes.`,
     };
   }
+  const { unreadable_bodies: unreadable = 0, degraded_bodies: degraded = 0 } = cluster.coding ?? {};
+  if (unreadable > 0) {
+    return {
+      tone: "bad",
+      sentence: `${plural(unreadable, "coded body has", "coded bodies have")} too few fragments, `
+        + "and cannot be read.",
+      remedy: "Bring back the nodes and drives that are missing.",
+    };
+  }
   if (down.length > 0) {
     return {
       tone: "warn",
-      sentence: `${capitalize(areDown(down))}, but every shard still has a majority.`,
+      sentence: `${capitalize(areDown(down))}, but every shard still has a majority.`
+        + (degraded > 0 ? ` ${lostRedundancy(degraded)}` : ""),
       remedy: `Start ${them}, or check the network. If a machine is lost, add a new node and drain `
         + "the old one.",
     };
@@ -107,6 +124,26 @@ function machines({ node, disk, damaged_store: damage, clock }, cluster) {
 
 /**
  * @param {Cluster} cluster
+ * @returns {Health | undefined}
+ */
+function redundancy({ nodes: all, coding }) {
+  const short = all.filter((node) => node.unusable_drives).map(({ id }) => id);
+  if (short.length > 0) {
+    return {
+      tone: "warn",
+      sentence: `Drives of ${nodes(short)} are not in use.`,
+      remedy: "There, the page Capacity or drumlin admin drive list says why, and what to do.",
+    };
+  }
+  return !coding?.degraded_bodies ? undefined : {
+    tone: "warn",
+    sentence: lostRedundancy(coding.degraded_bodies),
+    remedy: "Keep all nodes running while the fragments are rebuilt.",
+  };
+}
+
+/**
+ * @param {Cluster} cluster
  * @returns {Health}
  */
 function placement(cluster) {
@@ -118,7 +155,7 @@ function placement(cluster) {
       remedy: "Nothing to do. Clients are served meanwhile.",
     };
   }
-  const drained = all.filter(({ state, replicas }) => state === "draining" && replicas === 0);
+  const drained = all.filter((node) => node.state === "draining" && isEmpty(node));
   if (drained.length > 0) {
     return {
       tone: "info",
@@ -142,6 +179,7 @@ function placement(cluster) {
     remedy: spare > 0
       ? `Nothing to do. With ${copies} copies, it keeps serving if any `
         + `${spare === 1 ? "one node fails" : `${spare} nodes fail`}.`
+        + (cluster.coding?.coded_bodies ? " See Capacity for what coded bodies survive." : "")
       : "It cannot lose a node. That takes three nodes and three copies.",
   };
 }
@@ -152,7 +190,8 @@ function placement(cluster) {
  * @returns {Health}
  */
 export function assessHealth(status, cluster) {
-  const found = cluster && (availability(cluster) ?? machines(status, cluster));
+  const found = cluster
+    && (availability(cluster) ?? machines(status, cluster) ?? redundancy(cluster));
   if (found) return found;
   if (cluster && status.ready) return placement(cluster);
   const silent = status.members.filter(({ connected }) => !connected).map(({ id }) => id);

@@ -14,7 +14,7 @@ import { select } from "../../ui/form.js";
 import { load } from "../../ui/load.js";
 import { table } from "../../ui/table.js";
 import { act } from "../../ui/toast.js";
-import { diskShare, movesLeft, sizesKnown } from "./health.js";
+import { diskShare, isEmpty, movesLeft, sizesKnown } from "./health.js";
 import { CLUSTER_POLL_MS, fetchCluster } from "./overview.js";
 import { nodeLabel } from "./shard-map.js";
 
@@ -41,7 +41,8 @@ function addNode() {
 }
 
 /** @param {ClusterNode} node */
-function nodeActions({ id, state, replicas }) {
+function nodeActions(node) {
+  const { id, state, replicas } = node;
   const url = path`/v1/cluster/nodes/${id}`;
   const small = /** @type {const} */ ({ kind: "small", about: `node ${id}` });
   const drain = () => confirmDialog({
@@ -63,14 +64,14 @@ function nodeActions({ id, state, replicas }) {
   const resume = () => act(() => request("POST", `${url}/resume`), "The drain is undone.");
   return may("ManageCluster") && row(
     state === "draining" ? button("Resume", resume, small) : button("Drain", drain, small),
-    state !== "active" && replicas === 0 && button("Remove", remove, small));
+    state !== "active" && isEmpty(node) && button("Remove", remove, small));
 }
 
 /** @param {ClusterNode} node */
-const stateOf = ({ up, state, replicas }) => row(
-  up ? badge("Up", "good") : badge("Down", "bad"),
-  state !== "active"
-    && badge(state === "draining" && replicas === 0 ? "Drained" : capitalize(state), "warn"));
+const stateOf = (node) => row(
+  node.up ? badge("Up", "good") : badge("Down", "bad"),
+  node.state !== "active" && badge(
+    node.state === "draining" && isEmpty(node) ? "Drained" : capitalize(node.state), "warn"));
 
 /** @param {ClusterNode} node */
 const diskOf = (node) => (node.total_bytes === undefined ? muted("–") : h("div.amount",
@@ -88,6 +89,7 @@ const nodesView = (cluster) => stack(
     ["Zone", ({ zone }) => zone || muted("–"), "minor"],
     ["Peer address", ({ peer }) => h("span.mono", peer), "minor"],
     ["Replicas", ({ replicas }) => count(replicas), "number minor"],
+    ["Slots", ({ slots }) => (cluster.coding ? count(slots) : muted("–")), "number minor"],
     ["Leads", ({ leaders }) => count(leaders), "number minor"],
     ["Stored", (node) => (sizesKnown(cluster.shards) ? bytes(node.bytes) : muted("–")),
       "number minor"],

@@ -51,7 +51,7 @@ const banner = ({ tone, sentence, remedy }) =>
     icon(tone), h("div", h("strong", sentence), h("p", remedy)));
 
 /** @param {Cluster} cluster */
-function totals({ nodes, shards, copies }) {
+function totals({ nodes, shards, copies, coding }) {
   /** @type {(label: string, value: string, note: string) => ReturnType<typeof h>} */
   const total = (label, value, note) => h("div", h("dt", label), h("dd", h("strong", value), note));
   /** @param {(number | undefined)[]} values */
@@ -64,7 +64,9 @@ function totals({ nodes, shards, copies }) {
       `of ${count(shards.length)}`),
     sizesKnown(shards)
       ? total("Stored", bytes(sum(shards.map((shard) => shard.bytes))),
-        `× ${plural(copies, "copy", "copies")}`)
+        coding?.coded_bodies
+          ? `× ${coding.cost_per_byte.toFixed(2)} with erasure coding`
+          : `× ${plural(copies, "copy", "copies")}`)
       : total("Stored", "–", "unknown without leaders"),
     total("Free on disks", bytes(sum(nodes.map((node) => node.free_bytes))),
       `of ${bytes(sum(nodes.map((node) => node.total_bytes)))}`));

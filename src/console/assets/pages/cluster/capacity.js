@@ -1,0 +1,69 @@
+// What a byte costs, the state of erasure coding, and the drives of the node that answers.
+
+import { get, unless } from "../../api/http.js";
+import { h } from "../../lib/dom.js";
+import { bytes, capitalize, count, plural } from "../../lib/format.js";
+import { badge, body, card, facts, meter, muted, notice, page, stack } from "../../ui/elements.js";
+import { load } from "../../ui/load.js";
+import { table } from "../../ui/table.js";
+import { diskShare } from "./health.js";
+
+/** @import { Coding, CodingDetails, Drive, DriveList } from "../../api/types.js" */
+
+const CAPACITY_POLL_MS = 5000;
+
+/**
+ * @param {number} number
+ * @param {number} size
+ */
+const bodies = (number, size) => `${plural(number, "body", "bodies")}, ${bytes(size)}`;
+
+/** @param {Coding} coding */
+const cost = ({ cost_per_byte: each, object_bytes: objects, stored_bytes: stored }) =>
+  (objects === 0 ? "–" : `${each.toFixed(2)}: ${bytes(objects)} take ${bytes(stored)}`);
+
+/** @param {Coding & CodingDetails} coding */
+const codingCard = (coding) => card(
+  { title: "Erasure coding", about: "Set it with the command drumlin admin coding." },
+  body(stack(
+    facts([
+      ["Scheme", capitalize(coding.scheme)],
+      ["Cost per byte", cost(coding)],
+      ["Coded", bodies(coding.coded_bodies, coding.coded_bytes)],
+      ["To convert", bodies(coding.backlog_bodies, coding.backlog_bytes)],
+      ["Bodies that lack fragments", count(coding.degraded_bodies)],
+      ["Fragments to rebuild or move", count(coding.fragments_to_restore)],
+    ]),
+    h("p", coding.notes.join(" ")),
+    coding.uncounted_shards > 0 && h("p.muted",
+      `The numbers of ${plural(coding.uncounted_shards, "shard")} are missing or outdated.`))));
+
+/** @param {Drive} drive */
+const stateOf = ({ state }) => badge(
+  capitalize(state), state === "active" ? "good" : state === "draining" ? "warn" : "bad");
+
+/** @param {Drive} drive */
+const spaceOf = (drive) => (drive.total_bytes === undefined ? muted("–") : h("div.amount",
+  h("span", `${bytes(drive.free_bytes ?? 0)} free`, muted(` of ${bytes(drive.total_bytes)}`)),
+  meter(diskShare(drive), `Used share of ${drive.path}`)));
+
+/** @param {DriveList} list */
+const drivesCard = ({ node, drives }) => card(
+  { title: `Drives of node ${node}`, about: "The console of each node shows its own drives." },
+  table("Drives", drives, ({ id, path }) => id + path, [
+    ["Path", ({ path }) => h("span.mono.name", path), "main"],
+    ["Id", ({ id, system }) => (system ? "System drive" : h("span.mono", id || "–")), "minor"],
+    ["State", stateOf],
+    ["Space", spaceOf, "number"],
+  ]));
+
+/** @returns {Promise<[Coding & CodingDetails, DriveList | undefined]>} */
+const fetchCapacity = () => Promise.all([get("/v1/coding"), unless(get("/v1/drives"), 409)]);
+
+export const capacityPage = () => page({ title: "Capacity" },
+  load(fetchCapacity, ([coding, drives]) => stack(
+    coding.warnings.map((warning) =>
+      notice(coding.unreadable_bodies > 0 ? "bad" : "warn", `${capitalize(warning)}.`)),
+    drives?.warnings.map((warning) => notice("warn", `${capitalize(warning)}.`)),
+    codingCard(coding),
+    drives && drivesCard(drives)), { every: CAPACITY_POLL_MS }));
