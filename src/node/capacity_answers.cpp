@@ -59,7 +59,7 @@ void note_tolerance(const placement::Registry& cluster, placement::Tolerance tol
 }
 
 // A coded body is found through its shard, so it is only as safe as that.
-void note_metadata(size_t copies, boost::json::array& notes) {
+void note_metadata(size_t copies, size_t survived_nodes, boost::json::array& notes) {
   if (copies == 1) {
     notes.emplace_back(
         "Metadata and small bodies have one copy: the loss of a node loses its shards with all "
@@ -71,7 +71,9 @@ void note_metadata(size_t copies, boost::json::array& notes) {
       "Metadata and small bodies keep {} copies: with {} down, some shards stop, and none of their "
       "objects can be read.{}",
       copies, nodes_text(majority_lost),
-      copies < 5 ? " With `drumlin admin replicas 5`, all serve without any two nodes." : ""));
+      copies < 5 && survived_nodes >= 2
+          ? " With `drumlin admin replicas 5`, all serve without any two nodes."
+          : ""));
 }
 
 // Adds what the scheme costs and survives on this cluster.
@@ -88,8 +90,9 @@ void describe_scheme(const placement::Registry& cluster, boost::json::object& ou
   out["scheme_cost"] = cost;
   notes.emplace_back(fmt::format("A byte of a large body costs {} once it is coded, and {} before.",
                                  cost, cluster.copies()));
+  placement::Tolerance tolerance;
   if (cluster.active().size() >= placement::nodes_needed(scheme)) {
-    const placement::Tolerance tolerance = placement::tolerance_of(cluster, scheme);
+    tolerance = placement::tolerance_of(cluster, scheme);
     out["survives_nodes"] = tolerance.nodes;
     out["survives_zones"] = tolerance.zones;
     note_tolerance(cluster, tolerance, notes);
@@ -97,7 +100,7 @@ void describe_scheme(const placement::Registry& cluster, boost::json::object& ou
     notes.emplace_back(fmt::format("Nothing is coded until {} nodes are active.",
                                    placement::nodes_needed(scheme)));
   }
-  note_metadata(cluster.copies(), notes);
+  note_metadata(cluster.copies(), tolerance.nodes, notes);
   out["notes"] = std::move(notes);
 }
 

@@ -99,7 +99,7 @@ std::string drives_in_status(const boost::json::array& drives) {
   uint64_t total = 0;
   for (const ClusterJson& drive : drives) {
     ++states[text_in(drive, "state")];
-    if (text_in(drive, "state") != "active") continue;
+    if (!drive.as_object().contains("free_bytes")) continue;
     free += count_in(drive, "free_bytes");
     total += count_in(drive, "total_bytes");
   }
@@ -117,7 +117,10 @@ int run_admin_coding(const Settings& settings, const std::string& scheme, bool n
   if (!scheme.empty()) query += (now ? "&scheme=" : "?scheme=") + percent_encode(scheme);
   const auto report = [&](Runtime& runtime, const ClusterJson& coding) -> Status {
     print_scheme(coding);
-    if (query.empty()) {
+    const bool unused =
+        text_in(coding, "scheme") == "off" &&
+        count_in(coding, "coded_bodies") + count_in(coding, "uncounted_shards") == 0;
+    if (query.empty() || (unused && !now)) {
       print_coding_state(coding);
     } else if (!now || output.no_wait) {
       fmt::print("Bodies are converted in the background; `drumlin admin coding` shows how far.\n");

@@ -1,7 +1,9 @@
 // `drumlin admin drive`.
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <boost/json.hpp>
+#include <utility>
 
 #include "base/text/uri.h"
 #include "server/admin/capacity.h"
