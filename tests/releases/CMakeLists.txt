@@ -13,6 +13,13 @@ foreach(release IN LISTS releases)
     ENVIRONMENT "DRUMLIN_BINARY=$<TARGET_FILE:drumlin>;PYTHONDONTWRITEBYTECODE=1")
 endforeach()
 
+add_test(NAME release_coding
+  COMMAND ${PROJECT_SOURCE_DIR}/build/venv/bin/python tests/releases/convert_test.py
+  WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
+set_tests_properties(release_coding PROPERTIES
+  LABELS "clients;releases;venv" TIMEOUT 600
+  ENVIRONMENT "DRUMLIN_BINARY=$<TARGET_FILE:drumlin>;PYTHONDONTWRITEBYTECODE=1")
+
 # These first build the release from which they upgrade: parts of their own in tools/suites.py.
 function(upgrade_test name release)
   add_test(NAME ${name}
