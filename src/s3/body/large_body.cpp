@@ -250,8 +250,8 @@ std::unique_ptr<BodyStream> by_chunks(Runtime& runtime, bool frugal,
   return std::make_unique<ReadAhead>(runtime, std::move(chunks));
 }
 
-// Reads slices until the first is not cached. The rest is probably not cached either, and comes by
-// chunks.
+// Reads slices from the caches. One miss may only mean that the body's file is not open, which an
+// ordinary read changes. After two in a row the rest is probably not cached, and comes by chunks.
 class CachedFirst final : public BodyStream {
  public:
   CachedFirst(const Context& context, std::unique_ptr<ChunkStream> chunks)
@@ -261,7 +261,9 @@ class CachedFirst final : public BodyStream {
     if (rest_ == nullptr) {
       auto bytes = chunks_->next_cached(
           runtime_.buggify("s3.short_slice", kSliceBytes, uint64_t{100}, uint64_t{100'000}));
+      const bool missed_before = std::exchange(missed_, !bytes.ok());
       if (bytes.ok()) return bytes;
+      if (!missed_before) return chunks_->next();
       rest_ = by_chunks(runtime_, frugal_, std::move(chunks_));
     }
     return rest_->next();
@@ -275,6 +277,7 @@ class CachedFirst final : public BodyStream {
   const bool frugal_;
   std::unique_ptr<ChunkStream> chunks_;
   std::unique_ptr<BodyStream> rest_;
+  bool missed_ = false;  // the last slice
 };
 
 }  // namespace

@@ -92,18 +92,21 @@ TEST_F(LargeTest, DamageLaterBreaksTheAnswerOff) {
   });
 }
 
-TEST_F(LargeTest, IsReadFromTheCachesUntilTheFirstMiss) {
+TEST_F(LargeTest, IsReadFromTheCachesUntilTwoMissesInARow) {
   const std::string body = body_of(1050);
   EXPECT_EQ(brief(call("PUT", "/bucket/k", body)), "200");
-  for (const uint32_t miss : {0u, 1u, 10u, 11u}) {
-    uint32_t tried = 0;
-    store.is_cached = [&](const store::ReadCached& read) {
-      ++tried;
-      return read.body.n != miss;
-    };
-    store.bad_chunk = miss - 1;  // fails if it is asked for a second time
-    EXPECT_EQ(call("GET", "/bucket/k", {}, {{"Range", "bytes=7-1040"}}).body, body.substr(7, 1034));
-    EXPECT_EQ(tried, std::min(miss + 1, 11u));
+  for (const uint32_t misses : {1u, 2u}) {
+    for (const uint32_t miss : {0u, 1u, 10u, 11u}) {
+      uint32_t tried = 0;
+      store.is_cached = [&](const store::ReadCached& read) {
+        ++tried;
+        return read.body.n < miss || read.body.n >= miss + misses;
+      };
+      store.bad_chunk = miss - 1;  // fails if it is asked for a second time
+      EXPECT_EQ(call("GET", "/bucket/k", {}, {{"Range", "bytes=7-1040"}}).body,
+                body.substr(7, 1034));
+      EXPECT_EQ(tried, misses == 1 ? 11u : std::min(miss + 2, 11u));
+    }
   }
 }
 
