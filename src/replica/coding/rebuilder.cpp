@@ -140,18 +140,11 @@ Status Rebuilder::rebuild(uint64_t number, uint64_t& bytes) {
   return {};
 }
 
-// A successor may lack only what the holder is known to lack too: those bodies are lost either way.
 Status Rebuilder::switch_slots() {
   for (const Target& target : targets()) {
-    const shard::StripeSet* const set = context_.stripes.find(target.set);
-    if (set == nullptr || is_holder(target) || !compared_.contains(target)) continue;
-    const shard::Assignment& holder = set->slots[target.slot].holder;
-    const auto of_holder = compared_.find({target.set, target.slot, holder.number, holder.node});
-    const std::set<uint64_t>& missing = compared_.at(target).missing;
-    const bool equally_lost = queue_.empty() && of_holder != compared_.end() &&
-                              context_.parts.nodes.connected(NodeId(holder.node)) &&
-                              std::ranges::includes(of_holder->second.missing, missing);
-    if (!missing.empty() && !equally_lost) continue;
+    const auto known = compared_.find(target);
+    if (context_.stripes.find(target.set) == nullptr || is_holder(target)) continue;
+    if (known == compared_.end() || !known->second.missing.empty()) continue;
     // The successor may have lost a drive while it was filled.
     const auto epochs = ask_epochs(context_.parts.nodes, NodeId(target.node), context_.deadline());
     if (!epochs.ok() || epochs->of(context_.shard()) != compared_.at(target).epoch) continue;
