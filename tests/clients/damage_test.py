@@ -152,7 +152,7 @@ class Bodies(Damage):
 
     def flip_in(self, node, piece):
         hit = 0
-        for path in glob.glob(os.path.join(node.data, "segments", "*.seg")):
+        for path in glob.glob(f"{node.data}/segments/*.seg") + glob.glob(f"{node.data}/large/*/*"):
             with open(path, "rb") as file:
                 at = file.read().find(piece)
             if at >= 0:

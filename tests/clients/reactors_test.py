@@ -29,10 +29,11 @@ def metric(world: World, start: str) -> list[float]:
     return [float(line.rpartition(" ")[2]) for line in lines if line.startswith(start)]
 
 
-def flip_in_segments(world: World, piece: bytes) -> int:
-    """Damages the piece wherever a segment has it, and returns in how many."""
+def flip_in_bodies(world: World, piece: bytes) -> int:
+    """Damages the piece wherever a segment or a body file has it, and returns in how many."""
     hits = 0
-    for path in pathlib.Path(world.nodes[0].data, "segments").iterdir():
+    data = pathlib.Path(world.nodes[0].data)
+    for path in (*data.glob("segments/*"), *data.glob("large/*/*")):
         if (at := path.read_bytes().find(piece)) >= 0:
             with path.open("r+b") as file:
                 file.seek(at)
@@ -141,7 +142,7 @@ class Reactors(WorldTest):
             cached = metric(self.world, "drumlin_body_cached_bytes_total")[0] - before
             self.assertGreaterEqual(cached, (SPREAD - 1) * (size - 5))
 
-            self.assertEqual(flip_in_segments(self.world, body[100_000:100_100]), 1)
+            self.assertEqual(flip_in_bodies(self.world, body[100_000:100_100]), 1)
             for each in connections:
                 self.assertEqual(get(each, str(size), 5)[0], 500)
                 self.assertTrue(get(each, str(size), 200_000) == (206, body[200_000:]))

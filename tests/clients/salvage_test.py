@@ -124,7 +124,8 @@ class Drill(unittest.TestCase):
 
     def assert_all_bodies_on_all_disks(self) -> None:
         for node in self.world.nodes:
-            files = [*glob.glob(f"{node.data}/segments/*"), *glob.glob(f"{node.data}/bodies/*/*")]
+            kinds = ("segments/*", "bodies/*/*", "large/*/*")
+            files = [path for kind in kinds for path in glob.glob(f"{node.data}/{kind}")]
             stored = b"".join(read(path) for path in files)
             for key, size in self.objects.items():
                 self.assertTrue(body_of(key, size)[-1000:] in stored, f"node {node.id} has deleted {key}")
@@ -184,10 +185,12 @@ class Cluster(Drill):
         node = self.world.nodes[2]
         os.remove(os.path.join(node.data, "kv", "CURRENT"))
         before = sum(map(os.path.getsize, glob.glob(f"{node.data}/segments/*")))
+        files = {path: os.stat(path).st_ino for path in glob.glob(f"{node.data}/large/*/*")}
+        self.assertEqual(len(files), len(LARGE))
         self.assert_recovers()
         self.assertIn("this node is complete again", node.log_tail(10_000))
         metrics = call_api(self.world, "GET", "/metrics", node=2)[1].decode()
-        self.assertRegex(metrics, r"(?m)^drumlin_chunks_adopted_total 6$")
+        self.assertEqual({path: os.stat(path).st_ino for path in glob.glob(f"{node.data}/large/*/*")}, files)
         self.assertRegex(metrics, r"(?m)^drumlin_chunks_fetched_total 0$")
         self.assertEqual(sum(map(os.path.getsize, glob.glob(f"{node.data}/segments/*"))), before)
 
@@ -250,8 +253,9 @@ class SingleNode(Drill):
         self.fill(1, {"cluster.shards": "2"}, LARGE)
         self.stop()
         node = self.world.nodes[0]
-        (segment,) = glob.glob(f"{node.data}/segments/*.seg")
-        flip(segment, read(segment).index(body_of("large-1", 1000)))
+        files = glob.glob(f"{node.data}/large/*/*")
+        (file,) = (path for path in files if read(path).startswith(body_of("large-1", 1000)))
+        flip(file, 0)
         os.remove(os.path.join(node.data, "kv", "CURRENT"))
         node.start()
         self.assertTrue(node.wait_dead(PATIENCE_S))
