@@ -1,8 +1,8 @@
 // A body file: a whole copy of a large body, or one fragment of it. Pure.
 //
-// The file begins with the bytes as they are, so chunks have fixed offsets and may be written in any
-// order. A trailer says whose bytes they are, and has their checksums. docs/formats/body-file.md has
-// the names and the layout.
+// The file begins with the bytes as they are, so chunks have fixed offsets and may be written in
+// any order. A trailer says whose bytes they are, and has their checksums.
+// docs/formats/body-file.md has the names and the layout.
 #pragma once
 
 #include <compare>

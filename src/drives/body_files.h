@@ -1,9 +1,9 @@
 // BodyFiles: the body files (body_file.h) on the drives of a node.
 //
-//   write() ... write() --> partial file --> finish(): trailer, sync, rename, sync --> complete file
+//   write() ... --> partial file --> finish(): trailer, sync, rename, sync --> complete file
 //
-// Only a complete file counts as stored, and it is never changed. finish() takes the chunks that were
-// not written from the former file of that name. So one mechanism stores a new body, repairs a
+// Only a complete file counts as stored, and it is never changed. finish() takes the chunks that
+// were not written from the former file of that name. So one mechanism stores a new body, repairs a
 // damaged one, and moves one to another drive. A partial file does not survive a restart.
 //
 // All calls but read_cached() run on the first reactor. They yield, unless they say otherwise.
@@ -68,8 +68,8 @@ class BodyFiles {
   };
   Result<std::vector<Listed>> list(uint32_t shard);
   Result<std::vector<Listed>> list(uint32_t shard, const DrivePtr& drive);
-  // Reads the whole file. `throttle` is called with the size of each chunk, and may yield; its error
-  // ends the call. kCorrupt, kNotFound.
+  // Reads the whole file. `throttle` is called with the size of each chunk, and may yield; its
+  // error ends the call. kCorrupt, kNotFound.
   using Throttle = std::function<Status(uint64_t bytes)>;
   Status verify(const Listed& file, const Throttle& throttle);
   // Removes the file from its drive, after another drive has it verified and durable.

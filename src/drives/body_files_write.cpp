@@ -186,7 +186,8 @@ Status BodyFiles::seal(Entry& entry, const FileId& id, const Content& content) {
   return {};
 }
 
-// Fills the gaps of the partial file, and replaces `former` by it. REQUIRES: entry.changing is held.
+// Fills the gaps of the partial file, and replaces `former` by it. REQUIRES: entry.changing is
+// held.
 Status BodyFiles::rewrite(Entry& entry, const FileId& id, const Content& content,
                           const OpenBodyFile& former, const Source& source) {
   if (entry.partial && entry.partial->chunk_bytes != content.chunk_bytes) discard(entry, id);

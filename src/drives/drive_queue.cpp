@@ -63,8 +63,8 @@ Status DriveQueue::submit(Job job) {
   return call->done ? Status() : no_response();
 }
 
-// The queue responds again only after all jobs have ended. Until then a job whose caller was released
-// could still change a file that a later caller relies on.
+// The queue responds again only after all jobs have ended. Until then a job whose caller was
+// released could still change a file that a later caller relies on.
 void DriveQueue::tick(uint64_t patience) {
   ++ticks_;
   if (unresponsive_) {

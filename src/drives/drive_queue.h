@@ -1,5 +1,5 @@
-// DriveQueue: runs jobs on one drive, a few at a time, and releases their callers if the drive stops
-// responding. A job may therefore outlive its call, and must own all that it uses.
+// DriveQueue: runs jobs on one drive, a few at a time, and releases their callers if the drive
+// stops responding. A job may therefore outlive its call, and must own all that it uses.
 //
 // All calls run on the first reactor.
 #pragma once

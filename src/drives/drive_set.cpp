@@ -192,10 +192,10 @@ void DriveSet::run(Cancellation& stop) {
     if (drives_.size() == 1 && queue_at_.empty()) continue;
     tick();
     for (const DrivePtr& drive : drives_) {
-      if (!drive->usable() || !watched_.insert(drive.get()).second) continue;
+      if (!drive->usable() || std::exchange(drive->watched, true)) continue;
       runtime_.spawn("watch drive", [this, drive] {
         watch(drive);
-        watched_.erase(drive.get());
+        drive->watched = false;
       });
     }
     if (ticks % kTicksBetweenMounts == 0) look_for_missing();

@@ -1,9 +1,10 @@
-// DriveSet: the drives on which a node keeps body files, their health, and which one gets a new file.
+// DriveSet: the drives on which a node keeps body files, their health, and which one gets a new
+// file.
 //
 // The data directory is the system drive. It gets all files while the node has no data drives. With
 // data drives it gets files only if none of them can, and only until it is half full; they move on
-// later. A data drive that fails, stalls or is missing is left out, and the node goes on. Nothing on
-// such a drive counts as stored.
+// later. A data drive that fails, stalls or is missing is left out, and the node goes on. Nothing
+// on such a drive counts as stored.
 //
 // There is no index of files. Each file ranks the drives by a hash that is weighted by their sizes.
 // It is written to one of the first, and looked for in that order.
@@ -44,6 +45,7 @@ struct DriveEntry {
   uint64_t file_system = 0;
   DiskSpace space;              // at the last look, less the bytes written since
   bool displaced = false;       // of the system drive: it has taken a file instead of a data drive
+  bool watched = false;         // a look at it is in progress
   std::set<uint32_t> prepared;  // shards whose directories were synced since it was mounted
 
   bool is_system() const { return path.empty(); }
@@ -137,7 +139,6 @@ class DriveSet {
   observe::Observer observer_;
   const Options options_;
   std::vector<DrivePtr> drives_;
-  std::set<const DriveEntry*> watched_;  // their looks are in progress
   // By path. While the queue of a directory exists, the directory is locked, or a job hangs in it.
   std::map<std::string, std::weak_ptr<DriveQueue>> queue_at_;
   std::function<void()> on_change_;

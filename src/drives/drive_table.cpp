@@ -213,6 +213,7 @@ Status DriveSet::attach(const std::string& path, Accept accept) {
             mounted.file_system,
             mounted.space,
             false,
+            false,
             {}};
   std::erase_if(drives_, [&](const DrivePtr& each) { return each->id == 0 && each->path == path; });
   observer_.log.info("drives", "using a drive", {{"path", path}});

@@ -1,5 +1,5 @@
-// ScrubPosition: how far a scrub has come, kept in a small file, so that it goes on after a restart.
-// Losing the file only costs time, so it is not synced. Calls block.
+// ScrubPosition: how far a scrub has come, kept in a small file, so that it goes on after a
+// restart. Losing the file only costs time, so it is not synced. Calls block.
 #pragma once
 
 #include <string>

@@ -1,5 +1,5 @@
-// Plans which nodes hold the slots of a shard's stripe set. Pure: a function of the registry, so each
-// leader plans for its own shard.
+// Plans which nodes hold the slots of a shard's stripe set. Pure: a function of the registry, so
+// each leader plans for its own shard.
 //
 // Slots are spread evenly over the active nodes, and first over the zones if there are enough to
 // survive the loss of one. No node gets more slots than the scheme has parity. Among equal nodes a
@@ -18,8 +18,8 @@ namespace drumlin::placement {
 // The fewest nodes, or zones, of which one may be lost. REQUIRES: the scheme has parity.
 size_t nodes_needed(coding::Scheme scheme);
 
-// The node for each slot. `current`: the present ones, which keep their slots if they stay; empty for
-// a new set. A scheme with one data cell follows the shard's replicas. Empty: there are too few
+// The node for each slot. `current`: the present ones, which keep their slots if they stay; empty
+// for a new set. A scheme with one data cell follows the shard's replicas. Empty: there are too few
 // active nodes, or not as many replicas as such a scheme has slots.
 std::vector<NodeId> plan_slots(const Registry& registry, uint32_t shard, coding::Scheme scheme,
                                const std::vector<NodeId>& current);

@@ -110,8 +110,8 @@ class Reconciler {
     return {};
   }
 
-  // The sets get the counts of the bodies that are left. A body without a set cannot be read, and is
-  // reported with those whose bytes are missing.
+  // The sets get the counts of the bodies that are left. A body without a set cannot be read, and
+  // is reported with those whose bytes are missing.
   Status reconcile_stripes() {
     DRUMLIN_TRY(rows_.each<shard::RetiredBody>(
         keys_.all_retired(),

@@ -1,5 +1,5 @@
-// AppliedHistory: which entry of a shard was applied a given time ago, as far as this node has seen.
-// Rows carry no dates that a leader could trust, so this is how it tells their age.
+// AppliedHistory: which entry of a shard was applied a given time ago, as far as this node has
+// seen. Rows carry no dates that a leader could trust, so this is how it tells their age.
 #pragma once
 
 #include <deque>

@@ -1,5 +1,5 @@
-// Converter: turns the large bodies of one shard into fragments of the wanted scheme, in batches. The
-// source is this node's whole copy, or the fragments of another scheme.
+// Converter: turns the large bodies of one shard into fragments of the wanted scheme, in batches.
+// The source is this node's whole copy, or the fragments of another scheme.
 //
 // A body is switched only after all its fragments are durable. Nothing of the converter is durable:
 // a new leader finds the same work in the rows.

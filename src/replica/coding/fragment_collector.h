@@ -3,8 +3,8 @@
 // It deletes a fragment only if a majority of its shard's voters say so, since one replica with a
 // wrong state could otherwise destroy all fragments of a body. Silence never causes a deletion.
 //
-// It asks about the fragments that leaders name, about new ones, and about all at the start, after a
-// change of the drives, and at long intervals. All calls run on the first reactor.
+// It asks about the fragments that leaders name, about new ones, and about all at the start, after
+// a change of the drives, and at long intervals. All calls run on the first reactor.
 #pragma once
 
 #include <map>

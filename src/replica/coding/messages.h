@@ -62,8 +62,8 @@ struct ListedFragments {
   std::vector<std::pair<uint64_t, uint64_t>> fragments;  // body and attempt, in order
   uint64_t next_body = 0;  // where the next page begins; 0: there is none
 };
-// A hint that these fragments, or with none any of the shard, are garbage after entry `applied`. The
-// holder asks the voters before it deletes them.
+// A hint that these fragments, or with none any of the shard, are garbage after entry `applied`.
+// The holder asks the voters before it deletes them.
 struct CheckFragments {
   uint32_t shard = 0;
   uint64_t applied = 0;

@@ -1,9 +1,9 @@
 // Rebuilder: finds the fragments of one shard that holders and successors lack, and restores them.
 // So one mechanism repairs damage, refills a drive or a node, and moves a slot.
 //
-// A holder's listing is compared with the rows whenever its epoch has changed. A missing fragment is
-// copied from the slot's holder or decoded from others, checked against the row, and stored. Bodies
-// with the fewest fragments come first.
+// A holder's listing is compared with the rows whenever its epoch has changed. A missing fragment
+// is copied from the slot's holder or decoded from others, checked against the row, and stored.
+// Bodies with the fewest fragments come first.
 #pragma once
 
 #include <compare>
@@ -26,8 +26,8 @@ class Rebuilder {
 
   // Compares the listings that are outdated. REQUIRES: no attempt is open. Yields.
   Status compare(const Epochs& epochs);
-  // Restores the fragments of some bodies, and switches slots whose successors are complete. Returns
-  // whether more can be done at once. Yields.
+  // Restores the fragments of some bodies, and switches slots whose successors are complete.
+  // Returns whether more can be done at once. Yields.
   Result<bool> rebuild_some();
 
   struct Health {

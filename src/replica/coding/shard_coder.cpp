@@ -155,8 +155,8 @@ Status ShardCoder::plan_moves() {
   return {};
 }
 
-// Without a scheme, coded bodies get one whole fragment on each replica. So a return to copies needs
-// no protocol of its own, and a deleted copy is never wanted again.
+// Without a scheme, coded bodies get one whole fragment on each replica. So a return to copies
+// needs no protocol of its own, and a deleted copy is never wanted again.
 Converter::Goal ShardCoder::goal() const {
   const Services& services = context_.parts.services;
   if (services.coding.scheme.data != 0) return {services.coding.scheme, true};

@@ -6,8 +6,8 @@
 //   4. restores missing fragments, and switches moved slots (rebuilder.h),
 //   5. and, if nothing is left to restore, converts a batch of bodies (converter.h).
 //
-// The steps of a shard run one at a time. What another leader does meanwhile is fenced by the numbers
-// of attempts and assignments.
+// The steps of a shard run one at a time. What another leader does meanwhile is fenced by the
+// numbers of attempts and assignments.
 #pragma once
 
 #include <map>

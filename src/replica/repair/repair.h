@@ -1,7 +1,7 @@
 // Repair: fetches missing or damaged bytes of bodies from the other replicas of a shard.
 //
 //   a large body lacks chunks   this replica was down when they were sent, or its disk is new
-//   a piece is damaged          its value does not match its checksum (bodies/kv, drives/body_file.h)
+//   a piece is damaged          its value does not match its checksum (bodies/kv, drives)
 //
 // Each other replica is asked once, those known to be up first. After a second without an answer
 // the next is asked too. If none has the bytes, the job is given up for ten minutes. Bytes are

@@ -1,8 +1,8 @@
-// Scrub: reads all data of this node, the kv and then the body files, so that damage is found and repaired before a
-// client reads it.
+// Scrub: reads all data of this node, the kv and then the body files, so that damage is found and
+// repaired before a client reads it.
 //
-// Its position and the time of its last end are kept on disk. So all data is read in time, even if the
-// node restarts more often than it scrubs.
+// Its position and the time of its last end are kept on disk. So all data is read in time, even if
+// the node restarts more often than it scrubs.
 #pragma once
 
 #include <cstdint>

@@ -20,9 +20,9 @@ class CodedChunks {
 
   // Whether the body was coded when it was read last.
   bool knows(const replica::ChunkId& id) const { return layouts_.contains({id.shard, id.body}); }
-  // Asks `replicas` in turn for the layout, if it is not remembered. The leader should be the first,
-  // because it keeps the fragments of a deleted body for those who ask. Yields. After an error the
-  // layout is forgotten, as it may be outdated.
+  // Asks `replicas` in turn for the layout, if it is not remembered. The leader should be the
+  // first, because it keeps the fragments of a deleted body for those who ask. Yields. After an
+  // error the layout is forgotten, as it may be outdated.
   Result<Blob> read(const replica::ReadChunk& wanted, const std::vector<NodeId>& replicas,
                     Instant deadline);
 

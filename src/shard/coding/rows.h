@@ -32,8 +32,8 @@ enum class Verdict : uint8_t { kUndecided, kNeeded, kGarbage };
 Result<Verdict> judge_fragment(const kv::View& view, const Keys& keys, const Stripes& stripes,
                                LogIndex applied, const FragmentName& fragment);
 
-// The stripe sets with the counts that follow from the rows of the bodies. A body whose set was lost
-// in a salvage is left out.
+// The stripe sets with the counts that follow from the rows of the bodies. A body whose set was
+// lost in a salvage is left out.
 Result<Stripes> count_stripes(const kv::View& view, const Keys& keys);
 
 }  // namespace drumlin::shard

@@ -5,9 +5,9 @@
 //
 //   BeginCoding --> open attempt --> FinishCoding --> coded --> retired --> ForgetFragments
 //
-// The leader stores all fragments of a body during an attempt. Only then does FinishCoding switch the
-// body, after which the replicas delete their copies. The fragments of a body that is deleted or
-// coded again are retired: they stay for a while for readers.
+// The leader stores all fragments of a body during an attempt. Only then does FinishCoding switch
+// the body, after which the replicas delete their copies. The fragments of a body that is deleted
+// or coded again are retired: they stay for a while for readers.
 //
 // Attempts, sets and assignments are numbered like large bodies, by the entry that began them. A
 // fragment's file names its attempt and the assignment of its slot. So once a state says that a
