@@ -115,8 +115,8 @@ class Losses(WithCoding):
         await_coding(self.world, degraded_bodies=len(SIZES), unreadable_bodies=0)
         self.read_all()
         self.assertEqual(metric(self.world, "drumlin_coding_degraded_bodies"), len(SIZES))
-        for command in ("coding", "cluster"):
-            self.assertIn("coded bodies have lost redundancy", admin(nodes[0], command).stdout)
+        for word in ("coding", "cluster"):
+            self.assertIn("coded bodies have lost redundancy", admin(nodes[0], word).stdout)
         self.assertIn("lost redundancy", "".join(admin(node, "status").stdout for node in nodes[:4]))
 
         # New bodies keep their copies meanwhile. The command says why, and asks again for a body
