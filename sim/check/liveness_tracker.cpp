@@ -123,6 +123,7 @@ Instant LivenessTracker::calm_since() {
   const Instant wrong_at = std::max({wrong_at_, held_until_, checker_.doubted_at()});
   if (world_.chaos().percent() > 0 || !cluster_.holds_majorities(~away_)) return kNever;
   if (away_ != 0 && !cluster_.serves_all_features()) return kNever;
+  if (endangered_(away_)) return kNever;
   if (wrong_at < converged_at_) return converged_at_;
   Instant calm = wrong_at;
   for (uint32_t one = 1; one <= cluster_.nodes(); ++one) {
@@ -140,7 +141,7 @@ void LivenessTracker::look() {
     away |= is_away(node) ? 1u << (node - 1) : 0;
   // A request may wait for seconds because of a delay that began while there still were any.
   const bool delayed = world_.chaos().percent() > 0;
-  if (std::exchange(away_, away) != away || delayed) wrong_at_ = world_.now();
+  if (std::exchange(away_, away) != away || delayed || endangered_(away)) wrong_at_ = world_.now();
   for (uint32_t one = 1; one <= cluster_.nodes(); ++one) {
     look(one);
     for (uint32_t other = 1; other < one; ++other)
@@ -156,7 +157,8 @@ void LivenessTracker::look(uint32_t node) {
   const bool restarted = std::exchange(past.boots, machine.boots()) != machine.boots();
   const uint64_t errors = machine.disk().errors();
   const bool failed = std::exchange(past.disk_errors, errors) != errors;
-  if (!past.member || restarted || failed || !cluster_.is_sound(node)) {
+  if (!past.member || restarted || failed || !cluster_.is_sound(node) ||
+      machine.drives().troubled(now)) {
     suffers(node, node, kStarts);
   } else if (machine.disk().limited()) {
     suffers(node, node, kSeesSpace);

@@ -5,6 +5,8 @@
 // have expired. Health depends only on the injected faults, never on what nodes report.
 #pragma once
 
+#include <functional>
+#include <utility>
 #include <vector>
 
 #include "sim/check/health.h"
@@ -31,6 +33,10 @@ class LivenessTracker {
   // entries. After an upgrade all nodes must be up, because a shard accepts commands of the new
   // release only once all of its nodes have reported that they run it.
   Instant calm_since();
+  // Nor is it calm while `endangered` says that some body may be unreadable without the absent nodes.
+  void set_endangered(std::function<bool(Cluster::Nodes)> endangered) {
+    endangered_ = std::move(endangered);
+  }
   Cluster::Nodes away() const { return away_; }
   // Records that all present nodes know a leader of every shard and have applied all entries.
   void converged() { converged_at_ = world_.now(); }
@@ -56,6 +62,7 @@ class LivenessTracker {
   Health health_;
   const ServiceChecker::Limits limits_;
   ServiceChecker checker_;
+  std::function<bool(Cluster::Nodes)> endangered_ = [](Cluster::Nodes) { return false; };
   Cluster::Nodes away_ = 0;
   Instant wrong_at_{};    // last fault, or last time that a node came or went
   Instant held_until_{};  // the end of the last hold of a fiber

@@ -121,6 +121,13 @@ void MemoryChecker::applied(NodeId node, GroupId group, LogIndex index) {
   }
 }
 
+std::unique_ptr<kv::View> MemoryChecker::newest_rows(GroupId group, LogIndex newest,
+                                                     const std::string& prefix) {
+  const History& history = histories_[group];
+  if (history.hashes.size() != newest.value()) return nullptr;
+  return std::make_unique<RowsAtIndex>(history.rows, prefix, newest);
+}
+
 void MemoryChecker::compare(NodeId node, GroupId group) {
   Replica& replica = replicas_[{node, group}];
   const shard::Shard* const shard = find_(node, group);

@@ -11,6 +11,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <utility>
@@ -35,6 +36,10 @@ class MemoryChecker {
   void applied(NodeId node, GroupId group, LogIndex index);
   // Compares the present state, unless that has been done.
   void compare(NodeId node, GroupId group);
+
+  // The rows of the shard after entry `newest`, under keys that begin with `prefix`, which must
+  // outlive the view. Null: they are not known.
+  std::unique_ptr<kv::View> newest_rows(GroupId group, LogIndex newest, const std::string& prefix);
 
   // The values of a row, each with the index of its entry. No value: the row was removed.
   using Versions = std::vector<std::pair<LogIndex, std::optional<std::string>>>;

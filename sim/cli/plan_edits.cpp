@@ -8,6 +8,7 @@
 #include <string_view>
 #include <utility>
 
+#include "sim/plan/draw_capacity.h"
 #include "sim/plan/draw_faults.h"
 #include "sim/plan/draw_membership.h"
 
@@ -370,6 +371,7 @@ bool within_budget(const Plan& plan) {
   }
   if (plan.budget == 0) return true;
   if (plan.changes_members() && !membership_within_budget(plan)) return false;
+  if (!capacity_within_budget(plan)) return false;
   const std::set<uint32_t> rotten = struck_by(plan, {FaultKind::kRot});
   const std::set<uint32_t> swapped = struck_by(plan, {FaultKind::kRollback, FaultKind::kReplace});
   const std::set<uint32_t> replaced = struck_by(plan, {FaultKind::kNewDisk});

@@ -14,6 +14,7 @@
 #include "shard/buckets/usage.h"
 #include "shard/check_rows.h"
 #include "shard/read_value.h"
+#include "sim/check/stored_bodies.h"
 #include "sim/rocksdb/rocksdb.h"
 
 namespace drumlin::sim {
@@ -92,6 +93,11 @@ node::Config make_config(const Plan& plan, uint32_t node) {
   }
   config.timers.leader_balance = std::chrono::milliseconds(plan.balance_ms);
   config.timers.audit = std::chrono::milliseconds(plan.audit_ms);
+  for (uint32_t bay = 1; bay <= plan.drives; ++bay)
+    config.drives.push_back(DataDrives::path_of(bay));
+  config.timers.coding_age = std::chrono::milliseconds(plan.coding_age_ms);
+  config.timers.fragment_check = std::chrono::milliseconds(plan.fragment_check_ms);
+  config.limits.coding_bytes_per_s = uint64_t{plan.coding_kib} << 10;
   config.peer_tls = plan.peer_tls != 0;
   config.dead_after = std::chrono::milliseconds(plan.dead_after_ms);
   if (plan.zones != 0) config.zone = fmt::format("zone-{}", node % plan.zones);
@@ -166,6 +172,7 @@ Cluster::Cluster(World& world, const Plan& plan, Verdict& verdict, observe::LogS
     Machine& machine = world.add_machine(NodeId(n));
     auto slot = std::make_unique<Slot>(machine, raft_, audits_, clocks_, memory_, replica_events_);
     slot->config = make_config(plan, n);
+    machine.drives().renew(plan.drives);
     slot->may_start = !slot->config.joins;
     if (holds(plan.old_nodes, n)) slot->config.feature_level = 0;
     machine.on_exit([this, s = slot.get()](Exit how) { exited(*s, how); });
@@ -398,6 +405,12 @@ bool Cluster::takes_part(uint32_t node) const {
   return replicas != nullptr && replicas->admitted();
 }
 
+bool Cluster::takes_commands(uint32_t node) const {
+  const Slot& slot = *slots_.at(node - 1);
+  return slot.machine.running() && takes_part(node) && !slot.told_to_stop &&
+         !slot.node->parts().failed.cancelled();
+}
+
 // Asks one node after the other, as some may be down or isolated. After some refusals the command
 // accepts a loss. There is no real loss in a run, but PeerDisks cannot know that.
 void Cluster::order_replacement(uint32_t node, uint32_t attempt, std::function<void()> done) {
@@ -417,6 +430,7 @@ void Cluster::lose_all_but(uint32_t survivor) {
   for (uint32_t n = 1; n <= nodes(); ++n) {
     if (n == survivor) continue;
     machine(n).disk().replace(nullptr);
+    machine(n).drives().renew(static_cast<uint32_t>(config(n).drives.size()));
     damaged(n);
     raft_.swapped(NodeId(n));
   }
@@ -508,6 +522,9 @@ std::string Cluster::unconverged(Nodes set) {
   std::string why = behind(set);
   if (why.empty()) why = unbalanced(set);
   if (why.empty()) why = untidy(set);
+  for (const auto& condition : conditions_) {
+    if (why.empty()) why = condition(set);
+  }
   if (!why.empty()) {
     quiescence_.begin();
     return why;
@@ -608,10 +625,12 @@ std::string Cluster::untidy(Nodes set) {
 // The sizes of the shard's whole copies in files.
 static std::map<uint64_t, uint64_t> copies_on(const Machine& machine, uint32_t shard) {
   std::map<uint64_t, uint64_t> out;
-  const auto files = machine.disk().list(drives::directory_of(shard));
-  for (const DirEntry& file : files.ok() ? *files : std::vector<DirEntry>()) {
-    const auto id = drives::FileId::of_name(shard, file.name);
-    if (id && id->is_copy()) out.emplace(id->body, file.size_bytes);
+  for (const SimDisk* disk : disks_of(machine)) {
+    const auto files = disk->list(drives::directory_of(shard));
+    for (const DirEntry& file : files.ok() ? *files : std::vector<DirEntry>()) {
+      const auto id = drives::FileId::of_name(shard, file.name);
+      if (id && id->is_copy()) out.emplace(id->body, file.size_bytes);
+    }
   }
   return out;
 }

@@ -7,6 +7,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -96,6 +97,17 @@ class Cluster {
     raft_.damaged(NodeId(node));
   }
 
+  // A fault has damaged this body file of the node, or taken it away for some time.
+  void lose_file(uint32_t node, const std::string& path) {
+    slots_.at(node - 1)->lost_files.insert(path);
+    raft_.damaged(NodeId(node));
+  }
+  bool has_lost_files(uint32_t node) const { return !slots_.at(node - 1)->lost_files.empty(); }
+  // That has happened to this file, or the node's system drive was damaged or replaced.
+  bool may_have_lost(uint32_t node, const std::string& path) const {
+    return slots_.at(node - 1)->damaged || slots_.at(node - 1)->lost_files.contains(path);
+  }
+
   // Salvage writes a state of the shard at this index that differs from the one that it had.
   void salvaged_with_losses(GroupId shard, LogIndex index) {
     raft_.salvaged(shard, index);
@@ -104,6 +116,8 @@ class Cluster {
 
   // Whether the others have admitted the node since its start.
   bool takes_part(uint32_t node) const;
+  // Whether it takes part, and is not about to end.
+  bool takes_commands(uint32_t node) const;
   // An operator tells a running node to replace the disk of `node`. `done`: called if all nodes
   // have agreed and the answer arrived.
   void order_replacement(uint32_t node, uint32_t attempt, std::function<void()> done);
@@ -154,11 +168,16 @@ class Cluster {
   // The committed members of the shard.
   raft::Nodes replicas_of(uint32_t shard) const;
 
+  // As MemoryChecker::newest_rows(), after the last entry that any replica has applied.
+  std::unique_ptr<kv::View> newest_rows(GroupId shard, const std::string& prefix);
+
   // In cluster_members.cpp. From now on this node, which is no founder, can be started. `token`: if
   // empty, it joins with the secret.
   void let_join(uint32_t node, const std::string& token);
-  // A token is valid once, so a node that has used one joins again with the cluster's secret.
+  // The data drives are emptied too. A token is valid once, so a node that has used one joins again with the cluster's secret.
   void insert_new_disk(uint32_t node);
+  // The newest that any node has had.
+  const placement::Registry& registry() const;
   // Whether the node has got its id, or is a founder.
   bool has_joined(uint32_t node) const { return NodeId(node) <= registry().last_id; }
   bool was_removed(uint32_t node) const { return registry().was_removed(NodeId(node)); }
@@ -173,6 +192,10 @@ class Cluster {
   // come to rest (quiescence_checker.h), and have no row or file without an owner (disk_owners.h).
   // All shards must have reached their targets. Empty: they have converged.
   std::string unconverged(Nodes set);
+  // A further condition of that, which says why it does not hold.
+  void add_condition(std::function<std::string(Nodes)> condition) {
+    conditions_.push_back(std::move(condition));
+  }
   // The first part of that: it does not look at chunks, and allows work in progress.
   std::string behind(Nodes set);
   // Replicas that have applied the same entries must have the same state. Evaluates "digest".
@@ -194,6 +217,7 @@ class Cluster {
     bool told_to_stop = false;     // the same
     bool in_order = false;         // the last run ended with an orderly stop
     bool damaged = false;
+    std::set<std::string> lost_files;
     bool may_start = true;  // it does not wait for its join, and has not left for good
     uint32_t refusals = 0;  // starts that have failed since its removal
     bool founds = false;    // it must create a new cluster at its next start
@@ -213,7 +237,6 @@ class Cluster {
   std::string untidy(Nodes set);
   std::string untidy(Slot& slot);
   // cluster_members.cpp
-  const placement::Registry& registry() const;
   Nodes without_removed(Nodes set) const;
   void choose_member_to_join(Slot& slot);
   bool ends_outside(Slot& slot);
@@ -232,6 +255,7 @@ class Cluster {
   uint32_t weak_ = kAll;
   std::vector<std::function<void(uint32_t, Exit)>> on_exit_;
   std::function<Calm()> calm_ = [] { return Calm(); };
+  std::vector<std::function<std::string(Nodes)>> conditions_;
   ReplicaEvents replica_events_;
   std::vector<std::unique_ptr<Slot>> slots_;
   const uint32_t shards_;

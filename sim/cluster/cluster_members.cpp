@@ -36,6 +36,7 @@ void Cluster::let_join(uint32_t node, const std::string& token) {
 
 void Cluster::insert_new_disk(uint32_t node) {
   machine(node).disk().replace(nullptr);
+  machine(node).drives().renew(static_cast<uint32_t>(config(node).drives.size()));
   node::Config& own = slots_.at(node - 1)->config;
   if (std::exchange(own.join_token, "").empty()) return;
   own.cluster_secret = config(1).cluster_secret;
@@ -71,6 +72,9 @@ std::string Cluster::misplaced(uint32_t shard, Nodes set) const {
     return fmt::format("is moving: it has {}, and its target is {}", to_string(members),
                        to_string(target));
   }
+  // Nothing replaces a node that stays away.
+  const Nodes away = without_removed(everybody()) & ~set;
+  if (config(1).dead_after == Duration(0) && !all_in(~away, shard)) return {};
   placement::Nodes usable = registry_.active();
   std::erase_if(usable, [&](NodeId id) { return !holds(set, static_cast<uint32_t>(id.value())); });
   // Without enough nodes, some replicas stay where they should not be.

@@ -19,6 +19,11 @@ const shard::Shard* Cluster::state_machine(NodeId node, GroupId group) const {
   return found == nullptr ? nullptr : &found->applier().state_machine();
 }
 
+std::unique_ptr<kv::View> Cluster::newest_rows(GroupId shard, const std::string& prefix) {
+  const auto& entries = raft_.history(shard);
+  return memory_.newest_rows(shard, entries.empty() ? LogIndex() : entries.rbegin()->first, prefix);
+}
+
 // No further entry will make MemoryChecker compare the state after the last one.
 void Cluster::compare_memory(Nodes set) {
   for (uint32_t shard = 0; shard < shards_; ++shard) {

@@ -17,6 +17,7 @@ FaultDriver::FaultDriver(World& world, const Plan& plan, Cluster& cluster)
       swaps_(world, cluster),
       names_(world, cluster),
       membership_(world, plan, cluster),
+      drives_(world, plan, cluster),
       triggered_(world, plan, cluster, [this](const Fault& fault) { strike(fault); }),
       liveness_(world, cluster),
       back_(world.stream("power is back")),
@@ -117,7 +118,7 @@ void FaultDriver::strike(const Fault& fault) {
 void FaultDriver::carry_out(const Fault& fault) {
   const auto valid = [&](int64_t node) { return node >= 1 && node <= cluster_.nodes(); };
   if (environment_.strike(fault) || swaps_.strike(fault) || names_.strike(fault) ||
-      membership_.strike(fault))
+      membership_.strike(fault) || drives_.strike(fault))
     return;
   switch (fault.kind) {
     case FaultKind::kCrash:
@@ -182,6 +183,7 @@ void FaultDriver::heal(Cluster::Nodes core) {
   swaps_.end();
   names_.end();
   membership_.end();
+  drives_.end();
   triggered_.end();
   world_.chaos().set_percent(0);
   outside_ = cluster_.everybody() & ~core;

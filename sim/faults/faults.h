@@ -6,6 +6,7 @@
 
 #include "sim/check/liveness_tracker.h"
 #include "sim/cluster/cluster.h"
+#include "sim/faults/drive_faults.h"
 #include "sim/faults/environment.h"
 #include "sim/faults/membership.h"
 #include "sim/faults/names.h"
@@ -32,7 +33,7 @@ class FaultDriver {
   void heal(Cluster::Nodes core);
   void bring_back();
   // Whether the operator has stopped changing the cluster.
-  bool commands_done() const { return membership_.done(); }
+  bool commands_done() const { return membership_.done() && drives_.done(); }
   // As EnvironmentFaults's.
   bool clocks_corrected() const { return environment_.clocks_corrected(); }
   void cut_power(Cluster::Nodes set);
@@ -61,6 +62,7 @@ class FaultDriver {
   DiskSwaps swaps_;
   NameFaults names_;
   MembershipFaults membership_;
+  DriveFaults drives_;
   TriggeredFaults triggered_;
   LivenessTracker liveness_;
   Rng back_;  // for the delays of the restarts after power_all

@@ -1,8 +1,21 @@
 #include "sim/faults/triggered_faults.h"
 
 #include <algorithm>
+#include <array>
+
+#include "shard/command.h"
 
 namespace drumlin::sim {
+namespace {
+
+bool is_step_of_coding(const raft::Entry& entry) {
+  constexpr std::array<std::string_view, 5> kSteps = {"BeginCoding", "FinishCoding", "MoveSlot",
+                                                      "SwitchSlot", "ForgetFragments"};
+  return !entry.command().empty() &&
+         std::ranges::count(kSteps, shard::kind_name(entry.command())) > 0;
+}
+
+}  // namespace
 
 TriggeredFaults::TriggeredFaults(World& world, const Plan& plan, Cluster& cluster, Strike strike)
     : world_(world),
@@ -62,7 +75,7 @@ bool TriggeredFaults::leads(const ReplicaEvent& event) const {
 
 bool TriggeredFaults::is_moment(const Aim& aim, const ReplicaEvent& event) const {
   using What = ReplicaEvent::What;
-  if (event.group != GroupId(aim.shard)) return false;
+  if (event.group != GroupId(aim.shard) && aim.when != Moment::kCoding) return false;
   switch (aim.when) {
     case Moment::kElected:
       return event.what == What::kElected;
@@ -78,6 +91,9 @@ bool TriggeredFaults::is_moment(const Aim& aim, const ReplicaEvent& event) const
       return event.what == What::kInstalled;
     case Moment::kStarted:
       return event.what == What::kStarted;
+    case Moment::kCoding:
+      return event.what == What::kAppended && leads(event) &&
+             std::ranges::any_of(event.entries, is_step_of_coding);
   }
   return false;
 }

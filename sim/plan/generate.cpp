@@ -2,6 +2,7 @@
 #include <array>
 
 #include "base/rng.h"
+#include "sim/plan/draw_capacity.h"
 #include "sim/plan/draw_faults.h"
 #include "sim/plan/draw_membership.h"
 #include "sim/plan/plan.h"
@@ -359,6 +360,7 @@ Plan generate(uint64_t seed, const Scenario& asked) {
   draw_holds(root.stream("holds"), workloads, scenario, plan);
   plan.peer_tls = root.stream("peer tls").chance(1, 16) ? 1 : 0;
   draw_membership(root.stream("membership"), scenario, plan);
+  draw_capacity(root.stream("capacity"), scenario, plan);
   return plan;
 }
 

@@ -130,6 +130,18 @@ enum class FaultKind : uint8_t {
   kMove,      // the node dies and starts b ms later at another address; the old one stays c ms more
   // Replicas. a: node
   kDiverge,  // b: shard whose state on this node differs from its next entry on
+  // Data drives (sim/faults/drive_faults.h). a: node, b: number of the drive, from 1
+  kDriveDies,      // all its calls fail; c ms later an operator inserts an empty one; 0: never
+  kDriveError,     // its c-th write or sync from now fails; an operator adds it again
+  kDriveStall,     // c: ms during which no job ends; see kLongStallMs
+  kDriveFull,      // c: duration in ms
+  kUnmount,        // c: ms during which its mount point is empty
+  kSwapDrives,     // as kUnmount with its neighbour, and each returns in the other's place
+  kDriveRollback,  // c ms later it has its present content again
+  kRotFiles,       // c bits flip in body files on any drive; b: which
+  kAddDrive,       // an operator adds an empty drive, unless a working one has this number
+  kRemoveDrive,    // an operator removes it; c: 1 without emptying it first
+  kCoding,         // a: the node that is asked, b: data cells, 4 or 8, or 0 for off, c: 1 for --now
   // Commands of an operator, which the cluster may refuse (sim/faults/membership.h). a: node
   kJoin,         // the node starts for the first time; b: 1 with a token, 0 with the secret
   kDrain,        // b: 1 to remove it as soon as it is empty
@@ -137,6 +149,9 @@ enum class FaultKind : uint8_t {
   kReplicas,     // a: the node that is asked, b: the number of copies
   kMoveReplica,  // b: the node that gets its replica, c: of this shard
 };
+
+// A node gives up the files of a drive that stalls so long. Such a stall outlasts the other faults.
+inline constexpr int64_t kLongStallMs = 30'000;
 
 // The word for it in a plan.
 std::string_view word_of(OpKind kind);
@@ -160,6 +175,7 @@ enum class Moment : uint8_t {
   kVoted,        // its vote is on the disk, and not sent yet
   kInstalled,    // it has taken a snapshot
   kStarted,      // its node has read its log
+  kCoding,       // as kProposed, for a command of erasure coding, and in any shard
 };
 
 // A fault that strikes the node of a replica at a moment (sim/faults/triggered_faults.h).
@@ -198,6 +214,7 @@ struct HoldRule {
 
 inline constexpr uint32_t kKeysPerBucket = 12;
 inline constexpr uint32_t kMaxReactors = 16;
+inline constexpr uint32_t kMaxDrives = 4;
 
 enum class KvEngine : uint8_t { kRocksDb, kMemory, kSegment, kFile };
 inline constexpr uint32_t kCompressions = 3;  // as bodies::Codec
@@ -282,6 +299,10 @@ struct Plan {
   uint32_t zones = 0;           // node n is in zone n mod this; 0: there are none
   uint32_t dead_after_ms = 0;   // until a silent node is emptied; 0: never
   uint32_t peer_tls = 0;        // 1: the connections between nodes are encrypted
+  uint32_t drives = 0;          // data drives of each node at its first start
+  uint32_t coding_age_ms = 1000;
+  uint32_t fragment_check_ms = 3'600'000;
+  uint32_t coding_kib = 0;  // per second; 0: no limit
   std::vector<Op> ops;
   std::vector<Fault> faults;
   std::vector<Aim> aims;
@@ -306,6 +327,12 @@ struct Plan {
   bool changes_members() const {
     return joiners > 0 ||
            std::ranges::any_of(faults, [](const Fault& f) { return f.kind >= FaultKind::kJoin; });
+  }
+  // Whether it has data drives, or erasure coding.
+  bool uses_capacity() const {
+    return drives > 0 || std::ranges::any_of(faults, [](const Fault& f) {
+             return f.kind >= FaultKind::kDriveDies && f.kind <= FaultKind::kCoding;
+           });
   }
   bool has(FaultKind kind) const {
     return std::any_of(faults.begin(), faults.end(),
@@ -353,7 +380,8 @@ struct Scenario {
       "half_open,damage_all,"
       "refuse,"
       "latency,reset,corrupt,partial_io,clog,aim,hold,theme,name_lost,name_slow,move,diverge,"
-      "membership";
+      "membership,capacity,coding,drive_dies,drive_error,drive_stall,drive_full,unmount,"
+      "swap_drives,drive_rollback,rot_files,add_drive,remove_drive";
 
   // One "key = value" of a scenario file or of --set. kInvalidArgument.
   Status set(std::string_view key, std::string_view value);

@@ -102,6 +102,17 @@ const Names<FaultKind>& fault_names() {
                                           {FaultKind::kNameSlow, "name_slow"},
                                           {FaultKind::kMove, "move"},
                                           {FaultKind::kDiverge, "diverge"},
+                                          {FaultKind::kDriveDies, "drive_dies"},
+                                          {FaultKind::kDriveError, "drive_error"},
+                                          {FaultKind::kDriveStall, "drive_stall"},
+                                          {FaultKind::kDriveFull, "drive_full"},
+                                          {FaultKind::kUnmount, "unmount"},
+                                          {FaultKind::kSwapDrives, "swap_drives"},
+                                          {FaultKind::kDriveRollback, "drive_rollback"},
+                                          {FaultKind::kRotFiles, "rot_files"},
+                                          {FaultKind::kAddDrive, "add_drive"},
+                                          {FaultKind::kRemoveDrive, "remove_drive"},
+                                          {FaultKind::kCoding, "coding"},
                                           {FaultKind::kJoin, "join"},
                                           {FaultKind::kDrain, "drain"},
                                           {FaultKind::kResume, "resume"},
@@ -115,7 +126,7 @@ const Names<Moment>& moment_names() {
       {Moment::kElected, "elected"},     {Moment::kProposed, "proposed"},
       {Moment::kCommitted, "committed"}, {Moment::kOverwritten, "overwritten"},
       {Moment::kVoted, "voted"},         {Moment::kInstalled, "installed"},
-      {Moment::kStarted, "started"}};
+      {Moment::kStarted, "started"},     {Moment::kCoding, "coding"}};
   return kNames;
 }
 
@@ -196,7 +207,7 @@ struct PlanNumber {
   std::string_view name;
   uint32_t Plan::*field;
 };
-constexpr std::array<PlanNumber, 55> kPlanNumbers = {
+constexpr std::array<PlanNumber, 59> kPlanNumbers = {
     {{"nodes", &Plan::nodes},
      {"shards", &Plan::shards},
      {"buckets", &Plan::buckets},
@@ -251,6 +262,10 @@ constexpr std::array<PlanNumber, 55> kPlanNumbers = {
      {"zones", &Plan::zones},
      {"dead_after_ms", &Plan::dead_after_ms},
      {"peer_tls", &Plan::peer_tls},
+     {"drives", &Plan::drives},
+     {"coding_age_ms", &Plan::coding_age_ms},
+     {"fragment_check_ms", &Plan::fragment_check_ms},
+     {"coding_kib", &Plan::coding_kib},
      {"schedules", &Plan::schedules}}};
 
 // Parts of a node that play schedules alone.
@@ -323,6 +338,20 @@ bool sane(const Plan& plan, const Fault& fault) {
     case FaultKind::kResume:
     case FaultKind::kReplicas:
       return node(fault.a);
+    case FaultKind::kDriveDies:
+    case FaultKind::kDriveError:
+    case FaultKind::kDriveStall:
+    case FaultKind::kDriveFull:
+    case FaultKind::kUnmount:
+    case FaultKind::kSwapDrives:
+    case FaultKind::kDriveRollback:
+    case FaultKind::kAddDrive:
+    case FaultKind::kRemoveDrive:
+      return node(fault.a) && within(fault.b, 1, kMaxDrives) && plan.kv != KvEngine::kMemory;
+    case FaultKind::kRotFiles:
+      return node(fault.a) && fault.c <= 1000;
+    case FaultKind::kCoding:
+      return node(fault.a) && (fault.b == 0 || fault.b == 4 || fault.b == 8) && fault.c <= 1;
     case FaultKind::kJoin:
       return node(fault.a) && fault.a > plan.founders();
     case FaultKind::kMoveReplica:
@@ -391,8 +420,9 @@ bool sane(const Plan& plan) {
       plan.users <= 16 && plan.ledger_steps <= 500 && plan.model_steps <= 10'000 &&
       plan.operator_steps <= 10'000 && plan.tenant_steps <= 10'000 && plan.serial_steps <= 10'000 &&
       plan.core < (1u << plan.nodes) && plan.old_nodes < (1u << plan.nodes) &&
-      plan.joiners < plan.nodes && plan.peer_tls <= 1 &&
-
+      plan.joiners < plan.nodes && plan.peer_tls <= 1 && plan.drives <= kMaxDrives &&
+      (plan.drives == 0 || plan.kv != KvEngine::kMemory) && plan.coding_age_ms >= 1 &&
+      plan.fragment_check_ms >= 1 &&
       (plan.buckets_per_user == 0 || plan.buckets_per_user >= plan.own_buckets());
   const bool ops = std::all_of(plan.ops.begin(), plan.ops.end(), [&](const Op& op) {
     return op.client < plan.clients && op.node >= 1 && op.node <= plan.nodes &&
@@ -556,7 +586,8 @@ Status Scenario::set(std::string_view key, std::string_view value) {
       FaultKind kind{};
       // These are not faults at a given time: ways to end the run, and kinds of plans.
       if (name != "survivor" && name != "damage_all" && name != "aim" && name != "hold" &&
-          name != "theme" && name != "membership" && !value_of(fault_names(), name, kind))
+          name != "theme" && name != "membership" && name != "capacity" &&
+          !value_of(fault_names(), name, kind))
         return bad("unknown fault");
       rest.remove_prefix(std::min(name.size() + 1, rest.size()));
     }

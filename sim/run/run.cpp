@@ -10,6 +10,8 @@
 
 #include "node/parts.h"
 #include "sim/check/body_retention_checker.h"
+#include "sim/check/file_census.h"
+#include "sim/check/fragment_checker.h"
 #include "sim/check/recovery_checker.h"
 #include "sim/check/refusal_checker.h"
 #include "sim/check/registry_checker.h"
@@ -57,6 +59,8 @@ class OneRun {
       const Instant since = faults_.liveness().calm_since();
       return Cluster::Calm{since, faults_.liveness().away()};
     });
+    faults_.liveness().set_endangered(
+        [this](Cluster::Nodes away) { return fragments_.endangered(away); });
     refusals_.on_begin(*world_, cluster_);
     s3_.watch(&refusals_);
     faults_.on_strike([this](const Fault& fault) { refusals_.on_fault(fault); });
@@ -438,6 +442,8 @@ class OneRun {
   BodyRetentionChecker retention_{*world_, cluster_, commands_};
   TwoPhaseChecker two_phase_{commands_, verdict_};
   RegistryChecker registry_{*world_, plan_, cluster_, commands_};
+  FragmentChecker fragments_{*world_, plan_, cluster_, commands_};
+  FileCensus files_{*world_, plan_, cluster_};
   RefusalChecker refusals_;
   Rng calm_;
 };

@@ -1,5 +1,6 @@
 #include "sim/runtime/disk_calls.h"
 
+#include <algorithm>
 #include <optional>
 #include <utility>
 
@@ -17,13 +18,27 @@ Status dead() {
   return {Code::kIo, "the machine is dead"};
 }
 
+// The disk that the calls of a process go to.
+struct Target {
+  Process& process;
+  DevicePtr device = nullptr;  // null: the system drive
+  uint64_t removals = 0;       // of the device, when it was mounted
+
+  SimDisk& disk() const { return device == nullptr ? process.machine()->disk() : device->disk; }
+  bool is_gone() const {
+    return device != nullptr && (device->broken || device->removals != removals);
+  }
+};
+
 // The end of every call, in both interfaces: fault, effect, trace, and an armed death at the k-th
 // call. `failed` is the effect of a fault; Effect returns a Status or a Result.
 template <typename Effect, typename Failed>
-auto finish(Process& process, const IoCall& call, const Effect& effect, const Failed& failed)
+auto finish(const Target& target, const IoCall& call, const Effect& effect, const Failed& failed)
     -> decltype(effect()) {
+  Process& process = target.process;
   Machine& machine = *process.machine();
-  const Status fault = machine.disk().fault(call);
+  if (target.is_gone()) return Status(Code::kIo, "input/output error");
+  const Status fault = target.disk().fault(call);
   if (process.dead()) return dead();  // the hook may kill the process
   if (!fault.ok()) {
     failed();
@@ -73,18 +88,19 @@ class Pending final : public Event {
 struct Yielding {
   using FileFace = File;
   template <typename Body>
-  static auto call(Process& process, const IoCall& call, const Body& body) {
-    process.require_alive();
-    return Pending<Body>(process, body).run(call);
+  static auto call(const Target& target, const IoCall& call, const Body& body) {
+    target.process.require_alive();
+    return Pending<Body>(target.process, body).run(call);
   }
 };
 
 struct Blocking {
   using FileFace = BlockingFile;
   template <typename Body>
-  static auto call(Process& process, const IoCall& call, const Body& body) -> decltype(body()) {
+  static auto call(const Target& target, const IoCall& call, const Body& body) -> decltype(body()) {
+    Process& process = target.process;
     if (process.dead()) return dead();
-    process.charge(process.machine()->disk().latency(call, process.busy_until()));
+    process.charge(target.disk().latency(call, process.busy_until()));
     auto result = body();
     if (process.dead()) return dead();  // a dead process does not get the result of its last call
     return result;
@@ -94,15 +110,16 @@ struct Blocking {
 template <typename Face>
 class SimFile final : public Face::FileFace {
  public:
-  SimFile(Process& process, std::shared_ptr<Inode> inode, std::string_view path, bool writable)
-      : process_(process), inode_(std::move(inode)), path_(path), writable_(writable) {}
+  SimFile(Target target, std::shared_ptr<Inode> inode, std::string_view path, bool writable)
+      : target_(std::move(target)), inode_(std::move(inode)), path_(path), writable_(writable) {}
 
   Result<size_t> read_at(uint64_t offset, std::span<char> into) override {
     return call({IoKind::kRead, path_, offset, into.size()},
                 [&]() -> Result<size_t> { return inode_->file.read(offset, into); });
   }
   bool read_cached(uint64_t offset, std::span<char> into) override {
-    if (process_.dead() || process_.buggify("disk.not_cached")) return false;
+    Process& process = target_.process;
+    if (process.dead() || target_.is_gone() || process.buggify("disk.not_cached")) return false;
     return inode_->file.read(offset, into) == into.size();
   }
   Status write_at(uint64_t offset, std::string_view bytes) override {
@@ -136,7 +153,7 @@ class SimFile final : public Face::FileFace {
   }
   Status drop_cache() override {
     return call({IoKind::kDropCache, path_}, [&] {
-      if (inode_->file.drop_cache()) process_.probe("disk.cache_differed");
+      if (inode_->file.drop_cache()) target_.process.probe("disk.cache_differed");
       return Status();
     });
   }
@@ -148,12 +165,12 @@ class SimFile final : public Face::FileFace {
   }
   template <typename Effect, typename Failed>
   auto call(const IoCall& io, const Effect& effect, const Failed& failed) {
-    return Face::call(process_, io, [&] { return finish(process_, io, effect, failed); });
+    return Face::call(target_, io, [&] { return finish(target_, io, effect, failed); });
   }
-  SimDisk& disk() { return process_.machine()->disk(); }
+  SimDisk& disk() { return target_.disk(); }
   Status read_only() const { return {Code::kPermissionDenied, "open for reading: " + path_}; }
 
-  Process& process_;
+  const Target target_;
   std::shared_ptr<Inode> inode_;
   std::string path_;
   bool writable_;
@@ -164,12 +181,12 @@ class Calls : public DiskFace {
  public:
   using FilePtr = std::unique_ptr<typename Face::FileFace>;
 
-  explicit Calls(Process& process) : process_(process) {}
+  explicit Calls(Target target) : target_(std::move(target)) {}
 
   Result<FilePtr> open(std::string_view path, OpenMode mode) override {
     return call({IoKind::kOpen, path}, [&]() -> Result<FilePtr> {
       DRUMLIN_ASSIGN(auto inode, disk().open(path, mode));
-      return FilePtr(std::make_unique<SimFile<Face>>(process_, std::move(inode), path,
+      return FilePtr(std::make_unique<SimFile<Face>>(target_, std::move(inode), path,
                                                      mode != OpenMode::kRead));
     });
   }
@@ -204,11 +221,11 @@ class Calls : public DiskFace {
  protected:
   template <typename Effect>
   auto call(const IoCall& io, const Effect& effect) {
-    return Face::call(process_, io, [&] { return finish(process_, io, effect, [] {}); });
+    return Face::call(target_, io, [&] { return finish(target_, io, effect, [] {}); });
   }
-  SimDisk& disk() { return process_.machine()->disk(); }
+  SimDisk& disk() { return target_.disk(); }
 
-  Process& process_;
+  const Target target_;
 };
 
 class JobDisk final : public Calls<Blocking, BlockingDisk> {
@@ -222,7 +239,7 @@ class JobDisk final : public Calls<Blocking, BlockingDisk> {
 // The data directory. Its jobs run like any other.
 class SystemDrive final : public Drive {
  public:
-  explicit SystemDrive(Process& process) : process_(process), disk_(process) {}
+  explicit SystemDrive(Process& process) : process_(process), disk_(Target{process}) {}
   void run(std::function<void()> job) override { process_.offload(std::move(job)); }
   Result<uint64_t> mount() override { return 0; }
   BlockingDisk& disk() override { return disk_; }
@@ -232,15 +249,61 @@ class SystemDrive final : public Drive {
   JobDisk disk_;
 };
 
+// A directory on one of the machine's data drives.
+class DataDrive final : public Drive {
+ public:
+  DataDrive(Process& process, std::string_view path) : process_(process), path_(path) {}
+
+  // A stall holds every other job before its effect, and all of them after it.
+  void run(std::function<void()> job) override {
+    if (++jobs_ % 2 == 0) wait_for_device();
+    process_.offload(std::move(job));
+    wait_for_device();
+  }
+  Result<uint64_t> mount() override {
+    if (process_.dead()) return dead();
+    const Machine& machine = *process_.machine();
+    const DevicePtr device = machine.drives().at(path_);
+    if (device == nullptr) return Status(Code::kNotFound, "no such directory: " + path_);
+    if (device->broken) return Status(Code::kIo, "input/output error");
+    if (!device->lock.expired() && device->locked_in_boot == machine.boots())
+      return Status(Code::kFailedPrecondition, path_ + " is in use");
+    device_ = device;
+    disk_ = std::make_shared<JobDisk>(Target{process_, device, device->removals});
+    device->lock = disk_;
+    device->locked_in_boot = machine.boots();
+    return device->number;
+  }
+  BlockingDisk& disk() override { return *disk_; }
+
+ private:
+  // In steps, because a stall may end early.
+  void wait_for_device() {
+    constexpr Duration kStep = 100ms;
+    process_.require_alive();
+    World& world = process_.world();
+    const DevicePtr device = device_ != nullptr ? device_ : process_.machine()->drives().at(path_);
+    while (device != nullptr && device->stalled_until > world.now())
+      (void)Parked(world, process_.host())
+          .wait(std::min(device->stalled_until, world.now() + kStep));
+  }
+
+  Process& process_;
+  const std::string path_;
+  DevicePtr device_;  // null until it is mounted, like the next
+  std::shared_ptr<JobDisk> disk_;
+  uint64_t jobs_ = 0;
+};
+
 class FiberDisk final : public Calls<Yielding, Disk> {
  public:
-  explicit FiberDisk(Process& process) : Calls(process), blocking_(process) {}
+  explicit FiberDisk(Process& process) : Calls(Target{process}), blocking_(Target{process}) {}
   BlockingDisk& blocking() override { return blocking_; }
   Result<std::shared_ptr<Drive>> drive(std::string_view path) override {
-    if (!path.empty()) return Disk::drive(path);
-    return std::shared_ptr<Drive>(std::make_shared<SystemDrive>(process_));
+    if (path.empty()) return std::shared_ptr<Drive>(std::make_shared<SystemDrive>(target_.process));
+    return std::shared_ptr<Drive>(std::make_shared<DataDrive>(target_.process, path));
   }
-  std::string root() const override { return process_.host().name; }
+  std::string root() const override { return target_.process.host().name; }
 
  private:
   JobDisk blocking_;

@@ -14,6 +14,7 @@ Machine::Machine(World& world, NodeId id, Host& host, const DiskModel& disk)
       id_(id),
       host_(host),
       disk_(disk, world.stream("disk/" + id.to_string()), world.counters()),
+      drives_(disk, world.stream("drives/" + id.to_string()), world.counters()),
       trace_(world.trace(), world.now_ref(), host.tag) {}
 
 Machine::~Machine() = default;
@@ -60,6 +61,7 @@ void Machine::power_off() {
   host_.up = false;
   world_.network().host_down(host_);
   disk_.power_cut();
+  drives_.power_cut();
   if (running()) process_->die(Exit::kPowerOff);
 }
 

@@ -1,4 +1,4 @@
-// Machine: one simulated computer: power, a disk, an address, and at most one process at a time.
+// Machine: one simulated computer: power, disks, an address, and at most one process at a time.
 //
 // kill(), power_off() and boot() may be called from anywhere on the reactor (event handlers,
 // on_exit, outside the loop). A death takes effect at once: the process's fibers run no more,
@@ -17,6 +17,7 @@
 #include "base/strong_id.h"
 #include "base/time.h"
 #include "runtime/runtime.h"
+#include "sim/runtime/data_drives.h"
 #include "sim/runtime/disk.h"
 #include "sim/runtime/event.h"
 #include "sim/runtime/trace.h"
@@ -44,6 +45,8 @@ class Machine {
   const std::string& ip() const { return host_.ip; }  // "10.0.0.<id>", until it moves
   SimDisk& disk() { return disk_; }
   const SimDisk& disk() const { return disk_; }
+  DataDrives& drives() { return drives_; }
+  const DataDrives& drives() const { return drives_; }
   // For observe::Observer.
   observe::TraceSink& trace_sink() { return trace_; }
 
@@ -109,6 +112,7 @@ class Machine {
   NodeId id_;
   Host& host_;
   SimDisk disk_;
+  DataDrives drives_;
   MachineTrace trace_;
   std::unique_ptr<Process> process_;
   std::function<void(Exit)> on_exit_;

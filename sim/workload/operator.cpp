@@ -158,8 +158,11 @@ bool OperatorWorkload::check_verification(ApiClient& client) {
   };
   if (report.at("running").as_bool()) return false;
   // A check that a stop or a read error has interrupted reports what it had.
-  if (!cluster_.is_sound(client.node()) || cluster_.machine(client.node()).felt_disk_error())
+  const Machine& machine = cluster_.machine(client.node());
+  if (!cluster_.is_sound(client.node()) || machine.felt_disk_error() ||
+      machine.drives().ever_troubled()) {
     return true;
+  }
   require(number("shards_done") == number("shards"), "shards were skipped", answer);
   require(report.at("wrong").as_string().empty(), "a contradiction", answer);
   require(number("damaged") == 0 && report.at("damaged_objects").as_array().empty(),

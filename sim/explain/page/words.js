@@ -53,6 +53,11 @@ const DEMANDS = {
   answer: "Every error is one that the operation explains.",
   chunks:
     "In the end each large body has all of its chunks and one owner, and nothing is left over.",
+  fragments: "Before a body or a slot is switched, all its fragments are right and durable.",
+  slots: "No node holds more slots of a stripe set than the scheme has parity.",
+  spread: "A node puts the fragments of a body on different drives, as far as it has enough.",
+  deletion: "A node never deletes its last intact file of a copy or fragment that is needed.",
+  mounts: "A node never writes to the mount point of a missing drive.",
   damage: "A node reports damage only on a disk that was damaged.",
   digest: "Replicas that have applied the same entries hold the same state.",
   audit: "A replica never discards a right state, and never serves reads from a wrong one.",
@@ -151,6 +156,17 @@ const FAULTS = {
   name_slow: (a, b, c) => [[a], c, `lookups of the name of node ${a} take ${b} ms longer`],
   move: (a, b) => [[a], b, `node ${a} dies, and gets another address`],
   diverge: (a, b) => [[a], 0, `the state of shard ${b} on node ${a} is made to differ`],
+  drive_dies: (a, b, c) => [[a], c, `drive ${b} of node ${a} dies`],
+  drive_error: (a, b, c) => [[a], 0, `the ${nth(c)} write or sync of drive ${b} of node ${a} fails`],
+  drive_stall: (a, b, c) => [[a], c, `drive ${b} of node ${a} does not respond for ${c} ms`],
+  drive_full: (a, b, c) => [[a], c, `drive ${b} of node ${a} is full`],
+  unmount: (a, b, c) => [[a], c, `drive ${b} of node ${a} is unmounted`],
+  swap_drives: (a, b, c) => [[a], c, `drive ${b} of node ${a} changes places with another`],
+  drive_rollback: (a, b, c) => [[a], c, `drive ${b} of node ${a} loses its next ${c} ms of writes`],
+  rot_files: (a, b, c) => [[a], 0, `${plural(c, "bit")} in body files of node ${a} flip`],
+  add_drive: (a, b) => [[a], 0, `an operator adds drive ${b} to node ${a}`],
+  remove_drive: (a, b) => [[a], 0, `an operator removes drive ${b} of node ${a}`],
+  coding: (a, b) => [[], 0, `an operator sets the coding to ${{0: "off", 4: "4+2", 8: "8+3"}[b]}`],
 };
 
 function nodesWords(nodes) {

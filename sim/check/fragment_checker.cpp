@@ -1,0 +1,201 @@
+#include "sim/check/fragment_checker.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "sim/check/parity.h"
+
+namespace drumlin::sim {
+namespace {
+
+uint32_t node_of(const shard::Assignment& assignment) {
+  return static_cast<uint32_t>(assignment.node);
+}
+
+}  // namespace
+
+FragmentChecker::FragmentChecker(World& world, const Plan& plan, Cluster& cluster,
+                                 AppliedCommands& commands)
+    : world_(world), cluster_(cluster), verdict_(cluster.verdict()) {
+  if (!plan.uses_capacity()) return;
+  commands.listen([this](const AppliedCommands::Entry& entry) { applied(entry); });
+  cluster.replica_events().listen([this](const ReplicaEvent& event) { note_members(event); });
+  for (uint32_t node = 1; node <= cluster.nodes(); ++node) {
+    SimDisk& system = cluster.machine(node).disk();
+    system.set_call_observer(
+        [this, node, &system](const IoCall& call) { before(node, system, call); });
+    cluster.machine(node).drives().set_observer(
+        [this, node](const Device& device, const IoCall& call) {
+          if (!device.is_mount_point) return before(node, device.disk, call);
+          verdict_.evaluated("mounts");
+          if (call.kind != IoKind::kWrite && call.kind != IoKind::kCreateDir) return;
+          verdict_.safety(
+              "mounts", fmt::format("node {} writes {} to an empty mount point", node, call.path));
+        });
+  }
+}
+
+// Only the lost files of holders count, but any node may have had the other copy of a new body.
+bool FragmentChecker::endangered(Cluster::Nodes away) const {
+  Cluster::Nodes lossy = 0;
+  for (uint32_t node = 1; node <= cluster_.nodes(); ++node)
+    lossy |= cluster_.has_lost_files(node) ? 1U << (node - 1) : 0;
+  if (lossy != 0 && (cluster_.nodes() == 1 || (away & ~lossy) != 0)) return true;
+  const auto is_absent = [absent = away | lossy](const shard::Slot& slot) {
+    return Cluster::holds(absent, node_of(slot.holder));
+  };
+  for (const auto& [shard, stripes] : stripes_) {
+    for (const shard::StripeSet& set : stripes.sets) {
+      if (std::ranges::count_if(set.slots, is_absent) > set.scheme.parity) return true;
+    }
+  }
+  return false;
+}
+
+void FragmentChecker::note_members(const ReplicaEvent& event) {
+  if (event.what != ReplicaEvent::What::kCommitted) return;
+  raft::Nodes now = cluster_.raft().members(event.group).all();
+  for (const NodeId node : members_[event.group]) {
+    if (!now.contains(node)) former_members_.emplace(event.group, node);
+  }
+  members_[event.group] = std::move(now);
+}
+
+void FragmentChecker::applied(const AppliedCommands::Entry& entry) {
+  const shard::Payload& payload = entry.command.payload;
+  const auto* const finish = get_if<shard::FinishCoding>(&payload);
+  const auto* const next = get_if<shard::SwitchSlot>(&payload);
+  if (finish == nullptr && next == nullptr && get_if<shard::BeginCoding>(&payload) == nullptr &&
+      get_if<shard::ForgetFragments>(&payload) == nullptr) {
+    return;
+  }
+  const auto bodies = ShardBodies::of(cluster_, static_cast<uint32_t>(entry.group.value()));
+  if (!bodies || shard::decode_reply(entry.reply).value().code != Code::kOk) return;
+  if (next != nullptr) check_switch(*bodies, *next);
+  check_slots(*bodies);
+  for (const auto& [number, body] : bodies->live) {
+    if (finish == nullptr || body.coding.attempt != finish->attempt) continue;
+    check_coded(*bodies, body);
+    check_spread(*bodies, body);
+  }
+  stripes_[bodies->shard] = bodies->stripes;
+}
+
+void FragmentChecker::check_slots(const ShardBodies& bodies) {
+  for (const shard::StripeSet& set : bodies.stripes.sets) {
+    verdict_.evaluated("slots");
+    std::map<uint64_t, uint32_t> held;
+    for (const shard::Slot& slot : set.slots) {
+      if (++held[slot.holder.node] <= std::max<uint32_t>(1, set.scheme.parity)) continue;
+      verdict_.safety("slots",
+                      fmt::format("shard {}: node {} holds {} slots of a set with {}", bodies.shard,
+                                  slot.holder.node, held[slot.holder.node], set.scheme.name()));
+    }
+  }
+}
+
+// The successor may lack what the former holder has lost: the switch then costs no redundancy.
+void FragmentChecker::check_switch(const ShardBodies& bodies, const shard::SwitchSlot& next) {
+  for (const auto& [number, body] : bodies.live) {
+    if (body.coding.set != next.set) continue;
+    verdict_.evaluated("fragments");
+    const uint32_t node = node_of(bodies.set_of(body).slots.at(next.slot).holder);
+    const drives::FileId id = bodies.fragment(body, next.slot, next.assignment);
+    if (read_intact(cluster_.machine(node), id, bodies.content_of(id).value())) continue;
+    const shard::Assignment& former =
+        stripes_.at(bodies.shard).find(next.set)->slots.at(next.slot).holder;
+    const drives::FileId former_id = bodies.fragment(body, next.slot, former.number);
+    if (cluster_.may_have_lost(node, id.path()) ||
+        cluster_.may_have_lost(node_of(former), former_id.path())) {
+      continue;
+    }
+    verdict_.safety("fragments",
+                    fmt::format("a slot was switched to node {}, which lacks {}", node, id.path()));
+  }
+}
+
+void FragmentChecker::check_coded(const ShardBodies& bodies, const shard::LargeBody& body) {
+  verdict_.evaluated("fragments");
+  const shard::StripeSet& set = bodies.set_of(body);
+  std::vector<std::string> columns(set.slots.size());
+  for (uint32_t slot = 0; slot < set.slots.size(); ++slot) {
+    const uint32_t node = node_of(set.slots[slot].holder);
+    const drives::FileId id = bodies.fragment(body, slot, set.slots[slot].holder.number);
+    if (auto bytes = read_intact(cluster_.machine(node), id, bodies.content_of(id).value())) {
+      columns[set.column_of(body.number, slot)] = std::move(*bytes);
+    } else if (!cluster_.may_have_lost(node, id.path())) {
+      verdict_.safety(
+          "fragments",
+          fmt::format("a body counts as coded, but node {} has no durable and intact {}", node,
+                      id.path()));
+    }
+  }
+  if (std::ranges::any_of(columns, &std::string::empty)) return;
+  const std::string why = why_not_coded(body, set.scheme, columns);
+  if (why.empty()) return;
+  verdict_.safety("fragments", fmt::format("shard {}, body {} of {} bytes: {}", bodies.shard,
+                                           shard::body_name(body.number), body.size, why));
+}
+
+// A node chooses by the number of the slot, which is enough only until slots move or drives change.
+void FragmentChecker::check_spread(const ShardBodies& bodies, const shard::LargeBody& body) {
+  const shard::StripeSet& set = bodies.set_of(body);
+  const auto has_moved = [&](const shard::Slot& slot) { return slot.holder.number != set.id; };
+  if (std::ranges::any_of(set.slots, has_moved) ||
+      world_.chaos().probes().contains("drives.unresponsive")) {
+    return;
+  }
+  for (uint32_t node = 1; node <= cluster_.nodes(); ++node) {
+    const DataDrives& drives = cluster_.machine(node).drives();
+    if (drives.ever_troubled()) continue;
+    const std::vector<DevicePtr> devices = drives.working();
+    size_t most = 0;
+    size_t all = 0;
+    for (const DevicePtr& device : devices) {
+      size_t here = 0;
+      for (uint32_t slot = 0; slot < set.slots.size(); ++slot)
+        here += device->disk.cache_read(bodies.fragment(body, slot, set.id).path(), 0, 1).size();
+      most = std::max(most, here);
+      all += here;
+    }
+    if (all < 2) continue;
+    verdict_.evaluated("spread");
+    if (most <= (all + devices.size() - 1) / devices.size()) continue;
+    verdict_.safety(
+        "spread", fmt::format("node {} has {} drives, and {} of its {} fragments of a body on one",
+                              node, devices.size(), most, all));
+  }
+}
+
+void FragmentChecker::before(uint32_t node, const SimDisk& disk, const IoCall& call) {
+  if (call.kind != IoKind::kRemove) return;
+  const bool whole_drive = call.path == drives::kLabelFile;
+  if (!whole_drive &&
+      (!call.path.starts_with(drives::kBodyDirectory) ||
+       call.path.ends_with(drives::kPartialSuffix) || disk.cache_read(call.path, 0, 1).empty())) {
+    return;
+  }
+  for (const StoredFile& file : body_files_on(disk)) {
+    if (!file.partial && (whole_drive || file.path == call.path))
+      check_deletion(node, disk, file.id);
+  }
+}
+
+void FragmentChecker::check_deletion(uint32_t node, const SimDisk& disk, const drives::FileId& id) {
+  const auto bodies = ShardBodies::of(cluster_, id.shard);
+  if (!bodies) return;
+  verdict_.evaluated("deletion");
+  const auto content = bodies->content_of(id);
+  if (!content || !read_intact(disk, id, *content)) return;
+  if (read_intact(cluster_.machine(node), id, *content, &disk)) return;
+  // A fault may have hit the new file before the former one was deleted.
+  if (cluster_.may_have_lost(node, id.path())) return;
+  const bool has_left = !cluster_.replicas_of(id.shard).contains(NodeId(node)) ||
+                        former_members_.contains({GroupId(id.shard), NodeId(node)});
+  if (id.is_copy() && has_left) return;
+  verdict_.safety("deletion", fmt::format("node {} gives up {}, a {} that is still needed", node,
+                                          id.path(), id.is_copy() ? "copy" : "fragment"));
+}
+
+}  // namespace drumlin::sim

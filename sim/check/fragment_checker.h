@@ -1,0 +1,52 @@
+// FragmentChecker: compares the simulated disks with the committed rows at each step that gives up
+// redundancy. So it finds a wrong step even if no second fault follows. Violations:
+//
+//   fragments  a body is switched to its fragments, or a slot to its successor, although one of
+//              their files is not intact and durable; fragments that are not the code of their body
+//   slots      a node holds more slots of a set than it has parity
+//   spread     a node puts fragments of a body on one drive, although it has enough
+//   deletion   a node deletes its last intact file of a needed copy or fragment, or gives up a drive
+//              that has it
+//   mounts     a node writes to the mount point of a missing drive
+//
+// Files that a fault may have taken (Cluster::may_have_lost()) are excused.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+
+#include "sim/check/applied_commands.h"
+#include "sim/check/stored_bodies.h"
+
+namespace drumlin::sim {
+
+class FragmentChecker {
+ public:
+  // Does nothing unless the plan has drives or coding. The arguments must outlive the checker, and
+  // the checker the last process.
+  FragmentChecker(World& world, const Plan& plan, Cluster& cluster, AppliedCommands& commands);
+
+  // Whether some body may be unreadable without these nodes, and without the files that faults took.
+  bool endangered(Cluster::Nodes away) const;
+
+ private:
+  void applied(const AppliedCommands::Entry& entry);
+  void check_slots(const ShardBodies& bodies);
+  void check_switch(const ShardBodies& bodies, const shard::SwitchSlot& next);
+  void check_coded(const ShardBodies& bodies, const shard::LargeBody& body);
+  void check_spread(const ShardBodies& bodies, const shard::LargeBody& body);
+  void before(uint32_t node, const SimDisk& disk, const IoCall& call);
+  void check_deletion(uint32_t node, const SimDisk& disk, const drives::FileId& id);
+  void note_members(const ReplicaEvent& event);
+
+  World& world_;
+  Cluster& cluster_;
+  Verdict& verdict_;
+  std::map<uint32_t, shard::Stripes> stripes_;  // by shard, after its last command of coding
+  std::map<GroupId, raft::Nodes> members_;
+  std::set<std::pair<GroupId, NodeId>> former_members_;
+};
+
+}  // namespace drumlin::sim

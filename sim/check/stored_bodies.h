@@ -1,0 +1,58 @@
+// What the simulated disks hold of large bodies, and what the committed rows say that they should
+// hold. No node is asked, and no simulated time passes.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "drives/body_file.h"
+#include "drives/labels.h"
+#include "shard/coding/types.h"
+#include "sim/cluster/cluster.h"
+
+namespace drumlin::sim {
+
+// The large bodies of a shard after its newest applied entry.
+struct ShardBodies {
+  uint32_t shard = 0;
+  shard::Stripes stripes;
+  std::map<uint64_t, shard::LargeBody> live;
+  std::vector<shard::LargeBody> retired;
+
+  // Nothing: the rows are not known (MemoryChecker::newest_rows()).
+  static std::optional<ShardBodies> of(Cluster& cluster, uint32_t shard);
+
+  // REQUIRES: the body is coded.
+  const shard::StripeSet& set_of(const shard::LargeBody& body) const;
+  drives::FileId fragment(const shard::LargeBody& body, uint32_t slot, uint64_t assignment) const {
+    return {shard, body.number, body.coding.attempt, slot, assignment};
+  }
+  // What the file must hold. Nothing: no body, live or retired, has such a file.
+  std::optional<drives::Content> content_of(const drives::FileId& id) const;
+};
+
+struct StoredFile {
+  const SimDisk* disk = nullptr;
+  drives::FileId id;
+  std::string path;
+  uint64_t bytes = 0;
+  bool partial = false;
+};
+// In the directories of all shards.
+std::vector<StoredFile> body_files_on(const SimDisk& disk);
+std::optional<drives::Label> label_on(const SimDisk& disk);
+// The system drive, and then the working data drives that have a label.
+std::vector<const SimDisk*> disks_of(const Machine& machine);
+
+// The content's bytes, if the file has them with the right trailer, and would survive a power cut.
+std::optional<std::string> read_intact(const SimDisk& disk, const drives::FileId& id,
+                                       const drives::Content& content);
+// The same from any disk of the machine but `except`.
+std::optional<std::string> read_intact(const Machine& machine, const drives::FileId& id,
+                                       const drives::Content& content,
+                                       const SimDisk* except = nullptr);
+
+}  // namespace drumlin::sim

@@ -1,0 +1,209 @@
+#include "sim/faults/drive_faults.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "sim/check/stored_bodies.h"
+
+namespace drumlin::sim {
+namespace {
+
+bool is_drive_in_use(const DevicePtr& device) {
+  return device != nullptr && !device->broken && label_on(device->disk).has_value();
+}
+
+}  // namespace
+
+bool DriveFaults::strike(const Fault& fault) {
+  if (fault.kind < FaultKind::kDriveDies || fault.kind > FaultKind::kCoding) return false;
+  world_.counters().injected(word_of(fault.kind));
+  if (fault.kind == FaultKind::kCoding) {
+    operator_.choose_coding(fault);
+    return true;
+  }
+  const auto bay = static_cast<uint32_t>(fault.b);
+  bool struck = false;
+  if (fault.kind == FaultKind::kRotFiles) {
+    struck = rot(fault);
+  } else if (fault.kind == FaultKind::kAddDrive) {
+    struck = add(fault.a, bay);
+  } else if (const DevicePtr device = cluster_.machine(fault.a).drives().in(bay)) {
+    struck = is_drive_in_use(device) && strike_drive(fault, bay, device);
+  }
+  if (!struck) return true;
+  world_.counters().effective(word_of(fault.kind));
+  world_.event(nullptr, word_of(fault.kind), fault.a, bay);
+  return true;
+}
+
+void DriveFaults::end() {
+  ended_ = true;
+  operator_.end();
+  for (const auto& [number, action] : std::exchange(pending_, {}))
+    action();
+}
+
+void DriveFaults::later(int64_t after_ms, std::function<void()> action) {
+  const uint64_t number = next_pending_++;
+  pending_.emplace(number, std::move(action));
+  world_.at(world_.now() + std::chrono::milliseconds(after_ms), [this, number] {
+    if (const auto due = pending_.extract(number)) due.mapped()();
+  });
+}
+
+// Each node looks at its drives once a second.
+void DriveFaults::trouble(uint32_t node, int64_t for_ms) {
+  cluster_.machine(node).drives().trouble_until(world_.now() + std::chrono::milliseconds(for_ms) +
+                                                1s);
+}
+
+void DriveFaults::lose_files(uint32_t node, const SimDisk& disk) {
+  trouble(node);
+  for (const StoredFile& file : body_files_on(disk))
+    cluster_.lose_file(node, file.id.path());
+}
+
+bool DriveFaults::strike_drive(const Fault& fault, uint32_t bay, const DevicePtr& device) {
+  const uint32_t node = fault.a;
+  DataDrives& drives = cluster_.machine(node).drives();
+  switch (fault.kind) {
+    case FaultKind::kDriveDies:
+      device->broken = true;
+      lose_files(node, device->disk);
+      if (fault.c == 0) return true;
+      later(fault.c, [this, &drives, node, bay, device] {
+        if (drives.in(bay) == device) insert_empty(node, bay);
+      });
+      return true;
+    case FaultKind::kDriveError:
+      fail_once(fault, device);
+      return true;
+    case FaultKind::kDriveStall:
+      stall(fault, device);
+      return true;
+    case FaultKind::kDriveFull: {
+      // Nothing is left, or a little beyond the reserve that a node keeps on each drive.
+      Rng rng = world_.stream(fmt::format("drive full/{}", fault.at_ms));
+      const uint64_t reserve = rng.chance(1, 2) ? cluster_.config(node).reserve_bytes : 0;
+      device->disk.limit_free(reserve + rng.log_uniform(1, 64 << 10));
+      trouble(node, fault.c);
+      later(fault.c, [device] { device->disk.limit_free(SimDisk::kNoLimit); });
+      return true;
+    }
+    case FaultKind::kUnmount:
+      return take_out(fault, {bay});
+    case FaultKind::kSwapDrives: {
+      const uint32_t other = bay == 1 ? 2 : bay - 1;
+      return is_drive_in_use(drives.in(other)) && take_out(fault, {bay, other});
+    }
+    case FaultKind::kDriveRollback:
+      roll_back(fault, bay, device);
+      return true;
+    case FaultKind::kRemoveDrive:
+      if (!operator_.remove(node, label_on(device->disk)->id, fault.c != 0)) return false;
+      fault.c != 0 ? lose_files(node, device->disk) : trouble(node);
+      return true;
+    default:
+      DRUMLIN_UNREACHABLE("not a fault of one drive");
+  }
+}
+
+void DriveFaults::fail_once(const Fault& fault, const DevicePtr& device) {
+  SimDisk& disk = device->disk;
+  disk.set_fault_hook([this, &disk, node = fault.a, left = fault.c](const IoCall& call) mutable {
+    const bool counts =
+        call.kind == IoKind::kWrite || call.kind == IoKind::kSync || call.kind == IoKind::kSyncDir;
+    if (ended_ || !counts || --left != 0) return Status();
+    lose_files(node, disk);
+    return Status(Code::kIo, "input/output error");
+  });
+}
+
+void DriveFaults::stall(const Fault& fault, const DevicePtr& device) {
+  const Instant until = world_.now() + std::chrono::milliseconds(fault.c);
+  if (until <= device->stalled_until) return;
+  device->stalled_until = until;
+  trouble(fault.a, fault.c);
+  if (fault.c >= kLongStallMs) return lose_files(fault.a, device->disk);
+  later(fault.c, [device, until] {
+    if (device->stalled_until == until) device->stalled_until = {};
+  });
+}
+
+// The drives return in the opposite order. A node without a table of drives would rightly take an
+// empty mount point for a new drive, and so would an operator's command that is under way.
+bool DriveFaults::take_out(const Fault& fault, const std::vector<uint32_t>& bays) {
+  const uint32_t node = fault.a;
+  Machine& machine = cluster_.machine(node);
+  if (!machine.disk().durable(drives::kTableFile, 0, 1) || operator_.is_busy(node)) return false;
+  DataDrives& drives = machine.drives();
+  for (size_t i = 0; i < bays.size(); ++i) {
+    const DevicePtr empty = drives.make();
+    empty->is_mount_point = true;
+    const DevicePtr device = drives.exchange(bays[i], empty);
+    lose_files(node, device->disk);
+    operator_.wait_for(node, device);
+    later(fault.c, [this, &drives, node, device, bay = bays[bays.size() - 1 - i]] {
+      // Otherwise the node has got new disks meanwhile.
+      if (drives.in(bay) != nullptr && drives.in(bay)->is_mount_point) drives.exchange(bay, device);
+      trouble(node);
+    });
+  }
+  return true;
+}
+
+void DriveFaults::roll_back(const Fault& fault, uint32_t bay, const DevicePtr& device) {
+  later(fault.c, [this, node = fault.a, bay, device, image = device->disk.image()] {
+    DataDrives& drives = cluster_.machine(node).drives();
+    if (drives.in(bay) != device) return;
+    const DevicePtr old = drives.make();
+    old->disk.replace(image);
+    lose_files(node, device->disk);
+    drives.exchange(bay, old);
+  });
+}
+
+void DriveFaults::insert_empty(uint32_t node, uint32_t bay) {
+  DataDrives& drives = cluster_.machine(node).drives();
+  drives.exchange(bay, drives.make());
+  operator_.add(drives.in(bay));
+  trouble(node);
+}
+
+// Into a bay that is free, or whose drive is dead or was removed. A node that has not labelled its
+// first drives yet is about to use them.
+bool DriveFaults::add(uint32_t node, uint32_t bay) {
+  const DevicePtr former = cluster_.machine(node).drives().in(bay);
+  if (!cluster_.takes_part(node) || operator_.is_busy(node)) return false;
+  if (former != nullptr && (former->is_mount_point || is_drive_in_use(former))) return false;
+  insert_empty(node, bay);
+  return true;
+}
+
+bool DriveFaults::rot(const Fault& fault) {
+  constexpr uint64_t kTrailerBytes = 64;  // no trailer is shorter
+  Machine& machine = cluster_.machine(fault.a);
+  std::vector<SimDisk*> disks = {&machine.disk()};
+  for (const DevicePtr& device : machine.drives().working())
+    disks.push_back(&device->disk);
+  std::vector<std::pair<SimDisk*, StoredFile>> files;
+  for (SimDisk* disk : disks) {
+    for (StoredFile& file : body_files_on(*disk)) {
+      if (file.bytes > 0) files.emplace_back(disk, std::move(file));
+    }
+  }
+  Rng rng = world_.stream(fmt::format("rot files/{}/{}", fault.a, fault.b));
+  for (int64_t left = fault.c; left > 0 && !files.empty(); --left) {
+    const auto& [disk, file] = rng.pick(files);
+    const uint64_t last = rng.chance(1, 3) ? std::min(file.bytes, kTrailerBytes) : file.bytes;
+    const uint64_t offset = file.bytes - 1 - rng.below(last);
+    disk->flip_bit(file.path, offset, static_cast<unsigned>(rng.below(8)));
+    cluster_.lose_file(fault.a, file.id.path());
+    world_.event(nullptr, "rot", fault.a, offset, file.path);
+    trouble(fault.a);
+  }
+  return !files.empty();
+}
+
+}  // namespace drumlin::sim
