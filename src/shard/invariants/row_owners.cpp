@@ -48,6 +48,7 @@ class RowOwners {
       case 0x05:
       case 0x09:
       case 0x0a:
+      case 0x0b:
         return key.done();
       case 0x03:  // loaded into memory: see Shard::compare_with_rows()
       case 0x04:
@@ -57,6 +58,7 @@ class RowOwners {
       case 0x23:
       case 0x25:
       case 0x29:
+      case 0x2f:
         return true;
       case 0x06:
         return add_prepared(row.value());
