@@ -189,6 +189,12 @@ Status Converter::convert(const std::vector<shard::LargeBody>& bodies,
     if (context_.stripes.attempt != finish.attempt || !context_.leads()) break;
     bool holders_failed = false;
     auto crcs = convert_body(body, holders_failed);
+    if (!crcs.ok()) {
+      context_.parts.services.observer.log.debug("coding", "a body cannot be coded now",
+                                                 {{"shard", context_.group.id()},
+                                                  {"body", shard::body_name(body.number)},
+                                                  {"why", crcs.status().message()}});
+    }
     if (crcs.ok()) {
       finish.bodies.push_back({body.number, std::move(*crcs)});
       done = {done.bodies + 1, done.bytes + body.size,

@@ -131,7 +131,13 @@ Status Rebuilder::rebuild(uint64_t number, uint64_t& bytes) {
     if (body != nullptr && body->layout.set.id == target.set) {
       if (!context_.parts.nodes.connected(NodeId(target.node))) continue;
       bytes += body->geometry().fragment_bytes();
-      if (!restore(body, target).ok()) continue;
+      if (const Status restored = restore(body, target); !restored.ok()) {
+        context_.parts.services.observer.log.debug("coding", "a fragment cannot be restored now",
+                                                   {{"shard", context_.group.id()},
+                                                    {"body", shard::body_name(number)},
+                                                    {"why", restored.message()}});
+        continue;
+      }
       if (is_holder(target)) context_.runtime().probe("coding.fragment_rebuilt");
       rebuilt_.Increment();
     }
