@@ -138,14 +138,10 @@ void FragmentChecker::check_coded(const ShardBodies& bodies, const shard::LargeB
                                            shard::body_name(body.number), body.size, why));
 }
 
-// A node chooses by the number of the slot, which is enough only until slots move or drives change.
+// Only for nodes that have always had the same drives to choose from.
 void FragmentChecker::check_spread(const ShardBodies& bodies, const shard::LargeBody& body) {
   const shard::StripeSet& set = bodies.set_of(body);
-  const auto has_moved = [&](const shard::Slot& slot) { return slot.holder.number != set.id; };
-  if (std::ranges::any_of(set.slots, has_moved) ||
-      world_.chaos().probes().contains("drives.unresponsive")) {
-    return;
-  }
+  if (world_.chaos().probes().contains("drives.unresponsive")) return;
   for (uint32_t node = 1; node <= cluster_.nodes(); ++node) {
     const DataDrives& drives = cluster_.machine(node).drives();
     if (drives.ever_troubled()) continue;
@@ -154,8 +150,10 @@ void FragmentChecker::check_spread(const ShardBodies& bodies, const shard::Large
     size_t all = 0;
     for (const DevicePtr& device : devices) {
       size_t here = 0;
-      for (uint32_t slot = 0; slot < set.slots.size(); ++slot)
-        here += device->disk.cache_read(bodies.fragment(body, slot, set.id).path(), 0, 1).size();
+      for (uint32_t slot = 0; slot < set.slots.size(); ++slot) {
+        const drives::FileId id = bodies.fragment(body, slot, set.slots[slot].holder.number);
+        here += device->disk.cache_read(id.path(), 0, 1).size();
+      }
       most = std::max(most, here);
       all += here;
     }

@@ -9,10 +9,12 @@
 #include "node/parts.h"
 #include "node/recovery/salvage.h"
 #include "runtime/read_only_disk.h"
+#include "shard/coding/rows.h"
 #include "shard/large/parts.h"
 #include "shard/large/rows.h"
 #include "shard/placement.h"
 #include "shard/read_value.h"
+#include "sim/check/stored_bodies.h"
 #include "sim/rocksdb/rocksdb.h"
 
 namespace drumlin::sim {
@@ -75,16 +77,28 @@ Result<std::vector<std::string>> pieces_of(const kv::View& view, const shard::Ke
 }
 
 // The intact chunks in the file of a body's copy.
-std::vector<std::string> chunks_in_file(const Machine& machine, uint32_t shard,
+std::vector<std::string> chunks_in_file(const SimDisk& disk, uint32_t shard,
                                         const shard::LargeBody& body) {
   std::vector<std::string> out;
   const std::string path = drives::FileId{shard, body.number, 0, 0, 0}.path();
-  const std::string bytes = machine.disk().cache_read(path, 0, body.size);
+  const std::string bytes = disk.cache_read(path, 0, body.size);
   for (size_t at = 0; at < bytes.size(); at += body.chunk_bytes) {
     std::string chunk = bytes.substr(at, body.chunk_bytes);
     if (crc32c(chunk) == body.crcs[at / body.chunk_bytes]) out.push_back(std::move(chunk));
   }
   return out;
+}
+
+bool has_enough_fragments(Cluster& cluster, uint32_t shard, const shard::Layout& layout) {
+  const ShardBodies bodies{shard, {{layout.set}, 0, 0}, {{layout.body.number, layout.body}}, {}};
+  uint32_t intact = 0;
+  for (uint32_t slot = 0; slot < layout.set.slots.size(); ++slot) {
+    const shard::Assignment& holder = layout.set.slots[slot].holder;
+    const drives::FileId id = bodies.fragment(layout.body, slot, holder.number);
+    const Machine& machine = cluster.machine(static_cast<uint32_t>(holder.node));
+    if (read_intact(machine, id, bodies.content_of(id).value())) ++intact;
+  }
+  return intact >= layout.set.scheme.data;
 }
 
 }  // namespace
@@ -134,12 +148,17 @@ SalvageDrill::Objects SalvageDrill::objects_of(uint32_t shard, bool watch,
       for (const shard::ObjectPart& part : large) {
         DRUMLIN_ASSIGN(const auto body, shard::read_large_body(*view, keys, part.body));
         if (!body) continue;
-        if (body->coded()) bytes += body->size;
-        for (const std::string& chunk : chunks_in_file(cluster_.machine(node), shard, *body)) {
-          bytes += chunk.size();
-          if (watch)
+        const auto layout = shard::layout_of(*view, keys, part.body);
+        if (layout.ok() && *layout && has_enough_fragments(cluster_, shard, **layout))
+          bytes += body->size;
+        for (const SimDisk* disk : disks_of(cluster_.machine(node))) {
+          for (const std::string& chunk : chunks_in_file(*disk, shard, *body)) {
+            bytes += chunk.size();
+            // LastCopyChecker knows only the system drives.
+            if (!watch || disk != &cluster_.machine(node).disk()) continue;
             copies_.watch(object.bucket + "/" + object.key,
                           std::string(bodies::KvBodyStore::kHeaderBytes, '\0') + chunk);
+          }
         }
       }
       object.readable = bytes >= record.body_bytes();  // more if it is encrypted

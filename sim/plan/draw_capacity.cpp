@@ -131,6 +131,8 @@ class CapacityDrawer {
       plan_.core = all & ~((damaged & away) != 0 ? damaged : std::bit_floor(away));
     const bool may_lose = always_has_three_copies(plan_) && plan_.survivor == 0;
     if (!(may_lose || plan_.nodes == 1) || rng_.chance(1, 4)) return;
+    // The drill could not tell what salvage owes.
+    if (plan_.damaged_bits != 0) return;
     // Otherwise the node that stays away is replaced, which the plan is to test.
     if (plan_.changes_members() && away != 0) return;
     victim_ = chosen != 0 ? static_cast<uint32_t>(std::bit_width(chosen)) : between(1, plan_.nodes);
@@ -215,16 +217,16 @@ void draw_capacity(Rng rng, const Scenario& scenario, Plan& plan) {
   if (!wants(scenario, "capacity") || scenario.fault_every_ms == 0) return;
   if (plan.budget == 0 || plan.kv == KvEngine::kMemory) return;
   if (!rng.chance(2, 5) && !scenario.faults.starts_with("capacity")) return;
-  // The drill looks for bodies only on system drives.
-  if (plan.damaged_bits == 0) CapacityDrawer(rng, scenario, plan).draw();
+  CapacityDrawer(rng, scenario, plan).draw();
 }
 
 bool capacity_within_budget(const Plan& plan) {
   if (!plan.uses_capacity()) return true;
-  if (plan.damaged_bits != 0 || plan.kv == KvEngine::kMemory) return false;
+  if (plan.kv == KvEngine::kMemory) return false;
   const bool codes = plan.has(FaultKind::kCoding);
   const uint32_t destroyed = nodes_with(plan, destroys_files);
   uint32_t victims = destroyed | nodes_with(plan, hides_files);
+  if (victims != 0 && plan.damaged_bits != 0) return false;
   if (plan.nodes == 1) return destroyed == 0;
   if (victims == 0 && !codes) return true;
   if (plan.survivor != 0 || (victims != 0 && !always_has_three_copies(plan))) return false;

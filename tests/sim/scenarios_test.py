@@ -8,7 +8,8 @@ import subprocess
 import sys
 
 # Bodies of several pieces, damaged bytes, disks of another node, followers that need snapshots, dates in the future.
-SCENARIOS = ("kv", "files", "rot", "disks", "snapshots", "clocks", "ledger", "salvage", "model", "holds", "serial")
+SCENARIOS = ("kv", "files", "rot", "disks", "snapshots", "clocks", "ledger", "salvage", "model", "holds", "serial",
+             "capacity")
 
 
 def main(binary, seeds):
