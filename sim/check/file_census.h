@@ -3,7 +3,7 @@
 //
 //   - each node uses all its working drives, and has emptied those that should have no files;
 //   - every fragment exists once, intact, and with no more bytes than its share and a trailer;
-//   - all bodies have the cluster's scheme, and no slot is moving or on a node that should be empty;
+//   - all bodies have the cluster's scheme, and no slot is moving or on an inactive node;
 //   - no garbage and no partial file remains, after the time that the product may take for that.
 #pragma once
 

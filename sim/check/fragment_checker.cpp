@@ -95,7 +95,6 @@ void FragmentChecker::check_slots(const ShardBodies& bodies) {
   }
 }
 
-// The successor may lack what the former holder has lost: the switch then costs no redundancy.
 void FragmentChecker::check_switch(const ShardBodies& bodies, const shard::SwitchSlot& next) {
   for (const auto& [number, body] : bodies.live) {
     if (body.coding.set != next.set) continue;
@@ -103,13 +102,7 @@ void FragmentChecker::check_switch(const ShardBodies& bodies, const shard::Switc
     const uint32_t node = node_of(bodies.set_of(body).slots.at(next.slot).holder);
     const drives::FileId id = bodies.fragment(body, next.slot, next.assignment);
     if (read_intact(cluster_.machine(node), id, bodies.content_of(id).value())) continue;
-    const shard::Assignment& former =
-        stripes_.at(bodies.shard).find(next.set)->slots.at(next.slot).holder;
-    const drives::FileId former_id = bodies.fragment(body, next.slot, former.number);
-    if (cluster_.may_have_lost(node, id.path()) ||
-        cluster_.may_have_lost(node_of(former), former_id.path())) {
-      continue;
-    }
+    if (cluster_.may_have_lost(node, id.path())) continue;
     verdict_.safety("fragments",
                     fmt::format("a slot was switched to node {}, which lacks {}", node, id.path()));
   }

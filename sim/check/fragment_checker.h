@@ -5,8 +5,8 @@
 //              their files is not intact and durable; fragments that are not the code of their body
 //   slots      a node holds more slots of a set than it has parity
 //   spread     a node puts fragments of a body on one drive, although it has enough
-//   deletion   a node deletes its last intact file of a needed copy or fragment, or gives up a drive
-//              that has it
+//   deletion   a node deletes its last intact file of a needed copy or fragment, or gives up a
+//              drive that has it
 //   mounts     a node writes to the mount point of a missing drive
 //
 // Files that a fault may have taken (Cluster::may_have_lost()) are excused.
@@ -28,7 +28,7 @@ class FragmentChecker {
   // the checker the last process.
   FragmentChecker(World& world, const Plan& plan, Cluster& cluster, AppliedCommands& commands);
 
-  // Whether some body may be unreadable without these nodes, and without the files that faults took.
+  // Whether some body may be unreadable without these nodes and the files that faults took.
   bool endangered(Cluster::Nodes away) const;
 
  private:

@@ -33,7 +33,7 @@ class LivenessTracker {
   // entries. After an upgrade all nodes must be up, because a shard accepts commands of the new
   // release only once all of its nodes have reported that they run it.
   Instant calm_since();
-  // Nor is it calm while `endangered` says that some body may be unreadable without the absent nodes.
+  // Nor is it calm while `endangered` says that a body may be unreadable without the absent nodes.
   void set_endangered(std::function<bool(Cluster::Nodes)> endangered) {
     endangered_ = std::move(endangered);
   }

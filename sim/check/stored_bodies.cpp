@@ -103,6 +103,18 @@ std::vector<const SimDisk*> disks_of(const Machine& machine) {
   return out;
 }
 
+std::map<uint64_t, uint64_t> copies_on(const Machine& machine, uint32_t shard) {
+  std::map<uint64_t, uint64_t> out;
+  for (const SimDisk* disk : disks_of(machine)) {
+    const auto files = disk->list(drives::directory_of(shard));
+    for (const DirEntry& file : files.ok() ? *files : std::vector<DirEntry>()) {
+      const auto id = drives::FileId::of_name(shard, file.name);
+      if (id && id->is_copy()) out.emplace(id->body, file.size_bytes);
+    }
+  }
+  return out;
+}
+
 std::optional<std::string> read_intact(const SimDisk& disk, const drives::FileId& id,
                                        const drives::Content& content) {
   const std::string path = id.path();
@@ -126,6 +138,19 @@ std::optional<std::string> read_intact(const Machine& machine, const drives::Fil
     if (auto bytes = read_intact(*disk, id, content)) return bytes;
   }
   return std::nullopt;
+}
+
+bool has_enough_fragments(Cluster& cluster, const ShardBodies& bodies,
+                          const shard::LargeBody& body) {
+  const shard::StripeSet& set = bodies.set_of(body);
+  uint32_t intact = 0;
+  for (uint32_t slot = 0; slot < set.slots.size() && intact < set.scheme.data; ++slot) {
+    const shard::Assignment& holder = set.slots[slot].holder;
+    const drives::FileId id = bodies.fragment(body, slot, holder.number);
+    const Machine& machine = cluster.machine(static_cast<uint32_t>(holder.node));
+    if (read_intact(machine, id, bodies.content_of(id).value())) ++intact;
+  }
+  return intact == set.scheme.data;
 }
 
 }  // namespace drumlin::sim

@@ -46,6 +46,8 @@ std::vector<StoredFile> body_files_on(const SimDisk& disk);
 std::optional<drives::Label> label_on(const SimDisk& disk);
 // The system drive, and then the working data drives that have a label.
 std::vector<const SimDisk*> disks_of(const Machine& machine);
+// The sizes of the shard's whole copies on these, by body.
+std::map<uint64_t, uint64_t> copies_on(const Machine& machine, uint32_t shard);
 
 // The content's bytes, if the file has them with the right trailer, and would survive a power cut.
 std::optional<std::string> read_intact(const SimDisk& disk, const drives::FileId& id,
@@ -54,5 +56,8 @@ std::optional<std::string> read_intact(const SimDisk& disk, const drives::FileId
 std::optional<std::string> read_intact(const Machine& machine, const drives::FileId& id,
                                        const drives::Content& content,
                                        const SimDisk* except = nullptr);
+// Whether the holders of a coded body have enough intact fragments to decode it.
+bool has_enough_fragments(Cluster& cluster, const ShardBodies& bodies,
+                          const shard::LargeBody& body);
 
 }  // namespace drumlin::sim

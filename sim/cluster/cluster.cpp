@@ -405,12 +405,6 @@ bool Cluster::takes_part(uint32_t node) const {
   return replicas != nullptr && replicas->admitted();
 }
 
-bool Cluster::takes_commands(uint32_t node) const {
-  const Slot& slot = *slots_.at(node - 1);
-  return slot.machine.running() && takes_part(node) && !slot.told_to_stop &&
-         !slot.node->parts().failed.cancelled();
-}
-
 // Asks one node after the other, as some may be down or isolated. After some refusals the command
 // accepts a loss. There is no real loss in a run, but PeerDisks cannot know that.
 void Cluster::order_replacement(uint32_t node, uint32_t attempt, std::function<void()> done) {
@@ -422,18 +416,6 @@ void Cluster::order_replacement(uint32_t node, uint32_t attempt, std::function<v
                                [&replacement, node, accept = attempt >= 3, done = std::move(done)] {
                                  if (replacement.replace({NodeId(node)}, accept).ok()) done();
                                });
-}
-
-void Cluster::lose_all_but(uint32_t survivor) {
-  world_.counters().injected("survivor");
-  slots_.at(survivor - 1)->founds = true;
-  for (uint32_t n = 1; n <= nodes(); ++n) {
-    if (n == survivor) continue;
-    machine(n).disk().replace(nullptr);
-    machine(n).drives().renew(static_cast<uint32_t>(config(n).drives.size()));
-    damaged(n);
-    raft_.swapped(NodeId(n));
-  }
 }
 
 bool Cluster::same_terms() const {
@@ -620,19 +602,6 @@ std::string Cluster::untidy(Nodes set) {
     slot->machine.look([&] { why = untidy(*slot); });
   }
   return why;
-}
-
-// The sizes of the shard's whole copies in files.
-static std::map<uint64_t, uint64_t> copies_on(const Machine& machine, uint32_t shard) {
-  std::map<uint64_t, uint64_t> out;
-  for (const SimDisk* disk : disks_of(machine)) {
-    const auto files = disk->list(drives::directory_of(shard));
-    for (const DirEntry& file : files.ok() ? *files : std::vector<DirEntry>()) {
-      const auto id = drives::FileId::of_name(shard, file.name);
-      if (id && id->is_copy()) out.emplace(id->body, file.size_bytes);
-    }
-  }
-  return out;
 }
 
 std::string Cluster::untidy(Slot& slot) {

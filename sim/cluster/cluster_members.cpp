@@ -44,6 +44,24 @@ void Cluster::insert_new_disk(uint32_t node) {
   own.secret_key = config(1).secret_key;
 }
 
+void Cluster::lose_all_but(uint32_t survivor) {
+  world_.counters().injected("survivor");
+  slots_.at(survivor - 1)->founds = true;
+  for (uint32_t n = 1; n <= nodes(); ++n) {
+    if (n == survivor) continue;
+    machine(n).disk().replace(nullptr);
+    machine(n).drives().renew(static_cast<uint32_t>(config(n).drives.size()));
+    damaged(n);
+    raft_.swapped(NodeId(n));
+  }
+}
+
+bool Cluster::takes_commands(uint32_t node) const {
+  const Slot& slot = *slots_.at(node - 1);
+  return slot.machine.running() && takes_part(node) && !slot.told_to_stop &&
+         !slot.node->parts().failed.cancelled();
+}
+
 // As an operator would, who tries another member after a failure.
 void Cluster::choose_member_to_join(Slot& slot) {
   uint32_t chosen = 1;

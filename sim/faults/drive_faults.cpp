@@ -13,7 +13,61 @@ bool is_drive_in_use(const DevicePtr& device) {
   return device != nullptr && !device->broken && label_on(device->disk).has_value();
 }
 
+// A replica without a file has its copy in rows, unless these were damaged.
+bool has_a_copy(Cluster& cluster, const ShardBodies& bodies, const shard::LargeBody& body) {
+  const drives::FileId id{bodies.shard, body.number, 0, 0, 0};
+  return std::ranges::any_of(cluster.replicas_of(bodies.shard), [&](NodeId replica) {
+    const auto node = static_cast<uint32_t>(replica.value());
+    const Machine& machine = cluster.machine(node);
+    if (read_intact(machine, id, bodies.content_of(id).value())) return true;
+    for (uint32_t bay = 1; bay <= DataDrives::kBays; ++bay) {
+      const DevicePtr device = machine.drives().in(bay);
+      if (device != nullptr && !device->disk.cache_read(id.path(), 0, 1).empty()) return false;
+    }
+    return !cluster.may_have_lost(node, id.path());
+  });
+}
+
 }  // namespace
+
+bool DriveFaults::all_bodies_readable() {
+  for (uint32_t shard = 0; shard < cluster_.shards(); ++shard) {
+    const auto bodies = ShardBodies::of(cluster_, shard);
+    if (!bodies) return false;
+    for (const auto& [number, body] : bodies->live) {
+      if (!(body.coded() ? has_enough_fragments(cluster_, *bodies, body)
+                         : has_a_copy(cluster_, *bodies, body))) {
+        return false;
+      }
+    }
+  }
+  return true;
+}
+
+bool DriveFaults::break_drives(uint32_t most) {
+  std::vector<std::pair<uint32_t, uint32_t>> bays;  // node, bay
+  for (uint32_t node = 1; node <= cluster_.nodes(); ++node) {
+    for (uint32_t bay = 1; bay <= DataDrives::kBays; ++bay) {
+      if (is_drive_in_use(cluster_.machine(node).drives().in(bay))) bays.emplace_back(node, bay);
+    }
+  }
+  Rng rng = world_.stream("dead drives");
+  rng.shuffle(bays);
+  uint32_t broken = 0;
+  for (const auto& [node, bay] : bays) {
+    if (broken == most) break;
+    const DevicePtr device = cluster_.machine(node).drives().in(bay);
+    device->broken = true;
+    device->broken = all_bodies_readable();
+    if (!device->broken) continue;
+    ++broken;
+    const auto replaced_ms = static_cast<int64_t>(rng.chance(1, 2) ? 0 : rng.between(100, 3000));
+    strike_drive({0, FaultKind::kDriveDies, node, bay, replaced_ms}, bay, device);
+    world_.counters().both("dead_drives");
+    world_.event(nullptr, "drive_dies", node, bay);
+  }
+  return broken > 0;
+}
 
 bool DriveFaults::strike(const Fault& fault) {
   if (fault.kind < FaultKind::kDriveDies || fault.kind > FaultKind::kCoding) return false;

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <vector>
 
 #include "sim/cluster/cluster.h"
 #include "sim/faults/storage_operator.h"
@@ -22,6 +23,9 @@ class DriveFaults {
   bool strike(const Fault& fault);
   // Ends the faults that would end by themselves, except for long stalls.
   void end();
+  // Breaks up to `most` data drives of any nodes, as far as every body stays readable by what the
+  // disks hold. Returns whether it has broken one. REQUIRES: all nodes have converged.
+  bool break_drives(uint32_t most);
   // Whether no command is in progress.
   bool done() const { return operator_.done(); }
 
@@ -31,6 +35,7 @@ class DriveFaults {
   bool take_out(const Fault& fault, const std::vector<uint32_t>& bays);
   bool add(uint32_t node, uint32_t bay);
   bool rot(const Fault& fault);
+  bool all_bodies_readable();
   void fail_once(const Fault& fault, const DevicePtr& device);
   void stall(const Fault& fault, const DevicePtr& device);
   void roll_back(const Fault& fault, uint32_t bay, const DevicePtr& device);

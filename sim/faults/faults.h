@@ -36,6 +36,8 @@ class FaultDriver {
   bool commands_done() const { return membership_.done() && drives_.done(); }
   // As EnvironmentFaults's.
   bool clocks_corrected() const { return environment_.clocks_corrected(); }
+  // As DriveFaults's.
+  bool break_drives(uint32_t most) { return drives_.break_drives(most); }
   void cut_power(Cluster::Nodes set);
   // Stops all nodes of the set at once; they stay down until start().
   void stop_in_order(Cluster::Nodes set);

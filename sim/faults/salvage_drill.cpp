@@ -89,18 +89,6 @@ std::vector<std::string> chunks_in_file(const SimDisk& disk, uint32_t shard,
   return out;
 }
 
-bool has_enough_fragments(Cluster& cluster, uint32_t shard, const shard::Layout& layout) {
-  const ShardBodies bodies{shard, {{layout.set}, 0, 0}, {{layout.body.number, layout.body}}, {}};
-  uint32_t intact = 0;
-  for (uint32_t slot = 0; slot < layout.set.slots.size(); ++slot) {
-    const shard::Assignment& holder = layout.set.slots[slot].holder;
-    const drives::FileId id = bodies.fragment(layout.body, slot, holder.number);
-    const Machine& machine = cluster.machine(static_cast<uint32_t>(holder.node));
-    if (read_intact(machine, id, bodies.content_of(id).value())) ++intact;
-  }
-  return intact >= layout.set.scheme.data;
-}
-
 }  // namespace
 
 SalvageDrill::SalvageDrill(World& world, const Plan& plan, Cluster& cluster, FaultDriver& faults)
@@ -149,8 +137,10 @@ SalvageDrill::Objects SalvageDrill::objects_of(uint32_t shard, bool watch,
         DRUMLIN_ASSIGN(const auto body, shard::read_large_body(*view, keys, part.body));
         if (!body) continue;
         const auto layout = shard::layout_of(*view, keys, part.body);
-        if (layout.ok() && *layout && has_enough_fragments(cluster_, shard, **layout))
-          bytes += body->size;
+        if (layout.ok() && *layout) {
+          const ShardBodies rows{shard, {{(*layout)->set}, 0, 0}, {{body->number, *body}}, {}};
+          if (has_enough_fragments(cluster_, rows, *body)) bytes += body->size;
+        }
         for (const SimDisk* disk : disks_of(cluster_.machine(node))) {
           for (const std::string& chunk : chunks_in_file(*disk, shard, *body)) {
             bytes += chunk.size();

@@ -2,7 +2,7 @@
 // product leaves to an operator, and nothing else: it adds new and failed drives, and removes those
 // that are gone for good. A drive that only was missing must return by itself.
 //
-// Commands are given inside the node, as its API would, and are repeated until they have had effect.
+// Commands are given inside the node, as its API would, and are repeated until they take effect.
 #pragma once
 
 #include <cstdint>

@@ -3,9 +3,11 @@
 #include <algorithm>
 #include <array>
 #include <bit>
+#include <utility>
 #include <vector>
 
 #include "sim/plan/draw_faults.h"
+#include "sim/plan/draw_membership.h"
 
 namespace drumlin::sim {
 namespace {
@@ -64,9 +66,12 @@ class CapacityDrawer {
     plan_.drives = codes && rng_.chance(1, 4) ? 0 : between(1, kMaxDrives);
     choose_sizes();
     if (codes) add_coding();
+    if (codes && wants(scenario_, "membership") && rng_.chance(1, 3)) add_drain();
     choose_victim(codes);
     add_drive_faults();
     aim_at_steps(codes);
+    const bool may_die = plan_.drives > 0 && plan_.nodes >= 3 && wants(scenario_, "drive_dies");
+    if (may_die && rng_.chance(1, 2)) plan_.dead_drives = between(1, 6);
   }
 
  private:
@@ -120,6 +125,20 @@ class CapacityDrawer {
     }
   }
 
+  // Late enough for the node to have fragments. Only if the other faults allow a change of members.
+  void add_drain() {
+    if (plan_.founders() < 4 || plan_.changes_members()) return;
+    Plan drained = plan_;
+    drained.core = every_node(plan_);
+    const uint32_t node = between(1, plan_.nodes);
+    const uint32_t at = between(plan_.duration_ms / 4, plan_.duration_ms * 2 / 3);
+    const bool returns = rng_.chance(1, 2);
+    insert(drained, {at, FaultKind::kDrain, node, returns ? 0 : 1});
+    if (returns)
+      insert(drained, {std::min(at + log(300, 4000), plan_.duration_ms), FaultKind::kResume, node});
+    if (membership_within_budget(drained)) plan_ = std::move(drained);
+  }
+
   // The only node that may lose files. A node that stays away, or whose system drive loses data,
   // uses up the same allowance.
   void choose_victim(bool codes) {
@@ -150,7 +169,7 @@ class CapacityDrawer {
       if (wants(scenario_, word_of(kind)) && rng_.chance(2, 3)) kinds.push_back(kind);
     }
     if (kinds.empty()) return;
-    for (uint32_t left = log(1, 10); left > 0; --left) {
+    for (uint32_t left = between(1, 10); left > 0; --left) {
       const uint32_t at = between(plan_.duration_ms / 10, plan_.duration_ms * 9 / 10);
       add_drive_fault(at, rng_.pick(kinds));
     }

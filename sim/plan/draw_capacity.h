@@ -7,7 +7,8 @@
 namespace drumlin::sim {
 
 // Gives two of five plans data drives or coding, with their faults; all plans if the scenario's
-// faults begin with "capacity". May enlarge the core. REQUIRES: the rest of the plan has been drawn.
+// faults begin with "capacity". May enlarge the core. REQUIRES: the rest of the plan has been
+// drawn.
 void draw_capacity(Rng rng, const Scenario& scenario, Plan& plan);
 
 // Whether every body of the plan must survive. At most one node may lose files, or stay away from a

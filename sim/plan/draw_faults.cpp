@@ -307,32 +307,7 @@ class FaultDrawer {
       case FaultKind::kClog:
         put(at, kind, node(), log(30, 2000), away);
         break;
-      case FaultKind::kNameLost:  // see draw_names()
-      case FaultKind::kNameSlow:
-      case FaultKind::kMove:
-      case FaultKind::kDiverge:    // see draw_divergence()
-      case FaultKind::kNewDisk:    // see draw_new_disk()
-      case FaultKind::kImage:      // drawn together with the fault that uses it
-      case FaultKind::kStop:       // see draw_stops()
-      case FaultKind::kUpgrade:    // see draw_upgrades()
-      case FaultKind::kDriveDies:  // see draw_capacity()
-      case FaultKind::kDriveError:
-      case FaultKind::kDriveStall:
-      case FaultKind::kDriveFull:
-      case FaultKind::kUnmount:
-      case FaultKind::kSwapDrives:
-      case FaultKind::kDriveRollback:
-      case FaultKind::kRotFiles:
-      case FaultKind::kAddDrive:
-      case FaultKind::kRemoveDrive:
-      case FaultKind::kCoding:
-      case FaultKind::kJoin:  // see draw_membership()
-      case FaultKind::kDrain:
-      case FaultKind::kResume:
-      case FaultKind::kReplicas:
-      case FaultKind::kMoveReplica:
-      case FaultKind::kRestart:
-      case FaultKind::kHeal:
+      default:  // drawn by functions of their own, or together with the fault that they end
         break;
     }
   }

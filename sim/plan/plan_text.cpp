@@ -207,7 +207,7 @@ struct PlanNumber {
   std::string_view name;
   uint32_t Plan::*field;
 };
-constexpr std::array<PlanNumber, 59> kPlanNumbers = {
+constexpr std::array<PlanNumber, 60> kPlanNumbers = {
     {{"nodes", &Plan::nodes},
      {"shards", &Plan::shards},
      {"buckets", &Plan::buckets},
@@ -263,6 +263,7 @@ constexpr std::array<PlanNumber, 59> kPlanNumbers = {
      {"dead_after_ms", &Plan::dead_after_ms},
      {"peer_tls", &Plan::peer_tls},
      {"drives", &Plan::drives},
+     {"dead_drives", &Plan::dead_drives},
      {"coding_age_ms", &Plan::coding_age_ms},
      {"fragment_check_ms", &Plan::fragment_check_ms},
      {"coding_kib", &Plan::coding_kib},

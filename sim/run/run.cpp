@@ -191,6 +191,8 @@ class OneRun {
       lose_the_majority(nodes);
     } else if (plan_.damaged_bits != 0 && nodes == cluster_.everybody()) {
       damage_all(nodes);
+    } else if (nodes == cluster_.everybody() && faults_.break_drives(plan_.dead_drives)) {
+      answers(nodes);
     }
   }
 

@@ -1,4 +1,4 @@
-// DataDrives: the data drives of a machine. Each of its bays is a mount point, and shows one device.
+// DataDrives: the data drives of a machine. Each bay is a mount point, and shows one device.
 // A device is a SimDisk of its own, and keeps its content while it is in no bay.
 #pragma once
 
