@@ -14,6 +14,7 @@
 #include "shard/buckets/usage.h"
 #include "shard/check_rows.h"
 #include "shard/read_value.h"
+#include "sim/check/stored_bodies.h"
 #include "sim/rocksdb/rocksdb.h"
 
 namespace drumlin::sim {
@@ -92,6 +93,11 @@ node::Config make_config(const Plan& plan, uint32_t node) {
   }
   config.timers.leader_balance = std::chrono::milliseconds(plan.balance_ms);
   config.timers.audit = std::chrono::milliseconds(plan.audit_ms);
+  for (uint32_t bay = 1; bay <= plan.drives; ++bay)
+    config.drives.push_back(DataDrives::path_of(bay));
+  config.timers.coding_age = std::chrono::milliseconds(plan.coding_age_ms);
+  config.timers.fragment_check = std::chrono::milliseconds(plan.fragment_check_ms);
+  config.limits.coding_bytes_per_s = uint64_t{plan.coding_kib} << 10;
   config.peer_tls = plan.peer_tls != 0;
   config.dead_after = std::chrono::milliseconds(plan.dead_after_ms);
   if (plan.zones != 0) config.zone = fmt::format("zone-{}", node % plan.zones);
@@ -166,6 +172,7 @@ Cluster::Cluster(World& world, const Plan& plan, Verdict& verdict, observe::LogS
     Machine& machine = world.add_machine(NodeId(n));
     auto slot = std::make_unique<Slot>(machine, raft_, audits_, clocks_, memory_, replica_events_);
     slot->config = make_config(plan, n);
+    machine.drives().renew(plan.drives);
     slot->may_start = !slot->config.joins;
     if (holds(plan.old_nodes, n)) slot->config.feature_level = 0;
     machine.on_exit([this, s = slot.get()](Exit how) { exited(*s, how); });
@@ -411,17 +418,6 @@ void Cluster::order_replacement(uint32_t node, uint32_t attempt, std::function<v
                                });
 }
 
-void Cluster::lose_all_but(uint32_t survivor) {
-  world_.counters().injected("survivor");
-  slots_.at(survivor - 1)->founds = true;
-  for (uint32_t n = 1; n <= nodes(); ++n) {
-    if (n == survivor) continue;
-    machine(n).disk().replace(nullptr);
-    damaged(n);
-    raft_.swapped(NodeId(n));
-  }
-}
-
 bool Cluster::same_terms() const {
   for (uint32_t shard = 0; shard < shards_; ++shard) {
     std::set<Term> terms;
@@ -508,6 +504,9 @@ std::string Cluster::unconverged(Nodes set) {
   std::string why = behind(set);
   if (why.empty()) why = unbalanced(set);
   if (why.empty()) why = untidy(set);
+  for (const auto& condition : conditions_) {
+    if (why.empty()) why = condition(set);
+  }
   if (!why.empty()) {
     quiescence_.begin();
     return why;
@@ -603,17 +602,6 @@ std::string Cluster::untidy(Nodes set) {
     slot->machine.look([&] { why = untidy(*slot); });
   }
   return why;
-}
-
-// The sizes of the shard's whole copies in files.
-static std::map<uint64_t, uint64_t> copies_on(const Machine& machine, uint32_t shard) {
-  std::map<uint64_t, uint64_t> out;
-  const auto files = machine.disk().list(drives::directory_of(shard));
-  for (const DirEntry& file : files.ok() ? *files : std::vector<DirEntry>()) {
-    const auto id = drives::FileId::of_name(shard, file.name);
-    if (id && id->is_copy()) out.emplace(id->body, file.size_bytes);
-  }
-  return out;
 }
 
 std::string Cluster::untidy(Slot& slot) {

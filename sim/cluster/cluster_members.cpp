@@ -36,11 +36,30 @@ void Cluster::let_join(uint32_t node, const std::string& token) {
 
 void Cluster::insert_new_disk(uint32_t node) {
   machine(node).disk().replace(nullptr);
+  machine(node).drives().renew(static_cast<uint32_t>(config(node).drives.size()));
   node::Config& own = slots_.at(node - 1)->config;
   if (std::exchange(own.join_token, "").empty()) return;
   own.cluster_secret = config(1).cluster_secret;
   own.access_key = config(1).access_key;
   own.secret_key = config(1).secret_key;
+}
+
+void Cluster::lose_all_but(uint32_t survivor) {
+  world_.counters().injected("survivor");
+  slots_.at(survivor - 1)->founds = true;
+  for (uint32_t n = 1; n <= nodes(); ++n) {
+    if (n == survivor) continue;
+    machine(n).disk().replace(nullptr);
+    machine(n).drives().renew(static_cast<uint32_t>(config(n).drives.size()));
+    damaged(n);
+    raft_.swapped(NodeId(n));
+  }
+}
+
+bool Cluster::takes_commands(uint32_t node) const {
+  const Slot& slot = *slots_.at(node - 1);
+  return slot.machine.running() && takes_part(node) && !slot.told_to_stop &&
+         !slot.node->parts().failed.cancelled();
 }
 
 // As an operator would, who tries another member after a failure.
@@ -71,6 +90,9 @@ std::string Cluster::misplaced(uint32_t shard, Nodes set) const {
     return fmt::format("is moving: it has {}, and its target is {}", to_string(members),
                        to_string(target));
   }
+  // Nothing replaces a node that stays away.
+  const Nodes away = without_removed(everybody()) & ~set;
+  if (config(1).dead_after == Duration(0) && !all_in(~away, shard)) return {};
   placement::Nodes usable = registry_.active();
   std::erase_if(usable, [&](NodeId id) { return !holds(set, static_cast<uint32_t>(id.value())); });
   // Without enough nodes, some replicas stay where they should not be.
