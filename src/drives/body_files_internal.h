@@ -77,7 +77,8 @@ class BodyFiles::Use {
   std::shared_ptr<Entry> entry_;
 };
 
-// As DriveQueue::run(), if the drive is usable before and after the job.
+// As DriveQueue::run(), if the drive is usable before and after the job. A data drive that was
+// pulled out fails all reads until DriveSet notices, which must not be taken for damaged files.
 template <typename Job>
 auto run_on(const DrivePtr& drive, Job job) {
   const std::shared_ptr<DriveQueue> queue = drive->queue;
@@ -87,6 +88,9 @@ auto run_on(const DrivePtr& drive, Job job) {
   };
   if (!drive->usable()) return unusable();
   Out out = queue->run(std::move(job));
+  const auto read_label = [](BlockingDisk& disk) { return read_small_file(disk, kLabelFile); };
+  if (out.is(Code::kCorrupt) && !drive->is_system() && !queue->run(read_label).ok())
+    return unusable();
   if (drive->queue != queue) return unusable();
   return out;
 }
