@@ -51,6 +51,10 @@ RARE = {
     "chunks.adopted", "node.no_sound_state", "node.quarantine_discarded", "sim.salvage_needs_other_disks",
     "sim.salvaged_exactly", "sim.salvaged_with_losses",
     "replica.cached_body_gone", "replica.snapshot_round_repeated", "replica.staged_piece_kept",
+    "buggify.coding.hasty_decode", "buggify.coding.short_listing", "coding.attempt_dropped", "coding.attempt_failed",
+    "coding.decoded", "coding.deleted_during_attempt", "coding.fragment_rebuilt", "coding.kept_for_reader",
+    "coding.no_copy_to_fetch", "coding.slot_moved", "drives.copy_repaired", "drives.strays_removed",
+    "drives.unresponsive",
     "s3.request_too_skewed", "superblock.repaired", "wal.read_before_written", "wal.unfinished_file_made_again",
 }
 

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <set>
 
+#include "node/parts.h"
 #include "sim/check/parity.h"
 
 namespace drumlin::sim {
@@ -44,6 +45,7 @@ std::string FileCensus::count(Cluster::Nodes set) {
     if (!Cluster::holds(set, node)) continue;
     std::string why = unused_drive(node);
     if (why.empty()) why = wrong_file(node, shards);
+    if (why.empty() && can_finish(set)) why = false_alarm(node);
     if (!why.empty()) return fmt::format("node {} {}", node, why);
   }
   return {};
@@ -133,23 +135,39 @@ std::string FileCensus::missing_fragment(const ShardBodies& bodies, const shard:
   return why.empty() ? why : fmt::format("body {}: {}", shard::body_name(body.number), why);
 }
 
+std::string FileCensus::false_alarm(uint32_t node) const {
+  const replica::CodingReport report = cluster_.node(node)->parts().replicas->coding_report();
+  if (report.backlog_bodies > 0 || report.backlog_bytes > 0) return "reports a backlog";
+  if (report.degraded_bodies > 0 || report.fragments_to_restore > 0)
+    return "reports lost fragments";
+  return report.problem.empty() ? "" : "reports that " + report.problem;
+}
+
 // Conversions and moves need all their holders, and enough active nodes.
+bool FileCensus::can_finish(Cluster::Nodes set) const {
+  const placement::Registry& registry = cluster_.registry();
+  const auto is_present = [set](NodeId node) {
+    return Cluster::holds(set, static_cast<uint32_t>(node.value()));
+  };
+  for (uint32_t shard = 0; shard < cluster_.shards(); ++shard) {
+    if (!std::ranges::all_of(cluster_.replicas_of(shard), is_present)) return false;
+  }
+  const placement::Nodes active = registry.active();
+  const coding::Scheme scheme = registry.coding.scheme;
+  return std::ranges::all_of(active, is_present) && active.size() * scheme.parity >= scheme.slots();
+}
+
 std::string FileCensus::unfinished(const ShardBodies& bodies, Cluster::Nodes set) const {
   const placement::Registry& registry = cluster_.registry();
   if (registry.coding.changes == 0) return {};
   if (!bodies.retired.empty()) return "does not forget the fragments of deleted bodies";
   if (bodies.stripes.attempt != 0) return "an attempt stays open";
+  if (!can_finish(set)) return {};
   const placement::Nodes active = registry.active();
   const raft::Nodes replicas = cluster_.replicas_of(bodies.shard);
-  const auto is_present = [set](NodeId node) {
-    return Cluster::holds(set, static_cast<uint32_t>(node.value()));
-  };
-  if (!std::ranges::all_of(active, is_present) || !std::ranges::all_of(replicas, is_present))
-    return {};
   const bool off = registry.coding.scheme.data == 0;
   const coding::Scheme wanted =
       off ? coding::Scheme{1, static_cast<uint8_t>(replicas.size() - 1)} : registry.coding.scheme;
-  if (!off && active.size() * wanted.parity < wanted.slots()) return {};
   for (const auto& [number, body] : bodies.live) {
     if (body.coded() ? bodies.set_of(body).scheme != wanted : !off)
       return fmt::format("body {} is not converted to {}", shard::body_name(number), wanted.name());

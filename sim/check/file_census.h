@@ -4,7 +4,8 @@
 //   - each node uses all its working drives, and has emptied those that should have no files;
 //   - every fragment exists once, intact, and with no more bytes than its share and a trailer;
 //   - all bodies have the cluster's scheme, and no slot is moving or on an inactive node;
-//   - no garbage and no partial file remains, after the time that the product may take for that.
+//   - no garbage and no partial file remains, after the time that the product may take for that;
+//   - the nodes then report no backlog and no lost redundancy.
 #pragma once
 
 #include <cstdint>
@@ -31,6 +32,8 @@ class FileCensus {
   std::string missing_fragment(const ShardBodies& bodies, const shard::LargeBody& body,
                                Cluster::Nodes set) const;
   std::string unfinished(const ShardBodies& bodies, Cluster::Nodes set) const;
+  std::string false_alarm(uint32_t node) const;
+  bool can_finish(Cluster::Nodes set) const;
   bool may_hide_damage(uint32_t node) const;
 
   World& world_;

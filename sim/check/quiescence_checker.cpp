@@ -11,7 +11,7 @@ namespace {
 
 // Gauges that describe a state, not an amount of work. All others, including any added later, must
 // be 0 on an idle node.
-constexpr std::array<std::string_view, 17> kStates = {
+constexpr std::array<std::string_view, 27> kStates = {
     "drumlin_ready",
     "drumlin_build_info",
     "drumlin_start_time_seconds",
@@ -29,6 +29,17 @@ constexpr std::array<std::string_view, 17> kStates = {
     "drumlin_clock_offset_seconds",
     "drumlin_clock_peer_offset_seconds",
     "drumlin_http_connections",  // clients keep their connections
+    "drumlin_drives",
+    "drumlin_drives_free_bytes",
+    "drumlin_drives_total_bytes",
+    "drumlin_coding_body_bytes",
+    "drumlin_coding_stored_bytes",
+    // Coding needs all its nodes. FileCensus checks these if none stays away.
+    "drumlin_coding_backlog_bodies",
+    "drumlin_coding_backlog_bytes",
+    "drumlin_coding_blocked",
+    "drumlin_coding_degraded_bodies",
+    "drumlin_coding_fragments_to_restore",
 };
 
 bool is_state(const std::string& name) {
