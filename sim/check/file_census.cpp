@@ -103,8 +103,9 @@ std::string FileCensus::wrong_file(uint32_t node, const std::map<uint32_t, Shard
 
 std::string FileCensus::old_partial(uint32_t node, const StoredFile& file) {
   const uint64_t boot = cluster_.machine(node).boots();
-  const auto& [first_boot, since] =
-      partials_.try_emplace({node, file.path}, boot, world_.now()).first->second;
+  const auto directory = file.disk->directory(drives::directory_of(file.id.shard)).value();
+  const auto inode = directory->dir.entries().at(file.path.substr(file.path.rfind('/') + 1));
+  const auto& [first_boot, since] = partials_.try_emplace(inode, boot, world_.now()).first->second;
   if (first_boot == boot && world_.now() - since < kPartialLifetime) return {};
   return "keeps the partial file " + file.path;
 }

@@ -10,8 +10,9 @@
 
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <string>
-#include <tuple>
+#include <utility>
 
 #include "sim/check/stored_bodies.h"
 
@@ -39,8 +40,9 @@ class FileCensus {
   World& world_;
   const Plan& plan_;
   Cluster& cluster_;
-  // By node and path: the boot in which a partial file was first seen, and when.
-  std::map<std::pair<uint32_t, std::string>, std::pair<uint64_t, Instant>> partials_;
+  // The boot in which each partial file was first seen, and when. Not by path, because a node may
+  // begin a file of the same name after its next start.
+  std::map<std::shared_ptr<Inode>, std::pair<uint64_t, Instant>> partials_;
 };
 
 }  // namespace drumlin::sim

@@ -66,7 +66,7 @@ class CapacityDrawer {
     plan_.drives = codes && rng_.chance(1, 4) ? 0 : between(1, kMaxDrives);
     choose_sizes();
     if (codes) add_coding();
-    if (codes && wants(scenario_, "membership") && rng_.chance(1, 3)) add_drain();
+    if (codes && wants(scenario_, "membership") && rng_.chance(2, 3)) move_slots();
     choose_victim(codes);
     add_drive_faults();
     aim_at_steps(codes);
@@ -125,18 +125,26 @@ class CapacityDrawer {
     }
   }
 
-  // Late enough for the node to have fragments. Only if the other faults allow a change of members.
-  void add_drain() {
-    if (plan_.founders() < 4 || plan_.changes_members()) return;
-    Plan drained = plan_;
-    drained.core = every_node(plan_);
+  // A join or a drain, late enough to move fragments. Only if the other faults allow it.
+  void move_slots() {
+    if (plan_.nodes < 4 || plan_.changes_members()) return;
+    Plan changed = plan_;
+    changed.core = every_node(plan_);
+    changed.damaged_bits = 0;
+    std::erase_if(changed.faults, [](const Fault& f) { return f.kind == FaultKind::kDiverge; });
     const uint32_t node = between(1, plan_.nodes);
     const uint32_t at = between(plan_.duration_ms / 4, plan_.duration_ms * 2 / 3);
-    const bool returns = rng_.chance(1, 2);
-    insert(drained, {at, FaultKind::kDrain, node, returns ? 0 : 1});
-    if (returns)
-      insert(drained, {std::min(at + log(300, 4000), plan_.duration_ms), FaultKind::kResume, node});
-    if (membership_within_budget(drained)) plan_ = std::move(drained);
+    const uint32_t way = between(0, 2);
+    if (way == 0) {
+      changed.joiners = 1;
+      changed.old_nodes &= ~bit_of(plan_.nodes);
+      insert(changed, {at, FaultKind::kJoin, plan_.nodes});
+    } else {
+      insert(changed, {at, FaultKind::kDrain, node, way == 1 ? 1 : 0});
+    }
+    if (way == 2)
+      insert(changed, {std::min(at + log(300, 4000), plan_.duration_ms), FaultKind::kResume, node});
+    if (membership_within_budget(changed)) plan_ = std::move(changed);
   }
 
   // The only node that may lose files. A node that stays away, or whose system drive loses data,

@@ -104,8 +104,7 @@ class MembershipDrawer {
 void draw_membership(Rng rng, const Scenario& scenario, Plan& plan) {
   if (!wants(scenario, "membership") || scenario.fault_every_ms == 0) return;
   if (plan.nodes < 2 || plan.budget == 0 || plan.kv == KvEngine::kMemory) return;
-  const uint64_t one_in = scenario.faults.starts_with("capacity") ? 3 : 8;
-  if (!rng.chance(1, one_in) && !scenario.faults.starts_with("membership")) return;
+  if (!rng.chance(1, 8) && !scenario.faults.starts_with("membership")) return;
   MembershipDrawer(rng, plan).draw();
 }
 

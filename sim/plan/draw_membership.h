@@ -6,9 +6,9 @@
 
 namespace drumlin::sim {
 
-// Lets an eighth of the plans grow and shrink their cluster; all if the scenario's faults begin
-// with "membership", and a third if with "capacity". Removes the faults that such a cluster need
-// not survive. REQUIRES: the rest of the plan has been drawn.
+// Lets an eighth of the plans grow and shrink their cluster, or all if the scenario's faults begin
+// with "membership". Removes the faults that such a cluster need not survive. REQUIRES: the rest of
+// the plan has been drawn.
 void draw_membership(Rng rng, const Scenario& scenario, Plan& plan);
 
 // Whether a plan that changes members must end with a working cluster. Data may be damaged, or a
