@@ -13,6 +13,8 @@ constexpr Duration kUpkeepPause = 60s;
 constexpr Duration kMovePause = 1s;
 constexpr Duration kUpkeepProposalTimeout = 5s;
 constexpr Duration kRemovalRetryDelay = 10s;  // before a failed removal is retried
+// Each round of removals flushes the kv, so there are at most so many in a reader's patience.
+constexpr int kRemovalRounds = 12;
 
 }  // namespace
 
@@ -131,10 +133,12 @@ void ChunkUpkeep::run(Cancellation& stop) {
   if (services_.files != nullptr)
     services_.runtime.spawn("move to files", [this, &stop] { move_to_files(stop); });
   began_ = true;
+  Instant next_round{};
   while (!stop.cancelled()) {
     if (to_reconcile_.empty()) {
       const Instant soon = after(services_.runtime.clock(), kUpkeepPause);
-      Instant next = removals_.empty() ? soon : std::min(soon, removals_.front().due);
+      Instant next =
+          removals_.empty() ? soon : std::min(soon, std::max(next_round, removals_.front().due));
       for (const auto& [shard, when] : retry_at_)
         next = std::min(next, when);
       if (wanted_.wait(next, &stop) == Wake::kCancelled) return;
@@ -147,7 +151,11 @@ void ChunkUpkeep::run(Cancellation& stop) {
     reconciling_ = true;
     reconcile_next();
     reconciling_ = false;
+    const Instant now = services_.runtime.clock().now();
+    if (removals_.empty()) continue;
+    if (std::max(next_round, removals_.front().due) > now && !space_.short_for_bodies()) continue;
     remove_due(stop);
+    next_round = now + services_.options.reader_patience / kRemovalRounds;
   }
 }
 
@@ -203,13 +211,25 @@ void ChunkUpkeep::check_lost_ends() {
 // Chunks stay for a while for clients that still read the body, unless the disk is short of space.
 // Chunks that are left when the node stops are found at the next start.
 void ChunkUpkeep::remove_due(const Cancellation& stop) {
-  std::vector<PendingRemoval> failed;
-  while (!removals_.empty() && !stop.cancelled()) {
-    const Instant now = services_.runtime.clock().now();
-    const bool tight = space_.short_for_bodies();
-    if (removals_.front().due > now && !tight) break;
-    PendingRemoval next = std::move(removals_.front());
+  const bool tight = space_.short_for_bodies();
+  std::vector<PendingRemoval> due;
+  while (!removals_.empty() &&
+         (tight || removals_.front().due <= services_.runtime.clock().now())) {
+    due.push_back(std::move(removals_.front()));
     removals_.pop_front();
+  }
+  // The state that says why a file is gone must outlast a crash, like the removal. A restarted
+  // leader could otherwise neither give a follower the chunks nor tell it to do without, and might
+  // need that follower to apply the entries again. On a full disk a flush could halt the node.
+  if (services_.files != nullptr && space_.level() == Space::Level::kPlenty && !stop.cancelled()) {
+    Status flushed;
+    services_.runtime.offload([&] { flushed = services_.kv.flush(); });
+    if (!flushed.ok()) kv_is_broken(services_, flushed);
+  }
+  std::vector<PendingRemoval> failed;
+  for (PendingRemoval& next : due) {
+    if (stop.cancelled()) return;
+    const Instant now = services_.runtime.clock().now();
     const bool in_use = std::any_of(next.bodies.begin(), next.bodies.end(), [&](uint64_t body) {
       return chunks_.has_reader(next.shard, body);
     });
