@@ -277,13 +277,15 @@ class DataDrive final : public Drive {
   BlockingDisk& disk() override { return *disk_; }
 
  private:
-  // In steps, because a stall may end early.
+  // In steps, because a stall may end early. It does when the device dies or is taken out.
   void wait_for_device() {
     constexpr Duration kStep = 100ms;
     process_.require_alive();
     World& world = process_.world();
     const DevicePtr device = device_ != nullptr ? device_ : process_.machine()->drives().at(path_);
-    while (device != nullptr && device->stalled_until > world.now())
+    const uint64_t removals = device == nullptr ? 0 : device->removals;
+    while (device != nullptr && device->stalled_until > world.now() && !device->broken &&
+           device->removals == removals)
       (void)Parked(world, process_.host())
           .wait(std::min(device->stalled_until, world.now() + kStep));
   }
