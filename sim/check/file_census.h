@@ -4,13 +4,15 @@
 //   - each node uses all its working drives, and has emptied those that should have no files;
 //   - every fragment exists once, intact, and with no more bytes than its share and a trailer;
 //   - all bodies have the cluster's scheme, and no slot is moving or on an inactive node;
-//   - no garbage and no partial file remains, after the time that the product may take for that.
+//   - no garbage and no partial file remains, after the time that the product may take for that;
+//   - the nodes then report no backlog and no lost redundancy.
 #pragma once
 
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <string>
-#include <tuple>
+#include <utility>
 
 #include "sim/check/stored_bodies.h"
 
@@ -31,13 +33,16 @@ class FileCensus {
   std::string missing_fragment(const ShardBodies& bodies, const shard::LargeBody& body,
                                Cluster::Nodes set) const;
   std::string unfinished(const ShardBodies& bodies, Cluster::Nodes set) const;
+  std::string false_alarm(uint32_t node) const;
+  bool can_finish(Cluster::Nodes set) const;
   bool may_hide_damage(uint32_t node) const;
 
   World& world_;
   const Plan& plan_;
   Cluster& cluster_;
-  // By node and path: the boot in which a partial file was first seen, and when.
-  std::map<std::pair<uint32_t, std::string>, std::pair<uint64_t, Instant>> partials_;
+  // The boot in which each partial file was first seen, and when. Not by path, because a node may
+  // begin a file of the same name after its next start.
+  std::map<std::shared_ptr<Inode>, std::pair<uint64_t, Instant>> partials_;
 };
 
 }  // namespace drumlin::sim
