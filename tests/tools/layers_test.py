@@ -187,7 +187,7 @@ class TableItself(unittest.TestCase):
     def test_the_real_table_is_sound_and_keeps_the_promises(self):
         table = layers.Table(cxx.read(ROOT, "tools/layers.toml"))
         self.assertEqual(table.allowed("raft"), {"raft", "base"})
-        self.assertEqual(table.allowed("shard"), {"shard", "base", "bodies/keys", "kv/api", "txn"})
+        self.assertEqual(table.allowed("shard"), {"shard", "base", "bodies/keys", "coding", "kv/api", "txn"})
         self.assertNotIn("host", table.allowed("sim"))
         for room in table.src_rooms:
             if room not in ("host", "server"):
