@@ -44,8 +44,8 @@ def flip(path: str, offset: int) -> None:
         file.write(bytes([byte ^ 4]))
 
 
-def flip_largest(node: Node, pattern: str = "*") -> None:
-    path = max(glob.glob(os.path.join(node.data, "kv", pattern)), key=os.path.getsize)
+def flip_largest_table(node: Node) -> None:
+    path = max(glob.glob(os.path.join(node.data, "kv", "*.sst")), key=os.path.getsize)
     flip(path, os.path.getsize(path) // 2)
 
 
@@ -141,11 +141,11 @@ class Drill(unittest.TestCase):
 
 
 class Cluster(Drill):
-    def test_one_bit_in_the_largest_file_of_each_node(self) -> None:
+    def test_one_bit_in_the_largest_table_of_each_node(self) -> None:
         self.fill(3, {"cluster.shards": "8"}, {f"key-{n}": 3 << 20 for n in range(10)})
         self.stop()
         for node in self.world.nodes:
-            flip_largest(node)
+            flip_largest_table(node)
         self.run_until_set_aside()
         time.sleep(1)
         self.stop()
@@ -232,22 +232,28 @@ class SingleNode(Drill):
         self.assertEqual(admin(node, "compact", "--waste", "1").returncode, 0)
         self.assertEqual(self.unreadable(), [key for key in missing if key != "small-020"])
 
+    def lose_all_rows(self, engine: str) -> Node:
+        self.fill(1, {"cluster.shards": "2", "storage.kv": engine}, LARGE | {"small": 2000})
+        self.stop()
+        node = self.world.nodes[0]
+        for path in glob.glob(os.path.join(node.data, "kv", "*")):
+            os.remove(path)
+        return node
+
+    def test_the_log_and_body_files_restore_all_rows(self) -> None:
+        self.lose_all_rows("segment")
+        self.assert_recovers()
+
     def test_bodies_are_found_without_any_row(self) -> None:
-        for engine in ("segment", "file"):
-            with self.subTest(engine):
-                self.fill(1, {"cluster.shards": "2", "storage.kv": engine}, LARGE | {"small": 2000})
-                self.stop()
-                node = self.world.nodes[0]
-                for path in glob.glob(os.path.join(node.data, "kv", "*")):
-                    os.remove(path)
-                self.world.cluster.start()
-                self.assertEqual(admin(node, "repair").returncode, 1)
-                self.assertNotEqual(admin(node, "compact", "--waste", "1").returncode, 0)
-                self.stop()
-                self.assert_all_bodies_on_all_disks()
-                done = self.salvage(node)
-                self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
-                self.assert_recovers()
+        node = self.lose_all_rows("file")
+        self.world.cluster.start()
+        self.assertEqual(admin(node, "repair").returncode, 1)
+        self.assertNotEqual(admin(node, "compact", "--waste", "1").returncode, 0)
+        self.stop()
+        self.assert_all_bodies_on_all_disks()
+        done = self.salvage(node)
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        self.assert_recovers()
 
     def test_an_object_whose_bytes_are_damaged_too_is_named(self) -> None:
         self.fill(1, {"cluster.shards": "2"}, LARGE)
