@@ -250,8 +250,10 @@ bool DriveFaults::rot(const Fault& fault) {
   Rng rng = world_.stream(fmt::format("rot files/{}/{}", fault.a, fault.b));
   for (int64_t left = fault.c; left > 0 && !files.empty(); --left) {
     const auto& [disk, file] = rng.pick(files);
-    const uint64_t last = rng.chance(1, 3) ? std::min(file.bytes, kTrailerBytes) : file.bytes;
-    const uint64_t offset = file.bytes - 1 - rng.below(last);
+    const uint64_t end = std::min(file.bytes - 1, kTrailerBytes);
+    // Not both in one fault: the repair of a trailer would also mend the bytes before it.
+    const uint64_t offset =
+        fault.b % 3 == 0 ? file.bytes - 1 - rng.below(end + 1) : rng.below(file.bytes - end);
     disk->flip_bit(file.path, offset, static_cast<unsigned>(rng.below(8)));
     cluster_.lose_file(fault.a, file.id.path());
     world_.event(nullptr, "rot", fault.a, offset, file.path);
