@@ -54,7 +54,8 @@ RARE = {
     "buggify.coding.hasty_decode", "buggify.coding.short_listing", "coding.attempt_dropped", "coding.attempt_failed",
     "coding.decoded", "coding.deleted_during_attempt", "coding.fragment_rebuilt", "coding.kept_for_reader",
     "coding.no_copy_to_fetch", "coding.slot_moved", "drives.copy_repaired", "drives.strays_removed",
-    "drives.unresponsive",
+    "drives.unresponsive", "drives.duplicate_removed", "drives.failed", "drives.file_damaged", "drives.file_moved",
+    "drives.removed",
     "s3.request_too_skewed", "superblock.repaired", "wal.read_before_written", "wal.unfinished_file_made_again",
 }
 
