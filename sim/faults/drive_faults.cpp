@@ -192,15 +192,19 @@ bool DriveFaults::take_out(const Fault& fault, const std::vector<uint32_t>& bays
   Machine& machine = cluster_.machine(node);
   if (!machine.disk().durable(drives::kTableFile, 0, 1) || operator_.is_busy(node)) return false;
   DataDrives& drives = machine.drives();
-  for (size_t i = 0; i < bays.size(); ++i) {
+  std::vector<DevicePtr> taken;
+  for (const uint32_t bay : bays) {
     const DevicePtr empty = drives.make();
     empty->is_mount_point = true;
-    const DevicePtr device = drives.exchange(bays[i], empty);
-    lose_files(node, device->disk);
-    operator_.wait_for(node, device);
-    later(fault.c, [this, &drives, node, device, bay = bays[bays.size() - 1 - i]] {
+    taken.push_back(drives.exchange(bay, empty));
+    lose_files(node, taken.back()->disk);
+    operator_.wait_for(node, taken.back());
+  }
+  for (const DevicePtr& device : taken) {
+    const uint32_t bay = bays[device == taken.front() ? bays.size() - 1 : 0];
+    later(fault.c, [this, &drives, node, device, bay, empty = drives.in(bay)] {
       // Otherwise the node has got new disks meanwhile.
-      if (drives.in(bay) != nullptr && drives.in(bay)->is_mount_point) drives.exchange(bay, device);
+      if (drives.in(bay) == empty) drives.exchange(bay, device);
       trouble(node);
     });
   }
