@@ -14,6 +14,8 @@ namespace {
 using placement::Registry;
 
 constexpr Duration kClusterChangeTimeout = 10s;
+constexpr Duration kMaxSlotCountWait = 5s;
+constexpr Duration kSlotCountPollInterval = 250ms;
 
 boost::json::array ids_json(const placement::Nodes& nodes) {
   boost::json::array out;
@@ -185,9 +187,12 @@ Status check_empty(const Survey& survey, NodeId node) {
                       node.value(), replicas)};
 }
 
-// A leader that has not counted may have given the node a slot.
+// A leader that has not counted may have given any node a slot.
+bool slots_are_counted(const Registry& registry, const Survey& survey) {
+  return registry.coding.changes == 0 || survey.coding().shards >= registry.shards.size();
+}
+
 Status check_no_slots(const Registry& registry, const Survey& survey, NodeId node) {
-  if (registry.coding.changes == 0) return {};
   const replica::CodingReport coding = survey.coding();
   if (coding.slots.contains(node)) {
     return {Code::kFailedPrecondition,
@@ -195,7 +200,7 @@ Status check_no_slots(const Registry& registry, const Survey& survey, NodeId nod
                 "node {0} still has fragments of {1} slots: let `drumlin admin drain {0}` finish",
                 node.value(), coding.slots.at(node))};
   }
-  if (coding.shards >= registry.shards.size()) return {};
+  if (slots_are_counted(registry, survey)) return {};
   return {Code::kFailedPrecondition,
           fmt::format(
               "{} shards have not said where their fragments are: try again when all have a leader",
@@ -250,6 +255,13 @@ Result<std::string> Node::Parts::answer(const api::GetCluster& request) {
 
 Result<std::string> Node::Parts::answer(const api::ChangeCluster& request) {
   Survey survey = reports->survey();
+  // A removal often follows a drain at once, when the new leaders are still counting.
+  const Instant limit = after(runtime.clock(), kMaxSlotCountWait);
+  while (request.task == api::ChangeCluster::Task::kRemove &&
+         !slots_are_counted(registry->get(), survey) && runtime.clock().now() < limit) {
+    DRUMLIN_TRY(runtime.sleep_for(kSlotCountPollInterval));
+    survey = reports->survey();
+  }
   DRUMLIN_TRY(registry->change([&](Registry& next) { return apply_change(next, request, survey); },
                                after(runtime.clock(), kClusterChangeTimeout)));
   return ClusterView(*this, registry->get(), std::move(survey)).json();
