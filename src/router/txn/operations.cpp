@@ -50,6 +50,16 @@ Status partly_done(const Status& why) {
   return {Code::kOutcomeUnknown, "only a part is done: " + why.message()};
 }
 
+// The failure of a batch whose shards gave these replies. Only kOutcomeUnknown allows an effect.
+Status failure_of_batch(const std::vector<Result<shard::Reply>>& replies) {
+  const auto failed = std::ranges::find_if_not(replies, &Result<shard::Reply>::ok);
+  if (failed == replies.end()) return {};
+  if (std::ranges::any_of(replies, &Result<shard::Reply>::ok)) return partly_done(failed->status());
+  const auto unknown = std::ranges::find_if(
+      replies, [](const Result<shard::Reply>& reply) { return reply.is(Code::kOutcomeUnknown); });
+  return (unknown == replies.end() ? failed : unknown)->status();
+}
+
 // The idempotency key of one entry of a batch. A client's retry gets the same results, including
 // those that cause another round, so it sends the same entries.
 shard::RequestDigest entry_name(shard::RequestDigest request, int round,
@@ -496,7 +506,7 @@ Result<store::Transacted> TransactionRequests::on(store::RunBatch& request,
   std::iota(rest.begin(), rest.end(), size_t{0});
   const auto in_bucket = [](const store::Operation& op) { return !shard::is_namespace(op.bucket); };
   const bool may_seal = std::ranges::any_of(request.operations, in_bucket);
-  for (int round = 0; round < kFreshRecords && !rest.empty(); ++round) {
+  const auto run_round = [&](int round) -> Status {
     // A later round needs the operations as they were before they were encrypted.
     std::vector<store::Operation> copies;
     for (size_t i = 0; i < rest.size() && (may_seal || round > 0); ++i)
@@ -515,19 +525,23 @@ Result<store::Transacted> TransactionRequests::on(store::RunBatch& request,
         place = rest[place];
       replies[i] = write_batch(shards_, shard, part, request.request, round, call.deadline);
     });
+    DRUMLIN_TRY(failure_of_batch(replies));
     rest.clear();
     for (size_t i = 0; i < each.size(); ++i) {
-      if (!replies[i].ok() && std::ranges::any_of(replies, &Result<shard::Reply>::ok))
-        return partly_done(replies[i].status());
-      DRUMLIN_TRY(replies[i].status());
       const std::vector<size_t>& places = each[i].second.places;
       put_results(*replies[i], places, out);
       for (const size_t place : places) {
         if (stale(out.results[place])) rest.push_back(place);
       }
     }
+    return {};
+  };
+  for (int round = 0; !rest.empty(); ++round) {
+    const Status failure = round < kFreshRecords ? run_round(round) : too_many_changes();
+    if (failure.ok()) continue;
+    const bool some_done = rest.size() < request.operations.size();
+    return some_done && !failure.is(Code::kOutcomeUnknown) ? partly_done(failure) : failure;
   }
-  if (!rest.empty()) return too_many_changes();
   return out;
 }
 
