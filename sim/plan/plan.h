@@ -300,7 +300,7 @@ struct Plan {
   uint32_t dead_after_ms = 0;   // until a silent node is emptied; 0: never
   uint32_t peer_tls = 0;        // 1: the connections between nodes are encrypted
   uint32_t drives = 0;          // data drives of each node at its first start
-  // At the very end up to so many data drives die at once, on any nodes, as far as all bodies stay
+  // The most data drives that die together at the end, on any nodes, provided that all bodies stay
   // readable. Not with a survivor or damaged bits.
   uint32_t dead_drives = 0;
   uint32_t coding_age_ms = 1000;

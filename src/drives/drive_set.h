@@ -2,9 +2,9 @@
 // file.
 //
 // The data directory is the system drive. It gets all files while the node has no data drives. With
-// data drives it gets files only if none of them can, and only until it is half full; they move on
-// later. A data drive that fails, stalls or is missing is left out, and the node goes on. Nothing
-// on such a drive counts as stored.
+// data drives it gets files only if none of them can, and only until it is half full (further
+// while the last data drive drains); they are moved later. A data drive that fails, stalls or is
+// missing is left out, and the node keeps running. Nothing on such a drive counts as stored.
 //
 // There is no index of files. Each file ranks the drives by a hash that is weighted by their sizes.
 // It is written to one of the first, and looked for in that order.

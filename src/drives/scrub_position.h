@@ -1,4 +1,4 @@
-// ScrubPosition: how far a scrub has come, kept in a small file, so that it goes on after a
+// ScrubPosition: how far a scrub has come, kept in a small file, so that it resumes after a
 // restart. Losing the file only costs time, so it is not synced. Calls block.
 #pragma once
 
@@ -16,7 +16,7 @@ inline constexpr std::string_view kScrubOfFiles = "scrub-files";
 
 struct ScrubPosition {
   WallTime finished{};  // the last complete scrub; the epoch: there was none
-  std::string next;     // the key at which the present one goes on; empty: none is in progress
+  std::string next;     // the key at which the current scrub resumes; empty: none is running
 
   // The default if the file is missing or damaged.
   static ScrubPosition read(BlockingDisk& disk, std::string_view name);

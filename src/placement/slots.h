@@ -26,7 +26,7 @@ std::vector<NodeId> plan_slots(const Registry& registry, uint32_t shard, coding:
 
 // What the bodies of every shard survive once they are placed so. REQUIRES: enough active nodes.
 struct Tolerance {
-  size_t nodes = 0;  // any so many
+  size_t nodes = 0;  // how many may be lost, whichever they are
   size_t zones = 0;
 };
 Tolerance tolerance_of(const Registry& registry, coding::Scheme scheme);

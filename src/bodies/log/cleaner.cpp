@@ -9,7 +9,7 @@ namespace drumlin::bodies {
 namespace {
 
 // A round costs a flush of the kv, and may move values that were about to be removed. So it waits
-// until this part of the live bytes was written or removed, but at most for so many segments.
+// until writes and removals reach this fraction of the live bytes, or the segment limit below.
 constexpr uint64_t kPartOfLive = 4;
 constexpr uint64_t kMostSegmentsBetween = 4;
 constexpr uint64_t kSooner = 64;  // while the disk is short of space

@@ -82,7 +82,7 @@ Status SegmentValues::forget(std::span<const Lost> keys, const kv::Kv& rows, Acc
   return {};
 }
 
-// The row is only needed for an estimate, so the write goes on if it is damaged.
+// The row is only needed for an estimate, so a damaged row does not fail the write.
 Status SegmentValues::note_leaving(const kv::View& view, std::string_view key) {
   const auto row = view.get(key);
   if (row.is(Code::kWouldBlock)) return row.status();

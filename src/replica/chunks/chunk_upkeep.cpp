@@ -13,7 +13,7 @@ constexpr Duration kUpkeepPause = 60s;
 constexpr Duration kMovePause = 1s;
 constexpr Duration kUpkeepProposalTimeout = 5s;
 constexpr Duration kRemovalRetryDelay = 10s;  // before a failed removal is retried
-// Each round of removals flushes the kv, so there are at most so many in a reader's patience.
+// Each round of removals flushes the kv, so the rounds per `reader_patience` are limited.
 constexpr int kRemovalRounds = 12;
 
 }  // namespace

@@ -27,7 +27,7 @@ class CodingContext {
   Runtime& runtime() const { return parts.services.runtime; }
   Instant now() const { return runtime().clock().now(); }
   Instant deadline() const;  // for one request
-  // Whether the node still leads in that term, and goes on running.
+  // Whether the node still leads in that term, and is not stopping.
   bool leads() const;
 
   // Reads `stripes` again, unless nothing was applied since.
