@@ -174,7 +174,8 @@ bool History::note_effect(uint32_t shard, LogIndex index, const RaftChecker::App
   // A repeated number is answered from the session, without effect.
   const shard::Session& session = command->session;
   if (reply->detail == shard::Detail::kSession) return true;
-  if (session.node != 0 &&
+  // A command that met a lock is proposed again under its number, and may then take effect.
+  if (session.node != 0 && !shard::was_locked(applied.reply) &&
       !sessions_.insert({{session.node, session.boot}, {shard, session.number}}).second) {
     return true;
   }
