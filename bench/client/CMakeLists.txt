@@ -3,6 +3,6 @@ drumlin_batches(batches drumlin_bench_client
 add_library(drumlin_bench_client STATIC ${batches})
 target_link_libraries(drumlin_bench_client PUBLIC drumlin_flags drumlin_base drumlin_auth drumlin_shard fmt::fmt)
 
-drumlin_batches(batches drumlin-bench main.cpp ledger.cpp report.cpp)
+drumlin_batches(batches drumlin-bench main.cpp bare_server.cpp ledger.cpp report.cpp)
 add_executable(drumlin-bench ${batches})
-target_link_libraries(drumlin-bench PRIVATE drumlin_bench_client CLI11::CLI11 Boost::json)
+target_link_libraries(drumlin-bench PRIVATE drumlin_bench_client CLI11::CLI11 Boost::json Threads::Threads)

@@ -6,6 +6,7 @@
 #include <map>
 #include <set>
 
+#include "bench/client/bare_server.h"
 #include "bench/client/etcd_request.h"
 #include "bench/client/kv_request.h"
 #include "bench/client/ledger.h"
@@ -62,14 +63,14 @@ Result<std::vector<Address>> addresses(const std::vector<std::string>& texts) {
 
 // Every request once; anything but the answer that is wanted is an error.
 Status send_once(const std::vector<Address>& endpoints, const std::vector<Prepared>& requests,
-                 std::string_view tolerated) {
+                 std::string_view tolerated_prefix) {
   LoadOptions options;
   options.endpoints = endpoints;
   options.workers = std::min(kFillers, requests.size());
   options.each_once = true;
   DRUMLIN_ASSIGN(const LoadResult result, run_load(options, requests));
   for (const auto& [what, n] : result.errors) {
-    if (what == tolerated) continue;
+    if (!tolerated_prefix.empty() && what.starts_with(tolerated_prefix)) continue;
     return {Code::kUnavailable, std::to_string(n) + " requests of the preparation failed: " + what};
   }
   return {};
@@ -144,8 +145,8 @@ Result<LoadResult> measure_s3(const Settings& settings, const auth::Credentials&
     return RequestMaker(credentials, settings.region, endpoints[0].text(), wall_now());
   };
   const Keyspace keys(settings.bucket, settings.keys, settings.object_bytes);
-  DRUMLIN_TRY(
-      send_once(endpoints, {keys.create_bucket(maker_now())}, "409 BucketAlreadyOwnedByYou"));
+  // SeaweedFS answers BucketAlreadyExists, others BucketAlreadyOwnedByYou.
+  DRUMLIN_TRY(send_once(endpoints, {keys.create_bucket(maker_now())}, "409 BucketAlready"));
   if (settings.operation != "put" && settings.fill) {
     DRUMLIN_TRY(fill(endpoints, keys, maker_now));
   }
@@ -243,8 +244,19 @@ int main_of(int argc, char** argv) {
   ledger_command.add_option("--keys", ledger.keys, "one writer each")->capture_default_str();
   ledger_command.add_option("--buckets", ledger.buckets, "over which keys are spread")
       ->capture_default_str();
+  CLI::App& bare_command = *app.add_subcommand(
+      "bare", "a server that only writes and sends the bytes: the limits of this machine");
+  std::string bare_address;
+  std::string bare_directory;
+  bare_command.add_option("--listen", bare_address, "address A.B.C.D:PORT")->required();
+  bare_command.add_option("--data", bare_directory, "a directory on the disk")->required();
   CLI11_PARSE(app, argc, argv);
 
+  if (bare_command.parsed()) {
+    const auto address = Address::parse(bare_address);
+    return complain(
+        (address.ok() ? run_bare_server(*address, bare_directory) : address.status()).message());
+  }
   const char* access = std::getenv("AWS_ACCESS_KEY_ID");
   const char* secret = std::getenv("AWS_SECRET_ACCESS_KEY");
   if (access == nullptr || secret == nullptr) {

@@ -103,6 +103,20 @@ class Bench(unittest.TestCase):
             self.assertEqual(each["errors"], {})
             self.assertGreater(each["server_cpu_us_per_op"], 0)
 
+    def test_two_peers_and_the_bare_server(self) -> None:
+        cell = ("--op", "put,get", "--bytes", "5k", "--connections", "2", "--rounds", "1", "--seconds", "0.2",
+                "--warm-up", "0.1", "--bare")
+        with World(2) as peers:
+            keys = peers.cluster.keys
+            with unittest.mock.patch.dict(os.environ, AWS_ACCESS_KEY_ID=keys["access_key"],
+                                          AWS_SECRET_ACCESS_KEY=keys["secret_key"]):
+                report = self.bench("peers", ",".join(node.s3 for node in peers.nodes), *cell)["peers"]
+        self.assertEqual([each["server"] for each in report[2:4] + report[6:]], ["drumlin", "bare"] * 2)
+        for each in report:
+            self.assertEqual(each["errors"], {})
+            self.assertGreater(each["answers"], 0)
+        self.assertIn("multiple of the fastest peer", self.output)
+
     def test_a_tenant_beside_one_above_its_limit(self) -> None:
         report, = self.bench("tenants", "--nodes", "1", "--op", "get", "--rate-limit", "20", "--rounds", "1",
                              "--seconds", "1", "--warm-up", "0.2")["tenants"]

@@ -1,12 +1,15 @@
-"""Another S3 server that already runs on this machine, as `tools/bench peers` sees it."""
+"""Other servers on this machine, as `tools/bench peers` sees them."""
 
 from __future__ import annotations
 
+import contextlib
 import dataclasses
 import ipaddress
 import os
 import pathlib
+import subprocess
 import urllib.parse
+from collections.abc import Iterator
 
 LISTENING = "0A"  # the state of a socket in /proc/net/tcp
 
@@ -57,3 +60,27 @@ def find(url: str, pids: list[int] | None) -> Peer:
     if not pids:
         raise PeerError(f"no process of this user listens on port {port}: start the peer, or name it with --pids")
     return Peer(f"{host}:{port}", keys, pids)
+
+
+def find_all(urls: str, pids: list[int] | None) -> dict[str, Peer]:
+    """The peers of a comma-separated list, by their names in reports."""
+    each = urls.split(",")
+    if len(each) == 1:
+        return {"peer": find(urls, pids)}
+    if pids:
+        raise PeerError("--pids names the processes of one peer: leave it out, or give one URL")
+    return {peer.endpoint: peer for peer in (find(url, None) for url in each)}
+
+
+@contextlib.contextmanager
+def bare(client: str, port: int, data: str) -> Iterator[Peer]:
+    """Runs the server of bench/client/bare_server.h."""
+    endpoint = f"127.0.0.1:{port}"
+    command = [client, "bare", "--listen", endpoint, "--data", data]
+    with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as process:
+        try:
+            if process.stdout is None or process.stdout.readline() != "READY\n":
+                raise PeerError("the bare server did not start, see above")
+            yield Peer(endpoint, {"access_key": "none", "secret_key": "none"}, [process.pid])
+        finally:
+            process.kill()
