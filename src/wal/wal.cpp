@@ -17,6 +17,9 @@ constexpr uint64_t kFirstGrowth = 64 * 1024;
 // A batch from this size on pays for the file system's transaction itself; zeros for the next one of
 // its kind would cost more than they save.
 constexpr uint64_t kLargeBatch = 128 * 1024;
+// A file that was lent is not reused, and syncs of a new file are slower. That pays for one large
+// entry, and equally for many smaller ones that share a sync.
+constexpr uint64_t kEntriesOfALentBatch = 16;
 constexpr uint64_t kRecentPart = 4;      // of a file: so much of the log counts as recent
 constexpr size_t kKeptBuffer = 1 << 20;  // no more is held between two batches
 constexpr Duration kFullPause = 100ms;   // before a full disk is tried again
@@ -81,7 +84,10 @@ struct Wal::State {
   bool rotate(Lsn first);
   template <typename Attempt>
   auto until_it_fits(const Attempt& attempt) -> decltype(attempt());
-  void weigh(const Record& record);
+  void weigh(const Record& record, uint64_t batch_bytes);
+  bool is_worth_lending(uint64_t bytes) const {
+    return options.lend_bytes != 0 && bytes >= options.lend_bytes / kEntriesOfALentBatch;
+  }
   bool lends() const {
     // The first few entries after a start say nothing about the rest of the file.
     const uint64_t judged = std::max(recent_bytes, options.segment_bytes / kRecentPart / 4);
@@ -469,7 +475,7 @@ void Wal::State::put(const BatchPlan& plan, Lsn lsn) {
   const uint32_t number = index.add_batch(
       {lsn, files.newest(), static_cast<uint32_t>(tail_bytes), static_cast<uint32_t>(plan.length)});
   for (size_t i = 0; i < records.size(); ++i) {
-    weigh(*records[i]);
+    weigh(*records[i], plan.length);
     if (records[i]->index.value() == 0) continue;
     index.written(records[i]->group, records[i]->index, lsn + i, number, encoded.offsets[i],
                   static_cast<uint32_t>(record_bytes(*records[i])));
@@ -487,9 +493,9 @@ void Wal::State::put(const BatchPlan& plan, Lsn lsn) {
   }
 }
 
-void Wal::State::weigh(const Record& record) {
+void Wal::State::weigh(const Record& record, uint64_t batch_bytes) {
   recent_bytes += record_bytes(record);
-  if (options.lend_bytes != 0 && record.data.size() >= options.lend_bytes) {
+  if (batch_bytes >= options.lend_bytes && is_worth_lending(record.data.size())) {
     recent_large += record_bytes(record);
   }
   if (recent_bytes <= options.segment_bytes / kRecentPart) return;
@@ -582,7 +588,7 @@ std::optional<Location> Wal::locate(GroupId group, LogIndex index) const {
 
 std::optional<Wal::Loan> Wal::lend(GroupId group, LogIndex index, size_t bytes) {
   State& s = *state_;
-  if (bytes < s.options.lend_bytes || !s.lends()) return std::nullopt;
+  if (!s.is_worth_lending(bytes) || !s.lends()) return std::nullopt;
   const std::optional<Index::Entry> entry = s.index.find(group, index);
   if (!entry || entry->queued) return std::nullopt;
   const Index::Batch batch = s.index.batch(entry->batch).value();

@@ -96,7 +96,8 @@ class Wal {
     // So many files that are not needed any more are kept, to be written over: that is cheaper still.
     size_t spare_files = 0;
     // lend() gives entries of at least this size (0: none), while they are at least this percentage of
-    // the recent log: the rest of a file that is kept for them is waste.
+    // the recent log: the rest of a file that is kept for them is waste. Entries of a sixteenth of
+    // the size count too, if their batch has the whole size.
     uint64_t lend_bytes = 0;
     uint32_t lend_percent = 0;
     // What one write takes from the queue; one append() call larger than it is a batch of its own.

@@ -6,6 +6,8 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "log_fixture.h"
 
@@ -13,6 +15,7 @@ namespace drumlin::wal::test {
 namespace {
 
 constexpr size_t kLarge = 1000;
+constexpr size_t kSmall = kLarge / 16 - 1;  // never lent
 
 std::string data_of(uint64_t index, size_t bytes) {
   return std::string(bytes, static_cast<char>('a' + index % 26));
@@ -70,9 +73,9 @@ TEST_F(LendTest, TheFileHasTheDataAtTheLentOffset) {
 TEST_F(LendTest, SmallMissingAndQueuedEntriesAreNotLent) {
   start();
   append();
-  append(kLarge - 1);
+  append(kSmall);
   EXPECT_TRUE(lend(1));
-  EXPECT_FALSE(lend(2, kLarge - 1));
+  EXPECT_FALSE(lend(2, kSmall));
   EXPECT_FALSE(lend(3));
   boot->machine.run([&] {
     boot->wal->append({entry(1, 3, 1, data_of(3, kLarge))});
@@ -106,6 +109,32 @@ TEST_F(LendTest, NothingIsLentWhileSmallEntriesFillTheLog) {
   for (int i = 0; i < 15; ++i)
     append();
   EXPECT_TRUE(lend(last)) << "the past is soon forgotten";
+}
+
+TEST_F(LendTest, MediumEntriesAreLentOnlyWhileTheyShareLargeBatches) {
+  constexpr size_t kMedium = kLarge / 4;
+  options.lend_percent = 80;
+  options.segment_bytes = 40 * kLarge;
+  start();
+  const auto append_batches = [&](int batches, int entries) {
+    for (int batch = 0; batch < batches; ++batch) {
+      std::vector<Record> records;
+      for (int i = 0; i < entries; ++i) {
+        ++last;
+        records.push_back(entry(1, last, 1, data_of(last, kMedium)));
+      }
+      ASSERT_TRUE(boot->append(std::move(records)));
+    }
+  };
+  append_batches(40, 1);
+  EXPECT_FALSE(lend(last, kMedium));
+  append_batches(20, 5);
+  const auto loan = lend(last, kMedium);
+  ASSERT_TRUE(loan);
+  EXPECT_EQ(boot->image().files.at(loan->file).substr(loan->offset, kMedium),
+            data_of(last, kMedium));
+  append_batches(40, 1);
+  EXPECT_FALSE(lend(last, kMedium));
 }
 
 TEST_F(LendTest, OneLargeEntryAfterAStartIsNotLent) {
