@@ -23,6 +23,7 @@ Result<std::shared_ptr<bodies::SegmentValues>> open_segments(Runtime& runtime, B
   bodies::SegmentValues::Options options;
   options.codec = *bodies::codec_named(config.compression);
   options.probes = runtime.probes();
+  options.young_segments = 4;  // two may be growing: a segment, and a file of the log
   return std::make_shared<bodies::SegmentValues>(std::move(segments), metrics, options);
 }
 

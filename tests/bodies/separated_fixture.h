@@ -31,6 +31,7 @@ class Separated : public testing::Test {
     ASSERT_TRUE(opened.ok()) << opened.status().to_string();
     SegmentValues::Options how;
     how.codec = codec;
+    how.young_segments = young_segments;
     segments = std::make_shared<SegmentValues>(std::move(*opened), *metrics, how);
     if (below == nullptr) below = kv::make_memory().release();
     SeparatedOptions apart;
@@ -95,6 +96,7 @@ class Separated : public testing::Test {
   std::function<void()> below_on_snapshot;
   decltype(SeparatedOptions::former_rows) former_rows;
   uint64_t openings = 0;
+  uint32_t young_segments = 0;
   MemoryDisk disk;
   kv::Kv* below = nullptr;
   std::shared_ptr<SegmentValues> segments;

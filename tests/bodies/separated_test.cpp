@@ -487,5 +487,28 @@ TEST_F(Separated, AdoptsAFormerRowOnlyIfItLeadsToTheSameBytes) {
   EXPECT_EQ(get("b2"), noise(600, 2));
 }
 
+TEST_F(Separated, ValuesStayInYoungSegmentsUntilTheseAgeOrAreCompacted) {
+  young_segments = 3;
+  open();
+  const auto put_and_remove_most = [&](int first, int end) {
+    for (int i = first; i < end; ++i)
+      ASSERT_TRUE(put("b" + std::to_string(i), std::string(1000, 'v')).ok());
+    for (int i = first; i < end; ++i) {
+      if (i % 5 != 0) remove("b" + std::to_string(i));
+    }
+    tidy();
+  };
+  put_and_remove_most(0, 25);
+  EXPECT_EQ(segments->report().moved_bytes, 0U);
+  put_and_remove_most(25, 45);
+  const uint64_t moved = segments->report().moved_bytes;
+  EXPECT_GT(moved, 0U);
+  segments->compact(50);
+  tidy();
+  EXPECT_GT(segments->report().moved_bytes, moved);
+  for (int i = 0; i < 45; i += 5)
+    EXPECT_EQ(get("b" + std::to_string(i)), std::string(1000, 'v'));
+}
+
 }  // namespace
 }  // namespace drumlin::bodies

@@ -25,12 +25,11 @@ constexpr uint64_t kMostMovedAtOnce = 8 << 20;
 
 }  // namespace
 
-Cleaner::Cleaner(Segments& segments, Summaries& summaries, uint32_t waste_percent,
-                 ProbeSink* probes)
+Cleaner::Cleaner(Segments& segments, Summaries& summaries, Policy policy, ProbeSink* probes)
     : segments_(segments),
       summaries_(summaries),
       mover_(segments, summaries, probes),
-      waste_percent_(waste_percent),
+      policy_(policy),
       probes_(probes),
       busy_(segments.newest_old() != 0),
       counted_all_(segments.newest_old() == 0),
@@ -38,7 +37,8 @@ Cleaner::Cleaner(Segments& segments, Summaries& summaries, uint32_t waste_percen
 
 bool Cleaner::untidy(bool tight) const {
   if (tight) was_tight_ = true;
-  if (busy_ || asked_ || (was_tight_ && !counted_all_) || (skipped_old_ && !protecting_))
+  if (busy_ || asked_ || (was_tight_ && (!counted_all_ || skipped_young_)) ||
+      (skipped_old_ && !protecting_))
     return true;
   // Files of the log bring waste although no row was removed.
   if (tight && segments_.links() != links_at_look_) return true;
@@ -147,11 +147,16 @@ Status Cleaner::look(Values::Rows& rows) {
     return {};
   }));
   written_at_look_ = segments_.written();
+  skipped_young_ = false;
   skipped_old_ = protecting && segments_.newest_old() != 0;
   std::erase_if(to_look_at_, [&](uint32_t number) {
     if (protecting && number <= segments_.newest_old()) return false;
     if (std::ranges::find(growing, number) != growing.end()) return false;
     const auto live = summaries_.live_bytes(number);
+    if (live > 0U && is_young(number)) {
+      skipped_young_ = true;
+      return false;
+    }
     if (live && !damaged_.contains(number) && is_wasteful(number, *live)) wasteful_.insert(number);
     return true;
   });
@@ -180,6 +185,11 @@ void Cleaner::end_request() {
   told_percent_.reset();
 }
 
+bool Cleaner::is_young(uint32_t segment) const {
+  const FlagLock lock(telling_);
+  return !was_tight_ && !told_percent_ && segments_.newest() - segment < policy_.young_segments;
+}
+
 bool Cleaner::is_wasteful(uint32_t segment, uint64_t live_bytes) const {
   const std::shared_ptr<SegmentFile> file = segments_.files()->find(segment);
   if (file == nullptr) return false;
@@ -189,7 +199,7 @@ bool Cleaner::is_wasteful(uint32_t segment, uint64_t live_bytes) const {
   const uint64_t waste = bytes - std::min(bytes, live_bytes + kFileHeaderBytes);
   const FlagLock lock(telling_);
   const bool told = told_percent_ && segment <= told_up_to_.value_or(0);
-  const uint32_t percent = std::min(told ? *told_percent_ : 100, waste_percent_);
+  const uint32_t percent = std::min(told ? *told_percent_ : 100, policy_.waste_percent);
   return waste > 0 && waste * 100 >= bytes * percent;
 }
 

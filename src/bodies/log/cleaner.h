@@ -30,9 +30,14 @@ namespace drumlin::bodies {
 
 class Cleaner {
  public:
-  // `waste_percent`: from which on a segment is emptied. The other arguments must outlive it;
-  // `probes` may be null.
-  Cleaner(Segments& segments, Summaries& summaries, uint32_t waste_percent, ProbeSink* probes);
+  struct Policy {
+    uint32_t waste_percent = 0;  // from which on a segment is emptied
+    // New values are the likeliest to be overwritten soon. So no value is moved out of the newest
+    // segments, except on request, or if the disk has been short of space.
+    uint32_t young_segments = 0;
+  };
+  // The references must outlive it; `probes` may be null.
+  Cleaner(Segments& segments, Summaries& summaries, Policy policy, ProbeSink* probes);
 
   // See Values.
   bool untidy(bool tight) const;
@@ -68,6 +73,7 @@ class Cleaner {
   Status look(Values::Rows& rows);
   void begin_request();
   void end_request();
+  bool is_young(uint32_t segment) const;
   bool is_wasteful(uint32_t segment, uint64_t live_bytes) const;
   Status choose(Values::Rows& rows);
   Status move_some(Values::Rows& rows);
@@ -76,7 +82,7 @@ class Cleaner {
   Segments& segments_;
   Summaries& summaries_;
   Mover mover_;
-  const uint32_t waste_percent_;
+  const Policy policy_;
   ProbeSink* const probes_;
 
   // --- What makes tidy() due
@@ -84,6 +90,7 @@ class Cleaner {
   std::atomic<bool> busy_;                 // the last step has left work
   std::atomic<bool> asked_ = false;        // by compact()
   std::atomic<bool> skipped_old_ = false;  // the last look has left out protected segments
+  std::atomic<bool> skipped_young_ = false;
   // Estimates from before the start may be too high, which a full disk cannot afford.
   std::atomic<bool> counted_all_;
   mutable std::atomic<bool> was_tight_ = false;
