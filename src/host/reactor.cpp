@@ -113,6 +113,10 @@ void Reactor::drop_posted() {
   running_.clear();
 }
 
+Duration Reactor::cpu_time_of_this_thread() {
+  return read_clock(CLOCK_THREAD_CPUTIME_ID);
+}
+
 void Reactor::turn() {
   poll();
   run_posted();

@@ -53,6 +53,8 @@ class Reactor final : public Clock, private Watch {
   // Destroys the posted tasks that have not run.
   void drop_posted();
 
+  static Duration cpu_time_of_this_thread();
+
   // One turn. Waits only if no fiber is ready, no task posted and no timer due.
   void turn();
 

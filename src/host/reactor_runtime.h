@@ -33,6 +33,7 @@ class ReactorRuntime : public Runtime {
   void post(std::function<void()> task) override { reactor_.post(std::move(task)); }
   [[noreturn]] void halt(std::string_view reason) override;
   std::string boot_id() override { return boot_id_; }
+  Duration cpu_time() override { return Reactor::cpu_time_of_this_thread(); }
 
  private:
   Reactor& reactor_;

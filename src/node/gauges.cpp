@@ -85,6 +85,13 @@ void measure_drives(Node::Parts& parts) {
             parts.replicas->chunk_upkeep().bodies_in_rows());
 }
 
+void measure_first_reactor(Node::Parts& parts) {
+  observe::Counter& seconds =
+      parts.metrics.counter("drumlin_first_reactor_cpu_seconds_total",
+                            "CPU time of the thread that runs the shards of this node.");
+  seconds.Increment(to_seconds(parts.runtime.cpu_time()) - seconds.Value());
+}
+
 void measure_coding(Node::Parts& parts) {
   const replica::CodingReport report = parts.replicas->coding_report();
   set_gauge(parts, "drumlin_coding_body_bytes",
@@ -172,6 +179,7 @@ void Gauges::measure(bool ready) {
   measure_moves();
   measure_drives(parts_);
   measure_coding(parts_);
+  measure_first_reactor(parts_);
   const size_t copies = parts_.registry->get().copies();
   size_t leaderless = 0;
   size_t short_of_copies = 0;

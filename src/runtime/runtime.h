@@ -59,6 +59,8 @@ class Runtime {
 
   // Changes with each boot of the machine, not with a restart of the process (Linux boot_id).
   virtual std::string boot_id() = 0;
+  // The CPU time that this reactor's thread has used. Zero in simulation.
+  virtual Duration cpu_time() { return {}; }
 
   // -- Simulation only (runtime/chaos.h): all of these do nothing in production, and none yields but
   // may_wait().

@@ -4,6 +4,7 @@
 
 #include "base/hash/aead.h"
 #include "base/hash/digest.h"
+#include "runtime/run_cpu.h"
 #include "shard/buckets/namespaces.h"
 #include "shard/features.h"
 
@@ -167,7 +168,9 @@ Status Encryptor::seal(const shard::BucketRecord& bucket,
   DRUMLIN_ASSIGN(const Sealing sealing, begin(bucket, requested, deadline));
   if (sealing.data_key.empty()) return {};
   DRUMLIN_ASSIGN(encryption::Seal with_tag, encryption::decode(sealing.seal));
-  body = Blob(encryption::encrypt_whole(sealing.data_key, body.view(), with_tag.tag));
+  run_cpu(runtime_, body.size(), [&] {
+    body = Blob(encryption::encrypt_whole(sealing.data_key, body.view(), with_tag.tag));
+  });
   seal = encode(with_tag);
   return {};
 }
@@ -205,7 +208,9 @@ Status Encryptor::decrypt(const store::GetObject& request, Instant deadline,
   const ByteRange::Extent extent = request.range.resolve(out.object.size);
   out.first = extent.first;
   if (out.body_left_out || extent.count == 0) return {};
-  auto plain = encryption::decrypt_whole(key, body.view(), seal.tag);
+  std::optional<std::string> plain;
+  run_cpu(runtime_, body.size(),
+          [&] { plain = encryption::decrypt_whole(key, body.view(), seal.tag); });
   if (!plain) return {Code::kCorrupt, "the object does not fit the tag that it was encrypted with"};
   out.body = extent.count == plain->size() ? Blob(std::move(*plain))
                                            : Blob(plain->substr(extent.first, extent.count));

@@ -7,6 +7,7 @@
 #include "base/hash/digest.h"
 #include "router/objects/encryptor.h"
 #include "router/objects/expiry.h"
+#include "runtime/run_cpu.h"
 
 namespace drumlin::router {
 namespace {
@@ -88,12 +89,17 @@ Result<store::BegunBody> LargeRequests::on(store::BeginBody& request, const Call
 Result<Done> LargeRequests::on(store::StoreChunk& request, const Call& call) {
   DRUMLIN_ASSIGN(const auto draft, open_draft(request.draft));
   shard::LargeBody& body = draft->body;
-  if (!draft->data_key.empty()) {
-    request.bytes = Blob(encryption::encrypt_chunk(draft->data_key, body.number, request.number,
-                                                   request.bytes.view()));
+  uint32_t crc = 0;
+  if (draft->data_key.empty()) {
+    crc = request.bytes.crc32c();
+  } else {
+    run_cpu(runtime_, request.bytes.size(), [&, key = draft->data_key, number = body.number] {
+      request.bytes =
+          Blob(encryption::encrypt_chunk(key, number, request.number, request.bytes.view()));
+      crc = request.bytes.crc32c();
+    });
   }
   DRUMLIN_CHECK_LE(request.bytes.size(), body.chunk_bytes);
-  const uint32_t crc = request.bytes.crc32c();
   if (body.crcs.size() <= request.number) body.crcs.resize(request.number + 1);
   body.crcs[request.number] = crc;
   body.size += request.bytes.size();
@@ -140,10 +146,13 @@ Result<Blob> LargeRequests::read_sealed(const store::ReadBody& request, const Ca
       {request.shard, part.body, number}, 0, size + shard::kSealTagBytes};
   DRUMLIN_ASSIGN(const Blob bytes,
                  chunks_.read(shards_.leader(request.shard), wanted, call.deadline));
-  const auto opened =
-      encryption::decrypt_chunk(request.data_key, part.nonce(), number, bytes.view());
+  std::optional<std::string> opened;
+  run_cpu(runtime_, bytes.size(), [&] {
+    opened = encryption::decrypt_chunk(request.data_key, part.nonce(), number, bytes.view());
+  });
   if (!opened) return Status(Code::kCorrupt, "a chunk does not fit the tag that it ends with");
-  return Blob(opened->substr(within, request.count));
+  const Blob whole(std::move(*opened));
+  return whole.share(whole.view().substr(within, request.count));
 }
 
 Result<Blob> LargeRequests::on(store::ReadBody& request, const Call& call) {

@@ -53,6 +53,8 @@ Result<ListRequests::ListedPart> ListRequests::list_partition(const shard::Bucke
   list.limit = static_cast<uint32_t>(limit);
   // Twice the partition's share of the page. Values beyond that are read when the page is known.
   list.value_bytes = std::min(request.value_bytes, 2 * request.value_bytes / bucket.partitions);
+  if (list.value_bytes != 0 && runtime_.buggify("router.small_share_of_values"))
+    list.value_bytes = 1;
   replica::QueryRequest query;
   query.shard = shard::shard_of_partition(bucket.name, partition, shards_.shards());
   query.query = shard::encode_query(list);

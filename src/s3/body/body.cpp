@@ -6,26 +6,16 @@
 
 #include "base/hash/digest.h"
 #include "base/rope.h"
+#include "runtime/run_cpu.h"
 #include "s3/body/aws_chunked.h"
 
 namespace drumlin::s3 {
 namespace {
 
-// From here on hashing costs much more than a hop to another thread.
-constexpr size_t kOffloadBytes = 256 << 10;
 // The MD5 of smaller bodies costs little more than their way through the queue.
 constexpr size_t kQueuedMd5Bytes = 48 << 10;
 // Room for the framing of the usual chunks, so that a small body is read at once.
 constexpr size_t kFramingBytes = 1024;
-
-template <typename Job>
-void run_cpu(Runtime& runtime, size_t bytes, Job job) {
-  if (bytes >= kOffloadBytes) {
-    runtime.offload(std::move(job));
-  } else {
-    job();
-  }
-}
 
 Outcome<uint64_t> decoded_length(const http::Headers& headers) {
   const auto text = headers.find("x-amz-decoded-content-length");
