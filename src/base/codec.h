@@ -64,8 +64,10 @@ class Writer {
   }
   template <typename T>
   void be(T v) {
-    for (size_t i = sizeof(T); i-- > 0;)
-      u8(static_cast<uint8_t>(v >> (8 * i)));
+    char buf[sizeof(T)];
+    for (size_t i = 0; i < sizeof(T); ++i)
+      buf[i] = static_cast<char>(v >> (8 * (sizeof(T) - 1 - i)));
+    raw({buf, sizeof(T)});
   }
   std::string& out_;
 };

@@ -105,7 +105,14 @@ bool is_meaningless(Operation operation, std::string_view method, std::string_vi
                              [&](const Tolerated& each) { return http::iequals(name, each.name); });
 }
 
+// Nearly every request has these, and no table above names them.
+constexpr std::array<std::string_view, 6> kCommonHeaders = {
+    "host", "authorization", "x-amz-date", "x-amz-content-sha256", "content-length", "user-agent"};
+
 Check refuse_header(Operation operation, const http::Header& header) {
+  for (const std::string_view common : kCommonHeaders) {
+    if (header.name.size() == common.size() && http::iequals(header.name, common)) return good();
+  }
   DRUMLIN_S3_TRY(refuse_extension_header(operation, header));
   if (accepts_header(operation, header.name)) return good();
   if (http::iequals(header.name, kSourceDateHeader) ||
