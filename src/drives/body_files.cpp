@@ -60,15 +60,22 @@ Result<OpenBodyFile> BodyFiles::open(const FileId& id, const DrivePtr& except) {
   return failure;
 }
 
+Result<Blob> BodyFiles::read_partial(const PartialPtr& partial, uint32_t chunk, uint64_t first,
+                                     uint64_t count) {
+  const auto written = partial->chunks.find(chunk);
+  if (written == partial->chunks.end()) return Status(Code::kNotFound, "there is no such chunk");
+  return run_on(partial->drive, [file = partial->file, stored = written->second,
+                                 offset = uint64_t{chunk} * partial->chunk_bytes, first, count,
+                                 buffers = buffers_](BlockingDisk& /*disk*/) {
+    return read_checked(*file, {offset, stored.size, stored.piece_crcs}, first, count, buffers,
+                        /*may_wait=*/true);
+  });
+}
+
 Result<Blob> BodyFiles::read(const FileId& id, uint32_t chunk, uint64_t first, uint64_t count) {
   const Use entry(*this, id);
   if (const PartialPtr partial = entry->partial; partial && partial->chunks.contains(chunk)) {
-    auto bytes = run_on(partial->drive, [file = partial->file, written = partial->chunks[chunk],
-                                         offset = uint64_t{chunk} * partial->chunk_bytes, first,
-                                         count, buffers = buffers_](BlockingDisk& /*disk*/) {
-      return read_checked(*file, {offset, written.size, written.piece_crcs}, first, count, buffers,
-                          /*may_wait=*/true);
-    });
+    auto bytes = read_partial(partial, chunk, first, count);
     if (bytes.ok()) return bytes;
     if (bytes.is(Code::kCorrupt)) partial->chunks.erase(chunk);
   }
@@ -122,10 +129,17 @@ BodyFiles::Lack BodyFiles::lacking(const FileId& id, const Content& content) {
 }
 
 Result<std::vector<BodyFiles::Listed>> BodyFiles::list(uint32_t shard, const DrivePtr& drive) {
-  const auto entries =
-      run_on(drive, [shard](BlockingDisk& disk) { return disk.list(directory_of(shard)); });
+  const auto read = [shard](BlockingDisk& disk) -> Result<std::vector<DirEntry>> {
+    auto first = disk.list(directory_of(shard));
+    if (!first.is(Code::kIo)) return first;
+    auto second = disk.list(directory_of(shard));
+    if (!second.is(Code::kIo)) return second;
+    return Status(Code::kCorrupt, second.status().message());
+  };
+  const auto entries = run_on(drive, read, DriveQueue::Length::kLong);
   std::vector<Listed> out;
   if (entries.is(Code::kNotFound)) return out;
+  if (entries.is(Code::kCorrupt)) drives_.note_unlistable(drive, entries.status());
   if (!entries.ok()) return Status(Code::kUnavailable, entries.status().message());
   // An earlier process may have died between a rename and the sync of the directory.
   if (!entries->empty()) DRUMLIN_TRY(prepare(drive, shard));

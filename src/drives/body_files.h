@@ -100,11 +100,14 @@ class BodyFiles {
   Result<Blob> read_expected(const OpenBodyFile& file, const Content& content, uint32_t chunk);
   Status verify(const FileId& id, const OpenBodyFile& file, const Throttle& throttle);
   std::vector<const DriveEntry*> drives_of(const std::vector<FileId>& files);
-  Status begin_partial(Entry& entry, const FileId& id, uint32_t chunk_bytes);
+  Result<Blob> read_partial(const PartialPtr& partial, uint32_t chunk, uint64_t first,
+                            uint64_t count);
+  Status begin_partial(Entry& entry, const FileId& id, uint32_t chunk_bytes, uint64_t room);
+  Status move_partial(Entry& entry, const FileId& id);
   Status create_partial(Entry& entry, const FileId& id, uint32_t chunk_bytes,
                         const DrivePtr& drive);
-  Status write_to(Entry& entry, uint32_t chunk_bytes, uint32_t number, uint32_t crc,
-                  const Blob& bytes);
+  Status write_to(Entry& entry, const FileId& id, uint32_t chunk_bytes, uint32_t number,
+                  uint32_t crc, const Blob& bytes);
   void discard(Entry& entry, const FileId& id);
   Status rewrite(Entry& entry, const FileId& id, const Content& content, const OpenBodyFile& former,
                  const Source& source);

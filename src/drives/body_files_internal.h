@@ -80,14 +80,15 @@ class BodyFiles::Use {
 // As DriveQueue::run(), if the drive is usable before and after the job. A data drive that was
 // pulled out fails all reads until DriveSet notices, which must not be taken for damaged files.
 template <typename Job>
-auto run_on(const DrivePtr& drive, Job job) {
+auto run_on(const DrivePtr& drive, Job job,
+            DriveQueue::Length length = DriveQueue::Length::kShort) {
   const std::shared_ptr<DriveQueue> queue = drive->queue;
   using Out = decltype(queue->run(job));
   const auto unusable = [&] {
     return Out(Status(Code::kUnavailable, drive->path + " is not in use"));
   };
   if (!drive->usable()) return unusable();
-  Out out = queue->run(std::move(job));
+  Out out = queue->run(std::move(job), length);
   const auto read_label = [](BlockingDisk& disk) { return read_small_file(disk, kLabelFile); };
   if (out.is(Code::kCorrupt) && !drive->is_system() && !queue->run(read_label).ok())
     return unusable();

@@ -48,11 +48,12 @@ std::vector<const DriveEntry*> BodyFiles::drives_of(const std::vector<FileId>& f
   return out;
 }
 
-// REQUIRES: entry.changing is held.
-Status BodyFiles::begin_partial(Entry& entry, const FileId& id, uint32_t chunk_bytes) {
+// `room`: the bytes that are known to come. REQUIRES: entry.changing is held.
+Status BodyFiles::begin_partial(Entry& entry, const FileId& id, uint32_t chunk_bytes,
+                                uint64_t room) {
   if (entry.partial != nullptr) return {};
   DRUMLIN_ASSIGN(const DrivePtr drive,
-                 drives_.choose(id, chunk_bytes, drives_of(std::vector(entry.siblings))));
+                 drives_.choose(id, room, drives_of(std::vector(entry.siblings))));
   entry.opening_on = drive.get();
   Status created = create_partial(entry, id, chunk_bytes, drive);
   entry.opening_on = nullptr;
@@ -93,8 +94,8 @@ void BodyFiles::discard(Entry& entry, const FileId& id) {
 }
 
 // REQUIRES: there is a partial file.
-Status BodyFiles::write_to(Entry& entry, uint32_t chunk_bytes, uint32_t number, uint32_t crc,
-                           const Blob& bytes) {
+Status BodyFiles::write_to(Entry& entry, const FileId& id, uint32_t chunk_bytes, uint32_t number,
+                           uint32_t crc, const Blob& bytes) {
   const PartialPtr partial = entry.partial;
   const uint64_t offset = uint64_t{number} * chunk_bytes;
   if (chunk_bytes != partial->chunk_bytes || bytes.empty() || bytes.size() > chunk_bytes ||
@@ -102,18 +103,19 @@ Status BodyFiles::write_to(Entry& entry, uint32_t chunk_bytes, uint32_t number, 
     return {Code::kInvalidArgument, "a chunk does not fit its body"};
   }
   DriveEntry& drive = *partial->drive;
-  if (!drives_.has_room(drive, bytes.size()))
+  if (!drives_.has_room(drive, id, bytes.size()))
     return {Code::kNoSpace, "drive " + drive.path + " is full"};
   drive.space.free_bytes -= std::min<uint64_t>(drive.space.free_bytes, bytes.size());
   entry.writes.add();
   auto piece_crcs =
       run_on(partial->drive,
-             [file = partial->file, offset, crc,
+             [file = partial->file, offset, crc, direct = drives_.direct_io(),
               bytes](BlockingDisk& /*disk*/) -> Result<std::vector<uint32_t>> {
                std::vector<uint32_t> crcs = piece_crcs_of(bytes);
                if (joined_crc(crcs, bytes.size()) != crc)
                  return Status(Code::kInvalidArgument, "a chunk does not match its checksum");
-               DRUMLIN_TRY(file->write_pieces(offset, std::array{bytes.view()}));
+               DRUMLIN_TRY(direct ? file->write_direct(offset, bytes.view())
+                                  : file->write_pieces(offset, std::array{bytes.view()}));
                return crcs;
              });
   entry.writes.done();
@@ -134,19 +136,38 @@ Status BodyFiles::write(const FileId& id, uint32_t chunk_bytes, uint32_t number,
   entry->siblings = siblings;
   {
     const Mutex::Guard guard(entry->changing);
-    DRUMLIN_TRY(begin_partial(*entry, id, chunk_bytes));
+    DRUMLIN_TRY(begin_partial(*entry, id, chunk_bytes, chunk_bytes));
   }
   DRUMLIN_CHECK(entry->partial != nullptr, "nothing yields after begin_partial()");
-  const DrivePtr drive = entry->partial->drive;
-  const Status written = write_to(*entry, chunk_bytes, number, crc, bytes);
+  const PartialPtr partial = entry->partial;
+  const Status written = write_to(*entry, id, chunk_bytes, number, crc, bytes);
   if (!written.is(Code::kNoSpace)) return written;
-  // The chunks that were written so far are fetched again, to a drive with room.
-  drive->space.free_bytes = 0;
+  partial->drive->space.free_bytes = 0;
   const Mutex::Guard guard(entry->changing);
-  const auto other = drives_.choose(id, chunk_bytes);
-  if (!other.ok() || *other == drive) return written;
-  if (entry->partial && entry->partial->drive == drive) discard(*entry, id);
-  return {Code::kUnavailable, written.message()};
+  (void)entry->writes.wait();
+  if (entry->partial == partial) DRUMLIN_TRY(move_partial(*entry, id));
+  if (entry->partial == nullptr) return {Code::kUnavailable, "the partial file was given up"};
+  return write_to(*entry, id, chunk_bytes, number, crc, bytes);
+}
+
+// The size of an upload is not known when its drive is chosen, so the file may outgrow the drive.
+// Chunks that cannot be copied are fetched again. REQUIRES: entry.changing is held, and there is a
+// partial file.
+Status BodyFiles::move_partial(Entry& entry, const FileId& id) {
+  const PartialPtr former = entry.partial;
+  const uint32_t chunk_bytes = former->chunk_bytes;
+  const uint64_t room = (former->chunks.size() + 1) * uint64_t{chunk_bytes};
+  DRUMLIN_ASSIGN(const DrivePtr other, drives_.choose(id, room));
+  if (other == former->drive) return {Code::kNoSpace, "drive " + other->path + " is full"};
+  runtime_.probe("drives.partial_file_moved");
+  discard(entry, id);  // the open file can still be read
+  DRUMLIN_TRY(begin_partial(entry, id, chunk_bytes, room));
+  for (const auto& [number, chunk] : std::map(former->chunks)) {
+    const Result<Blob> bytes = read_partial(former, number, 0, chunk.size);
+    if (entry.partial == nullptr) break;
+    if (bytes.ok()) DRUMLIN_TRY(write_to(entry, id, chunk_bytes, number, chunk.crc, *bytes));
+  }
+  return {};
 }
 
 // Turns the partial file into the complete one. REQUIRES: entry.changing is held, and the partial
@@ -201,9 +222,9 @@ Status BodyFiles::rewrite(Entry& entry, const FileId& id, const Content& content
       return {Code::kFailedPrecondition,
               "chunk " + std::to_string(number) + " is missing: " + bytes.status().message()};
     }
-    DRUMLIN_TRY(begin_partial(entry, id, content.chunk_bytes));
+    DRUMLIN_TRY(begin_partial(entry, id, content.chunk_bytes, content.size));
     const Status written =
-        write_to(entry, content.chunk_bytes, number, content.crcs[number], *bytes);
+        write_to(entry, id, content.chunk_bytes, number, content.crcs[number], *bytes);
     if (written.is(Code::kNoSpace) && former.reader != nullptr) discard(entry, id);
     DRUMLIN_TRY(written);
   }
@@ -268,7 +289,10 @@ void BodyFiles::abandon(const FileId& id) {
 Status BodyFiles::move_away(const Listed& file, const Throttle& throttle,
                             const std::vector<FileId>& siblings) {
   const FileId& id = file.id;
-  DRUMLIN_TRY(throttle(file.bytes));
+  // Before the file is locked, and in steps, so that other users of the rate get their turns.
+  constexpr uint64_t kThrottledBytes = 1 << 20;
+  for (uint64_t at = 0; at < file.bytes; at += kThrottledBytes)
+    DRUMLIN_TRY(throttle(std::min(kThrottledBytes, file.bytes - at)));
   const Use entry(*this, id);
   const Mutex::Guard guard(entry->changing);
   (void)entry->writes.wait();

@@ -1,10 +1,13 @@
 #include "drives/drive_queue.h"
 
+#include <algorithm>
+
 namespace drumlin::drives {
 namespace {
 
 // As many as a drive has threads, so that the age of a job is the time that the device has taken.
-constexpr size_t kRunningJobs = 4;
+constexpr size_t kRunningJobs = 8;
+constexpr uint64_t kTicksOfALongJob = 600;
 
 Status no_response() {
   return {Code::kUnavailable, "the drive does not respond"};
@@ -22,7 +25,8 @@ DriveQueue::DriveQueue(Runtime& runtime, std::shared_ptr<Drive> drive, bool rele
     : runtime_(runtime),
       drive_(std::move(drive)),
       releases_(releases),
-      turns_(runtime.scheduler(), runtime.clock()) {}
+      turns_(runtime.scheduler(), runtime.clock()),
+      long_turns_(runtime.scheduler(), runtime.clock()) {}
 
 Result<uint64_t> DriveQueue::mount() {
   const auto out = std::make_shared<Result<uint64_t>>(Status(Code::kCancelled));
@@ -30,21 +34,32 @@ Result<uint64_t> DriveQueue::mount() {
   return *out;
 }
 
-Status DriveQueue::submit(Job job) {
+uint64_t DriveQueue::oldest_job() const {
+  return started_.empty() ? 0 : ticks_ - std::min(ticks_, *started_.begin());
+}
+
+Status DriveQueue::submit(Job job, Length length) {
   const auto self = shared_from_this();
+  const size_t is_long = length == Length::kLong ? 1 : 0;
   ++jobs_;
+  while (long_jobs_ + is_long > kRunningJobs / 2 && !unresponsive_)
+    (void)long_turns_.wait();
+  long_jobs_ += is_long;
   while (started_.size() >= kRunningJobs && !unresponsive_)
     (void)turns_.wait();
   if (unresponsive_) {
     --jobs_;
+    long_jobs_ -= is_long;
     return no_response();
   }
-  const auto started = started_.insert(ticks_);
-  auto execute = [self, started, job = std::move(job)] {
+  const auto started = started_.insert(ticks_ + is_long * kTicksOfALongJob);
+  auto execute = [self, started, is_long, job = std::move(job)] {
     self->drive_->run([&] { job(*self->drive_); });
     self->started_.erase(started);
     --self->jobs_;
     self->turns_.notify_one();
+    self->long_jobs_ -= is_long;
+    if (is_long != 0) self->long_turns_.notify_one();
   };
   if (!releases_ || runtime_.scheduler().crowded()) {
     execute();
@@ -73,6 +88,7 @@ void DriveQueue::tick(uint64_t patience) {
     runtime_.probe("drives.unresponsive");
     unresponsive_ = true;
     turns_.notify_all();
+    long_turns_.notify_all();
     for (const auto& [number, call] : calls_)
       call->changed.notify_all();
   }

@@ -87,16 +87,17 @@ uint64_t DriveSet::reserve_of(const DriveEntry& drive) const {
   return is_last ? std::min(half, kReservesOfLastDrive * usual) : half;
 }
 
-bool DriveSet::has_room(const DriveEntry& drive, uint64_t bytes) const {
+bool DriveSet::has_room(const DriveEntry& drive, const FileId& id, uint64_t bytes) const {
   if (drive.is_system() && !has_data_drives()) return true;
-  return drive.space.free_bytes >= reserve_of(drive) + bytes;
+  const bool whole_reserve = id.is_copy() || drive.is_system();
+  return drive.space.free_bytes >= reserve_of(drive) / (whole_reserve ? 1 : 2) + bytes;
 }
 
 Result<DrivePtr> DriveSet::choose(const FileId& id, uint64_t bytes,
                                   const std::vector<const DriveEntry*>& avoided) const {
   std::vector<DrivePtr> able = ranked(id);
   std::erase_if(able, [&](const DrivePtr& drive) {
-    return drive->state() != State::kActive || !has_room(*drive, bytes);
+    return drive->state() != State::kActive || !has_room(*drive, id, bytes);
   });
   if (able.empty()) {
     return Status(Code::kNoSpace,
@@ -116,7 +117,7 @@ Result<DrivePtr> DriveSet::choose(const FileId& id, uint64_t bytes,
 bool DriveSet::is_full() const {
   constexpr uint64_t kUsualChunkBytes = 1 << 20;
   return std::ranges::none_of(drives_, [this](const DrivePtr& drive) {
-    return drive->state() == State::kActive && has_room(*drive, kUsualChunkBytes);
+    return drive->state() == State::kActive && has_room(*drive, FileId(), kUsualChunkBytes);
   });
 }
 
@@ -162,6 +163,13 @@ Status DriveSet::judge(const DrivePtr& drive, const Status& result) {
     record();
   }
   return {Code::kUnavailable, "drive " + drive->path + " has failed: " + result.message()};
+}
+
+void DriveSet::note_unlistable(const DrivePtr& drive, const Status& why) {
+  if (!drive->is_system() && !options_.has_last_copies()) return judge(drive, why).ignore();
+  if (std::exchange(drive->unlistable, true)) return;
+  observer_.log.error("drives", "a directory of body files cannot be read: check the file system",
+                      {{"drive", drive->path}, {"why", why.message()}});
 }
 
 // Reading the label notices a drive that was unmounted or erased while it was idle.

@@ -47,6 +47,7 @@ struct DriveEntry {
   bool displaced = false;       // of the system drive: it has taken a file instead of a data drive
   bool watched = false;         // a look at it is in progress
   std::set<uint32_t> prepared;  // shards whose directories were synced since it was mounted
+  bool unlistable = false;      // it has been logged that a directory cannot be read
 
   bool is_system() const { return path.empty(); }
   State state() const;
@@ -64,6 +65,7 @@ class DriveSet {
     uint64_t reserve_bytes = 0;  // stay free on each data drive; 0: by its size
     // Whether no other node may have this node's bodies. Then a slow drive is waited for longer.
     std::function<bool()> has_last_copies = [] { return false; };
+    bool direct_io = true;  // for the chunks of body files
   };
   static constexpr Duration kTick = 1s;
   static constexpr uint64_t kUnresponsiveTicks = 5;  // then other drives and nodes are used
@@ -73,6 +75,8 @@ class DriveSet {
   // are empty. Yields. Fails only if the system drive does.
   static Result<std::unique_ptr<DriveSet>> open(Runtime& runtime, observe::Observer observer,
                                                 Options options);
+
+  bool direct_io() const { return options_.direct_io; }
   // Watches the drives until `stop`, in a fiber of its own.
   void run(Cancellation& stop);
 
@@ -85,7 +89,8 @@ class DriveSet {
   // drives is the caller's affair. `avoided`: are chosen only if no other data drive can be.
   Result<DrivePtr> choose(const FileId& id, uint64_t bytes,
                           const std::vector<const DriveEntry*>& avoided = {}) const;
-  bool has_room(const DriveEntry& drive, uint64_t bytes) const;
+  // Fragments may use half of a data drive's reserve: converting copies is what frees a full drive.
+  bool has_room(const DriveEntry& drive, const FileId& id, uint64_t bytes) const;
   // Whether the node has data drives, and neither they nor the system drive take another chunk.
   bool is_full() const;
   // Whether the files of this drive should move to others.
@@ -104,6 +109,10 @@ class DriveSet {
   // The result of a job that has changed the drive. Unless it is OK or a passing error, this fails
   // the drive, and returns kUnavailable; for the system drive it halts the node. Yields then.
   Status judge(const DrivePtr& drive, const Status& result);
+
+  // A directory of the drive cannot be read, which stops the repair of its shard. Fails a data
+  // drive, unless it may have the last copies of its other files. May yield.
+  void note_unlistable(const DrivePtr& drive, const Status& why);
 
   // For operators. Both yield. Refusals name cause and remedy.
 

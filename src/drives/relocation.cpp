@@ -19,41 +19,46 @@ void Relocation::run(Cancellation& stop) {
   }
 }
 
-// True: no file had to move. A drive is forgotten only after such a pass, and if no partial file
-// could become a complete one on it during that pass.
+// True: no file had to move. A drive is forgotten only after a pass that found no file on it, and
+// during which no partial file could become a complete one there.
 bool Relocation::pass(const Cancellation& stop) {
   DriveSet& drives = files_.drives();
   const uint64_t changes = drives.changes();
   const std::vector<DrivePtr> all = drives.all();
-  const auto gets_files = [&](const DrivePtr& drive) {
-    return drives.is_leaving(*drive) && files_.is_writing_to(*drive);
-  };
-  bool idle = std::ranges::none_of(all, gets_files);
-  if (drives.is_leaving(*all.front())) all.front()->displaced = false;
-  for (uint32_t shard = 0; shard < shards_; ++shard)
-    idle = relocate(shard, stop) && idle;
-  if (!idle || changes != drives.changes() || stop.cancelled()) {
-    done_at_ = UINT64_MAX;
-    return false;
-  }
-  done_at_ = changes;
+  std::set<DrivePtr> busy;
   for (const DrivePtr& drive : all) {
-    if (changes == drives.changes()) drives.emptied(drive);
+    if (drives.is_leaving(*drive) && files_.is_writing_to(*drive)) busy.insert(drive);
   }
-  return true;
+  all.front()->displaced = false;
+  bool listed = true;
+  for (uint32_t shard = 0; shard < shards_; ++shard)
+    listed = relocate(shard, busy, stop) && listed;
+  const bool valid = listed && changes == drives.changes() && !stop.cancelled();
+  const bool idle = valid && busy.empty();
+  done_at_ = idle ? changes : UINT64_MAX;
+  for (const DrivePtr& drive : all) {
+    if (valid && !busy.contains(drive) && changes == drives.changes()) drives.emptied(drive);
+  }
+  return idle;
 }
 
-bool Relocation::relocate(uint32_t shard, const Cancellation& stop) {
+// Adds the drives with files that must move to `busy`. False: the files could not be listed.
+bool Relocation::relocate(uint32_t shard, std::set<DrivePtr>& busy, const Cancellation& stop) {
   if (stop.cancelled()) return false;
   const auto files = files_.list(shard);
   if (!files.ok()) return false;
-  bool idle = true;
+  const DriveSet& drives = files_.drives();
   for (size_t i = 0; i < files->size() && !stop.cancelled(); ++i) {
     const BodyFiles::Listed& file = (*files)[i];
     const bool duplicate = (i > 0 && (*files)[i - 1].id == file.id) ||
                            (i + 1 < files->size() && (*files)[i + 1].id == file.id);
-    if (!duplicate && !files_.drives().is_leaving(*file.drive)) continue;
-    idle = false;
+    if (!duplicate && !drives.is_leaving(*file.drive)) {
+      if (file.drive->is_system() && drives.has_data_drives()) file.drive->displaced = true;
+      continue;
+    }
+    busy.insert(file.drive);
+    const Result<DrivePtr> target = drives.choose(file.id, file.bytes);
+    if (!duplicate && (!target.ok() || *target == file.drive)) continue;
     std::vector<FileId> siblings;
     const auto body_of = [](const BodyFiles::Listed& each) { return each.id.body; };
     for (auto other = std::ranges::lower_bound(*files, file.id.body, {}, body_of);
@@ -64,7 +69,7 @@ bool Relocation::relocate(uint32_t shard, const Cancellation& stop) {
     // The last of duplicates stays, because no other drive has it. Failed moves are retried.
     files_.move_away(file, throttle_, siblings).ignore();
   }
-  return idle;
+  return true;
 }
 
 }  // namespace drumlin::drives

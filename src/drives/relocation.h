@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <set>
 #include <utility>
 
 #include "drives/body_files.h"
@@ -22,7 +23,7 @@ class Relocation {
 
  private:
   bool pass(const Cancellation& stop);
-  bool relocate(uint32_t shard, const Cancellation& stop);
+  bool relocate(uint32_t shard, std::set<DrivePtr>& busy, const Cancellation& stop);
 
   Runtime& runtime_;
   BodyFiles& files_;

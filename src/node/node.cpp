@@ -425,6 +425,7 @@ Status Node::Parts::open_drives() {
   if (!kv->durable()) return {};
   drives::DriveSet::Options options{config.drives, config.id.value(), superblock->get().incarnation,
                                     config.reserve_bytes, [this] { return has_last_copy(); }};
+  options.direct_io = config.direct_io;
   auto opened = drives::DriveSet::open(runtime, observer, std::move(options));
   if (!opened.ok()) return opened.status().with_context("drives");
   drives = std::move(*opened);

@@ -148,6 +148,9 @@ SETTING("storage.kv", std::string, kv_engine, "segment",
 SETTING("storage.drives", std::vector<std::string>, drives, {},
     "Absolute paths of the [data drives](CAPACITY.md#several-drives), which hold the large bodies. "
     "Empty: the data directory holds them.")
+SETTING("storage.direct_io", bool, direct_io, true,
+    "Write large bodies [without the page cache](CAPACITY.md#direct-io). Turn it off if new objects "
+    "are read at once, and the drives are slow.")
 SETTING("storage.segment_bytes", uint64_t, segment_bytes, 128u << 20,
     "Size at which a segment file is full.",
     {1, kMaxLogFileBytes, "2 GiB"})
@@ -197,8 +200,8 @@ SETTING("storage.reserve_bytes", uint64_t, reserve_bytes, 0,
     "`storage.kv_write_buffer_bytes`.")
 SETTING("storage.write_once_bytes", uint64_t, write_once_bytes, 64u << 10,
     "Bodies in log entries of at least this size [stay in the log "
-    "file](DATA.md#bodies-that-are-written-once) instead of being copied to a segment. 0: all "
-    "are copied.")
+    "file](DATA.md#bodies-that-are-written-once) instead of being copied to a segment. Under "
+    "load, so do those of a sixteenth of this size. 0: all are copied.")
 SETTING("storage.inline_bytes", uint64_t, inline_bytes, s3::Settings().inline_bytes,
     "Bodies up to this size are written to the log; larger ones are written once, as chunks. "
     "Below 8 MiB. Ignored if `storage.kv = \"memory\"`.")

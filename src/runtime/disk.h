@@ -98,6 +98,11 @@ class BlockingFile : public FileCalls {
   virtual Status write_pieces(uint64_t offset, std::span<const std::string_view> pieces) {
     return write_at(offset, join_pieces(pieces));
   }
+  // write_at() of many bytes that will not be read soon. An implementation may bypass the page cache.
+  // They are still durable only after sync().
+  virtual Status write_direct(uint64_t offset, std::string_view bytes) {
+    return write_at(offset, bytes);
+  }
 };
 class BlockingDisk : public DiskCalls<BlockingFile> {
  public:

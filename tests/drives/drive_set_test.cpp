@@ -10,6 +10,7 @@ class DriveSetTest : public DrivesTest {
     device("/a");
     device("/b");
   }
+  static constexpr uint64_t kReserve = 1 << 30;
   const std::vector<std::string> both = {"/a", "/b/"};
 };
 
@@ -140,6 +141,72 @@ TEST_F(DriveSetTest, ADriveIsNotRemovedWhileItsFilesHaveNoRoomElsewhere) {
     wait(100s);
     EXPECT_EQ(state_of("/a"), "");
     EXPECT_EQ(readable(1, 5), 4U);
+  });
+}
+
+TEST_F(DriveSetTest, ALongListingIsNoStall) {
+  run(both, [&] {
+    store_bodies(1, 5);
+    wait(5s);
+    const uint64_t changes = set->changes();
+    device("/a").time_to_list = 60s;
+    EXPECT_EQ(files->list(0).value().size(), 2U);
+    EXPECT_EQ(set->changes(), changes);
+  });
+}
+
+TEST_F(DriveSetTest, ADirectoryThatCannotBeListedFailsItsDrive) {
+  run(both, [&] {
+    device("/a").unlistable = directory_of(0);
+    EXPECT_EQ(files->list(0).status().code(), Code::kUnavailable);
+    EXPECT_EQ(state_of("/a"), "failed");
+    EXPECT_TRUE(files->list(0).ok());
+  });
+}
+
+TEST_F(DriveSetTest, AnUploadThatOutgrowsItsDriveMovesToAnother) {
+  device("/a").room.free_bytes = kReserve + 3 * uint64_t{kChunk};
+  run({"/a"}, [&] {
+    const std::string bytes = bytes_of(1, size_t{6} * kChunk);
+    ASSERT_TRUE(store(id_of(1), bytes).ok());
+    EXPECT_EQ(device("/a").body_files(), 0U);
+    for (uint32_t chunk = 0; chunk < 6; ++chunk) {
+      EXPECT_TRUE(files->read(id_of(1), chunk, 0, kChunk).value().view() ==
+                  std::string_view(bytes).substr(size_t{chunk} * kChunk, kChunk));
+    }
+  });
+}
+
+TEST_F(DriveSetTest, ADrainEndsAlthoughItsFilesDoNotFitTheOtherDataDrive) {
+  run({"/b"}, [&] {
+    ASSERT_TRUE(store(id_of(1), bytes_of(1, size_t{6} * kChunk)).ok());
+    device("/a").room.free_bytes = kReserve + 3 * uint64_t{kChunk};
+    ASSERT_TRUE(set->add("/a").ok());
+    ASSERT_TRUE(set->remove("/b", false).ok());
+    wait(100s);
+    EXPECT_EQ(state_of("/b"), "");
+    EXPECT_EQ(device("").body_files(), 1U);
+  });
+}
+
+TEST_F(DriveSetTest, FilesLeaveTheSystemDriveWhenRoomReturnsAfterARestart) {
+  device("/a").room.free_bytes = kReserve;
+  run({"/a"}, [&] { store_bodies(1, 5); });
+  run({"/a"}, [&] {
+    wait(10s);
+    EXPECT_EQ(device("").body_files(), 4U);
+    device("/a").room.free_bytes = 2 * kReserve;
+    wait(10s);
+    EXPECT_EQ(device("/a").body_files(), 4U);
+  });
+}
+
+TEST_F(DriveSetTest, OnlyFragmentsFitAFullNode) {
+  device("").room.free_bytes = device("/a").room.free_bytes = kReserve;
+  run({"/a"}, [&] {
+    EXPECT_TRUE(set->is_full());
+    EXPECT_EQ(store(id_of(1), bytes_of(1)).code(), Code::kNoSpace);
+    EXPECT_TRUE(store({1, 1, 7, 0, 7}, bytes_of(1)).ok());
   });
 }
 

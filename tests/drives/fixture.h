@@ -7,6 +7,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "base/hash/digest.h"
@@ -33,6 +34,8 @@ class Device final : public BlockingDisk {
   Status create_dir(std::string_view /*path*/) override { return {}; }
   Status sync_dir(std::string_view /*path*/) override { return {}; }
   Result<std::vector<DirEntry>> list(std::string_view path) override {
+    if (path == unlistable) return Status(Code::kIo, "an inode cannot be read");
+    if (!path.empty()) listed = true;
     if (!path.empty()) return memory.list(path);
     std::vector<DirEntry> out;
     for (const auto& [name, bytes] : memory.files)
@@ -49,6 +52,9 @@ class Device final : public BlockingDisk {
   bodies::MemoryDisk memory;
   DiskSpace room{uint64_t{1} << 40, uint64_t{1} << 40};
   Instant stalled_until{};
+  std::optional<std::string> unlistable;  // a directory
+  Duration time_to_list{};
+  bool listed = false;  // by the present job
 };
 
 class Machine final : public Disk {
@@ -81,6 +87,8 @@ class Machine final : public Disk {
       runtime_.sleep_for(1ms).ignore();
       if (device_ != nullptr) runtime_.sleep_until(device_->stalled_until).ignore();
       job();
+      if (device_ != nullptr && std::exchange(device_->listed, false))
+        runtime_.sleep_for(device_->time_to_list).ignore();
     }
     Result<uint64_t> mount() override {
       if (device_ == nullptr) return Status(Code::kNotFound, "no such directory");

@@ -198,6 +198,45 @@ TEST_F(DiskTest, AWriteOfSeveralStepsIsWhole) {
   });
 }
 
+// The range is cached before, so a stale page would show.
+TEST_F(DiskTest, ADirectWriteOfAnySizeAndOffsetIsReadBack) {
+  std::string all;
+  for (int i = 0; all.size() < 600'000; ++i)
+    all += std::to_string(i) + ",";
+  with_disk([&](Runtime& runtime) {
+    runtime.offload([&] {
+      for (const size_t offset : {0u, 3u, 65536u}) {
+        for (const size_t size : {100u, 262'144u, 500'001u}) {
+          const std::string name = std::to_string(offset) + "-" + std::to_string(size);
+          const auto file = runtime.disk().blocking().open(name, OpenMode::kCreateNew).value();
+          std::string expected(300'000, 'o');
+          EXPECT_TRUE(file->write_at(0, expected).ok());
+          const std::string_view bytes = std::string_view(all).substr(1, size);
+          EXPECT_TRUE(file->write_direct(offset, bytes).ok());
+          EXPECT_TRUE(file->sync().ok());
+          expected.replace(offset, size, bytes);
+          EXPECT_TRUE(read(*file, 0, 1'000'000) == expected) << name;
+        }
+      }
+    });
+  });
+}
+
+// The writer of a discarded file must not touch its successor.
+TEST_F(DiskTest, ADirectWriteGoesToTheOpenFileWhateverHasItsName) {
+  with_disk([&](Runtime& runtime) {
+    runtime.offload([&] {
+      BlockingDisk& disk = runtime.disk().blocking();
+      const auto discarded = disk.open("f", OpenMode::kCreateNew).value();
+      EXPECT_TRUE(disk.remove("f").ok());
+      const auto successor = disk.open("f", OpenMode::kCreateNew).value();
+      EXPECT_TRUE(discarded->write_direct(0, std::string(1 << 20, 'x')).ok());
+      EXPECT_EQ(discarded->size().value(), 1u << 20);
+      EXPECT_EQ(successor->size().value(), 0u);
+    });
+  });
+}
+
 TEST_F(DiskTest, TheFacesSeeTheSameFiles) {
   with_disk([](Runtime& runtime) {
     auto file = runtime.disk().open("f", OpenMode::kCreate);

@@ -11,10 +11,10 @@
 namespace drumlin::host {
 namespace {
 
-constexpr size_t kDriveThreads = 4;
+constexpr size_t kDriveThreads =
+    8;  // a direct write holds its thread until the device has answered
 
 }  // namespace
-
 PosixDrive::PosixDrive(Reactor& reactor, std::string path, bool locks)
     : path_(std::move(path)), locks_(locks), pool_(reactor, "drumlin-drive", kDriveThreads) {}
 

@@ -8,11 +8,13 @@
 #include <sys/uio.h>
 
 #include <algorithm>
+#include <array>
 #include <climits>
 #include <utility>
 
 #include "host/error.h"
 #include "host/files/data_dir.h"
+#include "host/files/direct_io.h"
 
 namespace drumlin::host {
 namespace {
@@ -132,6 +134,13 @@ Status BlockingPosixFile::write_pieces(uint64_t offset, std::span<const std::str
     if (bytes >= kStepBytes) DRUMLIN_TRY(step());
   }
   return step();
+}
+
+Status BlockingPosixFile::write_direct(uint64_t offset, std::string_view bytes) {
+  const ssize_t n = write_pages_directly(fd_.get(), to_offset(offset), bytes);
+  if (n < 0) return error("write", errno);
+  const auto written = static_cast<size_t>(n);
+  return write_pieces(offset + written, std::array{bytes.substr(written)});
 }
 
 // Without a flag that waits, the call leaves errors of the device for fdatasync to report. Where

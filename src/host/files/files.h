@@ -18,6 +18,7 @@ class BlockingPosixFile final : public BlockingFile {
   Result<size_t> read_at(uint64_t offset, std::span<char> into) override;
   Status write_at(uint64_t offset, std::string_view bytes) override;
   Status write_pieces(uint64_t offset, std::span<const std::string_view> pieces) override;
+  Status write_direct(uint64_t offset, std::string_view bytes) override;
   Status sync() override;
   Status truncate(uint64_t size) override;
   Status preallocate(uint64_t size) override;
