@@ -166,6 +166,7 @@ std::string verify_json(const Node::Parts& parts) {
   const replica::Verifier::Report report = parts.replicas->verifier().report();
   json::array unrepairable(report.unrepairable.begin(), report.unrepairable.end());
   json::array incomplete(report.incomplete_objects.begin(), report.incomplete_objects.end());
+  json::array unreadable(report.unreadable_objects.begin(), report.unreadable_objects.end());
   const json::object out{{"boot", parts.identity.boot},
                          {"running", report.running},
                          {"deep", report.task.deep},
@@ -183,6 +184,8 @@ std::string verify_json(const Node::Parts& parts) {
                          {"damaged", report.read.damaged},
                          {"mended", report.read.repaired},
                          {"incomplete_objects", std::move(incomplete)},
+                         {"unreadable_bodies", report.unreadable},
+                         {"unreadable_objects", std::move(unreadable)},
                          {"damaged_objects", std::move(unrepairable)}};
   return json::serialize(out) + "\n";
 }

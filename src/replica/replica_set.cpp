@@ -96,6 +96,7 @@ void ReplicaSet::start_files() {
                     }});
   eviction_.look_for_strays();
   coder_->start();
+  verifier_.use_coder(*coder_);
   services_.runtime.spawn("drives", [this] { services_.files->drives().run(stopping_); });
   services_.runtime.spawn("relocation", [this] { relocation_->run(stopping_); });
 }

@@ -139,9 +139,24 @@ class Losses(WithCoding):
         self.assertIn("cannot be read", admin(self.world.nodes[0], "coding").stdout)
         self.assertEqual(metric(self.world, "drumlin_coding_unreadable_bodies"), len(SIZES))
         self.assertEqual(len(self.files()), 3 * len(SIZES))
+        runs = [subprocess.run([BINARY, "admin", "verify", "--json", "--config", node.config], check=False,
+                               capture_output=True, text=True, timeout=60) for node in self.world.nodes]
+        named = [json.loads(run.stdout)["unreadable_objects"] for run in runs]
+        self.assertEqual([run.returncode for run in runs], [1 if names else 0 for names in named])
+        self.assertEqual(sum(map(len, named)), len(SIZES), named)
         self.restart_without(1, 2, rate=0)
         await_coding(self.world, degraded_bodies=0)
         self.read_all()
+        self.done()
+
+    def test_a_deep_verification_counts_a_rebuilt_fragment_as_repaired(self) -> None:
+        node = self.world.nodes[0]
+        fragment = next(path for path in self.files() if str(path).startswith(node.data) and is_fragment(path))
+        sound = fragment.read_bytes()
+        with fragment.open("r+b") as file:
+            file.write(bytes([sound[0] ^ 1]))
+        self.assertIn("damaged: 1, of which 1 are whole again", admin(node, "verify", "--deep").stdout)
+        self.assertEqual(fragment.read_bytes(), sound)
         self.done()
 
 

@@ -132,10 +132,12 @@ Result<Blob> CodedReader::read(const CodedBodyPtr& body, uint64_t first, uint64_
 }
 
 Result<Blob> CodedReader::read_cell(const CodedBodyPtr& body, uint32_t stripe, uint32_t column,
-                                    Instant deadline) {
+                                    bool lost, Instant deadline) {
   const Extent whole{stripe, column, 0, body->geometry().cell_bytes(stripe)};
-  DRUMLIN_ASSIGN(Blob cell, read_extent(body, whole, deadline));
-  if (cell.crc32c() != body->crc_of(stripe, column))
+  // A holder that is asked for a missing file has its whole listing compared again.
+  Result<Blob> cell = lost ? decode(body, whole, deadline) : read_extent(body, whole, deadline);
+  if (lost && !cell.ok()) cell = ask_holder(*body, whole, deadline);
+  if (cell.ok() && cell->crc32c() != body->crc_of(stripe, column))
     return Status(Code::kCorrupt, "a cell does not match the checksum in its shard");
   return cell;
 }

@@ -32,8 +32,8 @@ class CodedReader {
   // Bytes [first, first + count) of the body, cut at its end.
   Result<Blob> read(const CodedBodyPtr& body, uint64_t first, uint64_t count, Instant deadline);
   // A whole cell of any column, which matches the checksum in the body's row. kCorrupt: it does
-  // not.
-  Result<Blob> read_cell(const CodedBodyPtr& body, uint32_t stripe, uint32_t column,
+  // not. `lost`: its holder is known to lack the fragment, and is asked only if decoding fails.
+  Result<Blob> read_cell(const CodedBodyPtr& body, uint32_t stripe, uint32_t column, bool lost,
                          Instant deadline);
 
  private:

@@ -134,6 +134,13 @@ CodingReport Coder::report() const {
   return out;
 }
 
+Rebuilder::Health Coder::health(GroupId shard) const {
+  const auto found = shards_.find(shard);
+  const bool leads =
+      found != shards_.end() && found->second.coder != nullptr && found->second.coder->leads();
+  return leads ? found->second.coder->health() : Rebuilder::Health();
+}
+
 Result<Blob> Coder::answer(uint8_t kind, const Blob& request) {
   if (stop_.cancelled()) return Status(Code::kUnavailable, "this node stops");
   if (kind == kJudgeFragments) {

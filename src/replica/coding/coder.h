@@ -34,6 +34,7 @@ class Coder {
   void fragment_damaged(uint32_t shard) { holder_.fragment_damaged(shard); }
   // Of the shards that this node leads.
   CodingReport report() const;
+  Rebuilder::Health health(GroupId shard) const;
 
  private:
   struct Shard {

@@ -123,6 +123,9 @@ std::vector<Verdict> FragmentCollector::ask_voters(const CheckFragments& request
   std::erase_if(answers, [&](const Result<Verdicts>& answer) {
     return !answer.ok() || answer->each.size() != request.fragments.size();
   });
+  // As a voter whose state is wrong, which the others must outvote.
+  if (voters.size() >= 3 && !answers.empty() && services_.runtime.buggify("coding.wrong_voter"))
+    std::ranges::fill(answers.front()->each, static_cast<uint8_t>(Verdict::kGarbage));
   std::vector<Verdict> out;
   for (size_t i = 0; answers.size() >= majority && i < request.fragments.size(); ++i) {
     const auto votes_for = [&](Verdict verdict) {

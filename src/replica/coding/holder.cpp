@@ -69,7 +69,7 @@ Result<Blob> Holder::answer(uint8_t kind, const Blob& request) {
   }
 }
 
-// Fragments may use the reserve like committed entries: they restore redundancy, or free copies.
+// Fragments may use part of the reserve: they restore redundancy, or free copies.
 Status Holder::store(const Blob& request) {
   DRUMLIN_ASSIGN(const auto decoded, decode_cell(request));
   const auto& [cell, bytes] = decoded;

@@ -10,6 +10,7 @@ namespace {
 
 constexpr size_t kRebuiltBodies = 64;  // in one step, so that other shards get their turn
 constexpr uint64_t kRebuiltBytes = 64 << 20;
+constexpr size_t kNamedUnreadable = 100;
 constexpr Duration kRebuildRetryDelay = 5s;
 constexpr Duration kListingTimeout = 60s;
 
@@ -113,10 +114,14 @@ Status Rebuilder::restore(const CodedBodyPtr& body, const Target& target) {
   const coding::Geometry geometry = body->geometry();
   const uint32_t column = body->layout.set.column_of(body->layout.body.number, target.slot);
   const shard::Assignment to{target.node, target.assignment};
+  const bool lost = std::ranges::any_of(compared_, [&](const auto& each) {
+    return each.first.set == target.set && each.first.slot == target.slot &&
+           is_holder(each.first) && each.second.missing.contains(body->layout.body.number);
+  });
   for (uint32_t stripe = 0; stripe < geometry.stripes(); ++stripe) {
     DRUMLIN_TRY(context_.throttle(geometry.cell_bytes(stripe)));
-    DRUMLIN_ASSIGN(const Blob cell,
-                   context_.parts.reader.read_cell(body, stripe, column, context_.deadline()));
+    DRUMLIN_ASSIGN(const Blob cell, context_.parts.reader.read_cell(body, stripe, column, lost,
+                                                                    context_.deadline()));
     DRUMLIN_TRY(
         context_.store_cell(*body, target.slot, to, stripe, body->crc_of(stripe, column), cell));
   }
@@ -201,6 +206,10 @@ Rebuilder::Health Rebuilder::health(const Epochs& epochs) const {
     out.unreadable += down > set.scheme.parity
                           ? set.bodies
                           : static_cast<uint64_t>(std::ranges::count_if(lacks, is_unreadable));
+    for (const auto& body : lacks) {
+      if (out.some_unreadable.size() == kNamedUnreadable) break;
+      if (is_unreadable(body)) out.some_unreadable.push_back(body.first);
+    }
   }
   return out;
 }

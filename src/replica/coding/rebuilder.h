@@ -34,7 +34,8 @@ class Rebuilder {
     uint64_t degraded = 0;    // bodies that lack a fragment, or have one on a node that is down
     uint64_t unreadable = 0;  // those of them with too few fragments
     uint64_t to_restore = 0;  // fragments, including those of moves
-    bool compared = true;     // with the present listings of all nodes that answer
+    std::vector<uint64_t> some_unreadable;  // bodies, of those that a holder is known to lack
+    bool compared = true;                   // with the present listings of all nodes that answer
   };
   Health health(const Epochs& epochs) const;
   // The most fragments that a body in the queue lacks.

@@ -13,6 +13,7 @@ namespace {
 constexpr Duration kAfterFailedAttempt = 3s;
 constexpr Duration kHintTimeout = 2s;
 constexpr Duration kHealthInterval = 1s;
+constexpr Duration kHealthDelayPerFragment = std::chrono::microseconds(100);
 constexpr size_t kForgottenAtOnce = 1024;
 
 std::vector<NodeId> nodes_of(const shard::StripeSet& set) {
@@ -207,10 +208,11 @@ Result<bool> ShardCoder::convert_some(const Rebuilder::Epochs& epochs, LogIndex 
 }
 
 void ShardCoder::update_report(const Rebuilder::Epochs& epochs, bool counted) {
-  // While fragments are restored, the count takes time.
+  // The count holds the reactor for a time that grows with the missing fragments.
   if (health_.to_restore == 0 || context_.now() >= health_again_ || rebuilder_.urgency() == 0) {
     health_ = rebuilder_.health(epochs);
-    health_again_ = context_.now() + kHealthInterval;
+    health_again_ = context_.now() + kHealthInterval +
+                    kHealthDelayPerFragment * static_cast<int64_t>(health_.to_restore);
   }
   CodingReport next;
   next.shards = counted && health_.compared ? 1 : 0;

@@ -34,6 +34,7 @@ class ShardCoder {
   size_t urgency() const { return rebuilder_.urgency(); }
   // As of the last step.
   CodingReport report() const;
+  const Rebuilder::Health& health() const { return health_; }
 
  private:
   Result<bool> work(const Rebuilder::Epochs& epochs, LogIndex aged);

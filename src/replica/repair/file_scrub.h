@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <functional>
 
+#include "drives/body_file.h"
 #include "replica/services.h"
 
 namespace drumlin::replica {
@@ -13,7 +14,8 @@ struct FileScrub {
   bool resumes = false;               // at the positions on the drives; else at the first file
   std::function<bool()> interrupted;  // asked after each chunk
   std::function<void(uint64_t bytes)> read;
-  std::function<void(bool damaged)> file_done;
+  // A directory that cannot be listed counts as one damaged copy.
+  std::function<void(const drives::FileId& id, bool damaged)> file_done;
 
   // Returns whether all files were read. Damage is reported by Services::files. Yields.
   bool run(Services& services, uint32_t shards, Cancellation& stop) const;

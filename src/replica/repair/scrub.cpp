@@ -1,8 +1,10 @@
 #include "replica/repair/scrub.h"
 
 #include <algorithm>
+#include <set>
 
 #include "base/codec.h"
+#include "drives/body_files.h"
 #include "replica/repair/file_scrub.h"
 
 namespace drumlin::replica {
@@ -12,6 +14,19 @@ constexpr uint64_t kScrubPiece = 4 << 20;
 constexpr Duration kScrubRepairTimeout = 8s;  // for repairs after a scrub
 constexpr Duration kResumeAfter = 60s;        // a start, which has other work first
 constexpr Duration kNoteRowPosition = 10s;
+
+// Returns how many of the damaged fragments were rebuilt in time.
+uint64_t await_rebuilt(Services& services, const std::set<drives::FileId>& fragments,
+                       Cancellation& stop) {
+  const auto is_sound = [&](const drives::FileId& id) {
+    return !services.files->damaged().contains(id);
+  };
+  const Instant deadline = after(services.runtime.clock(), kScrubRepairTimeout);
+  while (!std::ranges::all_of(fragments, is_sound) && services.runtime.clock().now() < deadline &&
+         services.runtime.sleep_for(200ms, &stop).ok()) {
+  }
+  return static_cast<uint64_t>(std::ranges::count_if(fragments, is_sound));
+}
 constexpr std::string_view kAfterAllRows = "\xff\xff\xff";  // no shard has such a number
 constexpr unsigned kMaxSkipPower = 120;                     // see beyond()
 
@@ -91,11 +106,13 @@ void Scrub::scrub(Cancellation& stop) {
   report_ = {report_.number + 1, true, 0, 0, 0, 0, 0};
   const Repair::Tally before = repair_.tally();
   if (!position_.next.empty()) services_.runtime.probe("scrub.resumed");
+  std::set<drives::FileId> fragments;  // damaged ones, which their leaders rebuild
   const FileScrub files{position_.next == kAfterAllRows, [&] { return stop.cancelled() || asked_; },
                         [this](uint64_t bytes) { report_.bytes += bytes; },
-                        [this](bool damaged) {
+                        [&](const drives::FileId& id, bool damaged) {
                           ++report_.rows;
-                          report_.damaged += damaged ? 1 : 0;
+                          if (damaged && !id.is_copy()) fragments.insert(id);
+                          if (damaged && id.is_copy()) ++report_.damaged;
                         }};
   const auto shards = static_cast<uint32_t>(groups_.size());
   const bool all =
@@ -103,12 +120,15 @@ void Scrub::scrub(Cancellation& stop) {
   if (stop.cancelled()) return;
   (void)repair_.restore_damaged(after(services_.runtime.clock(), kScrubRepairTimeout));
   if (!all) return;
+  const uint64_t rebuilt = await_rebuilt(services_, fragments, stop);
   position_ = {services_.runtime.clock().wall(), {}};
   note_position();
   // The tally includes damage that readers found, and damage of the kv itself has no keys.
   const Repair::Tally now = repair_.tally();
   const uint64_t open = std::min(report_.damaged, now.given_up - before.given_up + now.waiting);
   report_.repaired = std::min(now.restored - before.restored, report_.damaged - open);
+  report_.damaged += fragments.size();
+  report_.repaired += rebuilt;
   report_.running = false;
   last_ = report_;
   services_.observer.log.info(

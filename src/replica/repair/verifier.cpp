@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "replica/coding/coder.h"
 #include "shard/check_rows.h"
 #include "shard/large/body_owners.h"
 
@@ -54,6 +55,9 @@ void Verifier::run(const std::vector<Group*>& held) {
   }
   if (report_.task.repair && !await_repair(std::move(incomplete))) return;
   if (report_.task.deep && !read_all()) return;
+  for (Group* const group : held) {
+    if (coder_ != nullptr && !stop_.cancelled()) check_coded(*group);
+  }
   report_.unrepairable = repair_.unrepairable();
   report_.running = false;
 }
@@ -98,6 +102,28 @@ bool Verifier::read_all() {
   return true;
 }
 
+void Verifier::check_coded(Group& group) {
+  const Rebuilder::Health health = coder_->health(group.id());
+  report_.unreadable += health.unreadable;
+  name_owners(group, health.some_unreadable, report_.unreadable_objects);
+}
+
+void Verifier::name_owners(Group& group, const std::vector<uint64_t>& bodies,
+                           std::set<std::string>& names) {
+  if (bodies.empty()) return;
+  std::set<shard::BodyName> wanted;
+  for (const uint64_t body : bodies)
+    wanted.insert({body, true});
+  const shard::Keys keys = group.applier().keys();
+  const auto view = services_.kv.snapshot(kv::Access::kBlocking);
+  Result<std::map<shard::BodyName, std::string>> found = Status(Code::kCancelled);
+  services_.runtime.offload([&] { found = owners_of(*view, keys, wanted); });
+  if (!found.ok()) return;
+  for (const auto& [body, owner] : *found) {
+    if (names.size() < kMaxNamed) names.insert(owner);
+  }
+}
+
 // Unreadable or contradictory data is noted in the report.
 Census Verifier::check(Group& group) {
   const auto shard = static_cast<uint32_t>(group.id().value());
@@ -105,20 +131,11 @@ Census Verifier::check(Group& group) {
   const shard::Keys keys = group.applier().keys();
   const auto view = services_.kv.snapshot(kv::Access::kBlocking);
   Result<std::string> owners = Status(Code::kCancelled);
-  std::map<shard::BodyName, std::string> incomplete;
-  services_.runtime.offload([&] {
-    owners = shard::check_rows(*view, keys);
-    std::set<shard::BodyName> lacking;
-    for (const shard::LargeBody& body :
-         census.ok() ? census->lacking : std::vector<shard::LargeBody>())
-      lacking.insert({body.number, true});
-    if (lacking.empty()) return;
-    auto found = owners_of(*view, keys, lacking);
-    if (found.ok()) incomplete = std::move(*found);
-  });
-  for (const auto& [body, owner] : incomplete) {
-    if (report_.incomplete_objects.size() < kMaxNamed) report_.incomplete_objects.insert(owner);
-  }
+  services_.runtime.offload([&] { owners = shard::check_rows(*view, keys); });
+  std::vector<uint64_t> lacking;
+  for (size_t i = 0; census.ok() && i < census->lacking.size(); ++i)
+    lacking.push_back(census->lacking[i].number);
+  name_owners(group, lacking, report_.incomplete_objects);
   std::string wrong = census.ok() ? "" : census.status().message();
   if (wrong.empty()) wrong = owners.ok() ? *owners : owners.status().message();
   if (!wrong.empty() && report_.wrong.empty()) {

@@ -17,6 +17,8 @@
 
 namespace drumlin::replica {
 
+class Coder;
+
 class Verifier {
  public:
   // All arguments must outlive it.
@@ -28,6 +30,9 @@ class Verifier {
         repair_(repair),
         scrub_(scrub),
         stop_(stop) {}
+
+  // Without it, coded bodies are left out. It must outlive the verifier's fiber.
+  void use_coder(const Coder& coder) { coder_ = &coder; }
 
   struct Task {
     bool deep = false;    // also reads all bytes; damaged ones are repaired from other replicas
@@ -45,6 +50,10 @@ class Verifier {
     std::string wrong;        // the first contradiction found, with its shard
     Scrub::Report read;       // result of a deep check
     std::set<std::string> incomplete_objects;  // some of the objects with incomplete bodies
+    // Coded bodies with too few fragments, in the shards that this node leads, and some of their
+    // objects.
+    uint64_t unreadable = 0;
+    std::set<std::string> unreadable_objects;
     // Objects that are damaged here, and that no other node has intact.
     std::vector<std::string> unrepairable;
   };
@@ -58,6 +67,8 @@ class Verifier {
   bool await_repair(std::vector<Group*> incomplete);
   bool read_all();
   Census check(Group& group);
+  void check_coded(Group& group);
+  void name_owners(Group& group, const std::vector<uint64_t>& bodies, std::set<std::string>& names);
 
   Services& services_;
   const Groups& groups_;
@@ -65,6 +76,7 @@ class Verifier {
   Repair& repair_;
   Scrub& scrub_;
   Cancellation& stop_;
+  const Coder* coder_ = nullptr;
   Report report_;
   bool reading_ = false;
 };

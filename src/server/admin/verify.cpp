@@ -34,6 +34,12 @@ void print_progress(const json::object& report) {
   std::fflush(stderr);
 }
 
+// Nodes of earlier releases have no coded bodies, and leave the field out.
+uint64_t unreadable_in(const json::object& report) {
+  const json::value* const count = report.if_contains("unreadable_bodies");
+  return count == nullptr ? 0 : count->to_number<uint64_t>();
+}
+
 void print_verified(const json::object& report) {
   const auto number = [&](const char* name) { return report.at(name).to_number<uint64_t>(); };
   const bool repair = report.at("repair").as_bool();
@@ -46,6 +52,14 @@ void print_verified(const json::object& report) {
              repair && number("incomplete_bodies") > 0 ? " (no other node gives them now)" : "");
   for (const json::value& object : report.at("incomplete_objects").as_array())
     fmt::print("  {}\n", std::string(object.as_string()));
+  if (unreadable_in(report) > 0) {
+    fmt::print(
+        "coded bodies with too few fragments: {} (start all nodes and mount all drives; if that "
+        "does not help, upload the objects again, or delete them)\n",
+        unreadable_in(report));
+    for (const json::value& object : report.at("unreadable_objects").as_array())
+      fmt::print("  {}\n", std::string(object.as_string()));
+  }
   fmt::print("large bodies that nobody needs any more: {} (they go by themselves)\n",
              number("orphaned_bodies"));
   fmt::print("large bodies that are coming in, or were given up: {}\n", number("drafts"));
@@ -68,7 +82,7 @@ bool all_is_well(const json::object& report) {
          report.at("incomplete_bodies").to_number<uint64_t>() == 0 &&
          report.at("damaged_objects").as_array().empty() &&
          report.at("damaged").to_number<uint64_t>() <= report.at("mended").to_number<uint64_t>() &&
-         wrong_of(report).empty();
+         unreadable_in(report) == 0 && wrong_of(report).empty();
 }
 
 int verify(Runtime& runtime, const Settings& settings, const std::string& target, bool as_json) {

@@ -107,5 +107,20 @@ TEST_F(CodingTest, CodingAgainRetiresTheFormerFragments) {
   EXPECT_EQ(verdict(body, second, second), Verdict::kNeeded);
 }
 
+// Files are deleted because of these entries, so a power cut must not take them.
+TEST(CodingCommands, AreSyncedUnderEveryPolicy) {
+  const auto is_synced = [](Payload payload) {
+    Command command;
+    command.payload = std::move(payload);
+    return needs_sync(encode(command));
+  };
+  EXPECT_TRUE(is_synced(BeginCoding{}));
+  EXPECT_TRUE(is_synced(FinishCoding{}));
+  EXPECT_TRUE(is_synced(MoveSlot{}));
+  EXPECT_TRUE(is_synced(SwitchSlot{}));
+  EXPECT_TRUE(is_synced(ForgetFragments{}));
+  EXPECT_FALSE(is_synced(Put{}));
+}
+
 }  // namespace
 }  // namespace drumlin::shard::test
