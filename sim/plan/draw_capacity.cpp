@@ -62,16 +62,17 @@ class CapacityDrawer {
 
   void draw() {
     const bool codes =
-        wants(scenario_, "coding") && plan_.nodes >= 3 && plan_.survivor == 0 && rng_.chance(3, 4);
+        wants(scenario_, "coding") && plan_.nodes >= 3 && plan_.survivor == 0 && rng_.chance(7, 8);
     plan_.drives = codes && rng_.chance(1, 4) ? 0 : between(1, kMaxDrives);
     choose_sizes();
     if (codes) add_coding();
-    if (codes && wants(scenario_, "membership") && rng_.chance(2, 3)) move_slots();
+    if (codes && wants(scenario_, "membership") && rng_.chance(7, 8)) move_slots();
     choose_victim(codes);
     add_drive_faults();
     aim_at_steps(codes);
     const bool may_die = plan_.drives > 0 && plan_.nodes >= 3 && wants(scenario_, "drive_dies");
     if (may_die && rng_.chance(1, 2)) plan_.dead_drives = between(1, 6);
+    add_late_losses();
   }
 
  private:
@@ -157,7 +158,7 @@ class CapacityDrawer {
     if (codes && away != 0)
       plan_.core = all & ~((damaged & away) != 0 ? damaged : std::bit_floor(away));
     const bool may_lose = always_has_three_copies(plan_) && plan_.survivor == 0;
-    if (!(may_lose || plan_.nodes == 1) || rng_.chance(1, 4)) return;
+    if (!(may_lose || plan_.nodes == 1) || rng_.chance(1, 8)) return;
     // The drill could not tell what salvage owes.
     if (plan_.damaged_bits != 0) return;
     // Otherwise the node that stays away is replaced, which the plan is to test.
@@ -180,6 +181,15 @@ class CapacityDrawer {
     for (uint32_t left = between(1, 10); left > 0; --left) {
       const uint32_t at = between(plan_.duration_ms / 10, plan_.duration_ms * 9 / 10);
       add_drive_fault(at, rng_.pick(kinds));
+    }
+  }
+
+  // Early faults mostly meet empty drives.
+  void add_late_losses() {
+    for (const FaultKind kind :
+         {FaultKind::kRotFiles, FaultKind::kDriveDies, FaultKind::kSwapDrives}) {
+      if (wants(scenario_, word_of(kind)) && rng_.chance(2, 3))
+        add_drive_fault(between(plan_.duration_ms / 2, plan_.duration_ms * 9 / 10), kind);
     }
   }
 
@@ -243,7 +253,7 @@ class CapacityDrawer {
 void draw_capacity(Rng rng, const Scenario& scenario, Plan& plan) {
   if (!wants(scenario, "capacity") || scenario.fault_every_ms == 0) return;
   if (plan.budget == 0 || plan.kv == KvEngine::kMemory) return;
-  if (!rng.chance(2, 5) && !scenario.faults.starts_with("capacity")) return;
+  if (!rng.chance(1, 2) && !scenario.faults.starts_with("capacity")) return;
   CapacityDrawer(rng, scenario, plan).draw();
 }
 

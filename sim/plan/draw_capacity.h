@@ -6,7 +6,7 @@
 
 namespace drumlin::sim {
 
-// Gives two of five plans data drives or coding, with their faults; all plans if the scenario's
+// Gives half of the plans data drives or coding, with their faults; all plans if the scenario's
 // faults begin with "capacity". May enlarge the core. REQUIRES: the rest of the plan has been
 // drawn.
 void draw_capacity(Rng rng, const Scenario& scenario, Plan& plan);
