@@ -173,7 +173,10 @@ Plan vary(const Plan& plan, uint32_t number) {
   Rng rng = Rng(plan.seed).stream(fmt::format("variation {}", number));
   Plan out = plan;
   // 48 bits, so that programs that store numbers as doubles can read the seed.
-  out.seed = rng.next() >> 16;
+  // The seed also chooses the weak node, which the plan's other faults rely on.
+  do {
+    out.seed = rng.next() >> 16;
+  } while (fair && !within_budget(out));
   Plan changed = out;
   change(rng, changed);
   const bool valid = Plan::decode(changed.encode()).ok() &&
