@@ -207,6 +207,7 @@ void DriveSet::run(Cancellation& stop) {
       });
     }
     if (ticks % kTicksBetweenMounts == 0) look_for_missing();
+    if (table_outdated_) record();
   }
 }
 

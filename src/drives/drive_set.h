@@ -154,6 +154,7 @@ class DriveSet {
   Mutex recording_;
   uint64_t changes_ = 0;
   bool opened_ = false;
+  bool table_outdated_ = false;  // its last write has failed, and is repeated
 };
 
 }  // namespace drumlin::drives

@@ -142,7 +142,7 @@ Status DriveSet::write_table() {
 void DriveSet::record() {
   const DrivePtr system = drives_[0];
   const Status written = judge(system, write_table());
-  if (written.ok()) return;
+  if (std::exchange(table_outdated_, !written.ok()) || written.ok()) return;
   observer_.log.error("drives", "the table of drives cannot be written",
                       {{"why", written.message()}});
 }
