@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <deque>
+#include <utility>
 
 #include "coding/reed_solomon.h"
 #include "runtime/fan_out.h"
@@ -12,7 +13,15 @@ namespace {
 
 constexpr Duration kDecodeAfter = 1s;  // without an answer of the cell's own holder
 constexpr Duration kCellTimeout = 3s;
+constexpr Duration kFirstBusyPause = 2ms;
+constexpr Duration kLastBusyPause = 256ms;
 constexpr size_t kMaxDecodedOnReactor = 64 << 10;
+
+bool reaches_holder(const NodeCalls& nodes, const CodedBody& body, uint32_t column) {
+  const shard::StripeSet& set = body.layout.set;
+  const shard::Slot& slot = set.slots[set.slot_of(body.layout.body.number, column)];
+  return nodes.connected(NodeId(slot.holder.node));
+}
 
 }  // namespace
 
@@ -52,6 +61,7 @@ Result<Blob> CodedReader::decode(const CodedBodyPtr& body, const Extent& extent,
   const shard::StripeSet& set = body->layout.set;
   struct Cells {
     std::deque<uint32_t> untried;  // columns
+    std::deque<uint32_t> refused;
     std::vector<std::pair<uint32_t, Blob>> read;
   };
   const auto cells = std::make_shared<Cells>();
@@ -61,18 +71,34 @@ Result<Blob> CodedReader::decode(const CodedBodyPtr& body, const Extent& extent,
     NodeId(node) == nodes_.self ? cells->untried.push_front(column)
                                 : cells->untried.push_back(column);
   }
+  const auto read_next = [this, body, cells, extent, deadline](std::deque<uint32_t>& columns) {
+    Extent other = extent;
+    other.column = columns.front();
+    columns.pop_front();
+    Result<Blob> bytes = ask_holder(*body, other, deadline);
+    if (bytes.is(Code::kUnavailable) && reaches_holder(nodes_, *body, other.column))
+      cells->refused.push_back(other.column);
+    if (bytes.ok()) cells->read.emplace_back(other.column, std::move(*bytes));
+    return bytes.ok();
+  };
   fan_out(runtime_, "read cell", set.scheme.data, set.scheme.data,
-          [this, body, cells, extent, deadline](size_t /*reader*/) {
-            while (!cells->untried.empty()) {
-              Extent other = extent;
-              other.column = cells->untried.front();
-              cells->untried.pop_front();
-              Result<Blob> bytes = ask_holder(*body, other, deadline);
-              if (!bytes.ok()) continue;
-              cells->read.emplace_back(other.column, std::move(*bytes));
-              return;
+          [cells, read_next](size_t /*reader*/) {
+            while (!cells->untried.empty() && !read_next(cells->untried)) {
             }
           });
+  // A busy holder refuses some of many concurrent requests, and would do so in a new attempt too.
+  for (Duration pause = kFirstBusyPause; pause <= kLastBusyPause; pause *= 2) {
+    if (cells->read.size() >= set.scheme.data ||
+        cells->read.size() + cells->refused.size() < set.scheme.data ||
+        after(runtime_.clock(), pause) >= deadline) {
+      break;
+    }
+    DRUMLIN_TRY(runtime_.sleep_for(pause));
+    for (std::deque<uint32_t> again = std::exchange(cells->refused, {});
+         !again.empty() && cells->read.size() < set.scheme.data;) {
+      read_next(again);
+    }
+  }
   if (cells->read.size() < set.scheme.data) {
     return Status(Code::kUnavailable,
                   "too few fragments of body " + shard::body_name(body->layout.body.number) +
@@ -103,6 +129,15 @@ Result<Blob> CodedReader::read_extent(const CodedBodyPtr& body, const Extent& ex
   while (auto bytes = ways.next()) {
     if (bytes->ok()) return std::move(*bytes);
     failure = bytes->status();
+  }
+  // Without spare fragments, a cell cannot be decoded if its own holder was merely busy.
+  for (Duration pause = kFirstBusyPause; pause <= kLastBusyPause; pause *= 2) {
+    if (!reaches_holder(nodes_, *body, extent.column) || after(runtime_.clock(), pause) >= deadline)
+      break;
+    DRUMLIN_TRY(runtime_.sleep_for(pause));
+    Result<Blob> bytes = ask_holder(*body, extent, deadline);
+    if (bytes.ok()) return bytes;
+    if (!bytes.is(Code::kUnavailable)) break;
   }
   return Status(Code::kUnavailable, failure.message());
 }
