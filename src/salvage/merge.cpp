@@ -1,6 +1,7 @@
 #include "salvage/merge.h"
 
 #include <algorithm>
+#include <functional>
 #include <span>
 #include <utility>
 
@@ -14,9 +15,15 @@ namespace {
 
 constexpr size_t kPrefixBytes = shard::Keys::kPrefixBytes;
 
-// The pieces of bodies come after all rows of a state.
-std::string end_of_state(const shard::Keys& keys, uint32_t generation) {
-  return bodies::PieceKey::prefix(keys.shard(), generation, 0);
+// Visits the rows that the state's hash covers: all but the pieces of bodies. No class of rows
+// follows the pieces, but a replica that has diverged can have any key.
+Status scan_state(const kv::DamagedStore& store, uint32_t shard, uint32_t generation,
+                  const std::function<bool(kv::DamagedStore::Row)>& visit) {
+  const shard::Keys keys(shard, generation);
+  const std::string pieces = bodies::PieceKey::prefix(shard, generation);
+  DRUMLIN_TRY(store.scan(keys.all(), pieces, visit));
+  return store.scan(shard::Keys::after_prefix(pieces), shard::Keys::after_prefix(keys.all()),
+                    visit);
 }
 
 // Joins gaps that overlap, so that a report names each range once.
@@ -229,9 +236,8 @@ Result<std::optional<uint32_t>> generation_of(const OldStores::Store& store, uin
   size_t best_rows = 1;
   for (const uint32_t generation : generations->second) {
     if (generation == bodies::BodyKey::kChunks) continue;
-    const shard::Keys keys(shard, generation);
     size_t rows = 0;
-    DRUMLIN_TRY(store.rows->scan(keys.all(), end_of_state(keys, generation), [&](const auto& row) {
+    DRUMLIN_TRY(scan_state(*store.rows, shard, generation, [&](const auto& row) {
       if (row.value) ++rows;
       return true;
     }));
@@ -245,11 +251,11 @@ Result<std::optional<RecoveredState>> read_recovered_state(const OldStores::Stor
   DRUMLIN_ASSIGN(const auto generation, generation_of(store, shard));
   if (!generation) return std::optional<RecoveredState>();
   const shard::Keys keys(shard, *generation);
-  const std::string end = end_of_state(keys, *generation);
+  const std::string end = bodies::PieceKey::prefix(shard, *generation);
   RecoveredState out;
   std::optional<std::string> meta;
   uint64_t hash = 0;
-  DRUMLIN_TRY(store.rows->scan(keys.all(), end, [&](kv::DamagedStore::Row row) {
+  DRUMLIN_TRY(scan_state(*store.rows, shard, *generation, [&](kv::DamagedStore::Row row) {
     if (row.key == keys.meta()) {
       meta = std::move(row.value);
       return true;
