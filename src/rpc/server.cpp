@@ -1,5 +1,7 @@
 #include "rpc/server.h"
 
+#include "rpc/channel.h"
+
 #include <algorithm>
 #include <deque>
 #include <vector>
@@ -329,7 +331,7 @@ void Server::refuse(Connection& connection, const ReceivedFrame& request) {
   runtime_.probe("rpc.request_refused");
   refused_.Increment();
   const std::string why = "node " + self_.node.to_string() + " has as many requests of node " +
-                          connection.peer.to_string() + " as it takes at once";
+                          connection.peer.to_string() + std::string(kBusyMessage);
   reply(connection, Frame{FrameType::kReply, request.kind, Code::kUnavailable, request.call, why},
         nullptr);
 }

@@ -13,15 +13,7 @@ namespace {
 
 constexpr Duration kDecodeAfter = 1s;  // without an answer of the cell's own holder
 constexpr Duration kCellTimeout = 3s;
-constexpr Duration kFirstBusyPause = 2ms;
-constexpr Duration kLastBusyPause = 256ms;
 constexpr size_t kMaxDecodedOnReactor = 64 << 10;
-
-bool reaches_holder(const NodeCalls& nodes, const CodedBody& body, uint32_t column) {
-  const shard::StripeSet& set = body.layout.set;
-  const shard::Slot& slot = set.slots[set.slot_of(body.layout.body.number, column)];
-  return nodes.connected(NodeId(slot.holder.node));
-}
 
 }  // namespace
 
@@ -61,7 +53,6 @@ Result<Blob> CodedReader::decode(const CodedBodyPtr& body, const Extent& extent,
   const shard::StripeSet& set = body->layout.set;
   struct Cells {
     std::deque<uint32_t> untried;  // columns
-    std::deque<uint32_t> refused;
     std::vector<std::pair<uint32_t, Blob>> read;
   };
   const auto cells = std::make_shared<Cells>();
@@ -71,34 +62,18 @@ Result<Blob> CodedReader::decode(const CodedBodyPtr& body, const Extent& extent,
     NodeId(node) == nodes_.self ? cells->untried.push_front(column)
                                 : cells->untried.push_back(column);
   }
-  const auto read_next = [this, body, cells, extent, deadline](std::deque<uint32_t>& columns) {
-    Extent other = extent;
-    other.column = columns.front();
-    columns.pop_front();
-    Result<Blob> bytes = ask_holder(*body, other, deadline);
-    if (bytes.is(Code::kUnavailable) && reaches_holder(nodes_, *body, other.column))
-      cells->refused.push_back(other.column);
-    if (bytes.ok()) cells->read.emplace_back(other.column, std::move(*bytes));
-    return bytes.ok();
-  };
   fan_out(runtime_, "read cell", set.scheme.data, set.scheme.data,
-          [cells, read_next](size_t /*reader*/) {
-            while (!cells->untried.empty() && !read_next(cells->untried)) {
+          [this, body, cells, extent, deadline](size_t /*reader*/) {
+            while (!cells->untried.empty()) {
+              Extent other = extent;
+              other.column = cells->untried.front();
+              cells->untried.pop_front();
+              Result<Blob> bytes = ask_holder(*body, other, deadline);
+              if (!bytes.ok()) continue;
+              cells->read.emplace_back(other.column, std::move(*bytes));
+              return;
             }
           });
-  // A busy holder refuses some of many concurrent requests, and would do so in a new attempt too.
-  for (Duration pause = kFirstBusyPause; pause <= kLastBusyPause; pause *= 2) {
-    if (cells->read.size() >= set.scheme.data ||
-        cells->read.size() + cells->refused.size() < set.scheme.data ||
-        after(runtime_.clock(), pause) >= deadline) {
-      break;
-    }
-    DRUMLIN_TRY(runtime_.sleep_for(pause));
-    for (std::deque<uint32_t> again = std::exchange(cells->refused, {});
-         !again.empty() && cells->read.size() < set.scheme.data;) {
-      read_next(again);
-    }
-  }
   if (cells->read.size() < set.scheme.data) {
     return Status(Code::kUnavailable,
                   "too few fragments of body " + shard::body_name(body->layout.body.number) +
@@ -129,15 +104,6 @@ Result<Blob> CodedReader::read_extent(const CodedBodyPtr& body, const Extent& ex
   while (auto bytes = ways.next()) {
     if (bytes->ok()) return std::move(*bytes);
     failure = bytes->status();
-  }
-  // Without spare fragments, a cell cannot be decoded if its own holder was merely busy.
-  for (Duration pause = kFirstBusyPause; pause <= kLastBusyPause; pause *= 2) {
-    if (!reaches_holder(nodes_, *body, extent.column) || after(runtime_.clock(), pause) >= deadline)
-      break;
-    DRUMLIN_TRY(runtime_.sleep_for(pause));
-    Result<Blob> bytes = ask_holder(*body, extent, deadline);
-    if (bytes.ok()) return bytes;
-    if (!bytes.is(Code::kUnavailable)) break;
   }
   return Status(Code::kUnavailable, failure.message());
 }
@@ -172,6 +138,9 @@ Result<Blob> CodedReader::read_cell(const CodedBodyPtr& body, uint32_t stripe, u
   // A holder that is asked for a missing file has its whole listing compared again.
   Result<Blob> cell = lost ? decode(body, whole, deadline) : read_extent(body, whole, deadline);
   if (lost && !cell.ok()) cell = ask_holder(*body, whole, deadline);
+  // As after a fault in the decoder, or in this node's memory.
+  if (cell.ok() && runtime_.buggify("coding.wrong_cell"))
+    cell = Blob(std::string(cell->size(), '?'));
   if (cell.ok() && cell->crc32c() != body->crc_of(stripe, column))
     return Status(Code::kCorrupt, "a cell does not match the checksum in its shard");
   return cell;

@@ -1,31 +1,11 @@
 #include "replica/coding/context.h"
 
-#include <functional>
-
 #include "replica/read_state.h"
 
 namespace drumlin::replica {
 namespace {
 
 constexpr Duration kCodingRequestTimeout = 10s;
-constexpr Duration kFirstRefusalPause = 2ms;
-constexpr Duration kLastRefusalPause = 512ms;
-
-// A busy holder refuses a request, and one refusal would cost the whole attempt. The next attempt
-// sends as many requests at once, so it would fare no better.
-Status call_holder(const CodingContext& context, NodeId node, uint8_t kind,
-                   const std::function<Rope()>& request) {
-  const NodeCalls& nodes = context.parts.nodes;
-  const Instant deadline = context.deadline();
-  for (Duration pause = kFirstRefusalPause;; pause *= 2) {
-    Status done = nodes.call(node, kind, request(), deadline).status();
-    if (!done.is(Code::kUnavailable) || pause > kLastRefusalPause || !nodes.connected(node) ||
-        !context.leads()) {
-      return done;
-    }
-    DRUMLIN_TRY(context.runtime().sleep_for(pause, &context.parts.stop));
-  }
-}
 
 }  // namespace
 
@@ -59,10 +39,7 @@ Result<uint64_t> CodingContext::propose(shard::Payload command) {
 }
 
 Result<CodedBodyPtr> CodingContext::coded_body(uint64_t number) {
-  const auto read = [number](const kv::View& view,
-                             const shard::Keys& keys) -> Result<std::optional<shard::Layout>> {
-    DRUMLIN_ASSIGN(const auto row, view.get(keys.large_body(number)));
-    if (!row) return std::optional<shard::Layout>();
+  const auto read = [number](const kv::View& view, const shard::Keys& keys) {
     return shard::layout_of(view, keys, number);
   };
   DRUMLIN_ASSIGN(auto layout, read_state(parts.services, group, read));
@@ -88,7 +65,8 @@ Status CodingContext::store_cell(const CodedBody& body, uint32_t slot, const sha
         cell.siblings.push_back(body.fragment(other, each).name);
     }
   }
-  return call_holder(*this, NodeId(to.node), kStoreCell, [&] { return encode_cell(cell, bytes); });
+  return parts.nodes.call(NodeId(to.node), kStoreCell, encode_cell(cell, bytes), deadline())
+      .status();
 }
 
 Status CodingContext::finish_fragment(const CodedBody& body, uint32_t slot,
@@ -99,8 +77,9 @@ Status CodingContext::finish_fragment(const CodedBody& body, uint32_t slot,
       body.fragment(slot, to), geometry.fragment_bytes(), geometry.chunk_bytes, {}};
   for (uint32_t stripe = 0; stripe < geometry.stripes(); ++stripe)
     request.crcs.push_back(body.crc_of(stripe, column));
-  return call_holder(*this, NodeId(to.node), kFinishFragment,
-                     [&] { return Rope(shard::encode_value(request)); });
+  return parts.nodes
+      .call(NodeId(to.node), kFinishFragment, shard::encode_value(request), deadline())
+      .status();
 }
 
 }  // namespace drumlin::replica

@@ -34,7 +34,7 @@ class CodingContext {
   Status refresh();
   // Returns Reply::version, and refreshes. kAborted: the shard has refused the command.
   Result<uint64_t> propose(shard::Payload command);
-  // Null: the body is gone, or has whole copies.
+  // Also of a retired body. Null: the body is forgotten, or has whole copies.
   Result<CodedBodyPtr> coded_body(uint64_t number);
   // Waits until the bytes fit the node's rate for coding.
   Status throttle(uint64_t bytes);
