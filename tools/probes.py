@@ -55,7 +55,8 @@ RARE = {
     "coding.decoded", "coding.deleted_during_attempt", "coding.fragment_rebuilt", "coding.kept_for_reader",
     "coding.no_copy_to_fetch", "coding.slot_moved", "drives.copy_repaired", "drives.strays_removed",
     "drives.unresponsive", "drives.duplicate_removed", "drives.failed", "drives.file_damaged", "drives.file_moved",
-    "drives.removed", "buggify.coding.wrong_voter", "buggify.router.small_share_of_values",
+    "drives.removed", "buggify.coding.wrong_voter", "buggify.coding.wrong_cell", "buggify.coding.late_switch",
+    "buggify.coding.slot_renewed", "buggify.router.small_share_of_values",
     "drives.partial_file_moved", "router.values_after_keys", "router.transaction_withdrawn",
     "s3.request_too_skewed", "superblock.repaired", "wal.read_before_written", "wal.unfinished_file_made_again",
 }

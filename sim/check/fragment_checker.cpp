@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 
 #include "sim/check/parity.h"
 
@@ -13,6 +14,13 @@ uint32_t node_of(const shard::Assignment& assignment) {
   return static_cast<uint32_t>(assignment.node);
 }
 
+bool may_lose_state(const Plan& plan) {
+  constexpr std::array kKinds = {FaultKind::kRot, FaultKind::kRollback, FaultKind::kReplace,
+                                 FaultKind::kNewDisk, FaultKind::kDiverge};
+  return plan.damaged_bits != 0 || plan.survivor != 0 ||
+         std::ranges::any_of(kKinds, [&](FaultKind kind) { return plan.has(kind); });
+}
+
 }  // namespace
 
 FragmentChecker::FragmentChecker(World& world, const Plan& plan, Cluster& cluster,
@@ -21,6 +29,8 @@ FragmentChecker::FragmentChecker(World& world, const Plan& plan, Cluster& cluste
   if (!plan.uses_capacity()) return;
   commands.listen([this](const AppliedCommands::Entry& entry) { applied(entry); });
   cluster.replica_events().listen([this](const ReplicaEvent& event) { note_members(event); });
+  if (!may_lose_state(plan))
+    cluster.replica_events().listen([this](const ReplicaEvent& event) { check_restart(event); });
   for (uint32_t node = 1; node <= cluster.nodes(); ++node) {
     SimDisk& system = cluster.machine(node).disk();
     system.set_call_observer(
@@ -62,6 +72,24 @@ void FragmentChecker::note_members(const ReplicaEvent& event) {
   members_[event.group] = std::move(now);
 }
 
+// A state that was not durable shows itself when the node applies its entries again.
+void FragmentChecker::check_restart(const ReplicaEvent& event) {
+  using What = ReplicaEvent::What;
+  const std::pair replica(event.group, event.node);
+  // A fiber that died in a disk call continues to its next suspension, without any effect.
+  if (event.what == What::kReliedOn &&
+      cluster_.machine(static_cast<uint32_t>(event.node.value())).running())
+    relied_on_[replica] = std::max(relied_on_[replica], event.index);
+  const auto relied_on = relied_on_.find(replica);
+  if (event.what != What::kApplied || relied_on == relied_on_.end()) return;
+  verdict_.evaluated("deletion");
+  if (event.index > relied_on->second || former_members_.contains(replica)) return;
+  verdict_.safety("deletion", fmt::format("node {}, shard {}: applies entry {} again, after it has "
+                                          "removed copies on the word of entry {}",
+                                          event.node.value(), event.group.value(),
+                                          event.index.value(), relied_on->second.value()));
+}
+
 void FragmentChecker::applied(const AppliedCommands::Entry& entry) {
   const shard::Payload& payload = entry.command.payload;
   const auto* const finish = get_if<shard::FinishCoding>(&payload);
@@ -96,7 +124,13 @@ void FragmentChecker::check_slots(const ShardBodies& bodies) {
 }
 
 void FragmentChecker::check_switch(const ShardBodies& bodies, const shard::SwitchSlot& next) {
-  for (const auto& [number, body] : bodies.live) {
+  // Readers get the layout of a body's last attempt, also after the body was deleted.
+  std::map<uint64_t, shard::LargeBody> readable;
+  for (const shard::LargeBody& body : bodies.retired)
+    readable[body.number] = body;
+  for (const auto& [number, body] : bodies.live)
+    readable[number] = body;
+  for (const auto& [number, body] : readable) {
     if (body.coding.set != next.set) continue;
     verdict_.evaluated("fragments");
     const uint32_t node = node_of(bodies.set_of(body).slots.at(next.slot).holder);

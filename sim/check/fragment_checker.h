@@ -6,7 +6,7 @@
 //   slots      a node holds more slots of a set than it has parity
 //   spread     a node puts fragments of a body on one drive, although it has enough
 //   deletion   a node deletes its last intact file of a needed copy or fragment, or gives up a
-//              drive that has it
+//              drive that has it; a node restarts with a state that needs a copy which it deleted
 //   mounts     a node writes to the mount point of a missing drive
 //
 // Files that a fault may have taken (Cluster::may_have_lost()) are excused.
@@ -40,6 +40,7 @@ class FragmentChecker {
   void before(uint32_t node, const SimDisk& disk, const IoCall& call);
   void check_deletion(uint32_t node, const SimDisk& disk, const drives::FileId& id);
   void note_members(const ReplicaEvent& event);
+  void check_restart(const ReplicaEvent& event);
 
   World& world_;
   Cluster& cluster_;
@@ -47,6 +48,7 @@ class FragmentChecker {
   std::map<uint32_t, shard::Stripes> stripes_;  // by shard, after its last command of coding
   std::map<GroupId, raft::Nodes> members_;
   std::set<std::pair<GroupId, NodeId>> former_members_;
+  std::map<std::pair<GroupId, NodeId>, LogIndex> relied_on_;
 };
 
 }  // namespace drumlin::sim

@@ -129,6 +129,9 @@ class NodeWatch : public replica::ReplicaObserver {
   void body_unread(GroupId group, uint64_t body) override {
     replica_events_.publish_body_use({BodyUse::What::kGivenUp, node_, group, body});
   }
+  void state_relied_on(GroupId group, LogIndex index) override {
+    publish(What::kReliedOn, group, {}, index);
+  }
   void value_damaged() override { checker_.claims_damage(node_, "a damaged value"); }
   void read_served(GroupId group, LogIndex read_index, LogIndex applied) override {
     checker_.read_served(node_, group, read_index, applied);

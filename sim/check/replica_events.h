@@ -32,6 +32,7 @@ struct ReplicaEvent {
     kInstalled,  // a snapshot of the state after `index`
     kServed,     // a read, from the state after `index`
     kAudited,    // the state after `index` has this `hash`
+    kReliedOn,   // files are removed on the word of the state after `index`
   };
   What what = What::kStarted;
   NodeId node;

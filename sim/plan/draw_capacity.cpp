@@ -116,14 +116,19 @@ class CapacityDrawer {
     // With rare comparisons, only the holders' own reports lead to repairs.
     plan_.fragment_check_ms = rng_.chance(1, 3) ? Plan().fragment_check_ms : log(3000, 15'000);
     plan_.coding_kib = rng_.chance(1, 3) ? log(128, 2048) : 0;
-    const auto scheme = [this] { return plan_.nodes >= 4 && rng_.chance(1, 3) ? 8 : 4; };
+    int64_t scheme = plan_.nodes >= 4 && rng_.chance(1, 3) ? 8 : 4;  // its data cells
     uint32_t at = rng_.chance(2, 3) ? 0 : between(0, plan_.duration_ms / 2);
-    add(at, FaultKind::kCoding, between(1, plan_.nodes), scheme(), between(0, 1));
+    add(at, FaultKind::kCoding, between(1, plan_.nodes), scheme, between(0, 1));
     for (uint32_t changes = rng_.chance(1, 2) ? 0 : between(1, 3); changes > 0; --changes) {
       at += between(1000, std::max(1000U, plan_.duration_ms / 2));
-      add(at, FaultKind::kCoding, between(1, plan_.nodes), rng_.chance(1, 3) ? 0 : scheme(),
-          between(0, 1));
+      scheme = other_scheme(scheme);
+      add(at, FaultKind::kCoding, between(1, plan_.nodes), scheme, between(0, 1));
     }
+  }
+
+  int64_t other_scheme(int64_t data) {
+    if (data != 0 && rng_.chance(1, plan_.nodes >= 4 ? 4 : 2)) return 0;
+    return plan_.nodes >= 4 && data != 8 ? 8 : 4;
   }
 
   // A join or a drain, late enough to move fragments. Only if the other faults allow it.

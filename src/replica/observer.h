@@ -69,6 +69,9 @@ class ReplicaObserver {
   virtual void body_read(GroupId group, uint64_t body) = 0;
   // The chunks of a body that is gone are about to be removed, because they have no reader.
   virtual void body_unread(GroupId group, uint64_t body) = 0;
+  // Files are about to be removed on the word of the state after `index`, so a restart must not
+  // begin with an earlier state.
+  virtual void state_relied_on(GroupId /*group*/, LogIndex /*index*/) {}
   // A damaged value was found in the node's kv.
   virtual void value_damaged() = 0;
   // A linearizable read was served from the state at `applied`.

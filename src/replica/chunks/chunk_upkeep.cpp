@@ -208,6 +208,21 @@ void ChunkUpkeep::check_lost_ends() {
   }
 }
 
+// The state that says why a file is gone must outlast a crash, like the removal. A restarted leader
+// could otherwise neither give a follower the chunks nor tell it to do without, and might need that
+// follower to apply the entries again.
+void ChunkUpkeep::make_states_durable(const std::vector<PendingRemoval>& due) {
+  std::map<GroupId, LogIndex> applied;
+  for (const PendingRemoval& next : due)
+    applied[GroupId(next.shard)] = groups_.at(GroupId(next.shard))->applied();
+  Status flushed;
+  services_.runtime.offload([&] { flushed = services_.kv.flush(); });
+  if (!flushed.ok()) kv_is_broken(services_, flushed);
+  for (const auto& [group, index] : applied) {
+    if (services_.watch != nullptr) services_.watch->state_relied_on(group, index);
+  }
+}
+
 // Chunks stay for a while for clients that still read the body, unless the disk is short of space.
 // Chunks that are left when the node stops are found at the next start.
 void ChunkUpkeep::remove_due(const Cancellation& stop) {
@@ -218,14 +233,9 @@ void ChunkUpkeep::remove_due(const Cancellation& stop) {
     due.push_back(std::move(removals_.front()));
     removals_.pop_front();
   }
-  // The state that says why a file is gone must outlast a crash, like the removal. A restarted
-  // leader could otherwise neither give a follower the chunks nor tell it to do without, and might
-  // need that follower to apply the entries again. On a full disk a flush could halt the node.
-  if (services_.files != nullptr && space_.level() == Space::Level::kPlenty && !stop.cancelled()) {
-    Status flushed;
-    services_.runtime.offload([&] { flushed = services_.kv.flush(); });
-    if (!flushed.ok()) kv_is_broken(services_, flushed);
-  }
+  // On a full disk a flush could halt the node.
+  if (services_.files != nullptr && space_.level() == Space::Level::kPlenty && !stop.cancelled())
+    make_states_durable(due);
   std::vector<PendingRemoval> failed;
   for (PendingRemoval& next : due) {
     if (stop.cancelled()) return;

@@ -71,6 +71,7 @@ class ChunkUpkeep final : public ChunkTracker {
   };
   void schedule_reconcile(uint32_t shard);
   void check_lost_ends();
+  void make_states_durable(const std::vector<PendingRemoval>& due);
   void reconcile_next();
   void reconcile_postponed();
   void move_to_files(Cancellation& stop);

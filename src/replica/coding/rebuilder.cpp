@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "replica/read_state.h"
-#include "shard/read_value.h"
+#include "shard/coding/rows.h"
 
 namespace drumlin::replica {
 namespace {
@@ -69,26 +69,28 @@ Status Rebuilder::compare(const Epochs& epochs) {
   std::erase_if(compared_,
                 [&](const auto& each) { return std::ranges::count(all, each.first) == 0; });
   std::map<Target, std::pair<Fragments, Comparison>> listed;
+  std::set<Target> successors;
   for (const Target& target : all) {
     if (is_current(target, epochs) || !context_.leads()) continue;
     Comparison fresh{0, context_.now() + context_.parts.services.options.fragment_check, {}};
     Result<Fragments> fragments = list(target, fresh.epoch);
+    if (!is_holder(target)) successors.insert(target);
     if (fragments.ok()) listed[target] = {std::move(*fragments), fresh};
   }
   if (listed.empty()) return {};
-  const auto note_missing = [&](Reader /*key*/, const shard::LargeBody& body) {
+  // Retired bodies are not worth a repair, but a move must not take them from their readers.
+  const auto note_missing = [&](const shard::LargeBody& body, bool retired) {
     for (auto& [target, each] : listed) {
-      if (body.coding.set == target.set &&
+      if (body.coding.set == target.set && (!retired || successors.contains(target)) &&
           !std::ranges::binary_search(each.first, std::pair(body.number, body.coding.attempt))) {
         each.second.missing.insert(each.second.missing.end(), body.number);
       }
     }
-    return Status();
   };
-  DRUMLIN_TRY(read_state(
-      context_.parts.services, context_.group, [&](const kv::View& view, const shard::Keys& keys) {
-        return shard::each_row<shard::LargeBody>(view, keys.large_bodies(), note_missing);
-      }));
+  DRUMLIN_TRY(read_state(context_.parts.services, context_.group,
+                         [&](const kv::View& view, const shard::Keys& keys) {
+                           return shard::each_coded_body(view, keys, note_missing);
+                         }));
   if (!context_.leads()) return not_leader({});
   for (auto& [target, each] : listed)
     compared_[target] = std::move(each.second);
@@ -152,6 +154,12 @@ Status Rebuilder::rebuild(uint64_t number, uint64_t& bytes) {
 }
 
 Status Rebuilder::switch_slots() {
+  // As if the moves were large, so that garbage is collected and faults happen during them.
+  const bool moves = std::ranges::any_of(context_.stripes.sets, &shard::StripeSet::moving);
+  if (moves && context_.now() >= switch_at_ + 5s)
+    switch_at_ =
+        context_.now() + context_.runtime().buggify("coding.late_switch", Duration(0), 1s, 4s);
+  if (context_.now() < switch_at_) return {};
   for (const Target& target : targets()) {
     const auto known = compared_.find(target);
     if (context_.stripes.find(target.set) == nullptr || is_holder(target)) continue;

@@ -69,6 +69,7 @@ class Rebuilder {
   std::map<Target, Comparison> compared_;
   std::deque<std::pair<size_t, uint64_t>> queue_;  // fragments that holders lack, and the body
   Instant retry_at_{};                             // of the bodies that were not restored
+  Instant switch_at_{};
   observe::Counter& rebuilt_;
 };
 

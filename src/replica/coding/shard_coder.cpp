@@ -138,17 +138,30 @@ void ShardCoder::hint_holders(const shard::Stripes& before) {
   }
 }
 
+// Only in the simulator, where few clusters are large enough to move slots. A move suspends
+// conversion, so it must be rare.
+bool ShardCoder::renews_slot() {
+  constexpr Duration kRenewalInterval = 4s;
+  if (context_.now() < renew_again_ || !context_.runtime().buggify("coding.slot_renewed"))
+    return false;
+  renew_again_ = context_.now() + kRenewalInterval;
+  return true;
+}
+
 Status ShardCoder::plan_moves() {
   for (const shard::StripeSet& set : std::vector(context_.stripes.sets)) {
     const std::vector<NodeId> planned =
         context_.parts.services.coding.plan(context_.shard(), set.scheme, nodes_of(set));
     for (uint32_t slot = 0; slot < set.slots.size(); ++slot) {
-      const bool stays = planned.empty() || planned[slot].value() == set.slots[slot].holder.node;
+      const auto& [holder, successor] = set.slots[slot];
+      const uint64_t node = planned.empty() ? holder.node : planned[slot].value();
+      // A slot can move to its own holder, as when it returns to a node that still has garbage.
+      const bool renews = successor.node == node || (set.bodies > 1 && renews_slot());
       shard::MoveSlot move;
       move.set = set.id;
       move.slot = slot;
-      move.node = stays ? 0 : planned[slot].value();
-      if (move.node == set.slots[slot].successor.node) continue;
+      move.node = node == holder.node && !renews ? 0 : node;
+      if (move.node == successor.node) continue;
       if (move.node != 0) ++report_.slots[NodeId(move.node)];
       DRUMLIN_TRY(context_.propose(move).status());
     }

@@ -41,6 +41,7 @@ class ShardCoder {
   Status forget_retired();
   bool send_hint(NodeId node, CheckFragments hint);
   void hint_holders(const shard::Stripes& before);
+  bool renews_slot();
   Status plan_moves();
   Result<bool> restore_some(const Rebuilder::Epochs& epochs);
   Converter::Goal goal() const;
@@ -55,6 +56,7 @@ class ShardCoder {
   std::map<std::pair<uint64_t, uint64_t>, Instant> readers_;
   Instant forget_again_{};
   Instant convert_again_{};
+  Instant renew_again_{};
   std::set<NodeId> to_hint_;  // holders that may have garbage, and were not told yet
   CodingReport report_;
   uint64_t reported_policy_ = 0;  // CodingPolicy::changes at the last count

@@ -79,13 +79,25 @@ Result<Verdict> judge_fragment(const kv::View& view, const Keys& keys, const Str
   return assigned ? Verdict::kNeeded : Verdict::kGarbage;
 }
 
+Status each_coded_body(const kv::View& view, const Keys& keys,
+                       const std::function<void(const LargeBody&, bool retired)>& visit) {
+  DRUMLIN_TRY(each_row<LargeBody>(view, keys.large_bodies(), [&](Reader, const LargeBody& body) {
+    if (body.coded()) visit(body, false);
+    return Status();
+  }));
+  return each_row<RetiredBody>(view, keys.all_retired(), [&](Reader, const RetiredBody& row) {
+    visit(row.body, true);
+    return Status();
+  });
+}
+
 Result<Stripes> count_stripes(const kv::View& view, const Keys& keys) {
   DRUMLIN_ASSIGN(Stripes out, read_stripes(view, keys));
   for (StripeSet& set : out.sets)
     set.bodies = set.bytes = set.fragment_bytes = set.retired = 0;
-  const auto count = [&](const LargeBody& body, bool retired) {
+  DRUMLIN_TRY(each_coded_body(view, keys, [&](const LargeBody& body, bool retired) {
     StripeSet* const set = out.find(body.coding.set);
-    if (set == nullptr) return Status();
+    if (set == nullptr) return;
     if (retired) {
       ++set->retired;
     } else {
@@ -93,13 +105,6 @@ Result<Stripes> count_stripes(const kv::View& view, const Keys& keys) {
       set->bytes += body.size;
       set->fragment_bytes += set->geometry_of(body).fragment_bytes();
     }
-    return Status();
-  };
-  DRUMLIN_TRY(each_row<LargeBody>(view, keys.large_bodies(), [&](Reader, const LargeBody& body) {
-    return body.coded() ? count(body, false) : Status();
-  }));
-  DRUMLIN_TRY(each_row<RetiredBody>(view, keys.all_retired(), [&](Reader, const RetiredBody& row) {
-    return count(row.body, true);
   }));
   return out;
 }

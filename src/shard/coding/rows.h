@@ -1,6 +1,7 @@
 // Reads the rows of erasure coding (types.h). Errors are those of the view, and of decoding.
 #pragma once
 
+#include <functional>
 #include <optional>
 #include <string>
 
@@ -31,6 +32,10 @@ enum class Verdict : uint8_t { kUndecided, kNeeded, kGarbage };
 // What the state after entry `applied`, with these stripes, says of a fragment.
 Result<Verdict> judge_fragment(const kv::View& view, const Keys& keys, const Stripes& stripes,
                                LogIndex applied, const FragmentName& fragment);
+
+// Visits the live coded bodies, and then the retired ones.
+Status each_coded_body(const kv::View& view, const Keys& keys,
+                       const std::function<void(const LargeBody&, bool retired)>& visit);
 
 // The stripe sets with the counts that follow from the rows of the bodies. A body whose set was
 // lost in a salvage is left out.
