@@ -4,9 +4,12 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
+
+#include "base/file_origin.h"
 
 namespace drumlin {
 
@@ -36,6 +39,10 @@ class Blob {
   // The same, but it shares them only if they are most of this blob's, so that a few bytes never
   // keep many in memory.
   Blob share(std::string_view part) const;
+
+  // The same bytes, of which the first is at `origin`. Slices that share them know their origin too.
+  Blob with_origin(FileOrigin origin) const;
+  std::optional<FileOrigin> origin() const;
 
   // As drumlin::crc32c().
   uint32_t crc32c(uint32_t seed = 0) const;

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "base/body_memory.h"
+#include "base/internal/body_memory.h"
 
 namespace drumlin {
 

@@ -1,11 +1,10 @@
 #include "base/buffer_pool.h"
 
 #include <algorithm>
-#include <atomic>
 #include <deque>
 
-#include "base/body_memory.h"
 #include "base/flag_lock.h"
+#include "base/internal/body_memory.h"
 
 namespace drumlin {
 
@@ -36,8 +35,8 @@ struct BufferPool::FreeList {
       bytes -= idle.back().size;
   }
 
-  std::atomic_flag locked;  // protects the rest
-  std::deque<Block> idle;   // the newest first
+  LockFlag locked;         // protects the rest
+  std::deque<Block> idle;  // the newest first
   size_t bytes = 0;
 };
 

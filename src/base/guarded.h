@@ -1,7 +1,6 @@
 // Guarded: a value behind a lock, for use by several threads.
 #pragma once
 
-#include <atomic>
 #include <utility>
 
 #include "base/flag_lock.h"
@@ -33,7 +32,7 @@ class Guarded {
   }
 
  private:
-  mutable std::atomic_flag taken_;
+  mutable LockFlag taken_;
   T value_{};
 };
 

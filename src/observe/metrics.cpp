@@ -127,7 +127,7 @@ Histogram::Snapshot Histogram::Collect() const {
 }
 
 struct Metrics::Registry {
-  mutable std::atomic_flag busy;  // guards the next three
+  mutable LockFlag busy;  // guards the next three
   Families<Counter> counters;
   Families<Gauge> gauges;
   Families<Histogram> histograms;

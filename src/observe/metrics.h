@@ -11,6 +11,8 @@
 #include <string>
 #include <vector>
 
+#include "base/flag_lock.h"
+
 namespace drumlin::observe {
 
 // Only grows, from zero at the start of the process.
@@ -58,8 +60,8 @@ class Histogram {
 
  private:
   const std::vector<double> upper_bounds_;
-  mutable std::atomic_flag busy_;  // guards the next two
-  std::vector<uint64_t> counts_;   // one for each bucket, not cumulative
+  mutable LockFlag busy_;         // guards the next two
+  std::vector<uint64_t> counts_;  // one for each bucket, not cumulative
   double sum_ = 0;
 };
 

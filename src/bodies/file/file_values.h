@@ -65,7 +65,7 @@ class FileValues final : public Values {
   class OpenReader;
   // When each reader began. Files that were removed later stay readable for it.
   struct Readers {
-    std::atomic_flag changing;
+    LockFlag changing;
     uint64_t now = 0;
     std::multiset<uint64_t> since;
   };
@@ -116,7 +116,7 @@ class FileValues final : public Values {
   BlockingDisk& disk_;
   const Options options_;
   const std::shared_ptr<Readers> readers_ = std::make_shared<Readers>();
-  mutable std::atomic_flag changing_;  // protects the next four members
+  mutable LockFlag changing_;  // protects the next four members
   // Files that have lost a value, or never had one.
   std::map<std::string, RemovalCandidate> ending_;
   std::set<std::string> made_;  // files created since the start, until the sweep has ended
@@ -131,7 +131,7 @@ class FileValues final : public Values {
   std::optional<Sweep> sweep_;             // used by tidy()
   std::deque<PendingRemoval> gone_;        // used by tidy()
   std::atomic<uint64_t> oldest_gone_ = 0;  // 0: none
-  std::atomic_flag syncing_;
+  LockFlag syncing_;
   std::atomic<bool> failed_ = false;  // once true, failure_ does not change:
   Status failure_;
 };

@@ -20,6 +20,7 @@
 #include <string>
 #include <vector>
 
+#include "base/flag_lock.h"
 #include "base/probe.h"
 #include "bodies/api/values.h"
 #include "bodies/log/mover.h"
@@ -112,8 +113,8 @@ class Cleaner {
   std::vector<uint32_t> emptied_;   // no row refers to them, but a durable one may
   bool remove_first_ = false;       // before values are moved, which takes space
 
-  mutable std::atomic_flag telling_;  // protects the members below
-  std::set<uint32_t> going_;          // to_move_ and emptied_, after the last step
+  mutable LockFlag telling_;  // protects the members below
+  std::set<uint32_t> going_;  // to_move_ and emptied_, after the last step
   uint64_t counts_ = 0;
   // Set by compact(), until none of the segments of that time has so much waste.
   std::optional<uint32_t> told_percent_;

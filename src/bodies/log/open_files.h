@@ -9,6 +9,7 @@
 #include <memory>
 #include <string>
 
+#include "base/flag_lock.h"
 #include "bodies/log/format.h"
 #include "kv/api/kv.h"
 #include "runtime/disk.h"
@@ -26,7 +27,7 @@ struct SegmentFile {
 
  private:
   friend class OpenFiles;
-  std::atomic_flag changing_;           // protects the next three members
+  LockFlag changing_;                   // protects the next three members
   std::shared_ptr<BlockingFile> file_;  // null: closed
   bool used_ = false;                   // since it was last considered for closing
   bool removed_ = false;                // it cannot be opened again
@@ -52,7 +53,7 @@ class OpenFiles {
 
   BlockingDisk& disk_;
   const size_t most_;
-  std::atomic_flag changing_;  // protects open_
+  LockFlag changing_;  // protects open_
   // The front is the next to close, unless it was used.
   std::deque<std::weak_ptr<SegmentFile>> open_;
 };

@@ -116,11 +116,11 @@ class Segments {
   BlockingDisk& disk_;
   const Options options_;
   mutable OpenFiles open_;
-  mutable std::atomic_flag changing_;  // protects the next two members
+  mutable LockFlag changing_;  // protects the next two members
   Set files_ = std::make_shared<Files>();
-  std::set<uint32_t> to_sync_;          // the files that grow, or have bytes that are not durable
-  mutable std::atomic_flag appending_;  // protects the next five members
-  std::shared_ptr<SegmentFile> last_;   // null: the next append creates one
+  std::set<uint32_t> to_sync_;         // the files that grow, or have bytes that are not durable
+  mutable LockFlag appending_;         // protects the next five members
+  std::shared_ptr<SegmentFile> last_;  // null: the next append creates one
   std::shared_ptr<BlockingFile> last_file_;
   // The files of the log that may still get values, by their paths there. Null: the link has failed.
   std::map<std::string, std::shared_ptr<SegmentFile>, std::less<>> borrowed_;
@@ -130,7 +130,7 @@ class Segments {
   std::atomic<uint32_t> newest_ = 0;
   std::atomic<uint64_t> written_ = 0;
   std::atomic<uint64_t> links_ = 0;
-  std::atomic_flag syncing_;
+  LockFlag syncing_;
   std::atomic<bool> failed_ = false;  // once true, the failure does not change:
   Status failure_;
 };

@@ -23,6 +23,7 @@
 #include <span>
 #include <string>
 
+#include "base/flag_lock.h"
 #include "bodies/api/values.h"
 #include "bodies/log/segments.h"
 #include "bodies/log/summary_rows.h"
@@ -112,7 +113,7 @@ class Summaries {
 
   std::atomic<int64_t> live_ = 0;
   std::atomic<uint64_t> lost_ = 0;
-  mutable std::atomic_flag changing_;  // protects the members below; never held during I/O
+  mutable LockFlag changing_;  // protects the members below; never held during I/O
   std::map<uint32_t, Summary> summaries_;
   std::set<uint32_t> changed_;
   std::set<uint32_t> missing_;    // segments without a summary

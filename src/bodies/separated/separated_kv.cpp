@@ -1,7 +1,6 @@
 #include "bodies/separated/separated_kv.h"
 
 #include <algorithm>
-#include <atomic>
 #include <map>
 #include <optional>
 #include <set>
@@ -35,7 +34,7 @@ class Damage {
 
  private:
   static constexpr size_t kMost = 10'000;  // later readers report any further ones
-  std::atomic_flag changing_;
+  LockFlag changing_;
   std::set<std::string> keys_;
 };
 
@@ -200,10 +199,10 @@ class SeparatedKv final : public kv::Kv, private kv::Upkeep, private Values::Row
   std::shared_ptr<Values> values_;
   const SeparatedOptions options_;
   std::shared_ptr<Damage> damage_ = std::make_shared<Damage>();
-  std::atomic_flag writing_;
+  LockFlag writing_;
   // In writing_: keys that were passed to write_logged() and are not logged yet.
   std::vector<std::string> to_log_;
-  std::atomic_flag logging_;
+  LockFlag logging_;
 };
 
 Result<std::optional<std::string>> SeparatedKv::get(std::string_view key) const {

@@ -317,7 +317,7 @@ class RocksKv final : public Kv, private Upkeep {
   rocksdb::Env& env_;
   const std::string path_;
   mutable RowCache rows_;
-  std::atomic_flag noting_;
+  LockFlag noting_;
   mutable Waste waste_;  // cursors count in it
 };
 
