@@ -120,13 +120,18 @@ class File : public FileCalls {
     DRUMLIN_TRY(write_at(offset, bytes));
     return sync();
   }
+  enum class Then : unsigned char {
+    kNothing,
+    kSync,
+    kSyncUncached,  // and the bytes may bypass the page cache, as in BlockingFile::write_direct()
+  };
   // write_at(), and sync() if asked, of pieces made on the way. If fibers share a thread, `make`
   // runs on another one: it spares them the work, and must touch nothing that may change meanwhile.
   // The bytes must stay until the call returns.
   using Maker = std::function<std::vector<std::string_view>()>;
-  virtual Status write_made(uint64_t offset, const Maker& make, bool then_sync) {
+  virtual Status write_made(uint64_t offset, const Maker& make, Then then) {
     const std::string bytes = join_pieces(make());
-    return then_sync ? write_and_sync(offset, bytes) : write_at(offset, bytes);
+    return then == Then::kNothing ? write_at(offset, bytes) : write_and_sync(offset, bytes);
   }
 };
 

@@ -18,24 +18,24 @@ constexpr uint64_t kFirstGrowth = 64 * 1024;
 // its kind would cost more than they save.
 constexpr uint64_t kLargeBatch = 128 * 1024;
 // A file that was lent is not reused, and syncs of a new file are slower. That pays for one large
-// entry, and equally for many smaller ones that share a sync.
-constexpr uint64_t kEntriesOfALentBatch = 16;
+// entry, and equally for several smaller ones that share a sync.
+constexpr uint64_t kPartOfLentEntry = 16;  // of Options::lend_bytes, as is the next
+constexpr uint64_t kPartOfLentBatch = 4;
 constexpr uint64_t kRecentPart = 4;      // of a file: so much of the log counts as recent
 constexpr size_t kKeptBuffer = 1 << 20;  // no more is held between two batches
 constexpr Duration kFullPause = 100ms;   // before a full disk is tried again
-}  // namespace
 
-std::string_view name_of(SyncPolicy policy) {
-  switch (policy) {
-    case SyncPolicy::kAlways:
-      return "always";
-    case SyncPolicy::kInterval:
-      return "interval";
-    case SyncPolicy::kNever:
-      return "never";
-  }
-  DRUMLIN_UNREACHABLE();
+// Small bodies stay in the page cache, because reading one from the device costs far more than its
+// write has saved.
+bool is_mostly_large(const BatchPlan& plan) {
+  constexpr size_t kLargeRecordBytes = 256 << 10;
+  uint64_t large = 0;
+  for (const Record* record : plan.records)
+    large += record->data.size() >= kLargeRecordBytes ? record->data.size() : 0;
+  return large > plan.length / 4 * 3;
 }
+
+}  // namespace
 
 struct Wal::State {
   // One append(): its records are the next `records` of the queue.
@@ -86,7 +86,7 @@ struct Wal::State {
   auto until_it_fits(const Attempt& attempt) -> decltype(attempt());
   void weigh(const Record& record, uint64_t batch_bytes);
   bool is_worth_lending(uint64_t bytes) const {
-    return options.lend_bytes != 0 && bytes >= options.lend_bytes / kEntriesOfALentBatch;
+    return options.lend_bytes != 0 && bytes >= options.lend_bytes / kPartOfLentEntry;
   }
   bool lends() const {
     // The first few entries after a start say nothing about the rest of the file.
@@ -152,13 +152,6 @@ struct Wal::State {
   bool running = false;    // the writer has begun
   bool full = false;       // a write has found no room, and none has fitted since
 };
-
-std::optional<SyncPolicy> sync_policy(std::string_view name) {
-  for (const SyncPolicy policy : {SyncPolicy::kAlways, SyncPolicy::kInterval, SyncPolicy::kNever}) {
-    if (name == name_of(policy)) return policy;
-  }
-  return std::nullopt;
-}
 
 Wal::Wal(std::shared_ptr<State> state) : state_(std::move(state)) {}
 
@@ -434,7 +427,10 @@ Status Wal::State::write_at_end(const BatchPlan& plan, Lsn lsn, bool then_sync) 
     encoded.bytes.add_pieces_to(pieces);
     return pieces;
   };
-  return until_it_fits([&] { return tail->write_made(tail_bytes, make, then_sync); });
+  using Then = File::Then;
+  const bool direct = options.direct_io && is_mostly_large(plan);
+  const Then then = !then_sync ? Then::kNothing : direct ? Then::kSyncUncached : Then::kSync;
+  return until_it_fits([&] { return tail->write_made(tail_bytes, make, then); });
 }
 
 // Until the disk has room for it, or nobody wants it any more: then `full` is left set. Only a call whose
@@ -495,7 +491,8 @@ void Wal::State::put(const BatchPlan& plan, Lsn lsn) {
 
 void Wal::State::weigh(const Record& record, uint64_t batch_bytes) {
   recent_bytes += record_bytes(record);
-  if (batch_bytes >= options.lend_bytes && is_worth_lending(record.data.size())) {
+  if (batch_bytes >= options.lend_bytes / kPartOfLentBatch &&
+      is_worth_lending(record.data.size())) {
     recent_large += record_bytes(record);
   }
   if (recent_bytes <= options.segment_bytes / kRecentPart) return;

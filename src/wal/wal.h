@@ -97,9 +97,11 @@ class Wal {
     size_t spare_files = 0;
     // lend() gives entries of at least this size (0: none), while they are at least this percentage of
     // the recent log: the rest of a file that is kept for them is waste. Entries of a sixteenth of
-    // the size count too, if their batch has the whole size.
+    // the size count too, if their batch has a quarter of it.
     uint64_t lend_bytes = 0;
     uint32_t lend_percent = 0;
+    // Batches of large entries bypass the page cache, if they are synced at once.
+    bool direct_io = false;
     // What one write takes from the queue; one append() call larger than it is a batch of its own.
     size_t max_batch_bytes = 8 << 20;
     // overloaded() from here on, for each Source. append() itself never refuses: admission is the

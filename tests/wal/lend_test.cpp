@@ -102,7 +102,8 @@ TEST_F(LendTest, NothingIsLentWhileSmallEntriesFillTheLog) {
   options.segment_bytes = 40 * kLarge;
   start();
   for (int i = 0; i < 50; ++i) {
-    append(kLarge / 2);
+    append(kLarge / 5);
+    append(kLarge / 5);
     append();
   }
   EXPECT_FALSE(lend(last));
@@ -112,9 +113,9 @@ TEST_F(LendTest, NothingIsLentWhileSmallEntriesFillTheLog) {
 }
 
 TEST_F(LendTest, MediumEntriesAreLentOnlyWhileTheyShareLargeBatches) {
-  constexpr size_t kMedium = kLarge / 4;
+  constexpr size_t kMedium = kLarge / 10;
   options.lend_percent = 80;
-  options.segment_bytes = 40 * kLarge;
+  options.segment_bytes = 20 * kLarge;
   start();
   const auto append_batches = [&](int batches, int entries) {
     for (int batch = 0; batch < batches; ++batch) {

@@ -2,12 +2,12 @@
 
 #include <fcntl.h>
 #include <sys/mman.h>
+#include <sys/uio.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <array>
 #include <cerrno>
-#include <cstring>
 #include <memory>
 #include <string>
 #include <utility>
@@ -66,23 +66,54 @@ class HugePagePool {
 
 }  // namespace
 
-ssize_t write_pages_directly(int fd, off_t offset, std::string_view bytes) {
-  const auto page = static_cast<size_t>(::sysconf(_SC_PAGESIZE));
-  if (bytes.size() < kMinDirectBytes || static_cast<size_t>(offset) % page != 0) return 0;
+size_t page_bytes() {
+  return static_cast<size_t>(::sysconf(_SC_PAGESIZE));
+}
+
+ssize_t write_pages_directly(int fd, off_t offset, std::span<const std::string_view> pieces) {
   Fd direct = reopen_for_direct_io(fd);
   if (!direct.valid()) return 0;
   static HugePagePool pool;
-  std::unique_ptr<HugePage> copy = pool.take();
-  const size_t size = std::min(bytes.size() / page * page, kHugePageBytes);
-  std::memcpy(copy->bytes.data(), bytes.data(), size);
-  const ssize_t written =
-      retry_interrupted([&] { return ::pwrite(direct.get(), copy->bytes.data(), size, offset); });
+  const size_t whole = std::min(size_of_pieces(pieces) / page_bytes() * page_bytes(),
+                                kMaxIdleHugePages * kHugePageBytes);
+  std::vector<std::unique_ptr<HugePage>> copies;
+  std::vector<iovec> parts;
+  for (size_t at = 0; at < whole; at += kHugePageBytes) {
+    char* end = copies.emplace_back(pool.take())->bytes.data();
+    parts.push_back({end, std::min(whole - at, kHugePageBytes)});
+    for (const std::string_view piece : slice_pieces(pieces, at, parts.back().iov_len))
+      end = std::copy_n(piece.data(), piece.size(), end);
+  }
+  const ssize_t written = retry_interrupted([&] {
+    return ::pwritev(direct.get(), parts.data(), static_cast<int>(parts.size()), offset);
+  });
   const int error = errno;
-  pool.give_back(std::move(copy));
+  for (std::unique_ptr<HugePage>& copy : copies)
+    pool.give_back(std::move(copy));
   direct.reset();
   errno = error;
   // EINVAL: the file system needs a larger alignment.
   return written < 0 && error == EINVAL ? 0 : written;
+}
+
+std::vector<std::string_view> slice_pieces(std::span<const std::string_view> pieces, size_t first,
+                                           size_t count) {
+  std::vector<std::string_view> out;
+  for (const std::string_view piece : pieces) {
+    const size_t skipped = std::min(first, piece.size());
+    first -= skipped;
+    const std::string_view part = piece.substr(skipped, count);
+    count -= part.size();
+    if (!part.empty()) out.push_back(part);
+  }
+  return out;
+}
+
+size_t size_of_pieces(std::span<const std::string_view> pieces) {
+  size_t size = 0;
+  for (const std::string_view piece : pieces)
+    size += piece.size();
+  return size;
 }
 
 }  // namespace drumlin::host

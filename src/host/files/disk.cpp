@@ -29,10 +29,12 @@ class PosixFile final : public File {
       return file_->sync();
     });
   }
-  Status write_made(uint64_t offset, const Maker& make, bool then_sync) override {
+  Status write_made(uint64_t offset, const Maker& make, Then then) override {
     return pool_.ask([&]() -> Status {
-      DRUMLIN_TRY(file_->write_pieces(offset, make()));
-      return then_sync ? file_->sync() : Status();
+      const std::vector<std::string_view> pieces = make();
+      DRUMLIN_TRY(then == Then::kSyncUncached ? file_->write_pieces_direct(offset, pieces)
+                                              : file_->write_pieces(offset, pieces));
+      return then == Then::kNothing ? Status() : file_->sync();
     });
   }
   Status truncate(uint64_t size) override {

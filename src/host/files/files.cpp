@@ -136,11 +136,25 @@ Status BlockingPosixFile::write_pieces(uint64_t offset, std::span<const std::str
   return step();
 }
 
+// Other threads may write the neighbouring bytes. If they dirty a cached page that a direct write
+// overlaps, the kernel fails the next sync.
 Status BlockingPosixFile::write_direct(uint64_t offset, std::string_view bytes) {
-  const ssize_t n = write_pages_directly(fd_.get(), to_offset(offset), bytes);
+  const std::array pieces{bytes};
+  const bool aligned = offset % page_bytes() == 0;
+  return aligned ? write_pieces_direct(offset, pieces) : write_pieces(offset, pieces);
+}
+
+// The partial pages at both ends go through the cache, which has their other bytes.
+Status BlockingPosixFile::write_pieces_direct(uint64_t offset,
+                                              std::span<const std::string_view> pieces) {
+  if (size_of_pieces(pieces) < kMinDirectBytes) return write_pieces(offset, pieces);
+  const size_t head = (page_bytes() - offset % page_bytes()) % page_bytes();
+  DRUMLIN_TRY(write_pieces(offset, slice_pieces(pieces, 0, head)));
+  const ssize_t n =
+      write_pages_directly(fd_.get(), to_offset(offset + head), slice_pieces(pieces, head));
   if (n < 0) return error("write", errno);
-  const auto written = static_cast<size_t>(n);
-  return write_pieces(offset + written, std::array{bytes.substr(written)});
+  const size_t written = head + static_cast<size_t>(n);
+  return write_pieces(offset + written, slice_pieces(pieces, written));
 }
 
 // Without a flag that waits, the call leaves errors of the device for fdatasync to report. Where

@@ -19,6 +19,8 @@ class BlockingPosixFile final : public BlockingFile {
   Status write_at(uint64_t offset, std::string_view bytes) override;
   Status write_pieces(uint64_t offset, std::span<const std::string_view> pieces) override;
   Status write_direct(uint64_t offset, std::string_view bytes) override;
+  // REQUIRES: `offset` is that of a page, or no other thread writes the file.
+  Status write_pieces_direct(uint64_t offset, std::span<const std::string_view> pieces);
   Status sync() override;
   Status truncate(uint64_t size) override;
   Status preallocate(uint64_t size) override;
@@ -26,6 +28,7 @@ class BlockingPosixFile final : public BlockingFile {
   Status drop_cache() override;
 
   bool read_cached(uint64_t offset, std::span<char> into) override;
+  int descriptor() const { return fd_.get(); }
 
  private:
   Status error(std::string_view what, int error) const;
