@@ -90,7 +90,7 @@ class Api {
     }
     if (found != http::HeadScanner::Found::kHead || reader.take_request(head)) return {};
     const bool stopping = false;
-    http::Exchange exchange(stream, reader, world_.clock(), limits_, head, stopping);
+    http::Exchange exchange(stream, reader, world_, limits_, head, stopping);
     handler_.handle(exchange);
     DRUMLIN_CHECK(exchange.responded());
     const std::string& written = stream.written();

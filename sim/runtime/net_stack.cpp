@@ -34,6 +34,13 @@ class SimStream final : public Stream {
   Result<size_t> write_some(std::span<const std::string_view> pieces) override {
     return connection_->write_some(end_, process_, pieces);
   }
+  Result<size_t> write_some_from_file(std::string_view head, FileCalls& file, uint64_t offset,
+                                      size_t count) override {
+    std::string bytes(head);
+    bytes.resize(head.size() + count);
+    if (!file.read_cached(offset, std::span(bytes).subspan(head.size()))) return size_t{0};
+    return write_some(std::array<std::string_view, 1>{bytes});
+  }
   void set_read_deadline(Instant deadline) override {
     if (!process_.dead()) connection_->set_read_deadline(end_, deadline);
   }

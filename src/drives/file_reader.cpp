@@ -76,7 +76,8 @@ Result<Blob> FileReader::read(uint32_t chunk, uint64_t first, uint64_t count,
   const StoredChunk stored{
       content.offset_of(chunk), content.size_of(chunk),
       std::span(trailer_->piece_crcs).subspan(trailer_->first_piece_of(chunk))};
-  return read_checked(*file_, stored, first, count, buffers, may_wait);
+  DRUMLIN_ASSIGN(const Blob bytes, read_checked(*file_, stored, first, count, buffers, may_wait));
+  return may_wait ? bytes : bytes.with_origin({file_, stored.offset + first});
 }
 
 Result<Blob> FileReader::read_expected(uint64_t offset, uint32_t size, uint32_t crc,

@@ -25,7 +25,8 @@ class FileReader {
   const std::optional<Trailer>& trailer() const { return trailer_; }
 
   // Bytes [first, first + count) of the chunk, cut at its end. kNotFound: there is no such chunk.
-  // kCorrupt. Unless `may_wait`, it reads only the page cache: kWouldBlock.
+  // kCorrupt. Unless `may_wait`, it reads only the page cache (kWouldBlock), and the bytes have
+  // an origin.
   Result<Blob> read(uint32_t chunk, uint64_t first, uint64_t count, const BufferPool& buffers,
                     bool may_wait = true) const;
   // A whole chunk, checked against the caller's checksum instead of the trailer. kCorrupt.

@@ -41,6 +41,10 @@ class Dispatcher::CountedStream final : public Stream {
   Result<size_t> write_some(std::span<const std::string_view> pieces) override {
     return below_->write_some(pieces);
   }
+  Result<size_t> write_some_from_file(std::string_view head, FileCalls& file, uint64_t offset,
+                                      size_t count) override {
+    return below_->write_some_from_file(head, file, offset, count);
+  }
   void set_read_deadline(Instant deadline) override { below_->set_read_deadline(deadline); }
   void set_write_deadline(Instant deadline) override { below_->set_write_deadline(deadline); }
   void shutdown_write() override { below_->shutdown_write(); }

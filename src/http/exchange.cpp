@@ -10,20 +10,23 @@ namespace drumlin::http {
 namespace {
 
 constexpr std::string_view kContinue = "HTTP/1.1 100 Continue\r\n\r\n";
+// A larger body would leave the processor's cache while other requests run.
+constexpr size_t kMaxCohortBodyBytes = 32 << 10;
 
 }  // namespace
 
-Exchange::Exchange(Stream& stream, MessageReader& reader, const Clock& clock, const Limits& limits,
+Exchange::Exchange(Stream& stream, MessageReader& reader, Runtime& runtime, const Limits& limits,
                    const RequestHead& head, const bool& stopping)
     : stream_(stream),
       reader_(reader),
-      clock_(clock),
-      reading_(clock, limits.stall_timeout, limits.min_bytes_per_s),
-      writing_(clock, limits.stall_timeout, limits.min_bytes_per_s, MinimumRate::kUnseenByWriter),
+      scheduler_(runtime.scheduler()),
+      clock_(runtime.clock()),
+      reading_(clock_, limits.stall_timeout, limits.min_bytes_per_s),
+      writing_(clock_, limits.stall_timeout, limits.min_bytes_per_s, MinimumRate::kUnseenByWriter),
       limits_(limits),
       head_(head),
       stopping_(stopping),
-      started_(clock.now()),
+      started_(clock_.now()),
       client_waits_(head.expect_continue && head.has_body()) {}
 
 Result<size_t> Exchange::read_body(std::span<char> into) {
@@ -111,6 +114,26 @@ Status Exchange::send(std::span<std::string_view> pieces) {
   return status;
 }
 
+// What the socket does not take from the file at once is sent from memory.
+Status Exchange::send_with_head(std::string_view bytes, const std::optional<FileOrigin>& origin) {
+  std::array<std::string_view, 2> pieces = {out_, bytes};
+  const bool fresh = origin && origin->turn == scheduler_.switches() && !bytes.empty();
+  if (const auto file = fresh ? origin->file.lock() : nullptr) {
+    sent_ = true;
+    stream_.set_write_deadline(writing_.begin());
+    const Result<size_t> sent =
+        stream_.write_some_from_file(out_, *file, origin->offset, bytes.size());
+    if (!sent.ok()) {
+      phase_ = Phase::kBroken;
+      return sent.status();
+    }
+    writing_.moved(*sent);
+    const size_t of_head = std::min(*sent, out_.size());
+    pieces = {pieces[0].substr(of_head), bytes.substr(*sent - of_head)};
+  }
+  return send(pieces);
+}
+
 Status Exchange::respond(ResponseHead head, std::string_view body) {
   std::string reviewed;
   if (review_) {
@@ -123,9 +146,9 @@ Status Exchange::respond(ResponseHead head, std::string_view body) {
   DRUMLIN_TRY(compose(head, length));
   if (bodyless_) body = {};
   if (meter_ && !body.empty()) meter_(body.size());
+  if (body.size() <= kMaxCohortBodyBytes) scheduler_.join_cohort();
   seal(true);
-  std::array<std::string_view, 2> pieces = {out_, body};
-  DRUMLIN_TRY(send(pieces));
+  DRUMLIN_TRY(send_with_head(body, std::nullopt));
   body_sent_ = body.size();
   phase_ = Phase::kFinished;
   return {};
@@ -157,7 +180,7 @@ Result<size_t> Exchange::read_upgraded(std::span<char> into, Instant deadline) {
   return stream_.read_some(into);
 }
 
-Status Exchange::write(std::string_view bytes) {
+Status Exchange::write(std::string_view bytes, const std::optional<FileOrigin>& origin) {
   if (phase_ == Phase::kBroken) return {Code::kClosed, "connection broken"};
   if (phase_ != Phase::kBegun) return {Code::kFailedPrecondition, "write outside a response"};
   if (bytes.empty()) return {};
@@ -176,8 +199,7 @@ Status Exchange::write(std::string_view bytes) {
         out_, std::string_view(size, static_cast<size_t>(end - size)), bytes, "\r\n"};
     DRUMLIN_TRY(send(pieces));
   } else {
-    std::array<std::string_view, 2> pieces = {out_, bytes};
-    DRUMLIN_TRY(send(pieces));
+    DRUMLIN_TRY(send_with_head(bytes, origin));
     if (left_) *left_ -= bytes.size();
   }
   body_sent_ += bytes.size();

@@ -24,12 +24,12 @@
 #include <string_view>
 #include <utility>
 
+#include "base/file_origin.h"
 #include "base/status.h"
 #include "base/time.h"
 #include "http/message.h"
 #include "http/reader.h"
-#include "runtime/clock.h"
-#include "runtime/network.h"
+#include "runtime/runtime.h"
 
 namespace drumlin::http {
 
@@ -62,7 +62,7 @@ class Exchange {
  public:
   // `head` and all references outlive the exchange. `stopping`: the server wants connections
   // closed.
-  Exchange(Stream& stream, MessageReader& reader, const Clock& clock, const Limits& limits,
+  Exchange(Stream& stream, MessageReader& reader, Runtime& runtime, const Limits& limits,
            const RequestHead& head, const bool& stopping);
   Exchange(const Exchange&) = delete;
   Exchange& operator=(const Exchange&) = delete;
@@ -97,9 +97,10 @@ class Exchange {
   Status respond(ResponseHead head, std::string_view body);
   Status begin(ResponseHead head, uint64_t content_length);
   Status begin_chunked(ResponseHead head);
-  Status write(std::string_view bytes);  // kInvalidArgument beyond content_length
-  Status flush();                        // the head, if it has not left yet
-  Status finish();                       // kFailedPrecondition if bytes are missing
+  // kInvalidArgument beyond content_length. The bytes are sent from `origin`, if that is still allowed.
+  Status write(std::string_view bytes, const std::optional<FileOrigin>& origin = {});
+  Status flush();   // the head, if it has not left yet
+  Status finish();  // kFailedPrecondition if bytes are missing
 
   // The next respond() calls `review` first, which may yield, and may change status and body.
   using Review = std::function<void(int& status, std::string& body)>;
@@ -132,6 +133,7 @@ class Exchange {
   Status compose(const ResponseHead& head, std::optional<uint64_t> length);
   void seal(bool body_is_over);
   Status send(std::span<std::string_view> pieces);
+  Status send_with_head(std::string_view bytes, const std::optional<FileOrigin>& origin);
   Status broken(Code code, const char* message);
   bool rest_is_small();
   // After the handler: gets rid of the rest of the request's body. True if another request may
@@ -141,6 +143,7 @@ class Exchange {
 
   Stream& stream_;
   MessageReader& reader_;
+  Scheduler& scheduler_;
   const Clock& clock_;
   MinimumRate reading_;
   MinimumRate writing_;

@@ -132,6 +132,7 @@ void Server::serve(const Occupancy::OccupantPtr& occupant) {
     next = read_head(connection);
     if (next != Next::kRequest) break;
     connection.in_exchange = true;
+    runtime_.scheduler().join_cohort();
     next = serve_in_slot(connection, occupant);
     // Pipelined requests need no wait between them: others get their turn.
     if (next == Next::kRequest) runtime_.scheduler().yield();
@@ -206,8 +207,7 @@ Server::Next Server::serve_request(Connection& connection) {
   request_counter_.Increment();
   const RequestHead& head = connection.head;
   observer_.trace("http.request", connection.id, connection.requests, head.target);
-  Exchange exchange(connection.stream, connection.reader, runtime_.clock(), limits_, head,
-                    stopping_);
+  Exchange exchange(connection.stream, connection.reader, runtime_, limits_, head, stopping_);
   handler_(exchange);
   received_counter_.Increment(static_cast<double>(exchange.body_received()));
   sent_counter_.Increment(static_cast<double>(exchange.body_sent()));
@@ -229,8 +229,8 @@ Server::Next Server::answer_error(Connection& connection, int status, std::strin
       {{"from", connection.stream.peer().to_string()}, {"status", status}, {"why", reason}});
   observer_.trace("http.refused", connection.id, static_cast<uint64_t>(status), reason);
   connection.head.clear();  // keep_alive is false, there is no body
-  Exchange exchange(connection.stream, connection.reader, runtime_.clock(), limits_,
-                    connection.head, stopping_);
+  Exchange exchange(connection.stream, connection.reader, runtime_, limits_, connection.head,
+                    stopping_);
   give_error(exchange, status, reason);
   return exchange.finished() ? Next::kLinger : Next::kClose;
 }

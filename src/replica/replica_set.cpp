@@ -233,7 +233,13 @@ Result<Blob> ReplicaSet::read_cached(Runtime& runtime, const bodies::BodyKey& bo
   cached_bytes_.Increment(static_cast<double>(count));
   if (chunk) runtime.probe("replica.cached_chunk_read");
   if (!chunk) runtime.probe("replica.cached_body_read");
-  return bytes;
+  // For fewer bytes, a second system call costs more than their copy.
+  constexpr uint64_t kMinFromFileBytes = 128 << 10;
+  std::optional<FileOrigin> origin = bytes->origin();
+  if (!origin || (count < kMinFromFileBytes && !runtime.buggify("replica.small_from_file")))
+    return bytes;
+  origin->turn = runtime.scheduler().switches();
+  return bytes->with_origin(std::move(*origin));
 }
 
 Group* ReplicaSet::group(uint32_t shard) {

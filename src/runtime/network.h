@@ -16,6 +16,7 @@ namespace drumlin {
 
 class Cancellation;
 class Clock;
+class FileCalls;
 
 // What may stand before a port: a numeric address as inet_pton(3) takes it ("127.0.0.1", "::1"), or a
 // name ("db-2.example.org"). What looks like a number and is no address ("10.0.0.300", "127.1") is
@@ -46,6 +47,13 @@ class Stream {
   virtual Result<size_t> read_some(std::span<char> into) = 0;
   // Writes at least one byte of the (non-empty) pieces, in order. Errors as read_some.
   virtual Result<size_t> write_some(std::span<const std::string_view> pieces) = 0;
+  // As write_some() of `head` and then `count` bytes of the file, which the page cache holds. It
+  // takes the pages before it yields, and may not copy them, so they must never change. Returns 0 if
+  // the stream cannot do that, or not at once.
+  virtual Result<size_t> write_some_from_file(std::string_view /*head*/, FileCalls& /*file*/,
+                                              uint64_t /*offset*/, size_t /*count*/) {
+    return size_t{0};
+  }
 
   // For reads and writes from now on, also those under way. kNever: none (the default).
   virtual void set_read_deadline(Instant deadline) = 0;
@@ -61,7 +69,7 @@ class Stream {
   virtual std::string_view tls_version() const { return {}; }
 
   // Lets go of this reactor, so that another one can adopt() the stream. Does not yield.
-  // REQUIRES: it comes from Listener::accept() of a Network, and has not been used.
+  // REQUIRES: it comes from a Network or its Listener, and no call is under way. It loses its deadlines.
   virtual void detach() {}
 
   // Loops over the above. read_exact: kClosed if the stream ends first.

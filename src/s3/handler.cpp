@@ -426,6 +426,7 @@ Outcome<Response> S3Handler::perform(auth::Principal who, Operation operation,
   RepeatableBody kept(request.body);
   const Request repeatable{request.head, request.target, request.auth, keeps ? kept : request.body};
   Context context{runtime_, store_, settings_, caller, shared_->intake};
+  runtime_.scheduler().join_cohort();
   Outcome<Response> outcome = run(operation, context, repeatable);
   const bool unavailable = !outcome.ok() && outcome.error().code == ErrorCode::kServiceUnavailable;
   if (unavailable && !caller.access.in.context) {
@@ -575,7 +576,7 @@ Status S3Handler::send(http::Exchange& exchange, http::ResponseHead head, Respon
   uint64_t left = *response.content_length;
   DRUMLIN_TRY(exchange.begin(std::move(head), left));
   for (Blob piece = std::move(response.first); left > 0;) {
-    DRUMLIN_TRY(exchange.write(piece.view()));
+    DRUMLIN_TRY(exchange.write(piece.view(), piece.origin()));
     left -= piece.size();
     if (left == 0) break;
     piece = Blob();  // its memory is not reserved twice

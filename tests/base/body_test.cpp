@@ -25,6 +25,17 @@ size_t place_up_to(size_t most) {
   return std::min(near, most);
 }
 
+TEST(Body, SlicesKnowTheirOriginButCopiesDoNot) {
+  const Blob plain(varied(1000));
+  const Blob body = plain.with_origin({{}, 500, 7});
+  EXPECT_FALSE(plain.origin());
+  const auto origin = body.slice(body.view().substr(100, 10)).origin();
+  ASSERT_TRUE(origin);
+  EXPECT_EQ(origin->offset, 600U);
+  EXPECT_EQ(origin->turn, 7U);
+  EXPECT_FALSE(body.share(body.view().substr(100, 10)).origin());
+}
+
 TEST(Body, AnySliceHasTheCrcOfItsBytes) {
   test::hold([] {
     const Blob body = checksummed(varied(place_up_to(SIZE_MAX)));

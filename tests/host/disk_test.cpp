@@ -190,11 +190,16 @@ TEST_F(DiskTest, AWriteOfSeveralStepsIsWhole) {
   for (size_t at = 0; at < all.size(); at += pieces.back().size())
     pieces.push_back(std::string_view(all).substr(at, pieces.size() % 2 == 0 ? 29 : 600'001));
   with_disk([&](Runtime& runtime) {
-    const auto file = runtime.disk().open("f", OpenMode::kCreate).value();
-    EXPECT_TRUE(file->write_made(
-                        3, [&] { return pieces; }, /*then_sync=*/true)
-                    .ok());
-    EXPECT_TRUE(read(*file, 3, 2 * all.size()) == all);
+    for (const File::Then then : {File::Then::kSync, File::Then::kSyncUncached}) {
+      const auto file =
+          runtime.disk().open(std::to_string(static_cast<int>(then)), OpenMode::kCreate).value();
+      // The second write shares a page with the first.
+      for (const size_t offset : {size_t{3}, 3 + all.size()})
+        EXPECT_TRUE(file->write_made(
+                            offset, [&] { return pieces; }, then)
+                        .ok());
+      EXPECT_TRUE(read(*file, 3, 3 * all.size()) == all + all);
+    }
   });
 }
 
@@ -234,6 +239,26 @@ TEST_F(DiskTest, ADirectWriteGoesToTheOpenFileWhateverHasItsName) {
       EXPECT_EQ(discarded->size().value(), 1u << 20);
       EXPECT_EQ(successor->size().value(), 0u);
     });
+  });
+}
+
+TEST_F(DiskTest, ASocketTakesARangeOfAFileAfterAHead) {
+  with_disk([](Runtime& runtime) {
+    std::unique_ptr<BlockingFile> file;
+    runtime.offload([&] {
+      file = runtime.disk().blocking().open("f", OpenMode::kCreateNew).value();
+      EXPECT_TRUE(file->write_at(0, "0123456789").ok());
+    });
+    const auto listener = runtime.network().listen({"127.0.0.1", 0}).value();
+    const auto client =
+        runtime.network().connect(listener->local(), after(runtime.clock(), 10s)).value();
+    const auto server = listener->accept().value();
+    EXPECT_EQ(server->write_some_from_file("head", *file, 3, 4).value(), 8U);
+    std::string got(8, '?');
+    EXPECT_TRUE(client->read_exact(got).ok());
+    EXPECT_EQ(got, "head3456");
+    server->close();
+    EXPECT_EQ(server->write_some_from_file("head", *file, 3, 4).value(), 0U);
   });
 }
 

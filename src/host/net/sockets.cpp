@@ -4,6 +4,7 @@
 #include <netinet/tcp.h>
 #include <sys/epoll.h>
 #include <sys/mman.h>
+#include <sys/sendfile.h>
 #include <sys/uio.h>
 #include <unistd.h>
 
@@ -14,6 +15,7 @@
 #include "base/check.h"
 #include "host/error.h"
 #include "host/fd.h"
+#include "host/files/files.h"
 #include "host/net/address.h"
 #include "runtime/stack.h"
 #include "runtime/sync.h"
@@ -186,6 +188,27 @@ class SocketStream final : public Stream {
     Socket& socket = *state->socket;
     return until_done(socket, socket.writable_, state->write_deadline,
                       [&] { return ::sendmsg(socket.fd(), &message, MSG_NOSIGNAL); });
+  }
+
+  // Errors are left to the ordinary write that follows. The Host ignores SIGPIPE.
+  Result<size_t> write_some_from_file(std::string_view head, FileCalls& file, uint64_t offset,
+                                      size_t count) override {
+    const auto* const source = dynamic_cast<const BlockingPosixFile*>(&file);
+    const std::shared_ptr<State> state = state_;
+    Socket& socket = *state->socket;
+    if (source == nullptr || socket.closed() || state->write_deadline <= socket.now())
+      return size_t{0};
+    const auto sent_by = [](ssize_t n) { return static_cast<size_t>(std::max<ssize_t>(n, 0)); };
+    size_t sent =
+        head.empty()
+            ? 0
+            : sent_by(::send(socket.fd(), head.data(), head.size(), MSG_MORE | MSG_NOSIGNAL));
+    auto position = static_cast<off_t>(offset);
+    if (sent == head.size())
+      sent += sent_by(::sendfile(socket.fd(), source->descriptor(), &position, count));
+    socket.did(sent);
+    socket.give_others_a_turn();
+    return sent;
   }
 
   void set_read_deadline(Instant deadline) override {
