@@ -35,6 +35,10 @@ class BodyFiles {
   };
   void set_events(Events events) { events_ = std::move(events); }
 
+  // Whether a client may write to the file, which then stays open until it is finished. A node
+  // that runs out of descriptors halts. Repairs do not ask, since they are few, and open uploads
+  // may wait for them. kUnavailable. Does not yield.
+  Status admit(const FileId& id);
   // Writes a chunk to the partial file. All chunks but the last have `chunk_bytes`. Writing a chunk
   // again is allowed. kInvalidArgument: the bytes do not match `crc`, or do not fit. kNoSpace.
   // `siblings`: other fragments of the body on this node. The file gets another drive if it can.
@@ -122,6 +126,7 @@ class BodyFiles {
   ReaderCache cache_;
   std::map<FileId, std::shared_ptr<Entry>> entries_;  // files that are partial or in use
   std::set<FileId> damaged_;
+  Instant next_warning_{};
   observe::Counter& finished_;
 };
 

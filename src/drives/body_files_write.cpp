@@ -109,7 +109,7 @@ Status BodyFiles::write_to(Entry& entry, const FileId& id, uint32_t chunk_bytes,
   entry.writes.add();
   auto piece_crcs =
       run_on(partial->drive,
-             [file = partial->file, offset, crc, direct = drives_.direct_io(),
+             [file = partial->file, offset, crc, direct = drives_.options().direct_io,
               bytes](BlockingDisk& /*disk*/) -> Result<std::vector<uint32_t>> {
                std::vector<uint32_t> crcs = piece_crcs_of(bytes);
                if (joined_crc(crcs, bytes.size()) != crc)
@@ -128,6 +128,21 @@ Status BodyFiles::write_to(Entry& entry, const FileId& id, uint32_t chunk_bytes,
   partial->chunks[number] = {static_cast<uint32_t>(bytes.size()), crc, std::move(*piece_crcs)};
   partial->written = runtime_.clock().now();
   return {};
+}
+
+Status BodyFiles::admit(const FileId& id) {
+  const size_t most = runtime_.buggify("drives.few_partial_files",
+                                       drives_.options().max_partial_files, size_t{1}, size_t{3});
+  if (entries_.size() < most || entries_.contains(id)) return {};
+  constexpr Duration kWarningInterval = 60s;
+  constexpr std::string_view kWhy =
+      "too many large bodies are being written at once; if that lasts, raise ulimit -n or add "
+      "nodes";
+  if (runtime_.clock().now() >= next_warning_) {
+    next_warning_ = after(runtime_.clock(), kWarningInterval);
+    observer_.log.warn("drives", kWhy, {{"open", entries_.size()}});
+  }
+  return {Code::kUnavailable, std::string(kWhy)};
 }
 
 Status BodyFiles::write(const FileId& id, uint32_t chunk_bytes, uint32_t number, uint32_t crc,

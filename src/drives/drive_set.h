@@ -65,7 +65,8 @@ class DriveSet {
     uint64_t reserve_bytes = 0;  // stay free on each data drive; 0: by its size
     // Whether no other node may have this node's bodies. Then a slow drive is waited for longer.
     std::function<bool()> has_last_copies = [] { return false; };
-    bool direct_io = true;  // for the chunks of body files
+    bool direct_io = true;                // for the chunks of body files
+    size_t max_partial_files = SIZE_MAX;  // each takes a descriptor
   };
   static constexpr Duration kTick = 1s;
   static constexpr uint64_t kUnresponsiveTicks = 5;  // then other drives and nodes are used
@@ -76,7 +77,7 @@ class DriveSet {
   static Result<std::unique_ptr<DriveSet>> open(Runtime& runtime, observe::Observer observer,
                                                 Options options);
 
-  bool direct_io() const { return options_.direct_io; }
+  const Options& options() const { return options_; }
   // Watches the drives until `stop`, in a fiber of its own.
   void run(Cancellation& stop);
 

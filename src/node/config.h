@@ -42,6 +42,7 @@ struct Limits {
 
   // Not a setting: the file descriptors that S3 connections and watchers have together. 0: enough.
   size_t shared_files = 0;
+  size_t partial_files = 2048;  // of large bodies and fragments that are being written
 
   // body_bytes_per_user, with its default resolved.
   size_t user_body_bytes() const;

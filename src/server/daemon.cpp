@@ -21,6 +21,11 @@ namespace {
 
 constexpr size_t kOtherFiles = 256;  // the log, segments or bodies, peers, listeners, directories
 constexpr size_t kFewConnections = 16;
+constexpr size_t kFewPartialFiles = 32;  // among kOtherFiles
+constexpr size_t kPeerFiles = 768;       // beyond kOtherFiles: six connections to each of 128 nodes
+// Peers and partial files each get up to an eighth of what clients could have beyond this number.
+constexpr size_t kUnsharedFiles = 512;
+constexpr size_t kShareOfFiles = 8;
 
 // One for each core. Nodes with loopback addresses share the cores of this machine.
 size_t usual_reactors(const node::Config& config) {
@@ -39,7 +44,6 @@ Status fit_into(size_t files, node::Config& config) {
   node::Limits& limits = config.limits;
   const size_t others = limits.max_api_connections + config.kv_max_open_files +
                         2 * limits.refused_connections + limits.peer_handshakes + kOtherFiles;
-  if (others + limits.max_connections + limits.max_watchers <= files) return {};
   if (others + kFewConnections > files) {
     return {Code::kFailedPrecondition,
             "this process may open " + std::to_string(files) + " files (ulimit -n), and needs " +
@@ -47,7 +51,12 @@ Status fit_into(size_t files, node::Config& config) {
                 ": raise that, or lower limits.max_api_connections, limits.refused_connections, "
                 "limits.peer_handshakes and storage.kv_max_open_files"};
   }
-  limits.shared_files = files - others;
+  const size_t share = (std::max(files - others, kUnsharedFiles) - kUnsharedFiles) / kShareOfFiles;
+  limits.partial_files = std::min(limits.partial_files, kFewPartialFiles + share);
+  const size_t left =
+      files - others - (limits.partial_files - kFewPartialFiles) - std::min(kPeerFiles, share);
+  if (limits.max_connections + limits.max_watchers <= left) return {};
+  limits.shared_files = left;
   const auto lower = [files](size_t& limit, size_t max, const char* what, const char* setting) {
     if (limit <= max) return;
     std::fprintf(stderr,

@@ -68,6 +68,19 @@ TEST_F(BodyFilesTest, APartialFileIsReadButDoesNotCountAfterARestart) {
   });
 }
 
+TEST_F(BodyFilesTest, ANewFileIsRefusedWhileTooManyArePartial) {
+  max_partial_files = 2;
+  const std::string bytes = bytes_of(1, kChunk + 5);
+  run({}, [&] {
+    ASSERT_TRUE(write(id_of(1), bytes, 0).ok());
+    ASSERT_TRUE(write(id_of(2), bytes, 0).ok());
+    EXPECT_EQ(files->admit(id_of(3)).code(), Code::kUnavailable);
+    EXPECT_TRUE(files->admit(id_of(1)).ok());
+    ASSERT_TRUE(store(id_of(1), bytes).ok());
+    EXPECT_TRUE(files->admit(id_of(3)).ok());
+  });
+}
+
 TEST_F(BodyFilesTest, WrongChunksAreRefused) {
   run({}, [&] {
     const Blob chunk("abc");

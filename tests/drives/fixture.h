@@ -138,7 +138,9 @@ class DrivesTest : public testing::Test {
     Cancellation stop;
     std::optional<Relocation> relocation;
     world.run([&] {
-      set = DriveSet::open(runtime, world.observer(), {paths, 1, incarnation}).value();
+      DriveSet::Options options{paths, 1, incarnation};
+      options.max_partial_files = max_partial_files;
+      set = DriveSet::open(runtime, world.observer(), options).value();
       files.emplace(runtime, world.observer(), *set);
       relocation.emplace(runtime, *files, kShards, [](uint64_t /*bytes*/) { return Status(); });
       runtime.spawn("drives", [&] { set->run(stop); });
@@ -202,6 +204,7 @@ class DrivesTest : public testing::Test {
   drumlin::test::World world;
   NodeRuntime runtime{world};
   uint64_t incarnation = 5;
+  size_t max_partial_files = SIZE_MAX;
   std::unique_ptr<DriveSet> set;
   std::optional<BodyFiles> files;
 };

@@ -86,6 +86,7 @@ Status Chunks::store(const StoreChunk& chunk, bool wanted) {
   if (!occupies(id.shard)) return {Code::kUnavailable, "not a replica"};
   const bool to_file = chunk.chunk_bytes != 0 && uses_files(id.shard);
   DRUMLIN_TRY(space_.admit_body(chunk.bytes.size(), wanted, to_file));
+  if (to_file && !wanted) DRUMLIN_TRY(services_.files->admit(file_of_copy(id.shard, id.body)));
   const BodyKey key{id.shard, id.body};
   Arriving& before = arriving_[key];
   // A slow transfer may end after the chunk was fetched from another replica.
