@@ -8,6 +8,7 @@
 #include "encryption/transit/client.h"
 #include "node/access.h"
 #include "node/membership/join.h"
+#include "node/membership/rpc_options.h"
 #include "node/parts.h"
 #include "node/readiness.h"
 #include "node/views/shard_log.h"
@@ -16,17 +17,6 @@
 
 namespace drumlin::node {
 namespace {
-
-rpc::PeerOptions peer_options_of(const Config& config, const BufferPool& buffers) {
-  rpc::PeerOptions options;
-  options.queue_bytes = config.limits.peer_queue_bytes;
-  options.requests = config.limits.peer_requests;
-  options.request_bytes = config.limits.peer_request_bytes;
-  options.prompt = replica::kPrompt;
-  options.buffers = buffers;
-  options.handshake_timeout = config.limits.peer_handshake_timeout;
-  return options;
-}
 
 rpc::Identity identity_of(const Config& config, const wal::Superblock& block) {
   rpc::Identity identity;
@@ -327,6 +317,7 @@ Status Node::Parts::open_log(const InitialDisk& found, const replica::ReplicaSet
     options.lend_bytes = config.write_once_bytes;
     options.lend_percent = config.write_once_percent;
   }
+  options.direct_io = config.direct_io;
   options.sync_interval = config.wal_sync_interval;
   options.gather = std::chrono::microseconds(config.wal_gather_us);
   options.queue_bytes = config.limits.wal_queue_bytes;
@@ -426,6 +417,7 @@ Status Node::Parts::open_drives() {
   drives::DriveSet::Options options{config.drives, config.id.value(), superblock->get().incarnation,
                                     config.reserve_bytes, [this] { return has_last_copy(); }};
   options.direct_io = config.direct_io;
+  options.max_partial_files = config.limits.partial_files;
   auto opened = drives::DriveSet::open(runtime, observer, std::move(options));
   if (!opened.ok()) return opened.status().with_context("drives");
   drives = std::move(*opened);
@@ -547,16 +539,7 @@ void Node::Parts::await_copies() {
 
 void Node::Parts::start() {
   replicas->start();
-  rpc::ServerOptions server_options;
-  server_options.peer_requests = config.limits.peer_requests;
-  server_options.peer_request_bytes = config.limits.peer_request_bytes;
-  server_options.prompt = replica::kPrompt;
-  server_options.buffers = frame_buffers;
-  server_options.max_reply_bytes_per_connection = config.limits.peer_reply_bytes;
-  server_options.max_small_replies_per_connection = config.limits.peer_small_replies;
-  server_options.max_handshakes = config.limits.peer_handshakes;
-  server_options.hello_timeout = config.limits.peer_hello_timeout;
-  server_options.handshake_timeout = config.limits.peer_handshake_timeout;
+  rpc::ServerOptions server_options = server_options_of(config, frame_buffers);
   server_options.on_join = std::bind_front(serve_join, std::ref(*this));
   peer_server = std::make_unique<rpc::Server>(runtime, observer, identity, *peer_disks, *dispatcher,
                                               std::move(peer_listener), server_options);

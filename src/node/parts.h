@@ -75,7 +75,8 @@ struct Node::Parts {
   // Passes config.members to the parts that talk to other nodes. Does not yield.
   void set_peers();
   // As rpc::Encrypt.
-  std::unique_ptr<Stream> encrypt(std::unique_ptr<Stream> below, std::string key, bool accepting);
+  std::unique_ptr<Stream> encrypt(Runtime& reactor, std::unique_ptr<Stream> below, std::string key,
+                                  bool accepting);
   void start();
   void admit_if_due();
   void take_part();
@@ -120,6 +121,8 @@ struct Node::Parts {
   observe::Observer observer;
   std::unique_ptr<LocalRegistry> registry;
   std::shared_ptr<const tls::Context> peer_tls;  // made at its first use
+  // The same for the other reactors. Each uses only its own element.
+  std::vector<std::weak_ptr<const tls::Context>> other_peer_tls{runtime.other_reactors().size()};
 
   std::unique_ptr<TlsIdentity> tls;  // null: plain HTTP
   std::unique_ptr<Listener> s3_listener;

@@ -3,7 +3,6 @@
 #pragma once
 
 #include <cstdint>
-#include <string_view>
 
 #include "base/blob.h"
 #include "base/rope.h"
@@ -26,14 +25,5 @@ class Channel {
   // answer does not fit a frame.
   virtual Result<Blob> call(uint8_t kind, Rope payload, Instant deadline) = 0;
 };
-
-// Ends the message of a request that a busy Server has not accepted. Replies have no other field
-// for it, and released nodes send these words too.
-inline constexpr std::string_view kBusyMessage = " as it takes at once";
-
-// Whether the node has refused the request only because it has too many, so that a retry may work.
-inline bool was_busy(const Status& status) {
-  return status.is(Code::kUnavailable) && status.message().ends_with(kBusyMessage);
-}
 
 }  // namespace drumlin::rpc

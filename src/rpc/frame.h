@@ -62,6 +62,10 @@ class Kinds {
 // position of the sender's disk, as u64 lsn and u64 votes of DiskPosition.
 inline constexpr uint8_t kPosition = 255;
 
+// Ends the reply to a request that a busy Server has not accepted. Its code is kUnavailable, which
+// handlers use too.
+inline constexpr std::string_view kBusyReply = " as it takes at once";
+
 enum class FrameType : uint8_t { kMessage = 1, kRequest = 2, kReply = 3 };
 
 template <typename Payload>
@@ -77,30 +81,46 @@ struct FrameOf {
 using Frame = FrameOf<Rope>;  // to be sent
 using ReceivedFrame = FrameOf<Buffer>;
 
-// The frame layer of one connection: numbers, checksums, MACs. One fiber may write while another
-// reads. All calls yield.
-class FrameStream {
+// One connection, as frames. One fiber may write while another reads.
+class Frames {
+ public:
+  virtual ~Frames() = default;
+  // Sends all frames in one gather write. Yields.
+  virtual Status write(std::span<const Frame> frames, Instant deadline) = 0;
+  // kCorrupt if checksum, MAC or length are wrong; kTimeout if the peer was silent for too long. Then
+  // close the connection. A payload of at least `least_body_bytes` is taken for a body that will be
+  // stored (BufferPool::take_for_body()). Yields.
+  virtual Result<ReceivedFrame> read(const BufferPool& buffers, size_t least_body_bytes) = 0;
+  // Frames that were read ahead come without waiting, so the reader must let other fibers run. It
+  // yields when this returns true, and not after each frame: requests that arrive together then
+  // share a turn of the replicas, a sync, and the write of their replies.
+  virtual bool should_yield() = 0;
+  // Calls under way fail. Idempotent. Does not yield.
+  virtual void close() = 0;
+};
+
+// The frame layer of a stream: numbers, checksums, MACs.
+class FrameStream final : public Frames {
  public:
   // Without MACs if the keys are empty. Else they have 32 bytes, and serve no other connection.
   FrameStream(std::unique_ptr<Stream> stream, std::string_view send_key,
               std::string_view receive_key, uint16_t protocol);
 
-  // Sends all frames in one gather write.
   Status write(std::span<const Frame> frames);
-  // kCorrupt if checksum, MAC or length are wrong: close the connection. kTimeout: see
-  // set_patience(). A payload of at least `least_body_bytes` is taken for a body that will be
-  // stored (BufferPool::take_for_body()).
-  Result<ReceivedFrame> read(const BufferPool& buffers, size_t least_body_bytes = SIZE_MAX);
+  Status write(std::span<const Frame> frames, Instant deadline) override {
+    stream_->set_write_deadline(deadline);
+    return write(frames);
+  }
+  Result<ReceivedFrame> read(const BufferPool& buffers, size_t least_body_bytes) override;
+  Result<ReceivedFrame> read(const BufferPool& buffers) { return read(buffers, SIZE_MAX); }
   // From now on a read that gets no byte for this long fails with kTimeout; then close the
   // connection.
   void set_patience(const Clock& clock, Duration patience) {
     clock_ = &clock;
     patience_ = patience;
   }
-  // Frames that were read ahead come without waiting, so the reader must let other fibers run. It
-  // yields when this returns true, and not after each frame: requests that arrive together then
-  // share a turn of the replicas, a sync, and the write of their replies.
-  bool should_yield();
+  bool should_yield() override;
+  void close() override { stream_->close(); }
   Stream& stream() { return *stream_; }
 
  private:

@@ -46,6 +46,7 @@ struct Welcome {
       runs @9 :List(UInt64);
       foundLsn @10 :UInt64;
       foundVotes @11 :UInt64;
+      chunkLane @12 :Bool;   # the acceptor takes connections of lane 2
     }
   }
 }

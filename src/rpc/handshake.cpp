@@ -188,6 +188,7 @@ Result<Session> dial_handshake(Runtime& runtime, Stream& stream, const Identity&
   acceptor.node = peer;
   bool refused_us = false;
   bool outdated = false;
+  bool takes_chunk_lane = false;
   Status outcome =
       parse<wire::Welcome>(welcome_bytes, [&](wire::Welcome::Reader welcome) -> Status {
         if (welcome.isRefused()) {
@@ -195,6 +196,7 @@ Result<Session> dial_handshake(Runtime& runtime, Stream& stream, const Identity&
           return refusal_status(welcome.getRefused(), peer);
         }
         const auto ok = welcome.getOk();
+        takes_chunk_lane = ok.getChunkLane();
         acceptor.incarnation = ok.getIncarnation();
         acceptor.boot = ok.getBoot();
         acceptor.run = ok.getRun();
@@ -240,7 +242,9 @@ Result<Session> dial_handshake(Runtime& runtime, Stream& stream, const Identity&
   if (refused_us && outcome.is(Code::kRefused)) admission.refused_by(peer, outcome, outdated);
   DRUMLIN_TRY(outcome);
   admission.recorded_by(peer);
-  return make_session(self, transcript, acceptor, lane, /*dialer=*/true);
+  Session session = make_session(self, transcript, acceptor, lane, /*dialer=*/true);
+  session.takes_chunk_lane = takes_chunk_lane;
+  return session;
 }
 
 namespace {
@@ -335,6 +339,7 @@ Result<Session> accept_handshake(Runtime& runtime, Stream& stream, const Identit
     capnp::MallocMessageBuilder message;
     auto ok = message.initRoot<wire::Welcome>().initOk();
     ok.setVersion(transcript.version);
+    ok.setChunkLane(transcript.version > kProtocolMin);
     ok.setIncarnation(self.incarnation);
     ok.setBoot(self.boot);
     ok.setRun(self.run);
@@ -373,12 +378,6 @@ Result<Session> accept_handshake(Runtime& runtime, Stream& stream, const Identit
   DRUMLIN_TRY(send_message(stream, message));
   admission.recorded_by(hello->dialer.node);
   return make_session(self, transcript, hello->dialer, hello->lane, /*dialer=*/false);
-}
-
-std::unique_ptr<Stream> stream_for(const Session& session, const Identity& self,
-                                   std::unique_ptr<Stream> stream, bool accepting) {
-  if (session.tls_key.empty()) return stream;
-  return self.encrypt(std::move(stream), session.tls_key, accepting);
 }
 
 Status dial_to_join(Stream& stream, uint64_t token) {

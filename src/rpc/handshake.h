@@ -40,8 +40,9 @@ inline constexpr uint16_t kProtocolWithTls = 5;
 enum class Lane : uint8_t {
   kControl = 0,  // heartbeats, votes: small, must not wait
   kBulk = 1,     // appends, requests and their replies
+  kChunks = 2,   // requests that carry parts of large bodies, and their replies
 };
-inline constexpr size_t kLanes = 2;
+inline constexpr size_t kLanes = 3;
 
 struct Session {
   PeerIdentity peer;
@@ -52,6 +53,7 @@ struct Session {
   std::string tls_key = {};  // instead of those two, from protocol 5 on
   // Set if the dialer wants to join. Then nothing else is, and it has proven nothing.
   std::optional<uint64_t> join_token = {};
+  bool takes_chunk_lane = false;  // the acceptor does; known only to the dialer
 };
 
 // Both yield. The caller sets and clears the stream's deadlines. kRefused: this node or the peer
@@ -61,10 +63,6 @@ Result<Session> dial_handshake(Runtime& runtime, Stream& stream, const Identity&
                                PeerAdmission& admission, NodeId peer, uint8_t lane);
 Result<Session> accept_handshake(Runtime& runtime, Stream& stream, const Identity& self,
                                  PeerAdmission& admission);
-
-// The stream on which the session's frames travel. Does not yield.
-std::unique_ptr<Stream> stream_for(const Session& session, const Identity& self,
-                                   std::unique_ptr<Stream> stream, bool accepting);
 
 // Asks to join. Yields. kRefused: the other side is a node of an older release; kCorrupt: it is no
 // peer port.

@@ -10,7 +10,7 @@
 
 #include "base/status.h"
 #include "base/strong_id.h"
-#include "runtime/network.h"
+#include "runtime/runtime.h"
 
 namespace drumlin::rpc {
 
@@ -24,9 +24,9 @@ struct DiskPosition {
   bool operator==(const DiskPosition&) const = default;
 };
 
-// Makes TLS of a stream, under a key that both sides know. Does not yield.
-using Encrypt = std::function<std::unique_ptr<Stream>(std::unique_ptr<Stream> below,
-                                                      std::string key, bool accepting)>;
+// Makes TLS of a stream of any reactor, under a key that both sides know. Does not yield.
+using Encrypt = std::function<std::unique_ptr<Stream>(
+    Runtime& reactor, std::unique_ptr<Stream> below, std::string key, bool accepting)>;
 
 // Our identity. It changes only while the cluster has no other node.
 struct Identity {

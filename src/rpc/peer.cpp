@@ -4,6 +4,7 @@
 #include <deque>
 
 #include "base/codec.h"
+#include "rpc/session_frames.h"
 
 namespace drumlin::rpc {
 
@@ -11,8 +12,10 @@ namespace drumlin::rpc {
 struct Peer::Call {
   explicit Call(Runtime& runtime) : done(runtime.scheduler(), runtime.clock()) {}
   WaitQueue done;
+  const LaneState* lane = nullptr;
   bool sent = false;
   bool finished = false;
+  bool busy = false;  // said the peer
   Status status;
   Blob payload;
 
@@ -30,7 +33,7 @@ struct Peer::LaneState {
   size_t queued_bytes = 0;
   WaitQueue work;                 // notified when the queue has frames, or the connection has ended
   Stream* handshaking = nullptr;  // connected, but the handshake is not complete
-  FrameStream* frames = nullptr;  // the established connection
+  Frames* frames = nullptr;       // the established connection
   Instant heard{};                // when the last frame came over it
   Instant asked{};                // when the last ping was sent
   uint64_t ping = 0;              // call id of the last ping
@@ -95,7 +98,7 @@ void Peer::stop() {
   stopping_.cancel();
   for (auto& lane : lanes_) {
     if (lane->handshaking != nullptr) lane->handshaking->close();
-    if (lane->frames != nullptr) lane->frames->stream().close();
+    if (lane->frames != nullptr) lane->frames->close();
   }
 }
 
@@ -110,9 +113,17 @@ size_t Peer::queued_bytes() const {
   return bytes;
 }
 
+// The bulk and chunk lanes share one limit.
+bool Peer::is_full(const LaneState& state) const {
+  const LaneState& control = *lanes_[static_cast<size_t>(Lane::kControl)];
+  const size_t bytes =
+      &state == &control ? control.queued_bytes : queued_bytes() - control.queued_bytes;
+  return bytes >= options_.queue_bytes;
+}
+
 bool Peer::send(Lane lane, uint8_t kind, Rope payload) {
   LaneState& state = *lanes_[static_cast<size_t>(lane)];
-  if (state.frames == nullptr || state.queued_bytes >= options_.queue_bytes) return false;
+  if (state.frames == nullptr || is_full(state)) return false;
   Frame frame{FrameType::kMessage, kind, Code::kOk, 0, std::move(payload)};
   state.queued_bytes += frame.wire_bytes();
   state.queue.push_back(std::move(frame));
@@ -133,7 +144,7 @@ Status Peer::await_turn(Load& load, const LaneState& state, size_t bytes, Instan
   for (bool first = true;; first = false) {
     if (state.frames == nullptr) {
       usable = {Code::kUnavailable, "node " + node_.to_string() + " is not connected"};
-    } else if (state.queued_bytes >= options_.queue_bytes) {
+    } else if (is_full(state)) {
       usable = {Code::kUnavailable, "the queue to node " + node_.to_string() + " is full"};
     }
     if (!usable.ok()) break;
@@ -148,19 +159,48 @@ Status Peer::await_turn(Load& load, const LaneState& state, size_t bytes, Instan
   return usable;
 }
 
+Peer::LaneState& Peer::lane_for(uint8_t kind) {
+  LaneState& bulk = *lanes_[static_cast<size_t>(Lane::kBulk)];
+  LaneState& chunks = *lanes_[static_cast<size_t>(Lane::kChunks)];
+  if (!options_.chunks.contains(kind)) return bulk;
+  if (chunks.frames != nullptr) return chunks;
+  wants_chunk_lane_ = takes_chunk_lane_;
+  if (wants_chunk_lane_) chunks.work.notify_one();
+  return bulk;
+}
+
 Result<Blob> Peer::call(uint8_t kind, Rope payload, Instant deadline) {
+  constexpr Duration kFirstPause = 2ms;
+  constexpr Duration kLastPause = 512ms;
+  bool busy = false;
+  if (!options_.patient.contains(kind)) return call_once(kind, std::move(payload), deadline, busy);
+  for (Duration pause = kFirstPause;; pause *= 2) {
+    Result<Blob> reply = call_once(kind, payload, deadline, busy);
+    if (!std::exchange(busy, false) || pause > kLastPause ||
+        after(runtime_.clock(), pause) >= deadline || !runtime_.sleep_for(pause, &stopping_).ok()) {
+      return reply;
+    }
+  }
+}
+
+// Sets `busy` if the request was refused only because there are too many.
+Result<Blob> Peer::call_once(uint8_t kind, Rope payload, Instant deadline, bool& busy) {
   if (payload.size() > kMaxFramePayloadBytes) {
     return Status(Code::kInvalidArgument,
                   "a request of " + std::to_string(payload.size()) + " bytes does not fit a frame");
   }
-  LaneState& state = *lanes_[static_cast<size_t>(Lane::kBulk)];
+  LaneState& state = lane_for(kind);
   Frame frame{FrameType::kRequest, kind, Code::kOk, 0, std::move(payload)};
   const size_t bytes = frame.wire_bytes();
   Load& load = options_.prompt.contains(kind) ? prompt_ : waiting_;
-  DRUMLIN_TRY(await_turn(load, state, bytes, deadline));
+  if (Status turn = await_turn(load, state, bytes, deadline); !turn.ok()) {
+    busy = state.frames != nullptr && is_full(state);
+    return turn;
+  }
   const Permit turn(*this, load, bytes);
   const uint64_t id = next_call_++;
   Call call(runtime_);
+  call.lane = &state;
   struct Registration {
     Registration(std::map<uint64_t, Call*>& map, uint64_t key, Call* value) : calls(map), id(key) {
       calls.emplace(id, value);
@@ -184,6 +224,7 @@ Result<Blob> Peer::call(uint8_t kind, Rope payload, Instant deadline) {
       return Status(Code::kOutcomeUnknown, "no answer from node " + node_.to_string() + " in time");
     }
   }
+  busy = call.busy;
   if (!call.status.ok()) return call.status;
   return std::move(call.payload);
 }
@@ -193,6 +234,10 @@ void Peer::run_lane(Lane lane) {
   Rng jitter = runtime_.random().stream("peer-retry/" + node_.to_string());
   Duration pause = options_.retry_min;
   while (!stopping_.cancelled()) {
+    if (lane == Lane::kChunks && !std::exchange(wants_chunk_lane_, false)) {
+      (void)state.work.wait(kNever, &stopping_);
+      continue;
+    }
     const Instant began = runtime_.clock().now();
     const Status ended = run_connection(state, lane);
     if (stopping_.cancelled()) return;
@@ -250,14 +295,14 @@ Status Peer::run_connection(LaneState& state, Lane lane) {
   observer_.trace("peer.connected", node_.value(), static_cast<uint64_t>(lane));
 
   // Shared, because the connection must outlive both of its fibers.
-  auto frames = std::make_shared<FrameStream>(
-      stream_for(session, self_, std::move(stream), /*accepting=*/false), session.send_key,
-      session.receive_key, session.version);
+  const std::shared_ptr<Frames> frames =
+      frames_for(runtime_, self_, session, std::move(stream),
+                 {false, options_.patience[static_cast<size_t>(lane)]});
+  takes_chunk_lane_ = session.takes_chunk_lane;
   state.broken = false;
   state.heard = state.stated_at = runtime_.clock().now();
   state.stated = {};
   state.who = session.peer;
-  frames->set_patience(runtime_.clock(), options_.patience[static_cast<size_t>(lane)]);
   state.frames = frames.get();
   WaitGroup reader(runtime_.scheduler(), runtime_.clock());
   reader.add();
@@ -269,22 +314,23 @@ Status Peer::run_connection(LaneState& state, Lane lane) {
   });
   if (lane == Lane::kControl) ask(state);  // so that the peer's clock is known from the beginning
   write_frames(state, *frames);
-  frames->stream().close();
+  frames->close();
   state.frames = nullptr;
   // The peer may be away for long, and none of this would be sent again.
   state.queue.clear();
   state.queued_bytes = 0;
   (void)reader.wait();
-  if (lane == Lane::kBulk) {
-    fail_calls({Code::kOutcomeUnknown, "the connection to node " + node_.to_string() + " broke"});
+  if (lane != Lane::kControl) {
+    fail_calls(state,
+               {Code::kOutcomeUnknown, "the connection to node " + node_.to_string() + " broke"});
   } else {
     control_lost_ = runtime_.clock().now();
-    close_doubted_bulk();
+    close_doubted_lanes();
   }
   return {Code::kClosed, "connection lost"};
 }
 
-void Peer::write_frames(LaneState& state, FrameStream& frames) {
+void Peer::write_frames(LaneState& state, Frames& frames) {
   std::vector<Frame> batch;
   while (!state.broken && !stopping_.cancelled()) {
     if (state.queue.empty()) {
@@ -293,9 +339,8 @@ void Peer::write_frames(LaneState& state, FrameStream& frames) {
         continue;
       }
     }
-    const bool bulk = &state == lanes_[static_cast<size_t>(Lane::kBulk)].get();
-    // The bulk lane's own writer may be blocked in a write.
-    if (!bulk) close_doubted_bulk();
+    // The other lanes' own writers may be blocked in a write.
+    if (&state == lanes_[static_cast<size_t>(Lane::kControl)].get()) close_doubted_lanes();
     // A later boot of the peer was admitted, so this connection is to an outdated process.
     if (!admission_.current(state.who)) return;
     ping(state);
@@ -314,8 +359,7 @@ void Peer::write_frames(LaneState& state, FrameStream& frames) {
       }
       batch.push_back(std::move(frame));
     }
-    frames.stream().set_write_deadline(after(runtime_.clock(), options_.write_timeout));
-    const Status written = frames.write(batch);
+    const Status written = frames.write(batch, after(runtime_.clock(), options_.write_timeout));
     batch.clear();  // frees the bodies
     state.queued_bytes -= std::min(bytes, state.queued_bytes);
     if (!written.ok()) return;
@@ -361,20 +405,20 @@ void Peer::state_position(LaneState& state) {
   state.queue.push_back(std::move(frame));
 }
 
-// If the control lane was lost and the bulk lane is as silent, its frames do not only take long:
+// If the control lane was lost and another lane is as silent, its frames do not only take long:
 // the link has dropped this connection, too.
-void Peer::close_doubted_bulk() {
-  LaneState& bulk = *lanes_[static_cast<size_t>(Lane::kBulk)];
-  if (bulk.frames == nullptr || !control_lost_ || bulk.heard > *control_lost_) return;
-  const Duration silence = runtime_.clock().now() - bulk.heard;
-  if (silence >= options_.patience[static_cast<size_t>(Lane::kControl)]) {
-    bulk.frames->stream().close();
+void Peer::close_doubted_lanes() {
+  for (const Lane lane : {Lane::kBulk, Lane::kChunks}) {
+    const LaneState& state = *lanes_[static_cast<size_t>(lane)];
+    if (state.frames == nullptr || !control_lost_ || state.heard > *control_lost_) continue;
+    const Duration silence = runtime_.clock().now() - state.heard;
+    if (silence >= options_.patience[static_cast<size_t>(Lane::kControl)]) state.frames->close();
   }
 }
 
-void Peer::read_replies(LaneState& state, FrameStream& frames) {
+void Peer::read_replies(LaneState& state, Frames& frames) {
   for (;;) {
-    auto frame = frames.read(options_.buffers);
+    auto frame = frames.read(options_.buffers, SIZE_MAX);
     if (frame.is(Code::kTimeout)) runtime_.probe("rpc.silent_connection");
     if (!frame.ok() || !admission_.current(state.who)) return;
     state.heard = runtime_.clock().now();
@@ -386,15 +430,17 @@ void Peer::read_replies(LaneState& state, FrameStream& frames) {
     } else if (frame->code == Code::kOk) {
       call->second->finish({}, std::move(frame->payload).into_blob());
     } else {
+      call->second->busy =
+          frame->code == Code::kUnavailable && frame->payload.view().ends_with(kBusyReply);
       call->second->finish(Status::from_wire(frame->code, frame->payload.view()));
     }
     if (frames.should_yield()) runtime_.scheduler().yield();
   }
 }
 
-void Peer::fail_calls(const Status& sent_status) {
+void Peer::fail_calls(const LaneState& lane, const Status& sent_status) {
   for (auto& [id, call] : calls_) {
-    if (call->finished) continue;
+    if (call->finished || call->lane != &lane) continue;
     call->finish(call->sent
                      ? sent_status
                      : Status(Code::kUnavailable, "node " + node_.to_string() + " went away"));

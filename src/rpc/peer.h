@@ -2,7 +2,9 @@
 //
 // A node dials every other node once per lane. On these connections it sends messages and requests,
 // and receives only replies; the other node's messages and requests arrive through Server. Lanes
-// are separate connections, so that a heartbeat never waits behind an 8 MiB append.
+// are separate connections, so that a heartbeat never waits behind an 8 MiB append, nor an append
+// behind chunks. The chunk lane is dialled at the first call for it. While it is not connected, and
+// towards older nodes, those calls take the bulk lane.
 //
 // Messages are dropped when the connection is down or the queue is full, as Raft expects of a
 // network. Calls have a deadline, and report whether the outcome is known.
@@ -39,10 +41,11 @@ struct PeerOptions {
   // control lane was lost and is connected again, a bulk lane that has been silent since then has
   // only the control lane's patience.
   Duration ping_every = 1s;
-  std::array<Duration, 2> patience = {4s, 20s};  // by Lane
+  std::array<Duration, kLanes> patience = {4s, 20s, 20s};  // by Lane
   // Interval at which the peer gets the position of our disk, if it has changed.
   Duration position_every = 2s;
-  size_t queue_bytes = 64u << 20;  // per lane; beyond it messages are dropped and calls refused
+  // For the control lane, and again for the others. Beyond it messages are dropped and calls refused.
+  size_t queue_bytes = 64u << 20;
   // Limits of concurrent calls: number, and bytes of their frames; further calls wait. At most what
   // the other side's Server accepts (ServerOptions), so that no bodies are sent only to be refused.
   size_t requests = 512;
@@ -50,6 +53,10 @@ struct PeerOptions {
   // Requests that are answered without waiting for others have the same limits again. Else they could
   // wait for requests that wait for them, such as writes for the entry whose chunks they read.
   Kinds prompt = {};
+  // Requests that are sent again for up to a second if the queue is full, or the peer is busy. For
+  // callers that need many requests to succeed at once, whose next attempt would fare no better.
+  Kinds patient = {};
+  Kinds chunks = {};        // requests for the chunk lane
   BufferPool buffers = {};  // for replies
 };
 
@@ -92,16 +99,19 @@ class Peer final : public Channel {
   Status run_connection(LaneState& state, Lane lane);
   Result<std::unique_ptr<Stream>> connect();
   Result<Session> shake_hands(LaneState& state, Lane lane, Stream& stream);
-  void write_frames(LaneState& state, FrameStream& frames);
+  void write_frames(LaneState& state, Frames& frames);
   void ping(LaneState& state);
-  void close_doubted_bulk();
+  void close_doubted_lanes();
+  LaneState& lane_for(uint8_t kind);
   void ask(LaneState& state);
   void hear_clock(const LaneState& state, const ReceivedFrame& answer);
   void state_position(LaneState& state);
-  void read_replies(LaneState& state, FrameStream& frames);
+  void read_replies(LaneState& state, Frames& frames);
+  Result<Blob> call_once(uint8_t kind, Rope payload, Instant deadline, bool& busy);
+  bool is_full(const LaneState& state) const;
   bool has_room(const Load& load, size_t bytes) const;
   Status await_turn(Load& load, const LaneState& state, size_t bytes, Instant deadline);
-  void fail_calls(const Status& sent_status);
+  void fail_calls(const LaneState& lane, const Status& sent_status);
 
   Runtime& runtime_;
   observe::Observer observer_;
@@ -119,6 +129,8 @@ class Peer final : public Channel {
   Load prompt_;
   Cancellation stopping_;
   bool started_ = false;
+  bool takes_chunk_lane_ = false;  // said the peer in its last handshake
+  bool wants_chunk_lane_ = false;
   bool nameless_ = false;  // at the last attempt to connect, the peer's name did not resolve
 };
 

@@ -1,6 +1,6 @@
 #include "rpc/server.h"
 
-#include "rpc/channel.h"
+#include "rpc/session_frames.h"
 
 #include <algorithm>
 #include <deque>
@@ -36,17 +36,17 @@ class Server::Admission {
 
 // Shared by the reading fiber, the writing fiber and every running request.
 struct Server::Connection {
-  Connection(Runtime& runtime, std::unique_ptr<Stream> stream, Session session)
+  Connection(Runtime& runtime, std::unique_ptr<Frames> of_session, const Session& session)
       : who(session.peer),
         peer(session.peer.node),
         lane(session.lane),
-        frames(std::move(stream), session.send_key, session.receive_key, session.version),
+        frames(std::move(of_session)),
         work(runtime.scheduler(), runtime.clock()),
         room(runtime.scheduler(), runtime.clock()) {}
 
   // Ends both fibers. Idempotent.
   void end() {
-    frames.stream().close();
+    frames->close();
     gone.cancel();
   }
 
@@ -58,7 +58,7 @@ struct Server::Connection {
   PeerIdentity who;
   NodeId peer;
   uint8_t lane;
-  FrameStream frames;
+  std::unique_ptr<Frames> frames;
   std::deque<Reply> replies;
   size_t reply_bytes = 0;  // bytes of unwritten replies
   WaitQueue work;          // notified when there are replies
@@ -82,7 +82,9 @@ class Server::Arrival final : public PeerAdmission {
     stream.set_read_deadline(
         std::min(limit_, after(server.runtime_.clock(), server.options_.hello_timeout)));
   }
-  ~Arrival() override {
+  ~Arrival() override { let_go(); }
+  // From now on the server does not close the stream.
+  void let_go() {
     server_.strangers_.erase(id_);
     server_.streams_.erase(id_);
   }
@@ -146,6 +148,8 @@ void Server::stop() {
   listener_->close();
   for (auto& [id, stream] : streams_)
     stream->close();
+  for (auto& [key, connection] : conversations_)
+    connection->end();
 }
 
 size_t Server::requests_in_progress() const {
@@ -200,8 +204,9 @@ void Server::serve(std::unique_ptr<Stream> stream) {
   if (stopping_ || !admission_.current(session->peer)) return;
   stream->set_read_deadline(kNever);
   stream->set_write_deadline(kNever);
-  stream = stream_for(*session, self_, std::move(stream), /*accepting=*/true);
-  converse(std::make_shared<Connection>(runtime_, std::move(stream), std::move(*session)));
+  arrival.let_go();
+  auto frames = frames_for(runtime_, self_, *session, std::move(stream), {.accepting = true});
+  converse(std::make_shared<Connection>(runtime_, std::move(frames), *session));
 }
 
 void Server::converse(const std::shared_ptr<Connection>& connection) {
@@ -231,7 +236,7 @@ void Server::converse(const std::shared_ptr<Connection>& connection) {
 
 void Server::read_frames(const std::shared_ptr<Connection>& connection) {
   while (!connection->gone.cancelled() && !stopping_) {
-    auto frame = connection->frames.read(
+    auto frame = connection->frames->read(
         options_.buffers,
         runtime_.buggify("rpc.small_bodies", Rope::kMinSharedBytes, size_t{1}, size_t{4096}));
     if (!frame.ok()) {
@@ -251,7 +256,7 @@ void Server::read_frames(const std::shared_ptr<Connection>& connection) {
       if (!await_reader_of_replies(*connection)) return;
       take_request(connection, std::move(*frame));
     }
-    if (connection->frames.should_yield()) runtime_.scheduler().yield();
+    if (connection->frames->should_yield()) runtime_.scheduler().yield();
   }
 }
 
@@ -331,7 +336,7 @@ void Server::refuse(Connection& connection, const ReceivedFrame& request) {
   runtime_.probe("rpc.request_refused");
   refused_.Increment();
   const std::string why = "node " + self_.node.to_string() + " has as many requests of node " +
-                          connection.peer.to_string() + std::string(kBusyMessage);
+                          connection.peer.to_string() + std::string(kBusyReply);
   reply(connection, Frame{FrameType::kReply, request.kind, Code::kUnavailable, request.call, why},
         nullptr);
 }
@@ -379,8 +384,8 @@ void Server::write_replies(Connection& connection) {
       admissions.push_back(std::move(next.admission));
       connection.replies.pop_front();
     }
-    connection.frames.stream().set_write_deadline(after(runtime_.clock(), options_.write_timeout));
-    if (!connection.frames.write(batch).ok()) break;
+    if (!connection.frames->write(batch, after(runtime_.clock(), options_.write_timeout)).ok())
+      break;
     connection.reply_bytes -= bytes;
     batch.clear();
     admissions.clear();

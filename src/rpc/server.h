@@ -97,7 +97,7 @@ class Server {
   Handler& handler_;
   std::unique_ptr<Listener> listener_;
   ServerOptions options_;
-  std::map<uint64_t, Stream*> streams_;             // all, in order of arrival
+  std::map<uint64_t, Stream*> streams_;             // in a handshake or join, by arrival
   std::map<uint64_t, PendingHandshake> strangers_;  // those that have not proven the secret
   std::map<std::pair<NodeId, uint8_t>, Connection*> conversations_;  // by peer and lane
   std::map<std::pair<NodeId, bool>, std::shared_ptr<Load>> loads_;   // true: of prompt requests

@@ -444,6 +444,9 @@ size_t Connection::encrypt(std::span<const std::string_view> pieces) {
   size_t taken = 0;
   size_t piece = 0;
   size_t offset = 0;  // in pieces[piece]
+  // Growing record by record would copy the ciphertext twice more.
+  if (std::ranges::any_of(pieces, [](std::string_view each) { return each.size() > kRecordBytes; }))
+    wire_.out.reserve(kOutBytes + 2 * kRecordBytes);
   while (piece < pieces.size() && wire_.out.size() < kOutBytes) {
     std::string_view record = pieces[piece].substr(offset, kRecordBytes);
     if (record.size() == kRecordBytes || piece + 1 == pieces.size()) {

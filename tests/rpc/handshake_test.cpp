@@ -334,8 +334,11 @@ TEST(HandshakeVersions, AreNegotiated) {
 TEST(HandshakeLanes, AreThoseThatThereAre) {
   World world;
   HelloOptions options;
-  for (const auto& [lane, said] :
-       {std::pair{0, "welcome"}, {1, "welcome"}, {2, "bad lane"}, {255, "bad lane"}}) {
+  for (const auto& [lane, said] : {std::pair{0, "welcome"},
+                                   {1, "welcome"},
+                                   {2, "welcome"},
+                                   {3, "bad lane"},
+                                   {255, "bad lane"}}) {
     options.lane = static_cast<uint8_t>(lane);
     EXPECT_EQ(answer_to(world, options), said) << lane;
   }
@@ -462,7 +465,7 @@ TEST(HandshakeBytes, Golden) {
             "000000000100010001000000000000000100000002010000444059e889569cc07a8e39937178b0a6"
             "49e97a198245ff9b7aac2d3fa5cd0096");
   EXPECT_EQ(to_hex(recorded.acceptor),
-            "a80000009b84fbe10000000014000000000000000800030001000400000000000210000000000000"
+            "a80000008b2fd82e0000000014000000000000000800030001000400010000000210000000000000"
             "12000000000000000220000000000000d007000000000000c8000000000000008603000000000000"
             "5c000000000000001100000082000000150000000201000001000000150000000230000000000000"
             "024000000000000078787878787878787878787878787878d7861e4bd060a9c7ecff4b67d7585004"

@@ -664,7 +664,7 @@ TEST_F(PeerTest, StopEndsAHandshakeAtOnce) {
     const size_t fibers = world.domain().fibers();
     peer->stop();
     ASSERT_TRUE(world.sleep_for(1ms).ok());
-    EXPECT_EQ(world.domain().fibers(), fibers - 2) << "both lanes have ended";
+    EXPECT_EQ(world.domain().fibers(), fibers - kLanes) << "all lanes have ended";
   });
 }
 

@@ -27,11 +27,21 @@ Status Node::Parts::find_cluster(Cancellation& stop) {
   return {};
 }
 
-std::unique_ptr<Stream> Node::Parts::encrypt(std::unique_ptr<Stream> below, std::string key,
-                                             bool accepting) {
-  if (peer_tls == nullptr) peer_tls = tls::Context::shared_key(runtime);
-  runtime.probe("rpc.encrypted");
-  return tls::shared_key_stream(runtime, peer_tls, std::move(key), accepting, std::move(below));
+std::unique_ptr<Stream> Node::Parts::encrypt(Runtime& reactor, std::unique_ptr<Stream> below,
+                                             std::string key, bool accepting) {
+  // OpenSSL keeps state for each thread that uses a context, so each reactor has its own. That of
+  // another reactor ends there, with its last connection.
+  const std::span<Runtime* const> others = runtime.other_reactors();
+  const auto other = static_cast<size_t>(std::ranges::find(others, &reactor) - others.begin());
+  auto context = &reactor == &runtime ? peer_tls : other_peer_tls.at(other).lock();
+  if (context == nullptr) context = tls::Context::shared_key(reactor);
+  if (&reactor == &runtime) {
+    peer_tls = context;
+  } else {
+    other_peer_tls[other] = context;
+  }
+  reactor.probe("rpc.encrypted");
+  return tls::shared_key_stream(reactor, context, std::move(key), accepting, std::move(below));
 }
 
 // The registry records the disk of a new node, so that a join does not wait for all others.

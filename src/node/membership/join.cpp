@@ -155,7 +155,7 @@ Result<Config> try_join(Node::Parts& parts, const Endpoint& member,
   if (greeted.is(Code::kCorrupt))
     return Status(Code::kCorrupt, "it is no peer port (usually the S3 port plus 2)");
   DRUMLIN_TRY(greeted);
-  stream = parts.encrypt(std::move(stream), credential.key, /*accepting=*/false);
+  stream = parts.encrypt(parts.runtime, std::move(stream), credential.key, /*accepting=*/false);
   set_deadlines(*stream, deadline);
   const Status sent = send_join_message(*stream, join_request_of(parts, member).encode());
   if (sent.is(Code::kRefused)) {
@@ -316,7 +316,7 @@ void serve_join(Node::Parts& parts, std::unique_ptr<Stream>& stream, uint64_t to
   std::string key = join_key(parts.config, token);
   // Without a secret anybody could compute that key.
   if (token == 0 && parts.config.cluster_secret.empty()) parts.runtime.secure_random(key);
-  stream = parts.encrypt(std::move(stream), std::move(key), /*accepting=*/true);
+  stream = parts.encrypt(parts.runtime, std::move(stream), std::move(key), /*accepting=*/true);
   set_deadlines(*stream, deadline);
   const auto message = receive_join_message(*stream);
   auto request = message.ok() ? JoinRequest::decode(*message) : message.status();

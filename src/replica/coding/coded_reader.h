@@ -17,6 +17,7 @@ namespace drumlin::replica {
 struct CodedBody {
   uint32_t shard = 0;
   shard::Layout layout;
+  bool retired = false;  // known only to the shard's leader
 
   coding::Geometry geometry() const { return layout.set.geometry_of(layout.body); }
   uint32_t crc_of(uint32_t stripe, uint32_t column) const;

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "replica/read_state.h"
-#include "rpc/channel.h"
 
 namespace drumlin::replica {
 namespace {
@@ -11,22 +10,6 @@ namespace {
 constexpr Duration kCoderTick = 500ms;
 constexpr Duration kPollTimeout = 3s;
 constexpr size_t kCodingWorkers = 4;
-constexpr Duration kFirstBusyPause = 2ms;
-constexpr Duration kLastBusyPause = 512ms;
-
-// Asks a busy node again. A stripe needs many requests at once, and one refusal would fail them
-// all; a new attempt would send as many, and fare no better.
-Result<Blob> call_patiently(Runtime& runtime, Outbox& outbox, NodeId node, uint8_t kind,
-                            const Rope& request, Instant deadline) {
-  for (Duration pause = kFirstBusyPause;; pause *= 2) {
-    Result<Blob> reply = outbox.call_shared(node, kind, request, deadline);
-    if (!rpc::was_busy(reply.status()) || pause > kLastBusyPause ||
-        after(runtime.clock(), pause) >= deadline) {
-      return reply;
-    }
-    DRUMLIN_TRY(runtime.sleep_for(pause));
-  }
-}
 
 }  // namespace
 
@@ -41,7 +24,7 @@ Coder::Coder(Services& services, const Groups& groups, Outbox& outbox, Space& sp
           services.options.self,
           [this, &outbox](NodeId node, uint8_t kind, Rope request, Instant deadline) {
             if (node == nodes_.self) return answer(kind, Blob(request.joined()));
-            return call_patiently(services_.runtime, outbox, node, kind, request, deadline);
+            return outbox.call_shared(node, kind, std::move(request), deadline);
           },
           [this, &outbox](NodeId node) { return node == nodes_.self || outbox.connected(node); }},
       reader_(services.runtime, services.observer.metrics, nodes_),

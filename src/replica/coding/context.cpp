@@ -39,12 +39,16 @@ Result<uint64_t> CodingContext::propose(shard::Payload command) {
 }
 
 Result<CodedBodyPtr> CodingContext::coded_body(uint64_t number) {
-  const auto read = [number](const kv::View& view, const shard::Keys& keys) {
+  bool retired = false;
+  const auto read = [&](const kv::View& view,
+                        const shard::Keys& keys) -> Result<std::optional<shard::Layout>> {
+    DRUMLIN_ASSIGN(const auto row, view.get(keys.large_body(number)));
+    retired = !row;
     return shard::layout_of(view, keys, number);
   };
   DRUMLIN_ASSIGN(auto layout, read_state(parts.services, group, read));
   if (!leads()) return not_leader({});
-  return layout ? std::make_shared<const CodedBody>(CodedBody{shard(), std::move(*layout)})
+  return layout ? std::make_shared<const CodedBody>(CodedBody{shard(), std::move(*layout), retired})
                 : nullptr;
 }
 

@@ -143,7 +143,7 @@ Result<std::vector<uint32_t>> Converter::convert_body(const shard::LargeBody& bo
   CodedBodyPtr former;
   if (body.coded()) {
     DRUMLIN_ASSIGN(former, context_.coded_body(body.number));
-    if (former == nullptr) return Status(Code::kNotFound, "the body is gone");
+    if (former == nullptr || former->retired) return Status(Code::kNotFound, "the body is gone");
   }
   for (uint32_t number = 0; number < stripes; ++number) {
     DRUMLIN_TRY(

@@ -16,7 +16,7 @@ namespace drumlin::replica {
 // How the parts of erasure coding reach any node, their own included.
 struct NodeCalls {
   NodeId self;
-  // Yields. Errors as rpc::Channel::call(). A busy node is asked again for up to a second.
+  // Yields. Errors as rpc::Channel::call(). A busy holder is asked again: see kPatient.
   std::function<Result<Blob>(NodeId node, uint8_t kind, Rope request, Instant deadline)> call;
   std::function<bool(NodeId node)> connected;
 };

@@ -135,7 +135,8 @@ Status Rebuilder::rebuild(uint64_t number, uint64_t& bytes) {
   DRUMLIN_ASSIGN(const CodedBodyPtr body, context_.coded_body(number));
   for (auto& [target, comparison] : compared_) {
     if (!comparison.missing.contains(number)) continue;
-    if (body != nullptr && body->layout.set.id == target.set) {
+    if (body != nullptr && body->layout.set.id == target.set &&
+        !(body->retired && is_holder(target))) {
       if (!context_.parts.nodes.connected(NodeId(target.node))) continue;
       bytes += body->geometry().fragment_bytes();
       if (const Status restored = restore(body, target); !restored.ok()) {

@@ -81,6 +81,12 @@ inline constexpr uint8_t kLayout = 32;
 inline constexpr rpc::Kinds kPrompt = {kSnapshot, kStoreChunk,   kReadChunk, kReadRow,
                                        kMembers,  kRegistry,     kReport,    kStoreCell,
                                        kReadCell, kHolderEpochs, kLayout};
+// A stripe needs many of these at once: see rpc::PeerOptions::patient.
+inline constexpr rpc::Kinds kPatient = {kStoreCell, kFinishFragment, kReadCell};
+// Requests that carry parts of large bodies: see rpc::PeerOptions::chunks. kFinishBody must not
+// overtake them, or a slow replica would fetch the chunks that are on their way.
+inline constexpr rpc::Kinds kChunkKinds = {kStoreChunk, kFinishBody, kReadChunk, kStoreCell,
+                                           kReadCell};
 
 // The approximate size of an entry on the wire and in the log.
 size_t entry_bytes(const raft::Entry& entry);

@@ -1,0 +1,26 @@
+// The frames of a connection whose handshake has ended.
+//
+// Copying, encrypting and checking the bytes of chunks would soon fill the first reactor, which
+// also runs the shards. So a connection of the chunk lane moves to another reactor, if the node has
+// one. The first reactor then only hands over whole frames.
+#pragma once
+
+#include <memory>
+
+#include "rpc/frame.h"
+#include "rpc/handshake.h"
+#include "runtime/runtime.h"
+
+namespace drumlin::rpc {
+
+struct FramesOptions {
+  bool accepting = false;
+  Duration patience{};  // as FrameStream::set_patience(); 0: unlimited
+};
+
+// For the fibers of `runtime`, the first reactor. `self` must outlive the node's reactors. If
+// another reactor cannot take the stream, all calls fail. Does not yield.
+std::unique_ptr<Frames> frames_for(Runtime& runtime, const Identity& self, const Session& session,
+                                   std::unique_ptr<Stream> stream, FramesOptions options);
+
+}  // namespace drumlin::rpc
