@@ -66,7 +66,7 @@ Result<Storage> open_on_disk(Runtime& runtime, observe::Metrics& metrics, const 
   options.path = config.kv_path;
   options.cache_bytes = config.kv_cache_bytes;
   options.row_cache_bytes = config.kv_row_cache_bytes;
-  options.cached_rows = shard::is_read_before_written;
+  options.cached_rows = shard::is_worth_caching;
   options.write_buffer_bytes = config.kv_write_buffer_bytes;
   options.max_open_files = config.kv_max_open_files;
   if (out.values != nullptr)

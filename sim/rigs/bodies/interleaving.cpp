@@ -81,7 +81,8 @@ void BodyHarness::run_concurrent_commands(bool may_write, bool may_flush) {
 }
 
 void BodyHarness::jobs_go_on() {
-  if (in_job_ || meanwhile_ || armed_.empty()) return;
+  // A write reads rows too, and jobs would wait for its end.
+  if (in_job_ || meanwhile_ || armed_.empty() || writers_wait()) return;
   const bool at_once = std::exchange(at_once_, false);
   run_armed([](Meanwhile what) { return what == Meanwhile::kTidy || what == Meanwhile::kFlush; });
   at_once_ = at_once;

@@ -76,9 +76,12 @@ bool SegmentValues::may_adopt(std::string_view /*key*/, std::string_view row,
 Status SegmentValues::forget(std::span<const Lost> keys, const kv::Kv& rows, Access access) {
   leaving_.clear();
   DRUMLIN_TRY(summaries_.prepare(rows, access));
-  const auto view = rows.snapshot(access);
+  // The kv itself does not block, and has a cache that snapshots bypass.
+  const auto snapshot = access == Access::kBlocking ? rows.snapshot(access) : nullptr;
+  const kv::View& current = rows;
+  const kv::View& view = snapshot != nullptr ? *snapshot : current;
   for (const Lost& lost : keys) {
-    if (lost.removed || may_replace(access)) DRUMLIN_TRY(note_leaving(*view, lost.key));
+    if (lost.removed || may_replace(access)) DRUMLIN_TRY(note_leaving(view, lost.key));
   }
   return {};
 }

@@ -27,20 +27,28 @@ Result<RowCache::Row> RowCache::get(std::string_view key,
     rows_->Release(found);
     return row;
   }
+  const uint64_t before = writes_.get();
   Result<Row> row = read();
-  if (row.ok() && (!*row || (*row)->size() <= kMaxCachedRowBytes)) keep(key, *row);
+  if (!row.ok() || (*row && (*row)->size() > kMaxCachedRowBytes)) return row;
+  // A write since the read began may have replaced the row.
+  writes_.with([&](uint64_t writes) {
+    if (writes == before) keep(key, *row);
+  });
   return row;
 }
 
 void RowCache::written(const Batch& batch) {
-  for (const auto& [key, value] : batch.changes()) {
-    if (!wants(key)) continue;
-    if (value && value->size() <= kMaxCachedRowBytes) {
-      keep(key, value->joined());
-    } else {
-      rows_->Erase(key);
+  writes_.with([&](uint64_t& writes) {
+    ++writes;
+    for (const auto& [key, value] : batch.changes()) {
+      if (!wants(key)) continue;
+      if (value && value->size() <= kMaxCachedRowBytes) {
+        keep(key, value->joined());
+      } else {
+        rows_->Erase(key);
+      }
     }
-  }
+  });
 }
 
 // Without a strict limit an insert does not fail.

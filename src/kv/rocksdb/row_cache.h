@@ -2,7 +2,7 @@
 // written does not search RocksDB's write buffers and tables. Most writes read their row first.
 //
 // It is written through, and so holds nothing that RocksDB lacks. Snapshots and cursors bypass it.
-// Any thread may call it. A row must not be read or written while a write of it is in progress.
+// Any thread may call it. A row must not be written while another write of it is in progress.
 #pragma once
 
 #include <cstdint>
@@ -12,6 +12,7 @@
 #include <string>
 #include <string_view>
 
+#include "base/guarded.h"
 #include "base/status.h"
 #include "kv/api/kv.h"
 
@@ -38,6 +39,7 @@ class RowCache {
 
   const std::function<bool(std::string_view)> keys_;
   const std::shared_ptr<rocksdb::Cache> rows_;
+  Guarded<uint64_t> writes_;  // rows_ changes only under its lock
 };
 
 }  // namespace drumlin::kv
