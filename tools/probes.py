@@ -56,7 +56,9 @@ RARE = {
     "coding.no_copy_to_fetch", "coding.slot_moved", "drives.copy_repaired", "drives.strays_removed",
     "drives.unresponsive", "drives.duplicate_removed", "drives.failed", "drives.file_damaged", "drives.file_moved",
     "drives.removed", "buggify.coding.wrong_voter", "buggify.coding.wrong_cell", "buggify.coding.late_switch",
-    "buggify.coding.slot_renewed", "buggify.router.small_share_of_values",
+    "buggify.coding.slot_renewed", "buggify.replica.small_from_file", "rpc.chunk_lane_moved",
+    "buggify.drives.few_partial_files",
+    "buggify.router.small_share_of_values",
     "drives.partial_file_moved", "router.values_after_keys", "router.transaction_withdrawn",
     "s3.request_too_skewed", "superblock.repaired", "wal.read_before_written", "wal.unfinished_file_made_again",
 }

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <array>
 
+#include "node/parts.h"
 #include "sim/check/parity.h"
 
 namespace drumlin::sim {
@@ -28,7 +29,10 @@ FragmentChecker::FragmentChecker(World& world, const Plan& plan, Cluster& cluste
     : world_(world), cluster_(cluster), verdict_(cluster.verdict()) {
   if (!plan.uses_capacity()) return;
   commands.listen([this](const AppliedCommands::Entry& entry) { applied(entry); });
-  cluster.replica_events().listen([this](const ReplicaEvent& event) { note_members(event); });
+  cluster.replica_events().listen([this](const ReplicaEvent& event) {
+    note_members(event);
+    check_synced(event);
+  });
   if (!may_lose_state(plan))
     cluster.replica_events().listen([this](const ReplicaEvent& event) { check_restart(event); });
   for (uint32_t node = 1; node <= cluster.nodes(); ++node) {
@@ -72,6 +76,22 @@ void FragmentChecker::note_members(const ReplicaEvent& event) {
   members_[event.group] = std::move(now);
 }
 
+void FragmentChecker::check_synced(const ReplicaEvent& event) {
+  if (event.what != ReplicaEvent::What::kApplied ||
+      switches_.erase({event.group, event.index}) == 0)
+    return;
+  const auto number = static_cast<uint32_t>(event.node.value());
+  node::Node* const node = cluster_.node(number);
+  if (node == nullptr || !cluster_.machine(number).running()) return;
+  const auto place = node->parts().wal->locate(event.group, event.index);
+  if (!place || cluster_.machine(number).disk().durable(place->file, place->offset, place->length))
+    return;
+  verdict_.safety(
+      "fragments",
+      fmt::format("node {}, shard {}: applies the switch in entry {}, which a power cut would lose",
+                  number, event.group.value(), event.index.value()));
+}
+
 // A state that was not durable shows itself when the node applies its entries again.
 void FragmentChecker::check_restart(const ReplicaEvent& event) {
   using What = ReplicaEvent::What;
@@ -98,6 +118,7 @@ void FragmentChecker::applied(const AppliedCommands::Entry& entry) {
       get_if<shard::ForgetFragments>(&payload) == nullptr) {
     return;
   }
+  if (finish != nullptr || next != nullptr) switches_.emplace(entry.group, entry.index);
   const auto bodies = ShardBodies::of(cluster_, static_cast<uint32_t>(entry.group.value()));
   if (!bodies || shard::decode_reply(entry.reply).value().code != Code::kOk) return;
   if (next != nullptr) check_switch(*bodies, *next);

@@ -2,11 +2,12 @@
 // redundancy. So it finds a wrong step even if no second fault follows. Violations:
 //
 //   fragments  a body is switched to its fragments, or a slot to its successor, although one of
-//              their files is not intact and durable; fragments that are not the code of their body
+//              their files is not intact and durable; fragments that are not their body's code;
+//              a node applies such a switch before its log is synced, under any storage.sync
 //   slots      a node holds more slots of a set than it has parity
 //   spread     a node puts fragments of a body on one drive, although it has enough
 //   deletion   a node deletes its last intact file of a needed copy or fragment, or gives up a
-//              drive that has it; a node restarts with a state that needs a copy which it deleted
+//              drive that has it; a node restarts with a state that needs a deleted copy
 //   mounts     a node writes to the mount point of a missing drive
 //
 // Files that a fault may have taken (Cluster::may_have_lost()) are excused.
@@ -40,12 +41,14 @@ class FragmentChecker {
   void before(uint32_t node, const SimDisk& disk, const IoCall& call);
   void check_deletion(uint32_t node, const SimDisk& disk, const drives::FileId& id);
   void note_members(const ReplicaEvent& event);
+  void check_synced(const ReplicaEvent& event);
   void check_restart(const ReplicaEvent& event);
 
   World& world_;
   Cluster& cluster_;
   Verdict& verdict_;
-  std::map<uint32_t, shard::Stripes> stripes_;  // by shard, after its last command of coding
+  std::map<uint32_t, shard::Stripes> stripes_;       // by shard, after its last command of coding
+  std::set<std::pair<GroupId, LogIndex>> switches_;  // whose first replica is being checked
   std::map<GroupId, raft::Nodes> members_;
   std::set<std::pair<GroupId, NodeId>> former_members_;
   std::map<std::pair<GroupId, NodeId>, LogIndex> relied_on_;
