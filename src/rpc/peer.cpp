@@ -73,6 +73,7 @@ Peer::Peer(Runtime& runtime, observe::Observer observer, const Identity& self,
       node_(node),
       endpoint_(std::move(endpoint)),
       options_(options),
+      pauses_(runtime.random().stream("peer-busy/" + node.to_string())),
       waiting_(runtime),
       prompt_(runtime) {
   options_.requests = runtime.buggify("rpc.few_calls", options_.requests, size_t{1}, size_t{8});
@@ -171,13 +172,16 @@ Peer::LaneState& Peer::lane_for(uint8_t kind) {
 
 Result<Blob> Peer::call(uint8_t kind, Rope payload, Instant deadline) {
   constexpr Duration kFirstPause = 2ms;
-  constexpr Duration kLastPause = 512ms;
+  constexpr Duration kLastPause = 1024ms;
   bool busy = false;
   if (!options_.patient.contains(kind)) return call_once(kind, std::move(payload), deadline, busy);
-  for (Duration pause = kFirstPause;; pause *= 2) {
+  for (Duration longest = kFirstPause;; longest *= 2) {
     Result<Blob> reply = call_once(kind, payload, deadline, busy);
-    if (!std::exchange(busy, false) || pause > kLastPause ||
-        after(runtime_.clock(), pause) >= deadline || !runtime_.sleep_for(pause, &stopping_).ok()) {
+    if (!std::exchange(busy, false)) return reply;
+    // Requests that were refused together must not return together.
+    const Duration pause = pauses_.duration_between(longest / 4, longest);
+    if (longest > kLastPause || after(runtime_.clock(), pause) >= deadline ||
+        !runtime_.sleep_for(pause, &stopping_).ok()) {
       return reply;
     }
   }

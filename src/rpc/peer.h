@@ -53,7 +53,7 @@ struct PeerOptions {
   // Requests that are answered without waiting for others have the same limits again. Else they could
   // wait for requests that wait for them, such as writes for the entry whose chunks they read.
   Kinds prompt = {};
-  // Requests that are sent again for up to a second if the queue is full, or the peer is busy. For
+  // Requests that are sent again for about a second if the queue is full, or the peer is busy. For
   // callers that need many requests to succeed at once, whose next attempt would fare no better.
   Kinds patient = {};
   Kinds chunks = {};        // requests for the chunk lane
@@ -120,6 +120,7 @@ class Peer final : public Channel {
   NodeId node_;
   Endpoint endpoint_;
   PeerOptions options_;
+  Rng pauses_;
   std::array<std::unique_ptr<LaneState>, kLanes> lanes_;
   std::optional<Instant> control_lost_;  // when the control lane last lost its connection
   PeerClock clock_;
