@@ -54,14 +54,20 @@ Result<Blob> CodedReader::decode(const CodedBodyPtr& body, const Extent& extent,
   struct Cells {
     std::deque<uint32_t> untried;  // columns
     std::vector<std::pair<uint32_t, Blob>> read;
+    std::string failures;
   };
   const auto cells = std::make_shared<Cells>();
   for (uint32_t column = 0; column < set.scheme.slots(); ++column) {
-    if (column == extent.column) continue;
-    const uint64_t node = set.slots[set.slot_of(body->layout.body.number, column)].holder.node;
-    NodeId(node) == nodes_.self ? cells->untried.push_front(column)
-                                : cells->untried.push_back(column);
+    if (column != extent.column) cells->untried.push_back(column);
   }
+  // The node that has failed to deliver this cell would probably let its other cells time out too.
+  const auto holder_of = [&](uint32_t column) {
+    return NodeId(set.slots[set.slot_of(body->layout.body.number, column)].holder.node);
+  };
+  std::ranges::stable_sort(cells->untried, {}, [&](uint32_t column) {
+    return std::pair(holder_of(column) == holder_of(extent.column),
+                     holder_of(column) != nodes_.self);
+  });
   fan_out(runtime_, "read cell", set.scheme.data, set.scheme.data,
           [this, body, cells, extent, deadline](size_t /*reader*/) {
             while (!cells->untried.empty()) {
@@ -69,15 +75,20 @@ Result<Blob> CodedReader::decode(const CodedBodyPtr& body, const Extent& extent,
               other.column = cells->untried.front();
               cells->untried.pop_front();
               Result<Blob> bytes = ask_holder(*body, other, deadline);
-              if (!bytes.ok()) continue;
+              if (!bytes.ok()) {
+                cells->failures +=
+                    "; column " + std::to_string(other.column) + ": " + bytes.status().message();
+                continue;
+              }
               cells->read.emplace_back(other.column, std::move(*bytes));
               return;
             }
           });
   if (cells->read.size() < set.scheme.data) {
-    return Status(Code::kUnavailable,
-                  "too few fragments of body " + shard::body_name(body->layout.body.number) +
-                      " in shard " + std::to_string(body->shard) + " can be read");
+    return Status(Code::kUnavailable, "too few fragments of body " +
+                                          shard::body_name(body->layout.body.number) +
+                                          " in shard " + std::to_string(body->shard) +
+                                          " can be read" + cells->failures);
   }
   std::vector<coding::KnownCell> known;
   known.reserve(cells->read.size());
