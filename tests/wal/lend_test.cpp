@@ -102,8 +102,8 @@ TEST_F(LendTest, NothingIsLentWhileSmallEntriesFillTheLog) {
   options.segment_bytes = 40 * kLarge;
   start();
   for (int i = 0; i < 50; ++i) {
-    append(kLarge / 5);
-    append(kLarge / 5);
+    for (int small = 0; small < 6; ++small)
+      append(kSmall);
     append();
   }
   EXPECT_FALSE(lend(last));
