@@ -148,6 +148,30 @@ class Reactors(WorldTest):
                 self.assertTrue(get(each, str(size), 200_000) == (206, body[200_000:]))
 
 
+class ChunksBetweenNodes(unittest.TestCase):
+    def test_other_reactors_carry_chunks_while_a_node_stops_and_returns(self) -> None:
+        with World(3, {"node.reactors": "3"}, tls=False) as world:
+            world.s3().create_bucket(Bucket="chunks")
+            body = random.Random(1).randbytes(3 * MIB + 1)
+            clients = [world.s3(node, retries=8, timeout=60) for node in (0, 1, 0, 1)]
+
+            def work(number: int, client: typing.Any) -> None:
+                for _ in range(3):
+                    client.put_object(Bucket="chunks", Key=str(number), Body=body)
+                    self.assertTrue(client.get_object(Bucket="chunks", Key=str(number))["Body"].read() == body)
+
+            with concurrent.futures.ThreadPoolExecutor(len(clients)) as pool:
+                list(pool.map(work, range(len(clients)), clients))
+                uploads = pool.map(work, range(len(clients)), clients)
+                world.nodes[2].signal(signal.SIGTERM)
+                world.nodes[2].wait_dead(30)
+                self.assertIn('"stopped"', world.nodes[2].log_tail())
+                list(uploads)
+                world.nodes[2].start()
+                world.cluster.wait_ready()
+                list(pool.map(work, range(len(clients)), [world.s3(2, retries=8, timeout=60) for _ in clients]))
+
+
 class StartAndStop(unittest.TestCase):
     def test_a_new_certificate_is_used_on_every_reactor(self) -> None:
         with World(settings={"node.reactors": str(REACTORS)}, tls=True) as world, contextlib.ExitStack() as stack:
