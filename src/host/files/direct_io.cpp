@@ -2,7 +2,6 @@
 
 #include <fcntl.h>
 #include <sys/mman.h>
-#include <sys/uio.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -74,26 +73,27 @@ ssize_t write_pages_directly(int fd, off_t offset, std::span<const std::string_v
   Fd direct = reopen_for_direct_io(fd);
   if (!direct.valid()) return 0;
   static HugePagePool pool;
-  const size_t whole = std::min(size_of_pieces(pieces) / page_bytes() * page_bytes(),
-                                kMaxIdleHugePages * kHugePageBytes);
-  std::vector<std::unique_ptr<HugePage>> copies;
-  std::vector<iovec> parts;
-  for (size_t at = 0; at < whole; at += kHugePageBytes) {
-    char* end = copies.emplace_back(pool.take())->bytes.data();
-    parts.push_back({end, std::min(whole - at, kHugePageBytes)});
-    for (const std::string_view piece : slice_pieces(pieces, at, parts.back().iov_len))
+  std::unique_ptr<HugePage> copy = pool.take();
+  const size_t whole = size_of_pieces(pieces) / page_bytes() * page_bytes();
+  size_t done = 0;
+  int error = 0;
+  while (done < whole) {
+    const size_t size = std::min(whole - done, kHugePageBytes);
+    char* end = copy->bytes.data();
+    for (const std::string_view piece : slice_pieces(pieces, done, size))
       end = std::copy_n(piece.data(), piece.size(), end);
+    const ssize_t written = retry_interrupted([&] {
+      return ::pwrite(direct.get(), copy->bytes.data(), size, offset + static_cast<off_t>(done));
+    });
+    if (written < 0) error = errno;
+    if (written > 0) done += static_cast<size_t>(written);
+    if (std::cmp_not_equal(written, size)) break;
   }
-  const ssize_t written = retry_interrupted([&] {
-    return ::pwritev(direct.get(), parts.data(), static_cast<int>(parts.size()), offset);
-  });
-  const int error = errno;
-  for (std::unique_ptr<HugePage>& copy : copies)
-    pool.give_back(std::move(copy));
+  pool.give_back(std::move(copy));
   direct.reset();
   errno = error;
   // EINVAL: the file system needs a larger alignment.
-  return written < 0 && error == EINVAL ? 0 : written;
+  return error == 0 || error == EINVAL ? static_cast<ssize_t>(done) : -1;
 }
 
 std::vector<std::string_view> slice_pieces(std::span<const std::string_view> pieces, size_t first,

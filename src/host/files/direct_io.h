@@ -17,7 +17,7 @@ inline constexpr size_t kMinDirectBytes = 128 << 10;
 
 size_t page_bytes();
 
-// Writes whole pages, up to 16 MiB, from the beginning of `pieces` to the open file. Returns the
+// Writes the whole pages at the beginning of `pieces` to the open file. Returns the
 // number of bytes written; the caller writes the rest in the ordinary way. That number is 0 if the
 // system has no direct I/O for the file. On failure returns -1, and sets errno. REQUIRES: `offset`
 // is that of a page.
