@@ -40,7 +40,8 @@ class Blob {
   // keep many in memory.
   Blob share(std::string_view part) const;
 
-  // The same bytes, of which the first is at `origin`. Slices that share them know their origin too.
+  // The same bytes, of which the first is at `origin`. Slices that share them know their origin
+  // too.
   Blob with_origin(FileOrigin origin) const;
   std::optional<FileOrigin> origin() const;
 

@@ -97,7 +97,8 @@ class Exchange {
   Status respond(ResponseHead head, std::string_view body);
   Status begin(ResponseHead head, uint64_t content_length);
   Status begin_chunked(ResponseHead head);
-  // kInvalidArgument beyond content_length. The bytes are sent from `origin`, if that is still allowed.
+  // kInvalidArgument beyond content_length. The bytes are sent from `origin`, if that is still
+  // allowed.
   Status write(std::string_view bytes, const std::optional<FileOrigin>& origin = {});
   Status flush();   // the head, if it has not left yet
   Status finish();  // kFailedPrecondition if bytes are missing

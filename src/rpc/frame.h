@@ -87,9 +87,9 @@ class Frames {
   virtual ~Frames() = default;
   // Sends all frames in one gather write. Yields.
   virtual Status write(std::span<const Frame> frames, Instant deadline) = 0;
-  // kCorrupt if checksum, MAC or length are wrong; kTimeout if the peer was silent for too long. Then
-  // close the connection. A payload of at least `least_body_bytes` is taken for a body that will be
-  // stored (BufferPool::take_for_body()). Yields.
+  // kCorrupt if checksum, MAC or length are wrong; kTimeout if the peer was silent for too long.
+  // Then close the connection. A payload of at least `least_body_bytes` is taken for a body that
+  // will be stored (BufferPool::take_for_body()). Yields.
   virtual Result<ReceivedFrame> read(const BufferPool& buffers, size_t least_body_bytes) = 0;
   // Frames that were read ahead come without waiting, so the reader must let other fibers run. It
   // yields when this returns true, and not after each frame: requests that arrive together then

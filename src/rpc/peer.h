@@ -44,7 +44,8 @@ struct PeerOptions {
   std::array<Duration, kLanes> patience = {4s, 20s, 20s};  // by Lane
   // Interval at which the peer gets the position of our disk, if it has changed.
   Duration position_every = 2s;
-  // For the control lane, and again for the others. Beyond it messages are dropped and calls refused.
+  // For the control lane, and again for the others. Beyond it messages are dropped and calls
+  // refused.
   size_t queue_bytes = 64u << 20;
   // Limits of concurrent calls: number, and bytes of their frames; further calls wait. At most what
   // the other side's Server accepts (ServerOptions), so that no bodies are sent only to be refused.

@@ -48,8 +48,8 @@ class Stream {
   // Writes at least one byte of the (non-empty) pieces, in order. Errors as read_some.
   virtual Result<size_t> write_some(std::span<const std::string_view> pieces) = 0;
   // As write_some() of `head` and then `count` bytes of the file, which the page cache holds. It
-  // takes the pages before it yields, and may not copy them, so they must never change. Returns 0 if
-  // the stream cannot do that, or not at once.
+  // takes the pages before it yields, and may not copy them, so they must never change. Returns 0
+  // if the stream cannot do that, or not at once.
   virtual Result<size_t> write_some_from_file(std::string_view /*head*/, FileCalls& /*file*/,
                                               uint64_t /*offset*/, size_t /*count*/) {
     return size_t{0};
@@ -69,7 +69,8 @@ class Stream {
   virtual std::string_view tls_version() const { return {}; }
 
   // Lets go of this reactor, so that another one can adopt() the stream. Does not yield.
-  // REQUIRES: it comes from a Network or its Listener, and no call is under way. It loses its deadlines.
+  // REQUIRES: it comes from a Network or its Listener, and no call is under way. It loses its
+  // deadlines.
   virtual void detach() {}
 
   // Loops over the above. read_exact: kClosed if the stream ends first.

@@ -83,8 +83,8 @@ class Scheduler {
   // Runs one ready fiber. False if there was none.
   bool run_one();
   bool idle() const { return ready_.empty(); }
-  // Lets the other ready fibers go first. Fibers that call it between the stages of the same work run
-  // each stage one after the other, while the processor has its code and branches in its caches
+  // Lets the other ready fibers go first. Fibers that call it between the stages of the same work
+  // run each stage one after the other, while the processor has its code and branches in its caches
   // (Larus and Parkes, "Using Cohort Scheduling to Enhance Server Performance", 2002).
   void join_cohort(CallSite site = CallSite::here()) {
     if (!idle()) yield(site);
