@@ -131,6 +131,11 @@ class SimKv final : public kv::Kv, private kv::Upkeep {
   kv::Upkeep& upkeep() override { return *this; }
 
  private:
+  bool write_back_due() const override { return inner_->upkeep().write_back_due(); }
+  Status write_back() override {
+    const HookScope scope(jobs_->hooks());
+    return inner_->upkeep().write_back();
+  }
   Status damage() const override { return inner_->upkeep().damage(); }
   std::shared_ptr<Jobs> jobs_;
   std::unique_ptr<rocksdb::Env> env_;

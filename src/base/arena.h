@@ -24,11 +24,14 @@ class Arena {
   }
   ~Arena() = default;
 
+  // Uninitialized bytes.
+  std::span<char> allocate(size_t size) {
+    if (size > free_.size()) grow(size);
+    return std::exchange(free_, free_.subspan(size)).first(size);
+  }
   std::string_view copy(std::string_view text) {
-    if (text.size() > free_.size()) grow(text.size());
-    const std::string_view out(free_.data(), text.copy(free_.data(), text.size()));
-    free_ = free_.subspan(text.size());
-    return out;
+    char* const bytes = allocate(text.size()).data();
+    return {bytes, text.copy(bytes, text.size())};
   }
   // Keeps all current bytes of `other` alive.
   void share(const Arena& other);

@@ -222,7 +222,12 @@ TEST_F(RocksDb, AWriteThatWouldWaitForFlushesWritesNothing) {
   const int refused = --written;
   EXPECT_EQ(*kv->get("last"), std::to_string(refused - 1));
   EXPECT_EQ(*kv->get("key" + std::to_string(refused)), std::nullopt);
-  EXPECT_EQ(kv->write(put("x", "y"), Access::kNonBlocking).code(), Code::kWouldBlock);
+  // Small writes are kept in memory while there is room, and can be read.
+  status = {};
+  for (written = 0; written < 10000 && status.ok(); ++written)
+    status = kv->write(put("small" + std::to_string(written), "v"), Access::kNonBlocking);
+  ASSERT_EQ(status.code(), Code::kWouldBlock) << status.to_string();
+  EXPECT_EQ(contents(*kv, "small", "t").size() + 1, static_cast<size_t>(written));
 
   env.run_jobs();
   ASSERT_TRUE(kv->write(put("x", "y"), Access::kNonBlocking).ok());

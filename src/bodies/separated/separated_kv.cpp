@@ -160,6 +160,8 @@ class SeparatedKv final : public kv::Kv, private kv::Upkeep, private Values::Row
 
  private:
   // kv::Upkeep
+  bool write_back_due() const override { return below_->upkeep().write_back_due(); }
+  Status write_back() override { return below_->upkeep().write_back(); }
   Status flush_ahead() override { return values_->sync(); }
   bool untidy(bool tight) const override {
     return values_->untidy(tight) || below_->upkeep().untidy(tight);

@@ -14,6 +14,14 @@ class Upkeep {
  public:
   virtual ~Upkeep() = default;
 
+  // --- Writes
+
+  // Whether write_back() has work. Cheap and thread-safe.
+  virtual bool write_back_due() const { return false; }
+  // Does work that non-blocking writes have deferred, and that a later one would otherwise do.
+  // Blocks: only in an offload job.
+  virtual Status write_back() { return {}; }
+
   // --- Space
 
   // Does part of the next flush's work in advance, to spread the load on the disk. Blocks: only in

@@ -19,6 +19,7 @@
 #include "base/check.h"
 #include "base/flag_lock.h"
 #include "kv/rocksdb/manifest.h"
+#include "kv/rocksdb/pending_rows.h"
 #include "kv/rocksdb/row_cache.h"
 
 namespace drumlin::kv {
@@ -26,6 +27,7 @@ namespace {
 
 constexpr const char* kMarker = "drumlin-kv";
 constexpr const char* kNewMarker = "drumlin-kv.new";
+constexpr uint64_t kTablesPerWriteBuffer = 16;  // of pending rows
 constexpr std::string_view kFormat = "drumlin kv 1\n";
 
 Status status_of(const rocksdb::Status& s) {
@@ -48,6 +50,13 @@ rocksdb::ReadOptions read_options(Access access, const rocksdb::Snapshot* snapsh
   out.read_tier = access == Access::kNonBlocking ? rocksdb::kBlockCacheTier : rocksdb::kReadAllTier;
   out.verify_checksums = true;
   out.snapshot = snapshot;
+  return out;
+}
+
+rocksdb::WriteOptions write_options(Access access) {
+  rocksdb::WriteOptions out;
+  out.disableWAL = true;
+  out.no_slowdown = access == Access::kNonBlocking;
   return out;
 }
 
@@ -255,35 +264,49 @@ class RocksKv final : public Kv, private Upkeep {
         env_(env),
         path_(options.path),
         rows_(options.row_cache_bytes, options.cached_rows),
+        pending_(options.write_buffer_bytes / kTablesPerWriteBuffer),
         waste_(db_->GetOptions().write_buffer_size) {}
 
   Result<std::optional<std::string>> get(std::string_view key) const override {
-    return rows_.get(key, [this, &key] {
+    return rows_.get(key, [this, &key]() -> Result<RowCache::Row> {
+      if (auto row = pending_.find(key)) return std::move(*row);
       return read(*db_, *failure_, read_options(Access::kNonBlocking, nullptr), key);
     });
   }
   std::unique_ptr<Cursor> cursor(std::string_view lower, std::string_view upper) const override {
-    return std::make_unique<RocksCursor>(*db_, failure_, waste_,
-                                         read_options(Access::kNonBlocking, nullptr), lower, upper);
+    std::unique_ptr<Cursor> below;
+    const auto tables = freeze([&] {
+      below = std::make_unique<RocksCursor>(
+          *db_, failure_, waste_, read_options(Access::kNonBlocking, nullptr), lower, upper);
+    });
+    return cursor_with(tables, std::move(below), lower, upper);
   }
   std::unique_ptr<View> snapshot(Access access) const override {
-    return std::make_unique<RocksView>(*db_, failure_, waste_, access);
+    std::unique_ptr<View> below;
+    auto tables =
+        freeze([&] { below = std::make_unique<RocksView>(*db_, failure_, waste_, access); });
+    return view_with(std::move(tables), std::move(below));
   }
 
   Status write(const Batch& batch, Access access) override {
-    rocksdb::WriteOptions options;
-    options.disableWAL = true;
-    options.no_slowdown = access == Access::kNonBlocking;
-    return write(batch, options);
+    DRUMLIN_TRY(failure_->get());
+    if (access == Access::kBlocking || !pending_.add(batch))
+      DRUMLIN_TRY(write_through(batch, access, write_options(access)));
+    rows_.written(batch);
+    return {};
   }
-  Status write_logged(const Batch& batch) override { return write(batch, rocksdb::WriteOptions()); }
+  Status write_logged(const Batch& batch) override {
+    DRUMLIN_TRY(write_through(batch, Access::kBlocking, rocksdb::WriteOptions()));
+    rows_.written(batch);
+    return {};
+  }
   Status sync_log() override {
     DRUMLIN_TRY(failure_->get());
     return failure_->seen(db_->SyncWAL());
   }
 
   Status flush() override {
-    DRUMLIN_TRY(failure_->get());
+    DRUMLIN_TRY(write_back());
     rocksdb::FlushOptions options;
     options.wait = true;
     DRUMLIN_TRY(failure_->seen(db_->Flush(options)));
@@ -299,16 +322,40 @@ class RocksKv final : public Kv, private Upkeep {
   bool untidy(bool tight) const override { return !tight && waste_.worth_a_flush(); }
   Status tidy() override { return flush(); }
   Status damage() const override { return failure_->damage(); }
-  Status write(const Batch& batch, const rocksdb::WriteOptions& options) {
+  bool write_back_due() const override { return pending_.due() && failure_->get().ok(); }
+  Status write_back() override {
+    const FlagLock lock(writing_);
+    return write_pending(Access::kBlocking);
+  }
+
+  // Called in writing_.
+  Status write_pending(Access access) const {
     DRUMLIN_TRY(failure_->get());
+    return pending_.write_all([&](const RowTable& table) -> Status {
+      rocksdb::WriteBatch out(table.bytes());
+      for (const auto& [key, value] : table.sorted())
+        DRUMLIN_TRY(status_of(value ? out.Put(key, *value) : out.Delete(key)));
+      return failure_->seen(db_->Write(write_options(access), &out));
+    });
+  }
+  Status write_through(const Batch& batch, Access access, const rocksdb::WriteOptions& options) {
+    const FlagLock lock(writing_, access == Access::kBlocking);
+    if (!lock.had()) return {Code::kWouldBlock, "another thread writes"};
+    DRUMLIN_TRY(write_pending(access));
     rocksdb::WriteBatch out(batch.bytes() + 16 * batch.changes().size());
     std::string scratch;
     for (const auto& [key, value] : batch.changes()) {
       DRUMLIN_TRY(status_of(value ? out.Put(key, value->flat(scratch)) : out.Delete(key)));
     }
-    DRUMLIN_TRY(failure_->seen(db_->Write(options, &out)));
-    rows_.written(batch);
-    return {};
+    return failure_->seen(db_->Write(options, &out));
+  }
+  // Frequent readers would seal many small tables, so they write those first.
+  PendingRows::Tables freeze(const std::function<void()>& open_below) const {
+    if (pending_.few()) {
+      const FlagLock lock(writing_, /*may_wait=*/false);
+      if (lock.had()) write_pending(Access::kNonBlocking).ignore();  // else the rows stay pending
+    }
+    return pending_.freeze(open_below);
   }
 
   std::unique_ptr<rocksdb::Env> guard_;
@@ -317,6 +364,8 @@ class RocksKv final : public Kv, private Upkeep {
   rocksdb::Env& env_;
   const std::string path_;
   mutable RowCache rows_;
+  mutable PendingRows pending_;
+  mutable LockFlag writing_;  // to RocksDB
   LockFlag noting_;
   mutable Waste waste_;  // cursors count in it
 };

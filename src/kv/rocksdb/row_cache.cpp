@@ -1,7 +1,5 @@
 #include "kv/rocksdb/row_cache.h"
 
-#include <rocksdb/cache.h>
-
 #include <utility>
 
 namespace drumlin::kv {
@@ -9,53 +7,53 @@ namespace {
 
 constexpr size_t kMaxCachedRowBytes = 4 << 10;
 
-void delete_row(const rocksdb::Slice& /*key*/, void* row) {
-  const std::unique_ptr<RowCache::Row> owned(static_cast<RowCache::Row*>(row));
-}
-
 }  // namespace
 
 RowCache::RowCache(uint64_t bytes, std::function<bool(std::string_view)> keys)
-    : keys_(std::move(keys)),
-      rows_(bytes == 0 || !keys_ ? nullptr : rocksdb::NewLRUCache(bytes, /*num_shard_bits=*/0)) {}
+    : table_bytes_(bytes / 2), keys_(std::move(keys)) {}
 
 Result<RowCache::Row> RowCache::get(std::string_view key,
                                     const std::function<Result<Row>()>& read) {
   if (!wants(key)) return read();
-  if (rocksdb::Cache::Handle* const found = rows_->Lookup(key)) {
-    Row row = *static_cast<const Row*>(rows_->Value(found));
-    rows_->Release(found);
-    return row;
-  }
-  const uint64_t before = writes_.get();
-  Result<Row> row = read();
+  Result<Row> row = Row();
+  uint64_t writes = 0;
+  const bool cached = state_.with([&](State& state) {
+    writes = state.writes;
+    const auto recent = state.newer.find(key);
+    const auto found = recent ? recent : state.older.find(key);
+    if (found && found->value) row->emplace(*found->value);
+    if (found && !recent) keep(state, *found);
+    return found.has_value();
+  });
+  if (cached) return row;
+  row = read();
   if (!row.ok() || (*row && (*row)->size() > kMaxCachedRowBytes)) return row;
   // A write since the read began may have replaced the row.
-  writes_.with([&](uint64_t writes) {
-    if (writes == before) keep(key, *row);
+  state_.with([&](State& state) {
+    if (state.writes == writes) keep(state, {key, *row});
   });
   return row;
 }
 
 void RowCache::written(const Batch& batch) {
-  writes_.with([&](uint64_t& writes) {
-    ++writes;
+  state_.with([&](State& state) {
+    ++state.writes;
+    std::string scratch;
     for (const auto& [key, value] : batch.changes()) {
       if (!wants(key)) continue;
       if (value && value->size() <= kMaxCachedRowBytes) {
-        keep(key, value->joined());
+        keep(state, {key, value->flat(scratch)});
       } else {
-        rows_->Erase(key);
+        state.newer.erase(key);
+        state.older.erase(key);
       }
     }
   });
 }
 
-// Without a strict limit an insert does not fail.
-void RowCache::keep(std::string_view key, Row row) {
-  const size_t bytes = sizeof(Row) + (row ? row->capacity() : 0);
-  rows_->Insert(key, std::make_unique<Row>(std::move(row)).release(), bytes, delete_row)
-      .PermitUncheckedError();
+void RowCache::keep(State& state, const RowView& row) const {
+  state.newer.set(row);
+  if (state.newer.bytes() >= table_bytes_) state.older = std::exchange(state.newer, {});
 }
 
 }  // namespace drumlin::kv

@@ -1,13 +1,15 @@
 // RowCache: the latest state of single rows, so that a read of a row that was recently read or
 // written does not search RocksDB's write buffers and tables. Most writes read their row first.
 //
-// It is written through, and so holds nothing that RocksDB lacks. Snapshots and cursors bypass it.
+// It is written through, and so holds nothing that the store lacks. Snapshots and cursors bypass
+// it. Rows enter the newer of two tables, also when they are found in the older one. When the newer
+// one is full, the older one is dropped.
+//
 // Any thread may call it. A row must not be written while another write of it is in progress.
 #pragma once
 
 #include <cstdint>
 #include <functional>
-#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -15,10 +17,7 @@
 #include "base/guarded.h"
 #include "base/status.h"
 #include "kv/api/kv.h"
-
-namespace rocksdb {
-class Cache;
-}
+#include "kv/rocksdb/row_table.h"
 
 namespace drumlin::kv {
 
@@ -34,12 +33,17 @@ class RowCache {
   void written(const Batch& batch);
 
  private:
-  bool wants(std::string_view key) const { return rows_ != nullptr && keys_(key); }
-  void keep(std::string_view key, Row row);
+  struct State {
+    RowTable newer;  // its rows hide those of `older`
+    RowTable older;
+    uint64_t writes = 0;
+  };
+  bool wants(std::string_view key) const { return table_bytes_ != 0 && keys_ && keys_(key); }
+  void keep(State& state, const RowView& row) const;
 
+  const uint64_t table_bytes_;
   const std::function<bool(std::string_view)> keys_;
-  const std::shared_ptr<rocksdb::Cache> rows_;
-  Guarded<uint64_t> writes_;  // rows_ changes only under its lock
+  Guarded<State> state_;
 };
 
 }  // namespace drumlin::kv

@@ -16,7 +16,8 @@ Compaction::Compaction(Services& services, Groups& groups, const Space& space)
       groups_(groups),
       space_(space),
       wanted_(services.runtime.scheduler(), services.runtime.clock()),
-      tidying_wanted_(services.runtime.scheduler(), services.runtime.clock()) {}
+      tidying_wanted_(services.runtime.scheduler(), services.runtime.clock()),
+      write_back_wanted_(services.runtime.scheduler(), services.runtime.clock()) {}
 
 bool Compaction::due() const {
   const uint64_t grown = services_.wal.bytes_appended() - flushed_at_bytes_;
@@ -35,6 +36,7 @@ bool Compaction::ahead_due() const {
 void Compaction::look() {
   if (due() || ahead_due()) wanted_.notify_one();
   if (may_tidy()) tidying_wanted_.notify_one();
+  if (services_.kv.upkeep().write_back_due()) write_back_wanted_.notify_one();
 }
 
 void Compaction::press() {
@@ -49,6 +51,7 @@ void Compaction::tidy_now() {
 
 void Compaction::run(Cancellation& stop) {
   services_.runtime.spawn("tidying", [this, &stop] { run_tidying(stop); });
+  services_.runtime.spawn("write back", [this, &stop] { run_write_back(stop); });
   while (!stop.cancelled()) {
     // Checked before waiting, as a notification during the work below found no waiting fiber.
     if (!due() && wanted_.wait(kNever, &stop) == Wake::kCancelled) return;
@@ -111,6 +114,14 @@ void Compaction::run_tidying(Cancellation& stop) {
     tidy_failed_ = true;
     services_.observer.log.warn("replica", "cannot reclaim the space of removed objects",
                                 {{"why", done.to_string()}});
+  }
+}
+
+void Compaction::run_write_back(Cancellation& stop) {
+  while (write_back_wanted_.wait(kNever, &stop) != Wake::kCancelled) {
+    Status done;
+    services_.runtime.offload([&] { done = services_.kv.upkeep().write_back(); });
+    if (!done.ok() && !can_go_on(services_, done)) kv_is_broken(services_, done);
   }
 }
 

@@ -11,7 +11,7 @@
 // old files can be removed.
 //
 // In a second fiber the kv frees the space that it no longer needs (kv::Upkeep::tidy). The log never
-// waits for that.
+// waits for that. In a third it writes back the rows that it has buffered.
 //
 // While the disk is short of space all of this happens earlier, and no log files are retained.
 #pragma once
@@ -30,7 +30,7 @@ class Compaction {
   // All arguments must outlive it.
   Compaction(Services& services, Groups& groups, const Space& space);
 
-  // Runs until `stop`, in a fiber of its own, and starts the second. Halts the node if the disk fails.
+  // Runs until `stop`, in a fiber of its own, and starts the others. Halts the node if the disk fails.
   void run(Cancellation& stop);
   // Starts work that is due: the log may have grown, or readers may have ended or met many dead
   // rows. Does not yield.
@@ -55,12 +55,14 @@ class Compaction {
   void move_stragglers();
   bool may_tidy() const;
   void run_tidying(Cancellation& stop);
+  void run_write_back(Cancellation& stop);
 
   Services& services_;
   Groups& groups_;
   const Space& space_;
   WaitQueue wanted_;
   WaitQueue tidying_wanted_;
+  WaitQueue write_back_wanted_;
   uint64_t flushed_at_bytes_ = 0;  // 0, so that a log that is long at the start causes a flush
   uint64_t ahead_at_bytes_ = 0;
   bool pressed_ = false;
