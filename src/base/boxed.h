@@ -23,12 +23,9 @@ class Boxed {
   const T* get() const { return value_.get(); }
   const T& operator*() const { return *value_; }
   const T* operator->() const { return value_.get(); }
+  T& operator*() { return *value_; }
+  T* operator->() { return value_.get(); }
   T& emplace() { return *(value_ = std::make_unique<T>()); }
-  // Moves the value out, and leaves the box empty.
-  std::optional<T> take() {
-    const std::unique_ptr<T> value = std::move(value_);
-    return value ? std::optional<T>(std::move(*value)) : std::nullopt;
-  }
 
  private:
   std::unique_ptr<T> value_;

@@ -32,7 +32,6 @@ class Timer {
   TimerHeap* heap_ = nullptr;
   size_t position_ = 0;
   Instant at_{};
-  uint64_t sequence_ = 0;
 };
 
 // Binary heap ordered by (instant, order of arming): ties never break by address.
@@ -44,18 +43,24 @@ class TimerHeap {
   bool empty() const { return heap_.empty(); }
   size_t size() const { return heap_.size(); }
   // The earliest timer; not removed. REQUIRES: !empty().
-  Timer& top() const { return *heap_[0]; }
+  Timer& top() const { return *heap_[0].timer; }
   // Removes and returns the earliest. REQUIRES: !empty().
   Timer& pop();
 
  private:
-  static bool before(const Timer& a, const Timer& b) {
-    return a.at_ != b.at_ ? a.at_ < b.at_ : a.sequence_ < b.sequence_;
+  // Has the keys of the order, because reading them from a fiber's stack would miss the cache.
+  struct Node {
+    Instant at;
+    uint64_t sequence = 0;
+    Timer* timer = nullptr;
+  };
+  static bool before(const Node& a, const Node& b) {
+    return a.at != b.at ? a.at < b.at : a.sequence < b.sequence;
   }
-  void place(Timer* timer, size_t position);
+  void place(const Node& node, size_t position);
   void up(size_t position);
   void down(size_t position);
-  std::vector<Timer*> heap_;
+  std::vector<Node> heap_;
   uint64_t next_sequence_ = 0;
 };
 

@@ -264,11 +264,20 @@ RequestDigest request_of(const Payload& payload) {
 
 namespace {
 
+size_t usual_bytes(const Batch& batch) {
+  constexpr size_t kOtherFields = 160;
+  size_t out = kOtherFields;
+  for (const Operation& op : batch.operations)
+    out += kOtherFields + op.key.size() + op.body.size();
+  return out;
+}
+
 // Returns where in `out` the bytes of `left_out` belong, if they are a field.
 std::optional<size_t> encode_without(std::string_view left_out, const Command& command,
                                      std::string& out) {
   if (const Put* put = put_of(command.payload))
     out.reserve((left_out.empty() ? put->body.size() : 0) + 1024);
+  if (const auto* batch = get_if<Batch>(&command.payload)) out.reserve(usual_bytes(*batch));
   Writer writer(out);
   writer.u8(kFormatVersion);
   writer.u8(static_cast<uint8_t>(command.payload.index()));

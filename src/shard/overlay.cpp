@@ -79,10 +79,10 @@ Overlay::Row& Overlay::row(std::string_view key) const {
 }
 
 Result<std::optional<std::string>> Overlay::get(std::string_view key) const {
-  const auto known = rows_.find(key);
-  if (known != rows_.end() && known->second.changed) return known->second.value;
-  DRUMLIN_ASSIGN(auto value, below_.get(key));
-  row(key).before = value ? row_hash(key, *value) : 0;
+  Row& known = row(key);
+  if (known.changed) return known.value;
+  auto value = below_.get(key);
+  if (value.ok()) known.before = *value ? row_hash(key, **value) : 0;
   return value;
 }
 

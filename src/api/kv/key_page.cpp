@@ -2,6 +2,9 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <array>
+#include <bit>
 #include <boost/json/serialize.hpp>
 #include <cstring>
 
@@ -14,23 +17,20 @@
 namespace drumlin::api {
 namespace {
 
-// Whether the text is ASCII without control characters, quotes and backslashes. Tests eight bytes
-// at once: subtracting sets the high bit of a byte that was less than the subtrahend.
+// Whether the text is ASCII without control characters, quotes and backslashes.
 bool needs_no_escapes(std::string_view text) {
-  constexpr uint64_t kEachByte = 0x0101010101010101;
-  const auto special = [](uint64_t bytes) {
-    return bytes | (bytes - kEachByte * ' ') | ((bytes ^ kEachByte * '"') - kEachByte) |
-           ((bytes ^ kEachByte * '\\') - kEachByte);
-  };
-  uint64_t found = 0;
-  uint64_t bytes = 0;
-  for (; text.size() >= sizeof(bytes); text.remove_prefix(sizeof(bytes))) {
+  // Signed, so that bytes above 127 are less than a space.
+  using Bytes = signed char __attribute__((vector_size(16)));
+  const auto special = [](auto bytes) { return (bytes < ' ') | (bytes == '"') | (bytes == '\\'); };
+  Bytes found = {};
+  for (Bytes bytes; text.size() >= sizeof(bytes); text.remove_prefix(sizeof(bytes))) {
     std::memcpy(&bytes, text.data(), sizeof(bytes));
     found |= special(bytes);
   }
-  for (const char rest : text)
-    found |= special(kEachByte * static_cast<unsigned char>(rest));
-  return (found & kEachByte * 0x80) == 0;
+  const auto halves = std::bit_cast<std::array<uint64_t, 2>>(found);
+  return (halves[0] | halves[1]) == 0 && std::ranges::none_of(text, [&](char rest) {
+           return special(static_cast<signed char>(rest)) != 0;
+         });
 }
 
 // `before`: the JSON up to the string.

@@ -85,7 +85,10 @@ Reply reply_of(Code code, Detail detail, uint64_t version) {
 }
 
 Result<Found> read_object(const Context& c, const ObjectName& name) {
-  return c.read<ObjectRecord>(c.keys.object(name.incarnation, name.key), "object record");
+  DRUMLIN_ASSIGN(const auto bytes, c.rows.get(c.keys.object(name.incarnation, name.key)));
+  Found found;
+  if (bytes) DRUMLIN_TRY(decode_into(*bytes, "object record", found.emplace()));
+  return found;
 }
 
 bool holds(const Precondition& when, const ObjectRecord& object) {

@@ -11,7 +11,7 @@
 
 namespace drumlin::shard {
 
-using FoundObject = std::optional<ObjectRecord>;
+using FoundObject = Boxed<ObjectRecord>;  // a record is too large to move from call to call
 
 // Holds references into a command, and must not outlive it.
 struct ObjectName {

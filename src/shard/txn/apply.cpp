@@ -20,7 +20,7 @@ namespace {
 
 struct Evaluation {
   OperationResult result;
-  Boxed<ObjectRecord> found;
+  FoundObject found;
   NewVersion as = {};
   bool ok() const { return result.code == Code::kOk; }
 };
@@ -160,17 +160,17 @@ Status execute(Context& c, const Operation& op, Evaluation& judged) {
   judged.result.version = c.version();
   judged.result.named = named_by(judged.as, op.kind == Operation::Kind::kDelete);
   if (op.kind == Operation::Kind::kDelete) {
-    return remove_object(c, ObjectName::of(op), judged.found.take(), judged.as);
+    return remove_object(c, ObjectName::of(op), std::move(judged.found), judged.as);
   }
   if (op.kind == Operation::Kind::kDescribe) {
     DRUMLIN_CHECK(judged.found, "judge() demands the object");
-    describe(c, ObjectName::of(op), *judged.found.take(), op.attributes, judged.as);
+    describe(c, ObjectName::of(op), std::move(*judged.found), op.attributes, judged.as);
     return {};
   }
   DRUMLIN_ASSIGN(Stored stored, store_body(c, op, judged));
   ObjectAttributes attributes = op.attributes;
   keep_expiry(c, op, judged, attributes, stored.modified);
-  return write_object(c, ObjectName::of(op), judged.found.take(), std::move(attributes), stored,
+  return write_object(c, ObjectName::of(op), std::move(judged.found), std::move(attributes), stored,
                       judged.as);
 }
 
@@ -247,7 +247,7 @@ Status write_one(Context& c, const PreparedWrite& write, uint64_t version) {
     case Operation::Kind::kDelete:
       return remove_object(c, name, std::move(before), as);
     case Operation::Kind::kDescribe:
-      DRUMLIN_CHECK(before.has_value(), "a locked object is gone");
+      DRUMLIN_CHECK(before, "a locked object is gone");
       describe(c, name, std::move(*before), write.attributes, as);
       return {};
     case Operation::Kind::kCheck:
