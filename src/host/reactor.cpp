@@ -1,5 +1,6 @@
 #include "host/reactor.h"
 
+#include <poll.h>
 #include <sys/epoll.h>
 #include <sys/eventfd.h>
 #include <time.h>
@@ -125,22 +126,28 @@ void Reactor::turn() {
   }
 }
 
-int Reactor::patience_ms() const {
-  if (!scheduler_.idle()) return 0;
-  if (timers_.empty()) return -1;
+Duration Reactor::patience() const {
+  if (!scheduler_.idle()) return {};
+  if (timers_.empty()) return kLongestWait;
   // The fibers of the last turn took time that now_ does not know of.
   const Duration left = timers_.top().at() - Instant(read_clock(CLOCK_MONOTONIC));
-  if (left <= Duration::zero()) return 0;
-  // Rounded up: woken too early, the loop would spin until the timer is due.
-  return static_cast<int>(to_ms(std::min(left, kLongestWait) + 1ms - 1ns));
+  return std::clamp(left, Duration(), kLongestWait);
 }
 
 void Reactor::poll() {
   std::array<epoll_event, kEventsPerTurn> events;
-  int patience = patience_ms();
-  if (patience != 0 && !may_wait()) patience = 0;
-  const int n =
-      ::epoll_wait(epoll_.get(), events.data(), static_cast<int>(events.size()), patience);
+  Duration wait = patience();
+  if (wait != Duration() && !may_wait()) wait = {};
+  // epoll_wait() counts whole milliseconds, too coarse for the log's group commit.
+  if (wait != Duration() && wait < 1ms) {
+    pollfd any{epoll_.get(), POLLIN, 0};
+    const timespec timeout{0, std::exchange(wait, {}).count()};
+    DRUMLIN_CHECK(::ppoll(&any, 1, &timeout, nullptr) >= 0 || errno == EINTR,
+                  "ppoll: ", error_text(errno));
+  }
+  // Rounded up: woken too early, the loop would spin until the timer is due.
+  const int wait_ms = static_cast<int>(to_ms(wait + 1ms - 1ns));
+  const int n = ::epoll_wait(epoll_.get(), events.data(), static_cast<int>(events.size()), wait_ms);
   DRUMLIN_CHECK(n >= 0 || errno == EINTR, "epoll_wait: ", error_text(errno));
   read_clocks();
   for (int i = 0; i < n; ++i) {

@@ -59,7 +59,7 @@ class Reactor final : public Clock, private Watch {
   void turn();
 
  private:
-  int patience_ms() const;
+  Duration patience() const;
   void poll();
   void read_clocks();
   void fire_due();

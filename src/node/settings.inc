@@ -189,8 +189,9 @@ SETTING("storage.sync", std::string, wal_sync, "always",
     "synced to disk; with `\"interval\"` and `\"never\"`, once the operating system has it.")
 SETTING("storage.sync_interval_ms", Duration, wal_sync_interval, wal::Wal::Options().sync_interval,
     "With `storage.sync = \"interval\"`: how long the log may stay unsynced.")
-SETTING("storage.group_commit_wait_us", uint32_t, wal_gather_us, 0,
-    "Microseconds that a log sync waits for the writers that shared the previous sync.")
+SETTING("storage.group_commit_wait_us", uint32_t, wal_gather_us, 400,
+    "Microseconds that a log sync waits for the writers that shared the previous sync, but no "
+    "longer than that sync took. A single writer never waits.")
 SETTING("storage.wal_spare_files", uint32_t, wal_spare_files, 2,
     "Old log files kept as `wal/free-*.log` for reuse, which is cheaper than creating files. "
     "Files that are also segments, or predate the start, are not reused.")
@@ -404,7 +405,8 @@ SETTING("changes.partition_bytes", uint64_t, changes_bytes, replica::Options().f
     "Space for changes in each of a bucket's 16 partitions. The oldest are removed first.")
 SETTING("changes.consumer_bytes", uint64_t, consumer_bytes, replica::Options().feeds.consumer_bytes,
     "The same space while a [consumer group](CHANGES.md#consumer-groups), a webhook or a backup "
-    "has not acknowledged the changes. A change takes about 200 bytes and its key.")
+    "has not acknowledged the changes. A change takes about 200 bytes and its key, and in a "
+    "namespace its value of up to 2 KiB.")
 SETTING("changes.backup_bytes", uint64_t, backup_bytes, replica::Options().feeds.held_bytes,
     "Space in each partition for objects that were overwritten or deleted before a "
     "[backup](BACKUP.md) copied them.")

@@ -132,6 +132,7 @@ struct Wal::State {
   Lsn sync_before_counting;         // batches up to this record are synced under every policy
   Lsn must_sync;                    // somebody waits for it
   Instant unsynced_since = kNever;  // the first write after the last sync
+  Duration last_sync{};             // how long the last batch took; 0 if it was not synced
   size_t last_calls = 0;            // of the last batch
   Lsn base{1};                      // before it there may be no files any more
   bool reclaiming = false;
@@ -309,10 +310,12 @@ void Wal::State::rest() {
   if (calls.empty() && !closing) write({});
 }
 
-// A batch of fewer calls than the last one had waits for the others, if it may.
+// A batch of fewer calls than the last one had waits for the others, but no longer than a second
+// sync for them would take.
 void Wal::State::gather() {
-  if (options.gather == Duration()) return;
-  const Instant end = after(runtime.clock(), options.gather);
+  const Duration patience = std::min(options.gather, last_sync);
+  if (patience == Duration()) return;
+  const Instant end = after(runtime.clock(), patience);
   while (calls.size() < last_calls && !gives_up()) {
     if (work.wait(end) == Wake::kTimeout) break;
   }
@@ -405,7 +408,8 @@ void Wal::State::write(const std::vector<const Record*>& records) {
   batches_total.Increment();
   bytes_total.Increment(static_cast<double>(plan.length));
   retained.Set(static_cast<double>(files.bytes()));
-  if (synced_at_once) sync_seconds.Observe(to_seconds(runtime.clock().now() - start));
+  last_sync = synced_at_once ? runtime.clock().now() - start : Duration();
+  if (synced_at_once) sync_seconds.Observe(to_seconds(last_sync));
   observer.trace("wal.durable", durable.value(), tail_bytes);
   if (on_durable) on_durable(durable);
   progress.notify_all();
@@ -461,7 +465,11 @@ void Wal::State::grow(uint64_t end) {
   const uint64_t size = std::max(end, std::min(end + step, options.segment_bytes));
   tail_size = size;  // a disk that gets full on the way may have taken some of them
   if (size == end) return;
-  const Status grown = tail->write_at(end, std::string(size - end, '\0'));
+  const std::string block(kFirstGrowth, '\0');
+  std::vector<std::string_view> zeros((size - end) / block.size(), block);
+  zeros.emplace_back(block.data(), (size - end) % block.size());
+  const Status grown = tail->write_made(
+      end, [&] { return zeros; }, File::Then::kNothing);
   if (!grown.is(Code::kNoSpace)) must(grown, "cannot extend");
 }
 

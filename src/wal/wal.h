@@ -84,7 +84,7 @@ class Wal {
     SyncPolicy sync = SyncPolicy::kAlways;
     Duration sync_interval = 100ms;
     // Those who waited for the last batch mostly come again at once: so long the next one waits for as many
-    // calls as that had. 0: not at all.
+    // calls as that had, but no longer than that took to write and sync. 0: not at all.
     Duration gather = {};
     // A batch that would take a file past this begins a new one. A batch larger than it gets its
     // own.

@@ -376,11 +376,13 @@ TEST(Wal, UnderNeverMarksAreSyncedBeforeFilesGo) {
 
 // Twice two callers who come again when they are told, the second of them a little later.
 TEST(Wal, ABatchWaitsForThoseWhoCameWithTheLast) {
-  for (const Duration gather : {Duration(), Duration(2ms)}) {
+  constexpr Duration kOperation = 3ms;  // a batch is a write and a sync
+  for (const Duration gather : {Duration(), Duration(2ms), Duration(1s)}) {
     Wal::Options options;
     options.gather = gather;
     Boot boot(Image{}, options);
     ASSERT_TRUE(boot.open());
+    boot.machine.disk().yield = [&] { boot.machine.sleep_for(kOperation).ignore(); };
     const uint64_t syncs = boot.machine.disk().syncs;
     ASSERT_TRUE(boot.machine.run([&] {
       boot.wal->append({entry(1, 1, 1, "a")});
@@ -391,11 +393,13 @@ TEST(Wal, ABatchWaitsForThoseWhoCameWithTheLast) {
       ASSERT_TRUE(boot.wal->wait_durable(boot.wal->append({entry(2, 2, 1, "b")}), kNever).ok());
     }));
     EXPECT_EQ(boot.machine.disk().syncs - syncs, gather == Duration() ? 3u : 2u);
-    const Instant before = boot.machine.clock().now();
-    ASSERT_TRUE(boot.append({entry(1, 3, 1, "a")}));
-    EXPECT_EQ(boot.machine.clock().now() - before, gather) << "and no longer";
-    ASSERT_TRUE(boot.append({entry(1, 4, 1, "a")}));
-    EXPECT_EQ(boot.machine.clock().now() - before, gather) << "nobody else is expected now";
+    const auto waited = [&](uint64_t index) {
+      const Instant before = boot.machine.clock().now();
+      EXPECT_TRUE(boot.append({entry(1, index, 1, "a")}));
+      return boot.machine.clock().now() - before - 2 * kOperation;
+    };
+    EXPECT_EQ(waited(3), std::min(gather, 2 * kOperation)) << "and no longer than a batch takes";
+    EXPECT_EQ(waited(4), Duration()) << "nobody else is expected now";
   }
 }
 
