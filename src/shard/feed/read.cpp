@@ -30,7 +30,9 @@ Result<std::string> answer(const Source& from, const ReadFeed& read) {
     reply.detail = Detail::kStaleBucket;
     return encode(reply);
   }
-  reply.records = row->records(from.state.time.instant);
+  // A reader must not begin where only consumers keep events: their acknowledgements remove them.
+  const WallTime now = from.state.time.instant;
+  reply.records = read.limit == 0 ? row->feed.records(now) : row->records(now);
   reply.since = row->feed.since;
   const bool deleted = row->state == RowState::kTombstone;
   if (deleted) reply.detail = Detail::kRowClosed;

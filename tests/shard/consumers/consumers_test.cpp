@@ -205,6 +205,14 @@ TEST_F(ConsumersTest, AcknowledgedEventsStayOnlyForWatchers) {
   EXPECT_TRUE(read("g", FeedCursor()).items.empty());
 }
 
+TEST_F(ConsumersTest, AReaderCannotBeginWhereOnlyConsumersKeepEvents) {
+  const Query begin = ReadFeed{"b", kIncarnation, 0, 0, {}, 0};
+  declare({"g"});
+  EXPECT_FALSE(decode_read_feed_reply(ask(begin))->records);
+  declare({"g"}, now + 1h);
+  EXPECT_TRUE(decode_read_feed_reply(ask(begin))->records);
+}
+
 TEST_F(ConsumersTest, TrimmingDoesNotHideAPauseInRecording) {
   declare({}, now + 1h);
   write("recorded");
