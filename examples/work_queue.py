@@ -43,14 +43,23 @@ def run(changes: list[dict[str, Any]]) -> None:
         print(f"done: {change['value']}", flush=True)
 
 
+def extend(lease: int, receipt: dict[str, Any]) -> bool:
+    """False if the lease is lost. After another failure it may still last until the next try."""
+    try:
+        call("POST", f"{GROUP}/extend", lease=f"{lease}s", **receipt)
+    except OSError as error:
+        return not (isinstance(error, urllib.error.HTTPError) and error.code == 409)
+    return True
+
+
 def work_once(lease: int) -> None:
     page = call("POST", f"{GROUP}/pull", namespace=QUEUE, limit=1, wait="10s", lease=f"{lease}s", values="true",
                 format="json")
     receipt: dict[str, Any] = {"namespace": QUEUE, "receipt": page["receipt"]}
     with concurrent.futures.ThreadPoolExecutor(1) as pool:
         running = pool.submit(run, page["changes"])
-        while concurrent.futures.wait([running], timeout=lease / 3).not_done:
-            call("POST", f"{GROUP}/extend", lease=f"{lease}s", **receipt)
+        while concurrent.futures.wait([running], timeout=lease / 3).not_done and extend(lease, receipt):
+            pass
     if error := running.exception():
         call("POST", f"{GROUP}/release", delay="1s", error=str(error)[:200], **receipt)
     elif call("POST", f"{GROUP}/ack", **receipt).get("late"):
@@ -82,9 +91,9 @@ def main() -> None:
             try:
                 work_once(arguments.lease)
             except OSError as error:
-                if isinstance(error, urllib.error.HTTPError) and error.code < 500 and error.code != 409:
+                if isinstance(error, urllib.error.HTTPError) and error.code < 500:
                     raise
-                print(f"{error}; trying again", flush=True)  # a lost lease, or a node that is down
+                print(f"{error}; trying again", flush=True)  # a node is down
                 time.sleep(1)
 
 

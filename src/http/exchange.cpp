@@ -180,6 +180,13 @@ Result<size_t> Exchange::read_upgraded(std::span<char> into, Instant deadline) {
   return stream_.read_some(into);
 }
 
+bool Exchange::client_gone() {
+  if (!reader_.body_done()) return false;
+  stream_.set_read_deadline(after(clock_, 1ms));
+  const Result<size_t> read = reader_.fill();  // keeps the beginning of a pipelined request
+  return read.ok() ? *read == 0 : read.is(Code::kClosed);
+}
+
 Status Exchange::write(std::string_view bytes, const std::optional<FileOrigin>& origin) {
   if (phase_ == Phase::kBroken) return {Code::kClosed, "connection broken"};
   if (phase_ != Phase::kBegun) return {Code::kFailedPrecondition, "write outside a response"};

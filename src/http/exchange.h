@@ -124,6 +124,9 @@ class Exchange {
   bool responded() const { return sent_; }
   // The server wants connections to end. Answers without an end must look.
   bool stopping() const { return stopping_; }
+  // Whether the client has closed the connection. For a request that has waited long, and whose
+  // body was read. Yields for a millisecond.
+  bool client_gone();
   int status() const { return status_; }  // of the response; 0 before there is one
   uint64_t body_sent() const { return body_sent_; }
   uint64_t body_received() const { return body_received_; }

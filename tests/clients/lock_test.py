@@ -15,6 +15,7 @@ import typing
 import unittest
 import urllib.request
 
+import websockets.sync.client
 from with_api import WithApi, basic, call_api, eventually
 from world import BINARY, WorldTest
 
@@ -283,6 +284,22 @@ class Access(WithApi):
             for change in itertools.islice(changes, len(values)):
                 got[change["key"]] = change["value"]
         self.assertTrue(got == values)
+        url = self.world.nodes[0].api.replace("http", "ws", 1) + f"/v1/watch?namespace=sizes&values=true&after={cursor}"
+        with websockets.sync.client.connect(url, additional_headers={"Authorization": basic(self.keys["alice"])},
+                                            ssl=self.world.cluster.trust() if self.world.cluster.ca else None,
+                                            proxy=None, max_size=None) as socket:
+            changes = (each for each in map(json.loads, socket) if "key" in each)
+            self.assertTrue({each["key"]: each["value"] for each in itertools.islice(changes, len(values))} == values)
+
+    def test_a_stream_says_that_its_key_was_deleted(self) -> None:
+        self.api(201, "PUT", "/v1/kv/revoked")
+        created = json.loads(call_api(self.world, "POST", "/v1/users/alice/keys", b"")[1])
+        key = (created["access_key"], created["secret_key"])
+        eventually(lambda: call_api(self.world, "GET", "/v1/kv/revoked", key=key)[0] == 200)
+        with self.world.open(urllib.request.Request(f"{self.world.nodes[0].api}/v1/watch?namespace=revoked",
+                                                    headers={"Authorization": basic(key)})) as stream:
+            call_api(self.world, "DELETE", "/v1/keys/" + key[0])
+            self.assertRegex(stream.read(), rb"event: end\ndata: .*Forbidden")
 
 
 class Limit(WorldTest):

@@ -11,8 +11,9 @@ import sys
 import tempfile
 import typing
 import unittest
+import urllib.request
 
-from with_api import Json, WithApi, call_api, eventually
+from with_api import Json, WithApi, basic, call_api, eventually
 
 EXAMPLE = pathlib.Path(__file__).resolve().parents[2] / "examples" / "work_queue.py"
 
@@ -191,6 +192,17 @@ class OneNode(WithGroup):
             call_api(self.world, "DELETE", "/v1/keys/" + key["access_key"])
             self.assertEqual(waiting.result()[0], 401)
 
+    def test_a_waiting_pull_whose_worker_has_left_takes_nothing(self) -> None:
+        self.create(max_attempts=1)
+        request = urllib.request.Request(
+            f"{self.world.nodes[0].api}/v1/consumers/g/pull?namespace={self.name}&wait=60s&lease=1h", method="POST",
+            headers={"Authorization": basic(self.keys["alice"])})
+        trust = self.world.cluster.trust() if self.world.cluster.ca else None
+        with self.assertRaises(TimeoutError):
+            urllib.request.urlopen(request, timeout=0.3, context=trust).close()
+        self.submit("a")
+        self.assertEqual(self.pull(wait="20s")[0], [("a", 1)])
+
     def test_refusals(self) -> None:
         self.create()
         self.submit("a")
@@ -224,6 +236,8 @@ class EarlierLevel(WithGroup):
 
 
 class Example(WithApi):
+    NODES = 3
+
     def start(self, *arguments: str, output: typing.Any = subprocess.PIPE) -> "subprocess.Popen[str]":
         environment = {**os.environ, "DRUMLIN_API": self.world.nodes[0].api,
                        "SSL_CERT_FILE": self.world.cluster.ca or "",

@@ -30,6 +30,7 @@ constexpr uint64_t kPageValueBytes = 4 << 20;  // a page with values ends once i
 constexpr Duration kStep = 1s;
 constexpr Duration kHeartbeat = 10s;
 constexpr int kMaxFailedSteps = 30;  // steps that may fail in a row
+constexpr int kValueRetries = 5;     // in a stream; each can take the time of a request
 constexpr std::string_view kSharedParameters =
     "known: bucket=B or namespace=N, prefix=P, kinds=written,deleted,described,tagged,acl,locked,"
     "version-deleted, after=CURSOR, before=true and values=true";
@@ -134,17 +135,27 @@ bool wanted(const Subscription& subscription, const feed::Change& change) {
              subscription.kinds.end();
 }
 
-// Calls `send(change, json)` for the changes that the subscription wants, until it fails.
+bool is_transient(const Status& failure) {
+  return !failure.is(Code::kNotFound) && !failure.is(Code::kPermissionDenied);
+}
+
+// Calls `send(change, json)` for the changes that the subscription wants, until it fails. The read
+// of a value is repeated up to `retries` times.
 template <typename Send>
 Status send_changes(const KvCall& call, const Subscription& subscription, store::Changes& page,
-                    Send send) {
+                    int retries, Send send) {
   const std::string& bucket = subscription.read.bucket;
   std::erase_if(page.changes,
                 [&](const feed::Change& change) { return !wanted(subscription, change); });
   if (subscription.values) DRUMLIN_TRY(may_read_values(call, bucket, page.owner, page.changes));
   for (size_t i = 0; i < page.changes.size(); ++i) {
     json::object line = change_json(bucket, page.changes[i], subscription.before);
-    if (subscription.values) DRUMLIN_TRY(add_value(call, bucket, page.changes, i, line));
+    for (int failures = 0; subscription.values; ++failures) {
+      Status added = add_value(call, bucket, page.changes, i, line);
+      if (added.ok()) break;
+      if (!is_transient(added) || failures == retries || call.exchange.stopping()) return added;
+      (void)call.runtime.sleep_for(kStep / 4);
+    }
     DRUMLIN_TRY(send(page.changes[i], line));
   }
   return {};
@@ -166,7 +177,7 @@ void pull(KvCall& call, Watchers::Member& watcher, Subscription subscription) {
     const bool began = !subscription.read.after.has_value();
     subscription.read.after = changes->position;
     const Status sent =
-        send_changes(call, subscription, *changes,
+        send_changes(call, subscription, *changes, /*retries=*/0,
                      [&](const feed::Change&, const json::object& line) { return page.add(line); });
     if (!sent.ok()) return page.fail(sent);
     const bool waits = changes->changes.empty() && !changes->gap && left > Duration(0) &&
@@ -184,7 +195,7 @@ Status stream_changes(const KvCall& call, const Subscription& subscription, stor
   size_t buffered = 0;
   if (page.gap) stream.add("missed", "{\"missed\":true}");
   // It flushes before an event, since the last one of a page is sent together with the cursor.
-  return send_changes(call, subscription, page,
+  return send_changes(call, subscription, page, kValueRetries,
                       [&](const feed::Change& change, const json::object& line) {
                         if (buffered >= kMaxBufferedChangeBytes) {
                           if (!stream.flush()) return Status(Code::kClosed, "the client is gone");
@@ -229,17 +240,19 @@ void watch(KvCall& call, Watchers::Member& watcher, Subscription subscription) {
         sent = now;
       }
     } else {
-      const bool transient = !answer.is(Code::kNotFound) && !answer.is(Code::kPermissionDenied);
-      if (!transient || ++failures > kMaxFailedSteps)
+      if (!is_transient(answer.status()) || ++failures > kMaxFailedSteps)
         return end_stream(*stream, answer.status(), *cursor);
       (void)call.runtime.sleep_for(kStep / 4);
     }
     if (!stream->flush()) return;  // the client is gone
-    if (call.exchange.stopping() || !call.refresh_caller().ok()) break;
-    answer = next(watcher, subscription, kStep);
+    if (call.exchange.stopping()) break;
+    Status valid = call.refresh_caller();
+    if (valid.ok()) answer = next(watcher, subscription, kStep);
     // Values must not reach a caller who has lost access while waiting.
-    const bool has_values = subscription.values && answer.ok() && !answer->changes.empty();
-    if (has_values && !call.refresh_caller().ok()) break;
+    if (valid.ok() && subscription.values && answer.ok() && !answer->changes.empty())
+      valid = call.refresh_caller();
+    if (!valid.ok())
+      return end_stream(*stream, {Code::kPermissionDenied, "your key is no longer valid"}, *cursor);
   }
   stream->finish();
 }

@@ -32,6 +32,8 @@ constexpr uint32_t kMaxGroupAttempts = 1000;
 constexpr size_t kMaxErrorBytes = 1024;
 // A waiting pull notices expired leases, and a shutdown of the node, within this time.
 constexpr Duration kPullStep = 1s;
+// After this long, a pull checks that its worker is still there to take the changes.
+constexpr Duration kLongWait = 50ms;
 
 std::string consumer_named(std::string_view group) {
   return std::string(shard::kGroupConsumer).append(group);
@@ -147,32 +149,42 @@ Status add_deliveries(const KvCall& call, const std::string& consumer, ChangePar
   return {};
 }
 
-void answer_pull(const KvCall& call, const BucketQuery& query, ChangeParts parts,
-                 store::Deliveries& pulled) {
+store::AckChanges ack_of(const KvCall& call, const BucketQuery& query,
+                         const store::Deliveries& pulled) {
   store::AckChanges ack{
       query.bucket(), consumer_named(call.names[0]), pulled.bucket.incarnation, {}};
-  uint64_t missed = 0;
-  for (const store::Delivery& delivery : pulled.each) {
+  for (const store::Delivery& delivery : pulled.each)
     ack.receipts.push_back(delivery.receipt);
-    missed += delivery.missed;
+  return ack;
+}
+
+// For leases whose worker gets no receipt. Unless it has seen a part of the page, this was no
+// attempt. If this fails, the leases expire.
+void give_back(const KvCall& call, const BucketQuery& query, store::Deliveries& pulled) {
+  store::AckChanges ack = ack_of(call, query, pulled);
+  for (size_t i = 0; i < ack.receipts.size(); ++i) {
+    ack.receipts[i].through = {};
+    ack.receipts[i].unused = !call.exchange.responded() && !pulled.each[i].attempts.ranges.empty();
   }
+  if (!ack.receipts.empty()) (void)call.store.ask(std::move(ack), query.store_call());
+  pulled.each.clear();
+}
+
+void answer_pull(const KvCall& call, const BucketQuery& query, ChangeParts parts,
+                 store::Deliveries& pulled) {
+  const store::AckChanges ack = ack_of(call, query, pulled);
   ChangePage page(call.exchange);
   const Status added = add_deliveries(call, ack.consumer, parts, pulled, page);
-  if (added.ok()) {
-    boost::json::object last{{"receipt", receipt_text(ack)}};
-    if (missed > 0) last["missed"] = missed;
-    return page.finish(last);
+  if (!added.ok()) {
+    give_back(call, query, pulled);
+    return page.fail(added);
   }
-  // The worker gets no receipt. Unless it has seen a part of the page, this was no attempt.
-  if (!call.exchange.responded()) {
-    for (size_t i = 0; i < ack.receipts.size(); ++i) {
-      ack.receipts[i].through = {};
-      ack.receipts[i].unused = !pulled.each[i].attempts.ranges.empty();
-    }
-    // If this fails, the leases expire.
-    (void)call.store.ask(std::move(ack), query.store_call());
-  }
-  page.fail(added);
+  uint64_t missed = 0;
+  for (const store::Delivery& delivery : pulled.each)
+    missed += delivery.missed;
+  boost::json::object last{{"receipt", receipt_text(ack)}};
+  if (missed > 0) last["missed"] = missed;
+  page.finish(last);
 }
 
 void pull_for_group(KvCall& call) {
@@ -194,8 +206,12 @@ void pull_for_group(KvCall& call) {
     if (!pulled.ok()) return refuse_consumer(call, *query, pulled.status());
     // Values must not reach a caller who has lost access while waiting.
     const Status valid = parts->values && *wait > Duration(0) ? call.refresh_caller() : Status();
+    const Instant now = call.runtime.clock().now();
+    const bool waited = *wait > Duration(0) && now - call.exchange.started() >= kLongWait;
+    const bool gone = waited && call.exchange.client_gone();
+    if (gone || !valid.ok()) give_back(call, *query, *pulled);
     if (!valid.ok()) return refuse_caller(call.exchange, valid, /*metrics_token_would_do=*/false);
-    if (!pulled->each.empty() || call.runtime.clock().now() >= deadline || call.exchange.stopping())
+    if (gone || !pulled->each.empty() || now >= deadline || call.exchange.stopping())
       return answer_pull(call, *query, *parts, *pulled);
   }
 }
