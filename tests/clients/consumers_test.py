@@ -148,6 +148,9 @@ class OneNode(WithApi):
         eventually(lambda: call_api(self.world, "GET", "/v1/kv/of-root", key=carol)[0] == 200)
         for method in ("GET", "DELETE"):
             self.assertEqual(call_api(self.world, method, "/v1/kv/.keys/cluster", key=carol)[0], 403)
+        for method, target in (("DELETE", "/cluster"), ("PUT", "/cluster"), ("PATCH", "/cluster?ttl=1"),
+                               ("DELETE", "?prefix=")):
+            self.assertEqual(call_api(self.world, method, "/v1/kv/.keys" + target)[0], 403, "not even root")
 
     def test_other_users_and_other_origins_are_refused(self) -> None:
         for arguments in ({"user": "bob"}, {"Origin": "https://elsewhere.example"}):

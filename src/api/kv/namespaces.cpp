@@ -73,6 +73,14 @@ bool parse_kv_path(KvCall& call) {
   call.name = std::move(*name);
   call.bucket = shard::bucket_of_namespace(call.name);
   call.key = std::move(*key);
+  const std::string& method = call.exchange.head().method;
+  const bool writes =
+      method == "DELETE" || (method != "GET" && method != "HEAD" && path != encoded_name);
+  if (writes && shard::is_internal(call.bucket)) {
+    answer_error(call.exchange, 403, "Forbidden",
+                 "namespaces that begin with a dot belong to the cluster, and cannot be changed");
+    return false;
+  }
   return path == encoded_name || valid_key(call);
 }
 

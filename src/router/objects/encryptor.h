@@ -2,7 +2,7 @@
 //
 // The key ring comes from the node's configuration. Without one the cluster generates its own key
 // when the first object is to be encrypted, and stores it in the bucket "~.keys", which no API can
-// name. That key protects the disks that do not hold this bucket, and serves clients that ask for
+// change. That key protects the disks that do not hold this bucket, and serves clients that ask for
 // encryption.
 //
 // A key server, if there is one, wraps the data keys of new SSE-KMS objects. The seal of each
