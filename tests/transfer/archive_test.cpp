@@ -71,7 +71,7 @@ TEST(JsonLines, errors_name_the_line) {
        {R"({"key":"a"})", R"({"value":"a"})", R"({"key":"a","value":1})", "[]",
         R"({"key":"a","value_base64":"?"})", R"({"key":"a","value":"ab","size":1})",
         R"({"key":"a","value":"","TTL":5})", R"({"key":"a","value":"","ttl":0})",
-        R"({"key":"a","value":"","ttl":"5"})", R"({"key":"a","value":"","ttl":3153600000001})",
+        R"({"key":"a","value":"","ttl":"soon"})", R"({"key":"a","value":"","ttl":3153600000001})",
         R"({"key":"a","value":"","bucket":"b","namespace":"n"})",
         R"({"type":"bucket","bucket":"b","ttl":5})",
         R"({"key":"a","value":"","content_type":"a/b","attributes":{"content-type":"c/d"}})",
@@ -87,6 +87,8 @@ TEST(JsonLines, a_row_has_the_fields_of_the_key_value_api) {
       R"({"key":"k","value":"v","ttl":5000,"content_type":"a/b","metadata":{"Size":"2"},"version":7})");
   ASSERT_EQ(read.items.size(), 1u) << read.status.message();
   EXPECT_EQ(read.items[0].entry.ttl_ms, 5000u);
+  EXPECT_EQ(read_archive(R"({"key":"k","value":"v","ttl":"1m30s"})").items.at(0).entry.ttl_ms,
+            90'000u);
   EXPECT_EQ(read.items[0].entry.info.attributes,
             (Attributes{{"content-type", "a/b"}, {"x-amz-meta-size", "2"}}));
 }

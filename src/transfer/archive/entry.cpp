@@ -8,6 +8,7 @@
 
 #include "auth/canonical.h"
 #include "base/hash/digest.h"
+#include "base/text/duration.h"
 #include "base/text/text.h"
 #include "base/text/utf8.h"
 #include "transfer/archive/format.h"
@@ -53,10 +54,17 @@ Status add_attribute(const std::string& name, std::string value, Entry& entry) {
 
 // The fields that a write has in the key-value API.
 Status read_api_fields(const json::object& object, Entry& entry) {
-  const auto ttl = number_field(object, "ttl");
-  if (!ttl.ok() || *ttl == uint64_t{0} || *ttl > kMaxTtlMs)
-    return bad_field("ttl", fmt::format("a number of milliseconds, from 1 to {}", kMaxTtlMs));
-  entry.ttl_ms = ttl->value_or(0);
+  const json::value* const ttl = object.if_contains("ttl");
+  if (ttl != nullptr && ttl->is_string()) {
+    entry.ttl_ms = parse_duration_ms(ttl->get_string(), 1).value_or(0);
+  } else if (const auto number = number_field(object, "ttl"); number.ok()) {
+    entry.ttl_ms = number->value_or(0);
+  }
+  if (ttl != nullptr && (entry.ttl_ms == 0 || entry.ttl_ms > kMaxTtlMs)) {
+    return bad_field(
+        "ttl", fmt::format("a duration such as \"30s\", or a number of milliseconds, from 1 to {}",
+                           kMaxTtlMs));
+  }
   DRUMLIN_ASSIGN(std::string type, text_field(object, "content_type"));
   if (!type.empty()) DRUMLIN_TRY(add_attribute("content-type", std::move(type), entry));
   const json::value* const metadata = object.if_contains("metadata");

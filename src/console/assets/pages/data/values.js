@@ -5,7 +5,7 @@ import { h } from "../../lib/dom.js";
 import { bytes, date, messageOf } from "../../lib/format.js";
 import { confirmDialog, formDialog, resultDialog } from "../../ui/dialog.js";
 import { card, codeBlock, empty, iconButton, muted, row } from "../../ui/elements.js";
-import { field, numberField, searchBox, textArea } from "../../ui/form.js";
+import { field, searchBox, textArea } from "../../ui/form.js";
 import { icon } from "../../ui/icons.js";
 import { withState } from "../../ui/state.js";
 import { PAGE_SIZE, paged, table } from "../../ui/table.js";
@@ -32,7 +32,11 @@ const valueFields = ({ text, type, ttl }) => [
   }),
   h("div.pair",
     field("Content type", "type", { value: type, required: true }),
-    numberField("Time to live in seconds", "ttl", { value: ttl, placeholder: "Forever" })),
+    field("Time to live", "ttl", {
+      value: ttl ? `${ttl}s` : undefined,
+      placeholder: "Forever",
+      hint: "Such as 30s, 15m or 1h30m. A bare number is seconds.",
+    })),
 ];
 
 /**
@@ -43,7 +47,7 @@ const valueFields = ({ text, type, ttl }) => [
  */
 async function save(url, { text, type, ttl }, condition, conflict) {
   const response = await request("PUT", url, {
-    query: { ttl: ttl ? Number(ttl) * 1000 : undefined },
+    query: { ttl: ttl.trim().replace(/^\d+$/, "$&s") || undefined },
     headers: { "Content-Type": type, ...condition },
     body: text,
     accept: [412],
