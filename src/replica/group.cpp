@@ -151,8 +151,9 @@ Result<QueryReply> Group::query(const QueryRequest& request, Instant deadline) {
       return Status(Code::kTimeout, "the read index was not applied in time");
     }
   }
+  if (!lock_waits_.free()) hurry();
   DRUMLIN_TRY(lock_waits_.await_writers(request.query, deadline));
-  if (request.asker != NodeId() && request.applied != LogIndex() && request.applied >= applied()) {
+  if (request.applied != LogIndex() && request.applied >= applied()) {
     if (state != states_discarded()) return not_leader({});
     QueryReply confirmation;
     confirmation.confirmed = applied();

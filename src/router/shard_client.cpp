@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "runtime/fan_out.h"
+
 namespace drumlin::router {
 namespace {
 
@@ -265,17 +267,36 @@ Result<shard::Reply> ShardClient::send(uint32_t shard, const std::function<Buffe
   return search<shard::Reply>(shard, deadline, /*write=*/true, site, attempt);
 }
 
-Result<replica::QueryReply> ShardClient::read_nearby(replica::QueryRequest request,
-                                                     Instant deadline, CallSite site) {
-  request.applied = local_.applied(request.shard);
-  auto reply = read(request, deadline, site);
-  if (!reply.ok() || reply->confirmed == LogIndex()) return reply;
-  request.applied = {};
-  request.confirmed = reply->confirmed;
-  reply = local_.query(request, deadline);
-  if (reply.ok()) return reply;
-  request.confirmed = {};
-  return read(std::move(request), deadline, site);
+std::vector<Result<replica::QueryReply>> ShardClient::read_nearby(
+    const std::vector<uint32_t>& shards, const std::string& query, Instant deadline,
+    CallSite site) {
+  struct Read {
+    replica::QueryRequest request;
+    Result<replica::QueryReply> reply = Status(Code::kCancelled);
+  };
+  const auto reads = std::make_shared<std::vector<Read>>(shards.size());
+  for (size_t i = 0; i < shards.size(); ++i) {
+    replica::QueryRequest& request = (*reads)[i].request;
+    request.shard = shards[i];
+    request.query = query;
+    request.applied = local_.applied(request.shard);
+  }
+  fan_out(runtime_, "ask leader", shards.size(), shards.size(),
+          [=, this](size_t i) { (*reads)[i].reply = read((*reads)[i].request, deadline, site); });
+  fan_out_lazily(runtime_, "read replica", shards.size(), [=, this](size_t i) {
+    auto& [request, reply] = (*reads)[i];
+    if (!reply.ok() || reply->confirmed == LogIndex()) return;
+    request.applied = {};
+    request.confirmed = reply->confirmed;
+    reply = local_.query(request, deadline);
+    request.confirmed = {};
+    if (!reply.ok()) reply = read(request, deadline, site);
+  });
+  std::vector<Result<replica::QueryReply>> out;
+  out.reserve(shards.size());
+  for (Read& each : *reads)
+    out.push_back(std::move(each.reply));
+  return out;
 }
 
 Result<replica::QueryReply> ShardClient::read(replica::QueryRequest request, Instant deadline,

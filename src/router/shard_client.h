@@ -70,10 +70,13 @@ class ShardClient {
   // Linearizable. Yields. kUnavailable if no leader answered in time, and the errors of the query.
   Result<replica::QueryReply> read(replica::QueryRequest request, Instant deadline,
                                    CallSite site = CallSite::here());
-  // The same for a large answer: this node's replica gives it, if the leader confirms that the
-  // replica is current.
-  Result<replica::QueryReply> read_nearby(replica::QueryRequest request, Instant deadline,
-                                          CallSite site = CallSite::here());
+  // The last entry that this node's replica has applied; 0 without a replica.
+  LogIndex applied_here(uint32_t shard) const { return local_.applied(shard); }
+  // As read(), in each of the shards, for a large answer: this node's replica gives it, if the leader
+  // confirms that the replica is current.
+  std::vector<Result<replica::QueryReply>> read_nearby(const std::vector<uint32_t>& shards,
+                                                       const std::string& query, Instant deadline,
+                                                       CallSite site = CallSite::here());
 
   // Yields until this node sends its next request to any shard, but not for long. A command that no
   // client waits for then shares the frames and syncs of that request.

@@ -19,7 +19,13 @@ namespace drumlin {
 void fan_out(Runtime& runtime, std::string_view name, size_t n, size_t most,
              std::function<void(size_t)> step);
 
-// The same for steps that return a Status or Result: all of these, in order.
+// As fan_out() without a limit, for steps that rarely wait. The calling fiber runs them in a row,
+// so their results stay in the processor's cache. Other fibers help only once a step waits. `name`
+// must be a literal.
+void fan_out_lazily(Runtime& runtime, std::string_view name, size_t n,
+                    std::function<void(size_t)> step);
+
+// As fan_out(), for steps that return a Status or Result: all of these, in order.
 template <typename Step>
 auto results_of(Runtime& runtime, std::string_view name, size_t n, size_t most, Step step) {
   using Each = decltype(step(size_t{0}));

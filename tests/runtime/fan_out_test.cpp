@@ -47,6 +47,20 @@ TEST(FanOut, EachStepOnceAndSoManyAtATime) {
   }
 }
 
+TEST(FanOut, LazilyOtherFibersHelpOnlyOnceAStepWaits) {
+  test::World world;
+  world.run([&] {
+    std::vector<bool> by_caller;
+    const auto* const caller = world.scheduler().current();
+    fan_out_lazily(world, "part", 6, [&](size_t i) {
+      by_caller.push_back(world.scheduler().current() == caller);
+      if (i >= 2) (void)world.sleep_for(1s);
+    });
+    EXPECT_EQ(by_caller, (std::vector{true, true, true, false, false, false}));
+  });
+  EXPECT_EQ(world.clock().seconds(), 1);
+}
+
 TEST(FanOut, NothingToDo) {
   test::World world;
   EXPECT_TRUE(run(world, 0, 4).began.empty());

@@ -1,13 +1,15 @@
 // Lists of a namespace's keys: with values, and at one moment (decision 66).
 //
-// A consistent page is collected twice. If both are equal and no key was deleted meanwhile, all of
-// it existed at any moment between the two. If writers keep interfering, a transaction locks the
-// range and reads it.
+// A page is consistent if each partition was read at the entry that this node had applied before
+// the list began. Otherwise it is collected twice. If both are equal and no key was deleted
+// meanwhile, all of it existed at any moment between the two. If writers keep interfering, a
+// transaction locks the range and reads it.
 #include <algorithm>
 #include <utility>
 
 #include "router/feature_levels.h"
 #include "router/objects/listing.h"
+#include "shard/placement.h"
 #include "store/ranges.h"
 
 namespace drumlin::router {
@@ -77,11 +79,25 @@ Result<ListRequests::Collected> ListRequests::collect(const shard::BucketRecord&
   }
 }
 
+// By partition; 0 where this node has no replica.
+std::vector<uint64_t> ListRequests::applied_here(const shard::BucketRecord& bucket) const {
+  std::vector<uint64_t> out(bucket.partitions);
+  for (uint32_t i = 0; i < bucket.partitions; ++i) {
+    const uint32_t shard = shard::shard_of_partition(bucket.name, i, shards_.shards());
+    out[i] = shards_.applied_here(shard).value();
+  }
+  return out;
+}
+
+// `committed`: for each partition, an entry that was committed before `first` was begun.
 Result<bool> ListRequests::is_unchanged(const shard::BucketRecord& bucket,
-                                        store::ListObjects request, const Collected& first,
-                                        Instant deadline) {
+                                        store::ListObjects request,
+                                        const std::vector<uint64_t>& committed,
+                                        const Collected& first, Instant deadline) {
   if (first.replaced) return false;
   if (first.answers == 1) return true;
+  if (std::ranges::equal(committed, first.latest, {}, {}, &shard::ListedState::applied))
+    return true;
   request.value_bytes = 0;
   request.limit = std::max<size_t>(1, first.page.items.size());
   // Shards that have applied no entry need not list their keys again.
@@ -104,10 +120,12 @@ Result<store::Listing> ListRequests::list_keys(const shard::BucketRecord& bucket
   }
   const int rounds = runtime_.buggify("router.list_with_locks") ? 0 : kRoundsWithoutLocks;
   for (int round = 0; round < rounds; ++round) {
+    const std::vector<uint64_t> committed = applied_here(bucket);
     DRUMLIN_ASSIGN(Collected first, collect(bucket, request, call));
     // A node of an earlier release tells no states, and its level may be unknown.
     if (std::ranges::count(first.page.states, shard::ListedState()) > 0) break;
-    DRUMLIN_ASSIGN(const bool unchanged, is_unchanged(bucket, request, first, call.deadline));
+    DRUMLIN_ASSIGN(const bool unchanged,
+                   is_unchanged(bucket, request, committed, first, call.deadline));
     if (!unchanged) continue;
     // A partition's last answer may show changes since its first, which a cursor must not repeat.
     first.page.states = std::move(first.latest);

@@ -10,7 +10,6 @@
 #include <set>
 
 #include "router/objects/merge.h"
-#include "runtime/fan_out.h"
 #include "shard/buckets/namespaces.h"
 #include "shard/placement.h"
 #include "shard/query.h"
@@ -42,23 +41,10 @@ struct ListRequests::ListedPart {
   shard::ListedState state;
 };
 
-Result<ListRequests::ListedPart> ListRequests::list_partition(const shard::BucketRecord& bucket,
-                                                              uint32_t partition,
-                                                              const store::ListObjects& request,
-                                                              size_t limit, Instant deadline) {
-  shard::ListPartition list = store::query_of(request);
-  list.bucket = bucket.name;
-  list.incarnation = bucket.incarnation;
-  list.epoch = bucket.epoch;
-  list.limit = static_cast<uint32_t>(limit);
-  // Twice the partition's share of the page. Values beyond that are read when the page is known.
-  list.value_bytes = std::min(request.value_bytes, 2 * request.value_bytes / bucket.partitions);
-  if (list.value_bytes != 0 && runtime_.buggify("router.small_share_of_values"))
-    list.value_bytes = 1;
-  replica::QueryRequest query;
-  query.shard = shard::shard_of_partition(bucket.name, partition, shards_.shards());
-  query.query = shard::encode_query(list);
-  DRUMLIN_ASSIGN(const replica::QueryReply answer, shards_.read_nearby(std::move(query), deadline));
+Result<ListRequests::ListedPart> ListRequests::part_in(const replica::QueryReply& answer,
+                                                       const shard::BucketRecord& bucket,
+                                                       const shard::ListPartition& list,
+                                                       Instant deadline) {
   DRUMLIN_ASSIGN(shard::ListPartitionReply reply, shard::decode_list_partition_reply(answer.reply));
   DRUMLIN_TRY(refusal(reply.code, reply.detail, bucket.name));
   if (reply.detail == shard::Detail::kRowClosed)
@@ -70,10 +56,10 @@ Result<ListRequests::ListedPart> ListRequests::list_partition(const shard::Bucke
   }
   const bool cut = reply.detail == shard::Detail::kCut;
   if (cut && reply.items.empty()) return Status(Code::kCorrupt, "a cut listing leads nowhere");
-  bool more = cut || (!reply.items.empty() && reply.items.size() >= limit);
+  bool more = cut || (!reply.items.empty() && reply.items.size() >= list.limit);
   // Earlier releases ignore the bound.
-  const auto is_past = [&](const shard::ListedKey& item) { return item.key >= request.before; };
-  if (!request.before.empty() && !request.descending && std::erase_if(reply.items, is_past) > 0)
+  const auto is_past = [&](const shard::ListedKey& item) { return item.key >= list.before; };
+  if (!list.before.empty() && !list.descending && std::erase_if(reply.items, is_past) > 0)
     more = false;
   return ListedPart{std::move(reply.items), more,       reply.seen, std::move(reply.needs),
                     std::move(reply.texts), reply.state};
@@ -136,28 +122,30 @@ struct ListRequests::Listed {
   std::map<uint32_t, std::vector<uint32_t>> partition_in;  // by shard
 };
 
-// The first items of some partitions. All must answer: a page with missing keys would be wrong.
+// Adds the next items of some partitions. All must answer: a page with missing keys would be wrong.
 Status ListRequests::list_partitions(const shard::BucketRecord& bucket,
                                      const store::ListObjects& request,
                                      const std::set<uint32_t>& partitions, size_t limit,
                                      Instant deadline, Listed& out) {
-  struct Shared {
-    shard::BucketRecord bucket;
-    store::ListObjects request;
-    std::vector<uint32_t> partitions;
-    std::vector<Result<ListedPart>> parts;
-  };
-  const auto shared =
-      std::make_shared<Shared>(Shared{bucket, request, {partitions.begin(), partitions.end()}, {}});
-  shared->parts.assign(partitions.size(), Status(Code::kCancelled));
-  fan_out(runtime_, "list partition", partitions.size(), partitions.size(),
-          [this, shared, limit, deadline](size_t i) {
-            shared->parts[i] = list_partition(shared->bucket, shared->partitions[i],
-                                              shared->request, limit, deadline);
-          });
-  for (size_t i = 0; i < shared->parts.size(); ++i) {
-    if (!shared->parts[i].ok()) return shared->parts[i].status();
-    out.add(shared->partitions[i], std::move(*shared->parts[i]));
+  shard::ListPartition list = store::query_of(request);
+  list.bucket = bucket.name;
+  list.incarnation = bucket.incarnation;
+  list.epoch = bucket.epoch;
+  list.limit = static_cast<uint32_t>(limit);
+  // Twice the partition's share of the page. Values beyond that are read when the page is known.
+  list.value_bytes = std::min(request.value_bytes, 2 * request.value_bytes / bucket.partitions);
+  if (list.value_bytes != 0 && runtime_.buggify("router.small_share_of_values"))
+    list.value_bytes = 1;
+  std::vector<uint32_t> shards;
+  shards.reserve(partitions.size());
+  for (const uint32_t partition : partitions)
+    shards.push_back(shard::shard_of_partition(bucket.name, partition, shards_.shards()));
+  const auto answers = shards_.read_nearby(shards, shard::encode_query(list), deadline);
+  auto partition = partitions.begin();
+  for (const Result<replica::QueryReply>& answer : answers) {
+    DRUMLIN_TRY(answer.status());
+    DRUMLIN_ASSIGN(ListedPart part, part_in(*answer, bucket, list, deadline));
+    out.add(*partition++, std::move(part));
   }
   return {};
 }
@@ -182,12 +170,11 @@ Result<ListRequests::Collected> ListRequests::list_all(const shard::BucketRecord
       } else if (rest.versions) {
         rest.versions.emplace();
       }
-      const auto number = static_cast<uint32_t>(*partition);
-      DRUMLIN_ASSIGN(auto part,
-                     list_partition(bucket, number, rest, asked(out.page.refill()), deadline));
-      out.add(number, std::move(part));
+      DRUMLIN_TRY(list_partitions(bucket, rest, {static_cast<uint32_t>(*partition)},
+                                  asked(out.page.refill()), deadline, out));
     }
-    next = request.locked ? std::set<uint32_t>() : out.outdated();
+    // list_keys() makes a stricter check of a consistent page, and has a limit of its own.
+    next = request.locked || request.consistent ? std::set<uint32_t>() : out.outdated();
     if (next.empty()) return out.take(bucket.partitions);
     runtime_.probe("router.transaction_during_listing");
     for (const uint32_t partition : next)

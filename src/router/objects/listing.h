@@ -32,9 +32,8 @@ class ListRequests {
  private:
   struct ListedPart;  // one answer of a partition
   struct Listed;      // all answers so far
-  Result<ListedPart> list_partition(const shard::BucketRecord& bucket, uint32_t partition,
-                                    const store::ListObjects& request, size_t limit,
-                                    Instant deadline);
+  Result<ListedPart> part_in(const replica::QueryReply& answer, const shard::BucketRecord& bucket,
+                             const shard::ListPartition& list, Instant deadline);
   Status list_partitions(const shard::BucketRecord& bucket, const store::ListObjects& request,
                          const std::set<uint32_t>& partitions, size_t limit, Instant deadline,
                          Listed& out);
@@ -57,8 +56,10 @@ class ListRequests {
                             const store::Call& call);
   Status complete_values(const shard::BucketRecord& bucket, const store::ListObjects& request,
                          const store::Call& call, Collected& out);
+  std::vector<uint64_t> applied_here(const shard::BucketRecord& bucket) const;
   Result<bool> is_unchanged(const shard::BucketRecord& bucket, store::ListObjects request,
-                            const Collected& first, Instant deadline);
+                            const std::vector<uint64_t>& committed, const Collected& first,
+                            Instant deadline);
 
   struct UploadsOf;  // one partition
   Status list_uploads_of(const shard::BucketRecord& bucket, const store::ListUploads& request,

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 #include <cmath>
-#include <queue>
+#include <utility>
 
 #include "base/check.h"
 
@@ -32,7 +32,9 @@ Page::Page(size_t partitions, size_t limit, bool grouped, bool descending, bool 
 void Page::add(size_t partition, std::vector<shard::ListedKey> items, bool more,
                const Arena& texts) {
   DRUMLIN_CHECK(!more || !items.empty());
-  merged_ = false;
+  const bool wanted =
+      merge_ && !merge_->missing.empty() && merge_->missing.back().part == partition;
+  if (!wanted) merge_.reset();
   Part& part = parts_[partition];
   part.more = more;
   part.texts.share(texts);
@@ -44,65 +46,53 @@ void Page::add(size_t partition, std::vector<shard::ListedKey> items, bool more,
 }
 
 void Page::forget(size_t partition) {
-  merged_ = false;
+  merge_.reset();
   parts_[partition] = {};
 }
 
-template <typename Visit>
-std::optional<size_t> Page::walk(Visit&& visit) const {
-  struct Head {
-    size_t part = 0;
-    size_t at = 0;
-    std::string_view key;  // of that item
-  };
-  const auto item = [this](const Head& head) -> const shard::ListedKey& {
-    return parts_[head.part].items[head.at];
-  };
-  const auto later = [this](const Head& a, const Head& b) {
+std::optional<size_t> Page::wants() {
+  if (!merge_) {
+    merge_.emplace().merged.reserve(std::min(limit_, size_t{shard::kMaxListedKeys}) + 1);
+    for (size_t part = 0; part < parts_.size(); ++part)
+      merge_->missing.push_back({part, 0});
+  }
+  auto& [merged, heads, missing] = *merge_;
+  const auto later = [this](const Place& a, const Place& b) {
     return descending_ ? a.key < b.key : a.key > b.key;
   };
-  std::priority_queue<Head, std::vector<Head>, decltype(later)> heads(later);
-  for (size_t i = 0; i < parts_.size(); ++i) {
-    if (!parts_[i].items.empty()) heads.push({i, 0, parts_[i].items.front().key});
-  }
-  std::optional<Head> before;
-  while (!heads.empty()) {
-    const Head head = heads.top();
-    heads.pop();
-    const bool repeated = before && item(*before).common_prefix && item(head).common_prefix &&
-                          before->key == head.key;
-    if (!repeated && !visit(head.part, head.at)) return std::nullopt;
-    if (!repeated) before = head;
-    if (head.at + 1 < parts_[head.part].items.size()) {
-      heads.push({head.part, head.at + 1, parts_[head.part].items[head.at + 1].key});
-    } else if (parts_[head.part].more) {
-      return head.part;
+  // One item past the page shows that there are more.
+  while (merged.size() <= limit_) {
+    for (; !missing.empty(); missing.pop_back()) {
+      const Place& next = missing.back();
+      if (next.at < parts_[next.part].items.size()) {
+        heads.push_back({next.part, next.at, item(next).key});
+        std::ranges::push_heap(heads, later);
+      } else if (parts_[next.part].more) {
+        return next.part;
+      }
     }
+    if (heads.empty()) break;
+    std::ranges::pop_heap(heads, later);
+    const Place head = heads.back();
+    heads.pop_back();
+    const bool repeated = !merged.empty() && item(head).common_prefix &&
+                          item(merged.back()).common_prefix && merged.back().key == head.key;
+    if (!repeated) merged.push_back(head);
+    missing.push_back({head.part, head.at + 1});
   }
   return std::nullopt;
 }
 
-// One item past the page shows that there are more.
-std::optional<size_t> Page::wants() {
-  places_.clear();
-  places_.reserve(std::min(limit_, size_t{shard::kMaxListedKeys}) + 1);
-  const std::optional<size_t> short_of = walk([&](size_t part, size_t at) {
-    places_.emplace_back(part, at);
-    return places_.size() <= limit_;
-  });
-  merged_ = !short_of;
-  return short_of;
-}
-
 store::Listing Page::take() && {
-  const std::optional<size_t> short_of = merged_ ? std::nullopt : wants();
+  const std::optional<size_t> short_of = wants();
   DRUMLIN_CHECK(!short_of, "partition ", *short_of, " has not given all that the page needs");
+  std::vector<Place>& merged = merge_.value().merged;
   store::Listing out;
-  out.truncated = places_.size() > limit_;
-  if (out.truncated) places_.pop_back();
-  out.items.reserve(places_.size());
-  for (const auto& [part, at] : places_)
-    out.items.push_back(parts_[part].items[at]);
+  out.truncated = merged.size() > limit_;
+  if (out.truncated) merged.pop_back();
+  out.items.reserve(merged.size());
+  for (const Place& place : merged)
+    out.items.push_back(item(place));
   for (const Part& part : parts_)
     out.texts.share(part.texts);
   return out;

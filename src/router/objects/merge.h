@@ -8,8 +8,7 @@
 
 #include <cstddef>
 #include <optional>
-#include <string>
-#include <utility>
+#include <string_view>
 #include <vector>
 
 #include "shard/types.h"
@@ -47,19 +46,27 @@ class Page {
     bool more = false;  // further items may follow
     Arena texts;
   };
-  // Visits the merged items in order, without repetitions, until `visit(part, at)` returns false.
-  // Returns the part whose items ran out, if that ended the walk.
-  template <typename Visit>
-  std::optional<size_t> walk(Visit&& visit) const;
+  struct Place {
+    size_t part = 0;
+    size_t at = 0;
+    std::string_view key = {};  // of that item
+  };
+  // The progress of wants(), which continues after a partition has added what was wanted.
+  struct Merge {
+    std::vector<Place> merged;
+    std::vector<Place> heads;    // a heap of the parts' next items
+    std::vector<Place> missing;  // next items that are not in the heap yet
+  };
+  const shard::ListedKey& item(const Place& place) const {
+    return parts_[place.part].items[place.at];
+  }
 
   size_t limit_;
   bool descending_;
   bool costly_;
   size_t quota_;
   std::vector<Part> parts_;
-  // Part and position of the merged items, as wants() found them; all of them if `merged_`.
-  std::vector<std::pair<size_t, size_t>> places_;
-  bool merged_ = false;
+  std::optional<Merge> merge_;
 };
 
 }  // namespace drumlin::router
