@@ -5,6 +5,7 @@
 
 #include "api/answers.h"
 #include "api/kv/call.h"
+#include "base/text/text.h"
 #include "base/text/uri.h"
 
 namespace drumlin::api {
@@ -15,12 +16,12 @@ constexpr size_t kKeysOfStep = store::kMaxRangeKeys / 2;
 constexpr int kMaxSteps = 1000;
 constexpr uint64_t kDeletionMemory = 5 << 20;
 
-Result<uint64_t> delete_range(const KvCall& call, store::ListObjects range,
-                              shard::RequestDigest name = {}) {
-  store::Transact transact{{}, name};
+// `note`: as in store::Transact.
+Result<store::Transacted> delete_range(const KvCall& call, store::ListObjects range,
+                                       shard::RequestDigest name, std::string note) {
+  store::Transact transact{{}, name, false, std::move(note)};
   transact.ranges.push_back({store::RangeOperation::Kind::kDelete, std::move(range)});
-  DRUMLIN_ASSIGN(const store::Transacted done, call.ask(std::move(transact)));
-  return done.ranges.at(0).deleted;
+  return call.ask(std::move(transact));
 }
 
 Result<uint64_t> delete_first_keys(const KvCall& call, store::ListObjects range) {
@@ -28,16 +29,22 @@ Result<uint64_t> delete_first_keys(const KvCall& call, store::ListObjects range)
   DRUMLIN_ASSIGN(const store::Listing first, call.ask("kv:ListKeys", range));
   if (first.items.empty()) return uint64_t{0};
   range.before = std::string(first.items.back().key) + '\0';
-  return delete_range(call, std::move(range));
+  DRUMLIN_ASSIGN(const store::Transacted done, delete_range(call, std::move(range), {}, {}));
+  return done.ranges.at(0).deleted;
 }
 
 Result<boost::json::object> delete_all(const KvCall& call, const store::ListObjects& range,
                                        shard::RequestDigest name) {
   uint64_t deleted = 0;
   for (int step = 0; step < kMaxSteps; ++step) {
-    auto done = delete_range(call, range, name);
-    if (done.ok()) return boost::json::object{{"deleted", deleted + *done}, {"atomic", step == 0}};
-    if (done.is(Code::kTooLarge)) done = delete_first_keys(call, range);
+    // Only the last step is stored for a retry, so its note has the count of the earlier ones.
+    const auto last = delete_range(call, range, name, step == 0 ? "" : std::to_string(deleted));
+    if (last.ok()) {
+      const uint64_t earlier = name ? parse_unsigned(last->note).value_or(0) : deleted;
+      return boost::json::object{{"deleted", earlier + last->ranges.at(0).deleted},
+                                 {"atomic", step == 0 && last->note.empty()}};
+    }
+    const auto done = last.is(Code::kTooLarge) ? delete_first_keys(call, range) : last.status();
     if (!done.ok() && deleted == 0) return done.status();
     if (!done.ok()) {
       return Status(

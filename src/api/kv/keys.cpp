@@ -90,7 +90,9 @@ std::optional<Range> range_in(const KvCall& call) {
   if (out.count && (out.limit || out.values || out.lines || out.cursor)) return std::nullopt;
   if (!out.lines && out.limit.value_or(0) > most) return std::nullopt;
   list.limit = std::min(most, out.limit.value_or(out.lines || out.count ? most : kPageKeys));
-  if (out.values) list.value_bytes = kPageValueBytes * ((list.limit + kPageKeys - 1) / kPageKeys);
+  // A consistent stream has no second page, so a low limit must not leave less room for values.
+  const uint64_t keys = out.lines ? most : list.limit;
+  if (out.values) list.value_bytes = kPageValueBytes * ((keys + kPageKeys - 1) / kPageKeys);
   return out;
 }
 

@@ -78,8 +78,8 @@ std::string list_target(const KvCommand& command) {
   return out;
 }
 
-// Prints the keys and common prefixes of a page in their order, and returns their number.
-size_t print_page(const json::object& page, const KvCommand& command) {
+// Prints the first `most` keys and common prefixes of a page, and returns their number.
+size_t print_page(const json::object& page, const KvCommand& command, uint64_t most) {
   const bool as_json = command.json || command.values || command.cursor;
   std::map<std::string, std::string> lines;
   for (const json::value& each : page.at("keys").as_array()) {
@@ -93,12 +93,13 @@ size_t print_page(const json::object& page, const KvCommand& command) {
     }
   }
   const auto print = [](const auto& line) { fmt::print("{}\n", line.second); };
+  const size_t count = std::min<uint64_t>(lines.size(), most);
   if (command.descending) {
-    std::for_each(lines.rbegin(), lines.rend(), print);
+    std::for_each_n(lines.rbegin(), count, print);
   } else {
-    std::for_each(lines.begin(), lines.end(), print);
+    std::for_each_n(lines.begin(), count, print);
   }
-  return lines.size();
+  return count;
 }
 
 Status list_keys(Runtime& runtime, const Settings& settings, const KvCommand& command) {
@@ -107,14 +108,16 @@ Status list_keys(Runtime& runtime, const Settings& settings, const KvCommand& co
   std::string after = command.after;
   std::optional<std::string> cursor;  // of the first page, so that no later change is missed
   while (left > 0) {
-    std::string target =
-        fmt::format("{}&limit={}", list_target(command), std::min(left, page_size));
+    // The room for values grows with the limit, and a consistent list has only one page.
+    const uint64_t limit =
+        command.consistent && command.values ? page_size : std::min(left, page_size);
+    std::string target = fmt::format("{}&limit={}", list_target(command), limit);
     if (!after.empty()) target += "&after=" + percent_encode(after, false);
     if (command.cursor && !cursor) target += "&cursor=true";
     DRUMLIN_ASSIGN(const std::string answer, ask_api(runtime, settings, "GET", target));
     const json::object page = json::parse(answer).as_object();
     if (command.cursor && !cursor) cursor = std::string(page.at("cursor").as_string());
-    left -= std::min<uint64_t>(left, print_page(page, command));
+    left -= print_page(page, command, left);
     if (!page.at("truncated").as_bool()) break;
     if (command.consistent && left > 0) {
       return {Code::kTooLarge,
