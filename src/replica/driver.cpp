@@ -8,6 +8,7 @@ namespace {
 // Enough entries to share the cost of cold caches, and too few to delay other work for long.
 constexpr uint64_t kDeferredEntries = 64;
 constexpr Duration kDeferredFor = 10ms;
+constexpr Duration kSoon = 1ms;
 
 }  // namespace
 
@@ -17,8 +18,18 @@ Driver::Driver(Services& services, Outbox& outbox)
       work_(services.runtime.scheduler(), services.runtime.clock()) {}
 
 void Driver::wake(Group& group) {
-  if (std::exchange(is_woken_[group.id()], true)) return;
+  const size_t id = group.id().value();
+  if (id >= is_woken_.size()) is_woken_.resize(id + 1);
+  if (is_woken_[id]) return;
+  is_woken_[id] = true;
   woken_.push_back(&group);
+  work_.notify_one();
+}
+
+void Driver::wake_soon(Group& group) {
+  soon_.emplace(group.id(), &group);
+  if (soon_until_ != kNever) return;
+  soon_until_ = after(services_.runtime.clock(), kSoon);
   work_.notify_one();
 }
 
@@ -40,6 +51,27 @@ bool Driver::deferred_are_due() const {
     entries +=
         group->core().commit().value() - std::min(group->core().commit(), group->applied()).value();
   return entries >= kDeferredEntries || services_.runtime.clock().now() >= deferred_until_;
+}
+
+void Driver::begin_turns(std::vector<raft::Message>& messages) {
+  const auto begin = [&] {
+    for (Group* group : std::exchange(woken_, {})) {
+      is_woken_[group->id().value()] = false;
+      turn_.push_back(group);
+      group->take_output(messages);
+      outbox_.post(group->id(), messages);
+    }
+  };
+  const size_t appends = appends_.size();
+  begin();
+  const bool has_company = !soon_.empty() && appends_.size() > appends;
+  if (has_company || services_.runtime.clock().now() >= soon_until_) {
+    for (const auto& [id, group] : std::exchange(soon_, {}))
+      wake(*group);
+    soon_until_ = kNever;
+    begin();
+  }
+  outbox_.flush();
 }
 
 void Driver::finish_turn(std::vector<raft::Message>& messages) {
@@ -66,17 +98,11 @@ void Driver::finish_turn(std::vector<raft::Message>& messages) {
 void Driver::run(Cancellation& stop) {
   std::vector<raft::Message> messages;
   while (!stop.cancelled()) {
-    if (woken_.empty() && !deferred_are_due()) {
-      (void)work_.wait(deferred_until_, &stop);
+    if (woken_.empty() && !deferred_are_due() && services_.runtime.clock().now() < soon_until_) {
+      (void)work_.wait(std::min(deferred_until_, soon_until_), &stop);
       continue;
     }
-    turn_.swap(woken_);
-    for (Group* group : turn_) {
-      is_woken_[group->id()] = false;
-      group->take_output(messages);
-      outbox_.post(group->id(), messages);
-    }
-    outbox_.flush();
+    begin_turns(messages);
     // The log and the connections begin their writes, which then overlap with applying.
     services_.runtime.scheduler().yield();
     finish_turn(messages);

@@ -24,10 +24,13 @@ class Driver {
 
   // Schedules a turn of the group. Does not yield.
   void wake(Group& group);
+  // Schedules one for the next time that any group appends to the log, but within a millisecond.
+  // The group's entries then share frames and a sync with those. Does not yield.
+  void wake_soon(Group& group);
   // Whether a turn is scheduled or in progress.
   bool has_turn(GroupId group) const {
-    const auto woken = is_woken_.find(group);
-    return (woken != is_woken_.end() && woken->second) || deferred_.contains(group) ||
+    return (group.value() < is_woken_.size() && is_woken_[group.value()]) ||
+           deferred_.contains(group) || soon_.contains(group) ||
            std::ranges::any_of(turn_, [&](const Group* each) { return each->id() == group; });
   }
   // `append` of the group is in the WAL at `lsn`; calls Group::appended() once it is durable. Does
@@ -48,16 +51,19 @@ class Driver {
     Term term;
   };
 
+  void begin_turns(std::vector<raft::Message>& messages);
   void finish_turn(std::vector<raft::Message>& messages);
   bool deferred_are_due() const;
 
   Services& services_;
   Outbox& outbox_;
   std::vector<Group*> woken_;
-  std::map<GroupId, bool> is_woken_;
+  std::vector<bool> is_woken_;          // by GroupId
   std::vector<Group*> turn_;            // in progress
   std::map<GroupId, Group*> deferred_;  // followers with entries to apply
   Instant deferred_until_ = kNever;
+  std::map<GroupId, Group*> soon_;  // see wake_soon()
+  Instant soon_until_ = kNever;
   std::deque<Append> appends_;  // not durable yet, by LSN
   WaitQueue work_;
 };

@@ -11,9 +11,24 @@
 namespace drumlin::replica {
 namespace {
 
-// The most entries that one group applies in a turn before other groups run.
-constexpr size_t kEntriesPerTurn = 64;
+// The most entries that one group applies in a turn before other groups run. With more, requests
+// that span many shards would all end together, and the other reactors would idle until then.
+constexpr size_t kEntriesPerTurn = 16;
 constexpr size_t kBytesPerTurn = 4u << 20;
+// An expiry that is this late has probably met a lock.
+constexpr Duration kExpiryPatience = 200ms;
+
+// The transaction's client has its answer by then.
+bool ends_transaction(std::string_view command) {
+  return shard::is_finish(command) || shard::kind_name(command) == "Forget";
+}
+
+// It must not wait for its own locks. Its session has the reply.
+bool is_resent_prepare(std::string_view command, const shard::Locks& locks) {
+  const auto decoded = shard::decode_command(command);
+  const auto* const prepare = decoded.ok() ? decoded->payload.get_if<shard::Prepare>() : nullptr;
+  return prepare != nullptr && locks.prepared(prepare->id);
+}
 
 }  // namespace
 
@@ -56,18 +71,23 @@ Result<std::string> Group::propose(Buffer command, Instant deadline) {
   bool after_expiry = false;
   if (!lock_waits_.free() || pause_.active()) {
     auto [claims, waits] = shard::claims_of_command(command.view());
-    // Readers whose locks overlap would keep a key from expiring for ever, so they take turns.
-    after_expiry = expiry_is_due() && std::ranges::any_of(claims, &shard::Claim::is_range);
+    // Transactions whose locks overlap would keep a key from expiring, so they take turns.
+    after_expiry = expiry_is_due(kExpiryPatience);
     for (shard::Claim& claim : claims)
       claim.exclusive = claim.exclusive || after_expiry;
-    // A Prepare that cannot wait must not overtake a queued range, which would starve. Nor may it
+    // A Prepare that cannot wait must not overtake a queued command, which would starve. Nor may it
     // wait for the end of a backup's pause, because the backup waits for staged transactions.
-    if (!waits && (after_expiry || pause_.active() || lock_waits_.is_awaited_range(claims)))
+    if (!waits && (after_expiry || pause_.active() || lock_waits_.is_awaited(claims)))
       return Status(Code::kAborted, "the transaction would have to wait");
-    if (waits && lock_waits_.blocks(claims)) ticket.emplace(lock_waits_, std::move(claims));
+    if (waits && lock_waits_.blocks(claims) &&
+        !is_resent_prepare(command.view(), applier_->transactions()))
+      ticket.emplace(lock_waits_, std::move(claims));
   }
   for (;;) {
-    if (ticket) DRUMLIN_TRY(ticket->wait(deadline));
+    if (ticket) {
+      hurry();
+      DRUMLIN_TRY(ticket->wait(deadline));
+    }
     if (after_expiry) expire_objects();
     if (pause_.active() && !shard::is_finish(command.view())) pause_.wait(deadline);
     Blob sent;
@@ -104,12 +124,18 @@ Result<std::string> Group::propose_once(Buffer command, Instant deadline, Blob& 
   sent = std::move(command).into_blob();
   DRUMLIN_ASSIGN(const raft::Proposed at, core_->propose(sent));
   count_uncommitted();
-  loop_.wake(id_);
+  ends_transaction(sent.view()) && !lock_waits_.has_waiters() ? loop_.wake_soon(id_)
+                                                              : loop_.wake(id_);
   auto reply = waiters_.await_applied(at, deadline);
   if (services_.watch == nullptr || reply.is(Code::kOutcomeUnknown)) return reply;
   reply.ok() ? services_.watch->acknowledged(id_, at.index, at.term, *reply)
              : services_.watch->refused(id_, at.index, at.term);
   return reply;
+}
+
+// A request may be about to wait for an entry that Loop::wake_soon() holds back.
+void Group::hurry() {
+  if (core_->has_output()) loop_.wake(id_);
 }
 
 // Proposes a command of the group itself, without waiting for the reply.

@@ -146,7 +146,8 @@ class Group {
   Result<std::string> propose_once(Buffer command, Instant deadline, Blob& sent);
   Result<raft::Proposed> propose_own(shard::Payload command);
   WallTime stamp() const;
-  bool expiry_is_due() const;
+  void hurry();
+  bool expiry_is_due(Duration late_by = {}) const;
   Result<LogIndex> read_barrier(const QueryRequest& request, Instant deadline);
   Result<QueryReply> query_confirmed(const QueryRequest& request, Instant deadline);
   Result<QueryReply> query_feed(const QueryRequest& request, Instant deadline);

@@ -20,9 +20,9 @@ WallTime Group::stamp() const {
   return now.time;
 }
 
-bool Group::expiry_is_due() const {
+bool Group::expiry_is_due(Duration late_by) const {
   const WallTime due = applier_->next_expiry();
-  return due != WallTime::max() && due <= std::max(stamp(), applier_->time().instant);
+  return due != WallTime::max() && due <= std::max(stamp(), applier_->time().instant) - late_by;
 }
 
 void Group::expire_objects() {

@@ -77,16 +77,16 @@ Status LockWaitQueue::Ticket::wait(Instant deadline) {
 }
 
 bool LockWaitQueue::blocks(const std::vector<shard::Claim>& claims) const {
-  return locks_().refuse(claims) || is_awaited_range(claims) ||
-         std::any_of(claims.begin(), claims.end(), [this](const shard::Claim& claim) {
-           const auto queue = queues_.lower_bound(claim.name);
-           return queue != queues_.end() && claim.covers(queue->first);
-         });
+  return locks_().refuse(claims) || is_awaited(claims);
 }
 
-bool LockWaitQueue::is_awaited_range(const std::vector<shard::Claim>& claims) const {
-  return std::ranges::any_of(
-      with_ranges_, [&](const Ticket* other) { return other->range_conflicts_with(claims); });
+bool LockWaitQueue::is_awaited(const std::vector<shard::Claim>& claims) const {
+  const auto has_queue = [this](const shard::Claim& claim) {
+    const auto queue = queues_.lower_bound(claim.name);
+    return queue != queues_.end() && claim.covers(queue->first);
+  };
+  const auto conflicts = [&](const Ticket* other) { return other->range_conflicts_with(claims); };
+  return std::ranges::any_of(claims, has_queue) || std::ranges::any_of(with_ranges_, conflicts);
 }
 
 class LockWaitQueue::ReadRegistration {

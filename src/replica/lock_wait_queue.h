@@ -60,8 +60,9 @@ class LockWaitQueue {
 
   // Whether a write with these claims would have to wait now.
   bool blocks(const std::vector<shard::Claim>& claims) const;
-  // Whether a queued command wants a range that conflicts with these claims.
-  bool is_awaited_range(const std::vector<shard::Claim>& claims) const;
+  // Whether a queued command wants one of these keys, or a range that conflicts with them.
+  bool is_awaited(const std::vector<shard::Claim>& claims) const;
+  bool has_waiters() const { return !queues_.empty() || !reads_.empty(); }
   // Whether no lock is held and no write is queued.
   bool free() const { return queues_.empty() && locks_().free(); }
 

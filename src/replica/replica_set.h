@@ -174,6 +174,7 @@ class ReplicaSet : public LocalReplicas, public rpc::Handler, private Loop {
  private:
   // Loop: the interface through which groups reach the parts around them.
   void wake(GroupId group) override { driver_.wake(*groups_.at(group)); }
+  void wake_soon(GroupId group) override { driver_.wake_soon(*groups_.at(group)); }
   void await_append(GroupId group, Lsn lsn, uint64_t append, LogIndex last, Term term) override {
     driver_.await_append(*groups_.at(group), lsn, append, last, term);
   }

@@ -156,6 +156,8 @@ class Loop {
   virtual ~Loop() = default;
   // Schedules a turn of the group.
   virtual void wake(GroupId group) = 0;
+  // The same for an entry that no client waits for: the turn may wait briefly for other entries.
+  virtual void wake_soon(GroupId group) { wake(group); }
   virtual ChunkTracker* bodies() { return nullptr; }             // null in tests
   virtual const ClusterTime* clocks() const { return nullptr; }  // null in tests
   // For calls that wait long: cancelled when the node stops. Null in tests.

@@ -17,7 +17,6 @@ constexpr Duration kAttemptMin = 600ms;
 constexpr Duration kAttemptMax = 5s;
 constexpr Duration kPauseMin = 10ms;
 constexpr Duration kPauseMax = 80ms;  // an upper limit for the delay after an election
-constexpr Duration kCompanyWait = 1ms;
 
 // A write is kept for retries until it is answered. Its operations are large, but only refer to
 // their bodies, which the encoding copies.
@@ -104,7 +103,6 @@ ShardClient::ShardClient(Runtime& runtime, observe::Observer observer, Origin or
       peers_(peers),
       leaders_(replicas_of.size()),
       jitter_(runtime.random().stream("router")),
-      company_(runtime.scheduler(), runtime.clock()),
       retries_(observer.metrics.counter("drumlin_router_retries_total",
                                         "Attempts beyond the first of reads and writes")) {
   for (size_t i = 0; i < replicas_of.size(); ++i)
@@ -124,7 +122,6 @@ HedgeDelay& ShardClient::hedge_delay_of(NodeId node, bool write) {
 template <typename T, typename Attempt>
 Result<T> ShardClient::search(uint32_t shard, Instant deadline, bool write, CallSite site,
                               Attempt&& attempt) {
-  release_waiting();
   runtime_.may_wait(site);
   Search search(*this, shard);
   bool uncertain = false;
@@ -301,17 +298,9 @@ std::vector<Result<replica::QueryReply>> ShardClient::read_nearby(
 
 Result<replica::QueryReply> ShardClient::read(replica::QueryRequest request, Instant deadline,
                                               CallSite site) {
-  ++reads_;
-  auto reply = search<replica::QueryReply>(
+  return search<replica::QueryReply>(
       request.shard, deadline, /*write=*/false, site,
       [&](NodeId node, Instant limit) { return query_at(node, request, limit); });
-  --reads_;
-  return reply;
-}
-
-void ShardClient::await_company() {
-  // A read may be waiting for the command.
-  if (reads_ == 0) (void)company_.wait(after(runtime_.clock(), kCompanyWait), &stopping_);
 }
 
 Result<std::string> ShardClient::propose_at(NodeId node, uint32_t shard, Buffer command,

@@ -78,12 +78,6 @@ class ShardClient {
                                                        const std::string& query, Instant deadline,
                                                        CallSite site = CallSite::here());
 
-  // Yields until this node sends its next request to any shard, but not for long. A command that no
-  // client waits for then shares the frames and syncs of that request.
-  void await_company();
-  // Lets those commands go first: call it before fibers are spawned that may need their effect.
-  void release_waiting() { company_.notify_all(); }
-
   // Ends retries, so that calls return soon.
   void stop() { stopping_.cancel(); }
   // The node that answered last; 0: none yet.
@@ -122,8 +116,6 @@ class ShardClient {
       hedge_delays_;  // true: for writes, which wait for a disk
   Rng jitter_;
   Cancellation stopping_;
-  WaitQueue company_;
-  size_t reads_ = 0;  // in progress
   observe::Counter& retries_;
 };
 

@@ -11,6 +11,7 @@ import urllib.parse
 import urllib.request
 from collections.abc import Callable, Sequence
 
+from with_api import eventually
 from world import WorldTest
 
 Json = dict[str, typing.Any]
@@ -241,6 +242,30 @@ class Ranges(RangeTest):
 
         self.beside([read_range] * 8, await_expiry, 1)
 
+    def fence(self, token: int, writer: int) -> Callable[[int], None]:
+        """A holder's transaction over several shards. Those of different writers share only the lock's key."""
+        def write(turn: int) -> None:
+            status, _ = self.transact(writer % 3, conditions=[{"key": "lock", "created": token}],
+                                      writes=[{"key": f"{writer}/{turn}/{i}", "value": ""} for i in range(3)])
+            self.assertIn(status, (200, 412))
+        return write
+
+    def test_fenced_transactions_let_their_lock_be_renewed_and_expire(self) -> None:
+        token = self.batch([{"key": "lock", "value": "me"}])[0]["version"]
+
+        def renew_and_await_expiry(_: int) -> None:
+            for ttl in ["1h"] * 20 + ["300ms"]:
+                self.assertEqual(self.ask("PATCH", f"/v1/kv/{self.space}/lock?ttl={ttl}")[0], 204)
+            self.assertTrue(any(self.batch([{"key": "lock"}])[0].get("absent") for _ in range(5000)))
+
+        self.beside([self.fence(token, writer) for writer in range(12)], renew_and_await_expiry, 1)
+
+    def test_a_low_limit_leaves_a_consistent_stream_its_room_for_values(self) -> None:
+        self.put({str(i): "x" * 400_000 for i in range(6)})
+        target = f"/v1/kv/{self.space}?format=jsonl&consistent=true&values=true&limit=5"
+        with self.world.open(self.request("GET", target)) as lines:
+            self.assertEqual([json.loads(line).get("key") for line in lines], [*"01234", None])
+
     def test_created_stays(self) -> None:
         token = self.batch([{"key": "lock", "value": "me", "ttl": "1h"}])[0]["version"]
         self.put({"lock": "still me"})
@@ -263,7 +288,8 @@ class Ranges(RangeTest):
         for _ in range(2):
             self.assertEqual(self.ask("DELETE", path + "?prefix=few/", request_id="once"),
                              (200, {"deleted": 2, "atomic": True}))
-        self.assertEqual(self.ask("DELETE", path + "?prefix=many/"), (200, {"deleted": 12000, "atomic": False}))
+            self.assertEqual(self.ask("DELETE", path + "?prefix=many/", request_id="steps"),
+                             (200, {"deleted": 12000, "atomic": False}))
         self.assertEqual(self.state(), {"fewer": ""})
         self.assertEqual([self.ask("DELETE", path + query)[0] for query in ("?", "?after=a")], [400, 400])
 
@@ -285,6 +311,26 @@ class Ranges(RangeTest):
         self.assertEqual(self.ask("DELETE", path + "?prefix=")[0], 403)
         self.assertEqual(self.ask("DELETE", path + "?prefix=o"), (200, {"deleted": 1, "atomic": True}))
         self.assertEqual([each["key"] for each in self.page(prefix="")["keys"]], ["secret"])
+
+
+class AfterAnUpgrade(RangeTest):
+    """Below level 15 values were stored apart from their records, where a shard cannot add to them."""
+
+    SETTINGS = {"cluster.features": "14"}
+
+    def test_old_values_are_counters(self) -> None:
+        keys = [f"old{i}" for i in range(6)]
+        self.put(dict.fromkeys([*keys, "twice", "replaced"], "41"))
+        self.world.cluster.stop()
+        self.world.cluster.settings = {name: value for name, value in self.world.cluster.settings.items()
+                                       if name != "cluster.features"}
+        self.world.cluster.start()
+        eventually(lambda: self.transact(writes=[{"key": key, "add": 1} for key in keys])[0] == 200)
+        eventually(lambda: self.transact(conditions=[{"prefix": "none", "absent": True}])[0] == 200)
+        results = self.batch([{"key": "twice", "add": 1}, {"key": "twice", "add": 1},
+                              {"key": "replaced", "add": 1}, {"key": "replaced", "value": "0"}])
+        self.assertEqual([each.get("value") for each in results], ["42", "43", "42", None])
+        self.assertEqual(self.state(), {**dict.fromkeys(keys, "42"), "twice": "43", "replaced": "0"})
 
 
 if __name__ == "__main__":

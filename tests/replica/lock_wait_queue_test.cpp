@@ -67,7 +67,7 @@ TEST_F(LockWaitQueueTest, LaterWritesDoNotOvertakeARange) {
     ASSERT_TRUE(world.sleep_for(10ms).ok());
     EXPECT_EQ(served, std::vector<std::string>{"e"});
     EXPECT_TRUE(queue.blocks({claim("bb")}));
-    EXPECT_FALSE(queue.is_awaited_range({{claim("bb").name, false, false}})) << "both only read";
+    EXPECT_FALSE(queue.is_awaited({{claim("bb").name, false, false}})) << "both only read";
     unlock(kFirst);
     ASSERT_TRUE(world.sleep_for(10ms).ok());
     EXPECT_EQ(served, (std::vector<std::string>{"e", "range", "d"}));

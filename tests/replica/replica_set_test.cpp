@@ -130,6 +130,32 @@ TEST_F(ReplicaSetTest, EntriesOfOthersAreDroppedWhileTheLogsQueueIsFull) {
   EXPECT_EQ(set->group(1)->core().durable(), LogIndex(1));
 }
 
+TEST_F(ReplicaSetTest, TheEndOfATransactionWaitsBrieflyForAnotherEntry) {
+  open(2, {NodeId(1)});
+  lead(0);
+  lead(1);
+  // The last entry of shard 0 in the node's log, `wait` after the proposal.
+  const auto logged = [&](uint32_t shard, shard::Payload payload, Duration wait) {
+    shard::Command command;
+    command.payload = std::move(payload);
+    world.spawn("proposer", [this, shard, bytes = shard::encode(command)] {
+      (void)set->group(shard)->propose(std::string(bytes), kNever);
+    });
+    EXPECT_TRUE(world.sleep_for(wait).ok());
+    return storage->wal().last_index(GroupId(0)).value();
+  };
+  world.run([&] {
+    set->start();
+    EXPECT_TRUE(world.sleep_for(1ms).ok());
+    EXPECT_EQ(logged(0, shard::Finish(), 400us), 1u);
+    EXPECT_EQ(logged(0, shard::Forget(), 400us), 1u);
+    EXPECT_EQ(logged(1, shard::Fence(), 1us), 3u) << "with an entry of another shard";
+    EXPECT_EQ(logged(0, shard::Finish(), 900us), 3u);
+    EXPECT_EQ(logged(1, shard::Finish(), 200us), 4u) << "after a millisecond";
+    set->stop();
+  });
+}
+
 TEST_F(ReplicaSetTest, AFullDiskTakesNoEntriesAndIsNoReasonForElections) {
   Options options;
   options.reserve_bytes = 100'000;

@@ -50,6 +50,13 @@ void Invariants::read_asked(NodeId id, uint64_t read, const Status& status) {
   const bool fresh =
       seen_[id].reads.emplace(read, Read{LogIndex(committed_.size()), step_, raft.term()}).second;
   DRUMLIN_CHECK(fresh);
+  // Any other node may have sent the read, stating its term.
+  for (const NodeId asker : cluster_.ids()) {
+    if (asker == id || !cluster_.is_up(asker)) continue;
+    const auto index = raft.read_index_with(asker, cluster_.node(asker).raft->term());
+    require(!index || index->value() >= committed_.size(), id, ": a read of ", asker,
+            " needs no round, and misses the committed entry ", committed_.size());
+  }
 }
 
 void Invariants::crashed(NodeId id) {

@@ -82,6 +82,7 @@ struct Transactions::Run {
       : work(std::move(what)),
         in_order(order),
         staged(stages),
+        dies_after_answer(stages && runtime.buggify("router.coordinator_dies_after_answer")),
         deadline(until),
         decision(shards.take_ticket(work->anchor)),
         changed(runtime.scheduler(), runtime.clock()),
@@ -101,6 +102,7 @@ struct Transactions::Run {
   const std::shared_ptr<const Work> work;
   const bool in_order;
   const bool staged;
+  const bool dies_after_answer;  // in simulations: no shard learns of the commit
   const Instant deadline;
   txn::TransactionId id;
   uint32_t attempt = 0;                                     // for the explanation
@@ -270,8 +272,6 @@ Result<Transactions::Ended> Transactions::try_once(const std::shared_ptr<const W
   const bool in_order = contended(*work);
   const auto run = std::make_shared<Run>(runtime_, shards_, work, origin_, in_order,
                                          !in_order && may_stage(*work), deadline);
-  // The client's previous transaction may still hold the same keys.
-  shards_.release_waiting();
   send_all(run, run->coordinator.start());
   while (run->coordinator.outcome() == txn::Outcome::kOpen) {
     if (run->reads_ranges) DRUMLIN_TRY(read_ranges(run));
@@ -324,8 +324,7 @@ std::optional<shard::Reply> Transactions::retry_until_answered(Write&& write) {
 Sends Transactions::perform(Run& run, const Send& send) {
   // Simulates a coordinator that fails between any two steps.
   if (runtime_.buggify("router.coordinator_dies")) return {};
-  const bool ends_staged = run.staged && send.what == Send::What::kFinish && send.commit;
-  if (ends_staged && run.work->explanation == nullptr) shards_.await_company();
+  if (run.dies_after_answer && send.what == Send::What::kFinish && send.commit) return {};
   const Instant sent = runtime_.clock().now();
   std::optional<shard::Reply> reply;
   Sends next = take_step(run, send, reply);
@@ -450,7 +449,6 @@ Sends Transactions::decide(Run& run, std::optional<shard::Reply>& reply) {
 void Transactions::forget() {
   for (auto& [to, ids] : std::exchange(forgotten_, {})) {
     runtime_.spawn("forget transactions", [this, shard = to, done = std::move(ids)] {
-      shards_.await_company();
       // If this fails, the shard's leader forgets the decision later.
       (void)shards_.write(shard, command_of(shard::Forget{done}),
                           after(runtime_.clock(), kAttempt));
