@@ -72,8 +72,8 @@ class ShardClient {
                                    CallSite site = CallSite::here());
   // The last entry that this node's replica has applied; 0 without a replica.
   LogIndex applied_here(uint32_t shard) const { return local_.applied(shard); }
-  // As read(), in each of the shards, for a large answer: this node's replica gives it, if the leader
-  // confirms that the replica is current.
+  // As read(), in each of the shards, for a large answer: this node's replica gives it, if the
+  // leader confirms that the replica is current.
   std::vector<Result<replica::QueryReply>> read_nearby(const std::vector<uint32_t>& shards,
                                                        const std::string& query, Instant deadline,
                                                        CallSite site = CallSite::here());

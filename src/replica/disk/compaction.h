@@ -30,7 +30,7 @@ class Compaction {
   // All arguments must outlive it.
   Compaction(Services& services, Groups& groups, const Space& space);
 
-  // Runs until `stop`, in a fiber of its own, and starts the others. Halts the node if the disk fails.
+  // Runs until `stop` in a fiber of its own, and starts the others. Halts if the disk fails.
   void run(Cancellation& stop);
   // Starts work that is due: the log may have grown, or readers may have ended or met many dead
   // rows. Does not yield.
