@@ -55,6 +55,8 @@ enum class Reason : unsigned char {
   kClosedByServer,       // kClosed: an HTTP server closed the connection instead of answering
   kOverQuota,            // kNoSpace: a quota is used up, not a disk
   kPortInUse,            // kAlreadyExists: a port of the node is taken
+  kDriveAway,            // kUnavailable: a drive that may have the file cannot be asked
+  kTooFewFragments,      // kUnavailable: a coded body lacks them; clients may see the message
 };
 
 // Only the test for success is inline. Thousands of places make, copy and destroy a Status, and

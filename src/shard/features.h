@@ -19,7 +19,7 @@
 namespace drumlin::shard {
 
 // What each level adds, as shown to operators.
-inline constexpr std::array<std::string_view, 17> kFeatures = {
+inline constexpr std::array<std::string_view, 18> kFeatures = {
     "the first release",
     "feature levels",
     "object tags",
@@ -37,6 +37,7 @@ inline constexpr std::array<std::string_view, 17> kFeatures = {
     "roles, and imported keys, dates and version ids",
     "ranges, counters, queues and commits in one round",
     "body files and erasure coding",
+    "a recoverable catalogue, and transactions dated by their commit",
 };
 inline constexpr uint32_t kObjectTags = 2;
 inline constexpr uint32_t kTransactions = 3;
@@ -64,6 +65,8 @@ inline constexpr uint32_t kKeyPrimitives = 15;
 // off the disk.
 inline constexpr uint32_t kBodyFiles = 16;
 inline constexpr uint32_t kErasureCoding = 16;
+inline constexpr uint32_t kCatalogueRecovery = 17;
+inline constexpr uint32_t kCommitTimes = 17;
 inline constexpr uint32_t kNewestLevel = kFeatures.size() - 1;
 
 // Why a node that knows levels up to `known` cannot serve a shard at `level`.
