@@ -9,7 +9,8 @@ spec:
   # Raise it to add nodes. Before you lower it, drain and remove the last pods' nodes: see docs/INSTALLING.md.
   replicas: 3
   serviceName: drumlin-nodes
-  # All at once: at the first start no node is ready before the others are there. Updates still go one by one.
+  # All at once: at the first start no node is ready before the others are there. An update still goes one by one, and
+  # waits for each new pod (startupProbe). It does not wait for an old pod that is down, but preStop does.
   podManagementPolicy: Parallel
   minReadySeconds: 5
   persistentVolumeClaimRetentionPolicy:
@@ -26,7 +27,8 @@ spec:
       # Otherwise variables about services, as DRUMLIN_PORT, look like settings.
       enableServiceLinks: false
       automountServiceAccountToken: false
-      terminationGracePeriodSeconds: 30
+      # The longest that preStop can keep a pod that the cluster needs.
+      terminationGracePeriodSeconds: 1800
       securityContext:
         runAsNonRoot: true
         runAsUser: 10001
@@ -66,13 +68,19 @@ spec:
               containerPort: 9001
             - name: peer
               containerPort: 9002
-          # A start reads the whole log; the others probe only after it. With [tls] add `scheme: HTTPS` to all three.
+          lifecycle:
+            preStop:
+              exec:
+                command: [drumlin, admin, can-stop, --wait, --delay, "5", --config, /etc/drumlin/drumlin.toml]
+          # A new pod counts as ready only after it has got what it missed, which may take hours. Updates and evictions
+          # wait for that. With [tls] add `scheme: HTTPS` to all three probes.
           startupProbe:
             httpGet:
-              path: /health/live
+              path: /health/caught-up
               port: api
             periodSeconds: 5
-            failureThreshold: 60
+            timeoutSeconds: 5
+            failureThreshold: 17280
           livenessProbe:
             httpGet:
               path: /health/live
@@ -80,6 +88,7 @@ spec:
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
+            terminationGracePeriodSeconds: 30
           readinessProbe:
             httpGet:
               path: /health/ready

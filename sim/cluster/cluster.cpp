@@ -526,7 +526,7 @@ std::string Cluster::busy(Nodes set) {
     if (!holds(set, static_cast<uint32_t>(id))) continue;
     node::Node::Parts& parts = slot->node->parts();
     if (parts.gauges == nullptr) return fmt::format("node {} is starting", id);
-    parts.gauges->measure(/*ready=*/true);
+    parts.gauges->measure();
     verdict_.evaluated("rest");
     const uint64_t boot = parts.identity.boot;
     for (const std::string& found :

@@ -135,6 +135,7 @@ Status Log::write(bool sync) {
 }
 
 void Log::note_outcome(const Status& written) {
+  write_error_ = written.ok() ? "" : written.to_string();
   if (write_failed_.get() == !written.ok()) return;
   write_failed_.set(!written.ok());
   failing_gauge_.Set(written.ok() ? 0 : 1);

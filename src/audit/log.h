@@ -57,6 +57,9 @@ class Log {
   // slow that half of the queue is full.
   bool failing() const;
 
+  // Why the last write of the file has failed. Empty: it has not. Only for the first reactor.
+  const std::string& write_error() const { return write_error_; }
+
   // These run on the first reactor, and yield.
   Status start();
   // Writes and syncs what is left. REQUIRES: no more entries are added.
@@ -87,6 +90,7 @@ class Log {
   std::string unwritten_;  // taken from the queue
   bool unsynced_ = false;
   Guarded<bool> write_failed_;
+  std::string write_error_;
   std::deque<std::string> messages_;  // for the webhook
   size_t message_bytes_ = 0;
   Cancellation stop_writing_;

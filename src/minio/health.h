@@ -8,7 +8,7 @@
 
 namespace drumlin::minio {
 
-// The reason why the node is not ready. `to_stop`: also why the cluster cannot spare it. May yield.
+// Why the node is not ready, or with `to_stop` why the cluster cannot spare it. May yield.
 using CheckHealth = std::function<Status(bool to_stop)>;
 
 // Probes are not signed, so a bucket named "minio" keeps these keys for callers with credentials.

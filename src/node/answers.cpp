@@ -4,7 +4,6 @@
 #include <boost/json/serialize.hpp>
 
 #include "node/parts.h"
-#include "node/readiness.h"
 #include "node/status.h"
 #include "node/views/shard_log.h"
 #include "shard/buckets/usage.h"
@@ -15,15 +14,27 @@ Status Node::Parts::no_segments() const {
   return {Code::kUnsupported, "storage.kv is \"" + config.kv_engine + "\": there are no segments"};
 }
 
-Result<std::string> Node::Parts::answer(const api::GetReady& /*request*/) {
-  const std::string why_not = why_not_ready(*this);
+Result<std::string> Node::Parts::answer(const api::GetReady& request) {
+  using Probe = api::GetReady::Probe;
+  const std::string why_not = request.probe == Probe::kCanStop ? doctor.why_not_stop()
+                              : request.probe == Probe::kCaughtUp
+                                  ? doctor.why_not_caught_up()
+                                  : health::why_not_ready(monitor.conditions());
   if (!why_not.empty()) return Status(Code::kUnavailable, why_not);
   return std::string();
 }
 
+Result<std::string> Node::Parts::answer(const api::GetHealth& request) {
+  return doctor.health_json(request.bundle);
+}
+
+Result<std::string> Node::Parts::answer(const api::CanStop& request) {
+  return doctor.can_stop_json(request.node == 0 ? config.id : NodeId(request.node));
+}
+
 Result<std::string> Node::Parts::answer(const api::GetMetrics& /*request*/) {
   usage_gauges.refresh();
-  gauges->measure(why_not_ready(*this).empty());
+  gauges->measure();
   return metrics.render();
 }
 

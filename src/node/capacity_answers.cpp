@@ -152,7 +152,7 @@ Result<std::string> Node::Parts::answer(const api::GetCoding& /*request*/) {
   boost::json::object out = cluster_coding_json(cluster, survey);
   out["active_nodes"] = cluster.active().size();
   describe_scheme(cluster, out);
-  out["warnings"] = boost::json::value_from(coding_warnings(survey.coding()));
+  out["warnings"] = boost::json::value_from(coding_warnings(*this, survey));
   return boost::json::serialize(out) + "\n";
 }
 

@@ -12,7 +12,6 @@
 #include "minio/health.h"
 #include "node/access.h"
 #include "node/parts.h"
-#include "node/readiness.h"
 #include "router/remote_store.h"
 #include "runtime/reactors.h"
 #include "s3/handler.h"
@@ -103,11 +102,9 @@ api::AskNode ask_node(Node::Parts& node, Runtime& runtime) {
 }
 
 minio::CheckHealth health_check(Node::Parts& node, Runtime& runtime) {
-  return [&node, &runtime](bool to_stop) {
-    std::string why;
-    run_on(runtime, node.runtime, "front request",
-           [&] { why = to_stop ? why_not_expendable(node) : why_not_ready(node); });
-    return why.empty() ? Status() : Status(Code::kUnavailable, why);
+  return [ask = ask_node(node, runtime)](bool to_stop) -> Status {
+    using Probe = api::GetReady::Probe;
+    return ask(api::GetReady{to_stop ? Probe::kCanStop : Probe::kReady}).status();
   };
 }
 

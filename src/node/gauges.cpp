@@ -4,6 +4,7 @@
 #include <array>
 #include <limits>
 
+#include "node/health/rules.h"
 #include "node/parts.h"
 #include "node/views/capacity.h"
 
@@ -173,8 +174,18 @@ void Gauges::measure_moves() {
       })));
 }
 
-void Gauges::measure(bool ready) {
-  ready_.Set(ready ? 1 : 0);
+void Gauges::measure_health() {
+  const health::Conditions conditions = parts_.monitor.conditions();
+  ready_.Set(health::why_not_ready(conditions).empty() ? 1 : 0);
+  for (const health::Rule& rule : health::all_rules()) {
+    set_gauge(parts_, "drumlin_condition", "1 while this node reports the condition, else 0.",
+              health::find(conditions, rule.id) == nullptr ? 0 : 1,
+              {{"id", std::string(rule.id)}, {"severity", std::string(name_of(rule.severity))}});
+  }
+}
+
+void Gauges::measure() {
+  measure_health();
   measure_peers();
   measure_moves();
   measure_drives(parts_);

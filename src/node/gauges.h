@@ -14,10 +14,11 @@ class Gauges {
  public:
   // `parts` must outlive it, and have peers and replicas.
   explicit Gauges(Node::Parts& parts);
-  // `ready`: the same as /health/ready reports. Does not yield.
-  void measure(bool ready);
+  // Does not yield.
+  void measure();
 
  private:
+  void measure_health();
   void measure_peers();
   void measure_moves();
 

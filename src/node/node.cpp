@@ -10,7 +10,6 @@
 #include "node/membership/join.h"
 #include "node/membership/rpc_options.h"
 #include "node/parts.h"
-#include "node/readiness.h"
 #include "node/views/shard_log.h"
 #include "replica/disk/open_groups.h"
 #include "tls/stream.h"
@@ -102,7 +101,8 @@ Node::Parts::Parts(Runtime& r, Config g, Config c, Hooks h)
       given(std::move(g)),
       config(std::move(c)),
       hooks(std::move(h)),
-      log(r.clock(), config.id, level_of(config), hooks.log, config.log_lines_per_s),
+      log(r.clock(), config.id, level_of(config), recent_log.tee(hooks.log),
+          config.log_lines_per_s),
       observer{log, metrics, hooks.trace} {}
 
 Node::Parts::~Parts() = default;
@@ -468,6 +468,9 @@ void Node::Parts::register_handlers() {
   dispatcher->add(replica::kShardLog, [this](NodeId /*from*/, std::string_view request) {
     return answer_shard_log(*this, request);
   });
+  dispatcher->add(replica::kHealth, [this](NodeId /*from*/, std::string_view request) {
+    return doctor.answer(request);
+  });
   dispatcher->add(replica::kRegistry, [this](NodeId /*from*/, std::string_view request) {
     return registry->answer(request);
   });
@@ -505,7 +508,7 @@ void Node::Parts::join() {
   // A new node does not replace a lost disk.
   while (!failed.cancelled() &&
          registry->get().nodes.at(config.id).state == placement::NodeRecord::State::kJoining) {
-    runtime.sleep_for(kPollInterval, &failed).ignore();
+    runtime.sleep_for(health::kStartPollInterval, &failed).ignore();
   }
   if (failed.cancelled() || registry->get().nodes.at(config.id).incarnation == identity.incarnation)
     return;
@@ -559,6 +562,7 @@ void Node::Parts::start() {
   webhooks = std::make_unique<notify::Webhooks>(runtime, observer, *router, webhook_settings);
   webhooks->start();
   gauges = std::make_unique<Gauges>(*this);
+  runtime.spawn("health", [this] { monitor.run(failed); });
   runtime.spawn("history", [this] { history.run(failed); });
   if (const Status opened = audit ? audit->start() : Status(); !opened.ok()) {
     fatal = opened.with_context("audit.file");
@@ -580,7 +584,7 @@ void Node::Parts::start() {
                      {"boot", identity.boot},
                      {"incarnation", identity.incarnation}});
   if ((hooks.ready || hooks.prepare) && !failed.cancelled())
-    runtime.spawn("say when ready", [this] { become_ready(*this); });
+    runtime.spawn("say when ready", [this] { monitor.become_ready(); });
 }
 
 Status Node::Parts::stop_in_order() {

@@ -15,6 +15,9 @@
 #include "node/agreement.h"
 #include "node/frontends.h"
 #include "node/gauges.h"
+#include "node/health/bundle.h"
+#include "node/health/doctor.h"
+#include "node/health/monitor.h"
 #include "node/identity.h"
 #include "node/membership/controller.h"
 #include "node/membership/local_registry.h"
@@ -87,6 +90,8 @@ struct Node::Parts {
   // answers.cpp
   Status no_segments() const;
   Result<std::string> answer(const api::GetReady& request);
+  Result<std::string> answer(const api::GetHealth& request);
+  Result<std::string> answer(const api::CanStop& request);
   Result<std::string> answer(const api::GetMetrics& request);
   Result<std::string> answer(const api::GetStatus& request);
   Result<std::string> answer(const api::AcceptLoss& request);
@@ -115,7 +120,7 @@ struct Node::Parts {
   const Config given;
   Config config;  // `members` change with the registry
   Hooks hooks;
-  std::string unprepared;  // why Hooks::prepare has not succeeded yet
+  health::RecentLog recent_log;
   observe::Log log;
   observe::Metrics metrics;
   observe::Observer observer;
@@ -161,6 +166,8 @@ struct Node::Parts {
   std::unique_ptr<Gauges> gauges;
   UsageGauges usage_gauges{*this};
   History history{*this};
+  health::Monitor monitor{*this};
+  health::Doctor doctor{*this, runtime};
   std::unique_ptr<audit::Log> audit;  // null: none is configured
   std::unique_ptr<Frontends> fronts;
 

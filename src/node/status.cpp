@@ -4,7 +4,6 @@
 
 #include "base/hash/digest.h"
 #include "node/parts.h"
-#include "node/readiness.h"
 #include "node/views/capacity.h"
 
 namespace drumlin::node {
@@ -117,14 +116,24 @@ void add_capacity(const Node::Parts& parts, json::object& out) {
     }
     out["drives"] = std::move(list);
   }
-  std::vector<std::string> warnings = drive_warnings(parts);
-  if (const placement::Registry& registry = parts.registry->get(); registry.coding.changes != 0) {
-    const replica::CodingReport report = parts.replicas->coding_report();
-    out["coding"] = led_coding_json(registry, report);
-    for (const std::string& warning : coding_warnings(report))
-      warnings.push_back("in the shards led here, " + warning);
-  }
-  if (!warnings.empty()) out["warnings"] = json::value_from(warnings);
+  if (const placement::Registry& registry = parts.registry->get(); registry.coding.changes != 0)
+    out["coding"] = led_coding_json(registry, parts.replicas->coding_report());
+}
+
+// Earlier releases had only the members after "conditions".
+void add_health(const health::Conditions& conditions, json::object& out) {
+  out["conditions"] = health::to_json(conditions);
+  const std::string why_not = health::why_not_ready(conditions);
+  out["ready"] = why_not.empty();
+  if (!why_not.empty()) out["why_not_ready"] = why_not;
+  const health::Condition* const down = health::find(conditions, "shards_down");
+  if (down != nullptr && why_not.empty()) out["degraded"] = down->cause;
+  json::array warnings;
+  for (const std::string& warning : health::warnings_of(conditions, "drive"))
+    warnings.emplace_back(warning);
+  for (const std::string& warning : health::warnings_of(conditions, "coding"))
+    warnings.emplace_back("in the shards led here, " + warning);
+  if (!warnings.empty()) out["warnings"] = std::move(warnings);
 }
 
 }  // namespace
@@ -144,11 +153,7 @@ std::string status_json(const Node::Parts& parts) {
       {"clock", clock_json(*parts.replicas->clocks())},
       {"shards", shards_json(parts)}};
   if (!parts.hooks.version.empty()) out["version"] = parts.hooks.version;
-  const std::string why_not = why_not_ready(parts);
-  out["ready"] = why_not.empty();
-  if (!why_not.empty()) out["why_not_ready"] = why_not;
-  const std::string down = why_not.empty() ? why_shards_are_down(parts) : "";
-  if (!down.empty()) out["degraded"] = down;
+  add_health(parts.monitor.conditions(), out);
   if (parts.quarantine != nullptr && parts.quarantine->stores() != nullptr) {
     out["damaged_store"] = "kept, because " + parts.completeness->why_protected();
   }

@@ -12,7 +12,7 @@ namespace drumlin::node {
 
 // {"node","cluster","admitted","boot","incarnation",
 //  "members":[{"id","peer","s3","api","connected"}],
-//  "wal":{"durable_lsn","bytes","queued_bytes"},"ready","why_not_ready","degraded","copies_wanted",
+//  "wal":{"durable_lsn","bytes","queued_bytes"},"conditions","ready","copies_wanted",
 //  "shards":[{"shard","role","leader","term","commit","applied","durable","last","copies"}]}.
 // Does not yield.
 std::string status_json(const Node::Parts& parts);

@@ -29,6 +29,8 @@ class TlsIdentity {
   // Calls load() in a fiber of its own, and logs the result. A request during a load causes another
   // one after it. Does not yield.
   void reload();
+  // When the certificate in use expires. Call after load().
+  WallTime not_after() const { return context_->certificate().not_after; }
 
   // Adds TLS to a listener of any reactor, which has `runtime` and `observer`. Call after load().
   // The listener must not outlive this object.

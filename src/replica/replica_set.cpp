@@ -113,6 +113,10 @@ Result<Rope> ReplicaSet::on_request(NodeId from, uint8_t kind, Buffer payload) {
   return Rope({}, answer);
 }
 
+CodingReport ReplicaSet::coding_without(NodeId node) const {
+  return coder_ == nullptr ? CodingReport() : coder_->without(node);
+}
+
 CodingReport ReplicaSet::coding_report() const {
   return coder_ == nullptr ? CodingReport() : coder_->report();
 }

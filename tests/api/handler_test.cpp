@@ -22,6 +22,10 @@ struct FakeNode {
     if (!why_not_ready.empty()) return Status(Code::kUnavailable, why_not_ready);
     return std::string();
   }
+  static Result<std::string> answer(const GetHealth& request) {
+    return std::string(request.bundle ? "bundle" : "health");
+  }
+  static Result<std::string> answer(const CanStop& request) { return std::to_string(request.node); }
   Result<std::string> answer(const GetMetrics& /*request*/) {
     ++measured;
     return std::string("test_things_total 1\n");

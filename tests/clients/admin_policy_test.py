@@ -13,7 +13,8 @@ ROUTES = {
     "admin:ManageCluster": [
         "POST /v1/cluster/tokens?lifetime=0", "POST /v1/cluster/nodes/99/drain", "POST /v1/cluster/nodes/99/resume",
         "DELETE /v1/cluster/nodes/99", "POST /v1/cluster/replicas", "POST /v1/cluster/moves",
-        "POST /v1/cluster/balance?dry-run", "POST /v1/drives", "DELETE /v1/drives?drive=none", "POST /v1/coding"],
+        "POST /v1/cluster/balance?dry-run", "POST /v1/drives", "DELETE /v1/drives?drive=none", "POST /v1/coding",
+        "GET /v1/health/bundle"],
     "admin:ManageEvents": ["GET /v1/undelivered", "POST /v1/undelivered", "DELETE /v1/undelivered"],
     "admin:ManageQuotas": ["PUT /v1/quotas?user=none&bytes=1", "DELETE /v1/quotas?bucket=none"],
     "admin:ManageTenants": ["GET /v1/tenants", "POST /v1/tenants", "DELETE /v1/tenants/none"],
@@ -32,7 +33,7 @@ ROUTES = {
     "admin:ViewStatus": [
         "GET /v1/status", "GET /v1/migrations", "GET /v1/copies", "GET /v1/verify", "GET /v1/segments",
         "GET /v1/shards/0/log", "GET /v1/history", "GET /v1/cluster", "GET /v1/transactions", "GET /v1/drives",
-        "GET /v1/coding"],
+        "GET /v1/coding", "GET /v1/health", "GET /v1/can-stop"],
     "admin:ViewUsage": ["GET /v1/buckets"],
     "admin:ViewUsers": [
         "GET /v1/users", "GET /v1/users/none", "GET /v1/users/none/allowed", "GET /v1/policies",

@@ -122,8 +122,8 @@ class Monitoring(WorldTest):
         self.assertGreater(len(questions), 20)
         self.assertEqual(findings(questions, samples), [])
 
-        renamed = {name.replace("leaderless", "alone"): series for name, series in samples.items()}
-        self.assertIn("DrumlinShardsLeaderless: there is no drumlin_shards_leaderless", findings(questions, renamed))
+        renamed = {name.replace("condition", "state"): series for name, series in samples.items()}
+        self.assertIn("DrumlinCritical: there is no drumlin_condition", findings(questions, renamed))
         wrong = [Question("here", 'sum by (node) (drumlin_s3_requests_total{class="6xx",verb=~".*"})', "{{to}}")]
         self.assertEqual([finding.split(": ")[1] for finding in findings(wrong, samples)],
                          ['no drumlin_s3_requests_total has class="6xx"', 'no drumlin_s3_requests_total has verb=~".*"',
@@ -149,25 +149,25 @@ class Monitoring(WorldTest):
 
         def case(values: dict[str, str], *firing: str) -> dict[str, object]:
             """With these series, one value a minute, exactly these alerts fire after four hours."""
+            scraped = '{job="drumlin",instance="a"}'
             samples = [{"labels": f'{{alertname="{name}"}}', "value": 1} for name in firing]
             return {"interval": "1m",
-                    "input_series": [{"series": f'drumlin_{name}{{job="drumlin",instance="a"}}', "values": series}
+                    "input_series": [{"series": f"drumlin_{name}" + ("" if "{" in name else scraped),
+                                      "values": series}
                                      for name, series in values.items()],
                     "promql_expr_test": [{"expr": 'count by (alertname) (ALERTS{alertstate="firing"})',
                                           "eval_time": "4h", "exp_samples": samples}]}
 
         stalled = {"ready": "1+0x240", "moves_left": "9+0x240", "move_bytes_left": "1000+0x240"}
-        cases = [case({"peer_connected": "0+0x240"}, "DrumlinPeerMissing"),
-                 case({"peer_connected": "0+0x200" + " NaN" * 40}),
-                 case({"nodes_dead": "0+0x200 1+0x40"}, "DrumlinNodesDead"),
-                 case({"coding_degraded_bodies": "0+0x200 5+0x40"}, "DrumlinBodiesDegraded"),
-                 case({"coding_unreadable_bodies": "0+0x230 5+0x10"}, "DrumlinBodiesUnreadable"),
-                 case({"drives_free_bytes": "5+0x240", "drives_total_bytes": "99+0x240"}, "DrumlinDrivesShort"),
-                 case({"drives_free_bytes": "0+0x240", "drives_total_bytes": "0+0x240"}),
+        condition = 'condition{{job="drumlin",instance="a",id="some",severity="{}"}}'.format
+        cases = [case({condition("critical"): "0+0x230 1+0x10"}, "DrumlinCritical"),
+                 case({condition("warning"): "0+0x200 1+0x40"}, "DrumlinWarning"),
+                 case({condition("warning"): "0+0x235 1+0x5"}),
+                 case({condition("notice"): "1+0x240"}),
                  case(stalled, "DrumlinMovesStalled"),
                  case({**stalled, "moves_left": "9+0x120 8+0x120"}),
                  case({**stalled, "moves_left": "0+0x240"}),
-                 case({**stalled, "ready": "0+0x240"}, "DrumlinNodeNotReady")]
+                 case({**stalled, "ready": "0+0x240"})]
         with tempfile.NamedTemporaryFile("w", suffix=".yml", encoding="utf-8") as file:
             yaml.safe_dump({"rule_files": [str(MONITORING / "alerts.yml")], "tests": cases}, file)
             file.flush()

@@ -355,8 +355,13 @@ class OpenApiTest(WorldTest):
 
     def node(self) -> None:
         for name in ("checkLive", "checkReady", "getMetrics", "getOpenApi", "getStatus", "getMigrations",
-                     "getVerification", "getSegments", "verifyAuditLog"):
+                     "getVerification", "getSegments", "verifyAuditLog", "getHealth", "getHealthBundle"):
             self.expect(200, name)
+        eventually(lambda: self.api.call("checkCaughtUp", self.root, None, {}).status == 200)
+        self.expect(200, "checkCaughtUp")
+        eventually(lambda: self.api.call("checkCanStop", self.root, None, {}).status == 200)
+        self.expect(200, "getCanStop", node=1)
+        self.expect(404, "getCanStop", node=99)
         started = self.expect(202, "startVerification", deep=True, repair=False).json()
         self.assertEqual((started["deep"], started["repair"]), (True, False))
         self.expect(202, "countSegments")

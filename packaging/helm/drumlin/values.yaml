@@ -24,6 +24,9 @@ resources:
     cpu: 500m
     memory: 1Gi
 
+# A deleted pod keeps running until the cluster can do without it, but at most this long.
+terminationGracePeriodSeconds: 1800
+
 # Name of a secret with DRUMLIN_AUTH_ACCESS_KEY, DRUMLIN_AUTH_SECRET_KEY and DRUMLIN_CLUSTER_SECRET. Empty: the chart
 # generates RELEASE-keys once. Set it if you deploy the output of `helm template`, as Argo CD does: that has new keys
 # each time, and nodes refuse a changed cluster secret.

@@ -13,10 +13,22 @@
 
 namespace drumlin::api {
 
-struct GetReady {};  // kUnavailable, with the reason, if the node is not ready
+// kUnavailable, with the reason, if the answer to the probe is no. All but kReady yield.
+struct GetReady {
+  enum class Probe : uint8_t { kReady, kCaughtUp, kCanStop };
+  Probe probe = Probe::kReady;
+};
 struct GetMetrics {};
 // The answers to all other requests are JSON.
 struct GetStatus {};
+// The conditions of all nodes. Yields.
+struct GetHealth {
+  bool bundle = false;  // with their settings and logs
+};
+// Whether the cluster can do without a node now. Yields. kNotFound: there is no such node.
+struct CanStop {
+  uint64_t node = 0;  // 0: this one
+};
 // Gives up the data that the shard has lost on this node. Yields. kNotFound: no such shard here;
 // kFailedPrecondition: the shard has lost nothing.
 struct AcceptLoss {
@@ -104,10 +116,10 @@ struct GetShardLog {
 struct VerifyAudit {};
 
 using NodeRequest =
-    OneOf<GetReady, GetMetrics, GetStatus, AcceptLoss, Verify, GetVerified, GetSegments,
-          CompactSegments, ReplaceDisks, GetCopies, GetMigrations, Undelivered, GetCluster,
-          ChangeCluster, CreateToken, GetHistory, GetShardLog, VerifyAudit, GetDrives, ChangeDrive,
-          GetCoding, ChangeCoding>;
+    OneOf<GetReady, GetHealth, CanStop, GetMetrics, GetStatus, AcceptLoss, Verify, GetVerified,
+          GetSegments, CompactSegments, ReplaceDisks, GetCopies, GetMigrations, Undelivered,
+          GetCluster, ChangeCluster, CreateToken, GetHistory, GetShardLog, VerifyAudit, GetDrives,
+          ChangeDrive, GetCoding, ChangeCoding>;
 using AskNode = std::function<Result<std::string>(NodeRequest)>;
 
 }  // namespace drumlin::api

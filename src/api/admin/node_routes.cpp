@@ -38,6 +38,13 @@ std::optional<ReplaceDisks> parse_replacement(const AdminCall& call) {
   return out;
 }
 
+void answer_probe(const AdminCall& call, GetReady::Probe probe, std::string_view no,
+                  std::string_view yes) {
+  const auto passed = call.node(GetReady{probe});
+  if (!passed.ok()) return answer_error(call.exchange, 503, no, passed.status().message());
+  answer(call.exchange, 200, kJson, yes);
+}
+
 void answer_segments(const AdminCall& call, int status, const Result<std::string>& segments) {
   if (segments.ok()) return answer(call.exchange, status, kJson, *segments);
   if (segments.is(Code::kNoSpace))
@@ -59,9 +66,34 @@ void get_live(const AdminCall& call) {
 }
 
 void get_ready(const AdminCall& call) {
-  const auto ready = call.node(GetReady{});
-  if (!ready.ok()) return answer_error(call.exchange, 503, "NotReady", ready.status().message());
-  answer(call.exchange, 200, kJson, "{\"ready\":true}\n");
+  answer_probe(call, GetReady::Probe::kReady, "NotReady", "{\"ready\":true}\n");
+}
+
+void get_caught_up(const AdminCall& call) {
+  answer_probe(call, GetReady::Probe::kCaughtUp, "NotCaughtUp", "{\"caught_up\":true}\n");
+}
+
+void probe_can_stop(const AdminCall& call) {
+  answer_probe(call, GetReady::Probe::kCanStop, "CannotStop", "{\"can_stop\":true}\n");
+}
+
+void get_health(const AdminCall& call) {
+  answer_with(call.exchange, call.node(GetHealth{}));
+}
+
+void get_health_bundle(const AdminCall& call) {
+  answer_with(call.exchange, call.node(GetHealth{/*bundle=*/true}));
+}
+
+void get_can_stop(const AdminCall& call) {
+  const std::optional<std::string> given = call.parameter("node");
+  const uint64_t node = parse_unsigned(given.value_or("")).value_or(0);
+  if (given && node == 0)
+    return answer_error(call.exchange, 400, "BadRequest", "wanted: ?node=N, the id of a node");
+  const auto verdict = call.node(CanStop{node});
+  if (verdict.is(Code::kNotFound))
+    return answer_error(call.exchange, 404, "NotFound", verdict.status().message());
+  answer_with(call.exchange, verdict);
 }
 
 void get_metrics(const AdminCall& call) {

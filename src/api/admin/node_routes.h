@@ -7,7 +7,13 @@
 namespace drumlin::api {
 
 void get_live(const AdminCall& call);
-void get_ready(const AdminCall& call);    // 503 until every shard of the node has a leader
+// These three probes answer 200, or 503 with the reason: see docs/HEALTH.md.
+void get_ready(const AdminCall& call);
+void get_caught_up(const AdminCall& call);
+void probe_can_stop(const AdminCall& call);
+void get_health(const AdminCall& call);
+void get_health_bundle(const AdminCall& call);
+void get_can_stop(const AdminCall& call);
 void get_metrics(const AdminCall& call);  // Prometheus text format 0.0.4
 void get_status(const AdminCall& call);
 void get_openapi(const AdminCall& call);

@@ -150,7 +150,7 @@ class ClusterView {
           fmt::format("node {} does not use {} of its drives: run `drumlin admin drive list` there",
                       id.value(), report.unusable_drives));
     }
-    for (const std::string& warning : coding_warnings(survey_.coding()))
+    for (const std::string& warning : coding_warnings(parts_, survey_))
       out.emplace_back(warning);
     const auto leaderless = std::ranges::count(load_.shards, false, &placement::ShardLoad::led);
     if (leaderless > 0)

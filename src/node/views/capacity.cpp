@@ -4,41 +4,12 @@
 
 #include <algorithm>
 #include <boost/json.hpp>
-#include <map>
 
+#include "node/health/rules.h"
 #include "node/parts.h"
 
 namespace drumlin::node {
 namespace {
-
-std::string id_text_of(const drives::DriveEntry& drive) {
-  return drive.id == 0 ? "" : fmt::format("{:016x}", drive.id);
-}
-
-// Empty: the drive is usable.
-std::string drive_warning(const drives::DriveEntry& drive) {
-  using State = drives::DriveEntry::State;
-  switch (drive.state()) {
-    case State::kActive:
-    case State::kDraining:
-      return {};
-    case State::kStalled:
-      return fmt::format("drive {} does not respond: check it; it is used again when it does",
-                         drive.path);
-    case State::kFailed:
-      return fmt::format(
-          "drive {0} has failed ({1}): repair it and run `drumlin admin drive add {0}`, or give it "
-          "up with `drumlin admin drive remove {2}`",
-          drive.path, drive.problem, id_text_of(drive));
-    case State::kMissing:
-      return fmt::format(
-          "drive {} is missing: mount it, or give it up with `drumlin admin drive remove {}`",
-          drive.path, id_text_of(drive));
-    case State::kUnlabelled:
-      return "a directory of storage.drives is not used: " + drive.problem;
-  }
-  DRUMLIN_UNREACHABLE("state of a drive");
-}
 
 // A leader that has an older registry may have counted for another scheme.
 uint64_t count_uncounted_shards(const placement::Registry& registry, const Survey& survey) {
@@ -75,6 +46,10 @@ boost::json::object coding_counts_json(const placement::Registry& registry,
 
 }  // namespace
 
+std::string id_text_of(const drives::DriveEntry& drive) {
+  return drive.id == 0 ? "" : fmt::format("{:016x}", drive.id);
+}
+
 boost::json::object drive_json(const Node::Parts& parts, const drives::DriveEntry& drive) {
   const std::string path = drive.is_system() ? parts.runtime.disk().root() : drive.path;
   boost::json::object out{{"path", observe::json_safe(path)},
@@ -97,33 +72,7 @@ uint32_t count_unusable_drives(const Node::Parts& parts) {
 }
 
 std::vector<std::string> drive_warnings(const Node::Parts& parts) {
-  std::vector<std::string> out;
-  if (parts.drives == nullptr) return out;
-  std::map<uint64_t, std::string> file_systems;
-  for (const drives::DrivePtr& drive : parts.drives->all()) {
-    if (drive->is_system()) continue;
-    if (!drive->usable()) {
-      out.push_back(drive_warning(*drive));
-      continue;
-    }
-    const auto [first, fresh] = file_systems.try_emplace(drive->file_system, drive->path);
-    if (fresh) continue;
-    out.push_back(
-        fmt::format("{} and {} are on one file system: they share their space, and fail together",
-                    first->second, drive->path));
-  }
-  if (const DiskSpace space = parts.drives->data_space();
-      space.total_bytes > 0 && space.free_bytes == 0) {
-    out.emplace_back("the data drives are full: delete objects, or run `drumlin admin drive add`");
-  }
-  if (parts.drives->has_data_drives() && !parts.services->options.copies_in_files) {
-    out.emplace_back(
-        "with this storage.kv or storage.compression, whole copies stay in the data "
-        "directory: the drives get only fragments");
-  }
-  for (std::string& warning : out)
-    warning = observe::json_safe(warning);
-  return out;
+  return health::warnings_of(parts.monitor.conditions(), "drive");
 }
 
 boost::json::object cluster_coding_json(const placement::Registry& registry, const Survey& survey) {
@@ -146,23 +95,10 @@ boost::json::object led_coding_json(const placement::Registry& registry,
                             stored_bytes_of(registry, report));
 }
 
-std::vector<std::string> coding_warnings(const replica::CodingReport& report) {
-  std::vector<std::string> out;
-  if (report.unreadable_bodies > 0) {
-    out.push_back(
-        fmt::format("{} coded bodies have too few fragments, and cannot be read: bring back the "
-                    "nodes and drives that are missing",
-                    report.unreadable_bodies));
-  }
-  if (report.degraded_bodies > report.unreadable_bodies) {
-    out.push_back(
-        fmt::format("{} coded bodies have lost redundancy: lost fragments are being rebuilt; if a "
-                    "node is down, start it or drain it",
-                    report.degraded_bodies - report.unreadable_bodies));
-  }
-  if (!report.problem.empty())
-    out.push_back("bodies wait for their conversion: " + observe::json_safe(report.problem));
-  return out;
+std::vector<std::string> coding_warnings(const Node::Parts& parts, const Survey& survey) {
+  health::Facts facts = parts.monitor.facts();
+  facts.coding = survey.coding();
+  return health::warnings_of(health::judge(facts, "coding"), "coding");
 }
 
 uint64_t stored_bytes_of(const placement::Registry& registry, const replica::CodingReport& report) {

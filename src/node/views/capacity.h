@@ -14,10 +14,12 @@
 
 namespace drumlin::node {
 
+// As commands take it. Empty for the system drive, and for an unlabelled directory.
+std::string id_text_of(const drives::DriveEntry& drive);
 boost::json::object drive_json(const Node::Parts& parts, const drives::DriveEntry& drive);
 // The data drives of this node whose files do not count as stored.
 uint32_t count_unusable_drives(const Node::Parts& parts);
-// Each names cause and remedy.
+// The conditions of this node's drives, each with cause and remedy.
 std::vector<std::string> drive_warnings(const Node::Parts& parts);
 
 // The state of erasure coding in the whole cluster.
@@ -25,7 +27,8 @@ boost::json::object cluster_coding_json(const placement::Registry& registry, con
 // The same for the shards that this node leads. Its costs are those of their large bodies.
 boost::json::object led_coding_json(const placement::Registry& registry,
                                     const replica::CodingReport& report);
-std::vector<std::string> coding_warnings(const replica::CodingReport& report);
+// The conditions of coded bodies, for the whole cluster.
+std::vector<std::string> coding_warnings(const Node::Parts& parts, const Survey& survey);
 
 // What the coded bodies and the backlog of a report take on all drives.
 uint64_t stored_bytes_of(const placement::Registry& registry, const replica::CodingReport& report);

@@ -134,6 +134,22 @@ CodingReport Coder::report() const {
   return out;
 }
 
+CodingReport Coder::without(NodeId node) const {
+  Rebuilder::Epochs now = epochs_;
+  std::erase_if(now, [this](const auto& each) { return !nodes_.connected(each.first); });
+  Rebuilder::Epochs then = now;
+  then.erase(node);
+  CodingReport out;
+  for (const auto& [id, shard] : shards_) {
+    if (shard.coder == nullptr || !shard.coder->leads()) continue;
+    const Rebuilder::Health left = shard.coder->health_with(then);
+    if (left.compared) out.shards += shard.coder->report().shards;
+    out.unreadable_bodies +=
+        left.unreadable - std::min(left.unreadable, shard.coder->health_with(now).unreadable);
+  }
+  return out;
+}
+
 Rebuilder::Health Coder::health(GroupId shard) const {
   const auto found = shards_.find(shard);
   const bool leads =

@@ -34,6 +34,9 @@ class Coder {
   void fragment_damaged(uint32_t shard) { holder_.fragment_damaged(shard); }
   // Of the shards that this node leads.
   CodingReport report() const;
+  // What a stop of that node would do to them: only `shards` and `unreadable_bodies`, which leaves
+  // out those that are unreadable already.
+  CodingReport without(NodeId node) const;
   Rebuilder::Health health(GroupId shard) const;
 
  private:

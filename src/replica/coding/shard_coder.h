@@ -35,6 +35,10 @@ class ShardCoder {
   // As of the last step.
   CodingReport report() const;
   const Rebuilder::Health& health() const { return health_; }
+  // If only these nodes answered.
+  Rebuilder::Health health_with(const Rebuilder::Epochs& epochs) const {
+    return rebuilder_.health(epochs);
+  }
 
  private:
   Result<bool> work(const Rebuilder::Epochs& epochs, LogIndex aged);

@@ -77,10 +77,12 @@ inline constexpr uint8_t kCheckFragments = 29;
 inline constexpr uint8_t kHolderEpochs = 30;
 inline constexpr uint8_t kJudgeFragments = 31;
 inline constexpr uint8_t kLayout = 32;
+// Used by node/health/doctor.h.
+inline constexpr uint8_t kHealth = 56;
 // Requests that wait for no other request: see rpc::PeerOptions::prompt.
 inline constexpr rpc::Kinds kPrompt = {kSnapshot, kStoreChunk,   kReadChunk, kReadRow,
                                        kMembers,  kRegistry,     kReport,    kStoreCell,
-                                       kReadCell, kHolderEpochs, kLayout};
+                                       kReadCell, kHolderEpochs, kLayout,    kHealth};
 // A stripe needs many of these at once: see rpc::PeerOptions::patient.
 inline constexpr rpc::Kinds kPatient = {kStoreCell, kFinishFragment, kReadCell};
 // Requests that carry parts of large bodies: see rpc::PeerOptions::chunks. kFinishBody must not

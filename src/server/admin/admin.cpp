@@ -13,6 +13,7 @@
 #include "server/admin/capacity.h"
 #include "server/admin/cluster.h"
 #include "server/api_call.h"
+#include "server/health/doctor.h"
 
 namespace drumlin::server {
 namespace {
@@ -77,40 +78,14 @@ void print_status(const json::object& status) {
   }
   if (const auto* const moves = status.if_contains("moves"))
     fmt::print("moving: {}\n", progress_of_moves(*moves));
-  if (const json::value* const store = status.if_contains("damaged_store")) {
-    fmt::print("a damaged key-value store was set aside, and is {}\n", text(*store));
-  }
   print_members(status.at("members").as_array());
-  const json::value* const wanted = status.if_contains("copies_wanted");
-  size_t short_of_copies = 0;
   std::map<std::string, size_t> roles;
-  std::string lost;
   size_t leaderless = 0;
-  size_t behind = 0;  // in their feature level
-  std::map<std::string, size_t> migrations;
   uint64_t lag = 0;
-  const auto level_in = [](const json::object& from, const char* name) {
-    const json::value* const level = from.if_contains(name);
-    return level == nullptr ? 0 : level->to_number<uint64_t>();
-  };
-  const uint64_t known = level_in(status, "known_feature_level");
   for (const json::value& item : status.at("shards").as_array()) {
     const json::object& s = item.as_object();
     ++roles[text(s.at("role"))];
     if (s.at("leader").to_number<uint64_t>() == 0) ++leaderless;
-    if (level_in(s, "feature_level") < known) ++behind;
-    if (const json::value* const migration = s.if_contains("migration")) {
-      ++migrations[text(*migration)];
-    }
-    const json::value* const copies = s.if_contains("copies");
-    if (copies != nullptr && wanted != nullptr &&
-        copies->to_number<uint64_t>() < wanted->to_number<uint64_t>()) {
-      ++short_of_copies;
-    }
-    if (const json::value* where = s.if_contains("lost")) {
-      lost += fmt::format("shard {} has lost entries here: {}\n",
-                          s.at("shard").to_number<uint64_t>(), text(*where));
-    }
     lag =
         std::max(lag, s.at("commit").to_number<uint64_t>() - s.at("applied").to_number<uint64_t>());
   }
@@ -118,17 +93,6 @@ void print_status(const json::object& status) {
   for (const auto& [role, count] : roles)
     fmt::print("   {} {}", count, role);
   fmt::print("\nwithout a leader: {}   largest apply lag: {}\n", leaderless, lag);
-  if (short_of_copies > 0) {
-    fmt::print("{} of the shards that this node leads have fewer than {} good copies\n",
-               short_of_copies, wanted->to_number<uint64_t>());
-  }
-  if (behind > 0) {
-    fmt::print("{} shards wait with the newest features until all their nodes run this release\n",
-               behind);
-  }
-  for (const auto& [what, count] : migrations)
-    fmt::print("{} shards migrate: they {}\n", count, what);
-  fmt::print("{}", lost);
   const json::object& wal = status.at("wal").as_object();
   fmt::print("log: {} bytes kept, durable to LSN {}, {} bytes queued\n",
              wal.at("retained_bytes").to_number<uint64_t>(),
@@ -142,7 +106,7 @@ void print_status(const json::object& status) {
              text(disk.at("state")), gib("free_bytes"), gib("total_bytes"), gib("reserve_bytes"));
   if (const json::value* const clock = status.if_contains("clock"))
     print_clocks(clock->as_object());
-  fmt::print("{}", capacity_in_status(status));
+  fmt::print("{}\n{}", capacity_in_status(status), health_in_status(status));
 }
 
 void print_wal(const json::object& wal) {

@@ -144,7 +144,7 @@ std::string capacity_in_status(const ClusterJson& status) {
                        text_in(*coding, "scheme"), cost_text(*coding),
                        bodies_text(*coding, "backlog"));
   }
-  return status.as_object().contains("warnings") ? out + warnings_of(status) : out;
+  return out;
 }
 
 }  // namespace drumlin::server

@@ -5,8 +5,10 @@
 #include <boost/json/value.hpp>
 #include <cstdio>
 
+#include "node/health/verification.h"
 #include "server/admin/admin.h"
 #include "server/api_call.h"
+#include "server/health/doctor.h"
 
 namespace drumlin::server {
 namespace {
@@ -77,14 +79,6 @@ void print_verified(const json::object& report) {
   if (!wrong_of(report).empty()) fmt::print("WRONG: {}\n", wrong_of(report));
 }
 
-bool all_is_well(const json::object& report) {
-  return report.at("lost_shards").to_number<uint64_t>() == 0 &&
-         report.at("incomplete_bodies").to_number<uint64_t>() == 0 &&
-         report.at("damaged_objects").as_array().empty() &&
-         report.at("damaged").to_number<uint64_t>() <= report.at("mended").to_number<uint64_t>() &&
-         unreadable_in(report) == 0 && wrong_of(report).empty();
-}
-
 int verify(Runtime& runtime, const Settings& settings, const std::string& target, bool as_json) {
   auto answer = ask_api(runtime, settings, "POST", target);
   RestartDetector node;
@@ -100,7 +94,9 @@ int verify(Runtime& runtime, const Settings& settings, const std::string& target
       if (!as_json) fmt::print(stderr, "\n");
       if (as_json) std::fputs(answer->c_str(), stdout);
       if (!as_json) print_verified(report);
-      return all_is_well(report) ? 0 : 1;
+      const node::health::Conditions found = node::health::judge_verification(report);
+      if (!as_json) fmt::print("{}", conditions_text(found, /*name_nodes=*/false));
+      return node::health::is_healthy(found) ? 0 : 1;
     }
     if (!runtime.sleep_for(kLook).ok()) return 1;
     answer = ask_api(runtime, settings, "GET", "/v1/verify");

@@ -5,6 +5,7 @@
 #include "server/admin/transactions.h"
 #include "server/api_call.h"
 #include "server/cli/commands.h"
+#include "server/health/doctor.h"
 
 namespace drumlin::server {
 namespace {
@@ -35,6 +36,32 @@ void add_status(CLI::App& admin, Arguments& args) {
   add_json(wal_status, args);
   set_action(wal_status, args,
              [&](const Settings& s) { return run_admin_wal_status(s, args.json); });
+}
+
+void add_doctor(CLI::App& admin, Arguments& args, std::string& bundle) {
+  CLI::App& doctor = add_client_command(
+      admin, "doctor", "check all nodes; exit with 0 if the cluster is healthy", args);
+  doctor
+      .add_option("--bundle", bundle,
+                  "also write settings, versions and recent logs, without secrets, to this file")
+      ->type_name("FILE");
+  add_json(doctor, args);
+  set_action(doctor, args,
+             [&](const Settings& s) { return run_admin_doctor(s, bundle, args.json); });
+}
+
+void add_can_stop(CLI::App& admin, Arguments& args, CanStopFlags& own) {
+  CLI::App& can_stop = add_client_command(
+      admin, "can-stop", "exit with 0 if the cluster serves everything without a node", args);
+  can_stop.add_option("NODE", own.node, "its id; by default the node that is asked")
+      ->check(CLI::Range(uint64_t{1}, uint64_t{UINT32_MAX}).description(""))
+      ->type_name("");
+  can_stop.add_flag("--wait", own.wait, "wait until it does");
+  can_stop.add_option("--delay", own.delay_s,
+                      "seconds to wait first, while load balancers turn away from the node");
+  add_json(can_stop, args);
+  set_action(can_stop, args,
+             [&](const Settings& s) { return run_admin_can_stop(s, own, args.json); });
 }
 
 void add_transactions(CLI::App& admin, Arguments& args) {
@@ -142,6 +169,8 @@ void add_replace(CLI::App& admin, Arguments& args, ReplaceFlags& own) {
 
 void add_admin_commands(CLI::App& admin, Arguments& args) {
   add_status(admin, args);
+  add_doctor(admin, args, args.make<std::string>());
+  add_can_stop(admin, args, args.make<CanStopFlags>());
   add_verify(admin, args, args.make<VerifyFlags>());
   add_buckets(admin, args, args.make<std::string>());
   add_transactions(admin, args);

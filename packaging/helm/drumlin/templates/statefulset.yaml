@@ -7,7 +7,8 @@ metadata:
 spec:
   replicas: {{ .Values.replicas }}
   serviceName: {{ .Release.Name }}-nodes
-  # All at once: at the first start no node is ready before the others are there. Updates still go one by one.
+  # All at once: at the first start no node is ready before the others are there. An update still goes one by one, and
+  # waits for each new pod (startupProbe). It does not wait for an old pod that is down, but preStop does.
   podManagementPolicy: Parallel
   minReadySeconds: 5
   persistentVolumeClaimRetentionPolicy:
@@ -33,7 +34,8 @@ spec:
       # Otherwise variables about services, as DRUMLIN_PORT, look like settings.
       enableServiceLinks: false
       automountServiceAccountToken: false
-      terminationGracePeriodSeconds: 30
+      # The longest that preStop can keep a pod that the cluster needs.
+      terminationGracePeriodSeconds: {{ .Values.terminationGracePeriodSeconds | default 1800 | int }}
       securityContext:
         runAsNonRoot: true
         runAsUser: 10001
@@ -89,13 +91,19 @@ spec:
               containerPort: 9001
             - name: peer
               containerPort: 9002
-          # A start reads the whole log; the others probe only after it.
+          lifecycle:
+            preStop:
+              exec:
+                command: [drumlin, admin, can-stop, --wait, --delay, "5", --config, /etc/drumlin/drumlin.toml]
+          # A new pod counts as ready only after it has got what it missed, which may take hours. Updates and evictions
+          # wait for that.
           startupProbe:
             httpGet:
-              path: /health/live
+              path: /health/caught-up
               port: api
             periodSeconds: 5
-            failureThreshold: 60
+            timeoutSeconds: 5
+            failureThreshold: 17280
           livenessProbe:
             httpGet:
               path: /health/live
@@ -103,6 +111,7 @@ spec:
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
+            terminationGracePeriodSeconds: 30
           readinessProbe:
             httpGet:
               path: /health/ready

@@ -131,15 +131,17 @@
 /** @typedef {{ node: number, drives: Drive[], warnings: string[] }} DriveList */
 
 /**
- * @typedef {object} Status
- * @property {number} node
- * @property {boolean} ready
- * @property {string} [why_not_ready]
- * @property {string} [damaged_store]
- * @property {{ id: number, connected: boolean }[]} members
- * @property {{ state: string }} [disk]
- * @property {{ offset_s: number }} [clock]
+ * @typedef {object} HealthCondition
+ * @property {string} id
+ * @property {string} severity
+ * @property {number[]} nodes
+ * @property {string} cause
+ * @property {string} effect
+ * @property {string} next
+ * @property {boolean} not_ready
  */
+
+/** @typedef {{ healthy: boolean, conditions: HealthCondition[], nodes: { id: number }[] }} Health */
 
 /**
  * @typedef {object} Sample

@@ -9,7 +9,7 @@ export async function killedNode({ tab, ask }) {
   await tab.go("overview");
   await tab.see(/Nodes up\s*3 of 3/);
   await ask("kill");
-  await tab.see("Node 3 is down, but every shard still has a majority.");
+  await tab.see("Node 3 cannot be reached.");
   await tab.go("log/0");
   await tab.see("Down", tab.row("Node 3"));
   await tab.go("nodes");
@@ -18,7 +18,7 @@ export async function killedNode({ tab, ask }) {
   await tab.see(/^Up$/, tab.row("Node 3"));
   await tab.go("overview");
   await tab.see(/Nodes up\s*3 of 3/);
-  await tab.see(/The cluster is healthy|Less than a tenth of the disk is free/);
+  await tab.see(/The cluster is healthy|Less than a tenth of the disk of node 1 is free/);
   await tab.main.getByRole("img", { name: "Requests per second in the last" }).waitFor();
 }
 
@@ -49,7 +49,7 @@ export async function capacity({ tab, ask, given: { drive } }) {
   await tab.checkAccessibility();
   await tab.go("overview");
   await tab.see("with erasure coding");
-  await tab.see(/Drives of node 1 are not in use|Less than a tenth of the disk is free/);
+  await tab.see(`Drive ${drive} is missing.`);
 }
 
 /** @param {Stage} stage */

@@ -6,12 +6,11 @@ import { bytes, compact, count, list, milliseconds, plural } from "../../lib/for
 import { href } from "../../lib/router.js";
 import { lineChart } from "../../ui/chart.js";
 import { card, empty, link, page, stack } from "../../ui/elements.js";
-import { icon } from "../../ui/icons.js";
 import { load } from "../../ui/load.js";
-import { assessHealth, sizesKnown } from "./health.js";
+import { healthBanners, sizesKnown } from "./health.js";
 import { shardMap } from "./shard-map.js";
 
-/** @import { Cluster, History, Status } from "../../api/types.js" */
+/** @import { Cluster, Health, History } from "../../api/types.js" */
 
 export const CLUSTER_POLL_MS = 2000;
 
@@ -45,11 +44,6 @@ const charts = () => load(() => get("/v1/history"), (/** @type {History} */ hist
     ? card({}, empty("pulse", "No measurements yet", "The charts begin within half a minute."))
     : h("div.charts", CHARTS.map((chart) => lineChart(chart, history)))), { every: 10000 });
 
-/** @param {import("./health.js").Health} health */
-const banner = ({ tone, sentence, remedy }) =>
-  h("div.health", { key: "health", class: tone, role: "status" },
-    icon(tone), h("div", h("strong", sentence), h("p", remedy)));
-
 /** @param {Cluster} cluster */
 function totals({ nodes, shards, copies, coding }) {
   /** @type {(label: string, value: string, note: string) => ReturnType<typeof h>} */
@@ -72,12 +66,12 @@ function totals({ nodes, shards, copies, coding }) {
       `of ${bytes(sum(nodes.map((node) => node.total_bytes)))}`));
 }
 
-/** @returns {Promise<[Status, Cluster | undefined]>} */
-const fetchState = () => Promise.all([get("/v1/status"), unless(fetchCluster(), 500, 501, 503)]);
+/** @returns {Promise<[Health, Cluster | undefined]>} */
+const fetchState = () => Promise.all([get("/v1/health"), unless(fetchCluster(), 500, 501, 503)]);
 
 export const overviewPage = () => page({ title: "Overview" },
-  load(fetchState, ([status, cluster]) => stack(
-    banner(assessHealth(status, cluster)),
+  load(fetchState, ([health, cluster]) => stack(
+    healthBanners(health),
     cluster && totals(cluster),
     charts(),
     cluster && card({ title: "Shard leaders", actions: link("Shards and moves", href(["shards"])) },

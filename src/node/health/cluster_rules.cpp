@@ -1,0 +1,194 @@
+// The conditions of nodes, copies, moves and clocks.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cmath>
+
+#include "node/health/rules.h"
+#include "replica/cluster_time.h"
+
+namespace drumlin::node::health {
+namespace {
+
+using NodeState = placement::NodeRecord::State;
+
+// A drain needs leaders, and a place for each copy.
+std::string next_for_lost_node(const Facts& facts, NodeId node) {
+  const placement::Registry& registry = *facts.registry;
+  const NodeState state = registry.nodes.at(node).state;
+  if (state == NodeState::kJoining ||
+      (state != NodeState::kActive && registry.shards_held_by(node) == 0)) {
+    return fmt::format("`drumlin admin remove {}`", node.value());
+  }
+  const auto others = std::ranges::count_if(
+      registry.active(), [&](NodeId each) { return !facts.away.contains(each); });
+  const bool has_majorities =
+      std::ranges::all_of(registry.shards, [&](const placement::ShardRecord& shard) {
+        const auto absent = std::ranges::count_if(
+            shard.voters, [&](NodeId voter) { return facts.away.contains(voter); });
+        return 2 * static_cast<size_t>(absent) < shard.voters.size();
+      });
+  if (has_majorities && static_cast<size_t>(others) >= registry.copies())
+    return fmt::format("`drumlin admin drain {}`", node.value());
+  return fmt::format("`drumlin admin replace {}`", nodes_arguments(facts.away));
+}
+
+void node_unreachable(const Facts& facts, Findings& out) {
+  if (!facts.disk_admitted) return;  // the first start is a condition of its own
+  for (const NodeId node : facts.away) {
+    if (!facts.registry->nodes.contains(node)) continue;
+    const bool dead = facts.registry->nodes.at(node).state == NodeState::kDead;
+    out.push_back({fmt::format("node {} cannot be reached{}", node.value(),
+                               dead ? ", and has been silent so long that it is emptied" : ""),
+                   "none while its shards have a majority, but its copies do not count",
+                   "start it, or open its peer port. Only if its disk is lost for good: " +
+                       next_for_lost_node(facts, node)});
+  }
+}
+
+void copies_missing(const Facts& facts, Findings& out) {
+  const size_t wanted = facts.registry->copies();
+  const auto shards = std::ranges::count_if(facts.replicas, [wanted](const auto& each) {
+    return each.second.copies != 0 && each.second.copies < wanted;
+  });
+  if (shards == 0) return;
+  out.push_back({fmt::format("{} of the shards that this node leads have fewer than {} good copies",
+                             shards, wanted),
+                 "none, but the next failure may stop these shards",
+                 facts.away.empty() ? "keep all nodes running while the copies are filled"
+                                    : "start " + nodes_text(facts.away)});
+}
+
+void copies_not_counted(const Facts& facts, Findings& out) {
+  const auto shards = std::ranges::count_if(facts.replicas, [&](const auto& each) {
+    const ReplicaFacts& own = each.second;
+    return own.leader == facts.self ? own.copies == 0 : own.leader == NodeId() && !own.down;
+  });
+  if (shards == 0) return;
+  out.push_back({counted(static_cast<uint64_t>(shards), "shard is", "shards are") +
+                     " changing leaders, so their copies are not counted",
+                 "requests wait briefly", "ask again in a few seconds"});
+}
+
+// The leader of shard 0 records its backlog with each plan.
+void moves_stuck(const Facts& facts, Findings& out) {
+  const placement::Registry& registry = *facts.registry;
+  if (registry.version == 0) return;
+  const placement::Nodes active = registry.active();
+  const size_t copies = registry.copies();
+  size_t unplaced = 0;
+  size_t waiting = 0;
+  placement::Nodes awaited;
+  for (const placement::ShardRecord& shard : registry.shards) {
+    const placement::Nodes target = shard.target.all();
+    if (!std::ranges::includes(active, target) || target.size() < copies) ++unplaced;
+    if (!shard.moving) continue;
+    const auto is_awaited = [&](NodeId node) {
+      return facts.long_away.contains(node) && !shard.voters.contains(node);
+    };
+    std::ranges::copy_if(target, std::inserter(awaited, awaited.end()), is_awaited);
+    if (std::ranges::any_of(target, is_awaited)) ++waiting;
+  }
+  if (waiting > 0) {
+    out.push_back({fmt::format("{} for {}", counted(waiting, "move waits", "moves wait"),
+                               nodes_text(awaited)),
+                   kClientsNoticeNothing, "start " + nodes_text(awaited)});
+  }
+  if (unplaced == 0 || registry.backlog.moves > 0) return;
+  out.push_back({counted(unplaced, "shard", "shards") +
+                     " should leave a node or get more copies, and no move is planned",
+                 "none, but a drain does not end",
+                 "a move needs a leader, and another node that is up and below 85 % full: start "
+                 "the nodes that are down, or join one with `drumlin admin token`"});
+}
+
+void clock_wrong(const Facts& facts, Findings& out) {
+  if (!facts.clocks_agree) {
+    out.push_back({"the clocks differ, and no majority says which of them are right",
+                   "the dates of new objects may be wrong", "check NTP on all nodes"});
+  } else if (std::chrono::abs(facts.clock_ahead) > replica::ClusterTime::kBound) {
+    out.push_back({fmt::format("the clock of node {} is {:.1f} s {}", facts.self.value(),
+                               std::abs(to_seconds(facts.clock_ahead)),
+                               facts.clock_ahead > Duration(0) ? "ahead" : "behind"),
+                   "none while most clocks agree", "check NTP on that machine"});
+  }
+}
+
+void few_copies(const Facts& facts, Findings& out) {
+  const size_t copies = facts.registry->copies();
+  if (copies >= 3) return;
+  out.push_back({copies == 1 ? "each shard has one copy: the loss of a disk loses data"
+                             : "each shard has two copies, of which one votes",
+                 "requests fail while a node is stopped",
+                 facts.registry->active().size() >= 3
+                     ? "for redundancy, run `drumlin admin replicas 3`"
+                     : "for redundancy, grow to three nodes with `drumlin admin token`"});
+}
+
+void two_zones(const Facts& facts, Findings& out) {
+  std::set<std::string> zones;
+  for (const NodeId node : facts.registry->active())
+    zones.insert(facts.registry->nodes.at(node).zone);
+  if (zones.size() != 2) return;
+  out.push_back({"with two zones, the loss of one stops shards", kClientsNoticeNothing,
+                 "add a node in a third zone"});
+}
+
+void moving(const Facts& facts, Findings& out) {
+  const placement::Backlog& left = facts.registry->backlog;
+  if (left.moves == 0) return;
+  out.push_back({counted(left.moves, "shard is", "shards are") + " to move", kClientsNoticeNothing,
+                 "`drumlin admin cluster` shows the progress"});
+}
+
+void node_drained(const Facts& facts, Findings& out) {
+  for (const auto& [id, node] : facts.registry->nodes) {
+    if (node.state != NodeState::kDraining || facts.registry->shards_held_by(id) > 0) continue;
+    out.push_back({fmt::format("the drain of node {} has moved all its shards", id.value()),
+                   kClientsNoticeNothing,
+                   fmt::format("take it out of the load balancer; `drumlin admin drain {0}` waits "
+                               "for the rest, and `drumlin admin remove {0}` removes it",
+                               id.value())});
+  }
+}
+
+void upgrade_pending(const Facts& facts, Findings& out) {
+  uint64_t below = 0;
+  std::map<std::string, uint64_t> migrations;
+  for (const auto& [shard, own] : facts.replicas) {
+    if (own.below_level) ++below;
+    if (!own.migration.empty()) ++migrations[own.migration];
+  }
+  if (below > 0) {
+    out.push_back(
+        {fmt::format(
+             "{} shards wait with the newest features until all their nodes run this release",
+             below),
+         "those features are refused", "upgrade the other nodes"});
+  }
+  for (const auto& [what, shards] : migrations) {
+    out.push_back({fmt::format("{} shards migrate: they {}", shards, what), kClientsNoticeNothing,
+                   "`drumlin admin migrations` shows what is left"});
+  }
+}
+
+constexpr Rule kClusterRules[] = {
+    {"node_unreachable", Severity::kWarning, node_unreachable},
+    {"copies_missing", Severity::kWarning, copies_missing},
+    {"copies_not_counted", Severity::kWarning, copies_not_counted},
+    {"moves_stuck", Severity::kWarning, moves_stuck},
+    {"clock_wrong", Severity::kWarning, clock_wrong},
+    {"moving", Severity::kNotice, moving},
+    {"node_drained", Severity::kNotice, node_drained},
+    {"upgrade_pending", Severity::kNotice, upgrade_pending},
+    {"few_copies", Severity::kNotice, few_copies},
+    {"two_zones", Severity::kNotice, two_zones},
+};
+
+}  // namespace
+
+std::span<const Rule> cluster_rules() {
+  return kClusterRules;
+}
+
+}  // namespace drumlin::node::health

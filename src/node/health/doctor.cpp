@@ -1,0 +1,152 @@
+#include "node/health/doctor.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <boost/json.hpp>
+
+#include "base/codec.h"
+#include "node/health/bundle.h"
+#include "node/health/rules.h"
+#include "node/parts.h"
+#include "node/status.h"
+#include "runtime/fan_out.h"
+
+namespace drumlin::node::health {
+namespace {
+
+constexpr Duration kViewTimeout = 2s;
+
+}  // namespace
+
+NodeView Doctor::own_view(const ViewRequest& request) const {
+  const Facts facts = parts_.monitor.facts();
+  NodeView out;
+  out.version = parts_.hooks.version;
+  out.conditions = judge(facts);
+  out.fetches_bodies = facts.fetches_bodies;
+  out.refuses_entries = facts.space == replica::Space::Level::kFull;
+  for (const auto& [id, group] : parts_.replicas->groups()) {
+    const raft::Raft& core = group->core();
+    if (core.role() != raft::Role::kLeader || core.state_lost()) continue;
+    out.led.push_back({static_cast<uint32_t>(id.value()), core.term(), core.members(),
+                       parts_.monitor.complete_replicas(*group)});
+  }
+  if (request.without != NodeId()) {
+    const replica::CodingReport loss = parts_.replicas->coding_without(request.without);
+    out.coding_shards = loss.shards;
+    out.unreadable_without = loss.unreadable_bodies;
+  }
+  if (request.details)
+    out.details = details_json(parts_.config, status_json(parts_), parts_.recent_log.lines());
+  return out;
+}
+
+std::string Doctor::answer(std::string_view request) const {
+  return own_view(ViewRequest::decode(request)).encode();
+}
+
+// Such a leader counts complete copies and degraded bodies, but does not name the nodes. So either
+// all replicas count as complete or none, and any degraded body as endangered.
+NodeView Doctor::view_of_earlier_release(rpc::Peer& peer, Instant deadline) const {
+  NodeView out;
+  out.earlier_release = true;
+  if (const auto answer = peer.call(replica::kReport, {}, deadline); answer.ok()) {
+    if (const auto report = NodeReport::decode(answer->view()); report.ok()) {
+      out.coding_shards = report->coding.shards;
+      out.unreadable_without = report->coding.degraded_bodies;
+    }
+  }
+  const auto copies = peer.call(replica::kCopies, {}, deadline);
+  if (!copies.ok()) return out;
+  const std::vector<placement::ShardRecord>& shards = parts_.registry->get().shards;
+  for (Reader in(copies->view()); in.remaining() >= 2 * sizeof(uint32_t);) {
+    const uint32_t number = in.u32();
+    const size_t complete = in.u32();
+    if (number >= shards.size()) continue;
+    const placement::ShardRecord& shard = shards[number];
+    const bool all = !shard.moving && complete >= shard.holders.size();
+    out.led.push_back({number, Term(), {shard.voters, {}, {}}, all ? shard.voters : raft::Nodes()});
+  }
+  return out;
+}
+
+Result<NodeView> Doctor::view_of(rpc::Peer& peer, const ViewRequest& request,
+                                 Instant deadline) const {
+  if (!peer.connected(rpc::Lane::kControl)) return Status(Code::kUnavailable);
+  const auto answer = peer.call(replica::kHealth, Rope(request.encode()), deadline);
+  if (answer.is(Code::kUnsupported)) return view_of_earlier_release(peer, deadline);
+  DRUMLIN_TRY(answer.status());
+  return NodeView::decode(answer->view());
+}
+
+NodeViews Doctor::gather(const ViewRequest& request) const {
+  const std::vector<rpc::Peer*> peers = parts_.peers.all();
+  const Instant deadline = after(parts_.runtime.clock(), kViewTimeout);
+  auto views = results_of(
+      parts_.runtime, "ask for health", peers.size(), peers.size(),
+      [this, peers, request, deadline](size_t i) { return view_of(*peers[i], request, deadline); });
+  NodeViews out;
+  out.emplace(parts_.config.id, own_view(request));
+  for (size_t i = 0; i < peers.size(); ++i) {
+    if (views[i].ok()) out.emplace(peers[i]->node(), std::move(*views[i]));
+  }
+  return out;
+}
+
+// Probes need no credentials, so those that arrive during one round share the next.
+const NodeViews& Doctor::gather_for_probe() {
+  const uint64_t probe = ++probes_;
+  const Mutex::Guard guard(probing_);
+  if (probes_served_ < probe) {
+    probes_served_ = probes_;
+    probed_ = gather({parts_.config.id, false});
+  }
+  return probed_;
+}
+
+std::string Doctor::health_json(bool details) {
+  const NodeViews views = gather({NodeId(), details});
+  const Conditions conditions = cluster_conditions(parts_.registry->get(), views);
+  boost::json::array nodes;
+  for (const auto& [id, record] : parts_.registry->get().nodes) {
+    const auto view = views.find(id);
+    const bool checked = view != views.end() && !view->second.earlier_release;
+    boost::json::object node{{"id", id.value()}, {"checked", checked}};
+    if (checked) node["version"] = observe::json_safe(view->second.version);
+    boost::json::error_code error;
+    if (checked && details) node["details"] = boost::json::parse(view->second.details, error);
+    nodes.emplace_back(std::move(node));
+  }
+  const boost::json::object out{{"healthy", is_healthy(conditions)},
+                                {"conditions", to_json(conditions)},
+                                {"nodes", std::move(nodes)}};
+  return boost::json::serialize(out) + "\n";
+}
+
+Result<std::string> Doctor::can_stop_json(NodeId node) {
+  if (!parts_.registry->get().nodes.contains(node))
+    return Status(Code::kNotFound, "this cluster has no node " + node.to_string());
+  const NodeViews views = gather({node, false});
+  const StopVerdict verdict = judge_stop(parts_.registry->get(), views, node);
+  const boost::json::object out{{"node", node.value()},
+                                {"can_stop", verdict.obstacles.empty()},
+                                {"obstacles", boost::json::value_from(verdict.obstacles)},
+                                {"waiting_helps", verdict.waiting_helps}};
+  return boost::json::serialize(out) + "\n";
+}
+
+std::string Doctor::why_not_stop() {
+  const NodeViews& views = gather_for_probe();
+  const StopVerdict verdict = judge_stop(parts_.registry->get(), views, parts_.config.id);
+  return fmt::format("{}", fmt::join(verdict.obstacles, "; "));
+}
+
+std::string Doctor::why_not_caught_up() {
+  const NodeViews& views = gather_for_probe();
+  const Facts facts = parts_.monitor.facts();
+  const std::string not_ready = why_not_ready(judge(facts));
+  return not_ready.empty() ? why_behind(facts, views) : not_ready;
+}
+
+}  // namespace drumlin::node::health

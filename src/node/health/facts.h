@@ -1,0 +1,79 @@
+// Facts: what one node knows about itself and its cluster at one moment. They state, and do not
+// judge. The defaults are those of a node on which all is well.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/time.h"
+#include "drives/drive_set.h"
+#include "placement/registry.h"
+#include "replica/coding/report.h"
+#include "replica/disk/space.h"
+
+namespace drumlin::node::health {
+
+// A replica on this node.
+struct ReplicaFacts {
+  NodeId leader = {};  // 0: none is known
+  bool down = false;   // as Group::is_down()
+  std::string loss = {};
+  size_t copies = 0;  // complete ones, if this node leads; 0: it does not, or does not know yet
+  bool below_level = false;  // the shard's feature level is below that of this release
+  std::string migration = {};
+};
+
+// A data drive.
+struct DriveFacts {
+  std::string path;
+  std::string id;  // as commands take it
+  drives::DriveEntry::State state = drives::DriveEntry::State::kActive;
+  std::string problem = {};
+  uint64_t file_system = 0;
+};
+
+struct Facts {
+  NodeId self;
+  // Never null when the facts are judged. That of a running node changes at any wait.
+  const placement::Registry* registry = nullptr;
+  std::map<uint32_t, ReplicaFacts> replicas;  // by shard
+
+  // The start.
+  bool disk_admitted = true;
+  std::string waits_for;  // as PeerDisks::waits_for()
+  std::string peer_address;
+  bool takes_part = true;
+  std::optional<std::string> setup_pending;  // with the error of the last attempt, if any
+
+  // The other nodes.
+  placement::Nodes away;       // this node has no connection to them,
+  placement::Nodes long_away;  // and to these for longer than an election takes
+  // For a node without a replica of shard 0: whether a leader of it has answered lately.
+  bool catalogue_answers = true;
+  std::string settings_differ;  // as Agreement::differs()
+  Duration clock_ahead{};       // of the median of all clocks
+  bool clocks_agree = true;     // false: the nodes that answer have no unambiguous median
+
+  // Storage.
+  replica::Space::Level space = replica::Space::Level::kPlenty;
+  DiskSpace disk;
+  std::vector<DriveFacts> drives;
+  DiskSpace drive_space;  // of the active data drives, without their reserves
+  bool copies_in_files = true;
+  std::string without_sound_state;           // as Completeness::without_sound_state()
+  std::optional<std::string> damaged_store;  // why it is still kept
+  bool fetches_bodies = false;               // or has not looked yet which it lacks
+  uint64_t bodies_given_up = 0;              // no replica that answered has all their chunks
+  replica::CodingReport coding;              // of the shards that this node leads
+
+  // Services.
+  std::string audit_error;                   // of the last write of the audit file
+  bool audit_refuses = false;                // as audit::Log::failing()
+  std::optional<Duration> certificate_left;  // negative: it has expired
+  bool key_server_token_expires = false;
+};
+
+}  // namespace drumlin::node::health

@@ -1,0 +1,195 @@
+#include "node/health/monitor.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/codec.h"
+#include "node/health/rules.h"
+#include "node/parts.h"
+#include "node/views/ask_peers.h"
+#include "node/views/capacity.h"
+
+namespace drumlin::node::health {
+namespace {
+
+constexpr Duration kWatchInterval = 500ms;
+constexpr Duration kImpatientInterval = 100ms;
+constexpr Duration kPrepareInterval = 1s;
+
+// Long enough for the followers of a dead leader to notice, and to elect another.
+Duration election_patience(const Config& config) {
+  return kWatchInterval + 2 * config.timers.tick * config.timers.election_ticks_max;
+}
+
+}  // namespace
+
+bool Monitor::is_away(NodeId node) const {
+  if (node == parts_.config.id) return false;
+  const rpc::Peer* const peer = parts_.peers.find(node);
+  return peer == nullptr || !peer->connected(rpc::Lane::kControl);
+}
+
+void Monitor::run(Cancellation& stop) {
+  const Clock& clock = parts_.runtime.clock();
+  do {
+    const bool answered = parts_.replicas->holds(0) || ask_catalogue();
+    if (answered) catalogue_answered_at_ = clock.now();
+    catalogue_answers_ = catalogue_answered_at_ &&
+                         clock.now() - *catalogue_answered_at_ < election_patience(parts_.config);
+    for (const rpc::Peer* const peer : parts_.peers.all()) {
+      if (!is_away(peer->node())) connected_at_[peer->node()] = clock.now();
+    }
+  } while (
+      parts_.runtime.sleep_for(catalogue_answered_at_ ? kWatchInterval : kImpatientInterval, &stop)
+          .ok());
+}
+
+// Only a leader answers kMembers.
+bool Monitor::ask_catalogue() {
+  std::string request;
+  Writer out(request);
+  out.u32(0);
+  const placement::Nodes holders = parts_.replicas->holders(0);
+  const auto answers = ask_peers(parts_, replica::kMembers, request, [&](NodeId node) {
+    return catalogue_leader_ == NodeId() ? holders.contains(node) : node == catalogue_leader_;
+  });
+  catalogue_leader_ = answers.empty() ? NodeId() : answers.begin()->first;
+  // Earlier releases do not know the request. Their connections have to do.
+  return !answers.empty() || std::ranges::any_of(holders, [this](NodeId node) {
+    return parts_.agreement->level_of(node).value_or(shard::kMembership) < shard::kMembership;
+  });
+}
+
+void Monitor::become_ready() {
+  const auto can_serve = [this] {
+    Facts now = facts();
+    now.setup_pending.reset();
+    return why_not_ready(judge(now)).empty();
+  };
+  while (!can_serve()) {
+    if (!parts_.runtime.sleep_for(kStartPollInterval, &parts_.failed).ok()) return;
+  }
+  while (parts_.hooks.prepare) {
+    const Status prepared = parts_.hooks.prepare(parts_.log);
+    if (prepared.ok()) {
+      parts_.hooks.prepare = nullptr;
+      break;
+    }
+    const std::string why = prepared.message();
+    if (std::exchange(setup_error_, why) != why && !parts_.failed.cancelled())
+      parts_.log.warn("setup", "cannot apply the set-up; retrying", {{"why", why}});
+    if (!parts_.runtime.sleep_for(kPrepareInterval, &parts_.failed).ok()) return;
+  }
+  if (parts_.hooks.ready) parts_.hooks.ready();
+}
+
+// Raft compares a follower with what was committed an election timeout ago. A new leader does not
+// know that yet, so there a follower must have all that is committed now.
+placement::Nodes Monitor::complete_replicas(const replica::Group& group) const {
+  const raft::Raft& core = group.core();
+  const bool is_new = core.copies() == 0;
+  if (core.role() != raft::Role::kLeader || (is_new && !core.committed_members())) return {};
+  placement::Nodes out;
+  if (core.is_complete(parts_.config.id)) out.insert(parts_.config.id);
+  for (const auto& [node, progress] : core.progress()) {
+    if (core.is_complete(node) && !progress.sending_state && !is_away(node) &&
+        (!is_new || progress.match >= core.commit())) {
+      out.insert(node);
+    }
+  }
+  return out;
+}
+
+void Monitor::add_replicas(Facts& out) const {
+  for (replica::ShardStatus& shard : parts_.replicas->status()) {
+    const size_t copies = shard.copies != 0
+                              ? shard.copies
+                              : complete_replicas(*parts_.replicas->group(shard.shard)).size();
+    out.replicas[shard.shard] = {shard.leader,
+                                 shard.down,
+                                 std::move(shard.loss),
+                                 copies,
+                                 shard.level < parts_.config.feature_level,
+                                 std::move(shard.migration)};
+  }
+}
+
+void Monitor::add_peers(Facts& out) const {
+  const Instant now = parts_.runtime.clock().now();
+  for (const rpc::Peer* const peer : parts_.peers.all()) {
+    if (!is_away(peer->node())) continue;
+    out.away.insert(peer->node());
+    const auto seen = connected_at_.find(peer->node());
+    if (seen == connected_at_.end() || now - seen->second > election_patience(parts_.config))
+      out.long_away.insert(peer->node());
+  }
+  out.catalogue_answers = catalogue_answers_;
+  out.settings_differ = parts_.agreement->differs();
+  const replica::ClusterTime::Report clocks = parts_.replicas->clocks()->report();
+  out.clock_ahead = clocks.own;
+  // The median is also unsure while too few nodes answer, which other conditions report.
+  out.clocks_agree =
+      clocks.now.sure || std::ranges::all_of(clocks.peers, [&](const auto& peer) {
+        return std::chrono::abs(peer.ahead - clocks.own) <= replica::ClusterTime::kBound;
+      });
+}
+
+void Monitor::add_storage(Facts& out) const {
+  replica::ReplicaSet& replicas = *parts_.replicas;
+  out.space = replicas.space().level();
+  out.disk.free_bytes = replicas.space().free_bytes();
+  out.disk.total_bytes = replicas.space().total_bytes();
+  if (parts_.drives != nullptr) {
+    for (const drives::DrivePtr& drive : parts_.drives->all()) {
+      if (drive->is_system()) continue;
+      out.drives.push_back(
+          {drive->path, id_text_of(*drive), drive->state(), drive->problem, drive->file_system});
+    }
+    out.drive_space = parts_.drives->data_space();
+  }
+  out.copies_in_files = parts_.services->options.copies_in_files;
+  out.without_sound_state = parts_.completeness->without_sound_state();
+  if (parts_.quarantine != nullptr && parts_.quarantine->stores() != nullptr)
+    out.damaged_store = parts_.completeness->why_protected();
+  out.fetches_bodies = parts_.kv->durable() &&
+                       (!replicas.chunk_upkeep().up_to_date() || replicas.repair().completing());
+  out.bodies_given_up = replicas.repair().bodies_given_up();
+  out.coding = replicas.coding_report();
+}
+
+void Monitor::add_services(Facts& out) const {
+  if (parts_.audit != nullptr) {
+    out.audit_error = parts_.audit->write_error();
+    out.audit_refuses = parts_.audit->failing();
+  }
+  if (parts_.tls != nullptr)
+    out.certificate_left = parts_.tls->not_after() - parts_.runtime.clock().wall();
+  if (parts_.key_server == nullptr) return;
+  parts_.metrics.read_gauges([&](const std::string& name, const observe::Labels&, double value) {
+    if (name == "drumlin_transit_token_expiring") out.key_server_token_expires = value != 0;
+  });
+}
+
+Facts Monitor::facts() const {
+  Facts out;
+  out.self = parts_.config.id;
+  out.registry = &parts_.registry->get();
+  out.disk_admitted = parts_.peer_disks->admitted();
+  if (!out.disk_admitted) {
+    out.waits_for = parts_.peer_disks->waits_for();
+    out.peer_address = parts_.config.self().peer.to_string();
+  }
+  out.takes_part = parts_.replicas->admitted();
+  if (parts_.hooks.prepare) out.setup_pending = setup_error_;
+  add_replicas(out);
+  add_peers(out);
+  add_storage(out);
+  add_services(out);
+  return out;
+}
+
+Conditions Monitor::conditions() const {
+  return judge(facts());
+}
+
+}  // namespace drumlin::node::health

@@ -1,0 +1,51 @@
+// NodeView: what a node tells another that examines the cluster (replica::kHealth).
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "node/health/condition.h"
+#include "raft/membership.h"
+
+namespace drumlin::node::health {
+
+struct ViewRequest {
+  NodeId without;        // see NodeView::unreadable_without
+  bool details = false;  // see NodeView::details
+
+  std::string encode() const;
+  static ViewRequest decode(std::string_view bytes);
+};
+
+struct LedShard {
+  uint32_t number = 0;
+  Term term;
+  raft::Membership members;
+  raft::Nodes complete;  // as Monitor::complete_replicas()
+};
+
+struct NodeView {
+  // An earlier release has no conditions. The rest is derived from what it does report.
+  bool earlier_release = false;
+  std::string version;
+  Conditions conditions;
+  bool fetches_bodies = false;   // as in Facts
+  bool refuses_entries = false;  // its disk is full
+  std::vector<LedShard> led;
+  // The led shards whose fragments are counted, and their coded bodies that can be read now, but
+  // not without the node that was asked about.
+  uint64_t coding_shards = 0;
+  uint64_t unreadable_without = 0;
+  std::string details;  // as details_json(), if they were asked for
+
+  std::string encode() const;
+  static Result<NodeView> decode(std::string_view bytes);  // kCorrupt
+};
+
+// Of the nodes that have answered.
+using NodeViews = std::map<NodeId, NodeView>;
+
+}  // namespace drumlin::node::health

@@ -1,0 +1,27 @@
+#include "node/health/rules.h"
+
+#include <algorithm>
+
+namespace drumlin::node::health {
+
+std::vector<Rule> all_rules() {
+  std::vector<Rule> out;
+  for (const std::span<const Rule> rules : {service_rules(), cluster_rules(), storage_rules()})
+    out.insert(out.end(), rules.begin(), rules.end());
+  return out;
+}
+
+Conditions judge(const Facts& facts, std::string_view prefix) {
+  Conditions out;
+  for (const Rule& rule : all_rules()) {
+    if (!rule.id.starts_with(prefix)) continue;
+    Findings findings;
+    rule.find(facts, findings);
+    for (Finding& finding : findings)
+      out.push_back({std::move(finding), std::string(rule.id), rule.severity, {facts.self}});
+  }
+  std::ranges::stable_sort(out, std::greater(), &Condition::severity);
+  return out;
+}
+
+}  // namespace drumlin::node::health

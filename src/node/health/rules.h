@@ -1,0 +1,38 @@
+// The judgement of a node's health. Pure.
+//
+// To add a condition:
+//   1. add what it needs to Facts, and fill that in Monitor::facts();
+//   2. write a function that adds its findings, and a row for it, in the file of its subject:
+//      service_rules.cpp, cluster_rules.cpp or storage_rules.cpp;
+//   3. add a case to tests/node/health/rules_test.cpp, and a row to docs/HEALTH.md.
+#pragma once
+
+#include <span>
+#include <string_view>
+#include <vector>
+
+#include "node/health/condition.h"
+#include "node/health/facts.h"
+
+namespace drumlin::node::health {
+
+using Findings = std::vector<Finding>;
+
+struct Rule {
+  std::string_view id;
+  Severity severity;
+  void (*find)(const Facts& facts, Findings& out);
+};
+
+std::span<const Rule> service_rules();  // whether requests can be served
+std::span<const Rule> cluster_rules();  // nodes, copies and moves
+std::span<const Rule> storage_rules();  // disks, drives, damage and coded bodies
+// In this order, which decides what a node that is not ready names first.
+std::vector<Rule> all_rules();
+
+// The most severe come first. With `prefix`, only the rules whose ids begin with it are applied.
+Conditions judge(const Facts& facts, std::string_view prefix = {});
+
+inline constexpr const char* kClientsNoticeNothing = "none";
+
+}  // namespace drumlin::node::health

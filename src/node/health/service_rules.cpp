@@ -1,0 +1,255 @@
+// The conditions under which a node cannot serve requests, or soon will not.
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "node/health/rules.h"
+#include "raft/quorum.h"
+
+namespace drumlin::node::health {
+namespace {
+
+constexpr bool kNotReady = true;
+constexpr Duration kCertificateWarning = std::chrono::hours(14 * 24);
+
+void starting(const Facts& facts, Findings& out) {
+  const char* const effect = "this node serves no requests yet";
+  if (facts.disk_admitted) {
+    if (facts.takes_part) return;
+    out.push_back({"starting: waiting for the other nodes", effect, "wait a second", kNotReady});
+    return;
+  }
+  const auto own = facts.registry->nodes.find(facts.self);
+  if (own != facts.registry->nodes.end() &&
+      own->second.state == placement::NodeRecord::State::kJoining) {
+    out.push_back({fmt::format("joining: the leader of shard 0 has not reached this node at {} yet",
+                               facts.peer_address),
+                   effect, "open its peer port, or correct node.advertise", kNotReady});
+    return;
+  }
+  out.push_back({facts.waits_for.empty()
+                     ? "first start: asking the other nodes whether this one may join"
+                     : "first start: waiting for " + facts.waits_for,
+                 effect, "start all nodes with equal [cluster] sections, and open their peer ports",
+                 kNotReady});
+}
+
+// Replicas without a state are briefly interim leaders, so such shards may seem to have leaders.
+void no_sound_state(const Facts& facts, Findings& out) {
+  if (facts.without_sound_state.empty()) return;
+  out.push_back({facts.without_sound_state, "requests for these shards get 503",
+                 "keep all disks; stop all nodes, and run `drumlin admin salvage` on each",
+                 kNotReady});
+}
+
+placement::Nodes absent_voters(const Facts& facts, uint32_t shard) {
+  placement::Nodes out;
+  for (const NodeId node : facts.registry->shards[shard].voters) {
+    if (facts.away.contains(node)) out.insert(node);
+  }
+  return out;
+}
+
+// How many more voters a majority needs, of those that this node does not reach.
+size_t voters_short(const Facts& facts, uint32_t shard) {
+  const size_t voters = facts.registry->shards[shard].voters.size();
+  const size_t present = voters - absent_voters(facts, shard).size();
+  return raft::majority_of(voters) - std::min(raft::majority_of(voters), present);
+}
+
+// A node that has no replica of a shard judges it by its connections.
+bool is_shard_down(const Facts& facts, uint32_t shard) {
+  if (!facts.disk_admitted) return false;  // the first start is a condition of its own
+  const auto own = facts.replicas.find(shard);
+  if (own != facts.replicas.end()) return own->second.down;
+  return voters_short(facts, shard) > 0 || (shard == 0 && !facts.catalogue_answers);
+}
+
+// Why some shards have no leader.
+class Outage {
+ public:
+  explicit Outage(const Facts& facts) : facts_(facts) {}
+
+  void add(uint32_t shard) {
+    ++shards_;
+    const placement::Nodes absent = absent_voters(facts_, shard);
+    const size_t lacking = voters_short(facts_, shard);
+    // One more node is enough only if all shards miss the same nodes.
+    one_is_enough_ = one_is_enough_ && lacking <= 1 && (shards_ == 1 || absent == needed_);
+    needed_.insert(absent.begin(), absent.end());
+    all_lack_majority_ = all_lack_majority_ && lacking > 0;
+    const auto own = facts_.replicas.find(shard);
+    if (own == facts_.replicas.end() || own->second.loss.empty()) return;
+    if (!with_loss_) with_loss_ = shard;
+    one_is_enough_ = false;  // a replica that has lost entries needs the votes of all
+  }
+
+  size_t shards() const { return shards_; }
+  bool all_lack_majority() const { return all_lack_majority_; }
+
+  std::string reason() const {
+    if (!needed_.empty()) {
+      return fmt::format("{} {}{}", shards_ == 1 ? "it needs" : "they need",
+                         one_is_enough_ && needed_.size() > 1 ? "one of " : "",
+                         nodes_text(needed_));
+    }
+    if (with_loss_) return "replicas have lost entries";
+    return shards_ == 1 ? "it elects a leader" : "they elect leaders";
+  }
+
+  std::string next() const {
+    // `replace` needs the consent of every node that it does not name, and a drain needs leaders.
+    if (!needed_.empty()) {
+      return fmt::format(
+          "start {0}, or repair the network. Only if the disks of {1} are lost for good: `drumlin "
+          "admin replace {2}` says what that loses, and `drumlin admin replace {2} --accept-loss` "
+          "goes on without it",
+          nodes_text(needed_), nodes_text(facts_.away), nodes_arguments(facts_.away));
+    }
+    if (!with_loss_) {
+      return "an election takes seconds; if this lasts, `drumlin admin doctor` shows what the "
+             "other nodes lack";
+    }
+    if (facts_.registry->shards[*with_loss_].voters.size() == 1)
+      return "stop this node, and run `drumlin admin salvage`, which deletes nothing";
+    return fmt::format(
+        "wait a minute, as other replicas may have the entries. If this lasts, `drumlin admin "
+        "recover --shard {} --accept-loss` on each node that names the shard gives them up",
+        *with_loss_);
+  }
+
+ private:
+  const Facts& facts_;
+  size_t shards_ = 0;
+  placement::Nodes needed_;
+  bool one_is_enough_ = true;
+  bool all_lack_majority_ = true;
+  std::optional<uint32_t> with_loss_;
+};
+
+// Heartbeats arrive on the connections that the leaders have opened, so the replicas notice
+// nothing. But requests leave on those of this node.
+void leaders_unreachable(const Facts& facts, Findings& out) {
+  placement::Nodes leaders;
+  size_t shards = 0;
+  for (const auto& [shard, own] : facts.replicas) {
+    if (!facts.long_away.contains(own.leader)) continue;
+    leaders.insert(own.leader);
+    ++shards;
+  }
+  if (shards == 0) return;
+  out.push_back({fmt::format("this node hears {}, but cannot connect to {}: the leaders of {} are "
+                             "out of its reach",
+                             nodes_text(leaders), leaders.size() == 1 ? "it" : "them",
+                             counted(shards, "shard", "shards")),
+                 "requests to this node for these shards get 503",
+                 "allow its outgoing connections to the peer ports, and check the addresses that "
+                 "`drumlin admin status` shows",
+                 kNotReady});
+}
+
+void shards_down(const Facts& facts, Findings& out) {
+  const size_t shards = facts.registry->shards.size();
+  Outage outage(facts);
+  for (uint32_t shard = 0; shard < shards; ++shard) {
+    if (is_shard_down(facts, shard)) outage.add(shard);
+  }
+  if (outage.shards() == 0) return;
+  // On the larger side of the cluster no other node serves more, so load balancers must keep it.
+  const bool serves_the_rest = outage.all_lack_majority() && outage.shards() < shards &&
+                               2 * facts.away.size() <= facts.registry->nodes.size() &&
+                               !is_shard_down(facts, 0);
+  out.push_back({fmt::format("{} of {} shards {} down: {}", outage.shards(), shards,
+                             outage.shards() == 1 ? "is" : "are", outage.reason()),
+                 "requests for their keys get 503, and so do listings that include them",
+                 outage.next(), !serves_the_rest});
+}
+
+void catalogue_down(const Facts& facts, Findings& out) {
+  if (facts.registry->shards.empty() || !is_shard_down(facts, 0)) return;
+  Outage outage(facts);
+  outage.add(0);
+  out.push_back({"shard 0, which has the users and buckets, is down: " + outage.reason(),
+                 "every request of a user gets 503; root can use only buckets that a node knows",
+                 outage.next(), kNotReady});
+}
+
+void settings_differ(const Facts& facts, Findings& out) {
+  if (facts.settings_differ.empty()) return;
+  out.push_back({facts.settings_differ, "this node refuses signatures that the others accept",
+                 "correct the setting, and restart this node", kNotReady});
+}
+
+constexpr const char* kRepairAuditFile =
+    "make room for audit.file, or repair its disk; the node then goes on by itself";
+
+void audit_file_failing(const Facts& facts, Findings& out) {
+  if (!facts.audit_refuses) return;
+  out.push_back({"the audit file cannot be written: " +
+                     (facts.audit_error.empty() ? "its disk is too slow" : facts.audit_error),
+                 "every change through this node gets 503; reads work", kRepairAuditFile,
+                 kNotReady});
+}
+
+void audit_entries_at_risk(const Facts& facts, Findings& out) {
+  if (facts.audit_refuses || facts.audit_error.empty()) return;
+  out.push_back({"the audit file cannot be written: " + facts.audit_error,
+                 "none, but their requests may not be recorded", kRepairAuditFile});
+}
+
+void setup_pending(const Facts& facts, Findings& out) {
+  if (!facts.setup_pending) return;
+  const bool failed = !facts.setup_pending->empty();
+  out.push_back({failed ? "the declared set-up is not applied: " + *facts.setup_pending
+                        : "applying the declared set-up",
+                 "its buckets and users may be missing",
+                 failed ? "correct setup.file, and restart this node" : "wait", kNotReady});
+}
+
+constexpr const char* kRenewCertificate =
+    "replace tls.certificate and tls.key, and send the node SIGHUP";
+
+// The node stays ready: a proxy in front of it may not check the date.
+void certificate_expired(const Facts& facts, Findings& out) {
+  if (!facts.certificate_left || *facts.certificate_left > Duration(0)) return;
+  out.push_back({"the TLS certificate has expired", "clients refuse to connect to this node",
+                 kRenewCertificate});
+}
+
+void certificate_expires(const Facts& facts, Findings& out) {
+  const Duration left = facts.certificate_left.value_or(kCertificateWarning);
+  if (left <= Duration(0) || left >= kCertificateWarning) return;
+  const auto days = static_cast<uint64_t>(left / std::chrono::hours(24)) + 1;
+  out.push_back({"the TLS certificate expires within " + counted(days, "day", "days"),
+                 "none until then", kRenewCertificate});
+}
+
+void key_server_token_expires(const Facts& facts, Findings& out) {
+  if (!facts.key_server_token_expires) return;
+  out.push_back({"the token for the key server is about to expire, or has expired",
+                 "objects with SSE-KMS can then be neither read nor written",
+                 "renew the token, or put a new one into encryption.transit_token_file"});
+}
+
+constexpr Rule kServiceRules[] = {
+    {"starting", Severity::kCritical, starting},
+    {"no_sound_state", Severity::kCritical, no_sound_state},
+    {"leaders_unreachable", Severity::kCritical, leaders_unreachable},
+    {"shards_down", Severity::kCritical, shards_down},
+    {"catalogue_down", Severity::kCritical, catalogue_down},
+    {"settings_differ", Severity::kCritical, settings_differ},
+    {"audit_file_failing", Severity::kCritical, audit_file_failing},
+    {"setup_pending", Severity::kCritical, setup_pending},
+    {"certificate_expired", Severity::kCritical, certificate_expired},
+    {"audit_entries_at_risk", Severity::kWarning, audit_entries_at_risk},
+    {"certificate_expires", Severity::kWarning, certificate_expires},
+    {"key_server_token_expires", Severity::kWarning, key_server_token_expires},
+};
+
+}  // namespace
+
+std::span<const Rule> service_rules() {
+  return kServiceRules;
+}
+
+}  // namespace drumlin::node::health

@@ -1,0 +1,208 @@
+// The conditions of disks, drives, damaged data and coded bodies. The API's lists of warnings about
+// drives and coding select theirs by the prefixes "drive" and "coding".
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+
+#include "node/health/rules.h"
+
+namespace drumlin::node::health {
+namespace {
+
+using DriveState = drives::DriveEntry::State;
+using SpaceLevel = replica::Space::Level;
+
+constexpr size_t kNamedShards = 8;
+
+bool is_nearly_full(const DiskSpace& space) {
+  return space.free_bytes < space.total_bytes / 10;
+}
+
+constexpr const char* kMakeRoom =
+    "enlarge the file system, add a node, or delete objects and run `drumlin admin compact`; never "
+    "remove files of the data directory";
+
+void disk_full(const Facts& facts, Findings& out) {
+  if (facts.space == SpaceLevel::kPlenty) return;
+  const bool full = facts.space == SpaceLevel::kFull;
+  out.push_back({fmt::format("the disk of node {} {}", facts.self.value(),
+                             full ? "is full" : "has less free space than its reserve"),
+                 "new objects get 507, unless enough other nodes have room; reads work",
+                 kMakeRoom});
+}
+
+void disk_nearly_full(const Facts& facts, Findings& out) {
+  if (facts.space != SpaceLevel::kPlenty || !is_nearly_full(facts.disk)) return;
+  out.push_back(
+      {fmt::format("less than a tenth of the disk of node {} is free", facts.self.value()),
+       "none until the reserve is reached", kMakeRoom});
+}
+
+void entries_lost(const Facts& facts, Findings& out) {
+  std::map<std::string, std::vector<uint32_t>> by_place;
+  for (const auto& [shard, own] : facts.replicas) {
+    if (!own.loss.empty()) by_place[own.loss].push_back(shard);
+  }
+  for (const auto& [place, shards] : by_place) {
+    std::string cause = fmt::format("shard {} has lost entries here: {}", shards.front(), place);
+    if (shards.size() > 1) {
+      const auto named = std::span(shards).subspan(1, std::min(shards.size() - 1, kNamedShards));
+      cause += fmt::format("; so have {} more ({}{})", shards.size() - 1, fmt::join(named, ", "),
+                           named.size() + 1 < shards.size() ? ", ..." : "");
+    }
+    out.push_back({std::move(cause), "none while the shards have leaders",
+                   "keep all nodes running: other replicas restore the entries"});
+  }
+}
+
+void store_set_aside(const Facts& facts, Findings& out) {
+  if (!facts.damaged_store) return;
+  out.push_back(
+      {"a damaged key-value store was set aside, and is kept, because " + *facts.damaged_store,
+       "none while other nodes have the data",
+       "keep all nodes running while it is rebuilt, and check the disk"});
+}
+
+void bodies_missing(const Facts& facts, Findings& out) {
+  if (facts.bodies_given_up == 0) return;
+  out.push_back({counted(facts.bodies_given_up, "large body lacks", "large bodies lack") +
+                     " chunks that no other node has given",
+                 "their objects may not be readable",
+                 "start all nodes and mount all drives; then `drumlin admin repair` fetches the "
+                 "chunks, or names the objects"});
+}
+
+void bodies_catching_up(const Facts& facts, Findings& out) {
+  if (!facts.fetches_bodies) return;
+  out.push_back({fmt::format("node {} looks for large bodies that it lacks, or fetches them",
+                             facts.self.value()),
+                 "none, but those bodies lack a copy",
+                 "keep all nodes running; `drumlin admin repair` shows the progress"});
+}
+
+void drive_not_used(const Facts& facts, Findings& out) {
+  const char* const effect = "none while other nodes have its bodies; else these cannot be read";
+  for (const DriveFacts& drive : facts.drives) {
+    const std::string give_up = fmt::format(
+        "Only if it is lost for good, give it up with `drumlin admin drive remove {}`", drive.id);
+    switch (drive.state) {
+      case DriveState::kActive:
+      case DriveState::kDraining:
+        break;
+      case DriveState::kStalled:
+        out.push_back({fmt::format("drive {} does not respond", drive.path), effect,
+                       "check it; it is used again when it responds"});
+        break;
+      case DriveState::kFailed:
+        out.push_back({fmt::format("drive {} has failed ({})", drive.path, drive.problem), effect,
+                       fmt::format("repair it and run `drumlin admin drive add {}`. {}", drive.path,
+                                   give_up)});
+        break;
+      case DriveState::kMissing:
+        out.push_back(
+            {fmt::format("drive {} is missing", drive.path), effect, "mount it. " + give_up});
+        break;
+      case DriveState::kUnlabelled:
+        out.push_back({fmt::format("the directory {} of storage.drives is not used", drive.path),
+                       kClientsNoticeNothing, drive.problem});
+        break;
+    }
+  }
+}
+
+constexpr const char* kMakeRoomOnDrives =
+    "delete objects, or add a drive with `drumlin admin drive add`";
+
+void drives_full(const Facts& facts, Findings& out) {
+  if (facts.drive_space.total_bytes == 0 || facts.drive_space.free_bytes > 0) return;
+  out.push_back({"the data drives are full",
+                 "large objects get 507, unless enough other nodes have room", kMakeRoomOnDrives});
+}
+
+void drives_nearly_full(const Facts& facts, Findings& out) {
+  if (facts.drive_space.free_bytes == 0 || !is_nearly_full(facts.drive_space)) return;
+  out.push_back({"less than a tenth of the data drives is free", "none until they are full",
+                 kMakeRoomOnDrives});
+}
+
+void drives_share_file_system(const Facts& facts, Findings& out) {
+  std::map<uint64_t, std::string> file_systems;
+  for (const DriveFacts& drive : facts.drives) {
+    if (drive.state != DriveState::kActive && drive.state != DriveState::kDraining) continue;
+    const auto [first, fresh] = file_systems.try_emplace(drive.file_system, drive.path);
+    if (fresh) continue;
+    out.push_back(
+        {fmt::format(
+             "{} and {} are on one file system, so they share their space and fail together",
+             first->second, drive.path),
+         kClientsNoticeNothing, "give each drive a disk of its own"});
+  }
+}
+
+void drives_get_only_fragments(const Facts& facts, Findings& out) {
+  if (facts.drives.empty() || facts.copies_in_files) return;
+  out.push_back({"with this storage.kv or storage.compression, the drives get only fragments",
+                 kClientsNoticeNothing, "keep room for whole copies in the data directory"});
+}
+
+void coding_unreadable(const Facts& facts, Findings& out) {
+  if (facts.coding.unreadable_bodies == 0) return;
+  out.push_back({fmt::format("{} coded bodies have too few fragments, and cannot be read",
+                             facts.coding.unreadable_bodies),
+                 "reads of their objects fail",
+                 "bring back the nodes and drives that are missing, and wipe none of them; "
+                 "`drumlin admin verify` names the objects"});
+}
+
+void coding_degraded(const Facts& facts, Findings& out) {
+  if (facts.coding.degraded_bodies <= facts.coding.unreadable_bodies) return;
+  out.push_back({fmt::format("{} coded bodies have lost redundancy",
+                             facts.coding.degraded_bodies - facts.coding.unreadable_bodies),
+                 "slower reads; the next failure may make them unreadable",
+                 facts.away.empty() ? "keep all nodes running while the fragments are rebuilt"
+                                    : "start " + nodes_text(facts.away)});
+}
+
+void coding_blocked(const Facts& facts, Findings& out) {
+  if (facts.coding.problem.empty()) return;
+  out.push_back({"bodies wait for their conversion: " + facts.coding.problem,
+                 "none, but whole copies take more space",
+                 "`drumlin admin coding` shows the backlog"});
+}
+
+void fragments_not_counted(const Facts& facts, Findings& out) {
+  if (facts.registry->coding.changes == 0) return;
+  const auto led = static_cast<uint64_t>(std::ranges::count_if(
+      facts.replicas, [&](const auto& each) { return each.second.leader == facts.self; }));
+  if (led <= facts.coding.shards) return;
+  out.push_back({fmt::format("the fragments of {} that this node leads are not counted yet",
+                             counted(led - facts.coding.shards, "shard", "shards")),
+                 "not known", "ask again in a few seconds"});
+}
+
+constexpr Rule kStorageRules[] = {
+    {"disk_full", Severity::kCritical, disk_full},
+    {"bodies_missing", Severity::kCritical, bodies_missing},
+    {"coding_unreadable", Severity::kCritical, coding_unreadable},
+    {"drives_full", Severity::kCritical, drives_full},
+    {"entries_lost", Severity::kWarning, entries_lost},
+    {"store_set_aside", Severity::kWarning, store_set_aside},
+    {"drive_not_used", Severity::kWarning, drive_not_used},
+    {"coding_degraded", Severity::kWarning, coding_degraded},
+    {"bodies_catching_up", Severity::kWarning, bodies_catching_up},
+    {"fragments_not_counted", Severity::kWarning, fragments_not_counted},
+    {"disk_nearly_full", Severity::kWarning, disk_nearly_full},
+    {"drives_nearly_full", Severity::kWarning, drives_nearly_full},
+    {"coding_blocked", Severity::kNotice, coding_blocked},
+    {"drives_share_file_system", Severity::kNotice, drives_share_file_system},
+    {"drives_get_only_fragments", Severity::kNotice, drives_get_only_fragments},
+};
+
+}  // namespace
+
+std::span<const Rule> storage_rules() {
+  return kStorageRules;
+}
+
+}  // namespace drumlin::node::health

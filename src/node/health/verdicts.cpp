@@ -1,0 +1,146 @@
+#include "node/health/verdicts.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+namespace drumlin::node::health {
+namespace {
+
+// By shard: what its leader of the highest term says. Null: no node that has answered leads it.
+std::vector<const LedShard*> leaders_in(const NodeViews& views, size_t shards) {
+  std::vector<const LedShard*> out(shards);
+  for (const auto& [node, view] : views) {
+    for (const LedShard& shard : view.led) {
+      if (shard.number >= shards) continue;
+      const LedShard*& known = out[shard.number];
+      if (known == nullptr || known->term < shard.term) known = &shard;
+    }
+  }
+  return out;
+}
+
+// Why a voter would not help to commit the next write. Empty: it would.
+std::string_view why_no_help(const NodeViews& views, const LedShard& shard, NodeId voter) {
+  const auto view = views.find(voter);
+  if (view == views.end()) return "does not answer";
+  if (view->second.refuses_entries) return "has a full disk";
+  if (!shard.complete.contains(voter)) return "is not known to have caught up";
+  if (view->second.fetches_bodies) return "still fetches large bodies";
+  return {};
+}
+
+void check_fragments(const placement::Registry& registry, const NodeViews& views,
+                     StopVerdict& out) {
+  if (registry.coding.changes == 0) return;
+  uint64_t shards = 0;
+  uint64_t bodies = 0;
+  for (const auto& [node, view] : views) {
+    shards += view.coding_shards;
+    bodies += view.unreadable_without;
+  }
+  if (bodies > 0) {
+    out.obstacles.push_back(counted(bodies, "coded body", "coded bodies") +
+                            " would have too few fragments");
+  }
+  if (shards < registry.shards.size()) {
+    out.obstacles.push_back(
+        fmt::format("the fragments of {} are not counted yet",
+                    counted(registry.shards.size() - shards, "shard", "shards")));
+  }
+}
+
+}  // namespace
+
+Conditions cluster_conditions(const placement::Registry& registry, const NodeViews& views) {
+  Conditions out;
+  for (const auto& [node, view] : views)
+    merge(out, view.conditions);
+  for (const auto& [node, record] : registry.nodes) {
+    const auto view = views.find(node);
+    if (view == views.end()) {
+      merge(out,
+            {{{fmt::format("node {} has not answered, so it was not checked", node.value()),
+               "not known", "if it runs, ask it with `drumlin admin status`, and read its log"},
+              "node_not_checked",
+              Severity::kWarning,
+              {node}}});
+    } else if (view->second.earlier_release) {
+      merge(out,
+            {{{fmt::format("node {} runs an earlier release, so it was not checked", node.value()),
+               "not known", "ask it with its own `drumlin admin status`, and upgrade it"},
+              "node_outdated",
+              Severity::kWarning,
+              {node}}});
+    }
+  }
+  return out;
+}
+
+StopVerdict judge_stop(const placement::Registry& registry, const NodeViews& views, NodeId node) {
+  const std::vector<const LedShard*> leaders = leaders_in(views, registry.shards.size());
+  uint64_t unled = 0;
+  uint64_t too_few_voters = 0;
+  uint64_t endangered = 0;
+  std::map<std::string_view, std::set<NodeId>> causes;
+  StopVerdict out;
+  for (size_t number = 0; number < leaders.size(); ++number) {
+    const LedShard* const shard = leaders[number];
+    if (shard == nullptr) {
+      if (registry.shards[number].holders.contains(node)) ++unled;
+      continue;
+    }
+    if (!shard->members.votes(node)) continue;
+    if (!shard->members.has_quorum([node](NodeId voter) { return voter != node; })) {
+      ++too_few_voters;
+      if (registry.shards[number].target.voters == raft::Nodes{node} && registry.backlog.moves == 0)
+        out.waiting_helps = false;
+      continue;
+    }
+    const auto helps = [&](NodeId voter) {
+      return voter != node && why_no_help(views, *shard, voter).empty();
+    };
+    if (shard->members.has_quorum(helps)) continue;
+    ++endangered;
+    for (const NodeId voter : shard->members.all()) {
+      if (voter != node && shard->members.votes(voter) && !helps(voter))
+        causes[why_no_help(views, *shard, voter)].insert(voter);
+    }
+  }
+  if (too_few_voters > 0) {
+    out.obstacles.push_back(counted(too_few_voters, "shard has", "shards have") +
+                            " no majority without it: that takes three nodes and three copies");
+  }
+  if (endangered > 0) {
+    std::string why;
+    for (const auto& [cause, nodes] : causes) {
+      for (const NodeId each : nodes)
+        why += fmt::format("{}node {} {}", why.empty() ? "" : ", and ", each.value(), cause);
+    }
+    out.obstacles.push_back(
+        fmt::format("{} would stop, because {}", counted(endangered, "shard", "shards"), why));
+  }
+  if (unled > 0) {
+    out.obstacles.push_back(fmt::format(
+        "no leader has reported on {} of its shards: they are down, or elect one", unled));
+  }
+  check_fragments(registry, views, out);
+  return out;
+}
+
+std::string why_behind(const Facts& facts, const NodeViews& views) {
+  const std::vector<const LedShard*> leaders = leaders_in(views, facts.registry->shards.size());
+  uint64_t behind = 0;
+  for (uint32_t number = 0; number < leaders.size(); ++number) {
+    if (const LedShard* const shard = leaders[number]) {
+      if (shard->members.votes(facts.self) && !shard->complete.contains(facts.self)) ++behind;
+    } else if (const auto own = facts.replicas.find(number); own != facts.replicas.end()) {
+      if (!own->second.down) ++behind;
+    }
+  }
+  if (behind > 0)
+    return counted(behind, "shard is", "shards are") + " not known to have caught up here";
+  return facts.fetches_bodies ? "large bodies are still being fetched" : "";
+}
+
+}  // namespace drumlin::node::health

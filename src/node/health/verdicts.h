@@ -1,0 +1,27 @@
+// Judges the cluster from the views of its nodes. Pure. What no view shows is never taken for good.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "node/health/facts.h"
+#include "node/health/node_view.h"
+
+namespace drumlin::node::health {
+
+// The conditions of all nodes, and one for each node that could not be checked.
+Conditions cluster_conditions(const placement::Registry& registry, const NodeViews& views);
+
+struct StopVerdict {
+  std::vector<std::string> obstacles;  // none: the node can stop
+  bool waiting_helps = true;           // false: only more copies would
+};
+// Whether, without `node`, each of its shards has a majority that can accept a write at once, and
+// each coded body that is readable now stays so. REQUIRES: the views were asked about `node`.
+StopVerdict judge_stop(const placement::Registry& registry, const NodeViews& views, NodeId node);
+
+// What the node of `facts` still lacks of the shards in which it votes. Empty: it has caught up,
+// and counts towards their majorities. Shards that are down are left to readiness.
+std::string why_behind(const Facts& facts, const NodeViews& views);
+
+}  // namespace drumlin::node::health

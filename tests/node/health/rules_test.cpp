@@ -1,0 +1,243 @@
+// The judgement of one node's facts.
+#include "node/health/rules.h"
+
+#include <gtest/gtest.h>
+
+#include <boost/json.hpp>
+#include <functional>
+
+#include "node/health/verification.h"
+#include "tests/node/health/registries.h"
+
+namespace drumlin::node::health {
+namespace {
+
+using DriveState = drives::DriveEntry::State;
+
+// A node on which all is well. It leads its first shard.
+struct WellNode {
+  explicit WellNode(uint64_t nodes = 3, uint64_t self = 1) : registry(ring_of(nodes)) {
+    facts.self = NodeId(self);
+    facts.registry = &registry;
+    for (uint32_t shard = 0; shard < registry.shards.size(); ++shard) {
+      const placement::Nodes& voters = registry.shards[shard].voters;
+      if (!voters.contains(facts.self)) continue;
+      const bool leads = facts.replicas.empty();
+      facts.replicas[shard] = {leads ? facts.self : NodeId(self % nodes + 1)};
+      if (leads) facts.replicas[shard].copies = 3;
+    }
+  }
+  void lose(std::initializer_list<uint64_t> nodes) { facts.away = ids(nodes); }
+  void stop_shard(uint32_t shard) { facts.replicas.at(shard) = {NodeId(), true}; }
+
+  std::string found() const {
+    std::string out;
+    for (const Condition& each : judge(facts))
+      out += (out.empty() ? "" : " ") + each.id;
+    return out;
+  }
+  Condition condition(std::string_view id) const {
+    const Conditions all = judge(facts);
+    return find(all, id) == nullptr ? Condition() : *find(all, id);
+  }
+
+  placement::Registry registry;
+  Facts facts;
+};
+
+enum class Outcome : uint8_t { kHealthy, kReady, kUnready };
+
+struct RuleCase {
+  std::string_view ids;
+  Outcome outcome;
+  std::function<void(WellNode&)> change;
+};
+
+std::vector<RuleCase> rule_cases() {
+  using enum Outcome;
+  using N = WellNode&;
+  constexpr auto kDay = std::chrono::hours(24);
+  return {
+      {"", kHealthy, [](N) {}},
+      {"starting", kUnready, [](N n) { n.facts.takes_part = false; }},
+      {"starting", kUnready,
+       [](N n) {
+         n.facts.disk_admitted = false, n.lose({2, 3}), n.stop_shard(0);
+       }},
+      {"no_sound_state", kUnready, [](N n) { n.facts.without_sound_state = "none"; }},
+      {"shards_down", kUnready, [](N n) { n.stop_shard(1); }},
+      {"shards_down catalogue_down", kUnready, [](N n) { n.stop_shard(0); }},
+      // The followers of a leader that has just died still name it.
+      {"node_unreachable", kReady, [](N n) { n.lose({2}); }},
+      {"leaders_unreachable node_unreachable", kUnready,
+       [](N n) { n.lose({2}), n.facts.long_away = ids({2}); }},
+      {"node_unreachable", kReady, [](N n) { n.lose({3}), n.facts.long_away = ids({3}); }},
+      {"settings_differ", kUnready, [](N n) { n.facts.settings_differ = "region"; }},
+      {"audit_file_failing", kUnready, [](N n) { n.facts.audit_refuses = true; }},
+      {"audit_entries_at_risk", kReady, [](N n) { n.facts.audit_error = "full"; }},
+      {"setup_pending", kUnready, [](N n) { n.facts.setup_pending = ""; }},
+      {"certificate_expired", kReady, [=](N n) { n.facts.certificate_left = -kDay; }},
+      {"certificate_expires", kReady, [=](N n) { n.facts.certificate_left = 13 * kDay; }},
+      {"", kHealthy, [=](N n) { n.facts.certificate_left = 15 * kDay; }},
+      {"key_server_token_expires", kReady, [](N n) { n.facts.key_server_token_expires = true; }},
+      {"copies_missing", kReady, [](N n) { n.facts.replicas[0].copies = 2; }},
+      {"copies_not_counted", kReady, [](N n) { n.facts.replicas[0].copies = 0; }},
+      {"copies_not_counted", kReady, [](N n) { n.facts.replicas[1].leader = NodeId(); }},
+      {"moves_stuck", kReady,
+       [](N n) { n.registry.nodes[NodeId(3)].state = NodeState::kDraining; }},
+      {"moving", kHealthy,
+       [](N n) {
+         n.registry.nodes[NodeId(3)].state = NodeState::kDraining, n.registry.backlog.moves = 3;
+       }},
+      {"node_unreachable moves_stuck", kReady,
+       [](N n) {
+         n.registry.nodes[NodeId(4)] = {};
+         n.registry.shards[1].retarget({ids({1, 2, 4}), {}});
+         n.facts.away = n.facts.long_away = ids({4});
+       }},
+      {"node_drained", kHealthy,
+       [](N n) { n.registry.nodes[NodeId(4)].state = NodeState::kDraining; }},
+      {"clock_wrong", kReady, [](N n) { n.facts.clock_ahead = -600ms; }},
+      {"", kHealthy, [](N n) { n.facts.clock_ahead = 400ms; }},
+      {"clock_wrong", kReady, [](N n) { n.facts.clocks_agree = false; }},
+      {"upgrade_pending", kHealthy, [](N n) { n.facts.replicas[1].below_level = true; }},
+      {"few_copies", kHealthy, [](N n) { n.registry.factor = 1; }},
+      {"two_zones", kHealthy, [](N n) { n.registry.nodes[NodeId(1)].zone = "a"; }},
+      {"disk_full", kReady, [](N n) { n.facts.space = replica::Space::Level::kShort; }},
+      {"disk_nearly_full", kReady,
+       [](N n) {
+         n.facts.disk = {9, 100};
+       }},
+      {"entries_lost", kReady, [](N n) { n.facts.replicas[1].loss = "somewhere"; }},
+      {"store_set_aside", kReady, [](N n) { n.facts.damaged_store = "why"; }},
+      {"bodies_missing", kReady, [](N n) { n.facts.bodies_given_up = 1; }},
+      {"bodies_catching_up", kReady, [](N n) { n.facts.fetches_bodies = true; }},
+      {"drive_not_used", kReady,
+       [](N n) {
+         n.facts.drives = {{"/a", "1", DriveState::kMissing}};
+       }},
+      {"drives_full", kReady,
+       [](N n) {
+         n.facts.drive_space = {0, 100};
+       }},
+      {"drives_nearly_full", kReady,
+       [](N n) {
+         n.facts.drive_space = {9, 100};
+       }},
+      {"drives_share_file_system", kHealthy,
+       [](N n) {
+         n.facts.drives = {{"/a", "1"}, {"/b", "2"}};
+       }},
+      {"drives_get_only_fragments", kHealthy,
+       [](N n) {
+         n.facts.drives = {{"/a", "1"}}, n.facts.copies_in_files = false;
+       }},
+      {"coding_unreadable", kReady,
+       [](N n) { n.facts.coding.degraded_bodies = n.facts.coding.unreadable_bodies = 1; }},
+      {"coding_degraded", kReady, [](N n) { n.facts.coding.degraded_bodies = 1; }},
+      {"coding_blocked", kHealthy, [](N n) { n.facts.coding.problem = "why"; }},
+      {"fragments_not_counted", kReady, [](N n) { n.registry.coding.changes = 1; }},
+  };
+}
+
+TEST(HealthRules, EachStateHasItsConditions) {
+  for (const RuleCase& each : rule_cases()) {
+    SCOPED_TRACE(each.ids);
+    WellNode node;
+    each.change(node);
+    const Conditions conditions = judge(node.facts);
+    EXPECT_EQ(node.found(), each.ids);
+    EXPECT_EQ(is_healthy(conditions), each.outcome == Outcome::kHealthy);
+    EXPECT_EQ(why_not_ready(conditions).empty(), each.outcome != Outcome::kUnready);
+    for (const Condition& found : conditions)
+      EXPECT_FALSE(found.cause.empty() || found.effect.empty() || found.next.empty());
+  }
+}
+
+TEST(HealthRules, EachRuleHasACaseAndAnIdOfItsOwn) {
+  std::set<std::string_view> seen;
+  const std::vector<RuleCase> cases = rule_cases();
+  for (const Rule& rule : all_rules()) {
+    EXPECT_TRUE(seen.insert(rule.id).second) << rule.id;
+    const auto covers = [&](const RuleCase& each) {
+      return each.ids.find(rule.id) != std::string_view::npos;
+    };
+    EXPECT_TRUE(std::ranges::any_of(cases, covers)) << rule.id;
+  }
+}
+
+TEST(HealthRules, ANodeOnTheLargerSideStaysReadyAndNamesShardsThatItDoesNotHold) {
+  WellNode node(6, 1);
+  node.lose({4, 5});
+  EXPECT_EQ(why_not_ready(judge(node.facts)), "");
+  EXPECT_EQ(node.condition("shards_down").cause,
+            "2 of 6 shards are down: they need one of nodes 4, 5");
+}
+
+TEST(HealthRules, WithoutMajoritiesTheAdviceIsNoDrain) {
+  WellNode node(6, 1);
+  node.lose({4});
+  EXPECT_PRED2(says, node.condition("node_unreachable").next, "`drumlin admin drain 4`");
+  node.lose({4, 5});
+  EXPECT_FALSE(says(node.condition("node_unreachable").next, "drain"));
+  EXPECT_PRED2(says, node.condition("shards_down").next,
+               "`drumlin admin replace 4 5 --accept-loss`");
+}
+
+TEST(HealthRules, ANodeWithoutAReplicaOfShardZeroIsNotReadyWhileThatIsDown) {
+  WellNode node(6, 5);
+  node.facts.catalogue_answers = false;
+  EXPECT_TRUE(node.condition("catalogue_down").not_ready);
+  node.facts.catalogue_answers = true;
+  node.lose({2, 3});
+  EXPECT_PRED2(says, node.condition("catalogue_down").cause, "it needs one of nodes 2, 3");
+}
+
+TEST(HealthRules, ALossIsAcceptedOnlyWhenNobodyElseCanHaveTheEntries) {
+  WellNode node;
+  node.stop_shard(1);
+  node.facts.replicas[1].loss = "somewhere";
+  EXPECT_PRED2(says, node.condition("shards_down").next, "recover --shard 1 --accept-loss");
+  node.lose({3});
+  EXPECT_PRED2(says, node.condition("shards_down").next, "start node 3");
+  EXPECT_FALSE(says(node.condition("shards_down").next, "recover"));
+}
+
+TEST(HealthRules, AVerificationIsHealthyOnlyIfItFoundAndSkippedNothing) {
+  const std::pair<const char*, const char*> cases[] = {
+      {R"({"damaged":2,"mended":2,"wrong":"","damaged_objects":[],"orphaned_bodies":3})", ""},
+      {R"({"damaged":2,"mended":1})", "objects_damaged"},
+      {R"({"damaged_objects":["a/b"]})", "objects_damaged"},
+      {R"({"unreadable_bodies":1})", "coding_unreadable"},
+      {R"({"wrong":"shard 1"})", "metadata_inconsistent"},
+      {R"({"incomplete_bodies":1})", "bodies_incomplete"},
+      {R"({"incomplete_coded_bodies":1})", "bodies_incomplete"},
+      {R"({"lost_shards":1})", "entries_lost"},
+      {R"({"unchecked":["shard 1"]})", "not_verified"},
+  };
+  for (const auto& [report, id] : cases) {
+    const Conditions found = judge_verification(boost::json::parse(report).as_object());
+    EXPECT_EQ(found.empty() ? "" : found.front().id, id) << report;
+    EXPECT_EQ(is_healthy(found), found.empty()) << report;
+  }
+}
+
+TEST(HealthConditions, SurviveJsonAndMergeByTheirWords) {
+  WellNode one(3, 1);
+  WellNode two(3, 2);
+  one.lose({3});
+  two.lose({3});
+  two.facts.audit_refuses = true;
+  const auto read = conditions_from_json(to_json(judge(two.facts)));
+  ASSERT_TRUE(read.ok());
+  Conditions all = judge(one.facts);
+  merge(all, *read);
+  ASSERT_EQ(all.size(), 2U);
+  EXPECT_EQ(all[0].id, "audit_file_failing");
+  EXPECT_TRUE(all[0].not_ready);
+  EXPECT_EQ(all[1].nodes, ids({1, 2}));
+  EXPECT_FALSE(conditions_from_json(boost::json::parse(R"([{"id":1}])")).ok());
+}
+
+}  // namespace
+}  // namespace drumlin::node::health

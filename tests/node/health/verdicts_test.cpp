@@ -1,0 +1,187 @@
+// The judgement of a cluster from the views of its nodes, and the bundle.
+#include "node/health/verdicts.h"
+
+#include <gtest/gtest.h>
+
+#include <functional>
+
+#include "node/health/bundle.h"
+#include "node/setting_table.h"
+#include "tests/node/health/registries.h"
+
+namespace drumlin::node::health {
+namespace {
+
+// Node N leads shard N - 1, and all replicas are complete.
+struct WellCluster {
+  explicit WellCluster(uint64_t nodes) : registry(ring_of(nodes)) {
+    for (uint32_t shard = 0; shard < nodes; ++shard) {
+      const placement::Nodes& voters = registry.shards[shard].voters;
+      view(shard + 1).led = {{shard, Term(1), {voters, {}, {}}, voters}};
+      view(shard + 1).coding_shards = 1;
+    }
+  }
+  NodeView& view(uint64_t node) { return views[NodeId(node)]; }
+  LedShard& shard(uint64_t number) { return view(number + 1).led.at(0); }
+  // Node 1 takes over its shard.
+  void stop(uint64_t node) {
+    view(1).led.push_back(view(node).led.at(0));
+    views.erase(NodeId(node));
+  }
+
+  placement::Registry registry;
+  NodeViews views;
+};
+
+TEST(CanStop, OnlyIfEachShardKeepsAMajorityThatHasCaughtUp) {
+  using C = WellCluster&;
+  const struct {
+    uint64_t nodes;
+    std::function<void(C)> change;
+    std::string obstacle;  // to a stop of node 2
+  } cases[] = {
+      {3, [](C) {}, ""},
+      {3, [](C c) { c.stop(3); }, "3 shards would stop, because node 3 does not answer"},
+      {3, [](C c) { c.stop(2); }, ""},
+      {6, [](C c) { c.stop(5); }, ""},  // they share no shard
+      {3,
+       [](C c) {
+         c.shard(0).complete = ids({1, 2});
+       },
+       "1 shard would stop, because node 3 is not known to have caught up"},
+      {3,
+       [](C c) {
+         c.shard(0).complete = ids({1, 3});
+       },
+       ""},
+      {3, [](C c) { c.view(3).fetches_bodies = true; }, "node 3 still fetches large bodies"},
+      {3, [](C c) { c.view(2).fetches_bodies = true; }, ""},
+      {3, [](C c) { c.view(1).refuses_entries = true; }, "node 1 has a full disk"},
+      {3, [](C c) { c.view(3).led.clear(); }, "no leader has reported on 1 of its shards"},
+      {6, [](C c) { c.view(4).led.clear(); }, ""},
+      // A deposed leader still remembers complete followers.
+      {3,
+       [](C c) {
+         c.view(3).led.push_back({0, Term(2), {ids({1, 2, 3}), {}, {}}, ids({2, 3})});
+       },
+       "node 1 is not known"},
+      // In a joint state both halves count, and a learner does not.
+      {6,
+       [](C c) {
+         c.shard(0).members = {ids({1, 3, 4}), ids({1, 2, 5}), {}};
+       },
+       "node 5 is not known"},
+      {3,
+       [](C c) {
+         c.shard(0).members = {ids({1, 2}), {}, ids({3})};
+       },
+       "no majority without it"},
+      {3,
+       [](C c) {
+         c.shard(0).members = {ids({1}), {}, ids({2})};
+       },
+       ""},
+      {6,
+       [](C c) {
+         c.stop(5), c.shard(0).members.voters = c.shard(0).complete = ids({1, 2, 3, 4, 5});
+       },
+       ""},
+      {6, [](C c) { c.registry.coding.changes = 1; }, ""},
+      {6, [](C c) { c.registry.coding.changes = 1, c.view(5).unreadable_without = 7; },
+       "7 coded bodies would have too few fragments"},
+      {6, [](C c) { c.registry.coding.changes = 1, c.view(5).coding_shards = 0; },
+       "the fragments of 1 shard are not counted"},
+  };
+  for (const auto& each : cases) {
+    SCOPED_TRACE(&each - cases);
+    WellCluster cluster(each.nodes);
+    each.change(cluster);
+    for (auto& [node, view] : cluster.views)
+      view = NodeView::decode(view.encode()).value();
+    const StopVerdict verdict = judge_stop(cluster.registry, cluster.views, NodeId(2));
+    EXPECT_TRUE(verdict.waiting_helps);
+    if (each.obstacle.empty()) {
+      EXPECT_EQ(verdict.obstacles, std::vector<std::string>());
+    } else {
+      ASSERT_EQ(verdict.obstacles.size(), 1U);
+      EXPECT_PRED2(says, verdict.obstacles[0], each.obstacle);
+    }
+  }
+}
+
+TEST(CanStop, WaitingDoesNotHelpASingleNode) {
+  WellCluster cluster(1);
+  EXPECT_FALSE(judge_stop(cluster.registry, cluster.views, NodeId(1)).waiting_helps);
+}
+
+TEST(CaughtUp, NeedsTheWordOfEachLeader) {
+  WellCluster cluster(3);
+  Facts facts;
+  facts.self = NodeId(2);
+  facts.registry = &cluster.registry;
+  facts.replicas = {{0, {NodeId(1)}}, {1, {NodeId(2)}}, {2, {NodeId(3)}}};
+  EXPECT_EQ(why_behind(facts, cluster.views), "");
+  cluster.views.erase(NodeId(3));
+  EXPECT_NE(why_behind(facts, cluster.views), "");
+  facts.replicas[2].down = true;
+  EXPECT_EQ(why_behind(facts, cluster.views), "");
+  facts.fetches_bodies = true;
+  EXPECT_NE(why_behind(facts, cluster.views), "");
+  facts.fetches_bodies = false;
+  cluster.shard(0).complete.erase(NodeId(2));
+  EXPECT_NE(why_behind(facts, cluster.views), "");
+}
+
+TEST(ClusterConditions, ANodeThatWasNotCheckedIsNotHealthy) {
+  WellCluster cluster(3);
+  EXPECT_TRUE(cluster_conditions(cluster.registry, cluster.views).empty());
+  cluster.view(2).earlier_release = true;
+  cluster.views.erase(NodeId(3));
+  const Conditions conditions = cluster_conditions(cluster.registry, cluster.views);
+  ASSERT_EQ(conditions.size(), 2U);
+  EXPECT_EQ(conditions[0].id, "node_outdated");
+  EXPECT_EQ(conditions[1].id, "node_not_checked");
+  EXPECT_FALSE(is_healthy(conditions));
+}
+
+TEST(NodeView, ATruncatedOneIsRefused) {
+  const std::string whole = WellCluster(3).view(1).encode();
+  for (size_t size = 0; size < whole.size(); ++size)
+    EXPECT_FALSE(NodeView::decode(std::string_view(whole).substr(0, size)).ok()) << size;
+}
+
+TEST(Bundle, HasNoSecretEvenIfTheLogHasOne) {
+  Config config;
+  config.region = "visible-region";
+  config.access_key = "hush-access-key";
+  for (const Setting& setting : settings_of(config)) {
+    if (!setting.secret) continue;
+    if (auto* const text = setting.field.get_if<std::string*>()) **text = "hush\"of-text";
+    if (auto* const list = setting.field.get_if<std::vector<std::string>*>())
+      **list = {"name https://host/hush-in-url token=hush-of-option"};
+  }
+  const std::string details = details_json(
+      config, R"({"why":"https://host/hush-in-url fails"})",
+      {R"({"msg":"hush\"of-text and hush-of-option"})", "hush-access-key, in no JSON"});
+  EXPECT_FALSE(says(details, "hush"));
+  EXPECT_PRED2(says, details, "visible-region");
+  EXPECT_PRED2(says, details, "(secret) fails");
+}
+
+TEST(Bundle, AFloodOfLinesDoesNotDisplaceAWarning) {
+  RecentLog recent;
+  size_t passed = 0;
+  const observe::LogSink sink = recent.tee([&](observe::Level, std::string_view) { ++passed; });
+  sink(observe::Level::kWarn, "early");
+  for (size_t i = 0; i < 200; ++i)
+    sink(observe::Level::kDebug, std::string(1024, 'x'));
+  sink(observe::Level::kError, "late");
+  const std::vector<std::string> lines = recent.lines();
+  EXPECT_EQ(passed, 202U);
+  EXPECT_EQ(lines.size(), 2 + RecentLog::kMaxBytes / 1024);
+  EXPECT_EQ(lines.front(), "early");
+  EXPECT_EQ(lines.back(), "late");
+}
+
+}  // namespace
+}  // namespace drumlin::node::health
