@@ -54,6 +54,7 @@ RARE = {
     "buggify.coding.hasty_decode", "buggify.coding.short_listing", "coding.attempt_dropped", "coding.attempt_failed",
     "coding.decoded", "coding.deleted_during_attempt", "coding.fragment_rebuilt", "coding.kept_for_reader",
     "coding.no_copy_to_fetch", "coding.slot_moved", "drives.copy_repaired", "drives.strays_removed",
+    "drives.stray_handed_over", "chunks.await_drive",
     "drives.unresponsive", "drives.duplicate_removed", "drives.failed", "drives.file_damaged", "drives.file_moved",
     "drives.removed", "buggify.coding.wrong_voter", "buggify.coding.wrong_cell", "buggify.coding.late_switch",
     "buggify.coding.slot_renewed", "buggify.replica.small_from_file", "rpc.chunk_lane_moved",

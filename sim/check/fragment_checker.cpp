@@ -26,14 +26,19 @@ bool may_lose_state(const Plan& plan) {
 
 FragmentChecker::FragmentChecker(World& world, const Plan& plan, Cluster& cluster,
                                  AppliedCommands& commands)
-    : world_(world), cluster_(cluster), verdict_(cluster.verdict()) {
+    : world_(world),
+      cluster_(cluster),
+      verdict_(cluster.verdict()),
+      loses_state_(may_lose_state(plan)),
+      uses_only_files_(plan.kv == KvEngine::kSegment && plan.compression == 0 &&
+                       plan.old_nodes == 0) {
   if (!plan.uses_capacity()) return;
   commands.listen([this](const AppliedCommands::Entry& entry) { applied(entry); });
   cluster.replica_events().listen([this](const ReplicaEvent& event) {
     note_members(event);
     check_synced(event);
   });
-  if (!may_lose_state(plan))
+  if (!loses_state_)
     cluster.replica_events().listen([this](const ReplicaEvent& event) { check_restart(event); });
   for (uint32_t node = 1; node <= cluster.nodes(); ++node) {
     SimDisk& system = cluster.machine(node).disk();
@@ -228,6 +233,17 @@ void FragmentChecker::before(uint32_t node, const SimDisk& disk, const IoCall& c
   }
 }
 
+// Whether another node has the copy, or had it until a fault took it.
+bool FragmentChecker::may_be_elsewhere(uint32_t node, const drives::FileId& id,
+                                       const drives::Content& content) {
+  for (uint32_t other = 1; other <= cluster_.nodes(); ++other) {
+    if (other == node) continue;
+    if (read_intact(cluster_.machine(other), id, content)) return true;
+    if (cluster_.may_have_lost(other, id.path())) return true;
+  }
+  return false;
+}
+
 void FragmentChecker::check_deletion(uint32_t node, const SimDisk& disk, const drives::FileId& id) {
   const auto bodies = ShardBodies::of(cluster_, id.shard);
   if (!bodies) return;
@@ -235,10 +251,16 @@ void FragmentChecker::check_deletion(uint32_t node, const SimDisk& disk, const d
   const auto content = bodies->content_of(id);
   if (!content || !read_intact(disk, id, *content)) return;
   if (read_intact(cluster_.machine(node), id, *content, &disk)) return;
-  // A fault may have hit the new file before the former one was deleted.
-  if (cluster_.may_have_lost(node, id.path())) return;
   const bool has_left = !cluster_.replicas_of(id.shard).contains(NodeId(node)) ||
                         former_members_.contains({GroupId(id.shard), NodeId(node)});
+  if (id.is_copy() && has_left && uses_only_files_ && !loses_state_ &&
+      !may_be_elsewhere(node, id, *content)) {
+    verdict_.safety("deletion",
+                    fmt::format("node {} deletes {}, the last copy of its body", node, id.path()));
+    return;
+  }
+  // A fault may have hit the new file before the former one was deleted.
+  if (cluster_.may_have_lost(node, id.path())) return;
   if (id.is_copy() && has_left) return;
   verdict_.safety("deletion", fmt::format("node {} gives up {}, a {} that is still needed", node,
                                           id.path(), id.is_copy() ? "copy" : "fragment"));

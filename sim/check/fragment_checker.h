@@ -7,7 +7,8 @@
 //   slots      a node holds more slots of a set than it has parity
 //   spread     a node puts fragments of a body on one drive, although it has enough
 //   deletion   a node deletes its last intact file of a needed copy or fragment, or gives up a
-//              drive that has it; a node restarts with a state that needs a deleted copy
+//              drive that has it; a node restarts with a state that needs a deleted copy; a node
+//              that has left a shard deletes a copy that no other node has
 //   mounts     a node writes to the mount point of a missing drive
 //
 // Files that a fault may have taken (Cluster::may_have_lost()) are excused.
@@ -40,6 +41,7 @@ class FragmentChecker {
   void check_spread(const ShardBodies& bodies, const shard::LargeBody& body);
   void before(uint32_t node, const SimDisk& disk, const IoCall& call);
   void check_deletion(uint32_t node, const SimDisk& disk, const drives::FileId& id);
+  bool may_be_elsewhere(uint32_t node, const drives::FileId& id, const drives::Content& content);
   void note_members(const ReplicaEvent& event);
   void check_synced(const ReplicaEvent& event);
   void check_restart(const ReplicaEvent& event);
@@ -47,7 +49,9 @@ class FragmentChecker {
   World& world_;
   Cluster& cluster_;
   Verdict& verdict_;
-  std::map<uint32_t, shard::Stripes> stripes_;       // by shard, after its last command of coding
+  const bool loses_state_;
+  const bool uses_only_files_;                  // else copies may be rows, which are not searched
+  std::map<uint32_t, shard::Stripes> stripes_;  // by shard, after its last command of coding
   std::set<std::pair<GroupId, LogIndex>> switches_;  // whose first replica is being checked
   std::map<GroupId, raft::Nodes> members_;
   std::set<std::pair<GroupId, NodeId>> former_members_;

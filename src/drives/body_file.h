@@ -34,6 +34,8 @@ struct FileId {
 
 inline constexpr std::string_view kBodyDirectory = "large";
 inline constexpr std::string_view kPartialSuffix = ".part";  // of a file that is being written
+// Of an adopted file whose number another body has by now. It is neither used nor deleted.
+inline constexpr std::string_view kSetAsideSuffix = ".aside";
 std::string directory_of(uint32_t shard);
 
 // What a file must hold.

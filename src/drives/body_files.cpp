@@ -49,8 +49,12 @@ Result<OpenBodyFile> BodyFiles::open_on(const DrivePtr& drive, const FileId& id)
 // Asks the drives, because a cached file may have been deleted from outside. kNotFound only if all
 // drives that may have the file have answered.
 Result<OpenBodyFile> BodyFiles::open(const FileId& id, const DrivePtr& except) {
-  Status failure(drives_.awaits_drive() ? Code::kUnavailable : Code::kNotFound,
-                 "no drive has " + id.path());
+  Status failure(Code::kNotFound, "no drive has " + id.path());
+  if (drives_.away()) {
+    failure =
+        Status(Code::kUnavailable, drives_.awaits_drive() ? Reason::kNone : Reason::kDriveAway,
+               "only a drive that is away may have " + id.path());
+  }
   for (const DrivePtr& drive : drives_.ranked(id)) {
     if (drive == except) continue;
     auto file = open_on(drive, id);
@@ -164,11 +168,12 @@ Result<std::vector<BodyFiles::Listed>> BodyFiles::list(uint32_t shard, const Dri
   return out;
 }
 
-Result<std::vector<BodyFiles::Listed>> BodyFiles::list(uint32_t shard) {
+Result<std::vector<BodyFiles::Listed>> BodyFiles::list_without(uint32_t shard,
+                                                               const DriveEntry* except) {
   const uint64_t changes = drives_.changes();
   std::vector<Listed> out;
   for (const DrivePtr& drive : std::vector(drives_.all())) {
-    if (!drive->usable()) continue;
+    if (!drive->usable() || drive.get() == except) continue;
     DRUMLIN_ASSIGN(const std::vector<Listed> files, list(shard, drive));
     out.insert(out.end(), files.begin(), files.end());
   }

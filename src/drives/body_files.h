@@ -56,7 +56,8 @@ class BodyFiles {
   using Source = std::function<Result<Blob>(uint32_t chunk)>;
   Status finish(const FileId& id, const Content& content, const Source& source = {});
 
-  // As FileReader::read(), also from a partial file. kNotFound: no usable drive has the chunk.
+  // As FileReader::read(), also from a partial file. kNotFound: no drive has the chunk.
+  // kUnavailable with Reason::kDriveAway: no usable drive has it, and another may not return soon.
   Result<Blob> read(const FileId& id, uint32_t chunk, uint64_t first, uint64_t count);
   // The same if the file is open and the bytes are in the page cache; else kWouldBlock. For any
   // thread. Does not yield.
@@ -64,13 +65,15 @@ class BodyFiles {
   // Removes the partial and the complete file from all usable drives.
   Status remove(const FileId& id);
 
-  // The complete files of a shard, in order. It also removes leftovers of partial files.
+  // The complete files of a shard on the usable drives, in order.
+  // It also removes leftovers of partial files.
   struct Listed {
     FileId id;
     uint64_t bytes = 0;
     DrivePtr drive;
   };
-  Result<std::vector<Listed>> list(uint32_t shard);
+  Result<std::vector<Listed>> list(uint32_t shard) { return list_without(shard, nullptr); }
+  Result<std::vector<Listed>> list_without(uint32_t shard, const DriveEntry* except);
   Result<std::vector<Listed>> list(uint32_t shard, const DrivePtr& drive);
   // Reads the whole file. `throttle` is called with the size of each chunk, and may yield; its
   // error ends the call. kCorrupt, kNotFound.

@@ -132,6 +132,11 @@ bool DriveSet::awaits_drive() const {
   });
 }
 
+bool DriveSet::away() const {
+  return std::ranges::any_of(
+      drives_, [](const DrivePtr& drive) { return drive->id != 0 && !drive->usable(); });
+}
+
 DiskSpace DriveSet::data_space() const {
   DiskSpace out;
   for (const DrivePtr& drive : drives_) {

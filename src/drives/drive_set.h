@@ -4,7 +4,8 @@
 // The data directory is the system drive. It gets all files while the node has no data drives. With
 // data drives it gets files only if none of them can, and only until it is half full (further
 // while the last data drive drains); they are moved later. A data drive that fails, stalls or is
-// missing is left out, and the node keeps running. Nothing on such a drive counts as stored.
+// missing is left out, and the node keeps running. Nothing on such a drive counts as stored,
+// and nothing as lost, until an operator gives the drive up.
 //
 // There is no index of files. Each file ranks the drives by a hash that is weighted by their sizes.
 // It is written to one of the first, and looked for in that order.
@@ -100,6 +101,8 @@ class DriveSet {
   bool has_displaced_files() const { return drives_[0]->displaced && is_leaving(*drives_[0]); }
   // Whether a drive has stalled so recently that its files do not count as lost yet.
   bool awaits_drive() const;
+  // Whether a drive cannot be asked. Then a file that is not found may still exist.
+  bool away() const;
   // Of the data drives that take new files, without their reserves.
   DiskSpace data_space() const;
   // Grows whenever files may have appeared or disappeared with a drive, or should move.
@@ -115,11 +118,18 @@ class DriveSet {
   // drive, unless it may have the last copies of its other files. May yield.
   void note_unlistable(const DrivePtr& drive, const Status& why);
 
-  // For operators. Both yield. Refusals name cause and remedy.
+  // For operators. Refusals name cause and remedy.
 
-  // Begins to use an empty directory, or uses a failed or draining drive again.
-  Status add(const std::string& path);
-  // `name`: a path, or an id in hex. A usable drive is emptied first, unless `force`.
+  // Decides whether the files of another data directory are of this cluster, and returns those that
+  // must not be used. May yield.
+  using CheckFiles = std::function<Result<std::vector<FileId>>(DriveQueue& drive)>;
+  // Begins to use an empty directory, or uses a failed or draining drive again. With `adopt`, it
+  // also takes over a directory with the body files of another node. Yields.
+  Status add(const std::string& path, const CheckFiles& adopt = {});
+  // `name`: a path, or an id in hex. kNotFound.
+  Result<DrivePtr> find(std::string_view name) const;
+  // A usable drive is emptied first, unless `force`. The files of any other drive are given up, so
+  // the caller must have checked what that costs. Yields.
   Status remove(std::string_view name, bool force);
   // Forgets a drive that is being drained, and has no files left. Yields.
   void emptied(const DrivePtr& drive);
@@ -135,8 +145,9 @@ class DriveSet {
   Status write_table();
   void record();
   Result<Mounted> mount(const std::string& path);
-  Status attach(const std::string& path, Accept accept);
+  Status attach(const std::string& path, Accept accept, const CheckFiles& adopt = {});
   Status label(Mounted& mounted, const std::string& path);
+  Status take_over(Mounted& mounted, const std::string& path, const CheckFiles& check);
   void note_unusable(const std::string& path, const Status& why);
   void tick();
   void watch(const DrivePtr& drive);

@@ -32,7 +32,9 @@ struct DriveSet::Mounted {
   uint64_t file_system = 0;
   DiskSpace space;
   std::optional<Label> label;
-  std::string other_file;  // if it has no label: one of its files
+  // If it has no label:
+  bool has_bodies = false;
+  std::string other_file;  // one that no drive has
 
   Status read(BlockingDisk& disk) {
     DRUMLIN_ASSIGN(space, disk.space());
@@ -45,8 +47,12 @@ struct DriveSet::Mounted {
     DRUMLIN_ASSIGN(const std::vector<DirEntry> entries, disk.list(""));
     for (const DirEntry& entry : entries) {
       const bool harmless = entry.name == "lost+found" || entry.name.starts_with('.') ||
-                            entry.name.starts_with(kLabelFile);
-      if (!harmless) other_file = entry.name;
+                            entry.name.starts_with(kLabelFile) || entry.name == kScrubOfFiles;
+      if (entry.name == kBodyDirectory) {
+        has_bodies = true;
+      } else if (!harmless) {
+        other_file = entry.name;
+      }
     }
     return {};
   }
@@ -164,8 +170,17 @@ Result<DriveSet::Mounted> DriveSet::mount(const std::string& path) {
 
 Status DriveSet::label(Mounted& mounted, const std::string& path) {
   if (!mounted.other_file.empty()) {
-    return refusal(fmt::format("{} is not empty: it has \"{}\". Use an empty directory", path,
-                               mounted.other_file));
+    return refusal(fmt::format(
+        "{} is not empty: it has \"{}\". Use an empty directory{}", path, mounted.other_file,
+        mounted.has_bodies ? "; to adopt the files of a former data directory, copy its folder "
+                             "\"large\" into one"
+                           : ""));
+  }
+  if (mounted.has_bodies) {
+    return refusal(
+        fmt::format("{0} has body files, but no label: take them over with `drumlin admin drive "
+                    "add --adopt {0}`",
+                    path));
   }
   std::string drawn(sizeof(uint64_t), '\0');
   runtime_.secure_random(drawn);
@@ -175,33 +190,59 @@ Status DriveSet::label(Mounted& mounted, const std::string& path) {
   });
 }
 
+// The label comes last, so that a crash leaves no unchecked files in use.
+Status DriveSet::take_over(Mounted& mounted, const std::string& path, const CheckFiles& check) {
+  const auto unusable = check(*mounted.queue);
+  if (!unusable.ok()) return unusable.status().with_context(path + " cannot be adopted");
+  for (const FileId& id : *unusable) {
+    const auto set_aside = [id](BlockingDisk& disk) -> Status {
+      DRUMLIN_TRY(disk.rename(id.path(), id.path() + std::string(kSetAsideSuffix)));
+      return disk.sync_dir(directory_of(id.shard));
+    };
+    DRUMLIN_TRY(mounted.queue->run(set_aside));
+  }
+  mounted.has_bodies = false;
+  DRUMLIN_TRY(label(mounted, path));
+  observer_.log.info("drives", "adopted the files of a drive",
+                     {{"path", path}, {"set_aside", unusable->size()}});
+  return {};
+}
+
 // Uses the drive that this directory is.
-Status DriveSet::attach(const std::string& path, Accept accept) {
+Status DriveSet::attach(const std::string& path, Accept accept, const CheckFiles& adopt) {
   if (!queue_at_[path].expired())
     return {Code::kUnavailable, path + " is busy, or does not respond"};
   DRUMLIN_ASSIGN(Mounted mounted, mount(path));
-  if (!mounted.label && accept != Accept::kEmpty) {
+  if (!mounted.label && !mounted.has_bodies && accept != Accept::kEmpty) {
     return refusal(fmt::format(
         "{0} has no label: mount its drive, or run `drumlin admin drive add {0}`", path));
   }
-  if (!mounted.label) DRUMLIN_TRY(label(mounted, path));
-  const Label found = mounted.label.value();
-  const auto has_id = [&](const DrivePtr& drive) { return drive->id == found.id; };
-  const auto known = std::ranges::find_if(drives_, has_id);
-  if (known == drives_.end() && found.incarnation != options_.incarnation) {
+  const auto has_id = [&](const DrivePtr& drive) { return drive->id == mounted.label->id; };
+  const bool is_foreign = mounted.label ? std::ranges::none_of(drives_, has_id) &&
+                                              mounted.label->incarnation != options_.incarnation
+                                        : mounted.has_bodies && mounted.other_file.empty();
+  if (is_foreign && adopt) {
+    DRUMLIN_TRY(take_over(mounted, path, adopt));
+  } else if (!mounted.label) {
+    DRUMLIN_TRY(label(mounted, path));
+  } else if (is_foreign) {
     return refusal(fmt::format(
-        "{0} belongs to another data directory, of node {1}: use that directory, or empty {0} and "
-        "run `drumlin admin drive add {0}`",
-        path, found.node));
+        "{0} belongs to another data directory, of node {1}. If that node is gone, take its files "
+        "over with `drumlin admin drive add --adopt {0}`",
+        path, mounted.label->node));
   }
+  const Label found = mounted.label.value();
+  const auto known = std::ranges::find_if(drives_, has_id);
   const bool added = known == drives_.end();
   if (added && accept == Accept::kListed) {
     return refusal(
         fmt::format("{0} was removed: to use it, run `drumlin admin drive add {0}`", path));
   }
   const DrivePtr drive = added ? drives_.emplace_back(std::make_shared<DriveEntry>()) : *known;
-  if (drive->queue != nullptr)
-    return refusal(fmt::format("{} has the same label as {}: empty the copy", path, drive->path));
+  if (drive->queue != nullptr) {
+    return refusal(fmt::format(
+        "{} has the same label as {}, which is in use: mount only one of them", path, drive->path));
+  }
   if (drive->recorded == TableRow::State::kFailed && accept != Accept::kEmpty) return {};
   const bool moved = std::exchange(drive->path, path) != path;
   const bool had_failed = drive->recorded == TableRow::State::kFailed;
@@ -247,7 +288,7 @@ void DriveSet::look_for_missing() {
   }
 }
 
-Status DriveSet::add(const std::string& given) {
+Status DriveSet::add(const std::string& given, const CheckFiles& adopt) {
   const std::string path = without_last_slashes(given);
   if (!path.starts_with('/') ||
       path.find_first_of(std::string_view("\n\0", 2)) != std::string::npos)
@@ -255,7 +296,7 @@ Status DriveSet::add(const std::string& given) {
   const auto in_use = std::ranges::find_if(
       drives_, [&](const DrivePtr& drive) { return drive->path == path && drive->usable(); });
   if (in_use == drives_.end()) {
-    const Status attached = attach(path, Accept::kEmpty);
+    const Status attached = attach(path, Accept::kEmpty, adopt);
     if (attached.ok() || attached.is(Code::kUnavailable)) return attached;
     return refusal(attached.message() +
                    (attached.is(Code::kNotFound) ? ": create or mount it" : ""));
@@ -266,7 +307,7 @@ Status DriveSet::add(const std::string& given) {
   return {};
 }
 
-Status DriveSet::remove(std::string_view name, bool force) {
+Result<DrivePtr> DriveSet::find(std::string_view name) const {
   const std::string path = without_last_slashes(name);
   // A replaced drive and its successor have the same path: the unusable one is meant.
   DrivePtr drive;
@@ -275,9 +316,15 @@ Status DriveSet::remove(std::string_view name, bool force) {
     if (named && each->id != 0 && (drive == nullptr || drive->usable())) drive = each;
   }
   if (drive == nullptr) {
-    return {Code::kNotFound,
-            fmt::format("this node has no drive {}: `drumlin admin drive list` shows them", name)};
+    return Status(
+        Code::kNotFound,
+        fmt::format("this node has no drive {}: `drumlin admin drive list` shows them", name));
   }
+  return drive;
+}
+
+Status DriveSet::remove(std::string_view name, bool force) {
+  DRUMLIN_ASSIGN(const DrivePtr drive, find(name));
   if (drive->state() == State::kStalled && !force)
     return refusal(drive->path + " does not respond: wait, or give its files up with --force");
   if (drive->usable() && !force) {

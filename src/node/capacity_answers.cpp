@@ -1,12 +1,15 @@
 // The node's answers to the API's requests about drives and erasure coding.
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <boost/json.hpp>
 
 #include "node/parts.h"
 #include "node/views/capacity.h"
+#include "node/views/costs.h"
 #include "placement/changes.h"
 #include "placement/slots.h"
+#include "replica/copies/adoption.h"
 
 namespace drumlin::node {
 namespace {
@@ -112,48 +115,85 @@ Result<coding::Scheme> parse_scheme(const std::string& text) {
   return Status(Code::kInvalidArgument, "the scheme must be 4+2, 8+3 or off");
 }
 
+std::string with_cost(boost::json::object out, const std::vector<std::string>& cost) {
+  if (!cost.empty()) out["cost"] = boost::json::value_from(cost);
+  return boost::json::serialize(out) + "\n";
+}
+
+boost::json::object drives_json(Node::Parts& parts, bool with_files) {
+  boost::json::array list;
+  for (const drives::DrivePtr& drive : std::vector(parts.drives->all())) {
+    boost::json::object out = drive_json(parts, *drive);
+    if (with_files && drive->usable()) count_files(parts, drive, out);
+    list.emplace_back(std::move(out));
+  }
+  replica::ReplicaSet& replicas = *parts.replicas;
+  return {{"node", parts.config.id.value()},
+          {"drives", std::move(list)},
+          {"moving_files", !replicas.files_in_place()},
+          {"refilling", !replicas.chunk_upkeep().up_to_date() || replicas.repair().fetching()},
+          {"bodies_in_segments", replicas.chunk_upkeep().bodies_in_rows()},
+          {"warnings", boost::json::value_from(drive_warnings(parts))}};
+}
+
+Status add_drive(Node::Parts& parts, const std::string& path, bool adopt) {
+  if ((path + "/").starts_with(parts.runtime.disk().root() + "/")) {
+    return {Code::kFailedPrecondition,
+            path + " is the data directory or in it: use a directory outside it"};
+  }
+  if (!adopt) return parts.drives->add(path);
+  return parts.drives->add(path, [&parts](drives::DriveQueue& drive) {
+    return replica::check_for_adoption(drive, parts.config.shards, parts.replicas->copy_proof());
+  });
+}
+
+// Returns what it costs. Files are given up without `force` only if that costs nothing.
+Result<std::vector<std::string>> remove_drive(Node::Parts& parts, const api::ChangeDrive& request) {
+  const bool force = request.task == api::ChangeDrive::Task::kForceRemove;
+  DRUMLIN_ASSIGN(const drives::DrivePtr drive, parts.drives->find(request.drive));
+  std::vector<std::string> cost;
+  if (force || drive->queue == nullptr) cost = cost_of_giving_up(parts, drive);
+  if (request.dry_run) return cost;
+  if (!force && !cost.empty()) {
+    return Status(Code::kFailedPrecondition,
+                  fmt::format("{} Bring {} back, or the other nodes; --force gives its files up",
+                              fmt::join(cost, " "), drive->path));
+  }
+  DRUMLIN_TRY(parts.drives->remove(request.drive, force));
+  return cost;
+}
+
+boost::json::object coding_json(const Node::Parts& parts, const placement::Registry& cluster,
+                                const Survey& survey) {
+  boost::json::object out = cluster_coding_json(cluster, survey);
+  out["active_nodes"] = cluster.active().size();
+  describe_scheme(cluster, out);
+  out["warnings"] = boost::json::value_from(coding_warnings(parts, survey));
+  return out;
+}
+
 }  // namespace
 
 Result<std::string> Node::Parts::answer(const api::GetDrives& request) {
   if (drives == nullptr) return no_drives();
-  boost::json::array list;
-  for (const drives::DrivePtr& drive : std::vector(drives->all())) {
-    boost::json::object out = drive_json(*this, *drive);
-    if (request.count_files && drive->usable()) count_files(*this, drive, out);
-    list.emplace_back(std::move(out));
-  }
-  const boost::json::object out{
-      {"node", config.id.value()},
-      {"drives", std::move(list)},
-      {"moving_files", !replicas->files_in_place()},
-      {"refilling", !replicas->chunk_upkeep().up_to_date() || replicas->repair().completing()},
-      {"bodies_in_segments", replicas->chunk_upkeep().bodies_in_rows()},
-      {"warnings", boost::json::value_from(drive_warnings(*this))}};
-  return boost::json::serialize(out) + "\n";
+  return with_cost(drives_json(*this, request.count_files), {});
 }
 
 Result<std::string> Node::Parts::answer(const api::ChangeDrive& request) {
   using Task = api::ChangeDrive::Task;
   if (drives == nullptr) return no_drives();
-  if ((request.drive + "/").starts_with(runtime.disk().root() + "/") &&
-      request.task == Task::kAdd) {
-    return Status(Code::kFailedPrecondition,
-                  request.drive + " is the data directory or in it: use a directory outside it");
+  std::vector<std::string> cost;
+  if (request.task == Task::kAdd || request.task == Task::kAdopt) {
+    DRUMLIN_TRY(add_drive(*this, request.drive, request.task == Task::kAdopt));
+  } else {
+    DRUMLIN_ASSIGN(cost, remove_drive(*this, request));
   }
-  DRUMLIN_TRY(request.task == Task::kAdd
-                  ? drives->add(request.drive)
-                  : drives->remove(request.drive, request.task == Task::kForceRemove));
-  return answer(api::GetDrives());
+  return with_cost(drives_json(*this, /*with_files=*/false), cost);
 }
 
 Result<std::string> Node::Parts::answer(const api::GetCoding& /*request*/) {
   const Survey survey = reports->survey();
-  const placement::Registry& cluster = registry->get();
-  boost::json::object out = cluster_coding_json(cluster, survey);
-  out["active_nodes"] = cluster.active().size();
-  describe_scheme(cluster, out);
-  out["warnings"] = boost::json::value_from(coding_warnings(*this, survey));
-  return boost::json::serialize(out) + "\n";
+  return with_cost(coding_json(*this, registry->get(), survey), {});
 }
 
 Result<std::string> Node::Parts::answer(const api::ChangeCoding& request) {
@@ -165,13 +205,19 @@ Result<std::string> Node::Parts::answer(const api::ChangeCoding& request) {
   if (!turns_on && registry->get().version == 0) return answer(api::GetCoding());
   if (turns_on && registry->get().coding.changes == 0)
     DRUMLIN_TRY(registry->check_upgraded(shard::kErasureCoding));
-  const auto edit = [&](placement::Registry& next) -> Status {
-    if (scheme) DRUMLIN_TRY(placement::set_coding(next, *scheme));
-    if (request.now) placement::hurry_coding(next);
+  const auto edit = [&](placement::Registry& edited) -> Status {
+    if (scheme) DRUMLIN_TRY(placement::set_coding(edited, *scheme));
+    if (request.now) placement::hurry_coding(edited);
     return {};
   };
-  DRUMLIN_TRY(registry->change(edit, after(runtime.clock(), kCodingChangeTimeout)));
-  return answer(api::GetCoding());
+  const placement::Registry before = registry->get();
+  placement::Registry next = before;
+  DRUMLIN_TRY(request.dry_run
+                  ? edit(next)
+                  : registry->change(edit, after(runtime.clock(), kCodingChangeTimeout)));
+  if (!request.dry_run) next = registry->get();
+  const std::vector<std::string> cost = cost_of_change(*this, before, next);
+  return with_cost(coding_json(*this, next, reports->survey()), cost);
 }
 
 }  // namespace drumlin::node

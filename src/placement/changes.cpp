@@ -17,25 +17,9 @@ Status refusal(std::string message) {
   return {Code::kFailedPrecondition, std::move(message)};
 }
 
-Result<NodeRecord*> find_node(Registry& registry, NodeId node) {
-  const auto found = registry.nodes.find(node);
-  if (found != registry.nodes.end()) return &found->second;
-  return Status(Code::kNotFound, fmt::format("this cluster has no node {}: `drumlin admin "
-                                             "cluster` lists the nodes",
-                                             node.value()));
-}
-
 void begin_to_balance(Registry& registry) {
   if (registry.balance == Registry::Balance::kUntilFirstChange)
     registry.balance = Registry::Balance::kOn;
-}
-
-NodeId node_at(const Registry& registry, const NodeAddress& address) {
-  NodeId out;
-  for (const auto& [id, node] : registry.nodes) {
-    if (node.address.host == address.host && node.address.peer_port == address.peer_port) out = id;
-  }
-  return out;
 }
 
 Status check_room(const Registry& registry) {
@@ -63,6 +47,22 @@ Status claim_token(Registry& registry, uint64_t token, NodeId node, WallTime now
 
 }  // namespace
 
+Result<NodeRecord*> find_node(Registry& registry, NodeId node) {
+  const auto found = registry.nodes.find(node);
+  if (found != registry.nodes.end()) return &found->second;
+  return Status(Code::kNotFound, fmt::format("this cluster has no node {}: `drumlin admin "
+                                             "cluster` lists the nodes",
+                                             node.value()));
+}
+
+NodeId node_at(const Registry& registry, const NodeAddress& address) {
+  NodeId out;
+  for (const auto& [id, node] : registry.nodes) {
+    if (node.address.host == address.host && node.address.peer_port == address.peer_port) out = id;
+  }
+  return out;
+}
+
 Status add_token(Registry& registry, uint64_t token, WallTime now, Duration lifetime) {
   std::erase_if(registry.tokens, [now](const auto& each) { return each.second.expires < now; });
   registry.tokens.try_emplace(token, Token{now + lifetime, {}});
@@ -89,17 +89,8 @@ Result<NodeId> join(Registry& registry, const Applicant& applicant, WallTime now
   if (former != NodeId()) registry.nodes.at(former).state = State::kDraining;
   registry.last_id = id;
   registry.nodes[id] = {State::kJoining, applicant.address, applicant.zone, 0};
-  remove_displaced(registry);
   DRUMLIN_TRY(check_room(registry));
   return id;
-}
-
-void remove_displaced(Registry& registry) {
-  std::erase_if(registry.nodes, [&](const auto& each) {
-    return each.second.state == State::kDraining &&
-           node_at(registry, each.second.address) != each.first &&
-           registry.shards_held_by(each.first) == 0;
-  });
 }
 
 void confirm_join(Registry& registry, NodeId node, uint64_t incarnation) {
@@ -143,20 +134,6 @@ Status drain(Registry& registry, NodeId node) {
 Status resume(Registry& registry, NodeId node) {
   DRUMLIN_ASSIGN(NodeRecord* const record, find_node(registry, node));
   if (record->state == State::kDraining) record->state = State::kActive;
-  return {};
-}
-
-Status remove(Registry& registry, NodeId node) {
-  if (node != NodeId() && registry.was_removed(node)) return {};
-  DRUMLIN_ASSIGN(const NodeRecord* const record, find_node(registry, node));
-  const size_t held = registry.shards_held_by(node);
-  if (held > 0 || record->state == State::kActive) {
-    return refusal(
-        fmt::format("node {0} is {1} and has replicas of {2} shards: run `drumlin admin "
-                    "drain {0}` first, and let it finish",
-                    node.value(), name_of(record->state), held));
-  }
-  registry.nodes.erase(node);
   return {};
 }
 

@@ -12,6 +12,10 @@
 
 namespace drumlin::placement {
 
+Result<NodeRecord*> find_node(Registry& registry, NodeId node);
+// The newest node with this host and peer port. 0: none.
+NodeId node_at(const Registry& registry, const NodeAddress& address);
+
 Status add_token(Registry& registry, uint64_t token, WallTime now, Duration lifetime);
 
 struct Applicant {
@@ -20,10 +24,9 @@ struct Applicant {
   NodeId wanted_id;    // 0: the next one
   uint64_t token = 0;  // 0: it has proven the cluster's secret
 };
-// Returns the node's id. A former node at the same address is drained.
+// Returns the node's id. A former node at the same address is drained, but stays a member: it
+// may return elsewhere, with data that is needed. See removal.h.
 Result<NodeId> join(Registry& registry, const Applicant& applicant, WallTime now);
-// Removes those former nodes that are empty by now.
-void remove_displaced(Registry& registry);
 // The joining node has answered from this disk.
 void confirm_join(Registry& registry, NodeId node, uint64_t incarnation);
 // Uses up the token of a node that needs no new id, because it replaces a lost disk.
@@ -31,7 +34,6 @@ Status use_token(Registry& registry, uint64_t token, NodeId node, WallTime now);
 
 Status drain(Registry& registry, NodeId node);
 Status resume(Registry& registry, NodeId node);
-Status remove(Registry& registry, NodeId node);
 Status set_factor(Registry& registry, uint64_t factor);
 Status move_replica(Registry& registry, uint64_t shard, NodeId from, NodeId to);
 // A scheme without data cells turns erasure coding off.

@@ -79,9 +79,11 @@ class Group {
   void move_to_target(bool has_all_bodies);
   // Whether the placement does not name this node, and no leader sends anything.
   bool seems_removed() const;
-  // Deletes the replica, which is vacant afterwards. `erase_chunks` deletes what is not part of the
-  // state. Yields. False: `proof` does not prove the removal, or the replica is still in use.
-  bool drop(const raft::CommittedMembers& proof, const std::function<void()>& erase_chunks);
+  // Deletes the replica's log and state, but not its chunks. It is vacant afterwards. Yields.
+  // False: `proof` does not prove the removal, or the replica is still in use.
+  bool drop(const raft::CommittedMembers& proof);
+  // Runs `erase`, which may yield, while no new replica can begin. kAborted: it is not vacant.
+  Status while_vacant(const std::function<Status()>& erase);
 
   void tick();
   // Called with each tick while the disk has room. As Auditor::tick() and Auditor::hear().

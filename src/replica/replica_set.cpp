@@ -35,7 +35,9 @@ ReplicaSet::ReplicaSet(Services& services, Voters voters, Outbox::Peers peers)
       repair_(services, static_cast<Loop&>(*this), groups_, space_, chunks_),
       upkeep_(services, groups_, space_, chunks_, repair_),
       gate_(services, chunks_, repair_),
-      eviction_(services, static_cast<Loop&>(*this), groups_, chunks_, repair_),
+      proof_(services, groups_, outbox_, chunks_, repair_, upkeep_),
+      strays_(services, groups_, outbox_, chunks_, proof_),
+      eviction_(services, static_cast<Loop&>(*this), groups_, repair_, proof_, strays_),
       scrub_(services, groups_, repair_),
       verifier_(services, groups_, upkeep_, repair_, scrub_, stopping_),
       requests_(groups_, space_, health_, repair_),
@@ -74,6 +76,8 @@ void ReplicaSet::start() {
   services_.runtime.spawn("repair", [this] { repair_.run(stopping_); });
   services_.runtime.spawn("scrub", [this] { scrub_.run(stopping_); });
   services_.runtime.spawn("space", [this] { space_.run(stopping_); });
+  strays_.look_at_all();
+  services_.runtime.spawn("strays", [this] { strays_.run(stopping_); });
   if (services_.files != nullptr) start_files();
 }
 
@@ -87,14 +91,13 @@ void ReplicaSet::start_files() {
       });
   files.set_events({[this] {
                       upkeep_.drives_changed();
-                      eviction_.look_for_strays();
+                      strays_.look_at_all();
                       coder_->drives_changed();
                     },
                     [this](const drives::FileId& id) {
                       id.is_copy() ? repair_.copy_damaged(id.shard, id.body)
                                    : coder_->fragment_damaged(id.shard);
                     }});
-  eviction_.look_for_strays();
   coder_->start();
   verifier_.use_coder(*coder_);
   services_.runtime.spawn("drives", [this] { services_.files->drives().run(stopping_); });
@@ -108,6 +111,11 @@ Result<Blob> ReplicaSet::answer_coding(uint8_t kind, const Blob& request) {
 }
 
 Result<Rope> ReplicaSet::on_request(NodeId from, uint8_t kind, Buffer payload) {
+  if (kind == kAskCopies) {
+    if (!admitted()) return Status(Code::kUnavailable, "this node does not take part yet");
+    DRUMLIN_ASSIGN(std::string answer, proof_.serve(payload.view()));
+    return Rope(std::move(answer));
+  }
   if (kind < kStoreCell || kind > kLayout) return inbox_.on_request(from, kind, std::move(payload));
   DRUMLIN_ASSIGN(const Blob answer, answer_coding(kind, std::move(payload).into_blob()));
   return Rope({}, answer);
@@ -179,7 +187,7 @@ void ReplicaSet::tick() {
         }
         group->tick();
         group->raise_level();
-        group->move_to_target(complete);
+        group->move_to_target(complete && !repair_.awaits_drive(static_cast<uint32_t>(id.value())));
         group->correct_time();
         group->expire_objects();
         if (room && !migrates) group->migrator().tick();
@@ -201,7 +209,7 @@ void ReplicaSet::tick() {
 
 // A body that no replica has is not waited for.
 bool ReplicaSet::has_all_bodies() const {
-  return upkeep_.up_to_date() && !repair_.completing() && repair_.tally().waiting == 0;
+  return upkeep_.up_to_date() && !repair_.fetching() && repair_.tally().waiting == 0;
 }
 
 // Removes rows in the kv that the shards no longer need.

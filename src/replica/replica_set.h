@@ -23,6 +23,7 @@
 //   compaction.h                a short log, and the space of removed objects
 //   space.h, disk_health.h      a disk that is full or stalls
 //   members/eviction.h          a replica that has moved to another node
+//   copies/strays.h             its copies of large bodies, which go only with proof
 //   leader_balancer.h           which node leads a shard
 //   cluster_time.h              what time it is
 #pragma once
@@ -161,6 +162,8 @@ class ReplicaSet : public LocalReplicas, public rpc::Handler, private Loop {
   CodingReport coding_without(NodeId node) const;  // as Coder::without()
   // Whether no body file has to move to another drive.
   bool files_in_place() const { return relocation_ == nullptr || relocation_->done(); }
+  CopyProof& copy_proof() { return proof_; }
+  const Strays& strays() const { return strays_; }
   Repair& repair() { return repair_; }
   Scrub& scrub() { return scrub_; }
   Verifier& verifier() { return verifier_; }
@@ -211,6 +214,8 @@ class ReplicaSet : public LocalReplicas, public rpc::Handler, private Loop {
   Repair repair_;
   ChunkUpkeep upkeep_;
   Gate gate_;
+  CopyProof proof_;
+  Strays strays_;
   Eviction eviction_;
   Scrub scrub_;
   Verifier verifier_;

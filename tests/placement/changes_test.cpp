@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "placement/removal.h"
 #include "tests/placement/moving_cluster.h"
 
 namespace drumlin::placement {
@@ -28,7 +29,7 @@ TEST(Changes, IdsAreNeverReused) {
   MovingCluster cluster(3);
   const NodeId added = cluster.add_node();
   ASSERT_TRUE(drain(cluster.registry, added).ok());
-  ASSERT_TRUE(remove(cluster.registry, added).ok());
+  ASSERT_TRUE(remove(cluster.registry, {}, added).ok());
   Applicant again = applicant(4);
   again.wanted_id = added;
   EXPECT_FALSE(join(cluster.registry, again, {}).ok());
@@ -40,10 +41,10 @@ TEST(Changes, AnEmptyDiskDisplacesTheNodeAtItsAddress) {
   const NodeId added = join(cluster.registry, applicant(2), {}).value();
   confirm_join(cluster.registry, added, 1);
   cluster.load.nodes[added] = cluster.load.nodes.extract(NodeId(2)).mapped();
-  remove_displaced(cluster.registry);
+  remove_displaced(cluster.registry, {});
   ASSERT_FALSE(cluster.registry.was_removed(NodeId(2))) << "it is still a member of shards";
   cluster.settle();
-  remove_displaced(cluster.registry);
+  remove_displaced(cluster.registry, {});
   EXPECT_TRUE(cluster.registry.was_removed(NodeId(2)));
 }
 
@@ -54,9 +55,9 @@ TEST(Changes, ANodeIsRemovedOnlyAfterItsLastMoveIsReported) {
   ASSERT_TRUE(drain(registry, leaving).ok());
   begin_moves(registry, cluster.load, plan_moves(registry, cluster.load));
   observe(registry, 0, registry.shards[0].target, /*settled=*/false);
-  EXPECT_TRUE(remove(registry, leaving).is(Code::kFailedPrecondition));
+  EXPECT_TRUE(remove(registry, {}, leaving).is(Code::kFailedPrecondition));
   observe(registry, 0, registry.shards[0].target, /*settled=*/true);
-  EXPECT_TRUE(remove(registry, leaving).ok());
+  EXPECT_TRUE(remove(registry, {}, leaving).ok());
 }
 
 TEST(Changes, AMoveMustNotGiveAZoneAMajority) {

@@ -28,8 +28,17 @@ void answer_change(const AdminCall& call, const Result<std::string>& done) {
   answer_with(call.exchange, done);
 }
 
+// For the changes that may lower what the cluster survives.
+template <typename Change>
+void change_or_estimate(const AdminCall& call, Change change) {
+  const auto dry_run = call.flag("dry-run");
+  if (!dry_run) return answer_error(call.exchange, 400, "BadRequest", "dry-run takes no value");
+  change.dry_run = *dry_run;
+  answer_change(call, call.node(std::move(change)));
+}
+
 void change_node(const AdminCall& call, ClusterTask task) {
-  answer_change(call, call.node(ChangeCluster{task, parse_unsigned(call.names[0]).value()}));
+  change_or_estimate(call, ChangeCluster{task, parse_unsigned(call.names[0]).value()});
 }
 
 }  // namespace
@@ -63,7 +72,7 @@ void remove_node(const AdminCall& call) {
 void set_replicas(const AdminCall& call) {
   const auto count = number_in_query(call, "count");
   if (!count) return answer_error(call.exchange, 400, "BadRequest", "wanted: ?count=1, 3 or 5");
-  answer_change(call, call.node(ChangeCluster{ClusterTask::kSetReplicas, 0, *count}));
+  change_or_estimate(call, ChangeCluster{ClusterTask::kSetReplicas, 0, *count});
 }
 
 void move_replica(const AdminCall& call) {
@@ -93,8 +102,13 @@ void get_drives(const AdminCall& call) {
 
 void add_drive(const AdminCall& call) {
   const std::string path = call.parameter("path").value_or("");
-  if (path.empty()) return answer_error(call.exchange, 400, "BadRequest", "wanted: ?path=PATH");
-  answer_change(call, call.node(ChangeDrive{ChangeDrive::Task::kAdd, path}));
+  const auto adopt = call.flag("adopt");
+  if (path.empty() || !adopt) {
+    return answer_error(call.exchange, 400, "BadRequest",
+                        "wanted: ?path=PATH, and optionally &adopt");
+  }
+  const auto task = *adopt ? ChangeDrive::Task::kAdopt : ChangeDrive::Task::kAdd;
+  answer_change(call, call.node(ChangeDrive{task, path}));
 }
 
 void remove_drive(const AdminCall& call) {
@@ -105,7 +119,7 @@ void remove_drive(const AdminCall& call) {
                         "wanted: ?drive=PATH or ?drive=ID, and optionally &force");
   }
   const auto task = *force ? ChangeDrive::Task::kForceRemove : ChangeDrive::Task::kRemove;
-  answer_change(call, call.node(ChangeDrive{task, drive}));
+  change_or_estimate(call, ChangeDrive{task, drive});
 }
 
 void get_coding(const AdminCall& call) {
@@ -121,7 +135,7 @@ void change_coding(const AdminCall& call) {
   }
   // In a query, a "+" that was not encoded is a space.
   if (scheme) std::ranges::replace(*scheme, ' ', '+');
-  answer_change(call, call.node(ChangeCoding{scheme.value_or(""), *now}));
+  change_or_estimate(call, ChangeCoding{scheme.value_or(""), *now});
 }
 
 }  // namespace drumlin::api

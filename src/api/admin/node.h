@@ -83,6 +83,7 @@ struct ChangeCluster {
   uint64_t node = 0;    // for kMove, the node that has the replica
   uint64_t number = 0;  // of replicas; for kMove, of the shard
   uint64_t to = 0;
+  bool dry_run = false;  // only says what the change would cost
 };
 struct CreateToken {
   uint64_t lifetime_s = 0;
@@ -94,15 +95,17 @@ struct GetDrives {
   bool count_files = false;  // lists all directories, which takes time
 };
 struct ChangeDrive {
-  enum class Task : uint8_t { kAdd, kRemove, kForceRemove };
+  enum class Task : uint8_t { kAdd, kRemove, kForceRemove, kAdopt };
   Task task = Task::kAdd;
-  std::string drive;  // its path, or for a removal its id
+  std::string drive;     // its path, or for a removal its id
+  bool dry_run = false;  // of a removal: only says what it would cost
 };
 // The erasure coding of the cluster. Both yield, and answer with its state.
 struct GetCoding {};
 struct ChangeCoding {
   std::string scheme;  // "4+2", "8+3" or "off"; empty: it stays
   bool now = false;    // converts the present bodies without waiting for their age
+  bool dry_run = false;
 };
 
 // The traffic of the cluster in the last hour. Yields.

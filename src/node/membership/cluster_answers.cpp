@@ -1,11 +1,13 @@
 // The node's answers to the API's requests about the nodes of the cluster.
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <algorithm>
 #include <boost/json.hpp>
 #include "base/codec.h"
 #include "node/membership/join.h"
 #include "node/parts.h"
 #include "node/views/capacity.h"
+#include "node/views/costs.h"
 #include "placement/changes.h"
 
 namespace drumlin::node {
@@ -33,9 +35,10 @@ class ClusterView {
         survey_(std::move(survey)),
         leaders_(survey_.leaders(registry_.shards.size())),
         load_(survey_.load(registry_.shards.size())),
+        holdings_(survey_.holdings(registry_)),
         planned_(placement::plan_moves(registry_, load_)) {}
 
-  std::string json() const {
+  std::string json(const std::vector<std::string>& cost = {}) const {
     const placement::Backlog left =
         placement::backlog_of(registry_, load_, planned_, expected_bytes_per_s(parts_.config));
     boost::json::array moving;
@@ -65,6 +68,7 @@ class ClusterView {
         {"moves_left", left.moves},     {"bytes_left", left.bytes},
         {"seconds_left", left.seconds}, {"warnings", warnings()}};
     if (registry_.coding.changes != 0) out["coding"] = cluster_coding_json(registry_, survey_);
+    if (!cost.empty()) out["cost"] = boost::json::value_from(cost);
     return boost::json::serialize(out) + "\n";
   }
 
@@ -107,6 +111,10 @@ class ClusterView {
       out["total_bytes"] = report->second.capacity;
       out["unusable_drives"] = report->second.unusable_drives;
     }
+    if (node.state == placement::NodeRecord::State::kDraining) {
+      const Status removable = placement::check_removal(registry_, holdings_, member.id);
+      if (!removable.ok()) out["removal_waits"] = removable.message();
+    }
     return out;
   }
 
@@ -131,6 +139,32 @@ class ClusterView {
     return stuck;
   }
 
+  void warn_of_waits(boost::json::array& out) const {
+    uint64_t awaited = 0;
+    for (const auto& [id, report] : survey_.nodes)
+      awaited = std::max(awaited, report.awaited_bodies);
+    std::vector<std::string> absent;
+    for (const auto& [id, node] : registry_.nodes) {
+      const auto report = survey_.nodes.find(id);
+      if (report == survey_.nodes.end()) {
+        absent.push_back(fmt::format("node {}", id.value()));
+      } else if (report->second.unusable_drives > 0) {
+        absent.push_back(fmt::format("a drive of node {}", id.value()));
+      }
+      if (const NodeId successor = placement::successor_of(registry_, id); successor != NodeId()) {
+        out.emplace_back(fmt::format(
+            "node {1} has joined at the address of node {0}, which is therefore drained, and "
+            "removed once nothing needs it; it can still start at another address",
+            id.value(), successor.value()));
+      }
+    }
+    if (awaited == 0 || absent.empty()) return;
+    out.emplace_back(fmt::format(
+        "at least {} large bodies wait for {}, which may have their only copies: their shards do "
+        "not finish moving until then",
+        awaited, fmt::join(absent, " or ")));
+  }
+
   boost::json::array warnings() const {
     boost::json::array out;
     std::set<std::string> zones;
@@ -150,6 +184,7 @@ class ClusterView {
           fmt::format("node {} does not use {} of its drives: run `drumlin admin drive list` there",
                       id.value(), report.unusable_drives));
     }
+    warn_of_waits(out);
     for (const std::string& warning : coding_warnings(parts_, survey_))
       out.emplace_back(warning);
     const auto leaderless = std::ranges::count(load_.shards, false, &placement::ShardLoad::led);
@@ -169,43 +204,9 @@ class ClusterView {
   const Survey survey_;
   const std::vector<std::pair<NodeId, const NodeReport::Shard*>> leaders_;
   const placement::Load load_;
+  const placement::Holdings holdings_;
   const std::vector<placement::Move> planned_;
 };
-
-// The registry may be behind what the leaders have done.
-Status check_empty(const Survey& survey, NodeId node) {
-  size_t replicas = survey.nodes.contains(node) ? survey.nodes.at(node).replicas : 0;
-  size_t memberships = 0;
-  for (const auto& [id, report] : survey.nodes) {
-    for (const NodeReport::Shard& shard : report.led)
-      memberships += shard.members.all().count(node);
-  }
-  replicas = std::max(replicas, memberships);
-  if (replicas == 0) return {};
-  return {Code::kFailedPrecondition,
-          fmt::format("node {0} still has {1} replicas: let `drumlin admin drain {0}` finish",
-                      node.value(), replicas)};
-}
-
-// A leader that has not counted may have given any node a slot.
-bool slots_are_counted(const Registry& registry, const Survey& survey) {
-  return registry.coding.changes == 0 || survey.coding().shards >= registry.shards.size();
-}
-
-Status check_no_slots(const Registry& registry, const Survey& survey, NodeId node) {
-  const replica::CodingReport coding = survey.coding();
-  if (coding.slots.contains(node)) {
-    return {Code::kFailedPrecondition,
-            fmt::format(
-                "node {0} still has fragments of {1} slots: let `drumlin admin drain {0}` finish",
-                node.value(), coding.slots.at(node))};
-  }
-  if (slots_are_counted(registry, survey)) return {};
-  return {Code::kFailedPrecondition,
-          fmt::format(
-              "{} shards have not said where their fragments are: try again when all have a leader",
-              registry.shards.size() - coding.shards)};
-}
 
 Status check_receiver(const Survey& survey, NodeId node, uint64_t shard) {
   const auto report = survey.nodes.find(node);
@@ -224,13 +225,8 @@ Status apply_change(Registry& registry, const api::ChangeCluster& request, const
       return placement::drain(registry, node);
     case Task::kResume:
       return placement::resume(registry, node);
-    case Task::kRemove: {
-      const bool present = registry.nodes.contains(node);
-      DRUMLIN_TRY(placement::remove(registry, node));
-      if (!present) return {};
-      DRUMLIN_TRY(check_empty(survey, node));
-      return check_no_slots(registry, survey, node);
-    }
+    case Task::kRemove:
+      return placement::remove(registry, survey.holdings(registry), node);
     case Task::kSetReplicas:
       return placement::set_factor(registry, request.number);
     case Task::kMove:
@@ -258,13 +254,19 @@ Result<std::string> Node::Parts::answer(const api::ChangeCluster& request) {
   // A removal often follows a drain at once, when the new leaders are still counting.
   const Instant limit = after(runtime.clock(), kMaxSlotCountWait);
   while (request.task == api::ChangeCluster::Task::kRemove &&
-         !slots_are_counted(registry->get(), survey) && runtime.clock().now() < limit) {
+         survey.holdings(registry->get()).uncounted_shards > 0 && runtime.clock().now() < limit) {
     DRUMLIN_TRY(runtime.sleep_for(kSlotCountPollInterval));
     survey = reports->survey();
   }
-  DRUMLIN_TRY(registry->change([&](Registry& next) { return apply_change(next, request, survey); },
-                               after(runtime.clock(), kClusterChangeTimeout)));
-  return ClusterView(*this, registry->get(), std::move(survey)).json();
+  const Registry before = registry->get();
+  Registry next = before;
+  const auto edit = [&](Registry& edited) { return apply_change(edited, request, survey); };
+  DRUMLIN_TRY(request.dry_run
+                  ? edit(next)
+                  : registry->change(edit, after(runtime.clock(), kClusterChangeTimeout)));
+  if (!request.dry_run) next = registry->get();
+  const std::vector<std::string> cost = cost_of_change(*this, before, next);
+  return ClusterView(*this, std::move(next), std::move(survey)).json(cost);
 }
 
 Result<std::string> Node::Parts::answer(const api::CreateToken& request) {

@@ -119,7 +119,7 @@ void Controller::round() {
       const bool informed = survey.nodes.at(leader).version == registry.version;
       placement::observe(registry, number, shard->members, shard->settled && informed);
     }
-    placement::remove_displaced(registry);
+    placement::remove_displaced(registry, survey.holdings(registry));
     const placement::Load load = load_of(registry, survey);
     const std::vector<placement::Move> moves = placement::plan_moves(registry, load);
     const placement::Backlog backlog =
@@ -132,6 +132,10 @@ void Controller::round() {
   };
   const Status done = parts_.registry->change(edit, after(parts_.runtime.clock(), kRoundTimeout));
   if (!done.ok()) parts_.log.debug("membership", "a round failed", {{"why", done.to_string()}});
+  for (const auto& [id, node] : before) {
+    if (!parts_.registry->get().nodes.contains(id))
+      parts_.log.warn("membership", "a node was removed", {{"peer", id}});
+  }
   for (const auto& [id, node] : parts_.registry->get().nodes) {
     if (!before.contains(id) || before.at(id).state == node.state) continue;
     const bool dead = node.state == NodeState::kDead;

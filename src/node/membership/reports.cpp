@@ -58,6 +58,9 @@ std::string NodeReport::encode() const {
   out.u8(busy ? 1 : 0);
   coding.write(out);
   out.u32(unusable_drives);
+  out.u32(stray_shards);
+  out.u64(lost_bodies);
+  out.u64(awaited_bodies);
   return bytes;
 }
 
@@ -72,6 +75,11 @@ Result<NodeReport> NodeReport::decode(std::string_view bytes) {
   out.busy = in.u8() != 0;
   if (in.remaining() > 0) out.coding = replica::CodingReport::read(in);
   if (in.remaining() > 0) out.unusable_drives = in.u32();
+  if (in.remaining() > 0) {
+    out.stray_shards = in.u32();
+    out.lost_bodies = in.u64();
+    out.awaited_bodies = in.u64();
+  }
   if (!in.ok()) return Status(Code::kCorrupt, "malformed report");
   return out;
 }
@@ -106,6 +114,30 @@ replica::CodingReport Survey::coding() const {
   return out;
 }
 
+placement::Holdings Survey::holdings(const placement::Registry& registry) const {
+  placement::Holdings out;
+  for (const auto& [id, report] : nodes) {
+    for (const NodeReport::Shard& shard : report.led) {
+      for (const NodeId member : shard.members.all())
+        ++out.nodes[member].replicas;
+    }
+  }
+  const replica::CodingReport fragments = coding();
+  for (const auto& [id, slots] : fragments.slots)
+    out.nodes[id].slots = slots;
+  out.lost_bodies = fragments.unreadable_bodies;
+  // A leader that has not counted may have given any node a slot.
+  if (registry.coding.changes != 0 && fragments.shards < registry.shards.size())
+    out.uncounted_shards = registry.shards.size() - fragments.shards;
+  for (const auto& [id, report] : nodes) {
+    placement::Holdings::Node& node = out.nodes[id];
+    node = {true, std::max<size_t>(node.replicas, report.replicas), node.slots, report.stray_shards,
+            report.unusable_drives};
+    out.lost_bodies += report.lost_bodies;
+  }
+  return out;
+}
+
 NodeReport Reports::own() {
   const auto leads = [](const replica::Group& group) {
     return group.core().role() == raft::Role::kLeader && !group.core().state_lost();
@@ -134,6 +166,9 @@ NodeReport Reports::own() {
   }
   out.coding = parts_.replicas->coding_report();
   out.unusable_drives = count_unusable_drives(parts_);
+  out.stray_shards = static_cast<uint32_t>(parts_.replicas->strays().shards());
+  out.lost_bodies = parts_.replicas->repair().bodies_given_up();
+  out.awaited_bodies = parts_.replicas->repair().bodies_awaited();
   for (const rpc::Peer* const peer : parts_.peers.all()) {
     if (peer->connected(rpc::Lane::kControl)) out.hears.insert(peer->node());
   }

@@ -9,6 +9,7 @@
 #include <vector>
 #include "node/node.h"
 #include "placement/moves.h"
+#include "placement/removal.h"
 #include "replica/coding/report.h"
 
 namespace drumlin::node {
@@ -32,6 +33,9 @@ struct NodeReport {
   bool busy = false;                  // with requests of clients
   replica::CodingReport coding = {};  // of the shards that it leads
   uint32_t unusable_drives = 0;
+  uint32_t stray_shards = 0;    // as replica::Strays::shards()
+  uint64_t lost_bodies = 0;     // as replica::Repair::bodies_given_up()
+  uint64_t awaited_bodies = 0;  // as replica::Repair::bodies_awaited()
 
   std::string encode() const;
   static Result<NodeReport> decode(std::string_view bytes);  // kCorrupt
@@ -45,6 +49,7 @@ struct Survey {
   std::vector<std::pair<NodeId, const NodeReport::Shard*>> leaders(size_t shards) const;
   placement::Load load(size_t shards) const;
   replica::CodingReport coding() const;
+  placement::Holdings holdings(const placement::Registry& registry) const;
 };
 
 class Reports {

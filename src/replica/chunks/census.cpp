@@ -4,29 +4,11 @@
 #include <set>
 
 #include "base/codec.h"
-#include "base/text/text.h"
 #include "replica/chunks/copy_store.h"
 #include "shard/large/rows.h"
 
 namespace drumlin::replica {
 namespace {
-
-Result<std::set<uint64_t>> bodies_with_rows(const kv::View& view, uint32_t shard) {
-  using bodies::PieceKey;
-  std::set<uint64_t> out;
-  const std::string chunks = PieceKey::prefix(shard, bodies::BodyKey::kChunks);
-  const auto cursor = view.cursor(chunks, shard::Keys::after_prefix(chunks));
-  while (cursor->valid()) {
-    const auto piece = PieceKey::decode(cursor->key());
-    if (!piece) return Status(Code::kCorrupt, "not the key of a piece: " + hex(cursor->key()));
-    const uint64_t body = piece->body.index;
-    out.insert(body);
-    cursor->seek(
-        shard::Keys::after_prefix(PieceKey::prefix(shard, bodies::BodyKey::kChunks, body)));
-  }
-  DRUMLIN_TRY(cursor->status());
-  return out;
-}
 
 Result<uint64_t> chunks_without_rows(const kv::View& view, const bodies::BodyStore& bodies,
                                      uint32_t shard, const shard::LargeBody& body) {
@@ -75,13 +57,13 @@ Result<Census> Census::count(const kv::View& view, const bodies::BodyStore& bodi
   return out;
 }
 
-Result<Census> Census::take(Services& services, Group& group) {
+Result<Census> Census::take(Services& services, Group& group, const drives::DriveEntry* without) {
   const shard::Keys keys = group.applier().keys();
   const LogIndex applied = group.applied();
   const auto view = services.kv.snapshot(kv::Access::kBlocking);
   std::map<uint64_t, uint64_t> files;
   if (services.files != nullptr) {
-    DRUMLIN_ASSIGN(const auto listed, services.files->list(keys.shard()));
+    DRUMLIN_ASSIGN(const auto listed, services.files->list_without(keys.shard(), without));
     for (const drives::BodyFiles::Listed& file : listed) {
       if (file.id.is_copy()) files.emplace(file.id.body, file.bytes);
     }

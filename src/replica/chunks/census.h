@@ -5,6 +5,7 @@
 #include <map>
 #include <vector>
 
+#include "drives/drive_set.h"
 #include "replica/group.h"
 #include "replica/services.h"
 #include "shard/large/types.h"
@@ -24,8 +25,10 @@ struct Census {
   static Result<Census> count(const kv::View& view, const bodies::BodyStore& bodies,
                               const shard::Keys& state, LogIndex applied,
                               const std::map<uint64_t, uint64_t>& files);
-  // Yields. kUnavailable: a drive does not respond. Errors of the kv.
-  static Result<Census> take(Services& services, Group& group);
+  // Yields. kUnavailable: a drive does not respond. Errors of the kv. `without`: as if this drive
+  // were gone.
+  static Result<Census> take(Services& services, Group& group,
+                             const drives::DriveEntry* without = nullptr);
 };
 
 }  // namespace drumlin::replica

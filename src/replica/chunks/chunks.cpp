@@ -161,12 +161,14 @@ Result<Blob> Chunks::read(const ChunkId& id, uint64_t first, uint64_t count) {
     return layout ? Status(kCoded, "the body is coded")
                   : Status(Code::kNotFound, "the body is gone");
   }
-  if (bytes.is(Code::kUnavailable)) return bytes;
-  if (bytes.is(Code::kNotFound)) events_.missing(id.shard);  // otherwise Repair has noted it
+  const bool away = bytes.status().is(Reason::kDriveAway);
+  if (bytes.is(Code::kUnavailable) && !away) return bytes;
+  if (!bytes.is(Code::kCorrupt)) events_.missing(id.shard);  // Repair has noted damage
   // The asker may be rebuilding too, and would give up on a chunk that is not adopted here yet.
   if (const auto chunk = read_former(id)) {
     return chunk->share(chunk->view().substr(std::min<uint64_t>(first, chunk->size()), count));
   }
+  if (away) return Status(kOnAbsentDrive, bytes.status().message());
   if (bytes.is(Code::kCorrupt) && group->second->alone()) return bytes;
   return Status(Code::kFailedPrecondition, "the chunk is not here: " + bytes.status().message());
 }
@@ -275,27 +277,23 @@ Status Chunks::remove(uint32_t shard, uint64_t body) {
   return {};
 }
 
-// Files that stay, because their drive is away or the node dies, are found by Eviction.
-void Chunks::erase_all(uint32_t shard) {
-  while (storing_[shard] > 0)
-    await_more(kNever);
-  erase_files(shard, [] { return true; }).ignore();
-  store_.erase_rows(bodies::PieceKey::prefix(shard, bodies::BodyKey::kChunks)).ignore();
-  std::erase_if(arriving_, [shard](const auto& each) { return each.first.shard == shard; });
+Result<std::vector<uint64_t>> Chunks::list_strays(uint32_t shard) {
+  if (storing_[shard] > 0) return Status(Code::kUnavailable, "chunks are still being written");
+  if (services_.files != nullptr) {
+    for (const drives::FileId& id : services_.files->idle_since(kNever)) {
+      if (id.shard != shard || !id.is_copy() || !groups_.at(GroupId(shard))->vacant()) continue;
+      forget(shard, id.body);
+      services_.files->abandon(id);
+    }
+  }
+  return store_.list(shard);
 }
 
-Status Chunks::erase_files(uint32_t shard, const std::function<bool()>& still_unneeded) {
-  if (services_.files == nullptr) return {};
-  std::vector<drives::FileId> ids = services_.files->idle_since(kNever);
-  DRUMLIN_ASSIGN(const auto files, services_.files->list(shard));
-  for (const drives::BodyFiles::Listed& file : files)
-    ids.push_back(file.id);
-  for (const drives::FileId& id : ids) {
-    if (id.shard != shard || !id.is_copy() || !still_unneeded()) continue;
-    forget(shard, id.body);
-    DRUMLIN_TRY(services_.files->remove(id));
-  }
-  return {};
+Status Chunks::remove_stray(uint32_t shard, uint64_t body) {
+  return groups_.at(GroupId(shard))->while_vacant([&] {
+    forget(shard, body);
+    return store_.remove(shard, body);
+  });
 }
 
 }  // namespace drumlin::replica

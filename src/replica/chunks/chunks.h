@@ -54,7 +54,8 @@ class Chunks {
   Result<uint64_t> move_to_file(uint32_t shard, uint64_t body);
   // Bytes [first, first + count) of the chunk, cut at its end. Yields. kNotFound: the body is gone.
   // kCoded. kFailedPrecondition: the chunk is missing or damaged here, and will be fetched from the
-  // other replicas. kCorrupt: there are no other replicas. kUnavailable.
+  // other replicas. kOnAbsentDrive: the same, but a drive that is away may have it.
+  // kCorrupt: there are no other replicas. kUnavailable.
   Result<Blob> read(const ChunkId& id, uint64_t first, uint64_t count);
   // The whole chunk, if a store that was set aside as damaged has it intact. Yields.
   std::optional<Blob> read_former(const ChunkId& id);
@@ -62,10 +63,13 @@ class Chunks {
   // there: call it again later.
   Status remove(uint32_t shard, uint64_t body);
 
-  // Removes all chunks of a shard whose replica is being dropped. Yields.
-  void erase_all(uint32_t shard);
-  // Removes the files of the shard's copies, each if `still_unneeded`. Yields.
-  Status erase_files(uint32_t shard, const std::function<bool()>& still_unneeded);
+  // --- Shards without a replica here: see copies/strays.h. All three yield.
+
+  // The bodies with a copy here, in order. Gives up partial files. Errors as CopyStore::list().
+  Result<std::vector<uint64_t>> list_strays(uint32_t shard);
+  Result<Blob> read_stray(const ChunkId& id) { return store_.read(id, 0, UINT64_MAX); }
+  // REQUIRES: the proof of copies/proof.h. kAborted: the shard has a replica here again.
+  Status remove_stray(uint32_t shard, uint64_t body);
 
   // Whether every chunk is known to be durable here, without reading the disk.
   bool here(uint32_t shard, const shard::LargeBody& body) const;

@@ -2,6 +2,7 @@
 
 #include <numeric>
 
+#include "base/text/text.h"
 #include "shard/keys.h"
 
 namespace drumlin::replica {
@@ -19,6 +20,23 @@ std::string rows_of_body(uint32_t shard, uint64_t body) {
 }
 
 }  // namespace
+
+Result<std::set<uint64_t>> bodies_with_rows(const kv::View& view, uint32_t shard) {
+  using bodies::PieceKey;
+  std::set<uint64_t> out;
+  const std::string chunks = PieceKey::prefix(shard, bodies::BodyKey::kChunks);
+  const auto cursor = view.cursor(chunks, shard::Keys::after_prefix(chunks));
+  while (cursor->valid()) {
+    const auto piece = PieceKey::decode(cursor->key());
+    if (!piece) return Status(Code::kCorrupt, "not the key of a piece: " + hex(cursor->key()));
+    const uint64_t body = piece->body.index;
+    out.insert(body);
+    cursor->seek(
+        shard::Keys::after_prefix(PieceKey::prefix(shard, bodies::BodyKey::kChunks, body)));
+  }
+  DRUMLIN_TRY(cursor->status());
+  return out;
+}
 
 Status CopyStore::write(const StoreChunk& chunk, bool to_file) {
   const ChunkId& id = chunk.id;
@@ -122,6 +140,22 @@ Result<Blob> CopyStore::read(const ChunkId& id, uint64_t first, uint64_t count) 
   }
   auto bytes = read_rows(id, first, count);
   return bytes.is(Code::kNotFound) ? read_file() : bytes;
+}
+
+Result<std::vector<uint64_t>> CopyStore::list(uint32_t shard) {
+  Result<std::set<uint64_t>> bodies = Status(Code::kCancelled);
+  const auto view = services_.kv.snapshot(kv::Access::kBlocking);
+  services_.runtime.offload([&] { bodies = bodies_with_rows(*view, shard); });
+  if (!bodies.ok() && !can_go_on(services_, bodies.status()))
+    kv_is_broken(services_, bodies.status());
+  DRUMLIN_TRY(bodies.status());
+  if (services_.files != nullptr) {
+    DRUMLIN_ASSIGN(const auto files, services_.files->list(shard));
+    for (const drives::BodyFiles::Listed& file : files) {
+      if (file.id.is_copy()) bodies->insert(file.id.body);
+    }
+  }
+  return std::vector<uint64_t>(bodies->begin(), bodies->end());
 }
 
 Status CopyStore::erase_rows(const std::string& prefix) {

@@ -9,6 +9,7 @@
 
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -26,6 +27,9 @@ inline bodies::BodyKey key_of_chunk(const ChunkId& id) {
   return {id.shard, bodies::BodyKey::kChunks, id.body, id.number};
 }
 
+// The bodies of which the view has chunks. Blocks for the disk.
+Result<std::set<uint64_t>> bodies_with_rows(const kv::View& view, uint32_t shard);
+
 class CopyStore {
  public:
   // `services` must outlive it.
@@ -42,6 +46,8 @@ class CopyStore {
   Status finish(uint32_t shard, const shard::LargeBody& body, bool in_file);
   // kNotFound, kCorrupt, and kUnavailable for a drive.
   Result<Blob> read(const ChunkId& id, uint64_t first, uint64_t count);
+  // The bodies with a complete file or any rows, in order. kCorrupt, and kUnavailable for a drive.
+  Result<std::vector<uint64_t>> list(uint32_t shard);
   Status remove(uint32_t shard, uint64_t body);
   Status erase_rows(const std::string& prefix);
 

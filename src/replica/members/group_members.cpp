@@ -20,9 +20,10 @@ bool Group::alone() const {
 
 // A leader with an outdated target must not fill a node that is being emptied.
 bool Group::occupy() {
+  if (dropping_) return false;
   if (vacant_ && services_.placement_of(id_).holders.contains(services_.options.self))
     vacant_ = false;
-  return !vacant_ && !dropping_;
+  return !vacant_;
 }
 
 void Group::move_to_target(bool has_all_bodies) {
@@ -74,7 +75,7 @@ bool Group::seems_removed() const {
          silent_ticks_ >= services_.options.election_ticks_min;
 }
 
-bool Group::drop(const raft::CommittedMembers& proof, const std::function<void()>& erase_chunks) {
+bool Group::drop(const raft::CommittedMembers& proof) {
   const bool in_use = applying_slowly_ || healing_ || snapshots_.receiving() ||
                       auditor_.rebuilding() || waiters_.size() > 0;
   if (stopped_ || in_use || !core_->leave(proof)) return false;
@@ -91,10 +92,17 @@ bool Group::drop(const raft::CommittedMembers& proof, const std::function<void()
   if (stopped_) return false;
   if (services_.watch != nullptr) services_.watch->rebuilt(id_);
   applier_->sweep();
-  erase_chunks();
   dropping_ = false;
   vacant_ = true;
   return true;
+}
+
+Status Group::while_vacant(const std::function<Status()>& erase) {
+  if (!vacant_ || dropping_) return {Code::kAborted, "the shard has a replica here"};
+  dropping_ = true;
+  Status erased = erase();
+  dropping_ = false;
+  return erased;
 }
 
 }  // namespace drumlin::replica

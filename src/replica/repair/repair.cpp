@@ -60,6 +60,7 @@ void Repair::run(Cancellation& stop) {
     const Instant now = services_.runtime.clock().now();
     if (now >= look) {
       (void)restore_damaged(after(services_.runtime.clock(), kRestoreRoundTimeout));
+      probe_absent_drives();
       look = after(services_.runtime.clock(), kDamagePollInterval);
     } else if (auto body = queue_.take(Kind::kBody, now)) {
       completing_ = true;
@@ -138,6 +139,45 @@ void Repair::want(uint32_t shard, const shard::LargeBody& body) {
   }
 }
 
+void Repair::forget(uint32_t shard, uint64_t body) {
+  queue_.forget(shard, body);
+  note_lack(shard, body, std::nullopt);
+}
+
+void Repair::forget_given_up(uint32_t shard) {
+  queue_.forget_given_up(shard);
+  for (BodySet& bodies : unfetched_)
+    bodies.erase(bodies.lower_bound({shard, 0}), bodies.lower_bound({shard + 1, 0}));
+}
+
+void Repair::note_lack(uint32_t shard, uint64_t body, std::optional<Lack> lack) {
+  for (BodySet& bodies : unfetched_)
+    bodies.erase({shard, body});
+  if (lack) unfetched_.at(static_cast<size_t>(*lack)).emplace(shard, body);
+}
+
+bool Repair::awaits_drive(uint32_t shard) const {
+  const auto first = unfetched(Lack::kAway).lower_bound({shard, 0});
+  return first != unfetched(Lack::kAway).end() && first->first == shard;
+}
+
+// A drive has returned, or was given up.
+void Repair::retry_awaited(uint32_t shard) {
+  while (awaits_drive(shard)) {
+    const uint64_t body = unfetched(Lack::kAway).lower_bound({shard, 0})->second;
+    note_lack(shard, body, Lack::kOverdue);
+    queue_.hurry(shard, body, services_.runtime.clock().now());
+  }
+}
+
+// A drive may hold a million bodies, so one of each shard finds out whether it has returned.
+void Repair::probe_absent_drives() {
+  const BodySet& awaited = unfetched(Lack::kAway);
+  for (auto each = awaited.begin(); each != awaited.end();
+       each = awaited.lower_bound({each->first + 1, 0}))
+    queue_.hurry(each->first, each->second, services_.runtime.clock().now());
+}
+
 Status Repair::complete(uint32_t shard, const shard::LargeBody& body, Instant deadline, Rate rate) {
   for (bool first = true; !chunks_.here(shard, body);) {
     if (stops()) return {Code::kUnavailable, "this node stops"};
@@ -166,6 +206,8 @@ Status Repair::complete(uint32_t shard, const shard::LargeBody& body, Instant de
         return {};
       case Found::kNowhere:
         return {Code::kNotFound, "no replica has all chunks of the body"};
+      case Found::kAway:
+        return {Code::kNotFound, Reason::kDriveAway, "only a drive that is away may have the body"};
       case Found::kNotYet:
       case Found::kNoRoom:
         services_.runtime.sleep_for(kChunkPollInterval).ignore();
@@ -225,15 +267,18 @@ Repair::Found Repair::fetch(const StoreChunk& chunk, Instant deadline) {
     if (found != Found::kNowhere) return found;
   }
   const std::string request = encode(ReadChunk{id, 0, UINT64_MAX});
-  return ask(id.shard, kReadChunk, request, kChunkFetchTimeout, deadline,
-             [&](Result<std::string> answer) {
-               if (answer.is(kCoded)) services_.runtime.probe("coding.no_copy_to_fetch");
-               if (answer.is(Code::kNotFound) || answer.is(kCoded)) return Found::kGone;
-               // A replica that lacks the chunk says so. All other errors may be temporary.
-               if (answer.is(Code::kFailedPrecondition)) return Found::kNowhere;
-               if (!answer.ok()) return Found::kNotYet;
-               return store(chunk, Blob(std::move(*answer)), fetched_);
-             });
+  const auto take = [&](Result<std::string> answer) {
+    if (answer.is(kCoded)) services_.runtime.probe("coding.no_copy_to_fetch");
+    if (answer.is(Code::kNotFound) || answer.is(kCoded)) return Found::kGone;
+    // A replica that lacks the chunk says so. All other errors may be temporary.
+    if (answer.is(Code::kFailedPrecondition)) return Found::kNowhere;
+    if (answer.is(kOnAbsentDrive)) return Found::kAway;
+    if (!answer.ok()) return Found::kNotYet;
+    return store(chunk, Blob(std::move(*answer)), fetched_);
+  };
+  const Found found = ask(id.shard, kReadChunk, request, kChunkFetchTimeout, deadline, take);
+  const bool own_drive_away = services_.files != nullptr && services_.files->drives().away();
+  return found == Found::kNowhere && own_drive_away ? Found::kAway : found;
 }
 
 void Repair::complete_next(RepairJob job) {
@@ -241,19 +286,26 @@ void Repair::complete_next(RepairJob job) {
   const uint64_t body = job.body.number;
   const Status here = complete(
       shard, job.body, after(services_.runtime.clock(), 2 * kChunkFetchTimeout), Rate::kLimited);
-  if (groups_.at(GroupId(shard))->vacant()) return;
-  if (here.is(Code::kUnavailable)) {
-    queue_.add(std::move(job), after(services_.runtime.clock(), kBodyRetryDelay));
-    return;
-  }
   const Result<bool> gone = here.ok() ? false : chunks_.is_gone(shard, body);
-  if (!here.ok() && !(gone.ok() && *gone)) {
+  const bool needed = !groups_.at(GroupId(shard))->vacant() && !here.ok() && !(gone.ok() && *gone);
+  std::optional<Lack> lack;
+  if (needed && here.is(Code::kUnavailable)) {
+    lack = Lack::kOverdue;
+    queue_.add(std::move(job), after(services_.runtime.clock(), kBodyRetryDelay));
+  } else if (needed) {
+    lack = here.is(Reason::kDriveAway) ? Lack::kAway : Lack::kNowhere;
+    queue_.give_up(std::move(job), after(services_.runtime.clock(), kGivenUpRetryDelay));
+  }
+  if (lack == Lack::kAway) services_.runtime.probe("chunks.await_drive");
+  if (lack == Lack::kNowhere) {
     services_.observer.log.error(
         "repair", "no replica has all chunks of an object",
         {{"shard", GroupId(shard)}, {"body", shard::body_name(body)}, {"why", here.message()}});
-    queue_.give_up(std::move(job), after(services_.runtime.clock(), kGivenUpRetryDelay));
   }
-  chunks_.used(shard, body);
+  const bool was_awaited = unfetched(Lack::kAway).contains({shard, body});
+  note_lack(shard, body, lack);
+  if (was_awaited && lack != Lack::kAway && lack != Lack::kOverdue) retry_awaited(shard);
+  if (lack != Lack::kOverdue) chunks_.used(shard, body);
 }
 
 // --- Damaged pieces
@@ -287,7 +339,7 @@ Repair::Found Repair::restore_file(const drives::FileId& id, Instant deadline) {
   chunks_.forget(id.shard, id.body);
   const Status whole = complete(id.shard, **body, deadline);
   chunks_.used(id.shard, id.body);
-  if (whole.is(Code::kNotFound)) return Found::kNowhere;
+  if (whole.is(Code::kNotFound) && !whole.is(Reason::kDriveAway)) return Found::kNowhere;
   if (!whole.ok() || is_damaged(id)) return Found::kNotYet;
   services_.runtime.probe("drives.copy_repaired");
   repaired_.Increment();
@@ -441,7 +493,7 @@ Result<std::string> Repair::piece(uint32_t shard, bool chunk, std::string_view s
   if (!chunk || !wanted) return Status(Code::kNotFound, "there is no such row");
   // The asker has rows where this node has a file.
   const auto bytes = chunks_.read({shard, wanted->body.index, wanted->body.n}, 0, UINT64_MAX);
-  if (bytes.is(Code::kUnavailable)) return bytes.status();
+  if (bytes.is(Code::kUnavailable) || bytes.is(kOnAbsentDrive)) return bytes.status();
   kv::Batch rows;
   if (bytes.ok()) DRUMLIN_TRY(services_.bodies.put(wanted->body, *bytes, rows));
   if (wanted->piece >= rows.changes().size())

@@ -4,20 +4,23 @@
 //   a piece is damaged          its value does not match its checksum (bodies/kv, drives)
 //
 // Each other replica is asked once, those known to be up first. After a second without an answer
-// the next is asked too. If none has the bytes, the job is given up for ten minutes. Bytes are
-// accepted only if they match the checksum in this node's own metadata. Damaged metadata is not
-// repaired here: the whole kv is then quarantined and rebuilt from the other replicas, and the
-// chunks that are still intact on this disk are adopted instead of fetched.
+// the next is asked too. If none has the bytes, the job is given up for ten minutes. If a drive
+// that is away may have them, the body is awaited instead, and its shard keeps all its replicas.
+// Bytes are accepted only if they match the checksum in this node's own metadata. Damaged metadata
+// is not repaired here: the whole kv is then quarantined and rebuilt from the other replicas, and
+// the chunks that are still intact on this disk are adopted instead of fetched.
 //
 // All calls run on the reactor; those that yield say so.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <functional>
 #include <map>
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "replica/chunks/chunks.h"
@@ -41,19 +44,32 @@ class Repair {
   // A client may wait for a body of a new entry. All others count towards the limit for snapshots.
   enum class Rate : uint8_t { kUnlimited, kLimited };
   // Returns when all chunks of the body are durable here, or the body is gone. Yields.
-  // kUnavailable: not before the deadline. kNotFound: no replica has one of the chunks.
+  // kUnavailable: not before the deadline. kNotFound: no replica has one of the chunks;
+  // with Reason::kDriveAway, on the drives that could be asked.
   Status complete(uint32_t shard, const shard::LargeBody& body, Instant deadline,
                   Rate rate = Rate::kUnlimited);
   // Like complete(), but in the background.
   void want(uint32_t shard, const shard::LargeBody& body);
   // Bodies of this shard that were given up may be requested again at once.
-  void forget_given_up(uint32_t shard) { queue_.forget_given_up(shard); }
-  // The body is gone, and needs no chunks any more.
-  void forget(uint32_t shard, uint64_t body) { queue_.forget(shard, body); }
+  void forget_given_up(uint32_t shard);
+  // The body is gone or complete, and needs no chunks any more.
+  void forget(uint32_t shard, uint64_t body);
   // Whether any body is queued, or its chunks are being fetched.
-  bool completing() const { return completing_ || queue_.waiting(RepairJob::Kind::kBody) > 0; }
+  bool fetching() const { return completing_ || queue_.waiting(RepairJob::Kind::kBody) > 0; }
+  // Whether a body of the shard may be on a drive that is away, and nowhere else.
+  bool awaits_drive(uint32_t shard) const;
+  // Whether bodies are being fetched or awaited.
+  bool completing() const { return fetching() || !unfetched(Lack::kAway).empty(); }
   // The number of bodies with a chunk that no replica has.
-  size_t bodies_given_up() const { return queue_.given_up(RepairJob::Kind::kBody); }
+  size_t bodies_given_up() const { return unfetched(Lack::kNowhere).size(); }
+  // The number of bodies that wait for a drive, for a node that does not answer, or for space.
+  size_t bodies_awaited() const {
+    return unfetched(Lack::kAway).size() + unfetched(Lack::kOverdue).size();
+  }
+  // Whether all bodies and pieces that were found missing or damaged are here again.
+  bool lacks_nothing() const {
+    return !completing() && bodies_given_up() == 0 && tally().waiting == 0 && unrepairable_.empty();
+  }
 
   // --- Damaged pieces
 
@@ -80,7 +96,14 @@ class Repair {
 
  private:
   // The result of asking the other replicas. Of several answers, the highest value counts.
-  enum class Found : uint8_t { kFetched, kNowhere, kNotYet, kNoRoom, kGone };
+  enum class Found : uint8_t { kFetched, kNowhere, kAway, kNotYet, kNoRoom, kGone };
+  // Why the last attempt to fetch a body has failed.
+  enum class Lack : uint8_t { kOverdue, kAway, kNowhere };
+  using BodySet = std::set<std::pair<uint32_t, uint64_t>>;  // shard and body
+  const BodySet& unfetched(Lack lack) const { return unfetched_.at(static_cast<size_t>(lack)); }
+  void note_lack(uint32_t shard, uint64_t body, std::optional<Lack> lack);
+  void retry_awaited(uint32_t shard);
+  void probe_absent_drives();
   using Take = std::function<Found(Result<std::string> answer)>;
   std::vector<NodeId> others(uint32_t shard) const;
   Found ask(uint32_t shard, uint8_t kind, const std::string& request, Duration each,
@@ -105,7 +128,8 @@ class Repair {
   Space& space_;
   Chunks& chunks_;
   RepairQueue queue_;
-  WaitQueue wanted_;  // run() waits here
+  std::array<BodySet, 3> unfetched_;  // by Lack
+  WaitQueue wanted_;                  // run() waits here
   Mutex restoring_;
   bool completing_ = false;                 // a body was taken from the queue, and is not done yet
   std::vector<std::string> damaged_files_;  // not queued yet

@@ -48,6 +48,14 @@ Instant RepairQueue::next(Kind kind) const {
   return first == by_time_.end() || std::get<0>(*first) != kind ? kNever : std::get<1>(*first);
 }
 
+void RepairQueue::hurry(uint32_t shard, uint64_t body, Instant now) {
+  const auto known = jobs_.find({Kind::kBody, shard, body, {}});
+  if (known == jobs_.end()) return;
+  RepairJob job = remove(known);
+  job.given_up = false;
+  insert(std::move(job), now);
+}
+
 void RepairQueue::forget(uint32_t shard, uint64_t body) {
   const auto known = jobs_.find({Kind::kBody, shard, body, {}});
   if (known != jobs_.end()) (void)remove(known);

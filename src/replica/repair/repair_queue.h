@@ -49,6 +49,8 @@ class RepairQueue {
   // When the next job of that kind is due; kNever: there is none.
   Instant next(Kind kind) const;
 
+  // Makes the job of this body due at once, if there is one.
+  void hurry(uint32_t shard, uint64_t body, Instant now);
   // Removes the given-up bodies of this shard from the queue.
   void forget_given_up(uint32_t shard);
   // Removes the job of this body, if there is one.

@@ -85,8 +85,9 @@ Status Snapshots::get_chunks(const SnapshotPart& part) {
       services_.runtime.probe("replica.snapshot_awaits_chunks");
       return {Code::kExhausted, "fetching the chunks of large bodies"};
     }
-    // Chunks that no replica has are lost in any case, so the snapshot is accepted without them.
-    if (!here.ok()) {
+    // The shard's other objects need this replica, so it does not wait for chunks that are lost or
+    // on a drive that is away. Repair keeps looking for them, and holds back the end of a move.
+    if (!here.ok() && !here.is(Reason::kDriveAway)) {
       services_.observer.log.error("raft", "a snapshot refers to chunks that no replica has",
                                    {{"shard", group_}, {"why", here.message()}});
     }

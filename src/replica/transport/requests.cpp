@@ -34,7 +34,9 @@ Result<QueryReply> Requests::query(const QueryRequest& request, Instant deadline
 Status Requests::finish_body(uint32_t shard, const shard::LargeBody& body, Instant deadline) {
   Group* const group = find(shard);
   if (group == nullptr || !group->occupy()) return {Code::kUnavailable, "not a replica"};
-  return repair_.complete(shard, body, deadline);
+  DRUMLIN_TRY(repair_.complete(shard, body, deadline));
+  repair_.forget(shard, body.number);  // a stray copy may have supplied a body that was given up
+  return {};
 }
 
 }  // namespace drumlin::replica

@@ -77,6 +77,8 @@ inline constexpr uint8_t kCheckFragments = 29;
 inline constexpr uint8_t kHolderEpochs = 30;
 inline constexpr uint8_t kJudgeFragments = 31;
 inline constexpr uint8_t kLayout = 32;
+// Used by replica/copies/proof.h.
+inline constexpr uint8_t kAskCopies = 40;
 // Used by node/health/doctor.h.
 inline constexpr uint8_t kHealth = 56;
 // Requests that wait for no other request: see rpc::PeerOptions::prompt.
@@ -201,6 +203,9 @@ Rope encode(const StoreChunk& chunk);
 Result<StoreChunk> decode_store_chunk(const Blob& frame);
 // The answer of a replica whose body has fragments instead of copies: ask it for the kLayout.
 inline constexpr Code kCoded = Code::kAborted;
+// The answer of a replica that has no copy on its usable drives, but cannot ask another drive.
+// Earlier releases take it for a passing error.
+inline constexpr Code kOnAbsentDrive = Code::kWouldBlock;
 struct ReadChunk {
   ChunkId id;
   uint64_t first = 0;

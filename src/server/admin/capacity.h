@@ -10,7 +10,7 @@
 namespace drumlin::server {
 
 int run_admin_drive_list(const Settings& settings, bool json);
-int run_admin_drive_add(const Settings& settings, const std::string& path, bool json);
+int run_admin_drive_add(const Settings& settings, const std::string& path, bool adopt, bool json);
 // `drive`: a path or an id. Waits until the drive is empty.
 int run_admin_drive_remove(const Settings& settings, const std::string& drive, bool force,
                            ClusterOutput output);

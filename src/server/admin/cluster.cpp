@@ -40,6 +40,17 @@ std::string progress_of_slots(const ClusterJson& cluster) {
                      coding_count_in(cluster, "fragments_to_restore"));
 }
 
+// Only of nodes without replicas and slots, as the moves of those have lines of their own.
+std::string removal_waits(const ClusterJson& cluster) {
+  std::string out;
+  for (const ClusterJson& node : cluster.at("nodes").as_array()) {
+    if (node.as_object().contains("removal_waits") &&
+        count_in(node, "replicas") + slots_of(node) == 0)
+      out += "Waiting: " + text_in(node, "removal_waits") + "\n";
+  }
+  return out;
+}
+
 void print_nodes(const ClusterJson& cluster) {
   constexpr std::string_view kRow = "{:>4}  {:<14} {:>8} {:>7} {:>5} {:>10} {:>10}  {:<21} {}\n";
   fmt::print(kRow, "node", "state", "replicas", "leaders", "slots", "objects", "free", "peer",
@@ -55,7 +66,7 @@ void print_nodes(const ClusterJson& cluster) {
   fmt::print("Copies of each shard: {} (replicas: {}). Balancing is {}.\n{}\n{}{}",
              count_in(cluster, "copies"), count_in(cluster, "replicas"),
              cluster.at("balance").as_bool() ? "on" : "off", progress_of_moves(cluster),
-             progress_of_slots(cluster), warnings_of(cluster));
+             progress_of_slots(cluster) + removal_waits(cluster), warnings_of(cluster));
 }
 
 void print_plan(const ClusterJson& cluster) {
@@ -81,13 +92,36 @@ Status await_cluster(Runtime& runtime, const Settings& settings, const Awaited& 
     if (done) {
       fmt::print("{}", warnings_of(cluster));
     } else if (count_in(cluster, "moves_left") == 0) {
-      progress.show(progress_of_slots(cluster) + warnings_of(cluster));
+      progress.show(progress_of_slots(cluster) + removal_waits(cluster) + warnings_of(cluster));
     } else {
-      progress.show(progress_of_moves(cluster) + "\n" + progress_of_slots(cluster));
+      progress.show(progress_of_moves(cluster) + "\n" + progress_of_slots(cluster) +
+                    warnings_of(cluster));
     }
     return done;
   };
   return await_answer(runtime, settings, "/v1/cluster", kClusterPoll, step);
+}
+
+int send_request(Runtime& runtime, const Settings& settings, std::string_view method,
+                 const std::string& target, bool json, const ReportAnswer& report) {
+  const auto answer = ask_api(runtime, settings, method, target);
+  if (!answer.ok()) return print_error(answer.status());
+  if (json) {
+    fmt::print("{}", *answer);
+    return 0;
+  }
+  const Status done = report(runtime, boost::json::parse(*answer));
+  return done.ok() ? 0 : print_error(done);
+}
+
+// False: there is none.
+bool print_cost(const ClusterJson& answer) {
+  const ClusterJson* const cost = answer.as_object().if_contains("cost");
+  if (cost == nullptr) return false;
+  for (const ClusterJson& sentence : cost->as_array())
+    fmt::print("Cost: {}\n", std::string_view(sentence.as_string()));
+  std::fflush(stdout);
+  return true;
 }
 
 struct ClusterCommand {
@@ -96,6 +130,7 @@ struct ClusterCommand {
   std::function<void(const ClusterJson&)> accepted;
   Awaited awaited = nullptr;
   std::string finished = {};
+  bool costly = false;
 };
 
 int run_cluster_command(const Settings& settings, const ClusterCommand& command,
@@ -107,6 +142,8 @@ int run_cluster_command(const Settings& settings, const ClusterCommand& command,
     fmt::print("{}\n", command.finished);
     return {};
   };
+  if (command.costly)
+    return run_costly_request(settings, command.method, command.target, output, report);
   return run_request(settings, command.method, command.target, output.json, report);
 }
 
@@ -132,16 +169,33 @@ std::string warnings_of(const ClusterJson& object) {
 }
 
 int run_request(const Settings& settings, std::string_view method, const std::string& target,
-                bool json, const std::function<Status(Runtime&, const ClusterJson&)>& report) {
+                bool json, const ReportAnswer& report) {
   return run_client([&](Runtime& runtime) {
-    const auto answer = ask_api(runtime, settings, method, target);
-    if (!answer.ok()) return print_error(answer.status());
-    if (json) {
-      fmt::print("{}", *answer);
-      return 0;
+    return send_request(runtime, settings, method, target, json, report);
+  });
+}
+
+int run_costly_request(const Settings& settings, std::string_view method, const std::string& target,
+                       ClusterOutput output, const ReportAnswer& report) {
+  const std::string estimate =
+      target + (target.find('?') == std::string::npos ? "?" : "&") + "dry-run";
+  if (output.dry_run) {
+    return run_request(
+        settings, method, estimate, output.json,
+        [](Runtime& /*runtime*/, const ClusterJson& answer) {
+          if (!print_cost(answer))
+            fmt::print("This loses no data, and the cluster survives as much as now.\n");
+          fmt::print("Nothing was changed.\n");
+          return Status();
+        });
+  }
+  return run_client([&](Runtime& runtime) {
+    if (!output.json) {
+      // Earlier releases know no dry run. Any other error is that of the request itself.
+      const auto answer = ask_api(runtime, settings, method, estimate);
+      if (answer.ok()) print_cost(boost::json::parse(*answer));
     }
-    const Status done = report(runtime, boost::json::parse(*answer));
-    return done.ok() ? 0 : print_error(done);
+    return send_request(runtime, settings, method, target, output.json, report);
   });
 }
 
@@ -204,7 +258,8 @@ int run_admin_drain(const Settings& settings, uint64_t node, ClusterOutput outpu
         return Status(Code::kAborted, fmt::format("node {} was resumed meanwhile", node));
       // The slots of a shard are unknown until its leader has counted them.
       return count_in(each, "replicas") == 0 && slots_of(each) == 0 &&
-             coding_count_in(cluster, "uncounted_shards") == 0;
+             coding_count_in(cluster, "uncounted_shards") == 0 &&
+             !each.as_object().contains("removal_waits");
     }
     return true;
   };
@@ -213,7 +268,8 @@ int run_admin_drain(const Settings& settings, uint64_t node, ClusterOutput outpu
       {"POST", fmt::format("/v1/cluster/nodes/{}/drain", node),
        saying(
            fmt::format("Node {0} is being emptied; `drumlin admin resume {0}` undoes that.", node)),
-       is_empty, fmt::format("Node {0} is empty. Next: drumlin admin remove {0}", node)},
+       is_empty, fmt::format("Node {0} is empty. Next: drumlin admin remove {0}", node),
+       /*costly=*/true},
       output);
 }
 
@@ -240,7 +296,7 @@ int run_admin_replicas(const Settings& settings, uint64_t count, ClusterOutput o
   };
   return run_cluster_command(settings,
                              {"POST", fmt::format("/v1/cluster/replicas?count={}", count), print,
-                              is_at_rest, "No shard is moving any more."},
+                              is_at_rest, "No shard is moving any more.", /*costly=*/true},
                              output);
 }
 

@@ -16,6 +16,7 @@ namespace drumlin::server {
 struct ClusterOutput {
   bool json = false;     // prints the API's answer, and does not wait
   bool no_wait = false;  // returns once the change is recorded, before replicas have moved
+  bool dry_run = false;  // only says what the change would cost
 };
 
 using ClusterJson = boost::json::value;
@@ -27,8 +28,12 @@ std::string text_in(const ClusterJson& object, std::string_view name);
 std::string warnings_of(const ClusterJson& object);
 
 // Sends the request. With `json` it prints the answer, and else passes it to `report`.
+using ReportAnswer = std::function<Status(Runtime&, const ClusterJson&)>;
 int run_request(const Settings& settings, std::string_view method, const std::string& target,
-                bool json, const std::function<Status(Runtime&, const ClusterJson&)>& report);
+                bool json, const ReportAnswer& report);
+// The same for a change that may have a cost, which it prints before it sends the request.
+int run_costly_request(const Settings& settings, std::string_view method, const std::string& target,
+                       ClusterOutput output, const ReportAnswer& report);
 
 // Whether the awaited state is reached. An error ends the wait.
 using Awaited = std::function<Result<bool>(const ClusterJson& answer)>;

@@ -131,8 +131,9 @@ int run_admin_coding(const Settings& settings, const std::string& scheme, bool n
     }
     return {};
   };
-  return run_request(settings, query.empty() ? "GET" : "POST", "/v1/coding" + query, output.json,
-                     report);
+  if (!scheme.empty())
+    return run_costly_request(settings, "POST", "/v1/coding" + query, output, report);
+  return run_request(settings, now ? "POST" : "GET", "/v1/coding" + query, output.json, report);
 }
 
 std::string capacity_in_status(const ClusterJson& status) {

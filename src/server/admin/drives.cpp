@@ -18,6 +18,12 @@ constexpr Duration kFileCountInterval = 2s;
 constexpr int kFileCountShare = 10;  // counting takes at most this fraction of the time
 constexpr Duration kStuckDrive = 60s;
 
+// The node may have to read all directories of a large hard disk before it answers.
+Settings with_time_for_listing(Settings settings) {
+  settings.config.limits.request_timeout = 1h;
+  return settings;
+}
+
 std::string bytes_or_dash(const ClusterJson& drive, std::string_view name) {
   return drive.as_object().contains(name) ? format_bytes(count_in(drive, name)) : "-";
 }
@@ -62,10 +68,11 @@ class DriveRemoval {
     const std::string state = text_in(*drive, "state");
     if (state == "active") return Status(Code::kAborted, "the drive was added again meanwhile");
     if (state == "failed" || state == "missing") {
-      return Status(Code::kAborted,
-                    fmt::format("the drive is {} now, and was not empty: run this command again to "
-                                "give up its files",
-                                state));
+      return Status(
+          Code::kAborted,
+          fmt::format("the drive is {} now, and was not empty: bring it back, or run this "
+                      "command again to give up its files",
+                      state));
     }
     if (state == "stalled") progress_.show("The drive does not respond.\n");
     if (state == "draining" && runtime_.clock().now() >= count_again_) show_files();
@@ -108,7 +115,9 @@ Status finish_removal(Runtime& runtime, const Settings& settings, const ClusterJ
   const ClusterJson* const drive =
       find_drive(node, name.starts_with('/') ? "path" : "id", name, "draining");
   if (drive == nullptr) {
-    fmt::print("The drive is removed. Its files are rebuilt if other nodes have their bodies.\n");
+    fmt::print(
+        "The drive is removed. Its files are rebuilt if other nodes have their bodies. Keep it "
+        "until they are:\n`drumlin admin drive add --adopt PATH` takes its files back.\n");
   } else {
     fmt::print("{0} is being emptied; `drumlin admin drive add {0}` undoes that.\n",
                text_in(*drive, "path"));
@@ -132,23 +141,29 @@ int run_admin_drive_list(const Settings& settings, bool json) {
                      });
 }
 
-int run_admin_drive_add(const Settings& settings, const std::string& path, bool json) {
-  return run_request(settings, "POST", "/v1/drives?path=" + percent_encode(path), json,
-                     [&](Runtime& /*runtime*/, const ClusterJson& node) {
-                       fmt::print("Node {} uses {} from now on, also after restarts.\n{}",
-                                  count_in(node, "node"), path, warnings_of(node));
-                       return Status();
-                     });
+int run_admin_drive_add(const Settings& settings, const std::string& path, bool adopt, bool json) {
+  const std::string target = "/v1/drives?path=" + percent_encode(path) + (adopt ? "&adopt" : "");
+  return run_request(
+      adopt ? with_time_for_listing(settings) : settings, "POST", target, json,
+      [&](Runtime& /*runtime*/, const ClusterJson& node) {
+        fmt::print("Node {} uses {} from now on, also after restarts.\n{}{}",
+                   count_in(node, "node"), path,
+                   adopt ? "Its files restore what the cluster lacks, and are deleted only when "
+                           "their shards confirm that they are not needed.\n"
+                         : "",
+                   warnings_of(node));
+        return Status();
+      });
 }
 
 int run_admin_drive_remove(const Settings& settings, const std::string& drive, bool force,
                            ClusterOutput output) {
   const std::string target =
       fmt::format("/v1/drives?drive={}{}", percent_encode(drive), force ? "&force" : "");
-  return run_request(settings, "DELETE", target, output.json,
-                     [&](Runtime& runtime, const ClusterJson& node) {
-                       return finish_removal(runtime, settings, node, drive, output.no_wait);
-                     });
+  return run_costly_request(with_time_for_listing(settings), "DELETE", target, output,
+                            [&](Runtime& runtime, const ClusterJson& node) {
+                              return finish_removal(runtime, settings, node, drive, output.no_wait);
+                            });
 }
 
 }  // namespace drumlin::server

@@ -32,8 +32,9 @@ class ClusterCommands {
         .add_option("--lifetime", own.lifetime_s, "seconds until it expires")
         ->capture_default_str();
     CLI::App& drain = add_waiting("drain", "move all data off a node", [&](const Settings& s) {
-      return run_admin_drain(s, own.node, {args.json, own.no_wait});
+      return run_admin_drain(s, own.node, {args.json, own.no_wait, own.dry_run});
     });
+    add_estimate(drain);
     CLI::App& resume =
         add("resume", "let a drained node get replicas again",
             [&](const Settings& s) { return run_admin_resume(s, own.node, args.json); });
@@ -49,8 +50,9 @@ class ClusterCommands {
     ClusterFlags& own = own_;
     CLI::App& replicas =
         add_waiting("replicas", "set the number of copies of each shard", [&](const Settings& s) {
-          return run_admin_replicas(s, own.number, {args.json, own.no_wait});
+          return run_admin_replicas(s, own.number, {args.json, own.no_wait, own.dry_run});
         });
+    add_estimate(replicas);
     require(replicas, "COUNT", own.number, "1, 3 or 5");
     CLI::App& move =
         add_waiting("move", "move one replica to another node", [&](const Settings& s) {
@@ -85,6 +87,11 @@ class ClusterCommands {
     CLI::App& command = add(name, help, std::move(action));
     command.add_flag("--no-wait", own_.no_wait, "return before the replicas have moved, as --json");
     return command;
+  }
+
+  void add_estimate(CLI::App& command) {
+    command.add_flag("--dry-run", own_.dry_run,
+                     "only say what the cluster would no longer survive");
   }
 
   static void require(CLI::App& command, const char* name, uint64_t& value, const char* help) {

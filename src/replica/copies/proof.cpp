@@ -1,0 +1,146 @@
+#include "replica/copies/proof.h"
+
+#include <algorithm>
+#include <optional>
+
+#include "base/codec.h"
+#include "replica/read_state.h"
+#include "shard/large/codec.h"
+#include "shard/large/rows.h"
+
+namespace drumlin::replica {
+
+template <typename A>
+void fields(A& a, AskCopies& v) {
+  a(v.shard, v.index, v.bodies, v.only_rows);
+}
+template <typename A>
+void fields(A& a, CopyAnswers& v) {
+  a(v.complete, v.states, v.rows);
+}
+
+namespace {
+
+constexpr Duration kMembersTimeout = 1s;
+constexpr Duration kAskCopiesTimeout = 10s;
+
+struct BodyInState {
+  std::optional<shard::LargeBody> row;
+  bool is_draft = false;
+};
+
+Result<std::vector<BodyInState>> look_up_bodies(const kv::View& view, const shard::Keys& keys,
+                                                const std::vector<uint64_t>& bodies) {
+  std::vector<BodyInState> out(bodies.size());
+  for (size_t i = 0; i < bodies.size(); ++i) {
+    DRUMLIN_ASSIGN(out[i].row, shard::read_large_body(view, keys, bodies[i]));
+    if (out[i].row) continue;
+    DRUMLIN_ASSIGN(out[i].is_draft, shard::needs_copies(view, keys, bodies[i]));
+  }
+  return out;
+}
+
+}  // namespace
+
+StrayVerdict judge_stray(std::span<const CopyState> voters) {
+  const auto count = [&](CopyState state) {
+    return static_cast<size_t>(std::ranges::count(voters, state));
+  };
+  const size_t majority = (voters.size() / 2) + 1;
+  if (count(CopyState::kUnneeded) >= majority) return StrayVerdict::kDelete;
+  if (count(CopyState::kLacking) > 0) return StrayVerdict::kHandOver;
+  const bool proven = count(CopyState::kUnneeded) + count(CopyState::kHere) >= majority;
+  return proven ? StrayVerdict::kDelete : StrayVerdict::kKeep;
+}
+
+Result<CopyProof::Members> CopyProof::members_of(uint32_t shard) {
+  if (auto own = groups_.at(GroupId(shard))->core().committed_members())
+    return Members{services_.options.self, std::move(*own)};
+  std::string request;
+  Writer(request).u32(shard);
+  // A copy, because the placement is replaced at any wait.
+  for (const NodeId node : raft::Nodes(services_.placement_of(GroupId(shard)).holders)) {
+    const auto bytes =
+        outbox_.call(node, kMembers, request, after(services_.runtime.clock(), kMembersTimeout));
+    if (!bytes.ok()) continue;
+    if (auto committed = decode_committed_members(*bytes); committed.ok())
+      return Members{node, std::move(*committed)};
+  }
+  return Status(Code::kUnavailable, "shard " + std::to_string(shard) + " has no leader");
+}
+
+Result<CopyAnswers> CopyProof::ask(NodeId node, const AskCopies& request) {
+  if (node == services_.options.self) return answer(request);
+  const auto bytes = outbox_.call(node, kAskCopies, shard::encode_value(request),
+                                  after(services_.runtime.clock(), kAskCopiesTimeout));
+  if (bytes.is(Code::kUnsupported) && !request.only_rows) return ask_earlier_release(node, request);
+  DRUMLIN_TRY(bytes.status());
+  DRUMLIN_ASSIGN(CopyAnswers out, shard::decode_value<CopyAnswers>(*bytes, "answer about copies"));
+  if (out.states.size() != (request.only_rows ? 0 : request.bodies.size()))
+    return Status(Code::kCorrupt, "an answer about other bodies");
+  return out;
+}
+
+// Such a node can only be asked for a byte of each body. It never says that it lacks one.
+CopyAnswers CopyProof::ask_earlier_release(NodeId node, const AskCopies& request) {
+  CopyAnswers out;
+  for (const uint64_t body : request.bodies) {
+    const auto byte =
+        outbox_.call(node, kReadChunk, encode(ReadChunk{{request.shard, body, 0}, 0, 1}),
+                     after(services_.runtime.clock(), kAskCopiesTimeout));
+    if (byte.is(Code::kTimeout)) break;
+    const bool unneeded = byte.is(Code::kNotFound) || byte.is(kCoded);
+    out.states.push_back(static_cast<uint8_t>(byte.ok()  ? CopyState::kHere
+                                              : unneeded ? CopyState::kUnneeded
+                                                         : CopyState::kUnknown));
+  }
+  out.states.resize(request.bodies.size(), static_cast<uint8_t>(CopyState::kUnknown));
+  return out;
+}
+
+Result<std::string> CopyProof::serve(std::string_view request) {
+  DRUMLIN_ASSIGN(const AskCopies decoded,
+                 shard::decode_value<AskCopies>(request, "question about copies"));
+  DRUMLIN_ASSIGN(const CopyAnswers answers, answer(decoded));
+  return shard::encode_value(answers);
+}
+
+Result<CopyAnswers> CopyProof::answer(const AskCopies& request) {
+  const auto found = groups_.find(GroupId(request.shard));
+  if (found == groups_.end() || found->second->vacant() || found->second->core().state_lost())
+    return Status(Code::kUnavailable, "this node has no state of the shard");
+  Group& group = *found->second;
+  const LogIndex applied = group.applied();
+  const uint64_t discarded = group.states_discarded();
+  CopyAnswers out;
+  out.complete = group.loss().empty() && group.core().last_index().value() >= request.index &&
+                 upkeep_.up_to_date() && repair_.lacks_nothing();
+  DRUMLIN_ASSIGN(const auto bodies,
+                 read_state(services_, group, [&](const auto& view, const auto& keys) {
+                   return look_up_bodies(view, keys, request.bodies);
+                 }));
+  for (size_t i = 0; i < bodies.size(); ++i) {
+    const std::optional<shard::LargeBody>& row = bodies[i].row;
+    if (request.only_rows) {
+      if (row) out.rows.push_back(*row);
+      continue;
+    }
+    CopyState state = CopyState::kUnneeded;
+    if (row && !row->coded()) {
+      state = chunks_.incomplete(request.shard, {*row}).empty() ? CopyState::kHere
+                                                                : CopyState::kLacking;
+      if (state == CopyState::kLacking) out.rows.push_back(*row);
+    } else if (!row) {
+      // A body that gets its owner after the asker's index is committed without the asker's copy.
+      const bool deleted = !bodies[i].is_draft && shard::begun_at(request.bodies[i]) <= applied;
+      const bool certain = deleted || applied.value() >= request.index;
+      if (!certain || services_.protects_files) state = CopyState::kUnknown;
+    }
+    out.states.push_back(static_cast<uint8_t>(state));
+  }
+  if (discarded != group.states_discarded() || group.core().state_lost())
+    return Status(Code::kUnavailable, "the state of the shard was discarded meanwhile");
+  return out;
+}
+
+}  // namespace drumlin::replica

@@ -1,0 +1,90 @@
+// CopyProof: the one check before a node gives up a whole copy of a body that may still exist.
+//
+// A node that has left a shard has no rows that say which of its copies are needed. So it asks the
+// shard's voters about each body. A voter that is down, or cannot tell, proves nothing: away is not
+// gone. strays.h deletes by this check, sole_copies.h counts by it what a drive's removal would
+// cost, and adoption.h compares files with the rows that it returns.
+//
+// All calls run on the first reactor, and yield.
+#pragma once
+
+#include <cstdint>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "replica/chunks/chunk_upkeep.h"
+#include "replica/chunks/chunks.h"
+#include "replica/group.h"
+#include "replica/repair/repair.h"
+#include "replica/services.h"
+#include "replica/transport/outbox.h"
+
+namespace drumlin::replica {
+
+// What a replica says about one body. These numbers are sent to other nodes.
+enum class CopyState : uint8_t {
+  kUnknown = 0,   // also stands for a replica that has not answered
+  kUnneeded = 1,  // the body is deleted or coded, or no acknowledged write counted on the asker
+  kHere = 2,      // its copy is complete and durable
+  kLacking = 3,
+};
+
+enum class StrayVerdict : uint8_t { kKeep, kHandOver, kDelete };
+// `voters`: one state for each voter of the shard. A majority must agree, so that a single replica
+// with a wrong state cannot cause a loss. Pure.
+StrayVerdict judge_stray(std::span<const CopyState> voters);
+
+struct AskCopies {
+  uint32_t shard = 0;
+  uint64_t index = 0;  // of a committed entry; a replica that is behind it knows less
+  std::vector<uint64_t> bodies = {};
+  bool only_rows = false;  // asks for the rows of all these bodies, and for no states
+};
+struct CopyAnswers {
+  // The replica's log reaches the index, and its node lacks no copy of any body.
+  bool complete = false;
+  std::vector<uint8_t> states = {};         // CopyState, by AskCopies::bodies
+  std::vector<shard::LargeBody> rows = {};  // of the bodies that it lacks, in their order
+};
+
+class CopyProof {
+ public:
+  // A voter opens a file for each body, and must answer in time on a busy hard disk.
+  static constexpr size_t kBodiesPerRequest = 128;
+
+  // All arguments must outlive it.
+  CopyProof(Services& services, const Groups& groups, Outbox& outbox, Chunks& chunks,
+            const Repair& repair, const ChunkUpkeep& upkeep)
+      : services_(services),
+        groups_(groups),
+        outbox_(outbox),
+        chunks_(chunks),
+        repair_(repair),
+        upkeep_(upkeep) {}
+
+  struct Members {
+    NodeId leader;
+    raft::CommittedMembers committed;
+  };
+  // As the shard's leader confirms them. kUnavailable: no leader has answered.
+  Result<Members> members_of(uint32_t shard);
+  // `node` may be this one. The answer has as many states as were asked for.
+  Result<CopyAnswers> ask(NodeId node, const AskCopies& request);
+  // Serves kAskCopies. kUnavailable: this node has no state of the shard.
+  Result<std::string> serve(std::string_view request);
+
+ private:
+  Result<CopyAnswers> answer(const AskCopies& request);
+  CopyAnswers ask_earlier_release(NodeId node, const AskCopies& request);
+
+  Services& services_;
+  const Groups& groups_;
+  Outbox& outbox_;
+  Chunks& chunks_;
+  const Repair& repair_;
+  const ChunkUpkeep& upkeep_;
+};
+
+}  // namespace drumlin::replica

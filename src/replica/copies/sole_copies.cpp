@@ -1,0 +1,70 @@
+#include "replica/copies/sole_copies.h"
+
+#include <algorithm>
+#include <span>
+#include <vector>
+
+#include "replica/chunks/census.h"
+#include "replica/read_state.h"
+#include "shard/large/body_owners.h"
+
+namespace drumlin::replica {
+namespace {
+
+// Of `bodies`, those that the node does not confirm.
+std::vector<uint64_t> unconfirmed_by(NodeId node, CopyProof& proof, AskCopies request,
+                                     std::span<const uint64_t> bodies) {
+  std::vector<uint64_t> out;
+  while (!bodies.empty()) {
+    const auto some = bodies.first(std::min(bodies.size(), CopyProof::kBodiesPerRequest));
+    request.bodies.assign(some.begin(), some.end());
+    const Result<CopyAnswers> answers = proof.ask(node, request);
+    if (!answers.ok()) break;
+    if (answers->complete) return {};
+    for (size_t i = 0; i < some.size(); ++i) {
+      const auto state = static_cast<CopyState>(answers->states[i]);
+      if (state != CopyState::kHere && state != CopyState::kUnneeded) out.push_back(some[i]);
+    }
+    bodies = bodies.subspan(some.size());
+  }
+  out.insert(out.end(), bodies.begin(), bodies.end());
+  return out;
+}
+
+}  // namespace
+
+Result<std::set<std::string>> objects_only_on(const drives::DriveEntry& drive, Services& services,
+                                              const Groups& groups, CopyProof& proof) {
+  std::set<std::string> out;
+  for (const auto& [id, group] : groups) {
+    if (group->vacant()) continue;
+    const AskCopies request{static_cast<uint32_t>(id.value()), group->applied().value()};
+    raft::Nodes others = group->core().members().all();
+    others.erase(services.options.self);
+    // This spares the usual case a census, which lists the directories of all drives.
+    const auto is_complete = [&](NodeId node) {
+      const Result<CopyAnswers> answers = proof.ask(node, request);
+      return answers.ok() && answers->complete;
+    };
+    if (std::ranges::any_of(others, is_complete)) continue;
+    DRUMLIN_ASSIGN(const Census census, Census::take(services, *group, &drive));
+    std::vector<uint64_t> bodies;
+    for (const shard::LargeBody& body : census.lacking)
+      bodies.push_back(body.number);
+    for (const NodeId node : others)
+      bodies = unconfirmed_by(node, proof, request, bodies);
+    if (bodies.empty()) continue;
+    std::set<shard::BodyName> names;
+    for (const uint64_t body : bodies)
+      names.insert({body, /*large=*/true});
+    DRUMLIN_ASSIGN(const auto owners,
+                   read_state(services, *group, [&](const auto& view, const auto& keys) {
+                     return shard::owners_of(view, keys, names);
+                   }));
+    for (const auto& [body, owner] : owners)
+      out.insert(owner);
+  }
+  return out;
+}
+
+}  // namespace drumlin::replica

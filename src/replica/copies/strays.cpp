@@ -1,0 +1,150 @@
+#include "replica/copies/strays.h"
+
+#include <algorithm>
+#include <vector>
+
+#include "base/codec.h"
+#include "runtime/fan_out.h"
+#include "shard/large/rows.h"
+
+namespace drumlin::replica {
+namespace {
+
+constexpr Duration kMinStraysPause = 200ms;
+constexpr Duration kMaxStraysPause = 5s;
+constexpr Duration kHandOverTimeout = 10s;  // per request
+
+}  // namespace
+
+Strays::Strays(Services& services, const Groups& groups, Outbox& outbox, Chunks& chunks,
+               CopyProof& proof)
+    : services_(services),
+      groups_(groups),
+      outbox_(outbox),
+      chunks_(chunks),
+      proof_(proof),
+      wanted_(services.runtime.scheduler(), services.runtime.clock()) {}
+
+void Strays::look_at(uint32_t shard) {
+  Pending& pending = pending_[shard];
+  pending = {services_.runtime.clock().now(), kMinStraysPause, pending.requests + 1};
+  wanted_.notify_one();
+}
+
+void Strays::look_at_all() {
+  damaged_.clear();
+  for (const auto& [id, group] : groups_) {
+    if (group->vacant()) look_at(static_cast<uint32_t>(id.value()));
+  }
+}
+
+void Strays::run(Cancellation& stop) {
+  const Clock& clock = services_.runtime.clock();
+  while (!stop.cancelled()) {
+    const auto next =
+        std::ranges::min_element(pending_, {}, [](const auto& each) { return each.second.due; });
+    const Instant due = next == pending_.end() ? kNever : next->second.due;
+    if (due > clock.now()) {
+      (void)wanted_.wait(due, &stop);
+      continue;
+    }
+    const uint32_t shard = next->first;
+    const uint64_t requests = next->second.requests;
+    const bool cleared = clear(shard, stop);
+    Pending& pending = pending_.at(shard);
+    if (pending.requests != requests) continue;
+    pending.due = after(clock, pending.pause);
+    pending.pause = std::min(2 * pending.pause, kMaxStraysPause);
+    if (cleared) pending_.erase(shard);
+  }
+}
+
+// True: the shard has no strays. The copies of a replica that has returned are its own again.
+bool Strays::clear(uint32_t shard, Cancellation& stop) {
+  const Group& group = *groups_.at(GroupId(shard));
+  if (!group.vacant()) return true;
+  const auto bodies = chunks_.list_strays(shard);
+  if (!bodies.ok()) return false;
+  size_t kept = 0;
+  for (std::span<const uint64_t> rest = *bodies; !rest.empty() && group.vacant();) {
+    const auto some = rest.first(std::min(rest.size(), CopyProof::kBodiesPerRequest));
+    rest = rest.subspan(some.size());
+    const Result<size_t> removed = clear_some(shard, some, stop);
+    if (!removed.ok() || stop.cancelled()) return false;
+    kept += some.size() - *removed;
+  }
+  return kept == 0;
+}
+
+// Returns the number of copies that were removed.
+Result<size_t> Strays::clear_some(uint32_t shard, std::span<const uint64_t> bodies,
+                                  Cancellation& stop) {
+  DRUMLIN_ASSIGN(const CopyProof::Members members, proof_.members_of(shard));
+  const raft::Membership& committed = members.committed.members;
+  // A member that has lost its log is vacant too, until its leader reaches it.
+  if (committed.contains(services_.options.self))
+    return Status(Code::kUnavailable, "this node is a member");
+  const std::vector<NodeId> voters(committed.voters.begin(), committed.voters.end());
+  const AskCopies request{shard, members.committed.index.value(), {bodies.begin(), bodies.end()}};
+  const auto answers =
+      results_of(services_.runtime, "ask for copies", voters.size(), voters.size(),
+                 [this, voters, request](size_t i) { return proof_.ask(voters[i], request); });
+  size_t removed = 0;
+  for (size_t i = 0; i < bodies.size() && !stop.cancelled(); ++i) {
+    std::vector<CopyState> states;
+    states.reserve(answers.size());
+    for (const Result<CopyAnswers>& answer : answers)
+      states.push_back(answer.ok() ? static_cast<CopyState>(answer->states[i])
+                                   : CopyState::kUnknown);
+    const StrayVerdict verdict = judge_stray(states);
+    if (verdict == StrayVerdict::kDelete) {
+      DRUMLIN_TRY(chunks_.remove_stray(shard, bodies[i]));
+      services_.runtime.probe("drives.strays_removed");
+      ++removed;
+    }
+    for (size_t voter = 0; verdict == StrayVerdict::kHandOver && voter < voters.size(); ++voter) {
+      if (states[voter] != CopyState::kLacking) continue;
+      const std::vector<shard::LargeBody>& rows = answers[voter]->rows;
+      const auto row = std::ranges::find(rows, bodies[i], &shard::LargeBody::number);
+      // The next pass sees whether it has arrived.
+      if (row != rows.end()) hand_over(shard, voters[voter], *row, stop).ignore();
+    }
+  }
+  return removed;
+}
+
+// Sends the intact chunks even if others are damaged: the voter may find those elsewhere.
+Status Strays::hand_over(uint32_t shard, NodeId voter, const shard::LargeBody& body,
+                         Cancellation& stop) {
+  if (damaged_.contains({shard, body.number})) return {Code::kCorrupt, "the copy is damaged"};
+  Runtime& runtime = services_.runtime;
+  bool intact = true;
+  for (uint32_t number = 0; number < body.crcs.size(); ++number) {
+    const ChunkId id{shard, body.number, number};
+    const Result<Blob> bytes = chunks_.read_stray(id);
+    if (bytes.is(Code::kUnavailable)) return bytes.status();
+    if (!bytes.ok() || bytes->crc32c() != body.crcs[number]) {
+      intact = false;
+      continue;
+    }
+    DRUMLIN_TRY(services_.snapshots.pass(runtime, bytes->size(),
+                                         services_.options.snapshot_bytes_per_s, &stop));
+    const StoreChunk chunk{id, body.crcs[number], *bytes, {}, body.chunk_bytes};
+    DRUMLIN_TRY(outbox_
+                    .call_shared(voter, kStoreChunk, encode(chunk),
+                                 after(runtime.clock(), kHandOverTimeout))
+                    .status());
+  }
+  std::string request;
+  Writer out(request);
+  out.u32(shard);
+  out.raw(shard::encode(body));
+  const Status finished =
+      outbox_.call(voter, kFinishBody, std::move(request), after(runtime.clock(), kHandOverTimeout))
+          .status();
+  if (finished.ok()) runtime.probe("drives.stray_handed_over");
+  if (!finished.ok() && !intact) damaged_.emplace(shard, body.number);
+  return finished;
+}
+
+}  // namespace drumlin::replica

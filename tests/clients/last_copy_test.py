@@ -1,0 +1,182 @@
+"""Drives and nodes that are away, while an operator moves, removes and replaces things."""
+
+import os
+import pathlib
+import shutil
+import subprocess
+import tempfile
+import typing
+import unittest
+
+from drives_test import SIZES, NodeWithDrives, WithDrives
+from with_files import QUICK, SMALL_CHUNKS, ask, await_coding, body_files
+from world import World, cluster
+
+from growing import JoinedNode, admin, await_rest, join, token, view, wait_until  # isort: skip
+
+
+def unmount(drive: str) -> None:
+    os.rename(drive, drive + "-away")
+    os.mkdir(drive)
+
+
+def mount(drive: str) -> None:
+    os.rename(drive + "-away", drive)
+
+
+def record_of(member: cluster.Node, node: int) -> dict[str, typing.Any]:
+    """Empty if the node was removed."""
+    return next((each for each in view(member)["nodes"] if each["id"] == node), {})
+
+
+def await_warning(member: cluster.Node, text: str) -> None:
+    wait_until(f"a warning says: {text}", lambda: text in " ".join(view(member)["warnings"]))
+
+
+class OneCopy(WithDrives):
+    def drain_without_the_drive(self) -> tuple[NodeWithDrives, cluster.Node]:
+        first = self.start_nodes(1, 1)
+        admin(first, "replicas", 1)
+        self.stop(first)
+        unmount(first.drives[0])
+        self.start_again(first)
+        second = join(self.world.cluster, first)
+        wait_until("node 2 is active", lambda: record_of(first, 2)["state"] == "active")
+        admin(first, "drain", 1, "--no-wait")
+        await_warning(first, "large bodies wait for a drive of node 1")
+        self.assertGreater(record_of(first, 1)["replicas"], 0)
+        self.assertIn("drain 1", admin(first, "remove", 1, check=False).stderr)
+        return first, second
+
+    def expect_all_on(self, node: cluster.Node, former: NodeWithDrives) -> None:
+        self.assertIn("Node 1 is empty", admin(node, "drain", 1).stdout)
+        self.assertEqual((len(body_files(node.data)), body_files(*former.drives)), (len(SIZES), []))
+        admin(node, "remove", 1)
+        self.assertTrue(former.wait_dead(60))
+        self.read_all(1)
+        self.done()
+
+    def test_a_drain_waits_for_an_unmounted_drive(self) -> None:
+        first, second = self.drain_without_the_drive()
+        mount(first.drives[0])
+        self.expect_all_on(second, first)
+
+    def test_a_drive_that_was_given_up_hands_its_copies_over(self) -> None:
+        first, second = self.drain_without_the_drive()
+        drive = first.drives[0]
+        cost = f"No other drive or node confirms a copy of {len(SIZES)} objects in 1 bucket: files/object-0;"
+        self.assertIn(cost, admin(first, "drive", "remove", drive, "--dry-run").stdout)
+        self.assertIn(cost, admin(first, "drive", "remove", drive, check=False).stderr)
+        self.await_states("missing")
+        self.assertIn(cost, admin(first, "drive", "remove", drive, "--force").stdout)
+        wait_until("the replicas have left node 1", lambda: record_of(first, 1)["replicas"] == 0)
+        mount(drive)
+        admin(first, "drive", "add", drive)
+        self.expect_all_on(second, first)
+
+    def test_the_files_of_a_forced_removal_are_adopted_again(self) -> None:
+        node = self.start_nodes(1, 1)
+        drive = node.drives[0]
+        self.assertIn(f"{len(SIZES)} objects", admin(node, "drive", "remove", drive, "--force").stdout)
+        self.assertIn("drive add --adopt", admin(node, "drive", "add", drive, check=False).stderr)
+        admin(node, "drive", "add", "--adopt", drive)
+        self.read_all()
+        admin(node, "verify", "--deep")
+        self.done()
+
+    def test_the_drive_of_another_cluster_is_refused_and_stays_as_it_is(self) -> None:
+        node = self.start_nodes(1, 1)
+        foreign = tempfile.mkdtemp(dir=self.world.directory)
+        with World(1, QUICK | SMALL_CHUNKS | {"storage.drives": foreign}) as stranger:
+            s3 = stranger.s3()
+            s3.create_bucket(Bucket=self.BUCKET)
+            for key, body in self.objects.items():
+                s3.put_object(Bucket=self.BUCKET, Key=key, Body=body[::-1])
+
+        def contents() -> dict[pathlib.Path, bytes]:
+            return {path: path.read_bytes() for path in pathlib.Path(foreign).rglob("*") if path.is_file()}
+
+        before = contents()
+        self.assertEqual(len(body_files(foreign)), len(SIZES))
+        refused = admin(node, "drive", "add", "--adopt", foreign, check=False)
+        self.assertIn("another cluster may need them", refused.stderr)
+        self.assertTrue(contents() == before)
+        self.await_states("active")
+        self.read_all()
+        self.done()
+
+
+class Coded(WithDrives):
+    """Three nodes with 4+2. Node 3 is down, and node 2 has lost a drive: three of six fragments are at hand."""
+
+    def setUp(self) -> None:
+        self.start_nodes(3, 2)
+        self.first, self.second, self.third = self.nodes
+        admin(self.first, "coding", "4+2", "--now")
+        for node in self.nodes:
+            self.await_files(node, 2 * len(SIZES))
+        self.stop(self.third)
+        self.stop(self.second)
+        shutil.rmtree(self.second.drives[0])
+        self.second.start()
+        await_coding(self.world, unreadable_bodies=len(SIZES))
+
+    def expect_all_rebuilt(self) -> None:
+        await_coding(self.world, degraded_bodies=0)
+        self.read_all()
+        self.done()
+
+    def test_a_spare_at_its_address_does_not_remove_a_node_whose_fragments_are_needed(self) -> None:
+        spare = JoinedNode(self.world.cluster, self.first, token(self.first), {})
+        spare.s3_port, spare.api_port, spare.peer_port = self.third.s3_port, self.third.api_port, self.third.peer_port
+        self.world.nodes.append(spare)
+        spare.start()
+        await_warning(self.first, "node 4 has joined at the address of node 3")
+        wait_until("the replicas have left node 3", lambda: record_of(self.first, 3).get("replicas", 0) == 0)
+        self.assertIn("still has fragments", admin(self.first, "remove", 3, check=False).stderr)
+
+        port = cluster.free_port()
+        moved = self.third.command()
+        for offset, name in enumerate(("s3", "api", "peer")):
+            moved += ["--set", f"ports.{name}={port + offset}"]
+        with open(self.third.log, "ab") as log, subprocess.Popen(moved, stdout=log, stderr=log) as process:
+            try:
+                self.expect_all_rebuilt()
+                self.assertIn("Node 3 is empty", admin(self.first, "drain", 3).stdout)
+            finally:
+                process.terminate()
+
+    def test_the_drives_of_a_lost_node_are_adopted(self) -> None:
+        shutil.rmtree(self.third.data)
+        wait_until("node 3 can be replaced",
+                   lambda: admin(self.first, "replace", 3, "--json", check=False).returncode == 0)
+        os.mkdir(self.third.data)
+        self.start_again(self.third)
+        advice = " ".join(ask(self.world, "/v1/drives", 2)["warnings"])
+        self.assertNotIn("empty", advice)
+        for drive in self.third.drives:
+            self.assertIn(f"drumlin admin drive add --adopt {drive}", advice)
+            admin(self.third, "drive", "add", "--adopt", drive)
+        self.expect_all_rebuilt()
+
+
+class Costs(WithDrives):
+    def test_commands_say_what_the_cluster_no_longer_survives(self) -> None:
+        node = self.start_nodes(3, 1)
+        objects = f"{len(SIZES)} objects in 1 bucket"
+        one_copy = f"Cost: The cluster, with {objects}, will survive the loss of no node, instead of 1.\n"
+        self.assertEqual(admin(node, "replicas", 1, "--dry-run").stdout, one_copy + "Nothing was changed.\n")
+        coded = f"Cost: Of {objects}, the bytes of the large ones will survive the loss of 1 node, instead of 2.\n"
+        self.assertEqual(admin(node, "coding", "4+2", "--dry-run").stdout, coded + "Nothing was changed.\n")
+        self.assertIn("loses no data", admin(node, "drive", "remove", node.drives[0], "--force", "--dry-run").stdout)
+        self.assertIn("3 copies need 3 nodes", admin(node, "drain", 2, "--dry-run", check=False).stderr)
+        self.assertEqual((view(node)["replicas"], ask(self.world, "/v1/coding")["scheme"]), (3, "off"))
+        self.await_states("active")
+        self.assertTrue(admin(node, "replicas", 1).stdout.startswith(one_copy))
+        await_rest(node, 3)
+        self.read_all()
+        self.done()
+
+
+if __name__ == "__main__":
+    unittest.main()

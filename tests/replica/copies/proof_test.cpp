@@ -1,0 +1,46 @@
+#include "replica/copies/proof.h"
+
+#include <gtest/gtest.h>
+
+#include <string_view>
+#include <utility>
+
+#include "replica/copies/adoption.h"
+
+namespace drumlin::replica {
+namespace {
+
+TEST(CopyProof, AStrayGoesOnlyOnTheWordOfAMajority) {
+  using enum StrayVerdict;
+  // A letter for each voter, in the order of CopyState.
+  constexpr std::string_view kLetters = "?uhl";
+  const std::vector<std::pair<std::string_view, StrayVerdict>> cases = {
+      {"?", kKeep},       {"u", kDelete},   {"h", kDelete},     {"l", kHandOver},
+      {"???", kKeep},     {"h??", kKeep},   {"u??", kKeep},     {"hh?", kDelete},
+      {"hu?", kDelete},   {"uul", kDelete}, {"ull", kHandOver}, {"hhl", kHandOver},
+      {"l??", kHandOver}, {"hh???", kKeep}, {"hhh??", kDelete}, {"h?", kKeep},
+      {"", kKeep}};
+  for (const auto& [letters, verdict] : cases) {
+    std::vector<CopyState> voters;
+    for (const char letter : letters)
+      voters.push_back(static_cast<CopyState>(kLetters.find(letter)));
+    EXPECT_EQ(judge_stray(voters), verdict) << letters;
+  }
+}
+
+TEST(Adoption, ComparesFilesWithTheChecksumsOfTheirRow) {
+  shard::LargeBody row{7, 150, 100, {1, 2}};
+  const drives::FileId copy{0, 7, 0, 0, 0};
+  const drives::FileId fragment{0, 7, 9, 1, 8};
+  EXPECT_EQ(compare_file({copy, {150, 100, {1, 2}}, {}}, row), FileMatch::kSame);
+  EXPECT_EQ(compare_file({copy, {150, 100, {1, 3}}, {}}, row), FileMatch::kOther);
+  EXPECT_EQ(compare_file({copy, {151, 100, {1, 2}}, {}}, row), FileMatch::kOther);
+  EXPECT_EQ(compare_file({fragment, {38, 100, {22}}, {}}, row), FileMatch::kUndecided);
+  row.coding = {9, 8, {21, 22, 23, 24, 25, 26}};
+  EXPECT_EQ(compare_file({fragment, {38, 100, {22}}, {}}, row), FileMatch::kSame);
+  EXPECT_EQ(compare_file({fragment, {38, 100, {27}}, {}}, row), FileMatch::kOther);
+  EXPECT_EQ(compare_file({copy, {150, 100, {1, 2}}, {}}, row), FileMatch::kSame);
+}
+
+}  // namespace
+}  // namespace drumlin::replica
