@@ -152,8 +152,10 @@ void Monitor::add_storage(Facts& out) const {
   if (parts_.quarantine != nullptr && parts_.quarantine->stores() != nullptr)
     out.damaged_store = parts_.completeness->why_protected();
   out.fetches_bodies = parts_.kv->durable() &&
-                       (!replicas.chunk_upkeep().up_to_date() || replicas.repair().completing());
+                       (!replicas.chunk_upkeep().up_to_date() || replicas.repair().fetching());
   out.bodies_given_up = replicas.repair().bodies_given_up();
+  out.bodies_on_absent_drives = replicas.repair().bodies_on_absent_drives();
+  out.stray_shards = replicas.strays().shards();
   out.coding = replicas.coding_report();
 }
 

@@ -73,6 +73,22 @@ void bodies_missing(const Facts& facts, Findings& out) {
                  "chunks, or names the objects"});
 }
 
+void bodies_on_absent_drive(const Facts& facts, Findings& out) {
+  if (facts.bodies_on_absent_drives == 0) return;
+  out.push_back({counted(facts.bodies_on_absent_drives, "large body is", "large bodies are") +
+                     " on no drive that is in use",
+                 "reads of their objects fail, and their shards do not finish moving",
+                 "bring back the drives that `drumlin admin doctor` names, and wipe none of them"});
+}
+
+void strays_unconfirmed(const Facts& facts, Findings& out) {
+  if (facts.stray_shards == 0) return;
+  out.push_back({fmt::format("node {} may still have large bodies of {} of other nodes",
+                             facts.self.value(), counted(facts.stray_shards, "shard", "shards")),
+                 kClientsNoticeNothing,
+                 "keep all nodes running: the bodies are deleted when their holders confirm them"});
+}
+
 void bodies_catching_up(const Facts& facts, Findings& out) {
   if (!facts.fetches_bodies) return;
   out.push_back({fmt::format("node {} looks for large bodies that it lacks, or fetches them",
@@ -184,6 +200,7 @@ void fragments_not_counted(const Facts& facts, Findings& out) {
 constexpr Rule kStorageRules[] = {
     {"disk_full", Severity::kCritical, disk_full},
     {"bodies_missing", Severity::kCritical, bodies_missing},
+    {"bodies_on_absent_drive", Severity::kCritical, bodies_on_absent_drive},
     {"coding_unreadable", Severity::kCritical, coding_unreadable},
     {"drives_full", Severity::kCritical, drives_full},
     {"entries_lost", Severity::kWarning, entries_lost},
@@ -194,6 +211,7 @@ constexpr Rule kStorageRules[] = {
     {"fragments_not_counted", Severity::kWarning, fragments_not_counted},
     {"disk_nearly_full", Severity::kWarning, disk_nearly_full},
     {"drives_nearly_full", Severity::kWarning, drives_nearly_full},
+    {"strays_unconfirmed", Severity::kNotice, strays_unconfirmed},
     {"coding_blocked", Severity::kNotice, coding_blocked},
     {"drives_share_file_system", Severity::kNotice, drives_share_file_system},
     {"drives_get_only_fragments", Severity::kNotice, drives_get_only_fragments},

@@ -62,9 +62,11 @@ class Repair {
   bool completing() const { return fetching() || !unfetched(Lack::kAway).empty(); }
   // The number of bodies with a chunk that no replica has.
   size_t bodies_given_up() const { return unfetched(Lack::kNowhere).size(); }
-  // The number of bodies that wait for a drive, for a node that does not answer, or for space.
+  // The number of bodies that only a drive that is away may have.
+  size_t bodies_on_absent_drives() const { return unfetched(Lack::kAway).size(); }
+  // With those that wait for a node that does not answer, or for space.
   size_t bodies_awaited() const {
-    return unfetched(Lack::kAway).size() + unfetched(Lack::kOverdue).size();
+    return bodies_on_absent_drives() + unfetched(Lack::kOverdue).size();
   }
   // Whether all bodies and pieces that were found missing or damaged are here again.
   bool lacks_nothing() const {

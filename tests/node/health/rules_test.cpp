@@ -111,6 +111,8 @@ std::vector<RuleCase> rule_cases() {
       {"entries_lost", kReady, [](N n) { n.facts.replicas[1].loss = "somewhere"; }},
       {"store_set_aside", kReady, [](N n) { n.facts.damaged_store = "why"; }},
       {"bodies_missing", kReady, [](N n) { n.facts.bodies_given_up = 1; }},
+      {"bodies_on_absent_drive", kReady, [](N n) { n.facts.bodies_on_absent_drives = 1; }},
+      {"strays_unconfirmed", kHealthy, [](N n) { n.facts.stray_shards = 1; }},
       {"bodies_catching_up", kReady, [](N n) { n.facts.fetches_bodies = true; }},
       {"drive_not_used", kReady,
        [](N n) {
