@@ -8,6 +8,7 @@
 #include "base/codec.h"
 #include "node/health/bundle.h"
 #include "node/health/rules.h"
+#include "node/health/verdicts.h"
 #include "node/parts.h"
 #include "node/status.h"
 #include "runtime/fan_out.h"

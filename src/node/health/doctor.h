@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "node/health/verdicts.h"
+#include "node/health/node_view.h"
 #include "node/node.h"
 #include "runtime/sync.h"
 

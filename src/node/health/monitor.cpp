@@ -156,6 +156,7 @@ void Monitor::add_storage(Facts& out) const {
   out.bodies_given_up = replicas.repair().bodies_given_up();
   out.bodies_on_absent_drives = replicas.repair().bodies_on_absent_drives();
   out.stray_shards = replicas.strays().shards();
+  out.has_unrepairable = replicas.repair().has_unrepairable();
   out.coding = replicas.coding_report();
 }
 

@@ -6,14 +6,16 @@
 #include <string>
 
 #include "node/health/condition.h"
-#include "node/health/facts.h"
 #include "node/node.h"
+#include "placement/registry.h"
 
 namespace drumlin::replica {
 class Group;
 }
 
 namespace drumlin::node::health {
+
+struct Facts;
 
 inline constexpr Duration kStartPollInterval = 20ms;  // of those that wait for the node to start
 

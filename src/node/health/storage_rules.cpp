@@ -89,6 +89,14 @@ void strays_unconfirmed(const Facts& facts, Findings& out) {
                  "keep all nodes running: the bodies are deleted when their holders confirm them"});
 }
 
+void objects_damaged(const Facts& facts, Findings& out) {
+  if (!facts.has_unrepairable) return;
+  out.push_back({"objects are damaged here, and no other node has given a good copy",
+                 "reads of them may fail",
+                 "start all nodes, and run `drumlin admin verify --deep`; upload again what it "
+                 "names, and run it once more"});
+}
+
 void bodies_catching_up(const Facts& facts, Findings& out) {
   if (!facts.fetches_bodies) return;
   out.push_back({fmt::format("node {} looks for large bodies that it lacks, or fetches them",
@@ -201,6 +209,7 @@ constexpr Rule kStorageRules[] = {
     {"disk_full", Severity::kCritical, disk_full},
     {"bodies_missing", Severity::kCritical, bodies_missing},
     {"bodies_on_absent_drive", Severity::kCritical, bodies_on_absent_drive},
+    {"objects_damaged", Severity::kCritical, objects_damaged},
     {"coding_unreadable", Severity::kCritical, coding_unreadable},
     {"drives_full", Severity::kCritical, drives_full},
     {"entries_lost", Severity::kWarning, entries_lost},

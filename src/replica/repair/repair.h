@@ -92,6 +92,8 @@ class Repair {
   // Objects with damaged pieces that no other replica has, as "bucket/key" in order. Objects that
   // were written again or removed since are left out. Yields.
   std::vector<std::string> unrepairable();
+  // Whether there were any at the last call of unrepairable(), or have been found since.
+  bool has_unrepairable() const { return !unrepairable_.empty(); }
   // Returns the value of a piece to another replica. `suffix`: its key after shard and generation.
   // Yields. kNotFound; kInvalidArgument: not the key of a piece.
   Result<std::string> piece(uint32_t shard, bool chunk, std::string_view suffix);

@@ -113,6 +113,7 @@ std::vector<RuleCase> rule_cases() {
       {"bodies_missing", kReady, [](N n) { n.facts.bodies_given_up = 1; }},
       {"bodies_on_absent_drive", kReady, [](N n) { n.facts.bodies_on_absent_drives = 1; }},
       {"strays_unconfirmed", kHealthy, [](N n) { n.facts.stray_shards = 1; }},
+      {"objects_damaged", kReady, [](N n) { n.facts.has_unrepairable = true; }},
       {"bodies_catching_up", kReady, [](N n) { n.facts.fetches_bodies = true; }},
       {"drive_not_used", kReady,
        [](N n) {
