@@ -6,6 +6,7 @@
 #include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
 #include <utility>
+#include <vector>
 
 #include "base/text/utc.h"
 
@@ -36,6 +37,14 @@ std::string shown(const Field::Value& value) {
         }
       },
       value);
+}
+
+// JSON readers keep only one value of a repeated name, so a repetition gets a number: "node_2".
+std::string unused_name(std::string_view name, const std::vector<std::string>& used) {
+  std::string out(name);
+  for (int number = 2; std::ranges::count(used, out) > 0; ++number)
+    out = fmt::format("{}_{}", name, number);
+  return out;
 }
 
 }  // namespace
@@ -91,8 +100,10 @@ void Log::emit(Level level, std::string_view area, std::string_view message,
   std::string line = fmt::format(R"({{"ts":"{}","level":"{}","node":{},"area":"{}","msg":{})",
                                  rfc3339(clock_.wall()), kLevelNames[static_cast<size_t>(level)],
                                  node_.value(), area, quoted(message));
+  std::vector<std::string> names = {"ts", "level", "node", "area", "msg"};
   for (const Field& field : fields) {
-    line += fmt::format(R"(,"{}":{})", field.name, shown(field.value));
+    names.push_back(unused_name(field.name, names));
+    line += fmt::format(R"(,"{}":{})", names.back(), shown(field.value));
   }
   line += '}';
   sink_(level, line);

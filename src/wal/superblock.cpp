@@ -373,7 +373,7 @@ Result<std::unique_ptr<SuperblockStore>> SuperblockStore::format(Runtime& runtim
   }
   DRUMLIN_TRY(disk.rename(aside, kPath));
   DRUMLIN_TRY(disk.sync_dir(""));
-  observer.log.info("wal", "made the superblock", {{"node", first.node}});
+  observer.log.info("wal", "made the superblock");
   return std::unique_ptr<SuperblockStore>(
       new SuperblockStore(runtime, std::move(file), std::move(first), 1));
 }

@@ -26,6 +26,16 @@ TEST(Log, WritesOneJsonObjectALine) {
   EXPECT_EQ(out, "");
 }
 
+TEST(Log, NoLineRepeatsAField) {
+  StoppedClock clock;
+  std::string out;
+  Log log(clock, NodeId(3), Level::kInfo, [&](Level, std::string_view line) { out = line; });
+  log.info("a", "b", {{"node", 4}, {"node_2", 5}, {"node", 6}, {"msg", 7}, {"n", 8}, {"n", 9}});
+  EXPECT_TRUE(out.ends_with(R"("node":3,"area":"a","msg":"b","node_2":4,"node_2_2":5,"node_3":6,)"
+                            R"("msg_2":7,"n":8,"n_2":9})"))
+      << out;
+}
+
 TEST(Log, IsUtf8WhateverItIsTold) {
   StoppedClock clock;
   std::string out;
