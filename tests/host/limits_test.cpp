@@ -62,6 +62,34 @@ TEST_F(HostCgroups, TheLowestLimitAboveTheProcessCounts) {
   EXPECT_EQ(cpu_limit(root.path()), 2u);
 }
 
+TEST_F(HostCgroups, MemoryHighIsALimit) {
+  write("proc/self/cgroup", "0::/service");
+  write("sys/fs/cgroup/service/memory.max", "900");
+  write("sys/fs/cgroup/service/memory.high", "max");
+  EXPECT_EQ(memory_limit(root.path()), 900u);
+  write("sys/fs/cgroup/service/memory.high", "600");
+  EXPECT_EQ(memory_limit(root.path()), 600u);
+  write("sys/fs/cgroup/service/memory.max", "500");
+  EXPECT_EQ(memory_limit(root.path()), 500u);
+}
+
+TEST_F(HostCgroups, TheCpuQuotaOfVersion1IsALimit) {
+  const auto quota = [this](const std::string& group, const std::string& microseconds) {
+    write("sys/fs/cgroup/" + group + "/cpu.cfs_quota_us", microseconds);
+    write("sys/fs/cgroup/" + group + "/cpu.cfs_period_us", "100000");
+  };
+  write("proc/self/cgroup", "5:cpuset:/other\n3:cpu,cpuacct:/pods/a:b\n0::/");
+  quota("cpu,cpuacct/pods/a:b", "-1");
+  quota("cpu,cpuacct/other", "100000");
+  EXPECT_EQ(cpu_limit(root.path()), std::nullopt);
+  quota("cpu,cpuacct/pods/a:b", "450000");
+  EXPECT_EQ(cpu_limit(root.path()), 4u);
+  quota("cpu,cpuacct/pods", "300000");
+  EXPECT_EQ(cpu_limit(root.path()), 3u);
+  quota("cpu", "200000");  // a container sees its own group there
+  EXPECT_EQ(cpu_limit(root.path()), 2u);
+}
+
 TEST_F(HostCgroups, UsableMemoryIsThatOfTheMachineOrLess) {
   EXPECT_EQ(usable_memory(root.path()), std::nullopt);
   write("proc/meminfo", "MemTotal:        4 kB\nMemFree:         1 kB");
