@@ -24,7 +24,7 @@ import build_times
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 BUILD = ROOT / "build"
-BEGAN = time.monotonic()
+BEGAN = time.monotonic() - int(os.environ.pop("SECONDS_FOR_PACKAGES", "0"))  # see tools/test
 SLOWEST = 10
 
 # A failed sanitizer check ends the process at once, so that ctest sees it.
@@ -263,9 +263,9 @@ PARTS = {
                      suites("release", labelled("package"), "of packages")),
     "mutants": Part(120, "some planted bugs, others for each commit",
                     suites("release", labelled("mutants"), "of mutants")),
-    "upgrade": Part(390, "a cluster of the first release, upgraded node by node under load",
+    "upgrade": Part(840, "clusters of the earlier releases, upgraded node by node under load",
                     suites("release", labelled("upgrade"), "of upgrades")),
-    "upgrade-latest": Part(450, "the same from the latest release",
+    "upgrade-latest": Part(650, "the same from the latest release, also grown and coded",
                            suites("release", labelled("upgrade-latest"), "of upgrades")),
     "tsan-node": Part(480, "a node with four reactors under ThreadSanitizer",
                       suites("tsan", labelled("reactors"), "of reactors")),
@@ -290,24 +290,33 @@ def commits() -> int:
     return int(done.stdout) if done.returncode == 0 else 0
 
 
-def take_turn(run: Run, limit: int) -> None:
-    """Parts one after the other, from the one whose turn it is, while `limit` seconds since the start allow."""
+USUAL_SECONDS = 1100  # packages, build and usual tests, on the machine of Part.seconds
+OVERRUN = 1.25  # of a part's seconds, which grow with each new test
+
+
+def next_part(done: Sequence[str], commit_count: int, slowness: float, seconds_left: float) -> str | None:
+    """Each commit count has its own first part, which gets all the time that is left. The others follow in order,
+    if they would fit even with an overrun."""
     names = list(PARTS)
-    first = commits() % len(names)
-    order = names[first:] + names[:first]
+    first = commit_count % len(names)
+    for name in names[first:] + names[:first]:
+        overrun = 1.0 if name == names[first] else OVERRUN
+        if name not in done and PARTS[name].seconds * slowness * overrun <= seconds_left:
+            return name
+    return None
+
+
+def take_turn(run: Run, limit: int) -> None:
+    """Runs parts while `limit` seconds since the start allow."""
     # A machine that was slow up to now goes on being slow.
     slowness = max(1.0, elapsed() / USUAL_SECONDS)
-    done = []
-    for name in order:
-        if elapsed() + PARTS[name].seconds * slowness <= limit:
-            run_part(run, name)
-            done.append(name)
-    left = [name for name in order if name not in done]
+    done: list[str] = []
+    while name := next_part(done, commits(), slowness, limit - elapsed()):
+        run_part(run, name)
+        done.append(name)
+    left = [name for name in PARTS if name not in done]
     run.notes.append(f"parts in this turn: {', '.join(done) or 'none, the machine is too slow'}")
     run.notes.append(f"parts for other turns: {', '.join(left)} (tools/test --part NAME)")
-
-
-USUAL_SECONDS = 600
 
 
 def changed_rooms() -> set[str]:

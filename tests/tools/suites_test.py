@@ -28,36 +28,47 @@ class BuildTimes(unittest.TestCase):
 
 
 class Turn(unittest.TestCase):
-    def taken(self, commits: int, elapsed: int, limit: int) -> list[str]:
+    """With the real parts, and the limit of .ci/run."""
+
+    def turn(self, commits: int, slowness: float, overrun: float = 1.0) -> tuple[list[str], float]:
+        """The parts that run, and the seconds of the whole run."""
         ran: list[str] = []
-        clock = [elapsed]
+        clock = [suites.USUAL_SECONDS * slowness]
 
-        def part(name: str) -> suites.Part:
-            def work(_: suites.Run) -> None:
-                ran.append(name)
-                clock[0] += 100
+        def run_part(_: suites.Run, name: str) -> None:
+            ran.append(name)
+            clock[0] += suites.PARTS[name].seconds * slowness * overrun
 
-            return suites.Part(100, name, work)
-
-        with contextlib.ExitStack() as stack:
-            stack.enter_context(contextlib.redirect_stdout(io.StringIO()))
-            stack.enter_context(unittest.mock.patch.multiple(
-                suites, PARTS={name: part(name) for name in "abcd"}, commits=lambda: commits,
-                elapsed=lambda: clock[0], USUAL_SECONDS=200))
+        limit = int((suites.ROOT / ".ci" / "run").read_text().rpartition("--turn")[2])
+        with unittest.mock.patch.multiple(suites, run_part=run_part, commits=lambda: commits, elapsed=lambda: clock[0]):
             suites.take_turn(suites.Run(2), limit)
-        return ran
+        return ran, clock[0]
 
-    def test_takes_what_time_allows_from_the_one_whose_turn_it_is(self) -> None:
-        self.assertEqual(self.taken(0, 200, 400), ["a", "b"])
-        self.assertEqual(self.taken(3, 200, 500), ["d", "a", "b"])
-        self.assertEqual(self.taken(4, 200, 9999), ["a", "b", "c", "d"])
+    def test_each_part_comes_first_once_also_on_a_slower_machine(self) -> None:
+        for slowness in (0.5, 1.0, 1.3):
+            firsts = [self.turn(1000 + commits, slowness)[0][0] for commits in range(len(suites.PARTS))]
+            self.assertCountEqual(firsts, suites.PARTS, slowness)
 
-    def test_a_slow_machine_takes_fewer(self) -> None:
-        self.assertEqual(self.taken(0, 400, 600), ["a"])
-        self.assertEqual(self.taken(0, 400, 599), [])
+    def test_every_part_has_its_turn_if_commits_come_in_groups(self) -> None:
+        count = len(suites.PARTS)
+        for group in range(1, count):
+            ran = {name for push in range(count) for name in self.turn(push * group, 1.3)[0]}
+            self.assertEqual(ran, set(suites.PARTS), group)
 
-    def test_every_part_has_its_turn(self) -> None:
-        self.assertEqual({self.taken(commits, 200, 300)[0] for commits in range(100, 104)}, set("abcd"))
+    def test_a_run_ends_within_55_minutes_although_parts_take_longer(self) -> None:
+        for commits in range(len(suites.PARTS)):
+            for slowness in (0.5, 1.0, 1.3, 2.0, 2.7):
+                ran, seconds = self.turn(commits, slowness, overrun=1.2)
+                self.assertLess(seconds, 55 * 60, ran)
+                self.assertEqual(len(ran), len(set(ran)))
+
+    def test_only_the_first_part_may_use_all_the_time(self) -> None:
+        parts = {name: suites.Part(seconds, name, print) for name, seconds in (("a", 100), ("b", 100), ("c", 10))}
+        with unittest.mock.patch.object(suites, "PARTS", parts):
+            for done, commits, slowness, left, wanted in (
+                    ("", 3, 1, 100, "a"), ("", 4, 1, 100, "b"), ("", 3, 2, 199, "c"), ("a", 3, 1, 124, "c"),
+                    ("a", 3, 1, 125, "b"), ("c", 5, 1, 999, "a"), ("abc", 3, 1, 999, None), ("", 3, 1, 12, None)):
+                self.assertEqual(suites.next_part(list(done), commits, slowness, left), wanted)
 
 
 class Changes(unittest.TestCase):
