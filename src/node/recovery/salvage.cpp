@@ -74,9 +74,9 @@ class Salvage {
       DRUMLIN_TRY(restore(*restorer, shards).status());
     }
     std::ranges::sort(reports_, {}, &salvage::ShardReport::shard);
-    if (options_.dry_run) return Salvaged{std::move(reports_), {}};
+    if (options_.dry_run) return Salvaged{std::move(reports_), {}, missing_drives_};
     DRUMLIN_TRY(finish(table));
-    return Salvaged{std::move(reports_), storage_.quarantine->losses_file()};
+    return Salvaged{std::move(reports_), storage_.quarantine->losses_file(), missing_drives_};
   }
 
  private:
@@ -115,23 +115,30 @@ class Salvage {
     return salvage::DataDirectory{config_.id, &disk, storage_.quarantine->stores()};
   }
 
-  // Drives that cannot be opened are left out, and the bodies on them count as lost.
+  // Notes those of the table that are missing: an empty mount point can be opened too.
   Result<std::vector<BlockingDisk*>> open_drives() {
     std::set<std::string> paths(config_.drives.begin(), config_.drives.end());
     const auto table = in_job(runtime_, [&] {
       return drives::read_small_file(runtime_.disk().blocking(), drives::kTableFile);
     });
     const auto rows = table.ok() ? drives::decode_table(*table) : table.status();
-    for (const drives::TableRow& row : rows.ok() ? *rows : std::vector<drives::TableRow>())
+    auto missing = rows.ok() ? *rows : std::vector<drives::TableRow>();
+    for (const drives::TableRow& row : missing)
       paths.insert(row.path);
     std::vector<BlockingDisk*> out;
     for (const std::string& path : paths) {
       DRUMLIN_ASSIGN(const std::shared_ptr<Drive> drive, runtime_.disk().drive(path));
       Status mounted;
       drive->run([&] { mounted = drive->mount().status(); });
-      if (!mounted.ok()) report("leaving out a drive: " + mounted.message());
-      if (mounted.ok()) out.push_back(&drives_.emplace_back(drive)->disk());
+      if (!mounted.ok()) continue;
+      out.push_back(&drives_.emplace_back(drive)->disk());
+      Result<std::string> text = Status(Code::kCancelled);
+      drive->run([&] { text = drives::read_small_file(drive->disk(), drives::kLabelFile); });
+      const auto label = text.ok() ? drives::Label::decode(*text) : text.status();
+      std::erase_if(missing, [&](const auto& row) { return label.ok() && label->id == row.id; });
     }
+    for (const drives::TableRow& row : missing)
+      missing_drives_.push_back(row.path);
     return out;
   }
 
@@ -167,6 +174,7 @@ class Salvage {
   Cancellation& stop_;
   observe::Metrics unused_metrics_;
   std::vector<std::shared_ptr<Drive>> drives_;
+  std::vector<std::string> missing_drives_;
   Storage storage_;  // empty in a dry run
   std::unique_ptr<wal::SuperblockStore> superblock_;
   std::vector<salvage::ShardReport> reports_;

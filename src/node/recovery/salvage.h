@@ -33,6 +33,9 @@ struct Salvaged {
   // A file in the data directory that lists the losses of this run and of earlier ones. Empty:
   // there were none.
   std::string losses_file;
+  // Where the data drives that were not found have last been. Bodies on them are reported as not
+  // restored, but keep their rows.
+  std::vector<std::string> missing_drives;
 };
 
 // Yields. kNotFound, kFailedPrecondition: a directory

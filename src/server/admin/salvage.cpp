@@ -42,6 +42,8 @@ void print_json(const node::Salvaged& salvaged) {
   }
   boost::json::object all{{"shards", std::move(shards)}};
   if (!salvaged.losses_file.empty()) all["losses_file"] = salvaged.losses_file;
+  const std::vector<std::string>& drives = salvaged.missing_drives;
+  all["missing_drives"] = boost::json::array(drives.begin(), drives.end());
   fmt::print("{}\n", boost::json::serialize(all));
 }
 
@@ -61,6 +63,12 @@ void print_reports(const node::Salvaged& salvaged, const SalvageCommand& command
   for (const salvage::ShardReport& report : reports) {
     if (!report.complete()) fmt::print("\n{}", report.describe_losses());
   }
+  if (!salvaged.missing_drives.empty()) {
+    fmt::print(
+        "\nThese data drives are missing: {}\n"
+        "Objects that are not restored may be on them: mount them, and run this again.\n",
+        fmt::join(salvaged.missing_drives, ", "));
+  }
   if (!salvaged.losses_file.empty()) {
     fmt::print("\nThe losses of this and of earlier runs are listed in {}.\n",
                salvaged.losses_file);
@@ -71,6 +79,11 @@ void print_reports(const node::Salvaged& salvaged, const SalvageCommand& command
         "Run it again with --from DIR for the data directory of each other node. If those are "
         "gone for good, add --accept-loss, on one node only.\n",
         fmt::join(left_out, ", "));
+  } else if (!command.dry_run && complete < reports.size() && !command.from.empty() &&
+             !command.accept_loss) {
+    fmt::print(
+        "\nNothing was deleted. If bodies are erasure-coded, run this on the other nodes too, so "
+        "that they keep the fragments of lost objects. Then start all nodes.\n");
   } else if (!command.dry_run) {
     fmt::print("\nNothing was deleted. Start all nodes.\n");
   }
