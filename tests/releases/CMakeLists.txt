@@ -21,13 +21,14 @@ set_tests_properties(release_coding PROPERTIES
   ENVIRONMENT "DRUMLIN_BINARY=$<TARGET_FILE:drumlin>;PYTHONDONTWRITEBYTECODE=1")
 
 # These first build the release from which they upgrade: parts of their own in tools/suites.py.
-function(upgrade_test name release)
+function(upgrade_test name part release)
   add_test(NAME ${name}
     COMMAND ${PROJECT_SOURCE_DIR}/build/venv/bin/python tests/releases/upgrade_test.py ${release}
     WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
   set_tests_properties(${name} PROPERTIES
-    LABELS "${name};venv" TIMEOUT 2400 PROCESSORS 2 SKIP_RETURN_CODE 77
+    LABELS "${part};venv" TIMEOUT 2400 PROCESSORS 2 SKIP_RETURN_CODE 77
     ENVIRONMENT "DRUMLIN_BINARY=$<TARGET_FILE:drumlin>;PYTHONDONTWRITEBYTECODE=1")
 endfunction()
-upgrade_test(upgrade 7975b42)
-upgrade_test(upgrade-latest a875b67)
+upgrade_test(upgrade upgrade 7975b42)
+upgrade_test(upgrade-0.1.0 upgrade a875b67)
+upgrade_test(upgrade-latest upgrade-latest 6805764)

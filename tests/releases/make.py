@@ -27,6 +27,7 @@ import urllib.error
 from collections.abc import Callable, Iterator
 
 import botocore.exceptions
+import grown
 import later_features
 from contents import (
     ARCHIVES,
@@ -100,10 +101,28 @@ def backed_up(store: Store) -> Json:
     place = os.path.join(store.cluster.data, "backup")
     store.command("backup", place)
     known |= later_features.fill_features(store)
+    if "--key-file" in store.command("backup", "--help"):
+        key = pathlib.Path(store.cluster.data, "backup.key")
+        key.write_text("0123456789abcdef" * 4)
+        store.client().create_bucket(Bucket="sealed")  # a small one: encrypted files do not compress
+        store.client().put_object(Bucket="sealed", Key="text", Body=b"in an encrypted backup")
+        store.command("backup", place + "-encrypted", "--key-file", str(key), "--bucket", "sealed")
     store.client().put_object(Bucket="root-s", Key="overwritten", Body=b"in the second cut")
     store.command("backup", place)
     store.client().put_object(Bucket="root-s", Key="pending", Body=b"for the third cut")
     store.stop()
+    return known
+
+
+def grown_and_coded(store: Store) -> Json:
+    """Some bodies are coded, and one is not yet."""
+    assert isinstance(store, grown.GrownStore)
+    if later_features.level_of(store.nodes[0].binary) < grown.LEVEL:
+        raise CannotHave("it has no erasure coding")
+    known = fill_all(store)
+    store.grow()
+    store.client().put_object(Bucket="root-s", Key="whole", Body=body_of("whole", 20_000))
+    store.kill()
     return known
 
 
@@ -246,6 +265,7 @@ KINDS = {
     "corrected": Kind({"storage.compression": "lz4"}, corrected),
     "correcting": Kind(LONG_LOG, correcting),
     "backup": Kind({}, backed_up),
+    "grown": Kind({"timers.reader_patience_ms": "2000"}, grown_and_coded, grown.NODES),
     "lent": Kind({"storage.inline_bytes": "32768", "storage.write_once_bytes": "8192"}, lent),
 }
 
@@ -253,16 +273,17 @@ KINDS = {
 def pack(store: Store, path: pathlib.Path) -> None:
     path.parent.mkdir(parents=True, exist_ok=True)
     with tarfile.open(path, "w:xz", preset=9) as tar:
-        for name in ["keys.json", "backup"] + [os.path.basename(node.data) for node in store.nodes]:
-            if os.path.exists(source := os.path.join(store.cluster.data, name)):
-                tar.add(source, name)
+        for source in sorted(pathlib.Path(store.cluster.data).iterdir()):
+            if source.is_dir() or source.name in ("keys.json", "backup.key"):
+                tar.add(source, source.name)
 
 
 def make(binary: str, commit: str, name: str) -> None:
     kind = KINDS[name]
     settings = {**SETTINGS, **kind.settings}
     path = ARCHIVES / commit / f"{name}.tar.xz"
-    with Store(binary, kind.nodes, settings) as store:
+    store = grown.GrownStore(binary, settings) if name == "grown" else Store(binary, kind.nodes, settings)
+    with store:
         try:
             known = kind.make(store)
         except CannotHave as why:
@@ -280,6 +301,8 @@ def make(binary: str, commit: str, name: str) -> None:
         }
         if "cursor" in known:
             description["features"] = later_features.read_features(store)
+        if isinstance(store, grown.GrownStore):
+            description["layout"] = store.layout()
         if name == "segment":  # the same for all kinds
             description["surface"] = read_surface(store)
     path.with_name(f"{name}.json").write_text(

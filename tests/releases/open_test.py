@@ -10,6 +10,7 @@ import pathlib
 import unittest
 
 from contents import ARCHIVES, Json, Store, differences, read, read_surface, wait_until, wrong_usage
+from grown import GrownStore
 from later_features import read_features, use_features
 from world import BINARY
 
@@ -49,7 +50,9 @@ def read_parts(s3: Json, bucket: str, item: Json) -> str:
 def restorable(kept: Json) -> Json:
     """Without the numeric versions of keys, which a restore gives anew."""
     if isinstance(kept, dict):
-        new = ("version", "x-drumlin-version")
+        new = ["version", "x-drumlin-version", "digest"]
+        if "version" in kept:
+            new.append("created")  # the key's first version
         return {name: restorable(item) for name, item in kept.items() if name not in new}
     return [restorable(item) for item in kept] if isinstance(kept, list) else kept
 
@@ -117,17 +120,34 @@ class Opened(unittest.TestCase):
             self.assertEqual(differences(restorable(about["features"]), read_features(new)), [])
             for key, body in (("overwritten", b"in the second cut"), ("pending", b"for the third cut")):
                 self.assertEqual(new.client().get_object(Bucket="root-s", Key=key)["Body"].read(), body)
+            if os.path.exists(place + ".key"):
+                new.command("restore", place + "-encrypted", "--key-file", place + ".key", "--bucket", "sealed=opened")
+                found = new.client().get_object(Bucket="opened", Key="text")["Body"].read()
+                self.assertEqual(found, b"in an encrypted backup")
+
+    def decodes(self, store: GrownStore, about: Json) -> None:
+        """Without a node, its fragments are computed from the release's parity."""
+        self.assertEqual(differences(about["layout"], store.layout()), [])
+        store.nodes[2].kill()
+        self.assertEqual(differences(about["holds"], read(store, about["secrets"])), [])
+        store.nodes[2].start()
+        store.cluster.wait_ready()
+        store.code()
 
     def opens(self, path: pathlib.Path) -> None:
         about = json.loads(path.read_text())
         secrets = about["secrets"]
-        with Store(BINARY, about["nodes"], about["settings"], path.with_suffix(".tar.xz")) as store:
+        data = (about["settings"], path.with_suffix(".tar.xz"))
+        store = GrownStore(BINARY, *data) if "layout" in about else Store(BINARY, about["nodes"], *data)
+        with store:
             self.expect(about["holds"], store, secrets)
             if "features" in about:
                 self.assertEqual(differences(about["features"], read_features(store)), [])
             if "surface" in about:
                 wait_until_settled(store)
                 self.assertEqual(differences(about["surface"], read_surface(store)), [])
+            if isinstance(store, GrownStore):
+                self.decodes(store, about)
             if path.stem == "backup":
                 self.restores(store, about)
             if "features" in about:

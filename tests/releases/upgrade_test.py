@@ -23,17 +23,20 @@ import unittest
 from collections.abc import Callable
 
 import botocore.exceptions
+import grown
 from botocore.exceptions import ClientError
 from contents import Json, Store, differences, everywhere, log_of, read, wait_until, wrong_usage
 from fill import body_of
 from later_features import level_of, lines, read_features
 from make import SETTINGS as SMALL
 from make import fill_all, has_features
+from with_files import body_files
 from world import BINARY, ROOT
 
 import growing  # isort: skip
 
 FIRST = "7975b42"
+JOINS = 12  # the feature level
 old_binary = ""  # set below
 CLIENTS = 6
 PATIENCE_S = 2.0  # with errors
@@ -295,7 +298,7 @@ class Upgrade(unittest.TestCase):
         for number in range(3):
             self.restart(number, BINARY)
             refused = growing.admin(nodes[0], "token", check=False).returncode != 0
-            self.assertEqual(refused, number < 2)
+            self.assertEqual(refused, number < 2 and level_of(old_binary) < JOINS)
         growing.join(self.store.cluster, nodes[0])
         growing.admin(nodes[3], "drain", 1)
         self.assertEqual([node["replicas"] for node in growing.view(nodes[0])["nodes"]], [0, 32, 32, 32])
@@ -367,6 +370,68 @@ class Snapshots(unittest.TestCase):
         node.start()
         wait_until(lambda: everywhere(store), "the node does not catch up")
         self.assertGreater(sent(), before)
+
+
+class GrownAndCoded(unittest.TestCase):
+    """Both builds code, read and rebuild each other's fragments, and hand over their slots."""
+
+    def setUp(self) -> None:
+        if level_of(old_binary) < grown.LEVEL:
+            self.skipTest("the release has no erasure coding")
+        settings = SMALL | {"timers.reader_patience_ms": "2000"}
+        self.store = grown.GrownStore(old_binary, settings, kept_ports=False)
+        self.enterContext(self.store)
+        self.store.failed = True  # until the test has come to its end
+        self.store.client().create_bucket(Bucket="coded")
+        self.holds: dict[str, bytes] = {}
+        self.write(0)
+        self.store.grow()
+
+    def write(self, *nodes: int) -> None:
+        for node in nodes * 3:
+            key = str(len(self.holds))
+            self.holds[key] = random.Random(key).randbytes(40_001)
+            self.store.client(node=node).put_object(Bucket="coded", Key=key, Body=self.holds[key])
+
+    def read_all(self, *nodes: int) -> None:
+        for node in nodes:
+            for key, body in self.holds.items():
+                found = self.store.client(node=node).get_object(Bucket="coded", Key=key)["Body"].read()
+                self.assertEqual(brief(found), brief(body), f"{key} by node {node + 1}")
+
+    def restart(self, number: int, binary: str) -> None:
+        """The others decode meanwhile, and afterwards rebuild the fragments that it has lost."""
+        store, node = self.store, self.store.nodes[number]
+        node.signal(15)
+        self.assertTrue(node.wait_dead(60))
+        self.read_all(*(other for other in range(len(store.nodes)) if other != number))
+        for path in body_files(*node.drives)[::2]:
+            path.unlink()
+        node.binary = binary
+        node.start()
+        store.cluster.wait_ready()
+        self.write(0, 1, 2)
+        store.code()
+        self.read_all(number)
+
+    def test_node_by_node_with_a_step_back_and_a_join(self) -> None:
+        store = self.store
+        for number, binary in ((2, BINARY), (0, BINARY), (2, old_binary)):
+            self.restart(number, binary)
+        store.join(BINARY)
+        growing.admin(store.nodes[0], "drain", 2)
+        self.assertEqual(growing.view(store.nodes[0])["nodes"][1]["slots"], 0)
+        for number in (1, 2):
+            self.restart(number, BINARY)
+
+        def upgraded() -> bool:
+            shards = store.api("GET", "/v1/status")["shards"]
+            return {shard["feature_level"] for shard in shards} == {level_of(BINARY)}
+
+        wait_until(upgraded, "a shard stays at an earlier feature level")
+        self.read_all(0, 1, 2, 3)
+        self.assertEqual(store.verify(), [])
+        store.failed = False
 
 
 class FiveNodes(unittest.TestCase):
