@@ -23,10 +23,9 @@ void config_file(std::string_view input) {
   const Status valid = settings.config.validate();
   DRUMLIN_CHECK(valid.ok() || valid.is(Code::kInvalidArgument));
 
-  // describe() leaves out secrets and nodes.
+  // describe() leaves out secrets.
   server::Settings again;
   for (const auto& [name, value] : server::describe(settings)) {
-    if (value == "\"...\"") continue;
     const size_t dot = name.find('.');
     const std::string line =
         "[" + name.substr(0, dot) + "]\n" + name.substr(dot + 1) + " = " + value + "\n";

@@ -42,6 +42,7 @@ class Host::Impl final : private FirstReactor, public ReactorRuntime {
     DRUMLIN_TRY(open());
     if (!options.data_dir.empty()) {
       DRUMLIN_ASSIGN(DataDir dir, open_data_dir(options.data_dir));
+      leave_note(dir, options.note);
       disk_.emplace(std::move(dir), first, files);
     }
     DRUMLIN_TRY(files.start());

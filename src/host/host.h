@@ -25,6 +25,8 @@ class Host {
     // Made (0700, with its parents) if missing. Empty: no disk, for clients; Runtime::disk() is
     // then a failed CHECK.
     std::string data_dir;
+    // For other processes, while this one has the directory: see note_of_owner() in data_dir.h.
+    std::string note;
     size_t file_threads = 4;
     size_t job_threads = 4;  // and some for each reactor but the first
     size_t reactors = 1;     // the first runs on the thread that calls run()
@@ -65,7 +67,12 @@ size_t usable_cores();
 // Lines to standard error, one write each.
 observe::LogSink stderr_log_sink();
 
-// A whole file of the operator's, by any path. Errors name it. Blocks: for before run().
+// A whole file or pipe of the operator's, by any path. Errors name it. kInvalidArgument if it has
+// more than `max_bytes`, so that a wrong file does not fill the memory. All block.
+Result<std::string> read_file_up_to(const std::string& path, size_t max_bytes);
+Result<std::string> read_standard_input(size_t max_bytes);
+// The limit for configurations, certificates, keys and policies.
+inline constexpr size_t kMaxFileBytes = size_t{4} << 20;
 Result<std::string> read_file(const std::string& path);
 // A regular file by any path, as Disk would open it. Blocks.
 Result<std::unique_ptr<BlockingFile>> open_file(const std::string& path, OpenMode mode);

@@ -4,6 +4,7 @@
 #include <sched.h>
 #include <sys/random.h>
 #include <sys/resource.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -17,6 +18,30 @@
 #include "host/host.h"
 
 namespace drumlin::host {
+namespace {
+
+Result<std::string> read_to_end(int fd, const std::string& name, size_t max_bytes) {
+  const auto too_large = [&] {
+    return Status(Code::kInvalidArgument, name + " exceeds the limit of " +
+                                              std::to_string(max_bytes >> 20) +
+                                              " MiB: check that it is the right file");
+  };
+  std::string out;
+  if (struct stat info{}; ::fstat(fd, &info) == 0 && S_ISREG(info.st_mode)) {
+    if (std::cmp_greater(info.st_size, max_bytes)) return too_large();
+    out.reserve(static_cast<size_t>(info.st_size));
+  }
+  char block[16384];
+  for (;;) {
+    const ssize_t n = retry_interrupted([&] { return ::read(fd, block, sizeof block); });
+    if (n < 0) return file_error("read", name, errno);
+    if (n == 0) return out;
+    if (out.size() + static_cast<size_t>(n) > max_bytes) return too_large();
+    out.append(block, static_cast<size_t>(n));
+  }
+}
+
+}  // namespace
 
 void fill_random(std::span<char> into) {
   while (!into.empty()) {
@@ -68,17 +93,18 @@ observe::LogSink stderr_log_sink() {
   return [](observe::Level, std::string_view line) { write_stderr(line); };
 }
 
-Result<std::string> read_file(const std::string& path) {
+Result<std::string> read_file_up_to(const std::string& path, size_t max_bytes) {
   const Fd fd(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
   if (!fd.valid()) return file_error("open", path, errno);
-  std::string out;
-  char block[16384];
-  for (;;) {
-    const ssize_t n = retry_interrupted([&] { return ::read(fd.get(), block, sizeof block); });
-    if (n < 0) return file_error("read", path, errno);
-    if (n == 0) return out;
-    out.append(block, static_cast<size_t>(n));
-  }
+  return read_to_end(fd.get(), path, max_bytes);
+}
+
+Result<std::string> read_standard_input(size_t max_bytes) {
+  return read_to_end(STDIN_FILENO, "standard input", max_bytes);
+}
+
+Result<std::string> read_file(const std::string& path) {
+  return read_file_up_to(path, kMaxFileBytes);
 }
 
 std::map<std::string, std::string> environment() {

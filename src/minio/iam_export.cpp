@@ -19,7 +19,8 @@ namespace {
 
 namespace json = boost::json;
 
-constexpr size_t kMaxUnpackedBytes = size_t{256} << 20;
+// Parsed JSON takes many times the memory of its text.
+constexpr size_t kMaxUnpackedBytes = size_t{8} << 20;
 constexpr std::string_view kOwnPolicyPrefix = "minio.key-";
 constexpr std::string_view kBuiltInPolicies[] = {"consoleAdmin", "diagnostics", "readonly",
                                                  "readwrite",    "tablesAdmin", "writeonly"};

@@ -12,7 +12,7 @@
 namespace drumlin::minio {
 namespace {
 
-constexpr std::string_view kAnyAddress = "0.0.0.0";
+constexpr std::string_view kAnyAddress = "::";  // of both families
 constexpr uint64_t kUsualPort = 9000;
 constexpr uint64_t kMaxPort = 65535;
 
@@ -128,9 +128,12 @@ class Translator {
     DRUMLIN_ASSIGN(const auto console,
                    take_address({"--console-address", "MINIO_CONSOLE_ADDRESS"}));
     const Address main = s3.value_or(Address{"", std::string(kAnyAddress), kUsualPort});
-    if (console && console->host != main.host) {
+    const auto is_any = [](const Address& a) {
+      return a.host == kAnyAddress || a.host == "0.0.0.0";
+    };
+    if (console && console->host != main.host && !(is_any(*console) && is_any(main))) {
       const std::string why = "all ports of a node have one address, and that is " + main.host;
-      if (console->host != kAnyAddress) {
+      if (!is_any(*console)) {
         return wrong_start(fmt::format("{} names {}, but {}: give --address the same host",
                                        console->source, console->host, why));
       }

@@ -94,10 +94,18 @@ Result<std::map<std::string, std::string>> unzip(std::string_view archive, size_
   Reader directory = reader_at(archive, end.u32());
   if (!end.ok()) return damaged();
   std::map<std::string, std::string> files;
+  uint64_t packed = 0;
+  uint64_t unpacked = 0;
   for (size_t i = 0; i < count; ++i) {
     DRUMLIN_ASSIGN(const Member member, read_entry(directory));
-    if (member.size > max_bytes) return Status(Code::kCorrupt, "its files are too large");
-    max_bytes -= member.size;
+    packed += member.packed_size;
+    unpacked += member.size;
+    // Members that share their bytes would have them unpacked again and again.
+    if (packed > archive.size()) return damaged();
+    if (unpacked > max_bytes) {
+      return Status(Code::kCorrupt, "unpacked, it exceeds the limit of " +
+                                        std::to_string(max_bytes >> 20) + " MiB");
+    }
     DRUMLIN_ASSIGN(files[member.name], read_content(archive, member));
   }
   return files;

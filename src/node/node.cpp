@@ -158,16 +158,20 @@ Result<std::shared_ptr<const tls::Context>> Node::Parts::read_webhook_issuers() 
   return context;
 }
 
-// Runs before anything on the disk is changed, so that a port in use or a bad certificate does not
-// raise the boot counter.
-Status Node::Parts::bind(Cancellation& stop) {
+Status Node::Parts::read_files() {
   DRUMLIN_TRY(read_ring());
   DRUMLIN_TRY(open_key_server());
   if (!config.tls_certificate.empty()) {
     tls = std::make_unique<TlsIdentity>(runtime, observer, config, hooks.read_file);
     DRUMLIN_TRY(tls->load());
   }
-  DRUMLIN_TRY(read_webhooks());
+  return read_webhooks();
+}
+
+// Runs before anything on the disk is changed, so that a port in use or a bad certificate does not
+// raise the boot counter.
+Status Node::Parts::bind(Cancellation& stop) {
+  DRUMLIN_TRY(read_files());
   auto found = runtime.network().resolve(config.listen, after(runtime.clock(), kOwnName), &stop);
   if (!found.ok()) return found.status().with_context("node.listen");
   std::vector<std::string>& addresses = *found;
@@ -671,6 +675,10 @@ Status Node::Parts::run(Cancellation& stop) {
   Status stopped = stop_in_order();
   await_fibers(runtime, log);
   return reason.ok() ? stopped : reason;
+}
+
+Status Node::check_files() {
+  return parts_->read_files();
 }
 
 void Node::reload() {

@@ -57,6 +57,10 @@ class Node {
   // meanwhile, the node halts, and this does not return.
   Status run(Cancellation& stop);
 
+  // Instead of run(): reads the certificates and keys that the settings name, and returns what a
+  // start would say about them. Uses neither disk nor network. Yields.
+  Status check_files();
+
   // Reads certificate and key again, in a fiber of its own, for new connections. If they are
   // invalid, the old ones stay in use, and the log says why. Call only during run(); does not
   // yield.

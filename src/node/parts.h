@@ -51,6 +51,7 @@ struct Node::Parts {
 
   Status run(Cancellation& stop);
   Status bind(Cancellation& stop);
+  Status read_files();
   Status read_ring();
   Status open_key_server();
   Status read_webhooks();

@@ -22,7 +22,7 @@ SETTING("node.id", NodeId, id, NodeId(1),
     "name](CONFIGURING.md#one-file-for-all-nodes).")
 SETTING("node.listen", std::string, listen, "127.0.0.1",
     "IP address or host name for all three ports. A [name](CONFIGURING.md#host-names) is "
-    "resolved once, at startup.")
+    "resolved once, at startup. `0.0.0.0`: all IPv4 addresses; `::`: those of IPv6 too.")
 SETTING("node.advertise", std::string, advertise, {},
     "Address or host name under which other nodes reach a node that "
     "[joins](SCALING.md#add-a-node). Empty: `node.listen`, or for `0.0.0.0` the address from which "

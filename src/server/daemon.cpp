@@ -13,6 +13,7 @@
 #include "server/config/local_dir.h"
 #include "server/config/memory_budget.h"
 #include "server/config/minio_start.h"
+#include "server/config/running_node.h"
 #include "server/version.h"
 
 namespace drumlin::server {
@@ -96,6 +97,17 @@ Status check_drives_mounted(const Settings& settings) {
   return {};
 }
 
+// Lowers the limits in `config` to those of this process, and checks the mounts. Writes nothing.
+Status fit_to_machine(const Settings& settings, node::Config& config) {
+  DRUMLIN_TRY(fit_into(host::open_files_limit(), config));
+  const std::string memory = fit_into_memory(host::memory_limit().value_or(UINT64_MAX), config);
+  if (!memory.empty()) std::fprintf(stderr, "drumlin: %s\n", memory.c_str());
+  if (!settings.given.contains("storage.kv_cache_bytes"))
+    grow_kv_cache(host::usable_memory().value_or(0), config);
+  DRUMLIN_TRY(check_mounted(settings.data_dir));
+  return check_drives_mounted(settings);
+}
+
 int complain(const Status& status) {
   std::fprintf(stderr, "drumlin: %s\n", status.message().c_str());
   return 1;
@@ -150,24 +162,36 @@ void welcome(Runtime& runtime, const Settings& settings, bool first) {
 
 }  // namespace
 
+int check_daemon(const Settings& settings) {
+  node::Config config = settings.config;
+  if (const Status fits = fit_to_machine(settings, config); !fits.ok()) return complain(fits);
+  auto created = host::Host::create({});  // without the data directory, which a node may be using
+  if (!created.ok()) return complain(created.status());
+  node::Hooks hooks;
+  hooks.read_file = host::read_file;
+  hooks.log = [sink = host::stderr_log_sink()](observe::Level level, std::string_view line) {
+    if (level >= observe::Level::kWarn) sink(level, line);
+  };
+  return (*created)->run([&](Runtime& runtime, Cancellation&) {
+    const Status read = node::Node(runtime, config, hooks).check_files();
+    if (!read.ok()) return complain(read);
+    say("The configuration is valid. Not checked: addresses, ports, and whether it matches the "
+        "data.\n");
+    return 0;
+  });
+}
+
 int run_daemon(const Settings& settings) {
   const bool local = !settings.local_dir.empty();
   node::Config config = settings.config;
-  const Status fits = fit_into(host::open_files_limit(), config);
-  if (!fits.ok()) return complain(fits);
-  const std::string memory = fit_into_memory(host::memory_limit().value_or(UINT64_MAX), config);
-  if (!memory.empty()) std::fprintf(stderr, "drumlin: %s\n", memory.c_str());
-  if (!settings.given.contains("storage.kv_cache_bytes"))
-    grow_kv_cache(host::usable_memory().value_or(0), config);
-  const Status mounted = check_mounted(settings.data_dir);
-  if (!mounted.ok()) return complain(mounted);
-  if (const Status drives = check_drives_mounted(settings); !drives.ok()) return complain(drives);
+  if (const Status fits = fit_to_machine(settings, config); !fits.ok()) return complain(fits);
   if (local && !config.joins) {
     const Status kept = make_local_keys(settings);
     if (!kept.ok()) return complain(kept);
   }
   host::Host::Options options;
   options.data_dir = settings.data_dir;
+  options.note = note_for_clients(settings);
   options.reactors = settings.reactors != 0 ? settings.reactors : usual_reactors(config);
   auto created = host::Host::create(options);
   if (!created.ok()) return complain(created.status());

@@ -20,6 +20,15 @@ namespace {
 
 using namespace drumlin::server;
 
+int list_settings(const Sources& sources) {
+  Settings settings;
+  if (const drumlin::Status read = read_unchecked_settings(sources, settings); !read.ok())
+    return report_settings_error(read);
+  for (const auto& [name, value] : describe(settings))
+    std::printf("%s = %s\n", name.c_str(), value.c_str());
+  return 0;
+}
+
 void add_server(CLI::App& app, Arguments& args) {
   CLI::App* const server = app.add_subcommand("server", "run one node until SIGINT or SIGTERM");
   add_sources(*server, args.sources);
@@ -41,16 +50,18 @@ void add_server(CLI::App& app, Arguments& args) {
     server->add_option_function<std::string>(name, keep, std::string(flag.help))
         ->type_name(std::string(flag.value));
   }
-  set_action(*server, args, run_daemon, Role::kNode);
-  // Before any settings are read: the listing helps people who have no valid configuration yet.
-  server->add_flag_callback(
-      "--settings",
-      [] {
-        for (const auto& [name, value] : describe(Settings()))
-          std::printf("%s = %s\n", name.c_str(), value.c_str());
-        throw CLI::Success();
-      },
-      "list every setting with its value and exit");
+  CLI::Option* const list =
+      server->add_flag("--settings")
+          ->description("list every setting with the value that it would have, without secrets");
+  CLI::Option* const check = server->add_flag("--check")->description(
+      "check the configuration and its files, and start nothing");
+  check->excludes(list);
+  server->callback([&args, list, check] {
+    args.run = [&args, list, check] {
+      if (*list) return list_settings(args.sources);
+      return run_with_settings(args, *check ? check_daemon : run_daemon, Role::kNode);
+    };
+  });
   server->add_flag_callback(
       "--explain-settings",
       [] {

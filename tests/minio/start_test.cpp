@@ -25,7 +25,7 @@ Texts values_of(const std::vector<Assignment>& assignments) {
 TEST(MinioStart, WithoutFlagsAndVariablesNothingIsSet) {
   const Start start = start_with({{"PATH", "/bin"}, {"MINIO_ROOT_USER", ""}}).value();
   EXPECT_TRUE(start.keys.empty() && start.settings.empty() && start.warnings.empty());
-  EXPECT_EQ(values_of(start.defaults), (Texts{{"node.listen", "0.0.0.0"}}));
+  EXPECT_EQ(values_of(start.defaults), (Texts{{"node.listen", "::"}}));
 }
 
 TEST(MinioStart, AddressesGiveThreeDifferentPorts) {
@@ -36,8 +36,10 @@ TEST(MinioStart, AddressesGiveThreeDifferentPorts) {
     return set["node.listen"] + " " + set["ports.s3"] + " " + set["ports.api"] + " " +
            set["ports.peer"];
   };
-  EXPECT_EQ(ports(":9000", ":9001"), "0.0.0.0 9000 9001 9002");
-  EXPECT_EQ(ports("\":9000\"", ":9002"), "0.0.0.0 9000 9002 9003");
+  EXPECT_EQ(ports(":9000", ":9001"), ":: 9000 9001 9002");
+  EXPECT_EQ(ports("\":9000\"", ":9002"), ":: 9000 9002 9003");
+  EXPECT_EQ(ports("0.0.0.0:9000", ":9001"), "0.0.0.0 9000 9001 9002");
+  EXPECT_EQ(ports(":9000", "0.0.0.0:9001"), ":: 9000 9001 9002");
   EXPECT_EQ(ports("[::1]:9100", ""), "::1 9100 9101 9102");
   EXPECT_EQ(ports("127.0.0.1:9000", ":9090"), "127.0.0.1 9000 9090 9002");
   EXPECT_EQ(ports(":9000", "127.0.0.1:9001"), "refused") << "the console would be exposed";

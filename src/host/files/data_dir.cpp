@@ -5,11 +5,22 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <utility>
+
 #include "host/error.h"
 #include "host/operator.h"
 
 namespace drumlin::host {
 namespace {
+
+constexpr size_t kMaxNoteBytes = 16384;
+
+struct flock whole_file_lock() {
+  struct flock out {};
+  out.l_type = F_WRLCK;
+  out.l_whence = SEEK_SET;
+  return out;
+}
 
 Result<DataDir> open_checked(std::string path) {
   while (path.size() > 1 && path.back() == '/')
@@ -62,6 +73,33 @@ Status make_directories(const std::string& path) {
     }
     if (end == std::string::npos) return {};
   }
+}
+
+void leave_note(const DataDir& dir, std::string_view note) {
+  if (note.empty()) return;
+  // Overwriting needs no new block. Unlike flock, this kind of lock can be tested without taking it.
+  const int fd = dir.lock.get();
+  struct flock mark = whole_file_lock();
+  if (std::cmp_not_equal(::pwrite(fd, note.data(), note.size(), 0), note.size()) ||
+      ::ftruncate(fd, static_cast<off_t>(note.size())) != 0 ||
+      ::fcntl(fd, F_OFD_SETLK, &mark) != 0) {
+    (void)!::ftruncate(fd, 0);
+  }
+}
+
+OwnerNote note_of_owner(const std::string& path) {
+  const std::string file = path + "/" + std::string(kLockName);
+  const Fd fd(::open(file.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
+  if (!fd.valid()) return {errno != ENOENT && errno != ENOTDIR};
+  // The mark comes after the text, so the text of a marked file is complete.
+  struct flock mark = whole_file_lock();
+  if (::fcntl(fd.get(), F_OFD_GETLK, &mark) != 0) return {true};
+  std::string text(kMaxNoteBytes, '\0');
+  const ssize_t size = ::pread(fd.get(), text.data(), text.size(), 0);
+  if (size <= 0) return {true};
+  if (mark.l_type == F_UNLCK) return {false};
+  text.resize(static_cast<size_t>(size));
+  return {true, std::move(text)};
 }
 
 Result<DataDir> open_data_dir(const std::string& path) {

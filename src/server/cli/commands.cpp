@@ -4,12 +4,15 @@
 
 namespace drumlin::server {
 
+int report_settings_error(const Status& status) {
+  std::fprintf(stderr, "drumlin: %s\n", status.message().c_str());
+  return status.is(Code::kInvalidArgument) ? kUsage : 1;
+}
+
 int run_with_settings(const Arguments& args, const CommandAction& action, Role role) {
   Settings settings;
   const Status read = read_settings(args.sources, role, settings);
-  if (read.ok()) return action(settings);
-  std::fprintf(stderr, "drumlin: %s\n", read.message().c_str());
-  return read.is(Code::kInvalidArgument) ? kUsage : 1;
+  return read.ok() ? action(settings) : report_settings_error(read);
 }
 
 void set_action(CLI::App& command, Arguments& args, CommandAction action, Role role) {

@@ -31,6 +31,9 @@ struct Arguments {
   }
 };
 
+// Prints why the settings cannot be read, and returns the exit code.
+int report_settings_error(const Status& status);
+
 // Runs a command with the settings that were read for it. Returns the exit code.
 using CommandAction = std::function<int(const Settings&)>;
 int run_with_settings(const Arguments& args, const CommandAction& action,

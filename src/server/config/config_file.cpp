@@ -10,6 +10,7 @@
 
 #include "base/text/text.h"
 #include "node/setting_table.h"
+#include "server/config/toml_text.h"
 #include "server/shell/numbers.h"
 #include "server/shell/suggestions.h"
 
@@ -111,7 +112,20 @@ struct FieldPrinter {
       out += (out.empty() ? "" : ", ") + quoted(item);
     return "[" + out + "]";
   }
-  std::string operator()(std::vector<node::Member>* /*field*/) const { return "none"; }
+  std::string operator()(std::vector<node::Member>* field) const {
+    std::string out;
+    for (const node::Member& member : *field) {
+      out += fmt::format("{}{{id = {}", out.empty() ? "" : ", ", member.id.value());
+      for (const auto& [name, address] :
+           {std::pair("peer", member.peer), std::pair("s3", member.s3),
+            std::pair("api", member.api)}) {
+        if (!address.host.empty())
+          out += fmt::format(", {} = {}", name, quoted(std::string_view(address.to_string())));
+      }
+      out += "}";
+    }
+    return out.empty() ? "none" : "[" + out + "]";
+  }
 };
 
 Status set_field(const Setting& setting, std::string_view text, Settings& settings) {
@@ -256,12 +270,7 @@ std::vector<std::string> setting_names() {
 }
 
 Status apply_toml(std::string_view text_, std::string_view file_name, Settings& settings) {
-  toml::table root;
-  try {
-    root = toml::parse(text_, file_name);
-  } catch (const toml::parse_error& e) {
-    return bad_input(fmt::format("{}:{}: {}", file_name, e.source().begin.line, e.description()));
-  }
+  DRUMLIN_ASSIGN(const toml::table root, parse_toml(text_, file_name));
   for (const auto& [section, content] : root) {
     const toml::table* table = content.as_table();
     const auto line = content.source().begin.line;
@@ -331,8 +340,13 @@ std::string nearest_variable(std::string_view variable) {
 std::map<std::string, std::string> describe(const Settings& settings) {
   Settings copy = settings;
   std::map<std::string, std::string> out;
-  for (const Setting& setting : text_settings(copy))
-    out[std::string(setting.name)] = setting.secret ? "\"...\"" : toml_value(setting);
+  for (const Setting& setting : all_settings(copy)) {
+    const std::string value = toml_value(setting);
+    const bool hidden = setting.secret && value != "\"\"" && value != "[]";
+    out[std::string(setting.name)] = hidden ? "\"...\"" : value;
+  }
+  if (settings.config.members.empty()) out.erase("cluster.nodes");
+  if (settings.id_from == Settings::IdFrom::kHostName) out["node.id"] = "\"hostname\"";
   return out;
 }
 

@@ -29,6 +29,7 @@ struct Settings {
   bool local_keys_given = false;  // flags or environment have other keys for it
   bool quiet = false;             // a local node prints no welcome
   bool marks_as_minio = false;    // see minio_start.h
+  Status no_node;                 // of a client: why there is no node to connect to
   std::string setup_file;
   bool has_setup_section = false;            // in the configuration file
   setup::Declaration setup;                  // of a node: what it applies before it reports ready
@@ -68,7 +69,8 @@ std::string toml_value(const node::Setting& setting);
 // The dotted names of all settings but cluster.nodes, which only a file can have.
 std::vector<std::string> setting_names();
 
-// Every setting's dotted name with its current value as TOML, secrets left out: for --help and docs.
+// Every setting's dotted name with its current value as TOML, for --settings. A secret that is set
+// has the value "...".
 std::map<std::string, std::string> describe(const Settings& settings);
 
 // A file that gives the same settings, secrets included: those that are not the defaults. Without cluster.nodes.

@@ -104,7 +104,7 @@ std::string shell_word(const std::string& text) {
 // The address at which a client on this machine reaches a listener.
 std::string url(const Settings& settings, uint16_t port) {
   const std::string& listen = settings.config.listen;
-  const std::string host = listen == "0.0.0.0" ? "127.0.0.1" : listen == "::" ? "::1" : listen;
+  const std::string host = node::is_wildcard(listen) ? "127.0.0.1" : listen;
   return (settings.config.tls_certificate.empty() ? "http://" : "https://") +
          Endpoint{host, port}.to_string();
 }
@@ -182,9 +182,14 @@ Result<std::optional<Settings>> local_client_settings(const Settings& given) {
     return std::optional<Settings>();
   const std::string path = config_path(given.data_dir);
   const auto text = host::read_file(path);
-  if (text.is(Code::kNotFound)) return std::optional<Settings>();
-  DRUMLIN_TRY(text.status());
   Settings out;
+  // The configuration is written only once the node has been ready.
+  if (text.is(Code::kNotFound)) {
+    if (!is_local_node(given.data_dir)) return std::optional<Settings>();
+    DRUMLIN_TRY(read_keys(given.data_dir, out));
+    return std::optional(std::move(out));
+  }
+  DRUMLIN_TRY(text.status());
   DRUMLIN_TRY(apply_toml(*text, path, out));
   return std::optional(std::move(out));
 }

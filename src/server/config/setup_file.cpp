@@ -11,6 +11,7 @@
 #include "base/text/text.h"
 #include "host/host.h"
 #include "server/config/config_file.h"
+#include "server/config/toml_text.h"
 #include "server/shell/suggestions.h"
 #include "server/shell/units.h"
 #include "shard/features.h"
@@ -317,12 +318,7 @@ class SetupReader {
 Status read_setup_file(const std::string& path, setup::Declaration& out) {
   const auto content = host::read_file(path);
   if (!content.ok()) return bad_input(content.status().message());
-  toml::table root;
-  try {
-    root = toml::parse(text_of(*content), path);
-  } catch (const toml::parse_error& e) {
-    return bad_input(fmt::format("{}:{}: {}", path, e.source().begin.line, e.description()));
-  }
+  DRUMLIN_ASSIGN(toml::table root, parse_toml(text_of(*content), path));
   toml::table* const section = root["setup"].as_table();
   if (section == nullptr) return SetupReader(path).read(root, out);
   section->erase("file");  // the setting setup.file

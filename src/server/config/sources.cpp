@@ -9,6 +9,7 @@
 #include "server/config/local_dir.h"
 #include "server/config/minio_start.h"
 #include "server/config/own_id.h"
+#include "server/config/running_node.h"
 #include "server/config/setup_file.h"
 #include "server/shell/suggestions.h"
 
@@ -65,6 +66,22 @@ Status apply_flags(const Sources& sources, Settings& settings) {
 Status apply_given(const Sources& sources, Settings& settings, std::vector<std::string>& unknown) {
   DRUMLIN_TRY(apply_environment(host::environment(), settings, unknown));
   return apply_flags(sources, settings);
+}
+
+// File, environment and flags.
+Status read_own_sources(const Sources& sources, Settings& settings) {
+  if (!sources.config_file.empty()) {
+    const auto text = host::read_file(sources.config_file);
+    if (!text.ok()) return text.status().with_context("--config");
+    DRUMLIN_TRY(apply_toml(text_of(*text), sources.config_file, settings));
+  }
+  std::vector<std::string> unknown;
+  DRUMLIN_TRY(apply_given(sources, settings, unknown));
+  for (const std::string& variable : unknown) {
+    std::fprintf(stderr, "drumlin: warning: the environment variable %s is no setting, ignored%s\n",
+                 variable.c_str(), did_you_mean(nearest_variable(variable)).c_str());
+  }
+  return {};
 }
 
 // If the directory is a local node's, loads its settings and reapplies environment and flags.
@@ -132,7 +149,12 @@ Status check_drives_apart(const Settings& settings) {
   return {};
 }
 
-Status explain_missing_keys(const Settings& settings) {
+Status explain_missing_keys(const Settings& settings, const RunningNode& running) {
+  if (!running.settings.empty()) {
+    return bad_input("the node on " + settings.data_dir +
+                     " does not keep its keys there: give auth.access_key and auth.secret_key, "
+                     "with --config FILE or in the environment");
+  }
   return bad_input(
       "auth.access_key and auth.secret_key must be set, with --config FILE or in the environment; "
       "or run this where "
@@ -162,30 +184,42 @@ Status apply_directories(const Sources& sources, Settings& settings) {
   return apply_setting("node.data", directory, settings);
 }
 
+Status read_unchecked_settings(const Sources& given, Settings& settings) {
+  const Sources sources = with_directories(given);
+  DRUMLIN_TRY(read_own_sources(sources, settings));
+  DRUMLIN_ASSIGN(MinioStart minio, MinioStart::read(sources, Role::kNode));
+  DRUMLIN_TRY(minio.apply_directory_and_keys(settings));
+  // If a node cannot start there, the other sources are still worth showing.
+  if (sources.config_file.empty() && is_local_node(settings.data_dir))
+    find_local(sources, Role::kNode, settings).ignore();
+  DRUMLIN_TRY(minio.apply_settings(settings));
+  if (!settings.local_dir.empty()) settings.data_dir = settings.local_dir;
+  if (!settings.config.members.empty()) find_id(Role::kNode, settings).ignore();
+  return {};
+}
+
 Status read_settings(const Sources& given, Role role, Settings& settings) {
   const Sources sources = role == Role::kNode ? with_directories(given) : given;
-  if (!sources.config_file.empty()) {
-    const auto text = host::read_file(sources.config_file);
-    if (!text.ok()) return text.status().with_context("--config");
-    DRUMLIN_TRY(apply_toml(text_of(*text), sources.config_file, settings));
-  }
-  std::vector<std::string> unknown;
-  DRUMLIN_TRY(apply_given(sources, settings, unknown));
-  for (const std::string& variable : unknown) {
-    std::fprintf(stderr, "drumlin: warning: the environment variable %s is no setting, ignored%s\n",
-                 variable.c_str(), did_you_mean(nearest_variable(variable)).c_str());
-  }
+  DRUMLIN_TRY(read_own_sources(sources, settings));
+  const RunningNode running = role == Role::kClient ? find_running_node(settings) : RunningNode();
   DRUMLIN_ASSIGN(MinioStart minio, MinioStart::read(sources, role));
   DRUMLIN_TRY(minio.apply_directory_and_keys(settings));
   if (sources.config_file.empty()) {
     DRUMLIN_TRY(find_local(sources, role, settings));
+  }
+  for (const auto& [name, value] : running.settings)
+    DRUMLIN_TRY(apply_setting(name, value, settings));
+  // Whatever answers at the usual port is not the node that was asked for.
+  if (running.absent && !sources.data.empty()) {
+    settings.no_node = {Code::kUnavailable, "no node runs on " + sources.data +
+                                                ": start it, or name another with --port"};
   }
   if (role == Role::kNode) DRUMLIN_TRY(read_setup(sources, settings));
   DRUMLIN_TRY(minio.apply_settings(settings));
   const bool no_keys = settings.config.access_key.empty() && settings.config.secret_key.empty();
   const bool keys_may_be_elsewhere = sources.config_file.empty() || !settings.config.join.empty();
   if (role == Role::kClient && no_keys && keys_may_be_elsewhere)
-    return explain_missing_keys(settings);
+    return explain_missing_keys(settings, running);
   DRUMLIN_TRY(find_id(role, settings));
   constexpr uint32_t kMaxReactors = 64;
   if (settings.reactors > kMaxReactors) {

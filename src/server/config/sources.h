@@ -31,7 +31,10 @@ enum class Role { kNode, kClient };
 Status apply_directories(const Sources& sources, Settings& settings);
 
 // Reads and validates the settings. Without a file and keys, uses those of a local node
-// (local_dir.h). Warnings go to standard error.
+// (local_dir.h). A client also asks the node that runs on the data directory (running_node.h).
+// Warnings go to standard error.
 Status read_settings(const Sources& sources, Role role, Settings& settings);
+// A node's settings for display: they need not be complete, nor agree with each other.
+Status read_unchecked_settings(const Sources& sources, Settings& settings);
 
 }  // namespace drumlin::server

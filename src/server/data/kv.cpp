@@ -36,18 +36,11 @@ std::string target_of(const KvCommand& command) {
   return out;
 }
 
-Result<std::string> standard_input() {
-  std::string out;
-  char piece[64 << 10];
-  while (const size_t n = std::fread(piece, 1, sizeof piece, stdin))
-    out.append(piece, n);
-  if (std::ferror(stdin) != 0) return Status(Code::kIo, "cannot read standard input");
-  return out;
-}
-
 Result<std::string> value_of(const KvCommand& command) {
   if (command.value) return *command.value;
-  return command.file.empty() ? standard_input() : host::read_file(command.file);
+  constexpr size_t kMaxInputBytes = size_t{32} << 20;  // the largest request that a node takes
+  return command.file.empty() ? host::read_standard_input(kMaxInputBytes)
+                              : host::read_file_up_to(command.file, kMaxInputBytes);
 }
 
 // Calls `each(page)` for every page of a paginated response.

@@ -37,9 +37,11 @@ std::string system_certificates() {
 Result<transfer::Remote> own_remote(Runtime& runtime, const Settings& settings,
                                     transfer::Remote::Api api) {
   const node::Config& config = settings.config;
+  DRUMLIN_TRY(settings.no_node);
   transfer::Remote remote;
   remote.api = api;
-  remote.endpoint = {config.listen,
+  // A node on "::" always has IPv4, and may lack IPv6.
+  remote.endpoint = {config.listen == "::" ? "127.0.0.1" : config.listen,
                      api == transfer::Remote::Api::kS3 ? config.s3_port : config.api_port};
   remote.credentials = {config.access_key, config.secret_key};
   remote.region = config.region;

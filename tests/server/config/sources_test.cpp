@@ -3,8 +3,10 @@
 
 #include <gtest/gtest.h>
 
+#include "host/files/data_dir.h"
 #include "host/operator.h"
 #include "server/config/local_dir.h"
+#include "server/config/running_node.h"
 #include "tests/host/fixture.h"
 
 namespace drumlin::server {
@@ -63,6 +65,57 @@ kv = "file"
   EXPECT_EQ(config.cluster_secret, "given once");
   EXPECT_EQ(config.shards, 8u);
   EXPECT_EQ(config.kv_engine, "file");
+}
+
+struct ClientSources : SourcesTest {
+  // As a node that listens on all addresses, from port 7000.
+  static host::DataDir run_node(const std::string& data) {
+    Settings node;
+    node.config.listen = "0.0.0.0";
+    node.config.s3_port = 7000;
+    node.config.api_port = 7001;
+    node.config.peer_port = 7002;
+    host::DataDir dir = host::open_data_dir(data).value();
+    host::leave_note(dir, note_for_clients(node));
+    return dir;
+  }
+
+  std::string asked(Sources sources = {}) {
+    sources.data = directory.path();
+    sources.set = {"auth.access_key=A", "auth.secret_key=long enough"};
+    Settings settings;
+    const Status read = read_settings(sources, Role::kClient, settings);
+    EXPECT_TRUE(read.ok()) << read.message();
+    if (!settings.no_node.ok()) return "nobody";
+    return Endpoint{settings.config.listen, settings.config.api_port}.to_string();
+  }
+};
+
+TEST_F(ClientSources, OnlyANodeThatRunsOnTheDirectoryIsAsked) {
+  EXPECT_EQ(asked(), "nobody");
+  {
+    const host::DataDir running = run_node(directory.path());
+    EXPECT_EQ(asked(), "0.0.0.0:7001");
+  }
+  EXPECT_EQ(asked(), "nobody");
+  EXPECT_EQ(asked({.port = 8000}), "127.0.0.1:8001");
+}
+
+TEST_F(ClientSources, ALocalNodeIsFoundWithKeysOfOnesOwn) {
+  const host::DataDir running = run_node(directory / "node-1");
+  EXPECT_EQ(asked(), "0.0.0.0:7001");
+}
+
+TEST_F(ClientSources, AnotherAddressMeansAnotherNode) {
+  const host::DataDir running = run_node(directory.path());
+  EXPECT_EQ(asked({.listen = "127.0.0.1"}), "127.0.0.1:7001");
+  EXPECT_EQ(asked({.listen = "192.0.2.1"}), "192.0.2.1:9001");
+  EXPECT_EQ(asked({.port = 8000}), "127.0.0.1:8001");
+}
+
+TEST_F(ClientSources, ANodeOfAnEarlierReleaseIsAskedAtTheUsualPort) {
+  const host::DataDir running = host::open_data_dir(directory.path()).value();
+  EXPECT_EQ(asked(), "127.0.0.1:9001");
 }
 
 }  // namespace
