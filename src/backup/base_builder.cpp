@@ -22,12 +22,13 @@ Status BaseBuilder::plan(const Cuts& cuts, uint64_t number) {
   std::set<uint64_t> runs;
   DRUMLIN_TRY(collect_pages(cuts, runs));
   Manifest& manifest = base_.manifest;
-  manifest.records = manifest.bytes = 0;
+  manifest.records = manifest.bytes = manifest.lost = 0;
   std::map<PackId, uint64_t> needed_bytes;
   for (const SavedBucket& bucket : manifest.buckets) {
     for (const SavedPartition& partition : bucket.partitions) {
       DRUMLIN_ASSIGN(const Page state, replay(partition));
       manifest.records += state.versions.size();
+      manifest.lost += partition.lost.size();
       if (!state.versions.empty()) written_bytes_ += encode_page(state).size();
       for (const SavedVersion& saved : state.versions) {
         for (const Extent& extent : saved.bytes) {

@@ -20,8 +20,13 @@ void fields(A& a, Page& v) {
   a(v.versions);
 }
 template <typename A>
+void fields(A& a, LostVersion& v) {
+  a(v.version, v.part, v.chunk);
+}
+template <typename A>
 void fields(A& a, SavedPartition& v) {
   a(v.cursor, v.pages);
+  a.required(128, "lost bodies", v.lost);
 }
 template <typename A>
 void fields(A& a, SavedBucket& v) {
@@ -30,6 +35,7 @@ void fields(A& a, SavedBucket& v) {
 template <typename A>
 void fields(A& a, Manifest& v) {
   a(v.number, v.time, v.only, v.users, v.buckets, v.records, v.bytes);
+  a.added(1, v.lost);
 }
 template <typename A>
 void fields(A& a, Base& v) {
@@ -134,6 +140,10 @@ std::string display_name(std::string_view bucket) {
   if (shard::is_namespace(bucket))
     return fmt::format("namespace \"{}\"", shard::namespace_of_bucket(bucket));
   return fmt::format("bucket \"{}\"", bucket);
+}
+
+std::string describe_lost(std::string_view bucket, const Version& version) {
+  return fmt::format("{} in {} ({})", describe(version), display_name(bucket), version.lost);
 }
 
 std::vector<uint64_t> chunk_sizes(const shard::ObjectPart& part, bool sealed) {

@@ -69,9 +69,22 @@ struct Page {
   std::vector<SavedVersion> versions;
 };
 
+// A version that exists in the cluster, and that the backup has without its bytes.
+struct LostVersion {
+  Version version;
+  uint32_t part = 0;  // the chunk that could not be read: an index of version.parts, and its number
+  uint32_t chunk = 0;
+
+  // Only the codec compares them, with an empty list.
+  bool operator==(const LostVersion& other) const {
+    return version.key == other.version.key && version.object == other.version.object;
+  }
+};
+
 struct SavedPartition {
-  shard::FeedCursor cursor;        // at the cut
-  std::vector<Extent> pages = {};  // that this cut adds, in their order
+  shard::FeedCursor cursor;            // at the cut
+  std::vector<Extent> pages = {};      // that this cut adds, in their order
+  std::vector<LostVersion> lost = {};  // at the cut, ascending by key and id
 };
 struct SavedBucket {
   shard::BucketRecord record;
@@ -87,6 +100,8 @@ struct Manifest {
   std::vector<SavedBucket> buckets;  // ascending by name
   uint64_t records = 0;              // versions and changes that this cut adds
   uint64_t bytes = 0;                // of their bodies
+  // Versions without their bytes: those at the cut, and those that came and went since the last.
+  uint64_t lost = 0;
 
   const SavedBucket* find(std::string_view bucket) const;  // null: none
   std::set<uint64_t> runs() const;                         // whose packs have its pages
@@ -117,6 +132,8 @@ struct StoredFile {
 inline constexpr std::string_view kOwnKeys = "~.keys";
 // For messages: `bucket "photos"` or `namespace "settings"`.
 std::string display_name(std::string_view bucket);
+// For messages: bucket, key and date of a version without bytes, and why it has none.
+std::string describe_lost(std::string_view bucket, const Version& version);
 // The size of each stored chunk of a part.
 std::vector<uint64_t> chunk_sizes(const shard::ObjectPart& part, bool sealed);
 

@@ -24,10 +24,15 @@ Result<Request> decode_request(std::string_view bytes) {
                 "node's release");
 }
 
+std::string describe(const Version& version) {
+  return "the object " + version.key + " of " + rfc3339(version.object.modified);
+}
+
 Status explain_read_error(const Version& version, const Status& read) {
+  if (read.is(Code::kUnavailable))
+    return read.with_context(describe(version) + " cannot be read now");
   if (!read.is(Code::kCorrupt)) return read;
-  return read.with_context("the object " + version.key + " of " + rfc3339(version.object.modified) +
-                           " is damaged: replace it, or delete this version");
+  return read.with_context(describe(version) + " is damaged: replace it, or delete this version");
 }
 
 }  // namespace drumlin::backup

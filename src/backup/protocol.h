@@ -42,9 +42,12 @@ struct Version {
   WallTime time{};
   uint64_t serial = 0;     // shard::Event::serial
   std::string batch = {};  // changes that were made together have the same one
+  std::string lost = {};   // kObject: why the cluster could not give its bytes; empty: it could
 };
 
-// The result of reading the version's body. For damage it names the version and the remedy.
+// For operators: its key and date.
+std::string describe(const Version& version);
+// The result of reading the version's body. A failure names the version.
 Status explain_read_error(const Version& version, const Status& read);
 
 struct Cut {
@@ -86,6 +89,7 @@ struct Scan {
   Partition partition;
   std::string after_key = {};
   uint64_t after_rank = 0;
+  bool takes_lost = false;  // knows Version::lost; else a damaged body fails the request
 };
 
 struct Logged {
@@ -98,12 +102,14 @@ struct ReadLog {
   std::string backup;
   uint64_t id = 0;  // Enrolment::id
   shard::FeedCursor after;
-  uint64_t until = 0;  // Cut::applied
+  uint64_t until = 0;       // Cut::applied
+  bool takes_lost = false;  // as in Scan
 };
 
 struct Chunk {
   std::string bytes;
 };
+// kCorrupt: the cluster has lost it.
 struct ReadChunk {
   using Answer = Chunk;
   Partition partition;

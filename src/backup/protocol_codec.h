@@ -21,6 +21,7 @@ void fields(A& a, Partition& v) {
 template <typename A>
 void fields(A& a, Version& v) {
   a(v.what, v.key, v.object, v.body, v.parts, v.time, v.serial, v.batch);
+  a.required(128, "lost bodies", v.lost);
 }
 template <typename A>
 void fields(A& a, Cut& v) {
@@ -49,6 +50,7 @@ void fields(A& a, Scanned& v) {
 template <typename A>
 void fields(A& a, Scan& v) {
   a(v.partition, v.after_key, v.after_rank);
+  a.added(1, v.takes_lost);
 }
 template <typename A>
 void fields(A& a, Logged& v) {
@@ -57,6 +59,7 @@ void fields(A& a, Logged& v) {
 template <typename A>
 void fields(A& a, ReadLog& v) {
   a(v.partition, v.backup, v.id, v.after, v.until);
+  a.added(1, v.takes_lost);
 }
 template <typename A>
 void fields(A& a, Chunk& v) {

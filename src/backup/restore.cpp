@@ -241,8 +241,34 @@ class Restorer {
     return std::move(replay).take();
   }
 
+  // A delete marker takes the place of a key's latest version, or clients would get an older one.
+  void leave_out_lost(const BucketPlan& plan, std::vector<SavedVersion>& versions) {
+    std::vector<SavedVersion> out;
+    for (size_t i = 0; i < versions.size(); ++i) {
+      const Version& version = versions[i].version;
+      if (version.lost.empty()) {
+        out.push_back(std::move(versions[i]));
+        continue;
+      }
+      const bool latest = i + 1 == versions.size() || versions[i + 1].version.key != version.key;
+      const bool marks = latest && !out.empty() && out.back().version.key == version.key;
+      ++out_.lost;
+      report(fmt::format("not restored: {}{}", describe_lost(plan.source, version),
+                         marks ? "; a delete marker takes its place" : ""));
+      if (!marks) continue;
+      Version marker{Version::What::kMarker, version.key, version.object};
+      marker.object.attributes = {};
+      marker.object.body = {};
+      marker.object.size = 0;
+      marker.object.expires = {};
+      out.push_back({std::move(marker), {}});
+    }
+    versions = std::move(out);
+  }
+
   Status write_partition(const BucketPlan& plan, size_t partition, const shard::BucketRecord& to) {
     DRUMLIN_ASSIGN(auto versions, versions_of(plan, partition));
+    leave_out_lost(plan, versions);
     std::map<uint32_t, PartitionWriter> writers;  // the bucket may have fewer partitions now
     for (size_t i = 0; i < versions.size(); ++i) {
       const std::string& key = versions[i].version.key;
@@ -283,6 +309,15 @@ class Restorer {
     return whole() || !names_others;
   }
 
+  // So that a restore that is repeated still says what it lacks.
+  Status count_lost(const BucketPlan& plan) {
+    for (size_t i = 0; cut_.lost + (next_ ? next_->lost : 0) > 0 && i < plan.pages.size(); ++i) {
+      DRUMLIN_ASSIGN(auto versions, versions_of(plan, i));
+      leave_out_lost(plan, versions);
+    }
+    return {};
+  }
+
   // The configuration comes last, so that lifecycle rules, default retentions and notifications do
   // not act on the restore.
   Status write_bucket(const BucketPlan& plan) {
@@ -290,7 +325,7 @@ class Restorer {
                    node_.ask(BeginBucket{plan.record, mark_of(plan)}));
     if (to.setting(kRestoreItem).ends_with(kRestored)) {
       report(display_name(to.name) + " was restored before, and is left as it is");
-      return {};
+      return count_lost(plan);
     }
     Status failed;
     fan_out(node_.runtime(), "restore", plan.pages.size(), options_.parallel, [&](size_t i) {

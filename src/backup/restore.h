@@ -32,6 +32,7 @@ struct Restored {
   uint64_t buckets = 0;
   uint64_t versions = 0;
   uint64_t bytes = 0;
+  uint64_t lost = 0;  // versions that the backup has without their bytes; each is reported
 };
 
 // Yields. kInvalidArgument: the backup does not cover what is asked for. kFailedPrecondition: the

@@ -2,6 +2,8 @@
 #include <fmt/format.h>
 #include <algorithm>
 #include <map>
+#include <optional>
+#include <tuple>
 #include "backup/header.h"
 #include "runtime/fan_out.h"
 #include "shard/buckets/namespaces.h"
@@ -35,6 +37,10 @@ Result<Manifest> latest_manifest(Medium& medium) {
 
 bool is_enrolled(const shard::BucketRecord& bucket, const std::string& backup) {
   return !bucket.setting(std::string(shard::kBackupConsumer) + backup).empty();
+}
+
+std::vector<uint64_t> sizes_of_chunks(const Version& version, uint32_t part) {
+  return chunk_sizes(version.parts[part], !version.object.attributes.seal.empty());
 }
 
 class Saver {
@@ -71,6 +77,7 @@ class Saver {
       if (!wanted(name) && options_.report)
         options_.report(display_name(name) + " is not chosen: it is in earlier cuts only");
     }
+    DRUMLIN_TRY(retry_lost());
     for (int round = 0; round < kMaxCuts; ++round) {
       DRUMLIN_TRY(scan_new_buckets());
       DRUMLIN_ASSIGN(cut_, node_.ask(TakeCut{}));
@@ -141,17 +148,18 @@ class Saver {
       if (!wanted(record.name)) continue;
       const Status copied = each_partition(*saved(record), &Saver::copy_log);
       if (copied.ok()) continue;
-      // A damaged body is kept for the backup after it was replaced. A scan does not need it.
+      // Earlier releases refuse a page with a damaged body. A scan does not need a replaced one.
       if (!copied.is(Code::kAborted) && !copied.is(Code::kCorrupt)) return copied;
       if (options_.report) options_.report(copied.message() + "; it is copied completely again");
       buckets_.erase(record.name);
+      lost_and_gone_.erase(record.name);
       complete = false;
     }
     return complete;
   }
 
   Status scan(const Partition& from, SavedBucket& bucket) {
-    for (Scan request{from};;) {
+    for (Scan request{from, {}, 0, /*takes_lost=*/true};;) {
       DRUMLIN_ASSIGN(Scanned page, node_.ask(request));
       if (page.last_key.empty()) return {};
       DRUMLIN_TRY(store(from, std::move(page.versions), bucket.partitions[from.number]));
@@ -163,8 +171,9 @@ class Saver {
   Status copy_log(const Partition& from, SavedBucket& bucket) {
     SavedPartition& partition = bucket.partitions[from.number];
     for (;;) {
-      DRUMLIN_ASSIGN(Logged page, node_.ask(ReadLog{from, name_, bucket.id, partition.cursor,
-                                                    cut_.applied[shard_of(from)]}));
+      DRUMLIN_ASSIGN(Logged page,
+                     node_.ask(ReadLog{from, name_, bucket.id, partition.cursor,
+                                       cut_.applied[shard_of(from)], /*takes_lost=*/true}));
       if (page.changes.empty()) return {};
       DRUMLIN_TRY(store(from, std::move(page.changes), partition));
       partition.cursor = page.through;
@@ -186,26 +195,115 @@ class Saver {
     return {};
   }
 
+  // Returns the version as lost if the cluster has lost one of its chunks.
+  Result<std::optional<LostVersion>> store_body(const Partition& from, SavedVersion& saved) {
+    Version& version = saved.version;
+    const std::string body = std::exchange(version.body, {});
+    if (!version.lost.empty()) return std::optional(LostVersion{version});
+    if (!body.empty()) DRUMLIN_TRY(store_bytes(body, saved));
+    for (uint32_t part = 0; part < version.parts.size(); ++part) {
+      const std::vector<uint64_t> sizes = sizes_of_chunks(version, part);
+      for (uint32_t number = 0; number < sizes.size(); ++number) {
+        const auto chunk =
+            node_.ask(ReadChunk{from, version.parts[part].body, number, sizes[number]});
+        if (chunk.is(Code::kCorrupt)) {
+          version.lost = chunk.status().message();
+          saved.bytes.clear();
+          return std::optional(LostVersion{version, part, number});
+        }
+        DRUMLIN_TRY(explain_read_error(version, chunk.status()));
+        DRUMLIN_TRY(store_bytes(chunk->bytes, saved));
+      }
+    }
+    return std::optional<LostVersion>();
+  }
+
   Status store(const Partition& from, std::vector<Version> versions, SavedPartition& to) {
     Page page;
     for (Version& each : versions) {
-      const std::string body = std::exchange(each.body, {});
       SavedVersion& saved = page.versions.emplace_back(SavedVersion{std::move(each), {}});
-      if (!body.empty()) DRUMLIN_TRY(store_bytes(body, saved));
-      for (const shard::ObjectPart& part : saved.version.parts) {
-        uint32_t number = 0;
-        for (const uint64_t size :
-             chunk_sizes(part, !saved.version.object.attributes.seal.empty())) {
-          const auto chunk = node_.ask(ReadChunk{from, part.body, number++, size});
-          DRUMLIN_TRY(explain_read_error(saved.version, chunk.status()));
-          DRUMLIN_TRY(store_bytes(chunk->bytes, saved));
-        }
-      }
+      DRUMLIN_ASSIGN(auto lost, store_body(from, saved));
+      track_lost(from, saved.version, std::move(lost), to.lost);
     }
     manifest_.records += page.versions.size();
     DRUMLIN_ASSIGN(const Extent extent, packs_.add(page));
     to.pages.push_back(extent);
     return {};
+  }
+
+  // Applies a change to the list, as Replay does to all versions.
+  void track_lost(const Partition& of, const Version& change, std::optional<LostVersion> lost,
+                  std::vector<LostVersion>& list) {
+    const auto name_of = [](const Version& each) { return std::tie(each.key, each.object.id); };
+    auto at = std::ranges::partition_point(
+        list, [&](const LostVersion& each) { return name_of(each.version) < name_of(change); });
+    if (at != list.end() && name_of(at->version) == name_of(change)) {
+      if (change.what == Version::What::kDescribed) {
+        at->version.object = change.object;
+        return;
+      }
+      // Without a time it is from a scan or an earlier cut, and no moment of this cut adds it.
+      const bool is_same = change.what == Version::What::kObject &&
+                           change.object.version == at->version.object.version;
+      if (!is_same && at->version.time != WallTime())
+        lost_and_gone_[of.bucket].push_back(std::move(at->version));
+      at = list.erase(at);
+    }
+    if (lost) list.insert(at, std::move(*lost));
+  }
+
+  // Before the log is copied, so that later changes of these versions come after them.
+  Status retry_lost() {
+    for (const shard::BucketRecord& record : cut_.buckets) {
+      if (wanted(record.name) && saved(record) != nullptr)
+        DRUMLIN_TRY(each_partition(*saved(record), &Saver::retry_partition));
+    }
+    return {};
+  }
+
+  Status retry_partition(const Partition& from, SavedBucket& bucket) {
+    SavedPartition& partition = bucket.partitions[from.number];
+    for (const LostVersion& lost : std::vector(partition.lost)) {
+      if (!retries_lost_ || lost.part >= lost.version.parts.size()) continue;
+      const std::vector<uint64_t> sizes = sizes_of_chunks(lost.version, lost.part);
+      if (lost.chunk >= sizes.size()) continue;
+      // The chunk that failed comes first, or each run would copy all before it again.
+      Status read = node_
+                        .ask(ReadChunk{from, lost.version.parts[lost.part].body, lost.chunk,
+                                       sizes[lost.chunk]})
+                        .status();
+      Version again = lost.version;
+      again.lost.clear();
+      if (read.ok()) read = store(from, {std::move(again)}, partition);
+      // Each such failure takes minutes.
+      if (read.is(Code::kUnavailable)) retries_lost_ = false;
+      const bool stays_lost =
+          read.is(Code::kUnavailable) || read.is(Code::kCorrupt) || read.is(Code::kAborted);
+      if (!stays_lost) DRUMLIN_TRY(read);
+    }
+    return {};
+  }
+
+  // The list keeps no dates of changes: a version that is saved later belongs to every moment.
+  void count_lost() {
+    const auto count = [&](const std::string& bucket, const Version& version,
+                           std::string_view then) {
+      ++manifest_.lost;
+      if (options_.report)
+        options_.report(fmt::format("not saved: {}; {}", describe_lost(bucket, version), then));
+    };
+    for (SavedBucket& bucket : manifest_.buckets) {
+      for (const Version& version : lost_and_gone_[bucket.record.name])
+        count(bucket.record.name, version, "it was deleted or replaced since");
+      for (SavedPartition& partition : bucket.partitions) {
+        for (LostVersion& lost : partition.lost) {
+          count(bucket.record.name, lost.version, "it is still in the cluster");
+          lost.version.time = {};
+          lost.version.serial = 0;
+          lost.version.batch.clear();
+        }
+      }
+    }
   }
 
   Result<Manifest> finish() {
@@ -214,6 +312,7 @@ class Saver {
     for (const shard::BucketRecord& record : cut_.buckets) {
       if (wanted(record.name)) manifest_.buckets.emplace_back(*saved(record)).record = record;
     }
+    count_lost();
     DRUMLIN_TRY(packs_.flush());
     DRUMLIN_TRY(write_manifest(medium_, manifest_));
     const Status released = release();
@@ -244,6 +343,9 @@ class Saver {
   std::vector<std::string> chosen_before_;
   Cut cut_;
   std::map<std::string, SavedBucket> buckets_;
+  // By bucket: versions without bytes that were deleted or replaced after the last cut.
+  std::map<std::string, std::vector<Version>> lost_and_gone_;
+  bool retries_lost_ = true;
 };
 
 }  // namespace

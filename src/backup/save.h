@@ -19,6 +19,9 @@ struct SaveOptions {
 
 // Copies a bucket completely the first time, and afterwards its changes. If it fails or is
 // interrupted, the backup stays as it was. Returns the manifest of the new cut.
+//
+// A version whose bytes the cluster has lost is saved without them, and reported. Each later run
+// tries it again while it exists. Bytes that are only out of reach fail the run.
 Result<Manifest> save(Node& node, Medium& medium, const SaveOptions& options);
 
 // The cluster stops keeping changes for the backup of that name. Returns the number of buckets.

@@ -120,6 +120,9 @@ class FakeCluster final : public Node {
     std::erase_if(content, [&](const auto& each) { return each.first.first == bucket; });
   }
 
+  // Of the latest large body. OK: it can be read again.
+  void fail_last_chunk(const Status& why) { failures_[bodies_.size()] = why; }
+
   Content content;
   std::map<WallTime, Content> at_cuts;
   size_t requests = 0;
@@ -154,6 +157,10 @@ class FakeCluster final : public Node {
   Result<std::string> send(const std::string& bytes) override {
     ++requests;
     DRUMLIN_ASSIGN(const Request request, decode_request(bytes));
+    if (const auto* const chunk = get_if<ReadChunk>(&request)) {
+      if (uint64_t{chunk->number + 1} * kChunkBytes >= bodies_[chunk->body - 1].size())
+        DRUMLIN_TRY(failures_[chunk->body]);
+    }
     return request.visit([&](const auto& each) { return shard::encode_value(answer(each)); });
   }
 
@@ -221,6 +228,7 @@ class FakeCluster final : public Node {
   std::map<std::string, Bucket> buckets_;
   std::vector<Change> log_;
   std::vector<std::string> bodies_;
+  std::map<uint64_t, Status> failures_;  // by body
   uint64_t incarnations_ = 0;
 };
 

@@ -283,7 +283,7 @@ class OnOneNode(WithApi):
         for segment in pathlib.Path(self.world.nodes[0].data, "segments").iterdir():
             segment.write_bytes(segment.read_bytes().replace(b"MARK" + LARGE[:8], b"MARX" + LARGE[:8]))
         self.world.cluster.start()
-        self.assertIn("the object hurt of ", self.backup(code=1))
+        self.assertIn("the object hurt of ", self.backup(code=3))
         self.alice.put_object(Bucket=self.name, Key="hurt", Body=b"again")
         self.backup()
 

@@ -26,14 +26,21 @@ std::string consumer_of(const std::string& backup) {
 // the bytes or parts. nullopt: it is gone, or replaced by a larger one.
 Result<std::optional<shard::ObjectRecord>> fetch(const BackupCall& c, const backup::Partition& from,
                                                  Version& version,
-                                                 std::optional<shard::BodyId> held) {
+                                                 std::optional<shard::BodyId> held,
+                                                 bool takes_lost) {
   replica::QueryRequest query;
   query.shard = c.shard_of(from);
   query.query = shard::encode_query(shard::GetObject{from.bucket, from.incarnation, UINT64_MAX,
                                                      version.key, version.object.id, held});
   query.want_body = true;
   query.max_body = version.object.size;
-  const auto read = c.shards.read(std::move(query), c.call.deadline);
+  auto read = c.shards.read(query, c.call.deadline);
+  // If the record can be read without the body, only the body is damaged.
+  if (read.is(Code::kCorrupt) && takes_lost) {
+    version.lost = "it is damaged, and there is no other copy";
+    query.want_body = false;
+    read = c.shards.read(std::move(query), c.call.deadline);
+  }
   DRUMLIN_TRY(backup::explain_read_error(version, read.status()));
   const replica::QueryReply& answer = *read;
   DRUMLIN_ASSIGN(auto reply, shard::decode_get_object_reply(answer.reply));
@@ -130,7 +137,7 @@ Result<backup::Scanned> serve(const BackupCall& c, const backup::Scan& request) 
     version.object.source_id = item.source_id;
     version.object.source_date = item.source_date;
     if (!item.of->marker) {
-      DRUMLIN_ASSIGN(auto object, fetch(c, from, version, std::nullopt));
+      DRUMLIN_ASSIGN(auto object, fetch(c, from, version, std::nullopt, request.takes_lost));
       version.what = object ? Version::What::kObject : Version::What::kRemoved;
       if (object) version.object = std::move(*object);
     }
@@ -175,7 +182,8 @@ Result<backup::Logged> serve(const BackupCall& c, const backup::ReadLog& request
   const auto read = [&](size_t i) -> Status {
     Version& change = out.changes[i];
     if (change.what != Version::What::kObject || change.object.size == 0) return {};
-    DRUMLIN_ASSIGN(const auto found, fetch(c, from, change, change.object.body));
+    DRUMLIN_ASSIGN(const auto found,
+                   fetch(c, from, change, change.object.body, request.takes_lost));
     if (found && found->body == change.object.body) return {};
     return enrol_again(
         "overwritten objects have exceeded changes.backup_bytes, or a disk was full");

@@ -25,6 +25,12 @@ namespace {
 
 constexpr Duration kBackupRetryTime = 120s;
 
+// `lost`: the versions that the command has named as missing.
+int backup_exit_code(int code, uint64_t lost) {
+  constexpr int kExitIncomplete = 3;
+  return code == 0 && lost > 0 ? kExitIncomplete : code;
+}
+
 Result<backup::Node> backup_node(Runtime& runtime, const Settings& settings) {
   DRUMLIN_ASSIGN(const transfer::Remote node,
                  own_remote(runtime, settings, transfer::Remote::Api::kKeyValue));
@@ -48,8 +54,9 @@ void print_cut(const backup::Manifest& cut) {
     ++buckets;
     if (bucket.full) ++full;
   }
-  fmt::print("cut {}  {}  {} buckets, {} copied in full  {} versions and changes  {}\n", cut.number,
-             rfc3339(cut.time), buckets, full, cut.records, format_bytes(cut.bytes));
+  fmt::print("cut {}  {}  {} buckets, {} copied in full  {} versions and changes  {}{}\n",
+             cut.number, rfc3339(cut.time), buckets, full, cut.records, format_bytes(cut.bytes),
+             cut.lost == 0 ? "" : fmt::format("  LACKS {} versions", cut.lost));
   std::fflush(stdout);
 }
 
@@ -67,10 +74,25 @@ Result<std::string> read_backup_key(Runtime& runtime, const std::string& path) {
   return key;
 }
 
-Status list_cuts(Runtime& runtime, backup::Medium& medium, const std::string& key, bool verify) {
+Status list_cuts(Runtime& runtime, backup::Medium& medium, const std::string& key, bool verify,
+                 uint64_t& lost) {
   DRUMLIN_ASSIGN(const auto opened, backup::OpenBackup::open(runtime, medium, key));
-  DRUMLIN_TRY(backup::visit_cuts(opened.files(), verify, print_cut));
-  if (verify) fmt::print("all checksums match\n");
+  std::vector<std::string> lacking;  // at the latest cut
+  DRUMLIN_TRY(backup::visit_cuts(opened.files(), verify, [&](const backup::Manifest& cut) {
+    print_cut(cut);
+    lacking.clear();
+    for (const backup::SavedBucket& bucket : cut.buckets) {
+      for (const backup::SavedPartition& partition : bucket.partitions) {
+        for (const backup::LostVersion& each : partition.lost)
+          lacking.push_back(backup::describe_lost(bucket.record.name, each.version));
+      }
+    }
+  }));
+  if (!verify) return {};
+  fmt::print("all checksums match\n");
+  for (const std::string& what : lacking)
+    print_notice("the latest cut lacks " + what);
+  lost = lacking.size();
   return {};
 }
 
@@ -113,7 +135,7 @@ Status stop_backup(backup::Node& node, backup::Medium& medium, const std::string
 }
 
 Status save_cuts(backup::Node& node, backup::Medium& medium, const std::string& key,
-                 const BackupCommand& command, uint64_t& bytes) {
+                 const BackupCommand& command, uint64_t& bytes, uint64_t& lost) {
   backup::SaveOptions options{command.buckets, command.parallel, print_notice, &bytes, key};
   for (const std::string& name : command.namespaces)
     options.only.push_back(shard::bucket_of_namespace(name));
@@ -125,6 +147,7 @@ Status save_cuts(backup::Node& node, backup::Medium& medium, const std::string& 
              : print_notice("this cut has failed, the next one will include its changes: " +
                             cut.status().message());
     bytes = 0;
+    if (cut.ok()) lost = cut->lost;
     if (command.every_seconds == 0) return {};
     options.only.clear();  // the manifest has them now, and a bucket may be deleted
     DRUMLIN_TRY(node.runtime().sleep_until(next));
@@ -173,23 +196,27 @@ Result<backup::RestoreOptions> restore_options(const RestoreCommand& command) {
 
 int run_backup(const Settings& settings, const BackupCommand& command) {
   uint64_t bytes = 0;
+  uint64_t lost = 0;
   const auto run = [&](Runtime& runtime, Cancellation& /*signalled*/) -> Status {
     DRUMLIN_ASSIGN(const auto medium, open_medium(runtime, command.place, command.remote));
     DRUMLIN_ASSIGN(const std::string key, read_backup_key(runtime, command.key_file));
-    if (command.list || command.verify) return list_cuts(runtime, *medium, key, command.verify);
+    if (command.list || command.verify)
+      return list_cuts(runtime, *medium, key, command.verify, lost);
     if (command.prune) return prune_cuts(runtime, *medium, key, command, bytes);
     DRUMLIN_ASSIGN(backup::Node node, backup_node(runtime, settings));
     return command.stop ? stop_backup(node, *medium, key, command.place)
-                        : save_cuts(node, *medium, key, command, bytes);
+                        : save_cuts(node, *medium, key, command, bytes, lost);
   };
-  return run_long_command({run, progress_of(bytes),
-                           command.prune
-                               ? "The backup is valid, and the same command ends the prune."
-                               : "The cuts that were printed are complete."});
+  const int code =
+      run_long_command({run, progress_of(bytes),
+                        command.prune ? "The backup is valid, and the same command ends the prune."
+                                      : "The cuts that were printed are complete."});
+  return backup_exit_code(code, lost);
 }
 
 int run_restore(const Settings& settings, const RestoreCommand& command) {
   uint64_t bytes = 0;
+  uint64_t lost = 0;
   const auto run = [&](Runtime& runtime, Cancellation& /*signalled*/) -> Status {
     DRUMLIN_ASSIGN(backup::RestoreOptions options, restore_options(command));
     options.copied_bytes = &bytes;
@@ -201,11 +228,16 @@ int run_restore(const Settings& settings, const RestoreCommand& command) {
     fmt::print("restored as of {} ({}cut {}): {} buckets, {} versions, {}\n", rfc3339(done.time),
                options.at ? "after " : "", done.cut, done.buckets, done.versions,
                format_bytes(done.bytes));
+    lost = done.lost;
+    if (lost > 0)
+      print_notice(
+          fmt::format("{} versions are missing; an earlier or later cut may have them", lost));
     return {};
   };
-  return run_long_command(
+  const int code = run_long_command(
       {run, progress_of(bytes),
        "The same command continues the restore; add --cut if the backup has grown."});
+  return backup_exit_code(code, lost);
 }
 
 }  // namespace drumlin::server

@@ -1,4 +1,5 @@
-// `drumlin backup` and `drumlin restore`. Exit codes are those of run_long_command().
+// `drumlin backup` and `drumlin restore`. Exit codes are those of run_long_command(), and 3 if
+// the command has ended, but the backup lacks the bytes of objects that it has named.
 #pragma once
 
 #include <cstdint>
