@@ -13,11 +13,19 @@ namespace {
 
 // A node gives a partial file up after a minute without writes, and looks once a minute.
 constexpr Duration kPartialLifetime = 125s;
-// Garbage whose hint was lost stays until the next comparison, which a run awaits only up to this.
-constexpr uint32_t kAwaitedCheckMs = 30'000;
 
 bool has_complete_files(const SimDisk& disk) {
   return !std::ranges::all_of(body_files_on(disk), &StoredFile::partial);
+}
+
+// Whether the fragment is a stray that must stay, because its body has a holder that is away.
+bool waits_for_holder(const ShardBodies& bodies, const drives::FileId& id, Cluster::Nodes set) {
+  const auto body = bodies.live.find(id.body);
+  if (id.is_copy() || body == bodies.live.end() || body->second.coding.attempt != id.attempt)
+    return false;
+  return std::ranges::any_of(bodies.set_of(body->second).slots, [set](const shard::Slot& slot) {
+    return !Cluster::holds(set, static_cast<uint32_t>(slot.holder.node));
+  });
 }
 
 }  // namespace
@@ -44,7 +52,7 @@ std::string FileCensus::count(Cluster::Nodes set) {
   for (uint32_t node = 1; node <= cluster_.nodes(); ++node) {
     if (!Cluster::holds(set, node)) continue;
     std::string why = unused_drive(node);
-    if (why.empty()) why = wrong_file(node, shards);
+    if (why.empty()) why = wrong_file(node, shards, set);
     if (why.empty() && can_finish(set)) why = false_alarm(node);
     if (!why.empty()) return fmt::format("node {} {}", node, why);
   }
@@ -78,7 +86,8 @@ bool FileCensus::may_hide_damage(uint32_t node) const {
   return plan_.scrub_kib != Plan().scrub_kib && cluster_.may_have_lost(node, "");
 }
 
-std::string FileCensus::wrong_file(uint32_t node, const std::map<uint32_t, ShardBodies>& shards) {
+std::string FileCensus::wrong_file(uint32_t node, const std::map<uint32_t, ShardBodies>& shards,
+                                   Cluster::Nodes set) {
   std::set<drives::FileId> seen;
   for (const SimDisk* disk : disks_of(cluster_.machine(node))) {
     for (const StoredFile& file : body_files_on(*disk)) {
@@ -92,7 +101,7 @@ std::string FileCensus::wrong_file(uint32_t node, const std::map<uint32_t, Shard
       const auto content = bodies->second.content_of(file.id);
       const bool needed = content && (!file.id.is_copy() ||
                                       cluster_.replicas_of(file.id.shard).contains(NodeId(node)));
-      if (!needed && (file.id.is_copy() || plan_.fragment_check_ms <= kAwaitedCheckMs))
+      if (!needed && !waits_for_holder(bodies->second, file.id, set))
         return "keeps the garbage " + file.path;
       if (needed && !read_intact(*disk, file.id, *content) && !may_hide_damage(node))
         return "does not repair " + file.path;
@@ -170,7 +179,10 @@ std::string FileCensus::unfinished(const ShardBodies& bodies, Cluster::Nodes set
   const coding::Scheme wanted =
       off ? coding::Scheme{1, static_cast<uint8_t>(replicas.size() - 1)} : registry.coding.scheme;
   for (const auto& [number, body] : bodies.live) {
-    if (body.coded() ? bodies.set_of(body).scheme != wanted : !off)
+    const bool is_small = body.size <= plan_.inline_bytes;
+    if (body.coded() && is_small)
+      return fmt::format("the small body {} is coded", shard::body_name(number));
+    if (body.coded() ? bodies.set_of(body).scheme != wanted : !off && !is_small)
       return fmt::format("body {} is not converted to {}", shard::body_name(number), wanted.name());
   }
   for (const shard::StripeSet& stripes : bodies.stripes.sets) {

@@ -3,7 +3,7 @@
 //
 //   - each node uses all its working drives, and has emptied those that should have no files;
 //   - every fragment exists once, intact, and with no more bytes than its share and a trailer;
-//   - all bodies have the cluster's scheme, and no slot is moving or on an inactive node;
+//   - all but small bodies have the cluster's scheme, and no slot is moving or on an inactive node;
 //   - no garbage and no partial file remains, after the time that the product may take for that;
 //   - the nodes then report no backlog and no lost redundancy.
 #pragma once
@@ -28,7 +28,8 @@ class FileCensus {
   // Each of these says what is wrong; empty: nothing.
   std::string count(Cluster::Nodes set);
   std::string unused_drive(uint32_t node) const;
-  std::string wrong_file(uint32_t node, const std::map<uint32_t, ShardBodies>& shards);
+  std::string wrong_file(uint32_t node, const std::map<uint32_t, ShardBodies>& shards,
+                         Cluster::Nodes set);
   std::string old_partial(uint32_t node, const StoredFile& file);
   std::string missing_fragment(const ShardBodies& bodies, const shard::LargeBody& body,
                                Cluster::Nodes set) const;

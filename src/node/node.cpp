@@ -60,6 +60,7 @@ replica::Options replica_options(const Config& config) {
   out.reserve_bytes = config.reserve_bytes;
   out.copies_in_files = config.kv_engine == "segment" && config.compression == "none";
   out.coding_age = config.timers.coding_age;
+  out.uncoded_bytes = config.inline_bytes;
   out.fragment_check = config.timers.fragment_check;
   out.coding_bytes_per_s = config.limits.coding_bytes_per_s;
   out.snapshot_bytes_per_s = config.limits.snapshot_bytes_per_s;

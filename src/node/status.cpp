@@ -172,26 +172,32 @@ std::string verify_json(const Node::Parts& parts) {
   json::array unrepairable(report.unrepairable.begin(), report.unrepairable.end());
   json::array incomplete(report.incomplete_objects.begin(), report.incomplete_objects.end());
   json::array unreadable(report.unreadable_objects.begin(), report.unreadable_objects.end());
-  const json::object out{{"boot", parts.identity.boot},
-                         {"running", report.running},
-                         {"deep", report.task.deep},
-                         {"repair", report.task.repair},
-                         {"shards", report.shards},
-                         {"shards_done", report.shards_done},
-                         {"lost_shards", report.lost},
-                         {"incomplete_bodies", report.incomplete},
-                         {"orphaned_bodies", report.orphans},
-                         {"drafts", report.drafts},
-                         {"wrong", report.wrong},
-                         {"read_rows", report.read.rows},
-                         {"read_bytes", report.read.bytes},
-                         {"read_shards", report.read.shards},
-                         {"damaged", report.read.damaged},
-                         {"mended", report.read.repaired},
-                         {"incomplete_objects", std::move(incomplete)},
-                         {"unreadable_bodies", report.unreadable},
-                         {"unreadable_objects", std::move(unreadable)},
-                         {"damaged_objects", std::move(unrepairable)}};
+  const json::object out{
+      {"boot", parts.identity.boot},
+      {"running", report.running},
+      {"deep", report.task.deep},
+      {"repair", report.task.repair},
+      {"shards", report.shards},
+      {"shards_done", report.shards_done},
+      {"lost_shards", report.lost},
+      {"incomplete_bodies", report.incomplete},
+      {"orphaned_bodies", report.orphans},
+      {"drafts", report.drafts},
+      {"wrong", report.wrong},
+      {"read_rows", report.read.rows},
+      {"read_bytes", report.read.bytes},
+      {"read_shards", report.read.shards},
+      {"damaged", report.read.damaged},
+      {"mended", report.read.repaired},
+      {"incomplete_objects", std::move(incomplete)},
+      {"unreadable_bodies", report.unreadable},
+      {"unreadable_objects", std::move(unreadable)},
+      {"incomplete_coded_bodies", report.incomplete_coded},
+      {"incomplete_coded_objects",
+       json::array(report.incomplete_coded_objects.begin(), report.incomplete_coded_objects.end())},
+      {"degraded_bodies", report.degraded},
+      {"unchecked", json::array(report.unchecked.begin(), report.unchecked.end())},
+      {"damaged_objects", std::move(unrepairable)}};
   return json::serialize(out) + "\n";
 }
 

@@ -5,6 +5,7 @@
 #include "replica/coding/coder.h"
 #include "replica/disk/open_groups.h"
 #include "replica/leadership_log.h"
+#include "replica/repair/missing_copies.h"
 
 namespace drumlin::replica {
 namespace {
@@ -101,6 +102,8 @@ void ReplicaSet::start_files() {
   coder_->start();
   verifier_.use_coder(*coder_);
   services_.runtime.spawn("drives", [this] { services_.files->drives().run(stopping_); });
+  services_.runtime.spawn("missing copies",
+                          [this] { find_missing_copies(services_, groups_, repair_, stopping_); });
   services_.runtime.spawn("relocation", [this] { relocation_->run(stopping_); });
 }
 
@@ -116,7 +119,7 @@ Result<Rope> ReplicaSet::on_request(NodeId from, uint8_t kind, Buffer payload) {
     DRUMLIN_ASSIGN(std::string answer, proof_.serve(payload.view()));
     return Rope(std::move(answer));
   }
-  if (kind < kStoreCell || kind > kLayout) return inbox_.on_request(from, kind, std::move(payload));
+  if (!kCodingKinds.contains(kind)) return inbox_.on_request(from, kind, std::move(payload));
   DRUMLIN_ASSIGN(const Blob answer, answer_coding(kind, std::move(payload).into_blob()));
   return Rope({}, answer);
 }

@@ -92,9 +92,10 @@ struct Options {
   shard::FeedLimits feeds = {};  // what is kept of the changes of followed buckets
   Duration scrub = 24h * 7;      // interval of scrubs; 0: none
   uint64_t scrub_bytes_per_s = 32u << 20;
-  bool copies_in_files = false;  // else the kv gets the whole copies of large bodies
-  Duration coding_age = 10min;   // of a body before it is coded
-  Duration fragment_check = 6h;  // interval at which all fragments are compared with the shards
+  bool copies_in_files = false;    // else the kv gets the whole copies of large bodies
+  Duration coding_age = 10min;     // of a body before it is coded
+  uint64_t uncoded_bytes = 0;      // bodies up to this size keep their whole copies
+  Duration fragment_check = 1min;  // between comparisons of files and rows: see check_interval.h
   // For coding, and for rebuilding and moving fragments and files; 0: no limit.
   uint64_t coding_bytes_per_s = 256u << 20;
   uint32_t known_level = shard::kNewestLevel;  // the highest feature level that this node supports

@@ -142,8 +142,8 @@ class Losses(WithCoding):
         runs = [subprocess.run([BINARY, "admin", "verify", "--json", "--config", node.config], check=False,
                                capture_output=True, text=True, timeout=60) for node in self.world.nodes]
         named = [json.loads(run.stdout)["unreadable_objects"] for run in runs]
-        self.assertEqual([run.returncode for run in runs], [1 if names else 0 for names in named])
-        self.assertEqual(sum(map(len, named)), len(SIZES), named)
+        self.assertEqual([run.returncode for run in runs], [1] * 6)
+        self.assertEqual(list(map(len, named)), [len(SIZES)] * 6, named)
         self.restart_without(1, 2, rate=0)
         await_coding(self.world, degraded_bodies=0)
         self.read_all()

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "replica/coding/inspection.h"
 #include "replica/read_state.h"
 
 namespace drumlin::replica {
@@ -10,6 +11,12 @@ namespace {
 constexpr Duration kCoderTick = 500ms;
 constexpr Duration kPollTimeout = 3s;
 constexpr size_t kCodingWorkers = 4;
+
+// A leader's state is complete once it has applied an entry of its own term.
+bool leads_with_state(Group& group) {
+  const raft::Raft& core = group.core();
+  return core.role() == raft::Role::kLeader && group.applier().applied_term() == core.term();
+}
 
 }  // namespace
 
@@ -60,11 +67,8 @@ void Coder::tick() {
     shard.history.note(now, group->applied(), services_.options.coding_age);
     if (hurries) shard.history.hurry(group->applied());
     if (shard.coder != nullptr && !shard.coder->leads()) shard.coder.reset();
-    // Its state is complete once it has applied an entry of its own term.
-    const raft::Raft& core = group->core();
-    const bool ready = core.role() == raft::Role::kLeader &&
-                       group->applier().applied_term() == core.term() &&
-                       group->applier().level() >= shard::kErasureCoding;
+    const bool ready =
+        leads_with_state(*group) && group->applier().level() >= shard::kErasureCoding;
     if (shard.coder == nullptr && ready && services_.coding.changes != 0) {
       shard.coder = std::make_shared<ShardCoder>(
           CodingContext::Parts{services_, chunks_, nodes_, reader_, stop_}, *group);
@@ -150,19 +154,24 @@ CodingReport Coder::without(NodeId node) const {
   return out;
 }
 
-Rebuilder::Health Coder::health(GroupId shard) const {
-  const auto found = shards_.find(shard);
-  const bool leads =
-      found != shards_.end() && found->second.coder != nullptr && found->second.coder->leads();
-  return leads ? found->second.coder->health() : Rebuilder::Health();
+Result<InspectedShard> Coder::inspect(uint32_t shard) {
+  const InspectShard request{shard, nodes_.self.value(), groups_.at(GroupId(shard))->held()};
+  DRUMLIN_ASSIGN(const Blob answer,
+                 ask_leader(services_.runtime, nodes_, possible_leaders(services_, shard),
+                            kInspectShard, shard::encode_value(request)));
+  return shard::decode_value<InspectedShard>(answer.view(), "inspection");
 }
 
 Result<Blob> Coder::answer(uint8_t kind, const Blob& request) {
   if (stop_.cancelled()) return Status(Code::kUnavailable, "this node stops");
-  if (kind == kJudgeFragments) {
+  if (kind == kJudgeFragments || kind == kReleaseStrays) {
     DRUMLIN_ASSIGN(const auto fragments,
                    shard::decode_value<CheckFragments>(request.view(), "fragments"));
-    return judge(fragments);
+    return kind == kJudgeFragments ? judge(fragments) : release_strays(fragments);
+  }
+  if (kind == kInspectShard) {
+    DRUMLIN_ASSIGN(const auto wanted, shard::decode_value<InspectShard>(request.view(), "shard"));
+    return answer_inspection(wanted);
   }
   if (kind == kLayout) {
     DRUMLIN_ASSIGN(const auto body, shard::decode_value<GetLayout>(request.view(), "body"));
@@ -178,6 +187,29 @@ Result<Group*> Coder::replica_of(uint32_t shard) const {
   return group->second.get();
 }
 
+Result<Group*> Coder::leader_of(uint32_t shard) const {
+  Result<Group*> group = replica_of(shard);
+  if (!group.ok() || !leads_with_state(**group)) return not_leader({});
+  return group;
+}
+
+Result<Blob> Coder::release_strays(const CheckFragments& request) {
+  DRUMLIN_ASSIGN(Group* const group, leader_of(request.shard));
+  if (services_.protects_files) return Status(Code::kUnavailable, "the state may lack rows");
+  DRUMLIN_ASSIGN(const Verdicts out, Inspection(services_, nodes_, *group).release_strays(request));
+  DRUMLIN_TRY(leader_of(request.shard).status());
+  return Blob(shard::encode_value(out));
+}
+
+Result<Blob> Coder::answer_inspection(const InspectShard& request) {
+  DRUMLIN_ASSIGN(Group* const group, leader_of(request.shard));
+  DRUMLIN_ASSIGN(const InspectedShard out, Inspection(services_, nodes_, *group).inspect(request));
+  DRUMLIN_TRY(leader_of(request.shard).status());
+  const auto& coder = shards_[group->id()].coder;
+  if (coder != nullptr && out.unreadable + out.incomplete + out.degraded > 0) coder->compare_soon();
+  return Blob(shard::encode_value(out));
+}
+
 Result<Blob> Coder::judge(const CheckFragments& request) {
   DRUMLIN_ASSIGN(Group* const group, replica_of(request.shard));
   if (services_.protects_files) return Status(Code::kUnavailable, "the state may lack rows");
@@ -188,7 +220,7 @@ Result<Blob> Coder::judge(const CheckFragments& request) {
     Verdicts out;
     for (const shard::FragmentName& fragment : request.fragments) {
       DRUMLIN_ASSIGN(const shard::Verdict verdict,
-                     shard::judge_fragment(view, keys, stripes, applied, fragment));
+                     shard::judge_fragment(view, keys, stripes, applied, fragment, request.node));
       out.each.push_back(static_cast<uint8_t>(verdict));
     }
     return Blob(shard::encode_value(out));
@@ -203,10 +235,13 @@ Result<Blob> Coder::layout(const GetLayout& request) {
                    return shard::layout_of(view, keys, request.body);
                  }));
   if (!found) return Status(Code::kNotFound, "the body has no fragments");
-  if (const auto& coder = shards_[group->id()].coder)
-    coder->note_reader(request.body, found->body.coding.attempt);
+  const auto& coder = shards_[group->id()].coder;
+  if (coder != nullptr) coder->note_reader(request.body, found->body.coding.attempt);
   const auto valid_ms = static_cast<uint64_t>(to_ms(services_.options.reader_patience / 4));
-  return Blob(shard::encode_value(GotLayout{std::move(*found), valid_ms}));
+  const bool doubtful = coder != nullptr && coder->is_unreadable(*found);
+  const bool current = leads_with_state(*group) && !found->retired;
+  return Blob(shard::encode_value(
+      GotLayout{std::move(*found), valid_ms, all_nodes(services_), current, doubtful}));
 }
 
 }  // namespace drumlin::replica

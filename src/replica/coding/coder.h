@@ -1,6 +1,7 @@
 // Coder: all erasure coding of a node. shard/coding/types.h describes the protocol.
 //
-//   as a leader    shard_coder.h converts bodies, restores fragments and moves slots
+//   as a leader    shard_coder.h converts bodies, restores fragments and moves slots;
+//                  inspection.h tells other nodes what the holders have
 //   as a replica   it tells readers the layout of a body, and holders what is garbage
 //   as a holder    holder.h stores fragments, and fragment_collector.h deletes them
 //
@@ -29,7 +30,11 @@ class Coder {
   // Answers any request of messages.h. Yields.
   Result<Blob> answer(uint8_t kind, const Blob& request);
 
+  // Asks the shard's leader what is missing, for a verification of this node. Yields.
+  Result<InspectedShard> inspect(uint32_t shard);
+
   // These do not yield.
+  void look_for_strays() { collector_.check_all(); }
   void drives_changed();
   void fragment_damaged(uint32_t shard) { holder_.fragment_damaged(shard); }
   // Of the shards that this node leads.
@@ -37,7 +42,6 @@ class Coder {
   // What a stop of that node would do to them: only `shards` and `unreadable_bodies`, which leaves
   // out those that are unreadable already.
   CodingReport without(NodeId node) const;
-  Rebuilder::Health health(GroupId shard) const;
 
  private:
   struct Shard {
@@ -52,7 +56,10 @@ class Coder {
   Shard* next_due();
   Result<Blob> judge(const CheckFragments& request);
   Result<Blob> layout(const GetLayout& request);
+  Result<Blob> release_strays(const CheckFragments& request);
+  Result<Blob> answer_inspection(const InspectShard& request);
   Result<Group*> replica_of(uint32_t shard) const;
+  Result<Group*> leader_of(uint32_t shard) const;
 
   Services& services_;
   const Groups& groups_;

@@ -9,6 +9,13 @@ constexpr Duration kCodingRequestTimeout = 10s;
 
 }  // namespace
 
+std::vector<uint64_t> all_nodes(const Services& services) {
+  std::vector<uint64_t> out;
+  for (const NodeId node : services.coding.nodes)
+    out.push_back(node.value());
+  return out;
+}
+
 Instant CodingContext::deadline() const {
   return now() + kCodingRequestTimeout;
 }
@@ -39,17 +46,14 @@ Result<uint64_t> CodingContext::propose(shard::Payload command) {
 }
 
 Result<CodedBodyPtr> CodingContext::coded_body(uint64_t number) {
-  bool retired = false;
-  const auto read = [&](const kv::View& view,
-                        const shard::Keys& keys) -> Result<std::optional<shard::Layout>> {
-    DRUMLIN_ASSIGN(const auto row, view.get(keys.large_body(number)));
-    retired = !row;
+  const auto read = [&](const kv::View& view, const shard::Keys& keys) {
     return shard::layout_of(view, keys, number);
   };
   DRUMLIN_ASSIGN(auto layout, read_state(parts.services, group, read));
   if (!leads()) return not_leader({});
-  return layout ? std::make_shared<const CodedBody>(CodedBody{shard(), std::move(*layout), retired})
-                : nullptr;
+  if (!layout) return CodedBodyPtr();
+  return std::make_shared<const CodedBody>(
+      CodedBody{shard(), std::move(*layout), all_nodes(parts.services)});
 }
 
 Status CodingContext::throttle(uint64_t bytes) {

@@ -9,6 +9,8 @@
 
 namespace drumlin::replica {
 
+std::vector<uint64_t> all_nodes(const Services& services);
+
 // Of one shard, while this node leads it in one term. Calls yield, unless they are const.
 class CodingContext {
  public:

@@ -37,7 +37,7 @@ struct Converter::Scan {
   Backlog backlog = {};
 
   bool needs_conversion(const shard::LargeBody& body) const {
-    if (!body.coded()) return goal.of_copies;
+    if (!body.coded()) return goal.of_copies && body.size > goal.uncoded_bytes;
     const shard::StripeSet* const set = stripes.find(body.coding.set);
     return set != nullptr && set->scheme != goal.scheme;
   }
@@ -129,9 +129,19 @@ Result<Stripe> Converter::make_stripe(const shard::LargeBody& body, const CodedB
   return out;
 }
 
-// Stores all fragments under the open attempt, and returns the checksums of their cells.
-Result<std::vector<uint32_t>> Converter::convert_body(const shard::LargeBody& body,
-                                                      bool& holders_failed) {
+// Returns when all holders have their fragments durable. It may be repeated.
+Status Converter::finish_fragments(const CodedBodyPtr& body) {
+  const size_t slots = body->layout.set.slots.size();
+  return first_failure(results_of(context_.runtime(), "finish fragment", slots, slots,
+                                  [&context = context_, body](size_t slot) {
+                                    return context.finish_fragment(
+                                        *body, static_cast<uint32_t>(slot),
+                                        body->layout.set.slots[slot].holder);
+                                  }));
+}
+
+// Stores all fragments under the open attempt, and returns the body as it will be coded.
+Result<CodedBodyPtr> Converter::convert_body(const shard::LargeBody& body, bool& holders_failed) {
   const shard::StripeSet* const open = context_.stripes.find(context_.stripes.attempt_set);
   if (open == nullptr) return Status(Code::kAborted, "the attempt was dropped");
   const auto coded = std::make_shared<CodedBody>(CodedBody{context_.shard(), {body, *open}});
@@ -143,7 +153,8 @@ Result<std::vector<uint32_t>> Converter::convert_body(const shard::LargeBody& bo
   CodedBodyPtr former;
   if (body.coded()) {
     DRUMLIN_ASSIGN(former, context_.coded_body(body.number));
-    if (former == nullptr || former->retired) return Status(Code::kNotFound, "the body is gone");
+    if (former == nullptr || former->layout.retired)
+      return Status(Code::kNotFound, "the body is gone");
   }
   for (uint32_t number = 0; number < stripes; ++number) {
     DRUMLIN_TRY(
@@ -163,15 +174,10 @@ Result<std::vector<uint32_t>> Converter::convert_body(const shard::LargeBody& bo
     holders_failed = !stored.ok();
     DRUMLIN_TRY(stored);
   }
-  const Status durable = first_failure(results_of(context_.runtime(), "finish fragment", slots,
-                                                  slots, [&context = context_, coded](size_t slot) {
-                                                    return context.finish_fragment(
-                                                        *coded, static_cast<uint32_t>(slot),
-                                                        coded->layout.set.slots[slot].holder);
-                                                  }));
+  const Status durable = finish_fragments(coded);
   holders_failed = !durable.ok();
   DRUMLIN_TRY(durable);
-  return coding.crcs;
+  return CodedBodyPtr(coded);
 }
 
 Status Converter::convert(const std::vector<shard::LargeBody>& bodies,
@@ -184,28 +190,37 @@ Status Converter::convert(const std::vector<shard::LargeBody>& bodies,
   shard::FinishCoding finish;
   DRUMLIN_ASSIGN(finish.attempt, context_.propose(std::move(begin)));
   Status failure;
-  Backlog done;
+  std::vector<std::pair<const shard::LargeBody*, CodedBodyPtr>> stored;
   for (const shard::LargeBody& body : bodies) {
     if (context_.stripes.attempt != finish.attempt || !context_.leads()) break;
     bool holders_failed = false;
-    auto crcs = convert_body(body, holders_failed);
-    if (!crcs.ok()) {
+    auto coded = convert_body(body, holders_failed);
+    if (!coded.ok()) {
       context_.parts.services.observer.log.debug("coding", "a body cannot be coded now",
                                                  {{"shard", context_.group.id()},
                                                   {"body", shard::body_name(body.number)},
-                                                  {"why", crcs.status().message()}});
+                                                  {"why", coded.status().message()}});
     }
-    if (crcs.ok()) {
-      finish.bodies.push_back({body.number, std::move(*crcs)});
-      done = {done.bodies + 1, done.bytes + body.size,
-              done.copied_bytes + (body.coded() ? 0 : body.size)};
+    if (coded.ok()) {
+      stored.emplace_back(&body, std::move(*coded));
     } else if (holders_failed) {
       context_.runtime().probe("coding.attempt_failed");
-      failure = crcs.status();
+      failure = coded.status();
       break;
     } else {
       unreadable_[body.number] = context_.now() + kUnreadablePause;
     }
+  }
+  Backlog done;
+  for (const auto& [body, coded] : stored) {
+    // A holder may have lost a drive during the batch, and the copies are about to be deleted.
+    if (const Status still = finish_fragments(coded); !still.ok()) {
+      failure = still;
+      break;
+    }
+    finish.bodies.push_back({body->number, coded->layout.body.coding.crcs});
+    done = {done.bodies + 1, done.bytes + body->size,
+            done.copied_bytes + (body->coded() ? 0 : body->size)};
   }
   DRUMLIN_TRY(context_.propose(std::move(finish)).status());
   if (done.bodies > 0) context_.runtime().probe("coding.converted");

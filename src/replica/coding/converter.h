@@ -18,7 +18,8 @@ class Converter {
  public:
   struct Goal {
     coding::Scheme scheme;
-    bool of_copies = false;  // else only bodies that are coded otherwise
+    bool of_copies = false;      // else only bodies that are coded otherwise
+    uint64_t uncoded_bytes = 0;  // copies up to this size stay: six tiny files would cost more
     bool operator==(const Goal&) const = default;
   };
   struct Backlog {
@@ -41,7 +42,8 @@ class Converter {
 
  private:
   struct Scan;
-  Result<std::vector<uint32_t>> convert_body(const shard::LargeBody& body, bool& holders_failed);
+  Result<CodedBodyPtr> convert_body(const shard::LargeBody& body, bool& holders_failed);
+  Status finish_fragments(const CodedBodyPtr& body);
   Result<Stripe> make_stripe(const shard::LargeBody& body, const CodedBodyPtr& former,
                              coding::Scheme scheme, uint32_t stripe);
 

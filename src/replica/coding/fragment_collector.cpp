@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "replica/repair/check_interval.h"
 #include "runtime/fan_out.h"
 
 namespace drumlin::replica {
@@ -12,99 +13,213 @@ using shard::Verdict;
 constexpr Duration kCollectorTick = 500ms;
 constexpr Duration kJudgeTimeout = 5s;
 constexpr Duration kAskAgainAfter = 2s;
+constexpr Duration kMaxStraysPause = 16s;  // each question makes all holders list their files
 constexpr Duration kAbandonedAfter = 60s;  // a partial fragment without new cells
 constexpr size_t kJudgedAtOnce = 1024;
+constexpr size_t kMaxStraysInMessage = 64 << 10;
+
+shard::FragmentName fragment_name_of(const drives::FileId& id) {
+  return {id.body, id.attempt, id.slot, id.assignment};
+}
+
+// Visits runs of at most `most` files, until `visit` returns false.
+template <typename Visit>
+void in_batches(const std::vector<drives::FileId>& files, size_t most, const Visit& visit) {
+  for (auto first = files.begin(); first != files.end();) {
+    const auto end = first + std::min(static_cast<ptrdiff_t>(most), files.end() - first);
+    if (!visit(std::vector(first, end))) return;
+    first = end;
+  }
+}
 
 }  // namespace
+
+// A single vote against keeping may come from a voter that is ahead of the others. Earlier releases
+// call every stray garbage, so one vote for a stray is enough to leave the decision to the leader.
+Verdict verdict_of_majority(const std::vector<Verdict>& votes, size_t voters) {
+  const auto majority = static_cast<ptrdiff_t>(voters / 2 + 1);
+  const ptrdiff_t stray = std::ranges::count(votes, Verdict::kStray);
+  const ptrdiff_t against = stray + std::ranges::count(votes, Verdict::kGarbage);
+  if (against >= majority) return stray > 0 ? Verdict::kStray : Verdict::kGarbage;
+  const bool needed = against == 0 && std::ranges::count(votes, Verdict::kNeeded) >= majority;
+  return needed ? Verdict::kNeeded : Verdict::kUndecided;
+}
+
+std::vector<NodeId> possible_leaders(const Services& services, uint32_t shard) {
+  const ShardPlacement& placement = services.placement_of(GroupId(shard));
+  raft::Nodes all = placement.holders;
+  all.insert(placement.voters.begin(), placement.voters.end());
+  return {all.begin(), all.end()};
+}
 
 FragmentCollector::FragmentCollector(Services& services, const NodeCalls& nodes)
     : services_(services),
       nodes_(nodes),
+      listing_(services.runtime.scheduler(), services.runtime.clock()),
       removed_(services.observer.metrics.counter("drumlin_fragments_removed_total",
                                                  "Fragments that were deleted as garbage")) {}
 
-void FragmentCollector::add(uint32_t shard, Work more) {
-  Work& work = work_[shard];
-  work.all = work.all || more.all;
-  work.files.merge(more.files);
-  work.applied = std::max(work.applied, more.applied);
-  work.due = std::min(work.due, more.due);
-}
-
 void FragmentCollector::check(const CheckFragments& hint) {
-  Work work{hint.fragments.empty(), {}, hint.applied, services_.runtime.clock().now()};
+  Work& work = work_[hint.shard];
   for (const shard::FragmentName& name : hint.fragments) {
-    if (name.attempt != 0) work.files.insert(file_of(hint.shard, name));
+    if (name.attempt != 0) work.files[file_of(hint.shard, name)] = {++doubts_};
   }
-  add(hint.shard, std::move(work));
+  if (hint.fragments.empty()) work.unlisted = true;
+  work.applied = std::max(work.applied, hint.applied);
+  work.due = {};
 }
 
 void FragmentCollector::check_later(uint32_t shard, const shard::FragmentName& fragment) {
-  const Instant due = after(services_.runtime.clock(), services_.options.leftovers);
-  add(shard, {false, {file_of(shard, fragment)}, 0, due});
+  Work& work = work_[shard];
+  work.files[file_of(shard, fragment)] = {++doubts_};
+  work.due = std::min(work.due, after(services_.runtime.clock(), services_.options.leftovers));
 }
 
 void FragmentCollector::check_all() {
-  for (uint32_t shard = 0; shard < services_.placements.size(); ++shard)
+  for (auto& [shard, work] : work_)
     check({shard, 0, {}});
 }
 
 void FragmentCollector::run(Cancellation& stop) {
   Runtime& runtime = services_.runtime;
-  Instant next_of_all = runtime.clock().now();
   while (runtime.sleep_for(kCollectorTick, &stop).ok()) {
     if (services_.coding.changes == 0) continue;
-    const Instant now = runtime.clock().now();
-    if (now >= next_of_all) {
-      check_all();
-      next_of_all = now + services_.options.fragment_check;
-    }
-    for (const drives::FileId& id : services_.files->idle_since(now - kAbandonedAfter)) {
+    for (const drives::FileId& id :
+         services_.files->idle_since(runtime.clock().now() - kAbandonedAfter)) {
       if (!id.is_copy()) services_.files->abandon(id);
     }
-    std::vector<uint32_t> due;
-    for (const auto& [shard, work] : work_) {
-      if (work.due <= now) due.push_back(shard);
-    }
-    for (const uint32_t shard : due) {
-      Work left = collect(shard, std::move(work_.extract(shard).mapped()), stop);
-      left.due = after(runtime.clock(), kAskAgainAfter);
-      if (left.all || !left.files.empty()) add(shard, std::move(left));
+    for (uint32_t shard = 0; shard < services_.placements.size() && !stop.cancelled(); ++shard) {
+      Work& work = work_[shard];
+      const Instant began = runtime.clock().now();
+      if (began >= work.all_due) check({shard, 0, {}});
+      if (began < work.due) continue;
+      const bool all = work.unlisted;
+      work.due = kNever;
+      collect(shard, stop);
+      const Instant now = runtime.clock().now();
+      if (work.unlisted || !work.files.empty()) work.due = std::min(work.due, now + kAskAgainAfter);
+      if (!all) continue;
+      work.all_due = now + check_interval(services_.options.fragment_check, now - began,
+                                          services_.placements.size());
     }
   }
 }
 
-// Returns the work that is left.
-FragmentCollector::Work FragmentCollector::collect(uint32_t shard, Work work,
-                                                   const Cancellation& stop) {
-  if (work.all && !stop.cancelled()) {
-    const auto listed = services_.files->list(shard);
-    if (!listed.ok()) return work;
-    for (const drives::BodyFiles::Listed& file : *listed) {
-      if (!file.id.is_copy()) work.files.insert(file.id);
-    }
-    work.all = false;
+// Puts all fragments of the shard in doubt, if that was asked for.
+Status FragmentCollector::list(uint32_t shard) {
+  const Mutex::Guard guard(listing_);
+  Work& work = work_[shard];
+  if (!std::exchange(work.unlisted, false)) return {};
+  const auto listed = services_.files->list(shard);
+  if (!listed.ok()) {
+    work.unlisted = true;
+    return listed.status();
   }
-  const std::vector<drives::FileId> files(work.files.begin(), work.files.end());
-  for (size_t first = 0; first < files.size() && !stop.cancelled(); first += kJudgedAtOnce) {
-    CheckFragments request{shard, work.applied, {}};
-    for (size_t i = first; i < std::min(files.size(), first + kJudgedAtOnce); ++i)
-      request.fragments.push_back(
-          {files[i].body, files[i].attempt, files[i].slot, files[i].assignment});
-    const std::vector<Verdict> verdicts = ask_voters(request);
-    if (verdicts.empty()) break;
-    for (size_t i = 0; i < verdicts.size(); ++i) {
-      const drives::FileId& id = files[first + i];
-      if (verdicts[i] == Verdict::kUndecided) continue;
-      if (verdicts[i] == Verdict::kGarbage) {
-        if (!services_.files->remove(id).ok()) continue;
-        services_.runtime.probe("coding.fragment_removed");
-        removed_.Increment();
-      }
+  for (const drives::BodyFiles::Listed& file : *listed) {
+    if (!file.id.is_copy()) work.files[file.id] = {++doubts_};
+  }
+  return {};
+}
+
+Result<FoundStrays> FragmentCollector::find(const FindStrays& request) {
+  DRUMLIN_TRY(list(request.shard));
+  const std::map<drives::FileId, Doubt>& files = work_[request.shard].files;
+  FoundStrays out;
+  const auto add = [&](const drives::FileId& id) {
+    if (!services_.files->damaged().contains(id) && out.fragments.size() < kMaxStraysInMessage)
+      out.fragments.push_back(fragment_name_of(id));
+  };
+  if (request.body != 0) {
+    for (auto file = files.lower_bound({request.shard, request.body});
+         file != files.end() && file->first.body == request.body; ++file)
+      add(file->first);
+  } else if (!files.empty()) {
+    // The asker will not read them, so it must not be told of a file that is gone.
+    DRUMLIN_ASSIGN(const auto listed, services_.files->list(request.shard));
+    for (const drives::BodyFiles::Listed& file : listed) {
+      if (files.contains(file.id)) add(file.id);
+    }
+  }
+  return out;
+}
+
+void FragmentCollector::collect(uint32_t shard, const Cancellation& stop) {
+  if (!list(shard).ok()) return;
+  Work& work = work_[shard];
+  const bool with_strays = services_.runtime.clock().now() >= work.strays_due;
+  std::vector<drives::FileId> files;
+  for (const auto& [id, doubt] : work.files) {
+    if (with_strays || !doubt.stray) files.push_back(id);
+  }
+  std::vector<drives::FileId> strays;
+  in_batches(files, kJudgedAtOnce, [&](const std::vector<drives::FileId>& batch) {
+    return judge(shard, batch, strays) && !stop.cancelled();
+  });
+  if (strays.empty()) return;
+  in_batches(strays, kMaxStraysInMessage, [&](const std::vector<drives::FileId>& batch) {
+    return !stop.cancelled() && release(shard, batch);
+  });
+  const bool kept = std::ranges::any_of(
+      strays, [&](const drives::FileId& id) { return work.files.contains(id); });
+  work.strays_pause =
+      kept ? std::clamp(2 * work.strays_pause, kAskAgainAfter, kMaxStraysPause) : Duration(0);
+  work.strays_due = after(services_.runtime.clock(), work.strays_pause);
+}
+
+CheckFragments FragmentCollector::question(uint32_t shard,
+                                           const std::vector<drives::FileId>& files) {
+  CheckFragments out{shard, work_[shard].applied, {}, nodes_.self.value()};
+  for (const drives::FileId& id : files)
+    out.fragments.push_back(fragment_name_of(id));
+  return out;
+}
+
+// Acts on the voters' verdicts, and adds to `strays`. False: no majority has answered.
+bool FragmentCollector::judge(uint32_t shard, const std::vector<drives::FileId>& files,
+                              std::vector<drives::FileId>& strays) {
+  Work& work = work_[shard];
+  const uint64_t asked = doubts_;
+  const std::vector<Verdict> verdicts = ask_voters(question(shard, files));
+  for (size_t i = 0; i < verdicts.size(); ++i) {
+    const drives::FileId& id = files[i];
+    Doubt& doubt = work.files.at(id);
+    if (verdicts[i] == Verdict::kGarbage) {
+      remove(id);
+    } else if (verdicts[i] == Verdict::kStray) {
+      doubt.stray = true;
+      strays.push_back(id);
+    } else if (verdicts[i] == Verdict::kNeeded && doubt.number <= asked) {
       work.files.erase(id);
     }
   }
-  return work;
+  return !verdicts.empty();
+}
+
+// False: no leader has answered.
+bool FragmentCollector::release(uint32_t shard, const std::vector<drives::FileId>& strays) {
+  const auto answer = ask_leader(services_.runtime, nodes_, possible_leaders(services_, shard),
+                                 kReleaseStrays, shard::encode_value(question(shard, strays)));
+  if (!answer.ok()) return false;
+  const auto verdicts = shard::decode_value<Verdicts>(answer->view(), "verdicts");
+  if (!verdicts.ok() || verdicts->each.size() != strays.size()) return false;
+  for (size_t i = 0; i < strays.size(); ++i) {
+    if (verdicts->each[i] == static_cast<uint8_t>(Verdict::kGarbage)) {
+      remove(strays[i]);
+    } else {
+      services_.runtime.probe("coding.stray_kept");
+    }
+  }
+  return true;
+}
+
+// The file may be written again meanwhile, and then stays in doubt.
+void FragmentCollector::remove(const drives::FileId& id) {
+  const uint64_t began = doubts_;
+  if (!services_.files->remove(id).ok()) return;
+  services_.runtime.probe("coding.fragment_removed");
+  removed_.Increment();
+  std::map<drives::FileId, Doubt>& files = work_[id.shard].files;
+  if (files.at(id).number <= began) files.erase(id);
 }
 
 // The verdicts of the majority; empty if no majority has answered. The registry's voters may be
@@ -112,7 +227,6 @@ FragmentCollector::Work FragmentCollector::collect(uint32_t shard, Work work,
 std::vector<Verdict> FragmentCollector::ask_voters(const CheckFragments& request) {
   const raft::Nodes& set = services_.placement_of(GroupId(request.shard)).voters;
   const std::vector<NodeId> voters(set.begin(), set.end());
-  const size_t majority = voters.size() / 2 + 1;
   const Instant deadline = after(services_.runtime.clock(), kJudgeTimeout);
   auto answers =
       results_of(services_.runtime, "judge fragments", voters.size(), voters.size(),
@@ -127,19 +241,11 @@ std::vector<Verdict> FragmentCollector::ask_voters(const CheckFragments& request
   if (voters.size() >= 3 && !answers.empty() && services_.runtime.buggify("coding.wrong_voter"))
     std::ranges::fill(answers.front()->each, static_cast<uint8_t>(Verdict::kGarbage));
   std::vector<Verdict> out;
-  for (size_t i = 0; answers.size() >= majority && i < request.fragments.size(); ++i) {
-    const auto votes_for = [&](Verdict verdict) {
-      return static_cast<size_t>(
-          std::ranges::count_if(answers, [&](const Result<Verdicts>& answer) {
-            return answer->each[i] == static_cast<uint8_t>(verdict);
-          }));
-    };
-    // A single vote for garbage may come from a voter that is ahead of the others.
-    const bool needed =
-        votes_for(Verdict::kNeeded) >= majority && votes_for(Verdict::kGarbage) == 0;
-    out.push_back(votes_for(Verdict::kGarbage) >= majority ? Verdict::kGarbage
-                  : needed                                 ? Verdict::kNeeded
-                                                           : Verdict::kUndecided);
+  std::vector<Verdict> votes(answers.size());
+  for (size_t i = 0; answers.size() > voters.size() / 2 && i < request.fragments.size(); ++i) {
+    for (size_t voter = 0; voter < answers.size(); ++voter)
+      votes[voter] = static_cast<Verdict>(answers[voter]->each[i]);
+    out.push_back(verdict_of_majority(votes, voters.size()));
   }
   return out;
 }

@@ -1,14 +1,16 @@
-// FragmentCollector: deletes the fragments on this node that are garbage.
+// FragmentCollector: deletes the fragments on this node that nothing needs.
 //
-// It deletes a fragment only if a majority of its shard's voters say so, since one replica with a
-// wrong state could otherwise destroy all fragments of a body. Silence never causes a deletion.
+//   garbage   goes if a majority of its shard's voters say so, since one replica with a wrong state
+//             could otherwise destroy all fragments of a body
+//   a stray   goes if the leader also finds all fragments of its body at their holders. Until then
+//             readers and rebuilders can use it
 //
-// It asks about the fragments that leaders name, about new ones, and about all at the start, after
-// a change of the drives, and at long intervals. All calls run on the first reactor.
+// Silence never causes a deletion. It asks about the fragments that leaders name, about new ones,
+// and about all at the start, after a change of drives or leaders, and at intervals. All calls run
+// on the first reactor.
 #pragma once
 
 #include <map>
-#include <set>
 #include <vector>
 
 #include "drives/body_files.h"
@@ -21,6 +23,11 @@ inline drives::FileId file_of(uint32_t shard, const shard::FragmentName& name) {
   return {shard, name.body, name.attempt, name.slot, name.assignment};
 }
 
+// What follows from the verdicts of those voters that have answered.
+shard::Verdict verdict_of_majority(const std::vector<shard::Verdict>& votes, size_t voters);
+// The nodes that may lead the shard.
+std::vector<NodeId> possible_leaders(const Services& services, uint32_t shard);
+
 class FragmentCollector {
  public:
   // All arguments must outlive it.
@@ -29,26 +36,43 @@ class FragmentCollector {
   // Runs until `stop`, in a fiber of its own.
   void run(Cancellation& stop);
 
+  // The fragments that are not known to belong here, without damaged ones. Yields.
+  Result<FoundStrays> find(const FindStrays& request);
+
   // None of these yields.
   void check(const CheckFragments& hint);
   void check_later(uint32_t shard, const shard::FragmentName& fragment);
   void check_all();
 
  private:
+  struct Doubt {
+    uint64_t number = 0;  // a verdict that was asked for before this doubt does not end it
+    bool stray = false;
+  };
   // What is still to be asked about one shard.
   struct Work {
-    bool all = false;
-    std::set<drives::FileId> files;
+    bool unlisted = true;  // any file may be in doubt
+    std::map<drives::FileId, Doubt> files;
     uint64_t applied = 0;  // the highest of the hints
-    Instant due = kNever;
+    Instant due{};
+    Instant all_due{};
+    Instant strays_due{};
+    Duration strays_pause{};
   };
-  void add(uint32_t shard, Work more);
-  Work collect(uint32_t shard, Work work, const Cancellation& stop);
+  Status list(uint32_t shard);
+  void collect(uint32_t shard, const Cancellation& stop);
+  bool judge(uint32_t shard, const std::vector<drives::FileId>& files,
+             std::vector<drives::FileId>& strays);
+  bool release(uint32_t shard, const std::vector<drives::FileId>& strays);
+  void remove(const drives::FileId& id);
+  CheckFragments question(uint32_t shard, const std::vector<drives::FileId>& files);
   std::vector<shard::Verdict> ask_voters(const CheckFragments& request);
 
   Services& services_;
   const NodeCalls& nodes_;
-  std::map<uint32_t, Work> work_;
+  std::map<uint32_t, Work> work_;  // never shrinks, so references outlast waits
+  uint64_t doubts_ = 0;
+  Mutex listing_;
   observe::Counter& removed_;
 };
 

@@ -62,6 +62,13 @@ Result<Blob> Holder::answer(uint8_t kind, const Blob& request) {
       if (hint.shard < services_.placements.size()) collector_.check(hint);
       return Blob();
     }
+    case kFindStrays: {
+      DRUMLIN_ASSIGN(const auto wanted, request_in<FindStrays>(request));
+      if (wanted.shard >= services_.placements.size())
+        return Status(Code::kInvalidArgument, "no such shard");
+      DRUMLIN_ASSIGN(const FoundStrays found, collector_.find(wanted));
+      return Blob(shard::encode_value(found));
+    }
     case kHolderEpochs:
       return Blob(shard::encode_value(epochs()));
     default:

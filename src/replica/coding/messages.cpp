@@ -3,6 +3,8 @@
 #include <algorithm>
 
 #include "base/codec.h"
+#include "runtime/fan_out.h"
+#include "runtime/hedge.h"
 
 namespace drumlin::replica {
 
@@ -26,6 +28,61 @@ Result<std::pair<StoreCell, Blob>> decode_cell(const Blob& request) {
 Result<HolderEpochs> ask_epochs(const NodeCalls& nodes, NodeId node, Instant deadline) {
   DRUMLIN_ASSIGN(const Blob answer, nodes.call(node, kHolderEpochs, Rope(), deadline));
   return shard::decode_value<HolderEpochs>(answer.view(), "epochs");
+}
+
+Result<ListedFragments> list_fragments(const NodeCalls& nodes, NodeId node, ListFragments request,
+                                       Instant deadline) {
+  ListedFragments out;
+  do {
+    DRUMLIN_ASSIGN(const auto page,
+                   ask_node<ListedFragments>(nodes, node, kListFragments, request, deadline));
+    if (request.from_body == 0) out.epoch = page.epoch;
+    out.fragments.insert(out.fragments.end(), page.fragments.begin(), page.fragments.end());
+    request.from_body = page.next_body;
+  } while (request.from_body != 0);
+  return out;
+}
+
+Strays find_strays(Runtime& runtime, const NodeCalls& nodes, std::vector<uint64_t> among,
+                   FindStrays request, Instant deadline) {
+  std::erase_if(among, [&](uint64_t node) { return !nodes.connected(NodeId(node)); });
+  const auto answers = results_of(runtime, "find strays", among.size(), among.size(),
+                                  [&nodes, among, request, deadline](size_t i) {
+                                    return ask_node<FoundStrays>(nodes, NodeId(among[i]),
+                                                                 kFindStrays, request, deadline);
+                                  });
+  Strays out;
+  for (size_t i = 0; i < among.size(); ++i) {
+    if (answers[i].ok()) {
+      for (const shard::FragmentName& name : answers[i]->fragments)
+        out.found.emplace_back(NodeId(among[i]), name);
+    } else if (!answers[i].is(Code::kUnsupported)) {  // an earlier release keeps no strays
+      out.silent.emplace_back(among[i]);
+    }
+  }
+  return out;
+}
+
+Result<Blob> ask_leader(Runtime& runtime, const NodeCalls& nodes, std::vector<NodeId> replicas,
+                        uint8_t kind, std::string request) {
+  constexpr Duration kAskNextAfter = 1s;
+  std::erase_if(replicas, [&](NodeId node) { return !nodes.connected(node); });
+  const Instant deadline = after(runtime.clock(), kListingTimeout);
+  Hedged<Result<Blob>> answers(
+      runtime, "ask leader", replicas.size(), kAskNextAfter,
+      [&nodes, replicas, kind, request = std::move(request), deadline](size_t i) {
+        return nodes.call(replicas[i], kind, std::string(request), deadline);
+      });
+  Status failure(Code::kUnavailable, "it has no leader that can be reached");
+  while (auto answer = answers.next()) {
+    if (answer->ok()) return std::move(*answer);
+    if (answer->is(Code::kUnsupported)) {
+      failure = Status(Code::kUnsupported, "its leader may run an earlier release");
+    } else if (!answer->is(Code::kNotLeader)) {
+      failure = answer->status();
+    }
+  }
+  return failure;
 }
 
 Result<GotLayout> decode_layout(std::string_view answer) {

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "replica/transport/wire.h"
+#include "runtime/runtime.h"
 #include "shard/coding/codec.h"
 #include "shard/coding/rows.h"
 
@@ -20,6 +21,8 @@ struct NodeCalls {
   std::function<Result<Blob>(NodeId node, uint8_t kind, Rope request, Instant deadline)> call;
   std::function<bool(NodeId node)> connected;
 };
+
+inline constexpr Duration kListingTimeout = 60s;
 
 struct FragmentId {
   uint32_t shard = 0;
@@ -68,6 +71,7 @@ struct CheckFragments {
   uint32_t shard = 0;
   uint64_t applied = 0;
   std::vector<shard::FragmentName> fragments;
+  uint64_t node = 0;  // in a holder's question: the holder; 0 from earlier releases
 };
 // The answer to an empty request. The epoch of a shard changes whenever the holder may have lost
 // fragments of it.
@@ -76,6 +80,15 @@ struct HolderEpochs {
   std::vector<std::pair<uint32_t, uint64_t>> added;  // by shard, in order
 
   uint64_t of(uint32_t shard) const;
+};
+
+// To any node: its fragments that may be strays (shard::Verdict).
+struct FindStrays {
+  uint32_t shard = 0;
+  uint64_t body = 0;  // 0: of all bodies
+};
+struct FoundStrays {
+  std::vector<shard::FragmentName> fragments;
 };
 
 // -- To replicas.
@@ -94,6 +107,28 @@ struct GotLayout {
   shard::Layout layout;
   // Asking again within this time keeps the fragments of a deleted body for the reader.
   uint64_t valid_ms = 0;
+  std::vector<uint64_t> nodes = {};  // all of the cluster; empty from earlier releases
+  bool current = false;              // the shard's leader says so, and the body is not deleted
+  bool doubtful = false;             // the leader believes that it has too few fragments
+};
+
+// -- To leaders. Other replicas answer kNotLeader.
+
+// The request kReleaseStrays is a CheckFragments, and its answer Verdicts. A stray is kGarbage if
+// the holders of all slots have just listed their fragments of its body.
+
+// For the verification of `node`. The answer is empty unless it has a replica or a slot.
+struct InspectShard {
+  uint32_t shard = 0;
+  uint64_t node = 0;
+  bool has_replica = false;
+};
+struct InspectedShard {
+  uint64_t unreadable = 0;  // bodies of which too few fragments can be found now
+  uint64_t incomplete = 0;  // others that lack a fragment on that node
+  uint64_t degraded = 0;    // others that lack one elsewhere, or have one on a node that is away
+  std::vector<std::string> unreadable_objects = {};  // some of their owners
+  std::vector<std::string> incomplete_objects = {};
 };
 
 template <typename A>
@@ -123,6 +158,15 @@ void fields(A& a, ListedFragments& v) {
 template <typename A>
 void fields(A& a, CheckFragments& v) {
   a(v.shard, v.applied, v.fragments);
+  a.added(1, v.node);
+}
+template <typename A>
+void fields(A& a, FindStrays& v) {
+  a(v.shard, v.body);
+}
+template <typename A>
+void fields(A& a, FoundStrays& v) {
+  a(v.fragments);
 }
 template <typename A>
 void fields(A& a, HolderEpochs& v) {
@@ -139,6 +183,17 @@ void fields(A& a, GetLayout& v) {
 template <typename A>
 void fields(A& a, GotLayout& v) {
   a(v.layout.body, v.layout.set, v.valid_ms);
+  a.added(1, v.nodes);
+  a.added(2, v.current);
+  a.added(3, v.doubtful);
+}
+template <typename A>
+void fields(A& a, InspectShard& v) {
+  a(v.shard, v.node, v.has_replica);
+}
+template <typename A>
+void fields(A& a, InspectedShard& v) {
+  a(v.unreadable, v.incomplete, v.degraded, v.unreadable_objects, v.incomplete_objects);
 }
 
 Rope encode_cell(const StoreCell& cell, const Blob& bytes);
@@ -149,6 +204,23 @@ Result<GotLayout> decode_layout(std::string_view answer);
 
 // Yields.
 Result<HolderEpochs> ask_epochs(const NodeCalls& nodes, NodeId node, Instant deadline);
+// All pages of the listing, with the epoch of the first. Yields.
+Result<ListedFragments> list_fragments(const NodeCalls& nodes, NodeId node, ListFragments request,
+                                       Instant deadline);
+
+struct Strays {
+  std::vector<std::pair<NodeId, shard::FragmentName>> found;
+  std::vector<NodeId> silent;  // nodes that are connected, but have not said what they have
+};
+// Asks those of `among` that are connected. Yields.
+Strays find_strays(Runtime& runtime, const NodeCalls& nodes, std::vector<uint64_t> among,
+                   FindStrays request, Instant deadline);
+
+// Asks `replicas` until one answers as the leader. Yields. kUnsupported: one of them runs an
+// earlier release, and no other leads.
+Result<Blob> ask_leader(Runtime& runtime, const NodeCalls& nodes, std::vector<NodeId> replicas,
+                        uint8_t kind, std::string request);
+
 // Sends a request whose answer is a message. Yields.
 template <typename Answer, typename Request>
 Result<Answer> ask_node(const NodeCalls& nodes, NodeId node, uint8_t kind, const Request& request,

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "replica/read_state.h"
+#include "replica/repair/check_interval.h"
 #include "shard/coding/rows.h"
 
 namespace drumlin::replica {
@@ -10,9 +11,7 @@ namespace {
 
 constexpr size_t kRebuiltBodies = 64;  // in one step, so that other shards get their turn
 constexpr uint64_t kRebuiltBytes = 64 << 20;
-constexpr size_t kNamedUnreadable = 100;
 constexpr Duration kRebuildRetryDelay = 5s;
-constexpr Duration kListingTimeout = 60s;
 
 }  // namespace
 
@@ -45,44 +44,41 @@ bool Rebuilder::is_current(const Target& target, const Epochs& epochs) const {
   if (epoch == epochs.end()) return true;  // it cannot be asked
   // The listing may be newer than the last poll. Epochs of other runs are far apart.
   constexpr uint64_t kMaxEpochsAhead = 1 << 20;
-  return known != compared_.end() && known->second.valid_until > context_.now() &&
+  return known != compared_.end() &&
          known->second.epoch - epoch->second.of(context_.shard()) < kMaxEpochsAhead;
 }
 
-// `epoch`: gets that of the first page.
-Result<Rebuilder::Fragments> Rebuilder::list(const Target& target, uint64_t& epoch) {
-  Fragments out;
-  ListFragments request{context_.shard(), target.slot, target.assignment, 0};
-  do {
-    DRUMLIN_ASSIGN(const auto page, ask_node<ListedFragments>(
-                                        context_.parts.nodes, NodeId(target.node), kListFragments,
-                                        request, context_.now() + kListingTimeout));
-    if (request.from_body == 0) epoch = page.epoch;
-    out.insert(out.end(), page.fragments.begin(), page.fragments.end());
-    request.from_body = page.next_body;
-  } while (request.from_body != 0 && context_.leads());
-  return out;
+bool Rebuilder::is_due(const Target& target, const Epochs& epochs) const {
+  if (!is_current(target, epochs)) return true;
+  return epochs.contains(NodeId(target.node)) && compared_.at(target).valid_until <= context_.now();
 }
 
 Status Rebuilder::compare(const Epochs& epochs) {
   const std::vector<Target> all = targets();
   std::erase_if(compared_,
                 [&](const auto& each) { return std::ranges::count(all, each.first) == 0; });
-  std::map<Target, std::pair<Fragments, Comparison>> listed;
+  if (std::exchange(compares_all_, false)) {
+    for (auto& [target, comparison] : compared_)
+      comparison.valid_until = {};
+  }
+  const Instant began = context_.now();
+  std::map<Target, std::pair<ListedFragments, Comparison>> listed;
   std::set<Target> successors;
   for (const Target& target : all) {
-    if (is_current(target, epochs) || !context_.leads()) continue;
-    Comparison fresh{0, context_.now() + context_.parts.services.options.fragment_check, {}};
-    Result<Fragments> fragments = list(target, fresh.epoch);
+    if (!is_due(target, epochs) || !context_.leads()) continue;
+    auto fragments = list_fragments(context_.parts.nodes, NodeId(target.node),
+                                    {context_.shard(), target.slot, target.assignment, 0},
+                                    context_.now() + kListingTimeout);
     if (!is_holder(target)) successors.insert(target);
-    if (fragments.ok()) listed[target] = {std::move(*fragments), fresh};
+    if (fragments.ok()) listed[target].first = std::move(*fragments);
   }
   if (listed.empty()) return {};
   // Retired bodies are not worth a repair, but a move must not take them from their readers.
   const auto note_missing = [&](const shard::LargeBody& body, bool retired) {
     for (auto& [target, each] : listed) {
       if (body.coding.set == target.set && (!retired || successors.contains(target)) &&
-          !std::ranges::binary_search(each.first, std::pair(body.number, body.coding.attempt))) {
+          !std::ranges::binary_search(each.first.fragments,
+                                      std::pair(body.number, body.coding.attempt))) {
         each.second.missing.insert(each.second.missing.end(), body.number);
       }
     }
@@ -92,9 +88,17 @@ Status Rebuilder::compare(const Epochs& epochs) {
                            return shard::each_coded_body(view, keys, note_missing);
                          }));
   if (!context_.leads()) return not_leader({});
-  for (auto& [target, each] : listed)
-    compared_[target] = std::move(each.second);
-  fill_queue();
+  const Services& services = context_.parts.services;
+  const Duration interval = check_interval(services.options.fragment_check, context_.now() - began,
+                                           services.placements.size());
+  bool more_missing = false;
+  for (auto& [target, each] : listed) {
+    Comparison& known = compared_[target];
+    more_missing = more_missing || !std::ranges::includes(known.missing, each.second.missing);
+    known = {each.first.epoch, context_.now() + interval, std::move(each.second.missing)};
+  }
+  // Otherwise the queue goes on, or bodies that cannot be rebuilt would always be the first.
+  if (more_missing) fill_queue();
   return {};
 }
 
@@ -136,7 +140,7 @@ Status Rebuilder::rebuild(uint64_t number, uint64_t& bytes) {
   for (auto& [target, comparison] : compared_) {
     if (!comparison.missing.contains(number)) continue;
     if (body != nullptr && body->layout.set.id == target.set &&
-        !(body->retired && is_holder(target))) {
+        !(body->layout.retired && is_holder(target))) {
       if (!context_.parts.nodes.connected(NodeId(target.node))) continue;
       bytes += body->geometry().fragment_bytes();
       if (const Status restored = restore(body, target); !restored.ok()) {
@@ -191,6 +195,17 @@ Result<bool> Rebuilder::rebuild_some() {
   return !queue_.empty();
 }
 
+bool Rebuilder::is_unreadable(const shard::StripeSet& set, uint64_t body) const {
+  size_t lacking = 0;
+  for (uint32_t slot = 0; slot < set.slots.size(); ++slot) {
+    const shard::Assignment& holder = set.slots[slot].holder;
+    const auto known = compared_.find({set.id, slot, holder.number, holder.node});
+    const bool lacks = known != compared_.end() && known->second.missing.contains(body);
+    if (lacks || !context_.parts.nodes.connected(NodeId(holder.node))) ++lacking;
+  }
+  return lacking > set.scheme.parity;
+}
+
 Rebuilder::Health Rebuilder::health(const Epochs& epochs) const {
   Health out;
   for (const shard::StripeSet& set : context_.stripes.sets) {
@@ -209,16 +224,12 @@ Rebuilder::Health Rebuilder::health(const Epochs& epochs) const {
         ++lacks[body];
     }
     out.degraded += down > 0 ? set.bodies : lacks.size();
-    const auto is_unreadable = [&](const auto& body) {
+    const auto has_too_few = [&](const auto& body) {
       return down + body.second > set.scheme.parity;
     };
     out.unreadable += down > set.scheme.parity
                           ? set.bodies
-                          : static_cast<uint64_t>(std::ranges::count_if(lacks, is_unreadable));
-    for (const auto& body : lacks) {
-      if (out.some_unreadable.size() == kNamedUnreadable) break;
-      if (is_unreadable(body)) out.some_unreadable.push_back(body.first);
-    }
+                          : static_cast<uint64_t>(std::ranges::count_if(lacks, has_too_few));
   }
   return out;
 }

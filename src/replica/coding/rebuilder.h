@@ -1,9 +1,9 @@
 // Rebuilder: finds the fragments of one shard that holders and successors lack, and restores them.
 // So one mechanism repairs damage, refills a drive or a node, and moves a slot.
 //
-// A holder's listing is compared with the rows whenever its epoch has changed. A missing fragment
-// is copied from the slot's holder or decoded from others, checked against the row, and stored.
-// Bodies with the fewest fragments come first.
+// A holder's listing is compared with the rows whenever its epoch has changed, and at intervals. A
+// missing fragment is copied from the slot's holder or decoded from others, checked against the
+// row, and stored. Bodies with the fewest fragments come first.
 #pragma once
 
 #include <compare>
@@ -26,6 +26,7 @@ class Rebuilder {
 
   // Compares the listings that are outdated. REQUIRES: no attempt is open. Yields.
   Status compare(const Epochs& epochs);
+  void compare_soon() { compares_all_ = true; }
   // Restores the fragments of some bodies, and switches slots whose successors are complete.
   // Returns whether more can be done at once. Yields.
   Result<bool> rebuild_some();
@@ -34,10 +35,11 @@ class Rebuilder {
     uint64_t degraded = 0;    // bodies that lack a fragment, or have one on a node that is down
     uint64_t unreadable = 0;  // those of them with too few fragments
     uint64_t to_restore = 0;  // fragments, including those of moves
-    std::vector<uint64_t> some_unreadable;  // bodies, of those that a holder is known to lack
-    bool compared = true;                   // with the present listings of all nodes that answer
+    bool compared = true;     // with the present listings of all nodes that answer
   };
   Health health(const Epochs& epochs) const;
+  // Whether too many holders of the set are known to lack the body, or cannot be reached.
+  bool is_unreadable(const shard::StripeSet& set, uint64_t body) const;
   // The most fragments that a body in the queue lacks.
   size_t urgency() const { return queue_.empty() ? 0 : queue_.front().first; }
 
@@ -55,11 +57,10 @@ class Rebuilder {
     Instant valid_until{};
     std::set<uint64_t> missing;  // bodies
   };
-  using Fragments = std::vector<std::pair<uint64_t, uint64_t>>;
   std::vector<Target> targets() const;
   bool is_holder(const Target& target) const;
   bool is_current(const Target& target, const Epochs& epochs) const;
-  Result<Fragments> list(const Target& target, uint64_t& epoch);
+  bool is_due(const Target& target, const Epochs& epochs) const;
   void fill_queue();
   Status rebuild(uint64_t number, uint64_t& bytes);
   Status restore(const CodedBodyPtr& body, const Target& target);
@@ -70,6 +71,7 @@ class Rebuilder {
   std::deque<std::pair<size_t, uint64_t>> queue_;  // fragments that holders lack, and the body
   Instant retry_at_{};                             // of the bodies that were not restored
   Instant switch_at_{};
+  bool compares_all_ = false;
   observe::Counter& rebuilt_;
 };
 

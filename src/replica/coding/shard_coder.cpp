@@ -26,6 +26,13 @@ std::vector<NodeId> nodes_of(const shard::StripeSet& set) {
 
 }  // namespace
 
+// The former leader may not have reached a node with its hints, and that node may hold no slot now.
+ShardCoder::ShardCoder(const CodingContext::Parts& parts, Group& group)
+    : context_(parts, group),
+      converter_(context_),
+      rebuilder_(context_),
+      to_hint_(parts.services.coding.nodes.begin(), parts.services.coding.nodes.end()) {}
+
 bool ShardCoder::step(const Rebuilder::Epochs& epochs, LogIndex aged) {
   const uint64_t policy = context_.parts.services.coding.changes;
   if (policy != reported_policy_) converter_.count_soon();
@@ -43,10 +50,11 @@ Result<bool> ShardCoder::work(const Rebuilder::Epochs& epochs, LogIndex aged) {
     drop.attempt = context_.stripes.attempt;
     DRUMLIN_TRY(context_.propose(std::move(drop)).status());
   }
+  note_unassigned();
   DRUMLIN_TRY(forget_retired());
-  const shard::Stripes before = context_.stripes;
   Result<bool> restoring = restore_some(epochs);
-  hint_holders(before);
+  note_unassigned();
+  hint_holders();
   if (!restoring.ok()) return restoring;
   DRUMLIN_ASSIGN(const bool converting, convert_some(epochs, aged, /*only_count=*/*restoring));
   return *restoring || converting;
@@ -123,7 +131,8 @@ bool ShardCoder::send_hint(NodeId node, CheckFragments hint) {
 }
 
 // Nodes that have lost an assignment check all their fragments of the shard.
-void ShardCoder::hint_holders(const shard::Stripes& before) {
+void ShardCoder::note_unassigned() {
+  const shard::Stripes before = std::exchange(noted_, context_.stripes);
   for (const shard::StripeSet& set : before.sets) {
     const shard::StripeSet* const now = context_.stripes.find(set.id);
     for (size_t slot = 0; now != nullptr && slot < set.slots.size(); ++slot) {
@@ -133,6 +142,9 @@ void ShardCoder::hint_holders(const shard::Stripes& before) {
       }
     }
   }
+}
+
+void ShardCoder::hint_holders() {
   for (const NodeId node : std::set(to_hint_)) {
     if (send_hint(node, {context_.shard(), 0, {}})) to_hint_.erase(node);
   }
@@ -173,7 +185,8 @@ Status ShardCoder::plan_moves() {
 // needs no protocol of its own, and a deleted copy is never wanted again.
 Converter::Goal ShardCoder::goal() const {
   const Services& services = context_.parts.services;
-  if (services.coding.scheme.data != 0) return {services.coding.scheme, true};
+  if (services.coding.scheme.data != 0)
+    return {services.coding.scheme, true, services.options.uncoded_bytes};
   const auto& target = services.placement_of(context_.group.id()).target;
   const size_t copies =
       target ? target->all().size() : context_.group.core().members().all().size();

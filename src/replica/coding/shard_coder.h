@@ -22,8 +22,7 @@ namespace drumlin::replica {
 
 class ShardCoder {
  public:
-  ShardCoder(const CodingContext::Parts& parts, Group& group)
-      : context_(parts, group), converter_(context_), rebuilder_(context_) {}
+  ShardCoder(const CodingContext::Parts& parts, Group& group);
 
   bool leads() const { return context_.leads(); }
   // Bodies that were begun by entry `aged` may be converted. Returns whether more can be done at
@@ -31,10 +30,13 @@ class ShardCoder {
   bool step(const Rebuilder::Epochs& epochs, LogIndex aged);
   // A router has asked for the layout of the body, as it was coded in that attempt.
   void note_reader(uint64_t body, uint64_t attempt) { readers_[{body, attempt}] = context_.now(); }
+  void compare_soon() { rebuilder_.compare_soon(); }
+  bool is_unreadable(const shard::Layout& layout) const {
+    return rebuilder_.is_unreadable(layout.set, layout.body.number);
+  }
   size_t urgency() const { return rebuilder_.urgency(); }
   // As of the last step.
   CodingReport report() const;
-  const Rebuilder::Health& health() const { return health_; }
   // If only these nodes answered.
   Rebuilder::Health health_with(const Rebuilder::Epochs& epochs) const {
     return rebuilder_.health(epochs);
@@ -44,7 +46,8 @@ class ShardCoder {
   Result<bool> work(const Rebuilder::Epochs& epochs, LogIndex aged);
   Status forget_retired();
   bool send_hint(NodeId node, CheckFragments hint);
-  void hint_holders(const shard::Stripes& before);
+  void note_unassigned();
+  void hint_holders();
   bool renews_slot();
   Status plan_moves();
   Result<bool> restore_some(const Rebuilder::Epochs& epochs);
@@ -61,7 +64,8 @@ class ShardCoder {
   Instant forget_again_{};
   Instant convert_again_{};
   Instant renew_again_{};
-  std::set<NodeId> to_hint_;  // holders that may have garbage, and were not told yet
+  std::set<NodeId> to_hint_;  // nodes that may have garbage, and were not told yet
+  shard::Stripes noted_;      // as of the last note_unassigned()
   CodingReport report_;
   uint64_t reported_policy_ = 0;  // CodingPolicy::changes at the last count
   Instant health_again_{};

@@ -49,7 +49,7 @@ Status scrub_drive(const FileScrub& scrub, Services& services, const drives::Dri
     if (scrub.interrupted()) return Status(Code::kCancelled);
     if (scrub_key_of(shard, UINT64_MAX) < from) continue;
     const auto files = services.files->list(shard, drive);
-    if (!files.ok() && drive->usable()) scrub.file_done({shard}, true);
+    if (!files.ok() && drive->usable()) scrub.file_done({shard}, Status(Code::kCorrupt));
     for (size_t i = 0; files.ok() && i < files->size(); ++i) {
       const std::string key = scrub_key_of(shard, (*files)[i].id.body);
       if (key < from) continue;
@@ -59,7 +59,7 @@ Status scrub_drive(const FileScrub& scrub, Services& services, const drives::Dri
       }
       Status read = services.files->verify((*files)[i], throttle);
       if (read.is(Code::kCancelled)) return read;
-      scrub.file_done((*files)[i].id, read.is(Code::kCorrupt));
+      if (!read.is(Code::kNotFound)) scrub.file_done((*files)[i].id, read);
     }
   }
   return {};

@@ -14,8 +14,8 @@ struct FileScrub {
   bool resumes = false;               // at the positions on the drives; else at the first file
   std::function<bool()> interrupted;  // asked after each chunk
   std::function<void(uint64_t bytes)> read;
-  // A directory that cannot be listed counts as one damaged copy.
-  std::function<void(const drives::FileId& id, bool damaged)> file_done;
+  // kCorrupt: it is damaged, as is a directory that cannot be listed. Other errors: not read.
+  std::function<void(const drives::FileId& id, const Status& read)> file_done;
 
   // Returns whether all files were read. Damage is reported by Services::files. Yields.
   bool run(Services& services, uint32_t shards, Cancellation& stop) const;

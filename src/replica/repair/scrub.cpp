@@ -109,8 +109,9 @@ void Scrub::scrub(Cancellation& stop) {
   std::set<drives::FileId> fragments;  // damaged ones, which their leaders rebuild
   const FileScrub files{position_.next == kAfterAllRows, [&] { return stop.cancelled() || asked_; },
                         [this](uint64_t bytes) { report_.bytes += bytes; },
-                        [&](const drives::FileId& id, bool damaged) {
-                          ++report_.rows;
+                        [&](const drives::FileId& id, const Status& read) {
+                          const bool damaged = read.is(Code::kCorrupt);
+                          ++(read.ok() || damaged ? report_.rows : report_.unread);
                           if (damaged && !id.is_copy()) fragments.insert(id);
                           if (damaged && id.is_copy()) ++report_.damaged;
                         }};

@@ -32,6 +32,7 @@ class Scrub {
     uint64_t damaged = 0;
     uint64_t repaired = 0;  // known at the end
     size_t shards = 0;      // read so far
+    uint64_t unread = 0;    // files whose drive did not answer
   };
   // Starts a scrub now. A running one is restarted, since the caller wants the current state
   // checked. Returns the scrub's number. Does not yield.

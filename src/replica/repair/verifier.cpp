@@ -1,5 +1,7 @@
 #include "replica/repair/verifier.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
 #include "replica/coding/coder.h"
@@ -12,7 +14,13 @@ namespace {
 constexpr Duration kLook = 100ms;
 constexpr Duration kPause = 1s;
 constexpr Duration kRepairPatience = 60s;
+constexpr Duration kLeaderPatience = 10s;
 constexpr size_t kMaxNamed = 100;
+
+void add_names(const std::vector<std::string>& more, std::set<std::string>& names) {
+  for (size_t i = 0; i < more.size() && names.size() < kMaxNamed; ++i)
+    names.insert(more[i]);
+}
 
 }  // namespace
 
@@ -39,6 +47,9 @@ Verifier::Report Verifier::report() const {
 }
 
 void Verifier::run(const std::vector<Group*>& held) {
+  drives::BodyFiles* const files = services_.files;
+  const uint64_t drive_changes = files == nullptr ? 0 : files->drives().changes();
+  if (coder_ != nullptr) coder_->look_for_strays();
   std::vector<Group*> incomplete;
   for (Group* const group : held) {
     if (stop_.cancelled()) return;
@@ -50,14 +61,14 @@ void Verifier::run(const std::vector<Group*>& held) {
     report_.orphans += census.orphans.size();
     report_.drafts += census.drafts;
     if (lost || !census.lacking.empty()) incomplete.push_back(group);
-    const bool amiss = !census.lacking.empty() || !census.orphans.empty();
-    if (report_.task.repair && amiss) upkeep_.reconcile(static_cast<uint32_t>(group->id().value()));
+    const bool amiss = !census.lacking.empty() || (report_.task.repair && !census.orphans.empty());
+    if (amiss) upkeep_.reconcile(static_cast<uint32_t>(group->id().value()));
   }
   if (report_.task.repair && !await_repair(std::move(incomplete))) return;
   if (report_.task.deep && !read_all()) return;
-  for (Group* const group : held) {
-    if (coder_ != nullptr && !stop_.cancelled()) check_coded(*group);
-  }
+  if (coder_ != nullptr && services_.coding.changes != 0 && !check_coded()) return;
+  if (files != nullptr && files->drives().changes() != drive_changes)
+    report_.unchecked.emplace_back("the files of a drive that came or went during the check");
   report_.unrepairable = repair_.unrepairable();
   report_.running = false;
 }
@@ -99,13 +110,51 @@ bool Verifier::read_all() {
   }
   reading_ = false;
   report_.read = scrub_.last();
+  if (report_.read.unread > 0)
+    report_.unchecked.push_back(
+        fmt::format("{} files whose drive did not answer", report_.read.unread));
   return true;
 }
 
-void Verifier::check_coded(Group& group) {
-  const Rebuilder::Health health = coder_->health(group.id());
-  report_.unreadable += health.unreadable;
-  name_owners(group, health.some_unreadable, report_.unreadable_objects);
+// Only a shard's leader knows whether this node holds one of its slots, so all are asked. Returns
+// false if the node stops.
+bool Verifier::check_coded() {
+  const Clock& clock = services_.runtime.clock();
+  std::vector<Result<InspectedShard>> shards(groups_.size(), Status(Code::kCancelled));
+  Instant deadline = kNever;
+  for (uint64_t least = UINT64_MAX; clock.now() < deadline;) {
+    const auto is_open = [&](const Result<InspectedShard>& shard) {
+      return !shard.ok() || (report_.task.repair && shard->incomplete > 0);
+    };
+    uint64_t incomplete = 0;
+    for (uint32_t shard = 0; shard < shards.size() && !stop_.cancelled(); ++shard) {
+      if (is_open(shards[shard])) shards[shard] = coder_->inspect(shard);
+      if (shards[shard].ok() && report_.task.repair) incomplete += shards[shard]->incomplete;
+    }
+    if (std::ranges::none_of(shards, is_open)) break;
+    if (incomplete < least)
+      deadline = clock.now() + (incomplete > 0 ? kRepairPatience : kLeaderPatience);
+    least = std::min(least, incomplete);
+    if (!services_.runtime.sleep_for(kPause, &stop_).ok()) return false;
+  }
+  std::vector<uint32_t> unanswered;
+  for (uint32_t shard = 0; shard < shards.size(); ++shard) {
+    if (!shards[shard].ok()) {
+      unanswered.push_back(shard);
+      continue;
+    }
+    report_.unreadable += shards[shard]->unreadable;
+    report_.incomplete_coded += shards[shard]->incomplete;
+    report_.degraded += shards[shard]->degraded;
+    add_names(shards[shard]->unreadable_objects, report_.unreadable_objects);
+    add_names(shards[shard]->incomplete_objects, report_.incomplete_coded_objects);
+  }
+  if (!unanswered.empty()) {
+    report_.unchecked.push_back(fmt::format("the fragments of {} shards, such as shard {}: {}",
+                                            unanswered.size(), unanswered.front(),
+                                            shards[unanswered.front()].status().message()));
+  }
+  return true;
 }
 
 void Verifier::name_owners(Group& group, const std::vector<uint64_t>& bodies,

@@ -1,5 +1,7 @@
-// Verifier: checks on request whether this node has all bodies of its shards. The same checks run
-// all the time (chunk_upkeep.h, scrub.h); here the results are counted, shard by shard.
+// Verifier: checks on request whether this node has all bodies of its shards and all fragments of
+// its slots, and whether the coded bodies among these can be read. The same checks run all the time
+// (chunk_upkeep.h, scrub.h, rebuilder.h); here the results are counted, shard by shard. What it
+// finds missing is restored in the background.
 #pragma once
 
 #include <cstdint>
@@ -32,7 +34,7 @@ class Verifier {
         stop_(stop) {}
 
   // Without it, coded bodies are left out. It must outlive the verifier's fiber.
-  void use_coder(const Coder& coder) { coder_ = &coder; }
+  void use_coder(Coder& coder) { coder_ = &coder; }
 
   struct Task {
     bool deep = false;    // also reads all bytes; damaged ones are repaired from other replicas
@@ -50,10 +52,13 @@ class Verifier {
     std::string wrong;        // the first contradiction found, with its shard
     Scrub::Report read;       // result of a deep check
     std::set<std::string> incomplete_objects;  // some of the objects with incomplete bodies
-    // Coded bodies with too few fragments, in the shards that this node leads, and some of their
-    // objects.
+    // Coded bodies in the shards of which this node has a replica or a slot, as in InspectedShard.
     uint64_t unreadable = 0;
     std::set<std::string> unreadable_objects;
+    uint64_t incomplete_coded = 0;
+    std::set<std::string> incomplete_coded_objects;
+    uint64_t degraded = 0;
+    std::vector<std::string> unchecked;  // what could not be checked, and why
     // Objects that are damaged here, and that no other node has intact.
     std::vector<std::string> unrepairable;
   };
@@ -67,7 +72,7 @@ class Verifier {
   bool await_repair(std::vector<Group*> incomplete);
   bool read_all();
   Census check(Group& group);
-  void check_coded(Group& group);
+  bool check_coded();
   void name_owners(Group& group, const std::vector<uint64_t>& bodies, std::set<std::string>& names);
 
   Services& services_;
@@ -76,7 +81,7 @@ class Verifier {
   Repair& repair_;
   Scrub& scrub_;
   Cancellation& stop_;
-  const Coder* coder_ = nullptr;
+  Coder* coder_ = nullptr;
   Report report_;
   bool reading_ = false;
 };

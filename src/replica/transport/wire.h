@@ -77,6 +77,12 @@ inline constexpr uint8_t kCheckFragments = 29;
 inline constexpr uint8_t kHolderEpochs = 30;
 inline constexpr uint8_t kJudgeFragments = 31;
 inline constexpr uint8_t kLayout = 32;
+inline constexpr uint8_t kFindStrays = 60;
+inline constexpr uint8_t kReleaseStrays = 61;
+inline constexpr uint8_t kInspectShard = 62;
+inline constexpr rpc::Kinds kCodingKinds = {
+    kStoreCell,      kFinishFragment, kReadCell,   kListFragments, kCheckFragments, kHolderEpochs,
+    kJudgeFragments, kLayout,         kFindStrays, kReleaseStrays, kInspectShard};
 // Used by replica/copies/proof.h.
 inline constexpr uint8_t kAskCopies = 40;
 // Used by node/health/doctor.h.

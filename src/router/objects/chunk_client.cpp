@@ -12,7 +12,9 @@ namespace drumlin::router {
 namespace {
 
 constexpr Duration kPause = 50ms;
-constexpr Duration kReadTime = 3s;  // timeout of one node
+constexpr Duration kPauseForHolders = 250ms;
+constexpr Duration kLostAfter = 1s;  // if all replicas lack a chunk for so long
+constexpr Duration kReadTime = 3s;   // timeout of one node
 
 }  // namespace
 
@@ -60,39 +62,58 @@ Result<Blob> ChunkClient::ask(NodeId node, const replica::ReadChunk& wanted, Ins
   return call_peer(peers_, node, replica::kReadChunk, replica::encode(wanted), deadline);
 }
 
-Result<Blob> ChunkClient::read(NodeId leader, const replica::ReadChunk& wanted, Instant deadline) {
+Result<Blob> ChunkClient::read(NodeId leader, const replica::ReadChunk& wanted, Instant deadline,
+                               uint64_t whole) {
   const auto rank = [&](NodeId node) { return node == self_ ? 0 : node == leader ? 1 : 2; };
-  std::string why = "no replica gave the chunk in time";
-  for (;;) {
+  Status why(Code::kUnavailable, "no replica gave the chunk in time");
+  // A try that the deadline has cut short takes every holder for absent.
+  const auto note = [&](const Status& failure) {
+    if (runtime_.clock().now() < deadline || !why.is(Reason::kTooFewFragments)) why = failure;
+  };
+  for (Instant maybe_there = runtime_.clock().now();;) {
     if (stopping_.cancelled()) return Status(Code::kUnavailable, "this node stops");
     std::vector<NodeId> order =
         with_holders(replicas_of_[wanted.id.shard], local_.holders(wanted.id.shard));
     std::stable_sort(order.begin(), order.end(),
                      [&](NodeId a, NodeId b) { return rank(a) < rank(b); });
     if (coded_->knows(wanted.id)) {
-      auto bytes = coded_->read(wanted, {leader}, deadline);
-      if (bytes.ok()) return bytes;
+      auto bytes = coded_->read(wanted, whole, {leader}, deadline);
+      if (bytes.ok() || bytes.is(Code::kCorrupt)) return bytes;
+      if (bytes.is(Reason::kTooFewFragments)) note(bytes.status());
     }
     // A replica that was filled after the body was deleted lacks what others keep for readers.
     Status gone;
+    size_t lacking = 0;
     for (const NodeId node : order) {
       const Instant until = std::min(deadline, after(runtime_.clock(), kReadTime));
       auto bytes = ask(node, wanted, until);
       if (bytes.is(replica::kCoded)) {
-        bytes = coded_->read(wanted, {leader, node}, deadline);
-        if (bytes.ok()) return bytes;
-        why = bytes.status().message();
+        bytes = coded_->read(wanted, whole, {leader, node}, deadline);
+        if (bytes.ok() || bytes.is(Code::kCorrupt)) return bytes;
+        note(bytes.status());
         continue;
       }
       if (bytes.ok() || bytes.is(Code::kCorrupt)) return bytes;
       if (bytes.is(Code::kNotFound)) gone = bytes.status();
+      if (bytes.is(Code::kFailedPrecondition)) ++lacking;
       runtime_.probe("router.chunk_elsewhere");
     }
     DRUMLIN_TRY(gone);
+    if (order.empty() || lacking < order.size()) maybe_there = runtime_.clock().now();
+    // Nodes that the shard has left lack the chunk too, and this node may not know of the move.
+    const auto expects_copy = [&](NodeId node) {
+      return coded_->expects_copy(node, wanted.id, deadline);
+    };
+    if (runtime_.clock().now() - maybe_there >= kLostAfter &&
+        std::ranges::all_of(order, expects_copy))
+      return Status(Code::kCorrupt, "every replica lacks the object's bytes, or has them damaged");
     if (runtime_.clock().now() + kPause >= deadline) break;
-    DRUMLIN_TRY(runtime_.sleep_for(kPause, &stopping_));
+    // Each try asks all nodes of the cluster.
+    const Duration pause = why.is(Reason::kTooFewFragments) ? kPauseForHolders : kPause;
+    DRUMLIN_TRY(runtime_.sleep_until(std::min(after(runtime_.clock(), pause), deadline - kPause),
+                                     &stopping_));
   }
-  return Status(Code::kUnavailable, why);
+  return why;
 }
 
 }  // namespace drumlin::router

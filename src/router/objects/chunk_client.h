@@ -31,9 +31,14 @@ class ChunkClient {
   // The same for a complete body, which is durable there afterwards.
   Status finish(const std::shared_ptr<QuorumWriter::Body>& spread, NodeId leader, uint32_t shard,
                 const shard::LargeBody& body, Instant deadline);
-  // Reads from any replica that has the chunk. Yields. kNotFound: the body is gone. kCorrupt: it is
-  // damaged, and the shard has only one replica. kUnavailable.
-  Result<Blob> read(NodeId leader, const replica::ReadChunk& wanted, Instant deadline);
+  // Reads from any replica that has the chunk. Yields. kNotFound: the body is gone. kCorrupt: no
+  // replica has it intact, or too few of its fragments are left. kUnavailable: it may be on a node or
+  // drive that was away until the deadline.
+  //
+  // `whole`: the bytes that the caller wants from here on. If they are known to lack fragments, the
+  // call fails, since a client can be told the cause only before its download has begun.
+  Result<Blob> read(NodeId leader, const replica::ReadChunk& wanted, Instant deadline,
+                    uint64_t whole = 0);
 
   uint64_t bytes_behind() const { return writer_.bytes_behind(); }
   void stop() {

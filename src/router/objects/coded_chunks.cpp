@@ -24,6 +24,19 @@ CodedChunks::CodedChunks(Runtime& runtime, observe::Metrics& metrics, NodeId sel
              }},
       reader_(runtime, metrics, nodes_) {}
 
+Result<replica::GotLayout> CodedChunks::ask_layout(NodeId node, const replica::ChunkId& id,
+                                                   Instant deadline) {
+  DRUMLIN_ASSIGN(const Blob answer,
+                 nodes_.call(node, replica::kLayout,
+                             shard::encode_value(replica::GetLayout{id.shard, id.body}),
+                             std::min(deadline, after(runtime_.clock(), kLayoutTimeout))));
+  return replica::decode_layout(answer.view());
+}
+
+bool CodedChunks::expects_copy(NodeId node, const replica::ChunkId& id, Instant deadline) {
+  return ask_layout(node, id, deadline).is(Code::kNotFound);
+}
+
 Result<replica::CodedBodyPtr> CodedChunks::layout_of(const replica::ChunkId& id,
                                                      const std::vector<NodeId>& replicas,
                                                      Instant deadline) {
@@ -34,10 +47,7 @@ Result<replica::CodedBodyPtr> CodedChunks::layout_of(const replica::ChunkId& id,
   for (const NodeId node : replicas) {
     if (!nodes_.connected(node)) continue;
     const Instant asked = runtime_.clock().now();
-    const auto answer = nodes_.call(node, replica::kLayout,
-                                    shard::encode_value(replica::GetLayout{id.shard, id.body}),
-                                    std::min(deadline, asked + kLayoutTimeout));
-    auto got = answer.ok() ? replica::decode_layout(answer->view()) : answer.status();
+    auto got = ask_layout(node, id, deadline);
     if (!got.ok()) {
       failure = got.status();
       continue;
@@ -46,7 +56,7 @@ Result<replica::CodedBodyPtr> CodedChunks::layout_of(const replica::ChunkId& id,
     if (layouts_.size() >= kMaxLayouts)
       layouts_.erase(std::ranges::min_element(layouts_, {}, valid_until));
     auto body = std::make_shared<const replica::CodedBody>(
-        replica::CodedBody{id.shard, std::move(got->layout)});
+        replica::CodedBody{id.shard, std::move(got->layout), std::move(got->nodes), got->doubtful});
     layouts_[{id.shard, id.body}] = {
         body, asked + std::chrono::milliseconds(std::min(got->valid_ms, kMaxValidMs))};
     return body;
@@ -54,19 +64,34 @@ Result<replica::CodedBodyPtr> CodedChunks::layout_of(const replica::ChunkId& id,
   return failure;
 }
 
-Result<Blob> CodedChunks::read(const replica::ReadChunk& wanted,
+Result<Blob> CodedChunks::read(const replica::ReadChunk& wanted, uint64_t whole,
                                const std::vector<NodeId>& replicas, Instant deadline) {
+  const Result<replica::CodedBodyPtr> body = layout_of(wanted.id, replicas, deadline);
+  if (!body.ok()) {
+    layouts_.erase({wanted.id.shard, wanted.id.body});
+    return Status(Code::kUnavailable, body.status().message());
+  }
+  const shard::Layout& used = (*body)->layout;
+  const uint64_t chunk_bytes = used.body.chunk_bytes;
+  if (wanted.first >= chunk_bytes) return Blob();
   const auto read_chunk = [&]() -> Result<Blob> {
-    DRUMLIN_ASSIGN(const replica::CodedBodyPtr body, layout_of(wanted.id, replicas, deadline));
-    const uint64_t chunk_bytes = body->layout.body.chunk_bytes;
-    if (wanted.first >= chunk_bytes) return Blob();
-    return reader_.read(body, wanted.id.number * chunk_bytes + wanted.first,
-                        std::min(wanted.count, chunk_bytes - wanted.first), deadline);
+    const uint64_t first = wanted.id.number * chunk_bytes + wanted.first;
+    if ((*body)->doubtful) DRUMLIN_TRY(reader_.probe(*body, first, whole, deadline));
+    return reader_.read(*body, first, std::min(wanted.count, chunk_bytes - wanted.first), deadline);
   };
   Result<Blob> bytes = read_chunk();
   if (bytes.ok()) runtime_.probe("coding.read");
   if (!bytes.ok()) layouts_.erase({wanted.id.shard, wanted.id.body});
-  return bytes;
+  if (!bytes.is(Code::kCorrupt)) return bytes;
+  for (const NodeId node : replicas) {
+    if (!nodes_.connected(node)) continue;
+    const auto now = ask_layout(node, wanted.id, deadline);
+    if (now.ok() && now->current && now->layout.body == used.body &&
+        now->layout.set.slots == used.set.slots)
+      return bytes;
+  }
+  return Status(Code::kUnavailable, Reason::kTooFewFragments,
+                "too few fragments of the object were found, but they may have moved");
 }
 
 }  // namespace drumlin::router

@@ -32,7 +32,7 @@ struct Calls {
 
 Error large_body_error(const Status& status) {
   if (status.is(Code::kNotFound)) return from_store(Status(Code::kUnavailable));
-  if (status.is(Code::kCorrupt)) {
+  if (status.is(Code::kCorrupt) && !status.is(Reason::kTooFewFragments)) {
     return {ErrorCode::kInternalError, "The object is damaged, and there is no other copy of it."};
   }
   return from_store(status);

@@ -261,7 +261,8 @@ Error meaning_of(const Status& status) {
 Error from_store(const Status& status) {
   Error error = meaning_of(status);
   error.why = status.message();
-  if (encryption::depends_on_default(status)) error.message = status.message();
+  if (encryption::depends_on_default(status) || status.is(Reason::kTooFewFragments))
+    error.message = status.message();
   return error;
 }
 

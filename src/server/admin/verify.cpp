@@ -36,10 +36,41 @@ void print_progress(const json::object& report) {
   std::fflush(stderr);
 }
 
-// Nodes of earlier releases have no coded bodies, and leave the field out.
-uint64_t unreadable_in(const json::object& report) {
-  const json::value* const count = report.if_contains("unreadable_bodies");
+// Nodes of earlier releases leave some fields out.
+uint64_t optional_count(const json::object& report, const char* name) {
+  const json::value* const count = report.if_contains(name);
   return count == nullptr ? 0 : count->to_number<uint64_t>();
+}
+
+json::array optional_list(const json::object& report, const char* name) {
+  const json::value* const list = report.if_contains(name);
+  return list == nullptr ? json::array() : list->as_array();
+}
+
+void print_objects(const json::object& report, const char* name) {
+  const json::array objects = optional_list(report, name);
+  for (const json::value& object : objects)
+    fmt::print("  {}\n", std::string(object.as_string()));
+}
+
+void print_coded(const json::object& report) {
+  if (const uint64_t bodies = optional_count(report, "unreadable_bodies"); bodies > 0) {
+    fmt::print(
+        "coded bodies with too few fragments: {} (start all nodes, mount all drives, and adopt "
+        "those "
+        "of former nodes; only if none is left, upload the objects again, or delete them)\n",
+        bodies);
+    print_objects(report, "unreadable_objects");
+  }
+  if (const uint64_t bodies = optional_count(report, "incomplete_coded_bodies"); bodies > 0) {
+    fmt::print("coded bodies that can be read, but lack a fragment here: {} ({})\n", bodies,
+               report.at("repair").as_bool()
+                   ? "they cannot be rebuilt now: see `drumlin admin status`"
+                   : "`drumlin admin repair` waits until they are rebuilt");
+    print_objects(report, "incomplete_coded_objects");
+  }
+  if (const uint64_t bodies = optional_count(report, "degraded_bodies"); bodies > 0)
+    fmt::print("coded bodies that can be read, but lack a fragment on another node: {}\n", bodies);
 }
 
 void print_verified(const json::object& report) {
@@ -51,17 +82,11 @@ void print_verified(const json::object& report) {
                number("lost_shards"));
   }
   fmt::print("large bodies with bytes missing here: {}{}\n", number("incomplete_bodies"),
-             repair && number("incomplete_bodies") > 0 ? " (no other node gives them now)" : "");
-  for (const json::value& object : report.at("incomplete_objects").as_array())
-    fmt::print("  {}\n", std::string(object.as_string()));
-  if (unreadable_in(report) > 0) {
-    fmt::print(
-        "coded bodies with too few fragments: {} (start all nodes and mount all drives; if that "
-        "does not help, upload the objects again, or delete them)\n",
-        unreadable_in(report));
-    for (const json::value& object : report.at("unreadable_objects").as_array())
-      fmt::print("  {}\n", std::string(object.as_string()));
-  }
+             number("incomplete_bodies") == 0 ? ""
+             : repair                         ? " (no other node gives them now)"
+                                              : " (`drumlin admin repair` fetches them)");
+  print_objects(report, "incomplete_objects");
+  print_coded(report);
   fmt::print("large bodies that nobody needs any more: {} (they go by themselves)\n",
              number("orphaned_bodies"));
   fmt::print("large bodies that are coming in, or were given up: {}\n", number("drafts"));
@@ -76,6 +101,9 @@ void print_verified(const json::object& report) {
                : name.ends_with("waits for a backup") ? "the next backup releases it"
                                                       : "upload it again");
   }
+  const json::array unchecked = optional_list(report, "unchecked");
+  for (const json::value& what : unchecked)
+    fmt::print("NOT checked: {}\n", std::string(what.as_string()));
   if (!wrong_of(report).empty()) fmt::print("WRONG: {}\n", wrong_of(report));
 }
 

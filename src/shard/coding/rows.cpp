@@ -42,7 +42,8 @@ Result<Stripes> read_stripes(const kv::View& view, const Keys& keys) {
 
 Result<std::optional<Layout>> layout_of(const kv::View& view, const Keys& keys, uint64_t body) {
   DRUMLIN_ASSIGN(auto found, read_value<LargeBody>(view, keys.large_body(body), "large body"));
-  if (!found) {
+  const bool retired = !found;
+  if (retired) {
     DRUMLIN_TRY(
         each_row<RetiredBody>(view, keys.retired(body), [&](Reader, const RetiredBody& row) {
           found = row.body;
@@ -54,11 +55,11 @@ Result<std::optional<Layout>> layout_of(const kv::View& view, const Keys& keys, 
   const StripeSet* const set = stripes.find(found->coding.set);
   if (set == nullptr || !set->fits(*found, found->coding.crcs))
     return Status(Code::kCorrupt, "the stripe set of body " + body_name(body) + " is lost");
-  return std::optional(Layout{std::move(*found), *set});
+  return std::optional(Layout{std::move(*found), *set, retired});
 }
 
 Result<Verdict> judge_fragment(const kv::View& view, const Keys& keys, const Stripes& stripes,
-                               LogIndex applied, const FragmentName& fragment) {
+                               LogIndex applied, const FragmentName& fragment, uint64_t node) {
   const LogIndex named_at = begun_at(std::max(fragment.attempt, fragment.assignment));
   if (applied < named_at || fragment.attempt == stripes.attempt) return Verdict::kUndecided;
   DRUMLIN_ASSIGN(auto body,
@@ -74,9 +75,10 @@ Result<Verdict> judge_fragment(const kv::View& view, const Keys& keys, const Str
   // The row of the sets was lost, and the fragment may be needed to restore the body.
   if (set == nullptr || fragment.slot >= set->slots.size()) return Verdict::kNeeded;
   const Slot& slot = set->slots[fragment.slot];
-  const bool assigned =
-      slot.holder.number == fragment.assignment || slot.successor.number == fragment.assignment;
-  return assigned ? Verdict::kNeeded : Verdict::kGarbage;
+  const auto is_meant = [&](const Assignment& each) {
+    return each.number == fragment.assignment && (node == 0 || each.node == node);
+  };
+  return is_meant(slot.holder) || is_meant(slot.successor) ? Verdict::kNeeded : Verdict::kStray;
 }
 
 Status each_coded_body(const kv::View& view, const Keys& keys,

@@ -17,6 +17,7 @@ Result<Stripes> read_stripes(const kv::View& view, const Keys& keys);
 struct Layout {
   LargeBody body;
   StripeSet set;
+  bool retired = false;  // the body was deleted
 };
 // Of the body as it is coded now; of a deleted body, as it was coded last. Nothing: it has whole
 // copies, or is gone for good. kCorrupt also if the rows contradict each other.
@@ -28,10 +29,13 @@ struct FragmentName {
   uint32_t slot = 0;
   uint64_t assignment = 0;
 };
-enum class Verdict : uint8_t { kUndecided, kNeeded, kGarbage };
-// What the state after entry `applied`, with these stripes, says of a fragment.
+// kStray: its body still has this fragment, but the slot is another node's, or was assigned again.
+// The bytes are the same wherever they lie, so they may be the last ones of that slot.
+enum class Verdict : uint8_t { kUndecided, kNeeded, kGarbage, kStray };
+// What the state after entry `applied`, with these stripes, says of a fragment that lies on `node`.
+// 0: on the node of its assignment.
 Result<Verdict> judge_fragment(const kv::View& view, const Keys& keys, const Stripes& stripes,
-                               LogIndex applied, const FragmentName& fragment);
+                               LogIndex applied, const FragmentName& fragment, uint64_t node);
 
 // Visits the live coded bodies, and then the retired ones.
 Status each_coded_body(const kv::View& view, const Keys& keys,

@@ -30,9 +30,9 @@ struct CodingTest : testing::Test {
     return r.run(FinishCoding{{}, attempt, {{body, {7, 8, 9}}}}).code;
   }
   Stripes stripes() { return read_stripes(r.kv, r.shard.keys()).value(); }
-  Verdict verdict(uint64_t body, uint64_t attempt, uint64_t assignment) {
+  Verdict verdict(uint64_t body, uint64_t attempt, uint64_t assignment, uint64_t node = 0) {
     return judge_fragment(r.kv, r.shard.keys(), stripes(), r.shard.applied(),
-                          {body, attempt, 1, assignment})
+                          {body, attempt, 1, assignment}, node)
         .value();
   }
   bool needs_copy(uint64_t body) { return needs_copies(r.kv, r.shard.keys(), body).value(); }
@@ -90,8 +90,19 @@ TEST_F(CodingTest, ASlotThatReturnsToItsNodeHasANewAssignment) {
   EXPECT_EQ(r.run(SwitchSlot{{}, set, 1, set}).code, Code::kAborted);
   ASSERT_EQ(r.run(SwitchSlot{{}, set, 1, away}).code, Code::kOk);
   const uint64_t back = r.run(MoveSlot{{}, set, 1, 2}).version;
-  EXPECT_EQ(verdict(body, set, set), Verdict::kGarbage);
-  EXPECT_EQ(verdict(body, set, back), Verdict::kNeeded);
+  EXPECT_EQ(verdict(body, set, set, 2), Verdict::kStray);
+  EXPECT_EQ(verdict(body, set, back, 2), Verdict::kNeeded);
+}
+
+TEST_F(CodingTest, AFragmentOnAnotherNodeIsAStrayWhileItsBodyExists) {
+  const uint64_t body = put_body("k");
+  const uint64_t set = begin().version;
+  ASSERT_EQ(finish(set, body), Code::kOk);
+  EXPECT_EQ(verdict(body, set, set, 2), Verdict::kNeeded);
+  EXPECT_EQ(verdict(body, set, set, 1), Verdict::kStray);
+  r.run(del("k"));
+  r.run(ForgetFragments{{}, {{body, set}}});
+  EXPECT_EQ(verdict(body, set, set, 1), Verdict::kGarbage);
 }
 
 TEST_F(CodingTest, CodingAgainRetiresTheFormerFragments) {
