@@ -131,8 +131,9 @@ Result<Blob> CodedReader::decode(const CodedBodyPtr& body, const Extent& extent,
 Result<Blob> CodedReader::search(const CodedBodyPtr& body, const Extent& extent, Instant deadline) {
   const shard::LargeBody& row = body->layout.body;
   const shard::StripeSet& set = body->layout.set;
-  const Strays strays = find_strays(runtime_, nodes_, body->nodes, {body->shard, row.number},
-                                    std::min(deadline, after(runtime_.clock(), kCellTimeout)));
+  const StrayFragments strays =
+      find_strays(runtime_, nodes_, body->nodes, {body->shard, row.number},
+                  std::min(deadline, after(runtime_.clock(), kCellTimeout)));
   const auto read_column = [this, body, extent, deadline, found = strays.found](size_t column) {
     Extent cell = extent;
     cell.column = static_cast<uint32_t>(column);

@@ -109,8 +109,9 @@ Result<InspectedShard> Inspection::inspect(const InspectShard& request) {
   // Before the listings, because a stray is deleted only after its holder has the fragment.
   std::set<std::tuple<uint64_t, uint64_t, uint32_t>> strays;
   if (!stripes_.sets.empty()) {
-    const Strays all = find_strays(services_.runtime, nodes_, all_nodes(services_),
-                                   {request.shard, 0}, after(services_.runtime.clock(), 10s));
+    const StrayFragments all =
+        find_strays(services_.runtime, nodes_, all_nodes(services_), {request.shard, 0},
+                    after(services_.runtime.clock(), 10s));
     for (const auto& [node, name] : all.found)
       strays.emplace(name.body, name.attempt, name.slot);
   }

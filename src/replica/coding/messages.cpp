@@ -43,15 +43,15 @@ Result<ListedFragments> list_fragments(const NodeCalls& nodes, NodeId node, List
   return out;
 }
 
-Strays find_strays(Runtime& runtime, const NodeCalls& nodes, std::vector<uint64_t> among,
-                   FindStrays request, Instant deadline) {
+StrayFragments find_strays(Runtime& runtime, const NodeCalls& nodes, std::vector<uint64_t> among,
+                           FindStrays request, Instant deadline) {
   std::erase_if(among, [&](uint64_t node) { return !nodes.connected(NodeId(node)); });
   const auto answers = results_of(runtime, "find strays", among.size(), among.size(),
                                   [&nodes, among, request, deadline](size_t i) {
                                     return ask_node<FoundStrays>(nodes, NodeId(among[i]),
                                                                  kFindStrays, request, deadline);
                                   });
-  Strays out;
+  StrayFragments out;
   for (size_t i = 0; i < among.size(); ++i) {
     if (answers[i].ok()) {
       for (const shard::FragmentName& name : answers[i]->fragments)

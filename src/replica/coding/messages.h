@@ -208,13 +208,13 @@ Result<HolderEpochs> ask_epochs(const NodeCalls& nodes, NodeId node, Instant dea
 Result<ListedFragments> list_fragments(const NodeCalls& nodes, NodeId node, ListFragments request,
                                        Instant deadline);
 
-struct Strays {
+struct StrayFragments {
   std::vector<std::pair<NodeId, shard::FragmentName>> found;
   std::vector<NodeId> silent;  // nodes that are connected, but have not said what they have
 };
 // Asks those of `among` that are connected. Yields.
-Strays find_strays(Runtime& runtime, const NodeCalls& nodes, std::vector<uint64_t> among,
-                   FindStrays request, Instant deadline);
+StrayFragments find_strays(Runtime& runtime, const NodeCalls& nodes, std::vector<uint64_t> among,
+                           FindStrays request, Instant deadline);
 
 // Asks `replicas` until one answers as the leader. Yields. kUnsupported: one of them runs an
 // earlier release, and no other leads.
