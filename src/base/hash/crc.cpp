@@ -295,9 +295,10 @@ template <auto P, size_t kBytes>
 DRUMLIN_CRC_WIDE inline __m512i moved_onto(__m512i a, __m512i onto) {
   constexpr auto kFirst = static_cast<int64_t>(kMove<P, kBytes>[0]);
   constexpr auto kSecond = static_cast<int64_t>(kMove<P, kBytes>[1]);
+  constexpr int kXorOfThree = 0x96;
   const __m512i by = _mm512_set4_epi64(kSecond, kFirst, kSecond, kFirst);
-  // The optimizer makes one instruction of these. GCC 12 rejects its intrinsic at -O0.
-  return _mm512_clmulepi64_epi128(a, by, 0x00) ^ _mm512_clmulepi64_epi128(a, by, 0x11) ^ onto;
+  return _mm512_ternarylogic_epi64(_mm512_clmulepi64_epi128(a, by, 0x00),
+                                   _mm512_clmulepi64_epi128(a, by, 0x11), onto, kXorOfThree);
 }
 
 // Sixteen registers of 16 bytes, four in one.
