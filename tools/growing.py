@@ -47,7 +47,7 @@ def await_rest(node: typing.Any, nodes: int) -> Json:
         active = [each for each in now["nodes"] if each["state"] == "active"]
         led = all(shard["leader"] != 0 for shard in now["shards"])
         held = sum(each["replicas"] for each in now["nodes"] if each["up"])
-        copies = now["copies"] * len(now["shards"])
+        copies = now["copies"] * (len(now["shards"]) - 1) + now.get("catalogue_copies", now["copies"])
         return len(active) == nodes and now["moves_left"] == 0 and led and held == copies
 
     wait_until("the moves end", rests)

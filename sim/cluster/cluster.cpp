@@ -66,6 +66,7 @@ node::Config make_config(const Plan& plan, uint32_t node) {
   config.wal_spare_files = plan.wal_spares;
   config.write_once_bytes = plan.write_once_bytes;
   config.write_once_percent = plan.write_once_percent;
+  config.enrolls_itself = plan.changes_members();
   config.wal_sync = plan.sync == LogSync::kAlways     ? "always"
                     : plan.sync == LogSync::kInterval ? "interval"
                                                       : "never";

@@ -96,10 +96,17 @@ std::string Cluster::misplaced(uint32_t shard, Nodes set) const {
   placement::Nodes usable = registry_.active();
   std::erase_if(usable, [&](NodeId id) { return !holds(set, static_cast<uint32_t>(id.value())); });
   // Without enough nodes, some replicas stay where they should not be.
-  if (usable.size() < registry_.factor) return {};
-  if (members.voters.size() != registry_.factor || !std::ranges::includes(usable, members.all()))
-    return fmt::format("has {}, but needs {} copies on active nodes", to_string(members),
-                       registry_.factor);
+  const size_t wanted =
+      std::max<size_t>(registry_.factor, shard == 0 ? registry_.catalogue_copies() : 0);
+  if (usable.size() < wanted) return {};
+  const auto is_older = [this](NodeId id) {
+    return config(static_cast<uint32_t>(id.value())).feature_level < shard::kCatalogueRecovery;
+  };
+  const bool enough =
+      members.voters.size() == wanted ||
+      (members.voters.size() == registry_.factor && std::ranges::any_of(usable, is_older));
+  if (!enough || !std::ranges::includes(usable, members.all()))
+    return fmt::format("has {}, but needs {} copies on active nodes", to_string(members), wanted);
   return {};
 }
 

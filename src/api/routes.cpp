@@ -140,6 +140,7 @@ constexpr Route kRoutes[] = {
      "waste", kStrict},
     {"POST", "/v1/replace", {"admin:RepairData"}, replace_disks, "nodes* accept-loss", kStrict},
     {"POST", "/v1/shards/{number}/accept-loss", {"admin:RepairData"}, accept_loss},
+    {"GET HEAD", "/v1/shards/{number}/loss", {"admin:RepairData"}, get_loss, "", kStrict},
     {"GET HEAD", "/v1/shards/{number}/log", kMayGetStatus, get_shard_log, "limit", kStrict},
     {"GET HEAD", "/v1/history", kMayGetStatus, get_history, "", kStrict},
     {"GET", "/v1/audit/verify", {"admin:VerifyAudit"}, verify_audit_log, "", kStrict},

@@ -43,12 +43,9 @@ Result<std::string> Node::Parts::answer(const api::GetStatus& /*request*/) {
 }
 
 Result<std::string> Node::Parts::answer(const api::AcceptLoss& request) {
-  replica::Group* const group = replicas->group(request.shard);
-  if (group == nullptr || !group->held()) {
-    return Status(Code::kNotFound, fmt::format("this node holds no shard {}", request.shard));
-  }
-  DRUMLIN_TRY(group->accept_loss());
-  return std::string("{\"accepted\":true}\n");
+  DRUMLIN_ASSIGN(const std::string loss, recovery.accept_loss(request.shard, request.dry_run));
+  const boost::json::object out{{"accepted", !request.dry_run}, {"loss", loss}};
+  return boost::json::serialize(out) + "\n";
 }
 
 Result<std::string> Node::Parts::answer(const api::Verify& request) {

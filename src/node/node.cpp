@@ -10,6 +10,7 @@
 #include "node/membership/join.h"
 #include "node/membership/rpc_options.h"
 #include "node/parts.h"
+#include "node/recovery/commit_file.h"
 #include "node/views/shard_log.h"
 #include "replica/disk/open_groups.h"
 #include "tls/stream.h"
@@ -85,12 +86,6 @@ Status with_salvage_remedy(const Status& damage) {
 constexpr Duration kAnswerTime = 500ms;
 // If fibers still run after this time, the log names them.
 constexpr Duration kEndOfFibers = 5s;
-
-constexpr Duration kLookForCopies = 5s;
-
-// How long a start waits until all other nodes have recorded it. Then it takes part without the
-// answers of some.
-constexpr Duration kIntroduction = 1s;
 
 // How long a start waits for the address of node.listen to resolve.
 constexpr Duration kOwnName = 20s;
@@ -402,10 +397,12 @@ Status Node::Parts::open_disk(Cancellation& stop) {
     return with_salvage_remedy(replicas_opened);
   DRUMLIN_TRY(replicas_opened);
   if (services->options.reset_members) registry->members_were_reset();
+  load_commits(*this);
+  catalogue_copy.load();
 
   completeness = std::make_unique<Completeness>(*this);
   replacement = std::make_unique<Replacement>(runtime, observer, config, *registry, *peer_disks,
-                                              *replicas, peers);
+                                              *replicas, peers, recovery);
   agreement = std::make_unique<Agreement>(runtime, observer, config, peers, [this](NodeId node) {
     const auto seen = peer_disks->seen().find(node);
     return seen == peer_disks->seen().end() ? 0 : seen->second.run;
@@ -460,7 +457,7 @@ void Node::Parts::build_services(const InitialDisk& found) {
 
 void Node::Parts::register_handlers() {
   dispatcher = std::make_unique<RequestDispatcher>(*replicas);
-  replacement->register_handlers(*dispatcher);
+  register_membership_handlers();
   const auto add = [this](uint8_t kind, auto answer) {
     dispatcher->add(kind,
                     [answer](NodeId /*from*/, std::string_view /*request*/) { return answer(); });
@@ -475,9 +472,6 @@ void Node::Parts::register_handlers() {
   });
   dispatcher->add(replica::kHealth, [this](NodeId /*from*/, std::string_view request) {
     return doctor.answer(request);
-  });
-  dispatcher->add(replica::kRegistry, [this](NodeId /*from*/, std::string_view request) {
-    return registry->answer(request);
   });
 }
 
@@ -502,49 +496,6 @@ void Node::Parts::not_wanted(const Status& why) {
   failed.cancel();
 }
 
-// For a disk that has taken part before: waits until the other nodes have admitted this run.
-void Node::Parts::take_part() {
-  peer_disks->await_recorded(kIntroduction, failed);
-  if (!failed.cancelled()) replicas->admit();
-}
-
-// For a fresh disk that all others have recorded.
-void Node::Parts::join() {
-  // A new node does not replace a lost disk.
-  while (!failed.cancelled() &&
-         registry->get().nodes.at(config.id).state == placement::NodeRecord::State::kJoining) {
-    runtime.sleep_for(health::kStartPollInterval, &failed).ignore();
-  }
-  if (failed.cancelled() || registry->get().nodes.at(config.id).incarnation == identity.incarnation)
-    return;
-  std::optional<LostDiskBounds> found = replacement->lost_disk_bounds(failed);
-  // The orderly stop in progress must see either all changes or none.
-  if (failed.cancelled()) return;
-  if (!found) {
-    peer_disks->join();
-    return;
-  }
-  lost_disk = std::move(found);
-  observer.log.warn("node", "this disk replaces a lost one: restarting to restore its shards",
-                    {{"boot_of_lost_disk", lost_disk->boot}});
-  runtime.probe("node.disk_replaced");
-  failed.cancel();
-}
-
-// Waits until all copies that were lost with a replaced disk are restored.
-void Node::Parts::await_copies() {
-  while (superblock->get().others_lack) {
-    if (!runtime.sleep_for(kLookForCopies, &failed).ok()) return;
-    const std::map<size_t, size_t> copies = replacement->copies();
-    if (copies.size() != 1 || copies.begin()->first != registry->get().copies()) continue;
-    const Status written =
-        superblock->change([](wal::Superblock& block) { block.others_lack = false; });
-    if (!written.ok()) runtime.halt("the superblock cannot be written: " + written.to_string());
-    runtime.probe("node.copies_complete");
-    observer.log.info("node", "every shard has all its copies again", {});
-  }
-}
-
 void Node::Parts::start() {
   replicas->start();
   rpc::ServerOptions server_options = server_options_of(config, frame_buffers);
@@ -556,11 +507,7 @@ void Node::Parts::start() {
   if (peer_disks->admitted()) runtime.spawn("introduction", [this] { take_part(); });
   runtime.spawn("settings of peers", [this] { agreement->run(failed); });
   runtime.spawn("completeness", [this] { completeness->run(failed); });
-  runtime.spawn("copies", [this] { await_copies(); });
-  runtime.spawn("records of peers", [this] { peer_disks->keep_records(failed); });
-  runtime.spawn("registry", [this] { registry->run(failed); });
-  runtime.spawn("controller", [this] { controller->run(failed); });
-  admit_if_due();
+  start_membership();
   services->on_news = [this](uint32_t shard) { router->on_news(shard); };
   router->start();
   if (key_server) runtime.spawn("transit token", [this] { key_server->watch_token(failed); });

@@ -19,14 +19,17 @@
 #include "node/health/doctor.h"
 #include "node/health/monitor.h"
 #include "node/identity.h"
+#include "node/membership/address_book.h"
 #include "node/membership/controller.h"
 #include "node/membership/local_registry.h"
 #include "node/membership/reports.h"
 #include "node/node.h"
 #include "node/peer_set.h"
+#include "node/recovery/catalogue_copy.h"
 #include "node/recovery/completeness.h"
 #include "node/recovery/peer_disks.h"
 #include "node/recovery/replacement.h"
+#include "node/recovery/shard_recovery.h"
 #include "node/storage.h"
 #include "node/tls_identity.h"
 #include "node/views/history.h"
@@ -82,6 +85,9 @@ struct Node::Parts {
   std::unique_ptr<Stream> encrypt(Runtime& reactor, std::unique_ptr<Stream> below, std::string key,
                                   bool accepting);
   void start();
+  // The handlers and fibers of the parts in node/membership and node/recovery.
+  void register_membership_handlers();
+  void start_membership();
   void admit_if_due();
   void take_part();
   void join();
@@ -153,6 +159,9 @@ struct Node::Parts {
   std::unique_ptr<replica::Services> services;
   std::unique_ptr<replica::ReplicaSet> replicas;
   std::unique_ptr<Replacement> replacement;
+  ShardRecovery recovery{*this};
+  CatalogueCopy catalogue_copy{*this};
+  AddressBook address_book{*this};
   std::unique_ptr<Agreement> agreement;
   std::unique_ptr<Completeness> completeness;
   std::unique_ptr<Reports> reports;

@@ -80,7 +80,8 @@ SETTING("cluster.nodes", std::vector<Member>, members, {},
     "file can set it. Without it the node starts alone. The ids are fixed at the first start.")
 SETTING("cluster.join", std::string, join, {},
     "`HOST:PEER_PORT` of a node whose cluster this one [joins](SCALING.md#add-a-node) at its first "
-    "start, unless `cluster.nodes` lists it. The flag is `--join`.")
+    "start, unless `cluster.nodes` lists it. Later it serves to find nodes with [new "
+    "addresses](SCALING.md#change-addresses). The flag is `--join`.")
 SETTING("cluster.token", std::string, join_token, {},
     "Token for `cluster.join`, from `drumlin admin token`. Not needed with `cluster.secret`. The "
     "flag is `--token`.",

@@ -202,16 +202,20 @@ std::string verify_json(const Node::Parts& parts) {
 }
 
 std::string replaced_json(const Replaced& replaced) {
-  const json::object out{
-      {"shards", replaced.shards}, {"one_copy", replaced.one_copy}, {"no_copy", replaced.no_copy}};
+  const json::object out{{"shards", replaced.shards},
+                         {"one_copy", replaced.one_copy},
+                         {"no_copy", replaced.no_copy},
+                         {"restarted", replaced.restarted},
+                         {"loss", replaced.loss}};
   return json::serialize(out) + "\n";
 }
 
-std::string copies_json(const std::map<size_t, size_t>& copies, size_t wanted) {
+std::string copies_json(const CopyCounts& copies, size_t wanted) {
   json::object shards;
-  for (const auto& [whole, count] : copies)
+  for (const auto& [whole, count] : copies.shards)
     shards[std::to_string(whole)] = count;
-  const json::object out{{"wanted", wanted}, {"shards", std::move(shards)}};
+  const json::object out{
+      {"wanted", wanted}, {"shards", std::move(shards)}, {"incomplete", copies.incomplete}};
   return json::serialize(out) + "\n";
 }
 

@@ -25,7 +25,7 @@ std::string replaced_json(const Replaced& replaced);
 
 // GET /v1/copies: number of shards by their number of complete copies. "0": no reachable node leads
 // them, so the number is unknown.
-std::string copies_json(const std::map<size_t, size_t>& copies, size_t wanted);
+std::string copies_json(const CopyCounts& copies, size_t wanted);
 
 // GET /v1/segments
 struct Migrations {

@@ -63,16 +63,31 @@ class MovePlanner {
     double excess() const { return bytes - share; }
   };
 
+  size_t wanted_copies(uint32_t shard) const {
+    const size_t usual = std::min<size_t>(active_.size(), registry_.factor);
+    const size_t most = shard == 0 ? registry_.catalogue_copies() : usual;
+    if (most < Registry::kCatalogueVoters) return usual;
+    return load_.mixed_releases
+               ? std::clamp(registry_.shards[shard].target.all().size(), usual, most)
+               : most;
+  }
+
   void set_shares() {
+    const size_t usual = registry_.copies();
+    const size_t of_catalogue = std::max(usual, wanted_copies(0));
+    const auto copies = [&](uint32_t shard) { return shard == 0 ? of_catalogue : usual; };
     double left = 0;
-    for (const ShardLoad& shard : load_.shards)
-      left += static_cast<double>(shard.bytes * registry_.copies());
+    size_t count = 0;
+    for (uint32_t shard = 0; shard < load_.shards.size(); ++shard) {
+      left += static_cast<double>(load_.shards[shard].bytes * copies(shard));
+      count += copies(shard);
+    }
     const auto nodes = static_cast<double>(std::max<size_t>(active_.size(), 1));
     tolerance_ = std::max(kShareTolerance * left / nodes, kMinToleranceBytes);
-    mean_count_ = static_cast<double>(load_.shards.size() * registry_.copies()) / nodes;
+    mean_count_ = static_cast<double>(count) / nodes;
     left = 0;
     for (uint32_t shard = 0; shard < load_.shards.size(); ++shard)
-      left += size_of(shard) * static_cast<double>(registry_.copies());
+      left += size_of(shard) * static_cast<double>(copies(shard));
 
     std::vector<std::pair<double, NodeId>> by_capacity;
     double capacity = 1;
@@ -185,7 +200,7 @@ class MovePlanner {
   void restore_copies(uint32_t shard) {
     const ShardRecord& record = registry_.shards[shard];
     const size_t least = std::min<size_t>(record.voters.size(), registry_.factor);
-    const size_t wanted = std::max(std::min<size_t>(active_.size(), registry_.factor), least);
+    const size_t wanted = std::max(wanted_copies(shard), least);
     std::vector<NodeId> chosen = staying(shard);
     while (chosen.size() > wanted) {
       const NodeId worst = std::ranges::max(chosen, {}, [&](NodeId id) {

@@ -2,6 +2,7 @@
 //
 // In order of priority:
 //   1. Each shard gets its number of copies, on active nodes: dead and draining ones are emptied.
+//      Shard 0 may get more than the others: see Registry::catalogue_copies().
 //   2. The replicas of a shard are spread over the zones.
 //   3. Each node gets its share of the bytes. Shares are equal, except that none fills a disk more
 //      than 5 points above the cluster's average.
@@ -34,6 +35,8 @@ struct Load {
   std::map<NodeId, NodeLoad> nodes;  // a missing one is not up
   std::vector<ShardLoad> shards;
   bool busy = false;  // clients keep some node at work
+  // Some node runs a release whose planner would take the further voters of shard 0 away again.
+  bool mixed_releases = false;
 };
 
 struct Move {

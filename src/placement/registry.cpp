@@ -126,10 +126,29 @@ Nodes Registry::active() const {
 }
 
 size_t Registry::copies() const {
-  size_t out = active().size();
+  auto out = static_cast<size_t>(std::ranges::count_if(nodes, [](const auto& each) {
+    const NodeRecord::State state = each.second.state;
+    return state == NodeRecord::State::kActive || state == NodeRecord::State::kDead;
+  }));
   for (const ShardRecord& shard : shards)
     out = std::max(out, shard.voters.size());
   return std::min<size_t>(out, factor);
+}
+
+size_t Registry::catalogue_copies() const {
+  std::map<std::string, size_t> zones;
+  for (const NodeId id : active())
+    ++zones[nodes.at(id).zone];
+  // With fewer than three zones no placement survives the loss of each.
+  const size_t most_in_zone = zones.size() < 3 ? kCatalogueVoters : kCatalogueVoters / 2;
+  size_t possible = 0;
+  for (const auto& [zone, count] : zones)
+    possible += std::min(count, most_in_zone);
+  return factor > 1 && possible >= kCatalogueVoters ? kCatalogueVoters : copies();
+}
+
+size_t Registry::copies_of(uint32_t shard) const {
+  return shard == 0 ? std::max(copies(), shards[0].target.all().size()) : copies();
 }
 
 size_t Registry::shards_held_by(NodeId node) const {

@@ -87,6 +87,9 @@ struct CodingChoice {
 
 struct Registry {
   static constexpr size_t kMaxNodes = 128;
+  static constexpr size_t kCatalogueVoters = 5;
+  // Added to the version when shard 0 is lost: no lost copy is that far ahead.
+  static constexpr uint64_t kVersionLeap = uint64_t{1} << 32;
   enum class Balance : uint8_t { kUntilFirstChange, kOn, kOff };
 
   uint64_t version = 0;  // 0: the founders' own view, which was never stored
@@ -108,6 +111,11 @@ struct Registry {
   bool was_removed(NodeId node) const { return node <= last_id && !nodes.contains(node); }
   // The number of copies that each shard should have now. It does not fall when nodes die.
   size_t copies() const;
+  // The number that shard 0 should get, as every request needs it: five where there are five active
+  // nodes, unless the operator wants one copy, or the loss of one zone would then stop it.
+  size_t catalogue_copies() const;
+  // As copies(), but for shard 0 at least those of its target.
+  size_t copies_of(uint32_t shard) const;
   size_t shards_held_by(NodeId node) const;
   ShardTable voters() const;
 

@@ -156,6 +156,14 @@ class Raft {
   // acknowledged. False: `proof` is older than what this replica knows, or includes it.
   bool leave(const CommittedMembers& proof);
 
+  // For replicas of a history that Raft cannot continue, because disks have lost what they promised.
+  void step_down() { become_follower(term_, NodeId()); }
+  void enter_term(Term term) { become_follower(term, NodeId()); }
+  // Takes the whole durable log for committed. REQUIRES: no leader will ever contradict it.
+  void commit_alone();
+  // The log is empty now, and the state lost. The write-ahead log must say so.
+  void forget_log(const Damage& damage);
+
   // Completions, in the order in which the work was given out.
   void log_persisted(uint64_t append_id);
   void hard_state_persisted(HardState state);

@@ -53,6 +53,19 @@ bool Raft::leave(const CommittedMembers& proof) {
   return true;
 }
 
+void Raft::commit_alone() {
+  step_down();
+  advance_commit(durable_);
+}
+
+void Raft::forget_log(const Damage& damage) {
+  step_down();
+  reset_log(LogIndex(), Term(), std::optional(members()));
+  commit_ = applied_ = LogIndex();
+  state_lost_ = true;
+  damage_ = damage;
+}
+
 Status Raft::may_change_members() const {
   if (role_ != Role::kLeader) return Status::not_leader(leader_.value());
   if (state_lost_ || disk_stalled_ || transferee_ != NodeId()) return Status::not_leader(0);

@@ -6,6 +6,7 @@
 #include "shard/large/rows.h"
 #include "shard/query.h"
 #include "shard/read_value.h"
+#include "shard/recovery/restart.h"
 #include "shard/upkeep.h"
 
 namespace drumlin::replica {
@@ -301,6 +302,27 @@ void Applier::rebuild() {
     DRUMLIN_TRY(next->load(*services_.kv.snapshot(kv::Access::kBlocking)));
     return turn_to(now);
   });
+  turned(now, std::move(next));
+}
+
+void Applier::restart(const shard::Restart& order) {
+  const ShardJobs::Permit permit = jobs_.to_change();
+  const shard::Installed now{generation_, LogIndex(order.index), Term(order.term)};
+  auto next = std::make_unique<shard::Shard>(number_, generation_, services_.options.known_level);
+  next->set_probes(services_.runtime.probes());
+  std::optional<raft::Membership> members;
+  in_job([&]() -> Status {
+    kv::Batch batch;
+    DRUMLIN_TRY(shard::restart_shard(*services_.kv.snapshot(kv::Access::kBlocking), next->keys(),
+                                     order, batch));
+    batch.put(shard::Keys(number_, 0).meta(), shard::encode(now));
+    DRUMLIN_TRY(services_.kv.write(batch, kv::Access::kBlocking));
+    DRUMLIN_TRY(services_.kv.flush());
+    const auto view = services_.kv.snapshot(kv::Access::kBlocking);
+    DRUMLIN_TRY(next->load(*view));
+    return read_members(*view, next->keys(), members);
+  });
+  loaded_members_ = std::move(members);
   turned(now, std::move(next));
 }
 

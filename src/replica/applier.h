@@ -21,6 +21,10 @@
 #include "replica/transport/wire.h"
 #include "shard/shard.h"
 
+namespace drumlin::shard {
+struct Restart;
+}  // namespace drumlin::shard
+
 namespace drumlin::replica {
 
 class Applier {
@@ -97,6 +101,9 @@ class Applier {
   // Replaces the state durably by an empty one; applied() is then 0. Yields and halts as above. No
   // snapshot may be in progress.
   void rebuild();
+  // As shard::restart_shard(), durably. The result counts as an installed snapshot. Yields and halts
+  // as above.
+  void restart(const shard::Restart& order);
   // Removes the rows of earlier generations.
   void sweep();
 

@@ -62,6 +62,8 @@ Group::Group(Services& services, Loop& loop, GroupId id, std::unique_ptr<raft::R
                 [this](shard::Payload command) { return propose_own(std::move(command)); }) {
   vacant_ = !held() && !applier_->found_rows() && core_->damage().mark == 0 &&
             core_->log().start() == core_->last_index();
+  const auto& losses = services_.superblock.get().losses;
+  mark_set_aside(losses.contains(id_) && losses.at(id_).where == kSetAside);
 }
 
 Group::~Group() = default;
@@ -231,7 +233,7 @@ void Group::tell_of_events() {
 }
 
 void Group::tick() {
-  core_->tick();
+  if (!set_aside_ && !dropping_) core_->tick();
   if (silent_ticks_ < services_.options.election_ticks_min) ++silent_ticks_;
   if (!is_down()) leaderless_ticks_ = core_->leader() == NodeId() ? leaderless_ticks_ + 1 : 0;
   const Duration patience = services_.options.tick * services_.options.election_ticks_max;
@@ -315,6 +317,9 @@ void Group::take_output(std::vector<raft::Message>& out) {
     for (const raft::Output::Snapshot& wanted : output.snapshots) {
       services_.runtime.spawn("snapshot", [this, wanted] { snapshots_.send(wanted); });
     }
+    // An entry of an earlier term may be committed, and yet be missing on a leader of the past.
+    if (output.commit_changed && core_->log().term_at(core_->commit()) == core_->term())
+      known_commit_ = std::max(known_commit_, core_->commit());
     if (output.commit_changed && services_.watch != nullptr) {
       const bool leads = core_->role() == raft::Role::kLeader;
       services_.watch->committed(id_, core_->commit(), core_->log().term_at(core_->commit()),
@@ -327,6 +332,7 @@ void Group::take_output(std::vector<raft::Message>& out) {
 }
 
 std::string Group::loss() const {
+  if (set_aside_) return kSetAside;
   if (auditor_.state_is_wrong()) return "a state that differed from the other replicas";
   if (core_->state_lost()) return "the key-value store";
   if (core_->damage().mark == 0) return {};
@@ -359,6 +365,7 @@ void Group::forget_loss(uint64_t mark) {
 }
 
 Status Group::accept_loss() {
+  DRUMLIN_CHECK(!set_aside_);
   if (core_->damage().mark == 0) {
     return {Code::kFailedPrecondition,
             "shard " + id_.to_string() + " has lost nothing on this node"};

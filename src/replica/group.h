@@ -15,6 +15,7 @@
 #include <string>
 #include <vector>
 
+#include "base/guarded.h"
 #include "raft/raft.h"
 #include "replica/applier.h"
 #include "replica/disk/migrator.h"
@@ -28,6 +29,10 @@
 #include "replica/write_pause.h"
 
 namespace drumlin::replica {
+
+// wal::Loss::where of a copy that is set aside: see Group::follows().
+inline constexpr const char* kSetAside =
+    "its copy is set aside: the leader contradicts committed entries";
 
 class Group {
  public:
@@ -58,7 +63,8 @@ class Group {
   bool would_lose_work() const { return snapshots_.sending() || pause_.active(); }
   // Whether no leader has been known since the start, or for longer than an election takes.
   bool is_down() const {
-    return core_->leader() == NodeId() && leaderless_ticks_ >= services_.options.election_ticks_min;
+    return !set_aside_ && core_->leader() == NodeId() &&
+           leaderless_ticks_ >= services_.options.election_ticks_min;
   }
 
   // Whether this node is a member of the shard, as far as it knows.
@@ -84,6 +90,25 @@ class Group {
   bool drop(const raft::CommittedMembers& proof);
   // Runs `erase`, which may yield, while no new replica can begin. kAborted: it is not vacant.
   Status while_vacant(const std::function<Status()>& erase);
+
+  // Whether the message may be given to step(). If it contradicts a committed entry (see
+  // raft/contradiction.h), the copy is set aside: it takes no part in the shard, and nothing of it is
+  // deleted, until an operator gives it up.
+  bool follows(const raft::Message& message);
+  bool set_aside() const { return set_aside_; }
+  // The same for any reactor.
+  bool set_aside_anywhere() const { return set_aside_for_readers_.get(); }
+  // An entry that every later leader must have. Raft forgets it at a restart, so the node stores it
+  // and calls remember_commit() after the next start.
+  std::pair<LogIndex, Term> known_commit() const;
+  void remember_commit(LogIndex index, Term term);
+  // Deletes a copy that is set aside; the leader then fills the replica again. `erase_chunks`
+  // deletes what is not part of the state. Yields. kUnavailable: try again.
+  Status give_up_copy(const std::function<Status()>& erase_chunks);
+  // The two steps of a restart (shard/recovery/restart.h), after the disks of a majority were
+  // retired. They yield. kAborted: the shard has gone on by itself. kUnavailable: try again.
+  Status apply_whole_log(Instant deadline);
+  Status restart(const shard::Restart& order);
 
   void tick();
   // Called with each tick while the disk has room. As Auditor::tick() and Auditor::hear().
@@ -131,9 +156,7 @@ class Group {
     return log_.read(first, last, max_bytes);
   }
   // As Snapshots::receive(). Yields.
-  Result<SnapshotReply> receive_snapshot(const SnapshotPart& part) {
-    return snapshots_.receive(part);
-  }
+  Result<SnapshotReply> receive_snapshot(const SnapshotPart& part);
   // As Snapshots::sweep(). Yields.
   void sweep_snapshots(bool room) { snapshots_.sweep(room); }
   // What this replica has lost and not got back: the place in the log, or why its state is wrong.
@@ -160,6 +183,11 @@ class Group {
   void snapshot_installed(LogIndex index, Term term);
   void heal(uint64_t mark);
   void forget_loss(uint64_t mark);
+  void record_loss(const char* where);
+  LogIndex committed_once() const;
+  void set_copy_aside(LogIndex index);
+  void mark_set_aside(bool set_aside);
+  bool state_is_in_use() const;
   Status next_change(const raft::Membership& target, bool has_all_bodies);
   bool is_ready(NodeId node) const;
   void stand_still(const Status& why);
@@ -197,6 +225,9 @@ class Group {
   uint32_t leaderless_ticks_ = services_.options.election_ticks_min;  // in a row, up to that limit
   uint32_t silent_ticks_ = 0;  // since the last message of a leader, up to the same limit
   uint64_t drops_ = 0;
+  LogIndex known_commit_;
+  bool set_aside_ = false;
+  Guarded<bool> set_aside_for_readers_;
   bool vacant_ = false;
   bool dropping_ = false;
   bool healing_ = false;

@@ -235,6 +235,8 @@ Result<Blob> ReplicaSet::read_cached(Runtime& runtime, const bodies::BodyKey& bo
     return Status(Code::kWouldBlock);
   }
   const bool chunk = body.generation == bodies::BodyKey::kChunks;
+  if (chunk && groups_.at(GroupId(body.shard))->set_aside_anywhere())
+    return Status(Code::kWouldBlock);
   if (chunk) chunks_.note_reader(body.shard, body.index, runtime.clock().now());
   Result<Blob> bytes = Status(Code::kWouldBlock);
   if (chunk && services_.files != nullptr)

@@ -37,7 +37,8 @@ void add_server(CLI::App& app, Arguments& args) {
                    "same as --data; without a configuration or keys, the node creates both there")
       ->type_name("");
   server
-      ->add_option("--join", args.sources.join, "at the first start, join the cluster of this node")
+      ->add_option("--join", args.sources.join,
+                   "join this node's cluster, or find it again after addresses have changed")
       ->type_name("HOST:PEER_PORT");
   server->add_option("--token", args.sources.token, "for --join, from `drumlin admin token`")
       ->type_name("TOKEN");

@@ -27,7 +27,7 @@ ROUTES = {
         "DELETE /v1/groups/none/policies/none"],
     "admin:RepairData": [
         "POST /v1/verify", "POST /v1/segments/count", "POST /v1/segments/compact", "POST /v1/replace",
-        "POST /v1/shards/9999/accept-loss"],
+        "POST /v1/shards/9999/accept-loss", "GET /v1/shards/9999/loss"],
     "admin:VerifyAudit": ["GET /v1/audit/verify"],
     "admin:ViewMetrics": ["GET /metrics"],
     "admin:ViewStatus": [

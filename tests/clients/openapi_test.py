@@ -17,7 +17,7 @@ from world import WorldTest
 
 # The success of these needs a lost disk, a fourth node, a provider or the program `drumlin backup`. A stream has no
 # end: test_stream() reads its beginning.
-SUCCEED_ELSEWHERE = {"acceptLoss", "replaceDisks", "drainNode", "removeNode", "moveReplica", "beginSignIn",
+SUCCEED_ELSEWHERE = {"acceptLoss", "getLoss", "replaceDisks", "drainNode", "removeNode", "moveReplica", "beginSignIn",
                      "runBackupStep", "watchChanges"}
 
 Json = dict[str, typing.Any]
@@ -368,6 +368,8 @@ class OpenApiTest(WorldTest):
         eventually(lambda: self.api.call("compactSegments", self.root, None, {"waste": 50}).status == 202)
         self.expect(409, "acceptLoss", shard=0)
         self.expect(404, "acceptLoss", shard=999)
+        self.expect(409, "getLoss", shard=0)
+        self.expect(404, "getLoss", shard=999)
         drive = tempfile.mkdtemp(dir=self.world.directory)
         self.expect(200, "addDrive", path=drive)
         self.expect(409, "addDrive", path=drive + "/nowhere")

@@ -36,14 +36,46 @@ double spread_of_counts(const MovingCluster& cluster) {
 
 void expect_copies(const MovingCluster& cluster, size_t voters, size_t learners = 0) {
   for (const ShardRecord& shard : cluster.registry.shards) {
-    ASSERT_EQ(shard.target.voters.size(), voters);
+    const bool is_large_catalogue = &shard == cluster.registry.shards.data() && voters > 1 &&
+                                    cluster.registry.catalogue_copies() == 5;
+    ASSERT_EQ(shard.target.voters.size(), is_large_catalogue ? 5 : voters);
     ASSERT_EQ(shard.target.learners.size(), learners);
     ASSERT_TRUE(std::ranges::includes(cluster.registry.active(), shard.holders));
   }
 }
 
+TEST(Moves, ShardZeroHasFiveVotersWhileThereAreFiveNodes) {
+  MovingCluster cluster(5, 8);
+  const auto voters = [&] {
+    cluster.settle();
+    EXPECT_EQ(cluster.registry.shards[1].holders.size(), cluster.registry.factor);
+    EXPECT_EQ(cluster.registry.copies_of(0), cluster.registry.shards[0].holders.size());
+    return cluster.registry.shards[0].voters.size();
+  };
+  cluster.load.mixed_releases = true;
+  EXPECT_EQ(voters(), 3U);
+  cluster.load.mixed_releases = false;
+  EXPECT_EQ(voters(), 5U);
+  cluster.load.mixed_releases = true;
+  EXPECT_EQ(voters(), 5U);
+  cluster.load.mixed_releases = false;
+  ASSERT_TRUE(drain(cluster.registry, NodeId(2)).ok());
+  EXPECT_EQ(voters(), 3U);
+  cluster.add_node();
+  EXPECT_EQ(voters(), 5U);
+  ASSERT_TRUE(set_factor(cluster.registry, 1).ok());
+  EXPECT_EQ(voters(), 1U);
+}
+
+TEST(Moves, ShardZeroKeepsThreeVotersIfAZoneWouldHaveThreeOfFive) {
+  MovingCluster cluster(5, 8, 3);
+  EXPECT_EQ(cluster.registry.catalogue_copies(), 5U);
+  cluster.registry.nodes.at(NodeId(2)).zone = cluster.zone(1);
+  EXPECT_EQ(cluster.registry.catalogue_copies(), 3U);
+}
+
 TEST(Moves, NothingMovesBeforeTheFirstChange) {
-  MovingCluster cluster(5);
+  MovingCluster cluster(4);
   cluster.load.shards[0].bytes = 100 * kGiB;
   EXPECT_TRUE(plan_moves(cluster.registry, cluster.load).empty());
 }
@@ -102,10 +134,11 @@ TEST(Moves, NoZoneKeepsAMajority) {
     cluster.add_node();
   cluster.settle();
   for (const ShardRecord& shard : cluster.registry.shards) {
-    std::set<std::string> zones;
+    std::map<std::string, size_t> zones;
     for (const NodeId node : shard.voters)
-      zones.insert(cluster.registry.nodes.at(node).zone);
-    EXPECT_EQ(zones.size(), 3U);
+      ++zones[cluster.registry.nodes.at(node).zone];
+    for (const auto& [zone, voters] : zones)
+      EXPECT_LT(2 * voters, shard.voters.size());
   }
 }
 

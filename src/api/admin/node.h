@@ -33,6 +33,7 @@ struct CanStop {
 // kFailedPrecondition: the shard has lost nothing.
 struct AcceptLoss {
   uint32_t shard = 0;
+  bool dry_run = false;  // only says what would be lost
 };
 // Starts verifying that the node has all its bodies. kFailedPrecondition: already running.
 struct Verify {

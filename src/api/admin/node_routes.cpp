@@ -45,6 +45,16 @@ void answer_probe(const AdminCall& call, GetReady::Probe probe, std::string_view
   answer(call.exchange, 200, kJson, yes);
 }
 
+void answer_loss(const AdminCall& call, bool dry_run) {
+  const auto shard = static_cast<uint32_t>(parse_unsigned(call.names[0]).value());
+  const auto done = call.node(AcceptLoss{shard, dry_run});
+  if (done.is(Code::kNotFound))
+    return answer_error(call.exchange, 404, "NoSuchShard", done.status().message());
+  if (done.is(Code::kFailedPrecondition))
+    return answer_error(call.exchange, 409, "NothingLost", done.status().message());
+  answer_with(call.exchange, done);
+}
+
 void answer_segments(const AdminCall& call, int status, const Result<std::string>& segments) {
   if (segments.ok()) return answer(call.exchange, status, kJson, *segments);
   if (segments.is(Code::kNoSpace))
@@ -191,13 +201,11 @@ void replace_disks(const AdminCall& call) {
 }
 
 void accept_loss(const AdminCall& call) {
-  const auto shard = static_cast<uint32_t>(parse_unsigned(call.names[0]).value());
-  const auto done = call.node(AcceptLoss{shard});
-  if (done.is(Code::kNotFound))
-    return answer_error(call.exchange, 404, "NoSuchShard", done.status().message());
-  if (done.is(Code::kFailedPrecondition))
-    return answer_error(call.exchange, 409, "NothingLost", done.status().message());
-  answer_with(call.exchange, done);
+  answer_loss(call, false);
+}
+
+void get_loss(const AdminCall& call) {
+  answer_loss(call, true);
 }
 
 void list_undelivered(const AdminCall& call) {

@@ -33,6 +33,7 @@ void compact_segments(const AdminCall& call);
 void get_copies(const AdminCall& call);
 void replace_disks(const AdminCall& call);
 void accept_loss(const AdminCall& call);
+void get_loss(const AdminCall& call);
 
 void list_undelivered(const AdminCall& call);
 void resend_undelivered(const AdminCall& call);

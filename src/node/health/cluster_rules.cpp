@@ -59,10 +59,23 @@ void copies_missing(const Facts& facts, Findings& out) {
                                     : "start " + nodes_text(facts.away)});
 }
 
+void catalogue_copies_missing(const Facts& facts, Findings& out) {
+  const auto own = facts.replicas.find(0);
+  if (own == facts.replicas.end()) return;
+  const size_t copies = own->second.copies;
+  const size_t wanted = facts.registry->copies_of(0);
+  if (copies < facts.registry->copies() || copies >= wanted) return;
+  out.push_back({fmt::format("shard 0, the catalogue, has {} of {} good copies", copies, wanted),
+                 "none, but it survives fewer failures",
+                 facts.away.empty() ? "keep all nodes running while the copies are filled"
+                                    : "start " + nodes_text(facts.away)});
+}
+
 void copies_not_counted(const Facts& facts, Findings& out) {
   const auto shards = std::ranges::count_if(facts.replicas, [&](const auto& each) {
     const ReplicaFacts& own = each.second;
-    return own.leader == facts.self ? own.copies == 0 : own.leader == NodeId() && !own.down;
+    return own.leader == facts.self ? own.copies == 0
+                                    : own.leader == NodeId() && !own.down && !own.set_aside;
   });
   if (shards == 0) return;
   out.push_back({counted(static_cast<uint64_t>(shards), "shard is", "shards are") +
@@ -175,6 +188,7 @@ void upgrade_pending(const Facts& facts, Findings& out) {
 constexpr Rule kClusterRules[] = {
     {"node_unreachable", Severity::kWarning, node_unreachable},
     {"copies_missing", Severity::kWarning, copies_missing},
+    {"catalogue_copies_missing", Severity::kWarning, catalogue_copies_missing},
     {"copies_not_counted", Severity::kWarning, copies_not_counted},
     {"moves_stuck", Severity::kWarning, moves_stuck},
     {"clock_wrong", Severity::kWarning, clock_wrong},

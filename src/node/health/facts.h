@@ -24,6 +24,7 @@ struct ReplicaFacts {
   size_t copies = 0;  // complete ones, if this node leads; 0: it does not, or does not know yet
   bool below_level = false;  // the shard's feature level is below that of this release
   std::string migration = {};
+  bool set_aside = false;  // as Group::set_aside()
 };
 
 // A data drive.
@@ -53,9 +54,10 @@ struct Facts {
   placement::Nodes long_away;  // and to these for longer than an election takes
   // For a node without a replica of shard 0: whether a leader of it has answered lately.
   bool catalogue_answers = true;
-  std::string settings_differ;  // as Agreement::differs()
-  Duration clock_ahead{};       // of the median of all clocks
-  bool clocks_agree = true;     // false: the nodes that answer have no unambiguous median
+  std::string catalogue_copy_problem;  // as CatalogueCopy::why_outdated()
+  std::string settings_differ;         // as Agreement::differs()
+  Duration clock_ahead{};              // of the median of all clocks
+  bool clocks_agree = true;            // false: the nodes that answer have no unambiguous median
 
   // Storage.
   replica::Space::Level space = replica::Space::Level::kPlenty;

@@ -110,7 +110,8 @@ void Monitor::add_replicas(Facts& out) const {
                                  std::move(shard.loss),
                                  copies,
                                  shard.level < parts_.config.feature_level,
-                                 std::move(shard.migration)};
+                                 std::move(shard.migration),
+                                 parts_.replicas->group(shard.shard)->set_aside()};
   }
 }
 
@@ -124,6 +125,7 @@ void Monitor::add_peers(Facts& out) const {
       out.long_away.insert(peer->node());
   }
   out.catalogue_answers = catalogue_answers_;
+  out.catalogue_copy_problem = parts_.catalogue_copy.why_outdated();
   out.settings_differ = parts_.agreement->differs();
   const replica::ClusterTime::Report clocks = parts_.replicas->clocks()->report();
   out.clock_ahead = clocks.own;

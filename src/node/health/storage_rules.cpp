@@ -42,7 +42,7 @@ void disk_nearly_full(const Facts& facts, Findings& out) {
 void entries_lost(const Facts& facts, Findings& out) {
   std::map<std::string, std::vector<uint32_t>> by_place;
   for (const auto& [shard, own] : facts.replicas) {
-    if (!own.loss.empty()) by_place[own.loss].push_back(shard);
+    if (!own.loss.empty() && !own.set_aside) by_place[own.loss].push_back(shard);
   }
   for (const auto& [place, shards] : by_place) {
     std::string cause = fmt::format("shard {} has lost entries here: {}", shards.front(), place);
@@ -54,6 +54,29 @@ void entries_lost(const Facts& facts, Findings& out) {
     out.push_back({std::move(cause), "none while the shards have leaders",
                    "keep all nodes running: other replicas restore the entries"});
   }
+}
+
+void copy_set_aside(const Facts& facts, Findings& out) {
+  std::vector<uint32_t> shards;
+  for (const auto& [shard, own] : facts.replicas) {
+    if (own.set_aside) shards.push_back(shard);
+  }
+  if (shards.empty()) return;
+  out.push_back(
+      {fmt::format("node {} has set aside its copy of {}, because the leader contradicts committed "
+                   "entries: another disk has gone back in time",
+                   facts.self.value(), counted(shards.size(), "shard", "shards")),
+       "acknowledged writes are missing, and this node may have their last copy",
+       fmt::format("to save them, stop this node and copy its data. `drumlin admin recover --shard "
+                   "{}` there says what giving them up costs",
+                   fmt::join(shards, ","))});
+}
+
+void catalogue_copy_outdated(const Facts& facts, Findings& out) {
+  if (facts.catalogue_copy_problem.empty()) return;
+  out.push_back({fmt::format("node {} cannot update its copy of the catalogue: {}",
+                             facts.self.value(), facts.catalogue_copy_problem),
+                 "none, unless shard 0 is lost", "check its data directory for space and errors"});
 }
 
 void store_set_aside(const Facts& facts, Findings& out) {
@@ -212,6 +235,8 @@ constexpr Rule kStorageRules[] = {
     {"objects_damaged", Severity::kCritical, objects_damaged},
     {"coding_unreadable", Severity::kCritical, coding_unreadable},
     {"drives_full", Severity::kCritical, drives_full},
+    {"copy_set_aside", Severity::kCritical, copy_set_aside},
+    {"catalogue_copy_outdated", Severity::kWarning, catalogue_copy_outdated},
     {"entries_lost", Severity::kWarning, entries_lost},
     {"store_set_aside", Severity::kWarning, store_set_aside},
     {"drive_not_used", Severity::kWarning, drive_not_used},

@@ -1,9 +1,19 @@
 // The parts of a node that get it into a cluster, and encrypt its connections there.
 #include "node/membership/join.h"
 #include "node/parts.h"
+#include "node/recovery/commit_file.h"
 #include "tls/stream.h"
 
 namespace drumlin::node {
+namespace {
+
+constexpr Duration kLookForCopies = 5s;
+
+// How long a start waits until all other nodes have recorded it. Then it takes part without the
+// answers of some.
+constexpr Duration kIntroduction = 1s;
+
+}  // namespace
 
 Result<bool> looks_for_cluster(Runtime& runtime, const Config& config) {
   if (config.joins) return true;
@@ -52,6 +62,71 @@ void Node::Parts::admit_if_due() {
   } else {
     peer_disks->admit_if_complete();
   }
+}
+
+// For a disk that has taken part before: waits until the other nodes have admitted this run.
+void Node::Parts::take_part() {
+  peer_disks->await_recorded(kIntroduction, failed);
+  if (!failed.cancelled()) replicas->admit();
+}
+
+// For a fresh disk that all others have recorded.
+void Node::Parts::join() {
+  // A new node does not replace a lost disk.
+  while (!failed.cancelled() &&
+         registry->get().nodes.at(config.id).state == placement::NodeRecord::State::kJoining) {
+    runtime.sleep_for(health::kStartPollInterval, &failed).ignore();
+  }
+  if (failed.cancelled() || registry->get().nodes.at(config.id).incarnation == identity.incarnation)
+    return;
+  std::optional<LostDiskBounds> found = replacement->lost_disk_bounds(failed);
+  // The orderly stop in progress must see either all changes or none.
+  if (failed.cancelled()) return;
+  if (!found) {
+    peer_disks->join();
+    return;
+  }
+  lost_disk = std::move(found);
+  observer.log.warn("node", "this disk replaces a lost one: restarting to restore its shards",
+                    {{"boot_of_lost_disk", lost_disk->boot}});
+  runtime.probe("node.disk_replaced");
+  failed.cancel();
+}
+
+// Waits until all copies that were lost with a replaced disk are restored.
+void Node::Parts::await_copies() {
+  while (superblock->get().others_lack) {
+    if (!runtime.sleep_for(kLookForCopies, &failed).ok()) return;
+    if (replacement->copies().incomplete > 0) continue;
+    const Status written =
+        superblock->change([](wal::Superblock& block) { block.others_lack = false; });
+    if (!written.ok()) runtime.halt("the superblock cannot be written: " + written.to_string());
+    runtime.probe("node.copies_complete");
+    observer.log.info("node", "every shard has all its copies again", {});
+  }
+}
+
+void Node::Parts::register_membership_handlers() {
+  replacement->register_handlers(*dispatcher);
+  const auto add = [this](uint8_t kind, auto& part) {
+    dispatcher->add(
+        kind, [&part](NodeId /*from*/, std::string_view request) { return part.answer(request); });
+  };
+  add(replica::kRegistry, *registry);
+  add(replica::kAddresses, address_book);
+  add(replica::kCatalogueCopy, catalogue_copy);
+  add(replica::kShardRecovery, recovery);
+}
+
+void Node::Parts::start_membership() {
+  runtime.spawn("copies", [this] { await_copies(); });
+  runtime.spawn("records of peers", [this] { peer_disks->keep_records(failed); });
+  runtime.spawn("registry", [this] { registry->run(failed); });
+  runtime.spawn("controller", [this] { controller->run(failed); });
+  runtime.spawn("addresses", [this] { address_book.run(failed); });
+  runtime.spawn("catalogue copy", [this] { catalogue_copy.run(failed); });
+  runtime.spawn("commits", [this] { record_commits(*this, failed); });
+  admit_if_due();
 }
 
 }  // namespace drumlin::node

@@ -67,6 +67,7 @@ class ClusterView {
         {"moving", std::move(moving)},  {"planned", std::move(planned)},
         {"moves_left", left.moves},     {"bytes_left", left.bytes},
         {"seconds_left", left.seconds}, {"warnings", warnings()}};
+    out["catalogue_copies"] = registry_.copies_of(0);
     if (registry_.coding.changes != 0) out["coding"] = cluster_coding_json(registry_, survey_);
     if (!cost.empty()) out["cost"] = boost::json::value_from(cost);
     return boost::json::serialize(out) + "\n";

@@ -21,6 +21,9 @@ constexpr int kFailedHandshakes = 3;  // a damaged packet looks like a wrong key
 constexpr size_t kIdDigits = 16;
 constexpr size_t kKeyDigits = 32;
 constexpr uint32_t kMaxJoinMessageBytes = 1 << 20;
+// Begins the message of a member that exchanges addresses. A request to join has its feature level
+// there, so older releases refuse this one.
+constexpr std::string_view kAddressesMark("\0\0\0\0", 4);
 
 std::string join_key(const Config& config, uint64_t token) {
   std::string input;
@@ -143,11 +146,11 @@ JoinRequest join_request_of(const Node::Parts& parts, const Endpoint& member) {
           config.region == Config().region ? "" : config.region};
 }
 
-// The answer is a u8 code, and then a message or the u64 id, the founders and the enrollment.
+// The answer is a u8 code, and then a message or the result.
 // kFailedPrecondition: the cluster has refused. kRefused, kCorrupt: a handshake has failed.
-Result<Config> try_join(Node::Parts& parts, const Endpoint& member,
-                        const JoinCredential& credential) {
-  const Instant deadline = after(parts.runtime.clock(), kJoinAttempt);
+Result<std::string> ask_member(Node::Parts& parts, const Endpoint& member,
+                               const JoinCredential& credential, std::string_view request,
+                               Instant deadline) {
   DRUMLIN_ASSIGN(auto stream, parts.runtime.network().connect(member, deadline));
   set_deadlines(*stream, deadline);
   const Status greeted = rpc::dial_to_join(*stream, credential.token);
@@ -157,7 +160,7 @@ Result<Config> try_join(Node::Parts& parts, const Endpoint& member,
   DRUMLIN_TRY(greeted);
   stream = parts.encrypt(parts.runtime, std::move(stream), credential.key, /*accepting=*/false);
   set_deadlines(*stream, deadline);
-  const Status sent = send_join_message(*stream, join_request_of(parts, member).encode());
+  const Status sent = send_join_message(*stream, request);
   if (sent.is(Code::kRefused)) {
     return Status(Code::kRefused,
                   credential.token == 0
@@ -172,6 +175,16 @@ Result<Config> try_join(Node::Parts& parts, const Endpoint& member,
     return Status(code == Code::kFailedPrecondition ? code : Code::kUnavailable,
                   std::string(in.rest()));
   }
+  return std::string(in.rest());
+}
+
+// The result is the u64 id, the founders and the enrollment.
+Result<Config> try_join(Node::Parts& parts, const Endpoint& member,
+                        const JoinCredential& credential) {
+  DRUMLIN_ASSIGN(const std::string granted,
+                 ask_member(parts, member, credential, join_request_of(parts, member).encode(),
+                            after(parts.runtime.clock(), kJoinAttempt)));
+  Reader in(granted);
   const NodeId id(in.u64());
   std::string founders(in.bytes());
   return enrolled_config(parts.given, id, std::move(founders), std::string(in.bytes()));
@@ -224,8 +237,7 @@ Status check_reachable(const placement::Registry& registry, const placement::Nod
 
 // A new disk for a node whose old one `drumlin admin replace` has retired.
 bool replaces_lost_disk(const Node::Parts& parts, NodeId node) {
-  return parts.registry->get().nodes.contains(node) && !parts.peer_disks->retired(node).empty() &&
-         !parts.peer_disks->seen().contains(node);
+  return parts.registry->get().nodes.contains(node) && parts.peer_disks->awaits_new_disk(node);
 }
 
 Result<NodeId> enter(const Node::Parts& parts, placement::Registry& registry,
@@ -299,6 +311,13 @@ Result<Config> request_join(Node::Parts& parts, Cancellation& stop) {
   }
 }
 
+Result<std::string> exchange_addresses(Node::Parts& parts, std::string_view addresses,
+                                       Instant deadline) {
+  DRUMLIN_ASSIGN(const Endpoint member, Endpoint::parse(parts.config.join));
+  return ask_member(parts, member, {0, join_key(parts.config, 0)},
+                    std::string(kAddressesMark).append(addresses), deadline);
+}
+
 bool finds_cluster(Runtime& runtime, const Config& config, Cancellation& stop) {
   const Endpoint member = Endpoint::parse(config.join).value();
   const Instant limit = after(runtime.clock(), kSearchPatience);
@@ -319,15 +338,22 @@ void serve_join(Node::Parts& parts, std::unique_ptr<Stream>& stream, uint64_t to
   stream = parts.encrypt(parts.runtime, std::move(stream), std::move(key), /*accepting=*/true);
   set_deadlines(*stream, deadline);
   const auto message = receive_join_message(*stream);
+  const auto reply = [&](const Result<std::string>& result) {
+    set_deadlines(*stream, after(parts.runtime.clock(), kJoinAttempt));
+    const Status status = result.status();
+    const std::string code(1, static_cast<char>(status.code()));
+    send_join_message(*stream, code + (result.ok() ? *result : status.message())).ignore();
+  };
+  // Only the cluster's secret proves a member; a token does not.
+  if (token == 0 && message.ok() && message->starts_with(kAddressesMark))
+    return reply(
+        parts.address_book.answer(std::string_view(*message).substr(kAddressesMark.size())));
   auto request = message.ok() ? JoinRequest::decode(*message) : message.status();
   Result<std::string> granted = request.status().ok() ? Status(Code::kCancelled) : request.status();
   if (request.ok()) {
     request->applicant.token = token;
     granted = grant_join(parts, std::move(*request), stream->peer(), deadline);
-    set_deadlines(*stream, after(parts.runtime.clock(), kJoinAttempt));
-    const Status status = granted.status();
-    const std::string code(1, static_cast<char>(status.code()));
-    send_join_message(*stream, code + (granted.ok() ? *granted : status.message())).ignore();
+    reply(granted);
   }
   if (granted.ok()) return;
   parts.log.warn("membership", "refused a join",

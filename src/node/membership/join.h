@@ -32,6 +32,11 @@ Result<bool> looks_for_cluster(Runtime& runtime, const Config& config);
 // Whether a node answers at `cluster.join` within a few seconds. Yields.
 bool finds_cluster(Runtime& runtime, const Config& config, Cancellation& stop);
 
+// Sends a member's address book (address_book.h) to the node at `cluster.join` in the same way, as
+// its id is not known, and returns that node's. Yields.
+Result<std::string> exchange_addresses(Node::Parts& parts, std::string_view addresses,
+                                       Instant deadline);
+
 // The member's side: as rpc::ServerOptions::on_join.
 void serve_join(Node::Parts& parts, std::unique_ptr<Stream>& stream, uint64_t token,
                 Instant deadline);

@@ -77,6 +77,15 @@ void LocalRegistry::apply() {
   parts_.set_peers();
 }
 
+void LocalRegistry::update_members() {
+  if (!get().nodes.contains(parts_.config.id)) return;
+  Registry addressed;
+  addressed.nodes = get().nodes;
+  parts_.address_book.correct(addressed.nodes);
+  parts_.config.members = members_of(addressed, parts_.given.members);
+  parts_.set_peers();
+}
+
 void LocalRegistry::store(const Enrollment& next) {
   const Status written = parts_.superblock->change([&](wal::Superblock& block) {
     block.enrollment = next.encode();
@@ -122,10 +131,10 @@ void LocalRegistry::adopt(Registry next) {
     return;
   }
   config.enrolled->last_id = registry.last_id;
-  config.members = members_of(registry, parts_.given.members);
   // In place, because the router refers to the rows.
   std::ranges::move(registry.voters().replicas, table_.replicas.begin());
-  apply();
+  apply_placements();
+  update_members();
   parts_.admit_if_due();
 }
 
@@ -154,6 +163,7 @@ Status LocalRegistry::check_upgraded(uint32_t needed) const {
     return {Code::kFailedPrecondition, "a cluster with storage.kv = \"memory\" cannot change"};
   }
   for (const Member& member : parts_.config.members) {
+    if (parts_.peer_disks->awaits_new_disk(member.id)) continue;
     const auto level = parts_.replicas->level_of(member.id);
     if (level && *level < needed) {
       return {Code::kFailedPrecondition,
@@ -183,11 +193,25 @@ Status LocalRegistry::write(uint64_t expected, Registry next, Instant deadline) 
       parts_.router->shards().write(
           0, shard::command_of(shard::PutRegistry{expected, {next.version, bytes}}), deadline));
   if (reply.code != Code::kOk) return {Code::kAborted, "other changes of the cluster came first"};
-  // The others get it first, because a node that it removes is no peer afterwards.
+  spread(std::move(next));
+  return {};
+}
+
+// The others get it first, because a node that it removes is no peer afterwards.
+void LocalRegistry::spread(Registry next) {
+  const std::string bytes = next.encode();
   const std::vector<rpc::Peer*> peers = parts_.peers.all();
   fan_out(parts_.runtime, "send registry", peers.size(), peers.size(),
           [this, peers, bytes](size_t i) { call(*peers[i], bytes).status().ignore(); });
   adopt(std::move(next));
+}
+
+Status LocalRegistry::impose(const Edit& edit) {
+  const Mutex::Guard guard(changing_);
+  Registry next = get();
+  DRUMLIN_TRY(edit(next));
+  next.version += Registry::kVersionLeap;
+  spread(std::move(next));
   return {};
 }
 
@@ -273,9 +297,21 @@ void LocalRegistry::correct_own_record(Registry& registry) const {
   own->second.zone = parts_.config.zone;
 }
 
+// Only the registry can give shard 0 more voters than its founders.
+void LocalRegistry::enroll_if_large() {
+  const Config& config = parts_.config;
+  if (!config.enrolls_itself || config.members.size() < Registry::kCatalogueVoters ||
+      parts_.replicas->leader(0) != config.id || !check_upgraded(shard::kCatalogueRecovery).ok()) {
+    return;
+  }
+  const Edit nothing = [](Registry& /*registry*/) { return Status(); };
+  change(nothing, after(parts_.runtime.clock(), kOwnRecordTimeout)).ignore();
+}
+
 void LocalRegistry::run(Cancellation& stop) {
   NodeId last;
   while (parts_.runtime.sleep_for(kExchangeInterval, &stop).ok()) {
+    if (get().version == 0) enroll_if_large();
     if (get().version == 0) continue;
     const std::vector<rpc::Peer*> peers = parts_.peers.all();
     std::vector<rpc::Peer*> behind;

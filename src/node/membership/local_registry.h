@@ -31,6 +31,8 @@ class LocalRegistry {
 
   // Passes nodes and placements to the other parts. Does not yield.
   void apply();
+  // Does the same after the address book has changed.
+  void update_members();
   // Records that the members were reset after `force-new-cluster`. Yields.
   void members_were_reset();
 
@@ -40,6 +42,10 @@ class LocalRegistry {
   using Edit = std::function<Status(placement::Registry&)>;
   Status change(const Edit& edit, Instant deadline);
 
+  // For a shard 0 that is lost: changes this node's copy, gives it a version above any that the
+  // lost nodes can have had, and spreads it. The restarted shard 0 stores it later. Yields.
+  Status impose(const Edit& edit);
+
   // Whether all nodes serve that feature level; else kFailedPrecondition, or kUnavailable.
   Status check_upgraded(uint32_t needed) const;
 
@@ -48,8 +54,8 @@ class LocalRegistry {
   // The answer to another node's exchange(). Yields.
   Result<std::string> answer(std::string_view request);
 
-  // Exchanges copies, and keeps this node's address and zone up to date, until `stop`. In a fiber
-  // of its own.
+  // Exchanges copies, and keeps this node's address and zone up to date, until `stop`. Creates the
+  // registry of five or more founders. In a fiber of its own.
   void run(Cancellation& stop);
 
  private:
@@ -60,6 +66,8 @@ class LocalRegistry {
   Result<uint64_t> refresh(Instant deadline);
   Status try_change(const Edit& edit, Instant deadline);
   Status write(uint64_t expected, placement::Registry next, Instant deadline);
+  void spread(placement::Registry next);
+  void enroll_if_large();
   Result<uint64_t> call(rpc::Peer& peer, std::string_view registry);
   void correct_own_record(placement::Registry& registry) const;
 

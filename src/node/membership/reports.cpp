@@ -98,6 +98,7 @@ std::vector<std::pair<NodeId, const NodeReport::Shard*>> Survey::leaders(size_t 
 
 placement::Load Survey::load(size_t shards) const {
   placement::Load out;
+  out.mixed_releases = mixed_releases;
   for (const auto& [node, report] : nodes) {
     out.nodes[node] = {true, report.full, report.capacity, report.free};
     out.busy = out.busy || report.busy;
@@ -198,6 +199,9 @@ Survey Reports::survey() {
   for (size_t i = 0; i < peers.size(); ++i) {
     if (reports[i].ok()) out.nodes.emplace(peers[i]->node(), std::move(*reports[i]));
   }
+  out.mixed_releases = std::ranges::any_of(out.nodes, [this](const auto& each) {
+    return parts_.replicas->level_of(each.first).value_or(0) < shard::kCatalogueRecovery;
+  });
   return out;
 }
 

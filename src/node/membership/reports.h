@@ -44,6 +44,7 @@ struct NodeReport {
 // The reports of all nodes that have answered.
 struct Survey {
   std::map<NodeId, NodeReport> nodes;
+  bool mixed_releases = false;  // as placement::Load's
 
   // By shard: the node that leads it in the highest term, and what it says. Null: none does.
   std::vector<std::pair<NodeId, const NodeReport::Shard*>> leaders(size_t shards) const;

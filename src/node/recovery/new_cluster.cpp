@@ -4,10 +4,13 @@
 
 #include <algorithm>
 
+#include "kv/rocksdb/damaged_store.h"
 #include "node/identity.h"
 #include "node/membership/enrollment.h"
 #include "node/recovery/replacement.h"
 #include "salvage/quarantine.h"
+#include "shard/coding/codec.h"
+#include "shard/state.h"
 #include "wal/superblock.h"
 
 namespace drumlin::node {
@@ -27,8 +30,8 @@ size_t shards_of(const placement::ShardTable& table, NodeId node) {
 Status check_holds_all(size_t held, size_t shards) {
   if (held == shards) return {};
   return refused(fmt::format(
-      "this node holds {} of {} shards: it cannot stand for the whole cluster. Bring back a node "
-      "with the others, or copy what its shards have to a new cluster through S3",
+      "this node holds {} of {} shards: it cannot stand for the whole cluster. Start all "
+      "remaining nodes instead, and name the lost ones in `drumlin admin replace`",
       held, shards));
 }
 
@@ -48,15 +51,13 @@ Status check_enrolled(const Config& given, const Config& config) {
 
 // The survivor becomes the only founder. Its next start makes that the members of every shard.
 void enroll_alone(wal::Superblock& block) {
-  // Above any version that shard 0 or another node of the old cluster may have.
-  constexpr uint64_t kVersionLeap = uint64_t{1} << 32;
   Enrollment enrollment = Enrollment::decode(block.enrollment).value();
   const placement::Registry old = enrollment.registry;
   const placement::ShardTable table = placement::plan({block.node}, old.shards.size(), 1);
   placement::NodeRecord self = old.nodes.at(block.node);
   self.state = placement::NodeRecord::State::kActive;
   enrollment.registry = placement::Registry::of_founders({{block.node, self}}, table);
-  enrollment.registry.version = old.version + kVersionLeap;
+  enrollment.registry.version = old.version + placement::Registry::kVersionLeap;
   enrollment.registry.cluster_id = old.cluster_id;
   enrollment.registry.last_id = old.last_id;
   enrollment.registry.factor = old.factor;
@@ -115,6 +116,38 @@ Result<wal::Superblock> read_survivor(Runtime& runtime, const Config& given) {
   return std::move(*block);
 }
 
+// Reads the store's files without opening it, which would change them. Blocks.
+Status count_contents(BlockingDisk& disk, Survivor& out) {
+  DRUMLIN_ASSIGN(const auto store, kv::DamagedStore::open(disk, salvage::kStoreDirectory));
+  const auto value_of = [&](const std::string& key) -> Result<std::string> {
+    DRUMLIN_ASSIGN(const auto row, store->get(key));
+    return row ? row->value.value_or("") : "";
+  };
+  for (uint32_t number = 0; number < out.shards; ++number) {
+    DRUMLIN_ASSIGN(const std::string pointer, value_of(shard::Keys(number, 0).meta()));
+    const auto installed = shard::decode_installed(pointer);
+    const shard::Keys keys(number, installed.ok() ? installed->generation : 1);
+    const std::string rows = keys.row("");
+    DRUMLIN_TRY(store->scan(rows, shard::Keys::after_prefix(rows), [&](const auto& each) {
+      const auto row = shard::decode_value<shard::BucketRow>(each.value.value_or(""), "row");
+      if (row.ok() && row->state != shard::RowState::kTombstone)
+        out.objects[each.key.substr(rows.size())] += row->usage.objects;
+      return true;
+    }));
+    DRUMLIN_ASSIGN(const std::string stored, value_of(keys.stripes()));
+    const auto stripes = shard::decode_value<shard::Stripes>(stored, "stripe sets");
+    if (!stripes.ok()) continue;
+    for (const shard::StripeSet& set : stripes->sets) {
+      const auto is_here = [&](const shard::Slot& slot) {
+        return NodeId(slot.holder.node) == out.node;
+      };
+      if (std::ranges::count_if(set.slots, is_here) < set.scheme.data)
+        out.unreadable_bodies += set.bodies;
+    }
+  }
+  return {};
+}
+
 }  // namespace
 
 Result<Survivor> examine_survivor(Runtime& runtime, const Config& config) {
@@ -123,6 +156,7 @@ Result<Survivor> examine_survivor(Runtime& runtime, const Config& config) {
   out.node = block.node;
   out.shards = placement::ShardTable::decode(block.shard_table)->shards();
   for (const auto& [group, loss] : block.losses) {
+    if (loss.where == replica::kSetAside) continue;  // such a copy is whole
     auto& shards = loss.where == kDiskWasReplaced ? out.unfilled : out.damaged;
     shards.push_back(static_cast<uint32_t>(group.value()));
   }
@@ -136,6 +170,8 @@ Result<Survivor> examine_survivor(Runtime& runtime, const Config& config) {
   }
   for (const auto& [node, seen] : block.peers)
     out.others.push_back(node);
+  // The counts only inform: a store that cannot be read so may still open.
+  runtime.offload([&] { count_contents(runtime.disk().blocking(), out).ignore(); });
   return out;
 }
 

@@ -1,6 +1,5 @@
 // Creates a new cluster from one surviving disk, after the disks of a majority are lost for good.
-// They cannot be replaced one by one then, because node/recovery/replacement.h needs a leader or
-// all remaining nodes. Offline: the node must be stopped.
+// Unlike node/recovery/replacement.h it asks no other node. Offline: the node must be stopped.
 //
 // The surviving disk becomes the authority: writes that it lacks are lost, even if the others had
 // acknowledged them. The configuration describes the new cluster: this node alone, or with others
@@ -8,6 +7,7 @@
 // refused. The survivor of a cluster that has grown or shrunk starts alone.
 #pragma once
 
+#include <map>
 #include <string>
 #include <vector>
 
@@ -24,9 +24,12 @@ struct Survivor {
   std::vector<uint32_t> damaged;  // shards in which this disk itself has lost data
   // Shards that this disk has not completely restored since it replaced a lost one.
   std::vector<uint32_t> unfilled;
+  bool has_used_coding = false;  // one node cannot restore coded bodies
+  // What its key-value store has, without the entries that are only in the log.
+  std::map<std::string, uint64_t> objects;  // by bucket
+  uint64_t unreadable_bodies = 0;           // coded ones with too few fragments on this node
   // The log may have lost its end: storage.sync was not "always", and the node did not shut down
   // cleanly.
-  bool has_used_coding = false;  // one node cannot restore coded bodies
   bool end_may_be_lost = false;
   bool rebuilding = false;     // it has quarantined a store, and is not known to be complete
   std::vector<NodeId> others;  // other nodes of the old cluster that this one has met

@@ -78,6 +78,10 @@ class PeerDisks : public rpc::PeerAdmission {
   // kFailedPrecondition: this node still hears from one of them.
   Status retire(NodeId node, const std::vector<uint64_t>& incarnations);
   const std::vector<wal::Retired>& retired(NodeId node) const;
+  // Whether the node's last disk is retired, and no other has taken its place.
+  bool awaits_new_disk(NodeId node) const {
+    return !retired(node).empty() && !seen_.contains(node);
+  }
   // Whether this disk has sent anything within the last seconds.
   bool hears(NodeId node, uint64_t incarnation) const;
   // Whether this node has run long enough to have heard from a running disk.

@@ -159,9 +159,9 @@ Result<std::map<NodeId, Replacement::View>> Replacement::ask_others(
 
 // Acknowledged writes are on a majority of each shard's disks. If the lost disks include a
 // majority, they may have had the only copies, unless there is a leader, which has all writes.
-Result<Replaced> Replacement::count(const std::vector<NodeId>& nodes,
-                                    const std::map<NodeId, View>& views, bool accept_loss) const {
-  Replaced out;
+// Returns the number of such shards.
+size_t Replacement::count(const std::vector<NodeId>& nodes, const std::map<NodeId, View>& views,
+                          Replaced& out) const {
   size_t in_doubt = 0;
   for (size_t shard = 0; shard < registry_.table().shards(); ++shard) {
     const auto& voters = registry_.table().replicas[shard];
@@ -182,15 +182,53 @@ Result<Replaced> Replacement::count(const std::vector<NodeId>& nodes,
     const size_t lacking = voters.size() - std::min(whole, voters.size());
     in_doubt += !led && lacking >= raft::majority_of(voters.size()) ? 1 : 0;
   }
-  if (in_doubt > 0 && !accept_loss) {
-    return Status(
-        Code::kFailedPrecondition,
-        fmt::format("too few whole copies are left of {} shards ({} have one, {} none): what only "
-                    "the lost disks had acknowledged is gone with them, most likely the writes of "
-                    "the last moments. Repeat the command with --accept-loss to go on without it",
-                    in_doubt, out.one_copy, out.no_copy));
+  return in_doubt;
+}
+
+// Fills `out` with what the loss of the nodes costs, and returns the restarts that it needs.
+Result<ShardRecovery::Plan> Replacement::weigh(const std::vector<NodeId>& nodes,
+                                               const std::map<NodeId, View>& views,
+                                               bool accept_loss, Replaced& out) {
+  const size_t in_doubt = count(nodes, views, out);
+  auto plan = recovery_.plan({nodes.begin(), nodes.end()});
+  if (plan.is(Code::kUnsupported) && out.no_copy == 0) plan = ShardRecovery::Plan();
+  if (plan.is(Code::kUnsupported))
+    return Status(Code::kFailedPrecondition,
+                  "some shards have no copy left, and " + plan.status().message());
+  DRUMLIN_TRY(plan.status());
+  // Shards with a copy can also wait for the new disks, which vote with it. Founders that never
+  // changed do so, as they need no shard 0 to return, and so does one of two voters unless the
+  // operator insists.
+  const bool waits_for_disks =
+      (registry_.get().version == 0 || (in_doubt == 0 && !accept_loss)) &&
+      std::ranges::none_of(plan->restarts, &placement::ShardRestart::empty);
+  if (!plan->restarts.empty() && (in_doubt > 0 || !waits_for_disks)) {
+    DRUMLIN_ASSIGN(out.loss, recovery_.cost_of(*plan, !waits_for_disks));
+  } else if (in_doubt > 0) {
+    out.loss = fmt::format(
+        "  - in {} shards with too few whole copies, the acknowledged writes that only these disks "
+        "had\n",
+        in_doubt);
   }
-  return out;
+  if (waits_for_disks) plan->restarts.clear();
+  out.restarted = plan->restarts.size();
+  return plan;
+}
+
+Status Replacement::retire(const std::map<NodeId, std::vector<uint64_t>>& lost) {
+  for (const auto& [node, disks] : lost) {
+    std::string order;
+    Writer writer(order);
+    writer.u64(node.value());
+    for (const uint64_t disk : disks)
+      writer.u64(disk);
+    for (rpc::Peer* const peer : peers_.all()) {
+      if (!lost.contains(peer->node()))
+        DRUMLIN_TRY(ask(*peer, replica::kRetireDisk, order).status());
+    }
+    DRUMLIN_TRY(peer_disks_.retire(node, disks));
+  }
+  return {};
 }
 
 Result<Replaced> Replacement::replace(const std::vector<NodeId>& nodes, bool accept_loss) {
@@ -249,21 +287,20 @@ Result<Replaced> Replacement::replace(const std::vector<NodeId>& nodes, bool acc
                     "silent: ask again ten seconds later",
                     who.value()));
   }
-  DRUMLIN_ASSIGN(const Replaced out, count(nodes, views, accept_loss));
-  for (const auto& [node, disks] : lost) {
-    std::string order;
-    Writer writer(order);
-    writer.u64(node.value());
-    for (const uint64_t disk : disks)
-      writer.u64(disk);
-    for (rpc::Peer* const peer : peers_.all()) {
-      if (lost.contains(peer->node())) continue;
-      const auto done = ask(*peer, replica::kRetireDisk, order);
-      if (!done.ok()) return done.status();
-    }
-    DRUMLIN_TRY(peer_disks_.retire(node, disks));
+  Replaced out;
+  DRUMLIN_ASSIGN(const ShardRecovery::Plan plan, weigh(nodes, views, accept_loss, out));
+  if (!out.loss.empty() && !accept_loss) {
+    return Status(Code::kFailedPrecondition,
+                  fmt::format("going on without the disk of node {} loses:\n{}Nothing was changed. "
+                              "If a disk can be brought back, start its node instead. Else repeat "
+                              "the command with --accept-loss",
+                              fmt::join(values_of(nodes), " and "), out.loss));
   }
-  return out;
+  DRUMLIN_TRY(retire(lost));
+  const Status restarted = recovery_.carry_out(plan);
+  if (restarted.ok()) return out;
+  return Status(Code::kUnavailable, "the disks are retired, but not all shards are restarted: " +
+                                        restarted.message() + ". Repeat the command");
 }
 
 std::optional<LostDiskBounds> Replacement::lost_disk_bounds(Cancellation& stop) {
@@ -320,7 +357,7 @@ std::string Replacement::led() const {
   return bytes;
 }
 
-std::map<size_t, size_t> Replacement::copies() {
+CopyCounts Replacement::copies() {
   std::vector<std::string> answers{led()};
   for (rpc::Peer* const peer : peers_.all()) {
     if (!peer->connected(rpc::Lane::kBulk)) continue;
@@ -338,9 +375,13 @@ std::map<size_t, size_t> Replacement::copies() {
       if (by_shard.contains(shard)) by_shard[shard] = std::max(by_shard[shard], whole);
     }
   }
-  std::map<size_t, size_t> out;
-  for (const auto& [shard, whole] : by_shard)
-    ++out[whole];
+  const placement::Registry& registry = registry_.get();
+  const size_t usual = registry.copies();
+  CopyCounts out;
+  for (const auto& [shard, whole] : by_shard) {
+    ++out.shards[std::min(whole, usual)];
+    if (whole < (shard == 0 ? registry.copies_of(0) : usual)) ++out.incomplete;
+  }
   return out;
 }
 

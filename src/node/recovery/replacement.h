@@ -14,6 +14,8 @@
 //     fill it; until that is done, its vote counts only if every voter agrees.
 // Others answer only after they have retired the old disk, and the new disk asks only nodes that
 // have recorded it, so no action of the old disk is missed.
+//
+// Shards whose remaining voters are no majority do not wait for new disks: see shard_recovery.h.
 #pragma once
 
 #include <map>
@@ -26,6 +28,7 @@
 #include "node/membership/local_registry.h"
 #include "node/peer_set.h"
 #include "node/recovery/peer_disks.h"
+#include "node/recovery/shard_recovery.h"
 #include "node/request_dispatcher.h"
 #include "replica/replica_set.h"
 #include "rpc/peer.h"
@@ -46,6 +49,15 @@ struct Replaced {
   size_t shards = 0;    // shards with replicas on the replaced nodes
   size_t one_copy = 0;  // how many of these have one complete copy left
   size_t no_copy = 0;
+  size_t restarted = 0;   // shards without a majority that go on on the remaining nodes
+  std::string loss = {};  // what was given up, in lines for people
+};
+
+struct CopyCounts {
+  // Number of shards by their number of complete copies, up to Registry::copies(). Key 0: shards
+  // without a reachable leader.
+  std::map<size_t, size_t> shards;
+  size_t incomplete = 0;  // shards with fewer than Registry::copies_of()
 };
 
 class Replacement {
@@ -53,14 +65,15 @@ class Replacement {
   // All arguments must outlive it.
   Replacement(Runtime& runtime, observe::Observer observer, const Config& config,
               LocalRegistry& registry, PeerDisks& peer_disks, replica::ReplicaSet& replicas,
-              const PeerSet& peers)
+              const PeerSet& peers, ShardRecovery& recovery)
       : runtime_(runtime),
         observer_(observer),
         config_(config),
         registry_(registry),
         peer_disks_(peer_disks),
         replicas_(replicas),
-        peers_(peers) {}
+        peers_(peers),
+        recovery_(recovery) {}
 
   // Declares the disks of these nodes lost. Yields. kInvalidArgument: no such nodes.
   // kFailedPrecondition: one of them still runs, or acknowledged writes may be lost and
@@ -72,9 +85,8 @@ class Replacement {
   // not replace a lost disk, or `stop` was cancelled.
   std::optional<LostDiskBounds> lost_disk_bounds(Cancellation& stop);
 
-  // Number of shards by their number of complete copies; key 0: shards without a reachable leader.
   // Yields.
-  std::map<size_t, size_t> copies();
+  CopyCounts copies();
 
   // Registers the handlers for the requests that this class sends to other nodes.
   void register_handlers(RequestDispatcher& dispatcher);
@@ -84,8 +96,12 @@ class Replacement {
   View view(const std::vector<NodeId>& nodes) const;
   Result<std::string> ask(rpc::Peer& peer, uint8_t kind, std::string payload);
   Result<std::map<NodeId, View>> ask_others(const std::vector<NodeId>& nodes);
-  Result<Replaced> count(const std::vector<NodeId>& nodes, const std::map<NodeId, View>& views,
-                         bool accept_loss) const;
+  size_t count(const std::vector<NodeId>& nodes, const std::map<NodeId, View>& views,
+               Replaced& out) const;
+  Result<ShardRecovery::Plan> weigh(const std::vector<NodeId>& nodes,
+                                    const std::map<NodeId, View>& views, bool accept_loss,
+                                    Replaced& out);
+  Status retire(const std::map<NodeId, std::vector<uint64_t>>& lost);
   std::string encode_bounds_of(NodeId node) const;
   std::string led() const;
 
@@ -96,6 +112,7 @@ class Replacement {
   PeerDisks& peer_disks_;
   replica::ReplicaSet& replicas_;
   const PeerSet& peers_;
+  ShardRecovery& recovery_;
 };
 
 // Turns the fresh disk of a stopped node into that of a replica that has lost everything.

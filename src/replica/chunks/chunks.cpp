@@ -149,6 +149,8 @@ Result<Blob> Chunks::read(const ChunkId& id, uint64_t first, uint64_t count) {
   const auto group = groups_.find(GroupId(id.shard));
   if (group == groups_.end()) return Status(Code::kUnavailable, "not a replica");
   if (group->second->vacant()) return Status(Code::kFailedPrecondition, "not a replica");
+  // The shard's present history may have another body under this number.
+  if (group->second->set_aside()) return Status(Code::kUnavailable, kSetAside);
   note_reader(id.shard, id.body, services_.runtime.clock().now());
   Result<Blob> bytes = store_.read(id, first, count);
   if (bytes.ok()) return bytes;
@@ -287,6 +289,15 @@ Result<std::vector<uint64_t>> Chunks::list_strays(uint32_t shard) {
     }
   }
   return store_.list(shard);
+}
+
+Status Chunks::remove_all(uint32_t shard) {
+  DRUMLIN_ASSIGN(const std::vector<uint64_t> bodies, list_strays(shard));
+  for (const uint64_t body : bodies) {
+    forget(shard, body);
+    DRUMLIN_TRY(store_.remove(shard, body));
+  }
+  return {};
 }
 
 Status Chunks::remove_stray(uint32_t shard, uint64_t body) {

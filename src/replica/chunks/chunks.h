@@ -71,6 +71,10 @@ class Chunks {
   // REQUIRES: the proof of copies/proof.h. kAborted: the shard has a replica here again.
   Status remove_stray(uint32_t shard, uint64_t body);
 
+  // Removes all copies of a shard whose replica an operator gives up. Yields. Errors as
+  // CopyStore::list().
+  Status remove_all(uint32_t shard);
+
   // Whether every chunk is known to be durable here, without reading the disk.
   bool here(uint32_t shard, const shard::LargeBody& body) const;
   // Returns those bodies that lack chunks here. All others are durable. Yields.

@@ -107,7 +107,8 @@ Result<std::string> CopyProof::serve(std::string_view request) {
 
 Result<CopyAnswers> CopyProof::answer(const AskCopies& request) {
   const auto found = groups_.find(GroupId(request.shard));
-  if (found == groups_.end() || found->second->vacant() || found->second->core().state_lost())
+  if (found == groups_.end() || found->second->vacant() || found->second->set_aside() ||
+      found->second->core().state_lost())
     return Status(Code::kUnavailable, "this node has no state of the shard");
   Group& group = *found->second;
   const LogIndex applied = group.applied();

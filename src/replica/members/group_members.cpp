@@ -23,7 +23,7 @@ bool Group::occupy() {
   if (dropping_) return false;
   if (vacant_ && services_.placement_of(id_).holders.contains(services_.options.self))
     vacant_ = false;
-  return !vacant_;
+  return !vacant_ && !set_aside_;
 }
 
 void Group::move_to_target(bool has_all_bodies) {
@@ -70,15 +70,15 @@ Status Group::next_change(const raft::Membership& target, bool has_all_bodies) {
 
 bool Group::seems_removed() const {
   const ShardPlacement& placement = services_.placement_of(id_);
-  return !vacant_ && placement.target && !placement.holders.contains(services_.options.self) &&
+  return !vacant_ && !set_aside_ && placement.target &&
+         !placement.holders.contains(services_.options.self) &&
          core_->role() != raft::Role::kLeader &&
          silent_ticks_ >= services_.options.election_ticks_min;
 }
 
 bool Group::drop(const raft::CommittedMembers& proof) {
-  const bool in_use = applying_slowly_ || healing_ || snapshots_.receiving() ||
-                      auditor_.rebuilding() || waiters_.size() > 0;
-  if (stopped_ || in_use || !core_->leave(proof)) return false;
+  if (stopped_ || set_aside_ || dropping_ || state_is_in_use() || !core_->leave(proof))
+    return false;
   dropping_ = true;
   ++drops_;
   auditor_.state_dropped();

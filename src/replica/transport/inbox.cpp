@@ -60,7 +60,8 @@ void Inbox::take_raft(NodeId from, const Blob& payload) {
     }
     if (entries) parts_.space.took(entry_bytes(message.message));
     Group* const group = find(message.group);
-    if (group != nullptr) parts_.gate.step(*group, std::move(message.message));
+    if (group != nullptr && group->follows(message.message))
+      parts_.gate.step(*group, std::move(message.message));
   }
 }
 

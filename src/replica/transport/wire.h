@@ -85,6 +85,12 @@ inline constexpr rpc::Kinds kCodingKinds = {
     kJudgeFragments, kLayout,         kFindStrays, kReleaseStrays, kInspectShard};
 // Used by replica/copies/proof.h.
 inline constexpr uint8_t kAskCopies = 40;
+// Used by node/recovery/catalogue_copy.h.
+inline constexpr uint8_t kCatalogueCopy = 52;
+// Used by node/recovery/shard_recovery.h.
+inline constexpr uint8_t kShardRecovery = 53;
+// Used by node/membership/address_book.h.
+inline constexpr uint8_t kAddresses = 54;
 // Used by node/health/doctor.h.
 inline constexpr uint8_t kHealth = 56;
 // Requests that wait for no other request: see rpc::PeerOptions::prompt.

@@ -189,14 +189,4 @@ int run_admin_migrations(const Settings& settings, bool as_json) {
   return show(settings, as_json, "/v1/migrations", nullptr, print);
 }
 
-int run_admin_recover(const Settings& settings, uint32_t shard) {
-  return run_client([&](Runtime& runtime) {
-    const std::string target = fmt::format("/v1/shards/{}/accept-loss", shard);
-    const auto body = ask_api(runtime, settings, "POST", target);
-    if (!body.ok()) return print_error(body.status());
-    fmt::print("shard {} goes on without what it has lost on this node\n", shard);
-    return 0;
-  });
-}
-
 }  // namespace drumlin::server

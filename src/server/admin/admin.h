@@ -14,8 +14,9 @@ int run_admin_status(const Settings& settings, bool json);
 int run_admin_migrations(const Settings& settings, bool json);
 // `drumlin admin wal status`. The same.
 int run_admin_wal_status(const Settings& settings, bool json);
-// `drumlin admin recover --shard S --accept-loss`. The same.
-int run_admin_recover(const Settings& settings, uint32_t shard);
+// `drumlin admin recover`. The same; without `accept_loss` it only says the cost, and returns 2.
+int run_admin_recover(const Settings& settings, const std::vector<uint32_t>& shards,
+                      bool accept_loss);
 
 // `drumlin admin replace NODE...`: waits until every shard has all its copies. The same.
 int run_admin_replace(const Settings& settings, const std::vector<uint64_t>& nodes,

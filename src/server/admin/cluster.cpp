@@ -63,6 +63,10 @@ void print_nodes(const ClusterJson& cluster) {
                up ? format_bytes(count_in(node, "free_bytes")) : "-", text_in(node, "peer"),
                text_in(node, "zone"));
   }
+  if (cluster.as_object().contains("catalogue_copies") &&
+      count_in(cluster, "catalogue_copies") > count_in(cluster, "copies")) {
+    fmt::print("Copies of shard 0, the catalogue: {}.\n", count_in(cluster, "catalogue_copies"));
+  }
   fmt::print("Copies of each shard: {} (replicas: {}). Balancing is {}.\n{}\n{}{}",
              count_in(cluster, "copies"), count_in(cluster, "replicas"),
              cluster.at("balance").as_bool() ? "on" : "off", progress_of_moves(cluster),

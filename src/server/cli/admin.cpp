@@ -128,7 +128,7 @@ void add_segments(CLI::App& admin, Arguments& args, CompactFlags& own) {
 }
 
 struct RecoverFlags {
-  uint32_t shard = 0;
+  std::vector<uint32_t> shards;
   bool accept_loss = false;
 };
 
@@ -137,13 +137,15 @@ void add_recover(CLI::App& admin, Arguments& args, RecoverFlags& own) {
       admin, "recover",
       "let a shard go on without entries that its disk has lost and no replica can give back",
       args);
-  recover.add_option("--shard", own.shard, "which; `admin status` names those with a loss")
-      ->required();
   recover
-      .add_flag("--accept-loss", own.accept_loss,
-                "yes: writes that were acknowledged may be gone for good")
+      .add_option("--shard", own.shards,
+                  "one, or several with commas; `admin status` names those with a loss")
+      ->delimiter(',')
       ->required();
-  set_action(recover, args, [&](const Settings& s) { return run_admin_recover(s, own.shard); });
+  recover.add_flag("--accept-loss", own.accept_loss,
+                   "proceed; without this flag, only say what would be lost");
+  set_action(recover, args,
+             [&](const Settings& s) { return run_admin_recover(s, own.shards, own.accept_loss); });
 }
 
 struct ReplaceFlags {
@@ -153,14 +155,14 @@ struct ReplaceFlags {
 
 void add_replace(CLI::App& admin, Arguments& args, ReplaceFlags& own) {
   CLI::App& replace = add_client_command(admin, "replace",
-                                         "let a node that lost its disk rejoin with an empty data "
-                                         "directory; send this to another node",
+                                         "give up the disks of lost nodes, and restart shards that "
+                                         "have lost their majority; send this to another node",
                                          args);
   replace.add_option("NODE", own.nodes, "the id of each node that lost its disk")
       ->required()
       ->type_name("");
   replace.add_flag("--accept-loss", own.accept_loss,
-                   "proceed even if acknowledged writes may have been lost with these disks");
+                   "proceed even if data is lost; without this flag the command says which");
   set_action(replace, args,
              [&](const Settings& s) { return run_admin_replace(s, own.nodes, own.accept_loss); });
 }

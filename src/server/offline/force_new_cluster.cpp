@@ -6,6 +6,7 @@
 #include <cstdio>
 
 #include "host/host.h"
+#include "node/recovery/loss_report.h"
 #include "node/recovery/new_cluster.h"
 #include "server/api_call.h"
 
@@ -29,6 +30,9 @@ void say_what_may_be_missing(const node::Survivor& found) {
         "and was not filled. If the disk of another node is left, use that one.\n",
         found.node.value(), found.shards - found.unfilled.size(), found.shards);
   }
+  if (!found.objects.empty()) {
+    fmt::print("Besides the end of its log, it has {}.\n", node::describe_objects(found.objects));
+  }
   fmt::print("\nWhat may be MISSING:\n");
   if (!found.unfilled.empty()) {
     fmt::print("  - EVERYTHING of {} shards: {}\n", found.unfilled.size(), list(found.unfilled));
@@ -49,14 +53,19 @@ void say_what_may_be_missing(const node::Survivor& found) {
   }
   if (found.has_used_coding) {
     fmt::print(
-        "  - ALL bodies that are erasure coded: one node has too few of their fragments. Keep the "
-        "drives of the other nodes\n");
+        "  - ALL bodies that are erasure coded, at least {} erasure-coded objects or parts: one "
+        "node has too few of their fragments. Keep the drives of the other nodes\n",
+        found.unreadable_bodies);
   }
   if (found.end_may_be_lost) {
     fmt::print(
         "  - what this node had acknowledged last: storage.sync was not \"always\", and it did not "
         "stop in order\n");
   }
+  fmt::print(
+      "  - changes of buckets, users and keys among these writes: revoked keys may be valid again, "
+      "so check `drumlin admin keys list` afterwards\n"
+      "Until other nodes have copies again, the loss of this disk loses everything.\n");
 }
 
 }  // namespace
@@ -82,8 +91,8 @@ int run_force_new_cluster(const Settings& settings, bool accept_loss) {
     const Status done = node::found_new_cluster(runtime, {log, metrics, nullptr}, config);
     if (!done.ok()) return print_error(done);
     fmt::print(
-        "\nThis is the whole of a new cluster now. The disks of the old one are refused: wipe "
-        "them.\n"
+        "\nThis is the whole of a new cluster now. The data directories of the old one are "
+        "refused. Keep them and their drives until `drumlin admin verify` finds all objects.\n"
         "Start this node{}.\n",
         config.members.size() <= 1 ? "" : ", and the others with empty data directories");
     return 0;

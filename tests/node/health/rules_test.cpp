@@ -109,6 +109,17 @@ std::vector<RuleCase> rule_cases() {
          n.facts.disk = {9, 100};
        }},
       {"entries_lost", kReady, [](N n) { n.facts.replicas[1].loss = "somewhere"; }},
+      {"copy_set_aside", kReady,
+       [](N n) {
+         n.facts.replicas[1] = {NodeId(), false, "set aside"};
+         n.facts.replicas[1].set_aside = true;
+       }},
+      {"catalogue_copy_outdated", kReady, [](N n) { n.facts.catalogue_copy_problem = "why"; }},
+      {"catalogue_copies_missing", kReady,
+       [](N n) {
+         n.registry.shards[0].target.learners = ids({4, 5});
+         n.facts.replicas[0] = {n.facts.self, false, "", 3};
+       }},
       {"store_set_aside", kReady, [](N n) { n.facts.damaged_store = "why"; }},
       {"bodies_missing", kReady, [](N n) { n.facts.bodies_given_up = 1; }},
       {"bodies_on_absent_drive", kReady, [](N n) { n.facts.bodies_on_absent_drives = 1; }},

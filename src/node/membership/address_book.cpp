@@ -1,0 +1,109 @@
+#include "node/membership/address_book.h"
+
+#include <algorithm>
+
+#include "base/codec.h"
+#include "base/hash/digest.h"
+#include "node/membership/join.h"
+#include "node/parts.h"
+
+namespace drumlin::node {
+namespace {
+
+constexpr Duration kAnnouncementInterval = 500ms;
+constexpr Duration kAnnouncementTimeout = 2s;
+
+}  // namespace
+
+bool AddressBook::has_moved() const {
+  const placement::Registry& registry = parts_.registry->get();
+  const auto own = registry.nodes.find(parts_.config.id);
+  const Endpoint now = parts_.given.self().peer;
+  return registry.version > 0 && own != registry.nodes.end() && !is_wildcard(now.host) &&
+         (own->second.address.host != now.host || own->second.address.peer_port != now.port);
+}
+
+bool AddressBook::is_current(NodeId node, const Announcement& announcement) const {
+  const PeerDisks& disks = *parts_.peer_disks;
+  if (node == parts_.config.id || !disks.is_member(node)) return false;
+  const auto seen = disks.seen().find(node);
+  if (seen == disks.seen().end())
+    return std::ranges::count(disks.retired(node), announcement.incarnation,
+                              &wal::Retired::incarnation) == 0;
+  return seen->second.incarnation == announcement.incarnation &&
+         seen->second.boot <= announcement.boot;
+}
+
+void AddressBook::correct(std::map<NodeId, placement::NodeRecord>& nodes) const {
+  for (const auto& [node, announcement] : announced_) {
+    if (nodes.contains(node)) nodes.at(node).address = announcement.address;
+  }
+}
+
+// The cluster's id, then for each node: u64 id, incarnation and boot, host, u16 ports.
+std::string AddressBook::encode() const {
+  std::map<NodeId, Announcement> all = announced_;
+  const placement::NodeAddress own = address_of(parts_.given.self());
+  if (!is_wildcard(own.host))
+    all[parts_.config.id] = {parts_.identity.incarnation, parts_.identity.boot, own};
+  std::string bytes(as_view(parts_.identity.cluster_id));
+  Writer out(bytes);
+  for (const auto& [node, each] : all) {
+    for (const uint64_t number : {node.value(), each.incarnation, each.boot})
+      out.u64(number);
+    out.bytes(each.address.host);
+    for (const uint16_t port :
+         {each.address.peer_port, each.address.s3_port, each.address.api_port})
+      out.u16(port);
+  }
+  return bytes;
+}
+
+Status AddressBook::take(std::string_view bytes) {
+  Reader in(bytes);
+  if (in.raw(parts_.identity.cluster_id.size()) != as_view(parts_.identity.cluster_id))
+    return {Code::kFailedPrecondition, "the two nodes belong to different clusters"};
+  const std::map<NodeId, Announcement> before = announced_;
+  while (in.ok() && in.remaining() > 0) {
+    const NodeId node(in.u64());
+    const Announcement next{
+        in.u64(), in.u64(), {std::string(in.bytes()), in.u16(), in.u16(), in.u16()}};
+    const auto known = announced_.find(node);
+    const bool newer = known == announced_.end() || known->second.boot < next.boot;
+    if (in.ok() && newer && is_current(node, next)) announced_[node] = next;
+  }
+  if (announced_ != before) parts_.registry->update_members();
+  return in.ok() ? Status() : Status(Code::kCorrupt, "malformed addresses");
+}
+
+Result<std::string> AddressBook::answer(std::string_view request) {
+  DRUMLIN_TRY(take(request));
+  return encode();
+}
+
+void AddressBook::announce() {
+  bool misses_peers = false;
+  for (rpc::Peer* const peer : parts_.peers.all()) {
+    const auto reply = peer->call(replica::kAddresses, encode(),
+                                  after(parts_.runtime.clock(), kAnnouncementTimeout));
+    if (reply.ok()) take(reply->view()).ignore();
+    misses_peers = misses_peers || reply.is(Code::kUnavailable);
+  }
+  if (!misses_peers || parts_.config.join.empty() || parts_.failed.cancelled()) return;
+  const auto reply =
+      exchange_addresses(parts_, encode(), after(parts_.runtime.clock(), kAnnouncementTimeout));
+  const Status done = reply.ok() ? take(*reply) : reply.status();
+  if (std::exchange(last_failure_, done.code()) == done.code() || done.ok()) return;
+  parts_.log.warn("membership", "cannot announce this node's new address at cluster.join yet",
+                  {{"join", parts_.config.join}, {"why", done.message()}});
+}
+
+void AddressBook::run(Cancellation& stop) {
+  while (parts_.runtime.sleep_for(kAnnouncementInterval, &stop).ok()) {
+    const auto outdated = [this](const auto& each) { return !is_current(each.first, each.second); };
+    if (std::erase_if(announced_, outdated) > 0) parts_.registry->update_members();
+    if (has_moved()) announce();
+  }
+}
+
+}  // namespace drumlin::node

@@ -1,0 +1,136 @@
+#include "node/recovery/catalogue_copy.h"
+
+#include <algorithm>
+
+#include "drives/labels.h"
+#include "node/parts.h"
+#include "node/recovery/checked_file.h"
+#include "replica/read_state.h"
+#include "shard/placement.h"
+
+namespace drumlin::node {
+namespace {
+
+constexpr const char* kCataloguePath = "catalogue";
+constexpr std::string_view kCatalogueMagic = "DrCa";
+constexpr Duration kLeastCopyInterval = 400ms;
+constexpr Duration kCopyTimeout = 10s;
+constexpr size_t kCopiedBytesPerMs = 16 << 10;  // to all nodes together
+
+}  // namespace
+
+CatalogueCopy::CatalogueCopy(Node::Parts& parts)
+    : parts_(parts), reading_(parts.runtime.scheduler(), parts.runtime.clock()) {}
+
+Duration CatalogueCopy::interval(size_t bytes) const {
+  const size_t ms = bytes * parts_.config.members.size() / kCopiedBytesPerMs;
+  return std::max<Duration>(kLeastCopyInterval, std::chrono::milliseconds(ms));
+}
+
+void CatalogueCopy::load() {
+  if (parts_.config.members.size() == 1) return;
+  const auto bytes = read_checked_file(parts_.runtime, kCataloguePath, kCatalogueMagic);
+  auto copy = bytes.ok() ? shard::decode_catalogue(*bytes) : bytes.status();
+  if (copy.ok()) {
+    copy_ = std::move(*copy);
+    copy_bytes_ = bytes->size();
+  } else if (!copy.is(Code::kNotFound)) {
+    parts_.log.warn("catalogue", "the copy of the catalogue is unreadable, and is fetched again",
+                    {{"why", copy.status().message()}});
+  }
+}
+
+// The request is the digest of the asker's copy. If it is current, the answer has no lists.
+Result<std::string> CatalogueCopy::answer(std::string_view request) {
+  const Mutex::Guard guard(reading_);
+  replica::Group& group = *parts_.replicas->group(shard::kCatalogueShard);
+  const raft::Raft& core = group.core();
+  if (core.role() != raft::Role::kLeader || core.state_lost() ||
+      group.applier().applied_term() != core.term()) {
+    return Status(Code::kUnavailable, "this node does not lead shard 0");
+  }
+  const WallTime now = parts_.replicas->clocks()->now().time;
+  if (offered_.index == group.applied().value()) {
+    offered_.date = now;
+  } else if (parts_.runtime.clock().now() >= offered_until_ ||
+             offered_.term != core.term().value()) {
+    std::string bytes;
+    const auto read = [&](const kv::View& view,
+                          const shard::Keys& keys) -> Result<shard::Catalogue> {
+      DRUMLIN_ASSIGN(shard::Catalogue whole, shard::read_catalogue(view, keys));
+      whole.date = now;
+      bytes = shard::encode(whole);
+      return shard::Catalogue{whole.term, whole.index, whole.date, whole.digest};
+    };
+    const uint64_t state = group.states_discarded();
+    DRUMLIN_ASSIGN(shard::Catalogue head, replica::read_state(*parts_.services, group, read));
+    if (state != group.states_discarded()) return Status(Code::kUnavailable, "the state was wrong");
+    offered_ = std::move(head);
+    offered_bytes_ = std::move(bytes);
+    offered_until_ = after(parts_.runtime.clock(), interval(offered_bytes_.size()) / 2);
+  }
+  return Reader(request).u64() == offered_.digest ? shard::encode(offered_) : offered_bytes_;
+}
+
+Status CatalogueCopy::fetch(NodeId from) {
+  std::string request;
+  Writer(request).u64(copy_ ? copy_->digest : 0);
+  std::string bytes;
+  if (from == parts_.config.id) {
+    DRUMLIN_ASSIGN(bytes, answer(request));
+  } else {
+    rpc::Peer* const peer = parts_.peers.find(from);
+    if (peer == nullptr) return {Code::kUnavailable, "no peer"};
+    DRUMLIN_ASSIGN(const Blob reply, peer->call(replica::kCatalogueCopy, std::move(request),
+                                                after(parts_.runtime.clock(), kCopyTimeout)));
+    bytes = reply.view();
+  }
+  DRUMLIN_ASSIGN(shard::Catalogue next, shard::decode_catalogue(bytes));
+  if (copy_ && copy_->digest == next.digest) {
+    next.buckets = std::move(copy_->buckets);
+    next.user_rows = std::move(copy_->user_rows);
+  } else {
+    copy_bytes_ = bytes.size();
+    stored_ = false;
+  }
+  copy_ = std::move(next);
+  return {};
+}
+
+Status CatalogueCopy::store() {
+  const std::string bytes = checked_file_of(kCatalogueMagic, shard::encode(*copy_));
+  Status written;
+  parts_.runtime.offload([&] {
+    written = drives::write_small_file(parts_.runtime.disk().blocking(), kCataloguePath, bytes);
+  });
+  stored_ = written.ok();
+  if (stored_) parts_.runtime.probe("catalogue.copied");
+  return written;
+}
+
+void CatalogueCopy::run(Cancellation& stop) {
+  NodeId source;
+  while (parts_.runtime.sleep_for(interval(copy_bytes_), &stop).ok()) {
+    const placement::Registry& registry = parts_.registry->get();
+    const placement::Nodes voters = registry.shards[shard::kCatalogueShard].voters;
+    const size_t nodes = registry.nodes.size();
+    if (nodes == 1 || (registry.version == 0 && nodes == voters.size())) continue;
+    // The last source first, as leaders change rarely.
+    std::vector<NodeId> sources(voters.begin(), voters.end());
+    std::ranges::stable_partition(sources, [&](NodeId node) { return node == source; });
+    Status done(Code::kUnavailable);
+    for (size_t i = 0; i < sources.size() && !done.ok() && !done.is(Code::kTooLarge); ++i) {
+      source = sources[i];
+      done = fetch(source);
+    }
+    if (!done.ok() && !done.is(Code::kTooLarge)) continue;
+    if (done.ok() && !stored_) done = store();
+    if (!done.ok() && why_outdated_.empty()) {
+      parts_.log.warn("catalogue", "the copy of the catalogue cannot be brought up to date",
+                      {{"why", done.message()}});
+    }
+    why_outdated_ = done.message();
+  }
+}
+
+}  // namespace drumlin::node

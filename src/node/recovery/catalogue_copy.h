@@ -1,0 +1,54 @@
+// CatalogueCopy: this node's copy of the catalogue (shard/recovery/catalogue.h), in the file
+// `catalogue`. It is used only if shard 0 loses its majority for good: see shard_recovery.h.
+//
+// The node asks the leader of shard 0 at intervals, and gets the whole catalogue if its digest has
+// changed. The interval grows with the size of catalogue and cluster, so that the leader's work is
+// bounded. Three founders keep no copies, as each of them has a replica.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "node/node.h"
+#include "runtime/sync.h"
+#include "shard/recovery/catalogue.h"
+
+namespace drumlin::node {
+
+class CatalogueCopy {
+ public:
+  // `parts` must outlive it.
+  explicit CatalogueCopy(Node::Parts& parts);
+
+  // Reads the file. Yields.
+  void load();
+  // Keeps the copy up to date until `stop`, in a fiber of its own.
+  void run(Cancellation& stop);
+  // The leader's answer to another node. Yields.
+  Result<std::string> answer(std::string_view request);
+
+  // Nothing: this node has none. The content changes at any wait.
+  const std::optional<shard::Catalogue>& get() const { return copy_; }
+  // Why the file cannot be brought up to date although shard 0 answers. Empty: it can.
+  const std::string& why_outdated() const { return why_outdated_; }
+
+ private:
+  Duration interval(size_t bytes) const;
+  Status fetch(NodeId from);
+  Status store();
+
+  Node::Parts& parts_;
+  std::optional<shard::Catalogue> copy_;
+  size_t copy_bytes_ = 0;
+  bool stored_ = true;
+  std::string why_outdated_;
+
+  // What this node sends as the leader of shard 0.
+  Mutex reading_;
+  shard::Catalogue offered_;  // without its lists
+  std::string offered_bytes_;
+  Instant offered_until_{};
+};
+
+}  // namespace drumlin::node

@@ -1,0 +1,57 @@
+#include "node/recovery/commit_file.h"
+
+#include "node/parts.h"
+#include "node/recovery/checked_file.h"
+
+namespace drumlin::node {
+namespace {
+
+constexpr const char* kCommitsPath = "commits";
+constexpr std::string_view kCommitsMagic = "DrCm";
+constexpr Duration kCommitsInterval = 50ms;
+
+using Commits = std::vector<std::pair<LogIndex, Term>>;
+
+// Every write has the same size, and so replaces the whole file.
+Status write_commits(Disk& disk, std::unique_ptr<File>& file, const Commits& commits) {
+  std::string payload;
+  Writer out(payload);
+  for (const auto& [index, term] : commits) {
+    out.u64(index.value());
+    out.u64(term.value());
+  }
+  if (file == nullptr) {
+    DRUMLIN_ASSIGN(file, disk.open(kCommitsPath, OpenMode::kCreate));
+  }
+  return file->write_at(0, checked_file_of(kCommitsMagic, payload));
+}
+
+}  // namespace
+
+void load_commits(Node::Parts& parts) {
+  if (parts.config.members.size() == 1) return;
+  const auto payload = read_checked_file(parts.runtime, kCommitsPath, kCommitsMagic);
+  if (!payload.ok()) return;
+  Reader in(*payload);
+  for (const auto& [id, group] : parts.replicas->groups()) {
+    const LogIndex index(in.u64());
+    const Term term(in.u64());
+    if (in.ok()) group->remember_commit(index, term);
+  }
+}
+
+void record_commits(Node::Parts& parts, Cancellation& stop) {
+  std::unique_ptr<File> file;
+  Commits written;
+  Commits now;
+  for (bool runs = true; runs;) {
+    runs = parts.runtime.sleep_for(kCommitsInterval, &stop).ok();
+    if (parts.config.members.size() == 1) continue;
+    now.clear();
+    for (const auto& [id, group] : parts.replicas->groups())
+      now.push_back(group->known_commit());
+    if (now != written && write_commits(parts.runtime.disk(), file, now).ok()) written = now;
+  }
+}
+
+}  // namespace drumlin::node

@@ -1,0 +1,34 @@
+// Says what a recovery gives up, in buckets, objects and failures. Pure.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "placement/restarts.h"
+#include "shard/recovery/catalogue.h"
+
+namespace drumlin::node {
+
+// What the remaining nodes have.
+struct Remains {
+  // By shard, of its best copy. Nothing: there is none.
+  std::vector<std::optional<shard::Contents>> shards;
+  // The newest that any node has; nothing: none has one. Then `catalogue` has only what the
+  // partitions know.
+  std::optional<WallTime> catalogue_date;
+  shard::Catalogue catalogue;
+  shard::Differences differences;  // if shard 0 is restarted
+};
+
+// One item for each kind of loss, in lines for people.
+std::string describe_restarts(const std::vector<placement::ShardRestart>& restarts,
+                              const placement::Nodes& remaining_nodes, const Remains& remains);
+
+// "bucket photos (12 objects), namespace jobs (3 objects)".
+std::string describe_objects(const std::map<std::string, uint64_t>& by_bucket);
+// The same of what one shard holds.
+std::string describe_contents(const shard::Contents& contents);
+
+}  // namespace drumlin::node

@@ -1,0 +1,373 @@
+#include "node/recovery/shard_recovery.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "base/codec.h"
+#include "node/parts.h"
+#include "replica/read_state.h"
+#include "runtime/fan_out.h"
+#include "shard/placement.h"
+#include "shard/recovery/restart.h"
+
+namespace drumlin::node {
+namespace {
+
+using placement::ReplicaView;
+using placement::ShardRestart;
+
+constexpr Duration kRecoveryStepTimeout = 60s;
+constexpr Duration kViewsTimeout = 5s;
+constexpr size_t kRecoveryStepsAtOnce = 8;
+
+bool is_on_new_disk(const Node::Parts& parts, GroupId group) {
+  const auto& losses = parts.superblock->get().losses;
+  return losses.contains(group) && losses.at(group).where == kDiskWasReplaced;
+}
+
+ReplicaView view_of(const Node::Parts& parts, const replica::Group& group) {
+  using Copy = ReplicaView::Copy;
+  const raft::Raft& core = group.core();
+  const bool on_new_disk = is_on_new_disk(parts, group.id());
+  const bool votes = core.members().votes(parts.config.id);
+  ReplicaView out;
+  if (!parts.peer_disks->admitted()) {
+    out.copy = Copy::kUnused;
+  } else if (group.vacant() || (on_new_disk && group.applied() == LogIndex())) {
+    out.copy = Copy::kNone;
+  } else if (group.set_aside()) {
+    out.copy = Copy::kSetAside;
+  } else if (on_new_disk || (core.state_lost() && !votes)) {
+    out.copy = Copy::kFilling;
+  } else {
+    out.copy = core.state_lost() ? Copy::kDamaged : Copy::kWhole;
+  }
+  out.has_state = out.copy != Copy::kNone && out.copy != Copy::kUnused && !core.state_lost();
+  out.leads = core.role() == raft::Role::kLeader;
+  out.term = core.term().value();
+  out.last_term = core.log().last_term().value();
+  out.last_index = core.last_index().value();
+  out.voters = core.members().voters;
+  out.outgoing = core.members().outgoing;
+  return out;
+}
+
+void put_view(Writer& out, const ReplicaView& view) {
+  out.u8(static_cast<uint8_t>(view.copy));
+  out.u8(view.has_state ? 1 : 0);
+  out.u8(view.leads ? 1 : 0);
+  for (const uint64_t number : {view.term, view.last_term, view.last_index})
+    out.u64(number);
+  out.bytes(raft::Membership{view.voters, view.outgoing, {}}.encode());
+}
+
+Result<ReplicaView> take_view(Reader& in) {
+  ReplicaView out{static_cast<ReplicaView::Copy>(in.u8()),
+                  in.u8() != 0,
+                  in.u8() != 0,
+                  in.u64(),
+                  in.u64(),
+                  in.u64()};
+  DRUMLIN_ASSIGN(raft::Membership members, raft::Membership::decode(in.bytes()));
+  out.voters = std::move(members.voters);
+  out.outgoing = std::move(members.outgoing);
+  return out;
+}
+
+template <typename Results>
+Status first_failure(const Results& results) {
+  const auto failed = std::ranges::find_if(results, [](const Status& each) { return !each.ok(); });
+  return failed == results.end() ? Status() : *failed;
+}
+
+}  // namespace
+
+// --- What each node does
+
+std::string ShardRecovery::own_views() const {
+  std::string bytes;
+  Writer out(bytes);
+  for (const auto& [id, group] : parts_.replicas->groups())
+    put_view(out, view_of(parts_, *group));
+  return bytes;
+}
+
+// The newer of this node's replica and its copy. Empty: it has neither.
+Result<std::string> ShardRecovery::own_catalogue() {
+  replica::Group& group = *parts_.replicas->group(shard::kCatalogueShard);
+  std::optional<shard::Catalogue> newest;
+  if (view_of(parts_, group).has_state && group.applied() != LogIndex()) {
+    DRUMLIN_ASSIGN(newest, replica::read_state(*parts_.services, group, shard::read_catalogue));
+  }
+  const std::optional<shard::Catalogue>& copy = parts_.catalogue_copy.get();
+  if (copy && (!newest || !newest->is_newer_than(*copy))) newest = copy;
+  return newest ? shard::encode(*newest) : std::string();
+}
+
+// A request is a u8 Step, a u32 shard, and for kRestart the order.
+Result<std::string> ShardRecovery::answer(std::string_view request) {
+  if (parts_.config.feature_level < shard::kCatalogueRecovery || !parts_.kv->durable())
+    return Status(Code::kUnsupported, "this node cannot restart shards");
+  Reader in(request);
+  const auto step = static_cast<Step>(in.u8());
+  const uint32_t number = in.u32();
+  replica::Group* const group = parts_.replicas->group(number);
+  if (!in.ok() || group == nullptr) return Status(Code::kInvalidArgument, "malformed request");
+  switch (step) {
+    case Step::kViews:
+      return own_views();
+    case Step::kContents: {
+      DRUMLIN_ASSIGN(const shard::Contents contents,
+                     replica::read_state(*parts_.services, *group, shard::read_contents));
+      return shard::encode(contents);
+    }
+    case Step::kCatalogue:
+      return own_catalogue();
+    case Step::kApplyLog:
+      DRUMLIN_TRY(group->apply_whole_log(after(parts_.runtime.clock(), kRecoveryStepTimeout)));
+      return std::string();
+    case Step::kRestart: {
+      DRUMLIN_ASSIGN(const shard::Restart order, shard::decode_restart(in.rest()));
+      DRUMLIN_TRY(raft::Membership::decode(order.members).status());
+      DRUMLIN_TRY(group->restart(order));
+      return std::string();
+    }
+  }
+  return Status(Code::kUnsupported, "unknown step of a recovery");
+}
+
+// --- What the node does that got the command
+
+Result<std::string> ShardRecovery::ask(NodeId node, Step step, uint32_t number,
+                                       std::string_view rest) {
+  std::string request;
+  Writer out(request);
+  out.u8(static_cast<uint8_t>(step));
+  out.u32(number);
+  out.raw(rest);
+  if (node == parts_.config.id) return answer(request);
+  rpc::Peer* const peer = parts_.peers.find(node);
+  if (peer == nullptr) return Status(Code::kUnavailable, "node " + node.to_string() + " has left");
+  const Duration timeout = step == Step::kViews ? kViewsTimeout : kRecoveryStepTimeout;
+  DRUMLIN_ASSIGN(const Blob reply, peer->call(replica::kShardRecovery, std::move(request),
+                                              after(parts_.runtime.clock(), timeout)));
+  return std::string(reply.view());
+}
+
+Status ShardRecovery::add_views(NodeId node, Views& views) {
+  DRUMLIN_ASSIGN(const std::string bytes, ask(node, Step::kViews));
+  Reader in(bytes);
+  for (placement::ShardViews& of_shard : views) {
+    DRUMLIN_ASSIGN(of_shard[node], take_view(in));
+    // A fresh disk does not know yet that it replaces another.
+    ReplicaView::Copy& copy = of_shard[node].copy;
+    if (copy == ReplicaView::Copy::kUnused && !parts_.peer_disks->retired(node).empty())
+      copy = ReplicaView::Copy::kNone;
+  }
+  return {};
+}
+
+Result<ShardRecovery::Plan> ShardRecovery::plan(const placement::Nodes& lost) {
+  // Any node may have the newest registry, with the last ids that were given out.
+  for (rpc::Peer* const peer : parts_.peers.all()) {
+    if (!lost.contains(peer->node())) parts_.registry->exchange(*peer).ignore();
+  }
+  const placement::Registry registry = parts_.registry->get();
+  Plan out{lost, {}, {}, {}};
+  Views views(registry.shards.size());
+  std::vector<NodeId> hosts;
+  for (const auto& [node, record] : registry.nodes) {
+    if (lost.contains(node)) continue;
+    const Status answered = add_views(node, views);
+    if (answered.is(Code::kUnsupported)) {
+      return Status(Code::kUnsupported,
+                    fmt::format("node {} does not serve feature level {}: upgrade it, or remove "
+                                "its setting cluster.features",
+                                node.value(), shard::kCatalogueRecovery));
+    }
+    if (!answered.ok()) {
+      return Status(Code::kUnavailable,
+                    fmt::format("node {} does not answer, and may have a copy: start it. If its "
+                                "disk is lost, name it in `drumlin admin replace` ({})",
+                                node.value(), answered.message()));
+    }
+    out.remaining.insert(node);
+    // A fresh disk, which has seen no election, takes no part yet.
+    const bool takes_part = std::ranges::any_of(
+        views, [id = node](const auto& of_shard) { return of_shard.at(id).term != 0; });
+    if (record.state == placement::NodeRecord::State::kActive && takes_part) hosts.push_back(node);
+  }
+  if (hosts.empty()) hosts.push_back(parts_.config.id);
+  const WallTime now = parts_.replicas->clocks()->now().time;
+  for (uint32_t number = 0; number < views.size(); ++number) {
+    out.sources.push_back(placement::best_copy(views[number]));
+    DRUMLIN_ASSIGN(const auto restart, placement::plan_restart(number, views[number], hosts, now));
+    if (restart) out.restarts.push_back(*restart);
+  }
+  return out;
+}
+
+Status ShardRecovery::find_catalogue(const Plan& plan, Remains& remains) {
+  const NodeId source = plan.sources[shard::kCatalogueShard];
+  const bool lost = plan.restarts_catalogue() || source == NodeId();
+  for (const NodeId node : lost ? plan.remaining : placement::Nodes{source}) {
+    DRUMLIN_ASSIGN(const std::string bytes, ask(node, Step::kCatalogue));
+    if (bytes.empty()) continue;
+    DRUMLIN_ASSIGN(shard::Catalogue found, shard::decode_catalogue(bytes));
+    const bool same = remains.catalogue_date && found.digest == remains.catalogue.digest;
+    if (same) remains.catalogue_date = std::max(*remains.catalogue_date, found.date);
+    if (remains.catalogue_date && !found.is_newer_than(remains.catalogue)) continue;
+    if (!same) remains.catalogue_date = found.date;
+    remains.catalogue = std::move(found);
+  }
+  remains.catalogue.date = remains.catalogue_date.value_or(parts_.replicas->clocks()->now().time);
+  return {};
+}
+
+Result<Remains> ShardRecovery::gather(const Plan& plan) {
+  Remains out;
+  const auto answers =
+      results_of(parts_.runtime, "ask for contents", plan.sources.size(), kRecoveryStepsAtOnce,
+                 [this, sources = plan.sources](size_t i) -> Result<std::string> {
+                   if (sources[i] == NodeId()) return std::string();
+                   return ask(sources[i], Step::kContents, static_cast<uint32_t>(i));
+                 });
+  for (const Result<std::string>& bytes : answers) {
+    DRUMLIN_TRY(bytes.status());
+    std::optional<shard::Contents>& contents = out.shards.emplace_back();
+    if (bytes->empty()) continue;
+    DRUMLIN_ASSIGN(contents, shard::decode_contents(*bytes));
+  }
+  DRUMLIN_TRY(find_catalogue(plan, out));
+  if (plan.restarts_catalogue()) out.differences = shard::reconcile(out.catalogue, out.shards);
+  return out;
+}
+
+Result<std::string> ShardRecovery::cost_of(const Plan& plan, bool restarts) {
+  DRUMLIN_ASSIGN(Remains remains, gather(plan));
+  if (!restarts) remains.differences = {};
+  return describe_restarts(plan.restarts, plan.remaining, remains);
+}
+
+Status ShardRecovery::restart(const ShardRestart& restart, const Remains& remains) {
+  shard::Restart order{restart.term, restart.index,
+                       raft::Membership{{restart.host}, {}, restart.learners}.encode()};
+  const auto shards = static_cast<uint32_t>(remains.shards.size());
+  for (const shard::BucketRecord& bucket : remains.catalogue.buckets) {
+    if (shard::partition_in(bucket.name, restart.shard, shards) < bucket.partitions)
+      order.buckets.push_back(bucket);
+  }
+  if (restart.shard == shard::kCatalogueShard) order.catalogue = remains.catalogue;
+  return ask(restart.host, Step::kRestart, restart.shard, shard::encode(order)).status();
+}
+
+Status ShardRecovery::carry_out(const Plan& plan) {
+  const std::vector<ShardRestart>& restarts = plan.restarts;
+  if (restarts.empty()) return {};
+  DRUMLIN_TRY(first_failure(results_of(
+      parts_.runtime, "apply log", restarts.size(), kRecoveryStepsAtOnce,
+      [this, restarts](size_t i) {
+        const ShardRestart& each = restarts[i];
+        return each.empty ? Status() : ask(each.host, Step::kApplyLog, each.shard).status();
+      })));
+  DRUMLIN_ASSIGN(Remains gathered, gather(plan));
+  const auto remains = std::make_shared<const Remains>(std::move(gathered));
+  const LocalRegistry::Edit record = [&](placement::Registry& registry) {
+    placement::record_restarts(registry, restarts, plan.lost);
+    return Status();
+  };
+  const size_t first = plan.restarts_catalogue() ? 1 : 0;
+  if (plan.restarts_catalogue()) {
+    DRUMLIN_TRY(parts_.registry->impose(record));
+    DRUMLIN_TRY(restart(restarts.front(), *remains));
+  } else {
+    DRUMLIN_TRY(
+        parts_.registry->change(record, after(parts_.runtime.clock(), kRecoveryStepTimeout)));
+  }
+  return first_failure(results_of(parts_.runtime, "restart shard", restarts.size() - first,
+                                  kRecoveryStepsAtOnce, [this, restarts, remains, first](size_t i) {
+                                    return restart(restarts[first + i], *remains);
+                                  }));
+}
+
+// --- drumlin admin recover
+
+Result<std::string> ShardRecovery::give_up_copy(uint32_t number, const placement::ShardViews& views,
+                                                bool dry_run) {
+  const NodeId other = placement::best_copy(views);
+  if (other == NodeId() || views.at(other).copy != ReplicaView::Copy::kWhole) {
+    return Status(Code::kUnavailable,
+                  fmt::format("no other node that answers has a whole copy of shard {}, so this "
+                              "one is not given up: start them",
+                              number));
+  }
+  replica::Group& group = *parts_.replicas->group(number);
+  if (!dry_run) {
+    DRUMLIN_TRY(
+        group.give_up_copy([&] { return parts_.replicas->chunk_store().remove_all(number); }));
+  }
+  return fmt::format(
+      "This node's copy of shard {} is deleted, and filled again from node {}. The acknowledged "
+      "writes that only this copy has are lost.\n",
+      number, other.value());
+}
+
+// The disks of all replicas were replaced, by an interrupted command or an older release.
+Result<std::string> ShardRecovery::restart_without_copy(uint32_t number, bool dry_run) {
+  placement::Nodes lost;
+  for (const Member& member : parts_.config.members) {
+    if (parts_.peer_disks->awaits_new_disk(member.id)) lost.insert(member.id);
+  }
+  DRUMLIN_ASSIGN(const Plan planned, plan(lost));
+  if (std::ranges::count(planned.restarts, number, &ShardRestart::shard) == 0) {
+    return Status(Code::kUnavailable,
+                  fmt::format("no replica of shard {} has a state: stop its nodes, and run "
+                              "`drumlin admin salvage`",
+                              number));
+  }
+  DRUMLIN_ASSIGN(const std::string cost, cost_of(planned));
+  if (!dry_run) DRUMLIN_TRY(carry_out(planned));
+  return fmt::format("Shard {} has no copy left. Going on loses:\n{}", number, cost);
+}
+
+Result<std::string> ShardRecovery::accept_loss(uint32_t number, bool dry_run) {
+  replica::Group* const group = parts_.replicas->group(number);
+  if (group == nullptr || !(group->held() || group->set_aside()))
+    return Status(Code::kNotFound, fmt::format("this node holds no shard {}", number));
+  if (!group->set_aside() && group->core().damage().mark == 0) {
+    return Status(Code::kFailedPrecondition,
+                  fmt::format("shard {} has lost nothing on this node", number));
+  }
+  Views all(parts_.config.shards);
+  bool all_know_views = true;
+  for (const Member& member : std::vector(parts_.config.members)) {
+    if (add_views(member.id, all).is(Code::kUnsupported)) all_know_views = false;
+  }
+  const placement::ShardViews& views = all[number];
+  const NodeId best = placement::best_copy(views);
+  if (best == NodeId() && all_know_views && !group->set_aside())
+    return restart_without_copy(number, dry_run);
+
+  const auto own = replica::read_state(*parts_.services, *group, shard::read_contents);
+  const std::string holds =
+      own.ok() ? fmt::format("This node's copy holds {}.\n", describe_contents(*own)) : "";
+  if (group->set_aside()) {
+    DRUMLIN_ASSIGN(const std::string cost, give_up_copy(number, views, dry_run));
+    return cost + holds;
+  }
+  // Replicas that forget their losses could elect one of them against that leader's log.
+  if (best != NodeId() && views.at(best).leads) {
+    return fmt::format(
+        "Nothing is lost: node {} leads shard {}, and restores this replica by itself.\n",
+        best.value(), number);
+  }
+  const std::string cost = fmt::format(
+      "Shard {} goes on without what this node has lost ({}). Every acknowledged write that none "
+      "of its running replicas has is lost, and a replica that is down must not be needed again.\n",
+      number, group->loss());
+  if (!dry_run) DRUMLIN_TRY(group->accept_loss());
+  return cost + holds;
+}
+
+}  // namespace drumlin::node

@@ -1,0 +1,74 @@
+// ShardRecovery: brings back the shards that have lost their majority for good, on the remaining
+// nodes and while the other shards serve. Only an operator's command starts it.
+//
+//   1. plan()       all remaining nodes say what they have; placement/restarts.h decides
+//   2. (the disks of the lost nodes are retired: replacement.h. No former majority can act again)
+//   3. carry_out()  each host applies its whole log;
+//                   if shard 0 is lost, the newest catalogue is reconciled with the partitions;
+//                   the registry gets the new targets;
+//                   each host restarts its shards (shard/recovery/restart.h), shard 0 first
+//
+// Each restart is one durable write, and nothing else records the progress. So the command can be
+// repeated after any interruption, on any node.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "node/node.h"
+#include "node/recovery/loss_report.h"
+#include "placement/restarts.h"
+
+namespace drumlin::node {
+
+// All calls yield.
+class ShardRecovery {
+ public:
+  // `parts` must outlive it.
+  explicit ShardRecovery(Node::Parts& parts) : parts_(parts) {}
+
+  struct Plan {
+    placement::Nodes lost;
+    placement::Nodes remaining;
+    std::vector<NodeId> sources;  // by shard, as placement::best_copy()
+    std::vector<placement::ShardRestart> restarts;
+
+    bool restarts_catalogue() const { return !restarts.empty() && restarts.front().shard == 0; }
+  };
+  // Changes nothing. kUnavailable: a node that is not `lost` does not answer. kUnsupported: one
+  // does not serve the feature level. kFailedPrecondition: as placement::plan_restart().
+  Result<Plan> plan(const placement::Nodes& lost);
+  // What the plan gives up, in lines for people. Changes nothing. Without `restarts` the shards
+  // are to wait for new disks instead, and their catalogue is not reconciled.
+  Result<std::string> cost_of(const Plan& plan, bool restarts = true);
+  // REQUIRES: all remaining nodes have retired the disks of the lost ones.
+  Status carry_out(const Plan& plan);
+
+  // `drumlin admin recover`: lets the shard go on without what this node's replica has lost, or
+  // gives up a copy that is set aside. Returns what that costs; `dry_run` changes nothing.
+  // kNotFound: this node has no such replica. kFailedPrecondition: it has lost nothing.
+  Result<std::string> accept_loss(uint32_t number, bool dry_run);
+
+  // The answer to the requests that this class sends to other nodes.
+  Result<std::string> answer(std::string_view request);
+
+ private:
+  enum class Step : uint8_t { kViews = 1, kContents, kCatalogue, kApplyLog, kRestart };
+  using Views = std::vector<placement::ShardViews>;  // by shard
+
+  Result<std::string> ask(NodeId node, Step step, uint32_t number = 0, std::string_view rest = {});
+  Status add_views(NodeId node, Views& views);
+  std::string own_views() const;
+  Result<std::string> own_catalogue();
+  Result<Remains> gather(const Plan& plan);
+  Status find_catalogue(const Plan& plan, Remains& remains);
+  Status restart(const placement::ShardRestart& restart, const Remains& remains);
+  Result<std::string> give_up_copy(uint32_t number, const placement::ShardViews& views,
+                                   bool dry_run);
+  Result<std::string> restart_without_copy(uint32_t number, bool dry_run);
+
+  Node::Parts& parts_;
+};
+
+}  // namespace drumlin::node

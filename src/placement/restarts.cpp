@@ -1,0 +1,92 @@
+#include "placement/restarts.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <tuple>
+
+namespace drumlin::placement {
+namespace {
+
+using Copy = ReplicaView::Copy;
+
+// No remaining replica is this many entries behind a lost one.
+constexpr uint64_t kIndexGap = uint64_t{1} << 32;
+// Without any replica the length of the lost log is unknown, also if it began with a restart
+// itself. But no log has gained an entry in each such interval since 1970.
+constexpr int64_t kNanosPerIndex = 4000;
+
+bool has_remaining_majority(const Nodes& voters, const ShardViews& views) {
+  const auto remains = [&](NodeId node) {
+    const auto view = views.find(node);
+    if (view == views.end()) return false;
+    const Copy copy = view->second.copy;
+    return copy == Copy::kWhole || copy == Copy::kDamaged || copy == Copy::kUnused;
+  };
+  return 2 * static_cast<size_t>(std::ranges::count_if(voters, remains)) > voters.size();
+}
+
+}  // namespace
+
+NodeId best_copy(const ShardViews& views) {
+  const auto rank = [](const ReplicaView& view) {
+    return std::tuple(view.leads, view.copy != Copy::kSetAside, view.last_term, view.last_index);
+  };
+  NodeId best;
+  for (const auto& [node, view] : views) {
+    if (view.has_state && (best == NodeId() || rank(view) > rank(views.at(best)))) best = node;
+  }
+  return best;
+}
+
+Result<std::optional<ShardRestart>> plan_restart(uint32_t shard, const ShardViews& views,
+                                                 const std::vector<NodeId>& hosts, WallTime now) {
+  const std::optional<ShardRestart> none;
+  ShardRestart out{shard, best_copy(views), {}};
+  const ReplicaView* newest = &views.begin()->second;
+  bool damaged = false;
+  for (const auto& [node, view] : views) {
+    if (view.leads) return none;
+    if (std::pair(view.last_term, view.last_index) >
+        std::pair(newest->last_term, newest->last_index)) {
+      newest = &view;
+    }
+    damaged = damaged || view.copy == Copy::kDamaged;
+    if (view.has_state && node != out.host) out.learners.insert(node);
+    out.term = std::max(out.term, view.term + 1);
+    out.index = std::max(out.index, view.last_index + kIndexGap);
+  }
+  if (has_remaining_majority(newest->voters, views) &&
+      (newest->outgoing.empty() || has_remaining_majority(newest->outgoing, views))) {
+    return none;
+  }
+  if (out.host != NodeId()) return std::optional(out);
+  if (damaged) {
+    return Status(Code::kFailedPrecondition,
+                  fmt::format("the remaining copies of shard {} have damaged metadata: stop their "
+                              "nodes, and run `drumlin admin salvage` first",
+                              shard));
+  }
+  out.empty = true;
+  out.host = hosts[shard % hosts.size()];
+  const auto by_clock =
+      static_cast<uint64_t>(std::max<int64_t>(unix_nanos(now), 0) / kNanosPerIndex);
+  out.index = std::max(out.index, by_clock);
+  return std::optional(out);
+}
+
+void record_restarts(Registry& registry, const std::vector<ShardRestart>& restarts,
+                     const Nodes& lost) {
+  for (const ShardRestart& restart : restarts) {
+    ShardRecord& record = registry.shards.at(restart.shard);
+    record.retarget({{restart.host}, restart.learners});
+    record.voters = {restart.host};
+    record.pinned = false;
+  }
+  for (auto& [id, node] : registry.nodes) {
+    if (lost.contains(id) && node.state == NodeRecord::State::kActive)
+      node.state = NodeRecord::State::kDead;
+  }
+}
+
+}  // namespace drumlin::placement

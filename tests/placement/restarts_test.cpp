@@ -1,0 +1,92 @@
+#include "placement/restarts.h"
+
+#include <gtest/gtest.h>
+
+#include "tests/placement/moving_cluster.h"
+
+namespace drumlin::placement {
+namespace {
+
+using Copy = ReplicaView::Copy;
+
+Nodes node_set(std::initializer_list<uint64_t> numbers) {
+  Nodes out;
+  for (const uint64_t number : numbers)
+    out.emplace(number);
+  return out;
+}
+
+ReplicaView whole(uint64_t term, uint64_t index, Nodes voters, Nodes outgoing = {}) {
+  return {Copy::kWhole, true, false, term, term, index, std::move(voters), std::move(outgoing)};
+}
+
+ReplicaView stateless(Copy copy, uint64_t term, uint64_t index, Nodes voters) {
+  return {copy, false, false, term, term, index, std::move(voters)};
+}
+
+Result<std::optional<ShardRestart>> restart_of(const ShardViews& views, Duration now = {}) {
+  return plan_restart(1, views, {NodeId(8), NodeId(9)}, WallTime(now));
+}
+
+TEST(Restarts, AShardWithARemainingMajorityIsLeftAlone) {
+  const Nodes voters = node_set({1, 2, 3});
+  for (const Copy second : {Copy::kWhole, Copy::kDamaged, Copy::kUnused}) {
+    EXPECT_FALSE(restart_of({{NodeId(1), whole(4, 20, voters)},
+                             {NodeId(2), stateless(second, 0, 0, voters)}})
+                     .value());
+  }
+  for (const Copy second : {Copy::kNone, Copy::kFilling, Copy::kSetAside}) {
+    EXPECT_TRUE(restart_of({{NodeId(1), whole(4, 20, voters)},
+                            {NodeId(2), stateless(second, 0, 0, voters)}})
+                    .value());
+  }
+}
+
+TEST(Restarts, BothHalvesOfAChangeNeedAMajority) {
+  const ReplicaView joint = whole(4, 20, node_set({1, 2, 3}), node_set({1, 3, 4}));
+  EXPECT_TRUE(restart_of({{NodeId(1), joint}, {NodeId(2), joint}}).value());
+}
+
+TEST(Restarts, TheNewestLogGoesOnAndTheOtherCopiesStay) {
+  const Nodes voters = node_set({1, 2, 3, 4, 5});
+  const ShardRestart restart = *restart_of({{NodeId(1), whole(3, 90, voters)},
+                                            {NodeId(2), whole(4, 20, voters)},
+                                            {NodeId(6), stateless(Copy::kNone, 7, 500, voters)}})
+                                    .value();
+  EXPECT_EQ(restart.host, NodeId(2));
+  EXPECT_EQ(restart.learners, node_set({1}));
+  EXPECT_FALSE(restart.empty);
+  EXPECT_EQ(restart.term, 8U);
+  EXPECT_GT(restart.index, 1'000'000'000U);
+}
+
+TEST(Restarts, AShardThatIsLostTwiceReusesNoIndex) {
+  const ShardViews views{{NodeId(8), stateless(Copy::kNone, 0, 0, node_set({1, 2, 3}))}};
+  const Duration now = std::chrono::hours(24 * 365 * 55);
+  const ShardRestart first = *restart_of(views, now).value();
+  EXPECT_TRUE(first.empty);
+  EXPECT_EQ(first.host, NodeId(9));
+  EXPECT_GT(restart_of(views, now + 60s).value()->index, first.index + 60 * 100'000);
+}
+
+TEST(Restarts, ACopyThatSalvageCanRestoreIsNotGivenUp) {
+  EXPECT_TRUE(restart_of({{NodeId(1), stateless(Copy::kDamaged, 4, 20, node_set({1, 2, 3}))}})
+                  .is(Code::kFailedPrecondition));
+}
+
+TEST(Restarts, LostNodesAreEmptiedAndTheNumberOfCopiesStays) {
+  for (const uint64_t nodes : {4U, 5U}) {
+    MovingCluster cluster(nodes, 1);
+    record_restarts(cluster.registry, {{0, NodeId(1), {}}}, node_set({2, 3}));
+    cluster.load.nodes.erase(NodeId(2));
+    cluster.load.nodes.erase(NodeId(3));
+    ASSERT_EQ(Registry::decode(cluster.registry.encode()).value(), cluster.registry);
+    cluster.settle();
+    EXPECT_EQ(cluster.registry.copies(), 3U);
+    EXPECT_EQ(cluster.registry.shards[0].holders,
+              nodes == 4 ? node_set({1, 4}) : node_set({1, 4, 5}));
+  }
+}
+
+}  // namespace
+}  // namespace drumlin::placement
