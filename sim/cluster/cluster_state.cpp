@@ -44,9 +44,7 @@ std::string Cluster::unbalanced(Nodes set) {
   const auto replicas_on = [this](NodeId id) -> const replica::ReplicaSet& {
     return *node(static_cast<uint32_t>(id.value()))->parts().replicas;
   };
-  const auto has_room = [&](NodeId id) {
-    return replicas_on(id).space().level() == replica::Space::Level::kPlenty;
-  };
+  const auto has_room = [&](NodeId id) { return !replicas_on(id).space().short_for_bodies(); };
   for (uint32_t shard = 0; shard < shards_; ++shard) {
     if (!all_in(set, shard) || !std::ranges::all_of(replicas_of(shard), has_room)) continue;
     verdict_.evaluated("balance");

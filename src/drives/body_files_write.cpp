@@ -194,18 +194,20 @@ Status BodyFiles::seal(Entry& entry, const FileId& id, const Content& content) {
     const std::vector<uint32_t>& crcs = partial->chunks.at(number).piece_crcs;
     trailer.piece_crcs.insert(trailer.piece_crcs.end(), crcs.begin(), crcs.end());
   }
-  const auto reader = std::make_shared<const FileReader>(partial->file, std::move(trailer));
+  const auto reader = std::make_shared<std::shared_ptr<const FileReader>>();
   ++entry.generation;
-  const Status sealed =
-      run_on(partial->drive, [reader, file = partial->file](BlockingDisk& disk) -> Status {
-        const Trailer& end = reader->trailer().value();
+  const Status sealed = run_on(
+      partial->drive,
+      [reader, end = std::move(trailer), file = partial->file](BlockingDisk& disk) -> Status {
         const std::string bytes = end.encode();
         DRUMLIN_TRY(file->write_at(end.content.size, bytes));
-        DRUMLIN_ASSIGN(const uint64_t size, file->size());
-        if (size > end.content.size + bytes.size())
-          DRUMLIN_TRY(file->truncate(end.content.size + bytes.size()));
+        // Also frees the blocks that XFS has allocated beyond the end of the growing file.
+        DRUMLIN_TRY(file->truncate(end.content.size + bytes.size()));
         DRUMLIN_TRY(file->sync());
         DRUMLIN_TRY(disk.rename(partial_path(end.id), end.id.path()));
+        // Readers get a descriptor that cannot write. Without one they open the file themselves.
+        if (auto opened = disk.open(end.id.path(), OpenMode::kRead); opened.ok())
+          *reader = std::make_shared<const FileReader>(std::move(*opened), end);
         return disk.sync_dir(directory_of(end.id.shard));
       });
   ++entry.generation;
@@ -216,7 +218,7 @@ Status BodyFiles::seal(Entry& entry, const FileId& id, const Content& content) {
     return {Code::kUnavailable, sealed.message()};  // deleted from outside
   DRUMLIN_TRY(drives_.judge(partial->drive, sealed));
   if (!partial->drive->usable()) return {Code::kUnavailable, "the drive does not respond"};
-  cache_.put(id, {reader, partial->drive});
+  if (*reader != nullptr) cache_.put(id, {*reader, partial->drive});
   damaged_.erase(id);
   finished_.Increment();
   return {};

@@ -148,6 +148,15 @@ DiskSpace DriveSet::data_space() const {
   return out;
 }
 
+DiskSpace DriveSet::file_space() const {
+  const DiskSpace& system = drives_[0]->space;
+  const uint64_t kept = reserve_of(*drives_[0]);
+  DiskSpace out = data_space();
+  out.free_bytes += system.free_bytes - std::min(system.free_bytes, kept);
+  out.total_bytes += system.total_bytes - std::min(system.total_bytes, kept);
+  return out;
+}
+
 void DriveSet::changed() {
   ++changes_;
   if (on_change_) on_change_();

@@ -105,6 +105,8 @@ class DriveSet {
   bool away() const;
   // Of the data drives that take new files, without their reserves.
   DiskSpace data_space() const;
+  // The same, and the part of the system drive that takes files for them.
+  DiskSpace file_space() const;
   // Grows whenever files may have appeared or disappeared with a drive, or should move.
   uint64_t changes() const { return changes_; }
   // Called with each such change. Must not yield.

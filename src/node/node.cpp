@@ -349,6 +349,7 @@ Status Node::Parts::open_log(const InitialDisk& found, const replica::ReplicaSet
 
 Status Node::Parts::open_disk(Cancellation& stop) {
   DRUMLIN_ASSIGN(const InitialDisk found, inspect_disk(runtime, config));
+  DRUMLIN_TRY(fit_sizes_to_reserve(runtime, config));
   registry = std::make_unique<LocalRegistry>(*this);
   const placement::ShardTable table = planned_table(config);
   replica::ReplicaSet::Voters voters;

@@ -92,7 +92,8 @@ json::object disk_json(const replica::Space& space) {
   return {{"state", replica::name_of(space.level())},
           {"free_bytes", space.free_bytes()},
           {"total_bytes", space.total_bytes()},
-          {"reserve_bytes", space.reserve_bytes()}};
+          {"reserve_bytes", space.reserve_bytes()},
+          {"body_room_bytes", space.body_space().free_bytes}};
 }
 
 json::object clock_json(const replica::ClusterTime& clocks) {

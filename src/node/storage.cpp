@@ -1,5 +1,7 @@
 #include "node/storage.h"
 
+#include <algorithm>
+
 #include "shard/objects/cached_rows.h"
 
 #include "bodies/file/file_values.h"
@@ -7,10 +9,35 @@
 #include "bodies/separated/separated_kv.h"
 #include "kv/memory/memory.h"
 #include "kv/rocksdb/rocksdb.h"
+#include "replica/disk/space.h"
 #include "shard/large/types.h"
 
 namespace drumlin::node {
 namespace {
+
+// Parts of the reserve.
+constexpr uint64_t kPartForASegment = 4;  // whose values are copied before it is removed
+constexpr uint64_t kPartForALogFile = 8;  // the newest cannot be removed
+constexpr uint64_t kPartForAReplay = 8;   // after a crash, unflushed bodies are written again
+constexpr uint64_t kPartForACompaction = 4;
+constexpr uint64_t kPartForAWriteBuffer = 64;  // the first two levels hold about a dozen
+constexpr uint64_t kPartSpare = 8;             // stays free while values are copied
+
+constexpr uint64_t kMostCompacted = 1600 << 20;  // RocksDB's default
+constexpr uint64_t kLeastFittedReserve = 16 << 20;
+
+template <typename AnyDisk>
+Result<uint64_t> reserve_on(AnyDisk& disk, const Config& config) {
+  if (config.reserve_bytes != 0) return config.reserve_bytes;
+  DRUMLIN_ASSIGN(const DiskSpace space, disk.space());
+  return std::max(replica::default_reserve(space.total_bytes), kLeastFittedReserve);
+}
+
+// A smaller reserve can be set only together with a smaller write buffer. All sizes then stay as
+// they were set.
+bool is_fitted_to(uint64_t reserve) {
+  return reserve >= kLeastFittedReserve;
+}
 
 Result<std::shared_ptr<bodies::SegmentValues>> open_segments(Runtime& runtime, BlockingDisk& disk,
                                                              observe::Metrics& metrics,
@@ -24,6 +51,8 @@ Result<std::shared_ptr<bodies::SegmentValues>> open_segments(Runtime& runtime, B
   options.codec = *bodies::codec_named(config.compression);
   options.probes = runtime.probes();
   options.young_segments = 4;  // two may be growing: a segment, and a file of the log
+  DRUMLIN_ASSIGN(const uint64_t reserve, reserve_on(disk, config));
+  options.spare_bytes = std::min(reserve / kPartSpare, config.segment_bytes);
   return std::make_shared<bodies::SegmentValues>(std::move(segments), metrics, options);
 }
 
@@ -69,6 +98,13 @@ Result<Storage> open_on_disk(Runtime& runtime, observe::Metrics& metrics, const 
   options.cached_rows = shard::is_worth_caching;
   options.write_buffer_bytes = config.kv_write_buffer_bytes;
   options.max_open_files = config.kv_max_open_files;
+  DRUMLIN_ASSIGN(const uint64_t reserve, reserve_on(disk, config));
+  if (is_fitted_to(reserve))
+    options.space.compaction_bytes = std::min(reserve / kPartForACompaction, kMostCompacted);
+  options.space.free_bytes = [&disk] {
+    const Result<DiskSpace> space = disk.space();
+    return space.ok() ? space->free_bytes : UINT64_MAX;
+  };
   if (out.values != nullptr)
     options.before_flush = [values = out.values] { return values->sync(); };
   DRUMLIN_ASSIGN(out.kv,
@@ -80,6 +116,19 @@ Result<Storage> open_on_disk(Runtime& runtime, observe::Metrics& metrics, const 
 }
 
 }  // namespace
+
+Status fit_sizes_to_reserve(Runtime& runtime, Config& config) {
+  DRUMLIN_ASSIGN(const uint64_t reserve, reserve_on(runtime.disk(), config));
+  if (!is_fitted_to(reserve)) return {};
+  const auto limit = [reserve](uint64_t& bytes, uint64_t part) {
+    bytes = std::min(bytes, reserve / part);
+  };
+  limit(config.segment_bytes, kPartForASegment);
+  limit(config.wal_segment_bytes, kPartForALogFile);
+  limit(config.kv_flush_wal_bytes, kPartForAReplay);
+  limit(config.kv_write_buffer_bytes, kPartForAWriteBuffer);
+  return {};
+}
 
 Status open_values(Runtime& runtime, BlockingDisk& disk, observe::Metrics& metrics,
                    const Config& config, Storage& out) {

@@ -23,6 +23,10 @@ struct Storage {
   std::shared_ptr<salvage::Quarantine> quarantine;  // null if the kv is in memory
 };
 
+// Lowers the sizes of files and buffers on a disk with a small reserve, so that freeing space never
+// needs more than the reserve holds. With 1 GiB the defaults stay. Yields.
+Status fit_sizes_to_reserve(Runtime& runtime, Config& config);
+
 // `set_aside`: the present store goes into the quarantine, and an empty one is made. The files of
 // bodies are protected (completeness.h). Yields. kCorrupt, kUnsupported, kIo, ...
 Result<Storage> open_storage(Runtime& runtime, observe::Metrics& metrics, const Config& config,

@@ -31,6 +31,7 @@ ReplicaSet::ReplicaSet(Services& services, Voters voters, Outbox::Peers peers)
       space_(services),
       compaction_(services, groups_, space_),
       health_(services, groups_, outbox_, space_, compaction_),
+      catch_up_(services, static_cast<Loop&>(*this), groups_, space_, compaction_),
       balancer_(services, groups_, outbox_),
       chunks_(services, groups_, space_),
       repair_(services, static_cast<Loop&>(*this), groups_, space_, chunks_),
@@ -42,7 +43,7 @@ ReplicaSet::ReplicaSet(Services& services, Voters voters, Outbox::Peers peers)
       scrub_(services, groups_, repair_),
       verifier_(services, groups_, upkeep_, repair_, scrub_, stopping_),
       requests_(groups_, space_, health_, repair_),
-      inbox_({services, groups_, requests_, gate_, space_, health_, chunks_, repair_}),
+      inbox_({services, groups_, requests_, gate_, space_, health_, catch_up_, chunks_, repair_}),
       cached_bytes_(services.observer.metrics.counter(
           "drumlin_body_cached_bytes_total",
           "Bytes of bodies that a client's own reactor read from this node's caches")) {
@@ -79,6 +80,7 @@ void ReplicaSet::start() {
   services_.runtime.spawn("space", [this] { space_.run(stopping_); });
   strays_.look_at_all();
   services_.runtime.spawn("strays", [this] { strays_.run(stopping_); });
+  services_.runtime.spawn("catch up", [this] { catch_up_.run(stopping_); });
   if (services_.files != nullptr) start_files();
 }
 
@@ -198,7 +200,7 @@ void ReplicaSet::tick() {
         if (room) group->audit();
         leads.push_back(group->core().role() == raft::Role::kLeader);
       }
-      balancer_.tick(room);
+      balancer_.tick(room && !space_.drives_are_full());
       eviction_.tick();
       leadership.look(services_.runtime.clock().now(), leads);
       leads.clear();
@@ -224,7 +226,7 @@ void ReplicaSet::sweep() {
   do {
     for (auto& [id, group] : groups_) {
       if (stopping_.cancelled()) return;
-      group->sweep_snapshots(space_.level() == Space::Level::kPlenty);
+      group->sweep_snapshots(catch_up_.keeps_snapshot(id));
     }
   } while (services_.runtime.sleep_for(kSweepPause, &stopping_).ok());
 }

@@ -22,6 +22,7 @@
 //   verifier.h                  an operator asks whether all data is there
 //   compaction.h                a short log, and the space of removed objects
 //   space.h, disk_health.h      a disk that is full or stalls
+//   catch_up.h                  a full replica that has missed deletions
 //   members/eviction.h          a replica that has moved to another node
 //   copies/strays.h             its copies of large bodies, which go only with proof
 //   leader_balancer.h           which node leads a shard
@@ -40,6 +41,7 @@
 #include "replica/chunks/gate.h"
 #include "replica/cluster_time.h"
 #include "replica/coding/report.h"
+#include "replica/disk/catch_up.h"
 #include "replica/disk/compaction.h"
 #include "replica/disk/disk_health.h"
 #include "replica/disk/recovery.h"
@@ -209,6 +211,7 @@ class ReplicaSet : public LocalReplicas, public rpc::Handler, private Loop {
   Space space_;
   Compaction compaction_;
   DiskHealth health_;
+  CatchUp catch_up_;
   LeaderBalancer balancer_;
   Chunks chunks_;
   Repair repair_;

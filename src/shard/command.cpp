@@ -337,14 +337,29 @@ std::string_view kind_name(std::string_view encoded) {
   return kind < kNames.size() ? kNames.at(kind) : "unknown";
 }
 
+namespace {
+
+// Removing an item, such as a consumer or an index; and the items that delete data or stop writers.
+bool can_make_room(const Configure& configure) {
+  const std::string& item = configure.item;
+  return configure.value.empty() || item == kLifecycleItem || item == kQuotaItem ||
+         item == kPolicyItem ||
+         (item == kVersioningItem && configure.value == kVersioningSuspended);
+}
+
+}  // namespace
+
 bool takes_space(std::string_view encoded) {
-  DRUMLIN_CHECK_GE(encoded.size(), kFixedBytes);
+  if (encoded.size() < kFixedBytes) return true;
   const auto kind = static_cast<uint8_t>(encoded[kKindAt]);
   if (kind >= kGrows.size()) return true;  // what a later release sends may be large
   if (kind == kKindOf<Configure>) {
-    // Deleting a consumer or an index frees space.
     const auto command = decode_command(encoded);
-    return !command.ok() || !get<Configure>(command->payload).value.empty();
+    return !command.ok() || !can_make_room(get<Configure>(command->payload));
+  }
+  if (kind == kKindOf<SetTags>) {
+    const auto command = decode_command(encoded);
+    return !command.ok() || !get<SetTags>(command->payload).tags.empty();
   }
   if (kind != kKindOf<Batch> && kind != kKindOf<Prepare>) return kGrows[kind];
   const auto command = decode_command(encoded);

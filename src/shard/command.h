@@ -44,7 +44,7 @@ struct Session {
 // Each kind of command declares:
 //   kLocks  which locked keys it waits for (Locking, types.h). An inherited one does not compile.
 //   kGrows  whether the state stays larger after it: a new object, bucket, user or key. A full
-//           disk refuses only those.
+//           disk refuses only those. takes_space() has the exceptions.
 //   kLevel  optional: it is proposed only in shards that have reached that feature level
 //           (features.h). The same holds for a command with a field of a level.
 

@@ -32,6 +32,7 @@ class Separated : public testing::Test {
     SegmentValues::Options how;
     how.codec = codec;
     how.young_segments = young_segments;
+    how.spare_bytes = spare_bytes;
     segments = std::make_shared<SegmentValues>(std::move(*opened), *metrics, how);
     if (below == nullptr) below = kv::make_memory().release();
     SeparatedOptions apart;
@@ -97,6 +98,7 @@ class Separated : public testing::Test {
   decltype(SeparatedOptions::former_rows) former_rows;
   uint64_t openings = 0;
   uint32_t young_segments = 0;
+  uint64_t spare_bytes = 0;
   MemoryDisk disk;
   kv::Kv* below = nullptr;
   std::shared_ptr<SegmentValues> segments;

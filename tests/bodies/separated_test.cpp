@@ -358,6 +358,39 @@ TEST_F(Separated, WhoWaitsForSpaceGetsItSooner) {
   EXPECT_TRUE(kv->upkeep().untidy(true));
 }
 
+TEST_F(Separated, ATightDiskEmptiesSegmentsWithLittleWasteIfTheirValuesFit) {
+  spare_bytes = 1000;
+  open();
+  for (int i = 0; i < 12; ++i)
+    ASSERT_TRUE(put("b" + std::to_string(i), noise(1000, static_cast<uint64_t>(i))).ok());
+  remove("b0");
+  remove("b1");
+  tidy();
+  const auto tidy_tight = [&] {
+    Status done;
+    while (done.ok() && kv->upkeep().untidy(true))
+      done = kv->upkeep().tidy();
+    return done;
+  };
+  disk.free_bytes = 8000;
+  EXPECT_TRUE(tidy_tight().is(Code::kNoSpace));
+  EXPECT_EQ(segments->report().moved_bytes, 0u);
+  disk.free_bytes = 9900;
+  EXPECT_TRUE(tidy_tight().ok());
+  EXPECT_FALSE(disk.files.contains("segments/00000001.seg"));
+  EXPECT_EQ(get("b2"), noise(1000, 2));
+}
+
+TEST_F(Separated, ATightDiskDoesNotWaitForTheEndOfTheNewestSegment) {
+  ASSERT_TRUE(put("b", noise(5000, 1)).ok());
+  remove("b");
+  tidy();
+  EXPECT_EQ(disk.files.size(), 1u);
+  while (kv->upkeep().untidy(true))
+    ASSERT_TRUE(kv->upkeep().tidy().ok());
+  EXPECT_TRUE(disk.files.empty());
+}
+
 // As `admin compact --dry-run` does.
 TEST_F(Separated, ToCountRemovesNothing) {
   for (int i = 0; i < 100; ++i)

@@ -124,7 +124,7 @@ class Full(WorldTest):
         self.restart(short)
         self.wait_for_state("ok", [short])
 
-    def test_without_anybody_else_a_full_node_leads_and_only_reads(self):
+    def test_without_anybody_else_a_full_node_leads_reads_and_deletes(self):
         bucket = self.bucket()
         self.s3.put_object(Bucket=bucket, Key="key", Body=b"there")
         for node in self.world.nodes:
@@ -140,7 +140,7 @@ class Full(WorldTest):
 
         self.wait_for("nobody leads", read)
         self.assert_error("InsufficientStorage", 507, s3.put_object, Bucket=bucket, Key="key", Body=b"x")
-        self.assert_error("InsufficientStorage", 507, s3.delete_object, Bucket=bucket, Key="key")
+        s3.delete_object(Bucket=bucket, Key="key")
         for node in self.world.nodes:
             self.restart(node)
         self.wait_for_state("ok", self.world.nodes)

@@ -145,6 +145,40 @@ TEST_F(RocksDb, NothingIsFlushedBeforeTheOwnerIsReady) {
   EXPECT_FALSE(kv->write(put("a", "b"), Access::kBlocking).ok());
 }
 
+TEST_F(RocksDb, ATightDiskGetsBackTheSpaceOfRemovedRowsIfACompactionFits) {
+  std::atomic<uint64_t> free_bytes = 1u << 30;
+  options.space = {1u << 20, [&] { return free_bytes.load(); }};
+  store(5000);
+  const auto kv = open();
+  const auto table_bytes = [&] {
+    uintmax_t out = 0;
+    std::error_code deleted_meanwhile;
+    for (const auto& entry : fs::directory_iterator(options.path)) {
+      const uintmax_t size = entry.file_size(deleted_meanwhile);
+      if (entry.path().extension() == ".sst" && !deleted_meanwhile) out += size;
+    }
+    return out;
+  };
+  Batch batch;
+  for (int i = 0; i < 4900; ++i)
+    batch.remove("key" + std::to_string(1000 + i));
+  ASSERT_TRUE(kv->write(batch, Access::kBlocking).ok());
+  EXPECT_GT(kv->upkeep().room_needed().flush_bytes, 0u);
+  free_bytes = 500'000;
+  ASSERT_TRUE(kv->flush().ok());
+  EXPECT_EQ(kv->upkeep().room_needed().flush_bytes, 0u);
+  EXPECT_FALSE(kv->upkeep().untidy(/*tight=*/false));
+  ASSERT_TRUE(kv->upkeep().untidy(/*tight=*/true));
+  EXPECT_TRUE(kv->upkeep().tidy().is(Code::kNoSpace));
+  EXPECT_GT(table_bytes(), 4'000'000u);
+
+  free_bytes = 2u << 20;
+  while (kv->upkeep().untidy(/*tight=*/true))
+    ASSERT_TRUE(kv->upkeep().tidy().ok());
+  EXPECT_LT(kv->upkeep().room_needed().compaction_bytes, 200'000u);
+  EXPECT_EQ(contents(*kv->snapshot(Access::kBlocking)).size(), 100u);
+}
+
 TEST_F(RocksDb, WhatIsOnTheDiskOnlyWouldBlock) {
   store(100);
   const auto kv = open();

@@ -172,6 +172,28 @@ TEST_F(ReplicaSetTest, AFullDiskTakesNoEntriesAndIsNoReasonForElections) {
   EXPECT_EQ(set->group(0)->core().durable(), LogIndex(1));
 }
 
+TEST_F(ReplicaSetTest, AFullDiskTakesDeletesUpToTheNextWrite) {
+  Options options;
+  options.reserve_bytes = 100'000;
+  open(1, {NodeId(1), NodeId(2), NodeId(3)}, options, /*free=*/45'000);
+  const std::string removal = shard::encode(shard::command_of(shard::Delete{"b", 1, 1, "k"}));
+  raft::Message message = from_leader(raft::MessageType::kAppend);
+  for (const std::string& command : {removal, command_of(10), removal}) {
+    message.entries.push_back(raft::Entry{Term(1), LogIndex(message.entries.size() + 1),
+                                          raft::EntryKind::kCommand, Blob(std::string(command))});
+  }
+  const auto durable_after_message = [&] {
+    receive(0, message);
+    settle();
+    return set->group(0)->core().durable();
+  };
+  message.commit = LogIndex(3);
+  EXPECT_EQ(durable_after_message(), LogIndex(1));
+  set->on_message(NodeId(3), kDiskFull, Buffer(std::string()));
+  message.commit = LogIndex(1);
+  EXPECT_EQ(durable_after_message(), LogIndex(3)) << "no other majority can commit the write";
+}
+
 // Else nobody could lead while most disks are full: what a new leader finds must be committed
 // before it serves a read.
 TEST_F(ReplicaSetTest, AFullDiskTakesWhatAnElectionMustSettle) {

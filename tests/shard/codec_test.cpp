@@ -402,6 +402,16 @@ TEST(TakesSpace, WhatAddsForGoodAndNothingElse) {
   EXPECT_FALSE(takes(CompleteUpload()))
       << "its bytes are there, and it may be one that was done already";
   EXPECT_FALSE(takes(Audit()));
+  const auto setting = [&](std::string_view item, std::string_view value) {
+    return takes(Configure{"b", 1, 1, std::string(item), std::string(value)});
+  };
+  EXPECT_FALSE(setting(kLifecycleItem, "rules"));
+  EXPECT_FALSE(setting(kQuotaItem, "1"));
+  EXPECT_FALSE(setting(kPolicyItem, "{}"));
+  EXPECT_FALSE(setting(kVersioningItem, kVersioningSuspended));
+  EXPECT_TRUE(setting(kVersioningItem, kVersioningEnabled));
+  EXPECT_TRUE(setting(kFeedItem, "1"));
+  EXPECT_FALSE(takes(SetTags())) << "it removes them";
   std::string later = encode(Command());
   later[1] = '\x7f';
   EXPECT_TRUE(takes_space(later)) << "a kind that only a later version knows";

@@ -19,6 +19,11 @@ constexpr uint64_t kPartOfFree = 20;
 constexpr uint64_t kLeastMoved = 64 << 20;
 // Half of the space that is left for this (replica/disk/space.h).
 constexpr uint64_t kMostMoved = 512 << 20;
+// And at most this fraction, unless a single segment needs more.
+constexpr uint64_t kMostOfRoom = 4;
+constexpr uint32_t kTightWastePercent = 10;
+// A growing segment is not ended before it has this fraction of its size.
+constexpr uint64_t kLeastSealedPart = 16;
 // Limits of one step, so that other users of the disk can proceed, and the node can stop.
 constexpr size_t kMostCountedAtOnce = 32;
 constexpr uint64_t kMostMovedAtOnce = 8 << 20;
@@ -36,7 +41,10 @@ Cleaner::Cleaner(Segments& segments, Summaries& summaries, Policy policy, ProbeS
       look_due_(segments.newest_old() != 0) {}
 
 bool Cleaner::untidy(bool tight) const {
+  tight_ = tight;
   if (tight) was_tight_ = true;
+  if (!tight) looked_tight_ = false;
+  if (tight && !looked_tight_) return true;
   if (busy_ || asked_ || (was_tight_ && (!counted_all_ || skipped_young_)) ||
       (skipped_old_ && !protecting_))
     return true;
@@ -138,12 +146,20 @@ Status Cleaner::look(Values::Rows& rows) {
   links_at_look_ = segments_.links();
   lost_at_look_ = summaries_.lost_bytes();
   to_look_at_.merge(segments_.measure_links());
+  if (tight_ && !looked_tight_.exchange(true)) {
+    for (const uint32_t number : segments_.files()->numbers_after(0))
+      to_look_at_.insert(number);
+  }
   std::vector<uint32_t> growing;
   // While there are no writes, so that the kv has the rows of all values in the other segments.
   DRUMLIN_TRY(rows.alone([&](kv::Kv& /*rows*/) -> Status {
     begin_request();
     growing = segments_.growing();
     to_look_at_.merge(summaries_.take_changed());
+    if (std::ranges::any_of(growing, [this](uint32_t each) { return is_worth_sealing(each); })) {
+      segments_.seal();
+      growing.clear();
+    }
     return {};
   }));
   written_at_look_ = segments_.written();
@@ -199,8 +215,18 @@ bool Cleaner::is_wasteful(uint32_t segment, uint64_t live_bytes) const {
   const uint64_t waste = bytes - std::min(bytes, live_bytes + kFileHeaderBytes);
   const FlagLock lock(telling_);
   const bool told = told_percent_ && segment <= told_up_to_.value_or(0);
-  const uint32_t percent = std::min(told ? *told_percent_ : 100, policy_.waste_percent);
+  const uint32_t percent = std::min(
+      {told ? *told_percent_ : 100, tight_ ? kTightWastePercent : 100, policy_.waste_percent});
   return waste > 0 && waste * 100 >= bytes * percent;
+}
+
+// A disk that refuses writes would never end the segment.
+bool Cleaner::is_worth_sealing(uint32_t segment) const {
+  const std::shared_ptr<SegmentFile> file = segments_.files()->find(segment);
+  if (!tight_ || file == nullptr) return false;
+  const uint64_t bytes = file->bytes;
+  return bytes >= segments_.segment_bytes() / kLeastSealedPart &&
+         summaries_.live_bytes(segment).value_or(bytes) < bytes / 2;
 }
 
 // Chooses the segments with the fewest live bytes.
@@ -212,8 +238,13 @@ Status Cleaner::choose(Values::Rows& rows) {
     candidates.emplace_back(summaries_.live_bytes(number).value_or(0), number);
   std::sort(candidates.begin(), candidates.end());
   candidates.resize(std::min(candidates.size(), kMostCountedAtOnce));
-  const uint64_t most = std::clamp(segments_.free_bytes() / kPartOfFree, kLeastMoved, kMostMoved);
+  const uint64_t free = segments_.free_bytes();
+  const uint64_t room =
+      policy_.spare_bytes == 0 ? UINT64_MAX : free - std::min(free, policy_.spare_bytes);
+  const uint64_t most =
+      std::min(std::clamp(free / kPartOfFree, kLeastMoved, kMostMoved), room / kMostOfRoom);
   uint64_t to_move = 0;
+  uint64_t least_missing = UINT64_MAX;
   for (const auto& [estimate, number] : candidates) {
     if (to_move > 0 && to_move + estimate > most) break;
     DRUMLIN_ASSIGN(const std::optional<uint64_t> live, summaries_.count(number, rows));
@@ -221,13 +252,17 @@ Status Cleaner::choose(Values::Rows& rows) {
       wasteful_.erase(number);
     } else if (*live == 0) {
       emptied_.push_back(number);
+    } else if (to_move + *live > room) {
+      least_missing = std::min(least_missing, to_move + *live + policy_.spare_bytes - free);
     } else {
       to_move_.push_back(number);
       to_move += *live;
     }
   }
   remove_first_ = !emptied_.empty();
-  return {};
+  if (remove_first_ || to_move > 0 || least_missing == UINT64_MAX) return {};
+  return {Code::kNoSpace, "no segment can be emptied: delete more objects, or free " +
+                              std::to_string(least_missing) + " bytes"};
 }
 
 Status Cleaner::move_some(Values::Rows& rows) {

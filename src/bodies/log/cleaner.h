@@ -9,6 +9,9 @@
 // is corrected in turn. All segments are counted on request, after a walk, and when the disk is
 // short of space for the first time since the start.
 //
+// While the disk has little space, a tenth of waste is enough, and the newest segment is ended
+// early if it is half waste.
+//
 // One thread at a time runs tidy(). Any thread may call the other functions.
 #pragma once
 
@@ -36,6 +39,8 @@ class Cleaner {
     // New values are the likeliest to be overwritten soon. So no value is moved out of the newest
     // segments, except on request, or if the disk has been short of space.
     uint32_t young_segments = 0;
+    // Moves leave so much of the disk free. 0: they go on until it is full.
+    uint64_t spare_bytes = 0;
   };
   // The references must outlive it; `probes` may be null.
   Cleaner(Segments& segments, Summaries& summaries, Policy policy, ProbeSink* probes);
@@ -76,6 +81,7 @@ class Cleaner {
   void end_request();
   bool is_young(uint32_t segment) const;
   bool is_wasteful(uint32_t segment, uint64_t live_bytes) const;
+  bool is_worth_sealing(uint32_t segment) const;
   Status choose(Values::Rows& rows);
   Status move_some(Values::Rows& rows);
   Status remove(Values::Rows& rows);
@@ -95,6 +101,8 @@ class Cleaner {
   // Estimates from before the start may be too high, which a full disk cannot afford.
   std::atomic<bool> counted_all_;
   mutable std::atomic<bool> was_tight_ = false;
+  mutable std::atomic<bool> tight_ = false;         // at the last untidy()
+  mutable std::atomic<bool> looked_tight_ = false;  // all segments were looked at since it began
   // Segments::written(), Segments::links() and Summaries::lost_bytes() at the last look.
   std::atomic<uint64_t> written_at_look_ = 0;
   std::atomic<uint64_t> links_at_look_ = 0;

@@ -34,6 +34,12 @@ Result<std::shared_ptr<BlockingFile>> OpenFiles::get(const std::shared_ptr<Segme
   return file;
 }
 
+void OpenFiles::close_written(SegmentFile& segment) {
+  std::shared_ptr<BlockingFile> file;  // closed outside the lock
+  const FlagLock lock(segment.changing_);
+  if (!segment.removed_) file = std::move(segment.file_);
+}
+
 Status OpenFiles::remove(const std::shared_ptr<SegmentFile>& segment) {
   {
     const FlagLock lock(segment->changing_);

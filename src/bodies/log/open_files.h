@@ -45,6 +45,9 @@ class OpenFiles {
   // Returns the file for reading or syncing. kWouldBlock.
   Result<std::shared_ptr<BlockingFile>> get(const std::shared_ptr<SegmentFile>& segment,
                                             kv::Access access);
+  // Closes the writable descriptor of a segment that is complete and synced. XFS keeps the blocks
+  // that it has allocated beyond the end of a growing file until then.
+  void close_written(SegmentFile& segment);
   // Removes the segment from the disk. Callers that have it can still read it.
   Status remove(const std::shared_ptr<SegmentFile>& segment);
 

@@ -26,7 +26,9 @@ class SegmentValues final : public Values {
     // Percentage of removed bytes from which tidy() empties a segment.
     uint32_t waste_percent = 50;
     ProbeSink* probes = nullptr;  // may be null
-    uint32_t young_segments = 0;  // see Cleaner::Policy
+    // See Cleaner::Policy.
+    uint32_t young_segments = 0;
+    uint64_t spare_bytes = 0;
   };
   // `metrics` must outlive it.
   SegmentValues(std::unique_ptr<Segments> segments, observe::Metrics& metrics, Options options);

@@ -235,10 +235,11 @@ std::vector<std::shared_ptr<SegmentFile>> Segments::files_to_sync() {
   std::vector<std::shared_ptr<SegmentFile>> out;
   std::erase_if(to_sync_, [&](uint32_t number) {
     std::shared_ptr<SegmentFile> file = files_->find(number);
+    if (file == nullptr) return true;
     // In this order, because its size is final only when it has stopped growing.
-    if (file == nullptr || (!file->grows && !file->unsynced())) return true;
+    const bool complete = !file->grows && !file->unsynced();
     out.push_back(std::move(file));
-    return false;
+    return complete;
   });
   return out;
 }
@@ -248,6 +249,7 @@ Status Segments::sync() {
   DRUMLIN_TRY(failed());
   for (const std::shared_ptr<SegmentFile>& file : files_to_sync()) {
     const uint64_t written = file->bytes;
+    if (!file->grows && !file->unsynced()) open_.close_written(*file);
     if (!file->unsynced()) continue;
     DRUMLIN_ASSIGN(const auto open, open_.get(file, kv::Access::kBlocking));
     const Status done = open->sync();

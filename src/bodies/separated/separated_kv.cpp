@@ -1,6 +1,7 @@
 #include "bodies/separated/separated_kv.h"
 
 #include <algorithm>
+#include <atomic>
 #include <map>
 #include <optional>
 #include <set>
@@ -163,11 +164,15 @@ class SeparatedKv final : public kv::Kv, private kv::Upkeep, private Values::Row
   bool write_back_due() const override { return below_->upkeep().write_back_due(); }
   Status write_back() override { return below_->upkeep().write_back(); }
   Status flush_ahead() override { return values_->sync(); }
+  Room room_needed() const override { return below_->upkeep().room_needed(); }
   bool untidy(bool tight) const override {
+    tight_ = tight;
     return values_->untidy(tight) || below_->upkeep().untidy(tight);
   }
+  // In turns, because one may have no room until the other has made some.
   Status tidy() override {
-    return below_->upkeep().untidy(false) ? below_->upkeep().tidy() : values_->tidy(*this);
+    tidied_below_ = below_->upkeep().untidy(tight_) && !(tidied_below_ && values_->untidy(tight_));
+    return tidied_below_ ? below_->upkeep().tidy() : values_->tidy(*this);
   }
   Status damage() const override { return below_->upkeep().damage(); }
   std::vector<std::string> take_damaged() override { return damage_->take(); }
@@ -205,6 +210,8 @@ class SeparatedKv final : public kv::Kv, private kv::Upkeep, private Values::Row
   // In writing_: keys that were passed to write_logged() and are not logged yet.
   std::vector<std::string> to_log_;
   LockFlag logging_;
+  mutable std::atomic<bool> tight_ = false;  // at the last untidy()
+  bool tidied_below_ = false;                // in the last tidy()
 };
 
 Result<std::optional<std::string>> SeparatedKv::get(std::string_view key) const {

@@ -2,6 +2,7 @@
 // these periodically; an engine that needs no maintenance keeps the default implementations.
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -27,7 +28,14 @@ class Upkeep {
   // Does part of the next flush's work in advance, to spread the load on the disk. Blocks: only in
   // an offload job.
   virtual Status flush_ahead() { return {}; }
-  // Whether tidy() has work; `tight`: the disk is short of space. Cheap and thread-safe.
+  // Estimates of the free disk space that the store needs now. Cheap and thread-safe.
+  struct Room {
+    uint64_t flush_bytes = 0;       // 0: nothing was written since the last flush
+    uint64_t compaction_bytes = 0;  // besides, to give back the space of removed rows
+  };
+  virtual Room room_needed() const { return {}; }
+  // Whether tidy() has work. `tight`: the disk has little space left, so that more work is worth
+  // it; that also holds for the following calls of tidy(). Cheap and thread-safe.
   virtual bool untidy(bool /*tight*/) const { return false; }
   // Does one step of garbage collection: frees unused space, or drops dead rows that slow cursors
   // down. Blocks: only in an offload job, and in one at a time.

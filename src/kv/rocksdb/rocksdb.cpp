@@ -21,6 +21,7 @@
 #include "kv/rocksdb/manifest.h"
 #include "kv/rocksdb/pending_rows.h"
 #include "kv/rocksdb/row_cache.h"
+#include "kv/rocksdb/working_space.h"
 
 namespace drumlin::kv {
 namespace {
@@ -265,7 +266,8 @@ class RocksKv final : public Kv, private Upkeep {
         path_(options.path),
         rows_(options.row_cache_bytes, options.cached_rows),
         pending_(options.write_buffer_bytes / kTablesPerWriteBuffer),
-        waste_(db_->GetOptions().write_buffer_size) {}
+        waste_(db_->GetOptions().write_buffer_size),
+        space_(*db_, options) {}
 
   Result<std::optional<std::string>> get(std::string_view key) const override {
     return rows_.get(key, [this, &key]() -> Result<RowCache::Row> {
@@ -293,11 +295,13 @@ class RocksKv final : public Kv, private Upkeep {
     if (access == Access::kBlocking || !pending_.add(batch))
       DRUMLIN_TRY(write_through(batch, access, write_options(access)));
     rows_.written(batch);
+    space_.wrote(batch);
     return {};
   }
   Status write_logged(const Batch& batch) override {
     DRUMLIN_TRY(write_through(batch, Access::kBlocking, rocksdb::WriteOptions()));
     rows_.written(batch);
+    space_.wrote(batch);
     return {};
   }
   Status sync_log() override {
@@ -306,11 +310,13 @@ class RocksKv final : public Kv, private Upkeep {
   }
 
   Status flush() override {
+    const uint64_t written = space_.before_flush();
     DRUMLIN_TRY(write_back());
     rocksdb::FlushOptions options;
     options.wait = true;
     DRUMLIN_TRY(failure_->seen(db_->Flush(options)));
     waste_.clear();
+    space_.flushed(written);
     const FlagLock lock(noting_);  // an older note must not take the place of a newer one
     return failure_->seen(note_flushed(*db_, env_, path_));
   }
@@ -319,8 +325,18 @@ class RocksKv final : public Kv, private Upkeep {
   Upkeep& upkeep() override { return *this; }
 
  private:
-  bool untidy(bool tight) const override { return !tight && waste_.worth_a_flush(); }
-  Status tidy() override { return flush(); }
+  Room room_needed() const override { return space_.needed(); }
+  bool untidy(bool tight) const override {
+    tight_ = tight;
+    return tight ? space_.purge_due() : waste_.worth_a_flush();
+  }
+  Status tidy() override {
+    if (!tight_ || !space_.purge_due()) return flush();
+    rocksdb::Status done;
+    if (!space_.purge_some(done)) return {Code::kNoSpace, "no room for a compaction of RocksDB"};
+    DRUMLIN_TRY(failure_->get());
+    return failure_->seen(done);
+  }
   Status damage() const override { return failure_->damage(); }
   bool write_back_due() const override { return pending_.due() && failure_->get().ok(); }
   Status write_back() override {
@@ -368,6 +384,8 @@ class RocksKv final : public Kv, private Upkeep {
   mutable LockFlag writing_;  // to RocksDB
   LockFlag noting_;
   mutable Waste waste_;  // cursors count in it
+  WorkingSpace space_;
+  mutable std::atomic<bool> tight_ = false;  // at the last untidy()
 };
 
 // RocksDB's own log repeats its options at every start, and says nothing of errors that the calls
@@ -402,6 +420,7 @@ rocksdb::Options db_options(const RocksOptions& in, rocksdb::Env* env) {
   out.level_compaction_dynamic_level_bytes = true;
   out.max_bytes_for_level_base = 8 * in.write_buffer_bytes;
   out.max_open_files = static_cast<int>(in.max_open_files);
+  WorkingSpace::limit(in, out);
 
   // Few threads, no timers of its own, nothing by chance: the simulator runs these very options.
   out.stats_dump_period_sec = 0;

@@ -60,6 +60,12 @@ struct RocksOptions {
   // table of what was written so far, on the thread that does. If it fails nothing is written, and
   // every later flush fails, too.
   std::function<Status()> before_flush;
+  // See working_space.h.
+  struct Space {
+    uint64_t compaction_bytes = 0;         // the most that one may write. 0: space is not managed
+    std::function<uint64_t()> free_bytes;  // of the disk. Blocks
+  };
+  Space space;
 };
 
 // Opens or makes the store. Blocks: only in an offload job. Every error names the path:

@@ -148,6 +148,9 @@ void Monitor::add_storage(Facts& out) const {
           {drive->path, id_text_of(*drive), drive->state(), drive->problem, drive->file_system});
     }
     out.drive_space = parts_.drives->data_space();
+    // Each drive keeps a rest that is too small for a chunk.
+    if (out.drive_space.free_bytes < out.drives.size() * parts_.config.chunk_bytes)
+      out.drive_space.free_bytes = 0;
   }
   out.copies_in_files = parts_.services->options.copies_in_files;
   out.without_sound_state = parts_.completeness->without_sound_state();

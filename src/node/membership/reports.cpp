@@ -158,13 +158,9 @@ NodeReport Reports::own() {
   busy_ <<= 1;
   busy_[0] = parts_.replicas->waiting() > 0;
   out.busy = busy_.count() > 1;
-  out.capacity = space.total_bytes();
-  out.free = space.free_bytes();
+  out.capacity = space.body_space().total_bytes;
+  out.free = space.body_space().free_bytes;
   out.full = space.short_for_bodies();
-  if (parts_.drives != nullptr) {
-    out.capacity += parts_.drives->data_space().total_bytes;
-    out.free += parts_.drives->data_space().free_bytes;
-  }
   out.coding = parts_.replicas->coding_report();
   out.unusable_drives = count_unusable_drives(parts_);
   out.stray_shards = static_cast<uint32_t>(parts_.replicas->strays().shards());

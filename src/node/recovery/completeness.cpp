@@ -61,7 +61,7 @@ std::string Completeness::why_incomplete() {
         bodies, kSalvageRemedy);
   }
   const bool suspect = parts_.quarantine->stores() != nullptr;
-  if (!suspect && replicas.space().level() != replica::Space::Level::kPlenty) return {};
+  if (!suspect && replicas.space().short_for_bodies()) return {};
   if (behind > 0) return fmt::format("{} shards have not applied their logs yet", behind);
   if (!replicas.chunk_upkeep().up_to_date() || replicas.repair().completing()) {
     return "chunks of large bodies are being checked and fetched";

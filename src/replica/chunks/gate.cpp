@@ -41,11 +41,16 @@ size_t Gate::first_lacking(const Group& group, const raft::Message& message) con
 }
 
 // Whether the entry may enter the log.
-bool Gate::fetch(const Group& group, const raft::Entry& entry, Instant deadline) {
+bool Gate::fetch(const Group& group, const raft::Entry& entry, LogIndex commit, Instant deadline) {
   const auto shard = static_cast<uint32_t>(group.id().value());
   for (const shard::LargeBody& body : shard::chunks_in(entry.command())) {
     const Status here = repair_.complete(shard, body, deadline);
     if (here.ok()) continue;
+    if (here.is(Code::kNoSpace) && entry.index <= commit &&
+        group.core().members().votes(services_.options.self)) {
+      services_.runtime.probe("gate.passed_without_room");
+      continue;
+    }
     // No replica has the chunks, although the leader had them when the entry entered its log. So
     // either a later entry deleted the body, or the body is lost in any case. The entry is
     // accepted: a restarted leader may need this replica's copy to know that the entry is
@@ -76,7 +81,7 @@ void Gate::hold(Group& group, raft::Message message) {
     const Instant deadline = after(services_.runtime.clock(), patience);
     const uint64_t state = group.states_discarded();
     size_t n = 0;
-    while (n < held.entries.size() && fetch(group, held.entries[n], deadline))
+    while (n < held.entries.size() && fetch(group, held.entries[n], held.commit, deadline))
       ++n;
     waiting_.erase(group.id());
     if (n == 0 || state != group.states_discarded()) return;

@@ -1,6 +1,9 @@
 // Gate: keeps entries out of this replica's log until their chunks are durable here (chunks.h). To
 // the Raft core this looks like a slow network: earlier entries pass, these arrive later, or are
 // dropped and sent again by the leader.
+//
+// A voter without room for a body takes its entry once that is committed, as a majority has the
+// chunks then. Otherwise it would never get the deletions that follow. It fetches the body later.
 #pragma once
 
 #include <set>
@@ -22,7 +25,7 @@ class Gate {
 
  private:
   size_t first_lacking(const Group& group, const raft::Message& message) const;
-  bool fetch(const Group& group, const raft::Entry& entry, Instant deadline);
+  bool fetch(const Group& group, const raft::Entry& entry, LogIndex commit, Instant deadline);
   void hold(Group& group, raft::Message message);
 
   Services& services_;

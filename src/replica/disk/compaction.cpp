@@ -1,6 +1,7 @@
 #include "replica/disk/compaction.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "replica/disk/recovery.h"
 
@@ -9,6 +10,8 @@ namespace {
 // Flushes so many times more often while the disk is short of space.
 constexpr uint64_t kSooner = 8;
 constexpr uint64_t kPieces = 16;  // parts in which a flush is prepared
+constexpr Duration kTightFlushInterval = 2s;
+constexpr Duration kTidyWarningInterval = 60s;
 }  // namespace
 
 Compaction::Compaction(Services& services, Groups& groups, const Space& space)
@@ -21,11 +24,12 @@ Compaction::Compaction(Services& services, Groups& groups, const Space& space)
 
 bool Compaction::due() const {
   const uint64_t grown = services_.wal.bytes_appended() - flushed_at_bytes_;
-  if (grown == 0 && !pressed_) return false;
-  if (!tight()) return grown >= services_.options.kv_flush_wal_bytes;
+  if (!tight()) return pressed_ || (grown > 0 && grown >= services_.options.kv_flush_wal_bytes);
   // A flush that does not fit on the disk would halt this node.
-  return space_.holds(grown) &&
-         (pressed_ || grown >= services_.options.kv_flush_wal_bytes / kSooner);
+  if (!space_.holds_flush()) return false;
+  if (pressed_ || grown > services_.options.kv_flush_wal_bytes / kSooner) return true;
+  return services_.runtime.clock().now() - flushed_at_ >= kTightFlushInterval &&
+         (grown > 0 || tidy_failed_ || services_.kv.upkeep().room_needed().flush_bytes > 0);
 }
 
 bool Compaction::ahead_due() const {
@@ -42,6 +46,11 @@ void Compaction::look() {
 void Compaction::press() {
   pressed_ = true;
   wanted_.notify_one();
+}
+
+void Compaction::drop_applied(GroupId group) {
+  to_drop_.insert(group);
+  press();
 }
 
 void Compaction::tidy_now() {
@@ -68,6 +77,7 @@ void Compaction::run(Cancellation& stop) {
 
 void Compaction::flush_and_cut(const Cancellation& stop) {
   pressed_ = false;
+  const std::set<GroupId> to_drop = std::exchange(to_drop_, {});
   flushed_at_bytes_ = services_.wal.bytes_appended();
   // Entries reach the kv only after they are durable in the log, so the kv is never ahead of the
   // log.
@@ -75,8 +85,9 @@ void Compaction::flush_and_cut(const Cancellation& stop) {
   for (const auto& [id, group] : groups_)
     applied.emplace(id, group->applied());
   flush();
+  flushed_at_ = services_.runtime.clock().now();
   if (stop.cancelled() || !services_.kv.durable()) return;
-  if (tight() || !has_unrestored_loss()) cut(applied);
+  if (tight() || !has_unrestored_loss()) cut(applied, to_drop);
   if (!tight()) move_stragglers();
 }
 
@@ -92,11 +103,11 @@ bool Compaction::has_unrestored_loss() const {
 // Tidying also flushes. On a disk that is short of space it must not take the room of another flush.
 bool Compaction::may_tidy() const {
   if (tight() && (flushing_ || due())) return false;
-  return !tidy_failed_ && has_room_to_tidy() && services_.kv.upkeep().untidy(tight());
+  return !tidy_failed_ && has_room_to_tidy() && services_.kv.upkeep().untidy(space_.runs_low());
 }
 
 bool Compaction::has_room_to_tidy() const {
-  return !tight() || space_.holds(services_.wal.bytes_appended() - flushed_at_bytes_);
+  return !tight() || space_.holds_flush();
 }
 
 // If the disk lacks room or a value is damaged, it is tried again after the next flush: the value
@@ -112,6 +123,8 @@ void Compaction::run_tidying(Cancellation& stop) {
     if (done.ok()) continue;
     if (!done.is(Code::kNoSpace) && !can_go_on(services_, done)) kv_is_broken(services_, done);
     tidy_failed_ = true;
+    if (tight() && services_.runtime.clock().now() < next_tidy_warning_) continue;
+    next_tidy_warning_ = after(services_.runtime.clock(), kTidyWarningInterval);
     services_.observer.log.warn("replica", "cannot reclaim the space of removed objects",
                                 {{"why", done.to_string()}});
   }
@@ -140,7 +153,8 @@ void Compaction::flush() {
   }
 }
 
-void Compaction::cut(const std::map<GroupId, LogIndex>& kept_by_kv) {
+void Compaction::cut(const std::map<GroupId, LogIndex>& kept_by_kv,
+                     const std::set<GroupId>& to_drop) {
   const bool pressed = tight() || services_.wal.retained_bytes() > services_.options.wal_max_bytes;
   const uint64_t kept = tight() ? 0 : services_.options.wal_retain_bytes;
   const auto compact = [&](uint64_t keep_bytes, bool despite_followers) {
@@ -153,6 +167,8 @@ void Compaction::cut(const std::map<GroupId, LogIndex>& kept_by_kv) {
   compact(kept, tight());
   // A follower that is catching up must not lose its entries because of one that is far behind.
   if (pressed && !tight()) compact(std::max(kept, services_.options.wal_max_bytes / 2), true);
+  for (const GroupId id : to_drop)
+    groups_.at(id)->compact(kept_by_kv.at(id), /*pressed=*/true);
   // Writes the marks of all groups each time, because earlier marks lie in files that may be
   // removed now.
   std::vector<wal::Record> marks;

@@ -13,11 +13,13 @@
 // In a second fiber the kv frees the space that it no longer needs (kv::Upkeep::tidy). The log never
 // waits for that. In a third it writes back the rows that it has buffered.
 //
-// While the disk is short of space all of this happens earlier, and no log files are retained.
+// While the disk is short of space all of this happens earlier, and no log files are retained. It
+// is then also repeated by time, because a node that refuses writes has a log that hardly grows.
 #pragma once
 
 #include <map>
 #include <memory>
+#include <set>
 
 #include "replica/disk/space.h"
 #include "replica/group.h"
@@ -38,6 +40,8 @@ class Compaction {
   // Flushes once, regardless of the length of the log, as soon as the disk has room for it. Does
   // not yield.
   void press();
+  // The same, and drops the entries that the group has applied, even if a follower needs them.
+  void drop_applied(GroupId group);
   // Tidies the kv even if the last attempt failed. Does not yield.
   void tidy_now();
   // Tidying writes before it frees space: whether the disk has room for that.
@@ -51,7 +55,7 @@ class Compaction {
   void flush_and_cut(const Cancellation& stop);
   void flush();
   bool has_unrestored_loss() const;
-  void cut(const std::map<GroupId, LogIndex>& kept_by_kv);
+  void cut(const std::map<GroupId, LogIndex>& kept_by_kv, const std::set<GroupId>& to_drop);
   void move_stragglers();
   bool may_tidy() const;
   void run_tidying(Cancellation& stop);
@@ -65,9 +69,12 @@ class Compaction {
   WaitQueue write_back_wanted_;
   uint64_t flushed_at_bytes_ = 0;  // 0, so that a log that is long at the start causes a flush
   uint64_t ahead_at_bytes_ = 0;
+  Instant flushed_at_{};
+  std::set<GroupId> to_drop_;
   bool pressed_ = false;
   bool flushing_ = false;  // until the log is cut
   bool tidy_failed_ = false;
+  Instant next_tidy_warning_{};
 };
 
 }  // namespace drumlin::replica

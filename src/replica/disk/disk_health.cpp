@@ -1,6 +1,8 @@
 #include "replica/disk/disk_health.h"
 
 #include <algorithm>
+#include <string>
+#include <utility>
 
 namespace drumlin::replica {
 namespace {
@@ -36,9 +38,9 @@ void DiskHealth::watch_writes() {
 
 void DiskHealth::watch_space() {
   space_.log_grew();
-  const bool low = space_.level() != Space::Level::kPlenty;
+  update_shortage();
+  const bool low = shortage_ != Shortage::kNone;
   if (low && services_.runtime.clock().now() - reported_full_ >= kReportFullInterval) report_full();
-  if (low) compaction_.look();
   if (!low && stalled_ == steps_down_) return;
   steps_down_ = low || stalled_;
   for (const auto& [id, group] : groups_)
@@ -47,52 +49,84 @@ void DiskHealth::watch_space() {
 
 bool DiskHealth::others_can_lead(const Group& group) {
   const raft::Raft& core = group.core();
-  const bool leads = core.role() == raft::Role::kLeader;
   uint32_t& leaderless = leaderless_ticks_[group.id()];
   leaderless = core.leader() == NodeId() ? leaderless + 1 : 0;
   // Another replica that can lead would have been elected by now.
   if (leaderless > kTakeOverTimeouts * services_.options.election_ticks_max) return false;
-  const auto& voters = core.members().voters;
-  return std::any_of(voters.begin(), voters.end(), [&](NodeId voter) {
-    if (voter == services_.options.self || is_full(voter)) return false;
-    if (!leads) return true;
-    const raft::Progress& progress = core.progress().at(voter);
-    return progress.recently_active && progress.match == core.last_index();
-  });
+  return std::ranges::any_of(core.members().voters,
+                             [&](NodeId voter) { return can_take_over(group, voter); });
 }
 
-bool DiskHealth::is_full(NodeId node) const {
-  const auto full = full_until_.find(node);
-  return full != full_until_.end() && services_.runtime.clock().now() < full->second;
+bool DiskHealth::can_take_over(const Group& group, NodeId voter) const {
+  const raft::Raft& core = group.core();
+  if (shortage_of(voter) >= shortage_ || !outbox_.connected(voter)) return false;
+  if (core.role() != raft::Role::kLeader) return true;
+  const raft::Progress& progress = core.progress().at(voter);
+  return progress.recently_active && progress.match == core.last_index();
 }
 
-void DiskHealth::peer_is_full(NodeId node) {
-  full_until_[node] = after(services_.runtime.clock(), kDiskFullFor);
+DiskHealth::Shortage DiskHealth::shortage_of(NodeId node) const {
+  if (node == services_.options.self) return shortage_;
+  const auto report = reports_.find(node);
+  const bool valid =
+      report != reports_.end() && services_.runtime.clock().now() < report->second.until;
+  return valid ? report->second.shortage : Shortage::kNone;
+}
+
+// Earlier releases send no payload.
+void DiskHealth::hear(NodeId node, std::string_view payload) {
+  const Shortage shortage =
+      payload.empty() ? Shortage::kShort
+                      : std::min(Shortage{static_cast<uint8_t>(payload[0])}, Shortage::kFull);
+  reports_[node] = {shortage, after(services_.runtime.clock(), kDiskFullFor)};
 }
 
 void DiskHealth::space_changed(Space::Level level) {
-  leaderless_ticks_.clear();
-  if (level == Space::Level::kPlenty) {
-    short_since_.reset();
-    return;
-  }
-  if (!short_since_) short_since_ = services_.runtime.clock().now();
-  report_full();
-  compaction_.press();
+  update_shortage();
+  if (level != Space::Level::kPlenty) compaction_.press();
 }
 
-bool DiskHealth::hands_over(const Group& group) const {
-  if (!short_since_ || services_.runtime.clock().now() - *short_since_ > kHandOver) return false;
-  const auto& progress = group.core().progress();
-  return std::any_of(progress.begin(), progress.end(), [&](const auto& entry) {
-    return group.core().members().votes(entry.first) && !is_full(entry.first) &&
-           entry.second.recently_active;
+void DiskHealth::update_shortage() {
+  Shortage now = space_.drives_are_full() ? Shortage::kDataDrives : Shortage::kNone;
+  if (space_.level() == Space::Level::kShort) now = Shortage::kShort;
+  if (space_.level() == Space::Level::kFull) now = Shortage::kFull;
+  if (now == shortage_) return;
+  const Shortage before = std::exchange(shortage_, now);
+  if (now > before) worse_since_ = services_.runtime.clock().now();
+  if (now == Shortage::kDataDrives) {
+    services_.runtime.probe("disk.drives_full");
+    services_.observer.log.warn(
+        "disk", "no room for large bodies: leading only shards that no other node can lead", {});
+  }
+  leaderless_ticks_.clear();
+  report_full();
+}
+
+bool DiskHealth::hands_over(const Group& group) {
+  update_shortage();
+  const raft::Raft& core = group.core();
+  const bool recent = services_.runtime.clock().now() - worse_since_ <= kHandOver;
+  return std::ranges::any_of(core.members().voters, [&](NodeId voter) {
+    return can_take_over(group, voter) ||
+           (recent && shortage_of(voter) < shortage_ && outbox_.connected(voter));
+  });
+}
+
+// A replica that is only short of space stands in for one that is down, until it is full.
+bool DiskHealth::majority_has_room(const Group& group) const {
+  const raft::Membership& members = group.core().members();
+  const auto has_plenty = [this](NodeId node) { return shortage_of(node) < Shortage::kShort; };
+  const auto is_full = [this](NodeId node) { return shortage_of(node) == Shortage::kFull; };
+  if (std::ranges::all_of(members.voters, has_plenty)) return true;
+  if (!members.has_quorum(has_plenty)) return false;
+  return std::ranges::none_of(members.voters, is_full) || members.has_quorum([&](NodeId node) {
+    return !is_full(node) && (node == services_.options.self || outbox_.connected(node));
   });
 }
 
 void DiskHealth::report_full() {
   reported_full_ = services_.runtime.clock().now();
-  outbox_.tell_all(kDiskFull);
+  outbox_.tell_all(kDiskFull, std::string(1, static_cast<char>(shortage_)));
 }
 
 }  // namespace drumlin::replica

@@ -1,15 +1,16 @@
 // DiskHealth: decides from the state of the disk whether this node should lead.
 //
 //   a WAL write stalls   this node leads no shard: heartbeats do not prove that its disk works
-//   space is short       it hands its shards to replicas with more space, so that clients do not
+//   room is lacking      it hands its shards to replicas that lack less, so that clients do not
 //                        notice. If there are none it stays leader: a shard that refuses writes
 //                        is better than one without a leader
 //
-// Nodes that are short of space tell all others every 500 ms (kDiskFull). No call yields.
+// Nodes that lack room tell all others every 500 ms (kDiskFull). No call yields.
 #pragma once
 
 #include <map>
 #include <optional>
+#include <string_view>
 
 #include "replica/disk/compaction.h"
 #include "replica/disk/space.h"
@@ -32,17 +33,28 @@ class DiskHealth {
   // Called with each tick of the Raft timers.
   void tick();
   void space_changed(Space::Level level);
-  // `node` has reported that its disk is short of space.
-  void peer_is_full(NodeId node);
+  // A kDiskFull of `node`.
+  void hear(NodeId node, std::string_view payload);
   // Whether a replica with more space is about to lead the shard. Until then a write is not refused
   // for lack of space: the router retries it with the new leader.
-  bool hands_over(const Group& group) const;
+  bool hands_over(const Group& group);
+  // False if replicas lack the room to commit more writes. A leader refuses them then, whatever its
+  // own room: they would fill those disks, and stand in the way of deletes.
+  bool majority_has_room(const Group& group) const;
 
  private:
+  // From better to worse. The numbers are sent.
+  enum class Shortage : uint8_t { kNone = 0, kDataDrives = 1, kShort = 2, kFull = 3 };
+  struct Report {
+    Shortage shortage = Shortage::kNone;
+    Instant until{};
+  };
+  void update_shortage();
+  Shortage shortage_of(NodeId node) const;
+  bool can_take_over(const Group& group, NodeId voter) const;
   void watch_writes();
   void watch_space();
   bool others_can_lead(const Group& group);
-  bool is_full(NodeId node) const;
   void report_full();
 
   Services& services_;
@@ -54,10 +66,11 @@ class DiskHealth {
   std::optional<Instant> write_seen_;
   uint32_t write_ticks_ = 0;
   bool stalled_ = false;
-  bool steps_down_ = false;                       // the groups were told to step down
-  std::optional<Instant> short_since_;            // when this disk became short of space
-  std::map<NodeId, Instant> full_until_;          // other nodes that reported a full disk
-  std::map<GroupId, uint32_t> leaderless_ticks_;  // while the disk is short of space
+  bool steps_down_ = false;  // the groups were told to step down
+  Shortage shortage_ = Shortage::kNone;
+  Instant worse_since_{};
+  std::map<NodeId, Report> reports_;              // of other nodes
+  std::map<GroupId, uint32_t> leaderless_ticks_;  // while room is lacking
   Instant reported_full_{};
 };
 

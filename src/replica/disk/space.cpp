@@ -14,6 +14,9 @@ constexpr uint64_t kDefaultReserve = 1u << 30;
 constexpr uint64_t kDefaultShare = 10;  // percentage of the file system, if that is less
 constexpr uint64_t kMostMargin = 64u << 20;
 constexpr uint64_t kRoomToStart = 16u << 20;
+constexpr uint64_t kRoomToDelete = 32u << 20;
+constexpr uint64_t kBytesBesideAFlush = 16u << 10;  // the small files that record it
+constexpr Duration kBodyDidNotFitFor = 3s;          // longer than the pause of its repair
 
 // Free space must exceed the limit by a margin, so that the level does not alternate.
 uint64_t with_margin(uint64_t mark) {
@@ -21,11 +24,14 @@ uint64_t with_margin(uint64_t mark) {
 }
 
 uint64_t reserve_of(const Options& options, const DiskSpace& disk) {
-  if (options.reserve_bytes != 0) return options.reserve_bytes;
-  return std::min(kDefaultReserve, disk.total_bytes / kDefaultShare);
+  return options.reserve_bytes != 0 ? options.reserve_bytes : default_reserve(disk.total_bytes);
 }
 
 }  // namespace
+
+uint64_t default_reserve(uint64_t total_bytes) {
+  return std::min(kDefaultReserve, total_bytes / kDefaultShare);
+}
 
 Status check_room_at_start(const Services& services, uint64_t bytes) {
   DRUMLIN_ASSIGN(const DiskSpace disk, services.runtime.disk().space());
@@ -117,10 +123,10 @@ void Space::set_level(Level level) {
   std::string_view what = "there is space again: accepting all writes";
   if (level == Level::kShort) {
     what = worse ? "short of space: refusing what takes more of it"
-                 : "some space again: accepting deletes, and entries of other leaders";
+                 : "some space again: accepting entries of other leaders";
     if (worse) services_.runtime.probe("disk.short");
   } else if (level == Level::kFull) {
-    what = "full: refusing all writes, and leading only shards that no other node can lead";
+    what = "full: storing only deletes, and leading only shards that no other node can lead";
     services_.runtime.probe("disk.full");
   } else {
     services_.runtime.probe("disk.space_again");
@@ -140,12 +146,53 @@ Status Space::admit_body(size_t bytes, bool wanted, bool to_file) {
 
 bool Space::short_for_bodies() const {
   if (level_ != Level::kPlenty) return true;
-  return services_.files != nullptr && services_.files->drives().is_full();
+  return services_.files != nullptr && (services_.files->drives().is_full() || drives_are_full());
+}
+
+bool Space::copies_on_drives() const {
+  return services_.files != nullptr && services_.options.copies_in_files &&
+         services_.files->drives().has_data_drives();
+}
+
+bool Space::admits_fetched_chunks() const {
+  return copies_on_drives() ? !services_.files->drives().is_full() : admits_entries(0);
+}
+
+void Space::body_did_not_fit() {
+  drives_full_until_ = after(services_.runtime.clock(), kBodyDidNotFitFor);
+}
+
+bool Space::drives_are_full() const {
+  return copies_on_drives() && (services_.files->drives().is_full() ||
+                                services_.runtime.clock().now() < drives_full_until_);
+}
+
+DiskSpace Space::body_space() const {
+  if (copies_on_drives()) return services_.files->drives().file_space();
+  return {disk_.free_bytes - std::min(disk_.free_bytes, reserve_), disk_.total_bytes};
+}
+
+// Bodies are in their files before the flush, and a long log may have few rows.
+bool Space::holds_flush() const {
+  return !below(kBytesBesideAFlush, services_.kv.upkeep().room_needed().flush_bytes);
+}
+
+bool Space::admits_snapshot(size_t bytes) const {
+  const uint64_t flush_bytes = services_.kv.upkeep().room_needed().flush_bytes;
+  return !below(std::min(reserve_ / 8, kRoomToStart) + flush_bytes, with_taken(bytes));
+}
+
+// A delete that the kv cannot carry out would only take the last space.
+bool Space::has_room_to_delete(uint64_t bytes) const {
+  const kv::Upkeep::Room needed = services_.kv.upkeep().room_needed();
+  const uint64_t mark =
+      std::min(reserve_ / 8 * 3, kRoomToDelete) + needed.flush_bytes + needed.compaction_bytes;
+  return !services_.wal.out_of_space() && !below(std::min(mark, reserve_ / 2), bytes);
 }
 
 Status Space::admit_little(std::string_view command) {
   const bool frees = !shard::takes_space(command);
-  if (frees && level_ != Level::kFull && !below(reserve_ / 2, with_proposed(command.size()))) {
+  if (frees && has_room_to_delete(with_proposed(command.size()))) {
     services_.runtime.probe("disk.passed_while_short");
     return {};
   }

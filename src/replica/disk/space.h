@@ -3,15 +3,15 @@
 //
 //   plenty  normal operation
 //   short   less than the reserve is free. Commands that need lasting space are refused before they
-//           are proposed, and no snapshot is accepted. Deletes and the cluster's own commands pass.
-//           The log is truncated as far as possible, and no zeros are written ahead of it.
-//   full    less than half of the reserve is free, or a write of the log found no space. Nothing is
-//           proposed, no entries of other leaders are accepted, and this node leaves its shards to
-//           others that can lead them. Heartbeats, votes, reads and the no-ops of elections go on.
-//           While a quarter of the reserve is free, so do entries from earlier leaders: a new
-//           leader must commit them before it can serve reads.
+//           are proposed, and only snapshots that free space are accepted (catch_up.h). The log is
+//           truncated as far as possible, and no zeros are written ahead of it.
+//   full    less than half of the reserve is free, or a write of the log found no space. Entries of
+//           other leaders that need lasting space are dropped too. Heartbeats, votes, reads and the
+//           no-ops of elections go on. While a quarter of the reserve is free, so do entries that
+//           the shard cannot do without (inbox.h).
 //
-// The rest of the reserve is for work in progress: accepted entries, and the flushes and
+// Deletes and the cluster's own commands pass at each level, as long as the kv has room to carry
+// them out. The rest of the reserve is for work in progress: accepted entries, and the flushes and
 // compactions of the kv, which free space. Normal operation resumes once there is room again.
 //
 // The disk is queried at intervals, and sooner after many bytes of log. In between, all appended
@@ -54,17 +54,31 @@ class Space {
   bool admits_entries(size_t bytes) const {
     return level_ != Level::kFull && !below(reserve_ / 2, with_taken(bytes));
   }
-  // The same for a message without new entries.
+  // The same for entries that the shard cannot do without,
   bool admits_old_entries(size_t bytes) const { return !below(reserve_ / 4, with_taken(bytes)); }
+  // for those that need no lasting space,
+  bool admits_deletes(size_t bytes) const { return has_room_to_delete(with_taken(bytes)); }
+  // and for a part of a snapshot that will free space.
+  bool admits_snapshot(size_t bytes) const;
   // Whether these bytes of a large body may be stored; else kNoSpace. They are `wanted` if a
   // committed entry needs them. Data drives decide for themselves.
   Status admit_body(size_t bytes, bool wanted, bool to_file);
+  // Whether it is worth asking another replica for a chunk.
+  bool admits_fetched_chunks() const;
   // Whether large bodies are refused, so that deleted ones should not wait for their readers.
   bool short_for_bodies() const;
+  // A large body has found no room. A drive that is not full may still be too small for it.
+  void body_did_not_fit();
+  // Whether the data drives have no room for whole copies of large bodies.
+  bool drives_are_full() const;
+  // The room for whole copies of large bodies. Its free bytes are without the reserves.
+  DiskSpace body_space() const;
   // Counts accepted entries of other leaders, which are not in the log yet.
   void took(size_t bytes) { taken_ += bytes; }
-  // Whether the kv may write so many bytes: only the end of the disk limits it, not the reserve.
-  bool holds(uint64_t bytes) const { return !below(0, bytes); }
+  // Whether the kv can be flushed: only the end of the disk limits that, not the reserve.
+  bool holds_flush() const;
+  // Whether less than twice the reserve is free: space should be reclaimed before it is missed.
+  bool runs_low() const { return level_ != Level::kPlenty || disk_.free_bytes / 2 < reserve_; }
 
   uint64_t free_bytes() const { return disk_.free_bytes; }  // at the last look
   uint64_t total_bytes() const { return disk_.total_bytes; }
@@ -83,6 +97,8 @@ class Space {
   uint64_t with_proposed(size_t bytes) const { return bytes + services_.uncommitted_bytes; }
   // Bytes accepted since the last look but one. Most are in the log already, and count twice.
   uint64_t with_taken(size_t bytes) const { return bytes + (taken_ - taken_before_); }
+  bool has_room_to_delete(uint64_t bytes) const;
+  bool copies_on_drives() const;
   Status admit_little(std::string_view command);
   Level next_level() const;
   void set_level(Level level);
@@ -97,6 +113,7 @@ class Space {
   uint64_t taken_ = 0;         // bytes of other leaders' entries: total,
   uint64_t taken_then_ = 0;    // at the last look,
   uint64_t taken_before_ = 0;  // and at the one before
+  Instant drives_full_until_{};
   observe::Gauge& free_gauge_;
   observe::Gauge& total_gauge_;
   observe::Gauge& reserve_gauge_;
@@ -105,6 +122,9 @@ class Space {
 };
 
 std::string_view name_of(Space::Level level);
+
+// The reserve of a file system, if `storage.reserve_bytes` is 0.
+uint64_t default_reserve(uint64_t total_bytes);
 
 // For a write at the node's start, before there is a Space: kNoSpace, with the missing amount,
 // unless 16 MiB stay free after `bytes`, or a quarter of the reserve if that is less. Yields.

@@ -208,8 +208,10 @@ Status Repair::complete(uint32_t shard, const shard::LargeBody& body, Instant de
         return {Code::kNotFound, "no replica has all chunks of the body"};
       case Found::kAway:
         return {Code::kNotFound, Reason::kDriveAway, "only a drive that is away may have the body"};
-      case Found::kNotYet:
       case Found::kNoRoom:
+        space_.body_did_not_fit();
+        return {Code::kNoSpace, "node " + services_.options.self.to_string() + " has no room"};
+      case Found::kNotYet:
         services_.runtime.sleep_for(kChunkPollInterval).ignore();
         break;
     }
@@ -252,15 +254,14 @@ Repair::Found Repair::store(StoreChunk chunk, Blob bytes, observe::Counter& coun
   chunk.bytes = std::move(bytes);
   const Status stored = chunks_.store(chunk, /*wanted=*/true);
   if (stored.is(Code::kNotFound)) return Found::kGone;
-  if (!stored.ok()) return Found::kNoRoom;
+  if (!stored.ok()) return stored.is(Code::kNoSpace) ? Found::kNoRoom : Found::kNotYet;
   counter.Increment();
   return Found::kFetched;
 }
 
 Repair::Found Repair::fetch(const StoreChunk& chunk, Instant deadline) {
   const ChunkId& id = chunk.id;
-  if (!space_.admits_entries(0)) return Found::kNoRoom;
-  if (services_.files != nullptr && services_.files->drives().is_full()) return Found::kNoRoom;
+  if (!space_.admits_fetched_chunks()) return Found::kNoRoom;
   if (const auto former = chunks_.read_former(id)) {
     const Found found = store(chunk, *former, adopted_);
     if (found == Found::kFetched) services_.runtime.probe("chunks.adopted");
@@ -286,10 +287,11 @@ void Repair::complete_next(RepairJob job) {
   const uint64_t body = job.body.number;
   const Status here = complete(
       shard, job.body, after(services_.runtime.clock(), 2 * kChunkFetchTimeout), Rate::kLimited);
+  if (here.is(Code::kNoSpace)) services_.runtime.sleep_for(kChunkPollInterval).ignore();
   const Result<bool> gone = here.ok() ? false : chunks_.is_gone(shard, body);
   const bool needed = !groups_.at(GroupId(shard))->vacant() && !here.ok() && !(gone.ok() && *gone);
   std::optional<Lack> lack;
-  if (needed && here.is(Code::kUnavailable)) {
+  if (needed && (here.is(Code::kUnavailable) || here.is(Code::kNoSpace))) {
     lack = Lack::kOverdue;
     queue_.add(std::move(job), after(services_.runtime.clock(), kBodyRetryDelay));
   } else if (needed) {

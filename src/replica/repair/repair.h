@@ -45,7 +45,7 @@ class Repair {
   enum class Rate : uint8_t { kUnlimited, kLimited };
   // Returns when all chunks of the body are durable here, or the body is gone. Yields.
   // kUnavailable: not before the deadline. kNotFound: no replica has one of the chunks;
-  // with Reason::kDriveAway, on the drives that could be asked.
+  // with Reason::kDriveAway, on the drives that could be asked. kNoSpace.
   Status complete(uint32_t shard, const shard::LargeBody& body, Instant deadline,
                   Rate rate = Rate::kUnlimited);
   // Like complete(), but in the background.

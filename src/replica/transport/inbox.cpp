@@ -24,7 +24,7 @@ void Inbox::on_message(NodeId from, uint8_t kind, Buffer payload) {
   if (!parts_.requests.admitted()) return;
   switch (kind) {
     case kDiskFull:
-      parts_.health.peer_is_full(from);
+      parts_.health.hear(from, payload.view());
       return;
     case kAudited:
       take_audited(from, payload.view());
@@ -51,30 +51,33 @@ void Inbox::take_raft(NodeId from, const Blob& payload) {
   const bool overloaded = services.wal.overloaded(wal::Wal::Source::kPeer);
   const bool full = !parts_.space.admits_entries(payload.size());
   for (GroupMessage& message : *batch) {
+    Group* const group = find(message.group);
+    if (group == nullptr) continue;
     const bool entries = !message.message.entries.empty();
-    if (entries && full) keep_required_entries(message.message);
+    if (entries && full) keep_required_entries(*group, message.message);
     if (entries && (overloaded || message.message.entries.empty())) {
       services.runtime.probe("replica.append_dropped");
       appends_dropped_.Increment();
       continue;
     }
     if (entries) parts_.space.took(entry_bytes(message.message));
-    Group* const group = find(message.group);
-    if (group != nullptr && group->follows(message.message))
-      parts_.gate.step(*group, std::move(message.message));
+    if (group->follows(message.message)) parts_.gate.step(*group, std::move(message.message));
   }
 }
 
-// For a full disk: keeps only changes of members, and the entries that a new leader must commit
-// before it can serve reads.
-void Inbox::keep_required_entries(raft::Message& message) const {
+void Inbox::keep_required_entries(const Group& group, raft::Message& message) const {
+  const bool refused = !parts_.health.majority_has_room(group);
   size_t bytes = 0;
   const auto end =
       std::find_if(message.entries.begin(), message.entries.end(), [&](const raft::Entry& entry) {
         if (entry.kind != raft::EntryKind::kCommand) return false;
         bytes += entry_bytes(entry);
-        return entry.term == message.term || !parts_.space.admits_old_entries(bytes);
+        const bool required =
+            entry.term != message.term || (refused && entry.index > message.commit);
+        if (required && parts_.space.admits_old_entries(bytes)) return false;
+        return !parts_.space.admits_deletes(bytes) || shard::takes_space(entry.command());
       });
+  if (end != message.entries.end()) parts_.catch_up.fell_behind(group.id());
   message.entries.erase(end, message.entries.end());
 }
 
@@ -109,6 +112,10 @@ Result<Rope> Inbox::on_request(NodeId from, uint8_t kind, Buffer payload) {
       return read_chunk(payload.view());
     case kReadRow:
       return read_row(payload.view());
+    case kSnapshotIfSmaller: {
+      DRUMLIN_ASSIGN(std::string reply, parts_.catch_up.answer(from, payload.view()));
+      return Rope(std::move(reply));
+    }
     case kMembers:
       return committed_members(payload.view());
     default:
@@ -149,7 +156,7 @@ Result<Rope> Inbox::take_snapshot(NodeId from, std::string_view payload) {
   if (from != group->core().leader() && !group->core().members().contains(from)) {
     return Status(Code::kPermissionDenied, "not a replica of the shard");
   }
-  if (parts_.space.level() != Space::Level::kPlenty) {
+  if (!parts_.catch_up.admit_snapshot(group->id(), payload.size())) {
     return Status(Code::kNoSpace, "no room for a snapshot");
   }
   DRUMLIN_ASSIGN(const SnapshotReply reply, group->receive_snapshot(part));

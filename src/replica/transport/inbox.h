@@ -4,11 +4,16 @@
 // Entries of other leaders are accepted only while the WAL and the disk have room for them. The
 // leader sends dropped entries again after the answers to its heartbeats show the gap. Messages
 // without entries are always accepted, because a slow or full disk must not cause elections.
+//
+// A full disk still accepts changes of members, deletes, and the entries that the shard cannot do
+// without: those that a new leader must commit before it can serve reads, and the last ones before
+// a leader began to refuse writes, which stand in the way of deletes.
 #pragma once
 
 #include <string>
 
 #include "replica/chunks/gate.h"
+#include "replica/disk/catch_up.h"
 #include "replica/disk/disk_health.h"
 #include "replica/disk/space.h"
 #include "replica/group.h"
@@ -28,6 +33,7 @@ class Inbox final : public rpc::Handler {
     Gate& gate;
     Space& space;
     DiskHealth& health;
+    CatchUp& catch_up;
     Chunks& chunks;
     Repair& repair;
   };
@@ -42,7 +48,7 @@ class Inbox final : public rpc::Handler {
   Group* find(GroupId group) const;
   void take_raft(NodeId from, const Blob& payload);
   void take_audited(NodeId from, std::string_view payload);
-  void keep_required_entries(raft::Message& message) const;
+  void keep_required_entries(const Group& group, raft::Message& message) const;
   void drop_undecodable(NodeId from, const Status& why);
   Result<Rope> propose(Buffer payload);
   Result<Rope> query(NodeId from, std::string_view payload);

@@ -95,9 +95,9 @@ void Outbox::tell(NodeId to, uint8_t kind, std::string payload) {
   send_frame(to, rpc::Lane::kControl, kind, std::move(payload));
 }
 
-void Outbox::tell_all(uint8_t kind) {
+void Outbox::tell_all(uint8_t kind, const std::string& payload) {
   for (const auto& [node, peer] : peers_)
-    (void)peer->send(rpc::Lane::kControl, kind, {});
+    (void)peer->send(rpc::Lane::kControl, kind, std::string(payload));
 }
 
 Result<std::string> Outbox::call(NodeId to, uint8_t kind, std::string payload, Instant deadline) {

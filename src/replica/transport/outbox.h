@@ -34,7 +34,7 @@ class Outbox {
 
   // A message of another kind, on the control lane.
   void tell(NodeId to, uint8_t kind, std::string payload);
-  void tell_all(uint8_t kind);
+  void tell_all(uint8_t kind, const std::string& payload);
   // A request. Errors as rpc::Peer::call().
   Result<std::string> call(NodeId to, uint8_t kind, std::string payload, Instant deadline);
   // The same without copies, for large payloads and answers.

@@ -9,18 +9,27 @@ Group* Requests::find(uint32_t shard) const {
   return it == groups_.end() ? nullptr : it->second.get();
 }
 
+// Returns when this node has the chunks that the command names.
+Status Requests::admit_command(const Group& group, std::string_view command, Instant deadline) {
+  DRUMLIN_TRY(space_.admit(command));
+  if (!health_.majority_has_room(group) && shard::takes_space(command))
+    return {Code::kNoSpace, "too few nodes of shard " + group.id().to_string() + " have room"};
+  for (const shard::LargeBody& body : shard::chunks_in(command)) {
+    const Status here = repair_.complete(static_cast<uint32_t>(group.id().value()), body, deadline);
+    if (!here.ok())
+      return {here.is(Code::kNoSpace) ? Code::kNoSpace : Code::kUnavailable, here.message()};
+  }
+  return {};
+}
+
 Result<std::string> Requests::propose(uint32_t shard, Buffer command, Instant deadline) {
   Group* const group = find(shard);
   if (group == nullptr || !admitted_) return not_leader({});
   if (group->core().role() == raft::Role::kLeader) {
     DRUMLIN_TRY(group->reached(shard::level_of(command.view())));
-    const Status room = space_.admit(command.view());
+    const Status room = admit_command(*group, command.view(), deadline);
     if (room.is(Code::kNoSpace) && health_.hands_over(*group)) return not_leader({});
     DRUMLIN_TRY(room);
-    for (const shard::LargeBody& body : shard::chunks_in(command.view())) {
-      const Status here = repair_.complete(shard, body, deadline);
-      if (!here.ok()) return Status(Code::kUnavailable, here.message());
-    }
   }
   return group->propose(std::move(command), deadline);
 }

@@ -16,14 +16,14 @@ namespace drumlin::replica {
 class Requests {
  public:
   // All arguments must outlive it.
-  Requests(const Groups& groups, Space& space, const DiskHealth& health, Repair& repair)
+  Requests(const Groups& groups, Space& space, DiskHealth& health, Repair& repair)
       : groups_(groups), space_(space), health_(health), repair_(repair) {}
 
   // Before this call the node leads no shard and answers no request.
   void admit() { admitted_ = true; }
   bool admitted() const { return admitted_; }
 
-  // kNoSpace: the leader's disk has no room for the command. Other errors as Group's.
+  // kNoSpace: the leader or a majority has no room for the command. Other errors as Group's.
   Result<std::string> propose(uint32_t shard, Buffer command, Instant deadline);
   Result<QueryReply> query(const QueryRequest& request, Instant deadline);
   // Returns when all chunks of the body are durable here. Errors as Repair::complete().
@@ -31,10 +31,11 @@ class Requests {
 
  private:
   Group* find(uint32_t shard) const;
+  Status admit_command(const Group& group, std::string_view command, Instant deadline);
 
   const Groups& groups_;
   Space& space_;
-  const DiskHealth& health_;
+  DiskHealth& health_;
   Repair& repair_;
   bool admitted_ = false;
 };

@@ -32,8 +32,8 @@ inline constexpr uint8_t kRaftBulk = 2;     // entries: the bulk lane
 inline constexpr uint8_t kPropose = 3;
 inline constexpr uint8_t kQuery = 4;
 inline constexpr uint8_t kSnapshot = 5;
-// A message without payload, on the control lane: the sender's disk is short of space, and it leads
-// only shards that no other node can lead. Valid for kDiskFullFor.
+// A message of the control lane: what room the sender lacks, as disk/disk_health.h defines it.
+// Valid for kDiskFullFor.
 inline constexpr uint8_t kDiskFull = 6;
 inline constexpr Duration kDiskFullFor = 2s;
 // A message of the control lane: Audited.
@@ -93,6 +93,8 @@ inline constexpr uint8_t kShardRecovery = 53;
 inline constexpr uint8_t kAddresses = 54;
 // Used by node/health/doctor.h.
 inline constexpr uint8_t kHealth = 56;
+// Used by disk/catch_up.h.
+inline constexpr uint8_t kSnapshotIfSmaller = 48;
 // Requests that wait for no other request: see rpc::PeerOptions::prompt.
 inline constexpr rpc::Kinds kPrompt = {kSnapshot, kStoreChunk,   kReadChunk, kReadRow,
                                        kMembers,  kRegistry,     kReport,    kStoreCell,

@@ -104,6 +104,8 @@ void print_status(const json::object& status) {
   };
   fmt::print("disk: {}, {:.1f} of {:.1f} GiB free, writes are refused below {:.1f} GiB\n",
              text(disk.at("state")), gib("free_bytes"), gib("total_bytes"), gib("reserve_bytes"));
+  if (disk.contains("body_room_bytes"))
+    fmt::print("room for large bodies: {:.1f} GiB\n", gib("body_room_bytes"));
   if (const json::value* const clock = status.if_contains("clock"))
     print_clocks(clock->as_object());
   fmt::print("{}\n{}", capacity_in_status(status), health_in_status(status));

@@ -77,11 +77,22 @@ TEST_F(SpaceTest, BelowTheReserveOnlyWhatTakesNothing) {
   EXPECT_EQ(changes, std::vector<Level>{Level::kShort});
 }
 
-TEST_F(SpaceTest, BelowHalfOfItNothing) {
+TEST_F(SpaceTest, BelowHalfOfItOnlyDeletesAndThenNothing) {
   EXPECT_EQ(look(kReserve / 2 - 1), Level::kFull);
   EXPECT_TRUE(space->admit(put_of(0)).is(Code::kNoSpace));
-  EXPECT_TRUE(space->admit(del()).is(Code::kNoSpace));
+  EXPECT_TRUE(admits(del()));
   EXPECT_FALSE(space->admits_entries(0));
+  EXPECT_TRUE(space->admits_deletes(100));
+  look(kReserve / 3);
+  EXPECT_TRUE(space->admit(del()).is(Code::kNoSpace));
+  EXPECT_FALSE(space->admits_deletes(100));
+  EXPECT_TRUE(space->admits_snapshot(100)) << "it may be the only way to get deletes";
+}
+
+TEST_F(SpaceTest, ALargeReserveNeedNotBeFreeForADelete) {
+  services->options.reserve_bytes = 1u << 30;
+  EXPECT_EQ(look(40u << 20), Level::kFull);
+  EXPECT_TRUE(admits(del()));
 }
 
 TEST_F(SpaceTest, ComesBackByItselfButNotForALittle) {
@@ -109,8 +120,9 @@ TEST_F(SpaceTest, WhatWasAppendedSinceCountsAsTaken) {
   EXPECT_TRUE(space->admits_entries(1000));
   EXPECT_FALSE(space->admits_entries(10'000)) << "one large message";
   append(10'000);
-  EXPECT_FALSE(admits(del()));
   EXPECT_FALSE(space->admits_entries(0));
+  append(kReserve / 8);
+  EXPECT_FALSE(admits(del()));
   EXPECT_TRUE(changes.empty()) << "the disk has not said so yet";
 }
 
@@ -184,8 +196,11 @@ TEST_F(SpaceTest, AWriteAtTheStartMustLeaveAQuarterOfTheReserve) {
 
 TEST_F(SpaceTest, AFlushMustFitWhateverTheMark) {
   look(1000);
-  EXPECT_TRUE(space->holds(1000));
-  EXPECT_FALSE(space->holds(1001));
+  EXPECT_FALSE(space->holds_flush());
+  append(kReserve);
+  storage.settle();
+  look(kReserve / 4);
+  EXPECT_TRUE(space->holds_flush()) << "the length of the log says nothing about it";
 }
 
 }  // namespace

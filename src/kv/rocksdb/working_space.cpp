@@ -1,0 +1,138 @@
+#include "kv/rocksdb/working_space.h"
+
+#include <rocksdb/metadata.h>
+#include <rocksdb/table_properties.h>
+
+#include <algorithm>
+#include <optional>
+#include <vector>
+
+namespace drumlin::kv {
+namespace {
+
+constexpr uint64_t kBytesBesideARow = 32;    // in a table, at most
+constexpr uint64_t kBuffersWithPending = 5;  // four write buffers, and the pending rows
+constexpr uint64_t kTablesPerCompaction = 4;
+// A purge writes the whole store again, so it waits until one row in so many is a tombstone.
+constexpr uint64_t kRowsPerTombstone = 64;
+// In a large store tombstones would fill the disk before that: each counts as so many bytes against
+// the size of a compaction.
+constexpr uint64_t kTombstoneWeight = 256;
+// A store below this part of a compaction has nothing to give back.
+constexpr uint64_t kNegligiblePart = 16;
+
+// The last key of the first table of the last level that is not before `from`.
+std::optional<std::string> end_of_next_table(rocksdb::DB& db, const std::string& from) {
+  rocksdb::ColumnFamilyMetaData tables;
+  db.GetColumnFamilyMetaData(&tables);
+  for (const rocksdb::SstFileMetaData& table : tables.levels.back().files) {
+    if (table.largestkey >= from) return table.largestkey;
+  }
+  return std::nullopt;
+}
+
+}  // namespace
+
+void WorkingSpace::limit(const RocksOptions& in, rocksdb::Options& out) {
+  const uint64_t most = in.space.compaction_bytes;
+  if (most == 0) return;
+  out.max_compaction_bytes = most;
+  out.target_file_size_base = std::min(out.target_file_size_base, most / kTablesPerCompaction);
+  // Opening would start those that were due when the store last stopped.
+  out.disable_auto_compactions = in.space.free_bytes() < most;
+}
+
+WorkingSpace::WorkingSpace(rocksdb::DB& db, const RocksOptions& options)
+    : db_(db),
+      space_(options.space),
+      buffer_bytes_(kBuffersWithPending * options.write_buffer_bytes),
+      paused_(db.GetOptions().disable_auto_compactions) {
+  measure();
+}
+
+void WorkingSpace::wrote(const Batch& batch) {
+  written_.fetch_add(batch.bytes() + kBytesBesideARow * batch.changes().size(),
+                     std::memory_order_relaxed);
+}
+
+// RocksDB flushes full buffers by itself.
+Upkeep::Room WorkingSpace::needed() const {
+  const uint64_t flushed = flushed_;
+  const uint64_t written = std::max<uint64_t>(written_, flushed);
+  return {std::min(written - flushed, buffer_bytes_),
+          std::min<uint64_t>(table_bytes_, space_.compaction_bytes)};
+}
+
+bool WorkingSpace::has_room() const {
+  const Upkeep::Room room = needed();
+  return space_.free_bytes() >= room.flush_bytes + room.compaction_bytes;
+}
+
+void WorkingSpace::measure() {
+  uint64_t bytes = 0;
+  if (space_.compaction_bytes == 0 ||
+      !db_.GetIntProperty(rocksdb::DB::Properties::kLiveSstFilesSize, &bytes)) {
+    return;
+  }
+  if (table_bytes_.exchange(bytes) != bytes && bytes >= space_.compaction_bytes / kNegligiblePart)
+    purge_due_ = true;
+}
+
+// While compactions are paused RocksDB does not stall writes for them.
+uint64_t WorkingSpace::before_flush() {
+  const FlagLock lock(pausing_, /*may_wait=*/false);
+  if (space_.compaction_bytes == 0 || !lock.had()) return written_;
+  const bool pause = !has_room();
+  if (pause != paused_ &&
+      db_.SetOptions({{"disable_auto_compactions", pause ? "true" : "false"}}).ok()) {
+    paused_ = pause;
+  }
+  return written_;
+}
+
+void WorkingSpace::flushed(uint64_t written) {
+  for (uint64_t known = flushed_; known < written;)
+    flushed_.compare_exchange_weak(known, written);
+  measure();
+}
+
+bool WorkingSpace::worth_a_purge() const {
+  rocksdb::TablePropertiesCollection tables;
+  if (!db_.GetPropertiesOfAllTables(&tables).ok()) return false;  // readers report damage
+  uint64_t rows = 0;
+  uint64_t tombstones = 0;
+  for (const auto& [name, table] : tables) {
+    rows += table->num_entries;
+    tombstones += table->num_deletions;
+  }
+  return tombstones * kRowsPerTombstone > rows ||
+         tombstones * kTombstoneWeight > space_.compaction_bytes;
+}
+
+bool WorkingSpace::purge_some(rocksdb::Status& status) {
+  if (purge_from_.empty()) {
+    purge_due_ = false;
+    if (!worth_a_purge()) return true;
+    purge_due_ = true;
+  }
+  if (!has_room()) return false;
+  const std::optional<std::string> last = end_of_next_table(db_, purge_from_);
+  const rocksdb::Slice begin(purge_from_);
+  const rocksdb::Slice end = last ? rocksdb::Slice(*last) : rocksdb::Slice();
+  rocksdb::CompactRangeOptions how;
+  how.exclusive_manual_compaction = false;
+  how.allow_write_stall = true;  // otherwise it waits for compactions that may be paused
+  // Tombstones may have reached the last level while a snapshot still needed their rows.
+  how.bottommost_level_compaction = rocksdb::BottommostLevelCompaction::kForceOptimized;
+  status = db_.CompactRange(how, &begin, last ? &end : nullptr);
+  if (!status.ok()) return true;
+  purge_from_ = last ? *last + '\0' : std::string();
+  // After a purge that has changed the size, the tombstones that came meanwhile are counted.
+  if (purge_from_.empty()) {
+    purge_due_ = false;
+    measure();
+  }
+  return true;
+}
+
+}  // namespace drumlin::kv

@@ -1,0 +1,122 @@
+#include "replica/disk/catch_up.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/codec.h"
+#include "replica/read_state.h"
+#include "replica/transport/wire.h"
+#include "shard/read_value.h"
+
+namespace drumlin::replica {
+namespace {
+
+constexpr Duration kCatchUpInterval = 1s;
+constexpr Duration kTransferPollInterval = 100ms;
+constexpr Duration kTransferPatience = 30s;    // without a part
+constexpr uint64_t kRowBytesOfAnObject = 256;  // an estimate, so that empty objects count
+constexpr uint64_t kShrunkByPart = 8;
+
+}  // namespace
+
+void CatchUp::run(Cancellation& stop) {
+  while (services_.runtime.sleep_for(kCatchUpInterval, &stop).ok()) {
+    for (const GroupId id : std::exchange(behind_, {})) {
+      if (stop.cancelled() || space_.level() == Space::Level::kPlenty) break;
+      if (const auto group = groups_.find(id); group != groups_.end())
+        ask_leader(*group->second, stop);
+    }
+    if (space_.level() == Space::Level::kPlenty) too_large_.clear();
+  }
+}
+
+bool CatchUp::admit_snapshot(GroupId group, size_t bytes) {
+  const bool asked_for = transfer_ && transfer_->group == group;
+  if (asked_for) transfer_->last_part = services_.runtime.clock().now();
+  if (space_.level() == Space::Level::kPlenty) return true;
+  if (!asked_for) {
+    fell_behind(group);
+    return false;
+  }
+  transfer_->too_large = transfer_->too_large || !space_.admits_snapshot(bytes);
+  if (!transfer_->too_large) space_.took(bytes);
+  return !transfer_->too_large;
+}
+
+bool CatchUp::keeps_snapshot(GroupId group) const {
+  return space_.level() == Space::Level::kPlenty || (transfer_ && transfer_->group == group);
+}
+
+Result<uint64_t> CatchUp::size_of(Group& group) {
+  uint64_t size = 0;
+  const auto add = [&size](auto /*bucket*/, const shard::BucketRow& row) {
+    for (const shard::Usage& usage : {row.usage, row.retained}) {
+      if (!usage.partial) size += usage.bytes + usage.objects * kRowBytesOfAnObject;
+    }
+    return Status();
+  };
+  DRUMLIN_TRY(read_state(services_, group, [&](const kv::View& view, const shard::Keys& keys) {
+    return shard::each_row<shard::BucketRow>(view, keys.row(""), add);
+  }));
+  return size;
+}
+
+void CatchUp::ask_leader(Group& group, Cancellation& stop) {
+  const Clock& clock = services_.runtime.clock();
+  const NodeId leader = group.core().leader();
+  if (leader == NodeId() || leader == services_.options.self || !services_.kv.durable()) return;
+  const Result<uint64_t> own = size_of(group);
+  if (!own.ok()) return;
+  const uint64_t free_bytes = space_.free_bytes();
+  uint64_t size = *own;
+  if (const auto failed = too_large_.find(group.id());
+      failed != too_large_.end() &&
+      free_bytes <= failed->second.free_bytes + space_.reserve_bytes() / kShrunkByPart) {
+    size = std::min(size, failed->second.size);
+  }
+  std::string request;
+  Writer out(request);
+  out.u32(static_cast<uint32_t>(group.id().value()));
+  out.u64(size - size / kShrunkByPart);
+  const auto reply = loop_.call(leader, kSnapshotIfSmaller, std::move(request),
+                                after(clock, services_.options.request_timeout));
+  if (!reply.ok()) return;
+  Reader in(*reply);
+  const uint64_t leaders_size = in.u64();
+  const LogIndex index(in.u64());
+  if (!in.ok()) return;
+  transfer_ = Transfer{group.id(), clock.now()};
+  while (group.applied() < index && !transfer_->too_large &&
+         clock.now() - transfer_->last_part < kTransferPatience) {
+    if (!services_.runtime.sleep_for(kTransferPollInterval, &stop).ok()) return;
+  }
+  if (group.applied() >= index) services_.runtime.probe("disk.caught_up_with_deletions");
+  if (transfer_->too_large) too_large_[group.id()] = {leaders_size, free_bytes};
+  transfer_.reset();
+  group.sweep_snapshots(keeps_snapshot(group.id()));
+}
+
+// The leader sends a snapshot to a follower that needs entries which the log no longer has.
+Result<std::string> CatchUp::answer(NodeId from, std::string_view request) {
+  Reader in(request);
+  const auto found = groups_.find(GroupId(in.u32()));
+  const uint64_t below = in.u64();
+  if (!in.ok() || found == groups_.end()) return Status(Code::kInvalidArgument, "no such shard");
+  Group& group = *found->second;
+  const raft::Raft& core = group.core();
+  const auto progress = core.progress().find(from);
+  if (core.role() != raft::Role::kLeader || progress == core.progress().end())
+    return not_leader({});
+  if (progress->second.match >= group.applied())
+    return Status(Code::kFailedPrecondition, "the replica is not behind");
+  DRUMLIN_ASSIGN(const uint64_t size, size_of(group));
+  if (size >= below) return Status(Code::kFailedPrecondition, "the shard is not smaller");
+  compaction_.drop_applied(group.id());
+  std::string reply;
+  Writer out(reply);
+  out.u64(size);
+  out.u64(group.applied().value());
+  return reply;
+}
+
+}  // namespace drumlin::replica

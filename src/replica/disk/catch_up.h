@@ -1,0 +1,69 @@
+// CatchUp: lets a replica whose disk is short of space learn of deletions.
+//
+// Such a replica may be too full for the writes that precede the deletions in the log, or need a
+// snapshot, for which it has no room either. It would stay full although the cluster is empty.
+//
+// So it asks the leader for a snapshot if the shard has become smaller than its own copy, and lets
+// that snapshot use the reserve. Installing it frees the old copy. Shards take turns, and each
+// leaves more room for the next. A snapshot that does not fit is discarded, and asked for again
+// when the shard has shrunk further.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+
+#include "replica/disk/compaction.h"
+#include "replica/disk/space.h"
+#include "replica/group.h"
+
+namespace drumlin::replica {
+
+class CatchUp {
+ public:
+  // All arguments must outlive it.
+  CatchUp(Services& services, Loop& loop, const Groups& groups, Space& space,
+          Compaction& compaction)
+      : services_(services), loop_(loop), groups_(groups), space_(space), compaction_(compaction) {}
+
+  // Runs until `stop`, in a fiber of its own.
+  void run(Cancellation& stop);
+
+  // These do not yield.
+
+  // Entries of the shard were dropped for lack of space.
+  void fell_behind(GroupId group) { behind_.insert(group); }
+  // Whether a part of a snapshot may be stored.
+  bool admit_snapshot(GroupId group, size_t bytes);
+  // Whether the parts that have arrived are worth their space.
+  bool keeps_snapshot(GroupId group) const;
+
+  // The leader's side of kSnapshotIfSmaller. Yields.
+  Result<std::string> answer(NodeId from, std::string_view request);
+
+ private:
+  struct Transfer {
+    GroupId group;
+    Instant last_part{};
+    bool too_large = false;
+  };
+  void ask_leader(Group& group, Cancellation& stop);
+  Result<uint64_t> size_of(Group& group);
+
+  Services& services_;
+  Loop& loop_;
+  const Groups& groups_;
+  Space& space_;
+  Compaction& compaction_;
+  std::set<GroupId> behind_;
+  std::optional<Transfer> transfer_;
+  struct Failure {
+    uint64_t size = 0;        // of the shard
+    uint64_t free_bytes = 0;  // of this disk, before the transfer
+  };
+  std::map<GroupId, Failure> too_large_;
+};
+
+}  // namespace drumlin::replica
