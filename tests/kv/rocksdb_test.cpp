@@ -179,6 +179,23 @@ TEST_F(RocksDb, ATightDiskGetsBackTheSpaceOfRemovedRowsIfACompactionFits) {
   EXPECT_EQ(contents(*kv->snapshot(Access::kBlocking)).size(), 100u);
 }
 
+// RocksDB opens only 16 tables at its start.
+TEST_F(RocksDb, ARowInATableThatIsNotOpenIsNotTakenForAnEmptyOne) {
+  options.write_buffer_bytes = 64 * 1024;
+  options.space = {256 * 1024, [] { return UINT64_MAX; }};
+  store(5000);
+  const auto kv = open();
+  for (int i = 1000; i < 6000; i += 10) {
+    const std::string key = "key" + std::to_string(i);
+    const auto present = kv->get(key);
+    ASSERT_TRUE(present.is(Code::kWouldBlock) || *present == std::string(1000, 'v')) << key;
+    const auto absent = kv->get(key + "-absent");
+    ASSERT_TRUE(absent.is(Code::kWouldBlock) || !absent->has_value()) << key;
+  }
+  ASSERT_TRUE(kv->write(put("empty", ""), Access::kBlocking).ok());
+  EXPECT_EQ(*kv->get("empty"), "");
+}
+
 TEST_F(RocksDb, WhatIsOnTheDiskOnlyWouldBlock) {
   store(100);
   const auto kv = open();

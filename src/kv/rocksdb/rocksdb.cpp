@@ -224,6 +224,15 @@ Result<std::optional<std::string>> read(rocksdb::DB& db, Failure& failure,
   const rocksdb::Status s = db.Get(options, slice(key), &value);
   if (s.IsNotFound()) return std::optional<std::string>();
   if (!s.ok()) return failure.seen(s);
+  // For a table that is not open, RocksDB answers a non-blocking read with an empty value, whether
+  // or not the row exists (its pull request 12443). An iterator does not make that mistake.
+  if (value.empty() && options.read_tier == rocksdb::kBlockCacheTier) {
+    const std::unique_ptr<rocksdb::Iterator> row(db.NewIterator(options));
+    row->Seek(slice(key));
+    if (!row->Valid() || view(row->key()) != key)
+      return Status(Code::kWouldBlock, "the table is not open");
+    value = row->value().ToString();
+  }
   return std::optional<std::string>(std::move(value));
 }
 
