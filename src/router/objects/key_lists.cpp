@@ -1,9 +1,9 @@
 // Lists of a namespace's keys: with values, and at one moment (decision 66).
 //
-// A page is consistent if each partition was read at the entry that this node had applied before
-// the list began. Otherwise it is collected twice. If both are equal and no key was deleted
-// meanwhile, all of it existed at any moment between the two. If writers keep interfering, a
-// transaction locks the range and reads it.
+// A page is consistent if it is a single answer that met no unfinished transaction, or if each
+// partition was read at the entry that this node had applied before the list began. Otherwise it is
+// collected twice. If both are equal and no key was deleted meanwhile, all of it existed at any
+// moment between the two. If writers keep interfering, a transaction locks the range and reads it.
 #include <algorithm>
 #include <utility>
 
@@ -95,7 +95,10 @@ Result<bool> ListRequests::is_unchanged(const shard::BucketRecord& bucket,
                                         const std::vector<uint64_t>& committed,
                                         const Collected& first, Instant deadline) {
   if (first.replaced) return false;
-  if (first.answers == 1) return true;
+  // A transaction is acknowledged before its shards have written. If it was prepared while the read
+  // waited, the answer may lack it, and yet show a later write. The other proofs below rest on a
+  // read that began after the entries in question, and so has waited for their transactions.
+  if (first.answers == 1 && !first.unfinished) return true;
   if (std::ranges::equal(committed, first.latest, {}, {}, &shard::ListedState::applied))
     return true;
   request.value_bytes = 0;

@@ -109,8 +109,10 @@ struct ListRequests::Listed {
   Collected take(uint32_t partitions) {
     Collected out{std::move(page).take(), std::vector<shard::ListedState>(partitions),
                   answers.size()};
-    for (const Answer& answer : answers)
+    for (const Answer& answer : answers) {
       out.latest[answer.partition] = answer.state;
+      out.unfinished = out.unfinished || answer.seen < answer.state.applied;
+    }
     out.page.states = out.latest;
     for (auto answer = answers.rbegin(); answer != answers.rend(); ++answer)
       out.page.states[answer->partition] = answer->state;

@@ -42,7 +42,8 @@ class ListRequests {
     store::Listing page;
     std::vector<shard::ListedState> latest;  // by partition, while `page.states` has the earliest
     size_t answers = 0;
-    bool replaced = false;  // a value was read later than its key, and had another version
+    bool unfinished = false;  // an answer lacks the writes of a transaction that was prepared
+    bool replaced = false;    // a value was read later than its key, and had another version
   };
   Result<Collected> list_all(const shard::BucketRecord& bucket, const store::ListObjects& request,
                              Instant deadline);
