@@ -66,7 +66,11 @@ class VersionLister {
     const auto first = first_listed(request_);
     if (!first) return false;
     std::string present_first = present_base_ + *first;
-    std::string kept_first = kept_base_ + *first;
+    // A kept version's row has a zero behind the key. Keys have none, so a zero in `first` means
+    // that the key before it is done, with all its versions.
+    const size_t zero = first->find('\0');
+    std::string kept_first = kept_base_ + first->substr(0, zero);
+    if (zero != std::string::npos) kept_first += '\1';
     DRUMLIN_ASSIGN(const auto rank, last_rank());
     if (rank && request_.after >= request_.prefix) {
       kept_first = from_.keys.version(request_.incarnation, request_.after, *rank - 1);

@@ -59,6 +59,18 @@ TEST_F(VersionsTest, AListThatIsCutShortFailsIfThePresentObjectCannotBeRead) {
   EXPECT_FALSE(cut_short().ok());
 }
 
+TEST_F(VersionsTest, AListAfterAKeyHasNoneOfItsVersions) {
+  set(Versioning::kEnabled);
+  for (const char* key : {"a", "a", "a", "a\1", "a\1"})
+    write(key, "x");
+  for (const std::string& after : {std::string("a"), std::string("a\0z", 3)}) {
+    const ListPartitionReply page = list(100, after);
+    ASSERT_EQ(page.items.size(), 2u);
+    EXPECT_EQ(page.items[0].key, "a\1");
+    EXPECT_EQ(page.items[1].key, "a\1");
+  }
+}
+
 TEST_F(VersionsTest, WritesNameTheirVersionOnlyInBucketsThatHaveVersions) {
   EXPECT_FALSE(write("k", "x").named);
   EXPECT_FALSE(remove("k").named);
