@@ -154,6 +154,7 @@ void fields(A& a, Reply& v) {
   a.added(2, v.prepared, kTransactions);
   a.added(kLockWaitField, v.lock_wait_us);
   a.added(4, v.named, kConfiguration);
+  a.added(5, v.date, kCommitTimes);
 }
 
 namespace {

@@ -351,6 +351,8 @@ struct Reply {
   uint64_t lock_wait_us = 0;  // how long the leader let the command wait for locked keys
   // What a write of an object has made or deleted, if its bucket has versions.
   std::optional<NamedVersion> named = {};
+  // Prepare, and kStaged: Prepared::date. With `prepared`: Decided::date.
+  WallTime date = {};
 };
 Reply refused(Detail why);  // ABORTED
 

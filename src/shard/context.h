@@ -61,7 +61,9 @@ class Context {
 
   uint64_t index() const { return state.applied.value(); }  // of the entry
   uint64_t version() const { return state.version(); }      // as clients see it: time/eras.h
-  WallTime date() const { return state.time.date; }
+  // The time of the entry's changes, on both clocks of time/log_time.h.
+  WallTime date() const { return state.time.date - late; }
+  WallTime instant() const { return state.time.instant - late; }
 
   // `what`: for the message of kCorrupt and kUnsupported.
   template <typename T>
@@ -92,6 +94,7 @@ class Context {
   Author author;                         // of the command, or of the transaction it ends
   std::string transaction;               // id of the transaction that the entry ends
   std::vector<PreparedAt> participants;  // of that transaction, if it commits
+  Duration late{};                       // from the date of that transaction to this entry's
 
  private:
   BucketRows& buckets_;

@@ -63,7 +63,7 @@ void TransactionRecovery::resolve(uint32_t shard, shard::Locks::Open open) {
   };
   if (open.decided) {
     const bool all = std::ranges::all_of(open.others, [&](uint32_t other) {
-      return write(other, shard::Finish{open.id, true, open.prepared});
+      return write(other, shard::Finish{open.id, true, open.prepared, open.date});
     });
     if (all && write(shard, shard::Forget{{open.id}})) resolved_.Increment();
     return;
@@ -101,17 +101,24 @@ std::optional<Sends> TransactionRecovery::ask(txn::Resolver& resolver, const Sen
   }
   std::ranges::sort(open.prepared, {}, &shard::PreparedAt::shard);
   shard::Payload payload = shard::Decide{id, false, {}, {}};
-  if (step.what == Send::What::kFinish) payload = shard::Finish{id, step.commit, open.prepared};
+  const WallTime date = step.commit ? open.date : WallTime();
+  if (step.what == Send::What::kFinish)
+    payload = shard::Finish{id, step.commit, open.prepared, date};
   if (step.what == Send::What::kDecide)
-    payload = shard::Decide{id, step.commit, {}, {}, open.prepared, /*withdraws=*/!step.commit};
+    payload =
+        shard::Decide{id, step.commit, {}, {}, open.prepared, /*withdraws=*/!step.commit, date};
   const auto reply = shards_.write(step.shard, command_of(std::move(payload)), until);
   if (!reply.ok() || reply->detail == shard::Detail::kSession) return std::nullopt;
   if (step.what != Send::What::kAsk) return Sends();
   if (reply->detail == shard::Detail::kStaged) {
     open.prepared.push_back({step.shard, reply->version});
+    open.date = shard::later_date(open.date, reply->date);
     return resolver.asked(Answer::kStaged);
   }
-  if (reply->code == Code::kOk) open.prepared = reply->prepared;
+  if (reply->code == Code::kOk) {
+    open.prepared = reply->prepared;
+    open.date = reply->date;
+  }
   return resolver.asked(reply->code == Code::kOk         ? Answer::kCommitted
                         : reply->code == Code::kNotFound ? Answer::kMissing
                                                          : Answer::kAborted);

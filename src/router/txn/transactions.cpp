@@ -41,6 +41,14 @@ std::vector<shard::PreparedAt> prepared_by(const Transactions::Votes& votes) {
   return out;
 }
 
+// REQUIRES: all participants have voted yes.
+WallTime date_of(const Transactions::Votes& votes) {
+  WallTime out = votes.begin()->second.date;
+  for (const auto& [shard, vote] : votes)
+    out = shard::later_date(out, vote.date);
+  return out;
+}
+
 shard::Reply refusal_of(const Status& status) {
   shard::Reply out;
   out.code = status.code();
@@ -353,10 +361,10 @@ Sends Transactions::take_step(Run& run, const Send& send, std::optional<shard::R
     }
     case Send::What::kFinish: {
       // A second Finish does nothing, so the shard need not store a reply under a session number.
+      const shard::Finish finish{run.id, send.commit, prepared_by(run.votes),
+                                 send.commit ? date_of(run.votes) : WallTime()};
       reply = retry_until_answered([&](Instant until) {
-        return shards_.write_as(
-            send.shard, {}, command_of(shard::Finish{run.id, send.commit, prepared_by(run.votes)}),
-            until);
+        return shards_.write_as(send.shard, {}, command_of(finish), until);
       });
       return reply ? run.coordinator.finished(send.shard) : Sends();
     }
@@ -429,10 +437,10 @@ Sends Transactions::decide(Run& run, std::optional<shard::Reply>& reply) {
   bool uncertain = false;
   const shard::RequestDigest name = run.work->request;
   const std::string named_answer = name ? run.work->answer(run.votes, run.ranges) : std::string();
-  const std::vector<shard::PreparedAt> prepared = prepared_by(run.votes);
+  shard::Decide commit{run.id, true, name, named_answer, prepared_by(run.votes)};
+  commit.date = date_of(run.votes);
   reply = retry_until_answered([&](Instant until) -> Result<shard::Reply> {
-    auto answer = shards_.write(
-        run.decision, command_of(shard::Decide{run.id, true, name, named_answer, prepared}), until);
+    auto answer = shards_.write(run.decision, command_of(commit), until);
     uncertain = uncertain || answer.is(Code::kOutcomeUnknown);
     return answer;
   });

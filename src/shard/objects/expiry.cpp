@@ -21,7 +21,7 @@ WallTime expiry_time(const ObjectRecord* object) {
 WallTime expiry_of(const Context& c, const ObjectAttributes& attributes,
                    std::optional<WallTime> written) {
   if (attributes.ttl_ms == 0) return {};
-  return written.value_or(c.state.time.instant) + std::chrono::milliseconds(attributes.ttl_ms);
+  return written.value_or(c.instant()) + std::chrono::milliseconds(attributes.ttl_ms);
 }
 
 void track_expiry(Context& c, const ObjectName& name, const ObjectRecord* before,

@@ -295,8 +295,17 @@ Status depend_on(Context& c, uint64_t incarnation, const std::vector<PreparedAt>
   return {};
 }
 
-Status write_all(Context& c, const Prepared& prepared, const std::vector<PreparedAt>& by_all) {
+// The clocks of shards differ, so the date is kept between the Prepare and this entry. The keys
+// were locked for that time, and so the dates of each stay in order.
+Duration time_since_commit(const Context& c, const Prepared& prepared, WallTime date) {
+  if (prepared.date == WallTime()) return {};
+  return std::max(c.state.time.date - std::max(date, prepared.date), Duration(0));
+}
+
+Status write_all(Context& c, const Prepared& prepared, const std::vector<PreparedAt>& by_all,
+                 WallTime date) {
   c.participants = by_all;
+  c.late = time_since_commit(c, prepared, date);
   std::set<uint64_t> buckets;
   for (const PreparedWrite& write : prepared.writes) {
     DRUMLIN_TRY(write.range ? delete_range(c, write, prepared)
@@ -323,11 +332,22 @@ void write_row(Context& c, const std::string& key, const Row& row, bool exists) 
   exists ? c.write(key, row) : c.rows.insert(key, encode_value(row));
 }
 
-void remember_commit(Context& c, const Prepared& prepared, const std::vector<PreparedAt>& by_all) {
+void remember_commit(Context& c, const Prepared& prepared, const std::vector<PreparedAt>& by_all,
+                     WallTime date) {
   if (prepared.others.empty()) return;
-  const Decided record{prepared.id, prepared.others, by_all};
+  const Decided record{prepared.id, prepared.others, by_all, date};
   write_row(c, c.keys.decided(prepared.id), record, c.locks.decided(prepared.id));
   c.locks.decide(record);
+}
+
+// The answer to a question about a staged transaction. REQUIRES: it is prepared here.
+Result<Reply> vote_again(const Context& c, const txn::TransactionId& id) {
+  DRUMLIN_ASSIGN(const auto prepared,
+                 c.read<Prepared>(c.keys.prepared(id), "prepared transaction"));
+  if (!prepared) return Status(Code::kCorrupt, "a prepared transaction has no row");
+  Reply reply = reply_of(Code::kUnavailable, Detail::kStaged, prepared->index);
+  reply.date = prepared->date;
+  return reply;
 }
 
 Reply answered(const Context& c, Code code, const Decide& decide) {
@@ -365,6 +385,7 @@ Result<Reply> apply(Context& c, const Prepare& prepare) {
       c.state.era.base, prepare.staged, prepare.numbers};
   const Reply verdict = combined_reply(c, judged);
   if (verdict.code != Code::kOk) return verdict;
+  if (c.state.level >= kCommitTimes) prepared.date = c.date();
   prepared.writes.reserve(judged.size());
   for (size_t i = 0; i < judged.size(); ++i) {
     const Operation& op = prepare.operations[i];
@@ -388,7 +409,9 @@ Result<Reply> apply(Context& c, const Prepare& prepare) {
   DRUMLIN_CHECK_EQ(prepared.version(), c.version());
   write_row(c, c.keys.prepared(prepare.id), prepared, c.locks.prepared(prepare.id));
   c.locks.prepare(prepared);
-  return combined_reply(c, judged);
+  Reply reply = combined_reply(c, judged);
+  reply.date = prepared.date;
+  return reply;
 }
 
 Result<Reply> apply(Context& c, const Decide& decide) {
@@ -396,11 +419,11 @@ Result<Reply> apply(Context& c, const Decide& decide) {
   if (decided) {
     Reply reply = reply_of(Code::kOk, Detail::kNone, c.index());
     reply.prepared = std::move(decided->prepared);
+    reply.date = decided->date;
     return reply;
   }
-  const auto staged_at = c.locks.staged_at(decide.id);
-  if (staged_at && !decide.commit && !decide.withdraws)
-    return reply_of(Code::kUnavailable, Detail::kStaged, *staged_at);
+  if (c.locks.staged_at(decide.id) && !decide.commit && !decide.withdraws)
+    return vote_again(c, decide.id);
   DRUMLIN_ASSIGN(const auto prepared, take_prepared(c, decide.id));
   const bool answers = decide.request && !decide.answer.empty();
   if (!decide.commit) {
@@ -409,15 +432,16 @@ Result<Reply> apply(Context& c, const Decide& decide) {
     return reply_of(prepared ? Code::kAborted : Code::kNotFound, Detail::kNone, c.index());
   }
   if (!prepared) return reply_of(Code::kNotFound, Detail::kNone, c.index());
-  DRUMLIN_TRY(write_all(c, *prepared, decide.prepared));
-  remember_commit(c, *prepared, decide.prepared);
+  DRUMLIN_TRY(write_all(c, *prepared, decide.prepared, decide.date));
+  remember_commit(c, *prepared, decide.prepared, decide.date);
   return answers ? answered(c, Code::kOk, decide) : reply_of(Code::kOk, Detail::kNone, c.index());
 }
 
 Result<Reply> apply(Context& c, const Finish& finish) {
   DRUMLIN_ASSIGN(const auto prepared, take_prepared(c, finish.id));
-  if (prepared && finish.commit) DRUMLIN_TRY(write_all(c, *prepared, finish.prepared));
-  if (prepared && finish.commit && prepared->staged) remember_commit(c, *prepared, finish.prepared);
+  if (prepared && finish.commit) DRUMLIN_TRY(write_all(c, *prepared, finish.prepared, finish.date));
+  if (prepared && finish.commit && prepared->staged)
+    remember_commit(c, *prepared, finish.prepared, finish.date);
   if (prepared && !finish.commit) DRUMLIN_TRY(drop_bodies(c, *prepared));
   return reply_of(Code::kOk, Detail::kNone, c.index());
 }

@@ -90,10 +90,12 @@ template <typename A>
 void fields(A& a, Decide& v) {
   a(v.id, v.commit, v.request, v.answer, v.prepared);
   a.required(128, "withdraws", v.withdraws, kKeyPrimitives);
+  a.added(1, v.date, kCommitTimes);
 }
 template <typename A>
 void fields(A& a, Finish& v) {
   a(v.id, v.commit, v.prepared);
+  a.added(1, v.date, kCommitTimes);
 }
 template <typename A>
 void fields(A& a, Forget& v) {
@@ -120,10 +122,12 @@ void fields(A& a, Prepared& v) {
   a.added(2, v.base, kVersionsAfterRestore);
   a.added(3, v.staged, kKeyPrimitives);
   a.added(4, v.numbers, kKeyPrimitives);
+  a.added(5, v.date, kCommitTimes);
 }
 template <typename A>
 void fields(A& a, Decided& v) {
   a(v.id, v.others, v.prepared);
+  a.added(1, v.date, kCommitTimes);
 }
 template <typename A>
 void fields(A& a, Dependencies& v) {

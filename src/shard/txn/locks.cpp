@@ -72,8 +72,8 @@ Status Locks::load(const kv::View& view, const Keys& keys) {
 }
 
 Locks::Entry Locks::entry_of(const Prepared& prepared) {
-  Entry out{prepared.id,     prepared.index,  prepared.version(),
-            prepared.others, prepared.staged, prepared.numbers};
+  Entry out{prepared.id,     prepared.index,   prepared.version(), prepared.others,
+            prepared.staged, prepared.numbers, prepared.date};
   for (const Claim& claim : prepared.claims)
     (claim.end.empty() ? out.claims : out.ranges).push_back(claim);
   return out;
@@ -219,10 +219,18 @@ std::vector<Locks::Open> Locks::open() const {
   std::vector<Open> out;
   for (const auto& [id, entry] : prepared_) {
     const size_t claims = entry.claims.size() + entry.ranges.size();
-    out.push_back({id, false, entry.others, {}, entry.index, claims, entry.version, entry.numbers});
+    out.push_back({id,
+                   false,
+                   entry.others,
+                   {},
+                   entry.index,
+                   claims,
+                   entry.version,
+                   entry.numbers,
+                   entry.date});
   }
   for (const auto& [id, decided] : decided_)
-    out.push_back({id, true, decided.others, decided.prepared, 0, 0});
+    out.push_back({id, true, decided.others, decided.prepared, 0, 0, 0, {}, decided.date});
   return out;
 }
 

@@ -60,6 +60,7 @@ class Locks {
     size_t keys = 0;                        // that it has locked
     uint64_t version = 0;                   // of its writes; 0: decided
     std::vector<uint64_t> numbers = {};     // as in Prepare
+    WallTime date = {};                     // as in Prepared, or in Decided
 
     // The session number of the Prepare in that shard. REQUIRES: it is the anchor, or in `numbers`.
     uint64_t number_in(uint32_t shard) const;
@@ -87,6 +88,7 @@ class Locks {
     std::vector<uint32_t> others;
     bool staged = false;
     std::vector<uint64_t> numbers;
+    WallTime date;
     std::vector<Claim> claims = {};  // on single keys, ascending by name
     std::vector<Claim> ranges = {};
     bool operator==(const Entry&) const = default;

@@ -11,8 +11,11 @@
 // An object gets the version of the entry that prepared it, so the client can be answered before
 // the other shards have written. Its key is locked until then, so no other write gets a version in
 // between.
+//
+// A transaction has the date of its last Prepare, however late a shard finishes it (decision 75).
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -136,6 +139,12 @@ struct PreparedAt {
   bool operator==(const PreparedAt&) const = default;
 };
 
+// The date of a transaction, from those of two of its Prepares. A shard below kCommitTimes tells
+// none, and would refuse a command that has one; then the transaction has none.
+inline WallTime later_date(WallTime a, WallTime b) {
+  return a == WallTime() || b == WallTime() ? WallTime() : std::max(a, b);
+}
+
 // Sent to the anchor. With `commit`, the coordinator has all votes. Without it, the sender asks for
 // the outcome, and an undecided transaction is aborted. kOk: committed. kAborted: it will never
 // commit. kNotFound: the anchor is not prepared, but its Prepare may still arrive. With `request`
@@ -155,6 +164,7 @@ struct Decide {
   std::string answer;                     // returned to retries with the same `request`
   std::vector<PreparedAt> prepared = {};  // commit: by all participants
   bool withdraws = false;                 // without `commit`: aborts a staged transaction, too
+  WallTime date = {};                     // commit: of the transaction, if it has one
 };
 
 // Tells a participant the outcome. Has no effect if the transaction is not prepared there. A shard
@@ -166,6 +176,7 @@ struct Finish {
   txn::TransactionId id;
   bool commit = false;
   std::vector<PreparedAt> prepared = {};  // commit: by all participants
+  WallTime date = {};                     // as in Decide
 };
 
 // To the shards that remember a commit: all participants have finished.
@@ -232,6 +243,7 @@ struct Prepared {
   uint64_t base = 0;    // of that entry's era
   bool staged = false;  // these two: as in Prepare
   std::vector<uint64_t> numbers = {};
+  WallTime date = {};  // of that entry; none below kCommitTimes
 
   uint64_t version() const { return index + base; }  // of its writes
 };
@@ -241,6 +253,7 @@ struct Decided {
   txn::TransactionId id;
   std::vector<uint32_t> others;
   std::vector<PreparedAt> prepared = {};
+  WallTime date = {};  // as in Decide
   bool operator==(const Decided&) const = default;
 };
 // Stored for each bucket: the entries at which the transactions that are visible here were prepared
