@@ -26,8 +26,8 @@ class BucketAccess {
   BucketAccess(Runtime& runtime, ShardClient& shards, Buckets& buckets, Quotas& quotas)
       : runtime_(runtime), shards_(shards), buckets_(buckets), quotas_(quotas) {}
 
-  // Runs `use` with the bucket's record, and again with a fresh one if a partition reports ours as
-  // stale. `call` must have access to the bucket, and to the key if there is one.
+  // Runs `use` with the bucket's record, and again with a fresh one whenever a partition reports
+  // ours as stale. `call` must have access to the bucket, and to the key if there is one.
   template <typename T>
   Result<T> with_bucket(std::string_view bucket, std::string_view key, const store::Call& call,
                         FunctionRef<Result<T>(const shard::BucketRecord&)> use,
@@ -78,15 +78,15 @@ Result<T> BucketAccess::with_bucket(std::string_view bucket, std::string_view ke
                                     const store::Call& call,
                                     FunctionRef<Result<T>(const shard::BucketRecord&)> use,
                                     ObjectCheck object_check) {
-  DRUMLIN_ASSIGN(const shard::BucketRecord& record,
-                 lookup_for(bucket, key, call, /*fresh=*/false, object_check));
-  Result<T> answer = use(record);
-  if (answer.ok() || !may_be_stale(answer.status())) return answer;
-  // The cached record may be of a deleted bucket, or the bucket is being changed.
-  const auto fresh = newer(record, key, call, object_check);
-  if (fresh.is(Code::kAborted)) return answer;
-  DRUMLIN_TRY(fresh.status());
-  return use(*fresh);
+  Result<shard::BucketRecord> record = lookup_for(bucket, key, call, /*fresh=*/false, object_check);
+  while (record.ok()) {
+    Result<T> answer = use(*record);
+    if (answer.ok() || !may_be_stale(answer.status())) return answer;
+    // The cached record may be of a deleted bucket, or the bucket is being changed.
+    record = newer(*record, key, call, object_check);
+    if (record.is(Code::kAborted)) return answer;
+  }
+  return record.status();
 }
 
 // The version to request from a partition. In a bucket that never had versioning, the "null"

@@ -1,6 +1,7 @@
 #include "router/buckets/buckets.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "runtime/fan_out.h"
 #include "shard/buckets/namespaces.h"
@@ -38,6 +39,10 @@ Status status_of(const Reply& reply) {
 Status concurrent_change(std::string_view name) {
   return {Code::kAborted,
           "bucket \"" + std::string(name) + "\" is being changed by another request"};
+}
+
+Status bucket_of_another() {
+  return {Code::kFailedPrecondition, "the bucket is another's"};
 }
 
 Status not_empty(std::string_view name) {
@@ -239,16 +244,20 @@ Status Buckets::create(std::string_view name, const Call& call, uint32_t partiti
                                settings_.buckets_per_user, shard::is_namespace(name)}),
                            call.deadline));
   if (reply.code == Code::kPermissionDenied) {
-    return reply.bucket ? Status(Code::kFailedPrecondition, "the bucket is another's")
+    return reply.bucket ? bucket_of_another()
                         : Status(Code::kPermissionDenied, "there is no such user any more");
   }
   if (reply.code == Code::kTooLarge) {
     return {Code::kTooLarge, "the owner has as many buckets as it may have"};
   }
   if (reply.code == Code::kAborted) {
-    // Another caller's delete is unfinished. Complete it, so that this caller's retry succeeds.
-    if (reply.bucket) roll_forward(*reply.bucket, call.deadline).ignore();
-    return concurrent_change(name);
+    // Another caller's change is unfinished. Complete it, so that this caller's retry succeeds.
+    const bool completed = reply.bucket && roll_forward(*reply.bucket, call.deadline).ok();
+    if (!completed || reply.bucket->state != BucketState::kReopening)
+      return concurrent_change(name);
+    // The bucket has existed throughout that change.
+    return reply.bucket->owner == call.access.who.user ? Status(Code::kAlreadyExists)
+                                                       : bucket_of_another();
   }
   DRUMLIN_TRY(status_of(reply));
   DRUMLIN_CHECK(reply.bucket.has_value());
@@ -310,8 +319,12 @@ Result<BucketRecord> Buckets::configure(const store::Configure& request, const C
 
 Result<BucketRecord> Buckets::set(const store::Configure& request, Instant deadline,
                                   const std::function<Status(const BucketRecord&)>& may) {
+  uint64_t epoch = 0;
   for (int round = 0; round < kRounds; ++round) {
     DRUMLIN_ASSIGN(const BucketRecord now, lookup(request.bucket, /*fresh=*/true, deadline));
+    // Concurrent changes take turns until the deadline: each that is ahead uses up rounds.
+    if (std::exchange(epoch, now.epoch) != now.epoch && runtime_.clock().now() < deadline)
+      round = 0;
     if (may) DRUMLIN_TRY(may(now));
     if (now.state != BucketState::kActive) {
       DRUMLIN_TRY(roll_forward(now, deadline));
@@ -331,6 +344,13 @@ Result<BucketRecord> Buckets::set(const store::Configure& request, Instant deadl
     return *begun.bucket;
   }
   return concurrent_change(request.bucket);
+}
+
+Status Buckets::complete_change(const BucketRecord& bucket, Instant deadline) {
+  if (bucket.state != BucketState::kReopening) return {};
+  const Status done = finish_reopen(bucket, deadline);
+  // The change is another request's, so the caller's own outcome is not in doubt.
+  return done.is(Code::kOutcomeUnknown) ? Status(Code::kUnavailable, done.message()) : done;
 }
 
 Status Buckets::close_and_decide(const BucketRecord& bucket, Instant deadline) {

@@ -48,6 +48,9 @@ class Buckets {
   Result<shard::BucketRecord> set(
       const store::Configure& request, Instant deadline,
       const std::function<Status(const shard::BucketRecord&)>& may = {});
+  // A record has new settings before its partitions do. Completes that change, if `bucket` shows
+  // one, for a request that cannot do without them.
+  Status complete_change(const shard::BucketRecord& bucket, Instant deadline);
   Result<store::BucketListing> list(const store::ListBuckets& request, const store::Call& call);
 
   // Who may use a bucket.

@@ -164,18 +164,29 @@ Result<shard::BucketRecord> Feeds::recorded(const shard::BucketRecord& bucket, I
   if (lasts(bucket)) return bucket;
   DRUMLIN_TRY(renewal_.lock(deadline));
   const Mutex::Guard guard(renewal_, Mutex::Adopt());
-  DRUMLIN_ASSIGN(shard::BucketRecord now, buckets_.lookup(bucket.name, /*fresh=*/true, deadline));
-  if (now.incarnation != bucket.incarnation)
-    return Status(Code::kAborted, "the bucket has changed");
-  if (lasts(now)) return now;
-  DRUMLIN_TRY(ask_all(now, deadline).status());
+  // Another node may renew it at the same time. One change is enough, and each makes all cached
+  // records stale.
+  shard::BucketRecord now;
+  const auto needs_renewal = [&](const shard::BucketRecord& record) -> Status {
+    if (record.incarnation != bucket.incarnation) return {Code::kAborted, "the bucket has changed"};
+    now = record;
+    if (lasts(now)) return Status(Code::kAlreadyExists);
+    return ask_all(now, deadline).status();  // all partitions must be able to record
+  };
   const WallTime until = local_.cluster_time(runtime_.clock()) + age_ + age_ / 4;
-  return buckets_.set({now.name, std::string(shard::kFeedItem), shard::feed_setting(until)},
-                      deadline);
+  auto renewed =
+      buckets_.set({bucket.name, std::string(shard::kFeedItem), shard::feed_setting(until)},
+                   deadline, needs_renewal);
+  if (renewed.is(Code::kAlreadyExists)) return now;
+  return renewed;
 }
 
 Result<store::Changes> Feeds::begin_now(const shard::BucketRecord& bucket, Instant deadline) {
   DRUMLIN_ASSIGN(auto replies, ask_all(bucket, deadline));
+  if (!std::ranges::all_of(replies, &shard::ReadFeedReply::records)) {
+    DRUMLIN_TRY(buckets_.complete_change(bucket, deadline));
+    DRUMLIN_ASSIGN(replies, ask_all(bucket, deadline));
+  }
   store::Changes out;
   out.owner = bucket.owner;
   out.position.incarnation = bucket.incarnation;

@@ -91,6 +91,11 @@ Result<store::Deliveries> ChangeRequests::on(store::PullChanges& request, const 
     if (used == refused)
       return Status(Code::kUnavailable, "the configuration of the bucket is being changed");
     auto out = consumers_.pull(record, request, call.deadline);
+    // The consumer may be so new that some partitions lack it.
+    if (out.is(Code::kUnavailable) && record.state == shard::BucketState::kReopening &&
+        buckets_.complete_change(record, call.deadline).ok()) {
+      out = consumers_.pull(record, request, call.deadline);
+    }
     if (!out.is(Code::kAborted)) return out;
     if (fresh) refused = used;
   }
