@@ -211,7 +211,9 @@ Result<Start> translate(const Invocation& invocation) {
 }
 
 std::vector<Assignment> lasting_defaults() {
-  return {{"auth.any_region", "true"}, {"server.bucket_cors_origins", "*"}};
+  return {{"auth.any_region", "true"},
+          {"server.bucket_cors_origins", "*"},
+          {"server.listed_milliseconds", "true"}};
 }
 
 Status refuse_foreign_data(const std::string& directory, const std::vector<std::string>& entries) {

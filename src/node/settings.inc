@@ -59,6 +59,9 @@ SETTING("server.cors_origins", std::vector<std::string>, cors_origins, {},
 SETTING("server.bucket_cors_origins", std::vector<std::string>, bucket_cors_origins, {},
     "Origins whose pages may call S3 for [buckets without CORS rules](S3.md#cors), such as "
     "`[\"https://*.example.com\"]`, or `[\"*\"]`.")
+SETTING("server.listed_milliseconds", bool, listed_milliseconds, false,
+    "Whether the times in S3's listings have milliseconds, as MinIO's do, or whole seconds, as "
+    "Amazon's do. `mc --rewind` and `mc diff` compare them.")
 SETTING("server.trusted_proxies", std::vector<std::string>, trusted_proxies, {},
     "Addresses and ranges of [proxies](CONFIGURING.md#behind-a-proxy) whose `X-Forwarded-For` and "
     "`X-Forwarded-Proto` count for policies and logs, such as `[\"10.0.0.0/8\"]`.")

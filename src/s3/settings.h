@@ -35,6 +35,7 @@ struct Settings {
   std::vector<std::string> cors_origins = {};     // for buckets without rules
   bool iam = true;                                // whether the IAM API is served
   bool any_region = false;                        // in signatures, and for new buckets
+  bool listed_milliseconds = false;               // see listed_time()
 
   // Of an object that comes in one request.
   uint64_t max_object_bytes() const { return large_bodies ? max_put_bytes : max_body_bytes; }

@@ -5,10 +5,15 @@
 #include <optional>
 #include <utility>
 
+#include "base/text/utc.h"
 #include "observe/log.h"
 #include "s3/protocol/extensions.h"
 
 namespace drumlin::s3 {
+
+void listed_time(const XmlNode& node, std::string_view name, WallTime time, bool milliseconds) {
+  milliseconds ? node.text(name, rfc3339(time)) : node.time(name, time);
+}
 
 Error malformed_xml(std::string_view why) {
   return {ErrorCode::kMalformedXml,

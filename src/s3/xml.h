@@ -15,6 +15,9 @@ inline constexpr std::string_view kNamespace = "http://s3.amazonaws.com/doc/2006
 // are not detected.
 Outcome<XmlElement> read_xml(std::string_view body, std::string_view root);
 
+// A time in a listing. Amazon's are whole seconds, as in headers, and MinIO's have milliseconds.
+void listed_time(const XmlNode& node, std::string_view name, WallTime time, bool milliseconds);
+
 // kMalformedXml: Amazon's message, followed by `why`.
 Error malformed_xml(std::string_view why);
 

@@ -38,7 +38,6 @@ DIFFERENCES: dict[str, str] = {
     "create an existing bucket": "creating one's own bucket again",
     "delete a locked version": "deleting a locked version",
     "suspend with locks": "suspending the versioning",
-    "times in listings have fractions": "whole seconds",
     "an object with the ACL public-read": "publishes the object",
     "list below an object": "missing in listings",
 }

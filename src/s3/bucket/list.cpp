@@ -3,7 +3,6 @@
 #include <optional>
 #include <utility>
 
-#include "base/text/utc.h"
 #include "s3/access/canonical_users.h"
 #include "s3/body/body.h"
 #include "s3/bucket/list_metadata.h"
@@ -28,6 +27,7 @@ struct Listed {
   size_t max_keys = kMaxKeys;
   bool url_encoded = false;
   bool with_metadata = false;
+  bool milliseconds = false;
   store::Listing page;
   std::vector<ListedMetadata> metadata;  // of each item, if it was asked for
   Memory memory;                         // for the page, then for the answer
@@ -37,7 +37,7 @@ struct Listed {
   }
 };
 
-Outcome<Listed> parse_common(const Request& request) {
+Outcome<Listed> parse_common(const Context& context, const Request& request) {
   const Query& query = request.target.query;
   Listed out;
   out.bucket = request.target.bucket;
@@ -51,6 +51,7 @@ Outcome<Listed> parse_common(const Request& request) {
   }
   out.url_encoded = !encoding.empty();
   out.with_metadata = query.get("metadata") == "true";
+  out.milliseconds = context.settings.listed_milliseconds;
   return out;
 }
 
@@ -124,11 +125,7 @@ void describe(const XmlNode& node, const shard::ListedKey& item, const Listed& l
     node.boolean("IsLatest", !item.of || item.of->latest);
   }
   // Sync tools compare the milliseconds that the source has listed with the times of files.
-  if (item.source_date) {
-    node.text("LastModified", rfc3339(item.modified));
-  } else {
-    node.time("LastModified", item.modified);
-  }
+  listed_time(node, "LastModified", item.modified, item.source_date || listed.milliseconds);
   const uint64_t owner = item.owner.value_or(listed.page.owner);
   if (item.of && item.of->marker) return owners->describe(node.child("Owner"), owner);
   node.quoted("ETag", item.etag);
@@ -171,7 +168,7 @@ Response xml_response(const Context& context, const XmlDocument& document, Liste
 
 Outcome<Response> list_objects_v2(Context& context, const Request& request) {
   const Query& query = request.target.query;
-  DRUMLIN_S3_ASSIGN(Listed listed, parse_common(request));
+  DRUMLIN_S3_ASSIGN(Listed listed, parse_common(context, request));
   const std::string_view token = query.get("continuation-token");
   const std::string_view start_after = query.get("start-after");
   ListPosition after{std::string(start_after), false};
@@ -206,7 +203,7 @@ Outcome<Response> list_objects_v2(Context& context, const Request& request) {
 }
 
 Outcome<Response> list_objects(Context& context, const Request& request) {
-  DRUMLIN_S3_ASSIGN(Listed listed, parse_common(request));
+  DRUMLIN_S3_ASSIGN(Listed listed, parse_common(context, request));
   const std::string_view marker = request.target.query.get("marker");
   DRUMLIN_S3_TRY(fetch(context, position_of(marker, listed), listed));
   XmlDocument document("ListBucketResult", kNamespace);
@@ -229,7 +226,7 @@ Outcome<Response> list_objects(Context& context, const Request& request) {
 
 Outcome<Response> list_object_versions(Context& context, const Request& request) {
   const Query& query = request.target.query;
-  DRUMLIN_S3_ASSIGN(Listed listed, parse_common(request));
+  DRUMLIN_S3_ASSIGN(Listed listed, parse_common(context, request));
   const std::string_view key_marker = query.get("key-marker");
   const std::string_view version_marker = query.get("version-id-marker");
   if (!version_marker.empty() && key_marker.empty()) {

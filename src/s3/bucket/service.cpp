@@ -58,7 +58,7 @@ Outcome<Response> list_buckets(Context& context, const Request& request) {
   for (const shard::BucketRecord& bucket : page->buckets) {
     const XmlNode item = list.child("Bucket");
     item.text("Name", bucket.name);
-    item.time("CreationDate", bucket.created);
+    listed_time(item, "CreationDate", bucket.created, context.settings.listed_milliseconds);
     if (with_region) item.text("BucketRegion", context.settings.region);
   }
   if (page->truncated && !page->buckets.empty()) {

@@ -179,7 +179,7 @@ Outcome<Response> list_parts(Context& context, const Request& request) {
   for (const shard::Part& part : listed->parts) {
     const XmlNode node = root.child("Part");
     node.number("PartNumber", part.number);
-    node.time("LastModified", part.modified);
+    listed_time(node, "LastModified", part.modified, context.settings.listed_milliseconds);
     node.quoted("ETag", part.etag);
     node.number("Size", part.size);
     add_checksums(node, part.checksums);
@@ -239,7 +239,7 @@ Outcome<Response> list_uploads(Context& context, const Request& request) {
     node.text("UploadId", upload_id(item.upload));
     add_owners(owners, node, item.owner.value_or(listed->owner));
     node.text("StorageClass", shown_storage_class(item.storage_class));
-    node.time("Initiated", item.begun);
+    listed_time(node, "Initiated", item.begun, context.settings.listed_milliseconds);
     UploadChecksum::decode(item.checksum).add_to(node);
   }
   for (const auto& item : listed->items) {
