@@ -62,8 +62,7 @@ class RoundRobin:
         for connection in pair:
             connection.close()
 
-    @staticmethod
-    def pump(source, sink, both):
+    def pump(self, source, sink, both):
         try:
             while data := source.recv(65536):
                 sink.sendall(data)

@@ -293,6 +293,7 @@ void Clients::list(NodeId node) {
   start(node, "list", [this](const Request& request) {
     store::ListObjects all;
     all.bucket = layout_.bucket;
+    all.consistent = layout_.is_namespace;
     const auto listing = request.ask(std::move(all));
     if (!listing.ok()) return object_request_ended(request, listing.status());
     std::vector<Seen> seen;
@@ -306,6 +307,7 @@ void Clients::list(NodeId node) {
     require(item == listing->items.end() && !listing->truncated,
             "a list is out of order, has an unknown key, or claims to have more");
     model_.listed(request.began, seen);
+    if (layout_.is_namespace) model_.listed_at_once(request.began, seen);
     return object_request_ended(request, Status());
   });
 }

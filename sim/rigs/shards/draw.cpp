@@ -178,6 +178,7 @@ class Drawing {
   uint64_t free_keys_ = 0;   // a write avoids the keys of the open windows, which may be locked
   uint64_t overlaps_ = 0;    // a window stays open
   bool shuffles_ = false;
+  bool is_namespace_ = false;
   std::array<TrapChoice, kMoves> last_traps_;
   std::vector<Key> last_keys_;
   std::vector<Key> busy_keys_;
@@ -215,6 +216,12 @@ Drawing::Drawing(Rng rng) : rng_(rng) {
   free_keys_ = one_of({0U, 6U, 8U});
   overlaps_ = one_of({0U, 2U, 4U});
   shuffles_ = rng_.chance(2, 3);
+  is_namespace_ = foci_ == std::vector{Focus::kLists} && rng_.chance(1, 2);
+  if (is_namespace_ && rng_.chance(1, 2)) {
+    // One partition is read in one answer. Only names bring other shards into its transactions.
+    partitions_ = 1;
+    names_ = 6;
+  }
 }
 
 void Drawing::adopt(const Theme& theme) {
@@ -234,8 +241,8 @@ Schedule Drawing::take() && {
 void Drawing::prepare() {
   const uint64_t deadline = one_of({1000U, 3000U, 10000U, 10000U});
   const uint64_t day = has(Focus::kRules) ? 1000 : 86'400'000;
-  out_.push_back(
-      fmt::format("routers {} {} {} {} {} {}", nodes_, shards_, partitions_, keys_, deadline, day));
+  out_.push_back(fmt::format("routers {} {} {} {} {} {}{}", nodes_, shards_, partitions_, keys_,
+                             deadline, day, is_namespace_ ? " namespace" : ""));
   const auto first = [&](std::string command) {
     out_.push_back(std::move(command));
     out_.emplace_back("run 150 0");

@@ -8,7 +8,7 @@ namespace drumlin::sim::routers {
 
 void Layout::choose_names() {
   for (int n = 0; n == 0 || shard::shard_of_partition(bucket, 0, shards) != shard_of(0); ++n)
-    bucket = "bucket" + std::to_string(n);
+    bucket = (is_namespace ? "~bucket" : "bucket") + std::to_string(n);
   names.resize(keys);
   for (Key key = 0; key < keys; ++key) {
     for (int n = 0; n == 0 || shard::partition_of(names[key], partitions) != partition_of(key); ++n)

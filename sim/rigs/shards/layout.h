@@ -24,6 +24,7 @@ struct Layout {
   uint32_t keys = 0;
   Duration deadline{};  // of the clients' requests
   Duration day{};       // of lifecycle rules
+  bool is_namespace = false;
   std::string bucket = {};
   std::vector<std::string> names = {};  // by key: its letter and a number
 

@@ -88,9 +88,11 @@ Write* Model::follow_command(const AppliedEntry& entry, const shard::Command& co
   if (const auto* prepare = get_if<shard::Prepare>(&payload)) {
     Attempt& attempt = transactions_[prepare->id];
     if (attempt.write == nullptr) attempt.write = write_of(prepare->operations);
-    if (prepare->staged && accepted && reply.version == entry.index) {
+    if (!prepare->operations.empty() && prepare->operations.front().range) attempt.lists = true;
+    const bool prepares = accepted && reply.version == entry.index;
+    if (prepares) attempt.prepared_at = command.log_time;
+    if (prepares && prepare->staged) {
       ++attempt.prepared;
-      attempt.prepared_at = command.log_time;
       if (entry.shard == prepare->id.anchor) attempt.participants = prepare->others.size() + 1;
     }
     return attempt.write;
@@ -104,13 +106,13 @@ Write* Model::follow_command(const AppliedEntry& entry, const shard::Command& co
   if (const auto* decide = get_if<shard::Decide>(&payload)) {
     Attempt& attempt = transactions_[decide->id];
     attempt.aborted = attempt.aborted || reply.code == Code::kAborted;
-    if (!decide->commit || !accepted || std::exchange(attempt.committed, true))
+    if (!decide->commit || !accepted || attempt.lists || std::exchange(attempt.committed, true))
       return attempt.write;
     if (!environment_.check(attempt.write != nullptr)) {
       environment_.fail("a transaction commits before it is prepared");
     } else if (reply.detail != shard::Detail::kAnswered || attempt.write->committed == kNoTick) {
       // Otherwise it only gets the answer of an earlier attempt under the same name.
-      commit(*attempt.write, command.log_time);
+      commit(*attempt.write, attempt.prepared_at);
     }
     return attempt.write;
   }
@@ -174,6 +176,7 @@ void Model::set(Key key, KeyState state) {
                                   letter_of(key), before.write));
   }
   state.made = false;
+  state.committed = environment_.wall();
   states_[key].push_back(std::move(state));
 }
 
@@ -208,6 +211,10 @@ void Model::object_changed(const AppliedEntry& entry, const shard::Change& chang
                                   shown(state.etag), state.made ? " and expects no change" : ""));
   }
   state.made = true;
+  if (change.after && !environment_.check(change.after->modified <= state.committed)) {
+    environment_.fail(fmt::format("write {} is dated {} ms after its commit", number,
+                                  to_ms(change.after->modified - state.committed)));
+  }
   if (!etag.empty()) learn_version(key, states_[key].size() - 1, change.version);
   changes_.push_back({key, change.incarnation, entry.index, now_, change.version, etag, number});
 }
@@ -391,6 +398,20 @@ void Model::listed(Tick began, const std::vector<Seen>& seen) {
       }
     }
   }
+}
+
+void Model::listed_at_once(Tick began, const std::vector<Seen>& seen) {
+  bool fits = false;
+  for (Tick at = began; at <= now_ && !fits; ++at) {
+    fits = std::ranges::all_of(seen, [&](const Seen& each) {
+      return states_[each.key][state_at(each.key, at)].etag == each.etag;
+    });
+  }
+  if (environment_.check(fits)) return;
+  std::string page;
+  for (const Seen& each : seen)
+    page += fmt::format(" {}={}", letter_of(each.key), shown(each.etag));
+  environment_.fail("a consistent list shows a state that never existed:" + page);
 }
 
 }  // namespace drumlin::sim::routers

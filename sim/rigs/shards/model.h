@@ -103,6 +103,8 @@ class Model {
   void read(Tick began, const Seen& seen);
   // Also checks that the list shows all of a transaction or none. `seen`: by key.
   void listed(Tick began, const std::vector<Seen>& seen);
+  // Checks that the bucket was in that state at one moment.
+  void listed_at_once(Tick began, const std::vector<Seen>& seen);
 
   // Requests that may yet change the bucket, as they are running or have an unknown outcome.
   struct OpenRequests {
@@ -128,6 +130,7 @@ class Model {
     bool made = true;  // by the key's shard
     // Of the object; 0: not known yet. If it is absent: the highest version that reads were given.
     uint64_t version = 0;
+    WallTime committed{};
   };
   struct BucketLife {
     Tick since = 0;
@@ -141,7 +144,8 @@ class Model {
     size_t participants = 0;  // 0: not staged, or the anchor has not prepared
     size_t prepared = 0;
     bool aborted = false;
-    WallTime prepared_at{};
+    WallTime prepared_at{};  // in the last shard: the date of its writes
+    bool lists = false;      // it only locks the range of a consistent list
   };
   // The first and the last state of a key that fit a read.
   struct Fit {

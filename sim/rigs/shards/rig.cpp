@@ -60,7 +60,8 @@ Layout layout_of(const Schedule& schedule) {
   out.keys = in.number(2, 26);
   out.deadline = std::chrono::milliseconds(in.number(1, 20'000));
   out.day = std::chrono::milliseconds(in.number(100));
-  if (!in.empty()) in.reject();
+  out.is_namespace = !in.empty();
+  if (out.is_namespace && (in.next() != "namespace" || !in.empty())) in.reject();
   out.choose_names();
   return out;
 }

@@ -2,9 +2,10 @@
 // real shards, in virtual time. Each shard's log is a list. There is one bucket, whose keys are
 // called a, b, c and so on. Nodes count from 1, shards from 0.
 //
-//   routers NODES SHARDS PARTITIONS KEYS DEADLINE DAY
+//   routers NODES SHARDS PARTITIONS KEYS DEADLINE DAY [namespace]
 //                            must be first. The partitions lie on the last shards. DEADLINE: of
-//                            the clients' requests. DAY: of lifecycle rules. Times are in ms
+//                            the clients' requests. DAY: of lifecycle rules. Times are in ms.
+//                            namespace: the bucket is one, and its lists are consistent
 //
 // A client of node N begins a request:
 //
