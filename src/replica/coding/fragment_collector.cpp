@@ -13,8 +13,8 @@ using shard::Verdict;
 constexpr Duration kCollectorTick = 500ms;
 constexpr Duration kJudgeTimeout = 5s;
 constexpr Duration kAskAgainAfter = 2s;
-constexpr Duration kMaxStraysPause = 16s;  // each question makes all holders list their files
-constexpr Duration kAbandonedAfter = 60s;  // a partial fragment without new cells
+constexpr Duration kMaxReleasePause = 16s;  // each question makes all holders list their files
+constexpr Duration kAbandonedAfter = 60s;   // a partial fragment without new cells
 constexpr size_t kJudgedAtOnce = 1024;
 constexpr size_t kMaxStraysInMessage = 64 << 10;
 
@@ -162,7 +162,7 @@ void FragmentCollector::collect(uint32_t shard, const Cancellation& stop) {
   const bool kept = std::ranges::any_of(
       strays, [&](const drives::FileId& id) { return work.files.contains(id); });
   work.strays_pause =
-      kept ? std::clamp(2 * work.strays_pause, kAskAgainAfter, kMaxStraysPause) : Duration(0);
+      kept ? std::clamp(2 * work.strays_pause, kAskAgainAfter, kMaxReleasePause) : Duration(0);
   work.strays_due = after(services_.runtime.clock(), work.strays_pause);
 }
 
