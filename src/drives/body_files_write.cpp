@@ -157,10 +157,16 @@ Status BodyFiles::write(const FileId& id, uint32_t chunk_bytes, uint32_t number,
   const PartialPtr partial = entry->partial;
   const Status written = write_to(*entry, id, chunk_bytes, number, crc, bytes);
   if (!written.is(Code::kNoSpace)) return written;
-  partial->drive->space.free_bytes = 0;
+  // The drive is fuller than was known. A copy that only met the reserve must not keep fragments out.
+  if (drives_.has_room(*partial->drive, id, bytes.size())) partial->drive->space.free_bytes = 0;
   const Mutex::Guard guard(entry->changing);
   (void)entry->writes.wait();
-  if (entry->partial == partial) DRUMLIN_TRY(move_partial(*entry, id));
+  if (entry->partial == partial) {
+    const Status moved = move_partial(*entry, id);
+    // Fragments that are written together must not all wait for each other's space.
+    if (moved.is(Code::kNoSpace) && !id.is_copy()) discard(*entry, id);
+    DRUMLIN_TRY(moved);
+  }
   if (entry->partial == nullptr) return {Code::kUnavailable, "the partial file was given up"};
   return write_to(*entry, id, chunk_bytes, number, crc, bytes);
 }

@@ -1,11 +1,15 @@
 """Disks and drives that are really full: others take over, and deleting brings the space back."""
 
+import concurrent.futures
 import contextlib
 import json
 import os
 import pathlib
 import shutil
 import subprocess
+import time
+
+import botocore.exceptions
 
 from drives_test import NodeWithDrives
 from with_api import call_api
@@ -217,6 +221,22 @@ class DataDrives(WithSmallDisks):
         self.assertLess(view(nodes[1])["nodes"][0]["free_bytes"], 3 * MIB)
         self.assertLess(ask(world, "/v1/status")["disk"]["body_room_bytes"], 3 * MIB)
 
+        # Entries that were on their way when another node died can be committed only with node 1.
+        def upload(number: int) -> None:
+            s3 = world.s3(0, retries=1, timeout=60)
+            with contextlib.suppress(botocore.exceptions.ClientError):
+                while nodes[1].pid() is not None:
+                    s3.put_object(Bucket=self.BUCKET, Key=keys[number], Body=body[:MIB + 1])
+
+        with concurrent.futures.ThreadPoolExecutor(8) as pool:
+            uploads = pool.map(upload, range(len(keys) - 12, len(keys) - 4))
+            time.sleep(1)
+            nodes[1].kill()
+            list(uploads)
+        self.s3 = world.s3(retries=10)
+        self.put(*[100] * 16)
+        self.start_again(nodes[1])
+
         # It has no room for the later bodies, and must still hear that the earlier ones are deleted.
         self.kill_and_start(full)
         self.delete(keys[:-4])
@@ -270,7 +290,7 @@ class Manual(WithGrown, WithSmallDisks):
         if not os.path.ismount(node.data):
             mount(node.data, SMALL)
             for drive in node.drives:
-                mount(drive, 40)
+                mount(drive, 60)
 
     def start(self, world: World) -> None:
         self.mount_disks(world.nodes[0])
@@ -311,7 +331,7 @@ class Manual(WithGrown, WithSmallDisks):
         self.grow(3, drives=1)
         for node in self.nodes:
             leave_free(node.data, 90)
-        keys = self.fill(2 * MIB)
+        keys = self.fill(MIB // 2)
         self.follow(self.nodes[0], page.command("admin cluster"))
         self.assertLess(sorted(each["free_bytes"] for each in view(self.nodes[0])["nodes"])[1], 3 * MIB)
         self.assertIn("room for large bodies", self.follow(self.nodes[0], page.command("admin status")))
@@ -320,20 +340,20 @@ class Manual(WithGrown, WithSmallDisks):
 
         # Conversion makes room although the drives are full.
         self.follow(self.nodes[0], page.command("admin coding"))
-        self.await_writes(2 * MIB)
+        self.await_writes(MIB // 2)
 
-        keys += self.fill(2 * MIB, "more")
+        keys += self.fill(MIB // 2, "more")
         self.kill_and_start(*self.nodes)
         self.delete([*keys, "again"])
         self.await_coded()
-        self.await_free(35, *(node.drives[0] for node in self.nodes))
+        self.await_free(55, *(node.drives[0] for node in self.nodes))
 
-        self.fill(2 * MIB)
+        self.fill(MIB // 2)
         for node in self.nodes:
             drive = f"{node.data}-new-drive"
             mount(drive, 100)
             self.follow(node, page.command("admin drive add"), {"PATH": drive})
-        self.await_writes(2 * MIB)
+        self.await_writes(MIB // 2)
         self.read_all()
         self.done()
 

@@ -283,7 +283,10 @@ void ChunkUpkeep::end_leftovers(Cancellation& stop) {
       const auto shard = static_cast<uint32_t>(id.value());
       shard::FeedLimits limits = services_.options.feeds;
       // Deletes must free a full disk, even if the next backup then has to copy everything again.
-      if (space_.short_for_bodies()) limits.held_bytes = 0;
+      if (space_.level() != Space::Level::kPlenty ||
+          (services_.files != nullptr && services_.files->drives().is_full())) {
+        limits.held_bytes = 0;
+      }
       const Applier::Leftovers left = group->applier().leftovers(limits);
       std::vector<shard::Payload> ends;
       for (const auto& open : left.drafts) {

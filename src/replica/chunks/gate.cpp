@@ -8,6 +8,10 @@
 namespace drumlin::replica {
 namespace {
 
+// Time for replicas with the chunks to commit an entry. If they cannot, one of them is down, and the
+// shard needs this replica. The router has made the body durable on a majority before its entry.
+constexpr Duration kOthersFirst = 2s;
+
 // The rest of an append, from entry `n` on.
 raft::Message rest_of(const raft::Message& message, size_t n) {
   raft::Message rest = message;
@@ -46,9 +50,11 @@ bool Gate::fetch(const Group& group, const raft::Entry& entry, LogIndex commit, 
   for (const shard::LargeBody& body : shard::chunks_in(entry.command())) {
     const Status here = repair_.complete(shard, body, deadline);
     if (here.ok()) continue;
-    if (here.is(Code::kNoSpace) && entry.index <= commit &&
-        group.core().members().votes(services_.options.self)) {
+    if (here.is(Code::kNoSpace) && group.core().members().votes(services_.options.self)) {
       services_.runtime.probe("gate.passed_without_room");
+      const Instant held_since = deadline - services_.options.request_timeout;
+      if (entry.index > commit) services_.runtime.sleep_until(held_since + kOthersFirst).ignore();
+      repair_.want(shard, body);
       continue;
     }
     // No replica has the chunks, although the leader had them when the entry entered its log. So

@@ -2,8 +2,8 @@
 // the Raft core this looks like a slow network: earlier entries pass, these arrive later, or are
 // dropped and sent again by the leader.
 //
-// A voter without room for a body takes its entry once that is committed, as a majority has the
-// chunks then. Otherwise it would never get the deletions that follow. It fetches the body later.
+// A voter without room for a body takes its entry all the same, after the other replicas. Otherwise
+// it would never get the deletions that follow. It fetches the body later.
 #pragma once
 
 #include <set>

@@ -15,7 +15,12 @@ constexpr Duration kCatchUpInterval = 1s;
 constexpr Duration kTransferPollInterval = 100ms;
 constexpr Duration kTransferPatience = 30s;    // without a part
 constexpr uint64_t kRowBytesOfAnObject = 256;  // an estimate, so that empty objects count
-constexpr uint64_t kShrunkByPart = 8;
+// Larger bodies are files, which may be on other drives, and would hide the deletion of small ones.
+constexpr uint64_t kMostCountedOfABody = 1 << 20;
+constexpr uint64_t kShrunkByPart = 64;
+constexpr uint64_t kMoreRoomByPart = 8;  // of the reserve
+// Other shards get their turn if a snapshot waits for a body that cannot be fetched.
+constexpr Duration kLongestTransfer = 120s;
 
 }  // namespace
 
@@ -51,7 +56,9 @@ Result<uint64_t> CatchUp::size_of(Group& group) {
   uint64_t size = 0;
   const auto add = [&size](auto /*bucket*/, const shard::BucketRow& row) {
     for (const shard::Usage& usage : {row.usage, row.retained}) {
-      if (!usage.partial) size += usage.bytes + usage.objects * kRowBytesOfAnObject;
+      if (usage.partial) continue;
+      size += std::min(usage.bytes, usage.objects * kMostCountedOfABody) +
+              usage.objects * kRowBytesOfAnObject;
     }
     return Status();
   };
@@ -65,13 +72,14 @@ void CatchUp::ask_leader(Group& group, Cancellation& stop) {
   const Clock& clock = services_.runtime.clock();
   const NodeId leader = group.core().leader();
   if (leader == NodeId() || leader == services_.options.self || !services_.kv.durable()) return;
+  if (!group.core().members().votes(services_.options.self)) return;
   const Result<uint64_t> own = size_of(group);
   if (!own.ok()) return;
   const uint64_t free_bytes = space_.free_bytes();
   uint64_t size = *own;
   if (const auto failed = too_large_.find(group.id());
       failed != too_large_.end() &&
-      free_bytes <= failed->second.free_bytes + space_.reserve_bytes() / kShrunkByPart) {
+      free_bytes <= failed->second.free_bytes + space_.reserve_bytes() / kMoreRoomByPart) {
     size = std::min(size, failed->second.size);
   }
   std::string request;
@@ -86,7 +94,8 @@ void CatchUp::ask_leader(Group& group, Cancellation& stop) {
   const LogIndex index(in.u64());
   if (!in.ok()) return;
   transfer_ = Transfer{group.id(), clock.now()};
-  while (group.applied() < index && !transfer_->too_large &&
+  const Instant limit = after(clock, kLongestTransfer);
+  while (group.applied() < index && !transfer_->too_large && clock.now() < limit &&
          clock.now() - transfer_->last_part < kTransferPatience) {
     if (!services_.runtime.sleep_for(kTransferPollInterval, &stop).ok()) return;
   }
