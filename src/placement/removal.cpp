@@ -29,8 +29,10 @@ std::string why_node_stays(const Registry& registry, const Holdings& holdings, N
     return fmt::format("node {} still has fragments of {} slots: {}", id, own.slots, remedy);
   if (own.stray_shards > 0) {
     return fmt::format(
-        "node {} still has copies in {} shards whose new holders have not confirmed them: {}", id,
-        own.stray_shards, remedy);
+        "node {} still has copies in {} shards whose new holders have not confirmed them: keep all "
+        "nodes running. A damaged copy that is the last stays until its object, which `drumlin "
+        "admin verify` names, is deleted",
+        id, own.stray_shards);
   }
   if (holdings.uncounted_shards > 0) {
     return fmt::format(
@@ -39,7 +41,14 @@ std::string why_node_stays(const Registry& registry, const Holdings& holdings, N
   }
   // A node that has never answered has never stored anything.
   const bool is_known = own.answered && own.unusable_drives == 0;
-  if (is_known || state == NodeRecord::State::kJoining || holdings.lost_bodies == 0) return {};
+  if (is_known || state == NodeRecord::State::kJoining) return {};
+  if (holdings.lost_bodies == 0 && holdings.unchecked_shards == 0) return {};
+  if (holdings.lost_bodies == 0) {
+    return fmt::format(
+        "{} shards have not said whether they lack bodies that node {} may have: try "
+        "again when all have a leader",
+        holdings.unchecked_shards, id);
+  }
   return fmt::format(
       "some objects cannot be read, and {0} may have their bytes: {1}. Only if that is impossible, "
       "delete the objects that `drumlin admin verify` names",

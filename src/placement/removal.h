@@ -23,6 +23,7 @@ struct Holdings {
   };
   std::map<NodeId, Node> nodes;
   size_t uncounted_shards = 0;  // whose leaders have not said where their fragments are
+  size_t unchecked_shards = 0;  // whose leaders have not said which bodies they lack
   uint64_t lost_bodies = 0;     // that cannot be read from the nodes and drives that are in use
 };
 

@@ -101,6 +101,7 @@ void ReplicaSet::start_files() {
                       id.is_copy() ? repair_.copy_damaged(id.shard, id.body)
                                    : coder_->fragment_damaged(id.shard);
                     }});
+  upkeep_.set_fragment_check([this](uint32_t shard) { return coder_->fragments_suffice(shard); });
   coder_->start();
   verifier_.use_coder(*coder_);
   services_.runtime.spawn("drives", [this] { services_.files->drives().run(stopping_); });

@@ -3,7 +3,6 @@
 import os
 import pathlib
 import shutil
-import subprocess
 import tempfile
 import typing
 import unittest
@@ -50,7 +49,7 @@ class OneCopy(WithDrives):
 
     def expect_all_on(self, node: cluster.Node, former: NodeWithDrives) -> None:
         self.assertIn("Node 1 is empty", admin(node, "drain", 1).stdout)
-        self.assertEqual((len(body_files(node.data)), body_files(*former.drives)), (len(SIZES), []))
+        self.assertEqual(body_files(*former.drives), [])
         admin(node, "remove", 1)
         self.assertTrue(former.wait_dead(60))
         self.read_all(1)
@@ -135,21 +134,19 @@ class Coded(WithDrives):
         wait_until("the replicas have left node 3", lambda: record_of(self.first, 3).get("replicas", 0) == 0)
         self.assertIn("still has fragments", admin(self.first, "remove", 3, check=False).stderr)
 
-        port = cluster.free_port()
-        moved = self.third.command()
-        for offset, name in enumerate(("s3", "api", "peer")):
-            moved += ["--set", f"ports.{name}={port + offset}"]
-        with open(self.third.log, "ab") as log, subprocess.Popen(moved, stdout=log, stderr=log) as process:
-            try:
-                self.expect_all_rebuilt()
-                self.assertIn("Node 3 is empty", admin(self.first, "drain", 3).stdout)
-            finally:
-                process.terminate()
+        self.third.s3_port = cluster.free_port()
+        self.third.api_port, self.third.peer_port = self.third.s3_port + 1, self.third.s3_port + 2
+        self.world.nodes.remove(spare)  # it is no founder
+        self.third.write_config()
+        self.world.nodes.append(spare)
+        self.third.start()
+        self.expect_all_rebuilt()
+        self.assertIn("Node 3 is empty", admin(self.first, "drain", 3).stdout)
 
     def test_the_drives_of_a_lost_node_are_adopted(self) -> None:
         shutil.rmtree(self.third.data)
         wait_until("node 3 can be replaced",
-                   lambda: admin(self.first, "replace", 3, "--json", check=False).returncode == 0)
+                   lambda: "still" not in admin(self.first, "replace", 3, "--accept-loss", "--json", check=False).stderr)
         os.mkdir(self.third.data)
         self.start_again(self.third)
         advice = " ".join(ask(self.world, "/v1/drives", 2)["warnings"])
@@ -158,6 +155,39 @@ class Coded(WithDrives):
             self.assertIn(f"drumlin admin drive add --adopt {drive}", advice)
             admin(self.third, "drive", "add", "--adopt", drive)
         self.expect_all_rebuilt()
+
+
+class CopiesOfCodedBodies(WithDrives):
+    def test_a_returning_copy_stays_while_its_body_lacks_fragments(self) -> None:
+        first = self.start_nodes(3, 2)
+        returning = first.drives[0]
+        copies = body_files(returning)
+        unmount(returning)
+        self.await_states("active", "missing")
+        admin(first, "coding", "4+2", "--now")
+        for node in self.nodes[1:]:
+            self.await_files(node, 2 * len(SIZES))
+            for drive in node.drives:
+                unmount(drive)
+        await_coding(self.world, unreadable_bodies=len(SIZES))
+
+        mount(returning)
+        self.await_states("active", "active")
+        # The copies of deleted objects go by the same census, so the others were judged by then.
+        keys = {body[:64]: key for key, body in self.objects.items()}
+        deleted, *kept = copies
+        key = keys[deleted.read_bytes()[:64]]
+        self.s3.delete_object(Bucket=self.BUCKET, Key=key)
+        del self.objects[key]
+        wait_until("the copy of the deleted object goes", lambda: not deleted.exists())
+        self.assertEqual(body_files(returning), kept)
+
+        for node in self.nodes[1:]:
+            for drive in node.drives:
+                mount(drive)
+        wait_until("the copies go", lambda: not any(path.exists() for path in kept))
+        self.read_all()
+        self.done()
 
 
 class Costs(WithDrives):

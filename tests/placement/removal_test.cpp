@@ -15,6 +15,7 @@ struct RemovalCase {
   size_t uncounted_shards = 0;
   uint64_t lost_bodies = 0;
   std::string_view refusal;  // empty: the node may go
+  size_t unchecked_shards = 0;
 };
 
 TEST(Removal, NeedsProofThatNothingOnTheNodeIsNeeded) {
@@ -23,6 +24,8 @@ TEST(Removal, NeedsProofThatNothingOnTheNodeIsNeeded) {
       {{false, 0, 0, 0, 0}, 0, 0, ""},
       {{true, 0, 0, 0, 1}, 0, 0, ""},
       {{true, 0, 0, 0, 0}, 0, 7, ""},
+      {{true, 0, 0, 0, 0}, 0, 0, "", 6},
+      {{false, 0, 0, 0, 0}, 0, 0, "6 shards have not said whether they lack", 6},
       {{true, 2, 0, 0, 0}, 0, 0, "still has 2 replicas"},
       {{false, 0, 3, 0, 0}, 0, 0, "fragments of 3 slots"},
       {{true, 0, 0, 4, 0}, 0, 0, "copies in 4 shards"},
@@ -35,7 +38,8 @@ TEST(Removal, NeedsProofThatNothingOnTheNodeIsNeeded) {
     MovingCluster cluster(3);
     const NodeId node = cluster.add_node();
     ASSERT_TRUE(drain(cluster.registry, node).ok());
-    const Holdings holdings{{{node, each.node}}, each.uncounted_shards, each.lost_bodies};
+    const Holdings holdings{
+        {{node, each.node}}, each.uncounted_shards, each.unchecked_shards, each.lost_bodies};
 
     // The same holds if another node has taken its address.
     Registry displaced = cluster.registry;

@@ -209,6 +209,11 @@ class ClusterView {
   const std::vector<placement::Move> planned_;
 };
 
+bool still_counts(const Registry& registry, const Survey& survey) {
+  const placement::Holdings holdings = survey.holdings(registry);
+  return holdings.uncounted_shards + holdings.unchecked_shards > 0;
+}
+
 Status check_receiver(const Survey& survey, NodeId node, uint64_t shard) {
   const auto report = survey.nodes.find(node);
   if (report == survey.nodes.end())
@@ -255,7 +260,7 @@ Result<std::string> Node::Parts::answer(const api::ChangeCluster& request) {
   // A removal often follows a drain at once, when the new leaders are still counting.
   const Instant limit = after(runtime.clock(), kMaxSlotCountWait);
   while (request.task == api::ChangeCluster::Task::kRemove &&
-         survey.holdings(registry->get()).uncounted_shards > 0 && runtime.clock().now() < limit) {
+         still_counts(registry->get(), survey) && runtime.clock().now() < limit) {
     DRUMLIN_TRY(runtime.sleep_for(kSlotCountPollInterval));
     survey = reports->survey();
   }

@@ -61,6 +61,7 @@ std::string NodeReport::encode() const {
   out.u32(stray_shards);
   out.u64(lost_bodies);
   out.u64(awaited_bodies);
+  out.u8(looks_for_bodies ? 1 : 0);
   return bytes;
 }
 
@@ -79,6 +80,7 @@ Result<NodeReport> NodeReport::decode(std::string_view bytes) {
     out.stray_shards = in.u32();
     out.lost_bodies = in.u64();
     out.awaited_bodies = in.u64();
+    out.looks_for_bodies = in.u8() != 0;
   }
   if (!in.ok()) return Status(Code::kCorrupt, "malformed report");
   return out;
@@ -134,7 +136,11 @@ placement::Holdings Survey::holdings(const placement::Registry& registry) const 
     placement::Holdings::Node& node = out.nodes[id];
     node = {true, std::max<size_t>(node.replicas, report.replicas), node.slots, report.stray_shards,
             report.unusable_drives};
-    out.lost_bodies += report.lost_bodies;
+    // A follower may lack bodies only for want of space; a leader would have handed over then.
+    out.lost_bodies += report.lost_bodies + (report.led.empty() ? 0 : report.awaited_bodies);
+  }
+  for (const auto& [leader, shard] : leaders(registry.shards.size())) {
+    if (shard == nullptr || nodes.at(leader).looks_for_bodies) ++out.unchecked_shards;
   }
   return out;
 }
@@ -165,6 +171,8 @@ NodeReport Reports::own() {
   out.unusable_drives = count_unusable_drives(parts_);
   out.stray_shards = static_cast<uint32_t>(parts_.replicas->strays().shards());
   out.lost_bodies = parts_.replicas->repair().bodies_given_up();
+  out.looks_for_bodies =
+      !parts_.replicas->chunk_upkeep().up_to_date() || parts_.replicas->repair().fetching();
   out.awaited_bodies = parts_.replicas->repair().bodies_awaited();
   for (const rpc::Peer* const peer : parts_.peers.all()) {
     if (peer->connected(rpc::Lane::kControl)) out.hears.insert(peer->node());

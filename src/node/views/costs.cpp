@@ -103,18 +103,26 @@ std::vector<std::string> cost_of_change(Node::Parts& parts, const placement::Reg
 
 std::vector<std::string> cost_of_giving_up(Node::Parts& parts, const drives::DrivePtr& drive) {
   std::vector<std::string> out;
-  const auto objects = replica::objects_only_on(*drive, *parts.services, parts.replicas->groups(),
-                                                parts.replicas->copy_proof());
-  if (!objects.ok()) {
+  const auto sole = replica::find_sole_copies(drive, *parts.services, parts.replicas->groups(),
+                                              parts.replicas->copy_proof());
+  if (!sole.ok()) {
     out.push_back("It is not known which objects only this drive has: " +
-                  observe::json_safe(objects.status().message()) + ".");
-  } else if (!objects->empty()) {
+                  observe::json_safe(sole.status().message()) + ".");
+    return out;
+  }
+  if (!sole->objects.empty()) {
     std::set<std::string> buckets;
-    for (const std::string& name : *objects)
+    for (const std::string& name : sole->objects)
       buckets.insert(name.substr(0, name.find_first_of("/,")));
     out.push_back(fmt::format("No other drive or node confirms a copy of {} in {}: {}.",
-                              count_of(objects->size(), "object"),
-                              count_of(buckets.size(), "bucket"), first_names(*objects)));
+                              count_of(sole->objects.size(), "object"),
+                              count_of(buckets.size(), "bucket"), first_names(sole->objects)));
+  }
+  if (sole->other_shards > 0) {
+    out.push_back(fmt::format(
+        "The drive may have the only copies of objects in {} of other nodes, which lack bodies or "
+        "do not answer.",
+        count_of(sole->other_shards, "shard")));
   }
   if (std::string coded = coded_bodies_at_risk(parts, drive); !coded.empty())
     out.push_back(std::move(coded));

@@ -38,6 +38,7 @@ Result<Census> Census::count(const kv::View& view, const bodies::BodyStore& bodi
   cursor = view.cursor(state.large_bodies(), shard::Keys::after_prefix(state.large_bodies()));
   for (; cursor->valid(); cursor->next()) {
     DRUMLIN_ASSIGN(shard::LargeBody body, shard::decode_large_body(cursor->value()));
+    if (body.coded() && unclaimed.contains(body.number)) out.coded.push_back(body.number);
     if (body.coded()) continue;
     unclaimed.erase(body.number);
     const auto file = files.find(body.number);

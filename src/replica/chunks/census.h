@@ -14,6 +14,7 @@ namespace drumlin::replica {
 
 struct Census {
   std::vector<uint64_t> orphans;          // bodies that are gone or coded, but have a copy
+  std::vector<uint64_t> coded;            // the coded ones among them, in order
   std::vector<shard::LargeBody> lacking;  // bodies that lack chunks
   uint64_t lacking_chunks = 0;            // the number of those chunks
   std::vector<uint64_t> in_rows;          // complete bodies that have rows in the kv

@@ -26,7 +26,10 @@ ChunkUpkeep::ChunkUpkeep(Services& services, const Groups& groups, const Space& 
       chunks_(chunks),
       repair_(repair),
       wanted_(services.runtime.scheduler(), services.runtime.clock()) {
-  chunks.set_events({[this](uint32_t shard) { schedule_reconcile(shard); },
+  // Other replicas ask again and again for a body that is known to be missing.
+  chunks.set_events({[this](uint32_t shard, uint64_t body) {
+                       if (!repair_.has_failed_for(shard, body)) schedule_reconcile(shard);
+                     },
                      [this](uint32_t shard, uint64_t body) { gone(shard, {body}); }});
 }
 
@@ -78,6 +81,7 @@ size_t ChunkUpkeep::bodies_in_rows() const {
 void ChunkUpkeep::move_to_files(Cancellation& stop) {
   while (services_.runtime.sleep_for(kMovePause, &stop).ok()) {
     reconcile_postponed();
+    release_coded_copies(stop);
     while (!in_rows_.empty() && !stop.cancelled() && !space_.short_for_bodies()) {
       const uint32_t shard = in_rows_.begin()->first;
       const uint64_t body = in_rows_.begin()->second.back();
@@ -92,6 +96,25 @@ void ChunkUpkeep::move_to_files(Cancellation& stop) {
                 &stop)
           .ignore();
     }
+  }
+}
+
+void ChunkUpkeep::release_coded_copies(const Cancellation& stop) {
+  const Clock& clock = services_.runtime.clock();
+  std::vector<uint32_t> due;
+  for (const auto& [shard, copies] : coded_copies_) {
+    if (copies.due <= clock.now()) due.push_back(shard);
+  }
+  for (const uint32_t shard : due) {
+    auto copies = coded_copies_.extract(shard);
+    if (copies.empty() || stop.cancelled()) continue;
+    const Result<bool> suffice = fragments_suffice(shard);
+    if (suffice.ok() && *suffice) {
+      gone(shard, copies.mapped().bodies);
+      continue;
+    }
+    copies.mapped().due = after(clock, suffice.ok() ? kUpkeepPause : kMovePause);
+    coded_copies_.insert(std::move(copies));  // unless a newer census has found them
   }
 }
 
@@ -192,7 +215,10 @@ void ChunkUpkeep::reconcile_next() {
     protected_.insert(shard);
   } else if (!census->orphans.empty()) {
     services_.runtime.probe("chunks.orphans_found");
-    gone(shard, census->orphans);
+    std::erase_if(census->orphans,
+                  [&](uint64_t body) { return std::ranges::binary_search(census->coded, body); });
+    if (!census->orphans.empty()) gone(shard, census->orphans);
+    if (!census->coded.empty()) coded_copies_[shard] = {Instant(), std::move(census->coded)};
   }
   for (const shard::LargeBody& body : census->lacking)
     repair_.want(shard, body);

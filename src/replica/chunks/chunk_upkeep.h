@@ -11,6 +11,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <map>
 #include <set>
 #include <utility>
@@ -46,6 +47,12 @@ class ChunkUpkeep final : public ChunkTracker {
   // Reconciles all shards, because files may have been lost or have returned. Does not yield.
   void drives_changed();
 
+  // Whether all coded bodies of a shard can be read. Yields. The copy of a coded body that turns up
+  // later, as with a drive that returns, is deleted only then: it may be all that is left.
+  using FragmentCheck = std::function<Result<bool>(uint32_t shard)>;
+  void set_fragment_check(FragmentCheck check) { fragment_check_ = std::move(check); }
+  Result<bool> fragments_suffice(uint32_t shard) const { return fragment_check_(shard); }
+
   // ChunkTracker
   void used(uint32_t shard, const shard::LargeBody& body, bool check) override;
   void gone(uint32_t shard, const std::vector<uint64_t>& bodies) override;
@@ -69,6 +76,11 @@ class ChunkUpkeep final : public ChunkTracker {
     std::vector<uint64_t> bodies;
     bool coded = false;
   };
+  struct CodedCopies {
+    Instant due;
+    std::vector<uint64_t> bodies;
+  };
+  void release_coded_copies(const Cancellation& stop);
   void schedule_reconcile(uint32_t shard);
   void check_lost_ends();
   void make_states_durable(const std::vector<PendingRemoval>& due);
@@ -95,6 +107,8 @@ class ChunkUpkeep final : public ChunkTracker {
   std::map<uint32_t, std::vector<uint64_t>> in_rows_;  // by shard, as Census::in_rows
   std::set<uint32_t> without_files_;  // shards whose new bodies became rows at their last census
   std::map<uint32_t, Instant> move_again_;  // shards with a body that could not move to a file
+  std::map<uint32_t, CodedCopies> coded_copies_;  // by shard; they wait for the check
+  FragmentCheck fragment_check_ = [](uint32_t /*shard*/) { return false; };
   bool began_ = false;
   bool reconciling_ = false;
   WaitQueue wanted_;

@@ -165,7 +165,7 @@ Result<Blob> Chunks::read(const ChunkId& id, uint64_t first, uint64_t count) {
   }
   const bool away = bytes.status().is(Reason::kDriveAway);
   if (bytes.is(Code::kUnavailable) && !away) return bytes;
-  if (!bytes.is(Code::kCorrupt)) events_.missing(id.shard);  // Repair has noted damage
+  if (!bytes.is(Code::kCorrupt)) events_.missing(id.shard, id.body);  // Repair has noted damage
   // The asker may be rebuilding too, and would give up on a chunk that is not adopted here yet.
   if (const auto chunk = read_former(id)) {
     return chunk->share(chunk->view().substr(std::min<uint64_t>(first, chunk->size()), count));

@@ -33,7 +33,8 @@ class Chunks {
   Chunks(Services& services, const Groups& groups, Space& space);
 
   struct Events {
-    std::function<void(uint32_t shard)> missing;  // a chunk that should be here is missing
+    // A chunk that should be here is missing.
+    std::function<void(uint32_t shard, uint64_t body)> missing;
     // A chunk arrived for a body that is gone.
     std::function<void(uint32_t shard, uint64_t body)> gone;
   };

@@ -155,7 +155,17 @@ CodingReport Coder::without(NodeId node) const {
 }
 
 Result<InspectedShard> Coder::inspect(uint32_t shard) {
-  const InspectShard request{shard, nodes_.self.value(), groups_.at(GroupId(shard))->held()};
+  return ask_inspection({shard, nodes_.self.value(), groups_.at(GroupId(shard))->held()});
+}
+
+Result<bool> Coder::fragments_suffice(uint32_t shard) {
+  DRUMLIN_ASSIGN(const InspectedShard found,
+                 ask_inspection({shard, nodes_.self.value(), /*has_replica=*/true}));
+  return found.unreadable == 0;
+}
+
+Result<InspectedShard> Coder::ask_inspection(const InspectShard& request) {
+  const uint32_t shard = request.shard;
   DRUMLIN_ASSIGN(const Blob answer,
                  ask_leader(services_.runtime, nodes_, possible_leaders(services_, shard),
                             kInspectShard, shard::encode_value(request)));

@@ -32,6 +32,8 @@ class Coder {
 
   // Asks the shard's leader what is missing, for a verification of this node. Yields.
   Result<InspectedShard> inspect(uint32_t shard);
+  // Asks it whether every coded body of the shard can be read now. Yields.
+  Result<bool> fragments_suffice(uint32_t shard);
 
   // These do not yield.
   void look_for_strays() { collector_.check_all(); }
@@ -57,6 +59,7 @@ class Coder {
   Result<Blob> judge(const CheckFragments& request);
   Result<Blob> layout(const GetLayout& request);
   Result<Blob> release_strays(const CheckFragments& request);
+  Result<InspectedShard> ask_inspection(const InspectShard& request);
   Result<Blob> answer_inspection(const InspectShard& request);
   Result<Group*> replica_of(uint32_t shard) const;
   Result<Group*> leader_of(uint32_t shard) const;

@@ -42,15 +42,22 @@ Result<std::vector<BodyInState>> look_up_bodies(const kv::View& view, const shar
 
 }  // namespace
 
-StrayVerdict judge_stray(std::span<const CopyState> voters) {
+StrayVerdict judge_stray(std::span<const CopyState> voters, bool fragments_suffice) {
   const auto count = [&](CopyState state) {
     return static_cast<size_t>(std::ranges::count(voters, state));
   };
   const size_t majority = (voters.size() / 2) + 1;
-  if (count(CopyState::kUnneeded) >= majority) return StrayVerdict::kDelete;
+  const size_t unneeded =
+      count(CopyState::kUnneeded) + (fragments_suffice ? count(CopyState::kInFragments) : 0);
+  if (unneeded >= majority) return StrayVerdict::kDelete;
   if (count(CopyState::kLacking) > 0) return StrayVerdict::kHandOver;
-  const bool proven = count(CopyState::kUnneeded) + count(CopyState::kHere) >= majority;
-  return proven ? StrayVerdict::kDelete : StrayVerdict::kKeep;
+  return unneeded + count(CopyState::kHere) >= majority ? StrayVerdict::kDelete
+                                                        : StrayVerdict::kKeep;
+}
+
+bool CopyProof::fragments_suffice(uint32_t shard) const {
+  const Result<bool> suffice = upkeep_.fragments_suffice(shard);
+  return suffice.ok() && *suffice;
 }
 
 Result<CopyProof::Members> CopyProof::members_of(uint32_t shard) {
@@ -89,10 +96,10 @@ CopyAnswers CopyProof::ask_earlier_release(NodeId node, const AskCopies& request
         outbox_.call(node, kReadChunk, encode(ReadChunk{{request.shard, body, 0}, 0, 1}),
                      after(services_.runtime.clock(), kAskCopiesTimeout));
     if (byte.is(Code::kTimeout)) break;
-    const bool unneeded = byte.is(Code::kNotFound) || byte.is(kCoded);
-    out.states.push_back(static_cast<uint8_t>(byte.ok()  ? CopyState::kHere
-                                              : unneeded ? CopyState::kUnneeded
-                                                         : CopyState::kUnknown));
+    CopyState state = byte.ok() ? CopyState::kHere : CopyState::kUnknown;
+    if (byte.is(Code::kNotFound)) state = CopyState::kUnneeded;
+    if (byte.is(kCoded)) state = CopyState::kInFragments;
+    out.states.push_back(static_cast<uint8_t>(state));
   }
   out.states.resize(request.bodies.size(), static_cast<uint8_t>(CopyState::kUnknown));
   return out;
@@ -127,11 +134,13 @@ Result<CopyAnswers> CopyProof::answer(const AskCopies& request) {
       continue;
     }
     CopyState state = CopyState::kUnneeded;
-    if (row && !row->coded()) {
+    if (row && row->coded()) {
+      state = CopyState::kInFragments;
+    } else if (row) {
       state = chunks_.incomplete(request.shard, {*row}).empty() ? CopyState::kHere
                                                                 : CopyState::kLacking;
       if (state == CopyState::kLacking) out.rows.push_back(*row);
-    } else if (!row) {
+    } else {
       // A body that gets its owner after the asker's index is committed without the asker's copy.
       const bool deleted = !bodies[i].is_draft && shard::begun_at(request.bodies[i]) <= applied;
       const bool certain = deleted || applied.value() >= request.index;

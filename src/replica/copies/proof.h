@@ -26,15 +26,16 @@ namespace drumlin::replica {
 // What a replica says about one body. These numbers are sent to other nodes.
 enum class CopyState : uint8_t {
   kUnknown = 0,   // also stands for a replica that has not answered
-  kUnneeded = 1,  // the body is deleted or coded, or no acknowledged write counted on the asker
+  kUnneeded = 1,  // the body is deleted, or no acknowledged write counted on the asker
   kHere = 2,      // its copy is complete and durable
   kLacking = 3,
+  kInFragments = 4,  // as good as kUnneeded while the body has enough fragments
 };
 
 enum class StrayVerdict : uint8_t { kKeep, kHandOver, kDelete };
 // `voters`: one state for each voter of the shard. A majority must agree, so that a single replica
 // with a wrong state cannot cause a loss. Pure.
-StrayVerdict judge_stray(std::span<const CopyState> voters);
+StrayVerdict judge_stray(std::span<const CopyState> voters, bool fragments_suffice);
 
 struct AskCopies {
   uint32_t shard = 0;
@@ -72,6 +73,8 @@ class CopyProof {
   Result<Members> members_of(uint32_t shard);
   // `node` may be this one. The answer has as many states as were asked for.
   Result<CopyAnswers> ask(NodeId node, const AskCopies& request);
+  // Whether the shard's leader confirms that all its coded bodies can be read.
+  bool fragments_suffice(uint32_t shard) const;
   // Serves kAskCopies. kUnavailable: this node has no state of the shard.
   Result<std::string> serve(std::string_view request);
 

@@ -23,7 +23,7 @@ std::vector<uint64_t> unconfirmed_by(NodeId node, CopyProof& proof, AskCopies re
     if (answers->complete) return {};
     for (size_t i = 0; i < some.size(); ++i) {
       const auto state = static_cast<CopyState>(answers->states[i]);
-      if (state != CopyState::kHere && state != CopyState::kUnneeded) out.push_back(some[i]);
+      if (state == CopyState::kUnknown || state == CopyState::kLacking) out.push_back(some[i]);
     }
     bodies = bodies.subspan(some.size());
   }
@@ -31,15 +31,23 @@ std::vector<uint64_t> unconfirmed_by(NodeId node, CopyProof& proof, AskCopies re
   return out;
 }
 
+bool may_have_copies(drives::BodyFiles& files, uint32_t shard, const drives::DrivePtr& drive) {
+  const auto listed = files.list(shard, drive);
+  const auto is_copy = [](const drives::BodyFiles::Listed& file) { return file.id.is_copy(); };
+  return !listed.ok() || std::ranges::any_of(*listed, is_copy);
+}
+
 }  // namespace
 
-Result<std::set<std::string>> objects_only_on(const drives::DriveEntry& drive, Services& services,
-                                              const Groups& groups, CopyProof& proof) {
-  std::set<std::string> out;
+Result<SoleCopies> find_sole_copies(const drives::DrivePtr& drive, Services& services,
+                                    const Groups& groups, CopyProof& proof) {
+  SoleCopies out;
   for (const auto& [id, group] : groups) {
-    if (group->vacant()) continue;
-    const AskCopies request{static_cast<uint32_t>(id.value()), group->applied().value()};
-    raft::Nodes others = group->core().members().all();
+    const bool vacant = group->vacant();
+    const AskCopies request{static_cast<uint32_t>(id.value()),
+                            vacant ? 0 : group->applied().value()};
+    if (vacant && !may_have_copies(*services.files, request.shard, drive)) continue;
+    raft::Nodes others = vacant ? services.placement_of(id).voters : group->core().members().all();
     others.erase(services.options.self);
     // This spares the usual case a census, which lists the directories of all drives.
     const auto is_complete = [&](NodeId node) {
@@ -47,7 +55,11 @@ Result<std::set<std::string>> objects_only_on(const drives::DriveEntry& drive, S
       return answers.ok() && answers->complete;
     };
     if (std::ranges::any_of(others, is_complete)) continue;
-    DRUMLIN_ASSIGN(const Census census, Census::take(services, *group, &drive));
+    if (vacant) {
+      ++out.other_shards;
+      continue;
+    }
+    DRUMLIN_ASSIGN(const Census census, Census::take(services, *group, drive.get()));
     std::vector<uint64_t> bodies;
     for (const shard::LargeBody& body : census.lacking)
       bodies.push_back(body.number);
@@ -62,7 +74,7 @@ Result<std::set<std::string>> objects_only_on(const drives::DriveEntry& drive, S
                      return shard::owners_of(view, keys, names);
                    }));
     for (const auto& [body, owner] : owners)
-      out.insert(owner);
+      out.objects.insert(owner);
   }
   return out;
 }

@@ -9,10 +9,15 @@
 
 namespace drumlin::replica {
 
-// The objects with a body that is not coded, that no other drive of this node has, and for which no
-// other replica confirms a copy. Named as by shard::owners_of(). The drive may be away. Yields.
-// kUnavailable: a drive does not respond.
-Result<std::set<std::string>> objects_only_on(const drives::DriveEntry& drive, Services& services,
-                                              const Groups& groups, CopyProof& proof);
+struct SoleCopies {
+  // With a body that is not coded, that no other drive of this node has, and for which no other
+  // replica confirms a copy. Named as by shard::owners_of().
+  std::set<std::string> objects;
+  // Shards without a replica here that lack bodies, or do not answer, and may have strays on it.
+  size_t other_shards = 0;
+};
+// The drive may be away. Yields. kUnavailable: a drive does not respond.
+Result<SoleCopies> find_sole_copies(const drives::DrivePtr& drive, Services& services,
+                                    const Groups& groups, CopyProof& proof);
 
 }  // namespace drumlin::replica

@@ -89,6 +89,12 @@ Result<size_t> Strays::clear_some(uint32_t shard, std::span<const uint64_t> bodi
   const auto answers =
       results_of(services_.runtime, "ask for copies", voters.size(), voters.size(),
                  [this, voters, request](size_t i) { return proof_.ask(voters[i], request); });
+  const auto names_coded = [](const Result<CopyAnswers>& answer) {
+    return answer.ok() &&
+           std::ranges::count(answer->states, static_cast<uint8_t>(CopyState::kInFragments)) > 0;
+  };
+  const bool fragments_suffice =
+      std::ranges::any_of(answers, names_coded) && proof_.fragments_suffice(shard);
   size_t removed = 0;
   for (size_t i = 0; i < bodies.size() && !stop.cancelled(); ++i) {
     std::vector<CopyState> states;
@@ -96,7 +102,7 @@ Result<size_t> Strays::clear_some(uint32_t shard, std::span<const uint64_t> bodi
     for (const Result<CopyAnswers>& answer : answers)
       states.push_back(answer.ok() ? static_cast<CopyState>(answer->states[i])
                                    : CopyState::kUnknown);
-    const StrayVerdict verdict = judge_stray(states);
+    const StrayVerdict verdict = judge_stray(states, fragments_suffice);
     if (verdict == StrayVerdict::kDelete) {
       DRUMLIN_TRY(chunks_.remove_stray(shard, bodies[i]));
       services_.runtime.probe("drives.strays_removed");

@@ -156,6 +156,12 @@ void Repair::note_lack(uint32_t shard, uint64_t body, std::optional<Lack> lack) 
   if (lack) unfetched_.at(static_cast<size_t>(*lack)).emplace(shard, body);
 }
 
+bool Repair::has_failed_for(uint32_t shard, uint64_t body) const {
+  return std::ranges::any_of(unfetched_, [&](const BodySet& bodies) {
+    return bodies.contains({shard, body});
+  });
+}
+
 bool Repair::awaits_drive(uint32_t shard) const {
   const auto first = unfetched(Lack::kAway).lower_bound({shard, 0});
   return first != unfetched(Lack::kAway).end() && first->first == shard;
@@ -229,7 +235,7 @@ Repair::Found Repair::fetch_all(uint32_t shard, const shard::LargeBody& body,
   const auto shared = std::make_shared<Shared>(Shared{body, numbers, Found::kFetched});
   fan_out(services_.runtime, "fetch chunk", numbers.size(), kMaxConcurrentFetches,
           [this, shared, shard, deadline, rate](size_t i) {
-            if (shared->worst == Found::kGone) return;
+            if (shared->worst == Found::kGone || shared->worst == Found::kAway) return;
             const uint32_t n = shared->numbers[i];
             const Found found = fetch({{shard, shared->body.number, n},
                                        shared->body.crcs[n],

@@ -58,6 +58,8 @@ class Repair {
   bool fetching() const { return completing_ || queue_.waiting(RepairJob::Kind::kBody) > 0; }
   // Whether a body of the shard may be on a drive that is away, and nowhere else.
   bool awaits_drive(uint32_t shard) const;
+  // Whether the last attempt to fetch the body has failed, so that another is planned.
+  bool has_failed_for(uint32_t shard, uint64_t body) const;
   // Whether bodies are being fetched or awaited.
   bool completing() const { return fetching() || !unfetched(Lack::kAway).empty(); }
   // The number of bodies with a chunk that no replica has.

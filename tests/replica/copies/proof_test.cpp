@@ -13,19 +13,21 @@ namespace {
 TEST(CopyProof, AStrayGoesOnlyOnTheWordOfAMajority) {
   using enum StrayVerdict;
   // A letter for each voter, in the order of CopyState.
-  constexpr std::string_view kLetters = "?uhl";
+  constexpr std::string_view kLetters = "?uhlc";
   const std::vector<std::pair<std::string_view, StrayVerdict>> cases = {
       {"?", kKeep},       {"u", kDelete},   {"h", kDelete},     {"l", kHandOver},
       {"???", kKeep},     {"h??", kKeep},   {"u??", kKeep},     {"hh?", kDelete},
       {"hu?", kDelete},   {"uul", kDelete}, {"ull", kHandOver}, {"hhl", kHandOver},
       {"l??", kHandOver}, {"hh???", kKeep}, {"hhh??", kDelete}, {"h?", kKeep},
-      {"", kKeep}};
+      {"", kKeep},        {"ccc", kKeep},   {"ch?", kKeep},     {"cuu", kDelete}};
   for (const auto& [letters, verdict] : cases) {
     std::vector<CopyState> voters;
     for (const char letter : letters)
       voters.push_back(static_cast<CopyState>(kLetters.find(letter)));
-    EXPECT_EQ(judge_stray(voters), verdict) << letters;
+    EXPECT_EQ(judge_stray(voters, /*fragments_suffice=*/false), verdict) << letters;
   }
+  const std::vector<CopyState> coded(3, CopyState::kInFragments);
+  EXPECT_EQ(judge_stray(coded, /*fragments_suffice=*/true), kDelete);
 }
 
 TEST(Adoption, ComparesFilesWithTheChecksumsOfTheirRow) {
