@@ -14,7 +14,9 @@ using Copy = ReplicaView::Copy;
 constexpr uint64_t kIndexGap = uint64_t{1} << 32;
 // Without any replica the length of the lost log is unknown, also if it began with a restart
 // itself. But no log has gained an entry in each such interval since 1970.
-constexpr int64_t kNanosPerIndex = 4000;
+constexpr int64_t kNanosPerIndex = 25'000;
+// The numbers of bodies and uploads have 48 bits for an index. A right clock gets here in 2081.
+constexpr uint64_t kMaxIndexByClock = uint64_t{1} << 47;
 
 bool has_remaining_majority(const Nodes& voters, const ShardViews& views) {
   const auto remains = [&](NodeId node) {
@@ -71,7 +73,7 @@ Result<std::optional<ShardRestart>> plan_restart(uint32_t shard, const ShardView
   out.host = hosts[shard % hosts.size()];
   const auto by_clock =
       static_cast<uint64_t>(std::max<int64_t>(unix_nanos(now), 0) / kNanosPerIndex);
-  out.index = std::max(out.index, by_clock);
+  out.index = std::max(out.index, std::min(by_clock, kMaxIndexByClock));
   return std::optional(out);
 }
 

@@ -166,6 +166,26 @@ class LostMajority(Grown):
         self.assertIn("Nothing was changed", looked.stderr)
         return looked.stderr, self.begin(accept)
 
+    def delete_coded(self, at: Node) -> None:
+        """Too few of their fragments are left."""
+        s3 = self.world.s3(self.nodes.index(at), retries=8)
+        for key in [key for key, body in self.objects.items() if len(body) > INLINE]:
+            s3.delete_object(Bucket=self.BUCKET, Key=key, VersionId="null")
+            del self.objects[key]
+
+    def test_the_only_voter_is_lost_and_its_learner_goes_on(self) -> None:
+        self.start(World(1, SETTINGS))
+        self.nodes = self.world.nodes
+        self.put(*[300] * 20)
+        first, second = self.nodes[0], self.add_node(drives=0)
+        await_rest(first, 2)
+        self.await_equal_replicas()
+        first.kill()
+        cost = self.look_and_accept([first], second)[0]
+        self.assertIn("node 2 has shards 0, 1, 2, 3, 4, 5, 6, 7", cost)
+        self.read_and_write(second)
+        self.done()
+
     def test_two_of_six_are_lost_and_no_object(self) -> None:
         self.grow_and_fill(6)
         self.await_equal_replicas()
@@ -220,15 +240,14 @@ class LostMajority(Grown):
         self.assertEqual([node["id"] for node in view(at)["nodes"]][-2:], [7, 8])
         wait_until("the shards have three copies",
                    lambda: all(len(shard["voters"]) == 3 for shard in view(at)["shards"]))
-        remaining = self.keys_in(at, self.BUCKET)
-        self.objects = {key: body for key, body in self.objects.items() if key in remaining and len(body) <= INLINE}
-        for key in remaining - set(self.objects):  # coded, with one fragment left
-            for version in s3.list_object_versions(Bucket=self.BUCKET, Prefix=key)["Versions"]:
-                if version["Key"] == key:
-                    s3.delete_object(Bucket=self.BUCKET, Key=key, VersionId=version["VersionId"])
+        self.objects = {key: body for key, body in self.objects.items() if shard_of(self.BUCKET, key) not in empty}
+        self.delete_coded(at)
         self.remove(lost, at)
         self.end(command)
         self.read_and_write(self.nodes[-1])
+        self.stop(at)
+        self.start_again(at)
+        self.read_all(self.nodes.index(at))
         self.done()
 
     def test_two_of_three_are_lost_and_return_with_new_disks(self) -> None:
@@ -236,7 +255,9 @@ class LostMajority(Grown):
         self.await_equal_replicas()
         first, *lost = self.nodes
         self.lose(*lost)
-        command = self.look_and_accept(lost, first)[1]
+        cost, command = self.look_and_accept(lost, first)
+        self.assertIn("6 erasure-coded objects", cost)
+        self.delete_coded(first)
         self.read_and_write(first)
         for node in lost:
             self.start_on_new_disk(node, first)

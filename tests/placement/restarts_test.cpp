@@ -66,7 +66,8 @@ TEST(Restarts, AShardThatIsLostTwiceReusesNoIndex) {
   const ShardRestart first = *restart_of(views, now).value();
   EXPECT_TRUE(first.empty);
   EXPECT_EQ(first.host, NodeId(9));
-  EXPECT_GT(restart_of(views, now + 60s).value()->index, first.index + 60 * 100'000);
+  EXPECT_GT(restart_of(views, now + 60s).value()->index, first.index + 60 * 30'000);
+  EXPECT_LT(restart_of(views, Duration::max()).value()->index, uint64_t{1} << 48);
 }
 
 TEST(Restarts, ACopyThatSalvageCanRestoreIsNotGivenUp) {

@@ -32,7 +32,8 @@ bool Monitor::is_away(NodeId node) const {
 void Monitor::run(Cancellation& stop) {
   const Clock& clock = parts_.runtime.clock();
   do {
-    const bool answered = parts_.replicas->holds(0) || ask_catalogue();
+    const bool takes_part = parts_.replicas->holds(0) && !parts_.replicas->group(0)->set_aside();
+    const bool answered = takes_part || ask_catalogue();
     if (answered) catalogue_answered_at_ = clock.now();
     catalogue_answers_ = catalogue_answered_at_ &&
                          clock.now() - *catalogue_answered_at_ < election_patience(parts_.config);

@@ -53,7 +53,12 @@ placement::Nodes absent_voters(const Facts& facts, uint32_t shard) {
 // How many more voters a majority needs, of those that this node does not reach.
 size_t voters_short(const Facts& facts, uint32_t shard) {
   const size_t voters = facts.registry->shards[shard].voters.size();
-  const size_t present = voters - absent_voters(facts, shard).size();
+  size_t present = voters - absent_voters(facts, shard).size();
+  const auto own = facts.replicas.find(shard);
+  if (own != facts.replicas.end() && own->second.set_aside &&
+      facts.registry->shards[shard].voters.contains(facts.self)) {
+    --present;
+  }
   return raft::majority_of(voters) - std::min(raft::majority_of(voters), present);
 }
 
@@ -61,7 +66,7 @@ size_t voters_short(const Facts& facts, uint32_t shard) {
 bool is_shard_down(const Facts& facts, uint32_t shard) {
   if (!facts.disk_admitted) return false;  // the first start is a condition of its own
   const auto own = facts.replicas.find(shard);
-  if (own != facts.replicas.end()) return own->second.down;
+  if (own != facts.replicas.end() && !own->second.set_aside) return own->second.down;
   return voters_short(facts, shard) > 0 || (shard == 0 && !facts.catalogue_answers);
 }
 

@@ -78,12 +78,13 @@ std::string lost_writes(const std::vector<ShardRestart>& restarts, const Remains
       "last moments, or more if its node was down or behind\n",
       with_noun(count, "shard"));
   for (const auto& [host, shards] : by_host) {
-    WallTime newest{};
+    WallTime oldest = WallTime::max();
     for (const uint32_t number : shards)
-      newest = std::max(newest, remains.shards[number].value().date);
+      oldest = std::min(oldest, remains.shards[number].value().date);
     out += fmt::format("      node {} has shard{} {}", host.value(), shards.size() == 1 ? "" : "s",
                        fmt::join(shards, ", "));
-    out += newest == WallTime() ? "\n" : ", with writes at least until " + rfc3339(newest) + "\n";
+    out +=
+        oldest == WallTime() ? "\n" : ", with all writes at least until " + rfc3339(oldest) + "\n";
   }
   if (!buckets.empty()) out += "      this concerns " + bucket_titles(buckets) + "\n";
   return out;
@@ -136,8 +137,8 @@ std::string lost_fragments(const placement::Nodes& remaining, const Remains& rem
   if (bodies == 0) return {};
   return fmt::format(
       "  - {} erasure-coded objects or parts, which have too few fragments on the remaining "
-      "nodes. Keep the data drives of the lost nodes: their fragments can make these readable "
-      "again\n",
+      "nodes. Keep the data drives of the lost nodes: `drumlin admin drive add --adopt` can make "
+      "these readable again\n",
       bodies);
 }
 
@@ -145,6 +146,7 @@ std::string lost_fragments(const placement::Nodes& remaining, const Remains& rem
 
 std::string describe_restarts(const std::vector<ShardRestart>& restarts,
                               const placement::Nodes& remaining_nodes, const Remains& remains) {
+  if (restarts.empty()) return lost_fragments(remaining_nodes, remains);
   std::set<uint32_t> empty;
   bool catalogue = false;
   for (const ShardRestart& restart : restarts) {

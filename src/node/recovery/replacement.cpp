@@ -171,15 +171,17 @@ size_t Replacement::count(const std::vector<NodeId>& nodes, const std::map<NodeI
     if (std::none_of(voters.begin(), voters.end(), lost)) continue;
     const auto number = static_cast<uint32_t>(shard);
     size_t whole = 0;
+    size_t whole_voters = 0;  // a learner may lack acknowledged writes, and cannot elect a leader
     bool led = false;
     for (const auto& [node, view] : views) {
       whole += view.whole.contains(number) ? 1 : 0;
+      if (view.whole.contains(number) && std::ranges::count(voters, node) != 0) ++whole_voters;
       led = led || view.led.contains(number);
     }
     ++out.shards;
     out.one_copy += whole == 1 ? 1 : 0;
     out.no_copy += whole == 0 ? 1 : 0;
-    const size_t lacking = voters.size() - std::min(whole, voters.size());
+    const size_t lacking = voters.size() - whole_voters;
     in_doubt += !led && lacking >= raft::majority_of(voters.size()) ? 1 : 0;
   }
   return in_doubt;
@@ -211,6 +213,10 @@ Result<ShardRecovery::Plan> Replacement::weigh(const std::vector<NodeId>& nodes,
         in_doubt);
   }
   if (waits_for_disks) plan->restarts.clear();
+  // Coded bodies can be lost although every shard keeps its majority.
+  if (out.loss.empty() && registry_.get().coding.changes != 0 && !plan->remaining.empty()) {
+    DRUMLIN_ASSIGN(out.loss, recovery_.cost_of(*plan));
+  }
   out.restarted = plan->restarts.size();
   return plan;
 }

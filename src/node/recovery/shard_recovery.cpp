@@ -313,7 +313,8 @@ Result<std::string> ShardRecovery::give_up_copy(uint32_t number, const placement
       number, other.value());
 }
 
-// The disks of all replicas were replaced, by an interrupted command or an older release.
+// This node has no state to go on with, and the shard no leader: disks were replaced by a command
+// that was interrupted, or that left the shard waiting.
 Result<std::string> ShardRecovery::restart_without_copy(uint32_t number, bool dry_run) {
   placement::Nodes lost;
   for (const Member& member : parts_.config.members) {
@@ -322,13 +323,17 @@ Result<std::string> ShardRecovery::restart_without_copy(uint32_t number, bool dr
   DRUMLIN_ASSIGN(const Plan planned, plan(lost));
   if (std::ranges::count(planned.restarts, number, &ShardRestart::shard) == 0) {
     return Status(Code::kUnavailable,
-                  fmt::format("no replica of shard {} has a state: stop its nodes, and run "
-                              "`drumlin admin salvage`",
-                              number));
+                  planned.sources[number] == NodeId()
+                      ? fmt::format("no replica of shard {} has a state: stop its nodes, and run "
+                                    "`drumlin admin salvage`",
+                                    number)
+                      : fmt::format("this node has no copy of shard {}, and its other nodes are a "
+                                    "majority: run this on those that name the shard",
+                                    number));
   }
   DRUMLIN_ASSIGN(const std::string cost, cost_of(planned));
   if (!dry_run) DRUMLIN_TRY(carry_out(planned));
-  return fmt::format("Shard {} has no copy left. Going on loses:\n{}", number, cost);
+  return fmt::format("Shard {} has lost its majority. Going on loses:\n{}", number, cost);
 }
 
 Result<std::string> ShardRecovery::accept_loss(uint32_t number, bool dry_run) {
@@ -346,7 +351,10 @@ Result<std::string> ShardRecovery::accept_loss(uint32_t number, bool dry_run) {
   }
   const placement::ShardViews& views = all[number];
   const NodeId best = placement::best_copy(views);
-  if (best == NodeId() && all_know_views && !group->set_aside())
+  // An empty disk that forgot its loss could be elected, and would replace the remaining copies.
+  const bool led = best != NodeId() && views.at(best).leads;
+  const bool is_new = is_on_new_disk(parts_, group->id()) && best != parts_.config.id;
+  if (!led && !group->set_aside() && all_know_views && (best == NodeId() || is_new))
     return restart_without_copy(number, dry_run);
 
   const auto own = replica::read_state(*parts_.services, *group, shard::read_contents);
@@ -357,7 +365,7 @@ Result<std::string> ShardRecovery::accept_loss(uint32_t number, bool dry_run) {
     return cost + holds;
   }
   // Replicas that forget their losses could elect one of them against that leader's log.
-  if (best != NodeId() && views.at(best).leads) {
+  if (led) {
     return fmt::format(
         "Nothing is lost: node {} leads shard {}, and restores this replica by itself.\n",
         best.value(), number);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "replica/group.h"
 #include "replica/repair/check_interval.h"
 #include "runtime/fan_out.h"
 
@@ -30,6 +31,13 @@ void in_batches(const std::vector<drives::FileId>& files, size_t most, const Vis
     if (!visit(std::vector(first, end))) return;
     first = end;
   }
+}
+
+// The voters of the shard's present history would call the fragments of the other one garbage.
+bool is_set_aside(const Services& services, uint32_t shard) {
+  const auto& losses = services.superblock.get().losses;
+  const auto loss = losses.find(GroupId(shard));
+  return loss != losses.end() && loss->second.where == kSetAside;
 }
 
 }  // namespace
@@ -92,7 +100,7 @@ void FragmentCollector::run(Cancellation& stop) {
       Work& work = work_[shard];
       const Instant began = runtime.clock().now();
       if (began >= work.all_due) check({shard, 0, {}});
-      if (began < work.due) continue;
+      if (began < work.due || is_set_aside(services_, shard)) continue;
       const bool all = work.unlisted;
       work.due = kNever;
       collect(shard, stop);

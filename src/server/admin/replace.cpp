@@ -104,7 +104,8 @@ int replace(Runtime& runtime, const Settings& settings, const std::vector<uint64
         plural(number("restarted"), "shard", "shards"));
   }
   fmt::print(
-      "Start node {} with an empty data directory. This command ends when all copies are there "
+      "Start node {} with an empty data directory, and keep its data drives. This command ends "
+      "when all copies are there "
       "again; Ctrl-C ends the command, not the work.\n",
       names);
   return follow(runtime, settings);
