@@ -157,7 +157,7 @@ Status BodyFiles::write(const FileId& id, uint32_t chunk_bytes, uint32_t number,
   const PartialPtr partial = entry->partial;
   const Status written = write_to(*entry, id, chunk_bytes, number, crc, bytes);
   if (!written.is(Code::kNoSpace)) return written;
-  // The drive is fuller than was known. A copy that only met the reserve must not keep fragments out.
+  // Only if it is fuller than was known: a copy that met the reserve must not keep fragments out.
   if (drives_.has_room(*partial->drive, id, bytes.size())) partial->drive->space.free_bytes = 0;
   const Mutex::Guard guard(entry->changing);
   (void)entry->writes.wait();
