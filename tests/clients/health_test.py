@@ -90,8 +90,8 @@ class Doctor(WithHealth):
         closed.bind((cluster.HOST, 0))
         url = f"http://{cluster.HOST}:{closed.getsockname()[1]}/{secrets[1]}"
         self.start(World(3, {**FEW_SHARDS, "log.level": "debug", "auth.metrics_token": secrets[0],
-                             "notifications.private_networks": '["127.0.0.0/8"]',
-                             "notifications.webhooks": f'["hook {url} secret={secrets[2]}"]',
+                             "notifications.private_networks": "127.0.0.0/8",
+                             "notifications.webhooks": f"hook {url} secret={secrets[2]}",
                              "audit.webhook": f"{url} token={secrets[3]}"}))
         one = self.world.nodes[0]
         secrets += [self.world.cluster.keys[name] for name in ("access_key", "secret_key", "cluster_secret")]

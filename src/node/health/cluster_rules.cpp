@@ -5,6 +5,7 @@
 #include <cmath>
 
 #include "node/health/rules.h"
+#include "placement/slots.h"
 #include "replica/cluster_time.h"
 
 namespace drumlin::node::health {
@@ -15,11 +16,8 @@ using NodeState = placement::NodeRecord::State;
 // A drain needs leaders, and a place for each copy.
 std::string next_for_lost_node(const Facts& facts, NodeId node) {
   const placement::Registry& registry = *facts.registry;
-  const NodeState state = registry.nodes.at(node).state;
-  if (state == NodeState::kJoining ||
-      (state != NodeState::kActive && registry.shards_held_by(node) == 0)) {
+  if (registry.nodes.at(node).state == NodeState::kJoining)
     return fmt::format("`drumlin admin remove {}`", node.value());
-  }
   const auto others = std::ranges::count_if(
       registry.active(), [&](NodeId each) { return !facts.away.contains(each); });
   const bool has_majorities =
@@ -28,8 +26,12 @@ std::string next_for_lost_node(const Facts& facts, NodeId node) {
             shard.voters, [&](NodeId voter) { return facts.away.contains(voter); });
         return 2 * static_cast<size_t>(absent) < shard.voters.size();
       });
-  if (has_majorities && static_cast<size_t>(others) >= registry.copies())
-    return fmt::format("`drumlin admin drain {}`", node.value());
+  const coding::Scheme scheme = registry.coding.scheme;
+  const size_t needed =
+      std::max(registry.copies(), scheme.data == 0 ? 0 : placement::nodes_needed(scheme));
+  if (has_majorities && static_cast<size_t>(others) >= needed)
+    return fmt::format("`drumlin admin drain {0}`, and then `drumlin admin remove {0}`",
+                       node.value());
   return fmt::format("`drumlin admin replace {}`", nodes_arguments(facts.away));
 }
 

@@ -17,6 +17,7 @@ namespace drumlin::node::health {
 namespace {
 
 constexpr Duration kViewTimeout = 2s;
+constexpr Duration kProbePause = 200ms;
 
 }  // namespace
 
@@ -95,11 +96,13 @@ NodeViews Doctor::gather(const ViewRequest& request) const {
   return out;
 }
 
-// Probes need no credentials, so those that arrive during one round share the next.
+// Probes need no credentials, so they share rounds, and these are spaced. No probe gets the answer
+// of a round that began before it.
 const NodeViews& Doctor::gather_for_probe() {
   const uint64_t probe = ++probes_;
   const Mutex::Guard guard(probing_);
   if (probes_served_ < probe) {
+    parts_.runtime.sleep_for(kProbePause, &parts_.failed).ignore();
     probes_served_ = probes_;
     probed_ = gather({parts_.config.id, false});
   }

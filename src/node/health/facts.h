@@ -62,6 +62,7 @@ struct Facts {
   // Storage.
   replica::Space::Level space = replica::Space::Level::kPlenty;
   DiskSpace disk;
+  bool short_for_bodies = false;  // as Space::short_for_bodies()
   std::vector<DriveFacts> drives;
   DiskSpace drive_space;  // of the active data drives, without their reserves
   bool copies_in_files = true;

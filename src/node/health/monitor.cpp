@@ -140,6 +140,7 @@ void Monitor::add_peers(Facts& out) const {
 void Monitor::add_storage(Facts& out) const {
   replica::ReplicaSet& replicas = *parts_.replicas;
   out.space = replicas.space().level();
+  out.short_for_bodies = replicas.space().short_for_bodies();
   out.disk.free_bytes = replicas.space().free_bytes();
   out.disk.total_bytes = replicas.space().total_bytes();
   if (parts_.drives != nullptr) {

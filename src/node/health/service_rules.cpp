@@ -107,8 +107,8 @@ class Outage {
     if (!needed_.empty()) {
       return fmt::format(
           "start {0}, or repair the network. Only if the disks of {1} are lost for good: `drumlin "
-          "admin replace {2}` says what that loses, and `drumlin admin replace {2} --accept-loss` "
-          "goes on without it",
+          "admin replace {2}`. If that would lose data, it says which, and then takes `drumlin "
+          "admin replace {2} --accept-loss`",
           nodes_text(needed_), nodes_text(facts_.away), nodes_arguments(facts_.away));
     }
     if (!with_loss_) {
@@ -119,7 +119,7 @@ class Outage {
       return "stop this node, and run `drumlin admin salvage`, which deletes nothing";
     return fmt::format(
         "wait a minute, as other replicas may have the entries. If this lasts, `drumlin admin "
-        "recover --shard {} --accept-loss` on each node that names the shard gives them up",
+        "recover --shard {}` on a node that names the shard says what going on without them costs",
         *with_loss_);
   }
 

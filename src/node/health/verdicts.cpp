@@ -83,6 +83,7 @@ StopVerdict judge_stop(const placement::Registry& registry, const NodeViews& vie
   uint64_t too_few_voters = 0;
   uint64_t endangered = 0;
   std::map<std::string_view, std::set<NodeId>> causes;
+  const auto stays = [node](NodeId voter) { return voter != node; };
   StopVerdict out;
   for (size_t number = 0; number < leaders.size(); ++number) {
     const LedShard* const shard = leaders[number];
@@ -91,10 +92,10 @@ StopVerdict judge_stop(const placement::Registry& registry, const NodeViews& vie
       continue;
     }
     if (!shard->members.votes(node)) continue;
-    if (!shard->members.has_quorum([node](NodeId voter) { return voter != node; })) {
+    if (!shard->members.has_quorum(stays)) {
       ++too_few_voters;
-      if (registry.shards[number].target.voters == raft::Nodes{node} && registry.backlog.moves == 0)
-        out.waiting_helps = false;
+      const raft::Membership target{registry.shards[number].target.voters, {}, {}};
+      if (!target.has_quorum(stays) && registry.backlog.moves == 0) out.waiting_helps = false;
       continue;
     }
     const auto helps = [&](NodeId voter) {
@@ -129,18 +130,25 @@ StopVerdict judge_stop(const placement::Registry& registry, const NodeViews& vie
 }
 
 std::string why_behind(const Facts& facts, const NodeViews& views) {
+  if (facts.space != replica::Space::Level::kPlenty) return {};
   const std::vector<const LedShard*> leaders = leaders_in(views, facts.registry->shards.size());
   uint64_t behind = 0;
   for (uint32_t number = 0; number < leaders.size(); ++number) {
+    const auto own = facts.replicas.find(number);
+    const bool held = own != facts.replicas.end();
+    if (held && own->second.set_aside) continue;
     if (const LedShard* const shard = leaders[number]) {
       if (shard->members.votes(facts.self) && !shard->complete.contains(facts.self)) ++behind;
-    } else if (const auto own = facts.replicas.find(number); own != facts.replicas.end()) {
-      if (!own->second.down) ++behind;
+    } else if (held && !own->second.down) {
+      ++behind;
     }
   }
   if (behind > 0)
     return counted(behind, "shard is", "shards are") + " not known to have caught up here";
-  return facts.fetches_bodies ? "large bodies are still being fetched" : "";
+  const bool drive_hangs =
+      std::ranges::count(facts.drives, drives::DriveEntry::State::kStalled, &DriveFacts::state) > 0;
+  const bool may_not_end = facts.short_for_bodies || drive_hangs || !facts.away.empty();
+  return facts.fetches_bodies && !may_not_end ? "large bodies are still being fetched" : "";
 }
 
 }  // namespace drumlin::node::health

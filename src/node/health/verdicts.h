@@ -20,8 +20,9 @@ struct StopVerdict {
 // each coded body that is readable now stays so. REQUIRES: the views were asked about `node`.
 StopVerdict judge_stop(const placement::Registry& registry, const NodeViews& views, NodeId node);
 
-// What the node of `facts` still lacks of the shards in which it votes. Empty: it has caught up,
-// and counts towards their majorities. Shards that are down are left to readiness.
+// What the node of `facts` still lacks of the shards in which it votes. Empty: nothing that waiting
+// is sure to bring. So a full disk, a copy that is set aside, or a node or shard that is down does
+// not keep a node from serving clients, who may have to make room. judge_stop() still counts these.
 std::string why_behind(const Facts& facts, const NodeViews& views);
 
 }  // namespace drumlin::node::health

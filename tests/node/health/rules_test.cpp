@@ -211,7 +211,7 @@ TEST(HealthRules, ALossIsAcceptedOnlyWhenNobodyElseCanHaveTheEntries) {
   WellNode node;
   node.stop_shard(1);
   node.facts.replicas[1].loss = "somewhere";
-  EXPECT_PRED2(says, node.condition("shards_down").next, "recover --shard 1 --accept-loss");
+  EXPECT_PRED2(says, node.condition("shards_down").next, "recover --shard 1`");
   node.lose({3});
   EXPECT_PRED2(says, node.condition("shards_down").next, "start node 3");
   EXPECT_FALSE(says(node.condition("shards_down").next, "recover"));

@@ -109,9 +109,11 @@ TEST(CanStop, OnlyIfEachShardKeepsAMajorityThatHasCaughtUp) {
   }
 }
 
-TEST(CanStop, WaitingDoesNotHelpASingleNode) {
-  WellCluster cluster(1);
-  EXPECT_FALSE(judge_stop(cluster.registry, cluster.views, NodeId(1)).waiting_helps);
+TEST(CanStop, WaitingDoesNotHelpWithOneOrTwoVoters) {
+  for (const uint64_t nodes : {1U, 2U}) {
+    WellCluster cluster(nodes);
+    EXPECT_FALSE(judge_stop(cluster.registry, cluster.views, NodeId(1)).waiting_helps) << nodes;
+  }
 }
 
 TEST(CaughtUp, NeedsTheWordOfEachLeader) {
@@ -130,6 +132,33 @@ TEST(CaughtUp, NeedsTheWordOfEachLeader) {
   facts.fetches_bodies = false;
   cluster.shard(0).complete.erase(NodeId(2));
   EXPECT_NE(why_behind(facts, cluster.views), "");
+}
+
+TEST(CaughtUp, DoesNotWaitForWhatMayNeverCome) {
+  const std::function<void(Facts&, WellCluster&)> cases[] = {
+      [](Facts& f, WellCluster&) { f.short_for_bodies = true; },
+      [](Facts& f, WellCluster&) { f.away = ids({3}); },
+      [](Facts& f, WellCluster&) {
+        f.drives = {{"/a", "1", drives::DriveEntry::State::kStalled}};
+      },
+      [](Facts& f, WellCluster& c) {
+        f.space = replica::Space::Level::kFull, c.shard(0).complete = ids({1, 3});
+      },
+      [](Facts& f, WellCluster& c) {
+        f.fetches_bodies = false;
+        f.replicas[0].set_aside = true;
+        c.shard(0).complete = ids({1, 3});
+      },
+  };
+  for (const auto& change : cases) {
+    WellCluster cluster(3);
+    Facts facts;
+    facts.self = NodeId(2);
+    facts.registry = &cluster.registry;
+    facts.fetches_bodies = true;
+    change(facts, cluster);
+    EXPECT_EQ(why_behind(facts, cluster.views), "") << &change - cases;
+  }
 }
 
 TEST(ClusterConditions, ANodeThatWasNotCheckedIsNotHealthy) {

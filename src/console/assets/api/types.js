@@ -141,7 +141,12 @@
  * @property {boolean} not_ready
  */
 
-/** @typedef {{ healthy: boolean, conditions: HealthCondition[], nodes: { id: number }[] }} Health */
+/**
+ * @typedef {object} Health
+ * @property {boolean} healthy
+ * @property {HealthCondition[]} conditions
+ * @property {{ id: number }[]} nodes
+ */
 
 /**
  * @typedef {object} Sample

@@ -4,7 +4,8 @@ import { h } from "../../lib/dom.js";
 import { bytes, capitalize, duration, list, plural } from "../../lib/format.js";
 import { icon } from "../../ui/icons.js";
 
-/** @import { Cluster, ClusterNode, Drive, Health, HealthCondition, Shard } from "../../api/types.js" */
+/** @import { Cluster, ClusterNode, Drive, Shard } from "../../api/types.js" */
+/** @import { Health, HealthCondition } from "../../api/types.js" */
 /** @import { Tone } from "../../ui/elements.js" */
 
 /** @type {Record<string, Tone>} */
