@@ -3,6 +3,7 @@
 import os
 import pathlib
 import shutil
+import subprocess
 import tempfile
 import typing
 import unittest
@@ -120,6 +121,17 @@ class Coded(WithDrives):
         self.second.start()
         await_coding(self.world, unreadable_bodies=len(SIZES))
 
+    def replace_disk_of(self, node: NodeWithDrives) -> None:
+        wait_until("the others have given the node up",
+                   lambda: "--accept-loss" in admin(self.first, "replace", node.id, check=False).stderr)
+        command = [node.binary, "admin", "replace", str(node.id), "--accept-loss", "--config", self.first.config]
+        with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as replacing:
+            assert replacing.stdout is not None
+            replacing.stdout.readline()  # it prints once the old disk is retired
+            self.start_again(node)
+            replacing.communicate(timeout=120)
+        self.assertEqual(replacing.returncode, 0)
+
     def expect_all_rebuilt(self) -> None:
         await_coding(self.world, degraded_bodies=0)
         self.read_all()
@@ -145,10 +157,7 @@ class Coded(WithDrives):
 
     def test_the_drives_of_a_lost_node_are_adopted(self) -> None:
         shutil.rmtree(self.third.data)
-        wait_until("node 3 can be replaced",
-                   lambda: "still" not in admin(self.first, "replace", 3, "--accept-loss", "--json", check=False).stderr)
-        os.mkdir(self.third.data)
-        self.start_again(self.third)
+        self.replace_disk_of(self.third)
         advice = " ".join(ask(self.world, "/v1/drives", 2)["warnings"])
         self.assertNotIn("empty", advice)
         for drive in self.third.drives:

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <algorithm>
 #include "base/codec.h"
+#include "placement/changes.h"
 #include "wal/superblock.h"
 
 namespace drumlin::node {
@@ -42,7 +43,10 @@ std::vector<Member> members_of(const placement::Registry& registry,
     out.push_back({id, {host, peer}, {host, s3}, {host, api}});
     // A list of one is only the node's own address, which it keeps up to date in the registry.
     const auto own = std::ranges::find(listed, id, &Member::id);
-    if (listed.size() > 1 && own != listed.end()) out.back() = *own;
+    if (listed.size() < 2 || own == listed.end()) continue;
+    // If a later node has joined at a founder's listed address, only the registry can know better.
+    const NodeId there = placement::node_at(registry, address_of(*own));
+    if (there == NodeId() || std::ranges::count(listed, there, &Member::id) > 0) out.back() = *own;
   }
   return out;
 }
