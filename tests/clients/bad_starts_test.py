@@ -1,6 +1,7 @@
 """The procedures of docs/TROUBLESHOOTING.md for nodes that are slow, stop or do not start, and for
 salvage, on a cluster that has grown and has coded bodies. Commands and messages come from the page."""
 
+import contextlib
 import functools
 import hashlib
 import json
@@ -176,8 +177,9 @@ class NoStart(WithFaults):
 
         node.empty(node.data, *node.drives)
         lost_disk = section("A lost disk")
+        own_id = lost_disk.command("--join").split()[-2:]
         node.join_through(first)
-        node.flags += lost_disk.quote("--set").split()
+        node.flags += own_id
         self.refuses(node, "node.id = N is not free")
 
         node.empty(node.data, *node.drives)
@@ -188,7 +190,7 @@ class NoStart(WithFaults):
         assert replace.stdout is not None
         self.assertIn("is refused from now on", replace.stdout.readline())
         node.join_through(first)
-        node.flags += lost_disk.quote("--set").split()
+        node.flags += own_id
         self.start_again(node)
         self.assertEqual(replace.wait(PATIENCE_S), 0)
         await_rest(first, 3)
@@ -264,11 +266,20 @@ class Slow(WithFaults):
 class Salvage(WithFaults):
     PAGE = section("Metadata are damaged on all nodes")
     CODED = "object-5"
+    APART = ("object-110", "object-200", CODED)  # too far for their rows to share a block
 
     def prepare(self, nodes: int = 3) -> None:
         """Ends with all nodes stopped, and with the first objects no longer in any log."""
         self.grow(nodes, settings=SHORT_LOG)
-        self.put(*(2 * KIB,) * 120)
+        self.put(*(2 * KIB,) * 290)
+
+        def is_truncated() -> bool:
+            logs = (path for node in self.nodes for path in pathlib.Path(node.data).glob("wal/*.log"))
+            with contextlib.suppress(FileNotFoundError):
+                return not any(self.etag_of(self.APART[1]) in path.read_bytes() for path in logs)
+            return False
+
+        self.write_until("the logs are truncated", is_truncated)
 
         def all_equal() -> bool:
             states = [json.loads(admin(node, "status", "--json").stdout)["shards"] for node in self.nodes]
@@ -283,11 +294,15 @@ class Salvage(WithFaults):
         os.remove(os.path.join(node.data, "kv", "CURRENT"))
         if key is None:
             return
-        etag = hashlib.md5(self.objects[key]).hexdigest().encode()
+        etag = self.etag_of(key)
         tables = [path for path in pathlib.Path(node.data).glob("kv/*.sst") if etag in path.read_bytes()]
         self.assertTrue(tables, f"no table of node {node.id} has {key}")
         for path in tables:
-            flip(str(path), path.read_bytes().index(etag))
+            for found in re.finditer(etag, path.read_bytes()):
+                flip(str(path), found.start())
+
+    def etag_of(self, key: str) -> bytes:
+        return hashlib.md5(self.objects[key]).hexdigest().encode()
 
     def await_the_symptom(self) -> None:
         symptom = self.PAGE.quote("no node has a sound")
@@ -324,7 +339,7 @@ class Salvage(WithFaults):
 
     def test_nodes_fill_each_others_gaps(self) -> None:
         self.prepare()
-        for node, key in zip(self.nodes, (self.CODED, "object-40", "object-70"), strict=True):
+        for node, key in zip(self.nodes, self.APART, strict=True):
             self.damage(node, key)
         self.await_the_symptom()
         for node in self.nodes:
@@ -347,10 +362,9 @@ class Salvage(WithFaults):
         self.start_again(*self.nodes)
         listed = {each["Key"] for each in self.s3.list_objects_v2(Bucket=self.BUCKET)["Contents"]}
         self.assertNotIn(self.CODED, listed)
-        after, before = re.findall(r'keys between (".*?"|the start) and (".*?"|the end)', reports[0])[0]
+        ranges = re.findall(r'keys between (?:"(.*?)"|the start) and (?:"(.*?)"|the end)', reports[0])
         for key in set(self.objects) - listed:
-            self.assertTrue(after == "the start" or json.loads(after) < key, reports[0])
-            self.assertTrue(before == "the end" or key < json.loads(before), reports[0])
+            self.assertTrue(any(after < key < (before or "~") for after, before in ranges), (key, reports[0]))
             del self.objects[key]
         self.read_all()
         for node in self.nodes:

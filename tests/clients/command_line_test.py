@@ -12,6 +12,7 @@ import struct
 import subprocess
 import tempfile
 import unittest
+import unittest.mock
 import zipfile
 from collections.abc import Callable
 
@@ -93,6 +94,9 @@ class InDirectory(unittest.TestCase):
 
     def asked_port(self) -> int:
         """Where the token of the node on the directory says that others can join."""
+        # Without keys it connects to nobody. So if it does not find the node, no stranger is asked.
+        with unittest.mock.patch.object(self, "environment", dict(os.environ)):
+            self.assertIn("does not keep its keys there", self.drumlin(2, "admin", "token", "--data", self.data))
         return int(self.drumlin(0, "admin", "token", "--data", self.data).split("--join ")[1].split()[0].split(":")[-1])
 
 
@@ -111,8 +115,6 @@ class FindsItsNode(InDirectory):
         cluster.make_certificate(str(self.directory / "a.pem"), str(self.directory / "a.key"))
         self.start("--port", str(self.port + 5), "--set", "tls.certificate=a.pem", "--set", "tls.key=a.key")
         self.assertEqual(self.asked_port(), self.port + 7)
-        self.environment = dict(os.environ)
-        self.assertIn("does not keep its keys there", self.drumlin(2, "admin", "status", "--data", self.data))
 
 
 class BothFamilies(InDirectory):
@@ -166,7 +168,7 @@ class WrongFiles(InDirectory):
 
     def setUp(self) -> None:
         super().setUp()
-        self.huge = self.write("huge", "")
+        self.huge = self.write("huge", "wrong")
         os.truncate(self.huge, 3 * GIB)
         self.own = ("--data", self.data, "--port", str(self.port))
         self.environment |= {"AWS_ACCESS_KEY_ID": "ROOT", "AWS_SECRET_ACCESS_KEY": "hidden secret"}
