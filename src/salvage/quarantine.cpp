@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "kv/rocksdb/rocksdb.h"
+#include "runtime/read_file.h"
 
 namespace drumlin::salvage {
 namespace {
@@ -48,6 +49,16 @@ Result<std::vector<std::string>> set_aside_stores(const Result<std::vector<DirEn
   for (const DirEntry& entry : *entries) {
     if (entry.is_directory && entry.name.starts_with(kv::kDamagedStorePrefix))
       out.push_back(fmt::format("{}/{}", kStoreDirectory, entry.name));
+  }
+  return out;
+}
+
+std::string recorded_losses(BlockingDisk& disk) {
+  const auto directories = set_aside_stores(disk.list(kStoreDirectory));
+  std::string out;
+  if (!directories.ok()) return out;
+  for (const std::string& directory : *directories) {
+    if (const auto text = read_damaged_file(disk, directory + kLossesFile); text.ok()) out += *text;
   }
   return out;
 }

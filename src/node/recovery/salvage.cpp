@@ -50,6 +50,7 @@ class Salvage {
     DRUMLIN_ASSIGN(salvage::DataDirectory own, open_own(found.block, hooks));
     DRUMLIN_ASSIGN(own.drives, open_drives());
     directories.insert(directories.begin(), std::move(own));
+    if (!options_.dry_run) DRUMLIN_TRY(in_job(runtime_, [&] { return inherit_losses(); }));
     report("reading the logs");
     const placement::ShardTable table =
         config_.enrolled ? Enrollment::decode(config_.enrolled->enrollment)->registry.voters()
@@ -113,6 +114,18 @@ class Salvage {
     DRUMLIN_ASSIGN(superblock_, wal::SuperblockStore::open(runtime_, observer_));
     DRUMLIN_TRY(superblock_->change([](wal::Superblock& next) { next.kv_damaged = false; }));
     return salvage::DataDirectory{config_.id, &disk, storage_.quarantine->stores()};
+  }
+
+  // A state that another node has salvaged with losses looks exact from here. With its list, this
+  // node reports them too, and keeps the bodies and fragments whose rows are lost. Blocks.
+  Status inherit_losses() {
+    for (const SalvageOptions::Other& other : options_.others) {
+      const std::string theirs = salvage::recorded_losses(*other.disk);
+      if (theirs.empty()) continue;
+      if (salvage::recorded_losses(runtime_.disk().blocking()).find(theirs) == std::string::npos)
+        DRUMLIN_TRY(storage_.quarantine->add_losses(theirs));
+    }
+    return {};
   }
 
   // Notes those of the table that are missing: an empty mount point can be opened too.
