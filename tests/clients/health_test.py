@@ -95,7 +95,8 @@ class Doctor(WithHealth):
                              "audit.webhook": f"{url} token={secrets[3]}"}))
         one = self.world.nodes[0]
         secrets += [self.world.cluster.keys[name] for name in ("access_key", "secret_key", "cluster_secret")]
-        secrets.append(json.loads(admin(one, "users", "create", "alice", "--json").stdout)["secret_key"])
+        admin(one, "users", "create", "alice")
+        secrets.append(admin(one, "keys", "create", "alice").stdout.split("secret_key")[1].split()[0])
         secrets.append(admin(one, "token").stdout.split()[-1])
         self.put(100)
         file = pathlib.Path(self.world.directory, "bundle.json")

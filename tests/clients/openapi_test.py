@@ -361,7 +361,7 @@ class OpenApiTest(WorldTest):
         self.expect(200, "checkCaughtUp")
         eventually(lambda: self.api.call("checkCanStop", self.root, None, {}).status == 200)
         self.expect(200, "getCanStop", node=1)
-        self.expect(404, "getCanStop", node=99)
+        self.expect(400, "getCanStop", node=99)
         started = self.expect(202, "startVerification", deep=True, repair=False).json()
         self.assertEqual((started["deep"], started["repair"]), (True, False))
         self.expect(202, "countSegments")

@@ -9,7 +9,7 @@ import typing
 import unittest
 from collections.abc import Iterator
 
-from with_files import KIB, MIB, QUICK, SMALL_CHUNKS, await_coding
+from with_files import KIB, MIB, QUICK, SMALL_CHUNKS, ask, await_coding
 from with_health import WithHealth, probe
 from world import World, cluster
 
@@ -64,20 +64,24 @@ class Clients:
 
 
 class Rollout(WithHealth):
+    def log_ends(self, node: cluster.Node) -> list[int]:
+        return [shard["last"] for shard in ask(self.world, "/v1/status", node.id - 1)["shards"]]
+
     def test_clients_get_no_error(self) -> None:
-        # At any size, a node needs about ten seconds for what it has missed.
-        rate = str(MISSED_BYTES // 10)
-        self.start(World(3, {"cluster.shards": "8", "timers.reader_patience_ms": "2000",
-                             "limits.snapshot_bytes_per_s": rate, "limits.catch_up_bytes_per_s": rate}))
+        self.start(World(3, {"cluster.shards": "8", "timers.reader_patience_ms": "2000"}))
         one, two, three = self.world.nodes
         gates: dict[cluster.Node, typing.Callable[[], object]] = {
             three: lambda: admin(one, "can-stop", 3, "--wait"),
             two: lambda: self.await_probe(two, MAINTENANCE, 200),
             one: lambda: self.await_probe(one, "/health/can-stop", 200)}
         body = self.chance.randbytes(4_000_000)
+        previous, missed = one, [0] * 8
         with Clients(self.world, self.BUCKET).running() as clients:
             for node, await_turn in gates.items():
                 await_turn()
+                # On a fast machine, retries would hide a gate that opens too early.
+                self.assertEqual([shard for shard, index in enumerate(self.log_ends(previous))
+                                  if index < missed[shard]], [])
                 clients.leaving = node
                 with clients.busy:
                     pass
@@ -86,6 +90,8 @@ class Rollout(WithHealth):
                 s3 = clients.s3[node.id % 3]
                 for number in range(MISSED_BYTES // len(body)):
                     s3.put_object(Bucket=self.BUCKET, Key=f"missed-{number}", Body=body)
+                    if number == MISSED_BYTES // len(body) // 2:
+                        previous, missed = node, self.log_ends(self.world.nodes[node.id % 3])
                 self.start_again(node)
                 clients.leaving = None
             self.await_probe(one, "/health/caught-up", 200)

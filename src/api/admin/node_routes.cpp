@@ -101,8 +101,9 @@ void get_can_stop(const AdminCall& call) {
   if (given && node == 0)
     return answer_error(call.exchange, 400, "BadRequest", "wanted: ?node=N, the id of a node");
   const auto verdict = call.node(CanStop{node});
+  // Not 404, by which clients know an earlier release.
   if (verdict.is(Code::kNotFound))
-    return answer_error(call.exchange, 404, "NotFound", verdict.status().message());
+    return answer_error(call.exchange, 400, "InvalidArgument", verdict.status().message());
   answer_with(call.exchange, verdict);
 }
 

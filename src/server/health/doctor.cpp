@@ -14,6 +14,13 @@ namespace {
 constexpr Duration kCanStopInterval = 500ms;
 constexpr Duration kAskedNodePatience = 20s;  // the node that is asked may be starting
 
+int print_failure(const Status& failed) {
+  if (!failed.is(Code::kNotFound)) return print_error(failed);
+  return print_error({Code::kUnsupported,
+                      "this node runs an earlier release: ask one that is upgraded, or use "
+                      "`drumlin admin status`"});
+}
+
 std::string verdict_text(const boost::json::value& verdict) {
   const uint64_t id = count_in(verdict, "node");
   if (verdict.at("can_stop").as_bool()) return fmt::format("Node {} can stop.\n", id);
@@ -34,7 +41,7 @@ int ask_can_stop(Runtime& runtime, const Settings& settings, const CanStopFlags&
     const auto answer = ask_api(runtime, settings, "GET", target);
     if (!answer.ok()) {
       if (flags.wait && answer.is(Code::kUnavailable) && runtime.clock().now() < give_up) continue;
-      return print_error(answer.status());
+      return print_failure(answer.status());
     }
     give_up = after(runtime.clock(), kAskedNodePatience);
     const boost::json::value verdict = boost::json::parse(*answer);
@@ -79,7 +86,7 @@ int run_admin_doctor(const Settings& settings, const std::string& bundle, bool j
   return run_client([&](Runtime& runtime) {
     const auto answer =
         ask_api(runtime, settings, "GET", bundle.empty() ? "/v1/health" : "/v1/health/bundle");
-    if (!answer.ok()) return print_error(answer.status());
+    if (!answer.ok()) return print_failure(answer.status());
     boost::json::value health = boost::json::parse(*answer);
     boost::json::array& nodes = health.at("nodes").as_array();
     for (boost::json::value& node : nodes)
