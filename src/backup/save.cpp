@@ -5,6 +5,7 @@
 #include <optional>
 #include <tuple>
 #include "backup/header.h"
+#include "backup/replay.h"
 #include "runtime/fan_out.h"
 #include "shard/buckets/namespaces.h"
 #include "shard/placement.h"
@@ -41,6 +42,36 @@ bool is_enrolled(const shard::BucketRecord& bucket, const std::string& backup) {
 
 std::vector<uint64_t> sizes_of_chunks(const Version& version, uint32_t part) {
   return chunk_sizes(version.parts[part], !version.object.attributes.seal.empty());
+}
+
+// The versions of a partition at the latest cut, ascending by key.
+Result<std::vector<SavedVersion>> versions_at_last_cut(Medium& medium, const Cuts& cuts,
+                                                       const Partition& of) {
+  std::vector<Extent> pages;  // the latest first
+  for (uint64_t number = cuts.last; number >= cuts.first; --number) {
+    DRUMLIN_ASSIGN(const Manifest cut, read_cut(medium, cuts, number));
+    const SavedBucket* const bucket = cut.find(of.bucket);
+    if (bucket == nullptr || bucket->record.incarnation != of.incarnation ||
+        of.number >= bucket->partitions.size())
+      break;
+    const std::vector<Extent>& added = bucket->partitions[of.number].pages;
+    pages.insert(pages.end(), added.rbegin(), added.rend());
+    if (bucket->full) break;
+  }
+  Replay replay;
+  for (auto extent = pages.rbegin(); extent != pages.rend(); ++extent) {
+    DRUMLIN_ASSIGN(Page page, read_page(medium, *extent));
+    for (SavedVersion& change : page.versions)
+      replay.apply(std::move(change));
+  }
+  return std::move(replay).take();
+}
+
+// A change of metadata keeps the body, but not the version.
+bool has_same_bytes(const Version& a, const Version& b) {
+  return a.object.body == b.object.body && a.object.size == b.object.size &&
+         a.object.attributes.etag == b.object.attributes.etag &&
+         a.object.attributes.seal == b.object.attributes.seal && a.parts == b.parts;
 }
 
 class Saver {
@@ -116,6 +147,7 @@ class Saver {
       if (!failed.ok()) return;
       const Status done = (this->*step)(
           {bucket.record.name, bucket.record.incarnation, static_cast<uint32_t>(i)}, bucket);
+      earlier_.erase({bucket.record.name, static_cast<uint32_t>(i)});
       if (failed.ok()) failed = done;
     });
     return failed.with_context(display_name(bucket.record.name));
@@ -218,11 +250,52 @@ class Saver {
     return std::optional<LostVersion>();
   }
 
+  // Takes the bytes of a lost version from the last cut, if that has them. Otherwise a prune would
+  // delete the only ones. They are copied, since a prune may move them at any time.
+  Status rescue(const Partition& from, SavedVersion& to) {
+    if (!earlier_cuts_) {
+      DRUMLIN_ASSIGN(earlier_cuts_, read_cuts(medium_));
+    }
+    const Cuts cuts = *earlier_cuts_;
+    Status copied = copy_from_cut(cuts, from, to);
+    if (!copied.is(Code::kCorrupt)) return copied;
+    to.bytes.clear();
+    DRUMLIN_ASSIGN(const auto base, newest_base(medium_));
+    if (base == cuts.base) return {};  // the backup has lost them too
+    return {Code::kUnavailable, "the backup was pruned meanwhile: repeat the command"};
+  }
+
+  Status copy_from_cut(const Cuts& cuts, const Partition& from, SavedVersion& to) {
+    const std::pair name(from.bucket, from.number);
+    if (!earlier_.contains(name)) {
+      DRUMLIN_ASSIGN(earlier_[name], versions_at_last_cut(medium_, cuts, from));
+    }
+    const auto key_of = [](const SavedVersion& each) -> const std::string& {
+      return each.version.key;
+    };
+    for (const SavedVersion& old :
+         std::ranges::equal_range(earlier_[name], to.version.key, {}, key_of)) {
+      if (!old.version.lost.empty() || !has_same_bytes(old.version, to.version)) continue;
+      for (const Extent& extent : old.bytes) {
+        DRUMLIN_ASSIGN(const auto bytes, read_extents(medium_, {extent}));
+        DRUMLIN_TRY(store_bytes(bytes.front(), to));
+      }
+      if (options_.report)
+        options_.report("taken from the last cut, because the cluster has lost it: " +
+                        describe_lost(from.bucket, to.version));
+      to.version.lost.clear();
+      break;
+    }
+    return {};
+  }
+
   Status store(const Partition& from, std::vector<Version> versions, SavedPartition& to) {
     Page page;
     for (Version& each : versions) {
       SavedVersion& saved = page.versions.emplace_back(SavedVersion{std::move(each), {}});
       DRUMLIN_ASSIGN(auto lost, store_body(from, saved));
+      if (lost) DRUMLIN_TRY(rescue(from, saved));
+      if (saved.version.lost.empty()) lost.reset();
       track_lost(from, saved.version, std::move(lost), to.lost);
     }
     manifest_.records += page.versions.size();
@@ -261,19 +334,37 @@ class Saver {
     return {};
   }
 
+  // The chunk that failed comes first, or each run would copy all before it again.
+  Status probe(const Partition& from, const LostVersion& lost) {
+    if (lost.part >= lost.version.parts.size()) return Status(Code::kCorrupt);
+    const std::vector<uint64_t> sizes = sizes_of_chunks(lost.version, lost.part);
+    if (lost.chunk >= sizes.size()) return Status(Code::kCorrupt);
+    return node_
+        .ask(ReadChunk{from, lost.version.parts[lost.part].body, lost.chunk, sizes[lost.chunk]})
+        .status();
+  }
+
+  // A scan lists the versions of a key from the newest on. kCorrupt: the body is still lost.
+  Status fetch_inline(const Partition& from, Version& version) {
+    DRUMLIN_ASSIGN(Scanned page,
+                   node_.ask(Scan{from, version.key, shard::rank_of(version.object) + 1,
+                                  /*takes_lost=*/true}));
+    for (Version& found : page.versions) {
+      if (found.key != version.key || !found.lost.empty() || !has_same_bytes(found, version))
+        continue;
+      version.body = std::move(found.body);
+      return {};
+    }
+    return Status(Code::kCorrupt);
+  }
+
   Status retry_partition(const Partition& from, SavedBucket& bucket) {
     SavedPartition& partition = bucket.partitions[from.number];
     for (const LostVersion& lost : std::vector(partition.lost)) {
-      if (!retries_lost_ || lost.part >= lost.version.parts.size()) continue;
-      const std::vector<uint64_t> sizes = sizes_of_chunks(lost.version, lost.part);
-      if (lost.chunk >= sizes.size()) continue;
-      // The chunk that failed comes first, or each run would copy all before it again.
-      Status read = node_
-                        .ask(ReadChunk{from, lost.version.parts[lost.part].body, lost.chunk,
-                                       sizes[lost.chunk]})
-                        .status();
+      if (!retries_lost_) break;
       Version again = lost.version;
       again.lost.clear();
+      Status read = again.parts.empty() ? fetch_inline(from, again) : probe(from, lost);
       if (read.ok()) read = store(from, {std::move(again)}, partition);
       // Each such failure takes minutes.
       if (read.is(Code::kUnavailable)) retries_lost_ = false;
@@ -346,6 +437,9 @@ class Saver {
   // By bucket: versions without bytes that were deleted or replaced after the last cut.
   std::map<std::string, std::vector<Version>> lost_and_gone_;
   bool retries_lost_ = true;
+  // The versions at the last cut, of the partitions that are being copied and have lost some.
+  std::map<std::pair<std::string, uint32_t>, std::vector<SavedVersion>> earlier_;
+  std::optional<Cuts> earlier_cuts_;
 };
 
 }  // namespace

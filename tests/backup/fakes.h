@@ -124,6 +124,7 @@ class FakeCluster final : public Node {
   void fail_last_chunk(const Status& why) { failures_[bodies_.size()] = why; }
 
   Content content;
+  bool drops_changes = false;  // once, so that a backup copies the bucket again
   std::map<WallTime, Content> at_cuts;
   size_t requests = 0;
 
@@ -157,6 +158,8 @@ class FakeCluster final : public Node {
   Result<std::string> send(const std::string& bytes) override {
     ++requests;
     DRUMLIN_ASSIGN(const Request request, decode_request(bytes));
+    if (get_if<ReadLog>(&request) != nullptr && std::exchange(drops_changes, false))
+      return Status(Code::kAborted, "the changes were dropped");
     if (const auto* const chunk = get_if<ReadChunk>(&request)) {
       if (uint64_t{chunk->number + 1} * kChunkBytes >= bodies_[chunk->body - 1].size())
         DRUMLIN_TRY(failures_[chunk->body]);

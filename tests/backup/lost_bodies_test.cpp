@@ -77,6 +77,22 @@ TEST_F(LostBodies, EachCutNamesALostVersionUntilItCanBeRead) {
   });
 }
 
+TEST_F(LostBodies, AFullCopyKeepsTheBytesThatOnlyTheBackupHas) {
+  world.run([&] {
+    cluster.put("b", "k", std::string(700, 'x'));
+    save_cut();
+    cluster.fail_last_chunk(Status(Code::kCorrupt, "gone"));
+    cluster.drops_changes = true;
+    const Manifest full = save_cut();
+    EXPECT_TRUE(full.buckets.front().full);
+    EXPECT_EQ(full.lost, 0u);
+    ASSERT_TRUE(prune(world, files, {}).ok());
+    test::FakeCluster target(world);
+    EXPECT_EQ(restore(target, files, {})->lost, 0u);
+    EXPECT_EQ(target.content, cluster.content);
+  });
+}
+
 TEST_F(LostBodies, ANewUploadEndsTheLoss) {
   world.run([&] {
     put_and_lose("k");
