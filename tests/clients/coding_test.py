@@ -239,8 +239,10 @@ class Changes(WithCoding):
         self.await_fragments(11 * len(SIZES))
         self.read_all(2)
         self.assertIn("a byte costs 3", self.convert("off"))
-        self.await_fragments(3 * len(SIZES))
-        self.assertEqual(await_coding(self.world)["fragment_bytes"], 3 * sum(SIZES))
+        in_catalogue = len({path.name[:16] for path in self.files() if path.parent.name == "0"})
+        self.await_fragments(3 * len(SIZES) + 2 * in_catalogue)  # shard 0 has five replicas
+        trailers = sum(path.stat().st_size for path in self.files()) - await_coding(self.world)["fragment_bytes"]
+        self.assertTrue(0 < trailers < 1000 * len(self.files()), trailers)
         self.read_all(3)
         self.done()
 

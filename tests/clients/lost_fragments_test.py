@@ -139,6 +139,10 @@ class Strays(Losing):
             self.assertEqual(self.verify(node)[1]["unreadable_bodies"], 0)
             self.read_all(node.id - 1)
         self.assertEqual(len(files_of(fourth)), len(old))
+        # The node is not empty, and while it is down the bodies do not count as lost.
+        self.assertGreater(view(self.world.nodes[0])["nodes"][3]["slots"], 0)
+        self.stop(fourth)
+        self.assertEqual(self.refusal(self.world.s3(retries=1, timeout=60).get_object, Key="object-0")[0], 503)
         self.world.cluster.settings["limits.coding_bytes_per_s"] = "0"
         self.restart()
         wait_until("the old files go", lambda: not files_of(fourth))
@@ -313,6 +317,34 @@ class Backups(Losing):
         self.drumlin("backup", place)
         self.drumlin("restore", place, "--bucket", "files=whole")
         self.expect_body(self.s3, self.objects["object-0"], Bucket="whole", Key="object-0")
+        self.done()
+
+    def test_a_small_object_is_saved_when_its_damage_has_ended(self) -> None:
+        self.start(World(1, QUICK))
+        place = os.path.join(self.world.directory, "backup")
+        self.put(100, 3000, 100)
+        node, mark = self.world.nodes[0], self.objects["object-1"][:16]
+
+        def overwrite(old: bytes, new: bytes) -> None:
+            self.stop(node)
+            for segment in pathlib.Path(node.data, "segments").iterdir():
+                segment.write_bytes(segment.read_bytes().replace(old, new))
+            self.start_again(node)
+
+        overwrite(mark, b"sixteen bad byte")
+        self.assertIn("not saved: the object object-1 of ", self.drumlin("backup", place, code=3))
+        overwrite(b"sixteen bad byte", mark)
+        self.drumlin("backup", place)
+        self.drumlin("restore", place, "--bucket", "files=whole")
+        self.expect_body(self.s3, self.objects["object-1"], Bucket="whole", Key="object-1")
+
+        # A new full copy takes what the cluster has lost from the cut before.
+        overwrite(mark, b"sixteen bad byte")
+        self.drumlin("backup", place, "--stop")
+        self.assertIn("taken from the last cut", self.drumlin("backup", place))
+        self.drumlin("backup", place, "--prune", "--keep-last", "1")
+        self.drumlin("restore", place, "--bucket", "files=rescued")
+        self.expect_body(self.s3, self.objects["object-1"], Bucket="rescued", Key="object-1")
         self.done()
 
 

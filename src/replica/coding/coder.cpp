@@ -135,6 +135,7 @@ CodingReport Coder::report() const {
   for (const auto& [id, shard] : shards_) {
     if (shard.coder != nullptr && shard.coder->leads()) out.add(shard.coder->report());
   }
+  if (const size_t strays = collector_.stray_slots(); strays > 0) out.slots[nodes_.self] += strays;
   return out;
 }
 
@@ -208,6 +209,8 @@ Result<Blob> Coder::release_strays(const CheckFragments& request) {
   if (services_.protects_files) return Status(Code::kUnavailable, "the state may lack rows");
   DRUMLIN_ASSIGN(const Verdicts out, Inspection(services_, nodes_, *group).release_strays(request));
   DRUMLIN_TRY(leader_of(request.shard).status());
+  if (std::ranges::count(out.each, static_cast<uint8_t>(shard::Verdict::kNeeded)) > 0)
+    shards_[group->id()].with_strays.emplace(request.node);
   return Blob(shard::encode_value(out));
 }
 
@@ -249,7 +252,11 @@ Result<Blob> Coder::layout(const GetLayout& request) {
   if (coder != nullptr) coder->note_reader(request.body, found->body.coding.attempt);
   const auto valid_ms = static_cast<uint64_t>(to_ms(services_.options.reader_patience / 4));
   const bool doubtful = coder != nullptr && coder->is_unreadable(*found);
-  const bool current = leads_with_state(*group) && !found->retired;
+  const auto is_down = [this](NodeId node) {
+    return services_.coding.nodes.contains(node) && !nodes_.connected(node);
+  };
+  const bool current = leads_with_state(*group) && !found->retired &&
+                       std::ranges::none_of(shards_[group->id()].with_strays, is_down);
   return Blob(shard::encode_value(
       GotLayout{std::move(*found), valid_ms, all_nodes(services_), current, doubtful}));
 }

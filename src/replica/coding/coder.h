@@ -39,7 +39,7 @@ class Coder {
   void look_for_strays() { collector_.check_all(); }
   void drives_changed();
   void fragment_damaged(uint32_t shard) { holder_.fragment_damaged(shard); }
-  // Of the shards that this node leads.
+  // Of the shards that this node leads. Its own strays count as slots, so that it is not removed.
   CodingReport report() const;
   // What a stop of that node would do to them: only `shards` and `unreadable_bodies`, which leaves
   // out those that are unreadable already.
@@ -51,6 +51,7 @@ class Coder {
     std::shared_ptr<ShardCoder> coder;  // null: this node does not lead it
     bool busy = false;                  // a worker has it
     Instant due{};
+    std::set<NodeId> with_strays;  // nodes that this one, as the leader, has told to keep some
   };
   void tick();
   void poll_holders();

@@ -1,6 +1,7 @@
 #include "replica/coding/fragment_collector.h"
 
 #include <algorithm>
+#include <set>
 
 #include "replica/group.h"
 #include "replica/repair/check_interval.h"
@@ -14,8 +15,11 @@ using shard::Verdict;
 constexpr Duration kCollectorTick = 500ms;
 constexpr Duration kJudgeTimeout = 5s;
 constexpr Duration kAskAgainAfter = 2s;
-constexpr Duration kMaxReleasePause = 16s;  // each question makes all holders list their files
-constexpr Duration kAbandonedAfter = 60s;   // a partial fragment without new cells
+// Each question about strays makes all holders list their files, so the pauses between the
+// questions grow up to this, and further with the files of the shard.
+constexpr Duration kMaxReleasePause = 16s;
+constexpr Duration kReleasePausePerFile = 100ms;
+constexpr Duration kAbandonedAfter = 60s;  // a partial fragment without new cells
 constexpr size_t kJudgedAtOnce = 1024;
 constexpr size_t kMaxStraysInMessage = 64 << 10;
 
@@ -88,6 +92,13 @@ void FragmentCollector::check_all() {
     check({shard, 0, {}});
 }
 
+size_t FragmentCollector::stray_slots() const {
+  size_t out = 0;
+  for (const auto& [shard, work] : work_)
+    out += work.stray_slots;
+  return out;
+}
+
 void FragmentCollector::run(Cancellation& stop) {
   Runtime& runtime = services_.runtime;
   while (runtime.sleep_for(kCollectorTick, &stop).ok()) {
@@ -104,6 +115,11 @@ void FragmentCollector::run(Cancellation& stop) {
       const bool all = work.unlisted;
       work.due = kNever;
       collect(shard, stop);
+      std::set<uint32_t> slots;
+      for (const auto& [id, doubt] : work.files) {
+        if (doubt.stray && !doubt.duplicate) slots.insert(id.slot);
+      }
+      work.stray_slots = slots.size();
       const Instant now = runtime.clock().now();
       if (work.unlisted || !work.files.empty()) work.due = std::min(work.due, now + kAskAgainAfter);
       if (!all) continue;
@@ -124,8 +140,9 @@ Status FragmentCollector::list(uint32_t shard) {
     return listed.status();
   }
   for (const drives::BodyFiles::Listed& file : *listed) {
-    if (!file.id.is_copy()) work.files[file.id] = {++doubts_};
+    if (!file.id.is_copy()) work.files[file.id].number = ++doubts_;
   }
+  work.listed = listed->size();
   return {};
 }
 
@@ -134,18 +151,25 @@ Result<FoundStrays> FragmentCollector::find(const FindStrays& request) {
   const std::map<drives::FileId, Doubt>& files = work_[request.shard].files;
   FoundStrays out;
   const auto add = [&](const drives::FileId& id) {
-    if (!services_.files->damaged().contains(id) && out.fragments.size() < kMaxStraysInMessage)
-      out.fragments.push_back(fragment_name_of(id));
+    if (!services_.files->damaged().contains(id)) out.fragments.push_back(fragment_name_of(id));
   };
   if (request.body != 0) {
     for (auto file = files.lower_bound({request.shard, request.body});
          file != files.end() && file->first.body == request.body; ++file)
       add(file->first);
+    if (out.fragments.empty() && services_.files->drives().away())
+      return Status(Code::kUnavailable, Reason::kDriveAway, "a drive is away");
   } else if (!files.empty()) {
     // The asker will not read them, so it must not be told of a file that is gone.
     DRUMLIN_ASSIGN(const auto listed, services_.files->list(request.shard));
     for (const drives::BodyFiles::Listed& file : listed) {
-      if (files.contains(file.id)) add(file.id);
+      if (file.id.body < request.from_body || !files.contains(file.id)) continue;
+      if (out.fragments.size() >= kMaxStraysInMessage &&
+          out.fragments.back().body != file.id.body) {
+        out.next_body = file.id.body;
+        break;
+      }
+      add(file.id);
     }
   }
   return out;
@@ -169,8 +193,10 @@ void FragmentCollector::collect(uint32_t shard, const Cancellation& stop) {
   });
   const bool kept = std::ranges::any_of(
       strays, [&](const drives::FileId& id) { return work.files.contains(id); });
+  const Duration longest = std::min<Duration>(
+      1h, kMaxReleasePause + kReleasePausePerFile * static_cast<int64_t>(work.listed));
   work.strays_pause =
-      kept ? std::clamp(2 * work.strays_pause, kAskAgainAfter, kMaxReleasePause) : Duration(0);
+      kept ? std::clamp(2 * work.strays_pause, kAskAgainAfter, longest) : Duration(0);
   work.strays_due = after(services_.runtime.clock(), work.strays_pause);
 }
 
@@ -215,6 +241,8 @@ bool FragmentCollector::release(uint32_t shard, const std::vector<drives::FileId
       remove(strays[i]);
     } else {
       services_.runtime.probe("coding.stray_kept");
+      work_[shard].files.at(strays[i]).duplicate =
+          verdicts->each[i] == static_cast<uint8_t>(Verdict::kStray);
     }
   }
   return true;

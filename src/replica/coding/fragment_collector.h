@@ -36,24 +36,30 @@ class FragmentCollector {
   // Runs until `stop`, in a fiber of its own.
   void run(Cancellation& stop);
 
-  // The fragments that are not known to belong here, without damaged ones. Yields.
+  // The fragments that are not known to belong here, without damaged ones. Yields. kUnavailable:
+  // it has none of that body, but a drive is away.
   Result<FoundStrays> find(const FindStrays& request);
 
   // None of these yields.
   void check(const CheckFragments& hint);
   void check_later(uint32_t shard, const shard::FragmentName& fragment);
   void check_all();
+  // The number of slots of which this node may have the only fragment of a body, as a stray.
+  size_t stray_slots() const;
 
  private:
   struct Doubt {
     uint64_t number = 0;  // a verdict that was asked for before this doubt does not end it
     bool stray = false;
+    bool duplicate = false;  // a stray that the holder of its slot has too
   };
   // What is still to be asked about one shard.
   struct Work {
     bool unlisted = true;  // any file may be in doubt
     std::map<drives::FileId, Doubt> files;
     uint64_t applied = 0;  // the highest of the hints
+    size_t stray_slots = 0;
+    size_t listed = 0;  // files at the last listing
     Instant due{};
     Instant all_due{};
     Instant strays_due{};

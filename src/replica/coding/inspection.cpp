@@ -74,13 +74,16 @@ bool Inspection::is_listed(const shard::StripeSet& set, uint32_t slot, uint64_t 
 Result<Verdicts> Inspection::release_strays(const CheckFragments& request) {
   DRUMLIN_TRY(read_sets());
   list_holders();
-  const auto is_complete = [&](const shard::FragmentName& name) {
-    return std::ranges::any_of(stripes_.sets, [&](const shard::StripeSet& set) {
-      uint32_t slot = 0;
-      while (slot < set.slots.size() && is_listed(set, slot, name.body, name.attempt))
-        ++slot;
-      return slot == set.slots.size();
-    });
+  // Only the body's own set can list its attempt.
+  const auto verdict_of_stray = [&](const shard::FragmentName& name) {
+    for (const shard::StripeSet& set : stripes_.sets) {
+      if (!is_listed(set, name.slot, name.body, name.attempt)) continue;
+      for (uint32_t slot = 0; slot < set.slots.size(); ++slot) {
+        if (!is_listed(set, slot, name.body, name.attempt)) return shard::Verdict::kStray;
+      }
+      return shard::Verdict::kGarbage;
+    }
+    return shard::Verdict::kNeeded;
   };
   const auto read = [&](const kv::View& view, const shard::Keys& keys) -> Result<Verdicts> {
     DRUMLIN_ASSIGN(const shard::Stripes now, shard::read_stripes(view, keys));
@@ -89,8 +92,7 @@ Result<Verdicts> Inspection::release_strays(const CheckFragments& request) {
     for (const shard::FragmentName& name : request.fragments) {
       DRUMLIN_ASSIGN(shard::Verdict verdict,
                      shard::judge_fragment(view, keys, now, applied_, name, request.node));
-      if (verdict == shard::Verdict::kStray && is_complete(name))
-        verdict = shard::Verdict::kGarbage;
+      if (verdict == shard::Verdict::kStray) verdict = verdict_of_stray(name);
       out.each.push_back(static_cast<uint8_t>(verdict));
     }
     return out;

@@ -46,11 +46,18 @@ Result<ListedFragments> list_fragments(const NodeCalls& nodes, NodeId node, List
 StrayFragments find_strays(Runtime& runtime, const NodeCalls& nodes, std::vector<uint64_t> among,
                            FindStrays request, Instant deadline) {
   std::erase_if(among, [&](uint64_t node) { return !nodes.connected(NodeId(node)); });
-  const auto answers = results_of(runtime, "find strays", among.size(), among.size(),
-                                  [&nodes, among, request, deadline](size_t i) {
-                                    return ask_node<FoundStrays>(nodes, NodeId(among[i]),
-                                                                 kFindStrays, request, deadline);
-                                  });
+  const auto ask = [&nodes, among, request, deadline](size_t i) -> Result<FoundStrays> {
+    FoundStrays all;
+    FindStrays next = request;
+    do {
+      DRUMLIN_ASSIGN(const auto page,
+                     ask_node<FoundStrays>(nodes, NodeId(among[i]), kFindStrays, next, deadline));
+      all.fragments.insert(all.fragments.end(), page.fragments.begin(), page.fragments.end());
+      next.from_body = page.next_body;
+    } while (next.from_body != 0);
+    return all;
+  };
+  const auto answers = results_of(runtime, "find strays", among.size(), among.size(), ask);
   StrayFragments out;
   for (size_t i = 0; i < among.size(); ++i) {
     if (answers[i].ok()) {

@@ -85,10 +85,12 @@ struct HolderEpochs {
 // To any node: its fragments that may be strays (shard::Verdict).
 struct FindStrays {
   uint32_t shard = 0;
-  uint64_t body = 0;  // 0: of all bodies
+  uint64_t body = 0;  // 0: of all bodies, in pages
+  uint64_t from_body = 0;
 };
 struct FoundStrays {
   std::vector<shard::FragmentName> fragments;
+  uint64_t next_body = 0;  // as in ListedFragments
 };
 
 // -- To replicas.
@@ -108,14 +110,16 @@ struct GotLayout {
   // Asking again within this time keeps the fragments of a deleted body for the reader.
   uint64_t valid_ms = 0;
   std::vector<uint64_t> nodes = {};  // all of the cluster; empty from earlier releases
-  bool current = false;              // the shard's leader says so, and the body is not deleted
-  bool doubtful = false;             // the leader believes that it has too few fragments
+  // The shard's leader says so, the body is not deleted, and no node with needed strays is down.
+  bool current = false;
+  bool doubtful = false;  // the leader believes that it has too few fragments
 };
 
 // -- To leaders. Other replicas answer kNotLeader.
 
 // The request kReleaseStrays is a CheckFragments, and its answer Verdicts. A stray is kGarbage if
-// the holders of all slots have just listed their fragments of its body.
+// the holders of all slots have just listed their fragments of its body. It is kNeeded if the
+// holder of its own slot has not.
 
 // For the verification of `node`. The answer is empty unless it has a replica or a slot.
 struct InspectShard {
@@ -162,11 +166,11 @@ void fields(A& a, CheckFragments& v) {
 }
 template <typename A>
 void fields(A& a, FindStrays& v) {
-  a(v.shard, v.body);
+  a(v.shard, v.body, v.from_body);
 }
 template <typename A>
 void fields(A& a, FoundStrays& v) {
-  a(v.fragments);
+  a(v.fragments, v.next_body);
 }
 template <typename A>
 void fields(A& a, HolderEpochs& v) {

@@ -91,7 +91,8 @@ Result<Blob> CodedChunks::read(const replica::ReadChunk& wanted, uint64_t whole,
       return bytes;
   }
   return Status(Code::kUnavailable, Reason::kTooFewFragments,
-                "too few fragments of the object were found, but they may have moved");
+                "too few fragments of the object were found, but others may have moved, or be on a "
+                "node that is down");
 }
 
 }  // namespace drumlin::router
