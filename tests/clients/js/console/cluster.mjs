@@ -49,7 +49,7 @@ export async function capacity({ tab, ask, given: { drive } }) {
   await tab.checkAccessibility();
   await tab.go("overview");
   await tab.see("with erasure coding");
-  await tab.see(`Drive ${drive} is missing.`);
+  await tab.see(`${drive} is missing.`);
 }
 
 /** @param {Stage} stage */
