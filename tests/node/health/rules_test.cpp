@@ -117,6 +117,7 @@ std::vector<RuleCase> rule_cases() {
       {"catalogue_copy_outdated", kReady, [](N n) { n.facts.catalogue_copy_problem = "why"; }},
       {"catalogue_copies_missing", kReady,
        [](N n) {
+         n.registry.nodes[NodeId(4)] = n.registry.nodes[NodeId(5)] = {};
          n.registry.shards[0].target.learners = ids({4, 5});
          n.facts.replicas[0] = {n.facts.self, false, "", 3};
        }},
