@@ -24,6 +24,15 @@ def mount(drive: str) -> None:
     os.rename(drive + "-away", drive)
 
 
+def hide_label(drive: str) -> None:
+    """For a running node, which would follow a renamed directory."""
+    os.rename(f"{drive}/drumlin-drive", f"{drive}/.label")
+
+
+def restore_label(drive: str) -> None:
+    os.rename(f"{drive}/.label", f"{drive}/drumlin-drive")
+
+
 def record_of(member: cluster.Node, node: int) -> dict[str, typing.Any]:
     """Empty if the node was removed."""
     return next((each for each in view(member)["nodes"] if each["id"] == node), {})
@@ -122,15 +131,17 @@ class Coded(WithDrives):
         await_coding(self.world, unreadable_bodies=len(SIZES))
 
     def replace_disk_of(self, node: NodeWithDrives) -> None:
-        wait_until("the others have given the node up",
-                   lambda: "--accept-loss" in admin(self.first, "replace", node.id, check=False).stderr)
         command = [node.binary, "admin", "replace", str(node.id), "--accept-loss", "--config", self.first.config]
-        with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as replacing:
-            assert replacing.stdout is not None
-            replacing.stdout.readline()  # it prints once the old disk is retired
-            self.start_again(node)
-            replacing.communicate(timeout=120)
-        self.assertEqual(replacing.returncode, 0)
+
+        def is_replaced() -> bool:
+            with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL) as replacing:
+                assert replacing.stdout is not None
+                retired = bool(replacing.stdout.readline())  # a refusal prints nothing here
+                replacing.kill()
+            return retired
+
+        wait_until("the others retire the disk", is_replaced)
+        self.start_again(node)
 
     def expect_all_rebuilt(self) -> None:
         await_coding(self.world, degraded_bodies=0)
@@ -166,21 +177,39 @@ class Coded(WithDrives):
         self.expect_all_rebuilt()
 
 
+class NewCluster(WithDrives):
+    def test_the_survivor_adopts_the_drives_of_the_others(self) -> None:
+        survivor = self.start_nodes(3, 1)
+        admin(survivor, "coding", "4+2", "--now")
+        for node in self.nodes:
+            self.await_files(node, 2 * len(SIZES))
+        self.stop(*self.nodes)
+        del self.world.nodes[1:]
+        survivor.write_config()
+        subprocess.run([survivor.binary, "force-new-cluster", "--accept-loss", "--config", survivor.config],
+                       check=True, capture_output=True, timeout=120)
+        self.start_again(survivor)
+        for node in self.nodes[1:]:
+            admin(survivor, "drive", "add", "--adopt", node.drives[0])
+        self.read_all()
+        self.done()
+
+
 class CopiesOfCodedBodies(WithDrives):
     def test_a_returning_copy_stays_while_its_body_lacks_fragments(self) -> None:
         first = self.start_nodes(3, 2)
         returning = first.drives[0]
         copies = body_files(returning)
-        unmount(returning)
+        hide_label(returning)
         self.await_states("active", "missing")
         admin(first, "coding", "4+2", "--now")
         for node in self.nodes[1:]:
             self.await_files(node, 2 * len(SIZES))
             for drive in node.drives:
-                unmount(drive)
+                hide_label(drive)
         await_coding(self.world, unreadable_bodies=len(SIZES))
 
-        mount(returning)
+        restore_label(returning)
         self.await_states("active", "active")
         # The copies of deleted objects go by the same census, so the others were judged by then.
         keys = {body[:64]: key for key, body in self.objects.items()}
@@ -193,7 +222,7 @@ class CopiesOfCodedBodies(WithDrives):
 
         for node in self.nodes[1:]:
             for drive in node.drives:
-                mount(drive)
+                restore_label(drive)
         wait_until("the copies go", lambda: not any(path.exists() for path in kept))
         self.read_all()
         self.done()

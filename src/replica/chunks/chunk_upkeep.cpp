@@ -113,7 +113,7 @@ void ChunkUpkeep::release_coded_copies(const Cancellation& stop) {
       gone(shard, copies.mapped().bodies);
       continue;
     }
-    copies.mapped().due = after(clock, suffice.ok() ? kUpkeepPause : kMovePause);
+    copies.mapped().due = after(clock, suffice.ok() ? kRemovalRetryDelay : kMovePause);
     coded_copies_.insert(std::move(copies));  // unless a newer census has found them
   }
 }
