@@ -13,7 +13,7 @@ import typing
 import unittest
 
 import botocore.config
-from with_files import KIB
+from with_files import KIB, SMALL_CHUNKS
 from with_grown import InstalledNode as Node
 from with_grown import WithGrown, section
 from world import REGION, World, cluster, new_client
@@ -114,6 +114,22 @@ class Grown(WithGrown):
             for verb in ("drain", "remove"):
                 self.follow(at, section("A majority is lost").command(verb), {"3": str(node.id)})
 
+    def look_and_accept(self, lost: list[Node], at: Node) -> tuple[str, subprocess.Popen[str]]:
+        ids = " ".join(str(node.id) for node in lost)
+        look, accept = (self.words_of(at, line.replace("3 4 5", ids))
+                        for line in section("A majority is lost").commands()[:2])
+        looked = self.once_silent(look)
+        self.assertEqual(looked.returncode, 1, looked.stdout)
+        self.assertIn("Nothing was changed", looked.stderr)
+        return looked.stderr, self.begin(accept)
+
+    def delete_coded(self, at: Node) -> None:
+        """Too few of their fragments are left."""
+        s3 = self.world.s3(self.nodes.index(at), retries=8)
+        for key in [key for key, body in self.objects.items() if len(body) > INLINE]:
+            s3.delete_object(Bucket=self.BUCKET, Key=key, VersionId="null")
+            del self.objects[key]
+
     def keys_in(self, node: Node, bucket: str) -> set[str]:
         listed = self.world.s3(self.nodes.index(node), retries=8).list_objects_v2(Bucket=bucket)
         return {each["Key"] for each in listed.get("Contents", [])}
@@ -157,22 +173,6 @@ class LostDisk(Grown):
 
 
 class LostMajority(Grown):
-    def look_and_accept(self, lost: list[Node], at: Node) -> tuple[str, subprocess.Popen[str]]:
-        ids = " ".join(str(node.id) for node in lost)
-        look, accept = (self.words_of(at, line.replace("3 4 5", ids))
-                        for line in section("A majority is lost").commands()[:2])
-        looked = self.once_silent(look)
-        self.assertEqual(looked.returncode, 1, looked.stdout)
-        self.assertIn("Nothing was changed", looked.stderr)
-        return looked.stderr, self.begin(accept)
-
-    def delete_coded(self, at: Node) -> None:
-        """Too few of their fragments are left."""
-        s3 = self.world.s3(self.nodes.index(at), retries=8)
-        for key in [key for key, body in self.objects.items() if len(body) > INLINE]:
-            s3.delete_object(Bucket=self.BUCKET, Key=key, VersionId="null")
-            del self.objects[key]
-
     def test_the_only_voter_is_lost_and_its_learner_goes_on(self) -> None:
         self.start(World(1, SETTINGS))
         self.nodes = self.world.nodes
@@ -201,6 +201,40 @@ class LostMajority(Grown):
         self.read_and_write(at)
         self.done()
 
+    def test_two_of_three_are_lost_and_return_with_new_disks(self) -> None:
+        self.grow_and_fill(3)
+        self.await_equal_replicas()
+        first, *lost = self.nodes
+        self.lose(*lost)
+        cost, command = self.look_and_accept(lost, first)
+        self.assertIn("6 erasure-coded objects", cost)
+        self.delete_coded(first)
+        self.read_and_write(first)
+        for node in lost:
+            self.start_on_new_disk(node, first)
+        self.end(command)
+        await_rest(first, 3)
+        first.kill()
+        self.read_and_write(lost[0])
+        self.done()
+
+    def test_one_node_becomes_a_new_cluster(self) -> None:
+        self.grow_and_fill(3)
+        self.await_equal_replicas()
+        survivor = self.nodes[2]
+        self.stop(*self.nodes)
+        look, accept = section("Start a new cluster from one node").commands()
+        cost = self.follow(survivor, look, code=1)
+        self.assertIn("bucket files (48 objects)", cost)
+        self.assertIn("6 erasure-coded objects", cost)
+        self.assertNotIn("wipe", self.follow(survivor, accept))
+        self.start_again(survivor)
+        self.objects = {key: body for key, body in self.objects.items() if len(body) <= INLINE}
+        self.read_and_write(survivor)
+        self.done()
+
+
+class LostCatalogue(Grown):
     def test_all_five_holders_of_shard_0_are_lost(self) -> None:
         self.grow_and_fill(6)
         self.add_user()
@@ -250,36 +284,38 @@ class LostMajority(Grown):
         self.read_all(self.nodes.index(at))
         self.done()
 
-    def test_two_of_three_are_lost_and_return_with_new_disks(self) -> None:
-        self.grow_and_fill(3)
+    def test_three_of_four_founders_return_with_empty_disks(self) -> None:
+        self.start(World(4, SETTINGS | SMALL_CHUNKS | {"limits.least_part_bytes": "1"}))
+        self.nodes = self.world.nodes
+        self.add_user()
+        self.put(*[300] * 40, *[40 * KIB] * 8)
+        self.await_copies_of_catalogue("of-alice")
         self.await_equal_replicas()
-        first, *lost = self.nodes
-        self.lose(*lost)
-        cost, command = self.look_and_accept(lost, first)
-        self.assertIn("6 erasure-coded objects", cost)
-        self.delete_coded(first)
-        self.read_and_write(first)
+        shards = view(self.nodes[0])["shards"]
+        lost = [self.nodes[number - 1] for number in shards[0]["voters"]]
+        at = next(node for node in self.nodes if node not in lost)
         for node in lost:
-            self.start_on_new_disk(node, first)
+            node.kill()
+            shutil.rmtree(node.data)
+        command = self.look_and_accept(lost, at)[1]
+        self.start_again(*lost)
+        for node in lost:
+            admin(node, "recover", "--shard", 0, "--accept-loss", check=False)  # must do no harm
         self.end(command)
-        await_rest(first, 3)
-        first.kill()
-        self.read_and_write(lost[0])
-        self.done()
-
-    def test_one_node_becomes_a_new_cluster(self) -> None:
-        self.grow_and_fill(3)
-        self.await_equal_replicas()
-        survivor = self.nodes[2]
-        self.stop(*self.nodes)
-        look, accept = section("Start a new cluster from one node").commands()
-        cost = self.follow(survivor, look, code=1)
-        self.assertIn("bucket files (48 objects)", cost)
-        self.assertIn("6 erasure-coded objects", cost)
-        self.assertNotIn("wipe", self.follow(survivor, accept))
-        self.start_again(survivor)
-        self.objects = {key: body for key, body in self.objects.items() if len(body) <= INLINE}
-        self.read_and_write(survivor)
+        await_rest(at, 4)
+        self.objects = {key: body for key, body in self.objects.items()
+                        if at.id in shards[shard_of(self.BUCKET, key)]["voters"]}
+        self.assertEqual(self.keys_in(lost[0], self.BUCKET), set(self.objects))
+        s3 = self.alice(lost[0])
+        key = next(key for key in map(str, range(99)) if shard_of("of-alice", key) == 0)
+        upload = {"Bucket": "of-alice", "Key": key,
+                  "UploadId": s3.create_multipart_upload(Bucket="of-alice", Key=key)["UploadId"]}
+        part = s3.upload_part(**upload, PartNumber=1, Body=bytes(40 * KIB))
+        s3.complete_multipart_upload(**upload, MultipartUpload={"Parts": [{"PartNumber": 1, "ETag": part["ETag"]}]})
+        self.expect_body(s3, bytes(40 * KIB), Bucket="of-alice", Key=key)
+        self.read_and_write(lost[1])
+        for node in self.nodes:
+            admin(node, "verify", "--deep")
         self.done()
 
 
@@ -339,6 +375,7 @@ class LostEntries(Grown):
         first.start()
         wait_until("the node sets copies aside", lambda: bool(set_aside()) and all_are_judged())
         self.assertIn("the leader contradicts a committed entry", first.log_tail(500))
+        self.assertIn("copy_set_aside", admin(first, "status", "--json", check=False).stdout)
         self.stop(first)
         self.save(first)
         self.start_again(first)
