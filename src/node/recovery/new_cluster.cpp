@@ -171,7 +171,9 @@ Result<Survivor> examine_survivor(Runtime& runtime, const Config& config) {
   for (const auto& [node, seen] : block.peers)
     out.others.push_back(node);
   // The counts only inform: a store that cannot be read so may still open.
-  runtime.offload([&] { count_contents(runtime.disk().blocking(), out).ignore(); });
+  const auto files = runtime.disk().list(salvage::kStoreDirectory);
+  if (files.ok() && !files->empty())
+    runtime.offload([&] { count_contents(runtime.disk().blocking(), out).ignore(); });
   return out;
 }
 
