@@ -207,7 +207,7 @@ TEST(Moves, AnySequenceOfChangesComesToRestWithAllCopies) {
       const NodeId node(rng.between(1, next.last_id.value()));
       const uint64_t roll = rng.below(4);
       const Status done = roll == 0   ? drain(next, node)
-                          : roll == 1 ? remove(next, node)
+                          : roll == 1 ? remove(next, {}, node)
                                       : set_factor(next, rng.chance(1, 2) ? 3 : 5);
       if (done.ok()) cluster.registry = next;
       if (roll == 3) cluster.add_node();

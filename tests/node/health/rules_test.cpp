@@ -109,11 +109,7 @@ std::vector<RuleCase> rule_cases() {
          n.facts.disk = {9, 100};
        }},
       {"entries_lost", kReady, [](N n) { n.facts.replicas[1].loss = "somewhere"; }},
-      {"copy_set_aside", kReady,
-       [](N n) {
-         n.facts.replicas[1] = {NodeId(), false, "set aside"};
-         n.facts.replicas[1].set_aside = true;
-       }},
+      {"copy_set_aside", kReady, [](N n) { n.facts.replicas[1].set_aside = true; }},
       {"catalogue_copy_outdated", kReady, [](N n) { n.facts.catalogue_copy_problem = "why"; }},
       {"catalogue_copies_missing", kReady,
        [](N n) {
