@@ -332,7 +332,7 @@ class Backups(Losing):
             self.start_again(node)
 
         overwrite(mark, b"sixteen bad byte")
-        self.assertIn("not saved: the object object-1 of ", self.drumlin("backup", place, code=3))
+        self.assertIn("not saved: the object object-1 of ", self.drumlin("backup", place, "--bucket", "files", code=3))
         overwrite(b"sixteen bad byte", mark)
         self.drumlin("backup", place)
         self.drumlin("restore", place, "--bucket", "files=whole")
