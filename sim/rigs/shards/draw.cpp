@@ -217,6 +217,8 @@ Drawing::Drawing(Rng rng) : rng_(rng) {
   overlaps_ = one_of({0U, 2U, 4U});
   shuffles_ = rng_.chance(2, 3);
   is_namespace_ = foci_ == std::vector{Focus::kLists} && rng_.chance(1, 2);
+  // A moved value loses its ETag, by which the model knows it.
+  if (is_namespace_) renames_ = 0;
   if (is_namespace_ && rng_.chance(1, 2)) {
     // One partition is read in one answer. Only names bring other shards into its transactions.
     partitions_ = 1;

@@ -125,7 +125,7 @@ Access Play::access(Words& in) const {
   if (kind == '=') {
     out.kind = Access::Kind::kPut;
     if (!word.empty()) out.ttl = std::chrono::milliseconds(in.number_in(word, 1, 10'000));
-  } else if (kind == '<' && word.size() == 1) {
+  } else if (kind == '<' && word.size() == 1 && !layout_.is_namespace) {
     out.kind = Access::Kind::kMove;
     out.source = key(in, word[0]);
   } else if ((kind == '-' || kind == '?') && word.empty()) {
