@@ -159,8 +159,10 @@ TEST_F(ReplicaSetTest, TheEndOfATransactionWaitsBrieflyForAnotherEntry) {
 TEST_F(ReplicaSetTest, AFullDiskTakesNoEntriesAndIsNoReasonForElections) {
   Options options;
   options.reserve_bytes = 100'000;
-  open(2, {NodeId(1), NodeId(2)}, options, /*free=*/40'000);
-  receive(0, append_of_one(10));
+  open(2, {NodeId(1), NodeId(2), NodeId(3)}, options, /*free=*/40'000);
+  raft::Message committed = append_of_one(10);  // by the other two
+  committed.commit = LogIndex(1);
+  receive(0, committed);
   EXPECT_EQ(set->group(0)->core().last_index(), LogIndex());
   receive(0, from_leader(raft::MessageType::kHeartbeat));
   EXPECT_EQ(set->group(0)->core().leader(), NodeId(2));
@@ -199,8 +201,10 @@ TEST_F(ReplicaSetTest, AFullDiskTakesDeletesUpToTheNextWrite) {
 TEST_F(ReplicaSetTest, AFullDiskTakesWhatAnElectionMustSettle) {
   Options options;
   options.reserve_bytes = 100'000;
-  open(1, {NodeId(1), NodeId(2)}, options, /*free=*/40'000);
-  raft::Message left = append_of_one(1000);  // by a leader of term 1
+  open(1, {NodeId(1), NodeId(2), NodeId(3)}, options, /*free=*/40'000);
+  raft::Message left = append_of_one(0);  // by a leader of term 1
+  left.entries[0].data = Blob(command_of(1000));
+  left.commit = LogIndex(2);
   left.term = Term(2);
   left.entries.push_back(raft::Entry{Term(2), LogIndex(2), raft::EntryKind::kCommand, Blob("new")});
   receive(0, left);
