@@ -13,6 +13,8 @@ namespace drumlin::replica {
 namespace {
 
 constexpr size_t kNamedBodies = 100;  // of each kind
+constexpr int kListingTries = 5;
+constexpr Duration kListingRetryPause = 100ms;
 
 Result<std::vector<std::string>> owner_names(const kv::View& view, const shard::Keys& keys,
                                              const std::set<shard::BodyName>& bodies) {
@@ -32,25 +34,44 @@ Status Inspection::read_sets() {
   return {};
 }
 
-// A holder that does not answer gets no listing.
+// A holder that does not answer gets no listing. The slots of one node are listed in turn, and a
+// busy node is asked again: it refuses requests beyond its limit, which says nothing of its files.
 void Inspection::list_holders() {
+  Runtime& runtime = services_.runtime;
   const auto number = static_cast<uint32_t>(group_.id().value());
   // Earlier than the deadline of the node that waits for the inspection.
-  const Instant deadline = after(services_.runtime.clock(), kListingTimeout / 2);
+  const Instant deadline = after(runtime.clock(), kListingTimeout / 2);
+  using Listings = decltype(listed_);
+  const auto list_node = [&runtime, &nodes = nodes_, number, sets = stripes_.sets,
+                          deadline](NodeId node) {
+    Listings out;
+    for (const shard::StripeSet& set : sets) {
+      for (uint32_t slot = 0; slot < set.slots.size(); ++slot) {
+        const shard::Assignment& holder = set.slots[slot].holder;
+        for (int tries = 0;
+             tries < kListingTries && NodeId(holder.node) == node && nodes.connected(node);
+             ++tries) {
+          auto listing = list_fragments(nodes, node, {number, slot, holder.number, 0}, deadline);
+          if (listing.ok()) out[{set.id, slot}] = std::move(*listing);
+          if (!listing.is(Code::kUnavailable)) break;
+          runtime.sleep_for(kListingRetryPause).ignore();
+        }
+      }
+    }
+    return out;
+  };
+  std::vector<NodeId> holders;
   for (const shard::StripeSet& set : stripes_.sets) {
-    auto listings = results_of(
-        services_.runtime, "list fragments", set.slots.size(), set.slots.size(),
-        [&nodes = nodes_, number, slots = set.slots,
-         deadline](size_t i) -> Result<ListedFragments> {
-          const shard::Assignment& holder = slots[i].holder;
-          if (!nodes.connected(NodeId(holder.node))) return Status(Code::kUnavailable);
-          return list_fragments(nodes, NodeId(holder.node),
-                                {number, static_cast<uint32_t>(i), holder.number, 0}, deadline);
-        });
-    for (uint32_t slot = 0; slot < listings.size(); ++slot) {
-      if (listings[slot].ok()) listed_[{set.id, slot}] = std::move(*listings[slot]);
+    for (const shard::Slot& slot : set.slots) {
+      if (std::ranges::count(holders, NodeId(slot.holder.node)) == 0)
+        holders.emplace_back(slot.holder.node);
     }
   }
+  auto listings = results_of(
+      runtime, "list fragments", holders.size(), holders.size(),
+      [list_node, holders](size_t i) -> Result<Listings> { return list_node(holders[i]); });
+  for (Result<Listings>& of_node : listings)
+    listed_.merge(*of_node);
 }
 
 // A former holder may have deleted its fragments before it was asked for them.
