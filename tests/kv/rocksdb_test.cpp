@@ -193,7 +193,7 @@ TEST_F(RocksDb, ARowInATableThatIsNotOpenIsNotTakenForAnEmptyOne) {
     ASSERT_TRUE(absent.is(Code::kWouldBlock) || !absent->has_value()) << key;
   }
   ASSERT_TRUE(kv->write(put("empty", ""), Access::kBlocking).ok());
-  EXPECT_EQ(*kv->get("empty"), "");
+  EXPECT_EQ(*kv->snapshot(Access::kBlocking)->get("empty"), "");
 }
 
 TEST_F(RocksDb, WhatIsOnTheDiskOnlyWouldBlock) {
