@@ -26,6 +26,7 @@ drumlin_batches(batches fuzz_decoders
   targets/tls.cpp targets/bucket_settings.cpp
   ../src/node/config.cpp ../src/node/setting_table.cpp
   ../src/server/config/config_file.cpp ../src/server/shell/suggestions.cpp ../src/server/shell/numbers.cpp
+  ../src/server/config/toml_text.cpp
   ../tests/tls/certificates.cpp ../tests/wal/fake_disk.cpp ../tests/wal/machine.cpp
   targets/transfer.cpp targets/capture.cpp targets/minio_admin.cpp targets/minio_export.cpp targets/sessions.cpp)
 add_library(fuzz_decoders STATIC ${batches})
