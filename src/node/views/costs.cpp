@@ -30,7 +30,8 @@ std::string first_names(const std::set<std::string>& names) {
   std::vector<std::string> first;
   for (auto name = names.begin(); name != names.end() && first.size() < kNamedInCosts; ++name)
     first.push_back(observe::json_safe(*name));
-  return fmt::format("{}{}", fmt::join(first, "; "), names.size() > first.size() ? "; and more" : "");
+  return fmt::format("{}{}", fmt::join(first, "; "),
+                     names.size() > first.size() ? "; and more" : "");
 }
 
 std::string stored_objects(Node::Parts& parts) {
