@@ -128,7 +128,10 @@ Result<store::ConsumerListing> ChangeRequests::on(store::ListConsumers& request,
                                                   const store::Call& call) {
   DRUMLIN_ASSIGN(const auto record, access_.lookup_for(request.bucket, {}, call, /*fresh=*/true));
   if (!has_consumers(record)) return store::ConsumerListing{record, {}};
-  return consumers_.list(record, call.deadline);
+  auto listing = consumers_.list(record, call.deadline);
+  // The list asks for no epoch, so a partition refuses it only once the bucket is removed.
+  if (listing.is(Code::kAborted)) return Status(Code::kNotFound, "the bucket was deleted");
+  return listing;
 }
 
 Result<store::BucketListing> ChangeRequests::on(store::FindConsumed& /*request*/,
