@@ -290,7 +290,7 @@ def commits() -> int:
     return int(done.stdout) if done.returncode == 0 else 0
 
 
-USUAL_SECONDS = 1100  # packages, build and usual tests, on the machine of Part.seconds
+USUAL_SECONDS = 600  # packages, build and usual tests, on the machine of Part.seconds
 OVERRUN = 1.25  # of a part's seconds, which grow with each new test
 
 
