@@ -56,7 +56,7 @@ enum class Reason : unsigned char {
   kOverQuota,            // kNoSpace: a quota is used up, not a disk
   kPortInUse,            // kAlreadyExists: a port of the node is taken
   kDriveAway,            // kUnavailable: a drive that may have the file cannot be asked
-  kTooFewFragments,      // kUnavailable: a coded body lacks them; clients may see the message
+  kTooFewFragments,      // kUnavailable, kCorrupt: a body is unreadable; clients may see why
 };
 
 // Only the test for success is inline. Thousands of places make, copy and destroy a Status, and
