@@ -13,10 +13,10 @@ namespace {
 constexpr uint64_t kBytesBesideARow = 32;    // in a table, at most
 constexpr uint64_t kBuffersWithPending = 5;  // four write buffers, and the pending rows
 constexpr uint64_t kTablesPerCompaction = 4;
-// A purge writes the whole store again, so it waits until one row in so many is a tombstone.
+// A purge rewrites the whole store, so it waits until there is one tombstone per this many rows.
 constexpr uint64_t kRowsPerTombstone = 64;
-// In a large store tombstones would fill the disk before that: each counts as so many bytes against
-// the size of a compaction.
+// In a large store tombstones would fill the disk before that: each counts as this many bytes
+// against the size of a compaction.
 constexpr uint64_t kTombstoneWeight = 256;
 // A store below this part of a compaction has nothing to give back.
 constexpr uint64_t kNegligiblePart = 16;

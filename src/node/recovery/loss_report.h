@@ -13,7 +13,7 @@ namespace drumlin::node {
 
 // What the remaining nodes have.
 struct Remains {
-  // By shard, of its best copy. Nothing: there is none.
+  // By shard, of its best copy. Nothing: the shard has no copy left.
   std::vector<std::optional<shard::Contents>> shards;
   // The newest that any node has; nothing: none has one. Then `catalogue` has only what the
   // partitions know.

@@ -97,7 +97,7 @@ Status Rebuilder::compare(const Epochs& epochs) {
     more_missing = more_missing || !std::ranges::includes(known.missing, each.second.missing);
     known = {each.first.epoch, context_.now() + interval, std::move(each.second.missing)};
   }
-  // Otherwise the queue goes on, or bodies that cannot be rebuilt would always be the first.
+  // Only new losses refill the queue, or bodies that cannot be rebuilt would always come first.
   if (more_missing) fill_queue();
   return {};
 }

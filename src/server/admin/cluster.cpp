@@ -118,7 +118,7 @@ int send_request(Runtime& runtime, const Settings& settings, std::string_view me
   return done.ok() ? 0 : print_error(done);
 }
 
-// False: there is none.
+// False: the answer names no cost.
 bool print_cost(const ClusterJson& answer) {
   const ClusterJson* const cost = answer.as_object().if_contains("cost");
   if (cost == nullptr) return false;

@@ -60,7 +60,7 @@ struct Differences {
 // `shards`: of each shard of the cluster; nothing if it has no copy left.
 Differences reconcile(Catalogue& catalogue, const std::vector<std::optional<Contents>>& shards);
 
-// The number of the bucket's partition in that shard. It exists only if the bucket has so many.
+// The number of the bucket's partition in that shard. The bucket may have fewer partitions.
 uint32_t partition_in(std::string_view bucket, uint32_t shard, uint32_t shards);
 
 }  // namespace drumlin::shard
