@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 #include <optional>
+#include <span>
 #include <tuple>
 #include "backup/header.h"
 #include "backup/replay.h"
@@ -273,8 +274,10 @@ class Saver {
     const auto key_of = [](const SavedVersion& each) -> const std::string& {
       return each.version.key;
     };
-    for (const SavedVersion& old :
-         std::ranges::equal_range(earlier_[name], to.version.key, {}, key_of)) {
+    const auto& earlier = earlier_[name];
+    const std::span of_key(std::ranges::lower_bound(earlier, to.version.key, {}, key_of),
+                           std::ranges::upper_bound(earlier, to.version.key, {}, key_of));
+    for (const SavedVersion& old : of_key) {
       if (!old.version.lost.empty() || !has_same_bytes(old.version, to.version)) continue;
       for (const Extent& extent : old.bytes) {
         DRUMLIN_ASSIGN(const auto bytes, read_extents(medium_, {extent}));

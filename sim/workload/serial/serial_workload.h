@@ -37,7 +37,7 @@ class SerialWorkload final : public Workload {
 
  private:
   struct Client {
-    uint32_t number;
+    uint32_t number = 0;
     ApiClient api;
   };
   struct CheckedRound {

@@ -117,7 +117,8 @@ void CatalogueCopy::run(Cancellation& stop) {
     if (nodes == 1 || (registry.version == 0 && nodes == voters.size())) continue;
     // The last source first, as leaders change rarely.
     std::vector<NodeId> sources(voters.begin(), voters.end());
-    std::ranges::stable_partition(sources, [&](NodeId node) { return node == source; });
+    std::stable_partition(sources.begin(), sources.end(),
+                          [&](NodeId node) { return node == source; });
     Status done(Code::kUnavailable);
     for (size_t i = 0; i < sources.size() && !done.ok() && !done.is(Code::kTooLarge); ++i) {
       source = sources[i];
