@@ -20,6 +20,8 @@ struct AdoptionTally {
   size_t files = 0;
   size_t same = 0;
   std::vector<drives::FileId> others;
+  // Of log entries that the cluster has lost. A new body may get the same number.
+  std::vector<drives::FileId> ahead;
 
   bool is_hopeless() const { return others.size() > same + kMaxSurplusOfOthers; }
 };
@@ -61,16 +63,21 @@ Status compare_files(drives::DriveQueue& drive, std::span<const drives::FileId> 
 Status compare_shard(drives::DriveQueue& drive, uint32_t shard, CopyProof& proof,
                      AdoptionTally& tally) {
   DRUMLIN_ASSIGN(const std::vector<drives::FileId> files, list_foreign(drive, shard));
+  if (files.empty()) return {};
   tally.files += files.size();
+  DRUMLIN_ASSIGN(const CopyProof::Members members, proof.members_of(shard));
+  const auto known = std::ranges::find_if(files, [&](const drives::FileId& id) {
+    return shard::begun_at(id.body) <= members.committed.index;
+  });
+  tally.ahead.insert(tally.ahead.end(), files.begin(), known);
   const size_t enough = tally.same + kMatchesPerShard;
-  for (std::span<const drives::FileId> rest = files;
+  for (std::span<const drives::FileId> rest(known, files.end());
        !rest.empty() && tally.same < enough && !tally.is_hopeless();) {
     const auto some = rest.first(std::min(rest.size(), CopyProof::kBodiesPerRequest));
     rest = rest.subspan(some.size());
     AskCopies request{shard, 0, {}, /*only_rows=*/true};
     for (const drives::FileId& id : some)
       request.bodies.push_back(id.body);
-    DRUMLIN_ASSIGN(const CopyProof::Members members, proof.members_of(shard));
     const Result<CopyAnswers> answers = proof.ask(members.leader, request);
     if (answers.is(Code::kUnsupported))
       return {Code::kUnsupported, "node " + members.leader.to_string() + " needs an upgrade"};
@@ -90,8 +97,9 @@ FileMatch compare_file(const drives::Trailer& file, const shard::LargeBody& row)
   }
   if (file.id.attempt != row.coding.attempt) return FileMatch::kUndecided;
   // The row has the checksums of all fragments, one after the other.
-  return std::ranges::search(row.coding.crcs, content.crcs).empty() ? FileMatch::kOther
-                                                                    : FileMatch::kSame;
+  const std::vector<uint32_t>& all = row.coding.crcs;
+  const auto found = std::search(all.begin(), all.end(), content.crcs.begin(), content.crcs.end());
+  return found == all.end() || content.crcs.empty() ? FileMatch::kOther : FileMatch::kSame;
 }
 
 Result<std::vector<drives::FileId>> check_for_adoption(drives::DriveQueue& drive, uint32_t shards,
@@ -104,7 +112,10 @@ Result<std::vector<drives::FileId>> check_for_adoption(drives::DriveQueue& drive
                   "its files cannot be compared with the cluster's objects: " + compared.message() +
                       ". Nothing was changed; try again when that is mended");
   }
-  if (tally.files == 0 || tally.same > tally.others.size()) return std::move(tally.others);
+  if (tally.files == 0 || tally.same > tally.others.size()) {
+    tally.others.insert(tally.others.end(), tally.ahead.begin(), tally.ahead.end());
+    return std::move(tally.others);
+  }
   return Status(
       Code::kFailedPrecondition,
       std::string(tally.others.empty() ? "none of its files belongs to an object of this cluster"
