@@ -184,6 +184,20 @@ class ThreeNodes(WithSmallDisks):
         self.read_all()
         self.done()
 
+    def test_a_full_follower_learns_that_one_huge_object_is_gone(self) -> None:
+        nodes = self.start_on(4 * SMALL, 4 * SMALL, 2 * SMALL, settings={"cluster.shards": "1"})
+        self.put(*[3 * MIB // 2] * 80)
+        self.s3.put_object(Bucket=self.BUCKET, Key="huge", Body=bytes(120 * MIB))
+        wait_until("node 3 has all bodies", lambda: admin(nodes[2], "verify", check=False).returncode == 0)
+        leave_free(nodes[2].data, 15)
+        self.await_state("full", nodes[2])
+        self.await_writes(100)  # it drops this entry, and so all that follow
+        self.delete(["huge"])
+        self.await_free(100, nodes[2].data)
+        self.await_state("ok", nodes[2])
+        self.read_all(2)
+        self.done()
+
     def test_disks_of_three_sizes(self) -> None:
         """The smallest fills unnoticed. Writes are refused when the second does, and deletes free all."""
         nodes = self.start_on(SMALL, SMALL + 100, 4 * SMALL)

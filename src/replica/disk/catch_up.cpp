@@ -6,6 +6,7 @@
 #include "base/codec.h"
 #include "replica/read_state.h"
 #include "replica/transport/wire.h"
+#include "shard/coding/rows.h"
 #include "shard/read_value.h"
 
 namespace drumlin::replica {
@@ -15,7 +16,6 @@ constexpr Duration kCatchUpInterval = 1s;
 constexpr Duration kTransferPollInterval = 100ms;
 constexpr Duration kTransferPatience = 30s;    // without a part
 constexpr uint64_t kRowBytesOfAnObject = 256;  // an estimate, so that empty objects count
-// Larger bodies are files, which may be on other drives, and would hide the deletion of small ones.
 constexpr uint64_t kMostCountedOfABody = 1 << 20;
 constexpr uint64_t kShrunkByPart = 64;
 constexpr uint64_t kMoreRoomByPart = 8;  // of the reserve
@@ -52,19 +52,25 @@ bool CatchUp::keeps_snapshot(GroupId group) const {
   return space_.level() == Space::Level::kPlenty || (transfer_ && transfer_->group == group);
 }
 
-Result<uint64_t> CatchUp::size_of(Group& group) {
-  uint64_t size = 0;
+Result<CatchUp::Size> CatchUp::size_of(Group& group) {
+  Size size;
   const auto add = [&size](auto /*bucket*/, const shard::BucketRow& row) {
     for (const shard::Usage& usage : {row.usage, row.retained}) {
       if (usage.partial) continue;
-      size += std::min(usage.bytes, usage.objects * kMostCountedOfABody) +
-              usage.objects * kRowBytesOfAnObject;
+      size.capped += std::min(usage.bytes, usage.objects * kMostCountedOfABody) +
+                     usage.objects * kRowBytesOfAnObject;
+      size.copied += usage.bytes;
     }
     return Status();
   };
-  DRUMLIN_TRY(read_state(services_, group, [&](const kv::View& view, const shard::Keys& keys) {
-    return shard::each_row<shard::BucketRow>(view, keys.row(""), add);
-  }));
+  const auto read = [&](const kv::View& view, const shard::Keys& keys) -> Status {
+    DRUMLIN_TRY(shard::each_row<shard::BucketRow>(view, keys.row(""), add));
+    DRUMLIN_ASSIGN(const shard::Stripes stripes, shard::read_stripes(view, keys));
+    for (const shard::StripeSet& set : stripes.sets)
+      size.copied -= std::min(size.copied, set.bytes);
+    return {};
+  };
+  DRUMLIN_TRY(read_state(services_, group, read));
   return size;
 }
 
@@ -73,24 +79,27 @@ void CatchUp::ask_leader(Group& group, Cancellation& stop) {
   const NodeId leader = group.core().leader();
   if (leader == NodeId() || leader == services_.options.self || !services_.kv.durable()) return;
   if (!group.core().members().votes(services_.options.self)) return;
-  const Result<uint64_t> own = size_of(group);
+  const Result<Size> own = size_of(group);
   if (!own.ok()) return;
   const uint64_t free_bytes = space_.free_bytes();
-  uint64_t size = *own;
+  Size size = *own;
+  if (space_.copies_on_drives()) size.copied = 0;  // they take no room on this disk
   if (const auto failed = too_large_.find(group.id());
       failed != too_large_.end() &&
       free_bytes <= failed->second.free_bytes + space_.reserve_bytes() / kMoreRoomByPart) {
-    size = std::min(size, failed->second.size);
+    size = {std::min(size.capped, failed->second.size.capped),
+            std::min(size.copied, failed->second.size.copied)};
   }
   std::string request;
   Writer out(request);
   out.u32(static_cast<uint32_t>(group.id().value()));
-  out.u64(size - size / kShrunkByPart);
+  out.u64(size.capped - size.capped / kShrunkByPart);
+  out.u64(size.copied - size.copied / kShrunkByPart);
   const auto reply = loop_.call(leader, kSnapshotIfSmaller, std::move(request),
                                 after(clock, services_.options.request_timeout));
   if (!reply.ok()) return;
   Reader in(*reply);
-  const uint64_t leaders_size = in.u64();
+  const Size leaders_size{in.u64(), in.u64()};
   const LogIndex index(in.u64());
   if (!in.ok()) return;
   transfer_ = Transfer{group.id(), clock.now()};
@@ -109,7 +118,7 @@ void CatchUp::ask_leader(Group& group, Cancellation& stop) {
 Result<std::string> CatchUp::answer(NodeId from, std::string_view request) {
   Reader in(request);
   const auto found = groups_.find(GroupId(in.u32()));
-  const uint64_t below = in.u64();
+  const Size below{in.u64(), in.u64()};
   if (!in.ok() || found == groups_.end()) return Status(Code::kInvalidArgument, "no such shard");
   Group& group = *found->second;
   const raft::Raft& core = group.core();
@@ -118,12 +127,14 @@ Result<std::string> CatchUp::answer(NodeId from, std::string_view request) {
     return not_leader({});
   if (progress->second.match >= group.applied())
     return Status(Code::kFailedPrecondition, "the replica is not behind");
-  DRUMLIN_ASSIGN(const uint64_t size, size_of(group));
-  if (size >= below) return Status(Code::kFailedPrecondition, "the shard is not smaller");
+  DRUMLIN_ASSIGN(const Size size, size_of(group));
+  if (size.capped >= below.capped && size.copied >= below.copied)
+    return Status(Code::kFailedPrecondition, "the shard is not smaller");
   compaction_.drop_applied(group.id());
   std::string reply;
   Writer out(reply);
-  out.u64(size);
+  out.u64(size.capped);
+  out.u64(size.copied);
   out.u64(group.applied().value());
   return reply;
 }

@@ -49,8 +49,13 @@ class CatchUp {
     Instant last_part{};
     bool too_large = false;
   };
+  // Two estimates, because a huge body hides the deletion of small objects, and the reverse.
+  struct Size {
+    uint64_t capped = 0;  // each object counts up to a limit
+    uint64_t copied = 0;  // all bytes but the coded ones
+  };
   void ask_leader(Group& group, Cancellation& stop);
-  Result<uint64_t> size_of(Group& group);
+  Result<Size> size_of(Group& group);
 
   Services& services_;
   Loop& loop_;
@@ -60,7 +65,7 @@ class CatchUp {
   std::set<GroupId> behind_;
   std::optional<Transfer> transfer_;
   struct Failure {
-    uint64_t size = 0;        // of the shard
+    Size size;                // of the shard
     uint64_t free_bytes = 0;  // of this disk, before the transfer
   };
   std::map<GroupId, Failure> too_large_;

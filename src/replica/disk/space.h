@@ -69,6 +69,8 @@ class Space {
   bool short_for_bodies() const;
   // A large body has found no room. A drive that is not full may still be too small for it.
   void body_did_not_fit();
+  // Whether whole copies of large bodies go to data drives, and not to the system drive.
+  bool copies_on_drives() const;
   // Whether the data drives have no room for whole copies of large bodies.
   bool drives_are_full() const;
   // The room for whole copies of large bodies. Its free bytes are without the reserves.
@@ -98,7 +100,6 @@ class Space {
   // Bytes accepted since the last look but one. Most are in the log already, and count twice.
   uint64_t with_taken(size_t bytes) const { return bytes + (taken_ - taken_before_); }
   bool has_room_to_delete(uint64_t bytes) const;
-  bool copies_on_drives() const;
   Status admit_little(std::string_view command);
   Level next_level() const;
   void set_level(Level level);
