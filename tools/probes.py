@@ -54,7 +54,7 @@ RARE = {
     "buggify.coding.hasty_decode", "buggify.coding.short_listing", "coding.attempt_dropped", "coding.attempt_failed",
     "coding.decoded", "coding.deleted_during_attempt", "coding.fragment_rebuilt", "coding.kept_for_reader",
     "coding.no_copy_to_fetch", "coding.slot_moved", "drives.copy_repaired", "drives.strays_removed",
-    "drives.stray_handed_over", "chunks.await_drive", "coding.stray_kept", "coding.stray_read",
+    "drives.stray_handed_over", "chunks.await_drive", "chunks.coded_long_ago", "coding.stray_kept", "coding.stray_read",
     "disk.caught_up_with_deletions", "disk.drives_full", "gate.passed_without_room", "replica.restarted",
     "replica.set_aside",
     "drives.unresponsive", "drives.duplicate_removed", "drives.failed", "drives.file_damaged", "drives.file_moved",

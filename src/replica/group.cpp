@@ -17,6 +17,8 @@ constexpr size_t kEntriesPerTurn = 16;
 constexpr size_t kBytesPerTurn = 4u << 20;
 // An expiry that is this late has probably met a lock.
 constexpr Duration kExpiryPatience = 200ms;
+// For this long the end of a conversion is proof enough that its fragments exist.
+constexpr Duration kFreshCoding = 5s;
 
 // The transaction's client has its answer by then.
 bool ends_transaction(std::string_view command) {
@@ -525,7 +527,9 @@ void Group::tell_bodies(const raft::Entry& entry) {
   for (const shard::LargeBody& body : shard::chunks_in(entry.command()))
     bodies->used(shard, body, entry.index <= recovered_);
   if (!applier_->gone().empty()) bodies->gone(shard, applier_->gone());
-  if (!applier_->coded().empty()) bodies->coded(shard, applier_->coded());
+  if (applier_->coded().empty()) return;
+  const Duration age = services_.runtime.clock().wall() - applier_->time().date;
+  bodies->coded(shard, applier_->coded(), entry.index <= recovered_ || age > kFreshCoding);
 }
 
 // Only the leader counts changes, so that each counts once in the cluster.

@@ -52,12 +52,18 @@ void ChunkUpkeep::gone(uint32_t shard, const std::vector<uint64_t>& bodies) {
   wanted_.notify_one();
 }
 
-// These copies need not wait for their readers, who go on with the fragments.
-void ChunkUpkeep::coded(uint32_t shard, const std::vector<uint64_t>& bodies) {
+void ChunkUpkeep::coded(uint32_t shard, const std::vector<uint64_t>& bodies, bool long_ago) {
   for (const uint64_t body : bodies) {
     chunks_.forget(shard, body);
     repair_.forget(shard, body);
   }
+  if (long_ago) {
+    services_.runtime.probe("chunks.coded_long_ago");
+    std::vector<uint64_t>& waiting = coded_copies_[shard].bodies;
+    waiting.insert(waiting.end(), bodies.begin(), bodies.end());
+    return;
+  }
+  // These copies need not wait for their readers, who go on with the fragments.
   removals_.push_front({services_.runtime.clock().now(), shard, bodies, /*coded=*/true});
   wanted_.notify_one();
 }
@@ -113,8 +119,10 @@ void ChunkUpkeep::release_coded_copies(const Cancellation& stop) {
       gone(shard, copies.mapped().bodies);
       continue;
     }
-    copies.mapped().due = after(clock, suffice.ok() ? kRemovalRetryDelay : kMovePause);
-    coded_copies_.insert(std::move(copies));  // unless a newer census has found them
+    CodedCopies& kept = coded_copies_[shard];  // more may have come during the check
+    kept.due = after(clock, suffice.ok() ? kRemovalRetryDelay : kMovePause);
+    kept.bodies.insert(kept.bodies.end(), copies.mapped().bodies.begin(),
+                       copies.mapped().bodies.end());
   }
 }
 

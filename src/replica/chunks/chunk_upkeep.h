@@ -56,7 +56,7 @@ class ChunkUpkeep final : public ChunkTracker {
   // ChunkTracker
   void used(uint32_t shard, const shard::LargeBody& body, bool check) override;
   void gone(uint32_t shard, const std::vector<uint64_t>& bodies) override;
-  void coded(uint32_t shard, const std::vector<uint64_t>& bodies) override;
+  void coded(uint32_t shard, const std::vector<uint64_t>& bodies, bool long_ago) override;
   void reconcile(uint32_t shard) override;
   std::vector<shard::LargeBody> incomplete(uint32_t shard,
                                            std::vector<shard::LargeBody> bodies) override {

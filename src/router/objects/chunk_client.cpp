@@ -62,6 +62,17 @@ Result<Blob> ChunkClient::ask(NodeId node, const replica::ReadChunk& wanted, Ins
   return call_peer(peers_, node, replica::kReadChunk, replica::encode(wanted), deadline);
 }
 
+// A replica that was away during the conversion keeps its copy while fragments are lost.
+Result<Blob> ChunkClient::read_late_copy(const std::vector<NodeId>& replicas,
+                                         const replica::ReadChunk& wanted, const Status& lost,
+                                         Instant deadline) {
+  const Instant until = std::min(deadline, after(runtime_.clock(), kReadTime));
+  for (const NodeId node : replicas) {
+    if (Result<Blob> bytes = ask(node, wanted, until); bytes.ok()) return bytes;
+  }
+  return lost;
+}
+
 Result<Blob> ChunkClient::read(NodeId leader, const replica::ReadChunk& wanted, Instant deadline,
                                uint64_t whole) {
   const auto rank = [&](NodeId node) { return node == self_ ? 0 : node == leader ? 1 : 2; };
@@ -78,7 +89,8 @@ Result<Blob> ChunkClient::read(NodeId leader, const replica::ReadChunk& wanted, 
                      [&](NodeId a, NodeId b) { return rank(a) < rank(b); });
     if (coded_->knows(wanted.id)) {
       auto bytes = coded_->read(wanted, whole, {leader}, deadline);
-      if (bytes.ok() || bytes.is(Code::kCorrupt)) return bytes;
+      if (bytes.ok()) return bytes;
+      if (bytes.is(Code::kCorrupt)) return read_late_copy(order, wanted, bytes.status(), deadline);
       if (bytes.is(Reason::kTooFewFragments)) note(bytes.status());
     }
     // A replica that was filled after the body was deleted lacks what others keep for readers.
@@ -89,7 +101,9 @@ Result<Blob> ChunkClient::read(NodeId leader, const replica::ReadChunk& wanted, 
       auto bytes = ask(node, wanted, until);
       if (bytes.is(replica::kCoded)) {
         bytes = coded_->read(wanted, whole, {leader, node}, deadline);
-        if (bytes.ok() || bytes.is(Code::kCorrupt)) return bytes;
+        if (bytes.ok()) return bytes;
+        if (bytes.is(Code::kCorrupt))
+          return read_late_copy(order, wanted, bytes.status(), deadline);
         note(bytes.status());
         continue;
       }

@@ -47,6 +47,8 @@ class ChunkClient {
   }
 
  private:
+  Result<Blob> read_late_copy(const std::vector<NodeId>& replicas, const replica::ReadChunk& wanted,
+                              const Status& lost, Instant deadline);
   Result<Blob> ask(NodeId node, const replica::ReadChunk& wanted, Instant deadline);
 
   Runtime& runtime_;
