@@ -127,6 +127,10 @@ Result<Rope> ReplicaSet::on_request(NodeId from, uint8_t kind, Buffer payload) {
   return Rope({}, answer);
 }
 
+size_t ReplicaSet::shards_with_unproven_files() const {
+  return std::max(strays_.shards(), coder_ == nullptr ? 0 : coder_->unjudged_shards());
+}
+
 CodingReport ReplicaSet::coding_without(NodeId node) const {
   return coder_ == nullptr ? CodingReport() : coder_->without(node);
 }

@@ -161,6 +161,8 @@ class ReplicaSet : public LocalReplicas, public rpc::Handler, private Loop {
   ChunkUpkeep& chunk_upkeep() { return upkeep_; }
   // Of the shards that this node leads.
   CodingReport coding_report() const;
+  // The shards of which this node may have copies or fragments that their holders lack.
+  size_t shards_with_unproven_files() const;
   CodingReport coding_without(NodeId node) const;  // as Coder::without()
   // Whether no body file has to move to another drive.
   bool files_in_place() const { return relocation_ == nullptr || relocation_->done(); }

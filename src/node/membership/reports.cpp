@@ -169,7 +169,7 @@ NodeReport Reports::own() {
   out.full = space.short_for_bodies();
   out.coding = parts_.replicas->coding_report();
   out.unusable_drives = count_unusable_drives(parts_);
-  out.stray_shards = static_cast<uint32_t>(parts_.replicas->strays().shards());
+  out.stray_shards = static_cast<uint32_t>(parts_.replicas->shards_with_unproven_files());
   out.lost_bodies = parts_.replicas->repair().bodies_given_up();
   out.looks_for_bodies =
       !parts_.replicas->chunk_upkeep().up_to_date() || parts_.replicas->repair().fetching();

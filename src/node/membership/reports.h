@@ -33,7 +33,7 @@ struct NodeReport {
   bool busy = false;                  // with requests of clients
   replica::CodingReport coding = {};  // of the shards that it leads
   uint32_t unusable_drives = 0;
-  uint32_t stray_shards = 0;      // as replica::Strays::shards()
+  uint32_t stray_shards = 0;      // as replica::ReplicaSet::shards_with_unproven_files()
   uint64_t lost_bodies = 0;       // as replica::Repair::bodies_given_up()
   uint64_t awaited_bodies = 0;    // as replica::Repair::bodies_awaited()
   bool looks_for_bodies = false;  // so these two numbers may be too low

@@ -53,7 +53,7 @@ void Coder::start() {
 
 void Coder::drives_changed() {
   holder_.drives_changed();
-  collector_.check_all();
+  collector_.drives_changed();
 }
 
 // Followers keep the history too, so that a new leader need not wait for bodies to age again.

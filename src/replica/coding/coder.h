@@ -37,6 +37,7 @@ class Coder {
 
   // These do not yield.
   void look_for_strays() { collector_.check_all(); }
+  size_t unjudged_shards() const { return collector_.unjudged_shards(); }
   void drives_changed();
   void fragment_damaged(uint32_t shard) { holder_.fragment_damaged(shard); }
   // Of the shards that this node leads. Its own strays count as slots, so that it is not removed.

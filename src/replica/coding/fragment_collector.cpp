@@ -92,6 +92,19 @@ void FragmentCollector::check_all() {
     check({shard, 0, {}});
 }
 
+void FragmentCollector::drives_changed() {
+  for (auto& [shard, work] : work_)
+    work.judged = false;
+  check_all();
+}
+
+size_t FragmentCollector::unjudged_shards() const {
+  if (services_.coding.changes == 0) return 0;
+  const auto judged =
+      std::ranges::count_if(work_, [](const auto& each) { return each.second.judged; });
+  return services_.placements.size() - static_cast<size_t>(judged);
+}
+
 size_t FragmentCollector::stray_slots() const {
   size_t out = 0;
   for (const auto& [shard, work] : work_)
@@ -120,6 +133,8 @@ void FragmentCollector::run(Cancellation& stop) {
         if (doubt.stray && !doubt.duplicate) slots.insert(id.slot);
       }
       work.stray_slots = slots.size();
+      const auto is_stray = [](const auto& each) { return each.second.stray; };
+      if (!work.unlisted && std::ranges::all_of(work.files, is_stray)) work.judged = true;
       const Instant now = runtime.clock().now();
       if (work.unlisted || !work.files.empty()) work.due = std::min(work.due, now + kAskAgainAfter);
       if (!all) continue;

@@ -44,8 +44,11 @@ class FragmentCollector {
   void check(const CheckFragments& hint);
   void check_later(uint32_t shard, const shard::FragmentName& fragment);
   void check_all();
+  void drives_changed();
   // The number of slots of which this node may have the only fragment of a body, as a stray.
   size_t stray_slots() const;
+  // The shards that may have strays: no verdict has come since the start or a change of drives.
+  size_t unjudged_shards() const;
 
  private:
   struct Doubt {
@@ -56,6 +59,7 @@ class FragmentCollector {
   // What is still to be asked about one shard.
   struct Work {
     bool unlisted = true;  // any file may be in doubt
+    bool judged = false;
     std::map<drives::FileId, Doubt> files;
     uint64_t applied = 0;  // the highest of the hints
     size_t stray_slots = 0;

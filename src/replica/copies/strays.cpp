@@ -50,10 +50,11 @@ void Strays::run(Cancellation& stop) {
     }
     const uint32_t shard = next->first;
     const uint64_t requests = next->second.requests;
+    const Instant began = clock.now();
     const bool cleared = clear(shard, stop);
     Pending& pending = pending_.at(shard);
     if (pending.requests != requests) continue;
-    pending.due = after(clock, pending.pause);
+    pending.due = after(clock, std::max(pending.pause, clock.now() - began));
     pending.pause = std::min(2 * pending.pause, kMaxStraysPause);
     if (cleared) pending_.erase(shard);
   }
@@ -66,10 +67,11 @@ bool Strays::clear(uint32_t shard, Cancellation& stop) {
   const auto bodies = chunks_.list_strays(shard);
   if (!bodies.ok()) return false;
   size_t kept = 0;
+  std::optional<bool> fragments_suffice;  // asked once, because all holders list their files for it
   for (std::span<const uint64_t> rest = *bodies; !rest.empty() && group.vacant();) {
     const auto some = rest.first(std::min(rest.size(), CopyProof::kBodiesPerRequest));
     rest = rest.subspan(some.size());
-    const Result<size_t> removed = clear_some(shard, some, stop);
+    const Result<size_t> removed = clear_some(shard, some, fragments_suffice, stop);
     if (!removed.ok() || stop.cancelled()) return false;
     kept += some.size() - *removed;
   }
@@ -78,7 +80,7 @@ bool Strays::clear(uint32_t shard, Cancellation& stop) {
 
 // Returns the number of copies that were removed.
 Result<size_t> Strays::clear_some(uint32_t shard, std::span<const uint64_t> bodies,
-                                  Cancellation& stop) {
+                                  std::optional<bool>& fragments_suffice, Cancellation& stop) {
   DRUMLIN_ASSIGN(const CopyProof::Members members, proof_.members_of(shard));
   const raft::Membership& committed = members.committed.members;
   // A member that has lost its log is vacant too, until its leader reaches it.
@@ -93,8 +95,8 @@ Result<size_t> Strays::clear_some(uint32_t shard, std::span<const uint64_t> bodi
     return answer.ok() &&
            std::ranges::count(answer->states, static_cast<uint8_t>(CopyState::kInFragments)) > 0;
   };
-  const bool fragments_suffice =
-      std::ranges::any_of(answers, names_coded) && proof_.fragments_suffice(shard);
+  if (!fragments_suffice && std::ranges::any_of(answers, names_coded))
+    fragments_suffice = proof_.fragments_suffice(shard);
   size_t removed = 0;
   for (size_t i = 0; i < bodies.size() && !stop.cancelled(); ++i) {
     std::vector<CopyState> states;
@@ -102,7 +104,7 @@ Result<size_t> Strays::clear_some(uint32_t shard, std::span<const uint64_t> bodi
     for (const Result<CopyAnswers>& answer : answers)
       states.push_back(answer.ok() ? static_cast<CopyState>(answer->states[i])
                                    : CopyState::kUnknown);
-    const StrayVerdict verdict = judge_stray(states, fragments_suffice);
+    const StrayVerdict verdict = judge_stray(states, fragments_suffice.value_or(false));
     if (verdict == StrayVerdict::kDelete) {
       DRUMLIN_TRY(chunks_.remove_stray(shard, bodies[i]));
       services_.runtime.probe("drives.strays_removed");

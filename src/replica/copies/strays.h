@@ -39,7 +39,8 @@ class Strays {
     uint64_t requests = 0;  // one that comes during a pass needs another pass
   };
   bool clear(uint32_t shard, Cancellation& stop);
-  Result<size_t> clear_some(uint32_t shard, std::span<const uint64_t> bodies, Cancellation& stop);
+  Result<size_t> clear_some(uint32_t shard, std::span<const uint64_t> bodies,
+                            std::optional<bool>& fragments_suffice, Cancellation& stop);
   Status hand_over(uint32_t shard, NodeId voter, const shard::LargeBody& body, Cancellation& stop);
 
   Services& services_;
