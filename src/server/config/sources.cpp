@@ -201,7 +201,11 @@ Status read_unchecked_settings(const Sources& given, Settings& settings) {
 Status read_settings(const Sources& given, Role role, Settings& settings) {
   const Sources sources = role == Role::kNode ? with_directories(given) : given;
   DRUMLIN_TRY(read_own_sources(sources, settings));
-  const RunningNode running = role == Role::kClient ? find_running_node(settings) : RunningNode();
+  // A configuration without node.data does not mean the node that runs in the working directory.
+  const bool names_directory =
+      sources.config_file.empty() || !sources.data.empty() || settings.given.contains("node.data");
+  const RunningNode running =
+      role == Role::kClient && names_directory ? find_running_node(settings) : RunningNode();
   DRUMLIN_ASSIGN(MinioStart minio, MinioStart::read(sources, role));
   DRUMLIN_TRY(minio.apply_directory_and_keys(settings));
   if (sources.config_file.empty()) {

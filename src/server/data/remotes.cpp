@@ -41,7 +41,7 @@ Result<transfer::Remote> own_remote(Runtime& runtime, const Settings& settings,
   transfer::Remote remote;
   remote.api = api;
   // A node on "::" always has IPv4, and may lack IPv6.
-  remote.endpoint = {config.listen == "::" ? "127.0.0.1" : config.listen,
+  remote.endpoint = {node::is_wildcard(config.listen) ? "127.0.0.1" : config.listen,
                      api == transfer::Remote::Api::kS3 ? config.s3_port : config.api_port};
   remote.credentials = {config.access_key, config.secret_key};
   remote.region = config.region;
