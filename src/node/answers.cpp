@@ -82,8 +82,10 @@ Result<std::string> Node::Parts::answer(const api::ReplaceDisks& request) {
   std::vector<NodeId> nodes;
   for (const uint64_t id : request.nodes)
     nodes.emplace_back(id);
-  DRUMLIN_ASSIGN(const Replaced replaced, replacement->replace(nodes, request.accept_loss));
-  return replaced_json(replaced);
+  DRUMLIN_ASSIGN(const Replaced replaced,
+                 replacement->replace(nodes, request.accept_loss, request.dry_run));
+  // The nodes are down, so the leaders already count without their fragments.
+  return replaced_json(replaced, reports->survey().coding().unreadable_bodies);
 }
 
 Result<std::string> Node::Parts::answer(const api::GetCopies& /*request*/) {

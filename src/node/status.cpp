@@ -202,11 +202,12 @@ std::string verify_json(const Node::Parts& parts) {
   return json::serialize(out) + "\n";
 }
 
-std::string replaced_json(const Replaced& replaced) {
+std::string replaced_json(const Replaced& replaced, uint64_t unreadable_bodies) {
   const json::object out{{"shards", replaced.shards},
                          {"one_copy", replaced.one_copy},
                          {"no_copy", replaced.no_copy},
                          {"restarted", replaced.restarted},
+                         {"unreadable_bodies", unreadable_bodies},
                          {"loss", replaced.loss}};
   return json::serialize(out) + "\n";
 }

@@ -21,7 +21,7 @@ std::string status_json(const Node::Parts& parts);
 std::string verify_json(const Node::Parts& parts);
 
 // POST /v1/replace
-std::string replaced_json(const Replaced& replaced);
+std::string replaced_json(const Replaced& replaced, uint64_t unreadable_bodies);
 
 // GET /v1/copies: number of shards by their number of complete copies. "0": no reachable node leads
 // them, so the number is unknown.

@@ -131,7 +131,7 @@ class Coded(WithDrives):
         await_coding(self.world, unreadable_bodies=len(SIZES))
 
     def replace_disk_of(self, node: NodeWithDrives) -> None:
-        command = [node.binary, "admin", "replace", str(node.id), "--accept-loss", "--config", self.first.config]
+        command = [node.binary, "admin", "replace", str(node.id), "--config", self.first.config]
 
         def is_replaced() -> bool:
             with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL) as replacing:
@@ -168,6 +168,10 @@ class Coded(WithDrives):
 
     def test_the_drives_of_a_lost_node_are_adopted(self) -> None:
         shutil.rmtree(self.third.data)
+        cost = f"{len(SIZES)} coded bodies have too few fragments"
+        wait_until("a dry run names the cost",
+                   lambda: cost in admin(self.first, "replace", 3, "--dry-run", check=False).stdout)
+        self.assertNotIn("replaced a peer's disk", self.first.log_tail(1000))
         self.replace_disk_of(self.third)
         advice = " ".join(ask(self.world, "/v1/drives", 2)["warnings"])
         self.assertNotIn("empty", advice)
@@ -226,6 +230,25 @@ class CopiesOfCodedBodies(WithDrives):
         wait_until("the copies go", lambda: not any(path.exists() for path in kept))
         self.read_all()
         self.done()
+
+    def test_a_returning_copy_serves_reads_through_every_node_when_the_fragments_are_lost(self) -> None:
+        first = self.start_nodes(3, 1)
+        hide_label(first.drives[0])
+        self.await_states("missing")
+        spare = os.path.join(self.world.directory, "spare")
+        os.mkdir(spare)
+        admin(first, "drive", "add", spare)
+        admin(first, "coding", "4+2", "--now")
+        for node in self.nodes[1:]:
+            self.await_files(node, 2 * len(SIZES))
+        self.stop(*self.nodes)
+        for path in body_files(*(node.drives[0] for node in self.nodes[1:])):
+            path.unlink()
+        restore_label(first.drives[0])
+        self.start_again(*self.nodes)
+        await_coding(self.world, unreadable_bodies=len(SIZES))
+        for node in range(3):
+            self.read_all(node)
 
 
 class Costs(WithDrives):

@@ -52,6 +52,7 @@ struct CompactSegments {
 struct ReplaceDisks {
   std::vector<uint64_t> nodes;
   bool accept_loss = false;
+  bool dry_run = false;  // only says what it would cost
 };
 struct GetCopies {};
 

@@ -38,6 +38,23 @@ std::optional<ReplaceDisks> parse_replacement(const AdminCall& call) {
   return out;
 }
 
+void answer_replacement(const AdminCall& call, bool dry_run) {
+  auto request = parse_replacement(call);
+  if (!request) {
+    return answer_error(
+        call.exchange, 400, "BadRequest",
+        "wanted: ?nodes=N, or several with commas between them, and &accept-loss if what "
+        "only their disks had may be lost");
+  }
+  request->dry_run = dry_run;
+  const auto done = call.node(*request);
+  if (done.is(Code::kInvalidArgument))
+    return answer_error(call.exchange, 400, "InvalidArgument", done.status().message());
+  if (done.is(Code::kFailedPrecondition))
+    return answer_error(call.exchange, 409, "Refused", done.status().message());
+  answer_with(call.exchange, done);
+}
+
 void answer_probe(const AdminCall& call, GetReady::Probe probe, std::string_view no,
                   std::string_view yes) {
   const auto passed = call.node(GetReady{probe});
@@ -186,19 +203,11 @@ void get_copies(const AdminCall& call) {
 }
 
 void replace_disks(const AdminCall& call) {
-  const auto request = parse_replacement(call);
-  if (!request) {
-    return answer_error(
-        call.exchange, 400, "BadRequest",
-        "wanted: ?nodes=N, or several with commas between them, and &accept-loss if what "
-        "only their disks had may be lost");
-  }
-  const auto done = call.node(*request);
-  if (done.is(Code::kInvalidArgument))
-    return answer_error(call.exchange, 400, "InvalidArgument", done.status().message());
-  if (done.is(Code::kFailedPrecondition))
-    return answer_error(call.exchange, 409, "Refused", done.status().message());
-  answer_with(call.exchange, done);
+  answer_replacement(call, false);
+}
+
+void get_replacement_cost(const AdminCall& call) {
+  answer_replacement(call, true);
 }
 
 void accept_loss(const AdminCall& call) {

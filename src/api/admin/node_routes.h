@@ -32,6 +32,7 @@ void compact_segments(const AdminCall& call);
 // For lost disks: see node/recovery/replacement.h.
 void get_copies(const AdminCall& call);
 void replace_disks(const AdminCall& call);
+void get_replacement_cost(const AdminCall& call);
 void accept_loss(const AdminCall& call);
 void get_loss(const AdminCall& call);
 

@@ -237,7 +237,8 @@ Status Replacement::retire(const std::map<NodeId, std::vector<uint64_t>>& lost) 
   return {};
 }
 
-Result<Replaced> Replacement::replace(const std::vector<NodeId>& nodes, bool accept_loss) {
+Result<Replaced> Replacement::replace(const std::vector<NodeId>& nodes, bool accept_loss,
+                                      bool dry_run) {
   if (nodes.empty()) return Status(Code::kInvalidArgument, "no node was named");
   for (const NodeId node : nodes) {
     if (node == config_.id) {
@@ -295,6 +296,7 @@ Result<Replaced> Replacement::replace(const std::vector<NodeId>& nodes, bool acc
   }
   Replaced out;
   DRUMLIN_ASSIGN(const ShardRecovery::Plan plan, weigh(nodes, views, accept_loss, out));
+  if (dry_run) return out;
   if (!out.loss.empty() && !accept_loss) {
     return Status(Code::kFailedPrecondition,
                   fmt::format("going on without the disk of node {} loses:\n{}Nothing was changed. "

@@ -50,7 +50,7 @@ struct Replaced {
   size_t one_copy = 0;  // how many of these have one complete copy left
   size_t no_copy = 0;
   size_t restarted = 0;   // shards without a majority that go on on the remaining nodes
-  std::string loss = {};  // what was given up, in lines for people
+  std::string loss = {};  // what is given up, in lines for people
 };
 
 struct CopyCounts {
@@ -78,8 +78,10 @@ class Replacement {
   // Declares the disks of these nodes lost. Yields. kInvalidArgument: no such nodes.
   // kFailedPrecondition: one of them still runs, or acknowledged writes may be lost and
   // `accept_loss` is not set. kUnavailable: another node does not answer; repeat the call, as some
-  // nodes may have retired the disks already.
-  Result<Replaced> replace(const std::vector<NodeId>& nodes, bool accept_loss);
+  // nodes may have retired the disks already. With `dry_run` it changes nothing, and reports a loss
+  // instead of refusing it.
+  Result<Replaced> replace(const std::vector<NodeId>& nodes, bool accept_loss,
+                           bool dry_run = false);
 
   // For a fresh disk that all others have recorded. Yields until all have answered. Empty: it does
   // not replace a lost disk, or `stop` was cancelled.

@@ -19,8 +19,12 @@ int run_admin_recover(const Settings& settings, const std::vector<uint32_t>& sha
                       bool accept_loss);
 
 // `drumlin admin replace NODE...`: waits until every shard has all its copies. The same.
-int run_admin_replace(const Settings& settings, const std::vector<uint64_t>& nodes,
-                      bool accept_loss);
+struct ReplaceFlags {
+  std::vector<uint64_t> nodes;
+  bool accept_loss = false;
+  bool dry_run = false;
+};
+int run_admin_replace(const Settings& settings, const ReplaceFlags& flags);
 
 // `drumlin admin verify` and `repair`: waits for the end. 0 if all is there, and whole.
 int run_admin_verify(const Settings& settings, bool deep, bool repair, bool json);

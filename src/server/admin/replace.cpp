@@ -78,35 +78,56 @@ int follow(Runtime& runtime, const Settings& settings) {
   }
 }
 
-int replace(Runtime& runtime, const Settings& settings, const std::vector<uint64_t>& nodes,
-            bool accept_loss) {
-  const std::string target = fmt::format("/v1/replace?nodes={}{}", fmt::join(nodes, ","),
-                                         accept_loss ? "&accept-loss" : "");
-  const auto answer = ask_api(runtime, with_patience(settings), "POST", target);
+// 0 if an older node does not say it.
+uint64_t number_in(const json::value& answer, const char* name) {
+  const json::value* const number = answer.as_object().if_contains(name);
+  return number == nullptr ? 0 : number->to_number<uint64_t>();
+}
+
+void print_cost(const json::value& answer, const std::string& names, bool dry_run) {
+  const uint64_t one_copy = number_in(answer, "one_copy");
+  fmt::print(
+      "The old disk of node {} {}. It had copies of {}; of these {} one good copy left, and {} "
+      "none.\n",
+      names, dry_run ? "would be refused for good" : "is refused from now on",
+      plural(number_in(answer, "shards"), "shard", "shards"), plural(one_copy, "has", "have"),
+      number_in(answer, "no_copy"));
+  if (!loss_in(answer).empty())
+    fmt::print("{}:\n{}", dry_run ? "It would give up" : "Given up", loss_in(answer));
+  if (const uint64_t bodies = number_in(answer, "unreadable_bodies")) {
+    fmt::print(
+        "{} too few fragments on the drives that are in use; `drumlin admin verify` names their "
+        "objects. Keep the data drives of node {}, and add them with `drumlin admin drive add "
+        "--adopt`.\n",
+        plural(bodies, "coded body has", "coded bodies have"), names);
+  }
+}
+
+int replace(Runtime& runtime, const Settings& settings, const ReplaceFlags& flags) {
+  const std::string target = fmt::format("/v1/replace?nodes={}{}", fmt::join(flags.nodes, ","),
+                                         flags.accept_loss ? "&accept-loss" : "");
+  const auto answer =
+      ask_api(runtime, with_patience(settings), flags.dry_run ? "GET" : "POST", target);
   if (!answer.ok()) return print_error(answer.status());
   const json::value parsed = json::parse(*answer);
-  const auto number = [&](const char* name) {
-    return parsed.as_object().at(name).to_number<uint64_t>();
-  };
-  const std::string names = fmt::format("{}", fmt::join(nodes, " and "));
-  fmt::print(
-      "The old disk of node {} is refused from now on. It had copies of {}; of these {} one good "
-      "copy left, and {} none.\n",
-      names, plural(number("shards"), "shard", "shards"),
-      number("one_copy") == 1 ? "1 has" : fmt::format("{} have", number("one_copy")),
-      number("no_copy"));
-  if (!loss_in(parsed).empty()) fmt::print("Given up:\n{}", loss_in(parsed));
-  if (parsed.as_object().contains("restarted") && number("restarted") > 0) {
+  const std::string names = fmt::format("{}", fmt::join(flags.nodes, " and "));
+  print_cost(parsed, names, flags.dry_run);
+  if (flags.dry_run) {
+    fmt::print("Nothing was changed.\n");
+    return 0;
+  }
+  if (const uint64_t restarted = number_in(parsed, "restarted")) {
     fmt::print(
         "{} without a majority now run on the remaining nodes. If these are enough, they get all "
         "copies, and `drumlin admin drain` and `remove` then remove each lost node. Or, to keep "
         "its id:\n",
-        plural(number("restarted"), "shard", "shards"));
+        plural(restarted, "shard", "shards"));
   }
   fmt::print(
-      "Start node {} with an empty data directory, and keep its data drives. This command ends "
-      "when all copies are there "
-      "again; Ctrl-C ends the command, not the work.\n",
+      "Start node {} with an empty data directory, and keep its data drives. Unless it is in "
+      "cluster.nodes, add `--join ADDRESS --token TOKEN --set node.id=N`; `drumlin admin token` "
+      "prints the first two. This command ends when all copies are there again; Ctrl-C ends the "
+      "command, not the work.\n",
       names);
   return follow(runtime, settings);
 }
@@ -129,10 +150,8 @@ int recover(Runtime& runtime, const Settings& settings, const std::vector<uint32
 
 }  // namespace
 
-int run_admin_replace(const Settings& settings, const std::vector<uint64_t>& nodes,
-                      bool accept_loss) {
-  return run_client(
-      [&](Runtime& runtime) { return replace(runtime, settings, nodes, accept_loss); });
+int run_admin_replace(const Settings& settings, const ReplaceFlags& flags) {
+  return run_client([&](Runtime& runtime) { return replace(runtime, settings, flags); });
 }
 
 int run_admin_recover(const Settings& settings, const std::vector<uint32_t>& shards,

@@ -148,11 +148,6 @@ void add_recover(CLI::App& admin, Arguments& args, RecoverFlags& own) {
              [&](const Settings& s) { return run_admin_recover(s, own.shards, own.accept_loss); });
 }
 
-struct ReplaceFlags {
-  std::vector<uint64_t> nodes;
-  bool accept_loss = false;
-};
-
 void add_replace(CLI::App& admin, Arguments& args, ReplaceFlags& own) {
   CLI::App& replace = add_client_command(admin, "replace",
                                          "give up the disks of lost nodes, and restart shards that "
@@ -163,8 +158,8 @@ void add_replace(CLI::App& admin, Arguments& args, ReplaceFlags& own) {
       ->type_name("");
   replace.add_flag("--accept-loss", own.accept_loss,
                    "proceed even if data is lost; without this flag the command says which");
-  set_action(replace, args,
-             [&](const Settings& s) { return run_admin_replace(s, own.nodes, own.accept_loss); });
+  replace.add_flag("--dry-run", own.dry_run, "only say what it would cost");
+  set_action(replace, args, [&](const Settings& s) { return run_admin_replace(s, own); });
 }
 
 }  // namespace
