@@ -286,6 +286,27 @@ class Backups(Losing):
         self.assertEqual(self.keys_in("earlier")[:3], sorted(self.objects)[:3])
         self.done()
 
+    def test_fragments_count_as_lost_once_the_disk_of_their_node_is_given_up(self) -> None:
+        self.start_coded(3, {})
+        first, second, third = self.world.nodes
+        place = os.path.join(self.world.directory, "backup")
+        self.drumlin("backup", place)
+        fragments = self.put_coded("lost", bytes(STRIPE))
+        self.stop(third)
+        self.stop(second)
+        next(path for path in fragments if path.is_relative_to(second.data)).unlink()
+        self.start_again(second)
+        self.s3.delete_object(Bucket=self.BUCKET, Key="lost")
+        wait_until("node 3 counts as silent",
+                   lambda: admin(first, "replace", 3, "--dry-run", check=False).returncode == 0)
+        self.assertEqual(call_api(self.world, "POST", "/v1/replace?nodes=3")[0], 200)
+        self.assertIn("not saved: the object lost of ", self.drumlin("backup", place, code=3))
+        self.drumlin("backup", place)
+        self.stop(first, second)
+        without_keys = subprocess.run([BINARY, "backup", place, "--verify"], capture_output=True, text=True, env={},
+                                      cwd=place, timeout=PATIENCE_S, check=False)
+        self.assertIn("LACKS 1 versions", without_keys.stdout, without_keys.stderr)
+
     def test_a_lost_copy_is_named_until_it_returns(self) -> None:
         self.start(World(3, QUICK | SMALL_CHUNKS))
         place = os.path.join(self.world.directory, "backup")

@@ -22,7 +22,7 @@ namespace drumlin::replica {
 struct CodedBody {
   uint32_t shard = 0;
   shard::Layout layout;
-  std::vector<uint64_t> nodes = {};  // all of the cluster; empty: not known
+  std::vector<uint64_t> nodes = {};  // as all_nodes(); empty: not known
   bool doubtful = false;             // as in GotLayout
 
   coding::Geometry geometry() const { return layout.set.geometry_of(layout.body); }

@@ -9,6 +9,7 @@
 
 namespace drumlin::replica {
 
+// The nodes that may have fragments: all but those whose disk an operator has given up.
 std::vector<uint64_t> all_nodes(const Services& services);
 
 // Of one shard, while this node leads it in one term. Calls yield, unless they are const.

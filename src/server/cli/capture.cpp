@@ -128,7 +128,16 @@ void add_capture_commands(CLI::App& app, CLI::App& admin, Arguments& args) {
     CLI::App& command = add_client_command(group, name, help, args);
     set_action(command, args, declare(command));
   };
-  add(app, "backup", "make a consistent backup of the running cluster", declare_backup);
+  CLI::App& backup =
+      add_client_command(app, "backup", "make a consistent backup of the running cluster", args);
+  backup.callback([&args, &backup, action = declare_backup(backup)] {
+    // These need no node, and must work after the cluster and its keys are lost.
+    const bool offline =
+        backup.count("--list") + backup.count("--verify") + backup.count("--prune") > 0;
+    args.run = [&args, action, offline] {
+      return offline ? action(Settings()) : run_with_settings(args, action);
+    };
+  });
   add(app, "restore", "restore a backup, or any point in time that it covers", declare_restore);
   add(admin, "consumers", "show the lag of consumer groups, webhooks and backups",
       declare_consumers);
