@@ -288,6 +288,7 @@ Status Node::Parts::note_torn_end(const wal::Hole& hole,
       loss.mark = block.boot_counter + 1;
       loss.known_term = Term();
       loss.known_index = LogIndex();
+      if (loss.where == replica::kSetAside) continue;  // only an operator may end that
       loss.where = hole.file + " at offset " + std::to_string(hole.offset);
     }
   });
@@ -542,6 +543,7 @@ void Node::Parts::start() {
 
 Status Node::Parts::stop_in_order() {
   observer.log.info("node", "stopping");
+  stopping = true;
   fronts->stop();
   webhooks->stop();
   replicas->hand_over();

@@ -183,6 +183,7 @@ struct Node::Parts {
 
   Cancellation failed;  // cancelled when this node must stop; `fatal` has the reason
   Status fatal;
+  bool stopping = false;  // in order; it still answers its peers for some seconds
   // Set when our disk replaces a lost one, and the node must start again.
   std::optional<LostDiskBounds> lost_disk;
   // Set by find_cluster(): the node must start again with this configuration.

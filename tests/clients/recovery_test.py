@@ -119,9 +119,12 @@ class Grown(WithGrown):
         look, accept = (self.words_of(at, line.replace("3 4 5", ids))
                         for line in section("A majority is lost").commands()[:2])
         looked = self.once_silent(look)
-        self.assertEqual(looked.returncode, 1, looked.stdout)
-        self.assertIn("Nothing was changed", looked.stderr)
-        return looked.stderr, self.begin(accept)
+        self.assertEqual(looked.returncode, 0, looked.stderr)
+        self.assertIn("Nothing was changed", looked.stdout)
+        refused = self.once_silent([word for word in accept if word != "--accept-loss"])
+        self.assertEqual(refused.returncode, 1, refused.stdout)
+        self.assertIn("Nothing was changed", refused.stderr)
+        return looked.stdout, self.begin(accept)
 
     def delete_coded(self, at: Node) -> None:
         """Too few of their fragments are left."""
@@ -378,7 +381,15 @@ class LostEntries(Grown):
         self.assertIn("copy_set_aside", admin(first, "status", "--json", check=False).stdout)
         self.stop(first)
         self.save(first)
+        # A start after this kill records that the log's end may be lost, which must not end the protection.
+        first.settings["storage.sync"] = "never"
         self.start_again(first)
+        protected = set_aside()
+        first.kill()
+        del first.settings["storage.sync"]
+        self.start_again(first)
+        self.assertNotIn("contradicts a committed entry", first.log_tail(500).split("did not stop in order")[-1])
+        self.assertEqual(set_aside(), protected)
         self.read_all(0)
 
         numbers = ",".join(map(str, set_aside()))

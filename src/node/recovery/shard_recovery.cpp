@@ -302,6 +302,12 @@ Result<std::string> ShardRecovery::give_up_copy(uint32_t number, const placement
                               "one is not given up: start them",
                               number));
   }
+  const auto copies = parts_.replicas->copy_proof().ask(other, {number});
+  const char* const bodies =
+      copies.ok() && copies->complete
+          ? ""
+          : " So are the large bodies that only this copy has: that node "
+            "lacks some, or has not checked yet. Run `drumlin admin repair` there first.";
   replica::Group& group = *parts_.replicas->group(number);
   if (!dry_run) {
     DRUMLIN_TRY(
@@ -309,8 +315,8 @@ Result<std::string> ShardRecovery::give_up_copy(uint32_t number, const placement
   }
   return fmt::format(
       "This node's copy of shard {} is deleted, and filled again from node {}. The acknowledged "
-      "writes that only this copy has are lost.\n",
-      number, other.value());
+      "writes that only this copy has are lost.{}\n",
+      number, other.value(), bodies);
 }
 
 // This node has no state to go on with, and the shard no leader: disks were replaced by a command
@@ -358,8 +364,12 @@ Result<std::string> ShardRecovery::accept_loss(uint32_t number, bool dry_run) {
     return restart_without_copy(number, dry_run);
 
   const auto own = replica::read_state(*parts_.services, *group, shard::read_contents);
-  const std::string holds =
+  std::string holds =
       own.ok() ? fmt::format("This node's copy holds {}.\n", describe_contents(*own)) : "";
+  if (const LogIndex last = group->core().last_index(); last > group->applied()) {
+    holds += fmt::format("Its log has {} further entries, whose writes are not counted.\n",
+                         last.value() - group->applied().value());
+  }
   if (group->set_aside()) {
     DRUMLIN_ASSIGN(const std::string cost, give_up_copy(number, views, dry_run));
     return cost + holds;

@@ -12,6 +12,7 @@ constexpr size_t kRepairBatchBytes = 128u << 20;
 // Combines two losses. The end of the log is known only if it was known for both.
 wal::Loss added(const wal::Loss* before, wal::Loss next) {
   if (before == nullptr) return next;
+  if (before->where == kSetAside) next.where = kSetAside;  // only an operator may end that
   const std::pair known(before->known_term, before->known_index);
   if (before->known_index == LogIndex() || next.known_index == LogIndex()) {
     next.known_term = Term();
