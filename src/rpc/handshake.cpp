@@ -258,7 +258,7 @@ struct ParsedHello {
 
 // Checks everything that can be checked before the dialer has proven the secret.
 Result<ParsedHello> judge_hello(const std::string& bytes, const Identity& self,
-                                const PeerAdmission& admission) {
+                                PeerAdmission& admission) {
   ParsedHello parsed;
   DRUMLIN_TRY(parse<wire::Hello>(bytes, [&](wire::Hello::Reader hello) -> Status {
     if (hello.getJoins()) {
@@ -282,6 +282,7 @@ Result<ParsedHello> judge_hello(const std::string& bytes, const Identity& self,
                                   std::to_string(kProtocolMax) + ". Run the same release on both"};
     }
     if (bytes_of(hello.getClusterId()) != as_view(self.cluster_id)) {
+      if (NodeId(hello.getTo()) == self.node) admission.mistaken_by(parsed.dialer.node);
       return {Code::kRefused,
               "this node belongs to another cluster (secret, node ids, shards or name differ)"};
     }
@@ -369,7 +370,10 @@ Result<Session> accept_handshake(Runtime& runtime, Stream& stream, const Identit
   // The dialer has not proven the secret, so other refusals are only logged. Its own acceptor will
   // repeat them when we dial it.
   if (outdated) admission.refused_by(hello->dialer.node, proven, true);
-  if (refused_us) return proven;
+  if (refused_us) {
+    admission.mistaken_by(hello->dialer.node);
+    return proven;
+  }
   if (!proven.ok()) return refuse_at_the_end(stream, {proven, false}, transcript, self.secret);
   const Judgement judged = admission.admit(hello->dialer);
   if (!judged.status.ok()) return refuse_at_the_end(stream, judged, transcript, self.secret);

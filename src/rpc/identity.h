@@ -86,6 +86,9 @@ class PeerAdmission {
   // The peer refuses this node: wrong cluster, wiped disk, second node with the same id, version.
   // `outdated`: it has proven the secret, and that it knows a later boot of our disk. May yield.
   virtual void refused_by(NodeId peer, const Status& why, bool outdated) = 0;
+  // A dialer has asked for our node id, but expects another cluster or another disk here. It has
+  // proven nothing. Does not yield.
+  virtual void mistaken_by(NodeId /*dialer*/) {}
 };
 
 }  // namespace drumlin::rpc

@@ -107,6 +107,7 @@ class Server::Arrival final : public PeerAdmission {
   void advanced(NodeId peer, const DiskPosition& disk) override {
     server_.admission_.advanced(peer, disk);
   }
+  void mistaken_by(NodeId dialer) override { server_.admission_.mistaken_by(dialer); }
   void parted(NodeId peer) override { server_.admission_.parted(peer); }
   void recorded_by(NodeId peer) override { server_.admission_.recorded_by(peer); }
   void refused_by(NodeId peer, const Status& why, bool outdated) override {

@@ -22,6 +22,7 @@ import botocore.exceptions
 from salvage_test import flip, flip_largest_table
 from with_files import KIB, body_files, is_fragment
 from with_grown import InstalledNode, WithGrown, section
+from with_health import probe
 from world import cluster
 
 from growing import PATIENCE_S, admin, await_rest, view, wait_until  # isort: skip
@@ -176,24 +177,43 @@ class NoStart(WithFaults):
         self.assertIn("hardstate", node.log_tail(1))
 
         node.empty(node.data, *node.drives)
-        lost_disk = section("A lost disk")
-        own_id = lost_disk.command("--join").split()[-2:]
-        node.join_through(first)
-        node.flags += own_id
+        self.join_with_own_id(node, first)
         self.refuses(node, "node.id = N is not free")
+        self.replace_disk(node, first)
 
+    def test_a_wiped_founder_is_not_ready_and_is_replaced(self) -> None:
+        self.grow()
+        founder = self.nodes[0]
+        reason = section("A node runs but is not ready").quote("this node is a cluster").replace("2", "[23]")
+        self.stop(founder)
+        for secret in (founder.settings["cluster.secret"], "a" * 64):  # its own cluster id, and another
+            founder.empty(founder.data, *founder.drives)
+            with unittest.mock.patch.dict(founder.settings, {"cluster.secret": secret}):
+                founder.start()
+                wait_until("the founder is not ready",
+                           lambda: re.search(reason, probe(founder, "/health/ready")[1]) is not None)
+                self.assertIn("`drumlin admin replace 1`", admin(founder, "doctor", check=False).stdout)
+                self.stop(founder)
+        del founder.settings["cluster.shards"]
+        self.replace_disk(founder, self.nodes[1])
+
+    def join_with_own_id(self, node: InstalledNode, member: InstalledNode) -> None:
+        node.join_through(member)
+        own_id = section("A lost disk").command("--join").replace("node.id=3", f"node.id={node.id}")
+        node.flags += own_id.split()[-2:]
+
+    def replace_disk(self, node: InstalledNode, member: InstalledNode) -> None:
         node.empty(node.data, *node.drives)
         time.sleep(10)  # step 2
-        replace = self.enterContext(subprocess.Popen(self.words_of(first, lost_disk.command("admin replace")),
-                                                     stdout=subprocess.PIPE, text=True))
+        words = self.words_of(member, section("A lost disk").command("admin replace"), {"3": str(node.id)})
+        replace = self.enterContext(subprocess.Popen(words, stdout=subprocess.PIPE, text=True))
         self.addCleanup(replace.kill)
         assert replace.stdout is not None
         self.assertIn("is refused from now on", replace.stdout.readline())
-        node.join_through(first)
-        node.flags += own_id
+        self.join_with_own_id(node, member)
         self.start_again(node)
         self.assertEqual(replace.wait(PATIENCE_S), 0)
-        await_rest(first, 3)
+        await_rest(member, 3)
         self.expect_whole()
 
 

@@ -13,7 +13,7 @@ namespace {
 
 using NodeState = placement::NodeRecord::State;
 
-// A drain needs leaders, and a place for each copy.
+// A drain needs leaders, and a place for each copy. `replace` must name all nodes that are away.
 std::string next_for_lost_node(const Facts& facts, NodeId node) {
   const placement::Registry& registry = *facts.registry;
   if (registry.nodes.at(node).state == NodeState::kJoining)
@@ -32,7 +32,12 @@ std::string next_for_lost_node(const Facts& facts, NodeId node) {
   if (has_majorities && static_cast<size_t>(others) >= needed)
     return fmt::format("`drumlin admin drain {0}`, and then `drumlin admin remove {0}`",
                        node.value());
-  return fmt::format("`drumlin admin replace {}`", nodes_arguments(facts.away));
+  const std::string replace = fmt::format("`drumlin admin replace {}`", node.value());
+  if (facts.away.size() == 1) return replace;
+  return fmt::format(
+      "start the other nodes, and run {}. Only if the disks of {} are all lost: `drumlin admin "
+      "replace {}`",
+      replace, nodes_text(facts.away), nodes_arguments(facts.away));
 }
 
 void node_unreachable(const Facts& facts, Findings& out) {
@@ -159,10 +164,12 @@ void moving(const Facts& facts, Findings& out) {
 void node_drained(const Facts& facts, Findings& out) {
   for (const auto& [id, node] : facts.registry->nodes) {
     if (node.state != NodeState::kDraining || facts.registry->shards_held_by(id) > 0) continue;
-    out.push_back({fmt::format("the drain of node {} has moved all its shards", id.value()),
+    out.push_back({fmt::format("the drain of node {} has moved all its replicas; large bodies and "
+                               "fragments may still be there",
+                               id.value()),
                    kClientsNoticeNothing,
                    fmt::format("take it out of the load balancer; `drumlin admin drain {0}` waits "
-                               "for the rest, and `drumlin admin remove {0}` removes it",
+                               "for these and says why, and `drumlin admin remove {0}` removes it",
                                id.value())});
   }
 }

@@ -28,6 +28,8 @@ NodeView Doctor::own_view(const ViewRequest& request) const {
   out.conditions = judge(facts);
   out.fetches_bodies = facts.fetches_bodies;
   out.refuses_entries = facts.space == replica::Space::Level::kFull;
+  out.short_for_bodies = facts.short_for_bodies;
+  out.stopping = parts_.stopping;
   for (const auto& [id, group] : parts_.replicas->groups()) {
     const raft::Raft& core = group->core();
     if (core.role() != raft::Role::kLeader || core.state_lost()) continue;
@@ -68,7 +70,11 @@ NodeView Doctor::view_of_earlier_release(rpc::Peer& peer, Instant deadline) cons
     if (number >= shards.size()) continue;
     const placement::ShardRecord& shard = shards[number];
     const bool all = !shard.moving && complete >= shard.holders.size();
-    out.led.push_back({number, Term(), {shard.voters, {}, {}}, all ? shard.voters : raft::Nodes()});
+    out.led.push_back({number,
+                       Term(),
+                       {shard.voters, {}, {}},
+                       all ? shard.voters : raft::Nodes(),
+                       /*all_or_none=*/true});
   }
   return out;
 }

@@ -47,6 +47,8 @@ struct Facts {
   std::string waits_for;  // as PeerDisks::waits_for()
   std::string peer_address;
   bool takes_part = true;
+  NodeId former_peer;                        // as PeerDisks::former_peer()
+  bool first_boot = false;                   // of this data directory
   std::optional<std::string> setup_pending;  // with the error of the last attempt, if any
 
   // The other nodes.
@@ -71,9 +73,10 @@ struct Facts {
   bool fetches_bodies = false;               // or has not looked yet which it lacks
   uint64_t bodies_given_up = 0;              // no replica that answered has all their chunks
   uint64_t bodies_on_absent_drives = 0;
-  uint64_t stray_shards = 0;      // as replica::Strays::shards()
-  bool has_unrepairable = false;  // as Repair::has_unrepairable()
-  replica::CodingReport coding;   // of the shards that this node leads
+  uint64_t stray_shards = 0;       // as replica::Strays::shards()
+  bool has_unrepairable = false;   // as Repair::has_unrepairable()
+  replica::CodingReport coding;    // of the shards that this node leads,
+  bool coding_of_cluster = false;  // or of all
 
   // Services.
   std::string audit_error;                   // of the last write of the audit file

@@ -189,6 +189,8 @@ Facts Monitor::facts() const {
     out.waits_for = parts_.peer_disks->waits_for();
     out.peer_address = parts_.config.self().peer.to_string();
   }
+  out.former_peer = parts_.peer_disks->former_peer();
+  out.first_boot = parts_.peer_disks->is_first_boot();
   out.takes_part = parts_.replicas->admitted();
   if (parts_.hooks.prepare) out.setup_pending = setup_error_;
   add_replicas(out);

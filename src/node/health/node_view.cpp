@@ -39,6 +39,8 @@ std::string NodeView::encode() const {
   out.u64(coding_shards);
   out.u64(unreadable_without);
   out.bytes(details);
+  out.u8(short_for_bodies ? 1 : 0);
+  out.u8(stopping ? 1 : 0);
   return bytes;
 }
 
@@ -61,6 +63,10 @@ Result<NodeView> NodeView::decode(std::string_view bytes) {
   out.coding_shards = in.u64();
   out.unreadable_without = in.u64();
   out.details = in.bytes();
+  if (in.remaining() > 0) {
+    out.short_for_bodies = in.u8() != 0;
+    out.stopping = in.u8() != 0;
+  }
   if (!in.ok()) return Status(Code::kCorrupt, "malformed view of a node's health");
   return out;
 }

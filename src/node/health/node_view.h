@@ -24,7 +24,8 @@ struct LedShard {
   uint32_t number = 0;
   Term term;
   raft::Membership members;
-  raft::Nodes complete;  // as Monitor::complete_replicas()
+  raft::Nodes complete;      // as Monitor::complete_replicas()
+  bool all_or_none = false;  // an earlier release does not say which replicas are complete
 };
 
 struct NodeView {
@@ -32,8 +33,10 @@ struct NodeView {
   bool earlier_release = false;
   std::string version;
   Conditions conditions;
-  bool fetches_bodies = false;   // as in Facts
-  bool refuses_entries = false;  // its disk is full
+  bool fetches_bodies = false;    // as in Facts
+  bool refuses_entries = false;   // its disk is full
+  bool short_for_bodies = false;  // as in Facts
+  bool stopping = false;
   std::vector<LedShard> led;
   // The led shards whose fragments are counted, and their coded bodies that can be read now, but
   // not without the node that was asked about.

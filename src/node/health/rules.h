@@ -34,5 +34,9 @@ std::vector<Rule> all_rules();
 Conditions judge(const Facts& facts, std::string_view prefix = {});
 
 inline constexpr const char* kClientsNoticeNothing = "none";
+inline constexpr const char* kNextForLostFragments =
+    "bring back the nodes and drives that `drumlin admin doctor` names, or adopt former ones with "
+    "`drumlin admin drive add --adopt`; wipe none of them. If there are none, upload again or "
+    "delete the objects that `drumlin admin verify` names";
 
 }  // namespace drumlin::node::health

@@ -34,6 +34,21 @@ void starting(const Facts& facts, Findings& out) {
                  kNotReady});
 }
 
+// After a restart the node may hold what clients have stored in its new cluster, so it stays ready.
+void expected_elsewhere(const Facts& facts, Findings& out) {
+  if (facts.former_peer == NodeId()) return;
+  out.push_back(
+      {fmt::format("this node is a cluster of its own, but node {} of another cluster expects its "
+                   "node {} at this address",
+                   facts.former_peer.value(), facts.self.value()),
+       "the buckets and users of that cluster are missing on this node",
+       fmt::format("stop this node, and start it on its own data directory. Only if that is lost "
+                   "for good: `drumlin admin replace {0}` on node {1}, and then join with an empty "
+                   "directory and `--set node.id={0}`. If that cluster is obsolete, stop its nodes",
+                   facts.self.value(), facts.former_peer.value()),
+       facts.first_boot});
+}
+
 // Replicas without a state are briefly interim leaders, so such shards may seem to have leaders.
 void no_sound_state(const Facts& facts, Findings& out) {
   if (facts.without_sound_state.empty()) return;
@@ -106,7 +121,8 @@ class Outage {
     // `replace` needs the consent of every node that it does not name, and a drain needs leaders.
     if (!needed_.empty()) {
       return fmt::format(
-          "start {0}, or repair the network. Only if the disks of {1} are lost for good: `drumlin "
+          "start {0}, or repair the network; if all addresses have changed, restart the others "
+          "with `--join` and this node's. Only if the disks of {1} are lost for good: `drumlin "
           "admin replace {2}`. If that would lose data, it says which, and then takes `drumlin "
           "admin replace {2} --accept-loss`",
           nodes_text(needed_), nodes_text(facts_.away), nodes_arguments(facts_.away));
@@ -238,6 +254,7 @@ void key_server_token_expires(const Facts& facts, Findings& out) {
 
 constexpr Rule kServiceRules[] = {
     {"starting", Severity::kCritical, starting},
+    {"expected_elsewhere", Severity::kCritical, expected_elsewhere},
     {"no_sound_state", Severity::kCritical, no_sound_state},
     {"leaders_unreachable", Severity::kCritical, leaders_unreachable},
     {"shards_down", Severity::kCritical, shards_down},

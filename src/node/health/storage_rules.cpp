@@ -193,22 +193,29 @@ void drives_get_only_fragments(const Facts& facts, Findings& out) {
                  kClientsNoticeNothing, "keep room for whole copies in the data directory"});
 }
 
+// Without it the counts of two leaders could be equal, and would be merged into one.
+std::string scope_of_counts(const Facts& facts) {
+  if (facts.coding_of_cluster) return {};
+  return fmt::format(", in the shards that node {} leads", facts.self.value());
+}
+
 void coding_unreadable(const Facts& facts, Findings& out) {
   if (facts.coding.unreadable_bodies == 0) return;
-  out.push_back({fmt::format("{} coded bodies have too few fragments, and cannot be read",
-                             facts.coding.unreadable_bodies),
-                 "reads of their objects fail",
-                 "bring back the nodes and drives that are missing, and wipe none of them; "
-                 "`drumlin admin verify` names the objects"});
+  out.push_back({fmt::format("{} coded bodies have too few fragments, and cannot be read{}",
+                             facts.coding.unreadable_bodies, scope_of_counts(facts)),
+                 "reads of their objects fail", kNextForLostFragments});
 }
 
 void coding_degraded(const Facts& facts, Findings& out) {
   if (facts.coding.degraded_bodies <= facts.coding.unreadable_bodies) return;
-  out.push_back({fmt::format("{} coded bodies have lost redundancy",
-                             facts.coding.degraded_bodies - facts.coding.unreadable_bodies),
+  out.push_back({fmt::format("{} coded bodies have lost redundancy{}",
+                             facts.coding.degraded_bodies - facts.coding.unreadable_bodies,
+                             scope_of_counts(facts)),
                  "slower reads; the next failure may make them unreadable",
-                 facts.away.empty() ? "keep all nodes running while the fragments are rebuilt"
-                                    : "start " + nodes_text(facts.away)});
+                 facts.away.empty()
+                     ? "keep all nodes running. A fragment is rebuilt once its node has a drive "
+                       "with room: mount missing drives, or run `drumlin admin drive add` there"
+                     : "start " + nodes_text(facts.away)});
 }
 
 void coding_blocked(const Facts& facts, Findings& out) {

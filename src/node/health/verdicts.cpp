@@ -20,11 +20,22 @@ std::vector<const LedShard*> leaders_in(const NodeViews& views, size_t shards) {
   return out;
 }
 
+bool has_room_for_bodies(const NodeViews& views, NodeId voter) {
+  const auto view = views.find(voter);
+  return view != views.end() && !view->second.short_for_bodies;
+}
+
 // Why a voter would not help to commit the next write. Empty: it would.
 std::string_view why_no_help(const NodeViews& views, const LedShard& shard, NodeId voter) {
   const auto view = views.find(voter);
   if (view == views.end()) return "does not answer";
+  if (view->second.stopping) return "is stopping";
   if (view->second.refuses_entries) return "has a full disk";
+  // If large bodies are refused already, the restart that makes room must not wait.
+  if (view->second.short_for_bodies &&
+      shard.members.has_quorum([&](NodeId each) { return has_room_for_bodies(views, each); })) {
+    return "has no room for large bodies";
+  }
   if (!shard.complete.contains(voter)) return "is not known to have caught up";
   if (view->second.fetches_bodies) return "still fetches large bodies";
   return {};
@@ -138,6 +149,7 @@ std::string why_behind(const Facts& facts, const NodeViews& views) {
     const bool held = own != facts.replicas.end();
     if (held && own->second.set_aside) continue;
     if (const LedShard* const shard = leaders[number]) {
+      if (shard->all_or_none && !facts.away.empty()) continue;  // it would wait for the absent node
       if (shard->members.votes(facts.self) && !shard->complete.contains(facts.self)) ++behind;
     } else if (held && !own->second.down) {
       ++behind;

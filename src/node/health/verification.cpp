@@ -2,6 +2,8 @@
 
 #include <boost/json.hpp>
 
+#include "node/health/rules.h"
+
 namespace drumlin::node::health {
 namespace {
 
@@ -26,7 +28,7 @@ Conditions judge_verification(const boost::json::object& report) {
   if (has("unreadable_bodies")) {
     add("coding_unreadable", Severity::kCritical,
         {"coded bodies have too few fragments", "reads of their objects fail",
-         "`drumlin admin doctor` names the nodes and drives that are missing; wipe none of them"});
+         kNextForLostFragments});
   }
   if (has("damaged_objects") || amount_in(report, "damaged") > amount_in(report, "mended")) {
     add("objects_damaged", Severity::kCritical,

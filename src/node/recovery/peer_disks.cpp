@@ -17,6 +17,8 @@ constexpr Duration kRecordPause = 2s;
 // Without a message for this long, the node of a disk counts as down. Silent connections are closed
 // earlier.
 constexpr Duration kSilence = 8s;
+// Peers dial every second. The rest is for host names that resolve late.
+constexpr Duration kFormerPeersCallWithin = 120s;
 
 constexpr const char* kRemedy =
     "It has forgotten what it promised since, and must not take part. Start the node on its newest "
@@ -332,6 +334,20 @@ void PeerDisks::refused_by(NodeId peer, const Status& why, bool outdated) {
   const Mutex::Guard guard(changing_);
   const Status written = superblock_.change([&](wal::Superblock& block) { block.outdated = said; });
   if (!written.ok()) runtime_.halt("the superblock cannot be written: " + written.to_string());
+}
+
+void PeerDisks::mistaken_by(NodeId dialer) {
+  const Instant now = runtime_.clock().now();
+  if (former_peer() == NodeId()) {
+    if (config_.members.size() > 1 || now - began_ > kFormerPeersCallWithin) return;
+    former_peer_ = dialer;
+  }
+  former_peer_called_ = now;
+}
+
+NodeId PeerDisks::former_peer() const {
+  const bool calls = runtime_.clock().now() - former_peer_called_ < kSilence;
+  return calls && config_.members.size() == 1 ? former_peer_ : NodeId();
 }
 
 std::string PeerDisks::waits_for() const {

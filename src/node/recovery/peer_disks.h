@@ -107,6 +107,14 @@ class PeerDisks : public rpc::PeerAdmission {
   // boot of this disk, and peers that have not cannot disprove it. Without proof no member stops,
   // because any sender could claim it.
   void refused_by(NodeId peer, const Status& why, bool outdated) override;
+  void mistaken_by(NodeId dialer) override;
+
+  // The founder of a cluster that has grown has no peers in its configuration. With a wiped disk it
+  // therefore starts a new cluster, and only the calls of its former peers reveal the mistake.
+  // Returns such a caller, or 0. Calls prove nothing, so they count only if they began just after
+  // the start of a node that is alone, and only while they go on.
+  NodeId former_peer() const;
+  bool is_first_boot() const { return superblock_.get().boot_counter == 1; }
 
  private:
   bool was_removed(NodeId node) const;
@@ -130,6 +138,8 @@ class PeerDisks : public rpc::PeerAdmission {
   std::map<NodeId, wal::LastSeen> seen_;
   mutable std::map<NodeId, Instant> heard_;  // when the disk in seen_ last sent anything
   WaitQueue noting_;                         // keep_records() waits here
+  NodeId former_peer_;
+  Instant former_peer_called_;
   bool parted_ = false;  // a peer whose position has changed disconnected since the last record
 };
 

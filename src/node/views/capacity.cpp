@@ -98,6 +98,7 @@ boost::json::object led_coding_json(const placement::Registry& registry,
 std::vector<std::string> coding_warnings(const Node::Parts& parts, const Survey& survey) {
   health::Facts facts = parts.monitor.facts();
   facts.coding = survey.coding();
+  facts.coding_of_cluster = true;
   return health::warnings_of(health::judge(facts, "coding"), "coding");
 }
 

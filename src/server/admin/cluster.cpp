@@ -288,8 +288,8 @@ int run_admin_remove(const Settings& settings, uint64_t node, bool json) {
   return run_cluster_command(
       settings,
       {"DELETE", fmt::format("/v1/cluster/nodes/{}", node),
-       saying(
-           fmt::format("Node {} is removed, and stops. Its data directory can be deleted.", node))},
+       saying(fmt::format("Node {} is removed, and stops. Wipe its disk, which still has keys.",
+                          node))},
       {json});
 }
 

@@ -64,6 +64,9 @@ std::vector<RuleCase> rule_cases() {
        [](N n) {
          n.facts.disk_admitted = false, n.lose({2, 3}), n.stop_shard(0);
        }},
+      {"expected_elsewhere", kUnready,
+       [](N n) { n.facts.former_peer = NodeId(2), n.facts.first_boot = true; }},
+      {"expected_elsewhere", kReady, [](N n) { n.facts.former_peer = NodeId(2); }},
       {"no_sound_state", kUnready, [](N n) { n.facts.without_sound_state = "none"; }},
       {"shards_down", kUnready, [](N n) { n.stop_shard(1); }},
       {"shards_down catalogue_down", kUnready, [](N n) { n.stop_shard(0); }},

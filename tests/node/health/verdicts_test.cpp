@@ -57,6 +57,10 @@ TEST(CanStop, OnlyIfEachShardKeepsAMajorityThatHasCaughtUp) {
       {3, [](C c) { c.view(3).fetches_bodies = true; }, "node 3 still fetches large bodies"},
       {3, [](C c) { c.view(2).fetches_bodies = true; }, ""},
       {3, [](C c) { c.view(1).refuses_entries = true; }, "node 1 has a full disk"},
+      {3, [](C c) { c.view(1).stopping = true; }, "node 1 is stopping"},
+      {3, [](C c) { c.view(3).short_for_bodies = true; }, "node 3 has no room for large bodies"},
+      {3, [](C c) { c.view(2).short_for_bodies = true; }, ""},
+      {3, [](C c) { c.view(1).short_for_bodies = c.view(3).short_for_bodies = true; }, ""},
       {3, [](C c) { c.view(3).led.clear(); }, "no leader has reported on 1 of its shards"},
       {6, [](C c) { c.view(4).led.clear(); }, ""},
       // A deposed leader still remembers complete followers.
