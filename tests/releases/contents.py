@@ -318,8 +318,21 @@ def shapes_of_answers(store: Store) -> Json:
     return found
 
 
+def wait_until_settled(store: Store) -> None:
+    """Answers are recorded and compared at rest. After a start, they differ for a moment."""
+    wait_until(
+        lambda: not store.api("GET", "/v1/transactions")["transactions"],
+        "a transaction of the release stays open",
+    )
+    wait_until(
+        lambda: all("copies" in shard for shard in store.api("GET", "/v1/status")["shards"]),
+        "a leader does not count its copies",
+    )
+
+
 def read_surface(store: Store) -> Json:
     """What scripts and configurations rely on: settings, JSON fields of the API, metrics."""
+    wait_until_settled(store)
     settings = subprocess.run(
         [store.nodes[0].binary, "server", "--settings"], capture_output=True, text=True, check=True
     ).stdout

@@ -62,14 +62,16 @@ class GrownStore(Store):
         await_rest(self.nodes[0], NODES)
         self.code()
 
-    def code(self) -> None:
-        """Until all large bodies are coded, and their copies are gone."""
+    def code(self, strays_stay: bool = False) -> None:
+        """Until all large bodies are coded, and their copies are gone. So are the fragments of slots that
+        have moved, unless `strays_stay`."""
         admin(self.nodes[0], "coding", "4+2", "--now")
 
         def has_only_fragments() -> bool:
             bodies = await_coding(self, backlog_bodies=0, degraded_bodies=0)["coded_bodies"]
             files = body_files(*(drive for node in self.nodes for drive in node.drives))
-            return len(files) == FRAGMENTS * bodies > 0 and all(map(is_fragment, files))
+            surplus = len(files) - FRAGMENTS * bodies
+            return bodies > 0 and (surplus >= 0 if strays_stay else surplus == 0) and all(map(is_fragment, files))
 
         wait_until(has_only_fragments, "the drives have other files than the fragments")
 

@@ -57,18 +57,6 @@ def restorable(kept: Json) -> Json:
     return [restorable(item) for item in kept] if isinstance(kept, list) else kept
 
 
-def wait_until_settled(store: Store) -> None:
-    """The release's answers were recorded at rest. After a start, they differ for a moment."""
-    wait_until(
-        lambda: not store.api("GET", "/v1/transactions")["transactions"],
-        "a transaction of the release stays open",
-    )
-    wait_until(
-        lambda: all("copies" in shard for shard in store.api("GET", "/v1/status")["shards"]),
-        "a leader does not count its copies",
-    )
-
-
 class Opened(unittest.TestCase):
     """With a test for each archive, see below."""
 
@@ -144,7 +132,6 @@ class Opened(unittest.TestCase):
             if "features" in about:
                 self.assertEqual(differences(about["features"], read_features(store)), [])
             if "surface" in about:
-                wait_until_settled(store)
                 self.assertEqual(differences(about["surface"], read_surface(store)), [])
             if isinstance(store, GrownStore):
                 self.decodes(store, about)

@@ -399,7 +399,7 @@ class GrownAndCoded(unittest.TestCase):
                 found = self.store.client(node=node).get_object(Bucket="coded", Key=key)["Body"].read()
                 self.assertEqual(brief(found), brief(body), f"{key} by node {node + 1}")
 
-    def restart(self, number: int, binary: str) -> None:
+    def restart(self, number: int, binary: str, strays_stay: bool = False) -> None:
         """The others decode meanwhile, and afterwards rebuild the fragments that it has lost."""
         store, node = self.store, self.store.nodes[number]
         node.signal(15)
@@ -411,7 +411,7 @@ class GrownAndCoded(unittest.TestCase):
         node.start()
         store.cluster.wait_ready()
         self.write(0, 1, 2)
-        store.code()
+        store.code(strays_stay)
         self.read_all(number)
 
     def test_node_by_node_with_a_step_back_and_a_join(self) -> None:
@@ -421,8 +421,8 @@ class GrownAndCoded(unittest.TestCase):
         store.join(BINARY)
         growing.admin(store.nodes[0], "drain", 2)
         self.assertEqual(growing.view(store.nodes[0])["nodes"][1]["slots"], 0)
-        for number in (1, 2):
-            self.restart(number, BINARY)
+        self.restart(1, BINARY, strays_stay=True)  # an old leader cannot confirm that they are duplicates
+        self.restart(2, BINARY)
 
         def upgraded() -> bool:
             shards = store.api("GET", "/v1/status")["shards"]
