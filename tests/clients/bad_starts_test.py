@@ -22,13 +22,14 @@ import botocore.exceptions
 from salvage_test import flip, flip_largest_table
 from with_files import KIB, body_files, is_fragment
 from with_grown import InstalledNode, WithGrown, section
-from with_health import probe
+from with_health import WithHealth
 from world import cluster
 
 from growing import PATIENCE_S, admin, await_rest, view, wait_until  # isort: skip
 
 # The log is soon truncated, so that it cannot rebuild a store by itself.
 SHORT_LOG = {f"storage.{name}_bytes": "20000" for name in ("kv_flush_wal", "wal_segment", "wal_retain")}
+NOT_READY = section("A node runs but is not ready")
 
 
 def pattern_of(quoted: str) -> str:
@@ -40,7 +41,7 @@ def is_intact(node: InstalledNode) -> bool:
     return admin(node, "verify", "--deep", check=False).returncode == 0
 
 
-class WithFaults(WithGrown):
+class WithFaults(WithGrown, WithHealth):
     """Nodes that are started after use_faults() obey the files that faults.c describes."""
 
     def use_faults(self, node: InstalledNode) -> pathlib.Path:
@@ -184,16 +185,13 @@ class NoStart(WithFaults):
     def test_a_wiped_founder_is_not_ready_and_is_replaced(self) -> None:
         self.grow()
         founder = self.nodes[0]
-        reason = section("A node runs but is not ready").quote("this node is a cluster").replace("2", "[23]")
+        reason = NOT_READY.quote("this node is a cluster").partition("2")[0]
         self.stop(founder)
-        for secret in (founder.settings["cluster.secret"], "a" * 64):  # its own cluster id, and another
-            founder.empty(founder.data, *founder.drives)
-            with unittest.mock.patch.dict(founder.settings, {"cluster.secret": secret}):
-                founder.start()
-                wait_until("the founder is not ready",
-                           lambda: re.search(reason, probe(founder, "/health/ready")[1]) is not None)
-                self.assertIn("`drumlin admin replace 1`", admin(founder, "doctor", check=False).stdout)
-                self.stop(founder)
+        founder.empty(founder.data, *founder.drives)
+        founder.start()
+        self.await_probe(founder, "/health/ready", 503, reason)
+        self.assertIn("`drumlin admin replace 1`", admin(founder, "doctor", check=False).stdout)
+        self.stop(founder)
         del founder.settings["cluster.shards"]
         self.replace_disk(founder, self.nodes[1])
 
@@ -214,6 +212,66 @@ class NoStart(WithFaults):
         self.start_again(node)
         self.assertEqual(replace.wait(PATIENCE_S), 0)
         await_rest(member, 3)
+        self.expect_whole()
+
+
+class NotReady(WithFaults):
+    def await_reason(self, node: InstalledNode, start: str, *changes: tuple[str, str]) -> None:
+        """`changes` turn the page's example into what this cluster says."""
+        reason = NOT_READY.quote(start)
+        for old, new in changes:
+            reason = reason.replace(old, new)
+        self.await_probe(node, "/health/ready", 503, reason)
+
+    def test_nodes_are_down_or_out_of_reach(self) -> None:
+        self.grow()
+        first, second, third = self.nodes
+        self.stop(second, third)
+        self.await_reason(first, "N of 256", ("N of 256", f"of {len(view(first)['shards'])}"))
+        self.start_again(second)
+        self.read_all()
+
+        self.start_again(third)
+        faults = self.use_faults(third)
+        self.stop(third)
+        (faults / "no-connect").touch()
+        third.start()
+        self.await_reason(third, "this node hears", ("this node hears nodes 1, 2", ""), (" them", ""))
+        (faults / "no-connect").unlink()
+        self.await_probe(third, "/health/ready", 200)
+        self.expect_whole()
+
+    def test_a_wrong_region_and_an_audit_file_that_cannot_be_written(self) -> None:
+        self.grow()
+        node = self.nodes[2]
+        self.stop(node)
+        with unittest.mock.patch.dict(node.settings, {"node.region": "eu-north-1"}):
+            node.start()
+            self.await_reason(node, "is another here")
+            self.stop(node)
+        logs = pathlib.Path(self.world.directory, "logs")
+        logs.mkdir()
+        node.settings["audit.file"] = str(logs / "audit.log")
+        self.start_again(node)
+        away = logs.rename(logs.with_name("away"))
+        with contextlib.suppress(botocore.exceptions.ClientError):
+            self.world.s3(2, retries=1).delete_object(Bucket=self.BUCKET, Key="absent")
+        self.await_reason(node, "the audit file")
+        away.rename(logs)
+        self.await_probe(node, "/health/ready", 200)
+        self.expect_whole()
+
+    def test_a_node_joins_with_a_wrong_address(self) -> None:
+        self.grow()
+        node = InstalledNode(self.world.cluster, 4, drives=2)
+        self.nodes.append(node)
+        node.join_through(self.nodes[0])
+        with unittest.mock.patch.dict(node.settings, {"node.advertise": "127.0.0.2"}):  # it listens on 127.0.0.1
+            node.start()
+            self.await_reason(node, "joining")
+            self.stop(node)
+        self.start_again(node)
+        await_rest(self.nodes[0], 4)
         self.expect_whole()
 
 

@@ -2,6 +2,7 @@
 
    failing-sync  a text; syncs of files whose path contains it fail with EIO
    slow-sync     the same, but they take a second
+   no-connect    outgoing connections are refused
    fstab, mounts replace the tables of the system
 
    Names that end with ".invalid" do not resolve, and no server is asked for them. */
@@ -13,6 +14,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/socket.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
@@ -41,6 +43,14 @@ static int sync_by(long call, int file) {
 
 int fdatasync(int file) { return sync_by(SYS_fdatasync, file); }
 int fsync(int file) { return sync_by(SYS_fsync, file); }
+
+int connect(int socket, const struct sockaddr *address, socklen_t size) {
+  FILE *const fault = open_fault("no-connect");
+  if (fault == NULL) return (int)syscall(SYS_connect, socket, address, size);
+  fclose(fault);
+  errno = ECONNREFUSED;
+  return -1;
+}
 
 FILE *setmntent(const char *path, const char *mode) {
   FILE *const own = open_fault(strrchr(path, '/') + 1);
