@@ -139,7 +139,7 @@ constexpr Route kRoutes[] = {
     {"POST", "/v1/segments/compact", {"admin:RepairData"}, compact_segments,
      "waste", kStrict},
     {"POST", "/v1/replace", {"admin:RepairData"}, replace_disks, "nodes* accept-loss", kStrict},
-    {"GET HEAD", "/v1/replace", {"admin:RepairData"}, get_replacement_cost, "nodes* accept-loss",
+    {"GET HEAD", "/v1/replace/cost", {"admin:RepairData"}, get_replacement_cost, "nodes* accept-loss",
      kStrict},
     {"POST", "/v1/shards/{number}/accept-loss", {"admin:RepairData"}, accept_loss},
     {"GET HEAD", "/v1/shards/{number}/loss", {"admin:RepairData"}, get_loss, "", kStrict},

@@ -29,7 +29,7 @@ std::string why_node_stays(const Registry& registry, const Holdings& holdings, N
     return fmt::format("node {} still has fragments of {} slots: {}", id, own.slots, remedy);
   if (own.stray_shards > 0) {
     return fmt::format(
-        "node {} may still have bodies of {} shards whose new holders have not confirmed them: "
+        "node {} may still have copies in {} shards whose new holders have not confirmed them: "
         "keep all "
         "nodes running, and make room on full ones. A damaged copy that is the last stays until "
         "its object, which `drumlin "

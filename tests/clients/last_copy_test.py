@@ -247,8 +247,8 @@ class CopiesOfCodedBodies(WithDrives):
         restore_label(first.drives[0])
         self.start_again(*self.nodes)
         await_coding(self.world, unreadable_bodies=len(SIZES))
-        for node in range(3):
-            self.read_all(node)
+        for number in range(3):
+            self.read_all(number)
 
 
 class Costs(WithDrives):

@@ -17,7 +17,8 @@ from world import WorldTest
 
 # The success of these needs a lost disk, a fourth node, a provider or the program `drumlin backup`. A stream has no
 # end: test_stream() reads its beginning.
-SUCCEED_ELSEWHERE = {"acceptLoss", "getLoss", "replaceDisks", "drainNode", "removeNode", "moveReplica", "beginSignIn",
+SUCCEED_ELSEWHERE = {"acceptLoss", "getLoss", "replaceDisks", "getReplacementCost", "drainNode", "removeNode",
+                     "moveReplica", "beginSignIn",
                      "runBackupStep", "watchChanges"}
 
 Json = dict[str, typing.Any]
@@ -394,6 +395,7 @@ class OpenApiTest(WorldTest):
         self.expect(409, "removeNode", node=3)
         self.expect(404, "moveReplica", shard=0, to=9, **{"from": 1})
         self.expect(409, "replaceDisks", nodes=[2, 3], accept_loss=False)
+        self.expect(409, "getReplacementCost", nodes=[2, 3], accept_loss=False)
         self.expect(409, "setCoding", scheme="8+3")
         self.assertEqual(self.expect(200, "setCoding", scheme="4+2", now=False).json()["survives_nodes"], 1)
         for name in ("getCluster", "getStatus"):

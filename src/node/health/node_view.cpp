@@ -63,10 +63,8 @@ Result<NodeView> NodeView::decode(std::string_view bytes) {
   out.coding_shards = in.u64();
   out.unreadable_without = in.u64();
   out.details = in.bytes();
-  if (in.remaining() > 0) {
-    out.short_for_bodies = in.u8() != 0;
-    out.stopping = in.u8() != 0;
-  }
+  out.short_for_bodies = in.u8() != 0;
+  out.stopping = in.u8() != 0;
   if (!in.ok()) return Status(Code::kCorrupt, "malformed view of a node's health");
   return out;
 }

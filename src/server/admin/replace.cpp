@@ -104,8 +104,9 @@ void print_cost(const json::value& answer, const std::string& names, bool dry_ru
 }
 
 int replace(Runtime& runtime, const Settings& settings, const ReplaceFlags& flags) {
-  const std::string target = fmt::format("/v1/replace?nodes={}{}", fmt::join(flags.nodes, ","),
-                                         flags.accept_loss ? "&accept-loss" : "");
+  const std::string target =
+      fmt::format("/v1/replace{}?nodes={}{}", flags.dry_run ? "/cost" : "",
+                  fmt::join(flags.nodes, ","), flags.accept_loss ? "&accept-loss" : "");
   const auto answer =
       ask_api(runtime, with_patience(settings), flags.dry_run ? "GET" : "POST", target);
   if (!answer.ok()) return print_error(answer.status());
