@@ -214,7 +214,12 @@ void FaultDriver::bring_back() {
 void FaultDriver::stop_in_order(Cluster::Nodes set) {
   outside_ |= set;
   for (uint32_t n = 1; n <= cluster_.nodes(); ++n) {
-    if (Cluster::holds(set, n)) cluster_.stop(n);
+    if (!Cluster::holds(set, n)) continue;
+    // No process can end while one of its calls hangs. The long stalls of members are over, because
+    // convergence waits for them, but not those of a node that was removed.
+    for (const DevicePtr& device : cluster_.machine(n).drives().working())
+      device->stalled_until = {};
+    cluster_.stop(n);
   }
 }
 
