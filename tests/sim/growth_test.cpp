@@ -51,7 +51,8 @@ bool has_its_share(node::Node* node) {
   size_t leads = 0;
   for (const auto& [id, group] : node->parts().replicas->groups()) {
     if (group->vacant()) continue;
-    if (group->core().leader() == NodeId() || group->core().members().all().size() != 3)
+    const size_t copies = id == GroupId(0) ? 5 : 3;  // the catalogue has more
+    if (group->core().leader() == NodeId() || group->core().members().all().size() != copies)
       return false;
     ++replicas;
     leads += group->core().role() == raft::Role::kLeader ? 1 : 0;
