@@ -102,9 +102,11 @@ class Log(WorldTest):
         files += [os.path.join(node.data, name) for name in ("hardstate.a", "hardstate.b", "superblock")]
         run = subprocess.run([BINARY, "inspect", *files], check=False, capture_output=True, text=True, timeout=60)
         self.assertEqual((run.returncode, run.stderr), (0, ""))
-        for text in ("mark: its log begins after index", "marker: all before it is durable", "vote for node",
+        for text in ("mark: its log begins after index", "marker: all before it is durable",
                      "  node         3\n", "stopped in order"):
             self.assertIn(text, run.stdout)
+        # The other two may have elected all leaders before this node was up.
+        self.assertRegex(run.stdout, r"term [1-9]\d*, (vote for node [123]|no vote), change")
         run = subprocess.run([BINARY, "inspect", __file__], check=False, capture_output=True, text=True, timeout=60)
         self.assertEqual(run.returncode, 1)
         self.assertIn("neither a file of the log", run.stderr)
