@@ -28,7 +28,7 @@ class BuildTimes(unittest.TestCase):
 
 
 class Turn(unittest.TestCase):
-    """With the real parts, and a limit of 50 minutes."""
+    """With the real parts, and the limit of .ci/run."""
 
     def turn(self, commits: int, slowness: float, overrun: float = 1.0) -> tuple[list[str], float]:
         """The parts that run, and the seconds of the whole run."""
@@ -39,7 +39,7 @@ class Turn(unittest.TestCase):
             ran.append(name)
             clock[0] += suites.PARTS[name].seconds * slowness * overrun
 
-        limit = 50 * 60
+        limit = int((suites.ROOT / ".ci" / "run").read_text().rpartition("--turn")[2])
         with unittest.mock.patch.multiple(suites, run_part=run_part, commits=lambda: commits, elapsed=lambda: clock[0]):
             suites.take_turn(suites.Run(2), limit)
         return ran, clock[0]
