@@ -11,7 +11,7 @@ keeps its one node the same way (src/server/config/local_dir.h), so each finds t
     node-I.pid    its process, also after `restart`; of tools/run
     tls.pem       with TLS: certificate of all nodes, self-signed; made once; of tools/run
     tls.key       and its key
-    aws-credentials  the keys for AWS clients, as profile drumlin; of `drumlin server`
+    aws-credentials  the keys for AWS clients, as profile drumlin
 """
 
 import argparse
@@ -98,6 +98,12 @@ def load_or_make_keys(data, nodes):
     }
     write_private(path, json.dumps(keys, indent=1) + "\n")
     return keys
+
+
+def write_aws_credentials(data: str, keys: dict[str, str], region: str) -> None:
+    write_private(os.path.join(data, "aws-credentials"),
+                  f"[drumlin]\naws_access_key_id = {keys['access_key']}\n"
+                  f"aws_secret_access_key = {keys['secret_key']}\nregion = {region}\n")
 
 
 def load_or_make_certificate(data):
@@ -481,6 +487,7 @@ def main(arguments):
             restart(options.binary, options.restart)
             return 0
         cluster = Cluster(options.binary, options.data, options.nodes, options.port, settings, options.tls)
+        write_aws_credentials(cluster.data, cluster.keys, settings.get("node.region", "us-east-1"))
         cluster.start()
         return serve(cluster)
     except ClusterError as error:

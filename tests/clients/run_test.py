@@ -94,6 +94,14 @@ class RunTest(unittest.TestCase):
         done = subprocess.run(["env", *words], capture_output=True, text=True, timeout=WAIT_S, check=False)
         self.assertEqual((done.returncode, done.stdout), (0, "make_bucket: example\n"), done.stderr)
 
+    def test_the_profile_of_the_readme_works_on_three_nodes(self) -> None:
+        run = self.run_it(3)
+        profile = {"AWS_SHARED_CREDENTIALS_FILE": os.path.join(self.data, "aws-credentials"), "AWS_PROFILE": "drumlin"}
+        aws = [sys.executable, os.path.join(os.path.dirname(sys.executable), "aws")]
+        done = subprocess.run([*aws, "--endpoint-url", run.nodes[0]["s3"], "s3", "mb", "s3://photos"], env=profile,
+                              capture_output=True, text=True, timeout=WAIT_S, check=False)
+        self.assertEqual((done.returncode, done.stdout), (0, "make_bucket: photos\n"), done.stderr)
+
     def test_the_example_and_a_second_run(self):
         run = self.run_it(1)
         self.aws_example(run)

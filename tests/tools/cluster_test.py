@@ -95,7 +95,7 @@ class Program(unittest.TestCase):
         self.assertEqual(config["cluster"]["nodes"][2]["peer"], f"127.0.0.1:{self.port + 22}")
         self.assertEqual(config["timers"], {"tick_ms": 20})
         self.assertEqual(config["log"], {"level": "debug"})
-        for secret in ("keys.json", "node-2.toml"):
+        for secret in ("keys.json", "node-2.toml", "aws-credentials"):
             self.assertEqual(stat.S_IMODE(os.stat(os.path.join(self.data, secret)).st_mode), 0o600)
 
         # A killed node stays dead until its restart command runs; the end reaches the restarted one.
