@@ -309,6 +309,8 @@ Result<std::string> ShardRecovery::give_up_copy(uint32_t number, const placement
           : " So are the large bodies that only this copy has: that node "
             "lacks some, or has not checked yet. Run `drumlin admin repair` there first.";
   replica::Group& group = *parts_.replicas->group(number);
+  if (!group.set_aside())  // the question above has yielded
+    return Status(Code::kFailedPrecondition, "another command has given this copy up meanwhile");
   if (!dry_run) {
     DRUMLIN_TRY(
         group.give_up_copy([&] { return parts_.replicas->chunk_store().remove_all(number); }));
