@@ -233,7 +233,7 @@ void FragmentChecker::check_spread(const ShardBodies& bodies, const shard::Large
 }
 
 void FragmentChecker::before(uint32_t node, const SimDisk& disk, const IoCall& call) {
-  if (call.kind != IoKind::kRemove) return;
+  if (call.kind != IoKind::kRemove || !cluster_.is_observed()) return;
   const bool whole_drive = call.path == drives::kLabelFile;
   if (!whole_drive &&
       (!call.path.starts_with(drives::kBodyDirectory) ||

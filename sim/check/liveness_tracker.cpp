@@ -61,7 +61,7 @@ void LivenessTracker::watch() {
   look_for_refused_snapshots();
   for (uint32_t node = 1; node <= cluster_.nodes(); ++node)
     (void)cluster_.goes_by(node);  // checks the time
-  checker_.look();
+  if (cluster_.is_observed()) checker_.look();
   world_.at(world_.now() + kLookEvery, [this] { watch(); });
 }
 

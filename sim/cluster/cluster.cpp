@@ -212,7 +212,7 @@ void Cluster::reached(uint32_t node, std::string_view probe) {
     verdict_.safety("never", fmt::format("node {}: {}", node, probe));
   const auto claim = std::find_if(kClaims.begin(), kClaims.end(),
                                   [&](const auto& each) { return each.first == probe; });
-  if (claim == kClaims.end()) return;
+  if (claim == kClaims.end() || !observed_) return;
   if (probe == "membership.refused" && was_removed(node)) return;
   // A node that dials an outdated address is told that it has reached another node.
   if (probe == "membership.refused" && world_.chaos().probes().contains("sim.address_reused"))
@@ -258,7 +258,7 @@ void Cluster::main(Slot& slot, Runtime& runtime) {
   node::Hooks hooks;
   hooks.log = log_;
   hooks.trace = &slot.machine.trace_sink();
-  hooks.replicas = &slot.watch;
+  if (observed_) hooks.replicas = &slot.watch;
   hooks.open_rocksdb = [this, &runtime, &slot](const kv::RocksOptions& options) {
     auto store = open_rocksdb(runtime, options);
     if (store.ok() && store_wrapper_) *store = store_wrapper_(slot.machine, std::move(*store));
@@ -652,8 +652,12 @@ std::string Cluster::untidy(Slot& slot) {
     }
     const auto uncounted = shard::next_uncounted(*view, applier.keys(), {});
     if (applier.level() > 0 && uncounted.ok() && *uncounted) return say("does not count a bucket");
+    // This is expensive, and check_digests() makes sure that the hash stands for the rows.
+    const std::tuple state(shard, applier.applied(), applier.state_hash());
+    if (tidy_states_.contains(state)) continue;
     const auto owners = shard::check_rows(*view, applier.keys());
     if (owners.ok() && !owners->empty()) return say(*owners);
+    if (owners.ok()) tidy_states_.insert(state);
   }
   return {};
 }

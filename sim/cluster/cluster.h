@@ -9,6 +9,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <tuple>
 #include <vector>
 
 #include "node/node.h"
@@ -167,6 +168,11 @@ class Cluster {
     return from >= calm.since && calm.away == 0;
   }
 
+  // The checkers of the replicas assume that no committed entry is ever lost. Before a disaster
+  // that breaks this assumption they are detached from all nodes that start from now on.
+  void stop_observing() { observed_ = false; }
+  bool is_observed() const { return observed_; }
+
   RaftChecker& raft() { return raft_; }
   // Whether a replica was made to differ from the others.
   bool diverges() const { return !audits_.spoiled().empty(); }
@@ -288,6 +294,9 @@ class Cluster {
                         [this](NodeId node, GroupId group) { return state_machine(node, group); }};
   QuiescenceChecker quiescence_;
   Nodes at_the_end_ = 0;  // nodes that run at the end, and must make progress
+  bool observed_ = true;
+  // Shard, applied index and hash of the states in which check_rows() has found nothing.
+  std::set<std::tuple<uint32_t, LogIndex, uint64_t>> tidy_states_;
 };
 
 }  // namespace drumlin::sim

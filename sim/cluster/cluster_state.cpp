@@ -20,6 +20,7 @@ const shard::Shard* Cluster::state_machine(NodeId node, GroupId group) const {
 }
 
 std::unique_ptr<kv::View> Cluster::newest_rows(GroupId shard, const std::string& prefix) {
+  if (!observed_) return nullptr;
   const auto& entries = raft_.history(shard);
   return memory_.newest_rows(shard, entries.empty() ? LogIndex() : entries.rbegin()->first, prefix);
 }

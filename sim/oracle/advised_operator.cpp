@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <boost/json.hpp>
 
+#include "base/text/text.h"
+
 namespace drumlin::sim {
 namespace {
 
@@ -32,6 +34,9 @@ void AdvisedOperator::spawn(std::function<void(ApiClient&)> work) {
 }
 
 void AdvisedOperator::start() {
+  repaired_ = false;
+  verified_.clear();
+  accepted_costs_.clear();
   advice_from_ = world_.now() + std::chrono::milliseconds(plan_.advice_ms);
   spawn([this](ApiClient& client) { watch(client); });
   spawn([this](ApiClient& client) { repair(client); });
@@ -160,6 +165,7 @@ void AdvisedOperator::follow(ApiClient& client, uint32_t asked, const Condition&
     if (condition.id == "drive_not_used") look_after_drive(client, node, condition);
     if (condition.severity != node::health::Severity::kCritical) continue;
     for (const AdminCommand& command : commands_in(condition.next)) {
+      if (condition.id == "copy_set_aside") give_up_copies(client, node, command);
       if (command.name == "repair" || command.flags.contains("--deep"))
         begin_verification(client, node, command);
     }
@@ -196,12 +202,26 @@ void AdvisedOperator::give_up_nodes(ApiClient& client, uint32_t asked, std::stri
     if (answer.status == 409 && mentions(answer.body, "--accept-loss")) {
       cluster_.expect_restarts();
       command.flags.insert("--accept-loss");
+      const std::string cost = std::move(answer.body);
       answer = run(client, asked, command);
+      if (answer.status != 409) accepted_costs_ += cost;
     }
     if (answer.status != 200) continue;
     world_.chaos().reached("sim.disk_replaced_as_advised");
     for (const uint32_t node : command.numbers())
       hardware_.insert_system_drive(node);
+  }
+}
+
+void AdvisedOperator::give_up_copies(ApiClient& client, uint32_t node,
+                                     const AdminCommand& recover) {
+  for (const std::string_view shard : split(recover.arguments.at(0), ',')) {
+    const Answer cost = ask(client, node, "GET", fmt::format("/v1/shards/{}/loss", shard));
+    const Answer answer = cost.status != 200 ? cost
+                                             : ask(client, node, "POST",
+                                                   fmt::format("/v1/shards/{}/accept-loss", shard));
+    client.expect("operator", answer, {200, 409});
+    if (answer.status != 200) last_refusal_ = fmt::format("recover {}: {}", shard, answer.body);
   }
 }
 

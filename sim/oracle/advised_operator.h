@@ -34,7 +34,7 @@ class AdvisedOperator {
         hardware_(hardware),
         claims_(claims) {}
 
-  // Begins to watch, and after the plan's `advice_ms` to repair.
+  // Begins to watch, and after the plan's `advice_ms` to repair. Again after a disaster.
   void start();
   // Gives the command of `add_drive` or `remove_drive`. False if the fault is of another kind.
   bool strike(const Fault& fault);
@@ -46,6 +46,8 @@ class AdvisedOperator {
   bool done() const { return busy_ == 0; }
   // The conditions that it has seen last, and the last refusal.
   std::string trouble() const;
+  // The refusals of `replace` that it has overruled since start().
+  const std::string& accepted_costs() const { return accepted_costs_; }
 
  private:
   using Answer = ApiClient::Answer;
@@ -84,6 +86,7 @@ class AdvisedOperator {
   void follow(ApiClient& client, uint32_t asked, const node::health::Condition& condition);
   void start_nodes(const node::health::Condition& condition);
   void give_up_nodes(ApiClient& client, uint32_t asked, std::string_view advice);
+  void give_up_copies(ApiClient& client, uint32_t node, const AdminCommand& recover);
   void look_after_drive(ApiClient& client, uint32_t node, const node::health::Condition& condition);
   void adopt_if_advised(uint32_t node, std::string_view advice);
   bool continue_removal(ApiClient& client, Removal& removal);
@@ -110,6 +113,7 @@ class AdvisedOperator {
   std::set<std::string> tried_;  // requests of this round
   node::health::Conditions last_conditions_;
   std::string last_refusal_;
+  std::string accepted_costs_;
   uint32_t clients_ = 0;
   size_t busy_ = 0;
   bool repaired_ = false;

@@ -63,6 +63,7 @@ void ClaimChecker::watch() {
 // A look is expensive, so a fresh one is taken only to confirm a contradiction.
 void ClaimChecker::check(const char* claim, uint32_t by,
                          const std::function<std::string()>& contradiction) {
+  if (!cluster_.is_observed()) return;
   cluster_.verdict().evaluated(claim);
   if (contradiction().empty()) return;
   defects_.look();

@@ -46,6 +46,7 @@ void Defects::note(const Defect& defect) {
 }
 
 void Defects::look() {
+  if (!cluster_.is_observed()) return;
   before_ = std::exchange(found_, {});
   in_use_.clear();
   const auto former = std::exchange(in_use_by_id_, {});

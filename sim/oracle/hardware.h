@@ -30,6 +30,8 @@ class Hardware {
   bool strike(const Fault& fault);
   // From now on no drive or node returns by itself.
   void end() { ended_ = true; }
+  // The node is lost at once, without the oracle's consent.
+  void lose(uint32_t node, bool with_data_drives);
 
   // -- By the operator's hand.
 

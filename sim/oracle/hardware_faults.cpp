@@ -238,9 +238,15 @@ void Hardware::decide(uint32_t node, Outage& outage) {
     outage.fault.kind = FaultKind::kNodeOff;
     return;
   }
-  outage.lost = true;
   world_.counters().effective("lose_node");
   if (with_majority) world_.chaos().reached("sim.majority_lost");
+  lose(node, with_data_drives);
+}
+
+void Hardware::lose(uint32_t node, bool with_data_drives) {
+  switch_off({0, FaultKind::kLoseNode, node});
+  outages_[node].lost = true;
+  oracle_.set_system_drive_lost(node, true);
   cluster_.damaged(node);
   for (const DevicePtr& device : cluster_.machine(node).drives().working()) {
     hide_files(node, device->disk);

@@ -6,71 +6,71 @@
 #include <algorithm>
 #include <boost/json.hpp>
 
+#include "backup/header.h"
+#include "backup/save.h"
 #include "shard/large/body_owners.h"
+#include "sim/workload/ledger/memory_medium.h"
 
 namespace drumlin::sim {
 namespace {
 
-constexpr Duration kDrillPause = 300ms;
 // Half of the nodes' limits.request_timeout.
 constexpr Duration kQuickRefusal = 2s;
 // After a verification has found a loss, the leader counts the fragments again in its next round.
 constexpr Duration kLeaderRecount = 1s;
 
-}  // namespace
-
-void LossDrill::spawn(void (LossDrill::*work)(ApiClient&)) {
-  ++busy_;
-  Runtime& runtime = world_.client_runtime("loss drill");
-  runtime.spawn("loss drill", [this, &runtime, work] {
-    ApiClient client(runtime, world_.stream(fmt::format("loss drill/{}", objects_.size())),
-                     cluster_, 1, plan_.nodes);
-    (this->*work)(client);
-    --busy_;
-  });
+backup::Node node_to_back_up(DrillClient& client, Cluster& cluster) {
+  const auto connect = [&]() -> Result<std::unique_ptr<http::Client>> {
+    client.choose_member();
+    return std::make_unique<http::Client>(client.api.runtime, cluster.api(client.api.node()),
+                                          http::ClientLimits());
+  };
+  return {client.api.runtime, connect, fmt::format("{}:{}", kAccessKey, kSecretKey), 10s};
 }
 
+}  // namespace
+
 void LossDrill::store_objects() {
-  spawn(&LossDrill::store);
+  steps_.spawn([this](DrillClient& client) { store(client); });
 }
 
 void LossDrill::lose_objects() {
-  spawn(&LossDrill::lose);
+  steps_.spawn([this](DrillClient& client) { lose(client); });
 }
 
-void LossDrill::require(bool holds, const std::string& what) {
-  cluster_.verdict().evaluated("loss");
-  if (!holds) cluster_.verdict().safety("loss", what);
-}
-
-void LossDrill::choose_member(ApiClient& client) const {
-  client.choose_node();
-  while (cluster_.was_removed(client.node()))
-    client.next_node();
-}
-
-S3Answer LossDrill::ask_s3(ApiClient& client, std::string_view method, const std::string& name,
-                           std::string_view body) {
-  choose_member(client);
-  S3Client s3(client.runtime, unchecked_, 0);
-  const Endpoint node = cluster_.s3(client.node());
-  return body.empty() ? s3.call(node, method, "/" + name)
-                      : s3.put(node, "/" + name, body, name, Encoding::kUnsigned);
-}
-
-void LossDrill::store(ApiClient& client) {
-  step_ = "stores objects";
-  while (!ask_s3(client, "HEAD", "drill").ok() && !ask_s3(client, "PUT", "drill").ok())
-    client.runtime.sleep_for(kDrillPause).ignore();
+void LossDrill::store(DrillClient& client) {
+  steps_.activity = "stores objects";
+  client.create_bucket("drill");
   for (uint32_t number = 0; number < plan_.lost_objects + 2; ++number) {
     const std::string name = fmt::format("drill/object-{}", number);
-    std::string& value = objects_[name];
-    value.resize(plan_.inline_bytes + client.rng.between(1, uint64_t{6} * plan_.chunk_bytes));
-    for (char& byte : value)
-      byte = static_cast<char>(client.rng.below(256));
-    while (!ask_s3(client, "PUT", name, value).ok())
-      client.runtime.sleep_for(kDrillPause).ignore();
+    const uint64_t more = client.api.rng.between(1, uint64_t{6} * plan_.chunk_bytes);
+    objects_[name] = client.random_bytes(plan_.inline_bytes + more);
+    client.put(name, objects_[name]);
   }
+}
+
+// No node or drive is away, so the run must not fail. `lost`: the objects that it must name.
+void LossDrill::back_up(DrillClient& client, const std::set<std::string>& lost) {
+  steps_.activity = "backs up";
+  backup::Node node = node_to_back_up(client, cluster_);
+  MemoryMedium medium(backup_, [] { return false; });
+  std::string said;
+  const auto manifest =
+      backup::save(node, medium, {{"drill"}, 4, [&](const std::string& line) { said += line; }});
+  steps_.require(manifest.ok(), "the backup fails: " + manifest.status().to_string());
+  if (!manifest.ok()) return;
+  for (const auto& [name, value] : objects_) {
+    const bool named = said.find(name.substr(name.find('/') + 1)) != std::string::npos;
+    steps_.require(named ? lost_.contains(name) : !lost.contains(name),
+                   fmt::format("{} are lost, and the backup says: {}", lost, said));
+  }
+}
+
+void LossDrill::end_backups(DrillClient& client) {
+  backup::Node node = node_to_back_up(client, cluster_);
+  MemoryMedium medium(backup_, [] { return false; });
+  while (!backup::withdraw(node, backup::read_name(medium).value()).ok())
+    client.pause();
 }
 
 // Of a coded body it leaves one fragment too few.
@@ -100,38 +100,42 @@ void LossDrill::delete_files(uint32_t shard, Rng& rng) {
   }
 }
 
-void LossDrill::read_all(ApiClient& client, bool loss_is_known) {
+// Returns the objects that could not be read.
+std::set<std::string> LossDrill::read_all(DrillClient& client, bool loss_is_known) {
+  std::set<std::string> refused;
   for (const auto& [name, value] : objects_) {
     const Instant asked = world_.now();
-    const S3Answer answer = ask_s3(client, "GET", name);
+    const S3Answer answer = client.ask_s3("GET", name);
     const Duration took = world_.now() - asked;
     const std::string said =
         fmt::format("GET {} is answered after {:.1f} s with {} {}", name, to_seconds(took),
                     answer.status, answer.status == 200 ? "" : answer.body);
+    if (answer.status != 200) refused.insert(name);
     const auto lost = lost_.find(name);
     if (lost == lost_.end()) {
-      require(answer.status == 200 && answer.body == value, "not lost, but " + said);
+      steps_.require(answer.status == 200 && answer.body == value, "not lost, but " + said);
     } else if (answer.status == 200) {
       // A node may still have the file open.
-      require(answer.body == value, "lost, but " + said);
+      steps_.require(answer.body == value, "lost, but " + said);
     } else if (lost->second.body.coded() && (answer.status != 0 || loss_is_known)) {
       // Before that the download may break off.
-      require(took < kQuickRefusal && answer.body.find("too few fragments") != std::string::npos,
-              said);
+      steps_.require(
+          took < kQuickRefusal && answer.body.find("too few fragments") != std::string::npos, said);
     }
   }
+  return refused;
 }
 
-std::set<std::string> LossDrill::verify_all(ApiClient& client) {
+std::set<std::string> LossDrill::verify_all(DrillClient& client) {
   std::set<std::string> named;
-  for (uint32_t asked = 0; asked < plan_.nodes; ++asked, client.next_node()) {
-    if (cluster_.was_removed(client.node())) continue;
-    while (client.ask("POST", "/v1/verify?deep", "").status != 202)
-      client.runtime.sleep_for(kDrillPause).ignore();
+  for (uint32_t asked = 0; asked < plan_.nodes; ++asked, client.api.next_node()) {
+    if (cluster_.was_removed(client.api.node())) continue;
+    while (client.api.ask("POST", "/v1/verify?deep", "").status != 202)
+      client.pause();
     boost::json::value report;
     do {
-      client.runtime.sleep_for(kDrillPause).ignore();
-      const ApiClient::Answer answer = client.ask("GET", "/v1/verify", "");
+      client.pause();
+      const ApiClient::Answer answer = client.api.ask("GET", "/v1/verify", "");
       if (answer.status == 200) report = boost::json::parse(answer.body);
     } while (report.is_null() || report.at("running").as_bool());
     for (const char* list : {"unreadable_objects", "incomplete_objects", "damaged_objects"}) {
@@ -152,38 +156,37 @@ std::set<std::string> LossDrill::still_lost() const {
   return out;
 }
 
-bool LossDrill::is_healthy(ApiClient& client) {
-  choose_member(client);
-  const ApiClient::Answer answer = client.ask("GET", "/v1/health", "");
-  return answer.status == 200 && boost::json::parse(answer.body).at("healthy").as_bool();
-}
-
-void LossDrill::lose(ApiClient& client) {
+void LossDrill::lose(DrillClient& client) {
   for (uint32_t shard = 0; shard < plan_.shards; ++shard)
-    delete_files(shard, client.rng);
-  require(lost_.size() == plan_.lost_objects, "the objects are not stored as large bodies");
+    delete_files(shard, client.api.rng);
+  steps_.require(lost_.size() == plan_.lost_objects, "the objects are not stored as large bodies");
   world_.counters().both("lost_objects");
   // Reads tell the nodes of the loss, so a verification must also find it alone.
-  const bool reads_first = client.rng.chance(1, 2);
-  step_ = "reads and verifies";
+  const bool reads_first = client.api.rng.chance(1, 2);
+  steps_.activity = "reads and verifies";
   if (reads_first) read_all(client, false);
   const std::set<std::string> named = verify_all(client);
   const std::set<std::string> lost = still_lost();
   const auto was_lost = [this](const std::string& name) { return lost_.contains(name); };
-  require(std::ranges::includes(named, lost) && std::ranges::all_of(named, was_lost),
-          fmt::format("{} are lost, and the verifications name {}", lost, named));
-  client.runtime.sleep_for(kLeaderRecount).ignore();
-  require(!is_healthy(client) || still_lost().empty(),
-          "healthy, although a verification has found lost objects");
-  read_all(client, true);
-  step_ = "deletes the lost objects";
+  steps_.require(std::ranges::includes(named, lost) && std::ranges::all_of(named, was_lost),
+                 fmt::format("{} are lost, and the verifications name {}", lost, named));
+  client.sleep_for(kLeaderRecount);
+  steps_.require(!client.is_healthy() || still_lost().empty(),
+                 "healthy, although a verification has found lost objects");
+  const std::set<std::string> refused = read_all(client, true);
+  if (client.api.rng.chance(2, 3)) back_up(client, refused);
+  steps_.activity = "deletes the lost objects";
   for (const std::string& name : named) {
-    while (!ask_s3(client, "DELETE", name).ok())
-      client.runtime.sleep_for(kDrillPause).ignore();
+    while (!client.ask_s3("DELETE", name).ok())
+      client.pause();
   }
-  step_ = "waits until the cluster is healthy";
-  while (!is_healthy(client))
-    client.runtime.sleep_for(kDrillPause).ignore();
+  if (!backup_.empty()) {
+    back_up(client, {});
+    end_backups(client);
+  }
+  steps_.activity = "waits until the cluster is healthy";
+  while (!client.is_healthy())
+    client.pause();
 }
 
 }  // namespace drumlin::sim

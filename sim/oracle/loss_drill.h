@@ -1,9 +1,10 @@
-// LossDrill: the last step of a plan with `lost_objects`. A client stores large objects, and then
+// LossDrill: a last step of a plan with `lost_objects`. A client stores large objects, and then
 // more files of some of them are deleted than any store could survive. Violations ("loss"):
 //
 //   - a lost object has other bytes, or a coded one refused late or with no cause;
 //   - another object cannot be read;
 //   - the verifications do not name exactly the lost objects, or the cluster is then healthy;
+//   - a backup fails because of the lost objects, or does not name them;
 //   - the cluster does not become healthy once the operator has deleted these objects (liveness).
 #pragma once
 
@@ -12,10 +13,8 @@
 #include <set>
 #include <string>
 
+#include "sim/oracle/drill_client.h"
 #include "sim/oracle/oracle.h"
-#include "sim/workload/api_client.h"
-#include "sim/workload/call_recorder.h"
-#include "sim/workload/s3_client.h"
 
 namespace drumlin::sim {
 
@@ -27,9 +26,7 @@ class LossDrill {
   // Each of the two spawns a client. REQUIRES: the cluster has converged.
   void store_objects();
   void lose_objects();
-  bool done() const { return busy_ == 0; }
-  // What it is doing.
-  const std::string& step() const { return step_; }
+  const DrillSteps& steps() const { return steps_; }
 
  private:
   struct LostBody {
@@ -37,28 +34,23 @@ class LossDrill {
     shard::LargeBody body;
   };
 
-  void spawn(void (LossDrill::*work)(ApiClient&));
-  void store(ApiClient& client);
-  void lose(ApiClient& client);
+  void store(DrillClient& client);
+  void lose(DrillClient& client);
   void delete_files(uint32_t shard, Rng& rng);
-  void read_all(ApiClient& client, bool loss_is_known);
-  std::set<std::string> verify_all(ApiClient& client);
+  std::set<std::string> read_all(DrillClient& client, bool loss_is_known);
+  std::set<std::string> verify_all(DrillClient& client);
   std::set<std::string> still_lost() const;
-  bool is_healthy(ApiClient& client);
-  void choose_member(ApiClient& client) const;
-  S3Answer ask_s3(ApiClient& client, std::string_view method, const std::string& name,
-                  std::string_view body = {});
-  void require(bool holds, const std::string& what);
+  void back_up(DrillClient& client, const std::set<std::string>& lost);
+  void end_backups(DrillClient& client);
 
   World& world_;
   const Plan& plan_;
   Cluster& cluster_;
   Oracle& oracle_;
+  DrillSteps steps_{world_, cluster_, "loss"};
   std::map<std::string, std::string> objects_;  // by "bucket/key"
   std::map<std::string, LostBody> lost_;        // the same
-  CallRecorder unchecked_{{}, false};           // the history has been judged
-  std::string step_;
-  size_t busy_ = 0;
+  std::map<std::string, std::string> backup_;   // its files
 };
 
 }  // namespace drumlin::sim

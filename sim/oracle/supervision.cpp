@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "sim/oracle/advised_operator.h"
+#include "sim/oracle/disaster_drill.h"
 #include "sim/oracle/loss_drill.h"
 
 namespace drumlin::sim {
@@ -22,7 +23,8 @@ struct Supervision::Parts {
   Hardware hardware{world, cluster, oracle, quiet};
   ClaimChecker claims{world, cluster, oracle, quiet};
   AdvisedOperator administrator{world, plan, cluster, oracle, hardware, claims};
-  LossDrill drill{world, plan, cluster, oracle};
+  LossDrill losses{world, plan, cluster, oracle};
+  DisasterDrill disaster{world, plan, cluster, oracle, hardware};
   bool hides_data = false;
 };
 
@@ -78,19 +80,41 @@ bool Supervision::repair(std::function<bool()> commands_done) {
   return repaired;
 }
 
-void Supervision::conclude(const std::function<bool()>& converge) {
-  AdvisedOperator& administrator = parts_->administrator;
-  LossDrill& drill = parts_->drill;
-  const auto done = [&] { return administrator.done() && drill.done(); };
-  const auto why_not = [&] { return "the operator still " + drill.step(); };
-  parts_->oracle.audit();
-  administrator.ask_for_tolerance();
-  if (!wait("loss", done, why_not) || parts_->plan.lost_objects == 0) return;
+bool Supervision::await(const DrillSteps& steps) {
+  return wait(
+      steps.name(), [&] { return steps.done(); },
+      [&] { return "the operator still " + steps.activity; });
+}
+
+bool Supervision::lose_objects(const std::function<bool()>& converge) {
+  LossDrill& drill = parts_->losses;
   drill.store_objects();
-  if (!wait("loss", done, why_not) || !converge()) return;
+  if (!await(drill.steps()) || !converge()) return false;
   parts_->hides_data = true;
   drill.lose_objects();
-  if (wait("loss", done, why_not)) converge();
+  return await(drill.steps()) && converge();
+}
+
+void Supervision::survive_a_disaster() {
+  DisasterDrill& drill = parts_->disaster;
+  if (!drill.strike()) return;
+  parts_->hides_data = true;
+  if (!await(drill.steps())) return;
+  parts_->administrator.start();
+  if (!repair([] { return true; })) return;
+  drill.judge(parts_->administrator.accepted_costs());
+  await(drill.steps());
+}
+
+void Supervision::conclude(const std::function<bool()>& converge) {
+  AdvisedOperator& administrator = parts_->administrator;
+  const Plan& plan = parts_->plan;
+  parts_->oracle.audit();
+  administrator.ask_for_tolerance();
+  const bool answered = wait(
+      "loss", [&] { return administrator.done(); }, [] { return "no node says what it survives"; });
+  if (!answered || (plan.lost_objects != 0 && !lose_objects(converge))) return;
+  if (plan.lost_disks + plan.old_disk != 0) survive_a_disaster();
 }
 
 }  // namespace drumlin::sim

@@ -5,6 +5,7 @@
 //   advised_operator.h  repairs the cluster by the advice of its nodes
 //   claim_checker.h     compares their claims with the truth
 //   loss_drill.h        finally loses objects, which must be named exactly
+//   disaster_drill.h    and then whole shards, or their last writes
 #pragma once
 
 #include <functional>
@@ -15,6 +16,8 @@
 #include "sim/cluster/cluster.h"
 
 namespace drumlin::sim {
+
+class DrillSteps;
 
 class Supervision {
  public:
@@ -44,6 +47,9 @@ class Supervision {
   struct Parts;
   bool wait(const std::string& checker, const std::function<bool()>& done,
             const std::function<std::string()>& why_not);
+  bool await(const DrillSteps& steps);
+  bool lose_objects(const std::function<bool()>& converge);
+  void survive_a_disaster();
 
   std::unique_ptr<Parts> parts_;
 };

@@ -46,6 +46,7 @@ class IncidentDrawer {
       add_incident(between(plan_.duration_ms / 5, plan_.duration_ms * 2 / 3));
     plan_.advice_ms = between(plan_.duration_ms / 3, plan_.duration_ms * 3 / 2);
     if (wants(scenario_, "delete_files") && rng_.chance(1, 3)) plan_.lost_objects = between(1, 3);
+    choose_disaster();
   }
 
  private:
@@ -75,6 +76,14 @@ class IncidentDrawer {
       add(at, FaultKind::kJoin, node, between(0, 1));
     }
     if (rng_.chance(1, 4)) add(0, FaultKind::kReplicas, 1, 1);
+  }
+
+  void choose_disaster() {
+    if (plan_.nodes == 3 && wants(scenario_, "old_disk") && rng_.chance(1, 3)) {
+      plan_.old_disk = 1;
+    } else if (plan_.nodes > 1 && wants(scenario_, "lost_disks") && rng_.chance(1, 3)) {
+      plan_.lost_disks = between(plan_.nodes / 2, plan_.nodes - 1);
+    }
   }
 
   void add_incident(uint32_t at) {

@@ -318,6 +318,10 @@ struct Plan {
   uint32_t oracle = 0;
   uint32_t advice_ms = 0;
   uint32_t lost_objects = 0;  // at the very end, with an oracle: see sim/oracle/loss_drill.h
+  // After that (sim/oracle/disaster_drill.h), this many nodes lose their disks, whatever they hold;
+  // or, with 1, a disk goes back in time while the only other copy of its last writes is away.
+  uint32_t lost_disks = 0;
+  uint32_t old_disk = 0;
   // Bit set: the nodes that run at the end, with a majority of the voters of every shard. The
   // others stay dead or isolated. 0: all but one drawn from the seed (of three or more).
   uint32_t core = 0;
@@ -442,11 +446,11 @@ struct Scenario {
       "half_open,damage_all,"
       "refuse,"
       "latency,reset,corrupt,partial_io,clog,aim,hold,theme,name_lost,name_slow,move,diverge,"
-      "slow_link,hold_messages,kill_all,"
+      "slow_link,hold_messages,kill_all,change_secret,"
       "uneven,readdress,displace,store_stall,store_error,drives_full,recreate,fill,full_node,"
       "membership,capacity,coding,drive_dies,drive_error,drive_stall,drive_full,unmount,"
       "swap_drives,drive_rollback,rot_files,add_drive,remove_drive,"
-      "node_off,lose_node,firewall,delete_files";
+      "node_off,lose_node,firewall,delete_files,lost_disks,old_disk";
 
   // Percentage of seeds that vary a plan of scenarios/edges instead (sim/cli/edge_plans.h).
   uint32_t edge_plans = kDrawn;  // kDrawn: some in the default mix, none in any other

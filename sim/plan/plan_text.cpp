@@ -232,7 +232,7 @@ struct PlanNumber {
   std::string_view name;
   uint32_t Plan::*field;
 };
-constexpr std::array<PlanNumber, 68> kPlanNumbers = {
+constexpr std::array<PlanNumber, 70> kPlanNumbers = {
     {{"nodes", &Plan::nodes},
      {"shards", &Plan::shards},
      {"buckets", &Plan::buckets},
@@ -284,6 +284,8 @@ constexpr std::array<PlanNumber, 68> kPlanNumbers = {
      {"oracle", &Plan::oracle},
      {"advice_ms", &Plan::advice_ms},
      {"lost_objects", &Plan::lost_objects},
+     {"lost_disks", &Plan::lost_disks},
+     {"old_disk", &Plan::old_disk},
      {"core", &Plan::core},
      {"comeback", &Plan::comeback},
      {"survivor", &Plan::survivor},
@@ -489,11 +491,11 @@ Status Scenario::set(std::string_view key, std::string_view value) {
     for (std::string_view rest = value; !rest.empty();) {
       const std::string_view name = rest.substr(0, rest.find(','));
       FaultKind kind{};
-      const bool is_uneven = name == "uneven" || name == "fill" || name == "full_node";
       // These are not faults at a given time: ways to end the run, and kinds of plans.
-      if (name != "survivor" && name != "damage_all" && name != "aim" && name != "hold" &&
-          name != "theme" && name != "membership" && name != "capacity" && !is_uneven &&
-          !value_of(fault_names(), name, kind))
+      constexpr std::array<std::string_view, 12> kOthers = {
+          "survivor", "damage_all", "fill",  "full_node",  "lost_disks", "old_disk",
+          "aim",      "hold",       "theme", "membership", "capacity",   "uneven"};
+      if (std::ranges::count(kOthers, name) == 0 && !value_of(fault_names(), name, kind))
         return bad("unknown fault");
       rest.remove_prefix(std::min(name.size() + 1, rest.size()));
     }
