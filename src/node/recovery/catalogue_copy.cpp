@@ -2,11 +2,13 @@
 
 #include <algorithm>
 
+#include "base/hash/aead.h"
 #include "drives/labels.h"
 #include "node/parts.h"
 #include "node/recovery/checked_file.h"
 #include "replica/read_state.h"
 #include "shard/placement.h"
+#include "shard/recovery/own_key.h"
 
 namespace drumlin::node {
 namespace {
@@ -15,6 +17,7 @@ constexpr const char* kCataloguePath = "catalogue";
 constexpr std::string_view kCatalogueMagic = "DrCa";
 constexpr Duration kLeastCopyInterval = 400ms;
 constexpr Duration kCopyTimeout = 10s;
+constexpr Duration kOwnKeyTimeout = 500ms;      // the catalogue is not stored meanwhile
 constexpr size_t kCopiedBytesPerMs = 16 << 10;  // to all nodes together
 
 }  // namespace
@@ -93,8 +96,25 @@ Status CatalogueCopy::fetch(NodeId from) {
     copy_bytes_ = bytes.size();
     stored_ = false;
   }
+  if (copy_) next.own_key = std::move(copy_->own_key);
   copy_ = std::move(next);
   return {};
+}
+
+// The key never changes. After a failure the next round tries again.
+void CatalogueCopy::fetch_own_key() {
+  if (!copy_->own_key.empty() ||
+      std::ranges::count(copy_->buckets, shard::kOwnKeyBucket, &shard::BucketRecord::name) == 0) {
+    return;
+  }
+  store::GetObject get{
+      std::string(shard::kOwnKeyBucket), std::string(shard::kOwnKeyName), true, {}, kAeadKeyBytes};
+  const store::Call as_root{after(parts_.runtime.clock(), kOwnKeyTimeout),
+                            {auth::Principal::root(), "s3:GetObject"}};
+  const auto got = parts_.router->ask(std::move(get), as_root);
+  if (!got.ok() || !got->found || got->body.size() != kAeadKeyBytes) return;
+  copy_->own_key = got->body.view();
+  stored_ = false;
 }
 
 Status CatalogueCopy::store() {
@@ -125,6 +145,7 @@ void CatalogueCopy::run(Cancellation& stop) {
       done = fetch(source);
     }
     if (!done.ok() && !done.is(Code::kTooLarge)) continue;
+    if (done.ok()) fetch_own_key();
     if (done.ok() && !stored_) done = store();
     if (!done.ok() && why_outdated_.empty()) {
       parts_.log.warn("catalogue", "the copy of the catalogue cannot be brought up to date",

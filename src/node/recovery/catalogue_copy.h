@@ -1,5 +1,6 @@
 // CatalogueCopy: this node's copy of the catalogue (shard/recovery/catalogue.h), in the file
-// `catalogue`. It is used only if shard 0 loses its majority for good: see shard_recovery.h.
+// `catalogue`, with the cluster's own key for encryption. Each is used only if its shard loses its
+// majority for good: see shard_recovery.h.
 //
 // The node asks the leader of shard 0 at intervals, and gets the whole catalogue if its digest has
 // changed. The interval grows with the size of catalogue and cluster, so that the leader's work is
@@ -36,6 +37,7 @@ class CatalogueCopy {
  private:
   Duration interval(size_t bytes) const;
   Status fetch(NodeId from);
+  void fetch_own_key();
   Status store();
 
   Node::Parts& parts_;

@@ -10,6 +10,7 @@
 #include "base/text/utc.h"
 #include "shard/buckets/namespaces.h"
 #include "shard/placement.h"
+#include "shard/recovery/own_key.h"
 
 namespace drumlin::node {
 namespace {
@@ -49,6 +50,14 @@ std::string lost_objects(const std::set<uint32_t>& empty, const Remains& remains
       return shard::partition_in(bucket.name, number, shards) < bucket.partitions;
     }));
     if (lost == 0 || bucket.state == shard::BucketState::kRemoving) continue;
+    if (bucket.name == shard::kOwnKeyBucket) {
+      if (remains.own_key.empty()) {
+        out +=
+            "      the cluster's own key, and so, in ALL shards, the objects that were encrypted "
+            "without a key ring. Restart all nodes afterwards\n";
+      }
+      continue;
+    }
     const uint64_t kept = objects[{bucket.name, bucket.incarnation}];
     const uint64_t others = bucket.partitions - lost;
     out += fmt::format("      {}: {} of {}, {}\n", bucket_title(bucket.name), lost,

@@ -20,6 +20,7 @@ struct Remains {
   std::optional<WallTime> catalogue_date;
   shard::Catalogue catalogue;
   shard::Differences differences;  // if shard 0 is restarted
+  std::string own_key;             // if its shard is restarted, and a node has a copy
 };
 
 // One item for each kind of loss, in lines for people.

@@ -9,6 +9,7 @@
 #include "replica/read_state.h"
 #include "runtime/fan_out.h"
 #include "shard/placement.h"
+#include "shard/recovery/own_key.h"
 #include "shard/recovery/restart.h"
 
 namespace drumlin::node {
@@ -102,6 +103,7 @@ Result<std::string> ShardRecovery::own_catalogue() {
   }
   const std::optional<shard::Catalogue>& copy = parts_.catalogue_copy.get();
   if (copy && (!newest || !newest->is_newer_than(*copy))) newest = copy;
+  if (copy) newest->own_key = copy->own_key;
   return newest ? shard::encode(*newest) : std::string();
 }
 
@@ -225,6 +227,18 @@ Status ShardRecovery::find_catalogue(const Plan& plan, Remains& remains) {
   return {};
 }
 
+Result<std::string> ShardRecovery::find_own_key(const Plan& plan) {
+  const uint32_t number = shard::shard_of_own_key(parts_.config.shards);
+  if (std::ranges::count(plan.restarts, number, &ShardRestart::shard) == 0) return std::string();
+  for (const NodeId node : plan.remaining) {
+    DRUMLIN_ASSIGN(const std::string bytes, ask(node, Step::kCatalogue));
+    if (bytes.empty()) continue;
+    DRUMLIN_ASSIGN(shard::Catalogue found, shard::decode_catalogue(bytes));
+    if (!found.own_key.empty()) return std::move(found.own_key);
+  }
+  return std::string();
+}
+
 Result<Remains> ShardRecovery::gather(const Plan& plan) {
   Remains out;
   const auto answers =
@@ -239,6 +253,7 @@ Result<Remains> ShardRecovery::gather(const Plan& plan) {
     if (bytes->empty()) continue;
     DRUMLIN_ASSIGN(contents, shard::decode_contents(*bytes));
   }
+  DRUMLIN_ASSIGN(out.own_key, find_own_key(plan));
   DRUMLIN_TRY(find_catalogue(plan, out));
   if (plan.restarts_catalogue()) out.differences = shard::reconcile(out.catalogue, out.shards);
   return out;
@@ -259,6 +274,7 @@ Status ShardRecovery::restart(const ShardRestart& restart, const Remains& remain
       order.buckets.push_back(bucket);
   }
   if (restart.shard == shard::kCatalogueShard) order.catalogue = remains.catalogue;
+  if (restart.shard == shard::shard_of_own_key(shards)) order.own_key = remains.own_key;
   return ask(restart.host, Step::kRestart, restart.shard, shard::encode(order)).status();
 }
 

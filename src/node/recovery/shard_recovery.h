@@ -63,6 +63,7 @@ class ShardRecovery {
   Result<std::string> own_catalogue();
   Result<Remains> gather(const Plan& plan);
   Status find_catalogue(const Plan& plan, Remains& remains);
+  Result<std::string> find_own_key(const Plan& plan);
   Status restart(const placement::ShardRestart& restart, const Remains& remains);
   Result<std::string> give_up_copy(uint32_t number, const placement::ShardViews& views,
                                    bool dry_run);

@@ -7,11 +7,13 @@
 #include "runtime/run_cpu.h"
 #include "shard/buckets/namespaces.h"
 #include "shard/features.h"
+#include "shard/recovery/own_key.h"
 
 namespace drumlin::router {
 namespace {
 
-constexpr std::string_view kOwnKey = "cluster";  // its name in seals, and its object's key
+constexpr std::string_view kOwnKey = shard::kOwnKeyName;  // also its name in seals
+static_assert(kKeysBucket == shard::kOwnKeyBucket);
 // Seal::wrapper if the key server has wrapped the data key. No name in a ring has a blank.
 constexpr std::string_view kByServer = "on the key server";
 

@@ -26,6 +26,8 @@ struct Catalogue {
   uint64_t digest = 0;  // of the two lists as they were read
   std::vector<BucketRecord> buckets = {};
   Pairs user_rows = {};  // keys from their class on, and values
+  // Only in a node's copy: see own_key.h. Empty: the cluster has none, or the node has not read it.
+  std::string own_key = {};
 
   bool is_newer_than(const Catalogue& other) const {
     return std::pair(term, index) > std::pair(other.term, other.index);

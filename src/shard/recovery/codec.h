@@ -10,6 +10,7 @@ namespace drumlin::shard {
 template <typename A>
 void fields(A& a, Catalogue& v) {
   a(v.term, v.index, v.date, v.digest, v.buckets, v.user_rows);
+  a.added(1, v.own_key);
 }
 template <typename A>
 void fields(A& a, Contents& v) {

@@ -3,7 +3,9 @@
 #include <map>
 
 #include "shard/apply.h"
+#include "shard/buckets/usage.h"
 #include "shard/recovery/codec.h"
+#include "shard/recovery/own_key.h"
 #include "shard/time/era_rows.h"
 
 namespace drumlin::shard {
@@ -11,6 +13,7 @@ namespace drumlin::shard {
 template <typename A>
 void fields(A& a, Restart& v) {
   a(v.term, v.index, v.members, v.buckets, v.catalogue);
+  a.added(1, v.own_key);
 }
 
 namespace {
@@ -51,6 +54,16 @@ Status restore_row(Context& c, const BucketRecord& bucket) {
   return apply(c, ReopenRow{std::move(row)}).status();
 }
 
+// Otherwise the next encrypted write would make another key, under the same name.
+Status restore_own_key(Context& c, const BucketRecord& bucket, std::string_view key) {
+  PutIf put{
+      {bucket.name, bucket.incarnation, bucket.epoch, std::string(kOwnKeyName), {}, key}, {}, {}};
+  put.when.absent = true;
+  DRUMLIN_TRY(apply(c, put).status());
+  DRUMLIN_CHECK(c.applied.bodies.empty(), "so small a value is in its row");
+  return count_changes(c);
+}
+
 }  // namespace
 
 std::string encode(const Restart& restart) {
@@ -84,8 +97,11 @@ Status restart_shard(const kv::View& view, const Keys& keys, const Restart& rest
   const RaiseLevel raise{kCatalogueRecovery, std::string(kFeatures[kCatalogueRecovery])};
   DRUMLIN_TRY(apply(c, raise).status());
   if (restart.catalogue) DRUMLIN_TRY(replace_catalogue(c, view, *restart.catalogue));
-  for (const BucketRecord& bucket : restart.buckets)
+  for (const BucketRecord& bucket : restart.buckets) {
     DRUMLIN_TRY(restore_row(c, bucket));
+    if (bucket.name == kOwnKeyBucket && !restart.own_key.empty())
+      DRUMLIN_TRY(restore_own_key(c, bucket, restart.own_key));
+  }
   DRUMLIN_ASSIGN(const uint64_t added, rows.flush(batch));
   state.rows += added;
   batch.put(keys.meta(), encode(state));

@@ -25,6 +25,7 @@ struct Restart {
   // The buckets with a partition in the shard. Those without a current row get one.
   std::vector<BucketRecord> buckets = {};
   std::optional<Catalogue> catalogue = {};  // for shard 0: replaces the one that it has
+  std::string own_key = {};                 // for the shard of own_key.h: stored unless it has one
 };
 std::string encode(const Restart& restart);
 Result<Restart> decode_restart(std::string_view bytes);  // kCorrupt, kUnsupported

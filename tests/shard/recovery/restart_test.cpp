@@ -2,7 +2,10 @@
 
 #include <gtest/gtest.h>
 
+#include "shard/buckets/usage.h"
+#include "shard/codec.h"
 #include "shard/placement.h"
+#include "shard/recovery/own_key.h"
 #include "tests/shard/replica.h"
 
 namespace drumlin::shard::test {
@@ -67,6 +70,22 @@ TEST(Restart, TheCatalogueOfACopyReplacesTheShardsOwn) {
   EXPECT_EQ(behind.run(CreateBucket{"second", 1, 0, 1}).code, Code::kTooLarge);
   EXPECT_GT(behind.run(CreateBucket{"new", 1, 0, 10}).bucket.value().incarnation, kFarIndex);
   EXPECT_LT(kept.incarnation, kFarIndex);
+}
+
+TEST(Restart, AnEmptyShardGetsTheClustersOwnKeyBackButNoKeyIsReplaced) {
+  Replica replica;
+  const BucketRecord bucket = active_record(std::string(kOwnKeyBucket), kIncarnation, 1, 1);
+  const auto stored_key = [&] {
+    const auto row = replica.kv.get(replica.shard.keys().object(kIncarnation, kOwnKeyName));
+    return decode_value<ObjectRecord>(row.value().value(), "object record").value().value;
+  };
+  restart_with(
+      replica,
+      decode_restart(encode(Restart{5, kFarIndex, "members", {bucket}, {}, "first"})).value());
+  EXPECT_EQ(stored_key(), "first");
+  EXPECT_EQ(check_usage(replica.kv, replica.shard.keys()).value(), "");
+  restart_with(replica, {7, 2 * kFarIndex, "members", {bucket}, {}, "second"});
+  EXPECT_EQ(stored_key(), "first");
 }
 
 class Reconcile : public testing::Test {
