@@ -48,8 +48,12 @@ class ShardClient::Search {
   NodeId next() {
     if (client_.runtime_.buggify("router.forget_leader")) client_.leaders_[shard_] = NodeId();
     const NodeId known = client_.leaders_[shard_];
-    if (known != NodeId()) return known;
     const NodeId local = client_.local_.leader(shard_);
+    // The node that answered last may be a former leader, or a follower. If it is cut off, an
+    // attempt there can take the request's whole time.
+    const bool is_first = failures_ == 0 && last_hint_ == NodeId();
+    const bool knows_better = is_first && local != known && is_within_reach(local);
+    if (known != NodeId() && !knows_better) return known;
     if (local != NodeId() && tried_local_hint_ != local) {
       tried_local_hint_ = local;
       return local;
@@ -84,6 +88,10 @@ class ShardClient::Search {
   }
 
  private:
+  bool is_within_reach(NodeId node) const {
+    return node == client_.origin_.node || is_connected(client_.peers_, node, rpc::Lane::kControl);
+  }
+
   ShardClient& client_;
   uint32_t shard_;
   size_t turn_ = 0;

@@ -74,6 +74,26 @@ TEST(ShardClientWrite, FollowsTheLeader) {
   }
 }
 
+TEST(ShardClientWrite, AsksTheLeaderOfItsOwnReplicaBeforeTheNodeThatAnsweredLast) {
+  struct Follower final : replica::ReplicaSet {
+    using ReplicaSet::ReplicaSet;
+    NodeId leader(uint32_t /*shard*/) const override { return follows; }
+    NodeId follows{2};
+  };
+  Cluster c;
+  Follower own(c.services, {}, {});
+  own.admit();
+  c.run([&] {
+    ShardClient client(c.world, c.world.observer(), {NodeId(7), 1}, c.table.replicas, own,
+                       c.connected);
+    ASSERT_TRUE(client.write(kShard, install(), c.in(5s)).ok());
+    c.leaders[kShard] = own.follows = NodeId(3);
+    const uint64_t before = c.attempts;
+    ASSERT_TRUE(client.write(kShard, del(), c.in(5s)).ok());
+    EXPECT_EQ(c.attempts, before + 1);
+  });
+}
+
 TEST(ShardClientWrite, FalseHintsDoNotLeadAstray) {
   for (const uint64_t hint : {99u, 1u, 2u}) {
     Cluster c;
