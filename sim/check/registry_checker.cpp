@@ -82,6 +82,7 @@ void RegistryChecker::appended(const ReplicaEvent& event) {
 }
 
 void RegistryChecker::watch_copies() {
+  if (!cluster_.is_observed()) return;
   for (uint32_t node = 1; node <= cluster_.nodes(); ++node) {
     if (!cluster_.life(node)) continue;
     const uint64_t now = cluster_.node(node)->parts().registry->get().version;

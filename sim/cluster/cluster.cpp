@@ -207,6 +207,8 @@ void Cluster::reached(uint32_t node, std::string_view probe) {
       {"node.kv_begun_anew", "a damaged key-value store"},
       {"membership.refused", "that the others refuse its disk"},
   }};
+  // A node that keeps its reserve feels a full disk without ever getting ENOSPC.
+  if (probe == "disk.short" || probe == "disk.full") world_.counters().effective("full_disk");
   // The code says that this branch cannot be reached.
   if (probe.starts_with("never."))
     verdict_.safety("never", fmt::format("node {}: {}", node, probe));

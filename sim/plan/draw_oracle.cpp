@@ -58,7 +58,8 @@ class IncidentDrawer {
       FaultKind::kLoseNode,    FaultKind::kLoseNode,   FaultKind::kLoseNode,
       FaultKind::kDeleteFiles, FaultKind::kRotFiles,   FaultKind::kFirewall,
       FaultKind::kFirewall,    FaultKind::kDriveError, FaultKind::kDriveStall,
-      FaultKind::kSwapDrives,  FaultKind::kDriveFull,  FaultKind::kDriveRollback};
+      FaultKind::kSwapDrives,  FaultKind::kDriveFull,  FaultKind::kDriveRollback,
+      FaultKind::kDeleteFiles, FaultKind::kDeleteFiles};
 
   uint32_t between(uint32_t low, uint32_t high) {
     return static_cast<uint32_t>(rng_.between(low, high));

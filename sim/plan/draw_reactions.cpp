@@ -97,8 +97,12 @@ void draw_aim_at_acknowledgements(Rng rng, const Scenario& scenario, Plan& plan)
   const bool transactions =
       plan.transfers + plan.ledger_steps + plan.model_steps + plan.serial_steps + plan.reactions >
       0;
-  if (!wants(scenario, "kill_all") || scenario.fault_every_ms == 0 || !transactions) return;
-  if (!rng.chance(1, 3)) return;
+  if (!wants(scenario, "kill_all") || scenario.fault_every_ms == 0) return;
+  if (!transactions && rng.chance(1, 10)) {
+    const auto at = static_cast<uint32_t>(rng.below(plan.duration_ms * 3 / 4 + 1));
+    insert(plan, {at, FaultKind::kKillAll, 1, static_cast<int64_t>(rng.log_uniform(100, 1500))});
+  }
+  if (!transactions || !rng.chance(1, 3)) return;
   Aim aim;
   aim.when = Moment::kAcknowledged;
   aim.every = static_cast<uint32_t>(rng.between(5, 25));

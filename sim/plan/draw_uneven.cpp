@@ -38,7 +38,7 @@ class UnevenDrawer {
     if (chooses("store_stall", 1, 6)) draw_store_faults(FaultKind::kStoreStall);
     if (chooses("store_error", 1, 8)) draw_store_faults(FaultKind::kStoreError);
     if (chooses("drives_full", 1, 4)) draw_full_drives();
-    if (chooses("recreate", 1, 5)) draw_recreation();
+    if (chooses("recreate", 2, 5)) draw_recreation();
     if (chooses("full_node", 3, 4)) draw_full_node();
     if (chooses("fill", plan_.nodes == 1 ? 10 : 1, 12)) draw_fill();
   }

@@ -71,9 +71,9 @@ Workloads draw_workloads(Rng rng, Theme theme, const Scenario& scenario) {
   const bool objects = theme == Theme::kBuckets || theme == Theme::kSpace;
   if (out.any() || objects || rng.chance(1, 2)) return out;
   constexpr std::array kKinds = {
-      &Workloads::bank,   &Workloads::versions, &Workloads::configuration,
-      &Workloads::ledger, &Workloads::ledger,   &Workloads::model,
-      &Workloads::model,  &Workloads::serial,   &Workloads::serial};
+      &Workloads::bank,   &Workloads::versions, &Workloads::configuration, &Workloads::ledger,
+      &Workloads::ledger, &Workloads::model,    &Workloads::model,         &Workloads::serial,
+      &Workloads::serial, &Workloads::bank,     &Workloads::versions};
   for (int kinds = rng.chance(1, 4) ? 2 : 1; kinds > 0; --kinds)
     out.*rng.pick(kKinds) = true;
   out.versions = out.versions && !out.ledger;
