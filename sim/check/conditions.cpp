@@ -122,6 +122,9 @@ void History::check_condition(uint32_t shard, LogIndex index, const shard::Comma
   // Timelines lack the versions of values and the writes of transactions. ModelWorkload and
   // SerialWorkload judge these.
   if (shard::is_namespace(bucket) || transacted_.contains(bucket + "/" + key)) return;
+  // Nor do they know older versions, or ids of imports. VersionsRound and LifecycleRound do.
+  const shard::SourceVersion& source = put != nullptr ? put->source : del->source;
+  if (source.null || !source.id.empty() || (del != nullptr && del->id && del->when.any())) return;
   verdict_.evaluated("condition");
   const auto* states = timeline(bucket, key);
   // BucketConfigWorkload judges these.

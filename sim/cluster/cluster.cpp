@@ -15,6 +15,7 @@
 #include "shard/check_rows.h"
 #include "shard/read_value.h"
 #include "sim/check/stored_bodies.h"
+#include "sim/plan/rounds.h"
 #include "sim/rocksdb/rocksdb.h"
 
 namespace drumlin::sim {
@@ -51,6 +52,7 @@ node::Config make_config(const Plan& plan, uint32_t node) {
   config.reserve_bytes = uint64_t{plan.reserve_kib} << 10;
   config.inline_bytes = plan.inline_bytes;
   config.encrypts = plan.encrypted != 0;
+  config.strict = round_owns_users(plan);
   config.listed_milliseconds = plan.listed_milliseconds != 0;
   config.chunk_bytes = plan.chunk_bytes;
   config.limits.least_part_bytes = 0;
@@ -186,7 +188,7 @@ Cluster::Cluster(World& world, const Plan& plan, Verdict& verdict, observe::LogS
     slot->config = make_config(plan, n);
     install_drives(plan, n, machine.drives());
     slot->may_start = !slot->config.joins;
-    if (holds(plan.old_nodes, n)) slot->config.feature_level = 0;
+    if (holds(plan.old_nodes, n)) slot->config.feature_level = old_feature_level(plan);
     machine.on_exit([this, s = slot.get()](Exit how) { exited(*s, how); });
     machine.disk().set_full_hook([this, s = slot.get()](uint64_t left) { disk_full(*s, left); });
     slots_.push_back(std::move(slot));

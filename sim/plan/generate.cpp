@@ -9,6 +9,7 @@
 #include "sim/plan/draw_reactions.h"
 #include "sim/plan/draw_uneven.h"
 #include "sim/plan/plan.h"
+#include "sim/plan/rounds.h"
 #include "sim/plan/themes.h"
 #include "sim/plan/workloads.h"
 
@@ -376,6 +377,7 @@ Plan generate(uint64_t seed, const Scenario& given) {
     draw_aim_at_acknowledgements(root.stream("acknowledgements"), scenario, plan);
     draw_secret_change(root.stream("secret change"), scenario, plan);
   }
+  draw_rounds(root.stream("rounds"), plan);
   return plan;
 }
 

@@ -35,6 +35,7 @@
 #include "sim/workload/model/model_workload.h"
 #include "sim/workload/operator.h"
 #include "sim/workload/own_keys/own_keys.h"
+#include "sim/workload/rounds/round_workload.h"
 #include "sim/workload/serial/serial_workload.h"
 #include "sim/workload/tenants/tenant_workload.h"
 #include "sim/workload/user_policy.h"
@@ -461,11 +462,12 @@ class OneRun {
   IamWorkload iam_{*world_, plan_, cluster_};
   ViewsWorkload views_{*world_, plan_, cluster_};
   OwnKeysWorkload own_keys_{*world_, plan_, cluster_};
+  RoundWorkload rounds_{*world_, plan_, cluster_};
   // The order is that of their fibers, so changing it changes the trace of every seed.
   const std::vector<Workload*> workloads_ = {
-      &s3_,          &bank_,        &versioning_, &bucket_config_, &expiry_,
-      &user_policy_, &change_feed_, &ledger_,     &model_,         &operator_,
-      &tenants_,     &serial_,      &iam_,        &views_,         &own_keys_};
+      &s3_,          &bank_,   &versioning_, &bucket_config_, &expiry_,  &user_policy_,
+      &change_feed_, &ledger_, &model_,      &operator_,      &tenants_, &serial_,
+      &iam_,         &views_,  &own_keys_,   &rounds_};
   Instant next_look_{};
   Instant witnesses_lost_since_ = kNever;
   Instant stuck_from_ = kNever;  // since when no progress is required any more

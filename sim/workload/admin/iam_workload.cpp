@@ -10,6 +10,7 @@
 #include "base/hash/digest.h"
 #include "base/text/uri.h"
 #include "http/client.h"
+#include "sim/plan/rounds.h"
 #include "sim/workload/s3_client.h"
 #include "sim/workload/tolerances.h"
 
@@ -18,6 +19,7 @@ namespace {
 
 // Few names, so that they are taken, freed and used again.
 constexpr uint64_t kIamNamesPerType = 3;
+constexpr std::string_view kIamProvider = "OpenIDConnectProvider";
 constexpr std::string_view kIamInlinePolicy =
     R"({"Version":"2012-10-17","Statement":{"Effect":"Allow","Action":"s3:GetObject",)"
     R"("Resource":"arn:aws:s3:::none/*"}})";
@@ -27,6 +29,18 @@ constexpr std::string_view kIamTrustPolicy =
 
 std::string iam_type_of(const std::string& name) {
   return name.substr(0, name.find('-'));
+}
+
+// Policies and providers are named by their ARN, except when they are created.
+std::string iam_name_parameter(const std::string& name, bool creates) {
+  const std::string type = iam_type_of(name);
+  if (type == kIamProvider) {
+    return creates
+               ? "&Url=" + percent_encode("https://issuer.example/" + name)
+               : fmt::format("&{}Arn=arn:aws:iam:::oidc-provider/issuer.example/{}", type, name);
+  }
+  if (type == "Policy" && !creates) return "&PolicyArn=arn:aws:iam:::policy/" + name;
+  return fmt::format("&{}Name={}", type, name);
 }
 
 std::string iam_tag_parameters(const std::string& tag) {
@@ -81,8 +95,7 @@ S3Answer ask_iam(Runtime& runtime, Cluster& cluster, uint32_t number, const std:
 }  // namespace
 
 void IamWorkload::spawn(void (IamWorkload::*body)()) {
-  // The first release has no such API, and with an oracle an operator may give up the catalogue.
-  if (plan_.operator_steps == 0 || plan_.old_nodes != 0 || plan_.oracle != 0) return;
+  if (round_kind(plan_) != RoundKind::kIam) return;
   ++busy_;
   runtime_ = &world_.client_runtime("iam");
   runtime_->spawn("iam", [this, body] {
@@ -101,9 +114,11 @@ void IamWorkload::read_back() {
 }
 
 void IamWorkload::work() {
-  constexpr std::array kTypes = {"User", "User", "Group", "Group", "Role"};
-  const Duration pause = std::chrono::milliseconds(plan_.duration_ms / plan_.operator_steps);
-  for (uint32_t i = 0; i < plan_.operator_steps && !stopped_; ++i) {
+  constexpr std::array kTypes = {
+      "User", "User", "User", "Group", "Group", "Role", "Policy", "Policy", kIamProvider.data()};
+  const uint32_t steps = round_steps(plan_);
+  const Duration pause = std::chrono::milliseconds(plan_.duration_ms / steps);
+  for (uint32_t i = 0; i < steps && !stopped_; ++i) {
     change(draw_name(rng_.pick(kTypes)));
     (void)runtime_->sleep_for(rng_.duration_between(Duration(0), pause));
   }
@@ -121,31 +136,35 @@ std::string IamWorkload::draw_name(std::string_view type) {
 IamWorkload::Names IamWorkload::members_of(const std::string& group) const {
   Names members;
   for (const auto& [name, subject] : subjects_) {
-    if (subject.groups.contains(group)) members.insert(name);
+    if (subject.groups.contains(group) || subject.attached.contains(group)) members.insert(name);
   }
   return members;
 }
 
 void IamWorkload::change(const std::string& name) {
-  const uint64_t roll = rng_.below(12);
+  const uint64_t roll = rng_.below(14);
   const std::string type = iam_type_of(name);
   // Only a rename gives the first name, so that renames often find a free one.
   const bool creates = !subjects_.contains(name) && !name.ends_with("-0");
   if (roll == 0 || (creates && rng_.chance(5, 6))) return create(name);
+  if (type == "Policy") return roll < 7 ? remove(name) : toggle_version(name);
+  if (type == kIamProvider) return roll < 7 ? remove(name) : toggle_item(name);
+  if (roll >= 12) return toggle_attachment(name);
   if (roll < 5 && type != "Role") return rename(name);
   if (roll < 7) return remove(name);
   if (roll < 10 && type != "Role") return toggle_membership(name);
   if (roll < 11 && type != "Group") return toggle_tag(name);
-  toggle_policy(name);
+  toggle_item(name);
 }
 
 void IamWorkload::create(const std::string& name) {
   const std::string type = iam_type_of(name);
   Subject subject;
   std::string parameters;
-  if (type != "Group" && rng_.chance(2, 3))
+  if (type != "Group" && type != kIamProvider && rng_.chance(2, 3))
     parameters = iam_tag_parameters(*subject.tags.insert("first").first);
   if (type == "Role") parameters += "&AssumeRolePolicyDocument=" + percent_encode(kIamTrustPolicy);
+  if (type == "Policy") parameters += "&PolicyDocument=" + percent_encode(kIamInlinePolicy);
   if (!call(name, "Create*", parameters, subjects_.contains(name) ? 409 : 200)) return;
   subjects_[name] = subject;
   // Nothing of an earlier subject with this name may be left.
@@ -154,9 +173,9 @@ void IamWorkload::create(const std::string& name) {
 
 void IamWorkload::remove(const std::string& name) {
   const auto found = subjects_.find(name);
-  const bool in_use =
-      found != subjects_.end() &&
-      !(found->second.policies.empty() && found->second.groups.empty() && members_of(name).empty());
+  const bool in_use = found != subjects_.end() && iam_type_of(name) != kIamProvider &&
+                      !(found->second.items.empty() && found->second.groups.empty() &&
+                        found->second.attached.empty() && members_of(name).empty());
   if (call(name, "Delete*", "", in_use ? 409 : 200)) subjects_.erase(name);
 }
 
@@ -174,14 +193,40 @@ void IamWorkload::rename(const std::string& name) {
   compare(to);
 }
 
-void IamWorkload::toggle_policy(const std::string& name) {
-  if (subjects_.contains(name) && !subjects_[name].policies.empty()) {
-    if (call(name, "Delete*Policy", "&PolicyName=own", 200)) subjects_[name].policies.clear();
+void IamWorkload::toggle_item(const std::string& name) {
+  const bool removes = subjects_.contains(name) && !subjects_[name].items.empty();
+  const std::string document = removes ? "" : "&PolicyDocument=" + percent_encode(kIamInlinePolicy);
+  const auto done =
+      iam_type_of(name) == kIamProvider
+          ? call(name, removes ? "RemoveClientIDFrom*" : "AddClientIDTo*", "&ClientID=own", 200)
+          : call(name, removes ? "Delete*Policy" : "Put*Policy", "&PolicyName=own" + document, 200);
+  if (done) subjects_[name].items = removes ? Names() : Names{"own"};
+}
+
+// Adds a default version, or deletes the one before.
+void IamWorkload::toggle_version(const std::string& name) {
+  if (subjects_.contains(name) && !subjects_[name].items.empty()) {
+    if (call(name, "Delete*Version", "&VersionId=" + *subjects_[name].items.begin(), 200))
+      subjects_[name].items.clear();
     return;
   }
   const std::string parameters =
-      "&PolicyName=own&PolicyDocument=" + percent_encode(kIamInlinePolicy);
-  if (call(name, "Put*Policy", parameters, 200)) subjects_[name].policies.insert("own");
+      "&SetAsDefault=true&PolicyDocument=" + percent_encode(kIamInlinePolicy);
+  if (!call(name, "Create*Version", parameters, 200)) return;
+  Subject& policy = subjects_[name];
+  policy.items.insert(fmt::format("v{}", policy.version++));
+  compare(name);
+}
+
+void IamWorkload::toggle_attachment(const std::string& name) {
+  const std::string policy = draw_name("Policy");
+  const bool detaches = subjects_.contains(name) && subjects_[name].attached.contains(policy);
+  if (!call(name, detaches ? "Detach*Policy" : "Attach*Policy", iam_name_parameter(policy, false),
+            subjects_.contains(policy) ? 200 : 404)) {
+    return;
+  }
+  Names& attached = subjects_[name].attached;
+  if (attached.erase(policy) == 0) attached.insert(policy);
 }
 
 void IamWorkload::toggle_tag(const std::string& name) {
@@ -209,7 +254,15 @@ void IamWorkload::toggle_membership(const std::string& name) {
 void IamWorkload::compare(const std::string& name) {
   const Subject& subject = subjects_.at(name);
   const std::string type = iam_type_of(name);
-  compare_list(name, "List*Policies", "member", subject.policies);
+  if (type == kIamProvider) return compare_list(name, "Get*", "member", subject.items);
+  if (type == "Policy") {
+    Names versions = subject.items;
+    versions.insert(fmt::format("v{}", subject.version));
+    compare_list(name, "List*Versions", "VersionId", versions);
+    return compare_list(name, "List*Tags", "Value", subject.tags);
+  }
+  compare_list(name, "List*Policies", "member", subject.items);
+  compare_list(name, "ListAttached*Policies", "PolicyName", subject.attached);
   if (type == "Group") return compare_list(name, "Get*", "UserName", members_of(name));
   compare_list(name, "List*Tags", "Value", subject.tags);
   if (type == "User") compare_list(name, "ListGroupsFor*", "GroupName", subject.groups);
@@ -228,9 +281,9 @@ void IamWorkload::compare_list(const std::string& name, std::string_view action,
 std::optional<std::string> IamWorkload::call(const std::string& name, std::string_view action,
                                              const std::string& parameters, int status) {
   const std::string type = iam_type_of(name);
-  const std::string form =
-      fmt::format("Action={}&Version=2010-05-08&{}Name={}{}",
-                  std::string(action).replace(action.find('*'), 1, type), type, name, parameters);
+  const std::string form = fmt::format("Action={}&Version=2010-05-08{}{}",
+                                       std::string(action).replace(action.find('*'), 1, type),
+                                       iam_name_parameter(name, action == "Create*"), parameters);
   if (!subjects_.contains(name) && action != "Create*") status = 404;
   const auto node = static_cast<uint32_t>(rng_.between(1, plan_.nodes));
   S3Answer answer = ask_iam(*runtime_, cluster_, node, form);

@@ -1,0 +1,65 @@
+#include "sim/plan/rounds.h"
+
+#include <array>
+
+namespace drumlin::sim {
+namespace {
+
+// From shard::kImports to the last level before shard::kUsersJournal.
+constexpr uint32_t kFirstMiddleLevel = 14;
+constexpr uint32_t kLastMiddleLevel = 17;
+
+// With an oracle, an operator may give up the catalogue.
+bool has_rounds(const Plan& plan) {
+  return plan.operator_steps != 0 && plan.oracle == 0;
+}
+
+bool can_own_users(const Plan& plan) {
+  return has_rounds(plan) && plan.old_nodes == 0 && plan.buckets_per_user == 0 &&
+         plan.curator_steps + plan.tenant_steps + plan.key_steps == 0 &&
+         !plan.has(FaultKind::kRecreate);
+}
+
+}  // namespace
+
+RoundKind round_kind(const Plan& plan) {
+  if (!has_rounds(plan)) return RoundKind::kNone;
+  if (plan.old_nodes != 0 && old_feature_level(plan) == 0) return RoundKind::kNone;
+  Rng rng = Rng(plan.seed).stream("round kind");
+  if (round_owns_users(plan)) return rng.chance(1, 5) ? RoundKind::kIam : RoundKind::kUsers;
+  // The limit applies to root too, so the other kinds would not get their buckets.
+  // Below the newest feature level, it is mostly the table of users that works differently.
+  if (plan.buckets_per_user != 0 || (plan.old_nodes != 0 && rng.chance(1, 2)))
+    return rng.chance(1, 2) ? RoundKind::kIam : RoundKind::kUsers;
+  constexpr std::array kKinds = {RoundKind::kIam,      RoundKind::kUsers,     RoundKind::kVersions,
+                                 RoundKind::kVersions, RoundKind::kLifecycle, RoundKind::kVersions,
+                                 RoundKind::kIam,      RoundKind::kLifecycle};
+  return rng.pick(kKinds);
+}
+
+uint32_t round_steps(const Plan& plan) {
+  return plan.operator_steps * 3 / 2;
+}
+
+bool round_owns_users(const Plan& plan) {
+  return plan.users == 0 && can_own_users(plan);
+}
+
+uint32_t old_feature_level(const Plan& plan) {
+  Rng rng = Rng(plan.seed).stream("old feature level");
+  if (!has_rounds(plan) || rng.chance(1, 4)) return 0;
+  return static_cast<uint32_t>(rng.between(kFirstMiddleLevel, kLastMiddleLevel));
+}
+
+void draw_rounds(Rng rng, Plan& plan) {
+  // The checks of rounds and of the operator need progress at the end.
+  const bool may_add = plan.operator_steps == 0 && plan.budget != 0 && !plan.ops.empty();
+  if (plan.old_nodes != 0 && may_add && rng.chance(1, 4)) plan.operator_steps = 15;
+  if (!can_own_users(plan) || !rng.chance(1, 4)) return;
+  plan.users = 0;
+  for (auto& op : plan.ops) {
+    if (op.kind >= OpKind::kIntrude) op.kind = OpKind::kHead;
+  }
+}
+
+}  // namespace drumlin::sim
