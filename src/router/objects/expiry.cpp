@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "shard/objects/object_lock.h"
 #include "shard/placement.h"
 
 namespace drumlin::router {
@@ -24,11 +25,12 @@ struct Expiry::Walk {
   const uint32_t shard;
   const lifecycle::Rules& rules;
   const WallTime now;
-  WallTime modified{};   // of the last visited version
-  uint32_t old = 0;      // noncurrent versions of its key so far
-  lifecycle::Tags tags;  // of this version, if a rule asks for them
+  WallTime modified{};                 // of the last visited version
+  uint32_t old = 0;                    // noncurrent versions of its key so far
+  shard::ObjectAttributes attributes;  // of this version, after tags_of()
   std::vector<shard::Operation> deletes;
   uint64_t latest_rank = 0;  // of the latest version of this key
+  bool has_older = false;    // the page has an older version of this key
 };
 
 Expiry::Expiry(Runtime& runtime, observe::Observer observer, NodeId self, ShardClient& shards,
@@ -136,8 +138,10 @@ Status Expiry::walk(const shard::BucketRecord& bucket, uint32_t shard, Cancellat
                    shards_.read(std::move(query), after(runtime_.clock(), kForOneStep)));
     DRUMLIN_ASSIGN(const auto page, shard::decode_list_partition_reply(answer.reply));
     if (page.code != Code::kOk) return Status(page.code, "the bucket has changed");
-    for (const shard::ListedKey& item : page.items)
-      DRUMLIN_TRY(visit(walk, item));
+    for (auto item = page.items.begin(); item != page.items.end(); ++item) {
+      walk.has_older = item + 1 != page.items.end() && item[1].key == item->key;
+      DRUMLIN_TRY(visit(walk, *item));
+    }
     DRUMLIN_TRY(flush(walk));
     more = page.detail == shard::Detail::kCut || page.items.size() == kPage;
     if (more) {
@@ -166,6 +170,8 @@ Status Expiry::visit(Walk& walk, const shard::ListedKey& item) {
 
 // A delete marker without older versions is removed, at once or when an object would expire.
 Status Expiry::visit_marker(Walk& walk, const shard::ListedKey& item) {
+  // The shard would refuse the delete, but only after it has been logged, in every walk.
+  if (walk.has_older) return {};
   for (const lifecycle::Rule& rule : walk.rules) {
     if (!rule.enabled || !rule.filter.fits(item.key) || !rule.filter.tags.empty()) continue;
     const bool due = rule.expired_delete_markers ||
@@ -178,14 +184,18 @@ Status Expiry::visit_marker(Walk& walk, const shard::ListedKey& item) {
 
 Status Expiry::visit_noncurrent(Walk& walk, const shard::ListedKey& item, WallTime replaced) {
   ++walk.old;
+  const bool may_be_locked =
+      !item.of->marker && !walk.bucket.setting(shard::kObjectLockItem).empty();
   for (const lifecycle::Rule& rule : walk.rules) {
     if (!rule.enabled || !rule.noncurrent_days || walk.old <= rule.keeps) continue;
     if (!rule.filter.fits(item.key) || (!item.of->marker && !rule.filter.fits(item.key, item.size)))
       continue;
     if (lifecycle::due(replaced, *rule.noncurrent_days, day_) > walk.now) continue;
-    if (!rule.filter.tags.empty()) {
+    if (!rule.filter.tags.empty() || may_be_locked) {
       DRUMLIN_ASSIGN(const lifecycle::Tags* const tags, tags_of(walk, item));
       if (tags == nullptr || !rule.filter.fits(*tags)) continue;
+      // A refused delete would be logged in every walk, for as long as the lock lasts.
+      if (!shard::may_delete(walk.attributes.lock, walk.now, /*bypasses=*/false)) return {};
     }
     return remove(walk, item, item.of->id, false);
   }
@@ -217,8 +227,8 @@ Result<const lifecycle::Tags*> Expiry::tags_of(Walk& walk, const shard::ListedKe
                  shards_.read(std::move(query), after(runtime_.clock(), kForOneStep)));
   DRUMLIN_ASSIGN(const auto found, shard::object_in_reply(answer.reply));
   if (!found || found->version != item.version) return nullptr;
-  walk.tags = found->attributes.tags;
-  return &walk.tags;
+  walk.attributes = found->attributes;
+  return &walk.attributes.tags;
 }
 
 Status Expiry::remove(Walk& walk, const shard::ListedKey& item, std::optional<uint64_t> id,
