@@ -2,7 +2,10 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <iterator>
+
+#include "shard/recovery/own_key.h"
 
 namespace drumlin::salvage {
 
@@ -24,6 +27,15 @@ std::string ShardReport::describe_losses() const {
                    range.before.empty() ? "the end" : fmt::format("{:?}", range.before),
                    range.missing ? fmt::format("outdated; the shard lacks {}", *range.missing)
                                  : "missing or outdated");
+  }
+  const auto is_own_key = [](std::string_view name) {
+    return name.starts_with(::drumlin::shard::kOwnKeyBucket);
+  };
+  if (std::ranges::any_of(losses.objects, is_own_key) ||
+      std::ranges::any_of(losses.ranges, is_own_key, &LostRange::bucket)) {
+    text +=
+        "  the cluster's own encryption key may be lost. Unless a node has a copy and puts it "
+        "back, restore a bucket from a backup before any object is encrypted\n";
   }
   if (losses.entries > 0) {
     fmt::format_to(out, "  {} entries of the log are lost; each may have been a write\n",

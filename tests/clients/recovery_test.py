@@ -9,10 +9,12 @@ import re
 import shutil
 import signal
 import subprocess
+import tempfile
 import typing
 import unittest
 
 import botocore.config
+import botocore.exceptions
 from with_files import KIB, SMALL_CHUNKS
 from with_grown import InstalledNode as Node
 from with_grown import WithGrown, section
@@ -29,11 +31,11 @@ def shards_of(node: Node) -> list[Json]:
     return list(json.loads(done.stdout)["shards"]) if done.stdout else []
 
 
-def shard_of(bucket: str, key: str) -> int:
-    """As src/shard/placement.h, with as many partitions as shards."""
+def shard_of(*bucket_and_key: str) -> int:
+    """As src/shard/placement.h, with as many partitions as shards. Without a key: of the first partition."""
     xxh3 = ctypes.CDLL("libxxhash.so.0").XXH3_64bits
     xxh3.restype, xxh3.argtypes = ctypes.c_uint64, [ctypes.c_char_p, ctypes.c_size_t]
-    return int(sum(xxh3(text.encode(), len(text)) for text in (bucket, key)) % 8)
+    return int(sum(xxh3(text.encode(), len(text)) for text in bucket_and_key) % 8)
 
 
 class Grown(WithGrown):
@@ -335,6 +337,64 @@ class LostCatalogue(Grown):
         for node in self.nodes:
             admin(node, "verify", "--deep")
         self.done()
+
+
+class LostKey(Grown):
+    """The shard with the cluster's own key for encryption has no copy left."""
+
+    def lose_the_key(self, with_copy: bool) -> Node:
+        self.grow(4, drives=1, settings=SETTINGS)
+        self.s3.create_bucket(Bucket="sealed")
+        for number in range(30):
+            self.s3.put_object(Bucket="sealed", Key=str(number), Body=b"secret", ServerSideEncryption="AES256")
+        self.await_copies_of_catalogue("~.keys")
+        self.place = os.path.join(self.enterContext(tempfile.TemporaryDirectory()), "backup")
+        self.follow(self.nodes[0], f"drumlin backup {self.place} --bucket sealed")
+        shards = view(self.nodes[0])["shards"]
+        lost = [self.nodes[number - 1] for number in shards[shard_of("~.keys")]["voters"]]
+        at = next(node for node in self.nodes if node not in lost)
+        self.kept = [str(number) for number in range(30) if at.id in shards[shard_of("sealed", str(number))]["voters"]]
+        self.await_copies_of_catalogue("sealed")
+        self.await_equal_replicas()
+        file = pathlib.Path(at.data, "catalogue")
+        # The last field of the file is the key: its number, and its length.
+        wait_until("the node has the key", lambda: file.read_bytes()[-37:-32] == b"\x01\x20\0\0\0")
+        self.lose(*lost)
+        at.kill()
+        self.copy = file.read_bytes()
+        if not with_copy:
+            file.unlink()
+        at.start()
+        wait_until("the node runs", lambda: bool(shards_of(at)))
+        cost, _ = self.look_and_accept(lost, at)
+        self.assertEqual("the cluster's own key" in cost, not with_copy, cost)
+        return at
+
+    def readable(self, at: Node) -> bool:
+        s3 = self.world.s3(self.nodes.index(at), retries=8)
+        try:
+            return all(s3.get_object(Bucket="sealed", Key=key)["Body"].read() == b"secret" for key in self.kept)
+        except botocore.exceptions.ClientError as error:
+            self.assertIn("the cluster has lost its own key", error.response["Error"]["Message"])
+            return False
+
+    def test_the_restart_of_the_shard_stores_a_nodes_copy(self) -> None:
+        self.assertTrue(self.readable(self.lose_the_key(with_copy=True)))
+
+    def test_a_read_makes_no_new_key_and_a_restore_brings_the_lost_one_back(self) -> None:
+        at = self.lose_the_key(with_copy=False)
+        self.assertFalse(self.readable(at))
+        self.follow(at, f"drumlin restore {self.place} --bucket sealed=restored")
+        self.assertTrue(self.readable(at))
+
+    def test_a_node_that_starts_with_the_key_puts_it_back(self) -> None:
+        at = self.lose_the_key(with_copy=False)
+        self.assertFalse(self.readable(at))
+        at.kill()
+        pathlib.Path(at.data, "catalogue").write_bytes(self.copy)
+        at.start()
+        wait_until("the node runs", lambda: bool(shards_of(at)))
+        wait_until("the objects are readable", lambda: self.readable(at))
 
 
 class LostEntries(Grown):

@@ -76,7 +76,8 @@ void catalogue_copy_outdated(const Facts& facts, Findings& out) {
   if (facts.catalogue_copy_problem.empty()) return;
   out.push_back({fmt::format("node {} cannot update its copy of the catalogue: {}",
                              facts.self.value(), facts.catalogue_copy_problem),
-                 "none, unless shard 0 is lost", "check its data directory for space and errors"});
+                 "none, unless shard 0 or the shard of the cluster's own key is lost",
+                 "check its data directory for space and errors"});
 }
 
 void store_set_aside(const Facts& facts, Findings& out) {

@@ -2,11 +2,12 @@
 
 #include <algorithm>
 
-#include "base/hash/aead.h"
+#include "base/hash/digest.h"
 #include "drives/labels.h"
 #include "node/parts.h"
 #include "node/recovery/checked_file.h"
 #include "replica/read_state.h"
+#include "router/objects/own_key.h"
 #include "shard/placement.h"
 #include "shard/recovery/own_key.h"
 
@@ -14,11 +15,31 @@ namespace drumlin::node {
 namespace {
 
 constexpr const char* kCataloguePath = "catalogue";
+constexpr const char* kFormerKeyPath = "former-key";
 constexpr std::string_view kCatalogueMagic = "DrCa";
 constexpr Duration kLeastCopyInterval = 400ms;
 constexpr Duration kCopyTimeout = 10s;
 constexpr Duration kOwnKeyTimeout = 500ms;      // the catalogue is not stored meanwhile
 constexpr size_t kCopiedBytesPerMs = 16 << 10;  // to all nodes together
+
+// Salvage may have lost the key while this node was stopped. If the cluster has made another one
+// since, the former stays in a file of its own. Returns the cluster's key.
+Result<std::string> put_own_key_back(Node::Parts& parts, const std::string& kept) {
+  const Instant deadline = after(parts.runtime.clock(), kOwnKeyTimeout);
+  DRUMLIN_ASSIGN(std::string key, router::offer_own_key(*parts.router, kept, deadline));
+  if (key == kept) return key;
+  Status written;
+  parts.runtime.offload([&] {
+    written = drives::write_small_file(parts.runtime.disk().blocking(), kFormerKeyPath,
+                                       "cluster " + base64_encode(kept) + "\n");
+  });
+  DRUMLIN_TRY(written);
+  parts.log.error("catalogue",
+                  "the cluster has lost its own key for encryption, and has made another: objects "
+                  "that were encrypted before cannot be read. The former key is kept",
+                  {{"file", kFormerKeyPath}});
+  return key;
+}
 
 }  // namespace
 
@@ -107,13 +128,9 @@ void CatalogueCopy::fetch_own_key() {
       std::ranges::count(copy_->buckets, shard::kOwnKeyBucket, &shard::BucketRecord::name) == 0) {
     return;
   }
-  store::GetObject get{
-      std::string(shard::kOwnKeyBucket), std::string(shard::kOwnKeyName), true, {}, kAeadKeyBytes};
-  const store::Call as_root{after(parts_.runtime.clock(), kOwnKeyTimeout),
-                            {auth::Principal::root(), "s3:GetObject"}};
-  const auto got = parts_.router->ask(std::move(get), as_root);
-  if (!got.ok() || !got->found || got->body.size() != kAeadKeyBytes) return;
-  copy_->own_key = got->body.view();
+  auto key = router::read_own_key(*parts_.router, after(parts_.runtime.clock(), kOwnKeyTimeout));
+  if (!key.ok() || !*key) return;
+  copy_->own_key = std::move(**key);
   stored_ = false;
 }
 
@@ -130,7 +147,13 @@ Status CatalogueCopy::store() {
 
 void CatalogueCopy::run(Cancellation& stop) {
   NodeId source;
+  bool key_is_checked = !copy_ || copy_->own_key.empty();
   while (parts_.runtime.sleep_for(interval(copy_bytes_), &stop).ok()) {
+    if (!key_is_checked) {
+      const auto key = put_own_key_back(parts_, copy_->own_key);
+      key_is_checked = key.ok();
+      if (key.ok() && std::exchange(copy_->own_key, *key) != *key) stored_ = false;
+    }
     const placement::Registry& registry = parts_.registry->get();
     const placement::Nodes voters = registry.shards[shard::kCatalogueShard].voters;
     const size_t nodes = registry.nodes.size();

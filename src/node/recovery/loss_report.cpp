@@ -54,7 +54,8 @@ std::string lost_objects(const std::set<uint32_t>& empty, const Remains& remains
       if (remains.own_key.empty()) {
         out +=
             "      the cluster's own key, and so, in ALL shards, the objects that were encrypted "
-            "without a key ring. Restart all nodes afterwards\n";
+            "without a key ring. Afterwards restart all nodes, and before any object is encrypted "
+            "restore a bucket from a backup, which brings the key back\n";
       }
       continue;
     }

@@ -1,9 +1,11 @@
 #include "router/objects/encryptor.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/hash/aead.h"
 #include "base/hash/digest.h"
+#include "router/objects/own_key.h"
 #include "runtime/run_cpu.h"
 #include "shard/buckets/namespaces.h"
 #include "shard/features.h"
@@ -16,10 +18,7 @@ constexpr std::string_view kOwnKey = shard::kOwnKeyName;  // also its name in se
 static_assert(kKeysBucket == shard::kOwnKeyBucket);
 // Seal::wrapper if the key server has wrapped the data key. No name in a ring has a blank.
 constexpr std::string_view kByServer = "on the key server";
-
-store::Call as_root(auth::Action action, Instant deadline) {
-  return {deadline, {auth::Principal::root(), action}};
-}
+constexpr Duration kOwnKeyPatience = 2s;
 
 std::optional<encryption::BucketDefault> default_of(const shard::BucketRecord& bucket) {
   const std::string_view text = bucket.setting(shard::kEncryptionItem);
@@ -42,34 +41,23 @@ std::string Encryptor::random(size_t bytes) {
   return out;
 }
 
-// Creates the cluster's key on first use. If several nodes race, the first write wins.
+// Creates the cluster's key on first use. If its bucket has no key, another node may be about to
+// store one, or to put back the one that the cluster has lost (node/recovery/catalogue_copy.h).
 Status Encryptor::load(Instant deadline) {
   if (loaded_) return {};
-  const std::string bucket(kKeysBucket);
-  const std::string name(kOwnKey);
-  for (int round = 0; round < 2; ++round) {
-    store::GetObject get{bucket, name, true, {}, kAeadKeyBytes};
-    const auto got = store_.ask(std::move(get), as_root("s3:GetObject", deadline));
-    if (!got.ok() && !got.is(Code::kNotFound)) return got.status();
-    if (got.ok() && got->found) {
-      if (got->body.size() != kAeadKeyBytes) {
-        return {Code::kCorrupt, "the cluster's own key for encryption is damaged"};
-      }
-      if (!loaded_) ring_.add(name, std::string(got->body.view()));
-      loaded_ = true;
-      return {};
-    }
-    if (!got.ok()) {
-      const Status made =
-          store_.ask(store::CreateBucket{bucket, 1}, as_root("kv:CreateNamespace", deadline))
-              .status();
-      if (!made.ok() && !made.is(Code::kAlreadyExists)) return made;
-    }
-    store::PutObject put{bucket, name, {}, Blob(random(kAeadKeyBytes)), {}};
-    put.terms.when.absent = true;
-    DRUMLIN_TRY(store_.ask(std::move(put), as_root("s3:PutObject", deadline)).status());
+  const Instant now = runtime_.clock().now();
+  const Instant patience = now + std::min<Duration>(kOwnKeyPatience, (deadline - now) / 2);
+  auto key = read_own_key(store_, deadline);
+  while (key.ok() && !*key && runtime_.clock().now() < patience) {
+    DRUMLIN_TRY(runtime_.sleep_for(kOwnKeyPatience / 20));
+    key = read_own_key(store_, deadline);
   }
-  return {Code::kUnavailable, "the cluster's own key for encryption could not be made"};
+  if (!key.ok() && !key.is(Code::kNotFound)) return key.status();
+  DRUMLIN_ASSIGN(std::string stored, key.ok() && *key
+                                         ? Result<std::string>(std::move(**key))
+                                         : offer_own_key(store_, random(kAeadKeyBytes), deadline));
+  if (!std::exchange(loaded_, true)) ring_.add(std::string(kOwnKey), std::move(stored));
+  return {};
 }
 
 Result<std::string> Encryptor::wrapping_key(const encryption::Seal& seal,
@@ -185,7 +173,17 @@ Result<std::string> Encryptor::open(const encryption::Seal& seal, std::string_vi
                       encryption::key_digest(customer_key) != seal.wrapper)) {
     return Status(Code::kPermissionDenied, "the client's key is not the one of the object");
   }
-  if (!by_customer && seal.wrapper == kOwnKey) DRUMLIN_TRY(load(deadline));
+  // A read must not create the key: a new one would keep a backup from bringing the lost one back.
+  if (!by_customer && seal.wrapper == kOwnKey && !loaded_) {
+    auto own = read_own_key(store_, deadline);
+    if (!own.ok() && !own.is(Code::kNotFound)) return own.status();
+    if (!own.ok() || !*own) {
+      return missing_key(
+          "the cluster has lost its own key: before any object is encrypted, restore a bucket from "
+          "a backup, which brings the key back");
+    }
+    if (!std::exchange(loaded_, true)) ring_.add(std::string(kOwnKey), std::move(**own));
+  }
   DRUMLIN_ASSIGN(const std::string key, wrapping_key(seal, customer_key));
   const auto data_key = encryption::unwrap(key, seal.wrapped);
   if (data_key) return *data_key;
