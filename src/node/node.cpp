@@ -76,6 +76,12 @@ observe::Level level_of(const Config& config) {
   return level;
 }
 
+// The simulator writes a debug log only on request. That must not change the support bundle, and
+// thereby the run.
+bool keeps_recent_log(const Config& config, const Hooks& hooks) {
+  return hooks.trace == nullptr || level_of(config) != observe::Level::kDebug;
+}
+
 // For damage of a kv whose data no other node may have.
 Status with_salvage_remedy(const Status& damage) {
   return damage.with_suffix(
@@ -98,7 +104,8 @@ Node::Parts::Parts(Runtime& r, Config g, Config c, Hooks h)
       given(std::move(g)),
       config(std::move(c)),
       hooks(std::move(h)),
-      log(r.clock(), config.id, level_of(config), recent_log.tee(hooks.log),
+      log(r.clock(), config.id, level_of(config),
+          keeps_recent_log(config, hooks) ? recent_log.tee(hooks.log) : hooks.log,
           config.log_lines_per_s),
       observer{log, metrics, hooks.trace} {}
 

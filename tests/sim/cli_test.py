@@ -111,6 +111,17 @@ class Runs(unittest.TestCase):
                 messages = [json.loads(line)["msg"] for line in file]
             self.assertIn("serving", messages)
 
+    def test_a_log_does_not_change_the_run(self):
+        with tempfile.TemporaryDirectory() as scratch:
+            plan = pathlib.Path(scratch, "plan")
+            # The operator fetches a support bundle, which has a node's recent log.
+            plan.write_text("drumlin-plan 1\nnodes 1\nshards 1\nduration_ms 500\noperator_steps 15\n"
+                            "op 0 0 1 put 0 0 100 signed\n")
+            quiet = report(sim("run", "--plan", plan))
+            logged = report(sim("run", "--plan", plan, "--log", os.devnull))
+        self.assertIn("views", quiet["checks"])
+        self.assertEqual(quiet["trace_hash"], logged["trace_hash"])
+
     def test_a_run_without_time_is_told_apart(self):
         process = sim("run", "--seed", "1", "--duration", "3600", "--set", "ops=1000000", "--cpu-limit", "1")
         self.assertEqual(process.returncode, 15, process)
