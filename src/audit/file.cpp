@@ -143,6 +143,8 @@ Result<std::string> File::append(std::string_view entries, std::string_view open
   for (; !entries.empty(); entries = cut(entries, '\n').second)
     append_line(lines, cut(entries, '\n').first, next.last);
   if (file != nullptr) {
+    // A sync of the file covers neither its name nor that of audit.head.
+    if (is_empty || !opened_) DRUMLIN_TRY(data_.sync_dir(""));
     if (const Status written = file->write_at(size, lines); !written.ok()) {
       file->truncate(size).ignore();
       return written;
