@@ -157,6 +157,11 @@ Result<std::string> ask_member(Node::Parts& parts, const Endpoint& member,
   if (greeted.is(Code::kRefused)) return Status(Code::kFailedPrecondition, greeted.message());
   if (greeted.is(Code::kCorrupt))
     return Status(Code::kCorrupt, "it is no peer port (usually the S3 port plus 2)");
+  // The S3 port and the API port wait for more bytes. A node that is starting is silent too.
+  if (greeted.is(Code::kTimeout)) {
+    return Status(Code::kTimeout,
+                  "no answer: is it a peer port (usually the S3 port plus 2) of a running node?");
+  }
   DRUMLIN_TRY(greeted);
   stream = parts.encrypt(parts.runtime, std::move(stream), credential.key, /*accepting=*/false);
   set_deadlines(*stream, deadline);
