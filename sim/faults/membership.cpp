@@ -9,14 +9,24 @@ namespace {
 
 constexpr Duration kOperatorPause = 300ms;
 constexpr int kRemovalAttempts = 25;
+constexpr int kMoveAttempts = 12;
 
-// The first node from `first` on that is in the set, or is not: a plan cannot know the replicas.
-uint32_t next_node(uint32_t first, uint32_t nodes, const raft::Nodes& set, bool is_in) {
-  for (uint32_t i = 0; i < nodes; ++i) {
-    const uint32_t node = 1 + ((first - 1 + i) % nodes);
-    if (set.contains(NodeId(node)) == is_in) return node;
-  }
-  return first;
+// The node `first` of the set, or else the next one. REQUIRES: the set is not empty.
+uint64_t next_node(int64_t first, const placement::Nodes& set) {
+  const auto found = set.lower_bound(NodeId(static_cast<uint64_t>(first)));
+  return (found == set.end() ? *set.begin() : *found).value();
+}
+
+// The request for a move, adapted to the replicas, which a plan cannot know. Empty: every active
+// node has a replica.
+std::string move_of(const Fault& fault, const placement::Registry& registry) {
+  if (registry.shards.empty()) return {};
+  const placement::Nodes holders = registry.shards.at(static_cast<size_t>(fault.c)).target.all();
+  placement::Nodes others = registry.active();
+  std::erase_if(others, [&](NodeId node) { return holders.contains(node); });
+  if (others.empty()) return {};
+  return fmt::format("/v1/cluster/moves?shard={}&from={}&to={}", fault.c,
+                     next_node(fault.a, holders), next_node(fault.b, others));
 }
 
 }  // namespace
@@ -67,14 +77,18 @@ void MembershipFaults::run(ApiClient& client, const Fault& fault) {
   const std::string node = fmt::format("/v1/cluster/nodes/{}", fault.a);
   std::string target = node + (fault.kind == FaultKind::kDrain ? "/drain" : "/resume");
   if (fault.kind == FaultKind::kJoin) return join(client, fault.a, fault.b != 0);
+  if (fault.kind == FaultKind::kMoveReplica) {
+    // The cluster refuses while the shard is moving, as it often is after a join.
+    for (int i = 0; i < kMoveAttempts && !ended_; ++i) {
+      const std::string move = move_of(fault, cluster_.registry());
+      if (!move.empty() && command(client, "POST", move))
+        return world_.counters().effective("move_replica");
+      client.runtime.sleep_for(kOperatorPause).ignore();
+    }
+    return;
+  }
   if (fault.kind == FaultKind::kReplicas)
     target = fmt::format("/v1/cluster/replicas?count={}", fault.b);
-  if (fault.kind == FaultKind::kMoveReplica) {
-    const raft::Nodes replicas = cluster_.replicas_of(static_cast<uint32_t>(fault.c));
-    const uint32_t from = next_node(fault.a, plan_.nodes, replicas, true);
-    const uint32_t to = next_node(static_cast<uint32_t>(fault.b), plan_.nodes, replicas, false);
-    target = fmt::format("/v1/cluster/moves?shard={}&from={}&to={}", fault.c, from, to);
-  }
   if (!command(client, "POST", target)) return;
   world_.counters().effective(word_of(fault.kind));
   if (fault.kind != FaultKind::kDrain || fault.b == 0) return;

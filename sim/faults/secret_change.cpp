@@ -10,13 +10,23 @@ bool SecretChange::strike(const Fault& fault) {
   world_.counters().injected("change_secret");
   first_ = fault.a;
   pause_ = std::chrono::milliseconds(fault.b);
+  // The service manager would wait for seconds, and few changes would be finished.
+  cluster_.on_exit([this](uint32_t node, Exit how) {
+    if (how != Exit::kReturned) return;
+    world_.at(world_.now() + 20ms, [this, node] {
+      if (!ended_ && cluster_.machine(node).powered()) cluster_.boot(node);
+    });
+  });
   reconfigure(0);
   return true;
 }
 
 void SecretChange::reconfigure(uint32_t turn) {
   if (ended_) return;
-  if (turn == 2 * cluster_.nodes()) return world_.chaos().reached("sim.secret_changed");
+  if (turn == 2 * cluster_.nodes()) {
+    end();
+    return world_.chaos().reached("sim.secret_changed");
+  }
   if (turn == cluster_.nodes()) world_.counters().effective("change_secret");
   const uint32_t node = node_of(turn);
   node::Config& config = cluster_.edit_config(node);

@@ -66,12 +66,13 @@ class MembershipDrawer {
     } else if (roll < 5) {
       add(at, FaultKind::kDrain, node);
       add(later, FaultKind::kResume, node);
-    } else if (roll < 8) {
+    } else if (roll < (plan_.nodes >= 4 ? 7U : 9U)) {
       // There and back, so that the first command's clean-up meets the second.
       const uint32_t first = plan_.nodes >= 5 && (three_copies || rng_.chance(1, 2)) ? 5 : 1;
       add(at, FaultKind::kReplicas, node, three_copies ? 5 : first);
       if (rng_.chance(2, 3)) add(later, FaultKind::kReplicas, node, 3);
     } else {
+      // Mostly with four nodes or more, so that one has no replica of the shard.
       const uint32_t to = between(1, plan_.nodes);
       const uint32_t shard = between(0, plan_.shards - 1);
       add(at, FaultKind::kMoveReplica, node, to, shard);
