@@ -38,7 +38,7 @@ drumlin_room(
 # A whole cluster with its clients, faults and checkers.
 drumlin_room(
   NAME sim/run FOLDERS check cluster faults oracle run workload
-  DEPS api backup base coding drives feed runtime observe raft wal kv/rocksdb bodies/kv bodies/log shard replica salvage placement
+  DEPS api audit backup base coding drives feed runtime observe raft wal kv/rocksdb bodies/kv bodies/log shard replica salvage placement
        http auth node rpc sim/runtime sim/rocksdb sim/plan sim/rigs sim/rigs/bodies sim/rigs/raft sim/rigs/semaphore
        sim/rigs/shards sim/rigs/txn sim/rigs/wal
   LIBS fmt::fmt Boost::json)

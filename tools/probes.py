@@ -50,6 +50,7 @@ RARE = {
     "buggify.replica.log_pressed", "buggify.router.cut_without_pause",
     "buggify.router.small_backup_pages", "buggify.router.small_index_steps", "feed.transaction_awaited",
     "node.copies_complete", "router.chunk_to_one_behind", "s3.md5_shared",
+    "sim.replica_moved_by_hand", "sim.root_key_changed", "sim.said_ready",
     "sim.burst", "sim.secret_changed", "sim.session_of_a_key",
     "chunks.adopted", "node.no_sound_state", "node.quarantine_discarded", "sim.salvage_needs_other_disks",
     "sim.salvaged_exactly", "sim.salvaged_with_losses",

@@ -100,6 +100,7 @@ std::string unowned_file(const node::Node::Parts& parts, const SimDisk& disk) {
   if (parts.kv->durable()) top.insert({"kv", "large", "scrub-rows", "scrub-files"});
   if (parts.kv->durable()) top.insert({"drives", "drives.new"});
   top.insert({"catalogue", "catalogue.new", "commits", "rotation", "rotation.new"});
+  if (parts.audit != nullptr) top.insert({parts.config.audit_file, "audit.head"});
   if (parts.values != nullptr) top.insert(parts.segments != nullptr ? "segments" : "bodies");
   for (const DirEntry& file : files_in(disk, "")) {
     if (!top.contains(file.name)) return no_owner_for("", file);

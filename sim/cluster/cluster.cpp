@@ -15,6 +15,8 @@
 #include "shard/check_rows.h"
 #include "shard/read_value.h"
 #include "sim/check/stored_bodies.h"
+#include "sim/cluster/node_hooks.h"
+#include "sim/plan/draw_drill.h"
 #include "sim/plan/rounds.h"
 #include "sim/rocksdb/rocksdb.h"
 
@@ -107,6 +109,10 @@ node::Config make_config(const Plan& plan, uint32_t node) {
   config.dead_after = std::chrono::milliseconds(plan.dead_after_ms);
   if (plan.zones != 0) config.zone = fmt::format("zone-{}", node % plan.zones);
   if (setup.zone != 0) config.zone = fmt::format("zone-{}", setup.zone - 1);
+  if (drill_of(plan) == Drill::kAudit) {
+    config.audit_file = kAuditFile;
+    config.audit_required = (plan.seed + node) % 4 != 0;
+  }
   config.joins = node > plan.founders();
   for (uint32_t n = 1; n <= plan.founders() && !config.joins; ++n) {
     const std::string host = host_of(plan, n);
@@ -270,6 +276,7 @@ void Cluster::main(Slot& slot, Runtime& runtime) {
       *store = slot.owners.watch(std::move(*store));
     return store;
   };
+  add_daemon_hooks(runtime, slot.config, hooks);
   if (slot.founds) {
     observe::Log log(runtime.clock(), slot.config.id, observe::Level::kInfo, log_);
     observe::Metrics metrics;

@@ -3,6 +3,7 @@
 
 #include "base/rng.h"
 #include "sim/plan/draw_capacity.h"
+#include "sim/plan/draw_drill.h"
 #include "sim/plan/draw_faults.h"
 #include "sim/plan/draw_membership.h"
 #include "sim/plan/draw_oracle.h"
@@ -378,6 +379,7 @@ Plan generate(uint64_t seed, const Scenario& given) {
     draw_secret_change(root.stream("secret change"), scenario, plan);
   }
   draw_rounds(root.stream("rounds"), plan);
+  draw_drill(root.stream("drill"), scenario, plan);
   return plan;
 }
 

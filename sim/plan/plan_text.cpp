@@ -492,9 +492,9 @@ Status Scenario::set(std::string_view key, std::string_view value) {
       const std::string_view name = rest.substr(0, rest.find(','));
       FaultKind kind{};
       // These are not faults at a given time: ways to end the run, and kinds of plans.
-      constexpr std::array<std::string_view, 12> kOthers = {
-          "survivor", "damage_all", "fill",  "full_node",  "lost_disks", "old_disk",
-          "aim",      "hold",       "theme", "membership", "capacity",   "uneven"};
+      constexpr std::array<std::string_view, 13> kOthers = {
+          "survivor", "damage_all", "fill",       "full_node", "lost_disks", "old_disk", "aim",
+          "hold",     "theme",      "membership", "capacity",  "uneven",     "drill"};
       if (std::ranges::count(kOthers, name) == 0 && !value_of(fault_names(), name, kind))
         return bad("unknown fault");
       rest.remove_prefix(std::min(name.size() + 1, rest.size()));

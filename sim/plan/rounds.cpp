@@ -2,6 +2,8 @@
 
 #include <array>
 
+#include "sim/plan/draw_drill.h"
+
 namespace drumlin::sim {
 namespace {
 
@@ -11,7 +13,7 @@ constexpr uint32_t kLastMiddleLevel = 17;
 
 // With an oracle, an operator may give up the catalogue.
 bool has_rounds(const Plan& plan) {
-  return plan.operator_steps != 0 && plan.oracle == 0;
+  return plan.operator_steps != 0 && plan.oracle == 0 && drill_of(plan) == Drill::kNone;
 }
 
 bool can_own_users(const Plan& plan) {

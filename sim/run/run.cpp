@@ -30,6 +30,8 @@
 #include "sim/workload/bank.h"
 #include "sim/workload/bucket_config.h"
 #include "sim/workload/change_feed.h"
+#include "sim/workload/drills/audit_workload.h"
+#include "sim/workload/drills/drill.h"
 #include "sim/workload/expiry.h"
 #include "sim/workload/ledger/ledger_workload.h"
 #include "sim/workload/model/model_workload.h"
@@ -214,7 +216,9 @@ class OneRun {
     world_->run_for(100ms);
     faults_.start(nodes);
     if (!answers(nodes) || stuck()) return;
-    if (plan_.survivor != 0) {
+    if (run_drill(*world_, plan_, cluster_, nodes)) {
+      converge(nodes);
+    } else if (plan_.survivor != 0) {
       lose_the_majority(nodes);
     } else if (plan_.damaged_bits != 0 && nodes == cluster_.everybody()) {
       damage_all(nodes);
@@ -463,11 +467,12 @@ class OneRun {
   ViewsWorkload views_{*world_, plan_, cluster_};
   OwnKeysWorkload own_keys_{*world_, plan_, cluster_};
   RoundWorkload rounds_{*world_, plan_, cluster_};
+  AuditWorkload audit_{*world_, plan_, cluster_};
   // The order is that of their fibers, so changing it changes the trace of every seed.
   const std::vector<Workload*> workloads_ = {
       &s3_,          &bank_,   &versioning_, &bucket_config_, &expiry_,  &user_policy_,
       &change_feed_, &ledger_, &model_,      &operator_,      &tenants_, &serial_,
-      &iam_,         &views_,  &own_keys_,   &rounds_};
+      &iam_,         &views_,  &own_keys_,   &rounds_,        &audit_};
   Instant next_look_{};
   Instant witnesses_lost_since_ = kNever;
   Instant stuck_from_ = kNever;  // since when no progress is required any more

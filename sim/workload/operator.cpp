@@ -7,6 +7,7 @@
 #include <boost/json.hpp>
 
 #include "node/parts.h"
+#include "sim/plan/draw_drill.h"
 
 namespace drumlin::sim {
 namespace {
@@ -24,7 +25,7 @@ std::string describe_transaction(const boost::json::object& open) {
 }  // namespace
 
 void OperatorWorkload::spawn(void (OperatorWorkload::*body)(ApiClient&)) {
-  if (plan_.operator_steps == 0) return;
+  if (plan_.operator_steps == 0 || drill_of(plan_) != Drill::kNone) return;
   ++busy_;
   Runtime& runtime = world_.client_runtime("operator");
   runtime.spawn("operator", [this, &runtime, body] {

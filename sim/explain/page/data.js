@@ -97,6 +97,7 @@ for (let row = 0; row < PROCESSES.length; ++row) {
   const node = PROCESSES.node[row],
     at = PROCESSES.at[row],
     what = PROCESSES.what[row];
+  if (node > RUN.nodes) continue; // the spare machine of a drill
   if (what === 1) {
     LIVES[node].push({from: at, to: END, how: -1, text: ""});
   } else if (what === 2) {

@@ -6,12 +6,13 @@
 #include <set>
 
 #include "node/parts.h"
+#include "sim/plan/draw_drill.h"
 
 namespace drumlin::sim {
 
 void ViewsWorkload::spawn(Duration longest_pause) {
   // These checks do not allow for an oracle's operator, who removes nodes and restarts shards.
-  if (plan_.operator_steps == 0 || plan_.oracle != 0) return;
+  if (plan_.operator_steps == 0 || plan_.oracle != 0 || drill_of(plan_) != Drill::kNone) return;
   ++busy_;
   Runtime& runtime = world_.client_runtime("viewer");
   runtime.spawn("viewer", [this, &runtime, longest_pause] {

@@ -1,0 +1,42 @@
+// MockServices: a key server with the transit API of Vault, and the receiver of an audit webhook,
+// on one port of a simulated client.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "base/rng.h"
+#include "http/reader.h"
+#include "runtime/runtime.h"
+
+namespace drumlin::sim {
+
+class MockServices {
+ public:
+  static constexpr std::string_view kToken = "token-of-the-key-server";  // about to expire
+  static constexpr std::string_view kUnknownKey = "unknown";             // all other names exist
+  enum class Mode : uint8_t { kSound, kSealed, kDenies, kReturnsOtherKeys };
+
+  // Serves until the world ends.
+  static std::shared_ptr<MockServices> start(Runtime& runtime, uint16_t port, Rng rng);
+  explicit MockServices(Rng rng) : rng_(rng) {}
+
+  Mode mode = Mode::kSound;
+  std::string audit_lines;  // all that were posted to /audit
+
+ private:
+  struct Reply {
+    int status = 0;
+    std::string body = "{}";
+  };
+  Status serve_request(Stream& stream, http::MessageReader& reader);
+  Reply answer(const http::RequestHead& head, const std::string& body);
+  std::string draw_key();
+
+  Rng rng_;
+  std::map<std::string, std::string> data_keys_;  // in base64, by key name and ciphertext
+};
+
+}  // namespace drumlin::sim
