@@ -38,11 +38,7 @@ bool has_audit_line(std::string_view text, std::string_view target) {
 }
 
 AuditWorkload::AuditWorkload(World& world, const Plan& plan, Cluster& cluster)
-    : world_(world),
-      plan_(plan),
-      cluster_(cluster),
-      active_(drill_of(plan) == Drill::kAudit),
-      power_cycles_(plan.nodes) {
+    : world_(world), plan_(plan), cluster_(cluster), active_(drill_of(plan) == Drill::kAudit) {
   if (!active_) return;
   cluster.on_exit([this](uint32_t node, Exit how) { exited(node, how); });
   cluster.on_boot([this](uint32_t node) { booting(node); });
@@ -103,8 +99,7 @@ void AuditWorkload::exited(uint32_t node, Exit how) {
 }
 
 void AuditWorkload::booting(uint32_t node) {
-  const uint64_t cycles = cluster_.machine(node).power_cycles();
-  if (std::exchange(power_cycles_[node - 1], cycles) == cycles) return;
+  if (cluster_.machine(node).powered()) return;
   const std::string text = file_of(node);
   std::erase_if(changes_, [&](const Change& change) {
     return change.node == node && change.line == Change::Line::kWritten &&

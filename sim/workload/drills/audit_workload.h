@@ -48,8 +48,7 @@ class AuditWorkload final : public Workload {
   Cluster& cluster_;
   const bool active_;
   std::vector<Change> changes_;
-  std::vector<uint64_t> power_cycles_;  // of each node, at its last start
-  std::set<uint32_t> torn_;             // nodes whose file a power cut has damaged
+  std::set<uint32_t> torn_;  // nodes whose file a power cut has damaged
   bool has_namespace_ = false;
   uint32_t puts_ = 0;
   uint32_t clients_ = 0;
