@@ -205,11 +205,23 @@ Status cannot_join(std::string why) {
   return {Code::kFailedPrecondition, std::move(why)};
 }
 
+// A member without replicas cannot see the shards' levels. They rise to what all nodes serve.
+uint32_t level_in_use(const Node::Parts& parts) {
+  const std::vector<replica::ShardStatus> shards = parts.replicas->status();
+  uint32_t level = 0;
+  for (const replica::ShardStatus& shard : shards)
+    level = std::max(level, shard.level);
+  if (shards.empty()) {
+    level = parts.config.feature_level;
+    for (const Member& member : parts.config.members)
+      level = std::min(level, parts.replicas->level_of(member.id).value_or(level));
+  }
+  return std::max<uint32_t>(level, shard::kMembership);
+}
+
 Status check_settings(const Node::Parts& parts, const JoinRequest& request) {
   const Config& config = parts.config;
-  uint32_t level = shard::kMembership;
-  for (const replica::ShardStatus& shard : parts.replicas->status())
-    level = std::max(level, shard.level);
+  const uint32_t level = level_in_use(parts);
   if (request.level < level) {
     return cannot_join(
         fmt::format("the cluster uses feature level {}, and the new node serves {}: "
