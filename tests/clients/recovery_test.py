@@ -357,8 +357,8 @@ class LostKey(Grown):
         self.await_copies_of_catalogue("sealed")
         self.await_equal_replicas()
         file = pathlib.Path(at.data, "catalogue")
-        # The last field of the file is the key: its number, and its length.
-        wait_until("the node has the key", lambda: file.read_bytes()[-37:-32] == b"\x01\x20\0\0\0")
+        # The last field of the file is the key: its number, the length of the field, and that of the key.
+        wait_until("the node has the key", lambda: file.read_bytes()[-41:-32] == b"\x01\x24\0\0\0\x20\0\0\0")
         self.lose(*lost)
         at.kill()
         self.copy = file.read_bytes()

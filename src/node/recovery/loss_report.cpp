@@ -50,15 +50,7 @@ std::string lost_objects(const std::set<uint32_t>& empty, const Remains& remains
       return shard::partition_in(bucket.name, number, shards) < bucket.partitions;
     }));
     if (lost == 0 || bucket.state == shard::BucketState::kRemoving) continue;
-    if (bucket.name == shard::kOwnKeyBucket) {
-      if (remains.own_key.empty()) {
-        out +=
-            "      the cluster's own key, and so, in ALL shards, the objects that were encrypted "
-            "without a key ring. Afterwards restart all nodes, and before any object is encrypted "
-            "restore a bucket from a backup, which brings the key back\n";
-      }
-      continue;
-    }
+    if (bucket.name == shard::kOwnKeyBucket) continue;  // see lost_own_key()
     const uint64_t kept = objects[{bucket.name, bucket.incarnation}];
     const uint64_t others = bucket.partitions - lost;
     out += fmt::format("      {}: {} of {}, {}\n", bucket_title(bucket.name), lost,
@@ -68,6 +60,21 @@ std::string lost_objects(const std::set<uint32_t>& empty, const Remains& remains
                                                  with_noun(kept * lost / others, "object"), kept));
   }
   return out;
+}
+
+// Without a copy of the catalogue it is not known whether the cluster had a key.
+std::string lost_own_key(const std::set<uint32_t>& empty, const Remains& remains) {
+  const auto shards = static_cast<uint32_t>(remains.shards.size());
+  const bool had_one = std::ranges::count(remains.catalogue.buckets, shard::kOwnKeyBucket,
+                                          &shard::BucketRecord::name) > 0;
+  if (!remains.own_key.empty() || !empty.contains(shard::shard_of_own_key(shards)) ||
+      (!had_one && remains.catalogue_date))
+    return {};
+  return fmt::format(
+      "  - the cluster's own key{}, and so, in ALL shards, the objects that were encrypted without "
+      "a key ring. Afterwards restart all nodes, and before any object is encrypted restore a "
+      "bucket from a backup, which brings the key back\n",
+      had_one ? "" : ", if it had one");
 }
 
 std::string lost_writes(const std::vector<ShardRestart>& restarts, const Remains& remains) {
@@ -163,8 +170,9 @@ std::string describe_restarts(const std::vector<ShardRestart>& restarts,
     if (restart.empty) empty.insert(restart.shard);
     catalogue = catalogue || restart.shard == shard::kCatalogueShard;
   }
-  return lost_objects(empty, remains) + lost_writes(restarts, remains) +
-         (catalogue ? lost_catalogue(remains) : "") + lost_fragments(remaining_nodes, remains) +
+  return lost_objects(empty, remains) + lost_own_key(empty, remains) +
+         lost_writes(restarts, remains) + (catalogue ? lost_catalogue(remains) : "") +
+         lost_fragments(remaining_nodes, remains) +
          "  - the part of any transaction that is among these writes; its other parts stay\n"
          "Until their copies are rebuilt, these shards survive no further failure.\n";
 }
