@@ -206,6 +206,11 @@ void Hardware::watch() {
       decide(node, outage);
     }
   }
+  // A shard waits for a node that is off, if that has the only intact copy of an entry's body.
+  for (const auto& [file, since] : oracle_.damage()) {
+    if (file.second.is_copy() && !outages_.empty())
+      cluster_.machine(file.first).drives().trouble_until(world_.now() + 1s);
+  }
   for (uint32_t node = 1; node <= cluster_.nodes(); ++node) {
     // A shard waits for a drive that may have the only chunks of an entry.
     DataDrives& drives = cluster_.machine(node).drives();
