@@ -47,6 +47,13 @@ Result<SoleCopies> find_sole_copies(const drives::DrivePtr& drive, Services& ser
     const AskCopies request{static_cast<uint32_t>(id.value()),
                             vacant ? 0 : group->applied().value()};
     if (vacant && !may_have_copies(*services.files, request.shard, drive)) continue;
+    // Neither this replica nor the others know the bodies of entries that they have not applied.
+    if (!vacant && group->core().leader() == NodeId() &&
+        group->applied() < group->core().last_index() &&
+        may_have_copies(*services.files, request.shard, drive)) {
+      return Status(Code::kUnavailable, "shard " + id.to_string() +
+                                            " has no leader, and has not applied its last writes");
+    }
     raft::Nodes others = vacant ? services.placement_of(id).voters : group->core().members().all();
     others.erase(services.options.self);
     // This spares the usual case a census, which lists the directories of all drives.
