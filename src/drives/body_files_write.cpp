@@ -8,6 +8,9 @@
 namespace drumlin::drives {
 namespace {
 
+// Other uploads may take the room of a drive while a partial file is moved there.
+constexpr int kMostMoves = 3;
+
 // Far above the largest body, and low enough that no offset overflows.
 constexpr uint64_t kMaxFileBytes = uint64_t{1} << 44;
 
@@ -155,20 +158,23 @@ Status BodyFiles::write(const FileId& id, uint32_t chunk_bytes, uint32_t number,
   }
   DRUMLIN_CHECK(entry->partial != nullptr, "nothing yields after begin_partial()");
   const PartialPtr partial = entry->partial;
-  const Status written = write_to(*entry, id, chunk_bytes, number, crc, bytes);
+  Status written = write_to(*entry, id, chunk_bytes, number, crc, bytes);
   if (!written.is(Code::kNoSpace)) return written;
   // Only if it is fuller than was known: a copy that met the reserve must not keep fragments out.
   if (drives_.has_room(*partial->drive, id, bytes.size())) partial->drive->space.free_bytes = 0;
   const Mutex::Guard guard(entry->changing);
   (void)entry->writes.wait();
-  if (entry->partial == partial) {
-    const Status moved = move_partial(*entry, id);
-    // Fragments that are written together must not all wait for each other's space.
-    if (moved.is(Code::kNoSpace) && !id.is_copy()) discard(*entry, id);
-    DRUMLIN_TRY(moved);
+  for (int moves = 0; moves < kMostMoves && written.is(Code::kNoSpace); ++moves) {
+    if (entry->partial != nullptr && (moves > 0 || entry->partial == partial)) {
+      const Status moved = move_partial(*entry, id);
+      // Fragments that are written together must not all wait for each other's space.
+      if (moved.is(Code::kNoSpace) && !id.is_copy()) discard(*entry, id);
+      DRUMLIN_TRY(moved);
+    }
+    if (entry->partial == nullptr) return {Code::kUnavailable, "the partial file was given up"};
+    written = write_to(*entry, id, chunk_bytes, number, crc, bytes);
   }
-  if (entry->partial == nullptr) return {Code::kUnavailable, "the partial file was given up"};
-  return write_to(*entry, id, chunk_bytes, number, crc, bytes);
+  return written;
 }
 
 // The size of an upload is not known when its drive is chosen, so the file may outgrow the drive.
@@ -178,17 +184,22 @@ Status BodyFiles::move_partial(Entry& entry, const FileId& id) {
   const PartialPtr former = entry.partial;
   const uint32_t chunk_bytes = former->chunk_bytes;
   const uint64_t room = (former->chunks.size() + 1) * uint64_t{chunk_bytes};
-  DRUMLIN_ASSIGN(const DrivePtr other, drives_.choose(id, room));
-  if (other == former->drive) return {Code::kNoSpace, "drive " + other->path + " is full"};
-  runtime_.probe("drives.partial_file_moved");
-  discard(entry, id);  // the open file can still be read
-  DRUMLIN_TRY(begin_partial(entry, id, chunk_bytes, room));
-  for (const auto& [number, chunk] : std::map(former->chunks)) {
-    const Result<Blob> bytes = read_partial(former, number, 0, chunk.size);
+  Status moved(Code::kNoSpace);
+  for (int moves = 0; moves < kMostMoves && moved.is(Code::kNoSpace); ++moves) {
+    DRUMLIN_ASSIGN(const DrivePtr other, drives_.choose(id, room));
+    if (moves == 0 && other == former->drive) return {};  // it has room again
+    runtime_.probe("drives.partial_file_moved");
+    discard(entry, id);  // the open file can still be read
+    moved = begin_partial(entry, id, chunk_bytes, room);
+    for (const auto& [number, chunk] : std::map(former->chunks)) {
+      if (!moved.ok()) break;
+      const Result<Blob> bytes = read_partial(former, number, 0, chunk.size);
+      if (entry.partial == nullptr) return {};
+      if (bytes.ok()) moved = write_to(entry, id, chunk_bytes, number, chunk.crc, *bytes);
+    }
     if (entry.partial == nullptr) break;
-    if (bytes.ok()) DRUMLIN_TRY(write_to(entry, id, chunk_bytes, number, chunk.crc, *bytes));
   }
-  return {};
+  return moved;
 }
 
 // Turns the partial file into the complete one. REQUIRES: entry.changing is held, and the partial
