@@ -6,6 +6,7 @@
 #include <array>
 
 #include "node/parts.h"
+#include "replica/chunks/copy_store.h"
 #include "sim/check/parity.h"
 
 namespace drumlin::sim {
@@ -29,6 +30,18 @@ bool may_lose_state(const Plan& plan) {
                                  FaultKind::kNewDisk, FaultKind::kDiverge,  FaultKind::kLoseNode};
   return plan.damaged_bits != 0 || plan.survivor != 0 ||
          std::ranges::any_of(kKinds, [&](FaultKind kind) { return plan.has(kind); });
+}
+
+// A replica that does not know yet that all nodes support files keeps copies in its key-value store.
+bool has_rows_of(Cluster& cluster, uint32_t node, const drives::FileId& id) {
+  if (!cluster.running(node) || !cluster.takes_part(node)) return false;
+  bool has = false;
+  cluster.machine(node).look([&] {
+    const auto view = cluster.node(node)->parts().kv->snapshot(kv::Access::kBlocking);
+    const auto bodies = replica::bodies_with_rows(*view, id.shard);
+    has = bodies.ok() && bodies->contains(id.body);
+  });
+  return has;
 }
 
 }  // namespace
@@ -259,6 +272,7 @@ bool FragmentChecker::may_be_elsewhere(uint32_t node, const drives::FileId& id,
     if (other == node) continue;
     if (read_intact(cluster_.machine(other), id, content)) return true;
     if (cluster_.may_have_lost(other, id.path())) return true;
+    if (has_rows_of(cluster_, other, id)) return true;
   }
   return false;
 }

@@ -102,7 +102,6 @@ void DisasterDrill::outside(DrillClient& client, std::function<void()> action) {
 }
 
 void DisasterDrill::restart_unobserved(DrillClient& client) {
-  steps_.activity = "restarts all nodes";
   outside(client, [this] {
     for (uint32_t node = 1; node <= cluster_.nodes(); ++node) {
       cluster_.hold_down(node, cluster_.was_removed(node));
@@ -110,8 +109,10 @@ void DisasterDrill::restart_unobserved(DrillClient& client) {
     }
   });
   outside(client, [this] { cluster_.boot_all(cluster_.everybody()); });
-  while (!client.is_healthy())
+  while (!client.is_healthy()) {
+    steps_.activity = "waits until the restarted nodes are healthy: " + client.last_health;
     client.pause();
+  }
 }
 
 DisasterDrill::Objects DisasterDrill::write(DrillClient& client, std::string_view prefix,

@@ -2,7 +2,10 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <boost/json.hpp>
+
+#include "node/health/condition.h"
 
 namespace drumlin::sim {
 
@@ -47,7 +50,15 @@ std::string DrillClient::get_api(const std::string& target) {
 
 bool DrillClient::is_healthy() {
   const ApiClient::Answer answer = ask_api("GET", "/v1/health");
-  return answer.status == 200 && boost::json::parse(answer.body).at("healthy").as_bool();
+  last_health = answer.body;
+  if (answer.status != 200) return false;
+  const boost::json::value health = boost::json::parse(answer.body);
+  const auto conditions = node::health::conditions_from_json(health.at("conditions")).value();
+  // After a restart a node warns of a drive that was removed, but is still in its settings.
+  return std::ranges::all_of(conditions, [](const node::health::Condition& each) {
+    return each.severity == node::health::Severity::kNotice ||
+           (each.id == "drive_not_used" && each.effect == "none");
+  });
 }
 
 std::string DrillClient::random_bytes(size_t count) {

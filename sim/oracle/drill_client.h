@@ -34,6 +34,7 @@ class DrillClient {
   std::string random_bytes(size_t count);
 
   ApiClient api;
+  std::string last_health;  // the answer that is_healthy() got
 
  private:
   Cluster& cluster_;

@@ -184,9 +184,10 @@ void LossDrill::lose(DrillClient& client) {
     back_up(client, {});
     end_backups(client);
   }
-  steps_.activity = "waits until the cluster is healthy";
-  while (!client.is_healthy())
+  while (!client.is_healthy()) {
+    steps_.activity = "waits until the cluster is healthy: " + client.last_health;
     client.pause();
+  }
 }
 
 }  // namespace drumlin::sim

@@ -71,7 +71,12 @@ void S3Workload::check_answer(const Op& op, Instant began, const S3Answer& answe
         answer.code.empty() || answer.code == "InvalidAccessKeyId" || op.kind == OpKind::kIntrude;
     allowed = (denied && may_deny) || (too_skewed(answer) && skew + S3Client::kPatience > 15min);
   } else if (answer.status == 500) {
-    allowed = !only_reads(op) && answer.headers.get("x-drumlin-outcome") == "unknown";
+    // The operator may have given up a drive with the only copy, and adopts it only later.
+    const bool given_up =
+        plan_.oracle != 0 && std::ranges::any_of(plan_.faults, [](const Fault& f) {
+          return f.kind == FaultKind::kRemoveDrive && f.c != 0;
+        });
+    allowed = only_reads(op) ? given_up : answer.headers.get("x-drumlin-outcome") == "unknown";
   } else if (answer.status == 501) {
     // Old nodes store no tags (docs/COMPATIBILITY.md), and a copy has those of its source.
     allowed = plan_.old_nodes != 0 && (op.kind == OpKind::kSetTags || copies_object(op));
