@@ -116,6 +116,7 @@ Status Group::restart(const shard::Restart& order) {
     return {Code::kUnavailable, "the replica of shard " + id_.to_string() + " is busy"};
   dropping_ = true;  // no message may change the log meanwhile
   core_->step_down();
+  loop_.wake(id_);
   ++drops_;
   if (core_->state_lost()) snapshots_.rebuild();
   if (!stopped_) applier_->restart(order);
@@ -125,10 +126,12 @@ Status Group::restart(const shard::Restart& order) {
   auditor_.state_dropped();
   core_->enter_term(term);
   snapshot_installed(index, term);
+  loop_.wake(id_);
   if (services_.superblock.get().losses.contains(id_))
     DRUMLIN_TRY(services_.superblock.change([&](auto& block) { block.losses.erase(id_); }));
   core_->accept_loss();
   mark_set_aside(false);
+  loop_.wake(id_);
   applier_->sweep();
   services_.runtime.probe("replica.restarted");
   services_.observer.log.warn("raft",
