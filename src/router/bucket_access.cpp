@@ -22,7 +22,7 @@ std::optional<Quotas::Write> growth_of(const shard::BucketRecord& bucket,
   if (const auto* const put = get_if<shard::Put>(&payload)) return object(*put, put->body.size());
   if (const auto* const put = get_if<shard::PutIf>(&payload)) return object(*put, put->body.size());
   if (const auto* const put = get_if<shard::PutLarge>(&payload))
-    return object(*put, put->large.size);
+    return object(*put, put->large.clear_size(!put->attributes.seal.empty()));
   if (const auto* const put = get_if<shard::PutPart>(&payload))
     return Write{&bucket, {put->body.size, 0, shard::kRecordBytes}};
   if (const auto* const begin = get_if<shard::BeginUpload>(&payload))
