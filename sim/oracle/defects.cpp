@@ -75,7 +75,8 @@ void Defects::look() {
 void Defects::look_at_node(uint32_t node) {
   const Machine& machine = cluster_.machine(node);
   if (!machine.running()) return note({Defect::Kind::kNodeDown, node, machine.boots()});
-  if (machine.host().firewalled_until > world_.now()) note({Defect::Kind::kFirewalled, node});
+  if (machine.host().firewalled_until > world_.now() && cluster_.registry().nodes.size() > 1)
+    note({Defect::Kind::kFirewalled, node});
   const auto table =
       drives::decode_table(machine.disk().cache_read(drives::kTableFile, 0, SIZE_MAX));
   if (!table.ok()) return;
