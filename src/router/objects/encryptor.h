@@ -2,8 +2,8 @@
 //
 // The key ring comes from the node's configuration. Without one the cluster generates its own key
 // when the first object is to be encrypted, and stores it in the bucket "~.keys", which no API can
-// change. That key protects the disks that do not hold this bucket, and serves clients that ask for
-// encryption.
+// change. Nodes keep a copy in their data directories, so that key protects only data drives, and
+// serves clients that ask for encryption.
 //
 // A key server, if there is one, wraps the data keys of new SSE-KMS objects. The seal of each
 // object names what wrapped its key, so older objects stay readable.
