@@ -32,7 +32,7 @@ bool may_lose_state(const Plan& plan) {
          std::ranges::any_of(kKinds, [&](FaultKind kind) { return plan.has(kind); });
 }
 
-// A replica that does not know yet that all nodes support files keeps copies in its key-value store.
+// A replica that does not know yet that all nodes support files keeps copies in rows.
 bool has_rows_of(Cluster& cluster, uint32_t node, const drives::FileId& id) {
   if (!cluster.running(node) || !cluster.takes_part(node)) return false;
   bool has = false;

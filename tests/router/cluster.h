@@ -129,9 +129,10 @@ class Cluster {
     return {in(5s), {auth::Principal::of_user(user, "user " + std::to_string(user)), action}};
   }
   // Each with sessions of its own, as on different nodes.
-  std::unique_ptr<ShardClient> client() {
+  std::unique_ptr<ShardClient> client() { return client(local); }
+  std::unique_ptr<ShardClient> client(replica::LocalReplicas& own) {
     return std::make_unique<ShardClient>(world, world.observer(), next_origin(), table.replicas,
-                                         local, connected);
+                                         own, connected);
   }
   std::unique_ptr<Router> router() {
     return std::make_unique<Router>(world, world.observer(), next_origin(), table, local,

@@ -84,12 +84,11 @@ TEST(ShardClientWrite, AsksTheLeaderOfItsOwnReplicaBeforeTheNodeThatAnsweredLast
   Follower own(c.services, {}, {});
   own.admit();
   c.run([&] {
-    ShardClient client(c.world, c.world.observer(), {NodeId(7), 1}, c.table.replicas, own,
-                       c.connected);
-    ASSERT_TRUE(client.write(kShard, install(), c.in(5s)).ok());
+    const auto client = c.client(own);
+    ASSERT_TRUE(client->write(kShard, install(), c.in(5s)).ok());
     c.leaders[kShard] = own.follows = NodeId(3);
     const uint64_t before = c.attempts;
-    ASSERT_TRUE(client.write(kShard, del(), c.in(5s)).ok());
+    ASSERT_TRUE(client->write(kShard, del(), c.in(5s)).ok());
     EXPECT_EQ(c.attempts, before + 1);
   });
 }
