@@ -39,7 +39,8 @@ void draw_drill(Rng rng, const Scenario& scenario, Plan& plan) {
   constexpr std::array kDrills = {Drill::kCommands, Drill::kSecrets, Drill::kServices,
                                   Drill::kAudit};
   const bool always = wants(scenario, "drill");
-  if (!always && (!wants(scenario, "change_secret") || plan.operator_steps != 0)) return;
+  const bool wanted = wants(scenario, "change_secret") && scenario.fault_every_ms != 0;
+  if (!always && (!wanted || plan.operator_steps != 0)) return;
   // The first two have more to do in a cluster that has changed.
   Drill drill = kDrills[rng.below(plan.changes_members() && rng.chance(1, 2) ? 2 : 4)];
   if (!always && !plan.changes_members() && rng.chance(1, 3)) drill = Drill::kAudit;

@@ -105,7 +105,7 @@ TEST(Plan, TheLastGoodCopyIsNotDestroyed) {
   Scenario free;
   free.budget = 0;
   size_t in_core = 0, healed = 0, outside = 0;
-  for (uint64_t seed = 1; seed <= 200; ++seed) {
+  for (uint64_t seed = 1; seed <= 300; ++seed) {
     const Plan plan = generate(seed, Scenario{});
     std::set<uint32_t> victims;
     for (const Fault& fault : plan.faults) {
@@ -219,7 +219,7 @@ TEST(Plan, ManyBoundWhatAnOwnerMayHaveBelowWhatItWants) {
       EXPECT_LT(plan.buckets_per_user, plan.own_buckets() + churn);
     }
   }
-  EXPECT_GT(bounded, 100u);
+  EXPECT_GT(bounded, 75u);  // workloads with buckets of their own, and drills, have no limit
   EXPECT_LT(bounded, 200u);
   EXPECT_FALSE(Plan::decode("drumlin-plan 1\nbuckets 3\nbuckets_per_user 2\n").ok());
   EXPECT_TRUE(Plan::decode("drumlin-plan 1\nbuckets 3\nusers 2\nbuckets_per_user 2\n").ok());
