@@ -31,6 +31,27 @@ std::optional<std::string> end_of_next_table(rocksdb::DB& db, const std::string&
   return std::nullopt;
 }
 
+// A compaction of level 0 takes all its tables, whatever max_compaction_bytes says. If large values
+// make these tables large, writes must wait for it before there are many.
+void limit_level_zero(rocksdb::DB& db, uint64_t compaction_bytes) {
+  constexpr int kMostLargeTables = 3;
+  rocksdb::ColumnFamilyMetaData tables;
+  db.GetColumnFamilyMetaData(&tables);
+  const auto is_large = [&](const rocksdb::SstFileMetaData& table) {
+    return table.size > compaction_bytes / 5;
+  };
+  if (std::ranges::none_of(tables.levels.front().files, is_large) ||
+      db.GetOptions().level0_stop_writes_trigger == kMostLargeTables) {
+    return;
+  }
+  const std::string most = std::to_string(kMostLargeTables);
+  // After a failure the next flush tries again.
+  db.SetOptions({{"level0_file_num_compaction_trigger", "2"},
+                 {"level0_slowdown_writes_trigger", most},
+                 {"level0_stop_writes_trigger", most}})
+      .PermitUncheckedError();
+}
+
 }  // namespace
 
 void WorkingSpace::limit(const RocksOptions& in, rocksdb::Options& out) {
@@ -82,6 +103,7 @@ void WorkingSpace::measure() {
 uint64_t WorkingSpace::before_flush() {
   const FlagLock lock(pausing_, /*may_wait=*/false);
   if (space_.compaction_bytes == 0 || !lock.had()) return written_;
+  limit_level_zero(db_, space_.compaction_bytes);
   const bool pause = !has_room();
   if (pause != paused_ &&
       db_.SetOptions({{"disable_auto_compactions", pause ? "true" : "false"}}).ok()) {
