@@ -42,7 +42,7 @@ class DrillOperator {
 
   // Whether each shard in which the node votes keeps a majority without it and without `absent`.
   bool is_dispensable(uint32_t node, uint32_t absent = 0) const;
-  // "cause: next" of the condition that GET /v1/health reports for the node. Empty: there is none.
+  // The cause and the advice of the node's health condition `id`. Empty: it is not reported.
   std::string condition(uint32_t node, std::string_view id);
   // Stops the node in order, and waits until it has started with its present settings.
   void restart(uint32_t node);

@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 #include <boost/json/parse.hpp>
 #include "base/text/uri.h"
+#include "sim/workload/drills/read_request.h"
 #include "sim/workload/ledger/ledger_workload.h"
 
 namespace drumlin::sim {
@@ -14,18 +15,8 @@ uint64_t size_in(const boost::json::object& change) {
 }
 
 Result<std::string> read_posted(http::MessageReader& reader) {
-  while (reader.next_head() == http::HeadScanner::Found::kNeedMore) {
-    DRUMLIN_ASSIGN(const size_t n, reader.fill());
-    if (n == 0) return Status(Code::kClosed);
-  }
   http::RequestHead head;
-  if (reader.take_request(head)) return Status(Code::kInvalidArgument);
-  std::string body(head.content_length.value_or(0), '\0');
-  for (size_t at = 0; at < body.size();) {
-    DRUMLIN_ASSIGN(const size_t n, reader.read_body(std::span(body).subspan(at)));
-    at += n;
-  }
-  return body;
+  return read_request(reader, head);
 }
 
 }  // namespace
