@@ -13,6 +13,16 @@ namespace {
 
 using NodeState = placement::NodeRecord::State;
 
+// The first change of a cluster needs proof that all nodes are upgraded. Of a node that is away,
+// only the feature level of a shared shard gives that proof.
+bool can_change_without(const placement::Registry& registry, NodeId node) {
+  return registry.version != 0 || std::ranges::all_of(registry.nodes, [&](const auto& other) {
+           return std::ranges::any_of(registry.shards, [&](const placement::ShardRecord& shard) {
+             return shard.holders.contains(node) && shard.holders.contains(other.first);
+           });
+         });
+}
+
 // A drain needs leaders, and a place for each copy. `replace` must name all nodes that are away.
 std::string next_for_lost_node(const Facts& facts, NodeId node) {
   const placement::Registry& registry = *facts.registry;
@@ -29,7 +39,7 @@ std::string next_for_lost_node(const Facts& facts, NodeId node) {
   const coding::Scheme scheme = registry.coding.scheme;
   const size_t needed =
       std::max(registry.copies(), scheme.data == 0 ? 0 : placement::nodes_needed(scheme));
-  if (has_majorities && static_cast<size_t>(others) >= needed)
+  if (has_majorities && static_cast<size_t>(others) >= needed && can_change_without(registry, node))
     return fmt::format("`drumlin admin drain {0}`, and then `drumlin admin remove {0}`",
                        node.value());
   const std::string replace = fmt::format("`drumlin admin replace {}`", node.value());

@@ -219,6 +219,19 @@ TEST(HealthRules, AChangeOfTheSecretNamesTheNextStep) {
   EXPECT_PRED2(says, with(HeldSecret{"new"}, both), "step 2 of 2 on nodes 1, 3");
 }
 
+TEST(HealthRules, ADrainIsNotAdvisedIfTheFirstChangeWouldWaitForTheLostNode) {
+  // In a ring of six, nodes 1 and 4 share no shard.
+  WellNode far(6, 1);
+  far.registry.version = 0;
+  far.lose({4});
+  EXPECT_FALSE(says(far.condition("node_unreachable").next, "drain"));
+  EXPECT_PRED2(says, far.condition("node_unreachable").next, "`drumlin admin replace 4`");
+  WellNode near(5, 1);
+  near.registry.version = 0;
+  near.lose({4});
+  EXPECT_PRED2(says, near.condition("node_unreachable").next, "`drumlin admin drain 4`");
+}
+
 TEST(HealthRules, WithoutMajoritiesTheAdviceIsNoDrain) {
   WellNode node(6, 1);
   node.lose({4});
