@@ -381,8 +381,9 @@ Status Node::Parts::open_disk(Cancellation& stop) {
   }
   if (known.is(Code::kCorrupt) && has_last_copy()) return with_salvage_remedy(known.status());
   DRUMLIN_ASSIGN(replica::RecoveredLogs logs, std::move(known));
-  // It is not known whether only the process died, or unsynced writes were lost too.
-  const bool end_lost = found.block.loose && !found.block.clean;
+  // It is not known whether only the process died, or unsynced writes were lost too. A disk that
+  // the cluster has not admitted yet has acknowledged nothing.
+  const bool end_lost = found.block.loose && !found.block.clean && found.block.admitted;
   if (end_lost) DRUMLIN_TRY(note_lost_end(voters));
   DRUMLIN_TRY(open_log(found, voters, logs, stop));
   DRUMLIN_TRY(enter_disk(runtime, observer, config, found, superblock));
