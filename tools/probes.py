@@ -69,7 +69,7 @@ RARE = {
     "sim.disk_replaced_as_advised", "sim.drive_adopted", "sim.drive_destroyed", "sim.drive_replaced_as_advised",
     "sim.lifecycle_rules_finished", "sim.quota_outlived_its_namespace", "sim.retention_kept", "sim.spellings_collide",
     "sim.tenant_deleted_with_records", "sim.users_restored",
-    "sim.drive_spared", "sim.majority_lost", "sim.node_spared",
+    "sim.drive_given_up", "sim.final_repair", "sim.drive_spared", "sim.majority_lost", "sim.node_spared",
     "drives.partial_file_moved", "router.values_after_keys", "router.transaction_withdrawn",
     "s3.request_too_skewed", "superblock.repaired", "wal.read_before_written", "wal.unfinished_file_made_again",
 }

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <utility>
 
 namespace drumlin::sim {
 namespace {
@@ -21,10 +22,16 @@ ClockChecker::Errors range_of(const std::vector<ClockChecker::Errors>& clocks) {
 
 }  // namespace
 
+void ClockChecker::knows_members(NodeId node, size_t members) {
+  // The earlier majority was one of other nodes.
+  if (std::exchange(members_[node], members) != members) confirmed_.erase(node);
+}
+
 void ClockChecker::goes_by(NodeId node, WallTime time, size_t clocks) {
   const std::vector<Errors> errors = errors_();
   const Duration ahead = time - now_();
-  if (2 * clocks <= errors.size()) return judge_minority(node, ahead, errors);
+  const size_t members = members_.contains(node) ? members_.at(node) : errors.size();
+  if (2 * clocks <= members) return judge_minority(node, ahead, errors);
   verdict_.evaluated("clock");
   std::vector<Duration> min;
   std::vector<Duration> max;

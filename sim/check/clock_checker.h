@@ -30,6 +30,8 @@ class ClockChecker {
   // a possible median of that many clocks. A node that reaches only a minority of the clocks must
   // follow the last time that a majority confirmed.
   void goes_by(NodeId node, WallTime time, size_t clocks);
+  // Records of how many nodes the node counts a majority.
+  void knows_members(NodeId node, size_t members);
   // Records that a majority of the clocks agrees with the node's time.
   void confirmed(NodeId node);
   // A restarted node has lost its confirmed time.
@@ -44,6 +46,7 @@ class ClockChecker {
 
   Verdict& verdict_;
   std::map<NodeId, Confirmed> confirmed_;
+  std::map<NodeId, size_t> members_;
   std::function<WallTime()> now_;
   std::function<std::vector<Errors>()> errors_;  // of all nodes
 };

@@ -52,8 +52,7 @@ FragmentChecker::FragmentChecker(World& world, const Plan& plan, Cluster& cluste
       cluster_(cluster),
       verdict_(cluster.verdict()),
       loses_state_(may_lose_state(plan)),
-      uses_only_files_(plan.kv == KvEngine::kSegment && plan.compression == 0 &&
-                       plan.old_nodes == 0) {
+      uses_only_files_(plan.has_copies_in_files() && plan.old_nodes == 0) {
   if (!plan.uses_capacity()) return;
   commands.listen([this](const AppliedCommands::Entry& entry) { applied(entry); });
   cluster.replica_events().listen([this](const ReplicaEvent& event) {

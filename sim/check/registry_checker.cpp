@@ -51,8 +51,8 @@ void RegistryChecker::check_removal(NodeId node) {
   const auto is_successor = [this, node](const auto& other) {
     return other.first > node && other.second.address == nodes_.at(node).address;
   };
-  // With an oracle the operator also removes nodes on advice, and accepts losses.
-  if (plan_.oracle != 0) return;
+  // That operator also removes nodes on advice, and accepts losses.
+  if (plan_.oracle != 0 || world_.chaos().probes().contains("sim.final_repair")) return;
   const bool displaced = std::ranges::any_of(nodes_, is_successor);
   if (displaced) world_.chaos().reached("sim.displaced_node_removed");
   require(displaced || std::ranges::any_of(plan_.faults, asks),

@@ -17,6 +17,7 @@
 #include "sim/check/stored_bodies.h"
 #include "sim/cluster/node_hooks.h"
 #include "sim/plan/draw_drill.h"
+#include "sim/plan/old_release.h"
 #include "sim/plan/rounds.h"
 #include "sim/rocksdb/rocksdb.h"
 
@@ -252,8 +253,10 @@ std::optional<WallTime> Cluster::goes_by(uint32_t node) {
   const replica::ReplicaSet* const replicas = slot.node->parts().replicas.get();
   if (replicas == nullptr) return std::nullopt;
   const replica::ClusterTime::Now now = replicas->clocks()->now();
+  const size_t members = slot.node->parts().peers.all().size() + 1;
+  clocks_.knows_members(NodeId(node), members);
   clocks_.goes_by(NodeId(node), now.time, now.clocks);
-  if (now.sure && 2 * now.clocks > slots_.size()) clocks_.confirmed(NodeId(node));
+  if (now.sure && 2 * now.clocks > members) clocks_.confirmed(NodeId(node));
   return now.time;
 }
 
@@ -287,19 +290,21 @@ void Cluster::main(Slot& slot, Runtime& runtime) {
   node::Node node(runtime, slot.config, std::move(hooks));
   // Restores the value also when the fiber is unwound.
   struct Current {
-    Current(Slot& s, node::Node& n) : slot(s) {
+    Current(Cluster& c, Slot& s, node::Node& n) : cluster(c), slot(s) {
       slot.node = &n;
       slot.stop = &stop;
     }
     ~Current() {
+      (void)cluster.registry();  // all nodes with the newest one may die before the next look
       slot.node = nullptr;
       slot.stop = nullptr;
       slot.told_to_stop = false;
     }
+    Cluster& cluster;
     Slot& slot;
     Cancellation stop;
   };
-  Current current(slot, node);
+  Current current(*this, slot, node);
   const Status ended = node.run(current.stop);
   if (current.stop.cancelled() && (ended.ok() || ended.is(Code::kCancelled))) {
     slot.in_order = ended.ok();

@@ -14,6 +14,7 @@
 
 #include "node/node.h"
 #include "placement/registry.h"
+#include "shard/features.h"
 #include "sim/check/audit_checker.h"
 #include "sim/check/clock_checker.h"
 #include "sim/check/disk_owners.h"
@@ -71,6 +72,9 @@ class Cluster {
   void stop(uint32_t node);
   // The same, and from its next start the node runs the present release.
   void upgrade(uint32_t node);
+  bool is_upgraded(uint32_t node) const {
+    return config(node).feature_level == shard::kNewestLevel;
+  }
   // Nodes of the set that were told to stop and still run, with the reasons. Empty: none.
   std::string still_stopping(Nodes set) const;
   // Whether a power cut or a failed sync may cost the node its unsynced data: see Plan::sync. After
@@ -104,6 +108,8 @@ class Cluster {
     slots_.at(node - 1)->damaged = true;
     raft_.damaged(NodeId(node));
   }
+
+  bool is_damaged(uint32_t node) const { return slots_.at(node - 1)->damaged; }
 
   // A fault has damaged this body file of the node, or taken it away for some time.
   void lose_file(uint32_t node, const std::string& path) {

@@ -46,10 +46,10 @@ bool MembershipFaults::strike(const Fault& fault) {
 
 void MembershipFaults::end() {
   ended_ = true;
-  if (plan_.joiners == 0) return;
+  if (plan_.joiners == 0 && plan_.oracle == 0) return;
   for (uint32_t node = 1; node <= plan_.founders(); ++node)
     cluster_.upgrade(node);
-  strike({0, FaultKind::kJoin, plan_.nodes});
+  if (plan_.joiners > 0) strike({0, FaultKind::kJoin, plan_.nodes});
 }
 
 void MembershipFaults::spawn(const Fault& fault) {

@@ -14,6 +14,7 @@
 #include "shard/large/rows.h"
 #include "shard/placement.h"
 #include "shard/read_value.h"
+#include "shard/recovery/own_key.h"
 #include "sim/check/stored_bodies.h"
 #include "sim/rocksdb/rocksdb.h"
 
@@ -212,6 +213,7 @@ bool SalvageDrill::salvage(uint32_t node, bool with_others) {
   // A salvage that dies before it reports may still have written something.
   options.on_loss = [this](const salvage::ShardReport& report) {
     losses_[report.shard].push_back(report.losses);
+    world_.event(nullptr, "salvage", report.shard, 0, report.describe_losses());
     if (!report.exact) cluster_.salvaged_with_losses(GroupId(report.shard), report.applied);
     for (const std::string& note : report.losses.notes) {
       if (note.starts_with("rows contradict")) cluster_.verdict().safety("salvage", note);
@@ -325,7 +327,9 @@ void SalvageDrill::judge() {
     for (const auto& [row, was] : before_[shard]) {
       const Object& is = now[row];
       if (is.readable && is.etag == was.etag) continue;
-      if (was_reported(shard, was, buckets.contains(was.bucket))) continue;
+      // Nodes create the bucket of the cluster's own key again, in order to put their copy back.
+      const bool has_bucket = buckets.contains(was.bucket) && was.bucket != shard::kOwnKeyBucket;
+      if (was_reported(shard, was, has_bucket)) continue;
       verdict.safety("salvage", fmt::format("shard {}: {}/{} is {}, and salvage has not said so",
                                             shard, was.bucket, was.key,
                                             is.etag.empty() ? "gone"

@@ -17,8 +17,17 @@ bool SecretChange::strike(const Fault& fault) {
       if (!ended_ && cluster_.machine(node).powered()) cluster_.boot(node);
     });
   });
-  reconfigure(0);
+  await_all_nodes();
   return true;
+}
+
+// An earlier release has only one secret, and a node that joins meanwhile needs both steps later.
+void SecretChange::await_all_nodes() {
+  for (uint32_t node = 1; node <= cluster_.nodes() && !ended_; ++node) {
+    if (!cluster_.has_joined(node) || !cluster_.is_upgraded(node))
+      return world_.at(world_.now() + 100ms, [this] { await_all_nodes(); });
+  }
+  reconfigure(0);
 }
 
 void SecretChange::reconfigure(uint32_t turn) {
@@ -42,6 +51,7 @@ void SecretChange::reconfigure(uint32_t turn) {
 void SecretChange::await_restart(uint32_t turn, uint64_t boots) {
   if (ended_) return;
   const uint32_t node = node_of(turn);
+  if (cluster_.was_removed(node)) return reconfigure(turn + 1);
   const bool restarted = cluster_.machine(node).boots() != boots;
   if (!restarted) cluster_.stop(node);
   if (!restarted || !cluster_.takes_part(node)) {

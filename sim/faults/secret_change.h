@@ -22,6 +22,7 @@ class SecretChange {
   void end() { ended_ = true; }
 
  private:
+  void await_all_nodes();
   // `turn`: counts the nodes of both rounds, from 0.
   void reconfigure(uint32_t turn);
   void await_restart(uint32_t turn, uint64_t boots);

@@ -158,6 +158,8 @@ bool AdvisedOperator::has_verified_all(ApiClient& client) {
 
 void AdvisedOperator::follow(ApiClient& client, uint32_t asked, const Condition& condition) {
   start_nodes(condition);
+  for (uint32_t node = 1; node <= plan_.nodes && condition.next.starts_with("check NTP"); ++node)
+    cluster_.machine(node).set_clock(Duration(0), 0);
   adopt_if_advised(asked, condition.next);
   if (mentions(condition.next, "lost for good")) give_up_nodes(client, asked, condition.next);
   for (const NodeId id : condition.nodes) {
@@ -282,6 +284,8 @@ bool AdvisedOperator::continue_removal(ApiClient& client, Removal& removal) {
     AdminCommand command{"drive remove", {}, {id}};
     if (removal.force) command.flags.insert("--force");
     const Answer answer = run(client, node, command);
+    if (removal.force && (!answer.is_definite() || mentions(answer.body, "\"cost\"")))
+      world_.chaos().reached("sim.drive_given_up");
     removal.unanswered = removal.unanswered || !answer.is_definite();
     if (!answer.is_definite()) return false;
     removal.accepted = answer.status != 409 || removal.unanswered;

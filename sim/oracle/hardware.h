@@ -33,6 +33,10 @@ class Hardware {
   // The node is lost at once, without the oracle's consent.
   void lose(uint32_t node, bool with_data_drives);
 
+  // Adopts what the faults of a plan without an oracle have left: broken drives are destroyed, and
+  // the nodes that are not `present` are off, or lost if their disks are damaged.
+  void take_over(Cluster::Nodes present);
+
   // -- By the operator's hand.
 
   enum class State : uint8_t { kWorks, kUnclear, kLost };

@@ -259,6 +259,20 @@ void Hardware::lose(uint32_t node, bool with_data_drives) {
   }
 }
 
+void Hardware::take_over(Cluster::Nodes present) {
+  for (uint32_t node = 1; node <= cluster_.nodes(); ++node) {
+    for (uint32_t bay = 1; bay <= DataDrives::kBays; ++bay) {
+      if (const DevicePtr device = cluster_.machine(node).drives().in(bay))
+        device->destroyed = device->broken;
+    }
+    if (Cluster::holds(present, node) || cluster_.was_removed(node)) continue;
+    outages_[node] = {{0, FaultKind::kNodeOff, node}, quiet_.now()};
+    cluster_.hold_down(node, true);
+    cluster_.cut_power(node);
+    if (cluster_.is_damaged(node)) lose(node, /*with_data_drives=*/true);
+  }
+}
+
 // The operator wipes a removed node with the drives that it had, mounted or not.
 void Hardware::take_away(uint32_t node) {
   const std::string text =

@@ -85,6 +85,7 @@ void LossDrill::delete_files(uint32_t shard, Rng& rng) {
   for (const auto& [name, owner] : owners.value()) {
     if (!objects_.contains(owner) || lost_.size() == plan_.lost_objects) continue;
     const shard::LargeBody& body = files.bodies().live.at(name.index);
+    if (!body.coded() && !plan_.has_copies_in_files()) continue;  // rows cannot be deleted
     lost_[owner] = {shard, body};
     oracle_.accept_loss(shard, body.number);
     std::vector<PlacedFile> own;
@@ -159,7 +160,9 @@ std::set<std::string> LossDrill::still_lost() const {
 void LossDrill::lose(DrillClient& client) {
   for (uint32_t shard = 0; shard < plan_.shards; ++shard)
     delete_files(shard, client.api.rng);
-  steps_.require(lost_.size() == plan_.lost_objects, "the objects are not stored as large bodies");
+  if (lost_.empty() && !plan_.has_copies_in_files()) return;
+  steps_.require(lost_.size() == plan_.lost_objects || !plan_.has_copies_in_files(),
+                 "the objects are not stored as large bodies");
   world_.counters().both("lost_objects");
   // Reads tell the nodes of the loss, so a verification must also find it alone.
   const bool reads_first = client.api.rng.chance(1, 2);

@@ -90,6 +90,8 @@ void AdvisedOperator::poll_verifications(ApiClient& client) {
     const boost::json::value report = boost::json::parse(answer.body);
     if (report.at("running").as_bool()) continue;
     verifications_.erase(node);
+    // Another client has begun a verification since.
+    if (begun.deep && !report.at("deep").as_bool()) continue;
     if (!node::health::judge_verification(report.as_object()).empty()) {
       last_refusal_ = fmt::format("node {} verifies: {}", node, answer.body);
       continue;

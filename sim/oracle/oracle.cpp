@@ -23,7 +23,10 @@ std::string name_of_body(uint32_t shard, const shard::LargeBody& body) {
 
 }  // namespace
 
-Oracle::Oracle(World& world, Cluster& cluster) : world_(world), cluster_(cluster) {
+Oracle::Oracle(World& world, const Plan& plan, Cluster& cluster)
+    : world_(world),
+      cluster_(cluster),
+      keeps_rows_(!plan.has_copies_in_files() || plan.old_nodes != 0) {
   watch();
 }
 
@@ -34,8 +37,35 @@ void Oracle::look_for_all_rows() {
   }
 }
 
+bool Oracle::can_see_rows(uint32_t node) const {
+  return cluster_.running(node) && cluster_.takes_part(node);
+}
+
+// Whether a node whose rows cannot be seen now may have stored the copy since the last look.
+bool Oracle::may_be_in_unseen_rows(uint32_t shard, const shard::LargeBody& body,
+                                   const FileFilter& gone) const {
+  for (uint32_t node = 1; node <= cluster_.nodes() && keeps_rows_ && !body.coded(); ++node) {
+    const Storage system{node, &cluster_.machine(node).disk(), nullptr, true};
+    if (cluster_.has_joined(node) && !can_see_rows(node) && !is_system_drive_lost(node) &&
+        !gone({system, {shard, body.number}, true})) {
+      return true;
+    }
+  }
+  return false;
+}
+
+// Whether a replica that runs has counted all its chunks, and lacks none.
+bool Oracle::has_whole_rows(uint32_t node, uint32_t shard) const {
+  if (!keeps_rows_ || !can_see_rows(node) || !cluster_.replicas_of(shard).contains(NodeId(node)))
+    return false;
+  replica::ReplicaSet& replicas = *cluster_.node(node)->parts().replicas;
+  return replicas.chunk_upkeep().up_to_date() && !replicas.repair().fetching() &&
+         replicas.repair().bodies_given_up() + replicas.repair().bodies_awaited() == 0 &&
+         cluster_.raft().has_all_committed(NodeId(node), GroupId(shard));
+}
+
 void Oracle::look_for_rows(uint32_t node, uint32_t shard) {
-  if (!cluster_.running(node) || !cluster_.takes_part(node)) return;
+  if (!can_see_rows(node)) return;
   cluster_.machine(node).look([&] {
     const auto view = cluster_.node(node)->parts().kv->snapshot(kv::Access::kBlocking);
     if (auto bodies = replica::bodies_with_rows(*view, shard); bodies.ok())
@@ -99,8 +129,8 @@ std::string Oracle::body_that_needs(const FileFilter& gone) const {
     const auto files = files_of(shard);
     if (!files) continue;
     for (const auto& [number, body] : files->bodies().live) {
-      if (!accepted_.contains({shard, number}) && !files->suffice_for(body, stays))
-        return name_of_body(shard, body);
+      if (accepted_.contains({shard, number}) || files->suffice_for(body, stays)) continue;
+      if (!may_be_in_unseen_rows(shard, body, gone)) return name_of_body(shard, body);
     }
   }
   return {};
@@ -112,7 +142,8 @@ std::string Oracle::body_lost_without(const FileFilter& gone) {
   return body_that_needs(gone);
 }
 
-bool Oracle::may_destroy(const FileFilter& gone) const {
+bool Oracle::may_destroy(const FileFilter& gone) {
+  if (keeps_rows_) look_for_all_rows();
   for (uint32_t shard = 0; shard < cluster_.shards(); ++shard) {
     const auto files = files_of(shard);
     const auto is_awaited = [&](const auto& each) {
@@ -121,7 +152,8 @@ bool Oracle::may_destroy(const FileFilter& gone) const {
     if (!files || std::ranges::any_of(files->files(), is_awaited)) return false;
   }
   const auto is_unsafe = [&](const PlacedFile& file) {
-    return gone(file) || file.in_rows || std::ranges::count(leaving_, file.storage.device) > 0;
+    const bool is_doubtful = file.in_rows && !has_whole_rows(file.storage.node, file.id.shard);
+    return gone(file) || is_doubtful || std::ranges::count(leaving_, file.storage.device) > 0;
   };
   return body_that_needs(is_unsafe).empty();
 }
@@ -207,7 +239,10 @@ void Oracle::before_removal(uint32_t node, const SimDisk& disk, const drives::Fi
   };
   if (files->suffice_for(body->second, stays)) return;
   look_for_all_rows();
-  if (files_of(id.shard).value().suffice_for(body->second, stays)) return;
+  if (files_of(id.shard).value().suffice_for(body->second, stays) ||
+      may_be_in_unseen_rows(id.shard, body->second, std::not_fn(any_file))) {
+    return;
+  }
   cluster_.verdict().safety(
       "recoverable", fmt::format("node {} deletes {}, without which {} is lost", node, id.path(),
                                  name_of_body(id.shard, body->second)));

@@ -24,7 +24,7 @@ namespace drumlin::sim {
 class Oracle {
  public:
   // Audits all bodies each second until the world ends.
-  Oracle(World& world, Cluster& cluster);
+  Oracle(World& world, const Plan& plan, Cluster& cluster);
 
   // -- Where the data is.
 
@@ -38,8 +38,8 @@ class Oracle {
   std::vector<Storage> storages() const;
   // Nothing: the shard's rows are not known.
   std::optional<ShardFiles> files_of(uint32_t shard) const;
-  // A replica that does not know yet that all nodes support files keeps copies in its key-value
-  // store. A look is expensive, and sees only nodes that run.
+  // Some engines keep copies in the key-value store, and so does a replica that does not know yet
+  // that all nodes support files. A look is expensive, and sees only nodes that run.
   void look_for_rows(uint32_t node, uint32_t shard);
   bool is_in_rows(uint32_t node, const drives::FileId& id) const;
   // Names a body that would be lost without these files, or "" if no body would be.
@@ -49,7 +49,7 @@ class Oracle {
 
   // Whether no body needs these files, now or after the entries that are under way. REQUIRES: they
   // have been out of reach for so long that no node still acts on an earlier look at them.
-  bool may_destroy(const FileFilter& gone) const;
+  bool may_destroy(const FileFilter& gone);
   // Whether one file of a node may be damaged without notice. A node may have just seen it, so its
   // shard must be at rest, and the other files must be enough where they belong.
   bool may_damage(uint32_t node, const drives::FileId& id) const;
@@ -81,12 +81,17 @@ class Oracle {
  private:
   void watch();
   void look_for_all_rows();
+  bool can_see_rows(uint32_t node) const;
+  bool may_be_in_unseen_rows(uint32_t shard, const shard::LargeBody& body,
+                             const FileFilter& gone) const;
+  bool has_whole_rows(uint32_t node, uint32_t shard) const;
   std::string body_that_needs(const FileFilter& gone) const;
   bool is_in_place(const ShardBodies& bodies, const PlacedFile& file) const;
   bool is_at_rest(const ShardBodies& bodies) const;
 
   World& world_;
   Cluster& cluster_;
+  const bool keeps_rows_;  // nodes may keep copies in rows for the whole run
   std::vector<Shelved> shelf_;
   std::set<uint32_t> lost_system_drives_;
   std::vector<const Device*> leaving_;

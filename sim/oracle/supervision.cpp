@@ -19,7 +19,7 @@ struct Supervision::Parts {
   const Plan& plan;
   Cluster& cluster;
   QuietTime quiet{world, cluster};
-  Oracle oracle{world, cluster};
+  Oracle oracle{world, plan, cluster};
   Hardware hardware{world, cluster, oracle, quiet};
   ClaimChecker claims{world, cluster, oracle, quiet};
   AdvisedOperator administrator{world, plan, cluster, oracle, hardware, claims};
@@ -35,6 +35,13 @@ Supervision::~Supervision() = default;
 
 void Supervision::start() {
   parts_->administrator.start();
+}
+
+void Supervision::take_over(Cluster::Nodes present) {
+  parts_->world.chaos().reached("sim.final_repair");
+  parts_->hardware.take_over(present);
+  parts_->hides_data = true;
+  start();
 }
 
 bool Supervision::strike(const Fault& fault) {

@@ -29,6 +29,8 @@ class Supervision {
 
   // The clock phase begins.
   void start();
+  // Instead of start(), at the end of a plan without an oracle: see Hardware::take_over().
+  void take_over(Cluster::Nodes present);
   // Sees every fault. False if it is for another part to carry it out.
   bool strike(const Fault& fault);
   void held(const Holds::Hold& hold);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <bit>
+#include <functional>
 #include <utility>
 #include <vector>
 
@@ -33,12 +34,7 @@ bool destroys_files(const Fault& fault) {
          (fault.kind == FaultKind::kDriveStall && fault.c >= kLongStallMs);
 }
 
-bool damages_system_drive(const Fault& fault) {
-  return fault.kind == FaultKind::kRot || fault.kind == FaultKind::kRollback ||
-         fault.kind == FaultKind::kReplace || fault.kind == FaultKind::kNewDisk;
-}
-
-uint32_t nodes_with(const Plan& plan, bool (*is_such)(const Fault&)) {
+uint32_t nodes_with(const Plan& plan, const std::function<bool(const Fault&)>& is_such) {
   uint32_t out = 0;
   for (const Fault& fault : plan.faults)
     out |= is_such(fault) ? bit_of(fault.a) : 0;
@@ -165,7 +161,7 @@ class CapacityDrawer {
   // uses up the same allowance.
   void choose_victim(bool codes) {
     const uint32_t all = every_node(plan_);
-    const uint32_t damaged = nodes_with(plan_, damages_system_drive);
+    const uint32_t damaged = nodes_with(plan_, &Fault::damages_system_drive);
     const uint32_t away = all & ~plan_.core;
     const uint32_t chosen = damaged | weak_nodes(plan_);
     if (codes && away != 0)
@@ -285,7 +281,7 @@ bool capacity_within_budget(const Plan& plan) {
   if (victims == 0 && !codes) return true;
   if (plan.survivor != 0 || (victims != 0 && !always_has_three_copies(plan))) return false;
   if (victims != 0) victims |= weak_nodes(plan);
-  victims |= nodes_with(plan, damages_system_drive);
+  victims |= nodes_with(plan, &Fault::damages_system_drive);
   if (plan.core == 0) return victims == 0;
   const uint32_t away = every_node(plan) & ~plan.core;
   // Whole copies are on a majority, of which the core has one node.

@@ -195,6 +195,16 @@ void draw_oracle(Rng rng, const Scenario& scenario, Plan& plan) {
   IncidentDrawer(rng, scenario, plan).draw();
 }
 
+void draw_final_repair(Rng rng, const Scenario& scenario, Plan& plan) {
+  if (!wants(scenario, "final_repair") || scenario.fault_every_ms == 0 || plan.ops.empty()) return;
+  if (plan.oracle != 0 || plan.budget == 0 || plan.kv == KvEngine::kMemory) return;
+  if (!rng.chance(1, 3) && !scenario.faults.starts_with("final_repair")) return;
+  // The operator waits for a deep verification, and does not buy larger drives.
+  const auto has_small_drives = [](const NodeSetup& each) { return each.drive_kib != 0; };
+  if (plan.scrub_kib == Plan().scrub_kib && std::ranges::none_of(plan.setups, has_small_drives))
+    plan.final_repair = 1;
+}
+
 bool oracle_sees_all(const Plan& plan) {
   const auto needs_cursors = [&](const Fault& fault) {
     return fault.kind == FaultKind::kLoseNode && fault.c != 0 && !has_only_s3_clients(plan);

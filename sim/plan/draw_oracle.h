@@ -13,6 +13,8 @@ namespace drumlin::sim {
 bool choose_oracle(Rng rng, Scenario& scenario);
 // REQUIRES: the faults of processes, disks and networks have been drawn.
 void draw_oracle(Rng rng, const Scenario& scenario, Plan& plan);
+// Lets the operator of such plans repair some of the others at their very end.
+void draw_final_repair(Rng rng, const Scenario& scenario, Plan& plan);
 // Whether the oracle knows all that the plan's faults can destroy.
 bool oracle_sees_all(const Plan& plan);
 

@@ -1,6 +1,7 @@
 #include "sim/plan/draw_uneven.h"
 
 #include <algorithm>
+#include <functional>
 #include <utility>
 
 #include "sim/plan/draw_capacity.h"
@@ -17,11 +18,6 @@ uint32_t whole_cluster(const Plan& plan) {
 bool needs_names(const Fault& fault) {
   return fault.kind == FaultKind::kNameLost || fault.kind == FaultKind::kNameSlow ||
          fault.kind == FaultKind::kMove;
-}
-
-bool swaps_a_disk(const Fault& fault) {
-  return fault.kind == FaultKind::kRollback || fault.kind == FaultKind::kReplace ||
-         fault.kind == FaultKind::kNewDisk;
 }
 
 class UnevenDrawer {
@@ -113,7 +109,7 @@ class UnevenDrawer {
       });
     }
     std::erase_if(changed.faults, [spare](const Fault& f) {
-      return (f.kind == FaultKind::kJoin && f.a == spare) || swaps_a_disk(f) ||
+      return (f.kind == FaultKind::kJoin && f.a == spare) || f.swaps_a_disk() ||
              f.kind == FaultKind::kImage;
     });
     const uint32_t at = moment(plan_.duration_ms / 4);
@@ -128,7 +124,7 @@ class UnevenDrawer {
     for (const Fault& fault : plan_.faults) {
       if (fault.kind == FaultKind::kJoin) from = fault.at_ms + 1500;
     }
-    if (plan_.joiners > 0) std::erase_if(changed.faults, swaps_a_disk);
+    if (plan_.joiners > 0) std::erase_if(changed.faults, std::mem_fn(&Fault::swaps_a_disk));
     const uint32_t all = whole_cluster(plan_);
     const uint32_t nodes = rng_.chance(2, 3) ? all : between(1, all);
     const uint32_t at = moment(from);
@@ -183,8 +179,7 @@ class UnevenDrawer {
   void keep_ops(size_t percent) { plan_.ops.resize((plan_.ops.size() * percent + 99) / 100); }
 
   void draw_full_node() {
-    const bool copies_in_files = plan_.kv == KvEngine::kSegment && plan_.compression == 0;
-    if (plan_.nodes < 3 || !copies_in_files || !may_end_with_a_drill()) return;
+    if (plan_.nodes < 3 || !plan_.has_copies_in_files() || !may_end_with_a_drill()) return;
     if (plan_.dead_drives != 0 && rng_.chance(2, 3)) return;
     plan_.full_node = node_with_drives();
     if (plan_.full_node == 0) return;
@@ -227,7 +222,7 @@ bool uneven_within_budget(const Plan& plan) {
   if (moves == 0) return true;
   if (plan.names != 0) return false;
   return plan.joiners == 0 || (moves == 1 && plan.core == whole_cluster(plan) &&
-                               std::ranges::none_of(plan.faults, swaps_a_disk));
+                               std::ranges::none_of(plan.faults, &Fault::swaps_a_disk));
 }
 
 }  // namespace drumlin::sim

@@ -380,6 +380,7 @@ Plan generate(uint64_t seed, const Scenario& given) {
   }
   draw_rounds(root.stream("rounds"), plan);
   draw_drill(root.stream("drill"), scenario, plan);
+  draw_final_repair(root.stream("final repair"), scenario, plan);
   return plan;
 }
 

@@ -190,6 +190,12 @@ struct Fault {
   int64_t c = 0;
   int64_t d = 0;  // few kinds have it
   bool operator==(const Fault&) const = default;
+
+  bool swaps_a_disk() const {
+    return kind == FaultKind::kRollback || kind == FaultKind::kReplace ||
+           kind == FaultKind::kNewDisk;
+  }
+  bool damages_system_drive() const { return kind == FaultKind::kRot || swaps_a_disk(); }
 };
 
 // Moments in the life of a replica.
@@ -317,6 +323,8 @@ struct Plan {
   // cluster by its advice (sim/oracle). The operator only watches until `advice_ms`.
   uint32_t oracle = 0;
   uint32_t advice_ms = 0;
+  // 1: without an oracle, that operator takes over at the very end, and must make all nodes healthy.
+  uint32_t final_repair = 0;
   uint32_t lost_objects = 0;  // at the very end, with an oracle: see sim/oracle/loss_drill.h
   // After that (sim/oracle/disaster_drill.h), this many nodes lose their disks, whatever they hold;
   // or, with 1, a disk goes back in time while the only other copy of its last writes is away.
@@ -327,14 +335,15 @@ struct Plan {
   uint32_t core = 0;
   uint32_t comeback = 1;  // 1: the others return after that, and progress is required again
   // The only node that keeps its disk at the very end: it creates a new cluster with the others
-  // (node/recovery/new_cluster.h). 0: none. At most three nodes.
+  // (node/recovery/new_cluster.h), or alone (sim/oracle/survivor_drill.h). 0: none. At most three
+  // nodes.
   uint32_t survivor = 0;
   // Bits that are flipped in the key-value store of each node at the very end, before an operator
   // salvages the nodes (sim/faults/salvage_drill.h). At most 100.
   uint32_t damaged_bits = 0;
   uint32_t ledger_steps = 0;  // see sim/workload/ledger/ledger_workload.h
-  // Bit set: nodes that support only the feature level of the first release until they are upgraded
-  // (shard/features.h).
+  // Bit set: nodes that support only the feature level of an earlier release until they are upgraded
+  // (old_release.h).
   uint32_t old_nodes = 0;
   uint32_t curator_steps = 0;        // see sim/workload/bucket_config.h
   uint32_t model_steps = 0;          // see sim/workload/model/model_workload.h
@@ -377,8 +386,13 @@ struct Plan {
   // The most permanent buckets that one user owns.
   uint32_t own_buckets() const { return users == 0 ? buckets : (buckets + users - 1) / users; }
 
-  // The only node that may lose unsynced data. 0: none, as too few others would have the data.
-  uint32_t weak() const { return nodes < 3 ? 0 : 1 + static_cast<uint32_t>(seed % nodes); }
+  // The only node that may lose unsynced data: the one whose system drive is damaged anyway, if
+  // there is one. 0: none, as too few others would have the data.
+  uint32_t weak() const {
+    if (nodes < 3 || oracle + survivor + damaged_bits != 0) return 0;
+    const auto damage = std::ranges::find_if(faults, &Fault::damages_system_drive);
+    return damage != faults.end() ? damage->a : 1 + static_cast<uint32_t>(seed % nodes);
+  }
 
   uint32_t founders() const { return nodes - joiners; }
   bool changes_members() const {
@@ -395,6 +409,8 @@ struct Plan {
     const auto found = std::ranges::find(setups, node, &NodeSetup::node);
     return found == setups.end() ? NodeSetup{node, 0, drives, 0} : *found;
   }
+  // Whether whole copies of large bodies are files, and not rows of the key-value store.
+  bool has_copies_in_files() const { return kv == KvEngine::kSegment && compression == 0; }
   // Whether a fault may leave too little room for a write.
   bool may_be_full() const { return has(FaultKind::kFull) || has(FaultKind::kDrivesFull); }
   bool has(FaultKind kind) const {
@@ -450,7 +466,7 @@ struct Scenario {
       "uneven,readdress,displace,store_stall,store_error,drives_full,recreate,fill,full_node,"
       "membership,capacity,coding,drive_dies,drive_error,drive_stall,drive_full,unmount,"
       "swap_drives,drive_rollback,rot_files,add_drive,remove_drive,"
-      "node_off,lose_node,firewall,delete_files,lost_disks,old_disk";
+      "node_off,lose_node,firewall,delete_files,lost_disks,old_disk,final_repair";
 
   // Percentage of seeds that vary a plan of scenarios/edges instead (sim/cli/edge_plans.h).
   uint32_t edge_plans = kDrawn;  // kDrawn: some in the default mix, none in any other

@@ -232,7 +232,7 @@ struct PlanNumber {
   std::string_view name;
   uint32_t Plan::*field;
 };
-constexpr std::array<PlanNumber, 70> kPlanNumbers = {
+constexpr std::array<PlanNumber, 71> kPlanNumbers = {
     {{"nodes", &Plan::nodes},
      {"shards", &Plan::shards},
      {"buckets", &Plan::buckets},
@@ -283,6 +283,7 @@ constexpr std::array<PlanNumber, 70> kPlanNumbers = {
      {"budget", &Plan::budget},
      {"oracle", &Plan::oracle},
      {"advice_ms", &Plan::advice_ms},
+     {"final_repair", &Plan::final_repair},
      {"lost_objects", &Plan::lost_objects},
      {"lost_disks", &Plan::lost_disks},
      {"old_disk", &Plan::old_disk},
@@ -492,9 +493,10 @@ Status Scenario::set(std::string_view key, std::string_view value) {
       const std::string_view name = rest.substr(0, rest.find(','));
       FaultKind kind{};
       // These are not faults at a given time: ways to end the run, and kinds of plans.
-      constexpr std::array<std::string_view, 13> kOthers = {
-          "survivor", "damage_all", "fill",       "full_node", "lost_disks", "old_disk", "aim",
-          "hold",     "theme",      "membership", "capacity",  "uneven",     "drill"};
+      constexpr std::array<std::string_view, 14> kOthers = {
+          "survivor", "damage_all", "fill",  "full_node",   "lost_disks",
+          "old_disk", "aim",        "hold",  "theme",       "membership",
+          "capacity", "uneven",     "drill", "final_repair"};
       if (std::ranges::count(kOthers, name) == 0 && !value_of(fault_names(), name, kind))
         return bad("unknown fault");
       rest.remove_prefix(std::min(name.size() + 1, rest.size()));

@@ -3,18 +3,10 @@
 #include <array>
 
 #include "sim/plan/draw_drill.h"
+#include "sim/plan/old_release.h"
 
 namespace drumlin::sim {
 namespace {
-
-// From shard::kImports to the last level before shard::kUsersJournal.
-constexpr uint32_t kFirstMiddleLevel = 14;
-constexpr uint32_t kLastMiddleLevel = 17;
-
-// With an oracle, an operator may give up the catalogue.
-bool has_rounds(const Plan& plan) {
-  return plan.operator_steps != 0 && plan.oracle == 0 && drill_of(plan) == Drill::kNone;
-}
 
 bool can_own_users(const Plan& plan) {
   return has_rounds(plan) && plan.old_nodes == 0 && plan.buckets_per_user == 0 &&
@@ -24,9 +16,13 @@ bool can_own_users(const Plan& plan) {
 
 }  // namespace
 
+bool has_rounds(const Plan& plan) {
+  return plan.operator_steps != 0 && drill_of(plan) == Drill::kNone;
+}
+
 RoundKind round_kind(const Plan& plan) {
   if (!has_rounds(plan)) return RoundKind::kNone;
-  if (plan.old_nodes != 0 && old_feature_level(plan) == 0) return RoundKind::kNone;
+  if (has_first_release(plan)) return RoundKind::kNone;
   Rng rng = Rng(plan.seed).stream("round kind");
   if (round_owns_users(plan)) return rng.chance(1, 5) ? RoundKind::kIam : RoundKind::kUsers;
   // The limit applies to root too, so the other kinds would not get their buckets.
@@ -47,15 +43,11 @@ bool round_owns_users(const Plan& plan) {
   return plan.users == 0 && can_own_users(plan);
 }
 
-uint32_t old_feature_level(const Plan& plan) {
-  Rng rng = Rng(plan.seed).stream("old feature level");
-  if (!has_rounds(plan) || rng.chance(1, 4)) return 0;
-  return static_cast<uint32_t>(rng.between(kFirstMiddleLevel, kLastMiddleLevel));
-}
-
 void draw_rounds(Rng rng, Plan& plan) {
-  // The checks of rounds and of the operator need progress at the end.
-  const bool may_add = plan.operator_steps == 0 && plan.budget != 0 && !plan.ops.empty();
+  // Their checks need progress at the end. With an oracle, the faults that are drawn may give up
+  // the catalogue unless the plan had rounds by then.
+  const bool may_add =
+      plan.operator_steps == 0 && plan.budget != 0 && plan.oracle == 0 && !plan.ops.empty();
   if (plan.old_nodes != 0 && may_add && rng.chance(1, 4)) plan.operator_steps = 15;
   if (!can_own_users(plan) || !rng.chance(1, 4)) return;
   plan.users = 0;

@@ -18,13 +18,13 @@ enum class RoundKind : uint8_t {
   kLifecycle,  // sim/workload/rounds/lifecycle_round.h
 };
 
+// Whether `operator_steps` counts requests, and does not choose a drill.
+bool has_rounds(const Plan& plan);
 RoundKind round_kind(const Plan& plan);
 // The number of that client's steps.
 uint32_t round_steps(const Plan& plan);
 // Whether no other client has users. Then nodes run with auth.strict, and users can be restored.
 bool round_owns_users(const Plan& plan);
-// The feature level of the plan's `old_nodes`: 0, or one that has the IAM API.
-uint32_t old_feature_level(const Plan& plan);
 
 // Gives the buckets of some suitable plans to root, so that round_owns_users(), and gives rounds to
 // some plans with old nodes.

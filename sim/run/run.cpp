@@ -23,7 +23,10 @@
 #include "sim/faults/faults.h"
 #include "sim/faults/salvage_drill.h"
 #include "sim/faults/uneven/space_drill.h"
+#include "sim/oracle/checkup.h"
 #include "sim/oracle/supervision.h"
+#include "sim/oracle/survivor_drill.h"
+#include "sim/plan/draw_drill.h"
 #include "sim/run/schedules.h"
 #include "sim/workload/admin/iam_workload.h"
 #include "sim/workload/admin/views_workload.h"
@@ -100,10 +103,7 @@ class OneRun {
       s3_.judge();
       serial_.judge();
     }
-    if (supervision_ && !verdict_.violated() && !stuck()) {
-      Cluster::Nodes nodes = cluster_.everybody();
-      supervision_->conclude([&] { return converge(nodes); });
-    }
+    if (!verdict_.violated() && !stuck() && plan_.budget != 0) conclude();
     const OpCounts& counts = s3_.counts();
     world_->trace().event(world_->now(), 0, "end", counts.answered, counts.succeeded,
                           verdict_.what());
@@ -132,6 +132,25 @@ class OneRun {
     faults_.liveness().set_endangered([this](Cluster::Nodes away) {
       return supervision_->hides_data() || (away != 0 && fragments_.endangered(away));
     });
+  }
+
+  // The steps after the history has been judged, whose requests no checker records.
+  void conclude() {
+    // After a salvage with losses, nodes rightly report damage until objects are deleted.
+    if (!drill_.complete()) return;
+    // These leave other keys and settings behind.
+    if (drill_of(plan_) == Drill::kSecrets || drill_of(plan_) == Drill::kServices) return;
+    run_checkup(*world_, plan_, cluster_, present_);
+    Cluster::Nodes all = cluster_.everybody();
+    if (plan_.final_repair != 0 && !verdict_.violated()) {
+      supervise();
+      supervision_->take_over(present_);
+      faults_.bring_back();
+      if (!supervision_->repair([] { return true; }) || !converge(all) || stuck()) return;
+      run_checkup(*world_, plan_, cluster_, all);
+    }
+    if (supervision_ && !verdict_.violated()) supervision_->conclude([&] { return converge(all); });
+    if (survives_alone_ && !verdict_.violated()) run_survivor_drill(*world_, plan_, cluster_);
   }
 
   void enter(std::string_view phase) { refusals_.on_phase(phase); }
@@ -187,7 +206,7 @@ class OneRun {
   // First the core runs alone, then the other nodes too, if they may. Then all of them lose power,
   // in half of the runs after an orderly stop, and all answers must still hold.
   void end() {
-    Cluster::Nodes nodes = core();
+    Cluster::Nodes& nodes = present_ = core();
     if (!cluster_.holds_majorities(nodes)) {
       verdict_.crash("the plan's core is no majority of every shard");
       return;
@@ -218,9 +237,12 @@ class OneRun {
     if (!answers(nodes) || stuck()) return;
     if (run_drill(*world_, plan_, cluster_, nodes)) {
       converge(nodes);
+    } else if (plan_.survivor != 0 && cluster_.registry().version != 0) {
+      survives_alone_ = !cluster_.was_removed(plan_.survivor) && plan_.buckets_per_user == 0;
     } else if (plan_.survivor != 0) {
       lose_the_majority(nodes);
-    } else if (plan_.damaged_bits != 0 && nodes == cluster_.everybody()) {
+    } else if (plan_.damaged_bits != 0 && cluster_.registry().nodes.size() == plan_.nodes &&
+               nodes == cluster_.everybody()) {
       damage_all(nodes);
     } else if (nodes == cluster_.everybody() && run_space_drill(*world_, plan_, cluster_)) {
       converge(nodes);
@@ -473,6 +495,8 @@ class OneRun {
       &s3_,          &bank_,   &versioning_, &bucket_config_, &expiry_,  &user_policy_,
       &change_feed_, &ledger_, &model_,      &operator_,      &tenants_, &serial_,
       &iam_,         &views_,  &own_keys_,   &rounds_,        &audit_};
+  Cluster::Nodes present_ = 0;   // in the end phase: the core, or all
+  bool survives_alone_ = false;  // the run ends with run_survivor_drill()
   Instant next_look_{};
   Instant witnesses_lost_since_ = kNever;
   Instant stuck_from_ = kNever;  // since when no progress is required any more

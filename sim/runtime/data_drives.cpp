@@ -25,7 +25,10 @@ std::vector<DevicePtr> DataDrives::working() const {
 
 DevicePtr DataDrives::make() {
   ++made_;
-  return std::make_shared<Device>(model_, rng_.stream(std::to_string(made_)), counters_, made_);
+  // Unique among all machines, because an operator may move a device to another one.
+  const uint64_t file_system = (rng_.stream("file systems").next() << 32) + made_;
+  return std::make_shared<Device>(model_, rng_.stream(std::to_string(made_)), counters_,
+                                  file_system);
 }
 
 DevicePtr DataDrives::exchange(uint32_t bay, DevicePtr next) {

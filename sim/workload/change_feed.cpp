@@ -7,6 +7,7 @@
 
 #include "base/hash/digest.h"
 #include "base/text/uri.h"
+#include "sim/plan/old_release.h"
 #include "sim/workload/names.h"
 
 namespace drumlin::sim {
@@ -27,7 +28,7 @@ ChangeFeedWorkload::ChangeFeedWorkload(World& world, const Plan& plan, Cluster& 
     : world_(world),
       cluster_(cluster),
       verdict_(verdict),
-      wanted_(plan.old_nodes == 0 ? plan.revisions : 0),
+      wanted_(has_first_release(plan) ? 0 : plan.revisions),
       unchecked_({}, false),
       catalogue_(verdict),
       readers_(kFeedReaders) {

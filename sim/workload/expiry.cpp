@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "base/hash/digest.h"
+#include "sim/plan/old_release.h"
 #include "sim/workload/names.h"
 
 namespace drumlin::sim {
@@ -30,7 +31,7 @@ ExpiryWorkload::ExpiryWorkload(World& world, const Plan& plan, Cluster& cluster,
     : world_(world),
       cluster_(cluster),
       verdict_(verdict),
-      wanted_(plan.old_nodes == 0 ? plan.revisions / 2 : 0),
+      wanted_(has_first_release(plan) ? 0 : plan.revisions / 2),
       unchecked_({}, false),
       catalogue_(verdict) {
   if (wanted_ > 0) catalogue_.follow(world, cluster);

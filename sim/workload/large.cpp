@@ -6,6 +6,8 @@
 
 #include "sim/workload/names.h"
 
+#include "sim/plan/old_release.h"
+
 namespace drumlin::sim {
 
 namespace {
@@ -40,8 +42,8 @@ http::Headers S3Workload::attributes(std::string_view id) const {
   if (some % 3 == 0) out.append("Content-Disposition", fmt::format("attachment; filename={}", id));
   if (some % 5 == 0) out.append("Content-Language", "de, en");
   if (some % 7 == 0) out.append("Expires", "Thu, 01 Dec 2033 16:00:00 GMT");
-  // Old nodes store no tags.
-  if (some % 4 == 1 && plan_.old_nodes == 0)
+  // The first release stores no tags.
+  if (some % 4 == 1 && !has_first_release(plan_))
     out.append("x-amz-tagging", fmt::format("id={}&of-{}=put", id, id));
   return out;
 }
@@ -164,7 +166,7 @@ S3Answer S3Workload::copy(Client& client, const Op& op, const Endpoint& node) {
     headers.append("x-amz-metadata-directive", "REPLACE");
     headers.append("x-amz-meta-id", id);
     headers.append("x-amz-meta-body", body);
-  } else if (plan_.old_nodes == 0) {
+  } else if (!has_first_release(plan_)) {
     headers.append("x-amz-tagging-directive", "REPLACE");
     headers.append("x-amz-tagging", fmt::format("id={}", id));
   }

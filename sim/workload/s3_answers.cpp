@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <initializer_list>
 
+#include "sim/plan/old_release.h"
 #include "sim/workload/names.h"
 #include "sim/workload/tolerances.h"
 
@@ -72,14 +73,12 @@ void S3Workload::check_answer(const Op& op, Instant began, const S3Answer& answe
     allowed = (denied && may_deny) || (too_skewed(answer) && skew + S3Client::kPatience > 15min);
   } else if (answer.status == 500) {
     // The operator may have given up a drive with the only copy, and adopts it only later.
-    const bool given_up =
-        plan_.oracle != 0 && std::ranges::any_of(plan_.faults, [](const Fault& f) {
-          return f.kind == FaultKind::kRemoveDrive && f.c != 0;
-        });
+    const bool given_up = world_.chaos().probes().contains("sim.drive_given_up") &&
+                          is_one_of(op, {OpKind::kGet, OpKind::kOldKey, OpKind::kReadIf});
     allowed = only_reads(op) ? given_up : answer.headers.get("x-drumlin-outcome") == "unknown";
   } else if (answer.status == 501) {
-    // Old nodes store no tags (docs/COMPATIBILITY.md), and a copy has those of its source.
-    allowed = plan_.old_nodes != 0 && (op.kind == OpKind::kSetTags || copies_object(op));
+    // The first release stores no tags (docs/COMPATIBILITY.md), and a copy has those of its source.
+    allowed = has_first_release(plan_) && (op.kind == OpKind::kSetTags || copies_object(op));
   } else if (answer.status == 507) {
     allowed = !only_reads(op) && can_be_full_;  // a full disk must not prevent reads
   } else if (answer.status >= 500) {

@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <set>
 
+#include "sim/plan/old_release.h"
+
 namespace drumlin::sim {
 namespace {
 
@@ -40,7 +42,7 @@ UserPolicyWorkload::UserPolicyWorkload(World& world, const Plan& plan, Cluster& 
     : world_(world),
       cluster_(cluster),
       verdict_(verdict),
-      rounds_(plan.users > 0 && plan.old_nodes == 0 ? kAccessRounds : 0),
+      rounds_(plan.users > 0 && !has_first_release(plan) ? kAccessRounds : 0),
       unchecked_({}, false),
       catalogue_(verdict) {
   if (rounds_ > 0) catalogue_.follow(world, cluster);

@@ -1,9 +1,10 @@
-"""Some seeds of the scenarios that reach what the default mix seldom does: none may fail.
+"""Some seeds of the scenarios that reach what the default mix seldom does, and scenarios/pairs: none may fail.
 
     tests/sim/scenarios_test.py DRUMLIN-SIM [SEEDS]
 """
 
 import json
+import pathlib
 import subprocess
 import sys
 
@@ -14,10 +15,17 @@ SCENARIOS = ("kv", "files", "rot", "disks", "snapshots", "clocks", "ledger", "sa
 
 def main(binary, seeds):
     failed = 0
+    for plan in sorted(pathlib.Path("scenarios/pairs").glob("*.plan")):
+        done = subprocess.run([binary, "replay", plan], stdout=subprocess.PIPE, text=True, check=False)
+        if done.returncode != 0:
+            failed += 1
+            print(f"{plan}: {done.stdout}")
     for name in SCENARIOS:
         done = subprocess.run([binary, "swarm", "--scenario", f"scenarios/{name}.scenario", "--seeds", f"1..{seeds}"],
-                              stdout=subprocess.PIPE, text=True, check=False)
+                              capture_output=True, text=True, check=False)
+        # The progress lines on stderr would push the failures out of a shortened log.
         lines = done.stdout.splitlines()
+        assert lines, done.stderr
         summary = json.loads(lines[-1])
         assert summary["summary"] and summary["runs"] == seeds, "the last line is not the summary"
         print(f"{name}: {summary['pass']} pass, {summary['inconclusive']} inconclusive, {summary['fail']} fail")

@@ -69,6 +69,8 @@ const DEMANDS = {
   verified: "A node whose verification finds nothing has all its files.",
   survives: "Coded bodies survive the loss of as many nodes or zones as the cluster says.",
   advice: "An operator who does what the nodes advise gets a healthy cluster within 120 s.",
+  checkup: "What a node of a resting cluster shows in its status, views and metrics is true.",
+  survivor: "A surviving disk with all shards becomes a cluster with all its users and objects.",
   restart: "A shard is restarted only without a majority, and with all committed entries.",
   loss: "Lost objects, and only these, are named by a verification and refused at once.",
   mounts: "A node never writes to the mount point of a missing drive.",

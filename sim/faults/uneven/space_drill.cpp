@@ -74,7 +74,8 @@ class SpaceClient {
       pause(think_time(rng_));
     }
     pause(1s);
-    check_reported_room();
+    // Otherwise large bodies go to the data directory, which has room.
+    if (plan_.has_copies_in_files()) check_reported_room();
   }
 
   void fill_and_empty() {
@@ -247,7 +248,7 @@ bool can_do_without_drives(Cluster& cluster, uint32_t node) {
   for (uint32_t shard = 0; shard < cluster.shards(); ++shard) {
     if (cluster.raft().members(GroupId(shard)).voters.size() < 3) return false;
   }
-  return cluster.node(node)->parts().replicas->space().copies_on_drives();
+  return true;
 }
 
 }  // namespace

@@ -10,7 +10,7 @@ namespace drumlin::sim {
 // Only in half of the runs: changes that a client follows are kept longer than those for consumers,
 // which would hide a consumer's changes being removed too early.
 void LedgerWorkload::begin_to_follow(Client& client) {
-  if (plan_.old_nodes != 0 || client.api.rng.chance(1, 2)) return;
+  if (client.api.rng.chance(1, 2)) return;
   const bool of_bucket = client.api.rng.chance(1, 3);
   follower_.emplace(Follower{of_bucket ? "bucket" : "namespace", {ledger_, of_bucket}, {}, {}});
   while (!stopped_ && follower_->cursor.empty())

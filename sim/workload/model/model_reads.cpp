@@ -225,13 +225,10 @@ void ModelClient::check_change(Store store, const boost::json::object& change) {
   if (store == KeyModel::kNamespace) check_change_value(expected, is_last, change);
 }
 
-// A shard below feature level 15 records neither `created` nor values.
 void ModelClient::check_change_value(const KeyModel::Change& expected, bool is_last,
                                      const boost::json::object& change) {
-  if (plan_.old_nodes == 0) {
-    require(change.contains("created") && number_at(change, "created") == expected.created,
-            fmt::format("the key of a change was created at version {}", expected.created));
-  }
+  require(change.contains("created") && number_at(change, "created") == expected.created,
+          fmt::format("the key of a change was created at version {}", expected.created));
   if (expected.kind == "deleted") {
     require(!change.contains("value") && !change.contains("superseded"), "a deletion has a value");
   } else if (change.contains("superseded")) {

@@ -78,6 +78,9 @@ void OwnKeysWorkload::read_back() {
 
 void OwnKeysWorkload::administer(ApiClient& api) {
   if (!prepare(api)) return;
+  // An earlier release has no keys with policies.
+  while (plan_.old_nodes != 0 && !stopped_ && !cluster_.serves_all_features())
+    (void)api.runtime.sleep_for(300ms);
   for (const char* secret : kHolderSecrets)
     callers_.push_back({{kHolderKey, secret}});
   callers_.push_back({{kSecondKey, kHolderSecrets[0]}});
