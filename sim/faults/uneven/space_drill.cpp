@@ -75,7 +75,8 @@ class SpaceClient {
     }
     pause(1s);
     // Otherwise large bodies go to the data directory, which has room.
-    if (plan_.has_copies_in_files()) check_reported_room();
+    const replica::Space& space = cluster_.node(plan_.full_node)->parts().replicas->space();
+    if (space.copies_on_drives()) check_reported_room();
   }
 
   void fill_and_empty() {
