@@ -49,7 +49,7 @@ class SurvivorDrill {
   }
 
  private:
-  bool step(std::string activity, std::function<void(DrillClient&)> work) {
+  bool step(const std::string& activity, std::function<void(DrillClient&)> work) {
     Verdict& verdict = cluster_.verdict();
     steps_.spawn(std::move(work));
     const auto ended = [&] { return verdict.violated() || steps_.done(); };

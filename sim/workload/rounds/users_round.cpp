@@ -43,7 +43,7 @@ std::string name_document(const std::string& name) {
   return fmt::format(R"({{"name":"{}"}})", name);
 }
 
-RoundClient::Request backup_step(backup::Request request) {
+RoundClient::Request backup_step(const backup::Request& request) {
   return {"POST",
           "/v1/backup",
           backup::encode(request),

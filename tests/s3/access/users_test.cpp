@@ -28,8 +28,8 @@ struct S3UsersTest : S3Test {
 };
 
 struct Try {
-  const char* method;
-  const char* target;
+  const char* method = "";
+  const char* target = "";
   const char* body = "";
 };
 // On a bucket "theirs" with the object "k".
