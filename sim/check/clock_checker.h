@@ -30,7 +30,7 @@ class ClockChecker {
   // a possible median of that many clocks. A node that reaches only a minority of the clocks must
   // follow the last time that a majority confirmed.
   void goes_by(NodeId node, WallTime time, size_t clocks);
-  // Records of how many nodes the node counts a majority.
+  // Records the size of the cluster that the node knows, which decides what a majority is.
   void knows_members(NodeId node, size_t members);
   // Records that a majority of the clocks agrees with the node's time.
   void confirmed(NodeId node);

@@ -51,7 +51,7 @@ void RegistryChecker::check_removal(NodeId node) {
   const auto is_successor = [this, node](const auto& other) {
     return other.first > node && other.second.address == nodes_.at(node).address;
   };
-  // That operator also removes nodes on advice, and accepts losses.
+  // AdvisedOperator also removes nodes on advice, and accepts losses.
   if (plan_.oracle != 0 || world_.chaos().probes().contains("sim.final_repair")) return;
   const bool displaced = std::ranges::any_of(nodes_, is_successor);
   if (displaced) world_.chaos().reached("sim.displaced_node_removed");

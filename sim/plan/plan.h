@@ -323,7 +323,7 @@ struct Plan {
   // cluster by its advice (sim/oracle). The operator only watches until `advice_ms`.
   uint32_t oracle = 0;
   uint32_t advice_ms = 0;
-  // 1: without an oracle, that operator takes over at the very end, and must make all nodes healthy.
+  // 1: without an oracle, that operator takes over at the very end, and repairs the cluster.
   uint32_t final_repair = 0;
   uint32_t lost_objects = 0;  // at the very end, with an oracle: see sim/oracle/loss_drill.h
   // After that (sim/oracle/disaster_drill.h), this many nodes lose their disks, whatever they hold;
@@ -342,8 +342,8 @@ struct Plan {
   // salvages the nodes (sim/faults/salvage_drill.h). At most 100.
   uint32_t damaged_bits = 0;
   uint32_t ledger_steps = 0;  // see sim/workload/ledger/ledger_workload.h
-  // Bit set: nodes that support only the feature level of an earlier release until they are upgraded
-  // (old_release.h).
+  // Bit set: nodes that support only the feature level of an earlier release until they are
+  // upgraded (old_release.h).
   uint32_t old_nodes = 0;
   uint32_t curator_steps = 0;        // see sim/workload/bucket_config.h
   uint32_t model_steps = 0;          // see sim/workload/model/model_workload.h
