@@ -23,7 +23,7 @@ inline std::shared_ptr<const RootKeys> test_root() {
 class Catalogue final : public store::Store {
  public:
   Catalogue(Runtime& runtime, store::UserSettings settings, uint32_t level = shard::kNewestLevel)
-      : runtime_(runtime), settings_(settings) {
+      : runtime_(runtime), settings_(std::move(settings)) {
     run(shard::RaiseLevel{level, "a level"});
   }
 
