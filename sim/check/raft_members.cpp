@@ -54,10 +54,17 @@ bool RaftChecker::has_all_committed(NodeId node, GroupId id) const {
 }
 
 bool RaftChecker::has_lost_majority(GroupId id) const {
-  return std::ranges::any_of(deciding(id), [this](const raft::Nodes& voters) {
-    const auto lost =
-        std::ranges::count_if(voters, [this](NodeId each) { return lost_.contains(each); });
-    return 2 * static_cast<size_t>(lost) >= voters.size();
+  const auto& replicas = groups_.at(id).replicas;
+  const auto is_lost = [this](NodeId node) { return lost_.contains(node); };
+  // The vote of a forgetful replica counts only together with that of the lost one. That justifies
+  // a restart, but is no reason to spare a node.
+  const bool may_restart = members_in_state_ != nullptr;
+  const auto has_no_vote = [&](NodeId node) {
+    return is_lost(node) || (may_restart && replicas.contains(node) && replicas.at(node).forgetful);
+  };
+  return std::ranges::any_of(deciding(id), [&](const raft::Nodes& voters) {
+    return std::ranges::any_of(voters, is_lost) &&
+           2 * static_cast<size_t>(std::ranges::count_if(voters, has_no_vote)) >= voters.size();
   });
 }
 

@@ -19,11 +19,13 @@ constexpr int64_t kNanosPerIndex = 25'000;
 constexpr uint64_t kMaxIndexByClock = uint64_t{1} << 47;
 
 bool has_remaining_majority(const Nodes& voters, const ShardViews& views) {
+  const bool all = std::ranges::all_of(voters, [&](NodeId node) { return views.contains(node); });
   const auto remains = [&](NodeId node) {
     const auto view = views.find(node);
     if (view == views.end()) return false;
     const Copy copy = view->second.copy;
-    return copy == Copy::kWhole || copy == Copy::kDamaged || copy == Copy::kUnused;
+    return copy == Copy::kWhole || copy == Copy::kDamaged || copy == Copy::kUnused ||
+           (copy == Copy::kShortened && all);
   };
   return 2 * static_cast<size_t>(std::ranges::count_if(voters, remains)) > voters.size();
 }

@@ -18,12 +18,13 @@ namespace drumlin::placement {
 // What a remaining node has of one shard.
 struct ReplicaView {
   enum class Copy : uint8_t {
-    kNone,      // no replica, or a new disk that has nothing yet
-    kUnused,    // the node's first disk, which has not been admitted yet and so has lost nothing
-    kFilling,   // a new replica or disk, with a part of the history
-    kDamaged,   // a voter that has its log, but whose state `admin salvage` must restore
-    kSetAside,  // of a history that the shard's leader has contradicted
-    kWhole,     // it may be behind
+    kNone,       // no replica, or a new disk that has nothing yet
+    kUnused,     // the node's first disk, which has not been admitted yet and so has lost nothing
+    kFilling,    // a new replica or disk, with a part of the history
+    kDamaged,    // a voter that has its log, but whose state `admin salvage` must restore
+    kSetAside,   // of a history that the shard's leader has contradicted
+    kWhole,      // it may be behind
+    kShortened,  // its log may have lost its end, so it needs all other voters for an election
   };
   Copy copy = Copy::kNone;
   bool has_state = false;

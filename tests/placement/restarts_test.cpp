@@ -42,6 +42,18 @@ TEST(Restarts, AShardWithARemainingMajorityIsLeftAlone) {
   }
 }
 
+TEST(Restarts, AShortenedLogCountsOnlyIfNoVoterIsLost) {
+  const Nodes voters = node_set({1, 2, 3});
+  ReplicaView shortened = whole(4, 20, voters);
+  shortened.copy = Copy::kShortened;
+  ShardViews views{{NodeId(1), whole(4, 18, voters)}, {NodeId(2), shortened}};
+  const std::optional<ShardRestart> restart = restart_of(views).value();
+  ASSERT_TRUE(restart);
+  EXPECT_EQ(restart->host, NodeId(2));
+  views[NodeId(3)] = stateless(Copy::kNone, 0, 0, voters);
+  EXPECT_FALSE(restart_of(views).value());
+}
+
 TEST(Restarts, BothHalvesOfAChangeNeedAMajority) {
   const ReplicaView joint = whole(4, 20, node_set({1, 2, 3}), node_set({1, 3, 4}));
   EXPECT_TRUE(restart_of({{NodeId(1), joint}, {NodeId(2), joint}}).value());
