@@ -60,6 +60,9 @@ std::vector<uint64_t> runs_of(capnp::List<uint64_t>::Reader list) {
   return out;
 }
 
+// Begins the refusal of a node that was dialed under another id, in all releases.
+constexpr const char* kOtherNode = "this is node ";
+
 bool for_good(wire::Refusal::Reader refusal) {
   return refusal.getCode() == static_cast<uint8_t>(Code::kRefused);
 }
@@ -319,8 +322,8 @@ Result<ParsedHello> judge_hello(const std::string& bytes, const Identity& self,
               "the secret was changed, set cluster.new_secret on the node that has the old one"};
     }
     if (NodeId(hello.getTo()) != self.node) {
-      return {Code::kRefused, "this is node " + self.node.to_string() + ", not node " +
-                                  std::to_string(hello.getTo())};
+      return {Code::kRefused,
+              kOtherNode + self.node.to_string() + ", not node " + std::to_string(hello.getTo())};
     }
     if (bytes_of(hello.getNonce()).size() != kNonceBytes) return {Code::kCorrupt, "bad nonce"};
     if (parsed.lane >= kLanes) return {Code::kCorrupt, "bad lane"};
@@ -420,6 +423,10 @@ Result<Session> accept_handshake(Runtime& runtime, Stream& stream, const Identit
   DRUMLIN_TRY(send_message(stream, message));
   admission.recorded_by(hello->dialer.node);
   return make_session(secret, transcript, hello->dialer, hello->lane, /*dialer=*/false);
+}
+
+bool is_from_other_node(const Status& refusal) {
+  return refusal.message().find(std::string("refuses us: ") + kOtherNode) != std::string::npos;
 }
 
 Status dial_to_join(Stream& stream, uint64_t token) {

@@ -6,6 +6,8 @@
 #include <algorithm>
 #include <optional>
 
+#include "rpc/handshake.h"
+
 namespace drumlin::node {
 namespace {
 
@@ -325,6 +327,12 @@ void PeerDisks::join() {
 }
 
 void PeerDisks::refused_by(NodeId peer, const Status& why, bool outdated) {
+  // The registry's addresses can be outdated for a while. Those of the settings need a correction.
+  if (config_.enrolled && rpc::is_from_other_node(why)) {
+    observer_.log.warn("membership", "another node has the address of a peer",
+                       {{"peer", peer}, {"why", why.message()}});
+    return;
+  }
   runtime_.probe("membership.refused");
   observer_.log.error("membership", "a peer refuses this node",
                       {{"peer", peer}, {"why", why.message()}});
