@@ -136,7 +136,10 @@ class RefusalsDrill {
     refuse_token("mistyped", "48 hexadecimal digits");
     for (const uint32_t node : client_.nodes) {
       const std::string& token = client_.cluster.config(node).join_token;
-      if (!token.empty()) refuse_token(token, "was used or has expired");
+      if (token.empty()) continue;
+      // A token is derived from the secret.
+      refuse_token(token, client_.plan.has(FaultKind::kChangeSecret) ? "the token"
+                                                                     : "was used or has expired");
     }
     // Only one of these, because the first takes half a minute, and the others a second. A token
     // would create the registry.

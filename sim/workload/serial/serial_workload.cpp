@@ -9,7 +9,9 @@
 
 #include "base/text/text.h"
 #include "base/text/uri.h"
+#include "shard/features.h"
 #include "sim/check/serial/search.h"
+#include "sim/plan/old_release.h"
 #include "sim/workload/names.h"
 #include "sim/workload/tolerances.h"
 
@@ -33,6 +35,22 @@ serial::Request list_of_all(const std::string& root) {
 // Whether the API promises that the request has no effect.
 bool is_not_done(const ApiClient::Answer& answer) {
   return answer.unsent || answer.status > 500 || answer.is("ConcurrentChange");
+}
+
+// A shard below the level of fencing tokens does not keep `created` when a key is overwritten.
+void forget_tokens(serial::Reply& reply) {
+  const auto forget = [](serial::Page& page) {
+    for (serial::Item& item : page.items)
+      item.created = 0;
+  };
+  for (serial::Call& call : reply.calls) {
+    for (serial::Operation& op : call.operations) {
+      op.written.created = 0;
+      forget(op.page);
+    }
+  }
+  for (serial::Reply::Digest& digest : reply.digests)
+    forget(digest.page);
 }
 
 }  // namespace
@@ -171,6 +189,8 @@ std::optional<serial::Reply> SerialWorkload::send(Client& client, CheckedRound& 
                     answer.body.substr(0, kShown)));
     return std::nullopt;
   }
+  if (plan_.old_nodes != 0 && old_feature_level(plan_) < shard::kKeyPrimitives)
+    forget_tokens(*reply);
   // Any other list shows each partition at its own moment.
   if (request.consistent) record(reply->calls);
   // An earlier release dates a transaction by its last entry.
