@@ -257,8 +257,16 @@ Status BodyFiles::rewrite(Entry& entry, const FileId& id, const Content& content
               "chunk " + std::to_string(number) + " is missing: " + bytes.status().message()};
     }
     DRUMLIN_TRY(begin_partial(entry, id, content.chunk_bytes, content.size));
-    const Status written =
-        write_to(entry, id, content.chunk_bytes, number, content.crcs[number], *bytes);
+    const auto write_chunk = [&]() -> Status {
+      if (entry.partial == nullptr) return {Code::kUnavailable, "the partial file was given up"};
+      return write_to(entry, id, content.chunk_bytes, number, content.crcs[number], *bytes);
+    };
+    Status written = write_chunk();
+    // The drive of a fetched chunk was chosen for that chunk alone, and would be chosen again.
+    if (written.is(Code::kNoSpace) && entry.partial != nullptr) {
+      written = move_partial(entry, id);
+      if (written.ok()) written = write_chunk();
+    }
     if (written.is(Code::kNoSpace) && former.reader != nullptr) discard(entry, id);
     DRUMLIN_TRY(written);
   }

@@ -177,6 +177,22 @@ TEST_F(DriveSetTest, AnUploadThatOutgrowsItsDriveMovesToAnother) {
   });
 }
 
+TEST_F(DriveSetTest, ARepairThatOutgrowsItsDriveMovesToAnother) {
+  run({"/a"}, [&] {
+    const std::string bytes = bytes_of(1, size_t{6} * kChunk);
+    ASSERT_TRUE(store(id_of(1), bytes).ok());
+    (*device("/a").memory.files.at(id_of(1).path()))[0] ^= 1;
+    ASSERT_EQ(files->read(id_of(1), 0, 0, kChunk).code(), Code::kCorrupt);
+    device("/a").room.free_bytes = kReserve + 3 * uint64_t{kChunk};
+    wait(5s);
+    ASSERT_TRUE(write(id_of(1), bytes, 0).ok());
+    ASSERT_TRUE(files->finish(id_of(1), content_of(bytes)).ok());
+    EXPECT_TRUE(files->damaged().empty());
+    EXPECT_EQ(device("/a").body_files(), 0U);
+    EXPECT_TRUE(device("").memory.files.at(id_of(1).path())->starts_with(bytes));
+  });
+}
+
 TEST_F(DriveSetTest, ADrainEndsAlthoughItsFilesDoNotFitTheOtherDataDrive) {
   run({"/b"}, [&] {
     ASSERT_TRUE(store(id_of(1), bytes_of(1, size_t{6} * kChunk)).ok());

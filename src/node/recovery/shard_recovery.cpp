@@ -41,10 +41,8 @@ ReplicaView view_of(const Node::Parts& parts, const replica::Group& group) {
     out.copy = Copy::kSetAside;
   } else if (on_new_disk || (core.state_lost() && !votes)) {
     out.copy = Copy::kFilling;
-  } else if (core.state_lost()) {
-    out.copy = Copy::kDamaged;
   } else {
-    out.copy = core.damage().mark != 0 ? Copy::kShortened : Copy::kWhole;
+    out.copy = core.state_lost() ? Copy::kDamaged : Copy::kWhole;
   }
   out.has_state = out.copy != Copy::kNone && out.copy != Copy::kUnused && !core.state_lost();
   out.leads = core.role() == raft::Role::kLeader;
@@ -314,8 +312,7 @@ Status ShardRecovery::carry_out(const Plan& plan) {
 Result<std::string> ShardRecovery::give_up_copy(uint32_t number, const placement::ShardViews& views,
                                                 bool dry_run) {
   const NodeId other = placement::best_copy(views);
-  const auto copy = other == NodeId() ? ReplicaView::Copy::kNone : views.at(other).copy;
-  if (copy != ReplicaView::Copy::kWhole && copy != ReplicaView::Copy::kShortened) {
+  if (other == NodeId() || views.at(other).copy != ReplicaView::Copy::kWhole) {
     return Status(Code::kUnavailable,
                   fmt::format("no other node that answers has a whole copy of shard {}, so this "
                               "one is not given up: start them",
