@@ -189,6 +189,7 @@ Status Repair::complete(uint32_t shard, const shard::LargeBody& body, Instant de
     if (stops()) return {Code::kUnavailable, "this node stops"};
     if (groups_.at(GroupId(shard))->vacant()) return {Code::kUnavailable, "not a replica"};
     const Instant began = services_.runtime.clock().now();
+    const bool drive_was_away = services_.files != nullptr && services_.files->drives().away();
     const auto lacking = chunks_.try_finish(shard, body);
     if (lacking.ok() && lacking->empty()) return {};
     // Reading a large damaged file may take longer than any deadline, and must lead to its repair.
@@ -211,6 +212,7 @@ Status Repair::complete(uint32_t shard, const shard::LargeBody& body, Instant de
       case Found::kGone:
         return {};
       case Found::kNowhere:
+        if (drive_was_away) break;  // it has returned since the look for the file
         return {Code::kNotFound, "no replica has all chunks of the body"};
       case Found::kAway:
         return {Code::kNotFound, Reason::kDriveAway, "only a drive that is away may have the body"};
