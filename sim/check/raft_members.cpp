@@ -56,11 +56,13 @@ bool RaftChecker::has_all_committed(NodeId node, GroupId id) const {
 bool RaftChecker::has_lost_majority(GroupId id) const {
   const auto& replicas = groups_.at(id).replicas;
   const auto is_lost = [this](NodeId node) { return lost_.contains(node); };
-  // The vote of a forgetful replica counts only together with that of the lost one. That justifies
+  // A replica that has lost entries may need the lost one for an election. That justifies
   // a restart, but is no reason to spare a node.
   const bool may_restart = members_in_state_ != nullptr;
   const auto has_no_vote = [&](NodeId node) {
-    return is_lost(node) || (may_restart && replicas.contains(node) && replicas.at(node).forgetful);
+    const auto replica = replicas.find(node);
+    return is_lost(node) || (may_restart && replica != replicas.end() &&
+                             (replica->second.forgetful || replica->second.votes_by_loss));
   };
   return std::ranges::any_of(deciding(id), [&](const raft::Nodes& voters) {
     return std::ranges::any_of(voters, is_lost) &&

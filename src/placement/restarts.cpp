@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <tuple>
+#include <utility>
 
 namespace drumlin::placement {
 namespace {
@@ -18,14 +19,19 @@ constexpr int64_t kNanosPerIndex = 25'000;
 // The numbers of bodies and uploads have 48 bits for an index. A right clock gets here in 2081.
 constexpr uint64_t kMaxIndexByClock = uint64_t{1} << 47;
 
+std::pair<uint64_t, uint64_t> end_of(const ReplicaView& view) {
+  return {view.last_term, view.last_index};
+}
+
 bool has_remaining_majority(const Nodes& voters, const ShardViews& views) {
-  const bool all = std::ranges::all_of(voters, [&](NodeId node) { return views.contains(node); });
+  // A fresh disk has seen no term, and its admission waits for the lost nodes.
+  const bool all_vote = std::ranges::all_of(
+      voters, [&](NodeId node) { return views.contains(node) && views.at(node).term != 0; });
   const auto remains = [&](NodeId node) {
     const auto view = views.find(node);
-    if (view == views.end()) return false;
+    if (view == views.end() || (view->second.shortened && !all_vote)) return false;
     const Copy copy = view->second.copy;
-    return copy == Copy::kWhole || copy == Copy::kDamaged || copy == Copy::kUnused ||
-           (copy == Copy::kShortened && all);
+    return copy == Copy::kWhole || copy == Copy::kDamaged || copy == Copy::kUnused;
   };
   return 2 * static_cast<size_t>(std::ranges::count_if(voters, remains)) > voters.size();
 }
@@ -48,14 +54,12 @@ Result<std::optional<ShardRestart>> plan_restart(uint32_t shard, const ShardView
   const std::optional<ShardRestart> none;
   ShardRestart out{shard, best_copy(views), {}};
   const ReplicaView* newest = &views.begin()->second;
-  bool damaged = false;
+  NodeId damaged;  // has newer entries than the host, or there is no host
   for (const auto& [node, view] : views) {
     if (view.leads) return none;
-    if (std::pair(view.last_term, view.last_index) >
-        std::pair(newest->last_term, newest->last_index)) {
-      newest = &view;
-    }
-    damaged = damaged || view.copy == Copy::kDamaged;
+    if (end_of(view) > end_of(*newest)) newest = &view;
+    const bool is_ahead = out.host == NodeId() || end_of(view) > end_of(views.at(out.host));
+    if (view.copy == Copy::kDamaged && is_ahead) damaged = node;
     if (view.has_state && node != out.host) out.learners.insert(node);
     out.term = std::max(out.term, view.term + 1);
     out.index = std::max(out.index, view.last_index + kIndexGap);
@@ -64,13 +68,14 @@ Result<std::optional<ShardRestart>> plan_restart(uint32_t shard, const ShardView
       (newest->outgoing.empty() || has_remaining_majority(newest->outgoing, views))) {
     return none;
   }
-  if (out.host != NodeId()) return std::optional(out);
-  if (damaged) {
+  if (damaged != NodeId()) {
     return Status(Code::kFailedPrecondition,
-                  fmt::format("the remaining copies of shard {} have damaged metadata: stop their "
-                              "nodes, and run `drumlin admin salvage` first",
-                              shard));
+                  fmt::format("the newest copy of shard {}, on node {}, has damaged metadata: stop "
+                              "the shard's nodes, and run `drumlin admin salvage` first. To give "
+                              "that copy up, stop its node, and name it in `drumlin admin replace`",
+                              shard, damaged.value()));
   }
+  if (out.host != NodeId()) return std::optional(out);
   out.empty = true;
   out.host = hosts[shard % hosts.size()];
   const auto by_clock =

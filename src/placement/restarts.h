@@ -18,13 +18,12 @@ namespace drumlin::placement {
 // What a remaining node has of one shard.
 struct ReplicaView {
   enum class Copy : uint8_t {
-    kNone,       // no replica, or a new disk that has nothing yet
-    kUnused,     // the node's first disk, which has not been admitted yet and so has lost nothing
-    kFilling,    // a new replica or disk, with a part of the history
-    kDamaged,    // a voter that has its log, but whose state `admin salvage` must restore
-    kSetAside,   // of a history that the shard's leader has contradicted
-    kWhole,      // it may be behind
-    kShortened,  // its log may have lost its end, so it needs all other voters for an election
+    kNone,      // no replica, or a new disk that has nothing yet
+    kUnused,    // the node's first disk, which has not been admitted yet and so has lost nothing
+    kFilling,   // a new replica or disk, with a part of the history
+    kDamaged,   // a voter that has its log, but whose state `admin salvage` must restore
+    kSetAside,  // of a history that the shard's leader has contradicted
+    kWhole,     // it may be behind
   };
   Copy copy = Copy::kNone;
   bool has_state = false;
@@ -34,6 +33,8 @@ struct ReplicaView {
   uint64_t last_index = 0;
   Nodes voters = {};    // by its log
   Nodes outgoing = {};  // the former voters during a change
+  // Its log may have lost its end. Then its vote may count only together with all others.
+  bool shortened = false;
 };
 using ShardViews = std::map<NodeId, ReplicaView>;  // of all remaining nodes
 
@@ -50,7 +51,7 @@ struct ShardRestart {
   bool operator==(const ShardRestart&) const = default;
 };
 // Nothing: the shard can go on by itself. `hosts`: the nodes that may get an empty shard.
-// kFailedPrecondition: its only copies must be salvaged first. REQUIRES: `hosts` is not empty.
+// kFailedPrecondition: its newest copy must be salvaged first. REQUIRES: `hosts` is not empty.
 Result<std::optional<ShardRestart>> plan_restart(uint32_t shard, const ShardViews& views,
                                                  const std::vector<NodeId>& hosts, WallTime now);
 

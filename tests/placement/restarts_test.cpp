@@ -45,12 +45,14 @@ TEST(Restarts, AShardWithARemainingMajorityIsLeftAlone) {
 TEST(Restarts, AShortenedLogCountsOnlyIfNoVoterIsLost) {
   const Nodes voters = node_set({1, 2, 3});
   ReplicaView shortened = whole(4, 20, voters);
-  shortened.copy = Copy::kShortened;
+  shortened.shortened = true;
   ShardViews views{{NodeId(1), whole(4, 18, voters)}, {NodeId(2), shortened}};
   const std::optional<ShardRestart> restart = restart_of(views).value();
   ASSERT_TRUE(restart);
   EXPECT_EQ(restart->host, NodeId(2));
   views[NodeId(3)] = stateless(Copy::kNone, 0, 0, voters);
+  EXPECT_TRUE(restart_of(views).value()) << "a disk that is not admitted does not vote";
+  views[NodeId(3)].term = 4;
   EXPECT_FALSE(restart_of(views).value());
 }
 
@@ -85,6 +87,16 @@ TEST(Restarts, AShardThatIsLostTwiceReusesNoIndex) {
 TEST(Restarts, ACopyThatSalvageCanRestoreIsNotGivenUp) {
   EXPECT_TRUE(restart_of({{NodeId(1), stateless(Copy::kDamaged, 4, 20, node_set({1, 2, 3}))}})
                   .is(Code::kFailedPrecondition));
+}
+
+TEST(Restarts, ADamagedCopyIsGivenUpOnlyIfTheHostHasItsEntries) {
+  const Nodes voters = node_set({1, 2, 3});
+  ShardViews views{{NodeId(1), stateless(Copy::kDamaged, 4, 20, voters)},
+                   {NodeId(2), whole(4, 19, voters)}};
+  views[NodeId(2)].shortened = true;
+  EXPECT_TRUE(restart_of(views).is(Code::kFailedPrecondition));
+  views[NodeId(2)].last_index = 20;
+  EXPECT_EQ(restart_of(views).value().value().host, NodeId(2));
 }
 
 TEST(Restarts, LostNodesAreEmptiedAndTheNumberOfCopiesStays) {

@@ -76,6 +76,23 @@ Result<ReplicaView> take_view(Reader& in) {
   return out;
 }
 
+// Whether a new disk for one of the nodes would have to join, which takes a leader of shard 0.
+bool need_join(const placement::Registry& registry, const placement::Nodes& lost) {
+  bool founder_remains = false;
+  for (const auto& [node, record] : registry.nodes) {
+    const bool is_founder = record.incarnation == 0;
+    if (!is_founder && lost.contains(node)) return true;
+    founder_remains = founder_remains || (is_founder && !lost.contains(node));
+  }
+  return !lost.empty() && !founder_remains;
+}
+
+bool is_without_majority(const placement::ShardViews& catalogue, const std::vector<NodeId>& hosts,
+                         WallTime now) {
+  const auto restart = placement::plan_restart(shard::kCatalogueShard, catalogue, hosts, now);
+  return !restart.ok() || restart->has_value();
+}
+
 template <typename Results>
 Status first_failure(const Results& results) {
   const auto failed = std::ranges::find_if(results, [](const Status& each) { return !each.ok(); });
@@ -91,6 +108,9 @@ std::string ShardRecovery::own_views() const {
   Writer out(bytes);
   for (const auto& [id, group] : parts_.replicas->groups())
     put_view(out, view_of(parts_, *group));
+  // After all views, where earlier releases do not read.
+  for (const auto& [id, group] : parts_.replicas->groups())
+    out.u8(group->core().damage().mark != 0 ? 1 : 0);
   return bytes;
 }
 
@@ -167,6 +187,8 @@ Status ShardRecovery::add_views(NodeId node, Views& views) {
     if (copy == ReplicaView::Copy::kUnused && !parts_.peer_disks->retired(node).empty())
       copy = ReplicaView::Copy::kNone;
   }
+  for (placement::ShardViews& of_shard : views)
+    of_shard[node].shortened = in.remaining() > 0 && in.u8() != 0;
   return {};
 }
 
@@ -202,6 +224,14 @@ Result<ShardRecovery::Plan> ShardRecovery::plan(const placement::Nodes& lost) {
   }
   if (hosts.empty()) hosts.push_back(parts_.config.id);
   const WallTime now = parts_.replicas->clocks()->now().time;
+  if (!need_join(registry, lost) ||
+      !is_without_majority(views[shard::kCatalogueShard], hosts, now)) {
+    // Voters with shortened logs can wait for the new disks, which keeps cursors and sessions.
+    for (placement::ShardViews& of_shard : views) {
+      for (auto& [node, view] : of_shard)
+        view.shortened = false;
+    }
+  }
   for (uint32_t number = 0; number < views.size(); ++number) {
     out.sources.push_back(placement::best_copy(views[number]));
     DRUMLIN_ASSIGN(const auto restart, placement::plan_restart(number, views[number], hosts, now));
