@@ -92,7 +92,9 @@ void RaftChecker::recovered(NodeId node, GroupId group, const raft::HardState& s
   // A swapped disk may take part only after an operator's command, and must report that it has lost
   // everything.
   const bool same_disk = !swapped_.contains({node, group});
-  const bool takes_over = !same_disk && damage.mark != 0 && log.last_index() == LogIndex();
+  // An old image of an unsynced log can be empty too, but its loss is not certain.
+  const bool takes_over =
+      !same_disk && damage.mark != 0 && damage.certain && log.last_index() == LogIndex();
   if (takes_over) taken_over(node, group, state);
   if (same_disk &&
       (state.term < known.term ||
@@ -344,7 +346,7 @@ void RaftChecker::committed(NodeId node, GroupId id, LogIndex index, Term term, 
     }
     // A leader commits by counting replicas of an entry of its own term: this one.
     if (fresh) group.committed_by[it->first] = term;
-    const bool alone = members_in_state_ != nullptr && has_lost_majority(id);
+    const bool alone = leading == Term() && members_in_state_ != nullptr && has_lost_majority(id);
     if (fresh && !alone) check_majority(node, id, group, it->first, it->second);
   }
   if (replica.log.find(index) == replica.log.end()) {

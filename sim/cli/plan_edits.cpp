@@ -392,9 +392,6 @@ bool within_budget(const Plan& plan) {
   const bool all_at_the_end = plan.comeback != 0 || full_core;
   if (!may_diverge(plan, table, all_at_the_end ? all : plan.core)) return false;
   if (plan.survivor != 0 && (plan.nodes < 2 || !all_at_the_end || !lossy.empty())) return false;
-  if (plan.sync != LogSync::kAlways && !(lossy.empty() && replaced.empty() && plan.survivor == 0)) {
-    return false;
-  }
   if (!replaced.empty()) {
     return replaced.size() == 1 && lossy.empty() && full_core && plan.nodes >= 2 && plan.early == 0;
   }

@@ -85,7 +85,14 @@ void LossDrill::delete_files(uint32_t shard, Rng& rng) {
   for (const auto& [name, owner] : owners.value()) {
     if (!objects_.contains(owner) || lost_.size() == plan_.lost_objects) continue;
     const shard::LargeBody& body = files.bodies().live.at(name.index);
-    if (!body.coded() && !plan_.has_copies_in_files()) continue;  // rows cannot be deleted
+    const auto is_its_copy = [&](const auto& each) {
+      return each.first == body.number && each.second.id.is_copy();
+    };
+    // Rows cannot be deleted. A coded body keeps its copies for a while.
+    if (!plan_.has_copies_in_files() &&
+        (!body.coded() || std::ranges::any_of(files.files(), is_its_copy))) {
+      continue;
+    }
     lost_[owner] = {shard, body};
     oracle_.accept_loss(shard, body.number);
     std::vector<PlacedFile> own;

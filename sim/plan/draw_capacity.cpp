@@ -57,8 +57,8 @@ class CapacityDrawer {
       : rng_(rng), scenario_(scenario), plan_(plan) {}
 
   void draw() {
-    const bool codes =
-        wants(scenario_, "coding") && plan_.nodes >= 3 && plan_.survivor == 0 && rng_.chance(7, 8);
+    const bool codes = wants(scenario_, "coding") && plan_.nodes >= 3 &&
+                       rng_.chance(plan_.survivor == 0 ? 7 : 3, 8);
     plan_.drives = codes && rng_.chance(1, 4) ? 0 : between(1, kMaxDrives);
     choose_sizes();
     if (codes) add_coding();
@@ -140,8 +140,6 @@ class CapacityDrawer {
     if (plan_.nodes < 4 || plan_.changes_members()) return;
     Plan changed = plan_;
     changed.core = every_node(plan_);
-    changed.damaged_bits = 0;
-    std::erase_if(changed.faults, [](const Fault& f) { return f.kind == FaultKind::kDiverge; });
     const uint32_t node = between(1, plan_.nodes);
     const uint32_t at = between(plan_.duration_ms / 4, plan_.duration_ms * 2 / 3);
     const uint32_t way = between(0, 2);
@@ -279,7 +277,7 @@ bool capacity_within_budget(const Plan& plan) {
   if (victims != 0 && plan.damaged_bits != 0) return false;
   if (plan.nodes == 1) return destroyed == 0;
   if (victims == 0 && !codes) return true;
-  if (plan.survivor != 0 || (victims != 0 && !always_has_three_copies(plan))) return false;
+  if (victims != 0 && (plan.survivor != 0 || !always_has_three_copies(plan))) return false;
   if (victims != 0) victims |= weak_nodes(plan);
   victims |= nodes_with(plan, &Fault::damages_system_drive);
   if (plan.core == 0) return victims == 0;

@@ -104,7 +104,7 @@ class FaultDrawer {
   void choose_families() {
     std::vector<Weighted> kinds;
     for (const Family& family : kFamilies) {
-      if (wants(scenario_, family.name) && plan_.nodes >= family.nodes && !excluded(family.kind)) {
+      if (wants(scenario_, family.name) && plan_.nodes >= family.nodes) {
         kinds.push_back({family.kind, family.liked});
       }
     }
@@ -115,12 +115,6 @@ class FaultDrawer {
       families_.push_back({kind.kind, kind.weight * rng_.log_uniform(2, 16)});
       total_weight_ += families_.back().weight;
     }
-  }
-
-  // If a log may lose its end, no other disk may lose data: it might have the last copy.
-  bool excluded(FaultKind kind) const {
-    return plan_.sync != LogSync::kAlways &&
-           (kind == FaultKind::kRot || kind == FaultKind::kRollback || kind == FaultKind::kReplace);
   }
 
   FaultKind pick() {
@@ -418,9 +412,7 @@ namespace {
 // good.
 bool may_diverge(const Plan& plan, const std::vector<NodeId>& voters, NodeId node) {
   return std::none_of(plan.faults.begin(), plan.faults.end(), [&](const Fault& fault) {
-    const bool takes = fault.kind == FaultKind::kRot || fault.kind == FaultKind::kRollback ||
-                       fault.kind == FaultKind::kReplace || fault.kind == FaultKind::kNewDisk;
-    return takes && NodeId(fault.a) != node &&
+    return fault.damages_system_drive() && NodeId(fault.a) != node &&
            std::find(voters.begin(), voters.end(), NodeId(fault.a)) != voters.end();
   });
 }
@@ -450,7 +442,7 @@ void draw_divergence(Rng rng, const Scenario& scenario, Plan& plan) {
 // it might have the last copy.
 void draw_new_disk(Rng rng, const Scenario& scenario, Plan& plan) {
   if (!wants(scenario, "new_disk") || scenario.fault_every_ms == 0) return;
-  if (plan.nodes < 2 || plan.early != 0 || plan.sync != LogSync::kAlways) return;
+  if (plan.nodes < 2 || plan.early != 0) return;
   const bool taken = std::any_of(plan.faults.begin(), plan.faults.end(), [](const Fault& fault) {
     return fault.kind == FaultKind::kRot || fault.kind == FaultKind::kRollback ||
            fault.kind == FaultKind::kReplace;
@@ -470,7 +462,7 @@ void draw_new_disk(Rng rng, const Scenario& scenario, Plan& plan) {
 void draw_survivor(Rng rng, const Scenario& scenario, Plan& plan) {
   const bool all_at_the_end = plan.comeback != 0 || plan.core == (1u << plan.nodes) - 1;
   if (!wants(scenario, "survivor") || scenario.fault_every_ms == 0 || plan.budget == 0) return;
-  if (plan.nodes < 2 || plan.nodes > 3 || !all_at_the_end || plan.sync != LogSync::kAlways) return;
+  if (plan.nodes < 2 || plan.nodes > 3 || !all_at_the_end) return;
   if (plan.has(FaultKind::kRot) || plan.has(FaultKind::kRollback) || plan.has(FaultKind::kReplace))
     return;
   if (rng.chance(1, 2)) plan.survivor = static_cast<uint32_t>(rng.between(1, plan.nodes));
@@ -479,7 +471,7 @@ void draw_survivor(Rng rng, const Scenario& scenario, Plan& plan) {
 // No disk may have lost data before, or the drill could not tell what salvage owes.
 void draw_damage_all(Rng rng, const Scenario& scenario, Plan& plan) {
   if (!wants(scenario, "damage_all") || scenario.fault_every_ms == 0 || plan.budget == 0) return;
-  if (plan.kv == KvEngine::kMemory || plan.sync != LogSync::kAlways || plan.survivor != 0) return;
+  if (plan.kv == KvEngine::kMemory || plan.survivor != 0) return;
   if (plan.has(FaultKind::kRot) || plan.has(FaultKind::kRollback) || plan.has(FaultKind::kReplace))
     return;
   if (!scenario.faults.starts_with("damage_all") && !rng.chance(1, 4)) return;
@@ -487,7 +479,8 @@ void draw_damage_all(Rng rng, const Scenario& scenario, Plan& plan) {
 }
 
 void draw_upgrades(Rng rng, const Scenario& scenario, Plan& plan) {
-  if (!wants(scenario, "upgrade") || scenario.fault_every_ms == 0 || !rng.chance(1, 4)) return;
+  if (!wants(scenario, "upgrade") || scenario.fault_every_ms == 0) return;
+  if (!rng.chance(1, 4) && !scenario.faults.starts_with("upgrade")) return;
   plan.old_nodes = static_cast<uint32_t>(rng.between(1, (1u << plan.nodes) - 1));
   for (uint32_t node = 1; node <= plan.nodes; ++node) {
     const auto at = static_cast<uint32_t>(rng.below(plan.duration_ms + 1));

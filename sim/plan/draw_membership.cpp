@@ -8,15 +8,18 @@
 namespace drumlin::sim {
 namespace {
 
-// The checkers of these faults assume a fixed set of nodes.
-bool needs_fixed_members(const Fault& fault) {
-  return fault.kind == FaultKind::kClock || fault.kind == FaultKind::kDiverge ||
-         fault.kind == FaultKind::kImage || fault.kind == FaultKind::kRollback ||
+// The other nodes refuse the node from then on.
+bool brings_another_disk(const Fault& fault) {
+  return fault.kind == FaultKind::kImage || fault.kind == FaultKind::kRollback ||
          fault.kind == FaultKind::kReplace;
 }
 
 bool destroys_data(const Fault& fault) {
   return fault.kind == FaultKind::kRot || fault.kind == FaultKind::kNewDisk;
+}
+
+bool is_divergence(const Fault& fault) {
+  return fault.kind == FaultKind::kDiverge;
 }
 
 bool keeps_three_copies(const Plan& plan) {
@@ -31,7 +34,8 @@ uint32_t all_of(const Plan& plan) {
 
 class MembershipDrawer {
  public:
-  MembershipDrawer(Rng rng, Plan& plan) : rng_(rng), plan_(plan) {}
+  MembershipDrawer(Rng rng, const Scenario& scenario, Plan& plan)
+      : rng_(rng), scenario_(scenario), plan_(plan) {}
 
   void draw() {
     // In the other half the cluster may begin or end with one copy.
@@ -80,23 +84,39 @@ class MembershipDrawer {
     }
   }
 
+  // After the last join, because only a later position on record reveals an old disk.
+  void add_another_disk(Plan& plan, uint32_t node) {
+    const FaultKind kind = rng_.chance(1, 2) ? FaultKind::kRollback : FaultKind::kReplace;
+    if (!wants(scenario_, word_of(kind))) return;
+    const uint32_t earliest = kind == FaultKind::kRollback ? plan.duration_ms / 2 : 0;
+    const uint32_t at = between(earliest, plan.duration_ms * 2 / 3);
+    if (kind == FaultKind::kRollback) insert(plan, {at / 2, FaultKind::kImage, node});
+    insert(plan, {at, kind, node, between(50, 1000)});
+    plan.comeback = 0;
+  }
+
   void fit_other_faults() {
-    std::erase_if(plan_.faults, needs_fixed_members);
-    plan_.survivor = plan_.damaged_bits = 0;
+    std::erase_if(plan_.faults, brings_another_disk);
     plan_.old_nodes &= (1U << plan_.founders()) - 1;
     plan_.core = all_of(plan_);
     if (!keeps_three_copies(plan_)) {
       std::erase_if(plan_.faults, destroys_data);
+      std::erase_if(plan_.faults, is_divergence);
       plan_.sync = LogSync::kAlways;
     }
     // In some plans a founder stays away, and must be replaced by the others.
     Plan with_dead = plan_;
-    with_dead.core &= ~(1U << between(0, plan_.founders() - 1));
+    const uint32_t dead = between(1, plan_.founders());
+    with_dead.core &= ~(1U << (dead - 1));
     with_dead.dead_after_ms = between(1500, 6000);
-    if (membership_within_budget(with_dead)) plan_ = std::move(with_dead);
+    with_dead.early = with_dead.damaged_bits = 0;
+    std::erase_if(with_dead.faults, is_divergence);
+    if (rng_.chance(2, 3)) add_another_disk(with_dead, dead);
+    if (rng_.chance(3, 4) && membership_within_budget(with_dead)) plan_ = std::move(with_dead);
   }
 
   Rng rng_;
+  const Scenario& scenario_;
   Plan& plan_;
 };
 
@@ -105,17 +125,21 @@ class MembershipDrawer {
 void draw_membership(Rng rng, const Scenario& scenario, Plan& plan) {
   if (!wants(scenario, "membership") || scenario.fault_every_ms == 0) return;
   if (plan.nodes < 2 || plan.budget == 0 || plan.kv == KvEngine::kMemory) return;
-  if (!rng.chance(1, 8) && !scenario.faults.starts_with("membership")) return;
-  MembershipDrawer(rng, plan).draw();
+  if (!rng.chance(1, 5) && !scenario.faults.starts_with("membership")) return;
+  MembershipDrawer(rng, scenario, plan).draw();
 }
 
 bool membership_within_budget(const Plan& plan) {
-  if (plan.survivor != 0 || plan.damaged_bits != 0 || plan.kv == KvEngine::kMemory) return false;
-  if (std::ranges::any_of(plan.faults, needs_fixed_members)) return false;
-  const bool loses =
-      std::ranges::any_of(plan.faults, destroys_data) || plan.sync != LogSync::kAlways;
+  if (plan.kv == KvEngine::kMemory) return false;
   const uint32_t away = all_of(plan) & ~plan.core;
+  const auto refuses_a_needed_node = [&](const Fault& fault) {
+    return brings_another_disk(fault) && (away != 1U << (fault.a - 1) || plan.comeback != 0);
+  };
+  if (std::ranges::any_of(plan.faults, refuses_a_needed_node)) return false;
+  const bool loses = std::ranges::any_of(plan.faults, destroys_data) ||
+                     plan.has(FaultKind::kDiverge) || plan.sync != LogSync::kAlways;
   if (away == 0) return !loses || keeps_three_copies(plan);
+  if (plan.survivor + plan.damaged_bits != 0) return false;
   // The first change needs proof that the absent node is upgraded, which only a shared shard gives.
   return std::has_single_bit(away) && away < 8 && plan.founders() == 3 && plan.old_nodes == 0 &&
          plan.early == 0 && plan.dead_after_ms != 0 && keeps_three_copies(plan) && !loses;

@@ -6,7 +6,7 @@
 
 namespace drumlin::sim {
 
-// Lets an eighth of the plans grow and shrink their cluster, or all if the scenario's faults begin
+// Lets a fifth of the plans grow and shrink their cluster, or all if the scenario's faults begin
 // with "membership". Removes the faults that such a cluster need not survive. REQUIRES: the rest of
 // the plan has been drawn.
 void draw_membership(Rng rng, const Scenario& scenario, Plan& plan);

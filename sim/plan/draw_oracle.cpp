@@ -18,9 +18,8 @@ constexpr uint32_t kOraclePercent = 30;
 // These damage logs or metadata, whose copies the oracle does not count one by one, or their
 // checkers assume a fixed set of nodes.
 constexpr std::array kBudgetedFaults = {
-    FaultKind::kRot,     FaultKind::kImage,   FaultKind::kRollback,
-    FaultKind::kReplace, FaultKind::kNewDisk, FaultKind::kDiverge,
-    FaultKind::kClock,   FaultKind::kUpgrade, FaultKind::kMove};
+    FaultKind::kRot,     FaultKind::kImage,   FaultKind::kRollback, FaultKind::kReplace,
+    FaultKind::kNewDisk, FaultKind::kDiverge, FaultKind::kClock,    FaultKind::kMove};
 // Kinds of plans, and ways to end a run.
 constexpr std::array<std::string_view, 5> kBudgetedFamilies = {"theme", "survivor", "damage_all",
                                                                "membership", "capacity"};
@@ -28,7 +27,8 @@ constexpr std::array<std::string_view, 5> kBudgetedFamilies = {"theme", "survivo
 // A restart ends the cursors and sessions of a shard, which only the S3 clients can do without.
 bool has_only_s3_clients(const Plan& plan) {
   return plan.transfers + plan.revisions + plan.curator_steps + plan.ledger_steps +
-             plan.model_steps + plan.tenant_steps + plan.serial_steps + plan.key_steps ==
+             plan.model_steps + plan.tenant_steps + plan.serial_steps + plan.key_steps +
+             plan.operator_steps ==
          0;
 }
 
@@ -72,6 +72,7 @@ class IncidentDrawer {
     plan_.joiners = rng_.chance(1, 2) ? 0 : std::min(between(1, 2), plan_.nodes - 1);
     plan_.zones = rng_.chance(1, 4) ? between(2, 3) : 0;
     plan_.dead_after_ms = rng_.chance(1, 3) ? between(1500, 6000) : 0;
+    plan_.old_nodes &= (1U << plan_.founders()) - 1;
     for (uint32_t node = plan_.founders() + 1; node <= plan_.nodes; ++node) {
       const uint32_t at = between(0, plan_.duration_ms / 2);
       add(at, FaultKind::kJoin, node, between(0, 1));
@@ -80,7 +81,9 @@ class IncidentDrawer {
   }
 
   void choose_disaster() {
-    if (plan_.nodes == 3 && wants(scenario_, "old_disk") && rng_.chance(1, 3)) {
+    // With an unsynced log, the two nodes would rightly wait for the third.
+    const bool may_go_on = plan_.nodes == 3 && plan_.sync == LogSync::kAlways;
+    if (may_go_on && wants(scenario_, "old_disk") && rng_.chance(1, 3)) {
       plan_.old_disk = 1;
     } else if (plan_.nodes > 1 && wants(scenario_, "lost_disks") && rng_.chance(1, 3)) {
       plan_.lost_disks = between(plan_.nodes / 2, plan_.nodes - 1);
@@ -163,9 +166,7 @@ bool choose_oracle(Rng rng, Scenario& scenario) {
                            : wants(scenario, "lose_node")      ? kOraclePercent
                                                                : 0;
   const bool suits = scenario.budget != 0 && scenario.fault_every_ms != 0 && scenario.ops != 0 &&
-                     scenario.kv.value_or(KvEngine::kSegment) == KvEngine::kSegment &&
-                     scenario.sync.value_or(LogSync::kAlways) == LogSync::kAlways &&
-                     scenario.buckets_per_user == 0;
+                     scenario.kv != KvEngine::kMemory && scenario.buckets_per_user == 0;
   if (!suits || rng.below(100) >= percent) return false;
   std::string faults;
   for (const std::string_view word : split(scenario.faults, ',')) {
@@ -175,8 +176,6 @@ bool choose_oracle(Rng rng, Scenario& scenario) {
       faults += std::string(word) + ",";
   }
   scenario.faults = std::move(faults);
-  scenario.kv = KvEngine::kSegment;
-  scenario.sync = LogSync::kAlways;
   scenario.shards_max = std::clamp(6U, scenario.shards_min, scenario.shards_max);
   // The incidents take the place of other faults, and the repair that of operations.
   if (scenario.fault_every_ms == usual.fault_every_ms) scenario.fault_every_ms *= 3;
@@ -188,7 +187,9 @@ bool choose_oracle(Rng rng, Scenario& scenario) {
 void draw_oracle(Rng rng, const Scenario& scenario, Plan& plan) {
   plan.oracle = 1;
   plan.core = (1U << plan.nodes) - 1;
-  plan.early = plan.compression = plan.operator_steps = plan.key_steps = 0;
+  plan.early = 0;
+  if (rng.stream("workloads").chance(1, 2)) plan.operator_steps = plan.key_steps = 0;
+  if (rng.stream("upgrade").chance(1, 2)) plan.old_nodes = 0;
   if (plan.buckets_per_user != 0) plan.buckets_per_user = 100;  // the loss drill needs one more
   plan.scrub_kib = Plan().scrub_kib;
   draw_drives_and_coding(rng.stream("drives"), scenario, plan);
@@ -199,20 +200,21 @@ void draw_final_repair(Rng rng, const Scenario& scenario, Plan& plan) {
   if (!wants(scenario, "final_repair") || scenario.fault_every_ms == 0 || plan.ops.empty()) return;
   if (plan.oracle != 0 || plan.budget == 0 || plan.kv == KvEngine::kMemory) return;
   if (!rng.chance(1, 3) && !scenario.faults.starts_with("final_repair")) return;
-  // The operator waits for a deep verification, and does not buy larger drives.
-  const auto has_small_drives = [](const NodeSetup& each) { return each.drive_kib != 0; };
-  if (plan.scrub_kib == Plan().scrub_kib && std::ranges::none_of(plan.setups, has_small_drives))
-    plan.final_repair = 1;
+  // The operator does not buy larger drives.
+  if (std::ranges::any_of(plan.setups, [](const NodeSetup& each) { return each.drive_kib != 0; }))
+    return;
+  plan.final_repair = 1;
+  plan.scrub_kib = Plan().scrub_kib;  // the operator waits for a deep verification
 }
 
 bool oracle_sees_all(const Plan& plan) {
   const auto needs_cursors = [&](const Fault& fault) {
     return fault.kind == FaultKind::kLoseNode && fault.c != 0 && !has_only_s3_clients(plan);
   };
-  return plan.kv == KvEngine::kSegment && plan.compression == 0 && plan.sync == LogSync::kAlways &&
-         plan.old_nodes + plan.early + plan.survivor + plan.damaged_bits + plan.dead_drives == 0 &&
+  return plan.kv != KvEngine::kMemory &&
+         plan.early + plan.survivor + plan.damaged_bits + plan.dead_drives == 0 &&
          plan.budget != 0 && plan.core == (1U << plan.nodes) - 1 && plan.uses_capacity() &&
-         plan.operator_steps == 0 && plan.scrub_kib == Plan().scrub_kib &&
+         plan.scrub_kib == Plan().scrub_kib &&
          std::ranges::none_of(kBudgetedFaults, [&](FaultKind kind) { return plan.has(kind); }) &&
          std::ranges::none_of(plan.faults, needs_cursors);
 }

@@ -65,6 +65,10 @@ void choose_reactions(Rng rng, Scenario& scenario) {
                                           "reset", "hold",      "aim"};
   rng.shuffle(others);
   others.resize(rng.below(3));
+  // These affect all suitable plans if they come first.
+  constexpr std::array<std::string_view, 5> kRarer = {"change_secret", "damage_all", "fill",
+                                                      "new_disk", "upgrade"};
+  if (rng.chance(1, 3)) others.insert(others.begin(), rng.pick(kRarer));
   others.insert(others.end(), {"slow_link", "hold_messages", "kill_all"});
   std::string faults;
   for (const std::string_view word : others) {
@@ -114,15 +118,20 @@ void draw_aim_at_acknowledgements(Rng rng, const Scenario& scenario, Plan& plan)
   plan.aims.push_back(aim);
 }
 
-// An earlier release has one secret only, and a node that joins may have none in its settings.
 void draw_secret_change(Rng rng, const Scenario& scenario, Plan& plan) {
   if (!wants(scenario, "change_secret") || scenario.fault_every_ms == 0) return;
-  if (plan.nodes < 2 || plan.old_nodes != 0 || plan.joiners != 0) return;
+  if (plan.nodes < 2 || plan.oracle != 0) return;
   if (!rng.chance(1, 10) && !scenario.faults.starts_with("change_secret")) return;
   const auto at = static_cast<uint32_t>(rng.below(plan.duration_ms / 2 + 1));
   const uint32_t first = draw_sender(rng, plan);
   const auto pause =
       static_cast<int64_t>(rng.between(100, 100 + plan.duration_ms / 2 / plan.nodes));
+  // The change waits for the last upgrade, because an earlier release has only one secret.
+  const std::vector<Fault> faults = std::exchange(plan.faults, {});
+  for (Fault fault : faults) {
+    if (fault.kind == FaultKind::kUpgrade) fault.at_ms /= 3;
+    insert(plan, fault);
+  }
   insert(plan, {at, FaultKind::kChangeSecret, first, pause});
 }
 

@@ -27,12 +27,13 @@ class UnevenDrawer {
 
   void draw() {
     if (chooses("uneven", 1, 2)) draw_setups();
-    if (plan_.oracle != 0 || plan_.budget == 0) return;
+    if (plan_.budget == 0) return;
+    if (chooses("store_stall", 1, 6)) draw_store_faults(FaultKind::kStoreStall);
+    if (chooses("store_error", 1, 8)) draw_store_faults(FaultKind::kStoreError);
+    if (plan_.oracle != 0) return;
     const bool codes = plan_.has(FaultKind::kCoding);
     if (chooses("displace", codes ? 2 : 1, 4)) draw_displacement();
     if (chooses("readdress", plan_.joiners > 0 ? 8 : 1, 12)) draw_new_addresses();
-    if (chooses("store_stall", 1, 6)) draw_store_faults(FaultKind::kStoreStall);
-    if (chooses("store_error", 1, 8)) draw_store_faults(FaultKind::kStoreError);
     if (chooses("drives_full", 1, 4)) draw_full_drives();
     if (chooses("recreate", 2, 5)) draw_recreation();
     if (chooses("full_node", 3, 4)) draw_full_node();
@@ -103,10 +104,6 @@ class UnevenDrawer {
       changed.joiners = 1;
       changed.core = whole_cluster(plan_);
       changed.old_nodes &= whole_cluster(plan_) >> 1;
-      changed.damaged_bits = 0;
-      std::erase_if(changed.faults, [](const Fault& f) {
-        return f.kind == FaultKind::kDiverge || f.kind == FaultKind::kClock;
-      });
     }
     std::erase_if(changed.faults, [spare](const Fault& f) {
       return (f.kind == FaultKind::kJoin && f.a == spare) || f.swaps_a_disk() ||
@@ -165,7 +162,7 @@ class UnevenDrawer {
   void draw_recreation() {
     // The checker of the limit on buckets does not know this one.
     const bool may_create = plan_.buckets_per_user == 0 || plan_.users > 0;
-    if (plan_.nodes < 3 || plan_.old_nodes != 0 || !may_create) return;
+    if (plan_.nodes < 3 || !may_create || (plan_.old_nodes != 0 && rng_.chance(2, 3))) return;
     insert(plan_,
            {moment() / 3, FaultKind::kRecreate, between(1, plan_.founders()), between(0, 1)});
   }
@@ -179,7 +176,7 @@ class UnevenDrawer {
   void keep_ops(size_t percent) { plan_.ops.resize((plan_.ops.size() * percent + 99) / 100); }
 
   void draw_full_node() {
-    if (plan_.nodes < 3 || !plan_.has_copies_in_files() || !may_end_with_a_drill()) return;
+    if (plan_.nodes < 3 || !may_end_with_a_drill()) return;
     if (plan_.dead_drives != 0 && rng_.chance(2, 3)) return;
     plan_.full_node = node_with_drives();
     if (plan_.full_node == 0) return;
@@ -190,7 +187,7 @@ class UnevenDrawer {
   // Only a single node gets more log than its reserve, as each copy costs time. A node
   // that has refused writes needs 2 MiB beyond this reserve to accept them again.
   void draw_fill() {
-    if (plan_.has(FaultKind::kCoding) || plan_.nodes > 4 || !may_end_with_a_drill()) return;
+    if (plan_.nodes > 4 || !may_end_with_a_drill()) return;
     plan_.dead_drives = 0;
     plan_.buckets_per_user = scenario_.buckets_per_user;  // the drill needs two more
     plan_.fill_kib = plan_.nodes == 1 ? between(18 << 10, 36 << 10) : between(3 << 10, 6 << 10);

@@ -299,7 +299,7 @@ Plan generate(uint64_t seed, const Scenario& given) {
   const bool has_oracle = choose_oracle(root.stream("has oracle"), asked);
   if (!has_oracle) choose_reactions(root.stream("has reactions"), asked);
   const Theme theme = draw_theme(root.stream("theme"), asked);
-  const Workloads workloads = draw_workloads(root.stream("workloads"), theme, asked);
+  const Workloads workloads = draw_workloads(seed, theme, asked);
   const Scenario scenario =
       with_focus(root.stream("aims"), with_theme(theme, with_workloads(workloads, theme, asked)));
   Rng rng = root.stream("plan");
@@ -361,8 +361,8 @@ Plan generate(uint64_t seed, const Scenario& given) {
   draw_upgrades(root.stream("upgrades"), scenario, plan);
   draw_names(root.stream("names"), scenario, plan);
   draw_write_once(root.stream("write once"), plan);
-  // Releases of before cannot read such objects, and refuse to write them.
-  plan.encrypted = root.stream("encrypted").chance(1, 3) && plan.old_nodes == 0 ? 1 : 0;
+  // Less often with old nodes, which then cannot be of the first release.
+  plan.encrypted = root.stream("encrypted").chance(1, plan.old_nodes == 0 ? 3 : 6) ? 1 : 0;
   plan.listed_milliseconds = root.stream("milliseconds").chance(1, 2) ? 1 : 0;
   draw_aims(root.stream("aims"), asked, plan);
   add_workloads(root.stream("intensity"), workloads, scenario, plan);
@@ -372,12 +372,9 @@ Plan generate(uint64_t seed, const Scenario& given) {
   draw_capacity(root.stream("capacity"), scenario, plan);
   if (has_oracle) draw_oracle(root.stream("oracle"), scenario, plan);
   draw_uneven(root.stream("uneven"), scenario, plan);
-  // The checks of an operator's advice do not know these faults.
-  if (plan.oracle == 0) {
-    draw_delays(root.stream("delays"), scenario, plan);
-    draw_aim_at_acknowledgements(root.stream("acknowledgements"), scenario, plan);
-    draw_secret_change(root.stream("secret change"), scenario, plan);
-  }
+  draw_delays(root.stream("delays"), scenario, plan);
+  draw_aim_at_acknowledgements(root.stream("acknowledgements"), scenario, plan);
+  draw_secret_change(root.stream("secret change"), scenario, plan);
   draw_rounds(root.stream("rounds"), plan);
   draw_drill(root.stream("drill"), scenario, plan);
   draw_final_repair(root.stream("final repair"), scenario, plan);

@@ -1,5 +1,7 @@
 #include "sim/plan/plan_limits.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <array>
 
@@ -145,8 +147,12 @@ bool has_sane_hardware(const Plan& plan) {
 
 }  // namespace
 
-bool is_within_limits(const Plan& plan) {
-  if (!has_sane_hardware(plan)) return false;
+Status check_limits(const Plan& plan) {
+  const auto refuse = [](std::string why) {
+    return Status(Code::kInvalidArgument, std::move(why));
+  };
+  if (plan.oracle == 0 && plan.lost_objects + plan.lost_disks + plan.old_disk != 0)
+    return refuse("lost_objects, lost_disks and old_disk need \"oracle 1\"");
   const bool numbers =
       plan.nodes >= 1 && plan.nodes <= 16 && plan.shards >= 1 && plan.shards <= 65536 &&
       plan.buckets >= 1 && plan.buckets <= 1000 && plan.clients >= 1 && plan.clients <= 200 &&
@@ -176,19 +182,26 @@ bool is_within_limits(const Plan& plan) {
       (plan.drives == 0 || plan.kv != KvEngine::kMemory) && plan.coding_age_ms >= 1 &&
       plan.fragment_check_ms >= 1 &&
       (plan.buckets_per_user == 0 || plan.buckets_per_user >= plan.own_buckets());
-  const bool ops = std::all_of(plan.ops.begin(), plan.ops.end(), [&](const Op& op) {
-    return op.client < plan.clients && op.node >= 1 && op.node <= plan.nodes &&
-           op.number < (8u << 20) && op.bucket < plan.buckets + plan.churn_buckets() &&
-           op.key < kKeysPerBucket &&
-           (op.kind < OpKind::kIntrude || plan.users > (op.kind == OpKind::kIntrude ? 1u : 0u));
+  if (!has_sane_hardware(plan) || !numbers) return refuse("a number of the plan is out of range");
+  const auto op = std::ranges::find_if_not(plan.ops, [&](const Op& each) {
+    return each.client < plan.clients && each.node >= 1 && each.node <= plan.nodes &&
+           each.number < (8u << 20) && each.bucket < plan.buckets + plan.churn_buckets() &&
+           each.key < kKeysPerBucket &&
+           (each.kind < OpKind::kIntrude || plan.users > (each.kind == OpKind::kIntrude ? 1u : 0u));
   });
-  const bool aims = std::all_of(plan.aims.begin(), plan.aims.end(),
-                                [&](const Aim& aim) { return sane(plan, aim); });
-  const bool holds =
-      std::ranges::all_of(plan.holds, [](const HoldRule& hold) { return sane(hold); });
-  return numbers && ops && aims && holds &&
-         std::all_of(plan.faults.begin(), plan.faults.end(),
-                     [&](const Fault& f) { return sane(plan, f); });
+  if (op != plan.ops.end())
+    return refuse(fmt::format("a number of op {} is out of range", op - plan.ops.begin() + 1));
+  if (!std::ranges::all_of(plan.aims, [&](const Aim& aim) { return sane(plan, aim); }))
+    return refuse("a number of an aim is out of range");
+  if (!std::ranges::all_of(plan.holds, [](const HoldRule& hold) { return sane(hold); }))
+    return refuse("a number of a hold is out of range");
+  for (const Fault& fault : plan.faults) {
+    if (sane(plan, fault)) continue;
+    return refuse(fmt::format(
+        "the fault {} at {} ms has a number out of range, or needs a setting such as \"oracle 1\"",
+        word_of(fault.kind), fault.at_ms));
+  }
+  return {};
 }
 
 }  // namespace drumlin::sim

@@ -6,7 +6,7 @@
 namespace drumlin::sim {
 
 // Whether a run can follow the plan: its faults and operations name nodes, shards and buckets that
-// it has, and its settings fit together.
-bool is_within_limits(const Plan& plan);
+// it has, and its settings fit together. If not, says what is wrong.
+Status check_limits(const Plan& plan);
 
 }  // namespace drumlin::sim

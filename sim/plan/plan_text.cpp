@@ -337,6 +337,13 @@ bool parse_line(const std::vector<std::string_view>& w, Plan& plan) {
   return false;
 }
 
+std::string_view form_of(std::string_view first_word) {
+  if (first_word == "op")
+    return ": write \"op client think_ms node what bucket key number encoding\"";
+  return first_word == "fault" ? ": write \"fault at_ms what a b c\", with 0 for unused numbers"
+                               : "";
+}
+
 }  // namespace
 
 std::string_view word_of(OpKind kind) {
@@ -409,12 +416,12 @@ Result<Plan> Plan::decode(std::string_view text) {
       plan.rig = words[0];
       plan.schedule.emplace_back(command);
     } else if (!parse_line(words, plan)) {
-      return Status(Code::kInvalidArgument, fmt::format("line {} is not understood", line_number));
+      return Status(Code::kInvalidArgument,
+                    fmt::format("line {} is not understood{}", line_number, form_of(words[0])));
     }
   }
   if (!headed) return Status(Code::kInvalidArgument, "the plan is empty");
-  if (!is_within_limits(plan))
-    return Status(Code::kInvalidArgument, "a number of the plan is out of range");
+  DRUMLIN_TRY(check_limits(plan));
   return plan;
 }
 
@@ -512,8 +519,9 @@ Status Scenario::check() const {
                   shards_min <= shards_max && shards_max <= 65536 && clients >= 1 &&
                   clients <= 200 && duration_ms >= 1 && max_body_bytes < (8u << 20) &&
                   budget <= 1 && bursts <= 1 && (buggify <= 100 || buggify == kDrawn) &&
-                  schedules <= 1'000'000 && (names <= 1 || names == kDrawn) && puts != 0 &&
-                  users <= 16 && reactors <= kMaxReactors && inline_bytes < (8u << 20) &&
+                  (oracle <= 100 || oracle == kDrawn) && schedules <= 1'000'000 &&
+                  (names <= 1 || names == kDrawn) && puts != 0 && users <= 16 &&
+                  reactors <= kMaxReactors && inline_bytes < (8u << 20) &&
                   (chunk_bytes == 0 || (chunk_bytes >= 1024 && chunk_bytes <= (2u << 20))) &&
                   (buckets_per_user == 0 || buckets_per_user >= Plan().buckets);
   return ok ? Status() : Status(Code::kInvalidArgument, "a number of the scenario is out of range");

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <numeric>
 #include <string_view>
 #include <vector>
 
@@ -12,6 +13,15 @@ namespace {
 
 uint32_t draw_log(Rng& rng, uint32_t low, uint32_t high) {
   return static_cast<uint32_t>(rng.log_uniform(low, high));
+}
+
+// Each number below `count` once in each block of that many seeds. Independent draws would leave a
+// workload out of many a short campaign.
+uint64_t draw_in_turn(uint64_t seed, uint64_t count) {
+  std::vector<uint64_t> order(count);
+  std::iota(order.begin(), order.end(), uint64_t{0});
+  Rng(seed / count).stream("turns").shuffle(order);
+  return order.at(seed % count);
 }
 
 // The fault sequences of these themes take many seconds.
@@ -55,7 +65,8 @@ HoldRule draw_rule(Rng& rng, const Area& area) {
 
 }  // namespace
 
-Workloads draw_workloads(Rng rng, Theme theme, const Scenario& scenario) {
+Workloads draw_workloads(uint64_t seed, Theme theme, const Scenario& scenario) {
+  Rng rng = Rng(seed).stream("workloads");
   Workloads out;
   // Their checkers need progress at the end.
   if (scenario.budget == 0 || scenario.ops == 0) return out;
@@ -69,13 +80,16 @@ Workloads draw_workloads(Rng rng, Theme theme, const Scenario& scenario) {
   out.bank = theme == Theme::kTransactions;
   // These themes are about what the S3 clients write.
   const bool objects = theme == Theme::kBuckets || theme == Theme::kSpace;
-  if (out.any() || objects || rng.chance(1, 2)) return out;
+  if (out.any() || objects) return out;
   constexpr std::array kKinds = {
       &Workloads::bank,   &Workloads::versions, &Workloads::configuration, &Workloads::ledger,
-      &Workloads::ledger, &Workloads::model,    &Workloads::model,         &Workloads::serial,
-      &Workloads::serial, &Workloads::bank,     &Workloads::versions};
-  for (int kinds = rng.chance(1, 4) ? 2 : 1; kinds > 0; --kinds)
-    out.*rng.pick(kKinds) = true;
+      &Workloads::ledger, &Workloads::model,    &Workloads::versions,      &Workloads::serial,
+      &Workloads::serial, &Workloads::model};
+  constexpr uint64_t kWithoutWorkloads = 6;
+  const uint64_t turn = draw_in_turn(seed, kKinds.size() + kWithoutWorkloads);
+  if (turn >= kKinds.size()) return out;
+  out.*kKinds.at(turn) = true;
+  if (rng.chance(1, 2)) out.*rng.pick(kKinds) = true;
   out.versions = out.versions && !out.ledger;
   out.tenants = rng.chance(1, 5);
   // The limit applies to root too, so these would not get their buckets.
@@ -116,11 +130,8 @@ void add_workloads(Rng rng, const Workloads& workloads, const Scenario& scenario
     plan.ledger_steps = scenario.ledger_steps != 0 ? scenario.ledger_steps : draw_log(rng, 25, 60);
   if (workloads.model)
     plan.model_steps = scenario.model_steps != 0 ? scenario.model_steps : draw_log(rng, 60, 160);
-  // The first release lacks their features.
-  if (workloads.configuration || workloads.ledger || workloads.model || workloads.tenants)
-    plan.old_nodes = 0;
   // Its clients have to wait for the last upgrade, which leaves them little time.
-  if (workloads.serial && rng.chance(3, 4)) plan.old_nodes = 0;
+  if (workloads.serial && !workloads.reactions && rng.chance(1, 2)) plan.old_nodes = 0;
   // Mostly where there are transactions to list.
   const bool transactions =
       workloads.bank || workloads.ledger || workloads.model || workloads.serial;
@@ -138,7 +149,6 @@ void add_workloads(Rng rng, const Workloads& workloads, const Scenario& scenario
   }
   if (workloads.keys)
     plan.key_steps = scenario.key_steps != 0 ? scenario.key_steps : draw_log(rng, 8, 16);
-  if (workloads.reactions || workloads.keys) plan.old_nodes = 0;
 }
 
 void draw_holds(Rng rng, const Workloads& workloads, const Scenario& scenario, Plan& plan) {

@@ -199,7 +199,7 @@ class OneRun {
 
   Cluster::Nodes core() const {
     if (plan_.core != 0) return plan_.core;
-    if (plan_.nodes < 3) return cluster_.everybody();
+    if (plan_.nodes < 3 || plan_.oracle != 0) return cluster_.everybody();
     return cluster_.everybody() & ~(1u << (world_->stream("spare").between(1, plan_.nodes) - 1));
   }
 
@@ -278,7 +278,9 @@ class OneRun {
     cluster_.lose_all_but(plan_.survivor);
     Rng dies = world_->stream("survivor");
     for (uint64_t times = dies.below(3); times > 0; --times) {
-      cluster_.machine(plan_.survivor).crash_at_io(dies.between(1, 30), dies.chance(1, 2));
+      const uint64_t call = dies.between(1, 30);
+      const bool loses_power = dies.chance(1, 2) && plan_.sync == LogSync::kAlways;
+      cluster_.machine(plan_.survivor).crash_at_io(call, loses_power);
       cluster_.boot(plan_.survivor);
       world_->run_for(200ms);
       cluster_.machine(plan_.survivor).kill();

@@ -274,10 +274,16 @@ TEST(Plan, RefusesWhatItDoesNotUnderstandAndNamesTheLine) {
   EXPECT_EQ(error("plan 1\n"), "not a plan: the first line must be \"drumlin-plan 1\"");
   EXPECT_EQ(error("drumlin-plan 2\n"), "not a plan: the first line must be \"drumlin-plan 1\"");
   EXPECT_EQ(error("drumlin-plan 1\nseed 1\nwings 2\n"), "line 3 is not understood");
-  EXPECT_EQ(error("drumlin-plan 1\nop 0 0 1 fly 0 0 0 signed\n"), "line 2 is not understood");
-  EXPECT_EQ(error("drumlin-plan 1\nfault 5 crash 1\n"), "line 2 is not understood");
+  EXPECT_EQ(error("drumlin-plan 1\nop 0 0 1 fly 0 0 0 signed\n"),
+            "line 2 is not understood: write \"op client think_ms node what bucket key number "
+            "encoding\"");
+  EXPECT_EQ(
+      error("drumlin-plan 1\nfault 5 crash 1\n"),
+      "line 2 is not understood: write \"fault at_ms what a b c\", with 0 for unused numbers");
+  EXPECT_TRUE(
+      error("drumlin-plan 1\nfault 5 node_off 1 0 0\n").starts_with("the fault node_off at 5 ms"));
   EXPECT_EQ(error("drumlin-plan 1\nop 99 0 1 get 0 0 0 signed\n"),
-            "a number of the plan is out of range");
+            "a number of op 1 is out of range");
   EXPECT_EQ(error("drumlin-plan 1\nnodes 0\n"), "a number of the plan is out of range");
 }
 
