@@ -37,7 +37,7 @@ class UnevenDrawer {
     if (chooses("drives_full", 1, 4)) draw_full_drives();
     if (chooses("recreate", 2, 5)) draw_recreation();
     if (chooses("full_node", 3, 4)) draw_full_node();
-    if (chooses("fill", plan_.nodes == 1 ? 10 : 1, 12)) draw_fill();
+    if (chooses("fill", plan_.nodes == 1 ? 12 : 1, 12)) draw_fill();
   }
 
  private:
@@ -187,6 +187,7 @@ class UnevenDrawer {
   // Only a single node gets more log than its reserve, as each copy costs time. A node
   // that has refused writes needs 2 MiB beyond this reserve to accept them again.
   void draw_fill() {
+    if (plan_.nodes == 1 && rng_.chance(1, 2)) plan_.damaged_bits = 0;  // the other way to end
     if (plan_.nodes > 4 || !may_end_with_a_drill()) return;
     plan_.dead_drives = 0;
     plan_.buckets_per_user = scenario_.buckets_per_user;  // the drill needs two more

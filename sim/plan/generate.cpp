@@ -212,7 +212,9 @@ uint32_t draw_shards(Rng rng, const Scenario& scenario) {
   const auto drawn =
       static_cast<uint32_t>(rng.log_uniform(scenario.shards_min, scenario.shards_max));
   const bool free = scenario.shards_min != scenario.shards_max && scenario.shards_max >= 64;
-  return all && free ? 256 : drawn;
+  if (!free) return drawn;
+  // Workloads and themes have few shards, so the other plans must make up for them.
+  return all ? 256 : rng.chance(1, 12) ? scenario.shards_max : drawn;
 }
 
 // Mostly too large to be filled; otherwise a few bodies fill it while a disk is slow.

@@ -85,8 +85,7 @@ Workloads draw_workloads(uint64_t seed, Theme theme, const Scenario& scenario) {
       &Workloads::bank,   &Workloads::versions, &Workloads::configuration, &Workloads::ledger,
       &Workloads::ledger, &Workloads::model,    &Workloads::versions,      &Workloads::serial,
       &Workloads::serial, &Workloads::model};
-  constexpr uint64_t kWithoutWorkloads = 6;
-  const uint64_t turn = draw_in_turn(seed, kKinds.size() + kWithoutWorkloads);
+  const uint64_t turn = draw_in_turn(seed, 2 * kKinds.size());
   if (turn >= kKinds.size()) return out;
   out.*kKinds.at(turn) = true;
   if (rng.chance(1, 2)) out.*rng.pick(kKinds) = true;

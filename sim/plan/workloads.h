@@ -1,6 +1,6 @@
 // The workloads of a seed's plan, and the fibers that it holds; part of generate().
 //
-// A bug of a feature needs several of its operations inside one short window. So a third of the plans
+// A bug of a feature needs several of its operations inside one short window. So half of the plans
 // have only the S3 clients, and the others run one or two more workloads intensely, with few S3
 // operations. No seed pays for a workload that it does not use.
 #pragma once

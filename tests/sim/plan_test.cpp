@@ -184,7 +184,8 @@ TEST(Plan, SomeHaveUnequalNodesNewAddressesAndFullDisks) {
     full_drives += plan.full_node != 0 ? 1 : 0;
   }
   // So that 150 seeds are likely to have each.
-  EXPECT_GE(std::min({unequal, displaced, moved, filled, full_drives}), 20u);
+  EXPECT_GE(std::min({unequal, displaced, moved, filled, full_drives}), 20u)
+      << unequal << ' ' << displaced << ' ' << moved << ' ' << filled << ' ' << full_drives;
 }
 
 TEST(Plan, SizesAndMixesDifferWildly) {
