@@ -67,6 +67,8 @@ void LastCopyChecker::before(uint32_t node, const IoCall& call) {
   }
   for (const SimDisk* disk : disks_)
     remove_found(*disk, "", disk == &own ? call.path : "", going);
+  for (const SimDisk* disk : data_drives_())
+    remove_found(*disk, "", "", going);
   if (going.empty()) return;
   verdict_.safety("last_copy",
                   fmt::format("node {} deletes {}, which has the last copy of a part of {}", node,

@@ -3,6 +3,7 @@
 // a node's idea of what is garbage.
 #pragma once
 
+#include <functional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -19,6 +20,9 @@ class LastCopyChecker {
   LastCopyChecker(Verdict& verdict, std::vector<const SimDisk*> disks, bodies::Codec codec)
       : verdict_(verdict), disks_(std::move(disks)), codec_(codec) {}
 
+  // Files may move to the data drives that are present at that time.
+  using Disks = std::function<std::vector<const SimDisk*>()>;
+  void search_also(Disks data_drives) { data_drives_ = std::move(data_drives); }
   // `value`: one piece of the body, as read from the kv. Pieces too short to recognize are ignored.
   void watch(std::string object, std::string_view value);
   // Call before the disk call takes effect. Evaluates "last_copy".
@@ -37,6 +41,7 @@ class LastCopyChecker {
   Verdict& verdict_;
   const std::vector<const SimDisk*> disks_;
   const bodies::Codec codec_;
+  Disks data_drives_ = [] { return std::vector<const SimDisk*>(); };
   std::vector<Piece> pieces_;
 };
 

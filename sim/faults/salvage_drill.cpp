@@ -145,7 +145,7 @@ SalvageDrill::Objects SalvageDrill::objects_of(uint32_t shard, bool watch,
         for (const SimDisk* disk : disks_of(cluster_.machine(node))) {
           for (const std::string& chunk : chunks_in_file(*disk, shard, *body)) {
             bytes += chunk.size();
-            // LastCopyChecker knows only the system drives.
+            // LastCopyChecker sees only the deletions on system drives.
             if (!watch || disk != &cluster_.machine(node).disk()) continue;
             copies_.watch(object.bucket + "/" + object.key,
                           std::string(bodies::KvBodyStore::kHeaderBytes, '\0') + chunk);
@@ -163,6 +163,14 @@ SalvageDrill::Objects SalvageDrill::objects_of(uint32_t shard, bool watch,
 }
 
 void SalvageDrill::begin() {
+  copies_.search_also([this] {
+    std::vector<const SimDisk*> out;
+    for (uint32_t node = 1; node <= cluster_.nodes(); ++node) {
+      for (const DevicePtr& device : cluster_.machine(node).drives().working())
+        out.push_back(&device->disk);
+    }
+    return out;
+  });
   std::set<std::string> buckets;
   for (uint32_t shard = 0; shard < plan_.shards; ++shard)
     before_.push_back(objects_of(shard, /*watch=*/true, buckets));

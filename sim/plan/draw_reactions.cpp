@@ -69,6 +69,7 @@ void choose_reactions(Rng rng, Scenario& scenario) {
   constexpr std::array<std::string_view, 5> kRarer = {"change_secret", "damage_all", "fill",
                                                       "new_disk", "upgrade"};
   if (rng.chance(1, 3)) others.insert(others.begin(), rng.pick(kRarer));
+  if (rng.chance(1, 3)) others.emplace_back("clog");
   others.insert(others.end(), {"slow_link", "hold_messages", "kill_all"});
   std::string faults;
   for (const std::string_view word : others) {
