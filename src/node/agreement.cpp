@@ -105,6 +105,13 @@ void Agreement::hear(NodeId node, std::string_view theirs) {
     values.root_key = mine_.root_key;
   } else {
     values.owner = mine_.owner;
+    // Peers with one key of root count together, also while their cluster secrets differ.
+    for (const auto& [other, known] : others_) {
+      if (other != node && values.root.shares_one_with(known.root) &&
+          known.root_key != mine_.root_key) {
+        values.root_key = known.root_key;
+      }
+    }
   }
   others_[node] = std::move(values);
   const std::string differs = differs_from(0);  // two nodes that differ: either may be wrong

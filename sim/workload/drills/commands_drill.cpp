@@ -92,7 +92,10 @@ class CommandsDrill {
     const placement::Nodes active = before_.active();
     const auto drained = static_cast<uint32_t>(any_node_of(client_.rng, active).value());
     const std::string target = fmt::format("/v1/cluster/nodes/{}/drain?dry-run", drained);
-    if (active.size() <= std::max(before_.copies(), nodes_for(before_.coding.scheme.data)))
+    // Two nodes whose shards have one voter each may shrink to one.
+    placement::Registry without = before_;
+    without.nodes.at(NodeId(drained)).state = placement::NodeRecord::State::kDraining;
+    if (active.size() <= std::max(without.copies(), nodes_for(before_.coding.scheme.data)))
       return client_.expect_api(409, node_, "POST", target);
     const boost::json::value answer = client_.json(node_, "POST", target);
     for (const boost::json::value& node : answer.at("nodes").as_array()) {
