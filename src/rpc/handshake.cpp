@@ -219,12 +219,14 @@ Result<Session> dial_handshake(Runtime& runtime, Stream& stream, const Identity&
   acceptor.node = peer;
   bool refused_us = false;
   bool outdated = false;
+  bool is_other_node = false;
   bool takes_chunk_lane = false;
   std::string secret;
   Status outcome =
       parse<wire::Welcome>(welcome_bytes, [&](wire::Welcome::Reader welcome) -> Status {
         if (welcome.isRefused()) {
           refused_us = true;
+          is_other_node = welcome.getRefused().getMessage().startsWith(kOtherNode);
           return refusal_status(welcome.getRefused(), peer);
         }
         const auto ok = welcome.getOk();
@@ -250,7 +252,10 @@ Result<Session> dial_handshake(Runtime& runtime, Stream& stream, const Identity&
         DRUMLIN_ASSIGN(secret, shared_secret(self, is_proven));
         return {};
       });
-  if (refused_us && outcome.is(Code::kRefused)) admission.refused_by(peer, outcome, false);
+  if (refused_us && outcome.is(Code::kRefused)) {
+    const Code code = is_other_node ? Code::kNotFound : Code::kRefused;
+    admission.refused_by(peer, {code, std::string(outcome.message())}, false);
+  }
   DRUMLIN_TRY(outcome);
   const Judgement judged = admission.admit(acceptor);
   {
@@ -423,10 +428,6 @@ Result<Session> accept_handshake(Runtime& runtime, Stream& stream, const Identit
   DRUMLIN_TRY(send_message(stream, message));
   admission.recorded_by(hello->dialer.node);
   return make_session(secret, transcript, hello->dialer, hello->lane, /*dialer=*/false);
-}
-
-bool is_from_other_node(const Status& refusal) {
-  return refusal.message().find(std::string("refuses us: ") + kOtherNode) != std::string::npos;
 }
 
 Status dial_to_join(Stream& stream, uint64_t token) {

@@ -114,6 +114,13 @@ TEST_F(SecretsTest, NodesAtNeighbouringStepsAgree) {
             "root's owner ID (auth.first_access_key) is another here than on nodes 2, 3");
 }
 
+TEST_F(SecretsTest, PeersAtDifferentStepsAreAMajorityAgainstAWrongKey) {
+  Config wrong = both;
+  wrong.secret_key = wrong.new_secret_key = "mistyped";
+  EXPECT_EQ(among(wrong, both, after).differs(),
+            "auth.access_key or auth.secret_key is another here than on nodes 2, 3");
+}
+
 TEST_F(SecretsTest, TheNewKeyIssuesOnceAllNodesAcceptIt) {
   EXPECT_FALSE(node(both).root_key_change().uses_new());
   EXPECT_FALSE(among(both, both, before).root_key_change().uses_new());

@@ -8,7 +8,6 @@
 #include <utility>
 #include <vector>
 
-#include "rpc/handshake.h"
 #include "tests/rpc/peer_fixture.h"
 
 namespace drumlin::rpc::test {
@@ -196,7 +195,6 @@ TEST_F(PeerTest, RefusalIsReported) {
     EXPECT_FALSE(up());
     ASSERT_FALSE(members.refusals.empty());
     EXPECT_NE(members.refusals[0].find("this is node 5, not node 2"), std::string::npos);
-    EXPECT_TRUE(is_from_other_node({Code::kRefused, members.refusals[0]}));
   });
 }
 

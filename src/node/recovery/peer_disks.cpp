@@ -6,8 +6,6 @@
 #include <algorithm>
 #include <optional>
 
-#include "rpc/handshake.h"
-
 namespace drumlin::node {
 namespace {
 
@@ -328,7 +326,7 @@ void PeerDisks::join() {
 
 void PeerDisks::refused_by(NodeId peer, const Status& why, bool outdated) {
   // The registry's addresses can be outdated for a while. Those of the settings need a correction.
-  if (config_.enrolled && rpc::is_from_other_node(why)) {
+  if (config_.enrolled && why.is(Code::kNotFound)) {
     observer_.log.warn("membership", "another node has the address of a peer",
                        {{"peer", peer}, {"why", why.message()}});
     return;
