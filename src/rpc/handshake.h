@@ -67,9 +67,6 @@ Result<Session> dial_handshake(Runtime& runtime, Stream& stream, const Identity&
 Result<Session> accept_handshake(Runtime& runtime, Stream& stream, const Identity& self,
                                  PeerAdmission& admission);
 
-// Whether a refusal of dial_handshake() comes from another node that has the peer's address.
-bool is_from_other_node(const Status& refusal);
-
 // Asks to join. Yields. kRefused: the other side is a node of an older release; kCorrupt: it is no
 // peer port.
 Status dial_to_join(Stream& stream, uint64_t token);

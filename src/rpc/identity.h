@@ -88,6 +88,7 @@ class PeerAdmission {
   // The peer has durably recorded our incarnation, boot and run. May yield.
   virtual void recorded_by(NodeId peer) = 0;
   // The peer refuses this node: wrong cluster, wiped disk, second node with the same id, version.
+  // `why` is kNotFound if another node has answered at the peer's address.
   // `outdated`: it has proven the secret, and that it knows a later boot of our disk. May yield.
   virtual void refused_by(NodeId peer, const Status& why, bool outdated) = 0;
   // A dialer has asked for our node id, but expects another cluster or another disk here. It has
