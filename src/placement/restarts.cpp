@@ -84,6 +84,16 @@ Result<std::optional<ShardRestart>> plan_restart(uint32_t shard, const ShardView
   return std::optional(out);
 }
 
+bool can_return_without_leader(const Registry& registry, const Nodes& lost) {
+  bool founder_remains = false;
+  for (const auto& [node, record] : registry.nodes) {
+    const bool is_founder = record.incarnation == 0;
+    if (!is_founder && lost.contains(node)) return false;
+    founder_remains = founder_remains || (is_founder && !lost.contains(node));
+  }
+  return lost.empty() || founder_remains;
+}
+
 void record_restarts(Registry& registry, const std::vector<ShardRestart>& restarts,
                      const Nodes& lost) {
   for (const ShardRestart& restart : restarts) {

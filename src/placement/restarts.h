@@ -55,6 +55,10 @@ struct ShardRestart {
 Result<std::optional<ShardRestart>> plan_restart(uint32_t shard, const ShardViews& views,
                                                  const std::vector<NodeId>& hosts, WallTime now);
 
+// Whether new disks for the `lost` nodes can take their places while shard 0 has no leader. Only
+// founders can, and only if a founder remains. Any other node must join, which changes shard 0.
+bool can_return_without_leader(const Registry& registry, const Nodes& lost);
+
 // Makes the new members the targets. The `lost` nodes count as dead, so that they are emptied at
 // once, and get nothing new.
 void record_restarts(Registry& registry, const std::vector<ShardRestart>& restarts,

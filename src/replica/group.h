@@ -108,7 +108,7 @@ class Group {
   // The two steps of a restart (shard/recovery/restart.h), after the disks of a majority were
   // retired. They yield. kAborted: the shard has gone on by itself. kUnavailable: try again.
   Status apply_whole_log(Instant deadline);
-  Status restart(const shard::Restart& order);
+  Status restart(const shard::Restart& order, Instant deadline);
 
   void tick();
   // Called with each tick while the disk has room. As Auditor::tick() and Auditor::hear().

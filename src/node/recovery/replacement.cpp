@@ -201,12 +201,8 @@ Result<ShardRecovery::Plan> Replacement::weigh(const std::vector<NodeId>& nodes,
   // Shards with a copy can also wait for the new disks, which vote with it. Founders that never
   // changed do so, as they need no shard 0 to return, and so does one of two voters unless the
   // operator insists, or a new disk would have to join, which takes a leader of shard 0.
-  const auto is_founder = [&all = registry_.get().nodes](NodeId node) {
-    return all.contains(node) && all.at(node).incarnation == 0;
-  };
-  const bool disks_can_return =
-      !plan->restarts_catalogue() ||
-      (std::ranges::all_of(nodes, is_founder) && std::ranges::any_of(plan->remaining, is_founder));
+  const bool disks_can_return = !plan->restarts_catalogue() ||
+                                placement::can_return_without_leader(registry_.get(), plan->lost);
   const bool waits_for_disks =
       (registry_.get().version == 0 || (in_doubt == 0 && !accept_loss && disks_can_return)) &&
       std::ranges::none_of(plan->restarts, &placement::ShardRestart::empty);

@@ -76,17 +76,6 @@ Result<ReplicaView> take_view(Reader& in) {
   return out;
 }
 
-// Whether a new disk for one of the nodes would have to join, which takes a leader of shard 0.
-bool need_join(const placement::Registry& registry, const placement::Nodes& lost) {
-  bool founder_remains = false;
-  for (const auto& [node, record] : registry.nodes) {
-    const bool is_founder = record.incarnation == 0;
-    if (!is_founder && lost.contains(node)) return true;
-    founder_remains = founder_remains || (is_founder && !lost.contains(node));
-  }
-  return !lost.empty() && !founder_remains;
-}
-
 bool is_without_majority(const placement::ShardViews& catalogue, const std::vector<NodeId>& hosts,
                          WallTime now) {
   const auto restart = placement::plan_restart(shard::kCatalogueShard, catalogue, hosts, now);
@@ -152,7 +141,7 @@ Result<std::string> ShardRecovery::answer(std::string_view request) {
     case Step::kRestart: {
       DRUMLIN_ASSIGN(const shard::Restart order, shard::decode_restart(in.rest()));
       DRUMLIN_TRY(raft::Membership::decode(order.members).status());
-      DRUMLIN_TRY(group->restart(order));
+      DRUMLIN_TRY(group->restart(order, after(parts_.runtime.clock(), kRecoveryStepTimeout / 2)));
       return std::string();
     }
   }
@@ -224,7 +213,7 @@ Result<ShardRecovery::Plan> ShardRecovery::plan(const placement::Nodes& lost) {
   }
   if (hosts.empty()) hosts.push_back(parts_.config.id);
   const WallTime now = parts_.replicas->clocks()->now().time;
-  if (!need_join(registry, lost) ||
+  if (placement::can_return_without_leader(registry, lost) ||
       !is_without_majority(views[shard::kCatalogueShard], hosts, now)) {
     // Voters with shortened logs can wait for the new disks, which keeps cursors and sessions.
     for (placement::ShardViews& of_shard : views) {

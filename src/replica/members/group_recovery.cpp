@@ -107,13 +107,23 @@ Status Group::apply_whole_log(Instant deadline) {
   return {};
 }
 
-Status Group::restart(const shard::Restart& order) {
+Status Group::restart(const shard::Restart& order, Instant deadline) {
   const Term term(order.term);
   const LogIndex index(order.index);
-  if (core_->role() == raft::Role::kLeader || term <= core_->term() || index <= core_->last_index())
+  const auto has_gone_on = [&] {
+    return core_->role() == raft::Role::kLeader || term <= core_->term() ||
+           index <= core_->last_index();
+  };
+  // A read, a snapshot or an entry may still be in progress. Each ends by itself, but not all of
+  // them wake a queue.
+  while (!has_gone_on() &&
+         (stopped_ || dropping_ || state_is_in_use() || applied() < may_apply())) {
+    const Instant now = services_.runtime.clock().now();
+    if (stopped_ || now >= deadline || applied_.wait(now + 50ms) == Wake::kCancelled)
+      return {Code::kUnavailable, "the replica of shard " + id_.to_string() + " is busy"};
+  }
+  if (has_gone_on())
     return {Code::kAborted, "shard " + id_.to_string() + " has held an election meanwhile"};
-  if (stopped_ || dropping_ || state_is_in_use() || applied() < may_apply())
-    return {Code::kUnavailable, "the replica of shard " + id_.to_string() + " is busy"};
   dropping_ = true;  // no message may change the log meanwhile
   core_->step_down();
   loop_.wake(id_);
