@@ -28,11 +28,9 @@ shard::ObjectRecord example() {
 }
 
 struct AddedFields {
-  static std::string encode(const shard::ObjectRecord& record) {
-    return shard::encode_value(record);
-  }
+  static std::string encode(const shard::ObjectRecord& record) { return encode_value(record); }
   static shard::ObjectRecord decode(std::string_view bytes) {
-    return shard::decode_value<shard::ObjectRecord>(bytes, "record").value();
+    return decode_value<shard::ObjectRecord>(bytes, "record").value();
   }
 };
 

@@ -11,7 +11,7 @@ namespace {
 
 template <typename Message>
 void decodes_or_refuses(std::string_view input) {
-  const auto decoded = shard::decode_value<Message>(input, "message");
+  const auto decoded = decode_value<Message>(input, "message");
   DRUMLIN_CHECK(decoded.ok() || is_verdict(decoded.status()));
 }
 

@@ -109,7 +109,7 @@ PackId pack_id_of(const FileName& pack) {
 }
 
 std::string encode_page(const Page& page) {
-  return shard::encode_value(page);
+  return encode_value(page);
 }
 
 Status damaged_file(const std::string& name, std::string_view how) {
@@ -230,14 +230,14 @@ Result<Manifest> read_cut(Medium& medium, const Cuts& cuts, uint64_t number) {
 Result<Manifest> read_manifest(Medium& medium, uint64_t number) {
   const std::string name = manifest_file(number);
   DRUMLIN_ASSIGN(const std::string value, read_checksummed(medium, name));
-  DRUMLIN_ASSIGN(Manifest out, shard::decode_value<Manifest>(value, "manifest of a backup"));
+  DRUMLIN_ASSIGN(Manifest out, decode_value<Manifest>(value, "manifest of a backup"));
   if (out.number != number) return damaged_file(name, "that of another cut");
   return out;
 }
 
 Status write_manifest(Medium& medium, const Manifest& manifest) {
   Status written =
-      write_checksummed(medium, manifest_file(manifest.number), shard::encode_value(manifest));
+      write_checksummed(medium, manifest_file(manifest.number), encode_value(manifest));
   if (written.ok()) {
     // The name is also free if another process has added that cut and a prune has removed it.
     DRUMLIN_ASSIGN(const auto base, newest_base(medium));
@@ -250,14 +250,14 @@ Status write_manifest(Medium& medium, const Manifest& manifest) {
 
 Result<Base> read_base(Medium& medium, const FileName& name) {
   DRUMLIN_ASSIGN(const std::string value, read_checksummed(medium, name.text()));
-  DRUMLIN_ASSIGN(Base out, shard::decode_value<Base>(value, "base of a backup"));
+  DRUMLIN_ASSIGN(Base out, decode_value<Base>(value, "base of a backup"));
   if (out.manifest.number != name.first_cut || std::ranges::count(out.runs, name.run) == 0)
     return damaged_file(name.text(), "that of another prune");
   return out;
 }
 
 Status write_base(Medium& medium, const FileName& name, const Base& base) {
-  return write_checksummed(medium, name.text(), shard::encode_value(base));
+  return write_checksummed(medium, name.text(), encode_value(base));
 }
 
 Result<std::vector<std::string>> read_with_gaps(Medium& medium,
@@ -300,7 +300,7 @@ Result<std::vector<std::string>> read_extents(Medium& medium, const std::vector<
 
 Result<Page> read_page(Medium& medium, const Extent& extent) {
   DRUMLIN_ASSIGN(const auto bytes, read_extents(medium, {extent}));
-  return shard::decode_value<Page>(bytes.front(), "page of a backup");
+  return decode_value<Page>(bytes.front(), "page of a backup");
 }
 
 Status verify(Medium& medium, const Manifest& manifest) {

@@ -20,7 +20,7 @@ class Node {
   template <typename T>
   Result<typename T::Answer> ask(T request) {
     DRUMLIN_ASSIGN(const std::string answer, send(encode(Request(std::move(request)))));
-    return shard::decode_value<typename T::Answer>(answer, "answer of the node");
+    return decode_value<typename T::Answer>(answer, "answer of the node");
   }
   Runtime& runtime() const { return api_.runtime(); }
 

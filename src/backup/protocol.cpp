@@ -8,13 +8,13 @@ namespace drumlin::backup {
 
 std::string encode(const Request& request) {
   return static_cast<char>(request.index()) +
-         request.visit([](const auto& each) { return shard::encode_value(each); });
+         request.visit([](const auto& each) { return encode_value(each); });
 }
 
 Result<Request> decode_request(std::string_view bytes) {
   Request request;
   const auto decode = [&](auto& each) {
-    return shard::decode_into(bytes.substr(1), "request", each).ok();
+    return decode_into(bytes.substr(1), "request", each).ok();
   };
   if (!bytes.empty() && request.emplace_index(static_cast<uint8_t>(bytes.front())) &&
       request.visit(decode))

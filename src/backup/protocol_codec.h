@@ -1,4 +1,4 @@
-// The fields of protocol.h, for shard::encode_value() and shard::decode_value().
+// The fields of protocol.h, for encode_value() and decode_value().
 #pragma once
 
 #include "backup/protocol.h"

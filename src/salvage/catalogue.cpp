@@ -78,7 +78,7 @@ Status Catalogue::add_partitions(const OldStores::Store& store) {
     for (const uint32_t generation : generations) {
       const std::string prefix = shard::Keys(number, generation).row("");
       const auto note = [&, shard = number](const kv::DamagedStore::Row& stored) {
-        const auto row = shard::decode_value<shard::BucketRow>(stored.value.value_or(""), "row");
+        const auto row = decode_value<shard::BucketRow>(stored.value.value_or(""), "row");
         if (!row.ok()) return true;
         const std::string name = stored.key.substr(prefix.size());
         Partitions& known = partitions_[name];

@@ -69,10 +69,10 @@ std::vector<Gap> common_gaps(const std::vector<Gap>& left, const std::vector<Gap
 shard::ObjectRecord object_in(const shard::Keys& keys, const std::string& key,
                               std::string_view value) {
   if (key.starts_with(keys.all_objects())) {
-    auto object = shard::decode_value<shard::ObjectRecord>(value, "object");
+    auto object = decode_value<shard::ObjectRecord>(value, "object");
     if (object.ok()) return std::move(*object);
   } else if (key.starts_with(keys.all_versions())) {
-    auto kept = shard::decode_value<shard::KeptVersion>(value, "version");
+    auto kept = decode_value<shard::KeptVersion>(value, "version");
     if (kept.ok()) return std::move(kept->object);
   }
   return {};

@@ -18,13 +18,13 @@ class LenientView final : public kv::View {
     DRUMLIN_ASSIGN(std::optional<std::string> value, rows_.view().get(key));
     const shard::Keys& keys = rows_.keys;
     if (value) return value;
-    if (key.starts_with(keys.large_bodies())) value = shard::encode_value(shard::LargeBody());
+    if (key.starts_with(keys.large_bodies())) value = encode_value(shard::LargeBody());
     if (key.starts_with(keys.all_parts_of_objects())) {
-      value = shard::encode_value(shard::ObjectParts());
+      value = encode_value(shard::ObjectParts());
     }
     if (key.starts_with(keys.drafts()) &&
         shard::begun_at(Reader(key.substr(keys.drafts().size())).u64_be()) <= start_) {
-      value = shard::encode_value(shard::Draft());
+      value = encode_value(shard::Draft());
     }
     return value;
   }

@@ -70,7 +70,7 @@ class ShardRows {
 
   template <typename T>
   void put(const std::string& key, const T& value) {
-    set(key, shard::encode_value(value));
+    set(key, encode_value(value));
   }
   // These two fail only for rows of a later release: kUnsupported, kCorrupt.
   template <typename T>

@@ -297,6 +297,7 @@ std::optional<size_t> encode_without(std::string_view left_out, const Command& c
     fields(encoder, authored);
   });
   encoder.finish();
+  DRUMLIN_CHECK_LE(encoder.level(), kNewestLevel);  // decode_command() would refuse the command
   if (encoder.level() > 0) out[0] = static_cast<char>(kHasLevel | encoder.level());
   return encoder.gap();
 }

@@ -33,14 +33,13 @@ void fields(A& a, StoredRanges& v) {
 }  // namespace
 
 std::string encode(const std::vector<RangeResult>& results) {
-  return results.empty() ? std::string() : shard::encode_value(StoredRanges{results});
+  return results.empty() ? std::string() : encode_value(StoredRanges{results});
 }
 
 Result<std::vector<RangeResult>> decode_range_results(std::string_view bytes) {
   if (bytes.empty()) return std::vector<RangeResult>();
   Arena texts;
-  DRUMLIN_ASSIGN(auto stored,
-                 shard::decode_value<StoredRanges>(texts.copy(bytes), "results of ranges"));
+  DRUMLIN_ASSIGN(auto stored, decode_value<StoredRanges>(texts.copy(bytes), "results of ranges"));
   for (RangeResult& each : stored.each)
     each.page.texts.share(texts);
   return std::move(stored.each);

@@ -164,7 +164,7 @@ class FakeCluster final : public Node {
       if (uint64_t{chunk->number + 1} * kChunkBytes >= bodies_[chunk->body - 1].size())
         DRUMLIN_TRY(failures_[chunk->body]);
     }
-    return request.visit([&](const auto& each) { return shard::encode_value(answer(each)); });
+    return request.visit([&](const auto& each) { return encode_value(answer(each)); });
   }
 
   Cut answer(const TakeCut& request) {

@@ -15,7 +15,7 @@ template <typename T, typename Request>
 Result<typename T::Answer> backup_step(const Request& request, T step) {
   DRUMLIN_ASSIGN(const Blob answer,
                  request.ask(store::BackupStep{Blob(backup::encode(std::move(step)))}));
-  return shard::decode_value<typename T::Answer>(answer.view(), "answer to a backup");
+  return decode_value<typename T::Answer>(answer.view(), "answer to a backup");
 }
 
 void copy_version(const backup::Version& version, std::map<std::string, std::string>& image) {

@@ -297,7 +297,7 @@ void UsersRound::fill_list(RoundClient& client) {
 void UsersRound::save_and_restore(RoundClient& client) {
   const auto cut = client.expect(200, backup_step(backup::TakeCut{/*only_catalogue=*/true}));
   if (!cut) return;
-  auto decoded = shard::decode_value<backup::Cut>(cut->body, "cut");
+  auto decoded = decode_value<backup::Cut>(cut->body, "cut");
   if (!decoded.ok()) return client.violation(decoded.status().to_string());
   const RoundClient::Request restore = backup_step(backup::WriteUsers{std::move(decoded->users)});
   const Table saved = table_;

@@ -129,13 +129,13 @@ Status count_contents(BlockingDisk& disk, Survivor& out) {
     const shard::Keys keys(number, installed.ok() ? installed->generation : 1);
     const std::string rows = keys.row("");
     DRUMLIN_TRY(store->scan(rows, shard::Keys::after_prefix(rows), [&](const auto& each) {
-      const auto row = shard::decode_value<shard::BucketRow>(each.value.value_or(""), "row");
+      const auto row = decode_value<shard::BucketRow>(each.value.value_or(""), "row");
       if (row.ok() && row->state != shard::RowState::kTombstone)
         out.objects[each.key.substr(rows.size())] += row->usage.objects;
       return true;
     }));
     DRUMLIN_ASSIGN(const std::string stored, value_of(keys.stripes()));
-    const auto stripes = shard::decode_value<shard::Stripes>(stored, "stripe sets");
+    const auto stripes = decode_value<shard::Stripes>(stored, "stripe sets");
     if (!stripes.ok()) continue;
     for (const shard::StripeSet& set : stripes->sets) {
       const auto is_here = [&](const shard::Slot& slot) {

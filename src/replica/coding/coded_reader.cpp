@@ -55,7 +55,7 @@ Result<Blob> CodedReader::ask_holder(const CodedBody& body, const Extent& extent
       continue;
     }
     const ReadCell request{body.fragment(slot, holder), extent.stripe, extent.first, extent.count};
-    Result<Blob> bytes = nodes_.call(NodeId(holder.node), kReadCell, shard::encode_value(request),
+    Result<Blob> bytes = nodes_.call(NodeId(holder.node), kReadCell, encode_value(request),
                                      std::min(deadline, after(runtime_.clock(), kCellTimeout)));
     if (bytes.ok() && bytes->size() != extent.count) bytes = Status(Code::kCorrupt, "a short cell");
     if (bytes.ok()) return bytes;
@@ -68,11 +68,10 @@ Result<Blob> CodedReader::ask_holder(const CodedBody& body, const Extent& extent
 Result<Blob> CodedReader::ask_stray(const CodedBody& body, const Extent& extent, NodeId node,
                                     const shard::FragmentName& name, Instant deadline) {
   const uint32_t size = body.geometry().cell_bytes(extent.stripe);
-  DRUMLIN_ASSIGN(
-      const Blob cell,
-      nodes_.call(node, kReadCell,
-                  shard::encode_value(ReadCell{{body.shard, name}, extent.stripe, 0, size}),
-                  std::min(deadline, after(runtime_.clock(), kCellTimeout))));
+  DRUMLIN_ASSIGN(const Blob cell,
+                 nodes_.call(node, kReadCell,
+                             encode_value(ReadCell{{body.shard, name}, extent.stripe, 0, size}),
+                             std::min(deadline, after(runtime_.clock(), kCellTimeout))));
   if (cell.size() != size || cell.crc32c() != body.crc_of(extent.stripe, extent.column))
     return Status(Code::kCorrupt, "a stray does not match the checksum in its shard");
   runtime_.probe("coding.stray_read");

@@ -171,23 +171,22 @@ Result<InspectedShard> Coder::ask_inspection(const InspectShard& request) {
   const uint32_t shard = request.shard;
   DRUMLIN_ASSIGN(const Blob answer,
                  ask_leader(services_.runtime, nodes_, possible_leaders(services_, shard),
-                            kInspectShard, shard::encode_value(request)));
-  return shard::decode_value<InspectedShard>(answer.view(), "inspection");
+                            kInspectShard, encode_value(request)));
+  return decode_value<InspectedShard>(answer.view(), "inspection");
 }
 
 Result<Blob> Coder::answer(uint8_t kind, const Blob& request) {
   if (stop_.cancelled()) return Status(Code::kUnavailable, "this node stops");
   if (kind == kJudgeFragments || kind == kReleaseStrays) {
-    DRUMLIN_ASSIGN(const auto fragments,
-                   shard::decode_value<CheckFragments>(request.view(), "fragments"));
+    DRUMLIN_ASSIGN(const auto fragments, decode_value<CheckFragments>(request.view(), "fragments"));
     return kind == kJudgeFragments ? judge(fragments) : release_strays(fragments);
   }
   if (kind == kInspectShard) {
-    DRUMLIN_ASSIGN(const auto wanted, shard::decode_value<InspectShard>(request.view(), "shard"));
+    DRUMLIN_ASSIGN(const auto wanted, decode_value<InspectShard>(request.view(), "shard"));
     return answer_inspection(wanted);
   }
   if (kind == kLayout) {
-    DRUMLIN_ASSIGN(const auto body, shard::decode_value<GetLayout>(request.view(), "body"));
+    DRUMLIN_ASSIGN(const auto body, decode_value<GetLayout>(request.view(), "body"));
     return layout(body);
   }
   return holder_.answer(kind, request);
@@ -213,7 +212,7 @@ Result<Blob> Coder::release_strays(const CheckFragments& request) {
   DRUMLIN_TRY(leader_of(request.shard).status());
   if (std::ranges::count(out.each, static_cast<uint8_t>(shard::Verdict::kNeeded)) > 0)
     shards_[group->id()].with_strays.emplace(request.node);
-  return Blob(shard::encode_value(out));
+  return Blob(encode_value(out));
 }
 
 Result<Blob> Coder::answer_inspection(const InspectShard& request) {
@@ -222,7 +221,7 @@ Result<Blob> Coder::answer_inspection(const InspectShard& request) {
   DRUMLIN_TRY(leader_of(request.shard).status());
   const auto& coder = shards_[group->id()].coder;
   if (coder != nullptr && out.unreadable + out.incomplete + out.degraded > 0) coder->compare_soon();
-  return Blob(shard::encode_value(out));
+  return Blob(encode_value(out));
 }
 
 Result<Blob> Coder::judge(const CheckFragments& request) {
@@ -238,7 +237,7 @@ Result<Blob> Coder::judge(const CheckFragments& request) {
                      shard::judge_fragment(view, keys, stripes, applied, fragment, request.node));
       out.each.push_back(static_cast<uint8_t>(verdict));
     }
-    return Blob(shard::encode_value(out));
+    return Blob(encode_value(out));
   };
   return read_state(services_, *group, read);
 }
@@ -259,7 +258,7 @@ Result<Blob> Coder::layout(const GetLayout& request) {
   };
   const bool current = leads_with_state(*group) && !found->retired &&
                        std::ranges::none_of(shards_[group->id()].with_strays, is_down);
-  return Blob(shard::encode_value(
+  return Blob(encode_value(
       GotLayout{std::move(*found), valid_ms, all_nodes(services_), current, doubtful}));
 }
 

@@ -88,8 +88,7 @@ Status CodingContext::finish_fragment(const CodedBody& body, uint32_t slot,
       body.fragment(slot, to), geometry.fragment_bytes(), geometry.chunk_bytes, {}};
   for (uint32_t stripe = 0; stripe < geometry.stripes(); ++stripe)
     request.crcs.push_back(body.crc_of(stripe, column));
-  return parts.nodes
-      .call(NodeId(to.node), kFinishFragment, shard::encode_value(request), deadline())
+  return parts.nodes.call(NodeId(to.node), kFinishFragment, encode_value(request), deadline())
       .status();
 }
 

@@ -247,9 +247,9 @@ bool FragmentCollector::judge(uint32_t shard, const std::vector<drives::FileId>&
 // False: no leader has answered.
 bool FragmentCollector::release(uint32_t shard, const std::vector<drives::FileId>& strays) {
   const auto answer = ask_leader(services_.runtime, nodes_, possible_leaders(services_, shard),
-                                 kReleaseStrays, shard::encode_value(question(shard, strays)));
+                                 kReleaseStrays, encode_value(question(shard, strays)));
   if (!answer.ok()) return false;
-  const auto verdicts = shard::decode_value<Verdicts>(answer->view(), "verdicts");
+  const auto verdicts = decode_value<Verdicts>(answer->view(), "verdicts");
   if (!verdicts.ok() || verdicts->each.size() != strays.size()) return false;
   for (size_t i = 0; i < strays.size(); ++i) {
     if (verdicts->each[i] == static_cast<uint8_t>(Verdict::kGarbage)) {

@@ -15,7 +15,7 @@ uint64_t random_epoch(Runtime& runtime) {
 
 template <typename Request>
 Result<Request> request_in(const Blob& bytes) {
-  return shard::decode_value<Request>(bytes.view(), "request about fragments");
+  return decode_value<Request>(bytes.view(), "request about fragments");
 }
 
 // Attempt 0 would name a whole copy.
@@ -67,10 +67,10 @@ Result<Blob> Holder::answer(uint8_t kind, const Blob& request) {
       if (wanted.shard >= services_.placements.size())
         return Status(Code::kInvalidArgument, "no such shard");
       DRUMLIN_ASSIGN(const FoundStrays found, collector_.find(wanted));
-      return Blob(shard::encode_value(found));
+      return Blob(encode_value(found));
     }
     case kHolderEpochs:
-      return Blob(shard::encode_value(epochs()));
+      return Blob(encode_value(epochs()));
     default:
       return Status(Code::kUnsupported, "unknown request kind " + std::to_string(kind));
   }
@@ -131,7 +131,7 @@ Result<Blob> Holder::list(const ListFragments& request) {
     }
     out.fragments.emplace_back(id.body, id.attempt);
   }
-  return Blob(shard::encode_value(out));
+  return Blob(encode_value(out));
 }
 
 }  // namespace drumlin::replica

@@ -15,19 +15,19 @@ uint64_t HolderEpochs::of(uint32_t shard) const {
 
 Rope encode_cell(const StoreCell& cell, const Blob& bytes) {
   std::string head;
-  Writer(head).bytes(shard::encode_value(cell));
+  Writer(head).bytes(encode_value(cell));
   return {head, bytes};
 }
 
 Result<std::pair<StoreCell, Blob>> decode_cell(const Blob& request) {
   Reader in(request.view());
-  DRUMLIN_ASSIGN(const StoreCell cell, shard::decode_value<StoreCell>(in.bytes(), "cell"));
+  DRUMLIN_ASSIGN(const StoreCell cell, decode_value<StoreCell>(in.bytes(), "cell"));
   return std::pair(cell, request.share(in.rest()));
 }
 
 Result<HolderEpochs> ask_epochs(const NodeCalls& nodes, NodeId node, Instant deadline) {
   DRUMLIN_ASSIGN(const Blob answer, nodes.call(node, kHolderEpochs, Rope(), deadline));
-  return shard::decode_value<HolderEpochs>(answer.view(), "epochs");
+  return decode_value<HolderEpochs>(answer.view(), "epochs");
 }
 
 Result<ListedFragments> list_fragments(const NodeCalls& nodes, NodeId node, ListFragments request,
@@ -93,7 +93,7 @@ Result<Blob> ask_leader(Runtime& runtime, const NodeCalls& nodes, std::vector<No
 }
 
 Result<GotLayout> decode_layout(std::string_view answer) {
-  DRUMLIN_ASSIGN(GotLayout out, shard::decode_value<GotLayout>(answer, "layout"));
+  DRUMLIN_ASSIGN(GotLayout out, decode_value<GotLayout>(answer, "layout"));
   const shard::LargeBody& body = out.layout.body;
   if (!body.coded() || !out.layout.set.fits(body, body.coding.crcs))
     return Status(Code::kCorrupt, "malformed layout");

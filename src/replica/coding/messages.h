@@ -229,8 +229,8 @@ Result<Blob> ask_leader(Runtime& runtime, const NodeCalls& nodes, std::vector<No
 template <typename Answer, typename Request>
 Result<Answer> ask_node(const NodeCalls& nodes, NodeId node, uint8_t kind, const Request& request,
                         Instant deadline) {
-  DRUMLIN_ASSIGN(const Blob answer, nodes.call(node, kind, shard::encode_value(request), deadline));
-  return shard::decode_value<Answer>(answer.view(), "answer about fragments");
+  DRUMLIN_ASSIGN(const Blob answer, nodes.call(node, kind, encode_value(request), deadline));
+  return decode_value<Answer>(answer.view(), "answer about fragments");
 }
 
 }  // namespace drumlin::replica

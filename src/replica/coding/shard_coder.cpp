@@ -126,8 +126,7 @@ bool ShardCoder::send_hint(NodeId node, CheckFragments hint) {
   const NodeCalls& nodes = context_.parts.nodes;
   hint.applied = context_.group.applied().value();
   return nodes.connected(node) &&
-         nodes.call(node, kCheckFragments, shard::encode_value(hint), context_.now() + kHintTimeout)
-             .ok();
+         nodes.call(node, kCheckFragments, encode_value(hint), context_.now() + kHintTimeout).ok();
 }
 
 // Nodes that have lost an assignment check all their fragments of the shard.

@@ -78,11 +78,11 @@ Result<CopyProof::Members> CopyProof::members_of(uint32_t shard) {
 
 Result<CopyAnswers> CopyProof::ask(NodeId node, const AskCopies& request) {
   if (node == services_.options.self) return answer(request);
-  const auto bytes = outbox_.call(node, kAskCopies, shard::encode_value(request),
+  const auto bytes = outbox_.call(node, kAskCopies, encode_value(request),
                                   after(services_.runtime.clock(), kAskCopiesTimeout));
   if (bytes.is(Code::kUnsupported) && !request.only_rows) return ask_earlier_release(node, request);
   DRUMLIN_TRY(bytes.status());
-  DRUMLIN_ASSIGN(CopyAnswers out, shard::decode_value<CopyAnswers>(*bytes, "answer about copies"));
+  DRUMLIN_ASSIGN(CopyAnswers out, decode_value<CopyAnswers>(*bytes, "answer about copies"));
   if (out.states.size() != (request.only_rows ? 0 : request.bodies.size()))
     return Status(Code::kCorrupt, "an answer about other bodies");
   return out;
@@ -107,9 +107,9 @@ CopyAnswers CopyProof::ask_earlier_release(NodeId node, const AskCopies& request
 
 Result<std::string> CopyProof::serve(std::string_view request) {
   DRUMLIN_ASSIGN(const AskCopies decoded,
-                 shard::decode_value<AskCopies>(request, "question about copies"));
+                 decode_value<AskCopies>(request, "question about copies"));
   DRUMLIN_ASSIGN(const CopyAnswers answers, answer(decoded));
-  return shard::encode_value(answers);
+  return encode_value(answers);
 }
 
 Result<CopyAnswers> CopyProof::answer(const AskCopies& request) {

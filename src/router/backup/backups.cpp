@@ -227,7 +227,7 @@ Result<Blob> BackupRequests::on(store::BackupStep& request, const store::Call& c
     // A bucket, a chunk or a draft.
     if (out.is(Code::kNotFound)) return enrol_again(out.status().message());
     DRUMLIN_TRY(out.status());
-    return shard::encode_value(*out);
+    return encode_value(*out);
   };
   DRUMLIN_ASSIGN(std::string encoded, step.visit(answer));
   return Blob(std::move(encoded));

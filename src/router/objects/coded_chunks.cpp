@@ -26,10 +26,10 @@ CodedChunks::CodedChunks(Runtime& runtime, observe::Metrics& metrics, NodeId sel
 
 Result<replica::GotLayout> CodedChunks::ask_layout(NodeId node, const replica::ChunkId& id,
                                                    Instant deadline) {
-  DRUMLIN_ASSIGN(const Blob answer,
-                 nodes_.call(node, replica::kLayout,
-                             shard::encode_value(replica::GetLayout{id.shard, id.body}),
-                             std::min(deadline, after(runtime_.clock(), kLayoutTimeout))));
+  DRUMLIN_ASSIGN(
+      const Blob answer,
+      nodes_.call(node, replica::kLayout, encode_value(replica::GetLayout{id.shard, id.body}),
+                  std::min(deadline, after(runtime_.clock(), kLayoutTimeout))));
   return replica::decode_layout(answer.view());
 }
 
