@@ -33,13 +33,12 @@ void coding_wire(std::string_view input) {
   decodes_or_refuses<replica::ListedFragments>(input);
   decodes_or_refuses<replica::CheckFragments>(input);
   decodes_or_refuses<replica::HolderEpochs>(input);
-  const auto cell = replica::decode_cell(Blob(std::string(input)));
+  const auto cell = replica::StoreCell::decode(Blob(std::string(input)));
   DRUMLIN_CHECK(cell.ok() || is_verdict(cell.status()));
-  Reader report(input);
-  (void)replica::CodingReport::read(report);
-  const auto got = replica::decode_layout(input);
+  decode_plain<replica::CodingReport>(input, "report").status().ignore();
+  const auto got = decode_value<replica::GotLayout>(input, "layout");
   DRUMLIN_CHECK(got.ok() || is_verdict(got.status()));
-  if (!got.ok()) return;
+  if (!got.ok() || !got->sound()) return;
   const coding::Geometry geometry = got->layout.set.geometry_of(got->layout.body);
   uint64_t covered = 0;
   for (const coding::Geometry::Extent& extent : geometry.extents(0, UINT64_MAX))

@@ -101,7 +101,7 @@ void stable(Result<T> decoded, Result<T> (*decode)(std::string_view)) {
 }
 
 Result<replica::ProposeRequest> decode_propose(std::string_view bytes) {
-  return replica::decode_propose(std::string(bytes));
+  return replica::ProposeRequest::decode(std::string(bytes));
 }
 
 Result<std::vector<replica::GroupMessage>> decode_batch(std::string_view bytes) {
@@ -109,7 +109,7 @@ Result<std::vector<replica::GroupMessage>> decode_batch(std::string_view bytes) 
 }
 
 Result<replica::QueryReply> decode_query_reply(std::string_view bytes) {
-  return replica::decode_query_reply(Blob(std::string(bytes)));
+  return replica::QueryReply::decode(Blob(std::string(bytes)));
 }
 
 // Memory goes with the bytes that came, whatever numbers stand in them.
@@ -183,7 +183,7 @@ void replica_wire(std::string_view input) {
   const std::string_view bytes = source.rest();
   if (which == 0) raft_messages(bytes);
   if (which == 1) stable(decode_propose(bytes), decode_propose);
-  if (which == 2) stable(replica::decode_query(bytes), replica::decode_query);
+  if (which == 2) stable(replica::QueryRequest::decode(bytes), replica::QueryRequest::decode);
   if (which == 3) stable(decode_query_reply(bytes), decode_query_reply);
   if (which == 4) stable(replica::decode_audited(bytes), replica::decode_audited);
 }

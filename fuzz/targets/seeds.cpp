@@ -330,7 +330,8 @@ void replicas(Seeds& seeds) {
   seeds.add("body_files", "table", drives::encode_table({{1, {}, "/mnt/a"}}));
   const shard::Layout layout{{1, 15, 10, {1, 2}, {3, 3, {7, 8, 9}}}, {3, {2, 1}, {{}, {}, {}}}};
   seeds.add("coding_wire", "layout", encode_value(replica::GotLayout{layout, 5}));
-  seeds.add("coding_wire", "cell", replica::encode_cell({}, Blob("cell")).joined());
+  seeds.add("coding_wire", "cell",
+            replica::encode(replica::StoreCell{{}, 0, 0, 0, {}, Blob("cell")}).joined());
   seeds.add("coding_wire", "check", encode_value(replica::CheckFragments{1, 2, {{3, 4, 5, 6}}}));
   seeds.add("replica_wire", "audited",
             "\x04"s + replica::encode(replica::Audited{3, LogIndex(5), 6}));

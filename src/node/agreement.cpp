@@ -8,7 +8,6 @@
 #include "auth/principal.h"
 #include "base/codec.h"
 #include "base/hash/digest.h"
-#include "replica/transport/wire.h"
 
 namespace drumlin::node {
 namespace {
@@ -33,17 +32,13 @@ std::string digest_of_cluster_secret(const std::string& secret) {
 }  // namespace
 
 Agreement::Agreement(Runtime& runtime, observe::Observer observer, const Config& config,
-                     const PeerSet& peers, std::function<uint64_t(NodeId)> run)
-    : runtime_(runtime),
-      observer_(observer),
-      self_(config.id),
-      peers_(peers),
-      run_(std::move(run)) {
+                     rpc::Nodes& nodes, std::function<uint64_t(NodeId)> run)
+    : runtime_(runtime), observer_(observer), nodes_(nodes), run_(std::move(run)) {
   set_own(config);
+  nodes.serve<GetSettings>([this](const GetSettings&) { return mine_; });
 }
 
 void Agreement::set_own(const Config& config) {
-  ours_.clear();
   const std::vector<std::string> secrets = config.cluster_secrets();
   const std::vector<auth::Credentials> keys = config.root_keys();
   mine_ = {config.region,
@@ -57,24 +52,14 @@ void Agreement::set_own(const Config& config) {
                  (config.own_keys ? "own_keys " : "") + config.account_id;
   by_root_key_.clear();
   for (const auth::Credentials& key : keys) {
-    Values& values = by_root_key_[digest_of_root_key(config.cluster_secret, key)];
+    NodeSettings& values = by_root_key_[digest_of_root_key(config.cluster_secret, key)];
     values.owner = auth::canonical_user_id(0, key.access_key);
     values.root = {digest_of_root_key({}, key)};
   }
-  Writer out(ours_);
-  out.bytes(mine_.region);
-  out.bytes(mine_.root_key);
-  out.u32(config.feature_level);
-  out.bytes(mine_.owner);
-  for (const HeldSecret* const secret : {&mine_.cluster_secret, &mine_.root}) {
-    out.bytes(secret->current);
-    out.bytes(secret->next);
-  }
-  out.bytes(mine_.access);
+  mine_.level = config.feature_level;
 }
 
-void Agreement::infer_secrets(Values& values) const {
-  values.one_secret_only = true;
+void Agreement::infer_secrets(NodeSettings& values) const {
   values.cluster_secret = {mine_.cluster_secret.current};
   const auto known = by_root_key_.find(values.root_key);
   if (known == by_root_key_.end()) return;
@@ -82,24 +67,9 @@ void Agreement::infer_secrets(Values& values) const {
   values.root = known->second.root;
 }
 
-void Agreement::hear(NodeId node, std::string_view theirs) {
-  levels_.erase(node);  // the node may run another release now
-  Reader in(theirs);
-  Values values;
-  values.region = in.bytes();
-  values.root_key = in.bytes();
-  if (!in.ok()) return;
-  const uint32_t level = in.remaining() >= sizeof(uint32_t) ? in.u32() : 0;
-  if (in.remaining() == 0) {
-    infer_secrets(values);
-  } else {
-    values.owner = in.bytes();
-    for (HeldSecret* const secret : {&values.cluster_secret, &values.root})
-      *secret = {std::string(in.bytes()), std::string(in.bytes())};
-    values.access = in.bytes();
-  }
-  if (!in.ok()) return;  // a later release may append further fields
-  levels_[node] = level;
+void Agreement::hear(NodeId node, NodeSettings values) {
+  if (values.one_secret_only) infer_secrets(values);
+  levels_[node] = values.level;
   // Only one of the two differences is reported: another access key also gives another owner.
   if (values.root.shares_one_with(mine_.root)) {
     values.root_key = mine_.root_key;
@@ -127,7 +97,7 @@ void Agreement::hear(NodeId node, std::string_view theirs) {
 template <typename Field>
 std::string Agreement::differing(Field field, const std::string& what, size_t more) const {
   std::map<std::string, std::vector<uint64_t>> by_value;
-  by_value[mine_.*field].push_back(self_.value());
+  by_value[mine_.*field].push_back(nodes_.self().value());
   for (const auto& [node, values] : others_)
     by_value[values.*field].push_back(node.value());
   const auto& same = by_value.at(mine_.*field);
@@ -145,9 +115,7 @@ std::optional<uint32_t> Agreement::level_of(NodeId node) const {
   const auto asked = asked_.find(node);
   const bool current = asked != asked_.end() && asked->second == run_(node);
   // A stopped peer may return with another release.
-  const rpc::Peer* const peer = peers_.find(node);
-  const bool runs = peer != nullptr && peer->connected(rpc::Lane::kBulk);
-  if (!runs || !current) return std::nullopt;
+  if (!nodes_.connected(node, rpc::Lane::kBulk) || !current) return std::nullopt;
   return level != levels_.end() ? level->second : 0;
 }
 
@@ -157,9 +125,9 @@ std::string Agreement::differs() const {
 
 std::string Agreement::differs_from(size_t more) const {
   std::vector<std::string> found{
-      differing(&Values::region, "node.region is another", more),
-      differing(&Values::root_key, "auth.access_key or auth.secret_key is another", more),
-      differing(&Values::owner, "root's owner ID (auth.first_access_key) is another", more)};
+      differing(&NodeSettings::region, "node.region is another", more),
+      differing(&NodeSettings::root_key, "auth.access_key or auth.secret_key is another", more),
+      differing(&NodeSettings::owner, "root's owner ID (auth.first_access_key) is another", more)};
   std::erase(found, "");
   return fmt::format("{}", fmt::join(found, "; "));
 }
@@ -172,9 +140,9 @@ std::set<NodeId> Agreement::with_other_access_settings() const {
   return out;
 }
 
-HeldSecrets Agreement::held(HeldSecret Values::*which) const {
-  HeldSecrets out{{self_, mine_.*which}};
-  for (const auto& [node, peer] : peers_.by_id()) {
+HeldSecrets Agreement::held(HeldSecret NodeSettings::*which) const {
+  HeldSecrets out{{nodes_.self(), mine_.*which}};
+  for (const NodeId node : nodes_.peers()) {
     const auto heard = others_.find(node);
     out[node] = heard == others_.end() ? std::nullopt : std::optional(heard->second.*which);
   }
@@ -190,8 +158,8 @@ std::set<NodeId> Agreement::with_one_secret_only() const {
 }
 
 bool Agreement::confirms_secrets() const {
-  return std::ranges::all_of(peers_.by_id(), [this](const auto& peer) {
-    const auto heard = others_.find(peer.first);
+  return std::ranges::all_of(nodes_.peers(), [this](NodeId node) {
+    const auto heard = others_.find(node);
     return heard != others_.end() &&
            heard->second.cluster_secret.current == mine_.cluster_secret.current &&
            heard->second.root.current == mine_.root.current;
@@ -200,17 +168,17 @@ bool Agreement::confirms_secrets() const {
 
 void Agreement::run(Cancellation& stop) {
   do {
-    std::erase_if(others_, [this](const auto& each) { return peers_.find(each.first) == nullptr; });
-    for (rpc::Peer* const peer : peers_.all()) {
-      const uint64_t run = run_(peer->node());
-      if (!peer->connected(rpc::Lane::kBulk) || asked_[peer->node()] == run) continue;
-      const auto answer =
-          peer->call(replica::kSettings, {}, after(runtime_.clock(), kSettingsTimeout));
+    std::erase_if(others_, [this](const auto& each) { return !nodes_.is_peer(each.first); });
+    for (const NodeId node : nodes_.peers()) {
+      const uint64_t run = run_(node);
+      if (!nodes_.connected(node, rpc::Lane::kBulk) || asked_[node] == run) continue;
+      auto answer = nodes_.call(node, GetSettings{}, after(runtime_.clock(), kSettingsTimeout));
       if (stop.cancelled()) return;
-      if (answer.ok()) hear(peer->node(), answer->view());
       // Release 7975b42 does not know the request.
-      if (answer.is(Code::kUnsupported)) levels_.erase(peer->node());
-      if (answer.ok() || answer.is(Code::kUnsupported)) asked_[peer->node()] = run;
+      const bool has_none = answer.is(Code::kUnsupported) || answer.is(Code::kCorrupt);
+      if (has_none) levels_.erase(node);
+      if (answer.ok() || has_none) asked_[node] = run;
+      if (answer.ok()) hear(node, std::move(*answer));
     }
   } while (runtime_.sleep_for(kSettingsPollInterval, &stop).ok());
 }

@@ -14,27 +14,54 @@
 #include <vector>
 
 #include "node/config.h"
-#include "node/peer_set.h"
 #include "node/secrets/change.h"
 #include "observe/observer.h"
+#include "rpc/nodes.h"
 
 namespace drumlin::node {
+
+// What a node reports of its configuration.
+struct NodeSettings {
+  std::string region;
+  std::string root_key;    // a digest under the cluster's secret; ours, if we share a key
+  std::string owner = {};  // root's canonical id
+  HeldSecret cluster_secret = {};
+  HeldSecret root = {};
+  bool one_secret_only = false;  // its release reports only region, root key and level
+  std::string access = {};       // empty for the defaults, which earlier releases have
+  uint32_t level = 0;
+
+  void fields(auto& a) {
+    a(region, root_key);
+    if (a.more()) a(level);
+    one_secret_only = !a.more(!one_secret_only);
+    if (one_secret_only) return;
+    a(owner, cluster_secret.current, cluster_secret.next, root.current, root.next, access);
+  }
+};
+struct GetSettings {
+  static constexpr rpc::Kind kKind{.number = 16,
+                                   .lane = rpc::Lane::kBulk,
+                                   .prompt = false,
+                                   .patient = false,
+                                   .versioned = false};
+  using Answer = NodeSettings;
+};
 
 class Agreement {
  public:
   // All arguments must outlive it. `run`: returns the last known run of another node. (The boot
   // counter is not enough: after a disk replacement the new disk may have the same one.)
-  Agreement(Runtime& runtime, observe::Observer observer, const Config& config,
-            const PeerSet& peers, std::function<uint64_t(NodeId)> run);
+  Agreement(Runtime& runtime, observe::Observer observer, const Config& config, rpc::Nodes& nodes,
+            std::function<uint64_t(NodeId)> run);
 
   // Asks every other node once in each of its runs, until `stop`, in a fiber of its own.
   void run(Cancellation& stop);
   // After a change of the secret, which a single node gets before it grows.
   void set_own(const Config& config);
-  // Our encoded settings: the answer to other nodes' requests.
-  const std::string& ours() const { return ours_; }
-  // Takes a node's answer. Malformed answers are ignored.
-  void hear(NodeId node, std::string_view theirs);
+  const NodeSettings& ours() const { return mine_; }
+  // Takes a node's answer.
+  void hear(NodeId node, NodeSettings values);
   // The highest feature level that the node serves; nothing if it is down, or has not reported one
   // since its last start.
   std::optional<uint32_t> level_of(NodeId node) const;
@@ -45,26 +72,19 @@ class Agreement {
   std::set<NodeId> with_other_access_settings() const;
 
   // By what each node has said last.
-  SecretChange cluster_secret_change() const { return change_of(held(&Values::cluster_secret)); }
-  SecretChange root_key_change() const { return change_of(held(&Values::root)); }
+  SecretChange cluster_secret_change() const {
+    return change_of(held(&NodeSettings::cluster_secret));
+  }
+  SecretChange root_key_change() const { return change_of(held(&NodeSettings::root)); }
   // The nodes whose release cannot accept a second secret.
   std::set<NodeId> with_one_secret_only() const;
   // Whether our current secret and root key are the current ones of all other nodes.
   bool confirms_secrets() const;
 
  private:
-  struct Values {
-    std::string region;
-    std::string root_key;    // a digest under the cluster's secret; ours, if we share a key
-    std::string owner = {};  // root's canonical id
-    HeldSecret cluster_secret = {};
-    HeldSecret root = {};
-    bool one_secret_only = false;
-    std::string access = {};  // empty for the defaults, which earlier releases have
-  };
   // What an earlier release holds, as far as its `root_key` shows.
-  void infer_secrets(Values& values) const;
-  HeldSecrets held(HeldSecret Values::*which) const;
+  void infer_secrets(NodeSettings& values) const;
+  HeldSecrets held(HeldSecret NodeSettings::*which) const;
   // Describes a value that other nodes share, if they outnumber the nodes with our value by at
   // least `more`.
   template <typename Field>
@@ -73,14 +93,13 @@ class Agreement {
 
   Runtime& runtime_;
   observe::Observer observer_;
-  const NodeId self_;
-  const PeerSet& peers_;
+  const rpc::Nodes& nodes_;
   const std::function<uint64_t(NodeId)> run_;
   std::map<NodeId, uint64_t> asked_;  // the run in which each node was asked
-  Values mine_;
-  std::map<std::string, Values> by_root_key_;  // `owner` and `root` of a node with one of our keys
-  std::string ours_;
-  std::map<NodeId, Values> others_;
+  NodeSettings mine_;
+  std::map<std::string, NodeSettings>
+      by_root_key_;  // `owner` and `root` of a node with one of our keys
+  std::map<NodeId, NodeSettings> others_;
   std::map<NodeId, uint32_t> levels_;
   std::string logged_;  // the last logged difference
 };

@@ -79,11 +79,11 @@ Result<std::string> Node::Parts::answer(const api::CompactSegments& request) {
 }
 
 Result<std::string> Node::Parts::answer(const api::ReplaceDisks& request) {
-  std::vector<NodeId> nodes;
+  std::vector<NodeId> lost;
   for (const uint64_t id : request.nodes)
-    nodes.emplace_back(id);
+    lost.emplace_back(id);
   DRUMLIN_ASSIGN(const Replaced replaced,
-                 replacement->replace(nodes, request.accept_loss, request.dry_run));
+                 replacement->replace(lost, request.accept_loss, request.dry_run));
   // The nodes are down, so the leaders already count without their fragments.
   return replaced_json(replaced, reports->survey().coding().unreadable_bodies);
 }

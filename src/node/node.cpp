@@ -267,7 +267,7 @@ Result<replica::RecoveredLogs> Node::Parts::known_logs(const replica::ReplicaSet
   std::map<GroupId, replica::RecoveredLogs::Base> bases;
   Status read;
   runtime.offload([&] {
-    for (const auto& [group, nodes] : voters) {
+    for (const auto& [group, founders] : voters) {
       const auto base = replica::Applier::base(*kv, static_cast<uint32_t>(group.value()));
       read = base.status();
       if (!read.ok()) return;
@@ -285,13 +285,13 @@ Result<replica::RecoveredLogs> Node::Parts::known_logs(const replica::ReplicaSet
 Status Node::Parts::note_torn_end(const wal::Hole& hole,
                                   const replica::ReplicaSet::Voters& voters) {
   return superblock->change([&](wal::Superblock& block) {
-    for (const auto& [group, nodes] : voters) {
+    for (const auto& [group, founders] : voters) {
       const bool named =
           std::any_of(hole.groups.begin(), hole.groups.end(),
                       [&, id = group](const auto& affected) { return affected.group == id; });
       const bool alone = registry->get().shards[group.value()].holders == raft::Nodes{config.id};
       if (alone || !(hole.any_group || named)) continue;
-      if (!replica::has_taken_part(*hard_states, group, nodes, config.id)) continue;
+      if (!replica::has_taken_part(*hard_states, group, founders, config.id)) continue;
       wal::Loss& loss = block.losses[group];
       loss.mark = block.boot_counter + 1;
       loss.known_term = Term();
@@ -395,7 +395,7 @@ Status Node::Parts::open_disk(Cancellation& stop) {
       std::make_unique<replica::ReplicaSet>(*services, std::move(voters), replica::Outbox::Peers());
   router = std::make_unique<router::Router>(
       runtime, observer, router::Origin{config.id, identity.boot}, registry->table(), *replicas,
-      router::Peers(),
+      nodes,
       router::Settings{config.limits.buckets_per_user, config.limits.remembered_buckets,
                        config.chunk_bytes, config.limits.body_bytes_in_flight,
                        config.limits.user_body_bytes(), ring, config.encrypts, config.lifecycle_day,
@@ -414,8 +414,8 @@ Status Node::Parts::open_disk(Cancellation& stop) {
 
   completeness = std::make_unique<Completeness>(*this);
   replacement = std::make_unique<Replacement>(runtime, observer, config, *registry, *peer_disks,
-                                              *replicas, peers, recovery);
-  agreement = std::make_unique<Agreement>(runtime, observer, config, peers, [this](NodeId node) {
+                                              *replicas, nodes, recovery);
+  agreement = std::make_unique<Agreement>(runtime, observer, config, nodes, [this](NodeId node) {
     const auto seen = peer_disks->seen().find(node);
     return seen == peer_disks->seen().end() ? 0 : seen->second.run;
   });
@@ -446,7 +446,7 @@ void Node::Parts::build_services(const InitialDisk& found) {
   if (config.peer_tls) identity.encrypt = std::bind_front(&Parts::encrypt, this);
   services = std::make_unique<replica::Services>(
       replica::Services{runtime, observer, *wal, *hard_states, *kv, bodies, hooks.replicas,
-                        *superblock, replica_options(config)});
+                        *superblock, nodes, replica_options(config)});
   services->options.log_may_be_short = found.block.loose && !found.block.clean;
   services->options.reset_members = registry->enrollment().resets_members;
   services->files = files.get();
@@ -469,23 +469,7 @@ void Node::Parts::build_services(const InitialDisk& found) {
 }
 
 void Node::Parts::register_handlers() {
-  dispatcher = std::make_unique<RequestDispatcher>(*replicas);
-  register_membership_handlers();
-  const auto add = [this](uint8_t kind, auto answer) {
-    dispatcher->add(kind,
-                    [answer](NodeId /*from*/, std::string_view /*request*/) { return answer(); });
-  };
-  add(replica::kSettings, [this] { return agreement->ours(); });
-  add(replica::kShardsWithoutState, [this] { return completeness->shards_without_state(); });
-  add(replica::kOpenTransactions, [this] { return router->open_transactions_here(); });
-  add(replica::kReport, [this] { return reports->own().encode(); });
-  add(replica::kHistory, [this] { return history.own(); });
-  dispatcher->add(replica::kShardLog, [this](NodeId /*from*/, std::string_view request) {
-    return answer_shard_log(*this, request);
-  });
-  dispatcher->add(replica::kHealth, [this](NodeId /*from*/, std::string_view request) {
-    return doctor.answer(request);
-  });
+  serve_shard_log(*this);
 }
 
 void Node::Parts::set_peers() {
@@ -494,7 +478,7 @@ void Node::Parts::set_peers() {
                                        member.peer, peer_options_of(config, frame_buffers));
   });
   replicas->set_peers(peers.by_id());
-  router->set_peers({peers.by_id().begin(), peers.by_id().end()});
+  nodes.set_peers({peers.by_id().begin(), peers.by_id().end()});
   peer_disks->forget_removed();
 }
 
@@ -513,7 +497,7 @@ void Node::Parts::start() {
   replicas->start();
   rpc::ServerOptions server_options = server_options_of(config, frame_buffers);
   server_options.on_join = std::bind_front(serve_join, std::ref(*this));
-  peer_server = std::make_unique<rpc::Server>(runtime, observer, identity, *peer_disks, *dispatcher,
+  peer_server = std::make_unique<rpc::Server>(runtime, observer, identity, *peer_disks, nodes,
                                               std::move(peer_listener), server_options);
   peer_server->start();
   peers.start();

@@ -86,8 +86,7 @@ struct Node::Parts {
   std::unique_ptr<Stream> encrypt(Runtime& reactor, std::unique_ptr<Stream> below, std::string key,
                                   bool accepting);
   void start();
-  // The handlers and fibers of the parts in node/membership and node/recovery.
-  void register_membership_handlers();
+  // The fibers of the parts in node/membership and node/recovery.
   void start_membership();
   void admit_if_due();
   void take_part();
@@ -132,6 +131,7 @@ struct Node::Parts {
   observe::Log log;
   observe::Metrics metrics;
   observe::Observer observer;
+  mutable rpc::Nodes nodes{runtime, config.id};
   std::unique_ptr<LocalRegistry> registry;
   std::shared_ptr<const tls::Context> peer_tls;  // made at its first use
   // The same for the other reactors. Each uses only its own element.
@@ -168,7 +168,6 @@ struct Node::Parts {
   std::unique_ptr<Completeness> completeness;
   std::unique_ptr<Reports> reports;
   std::unique_ptr<Controller> controller;
-  std::unique_ptr<RequestDispatcher> dispatcher;
   std::unique_ptr<rpc::Server> peer_server;
   encryption::Ring ring;                        // of the configuration
   std::unique_ptr<transit::Client> key_server;  // null: none is configured
@@ -179,7 +178,7 @@ struct Node::Parts {
   UsageGauges usage_gauges{*this};
   History history{*this};
   health::Monitor monitor{*this};
-  health::Doctor doctor{*this, runtime};
+  health::Doctor doctor{*this};
   std::unique_ptr<audit::Log> audit;  // null: none is configured
   std::unique_ptr<Frontends> fronts;
 

@@ -36,6 +36,9 @@ struct ReplicaView {
   // Its log may have lost its end. Then its vote may count only together with all others.
   bool shortened = false;
 };
+constexpr bool is_valid(ReplicaView::Copy copy) {
+  return copy <= ReplicaView::Copy::kWhole;
+}
 using ShardViews = std::map<NodeId, ReplicaView>;  // of all remaining nodes
 
 // The leader, else the node whose state will lose least. 0: no node has a state.

@@ -1,7 +1,8 @@
 // LocalReplicas: what the router of a node needs of that node's replicas. ReplicaSet implements it.
-// The replicas of other nodes take the same requests through rpc::Channel (transport/wire.h).
+// The replicas of other nodes take the same requests through rpc::Nodes (transport/wire.h).
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -32,6 +33,13 @@ class LocalReplicas {
   virtual LogIndex applied(uint32_t /*shard*/) const { return {}; }
   // The nodes that have a replica or are getting one, as far as this node knows. May be empty.
   virtual raft::Nodes holders(uint32_t /*shard*/) const { return {}; }
+  // The nodes to ask about the shard: its voters, and then the other holders.
+  std::vector<NodeId> with_holders(std::vector<NodeId> voters, uint32_t shard) const {
+    for (const NodeId node : holders(shard)) {
+      if (std::ranges::count(voters, node) == 0) voters.push_back(node);
+    }
+    return voters;
+  }
   // The feature level of this node's replica of the shard. REQUIRES: holds(shard).
   virtual uint32_t shard_level(uint32_t shard) const = 0;
   // The highest feature level that a node serves; nullopt: it has not said so yet.
@@ -44,13 +52,6 @@ class LocalReplicas {
   virtual Result<QueryReply> query(const QueryRequest& request, Instant deadline) = 0;
   virtual Status finish_body(uint32_t shard, const shard::LargeBody& body, Instant deadline) = 0;
 
-  // As Chunks::store() and Chunks::read() (chunks/chunks.h). They yield.
-  virtual Status store_chunk(const StoreChunk& chunk) = 0;
-  virtual Result<Blob> read_chunk(const ReadChunk& wanted) = 0;
-  // A request of replica/coding/messages.h to this node. Yields.
-  virtual Result<Blob> answer_coding(uint8_t /*kind*/, const Blob& /*request*/) {
-    return Status(Code::kUnsupported, "this node has no fragments");
-  }
   // As store::ReadCached. Any reactor may call it, with its own runtime.
   virtual Result<Blob> read_cached(Runtime& runtime, const bodies::BodyKey& body, uint64_t first,
                                    uint64_t count) = 0;

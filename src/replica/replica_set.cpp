@@ -31,14 +31,14 @@ ReplicaSet::ReplicaSet(Services& services, Voters voters, Outbox::Peers peers)
       space_(services),
       compaction_(services, groups_, space_),
       health_(services, groups_, outbox_, space_, compaction_),
-      catch_up_(services, static_cast<Loop&>(*this), groups_, space_, compaction_),
+      catch_up_(services, groups_, space_, compaction_),
       balancer_(services, groups_, outbox_),
       chunks_(services, groups_, space_),
       repair_(services, static_cast<Loop&>(*this), groups_, space_, chunks_),
       upkeep_(services, groups_, space_, chunks_, repair_),
       gate_(services, chunks_, repair_),
-      proof_(services, groups_, outbox_, chunks_, repair_, upkeep_),
-      strays_(services, groups_, outbox_, chunks_, proof_),
+      proof_(services, groups_, chunks_, repair_, upkeep_),
+      strays_(services, groups_, chunks_, proof_),
       eviction_(services, static_cast<Loop&>(*this), groups_, repair_, proof_, strays_),
       scrub_(services, groups_, repair_),
       verifier_(services, groups_, upkeep_, repair_, scrub_, stopping_),
@@ -48,6 +48,13 @@ ReplicaSet::ReplicaSet(Services& services, Voters voters, Outbox::Peers peers)
           "drumlin_body_cached_bytes_total",
           "Bytes of bodies that a client's own reactor read from this node's caches")) {
   space_.set_on_change([this](Space::Level level) { health_.space_changed(level); });
+  services.nodes.listen([this](NodeId from, uint8_t kind, Buffer payload) {
+    if (!stopping_.cancelled()) inbox_.on_message(from, kind, std::move(payload));
+  });
+  services.nodes.serve<AskCopies>([this](const AskCopies& request) -> Result<CopyAnswers> {
+    if (!admitted()) return Status(Code::kUnavailable, "this node does not take part yet");
+    return proof_.answer(request);
+  });
 }
 
 ReplicaSet::~ReplicaSet() = default;
@@ -86,7 +93,7 @@ void ReplicaSet::start() {
 
 void ReplicaSet::start_files() {
   drives::BodyFiles& files = *services_.files;
-  coder_ = std::make_unique<Coder>(services_, groups_, outbox_, space_, chunks_, stopping_);
+  coder_ = std::make_unique<Coder>(services_, groups_, requests_, space_, chunks_, stopping_);
   relocation_ = std::make_unique<drives::Relocation>(
       services_.runtime, files, static_cast<uint32_t>(voters_.size()), [this](uint64_t bytes) {
         return services_.coding_rate.pass(services_.runtime, bytes,
@@ -108,23 +115,6 @@ void ReplicaSet::start_files() {
   services_.runtime.spawn("missing copies",
                           [this] { find_missing_copies(services_, groups_, repair_, stopping_); });
   services_.runtime.spawn("relocation", [this] { relocation_->run(stopping_); });
-}
-
-Result<Blob> ReplicaSet::answer_coding(uint8_t kind, const Blob& request) {
-  if (coder_ == nullptr || !admitted())
-    return Status(Code::kUnavailable, "this node does not take part yet");
-  return coder_->answer(kind, request);
-}
-
-Result<Rope> ReplicaSet::on_request(NodeId from, uint8_t kind, Buffer payload) {
-  if (kind == kAskCopies) {
-    if (!admitted()) return Status(Code::kUnavailable, "this node does not take part yet");
-    DRUMLIN_ASSIGN(std::string answer, proof_.serve(payload.view()));
-    return Rope(std::move(answer));
-  }
-  if (!kCodingKinds.contains(kind)) return inbox_.on_request(from, kind, std::move(payload));
-  DRUMLIN_ASSIGN(const Blob answer, answer_coding(kind, std::move(payload).into_blob()));
-  return Rope({}, answer);
 }
 
 size_t ReplicaSet::shards_with_unproven_files() const {
@@ -158,10 +148,6 @@ void ReplicaSet::stop() {
   stopping_.cancel();
   for (auto& [id, group] : groups_)
     group->stop();
-}
-
-void ReplicaSet::on_message(NodeId from, uint8_t kind, Buffer payload) {
-  if (!stopping_.cancelled()) inbox_.on_message(from, kind, std::move(payload));
 }
 
 void ReplicaSet::wal_durable(Lsn lsn) {

@@ -59,7 +59,6 @@
 #include "replica/transport/outbox.h"
 #include "replica/transport/requests.h"
 #include "rpc/peer.h"
-#include "rpc/server.h"
 
 namespace drumlin::replica {
 
@@ -83,7 +82,7 @@ struct ShardStatus {
 
 class Coder;
 
-class ReplicaSet : public LocalReplicas, public rpc::Handler, private Loop {
+class ReplicaSet : public LocalReplicas, private Loop {
  public:
   using Voters = replica::Voters;
   // `services` and the peers must outlive it. Peers: every other node of the cluster.
@@ -128,19 +127,10 @@ class ReplicaSet : public LocalReplicas, public rpc::Handler, private Loop {
   Status finish_body(uint32_t shard, const shard::LargeBody& body, Instant deadline) override {
     return requests_.finish_body(shard, body, deadline);
   }
-  Status store_chunk(const StoreChunk& chunk) override { return chunks_.store(chunk); }
-  Result<Blob> answer_coding(uint8_t kind, const Blob& request) override;
-  Result<Blob> read_chunk(const ReadChunk& wanted) override {
-    return chunks_.read(wanted.id, wanted.first, wanted.count);
-  }
   Result<Blob> read_cached(Runtime& runtime, const bodies::BodyKey& body, uint64_t first,
                            uint64_t count) override;
   std::vector<std::pair<uint32_t, shard::Locks::Open>> open_transactions() const override;
   std::vector<std::pair<uint32_t, LockWaitQueue::Wait>> lock_waits() const override;
-
-  // rpc::Handler, as Inbox's.
-  void on_message(NodeId from, uint8_t kind, Buffer payload) override;
-  Result<Rope> on_request(NodeId from, uint8_t kind, Buffer payload) override;
 
   // Of the shards that this node holds.
   std::vector<ShardStatus> status() const;
@@ -188,10 +178,6 @@ class ReplicaSet : public LocalReplicas, public rpc::Handler, private Loop {
   }
   void tell(NodeId to, uint8_t kind, std::string payload) override {
     outbox_.tell(to, kind, std::move(payload));
-  }
-  Result<std::string> call(NodeId to, uint8_t kind, std::string payload,
-                           Instant deadline) override {
-    return outbox_.call(to, kind, std::move(payload), deadline);
   }
   ChunkTracker* bodies() override { return &upkeep_; }
   Cancellation* stopping() override { return &stopping_; }

@@ -14,6 +14,7 @@
 #include "raft/raft.h"
 #include "replica/observer.h"
 #include "replica/transport/rate_limiter.h"
+#include "rpc/nodes.h"
 #include "runtime/runtime.h"
 #include "runtime/sync.h"
 #include "shard/features.h"
@@ -110,6 +111,7 @@ struct Services {
   bodies::BodyStore& bodies;
   ReplicaObserver* watch;  // simulation only; may be null
   wal::SuperblockStore& superblock;
+  rpc::Nodes& nodes;
   Options options;
   size_t uncommitted_bytes = 0;  // total of all groups that lead; updated by Group
   RateLimiter snapshots{};       // for snapshots, and chunks that no client waits for
@@ -169,9 +171,6 @@ class Loop {
   virtual Semaphore& snapshot_turns(NodeId peer) = 0;
   // Sends a message to another node, on the control lane. It may be lost.
   virtual void tell(NodeId to, uint8_t kind, std::string payload) = 0;
-  // Sends a request to another node: as rpc::Peer::call(), which yields.
-  virtual Result<std::string> call(NodeId to, uint8_t kind, std::string payload,
-                                   Instant deadline) = 0;
   // `append` of the group lies in the WAL at `lsn`; Group::appended() follows once that is durable.
   virtual void await_append(GroupId group, Lsn lsn, uint64_t append, LogIndex last, Term term) = 0;
 };

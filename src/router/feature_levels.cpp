@@ -7,9 +7,8 @@
 namespace drumlin::router {
 
 std::vector<NodeId> FeatureLevels::nodes() const {
-  std::vector<NodeId> out{self_};
-  for (const auto& [node, peer] : peers_)
-    out.push_back(node);
+  std::vector<NodeId> out = nodes_.peers();
+  out.insert(out.begin(), nodes_.self());
   return out;
 }
 

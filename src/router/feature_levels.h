@@ -5,15 +5,15 @@
 #include <vector>
 
 #include "replica/local_replicas.h"
-#include "router/origin.h"
+#include "rpc/nodes.h"
 
 namespace drumlin::router {
 
 class FeatureLevels {
  public:
-  // `local` and `peers` must outlive it.
-  FeatureLevels(const replica::LocalReplicas& local, NodeId self, const Peers& peers)
-      : local_(local), self_(self), peers_(peers) {}
+  // Both must outlive it.
+  FeatureLevels(const replica::LocalReplicas& local, const rpc::Nodes& nodes)
+      : local_(local), nodes_(nodes) {}
 
   // Whether every node is known to serve `level`.
   bool all_serve(uint32_t level) const;
@@ -25,8 +25,7 @@ class FeatureLevels {
   std::vector<NodeId> nodes() const;
 
   const replica::LocalReplicas& local_;
-  const NodeId self_;
-  const Peers& peers_;
+  const rpc::Nodes& nodes_;
 };
 
 }  // namespace drumlin::router

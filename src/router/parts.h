@@ -26,7 +26,7 @@ namespace drumlin::router {
 
 struct Router::Parts {
   Parts(store::Store& store, Runtime& node_runtime, observe::Observer node_observer, Origin self,
-        const placement::ShardTable& table, replica::LocalReplicas& replicas, Peers others,
+        const placement::ShardTable& table, replica::LocalReplicas& replicas, rpc::Nodes& nodes,
         const Settings& settings);
 
   // Passes the request to its handler.
@@ -37,7 +37,6 @@ struct Router::Parts {
   const observe::Observer observer;
   const Origin origin;
   replica::LocalReplicas& local;
-  Peers peers;
   const FeatureLevels levels;
   ShardClient shards;
   Transactions transactions;

@@ -2,6 +2,7 @@
 
 #include "placement/planner.h"
 #include "router/parts.h"
+#include "router/txn/open_transactions.h"
 
 namespace drumlin::router {
 namespace {
@@ -30,19 +31,18 @@ auto& handler_of(First& first, Rest&... rest) {
 
 Router::Parts::Parts(store::Store& store, Runtime& node_runtime, observe::Observer node_observer,
                      Origin self, const placement::ShardTable& table,
-                     replica::LocalReplicas& replicas, Peers others, const Settings& settings)
+                     replica::LocalReplicas& replicas, rpc::Nodes& nodes, const Settings& settings)
     : runtime(node_runtime),
       observer(node_observer),
       origin(self),
       local(replicas),
-      peers(std::move(others)),
-      levels(local, origin.node, peers),
-      shards(runtime, observer, origin, table.replicas, local, peers),
+      levels(local, nodes),
+      shards(runtime, observer, origin, table.replicas, local, nodes),
       transactions(runtime, observer, origin, shards, local, levels),
-      chunks(runtime, observer.metrics, origin.node, table.replicas, local, peers),
+      chunks(runtime, observer.metrics, table.replicas, local, nodes),
       buckets(runtime, observer, shards, settings),
       users(runtime, observer, shards, settings.users),
-      quotas(runtime, observer, shards, buckets, users, peers),
+      quotas(runtime, observer, shards, buckets, users),
       encryptor(runtime, store, settings.ring, settings.key_server, settings.encrypts, levels),
       expiry(runtime, observer, origin.node, shards, local, buckets, settings.lifecycle_day),
       feeds(runtime, origin.node, shards, local, buckets, settings.feed_age),
@@ -55,13 +55,16 @@ Router::Parts::Parts(store::Store& store, Runtime& node_runtime, observe::Observ
                      settings.chunk_bytes, stopping),
       list_requests(runtime, store, access, shards, expiry, levels),
       bucket_requests(runtime, access, shards, buckets),
-      transaction_requests(runtime, store, access, shards, peers, buckets, transactions,
+      transaction_requests(runtime, store, access, shards, nodes, buckets, transactions,
                            large_requests, encryptor, levels),
       change_requests(access, buckets, levels, feeds, consumers, indexes),
       backup_requests{runtime,   origin,    shards, chunks, buckets,
                       consumers, encryptor, levels, store},
       front_requests(runtime, local, levels, buckets, users, body_bytes),
-      key_uses(runtime, local, shards, stopping) {}
+      key_uses(runtime, local, shards, stopping) {
+  nodes.serve<GetOpenTransactions>(
+      [this](const GetOpenTransactions&) { return transactions.open(); });
+}
 
 template <typename Request>
 Result<typename Request::Answer> Router::Parts::on(Request& request, const store::Call& call) {
@@ -72,10 +75,10 @@ Result<typename Request::Answer> Router::Parts::on(Request& request, const store
 }
 
 Router::Router(Runtime& runtime, observe::Observer observer, Origin origin,
-               const placement::ShardTable& table, replica::LocalReplicas& local, Peers peers,
+               const placement::ShardTable& table, replica::LocalReplicas& local, rpc::Nodes& nodes,
                const Settings& settings)
-    : parts_(std::make_unique<Parts>(*this, runtime, observer, origin, table, local,
-                                     std::move(peers), settings)) {}
+    : parts_(std::make_unique<Parts>(*this, runtime, observer, origin, table, local, nodes,
+                                     settings)) {}
 
 Router::~Router() = default;
 
@@ -108,10 +111,6 @@ void Router::stop() {
   parts_->transactions.stop();
   parts_->shards.stop();
   parts_->chunks.stop();
-}
-
-void Router::set_peers(Peers peers) {
-  parts_->peers = std::move(peers);
 }
 
 ShardClient& Router::shards() {
@@ -155,10 +154,6 @@ size_t Router::open_drafts() const {
 
 uint64_t Router::chunk_bytes_behind() const {
   return parts_->chunks.bytes_behind();
-}
-
-std::string Router::open_transactions_here() const {
-  return parts_->transaction_requests.open_transactions_here();
 }
 
 }  // namespace drumlin::router

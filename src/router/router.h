@@ -6,7 +6,6 @@
 #pragma once
 
 #include <memory>
-#include <string>
 
 #include "observe/observer.h"
 #include "router/origin.h"
@@ -20,6 +19,9 @@ struct ShardTable;
 namespace drumlin::replica {
 class LocalReplicas;
 }
+namespace drumlin::rpc {
+class Nodes;
+}
 
 namespace drumlin::router {
 
@@ -27,9 +29,9 @@ class ShardClient;
 
 class Router : public store::Store {
  public:
-  // All references must outlive it.
+  // All references must outlive it. The table changes in place.
   Router(Runtime& runtime, observe::Observer observer, Origin origin,
-         const placement::ShardTable& table, replica::LocalReplicas& local, Peers peers,
+         const placement::ShardTable& table, replica::LocalReplicas& local, rpc::Nodes& nodes,
          const Settings& settings = {});
   ~Router() override;
 
@@ -37,8 +39,6 @@ class Router : public store::Store {
   // indexes, and the recovery of transactions.
   void start();
   void stop();
-  // After nodes have joined or left. The table changes in place.
-  void set_peers(Peers peers);
   // For the node's own requests to shards.
   ShardClient& shards();
   // As replica::Services::on_news.
@@ -50,9 +50,6 @@ class Router : public store::Store {
   size_t open_drafts() const;
   // Parts of large bodies that are still being sent to slow replicas.
   uint64_t chunk_bytes_behind() const;
-
-  // The answer to another node's kOpenTransactions.
-  std::string open_transactions_here() const;
 
   void tell(const store::Notice& notice) override;
 

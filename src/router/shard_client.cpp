@@ -88,9 +88,7 @@ class ShardClient::Search {
   }
 
  private:
-  bool is_within_reach(NodeId node) const {
-    return node == client_.origin_.node || is_connected(client_.peers_, node, rpc::Lane::kControl);
-  }
+  bool is_within_reach(NodeId node) const { return client_.nodes_.connected(node); }
 
   ShardClient& client_;
   uint32_t shard_;
@@ -102,13 +100,13 @@ class ShardClient::Search {
 
 ShardClient::ShardClient(Runtime& runtime, observe::Observer observer, Origin origin,
                          const std::vector<std::vector<NodeId>>& replicas_of,
-                         replica::LocalReplicas& local, const Peers& peers)
+                         replica::LocalReplicas& local, const rpc::Nodes& nodes)
     : runtime_(runtime),
       observer_(observer),
       origin_(origin),
       replicas_of_(replicas_of),
       local_(local),
-      peers_(peers),
+      nodes_(nodes),
       leaders_(replicas_of.size()),
       jitter_(runtime.random().stream("router")),
       retries_(observer.metrics.counter("drumlin_router_retries_total",
@@ -118,7 +116,7 @@ ShardClient::ShardClient(Runtime& runtime, observe::Observer observer, Origin or
 }
 
 std::vector<NodeId> ShardClient::holders_of(uint32_t shard) const {
-  return with_holders(replicas_of_[shard], local_.holders(shard));
+  return local_.with_holders(replicas_of_[shard], shard);
 }
 
 HedgeDelay& ShardClient::hedge_delay_of(NodeId node, bool write) {
@@ -143,8 +141,7 @@ Result<T> ShardClient::search(uint32_t shard, Instant deadline, bool write, Call
     if (node != origin_.node) {
       Duration patience = search.attempt_time(hedge_delay);
       // Pings notice a node that is cut off long before the connection for requests breaks.
-      if (!is_connected(peers_, node, rpc::Lane::kControl))
-        patience = std::min(patience, kAttemptMin);
+      if (!nodes_.connected(node)) patience = std::min(patience, kAttemptMin);
       limit = std::min(deadline, after(runtime_.clock(), patience));
     }
     Result<T> answer = attempt(node, limit);
@@ -193,7 +190,7 @@ Result<T> ShardClient::search(uint32_t shard, Instant deadline, bool write, Call
 std::string ShardClient::why_unavailable(uint32_t shard, const Status& last) const {
   std::set<NodeId> missing;
   for (const NodeId node : replicas_of_[shard]) {
-    if (node != origin_.node && !is_connected(peers_, node, rpc::Lane::kBulk)) missing.insert(node);
+    if (!nodes_.connected(node, rpc::Lane::kBulk)) missing.insert(node);
   }
   if (2 * missing.size() >= replicas_of_[shard].size()) {
     std::string nodes;
@@ -320,11 +317,9 @@ Result<std::string> ShardClient::propose_at(NodeId node, uint32_t shard, Buffer 
     return Status(Code::kInvalidArgument, "the request writes too much to one shard: send several");
   }
   if (node == origin_.node) return local_.propose(shard, std::move(command), deadline);
-  Rope request = replica::encode(
-      replica::ProposeRequest{shard, std::move(command), deadline - runtime_.clock().now()});
-  DRUMLIN_ASSIGN(const Blob reply,
-                 call_peer(peers_, node, replica::kPropose, std::move(request), deadline));
-  return std::string(reply.view());
+  return nodes_.call(
+      node, replica::ProposeRequest{shard, std::move(command), deadline - runtime_.clock().now()},
+      deadline);
 }
 
 Result<replica::QueryReply> ShardClient::query_at(NodeId node, const replica::QueryRequest& request,
@@ -333,15 +328,11 @@ Result<replica::QueryReply> ShardClient::query_at(NodeId node, const replica::Qu
   replica::QueryRequest timed = request;
   timed.timeout = deadline - runtime_.clock().now();
   timed.term = local_.term(request.shard);
-  DRUMLIN_ASSIGN(const Blob reply,
-                 call_peer(peers_, node, replica::kQuery, replica::encode(timed), deadline));
-  return replica::decode_query_reply(reply);
+  return nodes_.call(node, std::move(timed), deadline);
 }
 
 bool ShardClient::reaches(NodeId node, uint64_t boot) const {
-  if (node == origin_.node) return boot == origin_.boot;
-  const auto peer = peers_.find(node);
-  return peer != peers_.end() && peer->second->connected(rpc::Lane::kControl);
+  return node == origin_.node ? boot == origin_.boot : nodes_.connected(node);
 }
 
 }  // namespace drumlin::router

@@ -17,6 +17,7 @@
 #include "router/hedge_delay.h"
 #include "router/origin.h"
 #include "rpc/channel.h"
+#include "rpc/nodes.h"
 #include "runtime/runtime.h"
 #include "runtime/sync.h"
 #include "shard/command.h"
@@ -28,7 +29,7 @@ class ShardClient {
   // replicas_of[s]: the voters of shard s, as last reported. All references must outlive it.
   ShardClient(Runtime& runtime, observe::Observer observer, Origin origin,
               const std::vector<std::vector<NodeId>>& replicas_of, replica::LocalReplicas& local,
-              const Peers& peers);
+              const rpc::Nodes& nodes);
 
   // A number in the session with a shard. Of all commands that are sent under it, however late they
   // arrive, the shard applies one; the others get its answer.
@@ -83,7 +84,7 @@ class ShardClient {
   // The node that answered last; 0: none yet.
   NodeId leader(uint32_t shard) const { return leaders_[shard]; }
   uint32_t shards() const { return static_cast<uint32_t>(replicas_of_.size()); }
-  size_t nodes() const { return peers_.size() + 1; }
+  size_t nodes() const { return nodes_.size(); }
   const std::vector<NodeId>& replicas_of(uint32_t shard) const { return replicas_of_[shard]; }
   // Whether this node has a connection to the other one, as far as it knows. Of itself: whether `boot` is
   // its present life.
@@ -109,7 +110,7 @@ class ShardClient {
   Origin origin_;
   const std::vector<std::vector<NodeId>>& replicas_of_;
   replica::LocalReplicas& local_;
-  const Peers& peers_;
+  const rpc::Nodes& nodes_;
   std::vector<NodeId> leaders_;  // nodes that answered last; 0: none yet
   std::vector<std::shared_ptr<SequenceTicket::Numbers>> numbers_;  // by shard
   std::map<std::pair<NodeId, bool>, HedgeDelay>

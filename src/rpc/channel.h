@@ -2,13 +2,11 @@
 // network.
 #pragma once
 
-#include <cstdint>
-
 #include "base/blob.h"
 #include "base/rope.h"
 #include "base/status.h"
 #include "base/time.h"
-#include "rpc/handshake.h"
+#include "rpc/kind.h"
 
 namespace drumlin::rpc {
 
@@ -18,12 +16,12 @@ class Channel {
 
   virtual bool connected(Lane lane) const = 0;
 
-  // Sends a request on the bulk lane, and yields until the reply. kUnavailable: the request was not
+  // Sends a request, and yields until the reply. kUnavailable: the request was not
   // sent. kOutcomeUnknown: it may have arrived. kInvalidArgument: it does not fit a frame. The
   // Status of a reply is returned with the payload as message. The other side's Server may also
   // return kUnavailable: the request was not accepted; or kTooLarge: it was carried out, but its
   // answer does not fit a frame.
-  virtual Result<Blob> call(uint8_t kind, Rope payload, Instant deadline) = 0;
+  virtual Result<Blob> call(Kind kind, Rope payload, Instant deadline) = 0;
 };
 
 }  // namespace drumlin::rpc

@@ -19,7 +19,6 @@
 #pragma once
 
 #include <cstdint>
-#include <initializer_list>
 #include <memory>
 #include <optional>
 #include <span>
@@ -45,19 +44,6 @@ inline constexpr uint32_t kMaxFramePayloadBytes = 64u << 20;
 // its wall clock shows this many nanoseconds since 1970, i64.
 inline constexpr uint8_t kPing = 0;
 
-// A set of kinds below 64.
-class Kinds {
- public:
-  constexpr Kinds() = default;
-  constexpr Kinds(std::initializer_list<uint8_t> kinds) {
-    for (const uint8_t kind : kinds)
-      bits_ |= uint64_t{1} << kind;
-  }
-  constexpr bool contains(uint8_t kind) const { return kind < 64 && (bits_ >> kind & 1) != 0; }
-
- private:
-  uint64_t bits_ = 0;
-};
 // A message of this kind, on the control lane, is for the other side's rpc::Server too: the present
 // position of the sender's disk, as u64 lsn and u64 votes of DiskPosition.
 inline constexpr uint8_t kPosition = 255;

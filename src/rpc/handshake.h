@@ -30,6 +30,7 @@
 
 #include "base/status.h"
 #include "rpc/identity.h"
+#include "rpc/kind.h"
 #include "runtime/runtime.h"
 
 namespace drumlin::rpc {
@@ -39,13 +40,6 @@ inline constexpr uint16_t kProtocolMin = 3;
 inline constexpr uint16_t kProtocolMax = 4;
 // Offered instead of kProtocolMax by a node that has a secret and can encrypt.
 inline constexpr uint16_t kProtocolWithTls = 5;
-
-enum class Lane : uint8_t {
-  kControl = 0,  // heartbeats, votes: small, must not wait
-  kBulk = 1,     // appends, requests and their replies
-  kChunks = 2,   // requests that carry parts of large bodies, and their replies
-};
-inline constexpr size_t kLanes = 3;
 
 struct Session {
   PeerIdentity peer;

@@ -160,21 +160,21 @@ Status Peer::await_turn(Load& load, const LaneState& state, size_t bytes, Instan
   return usable;
 }
 
-Peer::LaneState& Peer::lane_for(uint8_t kind) {
+Peer::LaneState& Peer::lane_for(Kind kind) {
   LaneState& bulk = *lanes_[static_cast<size_t>(Lane::kBulk)];
   LaneState& chunks = *lanes_[static_cast<size_t>(Lane::kChunks)];
-  if (!options_.chunks.contains(kind)) return bulk;
+  if (kind.lane != Lane::kChunks) return bulk;
   if (chunks.frames != nullptr) return chunks;
   wants_chunk_lane_ = takes_chunk_lane_;
   if (wants_chunk_lane_) chunks.work.notify_one();
   return bulk;
 }
 
-Result<Blob> Peer::call(uint8_t kind, Rope payload, Instant deadline) {
+Result<Blob> Peer::call(Kind kind, Rope payload, Instant deadline) {
   constexpr Duration kFirstPause = 2ms;
   constexpr Duration kLastPause = 1024ms;
   bool busy = false;
-  if (!options_.patient.contains(kind)) return call_once(kind, std::move(payload), deadline, busy);
+  if (!kind.patient) return call_once(kind, std::move(payload), deadline, busy);
   for (Duration longest = kFirstPause;; longest *= 2) {
     Result<Blob> reply = call_once(kind, payload, deadline, busy);
     if (!std::exchange(busy, false)) return reply;
@@ -188,15 +188,15 @@ Result<Blob> Peer::call(uint8_t kind, Rope payload, Instant deadline) {
 }
 
 // Sets `busy` if the request was refused only because there are too many.
-Result<Blob> Peer::call_once(uint8_t kind, Rope payload, Instant deadline, bool& busy) {
+Result<Blob> Peer::call_once(Kind kind, Rope payload, Instant deadline, bool& busy) {
   if (payload.size() > kMaxFramePayloadBytes) {
     return Status(Code::kInvalidArgument,
                   "a request of " + std::to_string(payload.size()) + " bytes does not fit a frame");
   }
   LaneState& state = lane_for(kind);
-  Frame frame{FrameType::kRequest, kind, Code::kOk, 0, std::move(payload)};
+  Frame frame{FrameType::kRequest, kind.number, Code::kOk, 0, std::move(payload)};
   const size_t bytes = frame.wire_bytes();
-  Load& load = options_.prompt.contains(kind) ? prompt_ : waiting_;
+  Load& load = kind.prompt ? prompt_ : waiting_;
   if (Status turn = await_turn(load, state, bytes, deadline); !turn.ok()) {
     busy = state.frames != nullptr && is_full(state);
     return turn;

@@ -49,15 +49,9 @@ struct PeerOptions {
   size_t queue_bytes = 64u << 20;
   // Limits of concurrent calls: number, and bytes of their frames; further calls wait. At most what
   // the other side's Server accepts (ServerOptions), so that no bodies are sent only to be refused.
+  // Prompt requests (kind.h) have the same limits again.
   size_t requests = 512;
   size_t request_bytes = 256u << 20;
-  // Requests that are answered without waiting for others have the same limits again. Else they could
-  // wait for requests that wait for them, such as writes for the entry whose chunks they read.
-  Kinds prompt = {};
-  // Requests that are sent again for about a second if the queue is full, or the peer is busy. For
-  // callers that need many requests to succeed at once, whose next attempt would fare no better.
-  Kinds patient = {};
-  Kinds chunks = {};        // requests for the chunk lane
   BufferPool buffers = {};  // for replies
 };
 
@@ -83,7 +77,7 @@ class Peer final : public Channel {
   const PeerClock& clock() const { return clock_; }
   // Queues a message; false if dropped. Does not yield.
   bool send(Lane lane, uint8_t kind, Rope payload);
-  Result<Blob> call(uint8_t kind, Rope payload, Instant deadline) override;
+  Result<Blob> call(Kind kind, Rope payload, Instant deadline) override;
 
  private:
   // Calls in progress that share the limits.
@@ -103,12 +97,12 @@ class Peer final : public Channel {
   void write_frames(LaneState& state, Frames& frames);
   void ping(LaneState& state);
   void close_doubted_lanes();
-  LaneState& lane_for(uint8_t kind);
+  LaneState& lane_for(Kind kind);
   void ask(LaneState& state);
   void hear_clock(const LaneState& state, const ReceivedFrame& answer);
   void state_position(LaneState& state);
   void read_replies(LaneState& state, Frames& frames);
-  Result<Blob> call_once(uint8_t kind, Rope payload, Instant deadline, bool& busy);
+  Result<Blob> call_once(Kind kind, Rope payload, Instant deadline, bool& busy);
   bool is_full(const LaneState& state) const;
   bool has_room(const Load& load, size_t bytes) const;
   Status await_turn(Load& load, const LaneState& state, size_t bytes, Instant deadline);

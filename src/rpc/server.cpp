@@ -320,7 +320,7 @@ void Server::take_request(const std::shared_ptr<Connection>& connection, Receive
 
 // Returns null if the limits of the peer are reached.
 std::shared_ptr<Server::Admission> Server::admit(NodeId peer, const ReceivedFrame& request) {
-  const bool prompt = options_.prompt.contains(request.kind);
+  const bool prompt = handler_.is_prompt(request.kind);
   const size_t bytes = request.wire_bytes();
   std::shared_ptr<Load>& load = loads_[{peer, prompt}];
   if (load == nullptr) load = std::make_shared<Load>();

@@ -23,6 +23,8 @@ class Handler {
   virtual void on_message(NodeId from, uint8_t kind, Buffer payload) = 0;
   // Runs on a fiber of its own and may yield. The value or Status is sent as the reply.
   virtual Result<Rope> on_request(NodeId from, uint8_t kind, Buffer payload) = 0;
+  // As Kind::prompt.
+  virtual bool is_prompt(uint8_t /*kind*/) const { return false; }
 };
 
 struct ServerOptions {
@@ -36,10 +38,9 @@ struct ServerOptions {
   // Limits for one peer, over all its connections, including closed ones whose requests still run.
   // Beyond a limit, requests are answered with kUnavailable without calling the handler, and
   // reading continues, because entries share the lane. A single request is always accepted. A
-  // request counts until its reply is written.
+  // request counts until its reply is written. Prompt requests have the same limits again.
   size_t peer_requests = 512;
-  size_t peer_request_bytes = 256u << 20;  // frames of those requests
-  Kinds prompt = {};  // as PeerOptions::prompt: these have the same limits again
+  size_t peer_request_bytes = 256u << 20;             // frames of those requests
   size_t max_reply_bytes_per_connection = 64u << 20;  // unwritten; beyond it further requests wait
   // Limit for one connection of unwritten answers to pings and of refusals. A peer that lets so
   // many accumulate is not reading; its connection is not read until that changes or it times out.

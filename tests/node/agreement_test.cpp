@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include <deque>
 #include "base/codec.h"
 #include "replica/transport/wire.h"
 #include "tests/node/configs.h"
@@ -15,7 +16,7 @@ namespace {
 struct Settings final : rpc::Handler {
   void on_message(NodeId /*from*/, uint8_t /*kind*/, Buffer /*payload*/) override {}
   Result<Rope> on_request(NodeId /*from*/, uint8_t kind, Buffer /*payload*/) override {
-    EXPECT_EQ(kind, replica::kSettings);
+    EXPECT_EQ(kind, GetSettings::kKind.number);
     if (answer.empty()) return Status(Code::kUnsupported, "unknown request kind");
     return Rope(answer);
   }
@@ -38,16 +39,14 @@ struct AgreementTest : rpc::test::PeerTest {
 };
 
 TEST_F(AgreementTest, APeersLevelFollowsItsCurrentRelease) {
-  PeerSet peers;
-  peers.update({{NodeId(2), rpc::test::kThere, {}, {}}}, NodeId(1), [&](const Member& member) {
-    return std::make_unique<rpc::Peer>(world, world.observer(), one, members, member.id,
-                                       member.peer, options);
-  });
-  Agreement agreement(world, world.observer(), cluster(2), peers, [&](NodeId) { return boot; });
+  rpc::Peer node_2(world, world.observer(), one, members, NodeId(2), rpc::test::kThere, options);
+  rpc::Nodes nodes(world, NodeId(1));
+  nodes.set_peers({{NodeId(2), &node_2}});
+  Agreement agreement(world, world.observer(), cluster(2), nodes, [&](NodeId) { return boot; });
   Cancellation stop;
   world.run([&] {
-    start_node_2(agreement.ours());
-    peers.all()[0]->start();
+    start_node_2(encode_plain(agreement.ours()));
+    node_2.start();
     world.spawn("agreement", [&] { agreement.run(stop); });
     wait();
     EXPECT_EQ(agreement.level_of(NodeId(2)), shard::kNewestLevel);
@@ -58,10 +57,10 @@ TEST_F(AgreementTest, APeersLevelFollowsItsCurrentRelease) {
 
     start_node_2("");
     wait();
-    ASSERT_TRUE(peers.all()[0]->connected(rpc::Lane::kBulk));
+    ASSERT_TRUE(node_2.connected(rpc::Lane::kBulk));
     EXPECT_EQ(agreement.level_of(NodeId(2)), 0u) << "it was taken back to 7975b42";
     stop.cancel();
-    peers.all()[0]->stop();
+    node_2.stop();
     server->stop();
   });
 }
@@ -69,17 +68,15 @@ TEST_F(AgreementTest, APeersLevelFollowsItsCurrentRelease) {
 // Node 1 of three, which has heard what the test says.
 struct SecretsTest : AgreementTest {
   SecretsTest() {
-    peers.update(cluster(3).members, NodeId(1), [&](const Member& member) {
-      return std::make_unique<rpc::Peer>(world, world.observer(), one, members, member.id,
-                                         member.peer, options);
-    });
     both.new_cluster_secret = after.cluster_secret = "the new secret of the cluster";
     both.new_access_key = after.access_key = "new key";
     both.new_secret_key = after.secret_key = "root's new secret";
     both.first_access_key = after.first_access_key = before.access_key;
   }
   Agreement node(const Config& config) {
-    return {world, world.observer(), config, peers, [](NodeId) { return uint64_t{0}; }};
+    rpc::Nodes& nodes = all.emplace_back(world, NodeId(1));
+    nodes.set_peers({{NodeId(2), nullptr}, {NodeId(3), nullptr}});  // they are never called
+    return {world, world.observer(), config, nodes, [](NodeId) { return uint64_t{0}; }};
   }
   Agreement among(const Config& own, const Config& second, const Config& third) {
     Agreement out = node(own);
@@ -88,7 +85,7 @@ struct SecretsTest : AgreementTest {
     return out;
   }
 
-  PeerSet peers;
+  std::deque<rpc::Nodes> all;
   Config before = cluster(3);
   Config both = cluster(3);
   Config after = cluster(3);
@@ -144,13 +141,10 @@ TEST_F(SecretsTest, SecretsAreConfirmedOnlyWhenAllNodesHaveEndedTheChange) {
 }
 
 TEST_F(SecretsTest, AnEarlierReleaseHasOnlyTheOldSecrets) {
-  const std::string ours = node(before).ours();
-  Reader in(ours);
-  std::string earlier;
-  Writer out(earlier);
-  out.bytes(in.bytes());
-  out.bytes(in.bytes());
-  out.u32(in.u32());
+  NodeSettings sent = node(before).ours();
+  sent.one_secret_only = true;
+  const auto earlier = decode_plain<NodeSettings>(encode_plain(sent), "settings").value();
+  EXPECT_EQ(earlier.owner, "");
   Agreement agreement = node(both);
   agreement.hear(NodeId(2), earlier);
   agreement.hear(NodeId(3), earlier);

@@ -32,8 +32,6 @@ void expect_verdicts_on_damage(const T& value) {
 
 TEST(MembershipFormats, DamagedBytesAreRefusedOrUnderstood) {
   expect_verdicts_on_damage(enrollment_of_node_2());
-  expect_verdicts_on_damage(NodeReport{
-      1, 2, 3, 4, true, 5, {NodeId(6)}, {{7, Term(8), {{NodeId(1)}, {NodeId(2)}}, true, 9}}});
 }
 
 TEST(MembershipFormats, ANodeThatHasJoinedTakesWhatItsConfigurationLacks) {

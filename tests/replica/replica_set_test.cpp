@@ -69,7 +69,7 @@ struct ReplicaSetTest : ::testing::Test {
   void receive(uint32_t shard, raft::Message message) {
     std::vector<GroupMessage> batch;
     batch.push_back({GroupId(shard), std::move(message)});
-    set->on_message(NodeId(2), kRaftBulk, encode_batch(batch).joined());
+    services->nodes.on_message(NodeId(2), kRaftBulk, encode_batch(batch).joined());
   }
   // All turns, and all writes they ask for, until nothing is left.
   void settle() {
@@ -191,7 +191,7 @@ TEST_F(ReplicaSetTest, AFullDiskTakesDeletesUpToTheNextWrite) {
   };
   message.commit = LogIndex(3);
   EXPECT_EQ(durable_after_message(), LogIndex(1));
-  set->on_message(NodeId(3), kDiskFull, Buffer(std::string()));
+  services->nodes.on_message(NodeId(3), kDiskFull, Buffer(std::string()));
   message.commit = LogIndex(1);
   EXPECT_EQ(durable_after_message(), LogIndex(3)) << "no other majority can commit the write";
 }

@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "shard/command.h"
+#include "tests/support/channels.h"
 #include "tests/support/storage.h"
 #include "tests/support/world.h"
 
@@ -37,14 +38,7 @@ class Wire final : public Loop {
                     Term /*term*/) override {}
   Semaphore& snapshot_turns(NodeId) override { return turns_; }
   void tell(NodeId /*to*/, uint8_t /*kind*/, std::string /*payload*/) override {}
-  Result<std::string> call(NodeId to, uint8_t kind, std::string payload,
-                           Instant /*deadline*/) override {
-    EXPECT_EQ(to, kFollower);
-    EXPECT_EQ(kind, kSnapshot);
-    DRUMLIN_ASSIGN(SnapshotPart part, decode_snapshot_part(payload));
-    return far(std::move(part));
-  }
-  std::function<Result<std::string>(SnapshotPart)> far;
+  std::function<Result<SnapshotReply>(SnapshotPart)> far;
 
  private:
   Semaphore turns_;
@@ -95,6 +89,9 @@ struct Side {
 struct SnapshotsTest : ::testing::Test {
   SnapshotsTest() : wire(world), leader(world, wire, kLeader), follower(world, wire, kFollower) {
     wire.far = [this](SnapshotPart part) { return deliver(std::move(part)); };
+    follower.services.nodes.serve<SnapshotPart>(
+        [this](const SnapshotPart& part) { return wire.far(part); });
+    leader.services.nodes.set_peers({{kFollower, &channel}});
     lead();
     for (uint64_t i = 2; i <= kLast; ++i) {
       shard::Put put;
@@ -125,10 +122,9 @@ struct SnapshotsTest : ::testing::Test {
       ASSERT_TRUE(core.propose(Blob("x")).ok());
     leader.apply(1, "");
   }
-  Result<std::string> deliver(SnapshotPart part) {
+  Result<SnapshotReply> deliver(SnapshotPart part) {
     ++parts;
-    DRUMLIN_ASSIGN(const SnapshotReply reply, follower.snapshots->receive(part));
-    return encode(reply);
+    return follower.snapshots->receive(part);
   }
   void send() {
     world.run([this] { leader.snapshots->send({kFollower, Term(1)}); });
@@ -146,6 +142,7 @@ struct SnapshotsTest : ::testing::Test {
   Wire wire;
   Side leader;
   Side follower;
+  drumlin::test::DirectChannel channel{kLeader, follower.services.nodes};
   size_t parts = 0;
 };
 
@@ -175,7 +172,7 @@ TEST_F(SnapshotsTest, ItOutlivesARestartAndNothingElseIsLeft) {
 }
 
 TEST_F(SnapshotsTest, LostRequestsAndLostAnswersCostARetry) {
-  wire.far = [this](SnapshotPart part) -> Result<std::string> {
+  wire.far = [this](SnapshotPart part) -> Result<SnapshotReply> {
     if (parts % 5 == 1) {
       ++parts;
       return Status(Code::kUnavailable, "lost on its way there");
@@ -204,7 +201,7 @@ TEST_F(SnapshotsTest, RowsThatDoNotMatchTheirHashAreNotTaken) {
 
 // The receiver has started anew in the middle.
 TEST_F(SnapshotsTest, APartWithoutThoseBeforeItIsRefused) {
-  wire.far = [this](SnapshotPart part) -> Result<std::string> {
+  wire.far = [this](SnapshotPart part) -> Result<SnapshotReply> {
     if (part.offset == 0) {
       ++parts;
       return encode(SnapshotReply{part.rows.size(), LogIndex()});
@@ -260,7 +257,7 @@ TEST_F(SnapshotsTest, ATransferEndsWhenTheStateIsGivenUp) {
 
 TEST_F(SnapshotsTest, WhatDidNotArriveIsRemoved) {
   const auto sweep = [this](bool room) { world.run([&] { follower.snapshots->sweep(room); }); };
-  wire.far = [this](SnapshotPart part) -> Result<std::string> {
+  wire.far = [this](SnapshotPart part) -> Result<SnapshotReply> {
     if (parts == 3) return Status(Code::kAborted, "gone");
     return deliver(std::move(part));
   };
@@ -281,7 +278,7 @@ TEST_F(SnapshotsTest, WhatDidNotArriveIsRemoved) {
 
 // The log was there first: another leader had it.
 TEST_F(SnapshotsTest, WhatTheLogHasOvertakenIsRemoved) {
-  wire.far = [this](SnapshotPart part) -> Result<std::string> {
+  wire.far = [this](SnapshotPart part) -> Result<SnapshotReply> {
     if (parts == 3) return Status(Code::kAborted, "gone");
     return deliver(std::move(part));
   };
@@ -298,7 +295,7 @@ struct BodiesTest : SnapshotsTest {
   BodiesTest() {
     for (int i = 0; i < kBodies; ++i)
       write("body " + std::to_string(i));
-    wire.far = [this](SnapshotPart part) -> Result<std::string> {
+    wire.far = [this](SnapshotPart part) -> Result<SnapshotReply> {
       part.transfer += 100 * attempts;  // here chance gives all the same number
       if (part.continues != 0) part.continues += 100 * attempts;
       if (before_part) DRUMLIN_TRY(before_part(part));
@@ -392,7 +389,7 @@ TEST_F(BodiesTest, ARoundIsRefusedUnlessThePreviousOneIsStaged) {
 }
 
 TEST_F(BodiesTest, AnOlderReleaseGetsAllValues) {
-  wire.far = [this](SnapshotPart part) -> Result<std::string> {
+  wire.far = [this](SnapshotPart part) -> Result<SnapshotReply> {
     EXPECT_TRUE(std::ranges::none_of(part.rows, &SnapshotPart::Row::offered));
     DRUMLIN_ASSIGN(SnapshotReply reply, follower.snapshots->receive(part));
     reply.takes_offers = false;
@@ -403,7 +400,7 @@ TEST_F(BodiesTest, AnOlderReleaseGetsAllValues) {
 }
 
 TEST_F(SnapshotsTest, AnotherTransferBeginsFromTheFront) {
-  wire.far = [this](SnapshotPart part) -> Result<std::string> {
+  wire.far = [this](SnapshotPart part) -> Result<SnapshotReply> {
     if (parts == 3) return Status(Code::kAborted, "gone");
     return deliver(std::move(part));
   };

@@ -108,6 +108,8 @@ class Cluster {
         peers.back()->start();
         connected.emplace(id, peers.back().get());
       }
+      for (rpc::Nodes& client : clients)
+        client.set_peers(connected);
       ASSERT_TRUE(world.sleep_for(10ms).ok());
       body();
       for (auto& peer : peers)
@@ -131,12 +133,14 @@ class Cluster {
   // Each with sessions of its own, as on different nodes.
   std::unique_ptr<ShardClient> client() { return client(local); }
   std::unique_ptr<ShardClient> client(replica::LocalReplicas& own) {
-    return std::make_unique<ShardClient>(world, world.observer(), next_origin(), table.replicas,
-                                         own, connected);
+    const Origin origin = next_origin();
+    return std::make_unique<ShardClient>(world, world.observer(), origin, table.replicas, own,
+                                         nodes_of(origin));
   }
   std::unique_ptr<Router> router() {
-    return std::make_unique<Router>(world, world.observer(), next_origin(), table, local,
-                                    connected);
+    const Origin origin = next_origin();
+    return std::make_unique<Router>(world, world.observer(), origin, table, local,
+                                    nodes_of(origin));
   }
   uint64_t last_origin = 100;  // node id of the client made last
 
@@ -192,9 +196,11 @@ class Cluster {
     void on_message(NodeId, uint8_t, Buffer) override {}
     Result<Rope> on_request(NodeId, uint8_t kind, Buffer payload) override {
       // Chunks are taken, and forgotten.
-      if (kind == replica::kStoreChunk || kind == replica::kFinishBody) return Rope();
-      return kind == replica::kPropose ? cluster.propose(identity.node, std::move(payload))
-                                       : cluster.query(identity.node, payload.view());
+      if (kind == replica::StoreChunk::kKind.number || kind == replica::FinishBody::kKind.number)
+        return Rope();
+      return kind == replica::ProposeRequest::kKind.number
+                 ? cluster.propose(identity.node, std::move(payload))
+                 : cluster.query(identity.node, payload.view());
     }
     Cluster& cluster;
     Endpoint endpoint;
@@ -203,6 +209,10 @@ class Cluster {
   };
 
   Origin next_origin() { return {NodeId(++last_origin), 1}; }
+  rpc::Nodes& nodes_of(Origin origin) {
+    clients.emplace_back(world, origin.node).set_peers(connected);
+    return clients.back();
+  }
   Status leads(NodeId node, uint32_t shard) const {
     if (leaders[shard] == node) return {};
     if (false_hint != NodeId()) return replica::not_leader(false_hint);
@@ -210,7 +220,7 @@ class Cluster {
   }
   Result<Rope> propose(NodeId node, Buffer payload) {
     ++attempts;
-    DRUMLIN_ASSIGN(auto request, replica::decode_propose(std::move(payload)));
+    DRUMLIN_ASSIGN(auto request, replica::ProposeRequest::decode(std::move(payload)));
     const Blob command = std::move(request.command).into_blob();
     DRUMLIN_TRY(leads(node, request.shard));
     ++proposals;
@@ -233,7 +243,7 @@ class Cluster {
     return Rope(replace_reply.empty() ? reply : replace_reply);
   }
   Result<Rope> query(NodeId node, std::string_view payload) {
-    DRUMLIN_ASSIGN(const auto request, replica::decode_query(payload));
+    DRUMLIN_ASSIGN(const auto request, replica::QueryRequest::decode(payload));
     DRUMLIN_TRY(leads(node, request.shard));
     const auto refused = refuse_queries.find(request.shard);
     if (refused != refuse_queries.end()) return refused->second;
@@ -246,7 +256,8 @@ class Cluster {
   std::vector<std::unique_ptr<replica::Applier>> appliers;
   std::map<NodeId, std::unique_ptr<Node>> nodes;
   std::vector<std::unique_ptr<rpc::Peer>> peers;
-  Peers connected;
+  rpc::Nodes::Channels connected;
+  std::deque<rpc::Nodes> clients;
 };
 
 }  // namespace drumlin::router::test

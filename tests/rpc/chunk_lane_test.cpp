@@ -6,7 +6,7 @@ namespace drumlin::rpc::test {
 namespace {
 
 struct ChunkLaneTest : PeerTest {
-  ChunkLaneTest() { options.chunks = {kEcho, kSlow}; }
+  ChunkLaneTest() { chunks = {kEcho, kSlow}; }
   void wait() { ASSERT_TRUE(world.sleep_for(10ms).ok()); }
 };
 
@@ -44,7 +44,7 @@ TEST_F(ChunkLaneTest, ItsCallsFailWithItAndItReturnsOnDemand) {
 
 TEST_F(ChunkLaneTest, APatientRequestOutlastsABusyPeer) {
   server_options.peer_requests = 1;
-  options.patient = {kEcho};
+  patient = kEcho;
   run([&] {
     world.spawn("slow", [&] { EXPECT_TRUE(call(kSlow, "").ok()); });
     ASSERT_TRUE(world.sleep_for(2500ms).ok());

@@ -5,6 +5,7 @@
 
 #include <functional>
 #include <memory>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -50,7 +51,9 @@ struct Echo final : Handler {
     if (kind == kHuge) return Rope(std::string(kMaxFramePayloadBytes + 1, 'h'));
     return Rope(from.to_string() + ":", std::move(payload).into_blob());
   }
+  bool is_prompt(uint8_t kind) const override { return kind == prompt; }
   World& world;
+  uint8_t prompt = 0;
   std::vector<std::string> messages;
   size_t requests = 0;
 };
@@ -86,8 +89,10 @@ struct PeerTest : ::testing::Test {
     });
   }
   Result<std::string> call(uint8_t kind, std::string payload, Duration patience = 5s) {
+    const Kind traits{kind, chunks.contains(kind) ? Lane::kChunks : Lane::kBulk,
+                      kind == echo.prompt, kind == patient, false};
     DRUMLIN_ASSIGN(const Blob reply,
-                   peer->call(kind, std::move(payload), after(world.clock(), patience)));
+                   peer->call(traits, std::move(payload), after(world.clock(), patience)));
     return std::string(reply.view());
   }
   bool up() const { return peer->connected(Lane::kControl) && peer->connected(Lane::kBulk); }
@@ -98,6 +103,8 @@ struct PeerTest : ::testing::Test {
   EveryoneIsWelcome members;
   EveryoneIsWelcome theirs;  // the server's
   Echo echo{world};
+  std::set<uint8_t> chunks;
+  uint8_t patient = 0;
   PeerOptions options;
   ServerOptions server_options;
   std::unique_ptr<Server> server;

@@ -248,7 +248,7 @@ TEST_F(CallsTest, BeyondTheLimitOfBytesWaitForTheirTurn) {
 // A write may wait for a chunk that the other side has to read from here.
 TEST_F(CallsTest, PromptOnesDoNotWaitForOthers) {
   options.requests = server_options.peer_requests = 1;
-  options.prompt = server_options.prompt = {kEcho};
+  echo.prompt = kEcho;
   run([&] {
     WaitGroup done(world.scheduler(), world.clock());
     done.add(1);

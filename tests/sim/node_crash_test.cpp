@@ -103,13 +103,14 @@ bool send_snapshot(OneNode& node, uint64_t index, uint64_t transfer) {
       part.hash = xxh3(row.value, xxh3(row.key, part.hash));
     part.last = end == rows.size();
     const auto ask = [&] {
-      return node.parts().replicas->on_request(kLeader, replica::kSnapshot, replica::encode(part));
+      return node.parts().nodes.on_request(kLeader, replica::SnapshotPart::kKind.number,
+                                           replica::encode(part));
     };
     auto answer = ask();
     for (; answer.is(Code::kUnavailable); answer = ask())
       node.pause();  // it removes what an earlier one may have left
     if (!answer.ok()) return false;
-    const LogIndex installed = replica::decode_snapshot_reply(answer->joined()).value().installed;
+    const LogIndex installed = replica::SnapshotReply::decode(answer->joined()).value().installed;
     if (installed != LogIndex()) return installed == LogIndex(index);
     part.offset = end;
   }

@@ -186,8 +186,7 @@ class OneNode {
     message.entries = std::move(entries);
     std::vector<replica::GroupMessage> batch;
     batch.push_back({GroupId(shard), std::move(message)});
-    parts().replicas->on_message(kLeader, replica::kRaftBulk,
-                                 replica::encode_batch(batch).joined());
+    parts().nodes.on_message(kLeader, replica::kRaftBulk, replica::encode_batch(batch).joined());
   }
   static node::Config config() {
     node::Config out;

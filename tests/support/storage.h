@@ -2,6 +2,7 @@
 // disk in memory, bodies in the kv. Needs tests/wal/machine.cpp and tests/wal/fake_disk.cpp.
 #pragma once
 
+#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
@@ -72,13 +73,16 @@ class Storage {
   }
   replica::Services services(Runtime& runtime, observe::Observer observer,
                              replica::Options options = {}) {
-    return {runtime, observer, *wal_, *hard_states_, kv, bodies, nullptr, *superblock_, options};
+    rpc::Nodes& nodes = nodes_.emplace_back(runtime, options.self);
+    return {runtime, observer, *wal_,        *hard_states_, kv,
+            bodies,  nullptr,  *superblock_, nodes,         options};
   }
 
   MapKv kv;
   MapBodies bodies;
 
  private:
+  std::deque<rpc::Nodes> nodes_;
   wal::test::Machine machine_;
   std::unique_ptr<wal::Wal> wal_;
   std::unique_ptr<wal::HardStateStore> hard_states_;

@@ -30,16 +30,17 @@ class Node::PeerChannel final : public rpc::Channel {
   bool connected(rpc::Lane /*lane*/) const override {
     return node_.cluster_.connected(node_.id_, peer_);
   }
-  Result<Blob> call(uint8_t kind, Rope payload, Instant deadline) override {
+  Result<Blob> call(rpc::Kind kind, Rope payload, Instant deadline) override {
     if (!connected(rpc::Lane::kBulk)) return Status(Code::kUnavailable, "no connection");
-    if (kind == replica::kPropose) {
-      DRUMLIN_ASSIGN(const auto request, replica::decode_propose(payload.joined()));
+    if (kind.number == replica::ProposeRequest::kKind.number) {
+      DRUMLIN_ASSIGN(const auto request, replica::ProposeRequest::decode(payload.joined()));
       DRUMLIN_ASSIGN(std::string reply,
                      node_.send_command(peer_, request.shard, request.command.view(), deadline));
       return Blob(std::move(reply));
     }
-    if (kind != replica::kQuery) return Status(Code::kUnsupported, "unknown request kind");
-    DRUMLIN_ASSIGN(auto request, replica::decode_query(payload.joined()));
+    if (kind.number != replica::QueryRequest::kKind.number)
+      return Status(Code::kUnsupported, "unknown request kind");
+    DRUMLIN_ASSIGN(auto request, replica::QueryRequest::decode(payload.joined()));
     DRUMLIN_ASSIGN(const QueryReply reply, node_.send_query(peer_, std::move(request), deadline));
     return Blob(replica::encode(reply).joined());
   }
@@ -62,17 +63,18 @@ Node::Node(Cluster& cluster, NodeId id, uint64_t boot)
   const Layout& layout = cluster.layout();
   for (uint32_t shard = 0; shard < layout.shards; ++shard)
     replicas_.emplace_back(runtime_, lock_wait_times_, cluster.log(shard));
-  router::Peers peers;
+  rpc::Nodes::Channels peers;
   for (uint64_t n = 1; n <= layout.nodes; ++n) {
     if (NodeId(n) == id) continue;
     peers_.push_back(std::make_unique<PeerChannel>(*this, NodeId(n)));
     peers.emplace(NodeId(n), peers_.back().get());
   }
+  nodes_.set_peers(std::move(peers));
   router::Settings settings;
   settings.lifecycle_day = layout.day;
   router_ = std::make_unique<router::Router>(runtime_, observe::Observer{log_, cluster.metrics()},
                                              router::Origin{id, boot}, cluster.table(), *this,
-                                             std::move(peers), settings);
+                                             nodes_, settings);
   router_->start();
 }
 
@@ -154,14 +156,6 @@ std::vector<std::pair<uint32_t, replica::LockWaitQueue::Wait>> Node::lock_waits(
 
 Status Node::finish_body(uint32_t /*shard*/, const shard::LargeBody& /*body*/,
                          Instant /*deadline*/) {
-  return no_large_bodies();
-}
-
-Status Node::store_chunk(const replica::StoreChunk& /*chunk*/) {
-  return no_large_bodies();
-}
-
-Result<Blob> Node::read_chunk(const replica::ReadChunk& /*wanted*/) {
   return no_large_bodies();
 }
 

@@ -16,6 +16,7 @@
 #include "replica/write_pause.h"
 #include "router/router.h"
 #include "rpc/channel.h"
+#include "rpc/nodes.h"
 #include "sim/rigs/shards/shard_log.h"
 
 namespace drumlin::sim::routers {
@@ -56,8 +57,6 @@ class Node final : public replica::LocalReplicas {
   std::vector<std::pair<uint32_t, replica::LockWaitQueue::Wait>> lock_waits() const override;
   // The rig has no large bodies: these fail.
   Status finish_body(uint32_t shard, const shard::LargeBody& body, Instant deadline) override;
-  Status store_chunk(const replica::StoreChunk& chunk) override;
-  Result<Blob> read_chunk(const replica::ReadChunk& wanted) override;
   Result<Blob> read_cached(Runtime& runtime, const bodies::BodyKey& body, uint64_t first,
                            uint64_t count) override;
 
@@ -93,6 +92,7 @@ class Node final : public replica::LocalReplicas {
   std::deque<Replica> replicas_;  // by shard
   std::vector<CallPtr> serving_;
   std::vector<std::unique_ptr<PeerChannel>> peers_;
+  rpc::Nodes nodes_{runtime_, id_};
   std::unique_ptr<router::Router> router_;
 };
 

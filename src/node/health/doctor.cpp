@@ -5,13 +5,11 @@
 
 #include <boost/json.hpp>
 
-#include "base/codec.h"
 #include "node/health/bundle.h"
 #include "node/health/rules.h"
 #include "node/health/verdicts.h"
 #include "node/parts.h"
 #include "node/status.h"
-#include "runtime/fan_out.h"
 
 namespace drumlin::node::health {
 namespace {
@@ -21,7 +19,12 @@ constexpr Duration kProbePause = 200ms;
 
 }  // namespace
 
-NodeView Doctor::own_view(const ViewRequest& request) const {
+Doctor::Doctor(Node::Parts& parts)
+    : parts_(parts), probing_(parts.runtime.scheduler(), parts.runtime.clock()) {
+  parts.nodes.serve<GetView>(std::bind_front(&Doctor::own_view, this));
+}
+
+NodeView Doctor::own_view(const GetView& request) const {
   const Facts facts = parts_.monitor.facts();
   NodeView out;
   out.version = parts_.hooks.version;
@@ -46,27 +49,19 @@ NodeView Doctor::own_view(const ViewRequest& request) const {
   return out;
 }
 
-std::string Doctor::answer(std::string_view request) const {
-  return own_view(ViewRequest::decode(request)).encode();
-}
-
 // Such a leader counts complete copies and degraded bodies, but does not name the nodes. So either
 // all replicas count as complete or none, and any degraded body as endangered.
-NodeView Doctor::view_of_earlier_release(rpc::Peer& peer, Instant deadline) const {
+NodeView Doctor::view_of_earlier_release(NodeId peer, Instant deadline) const {
   NodeView out;
   out.earlier_release = true;
-  if (const auto answer = peer.call(replica::kReport, {}, deadline); answer.ok()) {
-    if (const auto report = NodeReport::decode(answer->view()); report.ok()) {
-      out.coding_shards = report->coding.shards;
-      out.unreadable_without = report->coding.degraded_bodies;
-    }
+  if (const auto report = parts_.nodes.call(peer, GetReport{}, deadline); report.ok()) {
+    out.coding_shards = report->coding.shards;
+    out.unreadable_without = report->coding.degraded_bodies;
   }
-  const auto copies = peer.call(replica::kCopies, {}, deadline);
+  const auto copies = parts_.nodes.call(peer, CountCopies{}, deadline);
   if (!copies.ok()) return out;
   const std::vector<placement::ShardRecord>& shards = parts_.registry->get().shards;
-  for (Reader in(copies->view()); in.remaining() >= 2 * sizeof(uint32_t);) {
-    const uint32_t number = in.u32();
-    const size_t complete = in.u32();
+  for (const auto& [number, complete] : copies->shards) {
     if (number >= shards.size()) continue;
     const placement::ShardRecord& shard = shards[number];
     const bool all = !shard.moving && complete >= shard.holders.size();
@@ -79,26 +74,16 @@ NodeView Doctor::view_of_earlier_release(rpc::Peer& peer, Instant deadline) cons
   return out;
 }
 
-Result<NodeView> Doctor::view_of(rpc::Peer& peer, const ViewRequest& request,
-                                 Instant deadline) const {
-  if (!peer.connected(rpc::Lane::kControl)) return Status(Code::kUnavailable);
-  const auto answer = peer.call(replica::kHealth, Rope(request.encode()), deadline);
-  if (answer.is(Code::kUnsupported)) return view_of_earlier_release(peer, deadline);
-  DRUMLIN_TRY(answer.status());
-  return NodeView::decode(answer->view());
-}
-
-NodeViews Doctor::gather(const ViewRequest& request) const {
-  const std::vector<rpc::Peer*> peers = parts_.peers.all();
-  const Instant deadline = after(parts_.runtime.clock(), kViewTimeout);
-  auto views = results_of(
-      parts_.runtime, "ask for health", peers.size(), peers.size(),
-      [this, peers, request, deadline](size_t i) { return view_of(*peers[i], request, deadline); });
+NodeViews Doctor::gather(const GetView& request) const {
+  const Clock& clock = parts_.runtime.clock();
   NodeViews out;
-  out.emplace(parts_.config.id, own_view(request));
-  for (size_t i = 0; i < peers.size(); ++i) {
-    if (views[i].ok()) out.emplace(peers[i]->node(), std::move(*views[i]));
+  for (auto& [node, view] :
+       parts_.nodes.call_all(parts_.nodes.peers(), request, after(clock, kViewTimeout))) {
+    if (view.is(Code::kUnsupported))
+      view = view_of_earlier_release(node, after(clock, kViewTimeout));
+    if (view.ok()) out.emplace(node, std::move(*view));
   }
+  out.emplace(parts_.config.id, own_view(request));
   return out;
 }
 

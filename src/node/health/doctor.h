@@ -1,30 +1,19 @@
 // Doctor: asks all nodes for their views, and answers the questions that concern the whole cluster.
-// All calls run on the first reactor. Each waits up to two seconds for a node that hangs.
+// All calls run on the first reactor, and yield. Each waits up to two seconds for a node that hangs.
 #pragma once
 
 #include <string>
-#include <string_view>
 
 #include "node/health/node_view.h"
 #include "node/node.h"
 #include "runtime/sync.h"
-
-namespace drumlin::rpc {
-class Peer;
-}
 
 namespace drumlin::node::health {
 
 class Doctor {
  public:
   // `parts` must outlive it.
-  Doctor(Node::Parts& parts, Runtime& runtime)
-      : parts_(parts), probing_(runtime.scheduler(), runtime.clock()) {}
-
-  // The answer to another node's kHealth. Does not yield.
-  std::string answer(std::string_view request) const;
-
-  // The others yield.
+  explicit Doctor(Node::Parts& parts);
 
   // GET /v1/health; with `details`, /v1/health/bundle.
   std::string health_json(bool details);
@@ -35,10 +24,9 @@ class Doctor {
   std::string why_not_caught_up();
 
  private:
-  NodeView own_view(const ViewRequest& request) const;
-  Result<NodeView> view_of(rpc::Peer& peer, const ViewRequest& request, Instant deadline) const;
-  NodeView view_of_earlier_release(rpc::Peer& peer, Instant deadline) const;
-  NodeViews gather(const ViewRequest& request) const;
+  NodeView own_view(const GetView& request) const;
+  NodeView view_of_earlier_release(NodeId peer, Instant deadline) const;
+  NodeViews gather(const GetView& request) const;
   const NodeViews& gather_for_probe();
 
   Node::Parts& parts_;

@@ -3,11 +3,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/codec.h"
 #include "iam/roles.h"
 #include "node/health/rules.h"
 #include "node/parts.h"
-#include "node/views/ask_peers.h"
 #include "node/views/capacity.h"
 
 namespace drumlin::node::health {
@@ -15,6 +13,7 @@ namespace {
 
 constexpr Duration kWatchInterval = 500ms;
 constexpr Duration kImpatientInterval = 100ms;
+constexpr Duration kCatalogueTimeout = 2s;
 constexpr Duration kPrepareInterval = 1s;
 constexpr Duration kRolesInterval = 60s;
 constexpr Duration kRolesRetry = 3s;
@@ -27,9 +26,7 @@ Duration election_patience(const Config& config) {
 }  // namespace
 
 bool Monitor::is_away(NodeId node) const {
-  if (node == parts_.config.id) return false;
-  const rpc::Peer* const peer = parts_.peers.find(node);
-  return peer == nullptr || !peer->connected(rpc::Lane::kControl);
+  return !parts_.nodes.connected(node);
 }
 
 void Monitor::run(Cancellation& stop) {
@@ -40,8 +37,8 @@ void Monitor::run(Cancellation& stop) {
     if (answered) catalogue_answered_at_ = clock.now();
     catalogue_answers_ = catalogue_answered_at_ &&
                          clock.now() - *catalogue_answered_at_ < election_patience(parts_.config);
-    for (const rpc::Peer* const peer : parts_.peers.all()) {
-      if (!is_away(peer->node())) connected_at_[peer->node()] = clock.now();
+    for (const NodeId peer : parts_.nodes.peers()) {
+      if (!is_away(peer)) connected_at_[peer] = clock.now();
     }
   } while (
       parts_.runtime.sleep_for(catalogue_answered_at_ ? kWatchInterval : kImpatientInterval, &stop)
@@ -63,15 +60,16 @@ void Monitor::watch_roles(Cancellation& stop) {
   }
 }
 
-// Only a leader answers kMembers.
+// Only a leader answers GetMembers.
 bool Monitor::ask_catalogue() {
-  std::string request;
-  Writer out(request);
-  out.u32(0);
   const placement::Nodes holders = parts_.replicas->holders(0);
-  const auto answers = ask_peers(parts_, replica::kMembers, request, [&](NodeId node) {
-    return catalogue_leader_ == NodeId() ? holders.contains(node) : node == catalogue_leader_;
+  std::vector<NodeId> asked = parts_.nodes.connected_peers();
+  std::erase_if(asked, [&](NodeId node) {
+    return catalogue_leader_ == NodeId() ? !holders.contains(node) : node != catalogue_leader_;
   });
+  auto answers = parts_.nodes.call_all(asked, replica::GetMembers{0},
+                                       after(parts_.runtime.clock(), kCatalogueTimeout));
+  std::erase_if(answers, [](const auto& each) { return !each.second.ok(); });
   catalogue_leader_ = answers.empty() ? NodeId() : answers.begin()->first;
   // Earlier releases do not know the request. Their connections have to do.
   return !answers.empty() || std::ranges::any_of(holders, [this](NodeId node) {
@@ -136,12 +134,12 @@ void Monitor::add_replicas(Facts& out) const {
 
 void Monitor::add_peers(Facts& out) const {
   const Instant now = parts_.runtime.clock().now();
-  for (const rpc::Peer* const peer : parts_.peers.all()) {
-    if (!is_away(peer->node())) continue;
-    out.away.insert(peer->node());
-    const auto seen = connected_at_.find(peer->node());
+  for (const NodeId peer : parts_.nodes.peers()) {
+    if (!is_away(peer)) continue;
+    out.away.insert(peer);
+    const auto seen = connected_at_.find(peer);
     if (seen == connected_at_.end() || now - seen->second > election_patience(parts_.config))
-      out.long_away.insert(peer->node());
+      out.long_away.insert(peer);
   }
   out.catalogue_answers = catalogue_answers_;
   out.catalogue_copy_problem = parts_.catalogue_copy.why_outdated();

@@ -1,24 +1,17 @@
-// NodeView: what a node tells another that examines the cluster (replica::kHealth).
+// NodeView: what a node tells another that examines the cluster.
 #pragma once
 
 #include <cstdint>
 #include <map>
 #include <string>
-#include <string_view>
 #include <vector>
 
+#include "base/archive.h"
 #include "node/health/condition.h"
 #include "raft/membership.h"
+#include "rpc/kind.h"
 
 namespace drumlin::node::health {
-
-struct ViewRequest {
-  NodeId without;        // see NodeView::unreadable_without
-  bool details = false;  // see NodeView::details
-
-  std::string encode() const;
-  static ViewRequest decode(std::string_view bytes);
-};
 
 struct LedShard {
   uint32_t number = 0;
@@ -26,6 +19,12 @@ struct LedShard {
   raft::Membership members;
   raft::Nodes complete;      // as Monitor::complete_replicas()
   bool all_or_none = false;  // an earlier release does not say which replicas are complete
+
+  void fields(auto& a) {
+    a(number, term);
+    a.encoded(members);
+    a(complete);
+  }
 };
 
 struct NodeView {
@@ -43,9 +42,17 @@ struct NodeView {
   uint64_t coding_shards = 0;
   uint64_t unreadable_without = 0;
   std::string details;  // as details_json(), if they were asked for
+};
+void fields(Encoder& a, NodeView& view);
+void fields(Decoder& a, NodeView& view);
 
-  std::string encode() const;
-  static Result<NodeView> decode(std::string_view bytes);  // kCorrupt
+struct GetView {
+  static constexpr rpc::Kind kKind{
+      .number = 56, .lane = rpc::Lane::kBulk, .prompt = true, .patient = false, .versioned = false};
+  using Answer = NodeView;
+  NodeId without;        // see NodeView::unreadable_without
+  bool details = false;  // see NodeView::details
+  void fields(auto& a) { a(without, details); }
 };
 
 // Of the nodes that have answered.

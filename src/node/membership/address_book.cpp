@@ -2,8 +2,6 @@
 
 #include <algorithm>
 
-#include "base/codec.h"
-#include "base/hash/digest.h"
 #include "node/membership/join.h"
 #include "node/parts.h"
 
@@ -14,6 +12,10 @@ constexpr Duration kAnnouncementInterval = 500ms;
 constexpr Duration kAnnouncementTimeout = 2s;
 
 }  // namespace
+
+AddressBook::AddressBook(Node::Parts& parts) : parts_(parts) {
+  parts.nodes.serve<Addresses>(std::bind_front(&AddressBook::answer, this));
+}
 
 bool AddressBook::has_moved() const {
   const placement::Registry& registry = parts_.registry->get();
@@ -40,58 +42,43 @@ void AddressBook::correct(std::map<NodeId, placement::NodeRecord>& nodes) const 
   }
 }
 
-// The cluster's id, then for each node: u64 id, incarnation and boot, host, u16 ports.
-std::string AddressBook::encode() const {
+Addresses AddressBook::known() const {
   std::map<NodeId, Announcement> all = announced_;
   const placement::NodeAddress own = address_of(parts_.given.self());
   if (!is_wildcard(own.host))
     all[parts_.config.id] = {parts_.identity.incarnation, parts_.identity.boot, own};
-  std::string bytes(as_view(parts_.identity.cluster_id));
-  Writer out(bytes);
-  for (const auto& [node, each] : all) {
-    for (const uint64_t number : {node.value(), each.incarnation, each.boot})
-      out.u64(number);
-    out.bytes(each.address.host);
-    for (const uint16_t port :
-         {each.address.peer_port, each.address.s3_port, each.address.api_port})
-      out.u16(port);
-  }
-  return bytes;
+  return {parts_.identity.cluster_id, {all.begin(), all.end()}};
 }
 
-Status AddressBook::take(std::string_view bytes) {
-  Reader in(bytes);
-  if (in.raw(parts_.identity.cluster_id.size()) != as_view(parts_.identity.cluster_id))
+Status AddressBook::take(const Addresses& addresses) {
+  if (addresses.cluster != parts_.identity.cluster_id)
     return {Code::kFailedPrecondition, "the two nodes belong to different clusters"};
   const std::map<NodeId, Announcement> before = announced_;
-  while (in.ok() && in.remaining() > 0) {
-    const NodeId node(in.u64());
-    const Announcement next{
-        in.u64(), in.u64(), {std::string(in.bytes()), in.u16(), in.u16(), in.u16()}};
-    const auto known = announced_.find(node);
-    const bool newer = known == announced_.end() || known->second.boot < next.boot;
-    if (in.ok() && newer && is_current(node, next)) announced_[node] = next;
+  for (const auto& [node, next] : addresses.nodes) {
+    const auto last = announced_.find(node);
+    const bool newer = last == announced_.end() || last->second.boot < next.boot;
+    if (newer && is_current(node, next)) announced_[node] = next;
   }
   if (announced_ != before) parts_.registry->update_members();
-  return in.ok() ? Status() : Status(Code::kCorrupt, "malformed addresses");
+  return {};
 }
 
-Result<std::string> AddressBook::answer(std::string_view request) {
+Result<Addresses> AddressBook::answer(const Addresses& request) {
   DRUMLIN_TRY(take(request));
-  return encode();
+  return known();
 }
 
 void AddressBook::announce() {
   bool misses_peers = false;
-  for (rpc::Peer* const peer : parts_.peers.all()) {
-    const auto reply = peer->call(replica::kAddresses, encode(),
-                                  after(parts_.runtime.clock(), kAnnouncementTimeout));
-    if (reply.ok()) take(reply->view()).ignore();
+  for (const NodeId peer : parts_.nodes.peers()) {
+    const auto reply =
+        parts_.nodes.call(peer, known(), after(parts_.runtime.clock(), kAnnouncementTimeout));
+    if (reply.ok()) take(*reply).ignore();
     misses_peers = misses_peers || reply.is(Code::kUnavailable);
   }
   if (!misses_peers || parts_.config.join.empty() || parts_.failed.cancelled()) return;
   const auto reply =
-      exchange_addresses(parts_, encode(), after(parts_.runtime.clock(), kAnnouncementTimeout));
+      exchange_addresses(parts_, known(), after(parts_.runtime.clock(), kAnnouncementTimeout));
   const Status done = reply.ok() ? take(*reply) : reply.status();
   if (std::exchange(last_failure_, done.code()) == done.code() || done.ok()) return;
   parts_.log.warn("membership", "cannot announce this node's new address at cluster.join yet",

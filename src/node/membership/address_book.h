@@ -10,42 +10,60 @@
 #pragma once
 
 #include <map>
-#include <string>
-#include <string_view>
 #include <vector>
 
 #include "node/config.h"
 #include "node/node.h"
 #include "placement/registry.h"
+#include "rpc/kind.h"
 #include "runtime/sync.h"
 
 namespace drumlin::node {
 
+struct Announcement {
+  uint64_t incarnation = 0;
+  uint64_t boot = 0;
+  placement::NodeAddress address;
+  bool operator==(const Announcement&) const = default;
+  void fields(auto& a) {
+    a(incarnation, boot, address.host, address.peer_port, address.s3_port, address.api_port);
+  }
+};
+// The announcements that the sender knows, with its own. The answer has those of the receiver.
+struct Addresses {
+  static constexpr rpc::Kind kKind{.number = 54,
+                                   .lane = rpc::Lane::kBulk,
+                                   .prompt = false,
+                                   .patient = false,
+                                   .versioned = false};
+  using Answer = Addresses;
+  rpc::ClusterId cluster{};
+  std::vector<std::pair<NodeId, Announcement>> nodes;
+  void fields(auto& a) {
+    a(cluster);
+    a.rest(nodes);
+  }
+};
+
 class AddressBook {
  public:
   // `parts` must outlive it.
-  explicit AddressBook(Node::Parts& parts) : parts_(parts) {}
+  explicit AddressBook(Node::Parts& parts);
 
   // Runs until `stop`, in a fiber of its own.
   void run(Cancellation& stop);
 
   // Neither yields.
   // Takes another node's announcements, and returns those known here.
-  Result<std::string> answer(std::string_view request);
+  Result<Addresses> answer(const Addresses& request);
   // Puts the announced addresses into these records.
   void correct(std::map<NodeId, placement::NodeRecord>& nodes) const;
 
  private:
-  struct Announcement {
-    uint64_t incarnation = 0;
-    uint64_t boot = 0;
-    placement::NodeAddress address;
-    bool operator==(const Announcement&) const = default;
-  };
   bool has_moved() const;
   bool is_current(NodeId node, const Announcement& announcement) const;
-  std::string encode() const;
-  Status take(std::string_view bytes);
+  Addresses known() const;
+  Status take(const Addresses& addresses);
   void announce();
 
   Node::Parts& parts_;

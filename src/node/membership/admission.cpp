@@ -106,18 +106,6 @@ void Node::Parts::await_copies() {
   }
 }
 
-void Node::Parts::register_membership_handlers() {
-  replacement->register_handlers(*dispatcher);
-  const auto add = [this](uint8_t kind, auto& part) {
-    dispatcher->add(
-        kind, [&part](NodeId /*from*/, std::string_view request) { return part.answer(request); });
-  };
-  add(replica::kRegistry, *registry);
-  add(replica::kAddresses, address_book);
-  add(replica::kCatalogueCopy, catalogue_copy);
-  add(replica::kShardRecovery, recovery);
-}
-
 void Node::Parts::start_membership() {
   runtime.spawn("copies", [this] { await_copies(); });
   runtime.spawn("records of peers", [this] { peer_disks->keep_records(failed); });

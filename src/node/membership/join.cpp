@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <cctype>
 #include <charconv>
-#include "base/codec.h"
+#include "base/archive.h"
 #include "base/hash/digest.h"
 #include "node/parts.h"
 #include "placement/changes.h"
@@ -71,42 +71,23 @@ struct JoinRequest {
   std::string secret_key;
   std::string region;
 
-  std::vector<std::string*> texts() {
-    return {&applicant.address.host,
-            &applicant.zone,
-            &dialed,
-            &engine,
-            &ring,
-            &secret,
-            &access_key,
-            &secret_key,
-            &region};
+  void fields(auto& a) {
+    placement::NodeAddress& address = applicant.address;
+    a(level, applicant.wanted_id, address.peer_port, address.s3_port, address.api_port,
+      address.host);
+    a(applicant.zone, dialed, engine, ring, secret, access_key, secret_key, region);
   }
+};
 
-  std::string encode() {
-    std::string bytes;
-    Writer out(bytes);
-    out.u32(level);
-    out.u64(applicant.wanted_id.value());
-    out.u16(applicant.address.peer_port);
-    out.u16(applicant.address.s3_port);
-    out.u16(applicant.address.api_port);
-    for (const std::string* text : texts())
-      out.bytes(*text);
-    return bytes;
-  }
+struct JoinGrant {
+  NodeId id;
+  std::string founders;
+  std::string enrollment;
+  std::string first_access_key;
 
-  // A later release may append fields.
-  static Result<JoinRequest> decode(std::string_view bytes) {
-    Reader in(bytes);
-    JoinRequest out;
-    out.level = in.u32();
-    out.applicant.wanted_id = NodeId(in.u64());
-    out.applicant.address = {{}, in.u16(), in.u16(), in.u16()};
-    for (std::string* text : out.texts())
-      *text = in.bytes();
-    if (!in.ok()) return Status(Code::kCorrupt, "malformed request to join");
-    return out;
+  void fields(auto& a) {
+    a(id, founders, enrollment);
+    if (a.more(!first_access_key.empty())) a(first_access_key);
   }
 };
 
@@ -184,18 +165,15 @@ Result<std::string> ask_member(Node::Parts& parts, const Endpoint& member,
   return std::string(in.rest());
 }
 
-// The result is the u64 id, the founders, the enrollment and, if it is set, auth.first_access_key.
 Result<Config> try_join(Node::Parts& parts, const Endpoint& member,
                         const JoinCredential& credential) {
   DRUMLIN_ASSIGN(const std::string granted,
-                 ask_member(parts, member, credential, join_request_of(parts, member).encode(),
+                 ask_member(parts, member, credential, encode_plain(join_request_of(parts, member)),
                             after(parts.runtime.clock(), kJoinAttempt)));
-  Reader in(granted);
-  const NodeId id(in.u64());
-  std::string founders(in.bytes());
+  DRUMLIN_ASSIGN(const auto grant, decode_plain<JoinGrant>(granted, "answer to a join"));
   DRUMLIN_ASSIGN(Config config,
-                 enrolled_config(parts.given, id, std::move(founders), std::string(in.bytes())));
-  if (!in.done() && config.first_access_key.empty()) config.first_access_key = in.bytes();
+                 enrolled_config(parts.given, grant.id, grant.founders, grant.enrollment));
+  if (config.first_access_key.empty()) config.first_access_key = grant.first_access_key;
   return config;
 }
 
@@ -298,13 +276,14 @@ Result<std::string> grant_join(Node::Parts& parts, JoinRequest request, const En
   const Enrollment enrollment{
       parts.registry->get(), true,         false, config.cluster_secret, config.access_key,
       config.secret_key,     config.region};
-  std::string bytes;
-  Writer out(bytes);
-  out.u64(id.value());
-  out.bytes(config.enrolled->founders);
-  out.bytes(enrollment.encode());
-  if (!config.first_access_key.empty()) out.bytes(config.first_access_key);
-  return bytes;
+  return encode_plain(
+      JoinGrant{id, config.enrolled->founders, enrollment.encode(), config.first_access_key});
+}
+
+Result<std::string> answer_addresses(AddressBook& book, std::string_view request) {
+  DRUMLIN_ASSIGN(const auto theirs, decode_plain<Addresses>(request, "addresses"));
+  DRUMLIN_ASSIGN(const Addresses ours, book.answer(theirs));
+  return encode_plain(ours);
 }
 
 }  // namespace
@@ -333,11 +312,13 @@ Result<Config> request_join(Node::Parts& parts, Cancellation& stop) {
   }
 }
 
-Result<std::string> exchange_addresses(Node::Parts& parts, std::string_view addresses,
-                                       Instant deadline) {
+Result<Addresses> exchange_addresses(Node::Parts& parts, const Addresses& addresses,
+                                     Instant deadline) {
   DRUMLIN_ASSIGN(const Endpoint member, Endpoint::parse(parts.config.join));
-  return ask_member(parts, member, {0, join_key(parts.config, 0)},
-                    std::string(kAddressesMark).append(addresses), deadline);
+  DRUMLIN_ASSIGN(const std::string answer,
+                 ask_member(parts, member, {0, join_key(parts.config, 0)},
+                            std::string(kAddressesMark) + encode_plain(addresses), deadline));
+  return decode_plain<Addresses>(answer, "addresses");
 }
 
 bool finds_cluster(Runtime& runtime, const Config& config, Cancellation& stop) {
@@ -368,9 +349,9 @@ void serve_join(Node::Parts& parts, std::unique_ptr<Stream>& stream, uint64_t to
   };
   // Only the cluster's secret proves a member; a token does not.
   if (token == 0 && message.ok() && message->starts_with(kAddressesMark))
-    return reply(
-        parts.address_book.answer(std::string_view(*message).substr(kAddressesMark.size())));
-  auto request = message.ok() ? JoinRequest::decode(*message) : message.status();
+    return reply(answer_addresses(parts.address_book, message->substr(kAddressesMark.size())));
+  auto request =
+      message.ok() ? decode_plain<JoinRequest>(*message, "request to join") : message.status();
   Result<std::string> granted = request.status().ok() ? Status(Code::kCancelled) : request.status();
   if (request.ok()) {
     request->applicant.token = token;

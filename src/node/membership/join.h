@@ -16,6 +16,7 @@
 #include <memory>
 #include <string>
 #include "node/config.h"
+#include "node/membership/address_book.h"
 #include "node/node.h"
 
 namespace drumlin::node {
@@ -35,8 +36,8 @@ bool finds_cluster(Runtime& runtime, const Config& config, Cancellation& stop);
 
 // Sends a member's address book (address_book.h) to the node at `cluster.join` in the same way, as
 // its id is not known, and returns that node's. Yields.
-Result<std::string> exchange_addresses(Node::Parts& parts, std::string_view addresses,
-                                       Instant deadline);
+Result<Addresses> exchange_addresses(Node::Parts& parts, const Addresses& addresses,
+                                     Instant deadline);
 
 // The member's side: as rpc::ServerOptions::on_join.
 void serve_join(Node::Parts& parts, std::unique_ptr<Stream>& stream, uint64_t token,

@@ -2,7 +2,6 @@
 
 #include <fmt/format.h>
 #include <algorithm>
-#include "base/codec.h"
 #include "base/hash/digest.h"
 #include "node/parts.h"
 #include "placement/leaders.h"
@@ -48,7 +47,9 @@ LocalRegistry::LocalRegistry(Node::Parts& parts)
       table_(get().version == 0 ? planned_table(parts.config) : get().voters()),
       storing_(parts.runtime.scheduler(), parts.runtime.clock()),
       changing_(parts.runtime.scheduler(), parts.runtime.clock()),
-      delays_(parts.runtime.random().stream("registry")) {}
+      delays_(parts.runtime.random().stream("registry")) {
+  parts.nodes.serve<ExchangeRegistry>(std::bind_front(&LocalRegistry::answer, this));
+}
 
 bool LocalRegistry::has_sole_copies() const {
   const placement::Nodes self{parts_.config.id};
@@ -218,9 +219,9 @@ Status LocalRegistry::write(uint64_t expected, Registry next, Instant deadline) 
 // The others get it first, because a node that it removes is no peer afterwards.
 void LocalRegistry::spread(Registry next) {
   const std::string bytes = next.encode();
-  const std::vector<rpc::Peer*> peers = parts_.peers.all();
+  const std::vector<NodeId> peers = parts_.nodes.peers();
   fan_out(parts_.runtime, "send registry", peers.size(), peers.size(),
-          [this, peers, bytes](size_t i) { call(*peers[i], bytes).status().ignore(); });
+          [this, peers, bytes](size_t i) { call(peers[i], bytes).status().ignore(); });
   adopt(std::move(next));
 }
 
@@ -275,34 +276,26 @@ Status LocalRegistry::change(const Edit& edit, Instant deadline) {
   }
 }
 
-// Request and answer are a u64 version, followed by that registry if the other side may lack it.
-Result<uint64_t> LocalRegistry::call(rpc::Peer& peer, std::string_view registry) {
-  if (!peer.connected(rpc::Lane::kControl)) return Status(Code::kUnavailable, "not connected");
-  std::string request;
-  Writer out(request);
-  out.u64(get().version);
-  out.raw(registry);
-  DRUMLIN_ASSIGN(const Blob answer, peer.call(replica::kRegistry, std::move(request),
-                                              after(parts_.runtime.clock(), kExchangeTimeout)));
-  Reader in(answer.view());
-  const uint64_t version = versions_[peer.node()] = in.u64();
-  if (registry.empty()) DRUMLIN_TRY(adopt(in.rest()));
-  return version;
+// Returns the version of the peer's copy.
+Result<uint64_t> LocalRegistry::call(NodeId peer, std::string registry) {
+  if (!parts_.nodes.connected(peer)) return Status(Code::kUnavailable, "not connected");
+  DRUMLIN_ASSIGN(const ExchangeRegistry theirs,
+                 parts_.nodes.call(peer, ExchangeRegistry{get().version, std::move(registry)},
+                                   after(parts_.runtime.clock(), kExchangeTimeout)));
+  versions_[peer] = theirs.version;
+  DRUMLIN_TRY(adopt(theirs.registry));
+  return theirs.version;
 }
 
-Status LocalRegistry::exchange(rpc::Peer& peer) {
+Status LocalRegistry::exchange(NodeId peer) {
   DRUMLIN_ASSIGN(const uint64_t theirs, call(peer, {}));
   return theirs < get().version ? call(peer, get().encode()).status() : Status();
 }
 
-Result<std::string> LocalRegistry::answer(std::string_view request) {
-  Reader in(request);
-  const uint64_t theirs = in.u64();
-  const std::string_view sent = in.rest();
-  DRUMLIN_TRY(adopt(sent));
-  std::string bytes;
-  Writer(bytes).u64(get().version);
-  return sent.empty() && theirs < get().version ? bytes + get().encode() : bytes;
+Result<ExchangeRegistry> LocalRegistry::answer(const ExchangeRegistry& request) {
+  DRUMLIN_TRY(adopt(request.registry));
+  const bool asks = request.registry.empty() && request.version < get().version;
+  return ExchangeRegistry{get().version, asks ? get().encode() : ""};
 }
 
 // With a wildcard as its only address, the node keeps the host that the join has found.
@@ -331,21 +324,19 @@ void LocalRegistry::run(Cancellation& stop) {
   while (parts_.runtime.sleep_for(kExchangeInterval, &stop).ok()) {
     if (get().version == 0) enroll_if_large();
     if (get().version == 0) continue;
-    const std::vector<rpc::Peer*> peers = parts_.peers.all();
-    std::vector<rpc::Peer*> behind;
-    for (rpc::Peer* const peer : peers) {
+    std::vector<NodeId> behind;
+    for (const NodeId peer : parts_.nodes.peers()) {
       // It may return with an empty disk.
-      if (!peer->connected(rpc::Lane::kControl)) {
-        versions_.erase(peer->node());
-      } else if (versions_[peer->node()] != get().version) {
+      if (!parts_.nodes.connected(peer)) {
+        versions_.erase(peer);
+      } else if (versions_[peer] != get().version) {
         behind.push_back(peer);
       }
     }
     if (!behind.empty()) {
-      const auto next = std::ranges::upper_bound(behind, last, {}, &rpc::Peer::node);
-      rpc::Peer& peer = next == behind.end() ? *behind.front() : **next;
-      last = peer.node();
-      exchange(peer).ignore();
+      const auto next = std::ranges::upper_bound(behind, last);
+      last = next == behind.end() ? behind.front() : *next;
+      exchange(last).ignore();
     }
     Registry corrected;
     corrected.nodes = get().nodes;

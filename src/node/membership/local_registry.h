@@ -10,11 +10,24 @@
 #include <string>
 #include "node/membership/enrollment.h"
 #include "node/node.h"
-#include "rpc/peer.h"
+#include "rpc/kind.h"
 #include "runtime/sync.h"
 #include "shard/registry/types.h"
 
 namespace drumlin::node {
+
+// Request and answer have the sender's version, and that registry if the other side may lack it.
+struct ExchangeRegistry {
+  static constexpr rpc::Kind kKind{
+      .number = 21, .lane = rpc::Lane::kBulk, .prompt = true, .patient = false, .versioned = false};
+  using Answer = ExchangeRegistry;
+  uint64_t version = 0;
+  std::string registry = {};
+  void fields(auto& a) {
+    a(version);
+    a.rest(registry);
+  }
+};
 
 class LocalRegistry {
  public:
@@ -54,9 +67,7 @@ class LocalRegistry {
   Status check_upgraded(uint32_t needed) const;
 
   // Afterwards both nodes have the newer copy. Yields. kUnsupported: the peer has an older release.
-  Status exchange(rpc::Peer& peer);
-  // The answer to another node's exchange(). Yields.
-  Result<std::string> answer(std::string_view request);
+  Status exchange(NodeId peer);
 
   // Exchanges copies, and keeps this node's address and zone up to date, until `stop`. Creates the
   // registry of five or more founders. In a fiber of its own.
@@ -72,7 +83,8 @@ class LocalRegistry {
   Status write(uint64_t expected, placement::Registry next, Instant deadline);
   void spread(placement::Registry next);
   void enroll_if_large();
-  Result<uint64_t> call(rpc::Peer& peer, std::string_view registry);
+  Result<uint64_t> call(NodeId peer, std::string registry);
+  Result<ExchangeRegistry> answer(const ExchangeRegistry& request);
   void correct_own_record(placement::Registry& registry) const;
 
   Node::Parts& parts_;

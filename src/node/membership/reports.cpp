@@ -1,29 +1,14 @@
 #include "node/membership/reports.h"
 
 #include <algorithm>
-#include "base/codec.h"
 #include "node/parts.h"
 #include "node/views/capacity.h"
-#include "runtime/fan_out.h"
 
 namespace drumlin::node {
 namespace {
 
 constexpr Duration kReportTimeout = 2s;
 constexpr Duration kSizeLifetime = 5s;
-
-void write_nodes(Writer& out, const placement::Nodes& nodes) {
-  out.u32(static_cast<uint32_t>(nodes.size()));
-  for (const NodeId node : nodes)
-    out.u64(node.value());
-}
-
-placement::Nodes read_nodes(Reader& in) {
-  placement::Nodes out;
-  for (uint32_t left = in.u32(); left > 0 && in.ok(); --left)
-    out.emplace(in.u64());
-  return out;
-}
 
 NodeReport::Shard report_of(uint32_t number, const raft::Raft& core, uint64_t bytes) {
   const raft::Membership& members = core.members();
@@ -36,55 +21,6 @@ NodeReport::Shard report_of(uint32_t number, const raft::Raft& core, uint64_t by
 }
 
 }  // namespace
-
-// A later release may append fields.
-std::string NodeReport::encode() const {
-  std::string bytes;
-  Writer out(bytes);
-  for (const uint64_t number : {incarnation, version, capacity, free})
-    out.u64(number);
-  out.u8(full ? 1 : 0);
-  out.u32(replicas);
-  write_nodes(out, hears);
-  out.u32(static_cast<uint32_t>(led.size()));
-  for (const Shard& shard : led) {
-    out.u32(shard.number);
-    out.u64(shard.term.value());
-    write_nodes(out, shard.members.voters);
-    write_nodes(out, shard.members.learners);
-    out.u8(shard.settled ? 1 : 0);
-    out.u64(shard.bytes);
-  }
-  out.u8(busy ? 1 : 0);
-  coding.write(out);
-  out.u32(unusable_drives);
-  out.u32(stray_shards);
-  out.u64(lost_bodies);
-  out.u64(awaited_bodies);
-  out.u8(looks_for_bodies ? 1 : 0);
-  return bytes;
-}
-
-Result<NodeReport> NodeReport::decode(std::string_view bytes) {
-  Reader in(bytes);
-  NodeReport out{in.u64(),     in.u64(), in.u64(),       in.u64(),
-                 in.u8() != 0, in.u32(), read_nodes(in), {}};
-  for (uint32_t left = in.u32(); left > 0 && in.ok(); --left) {
-    out.led.push_back(
-        {in.u32(), Term(in.u64()), {read_nodes(in), read_nodes(in)}, in.u8() != 0, in.u64()});
-  }
-  out.busy = in.u8() != 0;
-  if (in.remaining() > 0) out.coding = replica::CodingReport::read(in);
-  if (in.remaining() > 0) out.unusable_drives = in.u32();
-  if (in.remaining() > 0) {
-    out.stray_shards = in.u32();
-    out.lost_bodies = in.u64();
-    out.awaited_bodies = in.u64();
-    out.looks_for_bodies = in.u8() != 0;
-  }
-  if (!in.ok()) return Status(Code::kCorrupt, "malformed report");
-  return out;
-}
 
 std::vector<std::pair<NodeId, const NodeReport::Shard*>> Survey::leaders(size_t shards) const {
   std::vector<std::pair<NodeId, const NodeReport::Shard*>> out(shards);
@@ -145,6 +81,10 @@ placement::Holdings Survey::holdings(const placement::Registry& registry) const 
   return out;
 }
 
+Reports::Reports(Node::Parts& parts) : parts_(parts) {
+  parts.nodes.serve<GetReport>([this](const GetReport&) { return own(); });
+}
+
 NodeReport Reports::own() {
   const auto leads = [](const replica::Group& group) {
     return group.core().role() == raft::Role::kLeader && !group.core().state_lost();
@@ -174,9 +114,8 @@ NodeReport Reports::own() {
   out.looks_for_bodies =
       !parts_.replicas->chunk_upkeep().up_to_date() || parts_.replicas->repair().fetching();
   out.awaited_bodies = parts_.replicas->repair().bodies_awaited();
-  for (const rpc::Peer* const peer : parts_.peers.all()) {
-    if (peer->connected(rpc::Lane::kControl)) out.hears.insert(peer->node());
-  }
+  for (const NodeId peer : parts_.nodes.connected_peers())
+    out.hears.insert(peer);
   for (const auto& [id, group] : parts_.replicas->groups()) {
     const auto number = static_cast<uint32_t>(id.value());
     if (!group->vacant()) ++out.replicas;
@@ -188,20 +127,12 @@ NodeReport Reports::own() {
 }
 
 Survey Reports::survey() {
-  const std::vector<rpc::Peer*> peers = parts_.peers.all();
-  const Instant deadline = after(parts_.runtime.clock(), kReportTimeout);
-  auto reports = results_of(parts_.runtime, "ask for report", peers.size(), peers.size(),
-                            [peers, deadline](size_t i) -> Result<NodeReport> {
-                              if (!peers[i]->connected(rpc::Lane::kControl))
-                                return Status(Code::kUnavailable);
-                              DRUMLIN_ASSIGN(const Blob answer,
-                                             peers[i]->call(replica::kReport, {}, deadline));
-                              return NodeReport::decode(answer.view());
-                            });
+  auto reports = parts_.nodes.call_all(parts_.nodes.peers(), GetReport{},
+                                       after(parts_.runtime.clock(), kReportTimeout));
   Survey out;
   out.nodes.emplace(parts_.config.id, own());
-  for (size_t i = 0; i < peers.size(); ++i) {
-    if (reports[i].ok()) out.nodes.emplace(peers[i]->node(), std::move(*reports[i]));
+  for (auto& [node, report] : reports) {
+    if (report.ok()) out.nodes.emplace(node, std::move(*report));
   }
   out.mixed_releases = std::ranges::any_of(out.nodes, [this](const auto& each) {
     return parts_.replicas->level_of(each.first).value_or(0) < shard::kCatalogueRecovery;

@@ -4,13 +4,12 @@
 
 #include <bitset>
 #include <map>
-#include <string>
-#include <string_view>
 #include <vector>
 #include "node/node.h"
 #include "placement/moves.h"
 #include "placement/removal.h"
 #include "replica/coding/report.h"
+#include "rpc/kind.h"
 
 namespace drumlin::node {
 
@@ -21,6 +20,7 @@ struct NodeReport {
     placement::Replicas members;  // in a joint state, the old voters count as the voters
     bool settled = false;         // they are committed, and all learners are filled
     uint64_t bytes = 0;
+    void fields(auto& a) { a(number, term, members.voters, members.learners, settled, bytes); }
   };
   uint64_t incarnation = 0;
   uint64_t version = 0;  // of its registry
@@ -38,8 +38,17 @@ struct NodeReport {
   uint64_t awaited_bodies = 0;    // as replica::Repair::bodies_awaited()
   bool looks_for_bodies = false;  // so these two numbers may be too low
 
-  std::string encode() const;
-  static Result<NodeReport> decode(std::string_view bytes);  // kCorrupt
+  void fields(auto& a) {
+    a(incarnation, version, capacity, free, full, replicas, hears, led, busy);
+    if (a.more()) a(coding);
+    if (a.more()) a(unusable_drives);
+    if (a.more()) a(stray_shards, lost_bodies, awaited_bodies, looks_for_bodies);
+  }
+};
+struct GetReport {
+  static constexpr rpc::Kind kKind{
+      .number = 22, .lane = rpc::Lane::kBulk, .prompt = true, .patient = false, .versioned = false};
+  using Answer = NodeReport;
 };
 
 // The reports of all nodes that have answered.
@@ -57,7 +66,7 @@ struct Survey {
 class Reports {
  public:
   // `parts` must outlive it.
-  explicit Reports(Node::Parts& parts) : parts_(parts) {}
+  explicit Reports(Node::Parts& parts);
 
   // Both yield.
   NodeReport own();

@@ -1,7 +1,5 @@
 #include "node/membership/rpc_options.h"
 
-#include "replica/transport/wire.h"
-
 namespace drumlin::node {
 
 rpc::PeerOptions peer_options_of(const Config& config, const BufferPool& buffers) {
@@ -9,9 +7,6 @@ rpc::PeerOptions peer_options_of(const Config& config, const BufferPool& buffers
   options.queue_bytes = config.limits.peer_queue_bytes;
   options.requests = config.limits.peer_requests;
   options.request_bytes = config.limits.peer_request_bytes;
-  options.prompt = replica::kPrompt;
-  options.patient = replica::kPatient;
-  options.chunks = replica::kChunkKinds;
   options.buffers = buffers;
   options.handshake_timeout = config.limits.peer_handshake_timeout;
   return options;
@@ -21,7 +16,6 @@ rpc::ServerOptions server_options_of(const Config& config, const BufferPool& buf
   rpc::ServerOptions options;
   options.peer_requests = config.limits.peer_requests;
   options.peer_request_bytes = config.limits.peer_request_bytes;
-  options.prompt = replica::kPrompt;
   options.buffers = buffers;
   options.max_reply_bytes_per_connection = config.limits.peer_reply_bytes;
   options.max_small_replies_per_connection = config.limits.peer_small_replies;

@@ -44,7 +44,9 @@ Result<std::string> put_own_key_back(Node::Parts& parts, const std::string& kept
 }  // namespace
 
 CatalogueCopy::CatalogueCopy(Node::Parts& parts)
-    : parts_(parts), reading_(parts.runtime.scheduler(), parts.runtime.clock()) {}
+    : parts_(parts), reading_(parts.runtime.scheduler(), parts.runtime.clock()) {
+  parts.nodes.serve<GetCatalogue>(std::bind_front(&CatalogueCopy::answer, this));
+}
 
 Duration CatalogueCopy::interval(size_t bytes) const {
   const size_t ms = bytes * parts_.config.members.size() / kCopiedBytesPerMs;
@@ -64,8 +66,7 @@ void CatalogueCopy::load() {
   }
 }
 
-// The request is the digest of the asker's copy. If it is current, the answer has no lists.
-Result<std::string> CatalogueCopy::answer(std::string_view request) {
+Result<std::string> CatalogueCopy::answer(const GetCatalogue& request) {
   const Mutex::Guard guard(reading_);
   replica::Group& group = *parts_.replicas->group(shard::kCatalogueShard);
   const raft::Raft& core = group.core();
@@ -93,22 +94,13 @@ Result<std::string> CatalogueCopy::answer(std::string_view request) {
     offered_bytes_ = std::move(bytes);
     offered_until_ = after(parts_.runtime.clock(), interval(offered_bytes_.size()) / 2);
   }
-  return Reader(request).u64() == offered_.digest ? shard::encode(offered_) : offered_bytes_;
+  return request.digest == offered_.digest ? shard::encode(offered_) : offered_bytes_;
 }
 
 Status CatalogueCopy::fetch(NodeId from) {
-  std::string request;
-  Writer(request).u64(copy_ ? copy_->digest : 0);
-  std::string bytes;
-  if (from == parts_.config.id) {
-    DRUMLIN_ASSIGN(bytes, answer(request));
-  } else {
-    rpc::Peer* const peer = parts_.peers.find(from);
-    if (peer == nullptr) return {Code::kUnavailable, "no peer"};
-    DRUMLIN_ASSIGN(const Blob reply, peer->call(replica::kCatalogueCopy, std::move(request),
-                                                after(parts_.runtime.clock(), kCopyTimeout)));
-    bytes = reply.view();
-  }
+  DRUMLIN_ASSIGN(const std::string bytes,
+                 parts_.nodes.call(from, GetCatalogue{copy_ ? copy_->digest : 0},
+                                   after(parts_.runtime.clock(), kCopyTimeout)));
   DRUMLIN_ASSIGN(shard::Catalogue next, shard::decode_catalogue(bytes));
   if (copy_ && copy_->digest == next.digest) {
     next.buckets = std::move(copy_->buckets);

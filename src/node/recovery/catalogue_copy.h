@@ -9,13 +9,25 @@
 
 #include <optional>
 #include <string>
-#include <string_view>
 
 #include "node/node.h"
+#include "rpc/kind.h"
 #include "runtime/sync.h"
 #include "shard/recovery/catalogue.h"
 
 namespace drumlin::node {
+
+// To the leader of shard 0. The answer is the encoded catalogue, without its lists if the asker has them.
+struct GetCatalogue {
+  static constexpr rpc::Kind kKind{.number = 52,
+                                   .lane = rpc::Lane::kBulk,
+                                   .prompt = false,
+                                   .patient = false,
+                                   .versioned = false};
+  using Answer = std::string;
+  uint64_t digest = 0;  // of the asker's copy
+  void fields(auto& a) { a(digest); }
+};
 
 class CatalogueCopy {
  public:
@@ -26,8 +38,6 @@ class CatalogueCopy {
   void load();
   // Keeps the copy up to date until `stop`, in a fiber of its own.
   void run(Cancellation& stop);
-  // The leader's answer to another node. Yields.
-  Result<std::string> answer(std::string_view request);
 
   // Nothing: this node has none. The content changes at any wait.
   const std::optional<shard::Catalogue>& get() const { return copy_; }
@@ -35,6 +45,7 @@ class CatalogueCopy {
   const std::string& why_outdated() const { return why_outdated_; }
 
  private:
+  Result<std::string> answer(const GetCatalogue& request);
   Duration interval(size_t bytes) const;
   Status fetch(NodeId from);
   void fetch_own_key();

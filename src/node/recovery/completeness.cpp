@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/codec.h"
 #include "node/parts.h"
 
 namespace drumlin::node {
@@ -18,6 +17,11 @@ constexpr Duration kMaxReleaseWait = 5s;
 constexpr const char* kSalvageRemedy = "stop all nodes and run `drumlin admin salvage`";
 
 }  // namespace
+
+Completeness::Completeness(Node::Parts& parts) : parts_(parts) {
+  parts.nodes.serve<GetShardsWithoutState>(
+      [this](const GetShardsWithoutState&) { return shards_without_state(); });
+}
 
 void Completeness::run(Cancellation& stop) {
   Runtime& runtime = parts_.runtime;
@@ -94,28 +98,27 @@ void Completeness::release() {
   if (parts_.values != nullptr) parts_.values->protect_old_files(false);
 }
 
-std::string Completeness::shards_without_state() const {
-  std::string bytes;
-  Writer out(bytes);
+ShardNumbers Completeness::shards_without_state() const {
+  ShardNumbers out;
   for (const replica::ShardStatus& shard : parts_.replicas->status()) {
-    if (parts_.replicas->group(shard.shard)->core().state_lost()) out.u32(shard.shard);
+    if (parts_.replicas->group(shard.shard)->core().state_lost()) out.shards.push_back(shard.shard);
   }
-  return bytes;
+  return out;
 }
 
 // A node that does not answer may have a state.
 void Completeness::ask_other_nodes() {
   std::map<uint32_t, size_t> without;  // of each shard, the number of replicas without a state
-  const auto count = [&](std::string_view answer) {
-    for (Reader in(answer); in.remaining() >= sizeof(uint32_t);)
-      ++without[in.u32()];
+  const auto count = [&](const ShardNumbers& answer) {
+    for (const uint32_t shard : answer.shards)
+      ++without[shard];
   };
   count(shards_without_state());
-  for (rpc::Peer* const peer : parts_.peers.all()) {
+  for (const NodeId peer : parts_.nodes.peers()) {
     if (without.empty() || parts_.failed.cancelled()) break;
     const auto answer =
-        peer->call(replica::kShardsWithoutState, std::string(), after(parts_.runtime.clock(), 1s));
-    if (answer.ok()) count(answer->view());
+        parts_.nodes.call(peer, GetShardsWithoutState{}, after(parts_.runtime.clock(), 1s));
+    if (answer.ok()) count(*answer);
   }
   const auto unsound = static_cast<size_t>(std::ranges::count_if(without, [&](const auto& each) {
     const auto& [shard, replicas] = each;

@@ -16,16 +16,31 @@
 
 #include <map>
 #include <string>
+#include <vector>
 
 #include "node/node.h"
+#include "rpc/kind.h"
 #include "runtime/sync.h"
 
 namespace drumlin::node {
 
+struct ShardNumbers {
+  std::vector<uint32_t> shards;
+  void fields(auto& a) { a.rest(shards); }
+};
+struct GetShardsWithoutState {
+  static constexpr rpc::Kind kKind{.number = 19,
+                                   .lane = rpc::Lane::kBulk,
+                                   .prompt = false,
+                                   .patient = false,
+                                   .versioned = false};
+  using Answer = ShardNumbers;
+};
+
 class Completeness {
  public:
   // `parts` must outlive it.
-  explicit Completeness(Node::Parts& parts) : parts_(parts) {}
+  explicit Completeness(Node::Parts& parts);
 
   // Runs until the node is complete or `stop` is cancelled, in a fiber of its own.
   void run(Cancellation& stop);
@@ -38,11 +53,10 @@ class Completeness {
   const std::string& why_protected() const { return why_protected_; }
   // A message for operators if some shards have no state on any replica. Empty: none is known.
   std::string without_sound_state() const;
-  // For another node: the shards that have no state here.
-  std::string shards_without_state() const;
 
  private:
   std::string why_incomplete();
+  ShardNumbers shards_without_state() const;
   void ask_other_nodes();
   void release();
 

@@ -6,9 +6,7 @@
 #include <algorithm>
 #include <set>
 
-#include "base/codec.h"
 #include "raft/quorum.h"
-#include "replica/transport/wire.h"
 
 namespace drumlin::node {
 namespace {
@@ -23,85 +21,28 @@ std::vector<uint64_t> values_of(const std::vector<NodeId>& nodes) {
   return out;
 }
 
-// Decodes the result of encode_bounds_of(). False: it is malformed.
-bool merge_bounds(std::string_view answer, LostDiskBounds& lost_disk, bool& replaces) {
-  Reader in(answer);
-  const bool knows = in.u8() != 0;
-  const uint64_t boot = in.u64();
-  std::map<GroupId, Term> terms;
-  const uint32_t groups = in.u32();
-  for (uint32_t i = 0; i < groups && in.ok(); ++i) {
-    const GroupId group(in.u64());
-    terms[group] = Term(in.u64());
-  }
-  if (!in.done()) return false;
-  replaces = replaces || knows;
-  lost_disk.boot = std::max(lost_disk.boot, boot);
-  for (const auto& [group, term] : terms)
-    lost_disk.terms[group] = std::max(lost_disk.terms[group], term);
-  return true;
-}
-
-Status malformed(NodeId from) {
-  return {Code::kCorrupt, "malformed answer of node " + from.to_string()};
-}
-
 }  // namespace
 
-// What one node knows about the disks in question and the shards.
-struct Replacement::View {
-  struct Disk {
-    uint64_t known = 0;  // incarnation of the disk that it knows; 0: none
-    bool heard = false;
-    std::vector<uint64_t> retired;
-  };
-  bool has_listened = false;
-  std::map<NodeId, Disk> disks;
-  std::set<uint32_t> whole;  // shards of which it has a complete replica
-  std::set<uint32_t> led;
-
-  std::string encode() const {
-    std::string bytes;
-    Writer out(bytes);
-    out.u8(has_listened ? 1 : 0);
-    out.u32(static_cast<uint32_t>(disks.size()));
-    for (const auto& [node, disk] : disks) {
-      out.u64(node.value());
-      out.u64(disk.known);
-      out.u8(disk.heard ? 1 : 0);
-      out.u32(static_cast<uint32_t>(disk.retired.size()));
-      for (const uint64_t incarnation : disk.retired)
-        out.u64(incarnation);
-    }
-    for (const auto* shards : {&whole, &led}) {
-      out.u32(static_cast<uint32_t>(shards->size()));
-      for (const uint32_t shard : *shards)
-        out.u32(shard);
-    }
-    return bytes;
-  }
-  static std::optional<View> decode(std::string_view bytes) {
-    Reader in(bytes);
-    View out;
-    out.has_listened = in.u8() != 0;
-    const uint32_t disks = in.u32();
-    for (uint32_t i = 0; i < disks && in.ok(); ++i) {
-      Disk& disk = out.disks[NodeId(in.u64())];
-      disk.known = in.u64();
-      disk.heard = in.u8() != 0;
-      const uint32_t retired = in.u32();
-      for (uint32_t j = 0; j < retired && in.ok(); ++j)
-        disk.retired.push_back(in.u64());
-    }
-    for (auto* shards : {&out.whole, &out.led}) {
-      const uint32_t count = in.u32();
-      for (uint32_t i = 0; i < count && in.ok(); ++i)
-        shards->insert(in.u32());
-    }
-    if (!in.done()) return std::nullopt;
-    return out;
-  }
-};
+Replacement::Replacement(Runtime& runtime, observe::Observer observer, const Config& config,
+                         LocalRegistry& registry, PeerDisks& peer_disks,
+                         replica::ReplicaSet& replicas, rpc::Nodes& nodes, ShardRecovery& recovery)
+    : runtime_(runtime),
+      observer_(observer),
+      config_(config),
+      registry_(registry),
+      peer_disks_(peer_disks),
+      replicas_(replicas),
+      nodes_(nodes),
+      recovery_(recovery) {
+  nodes.serve<ViewDisks>([this](const ViewDisks& request) { return view(request.nodes); });
+  nodes.serve<RetireDisks>([this](const RetireDisks& request) -> Status {
+    if (request.node == nodes_.self()) return {Code::kInvalidArgument, "that is this node"};
+    return peer_disks_.retire(request.node, request.incarnations);
+  });
+  nodes.serve<GetLostDiskBounds>(
+      [this](NodeId from, const GetLostDiskBounds&) { return bounds_of(from); });
+  nodes.serve<CountCopies>([this](const CountCopies&) { return led(); });
+}
 
 Replacement::View Replacement::view(const std::vector<NodeId>& nodes) const {
   View out;
@@ -124,35 +65,27 @@ Replacement::View Replacement::view(const std::vector<NodeId>& nodes) const {
   return out;
 }
 
-Result<std::string> Replacement::ask(rpc::Peer& peer, uint8_t kind, std::string payload) {
-  DRUMLIN_ASSIGN(const Blob answer,
-                 peer.call(kind, std::move(payload), after(runtime_.clock(), kReplacementTimeout)));
-  return std::string(answer.view());
+Instant Replacement::deadline() const {
+  return after(runtime_.clock(), kReplacementTimeout);
 }
 
 Result<std::map<NodeId, Replacement::View>> Replacement::ask_others(
     const std::vector<NodeId>& nodes) {
-  std::string request;
-  Writer out(request);
-  for (const NodeId node : nodes)
-    out.u64(node.value());
   std::map<NodeId, View> views{{config_.id, view(nodes)}};
-  for (rpc::Peer* const peer : peers_.all()) {
-    if (std::find(nodes.begin(), nodes.end(), peer->node()) != nodes.end()) continue;
-    const auto answer = ask(*peer, replica::kViewDisks, request);
+  for (const NodeId peer : nodes_.peers()) {
+    if (std::find(nodes.begin(), nodes.end(), peer) != nodes.end()) continue;
+    auto answer = nodes_.call(peer, ViewDisks{nodes}, deadline());
     if (!answer.ok()) {
       std::vector<uint64_t> all = values_of(nodes);
-      all.push_back(peer->node().value());
+      all.push_back(peer.value());
       return Status(
           Code::kUnavailable,
           fmt::format("node {} does not answer, and all others must agree that a disk is lost: "
                       "start it and ask again. If its disk is lost too, replace both at once: "
                       "drumlin admin replace {} ({})",
-                      peer->node().value(), fmt::join(all, " "), answer.status().message()));
+                      peer.value(), fmt::join(all, " "), answer.status().message()));
     }
-    auto theirs = View::decode(*answer);
-    if (!theirs) return malformed(peer->node());
-    views.emplace(peer->node(), std::move(*theirs));
+    views.emplace(peer, std::move(*answer));
   }
   return views;
 }
@@ -225,14 +158,9 @@ Result<ShardRecovery::Plan> Replacement::weigh(const std::vector<NodeId>& nodes,
 
 Status Replacement::retire(const std::map<NodeId, std::vector<uint64_t>>& lost) {
   for (const auto& [node, disks] : lost) {
-    std::string order;
-    Writer writer(order);
-    writer.u64(node.value());
-    for (const uint64_t disk : disks)
-      writer.u64(disk);
-    for (rpc::Peer* const peer : peers_.all()) {
-      if (!lost.contains(peer->node()))
-        DRUMLIN_TRY(ask(*peer, replica::kRetireDisk, order).status());
+    for (const NodeId peer : nodes_.peers()) {
+      if (!lost.contains(peer))
+        DRUMLIN_TRY(nodes_.call(peer, RetireDisks{node, disks}, deadline()));
     }
     DRUMLIN_TRY(peer_disks_.retire(node, disks));
   }
@@ -318,18 +246,23 @@ std::optional<LostDiskBounds> Replacement::lost_disk_bounds(Cancellation& stop) 
   bool replaces = false;
   // The peers may know of further nodes, which must be asked too.
   for (std::set<NodeId> answered;;) {
-    const std::vector<rpc::Peer*> peers = peers_.all();
-    const auto next = std::ranges::find_if(
-        peers, [&](const rpc::Peer* peer) { return !answered.contains(peer->node()); });
+    const std::vector<NodeId> peers = nodes_.peers();
+    const auto next =
+        std::ranges::find_if(peers, [&](NodeId peer) { return !answered.contains(peer); });
     if (next == peers.end()) break;
     // An older release does not know these requests.
-    const Status exchanged = registry_.exchange(**next);
+    const Status exchanged = registry_.exchange(*next);
     const auto answer = exchanged.ok() || exchanged.is(Code::kUnsupported)
-                            ? ask(**next, replica::kLostDiskBounds, {})
+                            ? nodes_.call(*next, GetLostDiskBounds{}, deadline())
                             : exchanged;
-    if (answer.is(Code::kUnsupported) ||
-        (answer.ok() && merge_bounds(*answer, lost_disk, replaces))) {
-      answered.insert((*next)->node());
+    if (answer.ok()) {
+      replaces = replaces || answer->retired;
+      lost_disk.boot = std::max(lost_disk.boot, answer->bounds.boot);
+      for (const auto& [group, term] : answer->bounds.terms)
+        lost_disk.terms[group] = std::max(lost_disk.terms[group], term);
+    }
+    if (answer.ok() || answer.is(Code::kUnsupported)) {
+      answered.insert(*next);
     } else if (!runtime_.sleep_for(kReplacementRetryDelay, &stop).ok()) {
       return std::nullopt;
     }
@@ -338,52 +271,38 @@ std::optional<LostDiskBounds> Replacement::lost_disk_bounds(Cancellation& stop) 
   return lost_disk;
 }
 
-std::string Replacement::encode_bounds_of(NodeId node) const {
-  const auto& retired = peer_disks_.retired(node);
-  uint64_t boot = 0;
-  for (const wal::Retired& disk : retired)
-    boot = std::max(boot, disk.boot);
-  std::string bytes;
-  Writer out(bytes);
-  out.u8(retired.empty() ? 0 : 1);
-  out.u64(boot);
-  out.u32(static_cast<uint32_t>(replicas_.groups().size()));
-  for (const auto& [id, group] : replicas_.groups()) {
-    out.u64(id.value());
-    out.u64(group->core().term().value());
+KnownBounds Replacement::bounds_of(NodeId node) const {
+  KnownBounds out;
+  for (const wal::Retired& disk : peer_disks_.retired(node)) {
+    out.retired = true;
+    out.bounds.boot = std::max(out.bounds.boot, disk.boot);
   }
-  return bytes;
+  for (const auto& [id, group] : replicas_.groups())
+    out.bounds.terms[id] = group->core().term();
+  return out;
 }
 
-// Encodes pairs of shard and number of complete copies.
-std::string Replacement::led() const {
-  std::string bytes;
-  Writer out(bytes);
+LedCopies Replacement::led() const {
+  LedCopies out;
   for (const replica::ShardStatus& shard : replicas_.status()) {
-    if (shard.copies == 0) continue;
-    out.u32(shard.shard);
-    out.u32(static_cast<uint32_t>(shard.copies));
+    if (shard.copies != 0) out.shards.emplace_back(shard.shard, shard.copies);
   }
-  return bytes;
+  return out;
 }
 
 CopyCounts Replacement::copies() {
-  std::vector<std::string> answers{led()};
-  for (rpc::Peer* const peer : peers_.all()) {
-    if (!peer->connected(rpc::Lane::kBulk)) continue;
-    auto answer = ask(*peer, replica::kCopies, {});
-    if (answer.ok()) answers.push_back(std::move(*answer));
-  }
   std::map<uint32_t, size_t> by_shard;
   for (size_t shard = 0; shard < registry_.table().shards(); ++shard)
     by_shard[static_cast<uint32_t>(shard)] = 0;
-  for (const std::string& answer : answers) {
-    Reader in(answer);
-    while (in.remaining() >= 8) {
-      const uint32_t shard = in.u32();
-      const size_t whole = in.u32();
-      if (by_shard.contains(shard)) by_shard[shard] = std::max(by_shard[shard], whole);
+  const auto add = [&](const LedCopies& answer) {
+    for (const auto& [shard, whole] : answer.shards) {
+      if (by_shard.contains(shard)) by_shard[shard] = std::max<size_t>(by_shard[shard], whole);
     }
+  };
+  add(led());
+  for (const NodeId peer : nodes_.peers()) {
+    if (!nodes_.connected(peer, rpc::Lane::kBulk)) continue;
+    if (const auto answer = nodes_.call(peer, CountCopies{}, deadline()); answer.ok()) add(*answer);
   }
   const placement::Registry& registry = registry_.get();
   const size_t usual = registry.copies();
@@ -393,34 +312,6 @@ CopyCounts Replacement::copies() {
     if (whole < (shard == 0 ? registry.copies_of(0) : usual)) ++out.incomplete;
   }
   return out;
-}
-
-void Replacement::register_handlers(RequestDispatcher& dispatcher) {
-  dispatcher.add(replica::kViewDisks, [this](NodeId /*from*/, std::string_view request) {
-    Reader in(request);
-    std::vector<NodeId> nodes;
-    while (in.remaining() >= 8)
-      nodes.emplace_back(in.u64());
-    return view(nodes).encode();
-  });
-  dispatcher.add(replica::kRetireDisk,
-                 [this](NodeId /*from*/, std::string_view request) -> Result<std::string> {
-                   Reader in(request);
-                   const NodeId node(in.u64());
-                   std::vector<uint64_t> disks;
-                   while (in.remaining() >= 8)
-                     disks.push_back(in.u64());
-                   if (!in.done() || node == config_.id) {
-                     return Status(Code::kInvalidArgument, "malformed");
-                   }
-                   DRUMLIN_TRY(peer_disks_.retire(node, disks));
-                   return std::string();
-                 });
-  dispatcher.add(replica::kLostDiskBounds, [this](NodeId from, std::string_view /*question*/) {
-    return encode_bounds_of(from);
-  });
-  dispatcher.add(replica::kCopies,
-                 [this](NodeId /*from*/, std::string_view /*question*/) { return led(); });
 }
 
 Status take_over(wal::SuperblockStore& superblock, const LostDiskBounds& lost_disk,

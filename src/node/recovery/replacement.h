@@ -21,17 +21,15 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
 #include "node/config.h"
 #include "node/membership/local_registry.h"
-#include "node/peer_set.h"
 #include "node/recovery/peer_disks.h"
 #include "node/recovery/shard_recovery.h"
-#include "node/request_dispatcher.h"
 #include "replica/replica_set.h"
-#include "rpc/peer.h"
 
 namespace drumlin::node {
 
@@ -42,6 +40,75 @@ inline constexpr const char* kDiskWasReplaced = "the node's disk was replaced";
 struct LostDiskBounds {
   uint64_t boot = 0;  // the highest boot counter that any node has seen
   std::map<GroupId, Term> terms;
+};
+
+struct KnownBounds {
+  bool retired = false;  // the node knows of a lost disk of the asker
+  LostDiskBounds bounds;
+  void fields(auto& a) { a(retired, bounds.boot, bounds.terms); }
+};
+struct GetLostDiskBounds {
+  static constexpr rpc::Kind kKind{.number = 14,
+                                   .lane = rpc::Lane::kBulk,
+                                   .prompt = false,
+                                   .patient = false,
+                                   .versioned = false};
+  using Answer = KnownBounds;
+};
+
+// What one node knows about the disks in question and the shards.
+struct DiskView {
+  struct Disk {
+    uint64_t known = 0;  // incarnation of the disk that it knows; 0: none
+    bool heard = false;
+    std::vector<uint64_t> retired;
+    void fields(auto& a) { a(known, heard, retired); }
+  };
+  bool has_listened = false;
+  std::map<NodeId, Disk> disks;
+  std::set<uint32_t> whole;  // shards of which it has a complete replica
+  std::set<uint32_t> led;
+  void fields(auto& a) { a(has_listened, disks, whole, led); }
+};
+struct ViewDisks {
+  static constexpr rpc::Kind kKind{.number = 12,
+                                   .lane = rpc::Lane::kBulk,
+                                   .prompt = false,
+                                   .patient = false,
+                                   .versioned = false};
+  using Answer = DiskView;
+  std::vector<NodeId> nodes;
+  void fields(auto& a) { a.rest(nodes); }
+};
+
+// As PeerDisks::retire().
+struct RetireDisks {
+  static constexpr rpc::Kind kKind{.number = 13,
+                                   .lane = rpc::Lane::kBulk,
+                                   .prompt = false,
+                                   .patient = false,
+                                   .versioned = false};
+  using Answer = void;
+  NodeId node;
+  std::vector<uint64_t> incarnations;
+  void fields(auto& a) {
+    a(node);
+    a.rest(incarnations);
+  }
+};
+
+// The shards that a node leads, each with its number of complete copies.
+struct LedCopies {
+  std::vector<std::pair<uint32_t, uint32_t>> shards;
+  void fields(auto& a) { a.rest(shards); }
+};
+struct CountCopies {
+  static constexpr rpc::Kind kKind{.number = 15,
+                                   .lane = rpc::Lane::kBulk,
+                                   .prompt = false,
+                                   .patient = false,
+                                   .versioned = false};
+  using Answer = LedCopies;
 };
 
 // The effect of a replacement on the shards.
@@ -65,15 +132,7 @@ class Replacement {
   // All arguments must outlive it.
   Replacement(Runtime& runtime, observe::Observer observer, const Config& config,
               LocalRegistry& registry, PeerDisks& peer_disks, replica::ReplicaSet& replicas,
-              const PeerSet& peers, ShardRecovery& recovery)
-      : runtime_(runtime),
-        observer_(observer),
-        config_(config),
-        registry_(registry),
-        peer_disks_(peer_disks),
-        replicas_(replicas),
-        peers_(peers),
-        recovery_(recovery) {}
+              rpc::Nodes& nodes, ShardRecovery& recovery);
 
   // Declares the disks of these nodes lost. Yields. kInvalidArgument: no such nodes.
   // kFailedPrecondition: one of them still runs, or acknowledged writes may be lost and
@@ -90,13 +149,10 @@ class Replacement {
   // Yields.
   CopyCounts copies();
 
-  // Registers the handlers for the requests that this class sends to other nodes.
-  void register_handlers(RequestDispatcher& dispatcher);
-
  private:
-  struct View;
+  using View = DiskView;
   View view(const std::vector<NodeId>& nodes) const;
-  Result<std::string> ask(rpc::Peer& peer, uint8_t kind, std::string payload);
+  Instant deadline() const;
   Result<std::map<NodeId, View>> ask_others(const std::vector<NodeId>& nodes);
   size_t count(const std::vector<NodeId>& nodes, const std::map<NodeId, View>& views,
                Replaced& out) const;
@@ -104,8 +160,8 @@ class Replacement {
                                     const std::map<NodeId, View>& views, bool accept_loss,
                                     Replaced& out);
   Status retire(const std::map<NodeId, std::vector<uint64_t>>& lost);
-  std::string encode_bounds_of(NodeId node) const;
-  std::string led() const;
+  KnownBounds bounds_of(NodeId node) const;
+  LedCopies led() const;
 
   Runtime& runtime_;
   observe::Observer observer_;
@@ -113,7 +169,7 @@ class Replacement {
   LocalRegistry& registry_;
   PeerDisks& peer_disks_;
   replica::ReplicaSet& replicas_;
-  const PeerSet& peers_;
+  const rpc::Nodes& nodes_;
   ShardRecovery& recovery_;
 };
 

@@ -4,7 +4,6 @@
 
 #include <algorithm>
 
-#include "base/codec.h"
 #include "node/parts.h"
 #include "replica/read_state.h"
 #include "runtime/fan_out.h"
@@ -17,6 +16,7 @@ namespace {
 
 using placement::ReplicaView;
 using placement::ShardRestart;
+using Step = RecoveryStep::Task;
 
 constexpr Duration kRecoveryStepTimeout = 60s;
 constexpr Duration kViewsTimeout = 5s;
@@ -51,28 +51,7 @@ ReplicaView view_of(const Node::Parts& parts, const replica::Group& group) {
   out.last_index = core.last_index().value();
   out.voters = core.members().voters;
   out.outgoing = core.members().outgoing;
-  return out;
-}
-
-void put_view(Writer& out, const ReplicaView& view) {
-  out.u8(static_cast<uint8_t>(view.copy));
-  out.u8(view.has_state ? 1 : 0);
-  out.u8(view.leads ? 1 : 0);
-  for (const uint64_t number : {view.term, view.last_term, view.last_index})
-    out.u64(number);
-  out.bytes(raft::Membership{view.voters, view.outgoing, {}}.encode());
-}
-
-Result<ReplicaView> take_view(Reader& in) {
-  ReplicaView out{static_cast<ReplicaView::Copy>(in.u8()),
-                  in.u8() != 0,
-                  in.u8() != 0,
-                  in.u64(),
-                  in.u64(),
-                  in.u64()};
-  DRUMLIN_ASSIGN(raft::Membership members, raft::Membership::decode(in.bytes()));
-  out.voters = std::move(members.voters);
-  out.outgoing = std::move(members.outgoing);
+  out.shortened = core.damage().mark != 0;
   return out;
 }
 
@@ -92,15 +71,15 @@ Status first_failure(const Results& results) {
 
 // --- What each node does
 
+ShardRecovery::ShardRecovery(Node::Parts& parts) : parts_(parts) {
+  parts.nodes.serve<RecoveryStep>(std::bind_front(&ShardRecovery::answer, this));
+}
+
 std::string ShardRecovery::own_views() const {
-  std::string bytes;
-  Writer out(bytes);
+  ReplicaViews out;
   for (const auto& [id, group] : parts_.replicas->groups())
-    put_view(out, view_of(parts_, *group));
-  // After all views, where earlier releases do not read.
-  for (const auto& [id, group] : parts_.replicas->groups())
-    out.u8(group->core().damage().mark != 0 ? 1 : 0);
-  return bytes;
+    out.shards.push_back(view_of(parts_, *group));
+  return encode_plain(out);
 }
 
 // The newer of this node's replica and its copy. Empty: it has neither.
@@ -116,16 +95,12 @@ Result<std::string> ShardRecovery::own_catalogue() {
   return newest ? shard::encode(*newest) : std::string();
 }
 
-// A request is a u8 Step, a u32 shard, and for kRestart the order.
-Result<std::string> ShardRecovery::answer(std::string_view request) {
+Result<std::string> ShardRecovery::answer(const RecoveryStep& step) {
   if (parts_.config.feature_level < shard::kCatalogueRecovery || !parts_.kv->durable())
     return Status(Code::kUnsupported, "this node cannot restart shards");
-  Reader in(request);
-  const auto step = static_cast<Step>(in.u8());
-  const uint32_t number = in.u32();
-  replica::Group* const group = parts_.replicas->group(number);
-  if (!in.ok() || group == nullptr) return Status(Code::kInvalidArgument, "malformed request");
-  switch (step) {
+  replica::Group* const group = parts_.replicas->group(step.shard);
+  if (group == nullptr) return Status(Code::kInvalidArgument, "no such shard");
+  switch (step.task) {
     case Step::kViews:
       return own_views();
     case Step::kContents: {
@@ -139,52 +114,41 @@ Result<std::string> ShardRecovery::answer(std::string_view request) {
       DRUMLIN_TRY(group->apply_whole_log(after(parts_.runtime.clock(), kRecoveryStepTimeout)));
       return std::string();
     case Step::kRestart: {
-      DRUMLIN_ASSIGN(const shard::Restart order, shard::decode_restart(in.rest()));
+      DRUMLIN_ASSIGN(const shard::Restart order, shard::decode_restart(step.order));
       DRUMLIN_TRY(raft::Membership::decode(order.members).status());
       DRUMLIN_TRY(group->restart(order, after(parts_.runtime.clock(), kRecoveryStepTimeout / 2)));
       return std::string();
     }
+    default:
+      return Status(Code::kUnsupported, "unknown step of a recovery");
   }
-  return Status(Code::kUnsupported, "unknown step of a recovery");
 }
 
 // --- What the node does that got the command
 
-Result<std::string> ShardRecovery::ask(NodeId node, Step step, uint32_t number,
-                                       std::string_view rest) {
-  std::string request;
-  Writer out(request);
-  out.u8(static_cast<uint8_t>(step));
-  out.u32(number);
-  out.raw(rest);
-  if (node == parts_.config.id) return answer(request);
-  rpc::Peer* const peer = parts_.peers.find(node);
-  if (peer == nullptr) return Status(Code::kUnavailable, "node " + node.to_string() + " has left");
-  const Duration timeout = step == Step::kViews ? kViewsTimeout : kRecoveryStepTimeout;
-  DRUMLIN_ASSIGN(const Blob reply, peer->call(replica::kShardRecovery, std::move(request),
-                                              after(parts_.runtime.clock(), timeout)));
-  return std::string(reply.view());
+Result<std::string> ShardRecovery::ask(NodeId node, const RecoveryStep& step) {
+  const Duration timeout = step.task == Step::kViews ? kViewsTimeout : kRecoveryStepTimeout;
+  return parts_.nodes.call(node, step, after(parts_.runtime.clock(), timeout));
 }
 
 Status ShardRecovery::add_views(NodeId node, Views& views) {
-  DRUMLIN_ASSIGN(const std::string bytes, ask(node, Step::kViews));
-  Reader in(bytes);
-  for (placement::ShardViews& of_shard : views) {
-    DRUMLIN_ASSIGN(of_shard[node], take_view(in));
+  DRUMLIN_ASSIGN(const std::string bytes, ask(node, {Step::kViews}));
+  DRUMLIN_ASSIGN(const auto theirs,
+                 decode_plain(bytes, "views of replicas",
+                              ReplicaViews{std::vector<ReplicaView>(views.size())}));
+  for (size_t shard = 0; shard < views.size(); ++shard) {
+    ReplicaView& view = views[shard][node] = theirs.shards[shard];
     // A fresh disk does not know yet that it replaces another.
-    ReplicaView::Copy& copy = of_shard[node].copy;
-    if (copy == ReplicaView::Copy::kUnused && !parts_.peer_disks->retired(node).empty())
-      copy = ReplicaView::Copy::kNone;
+    if (view.copy == ReplicaView::Copy::kUnused && !parts_.peer_disks->retired(node).empty())
+      view.copy = ReplicaView::Copy::kNone;
   }
-  for (placement::ShardViews& of_shard : views)
-    of_shard[node].shortened = in.remaining() > 0 && in.u8() != 0;
   return {};
 }
 
 Result<ShardRecovery::Plan> ShardRecovery::plan(const placement::Nodes& lost) {
   // Any node may have the newest registry, with the last ids that were given out.
-  for (rpc::Peer* const peer : parts_.peers.all()) {
-    if (!lost.contains(peer->node())) parts_.registry->exchange(*peer).ignore();
+  for (const NodeId peer : parts_.nodes.peers()) {
+    if (!lost.contains(peer)) parts_.registry->exchange(peer).ignore();
   }
   const placement::Registry registry = parts_.registry->get();
   Plan out{lost, {}, {}, {}};
@@ -233,7 +197,7 @@ Status ShardRecovery::find_catalogue(const Plan& plan, Remains& remains) {
   const NodeId source = plan.sources[shard::kCatalogueShard];
   const bool lost = plan.restarts_catalogue() || source == NodeId();
   for (const NodeId node : lost ? plan.remaining : placement::Nodes{source}) {
-    DRUMLIN_ASSIGN(const std::string bytes, ask(node, Step::kCatalogue));
+    DRUMLIN_ASSIGN(const std::string bytes, ask(node, {Step::kCatalogue}));
     if (bytes.empty()) continue;
     DRUMLIN_ASSIGN(shard::Catalogue found, shard::decode_catalogue(bytes));
     const bool same = remains.catalogue_date && found.digest == remains.catalogue.digest;
@@ -250,7 +214,7 @@ Result<std::string> ShardRecovery::find_own_key(const Plan& plan) {
   const uint32_t number = shard::shard_of_own_key(parts_.config.shards);
   if (std::ranges::count(plan.restarts, number, &ShardRestart::shard) == 0) return std::string();
   for (const NodeId node : plan.remaining) {
-    DRUMLIN_ASSIGN(const std::string bytes, ask(node, Step::kCatalogue));
+    DRUMLIN_ASSIGN(const std::string bytes, ask(node, {Step::kCatalogue}));
     if (bytes.empty()) continue;
     DRUMLIN_ASSIGN(shard::Catalogue found, shard::decode_catalogue(bytes));
     if (!found.own_key.empty()) return std::move(found.own_key);
@@ -264,7 +228,7 @@ Result<Remains> ShardRecovery::gather(const Plan& plan) {
       results_of(parts_.runtime, "ask for contents", plan.sources.size(), kRecoveryStepsAtOnce,
                  [this, sources = plan.sources](size_t i) -> Result<std::string> {
                    if (sources[i] == NodeId()) return std::string();
-                   return ask(sources[i], Step::kContents, static_cast<uint32_t>(i));
+                   return ask(sources[i], {Step::kContents, static_cast<uint32_t>(i)});
                  });
   for (const Result<std::string>& bytes : answers) {
     DRUMLIN_TRY(bytes.status());
@@ -294,7 +258,7 @@ Status ShardRecovery::restart(const ShardRestart& restart, const Remains& remain
   }
   if (restart.shard == shard::kCatalogueShard) order.catalogue = remains.catalogue;
   if (restart.shard == shard::shard_of_own_key(shards)) order.own_key = remains.own_key;
-  return ask(restart.host, Step::kRestart, restart.shard, shard::encode(order)).status();
+  return ask(restart.host, {Step::kRestart, restart.shard, shard::encode(order)}).status();
 }
 
 Status ShardRecovery::carry_out(const Plan& plan) {
@@ -304,7 +268,7 @@ Status ShardRecovery::carry_out(const Plan& plan) {
       parts_.runtime, "apply log", restarts.size(), kRecoveryStepsAtOnce,
       [this, restarts](size_t i) {
         const ShardRestart& each = restarts[i];
-        return each.empty ? Status() : ask(each.host, Step::kApplyLog, each.shard).status();
+        return each.empty ? Status() : ask(each.host, {Step::kApplyLog, each.shard}).status();
       })));
   DRUMLIN_ASSIGN(Remains gathered, gather(plan));
   const auto remains = std::make_shared<const Remains>(std::move(gathered));

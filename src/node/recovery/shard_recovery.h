@@ -13,20 +13,56 @@
 #pragma once
 
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include "node/node.h"
 #include "node/recovery/loss_report.h"
 #include "placement/restarts.h"
+#include "raft/membership.h"
+#include "rpc/kind.h"
 
 namespace drumlin::node {
+
+// One step of a recovery, on any node. The answer depends on the step.
+struct RecoveryStep {
+  static constexpr rpc::Kind kKind{.number = 53,
+                                   .lane = rpc::Lane::kBulk,
+                                   .prompt = false,
+                                   .patient = false,
+                                   .versioned = false};
+  using Answer = std::string;
+  enum Task : uint8_t { kViews = 1, kContents, kCatalogue, kApplyLog, kRestart };
+  uint8_t task = 0;  // a later release may have further ones
+  uint32_t shard = 0;
+  std::string order = {};  // of kRestart
+  void fields(auto& a) {
+    a(task, shard);
+    a.rest(order);
+  }
+};
+
+// The answer to RecoveryStep::kViews. A reader must know the number of shards.
+struct ReplicaViews {
+  std::vector<placement::ReplicaView> shards;
+  void fields(auto& a) {
+    for (placement::ReplicaView& view : shards) {
+      raft::Membership members{view.voters, view.outgoing, {}};
+      a(view.copy, view.has_state, view.leads, view.term, view.last_term, view.last_index);
+      a.encoded(members);
+      view.voters = members.voters;
+      view.outgoing = members.outgoing;
+    }
+    for (placement::ReplicaView& view : shards) {
+      if (a.more()) a(view.shortened);
+    }
+  }
+};
 
 // All calls yield.
 class ShardRecovery {
  public:
   // `parts` must outlive it.
-  explicit ShardRecovery(Node::Parts& parts) : parts_(parts) {}
+  explicit ShardRecovery(Node::Parts& parts);
 
   struct Plan {
     placement::Nodes lost;
@@ -50,14 +86,11 @@ class ShardRecovery {
   // kNotFound: this node has no such replica. kFailedPrecondition: it has lost nothing.
   Result<std::string> accept_loss(uint32_t number, bool dry_run);
 
-  // The answer to the requests that this class sends to other nodes.
-  Result<std::string> answer(std::string_view request);
-
  private:
-  enum class Step : uint8_t { kViews = 1, kContents, kCatalogue, kApplyLog, kRestart };
   using Views = std::vector<placement::ShardViews>;  // by shard
 
-  Result<std::string> ask(NodeId node, Step step, uint32_t number = 0, std::string_view rest = {});
+  Result<std::string> answer(const RecoveryStep& step);
+  Result<std::string> ask(NodeId node, const RecoveryStep& step);
   Status add_views(NodeId node, Views& views);
   std::string own_views() const;
   Result<std::string> own_catalogue();

@@ -6,14 +6,13 @@
 #include <boost/json.hpp>
 #include <map>
 
-#include "base/codec.h"
 #include "node/parts.h"
-#include "node/views/ask_peers.h"
 
 namespace drumlin::node {
 namespace {
 
 constexpr Duration kHistoryStep = 10s;
+constexpr Duration kTrafficTimeout = 2s;
 constexpr uint64_t kHistorySteps = 1h / kHistoryStep;
 // These last as long as the client wants, which says nothing about the node's latency.
 constexpr std::array kWaitingOperations{"Changes", "Consumers", "ListenBucketNotification"};
@@ -23,6 +22,10 @@ uint64_t step_at(WallTime time) {
 }
 
 }  // namespace
+
+History::History(Node::Parts& parts) : parts_(parts) {
+  parts.nodes.serve<GetTraffic>([this](const GetTraffic&) { return own_; });
+}
 
 WallTime History::now() const {
   return parts_.replicas->clocks()->now().time;
@@ -59,51 +62,41 @@ void History::run(Cancellation& stop) {
     const Duration left = kHistoryStep * static_cast<int64_t>(step) - now().time_since_epoch();
     if (!parts_.runtime.sleep_for(left, &stop).ok()) return;
     const Figures after = totals();
-    Sample& sample = samples_.emplace_back(Sample{step});
+    TrafficSample& sample = own_.samples.emplace_back(TrafficSample{step});
     // Rounding can make a sum smaller than it was.
-    for (size_t i = 0; i < kFigures; ++i)
+    for (size_t i = 0; i < after.size(); ++i)
       sample.growth.at(i) = after.at(i) - std::min(before.at(i), after.at(i));
     before = after;
-    if (samples_.size() > kHistorySteps) samples_.pop_front();
+    if (own_.samples.size() > kHistorySteps) own_.samples.erase(own_.samples.begin());
   }
-}
-
-std::string History::own() const {
-  std::string out;
-  Writer writer(out);
-  for (const Sample& sample : samples_) {
-    writer.u64(sample.step);
-    for (const uint64_t figure : sample.growth)
-      writer.u64(figure);
-  }
-  return out;
 }
 
 std::string History::json() const {
-  std::map<NodeId, std::string> answers = ask_peers(parts_, replica::kHistory, {});
-  answers.emplace(parts_.config.id, own());
+  auto answers = parts_.nodes.call_all(parts_.nodes.connected_peers(), GetTraffic{},
+                                       after(parts_.runtime.clock(), kTrafficTimeout));
+  answers.emplace(parts_.nodes.self(), own_);
   boost::json::array nodes;
   std::map<uint64_t, Figures> sums;
-  for (const auto& [node, bytes] : answers) {
+  for (const auto& [node, traffic] : answers) {
+    if (!traffic.ok()) continue;
     nodes.emplace_back(node.value());
-    for (Reader in(bytes); in.remaining() >= sizeof(Sample);) {
-      for (uint64_t& sum : sums[in.u64()])
-        sum += in.u64();
-    }
+    for (const auto& [step, growth] : traffic->samples)
+      std::ranges::transform(sums[step], growth, sums[step].begin(), std::plus());
   }
   boost::json::array samples;
   const uint64_t last = step_at(now());
   for (const auto& [step, sum] : sums) {
     if (step + kHistorySteps <= last || step > last) continue;
     const auto rate = [](uint64_t n) { return static_cast<double>(n) / to_seconds(kHistoryStep); };
-    const auto requests = static_cast<double>(std::max<uint64_t>(sum[kTimed], 1));
+    const auto requests = static_cast<double>(std::max<uint64_t>(sum[TrafficSample::kTimed], 1));
     samples.push_back(boost::json::object{
         {"time", step * (kHistoryStep / 1s)},
-        {"requests_per_s", rate(sum[kRequests])},
-        {"errors_per_s", rate(sum[kErrors])},
-        {"received_bytes_per_s", rate(sum[kReceived])},
-        {"sent_bytes_per_s", rate(sum[kSent])},
-        {"mean_latency_ms", static_cast<double>(sum[kMicroseconds]) / 1e3 / requests}});
+        {"requests_per_s", rate(sum[TrafficSample::kRequests])},
+        {"errors_per_s", rate(sum[TrafficSample::kErrors])},
+        {"received_bytes_per_s", rate(sum[TrafficSample::kReceived])},
+        {"sent_bytes_per_s", rate(sum[TrafficSample::kSent])},
+        {"mean_latency_ms",
+         static_cast<double>(sum[TrafficSample::kMicroseconds]) / 1e3 / requests}});
   }
   return boost::json::serialize(boost::json::object{{"step_s", kHistoryStep / 1s},
                                                     {"nodes", std::move(nodes)},

@@ -4,39 +4,53 @@
 
 #include <array>
 #include <cstdint>
-#include <deque>
 #include <string>
+#include <vector>
 
 #include "node/node.h"
+#include "rpc/kind.h"
 
 namespace drumlin::node {
+
+struct TrafficSample {
+  // kMicroseconds is the time that the kTimed requests took.
+  enum Figure : uint8_t { kRequests, kErrors, kReceived, kSent, kTimed, kMicroseconds, kFigures };
+  using Figures = std::array<uint64_t, kFigures>;
+  uint64_t step = 0;  // since 1970, at its end
+  Figures growth{};
+  void fields(auto& a) { a(step, growth); }
+};
+struct Traffic {
+  std::vector<TrafficSample> samples;
+  void fields(auto& a) { a.rest(samples); }
+};
+struct GetTraffic {
+  static constexpr rpc::Kind kKind{.number = 24,
+                                   .lane = rpc::Lane::kBulk,
+                                   .prompt = false,
+                                   .patient = false,
+                                   .versioned = false};
+  using Answer = Traffic;
+};
 
 class History {
  public:
   // `parts` must outlive it.
-  explicit History(Node::Parts& parts) : parts_(parts) {}
+  explicit History(Node::Parts& parts);
 
   // Takes samples until `stop`.
   void run(Cancellation& stop);
-  // The answer to another node's kHistory.
-  std::string own() const;
   // The sums over all nodes that answer. Yields.
   std::string json() const;
 
  private:
-  // kMicroseconds is the time that the kTimed requests took.
-  enum Figure : uint8_t { kRequests, kErrors, kReceived, kSent, kTimed, kMicroseconds, kFigures };
-  using Figures = std::array<uint64_t, kFigures>;
-  struct Sample {
-    uint64_t step = 0;  // since 1970, at its end
-    Figures growth{};
-  };
+  using Figures = TrafficSample::Figures;
 
   Figures totals() const;
   WallTime now() const;
 
   Node::Parts& parts_;
-  std::deque<Sample> samples_;
+  Traffic own_;
 };
 
 }  // namespace drumlin::node

@@ -5,15 +5,14 @@
 #include <algorithm>
 #include <boost/json.hpp>
 
-#include "base/codec.h"
 #include "node/parts.h"
-#include "node/views/ask_peers.h"
 
 namespace drumlin::node {
 namespace {
 
 // Entries hold bodies, and the console asks every second.
 constexpr size_t kMaxLogBytesRead = 16U << 20U;
+constexpr Duration kShardLogTimeout = 2s;
 
 std::string_view role_name(const raft::Raft& core, NodeId self) {
   if (core.role() == raft::Role::kLeader) return "leader";
@@ -50,33 +49,27 @@ boost::json::array newest_entries(replica::Group& group, uint32_t limit) {
 std::map<NodeId, boost::json::object> ask_replicas(Node::Parts& parts,
                                                    const placement::Nodes& nodes, uint32_t shard,
                                                    uint32_t limit) {
-  std::string request;
-  Writer writer(request);
-  writer.u32(shard);
-  writer.u32(limit);
-  auto answers = ask_peers(parts, replica::kShardLog, request,
-                           [&](NodeId node) { return nodes.contains(node); });
-  if (nodes.contains(parts.config.id)) {
-    if (auto own = answer_shard_log(parts, request); own.ok())
-      answers.emplace(parts.config.id, std::move(*own));
-  }
+  std::vector<NodeId> asked = parts.nodes.connected_peers();
+  std::erase_if(asked, [&](NodeId node) { return !nodes.contains(node); });
+  const ReadShardLog request{shard, limit};
+  auto answers =
+      parts.nodes.call_all(asked, request, after(parts.runtime.clock(), kShardLogTimeout));
+  const NodeId self = parts.nodes.self();
+  if (nodes.contains(self)) answers.emplace(self, parts.nodes.call(self, request, kNever));
   std::map<NodeId, boost::json::object> out;
   for (const auto& [node, text] : answers) {
+    if (!text.ok()) continue;
     boost::json::error_code error;
-    boost::json::value parsed = boost::json::parse(text, error);
+    boost::json::value parsed = boost::json::parse(*text, error);
     if (parsed.is_object()) out.emplace(node, std::move(parsed.get_object()));
   }
   return out;
 }
 
-}  // namespace
-
-Result<std::string> answer_shard_log(Node::Parts& parts, std::string_view request) {
-  Reader in(request);
-  replica::Group* const group = parts.replicas->group(in.u32());
-  const uint32_t limit = in.u32();
-  if (!in.ok() || group == nullptr || group->vacant()) return Status(Code::kNotFound);
-  boost::json::array entries = newest_entries(*group, limit);
+Result<std::string> answer_shard_log(Node::Parts& parts, const ReadShardLog& request) {
+  replica::Group* const group = parts.replicas->group(request.shard);
+  if (group == nullptr || group->vacant()) return Status(Code::kNotFound);
+  boost::json::array entries = newest_entries(*group, request.limit);
   const raft::Raft& core = group->core();
   return boost::json::serialize(boost::json::object{{"node", parts.config.id.value()},
                                                     {"role", role_name(core, parts.config.id)},
@@ -85,6 +78,12 @@ Result<std::string> answer_shard_log(Node::Parts& parts, std::string_view reques
                                                     {"commit", core.commit().value()},
                                                     {"applied", group->applied().value()},
                                                     {"entries", std::move(entries)}});
+}
+
+}  // namespace
+
+void serve_shard_log(Node::Parts& parts) {
+  parts.nodes.serve<ReadShardLog>(std::bind_front(answer_shard_log, std::ref(parts)));
 }
 
 Result<std::string> shard_log_json(Node::Parts& parts, uint32_t shard, uint32_t limit) {

@@ -33,9 +33,9 @@ FragmentId CodedBody::fragment(uint32_t slot, const shard::Assignment& assignmen
   return {shard, {layout.body.number, layout.body.coding.attempt, slot, assignment.number}};
 }
 
-CodedReader::CodedReader(Runtime& runtime, observe::Metrics& metrics, NodeCalls nodes)
+CodedReader::CodedReader(Runtime& runtime, observe::Metrics& metrics, const rpc::Nodes& nodes)
     : runtime_(runtime),
-      nodes_(std::move(nodes)),
+      nodes_(nodes),
       decoded_(metrics.counter(
           "drumlin_coding_decoded_bytes_total",
           "Bytes that were decoded, because their own fragment was missing or slow")) {}
@@ -55,7 +55,7 @@ Result<Blob> CodedReader::ask_holder(const CodedBody& body, const Extent& extent
       continue;
     }
     const ReadCell request{body.fragment(slot, holder), extent.stripe, extent.first, extent.count};
-    Result<Blob> bytes = nodes_.call(NodeId(holder.node), kReadCell, encode_value(request),
+    Result<Blob> bytes = nodes_.call(NodeId(holder.node), request,
                                      std::min(deadline, after(runtime_.clock(), kCellTimeout)));
     if (bytes.ok() && bytes->size() != extent.count) bytes = Status(Code::kCorrupt, "a short cell");
     if (bytes.ok()) return bytes;
@@ -69,8 +69,7 @@ Result<Blob> CodedReader::ask_stray(const CodedBody& body, const Extent& extent,
                                     const shard::FragmentName& name, Instant deadline) {
   const uint32_t size = body.geometry().cell_bytes(extent.stripe);
   DRUMLIN_ASSIGN(const Blob cell,
-                 nodes_.call(node, kReadCell,
-                             encode_value(ReadCell{{body.shard, name}, extent.stripe, 0, size}),
+                 nodes_.call(node, ReadCell{{body.shard, name}, extent.stripe, 0, size},
                              std::min(deadline, after(runtime_.clock(), kCellTimeout))));
   if (cell.size() != size || cell.crc32c() != body.crc_of(extent.stripe, extent.column))
     return Status(Code::kCorrupt, "a stray does not match the checksum in its shard");
@@ -108,7 +107,7 @@ Result<Blob> CodedReader::decode(const CodedBodyPtr& body, const Extent& extent,
   };
   std::ranges::stable_sort(cells->untried, {}, [&](uint32_t column) {
     return std::pair(holder_of(column) == holder_of(extent.column),
-                     holder_of(column) != nodes_.self);
+                     holder_of(column) != nodes_.self());
   });
   fan_out(runtime_, "read cell", set.scheme.data, set.scheme.data,
           [this, body, cells, extent, deadline](size_t /*reader*/) {
@@ -195,7 +194,7 @@ Result<Blob> CodedReader::read(const CodedBodyPtr& body, uint64_t first, uint64_
   const shard::StripeSet& set = body->layout.set;
   // With one data cell all fragments are equal, and this node may have one.
   for (uint32_t slot = 0; set.scheme.data == 1 && slot < set.slots.size(); ++slot) {
-    if (NodeId(set.slots[slot].holder.node) != nodes_.self) continue;
+    if (NodeId(set.slots[slot].holder.node) != nodes_.self()) continue;
     for (Extent& extent : extents)
       extent.column = set.column_of(body->layout.body.number, slot);
   }

@@ -34,7 +34,7 @@ using CodedBodyPtr = std::shared_ptr<const CodedBody>;
 class CodedReader {
  public:
   // It must outlive the fibers of the node.
-  CodedReader(Runtime& runtime, observe::Metrics& metrics, NodeCalls nodes);
+  CodedReader(Runtime& runtime, observe::Metrics& metrics, const rpc::Nodes& nodes);
 
   // Bytes [first, first + count) of the body, cut at its end.
   Result<Blob> read(const CodedBodyPtr& body, uint64_t first, uint64_t count, Instant deadline);
@@ -57,7 +57,7 @@ class CodedReader {
   Blob reconstruct(const CodedBody& body, const Extent& extent, const Cells& cells);
 
   Runtime& runtime_;
-  const NodeCalls nodes_;
+  const rpc::Nodes& nodes_;
   const BufferPool buffers_;
   observe::Counter& decoded_;
 };

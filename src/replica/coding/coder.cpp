@@ -20,24 +20,34 @@ bool leads_with_state(Group& group) {
 
 }  // namespace
 
-Coder::Coder(Services& services, const Groups& groups, Outbox& outbox, Space& space, Chunks& chunks,
-             Cancellation& stop)
+template <typename... Request>
+void Coder::serve(auto& part) {
+  const auto answer = [this, &part]<typename R>(const R& request) -> rpc::Reply<R> {
+    if (!requests_.admitted())
+      return Status(Code::kUnavailable, "this node does not take part yet");
+    if (stop_.cancelled()) return Status(Code::kUnavailable, "this node stops");
+    return part.on(request);
+  };
+  (nodes_.serve<Request>(answer), ...);
+}
+
+Coder::Coder(Services& services, const Groups& groups, const Requests& requests, Space& space,
+             Chunks& chunks, Cancellation& stop)
     : services_(services),
       groups_(groups),
+      requests_(requests),
       space_(space),
       chunks_(chunks),
       stop_(stop),
-      nodes_{
-          services.options.self,
-          [this, &outbox](NodeId node, uint8_t kind, Rope request, Instant deadline) {
-            if (node == nodes_.self) return answer(kind, Blob(request.joined()));
-            return outbox.call_shared(node, kind, std::move(request), deadline);
-          },
-          [this, &outbox](NodeId node) { return node == nodes_.self || outbox.connected(node); }},
+      nodes_(services.nodes),
       reader_(services.runtime, services.observer.metrics, nodes_),
-      collector_(services, nodes_),
+      collector_(services),
       holder_(services, space, collector_),
-      ticked_(services.runtime.scheduler(), services.runtime.clock()) {}
+      ticked_(services.runtime.scheduler(), services.runtime.clock()) {
+  serve<JudgeFragments, GetLayout, ReleaseStrays, InspectShard>(*this);
+  serve<StoreCell, FinishFragment, ReadCell, ListFragments, CheckFragments, FindStrays, GetEpochs>(
+      holder_);
+}
 
 void Coder::start() {
   hurried_ = services_.coding.hurried;
@@ -71,7 +81,7 @@ void Coder::tick() {
         leads_with_state(*group) && group->applier().level() >= shard::kErasureCoding;
     if (shard.coder == nullptr && ready && services_.coding.changes != 0) {
       shard.coder = std::make_shared<ShardCoder>(
-          CodingContext::Parts{services_, chunks_, nodes_, reader_, stop_}, *group);
+          CodingContext::Parts{services_, chunks_, reader_, stop_}, *group);
       shard.due = now + kCoderTick;  // after the first poll
     }
   }
@@ -92,7 +102,7 @@ void Coder::poll_holders() {
   for (const NodeId node : nodes) {
     if (!nodes_.connected(node) || !polling_.insert(node).second) continue;
     services_.runtime.spawn("poll holder", [this, node] {
-      auto epochs = ask_epochs(nodes_, node, after(services_.runtime.clock(), kPollTimeout));
+      auto epochs = nodes_.call(node, GetEpochs{}, after(services_.runtime.clock(), kPollTimeout));
       polling_.erase(node);
       epochs_.erase(node);
       if (epochs.ok()) epochs_.emplace(node, std::move(*epochs));
@@ -135,7 +145,8 @@ CodingReport Coder::report() const {
   for (const auto& [id, shard] : shards_) {
     if (shard.coder != nullptr && shard.coder->leads()) out.add(shard.coder->report());
   }
-  if (const size_t strays = collector_.stray_slots(); strays > 0) out.slots[nodes_.self] += strays;
+  if (const size_t strays = collector_.stray_slots(); strays > 0)
+    out.slots[nodes_.self()] += strays;
   return out;
 }
 
@@ -158,38 +169,17 @@ CodingReport Coder::without(NodeId node) const {
 }
 
 Result<InspectedShard> Coder::inspect(uint32_t shard) {
-  return ask_inspection({shard, nodes_.self.value(), groups_.at(GroupId(shard))->held()});
+  return ask_inspection({shard, nodes_.self().value(), groups_.at(GroupId(shard))->held()});
 }
 
 Result<bool> Coder::fragments_suffice(uint32_t shard) {
   DRUMLIN_ASSIGN(const InspectedShard found,
-                 ask_inspection({shard, nodes_.self.value(), /*has_replica=*/true}));
+                 ask_inspection({shard, nodes_.self().value(), /*has_replica=*/true}));
   return found.unreadable == 0;
 }
 
 Result<InspectedShard> Coder::ask_inspection(const InspectShard& request) {
-  const uint32_t shard = request.shard;
-  DRUMLIN_ASSIGN(const Blob answer,
-                 ask_leader(services_.runtime, nodes_, possible_leaders(services_, shard),
-                            kInspectShard, encode_value(request)));
-  return decode_value<InspectedShard>(answer.view(), "inspection");
-}
-
-Result<Blob> Coder::answer(uint8_t kind, const Blob& request) {
-  if (stop_.cancelled()) return Status(Code::kUnavailable, "this node stops");
-  if (kind == kJudgeFragments || kind == kReleaseStrays) {
-    DRUMLIN_ASSIGN(const auto fragments, decode_value<CheckFragments>(request.view(), "fragments"));
-    return kind == kJudgeFragments ? judge(fragments) : release_strays(fragments);
-  }
-  if (kind == kInspectShard) {
-    DRUMLIN_ASSIGN(const auto wanted, decode_value<InspectShard>(request.view(), "shard"));
-    return answer_inspection(wanted);
-  }
-  if (kind == kLayout) {
-    DRUMLIN_ASSIGN(const auto body, decode_value<GetLayout>(request.view(), "body"));
-    return layout(body);
-  }
-  return holder_.answer(kind, request);
+  return ask_leader(services_.runtime, nodes_, possible_leaders(services_, request.shard), request);
 }
 
 Result<Group*> Coder::replica_of(uint32_t shard) const {
@@ -205,31 +195,31 @@ Result<Group*> Coder::leader_of(uint32_t shard) const {
   return group;
 }
 
-Result<Blob> Coder::release_strays(const CheckFragments& request) {
+Result<Verdicts> Coder::on(const ReleaseStrays& request) {
   DRUMLIN_ASSIGN(Group* const group, leader_of(request.shard));
   if (services_.protects_files) return Status(Code::kUnavailable, "the state may lack rows");
-  DRUMLIN_ASSIGN(const Verdicts out, Inspection(services_, nodes_, *group).release_strays(request));
+  DRUMLIN_ASSIGN(Verdicts out, Inspection(services_, *group).release_strays(request));
   DRUMLIN_TRY(leader_of(request.shard).status());
   if (std::ranges::count(out.each, static_cast<uint8_t>(shard::Verdict::kNeeded)) > 0)
     shards_[group->id()].with_strays.emplace(request.node);
-  return Blob(encode_value(out));
+  return out;
 }
 
-Result<Blob> Coder::answer_inspection(const InspectShard& request) {
+Result<InspectedShard> Coder::on(const InspectShard& request) {
   DRUMLIN_ASSIGN(Group* const group, leader_of(request.shard));
-  DRUMLIN_ASSIGN(const InspectedShard out, Inspection(services_, nodes_, *group).inspect(request));
+  DRUMLIN_ASSIGN(InspectedShard out, Inspection(services_, *group).inspect(request));
   DRUMLIN_TRY(leader_of(request.shard).status());
   const auto& coder = shards_[group->id()].coder;
   if (coder != nullptr && out.unreadable + out.incomplete + out.degraded > 0) coder->compare_soon();
-  return Blob(encode_value(out));
+  return out;
 }
 
-Result<Blob> Coder::judge(const CheckFragments& request) {
+Result<Verdicts> Coder::on(const JudgeFragments& request) {
   DRUMLIN_ASSIGN(Group* const group, replica_of(request.shard));
   if (services_.protects_files) return Status(Code::kUnavailable, "the state may lack rows");
   const LogIndex applied =
       group->applied() < LogIndex(request.applied) ? LogIndex() : group->applied();
-  const auto read = [&](const kv::View& view, const shard::Keys& keys) -> Result<Blob> {
+  const auto read = [&](const kv::View& view, const shard::Keys& keys) -> Result<Verdicts> {
     DRUMLIN_ASSIGN(const shard::Stripes stripes, shard::read_stripes(view, keys));
     Verdicts out;
     for (const shard::FragmentName& fragment : request.fragments) {
@@ -237,12 +227,12 @@ Result<Blob> Coder::judge(const CheckFragments& request) {
                      shard::judge_fragment(view, keys, stripes, applied, fragment, request.node));
       out.each.push_back(static_cast<uint8_t>(verdict));
     }
-    return Blob(encode_value(out));
+    return out;
   };
   return read_state(services_, *group, read);
 }
 
-Result<Blob> Coder::layout(const GetLayout& request) {
+Result<GotLayout> Coder::on(const GetLayout& request) {
   DRUMLIN_ASSIGN(Group* const group, replica_of(request.shard));
   DRUMLIN_ASSIGN(auto found,
                  read_state(services_, *group, [&](const kv::View& view, const shard::Keys& keys) {
@@ -258,8 +248,7 @@ Result<Blob> Coder::layout(const GetLayout& request) {
   };
   const bool current = leads_with_state(*group) && !found->retired &&
                        std::ranges::none_of(shards_[group->id()].with_strays, is_down);
-  return Blob(encode_value(
-      GotLayout{std::move(*found), valid_ms, all_nodes(services_), current, doubtful}));
+  return GotLayout{std::move(*found), valid_ms, all_nodes(services_), current, doubtful};
 }
 
 }  // namespace drumlin::replica

@@ -15,20 +15,18 @@
 
 #include "replica/coding/holder.h"
 #include "replica/coding/shard_coder.h"
-#include "replica/transport/outbox.h"
+#include "replica/transport/requests.h"
 
 namespace drumlin::replica {
 
 class Coder {
  public:
-  // All arguments must outlive it. REQUIRES: Services::files.
-  Coder(Services& services, const Groups& groups, Outbox& outbox, Space& space, Chunks& chunks,
-        Cancellation& stop);
+  // All arguments must outlive it. It serves the requests of messages.h. REQUIRES: Services::files.
+  Coder(Services& services, const Groups& groups, const Requests& requests, Space& space,
+        Chunks& chunks, Cancellation& stop);
 
   // Starts the fibers.
   void start();
-  // Answers any request of messages.h. Yields.
-  Result<Blob> answer(uint8_t kind, const Blob& request);
 
   // Asks the shard's leader what is missing, for a verification of this node. Yields.
   Result<InspectedShard> inspect(uint32_t shard);
@@ -58,20 +56,23 @@ class Coder {
   void poll_holders();
   void work();
   Shard* next_due();
-  Result<Blob> judge(const CheckFragments& request);
-  Result<Blob> layout(const GetLayout& request);
-  Result<Blob> release_strays(const CheckFragments& request);
+  template <typename... Request>
+  void serve(auto& part);
+  Result<Verdicts> on(const JudgeFragments& request);
+  Result<GotLayout> on(const GetLayout& request);
+  Result<Verdicts> on(const ReleaseStrays& request);
+  Result<InspectedShard> on(const InspectShard& request);
   Result<InspectedShard> ask_inspection(const InspectShard& request);
-  Result<Blob> answer_inspection(const InspectShard& request);
   Result<Group*> replica_of(uint32_t shard) const;
   Result<Group*> leader_of(uint32_t shard) const;
 
   Services& services_;
   const Groups& groups_;
+  const Requests& requests_;
   Space& space_;
   Chunks& chunks_;
   Cancellation& stop_;
-  const NodeCalls nodes_;
+  rpc::Nodes& nodes_;
   CodedReader reader_;
   FragmentCollector collector_;
   Holder holder_;

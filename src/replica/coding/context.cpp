@@ -76,8 +76,8 @@ Status CodingContext::store_cell(const CodedBody& body, uint32_t slot, const sha
         cell.siblings.push_back(body.fragment(other, each).name);
     }
   }
-  return parts.nodes.call(NodeId(to.node), kStoreCell, encode_cell(cell, bytes), deadline())
-      .status();
+  cell.bytes = bytes;
+  return parts.services.nodes.call(NodeId(to.node), std::move(cell), deadline());
 }
 
 Status CodingContext::finish_fragment(const CodedBody& body, uint32_t slot,
@@ -88,8 +88,7 @@ Status CodingContext::finish_fragment(const CodedBody& body, uint32_t slot,
       body.fragment(slot, to), geometry.fragment_bytes(), geometry.chunk_bytes, {}};
   for (uint32_t stripe = 0; stripe < geometry.stripes(); ++stripe)
     request.crcs.push_back(body.crc_of(stripe, column));
-  return parts.nodes.call(NodeId(to.node), kFinishFragment, encode_value(request), deadline())
-      .status();
+  return parts.services.nodes.call(NodeId(to.node), request, deadline());
 }
 
 }  // namespace drumlin::replica

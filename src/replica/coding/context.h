@@ -19,7 +19,6 @@ class CodingContext {
   struct Parts {
     Services& services;
     Chunks& chunks;
-    const NodeCalls& nodes;
     CodedReader& reader;
     Cancellation& stop;
   };

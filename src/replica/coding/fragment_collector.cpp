@@ -5,7 +5,6 @@
 
 #include "replica/group.h"
 #include "replica/repair/check_interval.h"
-#include "runtime/fan_out.h"
 
 namespace drumlin::replica {
 namespace {
@@ -64,9 +63,8 @@ std::vector<NodeId> possible_leaders(const Services& services, uint32_t shard) {
   return {all.begin(), all.end()};
 }
 
-FragmentCollector::FragmentCollector(Services& services, const NodeCalls& nodes)
+FragmentCollector::FragmentCollector(Services& services)
     : services_(services),
-      nodes_(nodes),
       listing_(services.runtime.scheduler(), services.runtime.clock()),
       removed_(services.observer.metrics.counter("drumlin_fragments_removed_total",
                                                  "Fragments that were deleted as garbage")) {}
@@ -217,7 +215,7 @@ void FragmentCollector::collect(uint32_t shard, const Cancellation& stop) {
 
 CheckFragments FragmentCollector::question(uint32_t shard,
                                            const std::vector<drives::FileId>& files) {
-  CheckFragments out{shard, work_[shard].applied, {}, nodes_.self.value()};
+  CheckFragments out{shard, work_[shard].applied, {}, services_.nodes.self().value()};
   for (const drives::FileId& id : files)
     out.fragments.push_back(fragment_name_of(id));
   return out;
@@ -246,10 +244,9 @@ bool FragmentCollector::judge(uint32_t shard, const std::vector<drives::FileId>&
 
 // False: no leader has answered.
 bool FragmentCollector::release(uint32_t shard, const std::vector<drives::FileId>& strays) {
-  const auto answer = ask_leader(services_.runtime, nodes_, possible_leaders(services_, shard),
-                                 kReleaseStrays, encode_value(question(shard, strays)));
-  if (!answer.ok()) return false;
-  const auto verdicts = decode_value<Verdicts>(answer->view(), "verdicts");
+  const auto verdicts =
+      ask_leader(services_.runtime, services_.nodes, possible_leaders(services_, shard),
+                 ReleaseStrays{question(shard, strays)});
   if (!verdicts.ok() || verdicts->each.size() != strays.size()) return false;
   for (size_t i = 0; i < strays.size(); ++i) {
     if (verdicts->each[i] == static_cast<uint8_t>(Verdict::kGarbage)) {
@@ -278,24 +275,20 @@ void FragmentCollector::remove(const drives::FileId& id) {
 std::vector<Verdict> FragmentCollector::ask_voters(const CheckFragments& request) {
   const raft::Nodes& set = services_.placement_of(GroupId(request.shard)).voters;
   const std::vector<NodeId> voters(set.begin(), set.end());
-  const Instant deadline = after(services_.runtime.clock(), kJudgeTimeout);
-  auto answers =
-      results_of(services_.runtime, "judge fragments", voters.size(), voters.size(),
-                 [this, voters, request, deadline](size_t i) -> Result<Verdicts> {
-                   if (!nodes_.connected(voters[i])) return Status(Code::kUnavailable);
-                   return ask_node<Verdicts>(nodes_, voters[i], kJudgeFragments, request, deadline);
-                 });
-  std::erase_if(answers, [&](const Result<Verdicts>& answer) {
-    return !answer.ok() || answer->each.size() != request.fragments.size();
-  });
+  std::vector<Verdicts> answers;
+  for (auto& [voter, answer] : services_.nodes.call_all(
+           voters, JudgeFragments{request}, after(services_.runtime.clock(), kJudgeTimeout))) {
+    if (answer.ok() && answer->each.size() == request.fragments.size())
+      answers.push_back(std::move(*answer));
+  }
   // As a voter whose state is wrong, which the others must outvote.
   if (voters.size() >= 3 && !answers.empty() && services_.runtime.buggify("coding.wrong_voter"))
-    std::ranges::fill(answers.front()->each, static_cast<uint8_t>(Verdict::kGarbage));
+    std::ranges::fill(answers.front().each, static_cast<uint8_t>(Verdict::kGarbage));
   std::vector<Verdict> out;
   std::vector<Verdict> votes(answers.size());
   for (size_t i = 0; answers.size() > voters.size() / 2 && i < request.fragments.size(); ++i) {
     for (size_t voter = 0; voter < answers.size(); ++voter)
-      votes[voter] = static_cast<Verdict>(answers[voter]->each[i]);
+      votes[voter] = static_cast<Verdict>(answers[voter].each[i]);
     out.push_back(verdict_of_majority(votes, voters.size()));
   }
   return out;

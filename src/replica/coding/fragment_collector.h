@@ -31,7 +31,7 @@ std::vector<NodeId> possible_leaders(const Services& services, uint32_t shard);
 class FragmentCollector {
  public:
   // All arguments must outlive it.
-  FragmentCollector(Services& services, const NodeCalls& nodes);
+  explicit FragmentCollector(Services& services);
 
   // Runs until `stop`, in a fiber of its own.
   void run(Cancellation& stop);
@@ -79,7 +79,6 @@ class FragmentCollector {
   std::vector<shard::Verdict> ask_voters(const CheckFragments& request);
 
   Services& services_;
-  const NodeCalls& nodes_;
   std::map<uint32_t, Work> work_;  // never shrinks, so references outlast waits
   uint64_t doubts_ = 0;
   Mutex listing_;

@@ -13,11 +13,6 @@ uint64_t random_epoch(Runtime& runtime) {
   return Reader(drawn).u64();
 }
 
-template <typename Request>
-Result<Request> request_in(const Blob& bytes) {
-  return decode_value<Request>(bytes.view(), "request about fragments");
-}
-
 // Attempt 0 would name a whole copy.
 Result<drives::FileId> checked_file_of(const Services& services, const FragmentId& id) {
   if (id.name.attempt == 0 || id.shard >= services.placements.size())
@@ -35,62 +30,36 @@ Holder::Holder(Services& services, Space& space, FragmentCollector& collector)
       stored_(services.observer.metrics.counter("drumlin_fragment_bytes_stored_total",
                                                 "Bytes of fragments written on this node")) {}
 
-HolderEpochs Holder::epochs() const {
+HolderEpochs Holder::on(const GetEpochs& /*request*/) const {
   return {base_epoch_, {added_epochs_.begin(), added_epochs_.end()}};
 }
 
-Result<Blob> Holder::answer(uint8_t kind, const Blob& request) {
-  switch (kind) {
-    case kStoreCell:
-      DRUMLIN_TRY(store(request));
-      return Blob();
-    case kFinishFragment: {
-      DRUMLIN_ASSIGN(const auto fragment, request_in<FinishFragment>(request));
-      DRUMLIN_TRY(finish(fragment));
-      return Blob();
-    }
-    case kReadCell: {
-      DRUMLIN_ASSIGN(const auto cell, request_in<ReadCell>(request));
-      return read(cell);
-    }
-    case kListFragments: {
-      DRUMLIN_ASSIGN(const auto wanted, request_in<ListFragments>(request));
-      return list(wanted);
-    }
-    case kCheckFragments: {
-      DRUMLIN_ASSIGN(const auto hint, request_in<CheckFragments>(request));
-      if (hint.shard < services_.placements.size()) collector_.check(hint);
-      return Blob();
-    }
-    case kFindStrays: {
-      DRUMLIN_ASSIGN(const auto wanted, request_in<FindStrays>(request));
-      if (wanted.shard >= services_.placements.size())
-        return Status(Code::kInvalidArgument, "no such shard");
-      DRUMLIN_ASSIGN(const FoundStrays found, collector_.find(wanted));
-      return Blob(encode_value(found));
-    }
-    case kHolderEpochs:
-      return Blob(encode_value(epochs()));
-    default:
-      return Status(Code::kUnsupported, "unknown request kind " + std::to_string(kind));
-  }
+Status Holder::on(const CheckFragments& hint) {
+  if (hint.shard < services_.placements.size()) collector_.check(hint);
+  return {};
+}
+
+Result<FoundStrays> Holder::on(const FindStrays& request) {
+  if (request.shard >= services_.placements.size())
+    return Status(Code::kInvalidArgument, "no such shard");
+  return collector_.find(request);
 }
 
 // Fragments may use part of the reserve: they restore redundancy, or free copies.
-Status Holder::store(const Blob& request) {
-  DRUMLIN_ASSIGN(const auto decoded, decode_cell(request));
-  const auto& [cell, bytes] = decoded;
-  DRUMLIN_ASSIGN(const drives::FileId id, checked_file_of(services_, cell.id));
+Status Holder::on(const StoreCell& request) {
+  const Blob& bytes = request.bytes;
+  DRUMLIN_ASSIGN(const drives::FileId id, checked_file_of(services_, request.id));
   DRUMLIN_TRY(space_.admit_body(bytes.size(), /*wanted=*/true, /*to_file=*/true));
   std::vector<drives::FileId> siblings;
-  for (const shard::FragmentName& name : cell.siblings)
+  for (const shard::FragmentName& name : request.siblings)
     siblings.push_back(file_of(id.shard, name));
-  DRUMLIN_TRY(services_.files->write(id, cell.chunk_bytes, cell.stripe, cell.crc, bytes, siblings));
+  DRUMLIN_TRY(services_.files->write(id, request.chunk_bytes, request.stripe, request.crc, bytes,
+                                     siblings));
   stored_.Increment(static_cast<double>(bytes.size()));
   return {};
 }
 
-Status Holder::finish(const FinishFragment& request) {
+Status Holder::on(const FinishFragment& request) {
   DRUMLIN_ASSIGN(const drives::FileId id, checked_file_of(services_, request.id));
   const drives::Content content{request.size, request.chunk_bytes, request.crcs};
   if (!content.sound()) return {Code::kInvalidArgument, "wrong number of checksums"};
@@ -100,7 +69,7 @@ Status Holder::finish(const FinishFragment& request) {
   return finished;
 }
 
-Result<Blob> Holder::read(const ReadCell& request) {
+Result<Blob> Holder::on(const ReadCell& request) {
   DRUMLIN_ASSIGN(const drives::FileId id, checked_file_of(services_, request.id));
   Result<Blob> bytes = services_.files->read(id, request.stripe, request.first, request.count);
   // The file may have been deleted from outside. A leader that is rebuilding it asks too, and must
@@ -112,10 +81,10 @@ Result<Blob> Holder::read(const ReadCell& request) {
   return bytes;
 }
 
-Result<Blob> Holder::list(const ListFragments& request) {
+Result<ListedFragments> Holder::on(const ListFragments& request) {
   if (request.shard >= services_.placements.size())
     return Status(Code::kInvalidArgument, "no such shard");
-  ListedFragments out{epochs().of(request.shard), {}, 0};
+  ListedFragments out{on(GetEpochs{}).of(request.shard), {}, 0};
   DRUMLIN_ASSIGN(const auto files, services_.files->list(request.shard));
   const size_t most =
       services_.runtime.buggify("coding.short_listing", kMaxListedFragments, size_t{1}, size_t{3});
@@ -131,7 +100,7 @@ Result<Blob> Holder::list(const ListFragments& request) {
     }
     out.fragments.emplace_back(id.body, id.attempt);
   }
-  return Blob(encode_value(out));
+  return out;
 }
 
 }  // namespace drumlin::replica

@@ -18,8 +18,14 @@ class Holder {
   // All arguments must outlive it.
   Holder(Services& services, Space& space, FragmentCollector& collector);
 
-  // Answers a request to holders (messages.h). Yields.
-  Result<Blob> answer(uint8_t kind, const Blob& request);
+  // The requests to holders (messages.h). They yield.
+  Status on(const StoreCell& request);
+  Status on(const FinishFragment& request);
+  Result<Blob> on(const ReadCell& request);
+  Result<ListedFragments> on(const ListFragments& request);
+  Status on(const CheckFragments& hint);
+  Result<FoundStrays> on(const FindStrays& request);
+  HolderEpochs on(const GetEpochs& request) const;
 
   // These do not yield.
 
@@ -28,12 +34,6 @@ class Holder {
   void fragment_damaged(uint32_t shard) { ++added_epochs_[shard]; }
 
  private:
-  HolderEpochs epochs() const;
-  Status store(const Blob& request);
-  Status finish(const FinishFragment& request);
-  Result<Blob> read(const ReadCell& request);
-  Result<Blob> list(const ListFragments& request);
-
   Services& services_;
   Space& space_;
   FragmentCollector& collector_;

@@ -42,7 +42,7 @@ void Inspection::list_holders() {
   // Earlier than the deadline of the node that waits for the inspection.
   const Instant deadline = after(runtime.clock(), kListingTimeout / 2);
   using Listings = decltype(listed_);
-  const auto list_node = [&runtime, &nodes = nodes_, number, sets = stripes_.sets,
+  const auto list_node = [&runtime, &nodes = services_.nodes, number, sets = stripes_.sets,
                           deadline](NodeId node) {
     Listings out;
     for (const shard::StripeSet& set : sets) {
@@ -133,7 +133,7 @@ Result<InspectedShard> Inspection::inspect(const InspectShard& request) {
   std::set<std::tuple<uint64_t, uint64_t, uint32_t>> strays;
   if (!stripes_.sets.empty()) {
     const StrayFragments all =
-        find_strays(services_.runtime, nodes_, all_nodes(services_), {request.shard, 0},
+        find_strays(services_.runtime, services_.nodes, all_nodes(services_), {request.shard, 0},
                     after(services_.runtime.clock(), 10s));
     for (const auto& [node, name] : all.found)
       strays.emplace(name.body, name.attempt, name.slot);

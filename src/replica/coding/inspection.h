@@ -1,5 +1,5 @@
 // Inspection: what the holders of a shard's fragments have right now, for its leader's answers to
-// kReleaseStrays and kInspectShard (messages.h).
+// ReleaseStrays and InspectShard (messages.h).
 //
 // It lists their files anew and remembers nothing, so an answer is never older than its question.
 // All calls yield. kUnavailable: a slot has moved meanwhile.
@@ -16,8 +16,7 @@ namespace drumlin::replica {
 class Inspection {
  public:
   // All arguments must outlive it. Each inspection answers one request.
-  Inspection(Services& services, const NodeCalls& nodes, Group& group)
-      : services_(services), nodes_(nodes), group_(group) {}
+  Inspection(Services& services, Group& group) : services_(services), group_(group) {}
 
   Result<Verdicts> release_strays(const CheckFragments& request);
   Result<InspectedShard> inspect(const InspectShard& request);
@@ -29,7 +28,6 @@ class Inspection {
   bool is_listed(const shard::StripeSet& set, uint32_t slot, uint64_t body, uint64_t attempt) const;
 
   Services& services_;
-  const NodeCalls& nodes_;
   Group& group_;
   LogIndex applied_;  // before the listings, like the sets
   shard::Stripes stripes_;

@@ -1,109 +1,139 @@
-// The requests that nodes exchange about fragments (shard/coding/types.h). Their kinds are in
-// transport/wire.h. They are encoded like the values of a shard, so fields can be added.
+// The requests that nodes exchange about fragments (shard/coding/types.h).
 #pragma once
 
-#include <functional>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "replica/transport/wire.h"
-#include "runtime/runtime.h"
+#include "rpc/nodes.h"
+#include "runtime/hedge.h"
 #include "shard/coding/codec.h"
 #include "shard/coding/rows.h"
 
 namespace drumlin::replica {
-
-// How the parts of erasure coding reach any node, their own included.
-struct NodeCalls {
-  NodeId self;
-  // Yields. Errors as rpc::Channel::call(). A busy holder is asked again: see kPatient.
-  std::function<Result<Blob>(NodeId node, uint8_t kind, Rope request, Instant deadline)> call;
-  std::function<bool(NodeId node)> connected;
-};
 
 inline constexpr Duration kListingTimeout = 60s;
 
 struct FragmentId {
   uint32_t shard = 0;
   shard::FragmentName name;
+  void fields(auto& a) { a(shard, name); }
 };
 
 // -- To holders.
 
-// The answer is empty. The cell's bytes follow the message: see encode_cell().
+// A stripe needs many of these three requests at once, so they are patient.
 struct StoreCell {
+  static constexpr rpc::Kind kKind{
+      .number = 25, .lane = rpc::Lane::kChunks, .prompt = true, .patient = true, .versioned = true};
+  using Answer = void;
   FragmentId id;
   uint32_t chunk_bytes = 0;
   uint32_t stripe = 0;
   uint32_t crc = 0;
   std::vector<shard::FragmentName> siblings = {};  // of the same body, on the same holder
+  Blob bytes = {};                                 // follow the fields, so that they are not copied
+  static Result<StoreCell> decode(const Blob& request);
+  void fields(auto& a) { a(id, chunk_bytes, stripe, crc, siblings); }
 };
-// The empty answer means that the fragment is complete and durable.
+Rope encode(const StoreCell& cell);
+// The answer means that the fragment is complete and durable.
 struct FinishFragment {
+  static constexpr rpc::Kind kKind{
+      .number = 26, .lane = rpc::Lane::kBulk, .prompt = false, .patient = true, .versioned = true};
+  using Answer = void;
   FragmentId id;
   uint64_t size = 0;
   uint32_t chunk_bytes = 0;
   std::vector<uint32_t> crcs;
+  void fields(auto& a) { a(id, size, chunk_bytes, crcs); }
 };
-// The answer is the bytes.
 struct ReadCell {
+  static constexpr rpc::Kind kKind{
+      .number = 27, .lane = rpc::Lane::kChunks, .prompt = true, .patient = true, .versioned = true};
+  using Answer = Blob;
   FragmentId id;
   uint32_t stripe = 0;
   uint32_t first = 0;
   uint32_t count = 0;
-};
-// The fragments of one assignment that are complete and not known to be damaged.
-struct ListFragments {
-  uint32_t shard = 0;
-  uint32_t slot = 0;
-  uint64_t assignment = 0;
-  uint64_t from_body = 0;
+  void fields(auto& a) { a(id, stripe, first, count); }
 };
 struct ListedFragments {
   uint64_t epoch = 0;                                    // of the shard, before the listing began
   std::vector<std::pair<uint64_t, uint64_t>> fragments;  // body and attempt, in order
   uint64_t next_body = 0;  // where the next page begins; 0: there is none
+  void fields(auto& a) { a(epoch, fragments, next_body); }
+};
+// The fragments of one assignment that are complete and not known to be damaged.
+struct ListFragments {
+  static constexpr rpc::Kind kKind{
+      .number = 28, .lane = rpc::Lane::kBulk, .prompt = false, .patient = false, .versioned = true};
+  using Answer = ListedFragments;
+  uint32_t shard = 0;
+  uint32_t slot = 0;
+  uint64_t assignment = 0;
+  uint64_t from_body = 0;
+  void fields(auto& a) { a(shard, slot, assignment, from_body); }
 };
 // A hint that these fragments, or with none any of the shard, are garbage after entry `applied`.
 // The holder asks the voters before it deletes them.
 struct CheckFragments {
+  static constexpr rpc::Kind kKind{
+      .number = 29, .lane = rpc::Lane::kBulk, .prompt = false, .patient = false, .versioned = true};
+  using Answer = void;
   uint32_t shard = 0;
   uint64_t applied = 0;
   std::vector<shard::FragmentName> fragments;
   uint64_t node = 0;  // in a holder's question: the holder; 0 from earlier releases
+  void fields(auto& a) {
+    a(shard, applied, fragments);
+    a.added(1, node);
+  }
 };
-// The answer to an empty request. The epoch of a shard changes whenever the holder may have lost
+// The epoch of a shard changes whenever the holder may have lost
 // fragments of it.
 struct HolderEpochs {
   uint64_t base = 0;
   std::vector<std::pair<uint32_t, uint64_t>> added;  // by shard, in order
 
   uint64_t of(uint32_t shard) const;
+  void fields(auto& a) { a(base, added); }
 };
 
-// To any node: its fragments that may be strays (shard::Verdict).
-struct FindStrays {
-  uint32_t shard = 0;
-  uint64_t body = 0;  // 0: of all bodies, in pages
-  uint64_t from_body = 0;
+struct GetEpochs {
+  static constexpr rpc::Kind kKind{
+      .number = 30, .lane = rpc::Lane::kBulk, .prompt = true, .patient = false, .versioned = true};
+  using Answer = HolderEpochs;
 };
+
 struct FoundStrays {
   std::vector<shard::FragmentName> fragments;
   uint64_t next_body = 0;  // as in ListedFragments
+  void fields(auto& a) { a(fragments, next_body); }
+};
+// To any node: its fragments that may be strays (shard::Verdict).
+struct FindStrays {
+  static constexpr rpc::Kind kKind{
+      .number = 60, .lane = rpc::Lane::kBulk, .prompt = false, .patient = false, .versioned = true};
+  using Answer = FoundStrays;
+  uint32_t shard = 0;
+  uint64_t body = 0;  // 0: of all bodies, in pages
+  uint64_t from_body = 0;
+  void fields(auto& a) { a(shard, body, from_body); }
 };
 
 // -- To replicas.
 
-// The answer to kJudgeFragments, whose request is a CheckFragments. A replica that has not applied
-// its entry is undecided.
 struct Verdicts {
   std::vector<uint8_t> each;  // shard::Verdict
+  void fields(auto& a) { a(each); }
 };
-// kNotFound: the replica knows of no fragments of the body.
-struct GetLayout {
-  uint32_t shard = 0;
-  uint64_t body = 0;
+// A replica that has not applied the entry is undecided.
+struct JudgeFragments : CheckFragments {
+  static constexpr rpc::Kind kKind{
+      .number = 31, .lane = rpc::Lane::kBulk, .prompt = false, .patient = false, .versioned = true};
+  using Answer = Verdicts;
 };
 struct GotLayout {
   shard::Layout layout;
@@ -113,103 +143,60 @@ struct GotLayout {
   // The shard's leader says so, the body is not deleted, and no node with needed strays is down.
   bool current = false;
   bool doubtful = false;  // the leader believes that it has too few fragments
+  // Whether body and set fit each other. A reader checks that before it uses them.
+  bool sound() const {
+    return layout.body.coded() && layout.set.fits(layout.body, layout.body.coding.crcs);
+  }
+  void fields(auto& a) {
+    a(layout.body, layout.set, valid_ms);
+    a.added(1, nodes);
+    a.added(2, current);
+    a.added(3, doubtful);
+  }
+};
+// kNotFound: the replica knows of no fragments of the body.
+struct GetLayout {
+  static constexpr rpc::Kind kKind{
+      .number = 32, .lane = rpc::Lane::kBulk, .prompt = true, .patient = false, .versioned = true};
+  using Answer = GotLayout;
+  uint32_t shard = 0;
+  uint64_t body = 0;
+  void fields(auto& a) { a(shard, body); }
 };
 
 // -- To leaders. Other replicas answer kNotLeader.
 
-// The request kReleaseStrays is a CheckFragments, and its answer Verdicts. A stray is kGarbage if
-// the holders of all slots have just listed their fragments of its body. It is kNeeded if the
+// A stray is kGarbage if the holders of all slots have just listed their fragments of its body. It is kNeeded if the
 // holder of its own slot has not.
-
-// For the verification of `node`. The answer is empty unless it has a replica or a slot.
-struct InspectShard {
-  uint32_t shard = 0;
-  uint64_t node = 0;
-  bool has_replica = false;
+struct ReleaseStrays : CheckFragments {
+  static constexpr rpc::Kind kKind{
+      .number = 61, .lane = rpc::Lane::kBulk, .prompt = false, .patient = false, .versioned = true};
+  using Answer = Verdicts;
 };
+
 struct InspectedShard {
   uint64_t unreadable = 0;  // bodies of which too few fragments can be found now
   uint64_t incomplete = 0;  // others that lack a fragment on that node
   uint64_t degraded = 0;    // others that lack one elsewhere, or have one on a node that is away
   std::vector<std::string> unreadable_objects = {};  // some of their owners
   std::vector<std::string> incomplete_objects = {};
+  void fields(auto& a) {
+    a(unreadable, incomplete, degraded, unreadable_objects, incomplete_objects);
+  }
+};
+// For the verification of `node`. The answer is empty unless it has a replica or a slot.
+struct InspectShard {
+  static constexpr rpc::Kind kKind{
+      .number = 62, .lane = rpc::Lane::kBulk, .prompt = false, .patient = false, .versioned = true};
+  using Answer = InspectedShard;
+  uint32_t shard = 0;
+  uint64_t node = 0;
+  bool has_replica = false;
+  void fields(auto& a) { a(shard, node, has_replica); }
 };
 
-template <typename A>
-void fields(A& a, FragmentId& v) {
-  a(v.shard, v.name);
-}
-template <typename A>
-void fields(A& a, StoreCell& v) {
-  a(v.id, v.chunk_bytes, v.stripe, v.crc, v.siblings);
-}
-template <typename A>
-void fields(A& a, FinishFragment& v) {
-  a(v.id, v.size, v.chunk_bytes, v.crcs);
-}
-template <typename A>
-void fields(A& a, ReadCell& v) {
-  a(v.id, v.stripe, v.first, v.count);
-}
-template <typename A>
-void fields(A& a, ListFragments& v) {
-  a(v.shard, v.slot, v.assignment, v.from_body);
-}
-template <typename A>
-void fields(A& a, ListedFragments& v) {
-  a(v.epoch, v.fragments, v.next_body);
-}
-template <typename A>
-void fields(A& a, CheckFragments& v) {
-  a(v.shard, v.applied, v.fragments);
-  a.added(1, v.node);
-}
-template <typename A>
-void fields(A& a, FindStrays& v) {
-  a(v.shard, v.body, v.from_body);
-}
-template <typename A>
-void fields(A& a, FoundStrays& v) {
-  a(v.fragments, v.next_body);
-}
-template <typename A>
-void fields(A& a, HolderEpochs& v) {
-  a(v.base, v.added);
-}
-template <typename A>
-void fields(A& a, Verdicts& v) {
-  a(v.each);
-}
-template <typename A>
-void fields(A& a, GetLayout& v) {
-  a(v.shard, v.body);
-}
-template <typename A>
-void fields(A& a, GotLayout& v) {
-  a(v.layout.body, v.layout.set, v.valid_ms);
-  a.added(1, v.nodes);
-  a.added(2, v.current);
-  a.added(3, v.doubtful);
-}
-template <typename A>
-void fields(A& a, InspectShard& v) {
-  a(v.shard, v.node, v.has_replica);
-}
-template <typename A>
-void fields(A& a, InspectedShard& v) {
-  a(v.unreadable, v.incomplete, v.degraded, v.unreadable_objects, v.incomplete_objects);
-}
-
-Rope encode_cell(const StoreCell& cell, const Blob& bytes);
-// kCorrupt.
-Result<std::pair<StoreCell, Blob>> decode_cell(const Blob& request);
-// Also checks that body and set fit each other. kCorrupt, kUnsupported.
-Result<GotLayout> decode_layout(std::string_view answer);
-
-// Yields.
-Result<HolderEpochs> ask_epochs(const NodeCalls& nodes, NodeId node, Instant deadline);
 // All pages of the listing, with the epoch of the first. Yields.
-Result<ListedFragments> list_fragments(const NodeCalls& nodes, NodeId node, ListFragments request,
+Result<ListedFragments> list_fragments(const rpc::Nodes& nodes, NodeId node, ListFragments request,
                                        Instant deadline);
 
 struct StrayFragments {
@@ -217,20 +204,31 @@ struct StrayFragments {
   std::vector<NodeId> silent;  // nodes that are connected, but have not said what they have
 };
 // Asks those of `among` that are connected. Yields.
-StrayFragments find_strays(Runtime& runtime, const NodeCalls& nodes, std::vector<uint64_t> among,
+StrayFragments find_strays(Runtime& runtime, const rpc::Nodes& nodes, std::vector<uint64_t> among,
                            FindStrays request, Instant deadline);
 
 // Asks `replicas` until one answers as the leader. Yields. kUnsupported: one of them runs an
 // earlier release, and no other leads.
-Result<Blob> ask_leader(Runtime& runtime, const NodeCalls& nodes, std::vector<NodeId> replicas,
-                        uint8_t kind, std::string request);
-
-// Sends a request whose answer is a message. Yields.
-template <typename Answer, typename Request>
-Result<Answer> ask_node(const NodeCalls& nodes, NodeId node, uint8_t kind, const Request& request,
-                        Instant deadline) {
-  DRUMLIN_ASSIGN(const Blob answer, nodes.call(node, kind, encode_value(request), deadline));
-  return decode_value<Answer>(answer.view(), "answer about fragments");
+template <typename Request>
+rpc::Reply<Request> ask_leader(Runtime& runtime, const rpc::Nodes& nodes,
+                               std::vector<NodeId> replicas, const Request& request) {
+  constexpr Duration kAskNextAfter = 1s;
+  std::erase_if(replicas, [&](NodeId node) { return !nodes.connected(node); });
+  const Instant deadline = after(runtime.clock(), kListingTimeout);
+  Hedged<rpc::Reply<Request>> answers(runtime, "ask leader", replicas.size(), kAskNextAfter,
+                                      [&nodes, replicas, request, deadline](size_t i) {
+                                        return nodes.call(replicas[i], request, deadline);
+                                      });
+  Status failure(Code::kUnavailable, "it has no leader that can be reached");
+  while (auto answer = answers.next()) {
+    if (answer->ok()) return std::move(*answer);
+    if (answer->is(Code::kUnsupported)) {
+      failure = Status(Code::kUnsupported, "its leader may run an earlier release");
+    } else if (!answer->is(Code::kNotLeader)) {
+      failure = answer->status();
+    }
+  }
+  return failure;
 }
 
 }  // namespace drumlin::replica

@@ -66,7 +66,7 @@ Status Rebuilder::compare(const Epochs& epochs) {
   std::set<Target> successors;
   for (const Target& target : all) {
     if (!is_due(target, epochs) || !context_.leads()) continue;
-    auto fragments = list_fragments(context_.parts.nodes, NodeId(target.node),
+    auto fragments = list_fragments(context_.parts.services.nodes, NodeId(target.node),
                                     {context_.shard(), target.slot, target.assignment, 0},
                                     context_.now() + kListingTimeout);
     if (!is_holder(target)) successors.insert(target);
@@ -141,7 +141,7 @@ Status Rebuilder::rebuild(uint64_t number, uint64_t& bytes) {
     if (!comparison.missing.contains(number)) continue;
     if (body != nullptr && body->layout.set.id == target.set &&
         !(body->layout.retired && is_holder(target))) {
-      if (!context_.parts.nodes.connected(NodeId(target.node))) continue;
+      if (!context_.parts.services.nodes.connected(NodeId(target.node))) continue;
       bytes += body->geometry().fragment_bytes();
       if (const Status restored = restore(body, target); !restored.ok()) {
         context_.parts.services.observer.log.debug("coding", "a fragment cannot be restored now",
@@ -170,7 +170,8 @@ Status Rebuilder::switch_slots() {
     if (context_.stripes.find(target.set) == nullptr || is_holder(target)) continue;
     if (known == compared_.end() || !known->second.missing.empty()) continue;
     // The successor may have lost a drive while it was filled.
-    const auto epochs = ask_epochs(context_.parts.nodes, NodeId(target.node), context_.deadline());
+    const auto epochs =
+        context_.parts.services.nodes.call(NodeId(target.node), GetEpochs{}, context_.deadline());
     if (!epochs.ok() || epochs->of(context_.shard()) != compared_.at(target).epoch) continue;
     shard::SwitchSlot next;
     next.set = target.set;
@@ -201,7 +202,7 @@ bool Rebuilder::is_unreadable(const shard::StripeSet& set, uint64_t body) const 
     const shard::Assignment& holder = set.slots[slot].holder;
     const auto known = compared_.find({set.id, slot, holder.number, holder.node});
     const bool lacks = known != compared_.end() && known->second.missing.contains(body);
-    if (lacks || !context_.parts.nodes.connected(NodeId(holder.node))) ++lacking;
+    if (lacks || !context_.parts.services.nodes.connected(NodeId(holder.node))) ++lacking;
   }
   return lacking > set.scheme.parity;
 }

@@ -5,7 +5,6 @@
 namespace drumlin::replica {
 namespace {
 
-// In the order on the wire.
 constexpr std::array kCounts = {&CodingReport::shards,
                                 &CodingReport::coded_bodies,
                                 &CodingReport::coded_bytes,
@@ -27,29 +26,6 @@ void CodingReport::add(const CodingReport& other) {
   for (const auto& [node, count] : other.slots)
     slots[node] += count;
   if (problem.empty()) problem = other.problem;
-}
-
-void CodingReport::write(Writer& out) const {
-  for (const auto count : kCounts)
-    out.u64(this->*count);
-  out.u32(static_cast<uint32_t>(slots.size()));
-  for (const auto& [node, count] : slots) {
-    out.u64(node.value());
-    out.u64(count);
-  }
-  out.bytes(problem);
-}
-
-CodingReport CodingReport::read(Reader& in) {
-  CodingReport out;
-  for (const auto count : kCounts)
-    out.*count = in.u64();
-  for (uint32_t left = in.u32(); left > 0 && in.ok(); --left) {
-    const NodeId node(in.u64());
-    out.slots[node] = in.u64();
-  }
-  out.problem = in.bytes();
-  return out;
 }
 
 }  // namespace drumlin::replica

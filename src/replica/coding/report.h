@@ -5,7 +5,6 @@
 #include <map>
 #include <string>
 
-#include "base/codec.h"
 #include "base/strong_id.h"
 
 namespace drumlin::replica {
@@ -27,8 +26,11 @@ struct CodingReport {
   std::string problem;               // why one of the shards cannot convert; empty: none is known
 
   void add(const CodingReport& other);
-  void write(Writer& out) const;
-  static CodingReport read(Reader& in);
+  void fields(auto& a) {
+    a(shards, coded_bodies, coded_bytes, fragment_bytes, backlog_bodies, backlog_bytes,
+      copied_bytes, retired_bodies, degraded_bodies, unreadable_bodies, fragments_to_restore,
+      moving_slots, slots, problem);
+  }
 };
 
 }  // namespace drumlin::replica

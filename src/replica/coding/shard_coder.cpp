@@ -123,10 +123,9 @@ Status ShardCoder::forget_retired() {
 }
 
 bool ShardCoder::send_hint(NodeId node, CheckFragments hint) {
-  const NodeCalls& nodes = context_.parts.nodes;
+  const rpc::Nodes& nodes = context_.parts.services.nodes;
   hint.applied = context_.group.applied().value();
-  return nodes.connected(node) &&
-         nodes.call(node, kCheckFragments, encode_value(hint), context_.now() + kHintTimeout).ok();
+  return nodes.connected(node) && nodes.call(node, hint, context_.now() + kHintTimeout).ok();
 }
 
 // Nodes that have lost an assignment check all their fragments of the shard.

@@ -3,21 +3,10 @@
 #include <algorithm>
 #include <optional>
 
-#include "base/codec.h"
 #include "replica/read_state.h"
-#include "shard/large/codec.h"
 #include "shard/large/rows.h"
 
 namespace drumlin::replica {
-
-template <typename A>
-void fields(A& a, AskCopies& v) {
-  a(v.shard, v.index, v.bodies, v.only_rows);
-}
-template <typename A>
-void fields(A& a, CopyAnswers& v) {
-  a(v.complete, v.states, v.rows);
-}
 
 namespace {
 
@@ -63,27 +52,21 @@ bool CopyProof::fragments_suffice(uint32_t shard) const {
 Result<CopyProof::Members> CopyProof::members_of(uint32_t shard) {
   if (auto own = groups_.at(GroupId(shard))->core().committed_members())
     return Members{services_.options.self, std::move(*own)};
-  std::string request;
-  Writer(request).u32(shard);
   // A copy, because the placement is replaced at any wait.
   for (const NodeId node : raft::Nodes(services_.placement_of(GroupId(shard)).holders)) {
-    const auto bytes =
-        outbox_.call(node, kMembers, request, after(services_.runtime.clock(), kMembersTimeout));
-    if (!bytes.ok()) continue;
-    if (auto committed = decode_committed_members(*bytes); committed.ok())
-      return Members{node, std::move(*committed)};
+    const auto committed = services_.nodes.call(node, GetMembers{shard},
+                                                after(services_.runtime.clock(), kMembersTimeout));
+    if (committed.ok()) return Members{node, *committed};
   }
   return Status(Code::kUnavailable, "shard " + std::to_string(shard) + " has no leader");
 }
 
 Result<CopyAnswers> CopyProof::ask(NodeId node, const AskCopies& request) {
   if (node == services_.options.self) return answer(request);
-  const auto bytes = outbox_.call(node, kAskCopies, encode_value(request),
-                                  after(services_.runtime.clock(), kAskCopiesTimeout));
-  if (bytes.is(Code::kUnsupported) && !request.only_rows) return ask_earlier_release(node, request);
-  DRUMLIN_TRY(bytes.status());
-  DRUMLIN_ASSIGN(CopyAnswers out, decode_value<CopyAnswers>(*bytes, "answer about copies"));
-  if (out.states.size() != (request.only_rows ? 0 : request.bodies.size()))
+  auto out =
+      services_.nodes.call(node, request, after(services_.runtime.clock(), kAskCopiesTimeout));
+  if (out.is(Code::kUnsupported) && !request.only_rows) return ask_earlier_release(node, request);
+  if (out.ok() && out->states.size() != (request.only_rows ? 0 : request.bodies.size()))
     return Status(Code::kCorrupt, "an answer about other bodies");
   return out;
 }
@@ -92,9 +75,8 @@ Result<CopyAnswers> CopyProof::ask(NodeId node, const AskCopies& request) {
 CopyAnswers CopyProof::ask_earlier_release(NodeId node, const AskCopies& request) {
   CopyAnswers out;
   for (const uint64_t body : request.bodies) {
-    const auto byte =
-        outbox_.call(node, kReadChunk, encode(ReadChunk{{request.shard, body, 0}, 0, 1}),
-                     after(services_.runtime.clock(), kAskCopiesTimeout));
+    const auto byte = services_.nodes.call(node, ReadChunk{{request.shard, body, 0}, 0, 1},
+                                           after(services_.runtime.clock(), kAskCopiesTimeout));
     if (byte.is(Code::kTimeout)) break;
     CopyState state = byte.ok() ? CopyState::kHere : CopyState::kUnknown;
     if (byte.is(Code::kNotFound)) state = CopyState::kUnneeded;
@@ -103,13 +85,6 @@ CopyAnswers CopyProof::ask_earlier_release(NodeId node, const AskCopies& request
   }
   out.states.resize(request.bodies.size(), static_cast<uint8_t>(CopyState::kUnknown));
   return out;
-}
-
-Result<std::string> CopyProof::serve(std::string_view request) {
-  DRUMLIN_ASSIGN(const AskCopies decoded,
-                 decode_value<AskCopies>(request, "question about copies"));
-  DRUMLIN_ASSIGN(const CopyAnswers answers, answer(decoded));
-  return encode_value(answers);
 }
 
 Result<CopyAnswers> CopyProof::answer(const AskCopies& request) {

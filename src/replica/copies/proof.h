@@ -10,8 +10,6 @@
 
 #include <cstdint>
 #include <span>
-#include <string>
-#include <string_view>
 #include <vector>
 
 #include "replica/chunks/chunk_upkeep.h"
@@ -19,7 +17,7 @@
 #include "replica/group.h"
 #include "replica/repair/repair.h"
 #include "replica/services.h"
-#include "replica/transport/outbox.h"
+#include "shard/large/codec.h"
 
 namespace drumlin::replica {
 
@@ -37,17 +35,23 @@ enum class StrayVerdict : uint8_t { kKeep, kHandOver, kDelete };
 // with a wrong state cannot cause a loss. Pure.
 StrayVerdict judge_stray(std::span<const CopyState> voters, bool fragments_suffice);
 
-struct AskCopies {
-  uint32_t shard = 0;
-  uint64_t index = 0;  // of a committed entry; a replica that is behind it knows less
-  std::vector<uint64_t> bodies = {};
-  bool only_rows = false;  // asks for the rows of all these bodies, and for no states
-};
 struct CopyAnswers {
   // The replica's log reaches the index, and its node lacks no copy of any body.
   bool complete = false;
   std::vector<uint8_t> states = {};         // CopyState, by AskCopies::bodies
   std::vector<shard::LargeBody> rows = {};  // of the bodies that it lacks, in their order
+  void fields(auto& a) { a(complete, states, rows); }
+};
+// kUnavailable: the node has no state of the shard.
+struct AskCopies {
+  static constexpr rpc::Kind kKind{
+      .number = 40, .lane = rpc::Lane::kBulk, .prompt = false, .patient = false, .versioned = true};
+  using Answer = CopyAnswers;
+  uint32_t shard = 0;
+  uint64_t index = 0;  // of a committed entry; a replica that is behind it knows less
+  std::vector<uint64_t> bodies = {};
+  bool only_rows = false;  // asks for the rows of all these bodies, and for no states
+  void fields(auto& a) { a(shard, index, bodies, only_rows); }
 };
 
 class CopyProof {
@@ -56,14 +60,9 @@ class CopyProof {
   static constexpr size_t kBodiesPerRequest = 128;
 
   // All arguments must outlive it.
-  CopyProof(Services& services, const Groups& groups, Outbox& outbox, Chunks& chunks,
-            const Repair& repair, const ChunkUpkeep& upkeep)
-      : services_(services),
-        groups_(groups),
-        outbox_(outbox),
-        chunks_(chunks),
-        repair_(repair),
-        upkeep_(upkeep) {}
+  CopyProof(Services& services, const Groups& groups, Chunks& chunks, const Repair& repair,
+            const ChunkUpkeep& upkeep)
+      : services_(services), groups_(groups), chunks_(chunks), repair_(repair), upkeep_(upkeep) {}
 
   struct Members {
     NodeId leader;
@@ -75,16 +74,13 @@ class CopyProof {
   Result<CopyAnswers> ask(NodeId node, const AskCopies& request);
   // Whether the shard's leader confirms that all its coded bodies can be read.
   bool fragments_suffice(uint32_t shard) const;
-  // Serves kAskCopies. kUnavailable: this node has no state of the shard.
-  Result<std::string> serve(std::string_view request);
+  Result<CopyAnswers> answer(const AskCopies& request);
 
  private:
-  Result<CopyAnswers> answer(const AskCopies& request);
   CopyAnswers ask_earlier_release(NodeId node, const AskCopies& request);
 
   Services& services_;
   const Groups& groups_;
-  Outbox& outbox_;
   Chunks& chunks_;
   const Repair& repair_;
   const ChunkUpkeep& upkeep_;

@@ -3,10 +3,7 @@
 #include <algorithm>
 #include <vector>
 
-#include "base/codec.h"
-#include "base/hash/digest.h"
 #include "runtime/fan_out.h"
-#include "shard/large/rows.h"
 
 namespace drumlin::replica {
 namespace {
@@ -17,22 +14,21 @@ constexpr Duration kHandOverTimeout = 10s;  // per request
 constexpr int kReadBackAttempts = 3;
 
 // Reads the voter's whole copy. kCorrupt: it is damaged or missing.
-Status read_back(Services& services, Outbox& outbox, NodeId voter, uint32_t shard,
-                 const shard::LargeBody& body, Cancellation& stop) {
+Status read_back(Services& services, NodeId voter, uint32_t shard, const shard::LargeBody& body,
+                 Cancellation& stop) {
   Runtime& runtime = services.runtime;
   for (uint32_t number = 0; number < body.crcs.size(); ++number) {
-    const std::string request =
-        encode(ReadChunk{{shard, body.number, number}, 0, body.chunk_bytes});
-    Result<std::string> bytes = Status(Code::kUnavailable);
+    const ReadChunk request{{shard, body.number, number}, 0, body.chunk_bytes};
+    Result<Blob> bytes = Status(Code::kUnavailable);
     // A body can have thousands of chunks, so one busy moment must not end the reading.
     for (int attempt = 0; attempt < kReadBackAttempts && !bytes.ok(); ++attempt) {
       if (attempt > 0) DRUMLIN_TRY(runtime.sleep_for(kMinStraysPause, &stop));
-      bytes = outbox.call(voter, kReadChunk, request, after(runtime.clock(), kHandOverTimeout));
+      bytes = services.nodes.call(voter, request, after(runtime.clock(), kHandOverTimeout));
       if (bytes.is(Code::kCorrupt) || bytes.is(Code::kFailedPrecondition))
         return {Code::kCorrupt, bytes.status().message()};
     }
     DRUMLIN_TRY(bytes.status());
-    if (crc32c(*bytes) != body.crcs[number]) return {Code::kCorrupt, "a chunk has other bytes"};
+    if (bytes->crc32c() != body.crcs[number]) return {Code::kCorrupt, "a chunk has other bytes"};
     DRUMLIN_TRY(services.snapshots.pass(runtime, bytes->size(),
                                         services.options.snapshot_bytes_per_s, &stop));
   }
@@ -41,11 +37,9 @@ Status read_back(Services& services, Outbox& outbox, NodeId voter, uint32_t shar
 
 }  // namespace
 
-Strays::Strays(Services& services, const Groups& groups, Outbox& outbox, Chunks& chunks,
-               CopyProof& proof)
+Strays::Strays(Services& services, const Groups& groups, Chunks& chunks, CopyProof& proof)
     : services_(services),
       groups_(groups),
-      outbox_(outbox),
       chunks_(chunks),
       proof_(proof),
       wanted_(services.runtime.scheduler(), services.runtime.clock()) {}
@@ -127,7 +121,7 @@ Result<size_t> Strays::clear_some(uint32_t shard, std::span<const uint64_t> bodi
     const auto answer = proof_.ask(voter, {shard, 0, {body}, /*only_rows=*/true});
     if (answer.is(Code::kUnsupported)) return true;  // an earlier release, which has read one byte
     if (!answer.ok() || answer->rows.empty()) return false;
-    const Status read = read_back(services_, outbox_, voter, shard, answer->rows.front(), stop);
+    const Status read = read_back(services_, voter, shard, answer->rows.front(), stop);
     if (read.is(Code::kCorrupt)) hand_over(shard, voter, answer->rows.front(), stop).ignore();
     return read.ok();
   };
@@ -173,18 +167,10 @@ Status Strays::hand_over(uint32_t shard, NodeId voter, const shard::LargeBody& b
     DRUMLIN_TRY(services_.snapshots.pass(runtime, bytes->size(),
                                          services_.options.snapshot_bytes_per_s, &stop));
     const StoreChunk chunk{id, body.crcs[number], *bytes, {}, body.chunk_bytes};
-    DRUMLIN_TRY(outbox_
-                    .call_shared(voter, kStoreChunk, encode(chunk),
-                                 after(runtime.clock(), kHandOverTimeout))
-                    .status());
+    DRUMLIN_TRY(services_.nodes.call(voter, chunk, after(runtime.clock(), kHandOverTimeout)));
   }
-  std::string request;
-  Writer out(request);
-  out.u32(shard);
-  out.raw(shard::encode(body));
-  const Status finished =
-      outbox_.call(voter, kFinishBody, std::move(request), after(runtime.clock(), kHandOverTimeout))
-          .status();
+  Status finished = services_.nodes.call(voter, FinishBody{shard, body},
+                                         after(runtime.clock(), kHandOverTimeout));
   if (finished.ok()) runtime.probe("drives.stray_handed_over");
   if (!finished.ok() && !intact) damaged_.emplace(shard, body.number);
   return finished;

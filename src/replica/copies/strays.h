@@ -18,8 +18,7 @@ namespace drumlin::replica {
 class Strays {
  public:
   // All arguments must outlive it.
-  Strays(Services& services, const Groups& groups, Outbox& outbox, Chunks& chunks,
-         CopyProof& proof);
+  Strays(Services& services, const Groups& groups, Chunks& chunks, CopyProof& proof);
 
   // Runs until `stop`, in a fiber of its own.
   void run(Cancellation& stop);
@@ -45,7 +44,6 @@ class Strays {
 
   Services& services_;
   const Groups& groups_;
-  Outbox& outbox_;
   Chunks& chunks_;
   CopyProof& proof_;
   std::map<uint32_t, Pending> pending_;

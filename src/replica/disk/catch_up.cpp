@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/codec.h"
 #include "replica/read_state.h"
 #include "replica/transport/wire.h"
 #include "shard/coding/rows.h"
@@ -52,8 +51,8 @@ bool CatchUp::keeps_snapshot(GroupId group) const {
   return space_.level() == Space::Level::kPlenty || (transfer_ && transfer_->group == group);
 }
 
-Result<CatchUp::Size> CatchUp::size_of(Group& group) {
-  Size size;
+Result<ShardSize> CatchUp::size_of(Group& group) {
+  ShardSize size;
   const auto add = [&size](auto /*bucket*/, const shard::BucketRow& row) {
     for (const shard::Usage& usage : {row.usage, row.retained}) {
       if (usage.partial) continue;
@@ -79,10 +78,10 @@ void CatchUp::ask_leader(Group& group, Cancellation& stop) {
   const NodeId leader = group.core().leader();
   if (leader == NodeId() || leader == services_.options.self || !services_.kv.durable()) return;
   if (!group.core().members().votes(services_.options.self)) return;
-  const Result<Size> own = size_of(group);
+  const Result<ShardSize> own = size_of(group);
   if (!own.ok()) return;
   const uint64_t free_bytes = space_.free_bytes();
-  Size size = *own;
+  ShardSize size = *own;
   if (space_.copies_on_drives()) size.copied = 0;  // they take no room on this disk
   if (const auto failed = too_large_.find(group.id());
       failed != too_large_.end() &&
@@ -90,18 +89,13 @@ void CatchUp::ask_leader(Group& group, Cancellation& stop) {
     size = {std::min(size.capped, failed->second.size.capped),
             std::min(size.copied, failed->second.size.copied)};
   }
-  std::string request;
-  Writer out(request);
-  out.u32(static_cast<uint32_t>(group.id().value()));
-  out.u64(size.capped - size.capped / kShrunkByPart);
-  out.u64(size.copied - size.copied / kShrunkByPart);
-  const auto reply = loop_.call(leader, kSnapshotIfSmaller, std::move(request),
-                                after(clock, services_.options.request_timeout));
-  if (!reply.ok()) return;
-  Reader in(*reply);
-  const Size leaders_size{in.u64(), in.u64()};
-  const LogIndex index(in.u64());
-  if (!in.ok()) return;
+  const SnapshotIfSmaller request{
+      static_cast<uint32_t>(group.id().value()),
+      {size.capped - size.capped / kShrunkByPart, size.copied - size.copied / kShrunkByPart}};
+  const auto promise =
+      services_.nodes.call(leader, request, after(clock, services_.options.request_timeout));
+  if (!promise.ok()) return;
+  const LogIndex index = promise->index;
   transfer_ = Transfer{group.id(), clock.now()};
   const Instant limit = after(clock, kLongestTransfer);
   while (group.applied() < index && !transfer_->too_large && clock.now() < limit &&
@@ -109,17 +103,15 @@ void CatchUp::ask_leader(Group& group, Cancellation& stop) {
     if (!services_.runtime.sleep_for(kTransferPollInterval, &stop).ok()) return;
   }
   if (group.applied() >= index) services_.runtime.probe("disk.caught_up_with_deletions");
-  if (transfer_->too_large) too_large_[group.id()] = {leaders_size, free_bytes};
+  if (transfer_->too_large) too_large_[group.id()] = {promise->size, free_bytes};
   transfer_.reset();
   group.sweep_snapshots(keeps_snapshot(group.id()));
 }
 
 // The leader sends a snapshot to a follower that needs entries which the log no longer has.
-Result<std::string> CatchUp::answer(NodeId from, std::string_view request) {
-  Reader in(request);
-  const auto found = groups_.find(GroupId(in.u32()));
-  const Size below{in.u64(), in.u64()};
-  if (!in.ok() || found == groups_.end()) return Status(Code::kInvalidArgument, "no such shard");
+rpc::Reply<SnapshotIfSmaller> CatchUp::answer(NodeId from, const SnapshotIfSmaller& request) {
+  const auto found = groups_.find(GroupId(request.shard));
+  if (found == groups_.end()) return Status(Code::kInvalidArgument, "no such shard");
   Group& group = *found->second;
   const raft::Raft& core = group.core();
   const auto progress = core.progress().find(from);
@@ -127,16 +119,11 @@ Result<std::string> CatchUp::answer(NodeId from, std::string_view request) {
     return not_leader({});
   if (progress->second.match >= group.applied())
     return Status(Code::kFailedPrecondition, "the replica is not behind");
-  DRUMLIN_ASSIGN(const Size size, size_of(group));
-  if (size.capped >= below.capped && size.copied >= below.copied)
+  DRUMLIN_ASSIGN(const ShardSize size, size_of(group));
+  if (size.capped >= request.below.capped && size.copied >= request.below.copied)
     return Status(Code::kFailedPrecondition, "the shard is not smaller");
   compaction_.drop_applied(group.id());
-  std::string reply;
-  Writer out(reply);
-  out.u64(size.capped);
-  out.u64(size.copied);
-  out.u64(group.applied().value());
-  return reply;
+  return SnapshotIfSmaller::Promise{size, group.applied()};
 }
 
 }  // namespace drumlin::replica

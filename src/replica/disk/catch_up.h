@@ -21,12 +21,34 @@
 
 namespace drumlin::replica {
 
+struct ShardSize {
+  uint64_t capped = 0;  // each object counts up to a limit
+  uint64_t copied = 0;  // all bytes but the coded ones
+  void fields(auto& a) { a(capped, copied); }
+};
+// To the leader. kFailedPrecondition: neither of its sizes is below the asker's.
+struct SnapshotIfSmaller {
+  struct Promise {
+    ShardSize size;
+    LogIndex index;
+    void fields(auto& a) { a(size, index); }
+  };
+  static constexpr rpc::Kind kKind{.number = 48,
+                                   .lane = rpc::Lane::kBulk,
+                                   .prompt = false,
+                                   .patient = false,
+                                   .versioned = false};
+  using Answer = Promise;
+  uint32_t shard = 0;
+  ShardSize below;
+  void fields(auto& a) { a(shard, below); }
+};
+
 class CatchUp {
  public:
   // All arguments must outlive it.
-  CatchUp(Services& services, Loop& loop, const Groups& groups, Space& space,
-          Compaction& compaction)
-      : services_(services), loop_(loop), groups_(groups), space_(space), compaction_(compaction) {}
+  CatchUp(Services& services, const Groups& groups, Space& space, Compaction& compaction)
+      : services_(services), groups_(groups), space_(space), compaction_(compaction) {}
 
   // Runs until `stop`, in a fiber of its own.
   void run(Cancellation& stop);
@@ -40,8 +62,8 @@ class CatchUp {
   // Whether the parts that have arrived are worth their space.
   bool keeps_snapshot(GroupId group) const;
 
-  // The leader's side of kSnapshotIfSmaller. Yields.
-  Result<std::string> answer(NodeId from, std::string_view request);
+  // The leader's side. Yields.
+  rpc::Reply<SnapshotIfSmaller> answer(NodeId from, const SnapshotIfSmaller& request);
 
  private:
   struct Transfer {
@@ -50,22 +72,17 @@ class CatchUp {
     bool too_large = false;
   };
   // Two estimates, because a huge body hides the deletion of small objects, and the reverse.
-  struct Size {
-    uint64_t capped = 0;  // each object counts up to a limit
-    uint64_t copied = 0;  // all bytes but the coded ones
-  };
   void ask_leader(Group& group, Cancellation& stop);
-  Result<Size> size_of(Group& group);
+  Result<ShardSize> size_of(Group& group);
 
   Services& services_;
-  Loop& loop_;
   const Groups& groups_;
   Space& space_;
   Compaction& compaction_;
   std::set<GroupId> behind_;
   std::optional<Transfer> transfer_;
   struct Failure {
-    Size size;                // of the shard
+    ShardSize size;           // of the shard
     uint64_t free_bytes = 0;  // of this disk, before the transfer
   };
   std::map<GroupId, Failure> too_large_;

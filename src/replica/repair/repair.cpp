@@ -95,27 +95,28 @@ std::vector<NodeId> Repair::others(uint32_t shard) const {
 
 // A replica that fails at once may only be busy. It is asked again while another one is silent,
 // which can last for the whole timeout.
-Repair::Found Repair::ask(uint32_t shard, uint8_t kind, const std::string& request, Duration each,
-                          Instant deadline, const Take& take) {
-  using Answer = std::optional<std::pair<NodeId, Result<std::string>>>;
+template <typename Request>
+Repair::Found Repair::ask(uint32_t shard, const Request& request, Duration each, Instant deadline,
+                          const Take& take) {
+  using Answer = std::optional<std::pair<NodeId, Result<Blob>>>;
   const std::vector<NodeId> peers = others(shard);
   const auto asked = std::make_shared<std::set<NodeId>>();
   Hedged<Answer> answers(
       services_.runtime, "ask replica", kMaxRequestsPerReplica * peers.size(), kRepairHedgeDelay,
-      [this, peers, asked, kind, request, each, deadline](size_t i) -> Answer {
+      [this, peers, asked, request, each, deadline](size_t i) -> Answer {
         const NodeId peer = peers[i % peers.size()];
         if (!asked->insert(peer).second) {
           services_.runtime.sleep_for(kChunkPollInterval).ignore();
           return std::nullopt;
         }
         const Instant until = std::min(deadline, after(services_.runtime.clock(), each));
-        return std::pair(peer, loop_.call(peer, kind, request, until));
+        return std::pair(peer, services_.nodes.call(peer, request, until));
       });
   Found worst = Found::kNowhere;
   for (std::set<NodeId> answered; answered.size() < peers.size();) {
     Answer answer = answers.next().value_or(std::nullopt);
     if (!answer) continue;
-    const Found found = take(std::move(answer->second));
+    const Found found = take(answer->second);
     if (found == Found::kFetched || found >= Found::kNoRoom) return found;
     worst = std::max(worst, found);
     answered.insert(answer->first);
@@ -275,17 +276,17 @@ Repair::Found Repair::fetch(const StoreChunk& chunk, Instant deadline) {
     if (found == Found::kFetched) services_.runtime.probe("chunks.adopted");
     if (found != Found::kNowhere) return found;
   }
-  const std::string request = encode(ReadChunk{id, 0, UINT64_MAX});
-  const auto take = [&](Result<std::string> answer) {
+  const auto take = [&](const Result<Blob>& answer) {
     if (answer.is(kCoded)) services_.runtime.probe("coding.no_copy_to_fetch");
     if (answer.is(Code::kNotFound) || answer.is(kCoded)) return Found::kGone;
     // A replica that lacks the chunk says so. All other errors may be temporary.
     if (answer.is(Code::kFailedPrecondition)) return Found::kNowhere;
     if (answer.is(kOnAbsentDrive)) return Found::kAway;
     if (!answer.ok()) return Found::kNotYet;
-    return store(chunk, Blob(std::move(*answer)), fetched_);
+    return store(chunk, *answer, fetched_);
   };
-  const Found found = ask(id.shard, kReadChunk, request, kChunkFetchTimeout, deadline, take);
+  const Found found =
+      ask(id.shard, ReadChunk{id, 0, UINT64_MAX}, kChunkFetchTimeout, deadline, take);
   const bool own_drive_away = services_.files != nullptr && services_.files->drives().away();
   return found == Found::kNowhere && own_drive_away ? Found::kAway : found;
 }
@@ -418,20 +419,19 @@ Repair::Found Repair::restore(const std::string& key, Instant deadline) {
   if (piece->body.generation == bodies::BodyKey::kChunks && !needs_repair(key)) return Found::kGone;
   const RowRequest request{piece->body.shard, piece->body.generation == bodies::BodyKey::kChunks,
                            key.substr(bodies::PieceKey::kGenerationEnd)};
-  return ask(
-      request.shard, kReadRow, encode(request), kPieceFetchTimeout, deadline,
-      [&](Result<std::string> answer) {
-        if (answer.is(Code::kNotFound) || answer.is(Code::kCorrupt)) return Found::kNowhere;
-        if (!answer.ok()) return Found::kNotYet;
-        Status restored;
-        services_.runtime.offload([&] { restored = services_.kv.upkeep().restore(key, *answer); });
-        if (restored.is(Code::kNoSpace)) return Found::kNoRoom;
-        if (restored.is(Code::kFailedPrecondition)) return Found::kNowhere;
-        if (!restored.ok()) kv_is_broken(services_, restored);
-        services_.runtime.probe("replica.value_mended");
-        repaired_.Increment();
-        return Found::kFetched;
-      });
+  return ask(request.shard, request, kPieceFetchTimeout, deadline, [&](const Result<Blob>& answer) {
+    if (answer.is(Code::kNotFound) || answer.is(Code::kCorrupt)) return Found::kNowhere;
+    if (!answer.ok()) return Found::kNotYet;
+    Status restored;
+    services_.runtime.offload(
+        [&] { restored = services_.kv.upkeep().restore(key, std::string(answer->view())); });
+    if (restored.is(Code::kNoSpace)) return Found::kNoRoom;
+    if (restored.is(Code::kFailedPrecondition)) return Found::kNowhere;
+    if (!restored.ok()) kv_is_broken(services_, restored);
+    services_.runtime.probe("replica.value_mended");
+    repaired_.Increment();
+    return Found::kFetched;
+  });
 }
 
 // Logs the object's name, because only a new upload can repair it.

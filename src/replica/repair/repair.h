@@ -110,10 +110,11 @@ class Repair {
   void note_lack(uint32_t shard, uint64_t body, std::optional<Lack> lack);
   void retry_awaited(uint32_t shard);
   void probe_absent_drives();
-  using Take = std::function<Found(Result<std::string> answer)>;
+  using Take = std::function<Found(const Result<Blob>& answer)>;
   std::vector<NodeId> others(uint32_t shard) const;
-  Found ask(uint32_t shard, uint8_t kind, const std::string& request, Duration each,
-            Instant deadline, const Take& take);
+  template <typename Request>
+  Found ask(uint32_t shard, const Request& request, Duration each, Instant deadline,
+            const Take& take);
   bool stops() const;
   Found store(StoreChunk chunk, Blob bytes, observe::Counter& counter);
   Found fetch(const StoreChunk& chunk, Instant deadline);

@@ -216,9 +216,8 @@ Result<SnapshotReply> Snapshots::send_part(NodeId to, const SnapshotPart& part,
       services_.runtime.probe("replica.snapshot_part_again");
       DRUMLIN_TRY(services_.runtime.sleep_for(kRetryPause, loop_.stopping()));
     }
-    auto reply =
-        loop_.call(to, kSnapshot, encode(part), after(services_.runtime.clock(), kPartTimeout));
-    if (reply.ok()) return decode_snapshot_reply(*reply);
+    auto reply = services_.nodes.call(to, part, after(services_.runtime.clock(), kPartTimeout));
+    if (reply.ok()) return reply;
     last = reply.status();
     if (last.is(Code::kExhausted)) i = 0;  // the receiver is still fetching chunks
     if (last.is(Code::kAborted) || last.is(Code::kUnsupported)) break;

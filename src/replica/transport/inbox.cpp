@@ -4,7 +4,6 @@
 
 #include "base/codec.h"
 #include "shard/command.h"
-#include "shard/large/rows.h"
 #include "shard/query.h"
 
 namespace drumlin::replica {
@@ -13,7 +12,29 @@ Inbox::Inbox(const Parts& parts)
     : parts_(parts),
       appends_dropped_(parts.services.observer.metrics.counter(
           "drumlin_raft_appends_dropped_total",
-          "Entries of other leaders dropped because our log's queue or our disk was full")) {}
+          "Entries of other leaders dropped because our log's queue or our disk was full")) {
+  rpc::Nodes& nodes = parts.services.nodes;
+  nodes.serve<ProposeRequest>([this](ProposeRequest& request) {
+    return parts_.requests.propose(request.shard, std::move(request.command),
+                                   deadline(request.timeout));
+  });
+  nodes.serve<QueryRequest>(std::bind_front(&Inbox::query, this));
+  nodes.serve<SnapshotPart>(std::bind_front(&Inbox::take_snapshot, this));
+  nodes.serve<StoreChunk>([this](const StoreChunk& chunk) { return parts_.chunks.store(chunk); });
+  nodes.serve<FinishBody>([this](const FinishBody& request) {
+    return parts_.requests.finish_body(request.shard, request.body, deadline());
+  });
+  nodes.serve<ReadChunk>([this](const ReadChunk& wanted) {
+    return parts_.chunks.read(wanted.id, wanted.first, wanted.count);
+  });
+  nodes.serve<RowRequest>([this](const RowRequest& wanted) -> Result<Blob> {
+    DRUMLIN_ASSIGN(std::string piece, parts_.repair.piece(wanted.shard, wanted.chunk, wanted.key));
+    return Blob(std::move(piece));
+  });
+  nodes.serve<GetMembers>(
+      [this](const GetMembers& request) { return committed_members(request.shard); });
+  nodes.serve<SnapshotIfSmaller>(std::bind_front(&CatchUp::answer, &parts.catch_up));
+}
 
 Group* Inbox::find(GroupId group) const {
   const auto it = parts_.groups.find(group);
@@ -96,59 +117,22 @@ void Inbox::drop_undecodable(NodeId from, const Status& why) {
                                      {{"from", from}, {"why", why.message()}});
 }
 
-Result<Rope> Inbox::on_request(NodeId from, uint8_t kind, Buffer payload) {
-  switch (kind) {
-    case kPropose:
-      return propose(std::move(payload));
-    case kQuery:
-      return query(from, payload.view());
-    case kSnapshot:
-      return take_snapshot(from, payload.view());
-    case kStoreChunk:
-      return store_chunk(std::move(payload).into_blob());
-    case kFinishBody:
-      return finish_body(payload.view());
-    case kReadChunk:
-      return read_chunk(payload.view());
-    case kReadRow:
-      return read_row(payload.view());
-    case kSnapshotIfSmaller: {
-      DRUMLIN_ASSIGN(std::string reply, parts_.catch_up.answer(from, payload.view()));
-      return Rope(std::move(reply));
-    }
-    case kMembers:
-      return committed_members(payload.view());
-    default:
-      return Status(Code::kUnsupported, "unknown request kind " + std::to_string(kind));
-  }
-}
-
 Instant Inbox::deadline(Duration asked) const {
   const Services& services = parts_.services;
   return after(services.runtime.clock(), std::min(asked, services.options.request_timeout));
 }
 
-Result<Rope> Inbox::propose(Buffer payload) {
-  DRUMLIN_ASSIGN(ProposeRequest request, decode_propose(std::move(payload)));
-  DRUMLIN_ASSIGN(std::string reply,
-                 parts_.requests.propose(request.shard, std::move(request.command),
-                                         deadline(request.timeout)));
-  return Rope(std::move(reply));
-}
-
-Result<Rope> Inbox::query(NodeId from, std::string_view payload) {
-  DRUMLIN_ASSIGN(QueryRequest request, decode_query(payload));
+Result<QueryReply> Inbox::query(NodeId from, QueryRequest& request) {
   request.asker = from;
   DRUMLIN_ASSIGN(QueryReply reply, parts_.requests.query(request, deadline(request.timeout)));
   if (request.level < shard::kNewestLevel && reply.confirmed == LogIndex()) {
     DRUMLIN_ASSIGN(reply.reply,
                    shard::reply_for_level(request.level, request.query, std::move(reply.reply)));
   }
-  return encode(reply);
+  return reply;
 }
 
-Result<Rope> Inbox::take_snapshot(NodeId from, std::string_view payload) {
-  DRUMLIN_ASSIGN(const SnapshotPart part, decode_snapshot_part(payload));
+Result<SnapshotReply> Inbox::take_snapshot(NodeId from, const SnapshotPart& part) {
   Group* const group = find(GroupId(part.shard));
   if (group == nullptr || !parts_.requests.admitted() || !group->occupy()) {
     return Status(Code::kUnavailable, "not a replica (yet)");
@@ -156,44 +140,17 @@ Result<Rope> Inbox::take_snapshot(NodeId from, std::string_view payload) {
   if (from != group->core().leader() && !group->core().members().contains(from)) {
     return Status(Code::kPermissionDenied, "not a replica of the shard");
   }
-  if (!parts_.catch_up.admit_snapshot(group->id(), payload.size())) {
+  if (!parts_.catch_up.admit_snapshot(group->id(), part.wire_bytes)) {
     return Status(Code::kNoSpace, "no room for a snapshot");
   }
-  DRUMLIN_ASSIGN(const SnapshotReply reply, group->receive_snapshot(part));
-  return Rope(encode(reply));
+  return group->receive_snapshot(part);
 }
 
-Result<Rope> Inbox::store_chunk(const Blob& payload) {
-  DRUMLIN_ASSIGN(const StoreChunk chunk, decode_store_chunk(payload));
-  DRUMLIN_TRY(parts_.chunks.store(chunk));
-  return Rope();
-}
-
-Result<Rope> Inbox::finish_body(std::string_view payload) {
-  Reader reader(payload);
-  const uint32_t shard = reader.u32();
-  DRUMLIN_ASSIGN(const shard::LargeBody body, shard::decode_large_body(reader.rest()));
-  DRUMLIN_TRY(parts_.requests.finish_body(shard, body, deadline()));
-  return Rope();
-}
-
-Result<Rope> Inbox::read_chunk(std::string_view payload) {
-  DRUMLIN_ASSIGN(const ReadChunk wanted, decode_read_chunk(payload));
-  DRUMLIN_ASSIGN(const Blob bytes, parts_.chunks.read(wanted.id, wanted.first, wanted.count));
-  return Rope({}, bytes);
-}
-
-Result<Rope> Inbox::committed_members(std::string_view payload) const {
-  const Group* const group = find(GroupId(Reader(payload).u32()));
+Result<ConfirmedMembers> Inbox::committed_members(uint32_t shard) const {
+  const Group* const group = find(GroupId(shard));
   const auto proof = group == nullptr ? std::nullopt : group->core().committed_members();
   if (!proof) return not_leader({});
-  return Rope(encode(*proof));
-}
-
-Result<Rope> Inbox::read_row(std::string_view payload) {
-  DRUMLIN_ASSIGN(const RowRequest wanted, decode_row_request(payload));
-  DRUMLIN_ASSIGN(std::string piece, parts_.repair.piece(wanted.shard, wanted.chunk, wanted.key));
-  return Rope(std::move(piece));
+  return ConfirmedMembers{*proof};
 }
 
 }  // namespace drumlin::replica

@@ -1,5 +1,4 @@
-// Inbox: decodes messages and requests of other nodes, and passes them to the responsible part.
-// Kinds and payloads are in wire.h.
+// Inbox: passes the messages and requests of wire.h to the responsible part.
 //
 // Entries of other leaders are accepted only while the WAL and the disk have room for them. The
 // leader sends dropped entries again after the answers to its heartbeats show the gap. Messages
@@ -10,8 +9,6 @@
 // a leader began to refuse writes, which stand in the way of deletes.
 #pragma once
 
-#include <string>
-
 #include "replica/chunks/gate.h"
 #include "replica/disk/catch_up.h"
 #include "replica/disk/disk_health.h"
@@ -19,11 +16,10 @@
 #include "replica/group.h"
 #include "replica/repair/repair.h"
 #include "replica/transport/requests.h"
-#include "rpc/server.h"
 
 namespace drumlin::replica {
 
-class Inbox final : public rpc::Handler {
+class Inbox {
  public:
   // All parts must outlive it.
   struct Parts {
@@ -37,12 +33,11 @@ class Inbox final : public rpc::Handler {
     Chunks& chunks;
     Repair& repair;
   };
+  // Serves the requests from now on.
   explicit Inbox(const Parts& parts);
 
   // Does not yield.
-  void on_message(NodeId from, uint8_t kind, Buffer payload) override;
-  // Yields.
-  Result<Rope> on_request(NodeId from, uint8_t kind, Buffer payload) override;
+  void on_message(NodeId from, uint8_t kind, Buffer payload);
 
  private:
   Group* find(GroupId group) const;
@@ -50,14 +45,9 @@ class Inbox final : public rpc::Handler {
   void take_audited(NodeId from, std::string_view payload);
   void keep_required_entries(const Group& group, raft::Message& message) const;
   void drop_undecodable(NodeId from, const Status& why);
-  Result<Rope> propose(Buffer payload);
-  Result<Rope> query(NodeId from, std::string_view payload);
-  Result<Rope> take_snapshot(NodeId from, std::string_view payload);
-  Result<Rope> store_chunk(const Blob& payload);
-  Result<Rope> finish_body(std::string_view payload);
-  Result<Rope> read_chunk(std::string_view payload);
-  Result<Rope> read_row(std::string_view payload);
-  Result<Rope> committed_members(std::string_view payload) const;
+  Result<QueryReply> query(NodeId from, QueryRequest& request);
+  Result<SnapshotReply> take_snapshot(NodeId from, const SnapshotPart& part);
+  Result<ConfirmedMembers> committed_members(uint32_t shard) const;
   // `asked`: how long the sender waits. Limited to this node's own request timeout.
   Instant deadline(Duration asked = kForever) const;
 

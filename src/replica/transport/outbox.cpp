@@ -120,15 +120,4 @@ void Outbox::tell_all(uint8_t kind, const std::string& payload) {
     (void)peer->send(rpc::Lane::kControl, kind, std::string(payload));
 }
 
-Result<std::string> Outbox::call(NodeId to, uint8_t kind, std::string payload, Instant deadline) {
-  DRUMLIN_ASSIGN(const Blob reply, call_shared(to, kind, std::move(payload), deadline));
-  return std::string(reply.view());
-}
-
-Result<Blob> Outbox::call_shared(NodeId to, uint8_t kind, Rope payload, Instant deadline) {
-  const auto peer = peers_.find(to);
-  if (peer == peers_.end()) return Status(Code::kUnavailable, "unknown node " + to.to_string());
-  return peer->second->call(kind, std::move(payload), deadline);
-}
-
 }  // namespace drumlin::replica

@@ -2,7 +2,7 @@
 // in one turn share one frame per peer and lane. Heartbeats, votes and acknowledgements have a lane
 // of their own, so that they never wait behind entries.
 //
-// Messages may be lost or arrive twice; Raft expects that. Only call() yields.
+// Messages may be lost or arrive twice; Raft expects that. No call yields.
 #pragma once
 
 #include <map>
@@ -35,10 +35,6 @@ class Outbox {
   // A message of another kind, on the control lane.
   void tell(NodeId to, uint8_t kind, std::string payload);
   void tell_all(uint8_t kind, const std::string& payload);
-  // A request. Errors as rpc::Peer::call().
-  Result<std::string> call(NodeId to, uint8_t kind, std::string payload, Instant deadline);
-  // The same without copies, for large payloads and answers.
-  Result<Blob> call_shared(NodeId to, uint8_t kind, Rope payload, Instant deadline);
 
  private:
   struct Posted {

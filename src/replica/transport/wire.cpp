@@ -6,6 +6,7 @@
 #include "replica/messages.capnp.h"
 #include "rpc/capnp.h"
 #include "shard/command.h"
+#include "shard/large/rows.h"
 
 namespace drumlin::replica {
 namespace {
@@ -184,7 +185,7 @@ Rope encode(ProposeRequest request) {
   return std::move(builder).finish();
 }
 
-Result<ProposeRequest> decode_propose(Buffer frame) {
+Result<ProposeRequest> ProposeRequest::decode(Buffer frame) {
   ProposeRequest out;
   DRUMLIN_TRY(
       rpc::parse<wire::ProposeRequest>(frame.view(), [&](wire::ProposeRequest::Reader root) {
@@ -216,7 +217,7 @@ std::string encode(const QueryRequest& request) {
   return std::move(builder).finish();
 }
 
-Result<QueryRequest> decode_query(std::string_view bytes) {
+Result<QueryRequest> QueryRequest::decode(std::string_view bytes) {
   QueryRequest out;
   DRUMLIN_TRY(rpc::parse<wire::QueryRequest>(bytes, [&](wire::QueryRequest::Reader root) -> Status {
     out.shard = root.getShard();
@@ -249,7 +250,7 @@ Rope encode(const QueryReply& reply) {
   return std::move(builder).finish();
 }
 
-Result<QueryReply> decode_query_reply(const Blob& frame) {
+Result<QueryReply> QueryReply::decode(const Blob& frame) {
   QueryReply out;
   DRUMLIN_TRY(rpc::parse<wire::QueryReply>(frame.view(), [&](wire::QueryReply::Reader root) {
     out.reply = bytes_of(root.getReply());
@@ -289,8 +290,9 @@ std::string encode(const SnapshotPart& part) {
   return std::move(builder).finish();
 }
 
-Result<SnapshotPart> decode_snapshot_part(std::string_view bytes) {
+Result<SnapshotPart> SnapshotPart::decode(std::string_view bytes) {
   SnapshotPart out;
+  out.wire_bytes = bytes.size();
   DRUMLIN_TRY(rpc::parse<wire::SnapshotPart>(bytes, [&](wire::SnapshotPart::Reader root) -> Status {
     out.shard = root.getShard();
     out.term = Term(root.getTerm());
@@ -326,7 +328,7 @@ std::string encode(const SnapshotReply& reply) {
   return std::move(builder).finish();
 }
 
-Result<SnapshotReply> decode_snapshot_reply(std::string_view bytes) {
+Result<SnapshotReply> SnapshotReply::decode(std::string_view bytes) {
   SnapshotReply out;
   DRUMLIN_TRY(rpc::parse<wire::SnapshotReply>(bytes, [&](wire::SnapshotReply::Reader root) {
     out.received = root.getReceived();
@@ -352,7 +354,7 @@ Rope encode(const StoreChunk& chunk) {
   return std::move(builder).finish();
 }
 
-Result<StoreChunk> decode_store_chunk(const Blob& frame) {
+Result<StoreChunk> StoreChunk::decode(const Blob& frame) {
   StoreChunk out;
   DRUMLIN_TRY(
       rpc::parse<wire::StoreChunk>(frame.view(), [&](wire::StoreChunk::Reader root) -> Status {
@@ -367,6 +369,19 @@ Result<StoreChunk> decode_store_chunk(const Blob& frame) {
   return out;
 }
 
+std::string encode(const FinishBody& request) {
+  std::string bytes;
+  Writer(bytes).u32(request.shard);
+  return bytes + shard::encode(request.body);
+}
+
+Result<FinishBody> FinishBody::decode(std::string_view bytes) {
+  Reader in(bytes);
+  const uint32_t shard = in.u32();
+  DRUMLIN_ASSIGN(shard::LargeBody body, shard::decode_large_body(in.rest()));
+  return FinishBody{shard, std::move(body)};
+}
+
 std::string encode(const ReadChunk& request) {
   rpc::StringBuilder builder(kSmallWords);
   auto root = builder.initRoot<wire::ReadChunk>();
@@ -378,7 +393,7 @@ std::string encode(const ReadChunk& request) {
   return std::move(builder).finish();
 }
 
-Result<ReadChunk> decode_read_chunk(std::string_view bytes) {
+Result<ReadChunk> ReadChunk::decode(std::string_view bytes) {
   ReadChunk out;
   DRUMLIN_TRY(rpc::parse<wire::ReadChunk>(bytes, [&](wire::ReadChunk::Reader root) {
     out.id = {root.getShard(), root.getBody(), root.getNumber()};
@@ -398,7 +413,7 @@ std::string encode(const RowRequest& request) {
   return std::move(builder).finish();
 }
 
-Result<RowRequest> decode_row_request(std::string_view bytes) {
+Result<RowRequest> RowRequest::decode(std::string_view bytes) {
   RowRequest out;
   DRUMLIN_TRY(rpc::parse<wire::ReadRow>(bytes, [&](wire::ReadRow::Reader root) {
     out.shard = root.getShard();
@@ -429,7 +444,7 @@ Result<Audited> decode_audited(std::string_view bytes) {
   return out;
 }
 
-std::string encode(const raft::CommittedMembers& proof) {
+std::string encode(const ConfirmedMembers& proof) {
   std::string bytes;
   Writer out(bytes);
   out.u64(proof.term.value());
@@ -437,9 +452,9 @@ std::string encode(const raft::CommittedMembers& proof) {
   return bytes + proof.members.encode();
 }
 
-Result<raft::CommittedMembers> decode_committed_members(std::string_view bytes) {
+Result<ConfirmedMembers> ConfirmedMembers::decode(std::string_view bytes) {
   Reader in(bytes);
-  raft::CommittedMembers out{Term(in.u64()), LogIndex(in.u64()), {}};
+  ConfirmedMembers out{{Term(in.u64()), LogIndex(in.u64()), {}}};
   if (!in.ok()) return malformed("members");
   DRUMLIN_ASSIGN(out.members, raft::Membership::decode(in.rest()));
   return out;

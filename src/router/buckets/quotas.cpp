@@ -104,12 +104,11 @@ Quotas::Reservation::~Reservation() {
 }
 
 Quotas::Quotas(Runtime& runtime, observe::Observer observer, ShardClient& shards, Buckets& buckets,
-               Users& users, const Peers& peers)
+               Users& users)
     : runtime_(runtime),
       shards_(shards),
       buckets_(buckets),
       users_(users),
-      peers_(peers),
       refusals_(observer.metrics.counter("drumlin_quota_refusals_total",
                                          "Writes that this node has refused because of a quota")),
       measurements_(observer.metrics.counter("drumlin_quota_measurements_total",
@@ -184,7 +183,7 @@ Result<Quotas::Reservation> Quotas::reserve(std::span<const Write> writes, bool 
 // Returns the growth to reserve. Does not yield after its decision.
 Result<Amount> Quotas::admit(Scope scope, const Demand& demand, Meter& meter, bool atomic,
                              Instant deadline) {
-  const uint64_t nodes = peers_.size() + 1;
+  const uint64_t nodes = shards_.nodes();
   const auto share = [&](uint64_t limit) { return limit / 100 * kSlackPercent / nodes; };
   const Amount unmeasured = meter.pending() + demand.adds;
   // The nodes divide what is left of the free metadata, too.

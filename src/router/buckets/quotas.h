@@ -75,7 +75,7 @@ class Quotas {
 
   // All references must outlive it.
   Quotas(Runtime& runtime, observe::Observer observer, ShardClient& shards, Buckets& buckets,
-         Users& users, const Peers& peers);
+         Users& users);
 
   // Whether a quota covers the bucket. Yields only if the table of users is outdated.
   Result<bool> cover(const shard::BucketRecord& bucket, Instant deadline);
@@ -101,7 +101,6 @@ class Quotas {
   ShardClient& shards_;
   Buckets& buckets_;
   Users& users_;
-  const Peers& peers_;
   std::map<Scope, std::shared_ptr<Meter>> meters_;
   observe::Counter& refusals_;
   observe::Counter& measurements_;

@@ -3,9 +3,7 @@
 #include <algorithm>
 #include <optional>
 
-#include "base/codec.h"
 #include "router/objects/coded_chunks.h"
-#include "shard/large/rows.h"
 #include "shard/shard.h"
 
 namespace drumlin::router {
@@ -18,27 +16,24 @@ constexpr Duration kReadTime = 3s;   // timeout of one node
 
 }  // namespace
 
-ChunkClient::ChunkClient(Runtime& runtime, observe::Metrics& metrics, NodeId self,
+ChunkClient::ChunkClient(Runtime& runtime, observe::Metrics& metrics,
                          const std::vector<std::vector<NodeId>>& replicas_of,
-                         replica::LocalReplicas& local, const Peers& peers)
+                         replica::LocalReplicas& local, const rpc::Nodes& nodes)
     : runtime_(runtime),
-      self_(self),
       replicas_of_(replicas_of),
       local_(local),
-      peers_(peers),
+      nodes_(nodes),
       writer_(runtime),
-      coded_(std::make_unique<CodedChunks>(runtime, metrics, self, local, peers)) {}
+      coded_(std::make_unique<CodedChunks>(runtime, metrics, nodes)) {}
 
 ChunkClient::~ChunkClient() = default;
 
 Status ChunkClient::store(const std::shared_ptr<QuorumWriter::Body>& body, NodeId leader,
                           const replica::StoreChunk& chunk, Instant deadline) {
   const auto send = [this, chunk](NodeId node, Instant until) {
-    if (node == self_) return local_.store_chunk(chunk);
-    if (!is_connected(peers_, node, rpc::Lane::kBulk)) {
+    if (!nodes_.connected(node, rpc::Lane::kBulk))
       return Status(Code::kUnavailable, "no connection");
-    }
-    return call_peer(peers_, node, replica::kStoreChunk, replica::encode(chunk), until).status();
+    return nodes_.call(node, chunk, until);
   };
   return writer_.to_majority(body, replicas_of_[chunk.id.shard], leader, chunk.bytes.size(), send,
                              deadline);
@@ -47,19 +42,10 @@ Status ChunkClient::store(const std::shared_ptr<QuorumWriter::Body>& body, NodeI
 Status ChunkClient::finish(const std::shared_ptr<QuorumWriter::Body>& spread, NodeId leader,
                            uint32_t shard, const shard::LargeBody& body, Instant deadline) {
   const auto send = [this, shard, body](NodeId node, Instant until) {
-    if (node == self_) return local_.finish_body(shard, body, until);
-    std::string payload;
-    Writer writer(payload);
-    writer.u32(shard);
-    writer.raw(shard::encode(body));
-    return call_peer(peers_, node, replica::kFinishBody, std::move(payload), until).status();
+    if (node == nodes_.self()) return local_.finish_body(shard, body, until);
+    return nodes_.call(node, replica::FinishBody{shard, body}, until);
   };
   return writer_.to_majority(spread, replicas_of_[shard], leader, 0, send, deadline);
-}
-
-Result<Blob> ChunkClient::ask(NodeId node, const replica::ReadChunk& wanted, Instant deadline) {
-  if (node == self_) return local_.read_chunk(wanted);
-  return call_peer(peers_, node, replica::kReadChunk, replica::encode(wanted), deadline);
 }
 
 // A replica that was away during the conversion keeps its copy while fragments are lost.
@@ -68,14 +54,14 @@ Result<Blob> ChunkClient::read_late_copy(const std::vector<NodeId>& replicas,
                                          Instant deadline) {
   const Instant until = std::min(deadline, after(runtime_.clock(), kReadTime));
   for (const NodeId node : replicas) {
-    if (Result<Blob> bytes = ask(node, wanted, until); bytes.ok()) return bytes;
+    if (Result<Blob> bytes = nodes_.call(node, wanted, until); bytes.ok()) return bytes;
   }
   return lost;
 }
 
 Result<Blob> ChunkClient::read(NodeId leader, const replica::ReadChunk& wanted, Instant deadline,
                                uint64_t whole) {
-  const auto rank = [&](NodeId node) { return node == self_ ? 0 : node == leader ? 1 : 2; };
+  const auto rank = [&](NodeId node) { return node == nodes_.self() ? 0 : node == leader ? 1 : 2; };
   Status why(Code::kUnavailable, "no replica gave the chunk in time");
   // A try that the deadline has cut short takes every holder for absent.
   const auto note = [&](const Status& failure) {
@@ -83,8 +69,7 @@ Result<Blob> ChunkClient::read(NodeId leader, const replica::ReadChunk& wanted, 
   };
   for (Instant maybe_there = runtime_.clock().now();;) {
     if (stopping_.cancelled()) return Status(Code::kUnavailable, "this node stops");
-    std::vector<NodeId> order =
-        with_holders(replicas_of_[wanted.id.shard], local_.holders(wanted.id.shard));
+    std::vector<NodeId> order = local_.with_holders(replicas_of_[wanted.id.shard], wanted.id.shard);
     std::stable_sort(order.begin(), order.end(),
                      [&](NodeId a, NodeId b) { return rank(a) < rank(b); });
     if (coded_->knows(wanted.id)) {
@@ -98,7 +83,7 @@ Result<Blob> ChunkClient::read(NodeId leader, const replica::ReadChunk& wanted, 
     size_t lacking = 0;
     for (const NodeId node : order) {
       const Instant until = std::min(deadline, after(runtime_.clock(), kReadTime));
-      auto bytes = ask(node, wanted, until);
+      auto bytes = nodes_.call(node, wanted, until);
       if (bytes.is(replica::kCoded)) {
         bytes = coded_->read(wanted, whole, {leader, node}, deadline);
         if (bytes.ok()) return bytes;

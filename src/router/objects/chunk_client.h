@@ -10,6 +10,7 @@
 #include "router/objects/quorum_writer.h"
 #include "router/origin.h"
 #include "rpc/channel.h"
+#include "rpc/nodes.h"
 #include "runtime/runtime.h"
 #include "shard/large/types.h"
 
@@ -20,9 +21,9 @@ class CodedChunks;
 class ChunkClient {
  public:
   // replicas_of[s]: the nodes that hold shard s. All references must outlive it.
-  ChunkClient(Runtime& runtime, observe::Metrics& metrics, NodeId self,
+  ChunkClient(Runtime& runtime, observe::Metrics& metrics,
               const std::vector<std::vector<NodeId>>& replicas_of, replica::LocalReplicas& local,
-              const Peers& peers);
+              const rpc::Nodes& nodes);
   ~ChunkClient();
 
   // Stores a chunk on all replicas: as QuorumWriter::to_majority().
@@ -49,13 +50,11 @@ class ChunkClient {
  private:
   Result<Blob> read_late_copy(const std::vector<NodeId>& replicas, const replica::ReadChunk& wanted,
                               const Status& lost, Instant deadline);
-  Result<Blob> ask(NodeId node, const replica::ReadChunk& wanted, Instant deadline);
 
   Runtime& runtime_;
-  NodeId self_;
   const std::vector<std::vector<NodeId>>& replicas_of_;
   replica::LocalReplicas& local_;
-  const Peers& peers_;
+  const rpc::Nodes& nodes_;
   QuorumWriter writer_;
   std::unique_ptr<CodedChunks> coded_;
   Cancellation stopping_;

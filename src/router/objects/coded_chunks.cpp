@@ -11,26 +11,15 @@ constexpr uint64_t kMaxValidMs = 60'000;
 
 }  // namespace
 
-CodedChunks::CodedChunks(Runtime& runtime, observe::Metrics& metrics, NodeId self,
-                         replica::LocalReplicas& local, const Peers& peers)
-    : runtime_(runtime),
-      nodes_{self,
-             [self, &local, &peers](NodeId node, uint8_t kind, Rope request, Instant deadline) {
-               if (node == self) return local.answer_coding(kind, Blob(request.joined()));
-               return call_peer(peers, node, kind, std::move(request), deadline);
-             },
-             [self, &peers](NodeId node) {
-               return node == self || is_connected(peers, node, rpc::Lane::kControl);
-             }},
-      reader_(runtime, metrics, nodes_) {}
+CodedChunks::CodedChunks(Runtime& runtime, observe::Metrics& metrics, const rpc::Nodes& nodes)
+    : runtime_(runtime), nodes_(nodes), reader_(runtime, metrics, nodes_) {}
 
 Result<replica::GotLayout> CodedChunks::ask_layout(NodeId node, const replica::ChunkId& id,
                                                    Instant deadline) {
-  DRUMLIN_ASSIGN(
-      const Blob answer,
-      nodes_.call(node, replica::kLayout, encode_value(replica::GetLayout{id.shard, id.body}),
-                  std::min(deadline, after(runtime_.clock(), kLayoutTimeout))));
-  return replica::decode_layout(answer.view());
+  auto got = nodes_.call(node, replica::GetLayout{id.shard, id.body},
+                         std::min(deadline, after(runtime_.clock(), kLayoutTimeout)));
+  if (got.ok() && !got->sound()) return Status(Code::kCorrupt, "malformed layout");
+  return got;
 }
 
 bool CodedChunks::expects_copy(NodeId node, const replica::ChunkId& id, Instant deadline) {

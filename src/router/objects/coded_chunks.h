@@ -7,16 +7,13 @@
 #include <vector>
 
 #include "replica/coding/coded_reader.h"
-#include "replica/local_replicas.h"
-#include "router/origin.h"
 
 namespace drumlin::router {
 
 class CodedChunks {
  public:
   // All references must outlive it.
-  CodedChunks(Runtime& runtime, observe::Metrics& metrics, NodeId self,
-              replica::LocalReplicas& local, const Peers& peers);
+  CodedChunks(Runtime& runtime, observe::Metrics& metrics, const rpc::Nodes& nodes);
 
   // Whether the body was coded when it was read last.
   bool knows(const replica::ChunkId& id) const { return layouts_.contains({id.shard, id.body}); }
@@ -41,7 +38,7 @@ class CodedChunks {
                                           const std::vector<NodeId>& replicas, Instant deadline);
 
   Runtime& runtime_;
-  const replica::NodeCalls nodes_;
+  const rpc::Nodes& nodes_;
   replica::CodedReader reader_;
   std::map<std::pair<uint32_t, uint64_t>, Remembered> layouts_;  // by shard and body
 };

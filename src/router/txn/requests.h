@@ -23,14 +23,14 @@ class TransactionRequests {
  public:
   // All references must outlive it.
   TransactionRequests(Runtime& runtime, store::Store& store, BucketAccess& access,
-                      ShardClient& shards, const Peers& peers, Buckets& buckets,
+                      ShardClient& shards, const rpc::Nodes& nodes, Buckets& buckets,
                       Transactions& transactions, LargeRequests& large, Encryptor& encryptor,
                       const FeatureLevels& levels)
       : runtime_(runtime),
         store_(store),
         access_(access),
         shards_(shards),
-        peers_(peers),
+        nodes_(nodes),
         buckets_(buckets),
         transactions_(transactions),
         large_(large),
@@ -46,8 +46,6 @@ class TransactionRequests {
   Result<store::GotObjects> on(store::GetObjects& request, const store::Call& call);
   // open_transactions.cpp
   Result<store::OpenTransactions> on(store::ListTransactions& request, const store::Call& call);
-  // The answer to another node's kOpenTransactions.
-  std::string open_transactions_here() const;
 
  private:
   // Attempts of a request whose bucket records turn out to be stale.
@@ -95,7 +93,7 @@ class TransactionRequests {
   store::Store& store_;
   BucketAccess& access_;
   ShardClient& shards_;
-  const Peers& peers_;
+  const rpc::Nodes& nodes_;
   Buckets& buckets_;
   Transactions& transactions_;
   LargeRequests& large_;

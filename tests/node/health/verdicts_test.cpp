@@ -101,7 +101,7 @@ TEST(CanStop, OnlyIfEachShardKeepsAMajorityThatHasCaughtUp) {
     WellCluster cluster(each.nodes);
     each.change(cluster);
     for (auto& [node, view] : cluster.views)
-      view = NodeView::decode(view.encode()).value();
+      view = decode_plain<NodeView>(encode_plain(view), "view").value();
     const StopVerdict verdict = judge_stop(cluster.registry, cluster.views, NodeId(2));
     EXPECT_TRUE(verdict.waiting_helps);
     if (each.obstacle.empty()) {
@@ -178,9 +178,9 @@ TEST(ClusterConditions, ANodeThatWasNotCheckedIsNotHealthy) {
 }
 
 TEST(NodeView, ATruncatedOneIsRefused) {
-  const std::string whole = WellCluster(3).view(1).encode();
+  const std::string whole = encode_plain(WellCluster(3).view(1));
   for (size_t size = 0; size < whole.size(); ++size)
-    EXPECT_FALSE(NodeView::decode(std::string_view(whole).substr(0, size)).ok()) << size;
+    EXPECT_FALSE(decode_plain<NodeView>(whole.substr(0, size), "view").ok()) << size;
 }
 
 TEST(Bundle, HasNoSecretEvenIfTheLogHasOne) {

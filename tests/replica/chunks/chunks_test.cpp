@@ -67,7 +67,7 @@ struct ChunksTest : ::testing::Test {
     storage->disk().free_bytes = uint64_t{1} << 40;
     Services made = storage->services(world, world.observer(), options);
     services.emplace(Services{made.runtime, made.observer, made.wal, made.hard_states, made.kv,
-                              bodies, nullptr, made.superblock, options});
+                              bodies, nullptr, made.superblock, made.nodes, options});
     RecoveredLogs logs({GroupId(0)}, 1u << 20);
     set.emplace(*services, ReplicaSet::Voters{{GroupId(0), std::move(voters)}},
                 std::map<NodeId, rpc::Peer*>{});
@@ -416,7 +416,7 @@ struct GateTest : ChunksTest {
     }
     std::vector<GroupMessage> batch;
     batch.push_back({GroupId(0), std::move(m)});
-    set->on_message(NodeId(2), kRaftBulk, encode_batch(batch).joined());
+    services->nodes.on_message(NodeId(2), kRaftBulk, encode_batch(batch).joined());
   }
   LogIndex last() { return set->group(0)->core().last_index(); }
   const uint64_t first = shard::body_number(LogIndex(1), Term(1));  // begun by the first entry

@@ -7,6 +7,7 @@
 #include <array>
 
 #include "replica/group.h"
+#include "tests/support/channels.h"
 #include "tests/support/no_watch.h"
 #include "tests/support/storage.h"
 #include "tests/support/world.h"
@@ -89,6 +90,15 @@ class Node final : public Loop, public drumlin::test::NoWatch {
         turns_(world.scheduler(), world.clock(), 2),
         services_(storage.services(world, world.observer(), options_of(self))) {
     services_.watch = this;
+    services_.nodes.serve<SnapshotPart>([this](const SnapshotPart& part) -> Result<SnapshotReply> {
+      if (!takes_parts) return Status(Code::kUnavailable, "not now");
+      ++parts;
+      return group->receive_snapshot(part);
+    });
+    for (const auto& [id, other] : all) {
+      connect_to(*other);
+      other->connect_to(*this);
+    }
     services_.wal.set_on_durable([this](Lsn lsn) {
       while (!pending_.empty() && pending_.front().lsn <= lsn) {
         const Pending done = pending_.front();
@@ -108,6 +118,10 @@ class Node final : public Loop, public drumlin::test::NoWatch {
     group = std::make_unique<Group>(services_, *this, GroupId(0), std::move(core),
                                     *Applier::open(services_, 0));
   }
+  void connect_to(Node& other) {
+    peers_[other.self_] = &channels_.emplace_back(self_, other.services_.nodes);
+    services_.nodes.set_peers(peers_);
+  }
   static Options options_of(NodeId self) {
     Options options;
     options.self = self;
@@ -122,15 +136,6 @@ class Node final : public Loop, public drumlin::test::NoWatch {
     EXPECT_EQ(kind, kAudited);
     const Audited audited = decode_audited(payload).value();
     all_.at(to)->group->hear(self_, audited.index, audited.hash);
-  }
-  Result<std::string> call(NodeId to, uint8_t /*kind*/, std::string payload,
-                           Instant /*deadline*/) override {
-    if (!all_.at(to)->takes_parts) return Status(Code::kUnavailable, "not now");
-    ++all_.at(to)->parts;
-    DRUMLIN_ASSIGN(SnapshotPart part, decode_snapshot_part(payload));
-    DRUMLIN_ASSIGN(const SnapshotReply reply,
-                   all_.at(to)->group->receive_snapshot(std::move(part)));
-    return encode(reply);
   }
   void await_append(GroupId /*group*/, Lsn lsn, uint64_t append, LogIndex last,
                     Term term) override {
@@ -167,6 +172,8 @@ class Node final : public Loop, public drumlin::test::NoWatch {
   NodeId self_;
   Semaphore turns_;
   Services services_;
+  std::deque<drumlin::test::DirectChannel> channels_;
+  rpc::Nodes::Channels peers_;
   std::deque<Pending> pending_;
 };
 

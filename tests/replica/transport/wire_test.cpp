@@ -29,7 +29,7 @@ Result<std::vector<GroupMessage>> batch_in(std::string_view bytes, NodeId from, 
   return decode_batch(Blob(std::string(bytes)), from, to);
 }
 Result<QueryReply> reply_in(std::string_view bytes) {
-  return decode_query_reply(Blob(std::string(bytes)));
+  return QueryReply::decode(Blob(std::string(bytes)));
 }
 
 GroupMessage append() {
@@ -200,7 +200,7 @@ TEST(Wire, ALargeBodyIsSharedWithTheFramesOfBothSides) {
   const Rope chunk = encode(StoreChunk{{1, 2, 3}, 4, body, "label", 5});
   EXPECT_TRUE(drumlin::test::shares(chunk, body.view()));
   const Blob frame(chunk.joined());
-  const StoreChunk got = decode_store_chunk(frame).value();
+  const StoreChunk got = StoreChunk::decode(frame).value();
   EXPECT_EQ(got.bytes, body);
   EXPECT_EQ(got.label, "label");
   EXPECT_TRUE(lies_in(got.bytes.view(), frame.view()));
@@ -217,7 +217,7 @@ TEST(Wire, ALargeBodyIsSharedWithTheFramesOfBothSides) {
   EXPECT_TRUE(drumlin::test::shares(proposal, sent));
   Buffer received = proposal.joined();
   const std::string_view memory = received.view();
-  const ProposeRequest request = decode_propose(std::move(received)).value();
+  const ProposeRequest request = ProposeRequest::decode(std::move(received)).value();
   EXPECT_EQ(request.command.view(), sent);
   EXPECT_TRUE(lies_in(request.command.view(), memory));
 }
@@ -236,27 +236,32 @@ TEST(Wire, UnknownTypesAndKindsAreMalformed) {
 }
 
 TEST(Wire, ProposeRoundTrips) {
-  const auto got = decode_propose(encode(ProposeRequest{7, command(), 1500ms}).joined()).value();
+  const auto got =
+      ProposeRequest::decode(encode(ProposeRequest{7, command(), 1500ms}).joined()).value();
   EXPECT_EQ(got.shard, 7u);
   EXPECT_EQ(got.command.view(), command());
   EXPECT_EQ(got.timeout, 1500ms);
-  EXPECT_EQ(decode_propose(encode(ProposeRequest{7, command(), -5s}).joined())->timeout, 0s);
+  EXPECT_EQ(ProposeRequest::decode(encode(ProposeRequest{7, command(), -5s}).joined())->timeout,
+            0s);
 }
 
 // What reaches the log must apply on every replica, or it ends all of them, at each of their
 // starts.
 TEST(Wire, CommandsThatCannotBeAppliedAreRefusedBeforeTheLog) {
-  EXPECT_TRUE(decode_propose(encode(ProposeRequest{7, {}, 1s}).joined()).is(Code::kCorrupt));
-  EXPECT_TRUE(decode_propose(encode(ProposeRequest{7, std::string("short"), 1s}).joined())
-                  .is(Code::kCorrupt));
   EXPECT_TRUE(
-      decode_propose(encode(ProposeRequest{7, command() + "x", 1s}).joined()).is(Code::kCorrupt));
+      ProposeRequest::decode(encode(ProposeRequest{7, {}, 1s}).joined()).is(Code::kCorrupt));
+  EXPECT_TRUE(ProposeRequest::decode(encode(ProposeRequest{7, std::string("short"), 1s}).joined())
+                  .is(Code::kCorrupt));
+  EXPECT_TRUE(ProposeRequest::decode(encode(ProposeRequest{7, command() + "x", 1s}).joined())
+                  .is(Code::kCorrupt));
   std::string later = command();
   later[0] = 2;
-  EXPECT_TRUE(decode_propose(encode(ProposeRequest{7, later, 1s}).joined()).is(Code::kUnsupported));
+  EXPECT_TRUE(
+      ProposeRequest::decode(encode(ProposeRequest{7, later, 1s}).joined()).is(Code::kUnsupported));
   later = command();
   later[1] = 99;
-  EXPECT_TRUE(decode_propose(encode(ProposeRequest{7, later, 1s}).joined()).is(Code::kUnsupported));
+  EXPECT_TRUE(
+      ProposeRequest::decode(encode(ProposeRequest{7, later, 1s}).joined()).is(Code::kUnsupported));
 }
 
 TEST(Wire, QueriesAndRangesRoundTrip) {
@@ -270,7 +275,7 @@ TEST(Wire, QueriesAndRangesRoundTrip) {
     in.range = range;
     in.timeout = 20ms;
     in.max_body = 1 << 18;
-    const auto out = decode_query(encode(in)).value();
+    const auto out = QueryRequest::decode(encode(in)).value();
     EXPECT_EQ(out.shard, 7u);
     EXPECT_EQ(out.query, "q");
     EXPECT_TRUE(out.want_body);
@@ -281,7 +286,7 @@ TEST(Wire, QueriesAndRangesRoundTrip) {
   }
   QueryRequest backwards;
   backwards.range = {9, 5};
-  EXPECT_TRUE(decode_query(encode(backwards)).is(Code::kCorrupt));
+  EXPECT_TRUE(QueryRequest::decode(encode(backwards)).is(Code::kCorrupt));
 }
 
 TEST(Wire, QueryReplyRoundTrips) {
@@ -343,7 +348,7 @@ SnapshotPart part() {
 
 TEST(Wire, SnapshotPartsRoundTrip) {
   const SnapshotPart sent = part();
-  const SnapshotPart got = decode_snapshot_part(encode(sent)).value();
+  const SnapshotPart got = SnapshotPart::decode(encode(sent)).value();
   EXPECT_EQ(got.shard, sent.shard);
   EXPECT_EQ(got.term, sent.term);
   EXPECT_EQ(got.index, sent.index);
@@ -353,7 +358,7 @@ TEST(Wire, SnapshotPartsRoundTrip) {
   EXPECT_EQ(got.rows, sent.rows);
   EXPECT_EQ(got.last, sent.last);
   EXPECT_EQ(got.hash, sent.hash);
-  const SnapshotReply reply = decode_snapshot_reply(encode(SnapshotReply{22, LogIndex(9)})).value();
+  const SnapshotReply reply = SnapshotReply::decode(encode(SnapshotReply{22, LogIndex(9)})).value();
   EXPECT_EQ(reply.received, 22u);
   EXPECT_EQ(reply.installed, LogIndex(9));
 }
@@ -366,7 +371,7 @@ TEST(Wire, SnapshotPartsWithoutAKeyAnIndexOrATransferAreMalformed) {
   SnapshotPart no_transfer = part();
   no_transfer.transfer = 0;
   for (const SnapshotPart& bad : {no_key, no_index, no_transfer}) {
-    EXPECT_TRUE(decode_snapshot_part(encode(bad)).is(Code::kCorrupt));
+    EXPECT_TRUE(SnapshotPart::decode(encode(bad)).is(Code::kCorrupt));
   }
 }
 
@@ -390,16 +395,16 @@ TEST(WireDamage, NeverCrashes) {
   damage(batch_of({append(), reply()}),
          [](std::string_view bytes) { return batch_in(bytes, kFrom, kTo); });
   damage(encode(ProposeRequest{7, command(), 1500ms}).joined(),
-         [](std::string_view bytes) { return decode_propose(std::string(bytes)); });
+         [](std::string_view bytes) { return ProposeRequest::decode(std::string(bytes)); });
   QueryRequest query;
   query.query = "query";
   query.range = {5, 9};
-  damage(encode(query), [](std::string_view bytes) { return decode_query(bytes); });
+  damage(encode(query), [](std::string_view bytes) { return QueryRequest::decode(bytes); });
   damage(encode(QueryReply{"reply", Blob("body"), 5, true, false}).joined(),
          [](std::string_view bytes) { return reply_in(bytes); });
-  damage(encode(part()), [](std::string_view bytes) { return decode_snapshot_part(bytes); });
+  damage(encode(part()), [](std::string_view bytes) { return SnapshotPart::decode(bytes); });
   damage(encode(SnapshotReply{22, LogIndex(9)}),
-         [](std::string_view bytes) { return decode_snapshot_reply(bytes); });
+         [](std::string_view bytes) { return SnapshotReply::decode(bytes); });
   damage(encode(Audited{7, LogIndex(5), 0x1234}),
          [](std::string_view bytes) { return decode_audited(bytes); });
 }
