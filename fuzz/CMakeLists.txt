@@ -24,7 +24,7 @@ drumlin_batches(batches fuzz_decoders
   targets/peers.cpp targets/registry.cpp targets/rows.cpp targets/s3.cpp targets/segment.cpp targets/shard.cpp
   targets/storage.cpp targets/damaged_files.cpp targets/body_files.cpp
   targets/tls.cpp targets/bucket_settings.cpp
-  ../src/node/config.cpp ../src/node/setting_table.cpp
+  ../src/node/config/config.cpp ../src/node/config/setting_table.cpp
   ../src/server/config/config_file.cpp ../src/server/shell/suggestions.cpp ../src/server/shell/numbers.cpp
   ../src/server/config/toml_text.cpp
   ../tests/tls/certificates.cpp ../tests/wal/fake_disk.cpp ../tests/wal/machine.cpp

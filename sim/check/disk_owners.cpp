@@ -97,20 +97,21 @@ bool is_of_rocksdb(const std::string& name) {
 
 std::string unowned_file(const node::Node::Parts& parts, const SimDisk& disk) {
   std::set<std::string> top = {"superblock", "hardstate.a", "hardstate.b", "wal"};
-  if (parts.kv->durable()) top.insert({"kv", "large", "scrub-rows", "scrub-files"});
-  if (parts.kv->durable()) top.insert({"drives", "drives.new"});
+  if (parts.data->kv->durable()) top.insert({"kv", "large", "scrub-rows", "scrub-files"});
+  if (parts.data->kv->durable()) top.insert({"drives", "drives.new"});
   top.insert({"catalogue", "catalogue.new", "commits", "rotation", "rotation.new"});
   if (parts.audit != nullptr) top.insert({parts.config.audit_file, "audit.head"});
-  if (parts.values != nullptr) top.insert(parts.segments != nullptr ? "segments" : "bodies");
+  if (parts.data->values != nullptr)
+    top.insert(parts.data->segments != nullptr ? "segments" : "bodies");
   for (const DirEntry& file : files_in(disk, "")) {
     if (!top.contains(file.name)) return no_owner_for("", file);
   }
   for (const DirEntry& file : files_in(disk, "kv")) {
     if (!is_of_rocksdb(file.name)) return no_owner_for("kv", file);
   }
-  if (parts.segments == nullptr) return {};
+  if (parts.data->segments == nullptr) return {};
   std::set<std::string> known;
-  for (const auto& segment : parts.segments->report().segments)
+  for (const auto& segment : parts.data->segments->report().segments)
     known.insert(segment.name);
   for (const DirEntry& file : files_in(disk, "segments")) {
     if (known.erase("segments/" + file.name) == 0) return no_owner_for("segments", file);
@@ -160,7 +161,7 @@ Result<std::string> DiskOwners::unowned_body_file(const kv::View& view, const Si
 std::string DiskOwners::find_unowned(node::Node::Parts& parts, const SimDisk& disk,
                                      const std::optional<std::set<uint64_t>>& recorded) const {
   Result<std::string> found = unowned_file(parts, disk);
-  const auto view = parts.kv->snapshot(kv::Access::kBlocking);
+  const auto view = parts.data->kv->snapshot(kv::Access::kBlocking);
   if (found->empty()) found = unowned_row(parts, *view, recorded);
   if (found.ok() && found->empty() && parts.config.kv_engine == "file")
     found = unowned_body_file(*view, disk);

@@ -37,7 +37,7 @@ bool has_rows_of(Cluster& cluster, uint32_t node, const drives::FileId& id) {
   if (!cluster.running(node) || !cluster.takes_part(node)) return false;
   bool has = false;
   cluster.machine(node).look([&] {
-    const auto view = cluster.node(node)->parts().kv->snapshot(kv::Access::kBlocking);
+    const auto view = cluster.node(node)->parts().data->kv->snapshot(kv::Access::kBlocking);
     const auto bodies = replica::bodies_with_rows(*view, id.shard);
     has = bodies.ok() && bodies->contains(id.body);
   });
@@ -109,7 +109,7 @@ void FragmentChecker::check_synced(const ReplicaEvent& event) {
   const auto number = static_cast<uint32_t>(event.node.value());
   node::Node* const node = cluster_.node(number);
   if (node == nullptr || !cluster_.machine(number).running()) return;
-  const auto place = node->parts().wal->locate(event.group, event.index);
+  const auto place = node->parts().data->wal->locate(event.group, event.index);
   if (!place || cluster_.machine(number).disk().durable(place->file, place->offset, place->length))
     return;
   verdict_.safety(

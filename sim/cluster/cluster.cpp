@@ -165,7 +165,7 @@ Cluster::Cluster(World& world, const Plan& plan, Verdict& verdict, observe::LogS
       log_(std::move(log)),
       weak_(plan.sync == LogSync::kAlways ? kAll : plan.weak()),
       shards_(plan.shards),
-      raft_(verdict, voters_of(node::planned_table(make_config(plan, 1))),
+      raft_(verdict, voters_of(membership::planned_table(make_config(plan, 1))),
             [this](NodeId node, GroupId group, LogIndex index) {
               return on_platter(node, group, index);
             }),
@@ -429,7 +429,7 @@ std::optional<Cluster::Life> Cluster::life(uint32_t node) const {
   if (slot.damaged || slot.node == nullptr) return std::nullopt;
   const node::Node::Parts& parts = slot.node->parts();
   if (parts.replicas == nullptr || !parts.replicas->admitted()) return std::nullopt;
-  return Life{parts.identity.boot, parts.wal->last().value()};
+  return Life{parts.identity.boot, parts.data->wal->last().value()};
 }
 
 bool Cluster::takes_part(uint32_t node) const {
@@ -472,7 +472,7 @@ bool Cluster::knows_later(uint32_t observer, uint32_t node, const Life& life) co
   if (slot.damaged || slot.node == nullptr || slot.node->parts().peer_disks == nullptr)
     return false;
   const auto& seen = slot.node->parts().peer_disks->seen();
-  const auto& written = slot.node->parts().superblock->get().peers;
+  const auto& written = slot.node->parts().data->superblock->get().peers;
   const auto newest = seen.find(NodeId(node));
   const auto record = written.find(NodeId(node));
   if (newest == seen.end() || record == written.end()) return false;
@@ -483,7 +483,7 @@ bool Cluster::knows_later(uint32_t observer, uint32_t node, const Life& life) co
 bool Cluster::on_platter(NodeId node, GroupId group, LogIndex index) {
   const Slot& slot = *slots_.at(node.value() - 1);
   DRUMLIN_CHECK(slot.node != nullptr);
-  const auto place = slot.node->parts().wal->locate(group, index);
+  const auto place = slot.node->parts().data->wal->locate(group, index);
   if (weak_ != kAll) return place.has_value();  // only the write is guaranteed, not the sync
   return place && slot.machine.disk().durable(place->file, place->offset, place->length);
 }
@@ -579,7 +579,7 @@ std::string Cluster::busy(Nodes set) {
 size_t Cluster::unknown_log_files(const Slot& slot) {
   const auto entries = slot.machine.disk().list("wal");
   if (!entries.ok()) return 0;
-  const std::vector<wal::Wal::FileStatus> known = slot.node->parts().wal->files();
+  const std::vector<wal::Wal::FileStatus> known = slot.node->parts().data->wal->files();
   size_t spares = 0;
   size_t unknown = 0;
   for (const DirEntry& entry : *entries) {
@@ -640,15 +640,15 @@ std::string Cluster::untidy(Nodes set) {
 
 std::string Cluster::untidy(Slot& slot) {
   node::Node::Parts& parts = slot.node->parts();
-  if (!parts.kv->durable()) return {};
+  if (!parts.data->kv->durable()) return {};
   if (const std::string& why = parts.completeness->why_protected(); !why.empty()) {
     return fmt::format("node {} frees no old files: {}", slot.machine.id().value(), why);
   }
-  const auto view = parts.kv->snapshot(kv::Access::kBlocking);
+  const auto view = parts.data->kv->snapshot(kv::Access::kBlocking);
   for (uint32_t shard = 0; shard < shards_; ++shard) {
     if (!parts.replicas->holds(shard)) continue;
     const replica::Applier& applier = parts.replicas->group(shard)->applier();
-    const auto census = replica::Census::count(*view, parts.bodies, applier.keys(),
+    const auto census = replica::Census::count(*view, parts.data->bodies, applier.keys(),
                                                applier.applied(), copies_on(slot.machine, shard));
     if (!census.ok()) continue;  // damage from `rot`, which the next reader reports
     verdict_.evaluated("chunks");

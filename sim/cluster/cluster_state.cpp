@@ -66,7 +66,7 @@ std::string Cluster::unowned(Nodes set) {
     if (recorded || !holds(set, static_cast<uint32_t>(id.value()))) continue;
     node::Node::Parts& parts = slot.node->parts();
     slot.machine.look([&] {
-      auto found = shard::recorded_buckets(*parts.kv->snapshot(kv::Access::kBlocking),
+      auto found = shard::recorded_buckets(*parts.data->kv->snapshot(kv::Access::kBlocking),
                                            parts.replicas->group(0)->applier().keys());
       if (found.ok()) recorded = std::move(*found);
     });

@@ -108,7 +108,7 @@ SalvageDrill::Objects SalvageDrill::objects_of(uint32_t shard, bool watch,
   const shard::Keys keys = parts.replicas->group(shard)->applier().keys();
   Objects objects;
   cluster_.machine(node).look([&] {
-    const auto view = parts.kv->snapshot(kv::Access::kBlocking);
+    const auto view = parts.data->kv->snapshot(kv::Access::kBlocking);
     const auto note_rules = [&](Reader, const shard::BucketRecord& bucket) {
       if (!bucket.setting(shard::kLifecycleItem).empty()) expiring_.insert(bucket.incarnation);
       return Status();

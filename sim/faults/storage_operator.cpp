@@ -56,7 +56,7 @@ bool StorageOperator::command(uint32_t node, std::function<void(node::Node::Part
 
 bool StorageOperator::change_drive(uint32_t node, DriveTask task, std::string drive) {
   return command(node, [request = api::ChangeDrive{task, std::move(drive)}](auto& parts) {
-    parts.answer(request).status().ignore();  // the next round sees what has become of it
+    parts.admin->answer(request).status().ignore();  // the next round sees what has become of it
   });
 }
 
@@ -73,7 +73,7 @@ void StorageOperator::try_coding(const Fault& fault, uint32_t node, uint64_t cho
   // One command at a time, so that an earlier choice seldom overtakes a later one.
   if (done()) {
     command(node, [this, request, choice](node::Node::Parts& parts) {
-      if (!parts.answer(request).ok()) return;
+      if (!parts.admin->answer(request).ok()) return;
       world_.counters().effective("coding");
       if (choice == choices_) ++choices_;
     });
@@ -87,7 +87,7 @@ void StorageOperator::try_coding(const Fault& fault, uint32_t node, uint64_t cho
 bool StorageOperator::remove(uint32_t node, uint64_t id, bool force) {
   if (!cluster_.takes_commands(node)) return false;
   const drives::DriveEntry* const entry =
-      entry_with(cluster_.node(node)->parts().drives->all(), id);
+      entry_with(cluster_.node(node)->parts().data->drives->all(), id);
   if (entry == nullptr || !(force || entry->usable())) return false;
   return change_drive(node, force ? DriveTask::kForceRemove : DriveTask::kRemove,
                       fmt::format("{:016x}", id));
@@ -113,7 +113,7 @@ bool StorageOperator::still_exists(uint32_t node, uint64_t id) const {
 }
 
 void StorageOperator::look_after(uint32_t node) {
-  const std::vector<drives::DrivePtr> known = cluster_.node(node)->parts().drives->all();
+  const std::vector<drives::DrivePtr> known = cluster_.node(node)->parts().data->drives->all();
   for (uint32_t bay = 1; bay <= DataDrives::kBays; ++bay) {
     const DevicePtr device = cluster_.machine(node).drives().in(bay);
     if (device == nullptr || device->broken || device->stalled_until > world_.now()) continue;

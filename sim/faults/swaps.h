@@ -3,7 +3,7 @@
 //
 // At most one node of a run is affected: if two disks have forgotten data, there may be no other
 // copy. An old copy is used only if every other node has durably recorded a later position of the
-// disk, because only then must it be detected (node/recovery/peer_disks.h): positions arrive
+// disk, because only then must it be detected (membership/peer_disks.h): positions arrive
 // after some seconds, and not at dead or isolated nodes.
 #pragma once
 

@@ -34,7 +34,7 @@ bool is_in_use(Cluster& cluster, uint32_t node, const SimDisk& disk) {
   const auto is_it = [id = label ? label->id : 0](const drives::DrivePtr& drive) {
     return drive->usable() && drive->id == id;
   };
-  return std::ranges::any_of(cluster.node(node)->parts().drives->all(), is_it);
+  return std::ranges::any_of(cluster.node(node)->parts().data->drives->all(), is_it);
 }
 
 void Defects::note(const Defect& defect) {

@@ -67,7 +67,7 @@ bool Oracle::has_whole_rows(uint32_t node, uint32_t shard) const {
 void Oracle::look_for_rows(uint32_t node, uint32_t shard) {
   if (!can_see_rows(node)) return;
   cluster_.machine(node).look([&] {
-    const auto view = cluster_.node(node)->parts().kv->snapshot(kv::Access::kBlocking);
+    const auto view = cluster_.node(node)->parts().data->kv->snapshot(kv::Access::kBlocking);
     if (auto bodies = replica::bodies_with_rows(*view, shard); bodies.ok())
       in_rows_[{node, shard}] = std::move(*bodies);
   });

@@ -1,5 +1,9 @@
 drumlin_room(
-  NAME node COLD
+  NAME node/config COLD
+  DEPS base runtime observe auth bodies/log http identity kv/rocksdb notify oidc replica router rpc s3 shard wal
+  LIBS fmt::fmt)
+drumlin_room(
+  NAME node COLD EXCEPT config/*
   DEPS base runtime observe auth raft wal bodies/separated bodies/file bodies/keys bodies/kv bodies/log drives kv/memory kv/rocksdb rpc shard notify
-       replica salvage placement router http tls encryption/api encryption/transit s3 api oidc identity iam audit store minio
+       replica salvage placement router http tls encryption/api encryption/transit s3 api oidc identity iam audit store minio membership node/config
   LIBS fmt::fmt Boost::json)

@@ -1,7 +1,7 @@
 #include "node/access.h"
 
 #include "audit/log.h"
-#include "node/parts.h"
+#include "node/configured_files.h"
 #include "notify/sender.h"
 #include "oidc/client.h"
 #include "oidc/provider.h"
@@ -35,16 +35,16 @@ store::UserSettings user_settings(const Config& config) {
   return out;
 }
 
-std::unique_ptr<oidc::Client> make_oidc_client(Node::Parts& parts) {
-  const Config& config = parts.config;
+std::unique_ptr<oidc::Client> make_oidc_client(const LocalNode& self, const Hooks& hooks) {
+  const Config& config = self.config;
   return std::make_unique<oidc::Client>(
-      parts.runtime, parts.observer,
+      self.runtime, self.observer,
       oidc::parse_providers(config.oidc_providers, config.oidc_rules).value(), config.oidc_ca_file,
-      parts.hooks.read_file, proxy_for_providers(config, parts.observer));
+      hooks.read_file, proxy_for_providers(config, self.observer));
 }
 
-Result<std::unique_ptr<audit::Log>> make_audit_log(Node::Parts& parts) {
-  const Config& config = parts.config;
+Result<std::unique_ptr<audit::Log>> make_audit_log(const LocalNode& self, const Hooks& hooks) {
+  const Config& config = self.config;
   if (config.audit_file.empty() && config.audit_webhook.empty())
     return std::unique_ptr<audit::Log>();
   std::unique_ptr<notify::Sender> webhook;
@@ -52,21 +52,21 @@ Result<std::unique_ptr<audit::Log>> make_audit_log(Node::Parts& parts) {
     const notify::Target target = notify::parse_target("audit " + config.audit_webhook).value();
     std::shared_ptr<const tls::Context> issuers;
     if (target.https) {
-      DRUMLIN_ASSIGN(issuers, parts.read_webhook_issuers());
+      DRUMLIN_ASSIGN(issuers, read_webhook_issuers(self, hooks));
     }
     // Only the operator sends to this address, so it may be a private one.
-    webhook =
-        std::make_unique<notify::Sender>(parts.runtime, parts.metrics, target, std::move(issuers),
-                                         std::vector<std::string>{"0.0.0.0/0", "::/0"});
+    webhook = std::make_unique<notify::Sender>(self.runtime, self.observer.metrics, target,
+                                               std::move(issuers),
+                                               std::vector<std::string>{"0.0.0.0/0", "::/0"});
   }
   audit::Log::Options options{config.id.value(), {}, config.audit_reads, config.audit_required};
   if (config.audit_file.starts_with('/')) {
-    options.open = std::bind_front(parts.hooks.open_file, config.audit_file);
+    options.open = std::bind_front(hooks.open_file, config.audit_file);
   } else if (!config.audit_file.empty()) {
-    options.open = [&disk = parts.runtime.disk().blocking(),
+    options.open = [&disk = self.runtime.disk().blocking(),
                     path = config.audit_file](OpenMode mode) { return disk.open(path, mode); };
   }
-  return std::make_unique<audit::Log>(parts.runtime, parts.observer, std::move(options),
+  return std::make_unique<audit::Log>(self.runtime, self.observer, std::move(options),
                                       std::move(webhook));
 }
 

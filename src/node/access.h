@@ -18,9 +18,9 @@ namespace drumlin::node {
 store::UserSettings user_settings(const Config& config);
 
 // Both REQUIRE a valid configuration.
-std::unique_ptr<oidc::Client> make_oidc_client(Node::Parts& parts);
+std::unique_ptr<oidc::Client> make_oidc_client(const LocalNode& self, const Hooks& hooks);
 // Null if none is configured. Not started yet. Fails if the webhook's certificates cannot be read.
 // Yields.
-Result<std::unique_ptr<audit::Log>> make_audit_log(Node::Parts& parts);
+Result<std::unique_ptr<audit::Log>> make_audit_log(const LocalNode& self, const Hooks& hooks);
 
 }  // namespace drumlin::node

@@ -11,7 +11,6 @@
 #include "minio/admin/requests.h"
 #include "minio/health.h"
 #include "node/access.h"
-#include "node/parts.h"
 #include "router/remote_store.h"
 #include "runtime/reactors.h"
 #include "s3/handler.h"
@@ -19,14 +18,17 @@
 namespace drumlin::node {
 namespace {
 
-s3::Settings s3_settings(const Node::Parts& node) {
+// If fibers still run after this time, the log names them.
+constexpr Duration kEndOfFibers = 5s;
+
+s3::Settings s3_settings(const Frontends::Parts& node) {
   const Config& config = node.config;
   s3::Settings out;
   out.access_key = config.owner_key();
   out.secret_key = config.secret_key;
   out.region = config.region;
   out.presigned_v2 = config.presigned_v2;
-  out.tls = node.tls != nullptr;
+  out.tls = node.configured.tls != nullptr;
   out.iam = config.admin_on_s3_port;
   out.any_region = config.any_region;
   out.listed_milliseconds = config.listed_milliseconds;
@@ -34,12 +36,12 @@ s3::Settings s3_settings(const Node::Parts& node) {
   if (!config.s3_url.empty()) out.own_host = config.s3_url.substr(config.s3_url.rfind('/') + 1);
   out.domains = config.domains;
   out.website_domains = config.website_domains;
-  for (const notify::Target& target : node.webhook_settings.targets)
+  for (const notify::Target& target : node.configured.webhooks.targets)
     out.webhooks.push_back(target.name);
   out.body_bytes_per_user = config.limits.user_body_bytes();
   out.max_requests = config.limits.max_requests;
   out.request_timeout = config.limits.request_timeout;
-  out.large_bodies = node.kv->durable();
+  out.large_bodies = node.durable;
   out.inline_bytes = config.inline_bytes;
   out.chunk_bytes = config.chunk_bytes;
   out.least_part_bytes = config.limits.least_part_bytes;
@@ -78,13 +80,13 @@ http::Occupancy::Capacity api_capacity(const Limits& limits, const SharedFiles& 
           .shared_files = files};
 }
 
-api::Settings api_settings(const Node::Parts& node) {
+api::Settings api_settings(const Frontends::Parts& node) {
   const Config& config = node.config;
   return {{config.owner_key(), config.secret_key},
           config.metrics_token,
           config.limits.request_timeout,
           config.limits.user_body_bytes(),
-          node.tls != nullptr,
+          node.configured.tls != nullptr,
           config.region,
           config.cors_origins,
           config.api_url,
@@ -92,17 +94,16 @@ api::Settings api_settings(const Node::Parts& node) {
           config.s3_port};
 }
 
-api::AskNode ask_node(Node::Parts& node, Runtime& runtime) {
+api::AskNode ask_node(const Frontends::Parts& node, Runtime& runtime) {
   return [&node, &runtime](api::NodeRequest request) {
     std::optional<Result<std::string>> answer;
-    run_on(runtime, node.runtime, "front request", [&] {
-      answer.emplace(request.visit([&node](auto& each) { return node.answer(each); }));
-    });
+    run_on(runtime, node.runtime, "front request",
+           [&] { answer.emplace(node.admin.answer(request)); });
     return std::move(*answer);
   };
 }
 
-minio::CheckHealth health_check(Node::Parts& node, Runtime& runtime) {
+minio::CheckHealth health_check(const Frontends::Parts& node, Runtime& runtime) {
   return [ask = ask_node(node, runtime)](bool to_stop) -> Status {
     using Probe = api::GetReady::Probe;
     return ask(api::GetReady{to_stop ? Probe::kCanStop : Probe::kReady}).status();
@@ -112,7 +113,8 @@ minio::CheckHealth health_check(Node::Parts& node, Runtime& runtime) {
 // A port that all frontends share. With a single reactor, its frontend uses the listener directly.
 class Port {
  public:
-  Port(Node::Parts& node, std::unique_ptr<Listener> listener, http::Occupancy::Capacity capacity)
+  Port(const Frontends::Parts& node, std::unique_ptr<Listener> listener,
+       http::Occupancy::Capacity capacity)
       : node_(node),
         limits_(http_limits(node.config.limits)),
         occupancy_(std::make_shared<http::Occupancy>(std::move(capacity))),
@@ -124,7 +126,8 @@ class Port {
   http::Server server(size_t reactor, Runtime& runtime, observe::Observer observer,
                       http::Server::Handler handler, http::Server::ErrorResponder errors) {
     auto listener = dispatcher_ ? dispatcher_->listener(reactor) : std::move(listener_);
-    if (node_.tls != nullptr) listener = node_.tls->wrap(runtime, observer, std::move(listener));
+    if (node_.configured.tls != nullptr)
+      listener = node_.configured.tls->wrap(runtime, observer, std::move(listener));
     return {runtime,           observer,  std::move(listener), limits_, std::move(handler),
             std::move(errors), occupancy_};
   }
@@ -136,7 +139,7 @@ class Port {
   }
 
  private:
-  Node::Parts& node_;
+  const Frontends::Parts& node_;
   const http::Limits limits_;
   const std::shared_ptr<http::Occupancy> occupancy_;
   std::unique_ptr<Listener> listener_;
@@ -146,28 +149,27 @@ class Port {
 }  // namespace
 
 struct Frontends::Common {
-  explicit Common(Node::Parts& node)
+  explicit Common(const Frontends::Parts& node)
       : settings(s3_settings(node)),
         proxies(identity::TrustedProxies::parse(node.config.trusted_proxies).value()),
-        providers(make_oidc_client(node)),
-        s3(std::make_shared<s3::Shared>(
-            node.runtime, settings,
-            std::make_shared<identity::Shared>(node.metrics, providers.get(),
-                                               node.rotation.root_keys()),
-            node.audit.get())),
+        providers(make_oidc_client(node, node.hooks)),
+        s3(std::make_shared<s3::Shared>(node.runtime, settings,
+                                        std::make_shared<identity::Shared>(
+                                            node.observer.metrics, providers.get(), node.root_keys),
+                                        node.audit)),
         minio_admin{{node.config.access_key, node.config.secret_key},
                     settings.region,
                     settings.tls,
                     settings.request_timeout,
                     node.runtime.clock().now(),
                     *s3->callers,
-                    node.audit.get(),
+                    node.audit,
                     settings.iam},
         files(node.config.limits.shared_files == 0
                   ? nullptr
                   : std::make_shared<Guarded<size_t>>(node.config.limits.shared_files)),
-        s3_port(node, std::move(node.s3_listener), s3_capacity(node.config.limits, files)),
-        api_port(node, std::move(node.api_listener), api_capacity(node.config.limits, files)) {}
+        s3_port(node, std::move(node.listeners.s3), s3_capacity(node.config.limits, files)),
+        api_port(node, std::move(node.listeners.api), api_capacity(node.config.limits, files)) {}
   const s3::Settings settings;
   const identity::TrustedProxies proxies;
   const std::unique_ptr<oidc::Client> providers;
@@ -180,18 +182,17 @@ struct Frontends::Common {
 
 // Created, used and destroyed on its reactor.
 struct Frontends::Front {
-  Front(Node::Parts& node, Common& common, size_t reactor, Runtime& own)
+  Front(const Frontends::Parts& node, Common& common, size_t reactor, Runtime& own)
       : runtime(own),
         proxies(common.proxies),
         check_health(health_check(node, own)),
-        log(node.log, own.clock()),
-        observer{log, node.metrics, node.observer.sink},
-        remote(own, *node.router),
-        store(reactor == 0 ? static_cast<store::Store&>(*node.router) : remote),
+        log(node.observer.log, own.clock()),
+        observer{log, node.observer.metrics, node.observer.sink},
+        remote(own, node.router),
+        store(reactor == 0 ? static_cast<store::Store&>(node.router) : remote),
         s3(own, observer, store, common.settings, common.s3),
         api(own, observer, store, api_settings(node), ask_node(node, own),
-            {common.s3->callers, node.audit.get(),
-             std::bind_front(&s3::S3Handler::handle_as, &s3)}),
+            {common.s3->callers, node.audit, std::bind_front(&s3::S3Handler::handle_as, &s3)}),
         minio_admin(own, log, store, common.minio_admin,
                     [ask = ask_node(node, own)] { return ask(api::GetStatus{}); }),
         s3_server(common.s3_port.server(
@@ -229,7 +230,7 @@ struct Frontends::Front {
   http::Server api_server;
 };
 
-Frontends::Frontends(Node::Parts& node) : node_(node), common_(std::make_unique<Common>(node)) {}
+Frontends::Frontends(const Parts& node) : node_(node), common_(std::make_unique<Common>(node_)) {}
 
 Frontends::~Frontends() = default;
 
@@ -298,6 +299,16 @@ void Frontends::drain(Instant deadline) {
 
 size_t Frontends::s3_requests() const {
   return common_->s3->turns.in_use();
+}
+
+void await_fibers(Runtime& runtime, const observe::Log& log) {
+  Instant say = after(runtime.clock(), kEndOfFibers);
+  while (runtime.domain().fibers() > 1) {
+    (void)runtime.sleep_for(1ms);
+    if (runtime.clock().now() < say) continue;
+    log.warn("node", "still at work", {{"fibers", fiber_names(runtime.domain())}});
+    say = kNever;
+  }
 }
 
 }  // namespace drumlin::node

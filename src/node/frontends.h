@@ -7,14 +7,25 @@
 #include <memory>
 #include <vector>
 
-#include "node/node.h"
+#include "identity/root_keys.h"
+#include "node/admin/admin.h"
+#include "node/listeners.h"
 
 namespace drumlin::node {
 
 class Frontends {
  public:
-  // Takes the listeners of `node`, which outlives it.
-  explicit Frontends(Node::Parts& node);
+  struct Parts : LocalNode {
+    const Hooks& hooks;
+    Listeners& listeners;  // it takes those of S3 and API
+    const ConfiguredFiles& configured;
+    router::Router& router;
+    Admin& admin;
+    audit::Log* audit;  // may be null
+    std::shared_ptr<identity::RootKeys> root_keys;
+    bool durable;  // the kv is not in memory
+  };
+  explicit Frontends(const Parts& node);
   // REQUIRES: drain() has returned, or the node's fibers were killed.
   ~Frontends();
   Frontends(const Frontends&) = delete;
@@ -39,9 +50,12 @@ class Frontends {
   void for_each(const std::function<void(Front&)>& step);
   bool await_requests(Instant deadline);
 
-  Node::Parts& node_;
+  const Parts node_;
   std::unique_ptr<Common> common_;
   std::vector<std::unique_ptr<Front>> fronts_;
 };
+
+// Waits until all other fibers of the calling fiber's reactor have ended, because they use parts.
+void await_fibers(Runtime& runtime, const observe::Log& log);
 
 }  // namespace drumlin::node

@@ -39,7 +39,7 @@ std::vector<rpc::ClusterId> other_cluster_ids(const Config& given, const Config&
   std::vector<Member> founders = given.members;
   if (founders.size() < 2) {
     std::set<NodeId> ids;
-    for (const std::vector<NodeId>& replicas : planned_table(config).replicas)
+    for (const std::vector<NodeId>& replicas : membership::planned_table(config).replicas)
       ids.insert(replicas.begin(), replicas.end());
     founders.clear();
     for (const NodeId id : ids)
@@ -53,17 +53,25 @@ std::vector<rpc::ClusterId> other_cluster_ids(const Config& given, const Config&
   return out;
 }
 
-placement::ShardTable planned_table(const Config& config) {
-  if (config.enrolled) return placement::ShardTable::decode(config.enrolled->founders).value();
-  std::vector<NodeId> nodes;
-  for (const Member& member : config.members)
-    nodes.push_back(member.id);
-  return placement::plan(std::move(nodes), config.shards, config.replication());
+Result<Config> config_from_disk(Runtime& runtime, const Config& given) {
+  DRUMLIN_ASSIGN(const auto block, wal::SuperblockStore::read(runtime));
+  if (!block) return given;
+  const std::string directory = "data directory " + runtime.disk().root();
+  Result<Config> config = given;
+  if (!block->enrollment.empty()) {
+    config = membership::enrolled_config(given, block->node, block->shard_table, block->enrollment);
+    if (!config.ok()) return config.status().with_context(directory);
+  } else if (given.joins) {
+    return Status(Code::kFailedPrecondition,
+                  directory + " has the data of a node already: only an empty one can join");
+  }
+  DRUMLIN_TRY(keep_owner_key(runtime, *config));
+  return config;
 }
 
 Result<InitialDisk> inspect_disk(Runtime& runtime, const Config& config) {
   const std::string root = runtime.disk().root();
-  const std::string table = planned_table(config).encode();
+  const std::string table = membership::planned_table(config).encode();
   DRUMLIN_ASSIGN(const auto block, wal::SuperblockStore::read(runtime));
   if (!block) {
     wal::Superblock first;

@@ -5,9 +5,9 @@
 #include <memory>
 #include <string>
 
-#include "node/config.h"
+#include "membership/enrollment.h"
+#include "node/config/config.h"
 #include "observe/observer.h"
-#include "placement/planner.h"
 #include "runtime/runtime.h"
 #include "wal/superblock.h"
 
@@ -19,8 +19,9 @@ struct InitialDisk {
   wal::Superblock block;  // from earlier starts, or the content for the first one
 };
 
-// The founders of each shard.
-placement::ShardTable planned_table(const Config& config);
+// membership::enrolled_config() from the disk; `given` itself if that has no enrollment. Then applies keep_owner_key().
+// Yields. Errors also as wal::SuperblockStore::read().
+Result<Config> config_from_disk(Runtime& runtime, const Config& given);
 
 // The ids that a founder with an empty disk, or at another step of a change of the secret, may
 // derive for this cluster. `given`: the configuration without what the disk adds.

@@ -1,19 +1,12 @@
 #include "node/node.h"
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
-#include <algorithm>
-
-#include "encryption/transit/client.h"
+#include "membership/join.h"
 #include "node/access.h"
-#include "node/membership/join.h"
-#include "node/membership/rpc_options.h"
 #include "node/parts.h"
 #include "node/recovery/commit_file.h"
-#include "node/views/shard_log.h"
-#include "replica/disk/open_groups.h"
-#include "tls/stream.h"
+#include "node/rpc_options.h"
 
 namespace drumlin::node {
 namespace {
@@ -70,6 +63,21 @@ replica::Options replica_options(const Config& config) {
   return out;
 }
 
+router::Settings router_settings(const Config& config, const ConfiguredFiles& files) {
+  return {.buckets_per_user = config.limits.buckets_per_user,
+          .remembered_buckets = config.limits.remembered_buckets,
+          .chunk_bytes = config.chunk_bytes,
+          .body_bytes = config.limits.body_bytes_in_flight,
+          .body_bytes_per_user = config.limits.user_body_bytes(),
+          .ring = files.ring,
+          .encrypts = config.encrypts,
+          .lifecycle_day = config.lifecycle_day,
+          .feed_age = config.changes_kept,
+          .key_server = files.key_server.get(),
+          .bucket_partitions = config.bucket_partitions,
+          .users = user_settings(config)};
+}
+
 observe::Level level_of(const Config& config) {
   observe::Level level = observe::Level::kInfo;
   DRUMLIN_CHECK(observe::parse_level(config.log_level, level));
@@ -82,21 +90,8 @@ bool keeps_recent_log(const Config& config, const Hooks& hooks) {
   return hooks.trace == nullptr || level_of(config) != observe::Level::kDebug;
 }
 
-// For damage of a kv whose data no other node may have.
-Status with_salvage_remedy(const Status& damage) {
-  return damage.with_suffix(
-      ". This node may have the last copy of its data, and has deleted nothing: run `drumlin admin "
-      "salvage`");
-}
-
 // How long a stop waits for the last responses, after requests in progress have ended.
 constexpr Duration kAnswerTime = 500ms;
-// If fibers still run after this time, the log names them.
-constexpr Duration kEndOfFibers = 5s;
-
-// How long a start waits for the address of node.listen to resolve.
-constexpr Duration kOwnName = 20s;
-
 }  // namespace
 
 Node::Parts::Parts(Runtime& r, Config g, Config c, Hooks h)
@@ -107,7 +102,8 @@ Node::Parts::Parts(Runtime& r, Config g, Config c, Hooks h)
       log(r.clock(), config.id, level_of(config),
           keeps_recent_log(config, hooks) ? recent_log.tee(hooks.log) : hooks.log,
           config.log_lines_per_s),
-      observer{log, metrics, hooks.trace} {}
+      observer{log, metrics, hooks.trace},
+      encrypt(peer_encryption(r)) {}
 
 Node::Parts::~Parts() = default;
 
@@ -116,360 +112,131 @@ Node::Node(Runtime& runtime, Config config, Hooks hooks)
 
 Node::~Node() = default;
 
-Status Node::Parts::read_ring() {
-  if (config.key_file.empty()) return {};
-  Result<std::string> text = Status(Code::kCancelled);
-  runtime.offload([&text, read = hooks.read_file, path = config.key_file] { text = read(path); });
-  if (!text.ok()) return text.status().with_context("encryption.key_file");
-  auto read = encryption::Ring::parse(*text);
-  if (!read.ok()) {
-    return read.status().with_context("encryption.key_file " + config.key_file);
-  }
-  if (read->empty()) {
-    return {Code::kInvalidArgument, "encryption.key_file " + config.key_file + " has no key"};
-  }
-  ring = std::move(*read);
-  return {};
-}
-
-Status Node::Parts::open_key_server() {
-  if (config.transit_url.empty()) return {};
-  transit::Options options{config.transit_url, config.transit_token_file, config.transit_ca_file,
-                           config.transit_key, hooks.read_file};
-  DRUMLIN_ASSIGN(key_server, transit::open_client(runtime, observer, std::move(options)));
-  return {};
-}
-
-Status Node::Parts::read_webhooks() {
-  DRUMLIN_ASSIGN(auto targets, notify::parse_targets(config.webhooks));
-  const bool https = std::ranges::any_of(targets, &notify::Target::https);
-  webhook_settings = {std::move(targets),      config.private_networks, nullptr,
-                      config.webhook_attempts, config.webhook_retry,    config.region,
-                      config.owner_key()};
-  if (!https) return {};
-  DRUMLIN_ASSIGN(webhook_settings.tls, read_webhook_issuers());
-  return {};
-}
-
-Result<std::shared_ptr<const tls::Context>> Node::Parts::read_webhook_issuers() {
-  const std::string& path = config.webhook_ca_file;
-  Result<std::string> text = Status(Code::kCancelled);
-  runtime.offload([&] { text = hooks.read_file(path); });
-  auto context = text.ok()
-                     ? tls::Context::client(runtime, {*text, path}, tls::Context::Trust::kIssuer)
-                     : text.status();
-  if (!context.ok()) return context.status().with_context("notifications.ca_file");
-  return context;
-}
-
-Status Node::Parts::read_files() {
-  DRUMLIN_TRY(read_ring());
-  DRUMLIN_TRY(open_key_server());
-  if (!config.tls_certificate.empty()) {
-    tls = std::make_unique<TlsIdentity>(runtime, observer, config, hooks.read_file);
-    DRUMLIN_TRY(tls->load());
-  }
-  return read_webhooks();
-}
-
-// Runs before anything on the disk is changed, so that a port in use or a bad certificate does not
-// raise the boot counter.
-Status Node::Parts::bind(Cancellation& stop) {
-  DRUMLIN_TRY(read_files());
-  auto found = runtime.network().resolve(config.listen, after(runtime.clock(), kOwnName), &stop);
-  if (!found.ok()) return found.status().with_context("node.listen");
-  std::vector<std::string>& addresses = *found;
-  if (addresses.front() == config.listen) return bind_to(config.listen);
-  // All listeners use one address, and users expect "localhost" to be 127.0.0.1.
-  std::stable_partition(addresses.begin(), addresses.end(), [](const std::string& address) {
-    return address.find(':') == std::string::npos;
-  });
-  for (const std::string& address : addresses) {
-    const Status bound = bind_to(address);
-    if (bound.is(Code::kInvalidArgument)) continue;  // the address does not belong to this machine
-    // Debian's /etc/hosts has 127.0.1.1 for the machine's own name.
-    if (bound.ok() && config.members.size() > 1 && is_loopback(address) &&
-        !is_loopback(config.listen)) {
-      observer.log.warn("node",
-                        "node.listen stands for a loopback address: no other machine can connect",
-                        {{"listen", config.listen}, {"address", address}});
-    }
-    return bound;
-  }
-  return {Code::kInvalidArgument,
-          fmt::format("node.listen = {}: the name stands for {}, which is no address of this "
-                      "machine; name this machine, or listen on 0.0.0.0, all of its addresses",
-                      config.listen, fmt::join(addresses, ", "))};
-}
-
-Status Node::Parts::bind_to(const std::string& address) {
-  if (config.cluster_secret.empty() && config.members.size() > 1 && !config.joins &&
-      !is_loopback(address)) {
-    return {Code::kFailedPrecondition,
-            fmt::format("cluster.secret is needed: node.listen = {} is {}, not a loopback address",
-                        config.listen, address)};
-  }
-  const auto listen = [&](const char* setting, uint16_t port, std::unique_ptr<Listener>& out) {
-    auto listener = runtime.network().listen({address, port});
-    if (!listener.ok()) {
-      return listener.status().with_context(
-          fmt::format("{} = {} on {}", setting, port, config.listen));
-    }
-    out = std::move(*listener);
-    return Status();
-  };
-  DRUMLIN_TRY(listen("ports.s3", config.s3_port, s3_listener));
-  DRUMLIN_TRY(listen("ports.api", config.api_port, api_listener));
-  return listen("ports.peer", config.peer_port, peer_listener);
-}
-
-Status Node::Parts::note_damaged_kv() {
-  return superblock->change([](wal::Superblock& block) { block.kv_damaged = true; });
-}
-
-// Sets a damaged kv aside, and begins an empty one for the log and the other replicas to fill. Not
-// without other replicas, unless the disk has never voted, as after an interrupted first start.
-Status Node::Parts::open_or_rebuild_kv() {
-  const bool known = superblock != nullptr && superblock->get().kv_damaged && !has_last_copy();
-  Status opened = known ? Status(Code::kCorrupt, "damaged") : open_kv(false);
-  if (!opened.is(Code::kCorrupt)) return opened;
-  if (superblock == nullptr && hard_states->changes() == 0) return open_kv(true);
-  if (superblock == nullptr) return opened;
-  if (has_last_copy()) return with_salvage_remedy(opened);
-  observer.log.error("node", "the key-value store is damaged: setting it aside and rebuilding it",
-                     {{"why", known ? "an earlier run has found it so" : opened.message()}});
-  runtime.probe("node.kv_begun_anew");
-  DRUMLIN_TRY(note_damaged_kv());
-  DRUMLIN_TRY(open_kv(true));
-  return superblock->change([](wal::Superblock& block) { block.kv_damaged = false; });
-}
-
-Status Node::Parts::open_kv(bool set_aside) {
-  DRUMLIN_ASSIGN(Storage opened, open_storage(runtime, metrics, config, hooks, set_aside));
-  kv = std::move(opened.kv);
-  segments = std::move(opened.segments);
-  values = std::move(opened.values);
-  quarantine = std::move(opened.quarantine);
-  return {};
-}
-
-void Node::Parts::adopt_from_quarantine() {
-  const auto stores = quarantine == nullptr ? nullptr : quarantine->stores();
-  if (stores == nullptr) return;
-  services->former_body = [stores](const bodies::BodyKey& body) {
-    return bodies::KvBodyStore::assemble(
-        body, [&](const auto& piece, const auto& accept) { return stores->offer(piece, accept); });
-  };
-}
-
-// The kv knows the last applied entry of each shard, after which its log must continue.
-Result<replica::RecoveredLogs> Node::Parts::known_logs(const replica::ReplicaSet::Voters& voters) {
-  std::map<GroupId, replica::RecoveredLogs::Base> bases;
-  Status read;
-  runtime.offload([&] {
-    for (const auto& [group, founders] : voters) {
-      const auto base = replica::Applier::base(*kv, static_cast<uint32_t>(group.value()));
-      read = base.status();
-      if (!read.ok()) return;
-      bases.emplace(group, *base);
-    }
-  });
-  DRUMLIN_TRY(read);
-  // Keeps entries in memory for followers that are slightly behind.
-  return replica::RecoveredLogs(bases,
-                                config.members.size() == 1 ? 0 : config.limits.log_cache_bytes);
-}
-
-// The torn tail, which is removed right after this, may have held acknowledged entries. They are
-// recorded as lost if the shard has other replicas.
-Status Node::Parts::note_torn_end(const wal::Hole& hole,
-                                  const replica::ReplicaSet::Voters& voters) {
-  return superblock->change([&](wal::Superblock& block) {
-    for (const auto& [group, founders] : voters) {
-      const bool named =
-          std::any_of(hole.groups.begin(), hole.groups.end(),
-                      [&, id = group](const auto& affected) { return affected.group == id; });
-      const bool alone = registry->get().shards[group.value()].holders == raft::Nodes{config.id};
-      if (alone || !(hole.any_group || named)) continue;
-      if (!replica::has_taken_part(*hard_states, group, founders, config.id)) continue;
-      wal::Loss& loss = block.losses[group];
-      loss.mark = block.boot_counter + 1;
-      loss.known_term = Term();
-      loss.known_index = LogIndex();
-      if (loss.where == replica::kSetAside) continue;  // only an operator may end that
-      loss.where = hole.file + " at offset " + std::to_string(hole.offset);
-    }
-  });
-}
-
-// The log did not wait for its syncs, and the node was not stopped in order: each shard may lack
-// the entries that this node acknowledged last.
-Status Node::Parts::note_lost_end(const replica::ReplicaSet::Voters& voters) {
-  observer.log.warn("wal", "the last run did not stop in order: the end of its log may be lost",
-                    {{"storage.sync", "was not always"}});
-  wal::Hole everywhere;
-  everywhere.file = "the end of the log";
-  everywhere.any_group = everywhere.torn = true;
-  return note_torn_end(everywhere, voters);
-}
-
-Status Node::Parts::open_log(const InitialDisk& found, const replica::ReplicaSet::Voters& voters,
-                             replica::RecoveredLogs& logs, Cancellation& stop) {
-  wal::Wal::Options options;
-  options.segment_bytes = config.wal_segment_bytes;
-  options.grow_bytes = config.wal_grow_bytes;
-  options.spare_files = config.wal_spare_files;
-  options.sync = *wal::sync_policy(config.wal_sync);
-  // Under another policy few entries are synced when they are applied, and each would keep a file.
-  if (config.kv_engine == "segment" && config.compression == "none" &&
-      options.sync == wal::SyncPolicy::kAlways) {
-    options.lend_bytes = config.write_once_bytes;
-    options.lend_percent = config.write_once_percent;
-  }
-  options.direct_io = config.direct_io;
-  options.sync_interval = config.wal_sync_interval;
-  options.gather = std::chrono::microseconds(config.wal_gather_us);
-  options.queue_bytes = config.limits.wal_queue_bytes;
-  options.epoch = found.block.boot_counter + 1;
-  options.must_exist = !found.fresh;
-  const Instant began = runtime.clock().now();
-  const auto visit = [&](const wal::Record& record, const wal::Location&) -> Status {
-    if (found.fresh) {
-      return {Code::kCorrupt, "there is a log, but no superblock: refusing to start as a new node"};
-    }
-    if (stop.cancelled()) return {Code::kCancelled, "stopped while reading the log"};
-    if ((logs.records() + 1) % 1'000'000 == 0) {
-      observer.log.info("wal", "reading the log", {{"records", logs.records() + 1}});
-    }
-    return logs.visit(record);
-  };
-  const auto hole = [&](const wal::Hole& lost, const wal::Wal::Reread& reread) -> Status {
-    if (found.fresh) return {Code::kCorrupt, "there is a damaged log, but no superblock"};
-    return lost.torn ? note_torn_end(lost, voters) : logs.hole(lost, reread);
-  };
-  DRUMLIN_ASSIGN(wal, wal::Wal::open(runtime, observer, options, visit, hole));
-  DRUMLIN_TRY(logs.finish());
-  observer.log.info("wal", "log read",
-                    {{"records", logs.records()},
-                     {"bytes", wal->bytes_appended()},
-                     {"ms", to_ms(runtime.clock().now() - began)}});
-  return {};
-}
-
-Status Node::Parts::open_disk(Cancellation& stop) {
+Status Node::Parts::open(Cancellation& stop) {
   DRUMLIN_ASSIGN(const InitialDisk found, inspect_disk(runtime, config));
   DRUMLIN_TRY(fit_sizes_to_reserve(runtime, config));
-  registry = std::make_unique<LocalRegistry>(*this);
-  const placement::ShardTable table = planned_table(config);
-  replica::ReplicaSet::Voters voters;
+  const auto store = [this](const membership::Enrollment& next) {
+    data->change_superblock([&](wal::Superblock& block) {
+      block.enrollment = next.encode();
+      block.cluster_id = next.registry.cluster_id;
+    });
+  };
+  registry = std::make_unique<membership::LocalRegistry>(
+      runtime, config, membership::LocalRegistry::Events{store, [this] { registry_changed(); }});
+  const placement::ShardTable table = membership::planned_table(config);
+  replica::Voters voters;
   for (size_t shard = 0; shard < table.shards(); ++shard)
     voters.emplace(GroupId(shard), table.replicas[shard]);
-  if (!found.fresh) {
-    DRUMLIN_ASSIGN(superblock, wal::SuperblockStore::open(runtime, observer));
-  }
-  wal::HardStateStore::Options slots;
-  slots.must_exist = !found.fresh;
-  DRUMLIN_ASSIGN(hard_states, wal::HardStateStore::open(runtime, observer, slots,
-                                                        static_cast<uint32_t>(table.shards())));
-  DRUMLIN_TRY(open_or_rebuild_kv());
-  auto known = known_logs(voters);
-  if (known.is(Code::kCorrupt) && !kv->upkeep().damage().ok() && !has_last_copy()) {
-    DRUMLIN_TRY(note_damaged_kv());
-    kv.reset();
-    DRUMLIN_TRY(open_or_rebuild_kv());
-    known = known_logs(voters);
-  }
-  if (known.is(Code::kCorrupt) && has_last_copy()) return with_salvage_remedy(known.status());
-  DRUMLIN_ASSIGN(replica::RecoveredLogs logs, std::move(known));
-  // It is not known whether only the process died, or unsynced writes were lost too. A disk that
-  // the cluster has not admitted yet has acknowledged nothing.
-  const bool end_lost = found.block.loose && !found.block.clean && found.block.admitted;
-  if (end_lost) DRUMLIN_TRY(note_lost_end(voters));
-  DRUMLIN_TRY(open_log(found, voters, logs, stop));
-  DRUMLIN_TRY(enter_disk(runtime, observer, config, found, superblock));
-  if (hooks.identified) DRUMLIN_TRY(hooks.identified(config));
-  DRUMLIN_TRY(open_drives());
-  build_services(found);
+  data = std::make_unique<DataDirectory>(self, hooks, *registry);
+  DRUMLIN_ASSIGN(replica::RecoveredLogs logs, data->open(found, voters, stop));
+  build_identity();
+  build_replicas(found, std::move(voters));
+  if (const Status opened = replicas->open(logs); !opened.ok()) return data->explain(opened);
+  if (services->options.reset_members) registry->members_were_reset();
+  load_commits(self, replicas->groups());
+  build_membership();
+  return {};
+}
 
+void Node::Parts::build_identity() {
+  identity = identity_of(config, data->superblock->get());
+  identity.other_cluster_ids = other_cluster_ids(given, config);
+  identity.found = {data->wal->found().value(), data->hard_states->changes()};
+  if (config.peer_tls) identity.encrypt = encrypt;
+  peer_disks = std::make_unique<membership::PeerDisks>(
+      runtime, observer, config, *data->superblock,
+      membership::PeerDisks::Events{
+          [this] { replicas->admit(); }, [this](const Status& why) { not_wanted(why); },
+          [this] {
+            return rpc::DiskPosition{data->wal->synced().value(), data->hard_states->changes()};
+          },
+          [this] { runtime.spawn("join", [this] { join(); }); }});
+  agreement = std::make_unique<membership::Agreement>(
+      runtime, observer, config, nodes, [this](NodeId node) {
+        const auto seen = peer_disks->seen().find(node);
+        return seen == peer_disks->seen().end() ? 0 : seen->second.run;
+      });
+}
+
+void Node::Parts::build_replicas(const InitialDisk& found, replica::Voters voters) {
+  build(cluster, *registry, *peer_disks, *agreement);
+  services = std::make_unique<replica::Services>(replica::Services{
+      runtime, observer, *data->wal, *data->hard_states, *data->kv, data->bodies, hooks.replicas,
+      *data->superblock, nodes, *cluster, replica_options(config)});
+  services->options.log_may_be_short = found.block.loose && !found.block.clean;
+  services->options.reset_members = registry->enrollment().resets_members;
+  services->options.alone = registry->has_sole_copies();
+  services->files = data->files.get();
+  services->protects_files = true;
+  if (const auto stores = data->quarantine == nullptr ? nullptr : data->quarantine->stores()) {
+    services->former_body = [stores](const bodies::BodyKey& body) {
+      return bodies::KvBodyStore::assemble(body, [&](const auto& piece, const auto& accept) {
+        return stores->offer(piece, accept);
+      });
+    };
+  }
   replicas =
       std::make_unique<replica::ReplicaSet>(*services, std::move(voters), replica::Outbox::Peers());
   router = std::make_unique<router::Router>(
       runtime, observer, router::Origin{config.id, identity.boot}, registry->table(), *replicas,
-      nodes,
-      router::Settings{config.limits.buckets_per_user, config.limits.remembered_buckets,
-                       config.chunk_bytes, config.limits.body_bytes_in_flight,
-                       config.limits.user_body_bytes(), ring, config.encrypts, config.lifecycle_day,
-                       config.changes_kept, key_server.get(), config.bucket_partitions,
-                       user_settings(config)});
-  registry->apply();
-  const Status replicas_opened = replicas->open(logs);
-  if (!replicas_opened.ok() && !kv->upkeep().damage().ok() && !has_last_copy())
-    DRUMLIN_TRY(note_damaged_kv());
-  if (replicas_opened.is(Code::kCorrupt) && has_last_copy())
-    return with_salvage_remedy(replicas_opened);
-  DRUMLIN_TRY(replicas_opened);
-  if (services->options.reset_members) registry->members_were_reset();
-  load_commits(*this);
-  catalogue_copy.load();
-
-  completeness = std::make_unique<Completeness>(*this);
-  replacement = std::make_unique<Replacement>(runtime, observer, config, *registry, *peer_disks,
-                                              *replicas, nodes, recovery);
-  agreement = std::make_unique<Agreement>(runtime, observer, config, nodes, [this](NodeId node) {
-    const auto seen = peer_disks->seen().find(node);
-    return seen == peer_disks->seen().end() ? 0 : seen->second.run;
-  });
-  services->level_of = [this](NodeId node) { return agreement->level_of(node); };
-  reports = std::make_unique<Reports>(*this);
-  controller = std::make_unique<Controller>(*this);
-  register_handlers();
-  return {};
+      nodes, router_settings(config, configured));
+  set_peers();
 }
 
-Status Node::Parts::open_drives() {
-  if (!kv->durable()) return {};
-  drives::DriveSet::Options options{config.drives, config.id.value(), superblock->get().incarnation,
-                                    config.reserve_bytes, [this] { return has_last_copy(); }};
-  options.direct_io = config.direct_io;
-  options.max_partial_files = config.limits.partial_files;
-  auto opened = drives::DriveSet::open(runtime, observer, std::move(options));
-  if (!opened.ok()) return opened.status().with_context("drives");
-  drives = std::move(*opened);
-  files = std::make_unique<drives::BodyFiles>(runtime, observer, *drives);
-  return {};
+void Node::Parts::build_membership() {
+  build(updater, *registry, router->shards(), *replicas, *peer_disks, data->kv->durable());
+  build(address_book, *registry, *peer_disks, encrypt, [this] { update_members(); });
+  build(reports, *registry, *replicas, data->drives.get());
+  build(controller, *updater, *reports, *replicas);
+  build(catalogue_copy, *registry, *services, *replicas, *router);
+  catalogue_copy->load();
+  build(recovery, *updater, *services, *replicas, *peer_disks, *catalogue_copy);
+  build(replacement, *updater, *peer_disks, *replicas, *recovery);
+  build(completeness, *registry, *data, *services, *replicas);
+  build(rotation, *registry, *agreement, *router);
 }
 
-void Node::Parts::build_services(const InitialDisk& found) {
-  identity = identity_of(config, superblock->get());
-  identity.other_cluster_ids = other_cluster_ids(given, config);
-  identity.found = {wal->found().value(), hard_states->changes()};
-  if (config.peer_tls) identity.encrypt = std::bind_front(&Parts::encrypt, this);
-  services = std::make_unique<replica::Services>(
-      replica::Services{runtime, observer, *wal, *hard_states, *kv, bodies, hooks.replicas,
-                        *superblock, nodes, replica_options(config)});
-  services->options.log_may_be_short = found.block.loose && !found.block.clean;
-  services->options.reset_members = registry->enrollment().resets_members;
-  services->files = files.get();
-  services->protects_files = true;
-  adopt_from_quarantine();
-  peer_disks = std::make_unique<PeerDisks>(
-      runtime, observer, config, *superblock,
-      PeerDisks::Events{[this] { replicas->admit(); },
-                        [this](const Status& why) { not_wanted(why); },
-                        [this] {
-                          return rpc::DiskPosition{wal->synced().value(), hard_states->changes()};
-                        },
-                        [this] { runtime.spawn("join", [this] { join(); }); }});
-  services->newest_boot = [this](NodeId node) -> uint64_t {
-    if (node == config.id) return identity.boot;
-    if (registry->get().was_removed(node)) return UINT64_MAX;
-    const auto seen = peer_disks->seen().find(node);
-    return seen == peer_disks->seen().end() ? 0 : seen->second.boot;
-  };
+void Node::Parts::build_views() {
+  build(monitor, hooks, configured, *data, *registry, *peer_disks, *agreement, *services, *replicas,
+        *router, *catalogue_copy, *completeness, *rotation, audit.get());
+  status = std::make_unique<StatusPage>(StatusPage{
+      self, hooks.version, *data, *registry, *peer_disks, *replicas, *completeness, *monitor});
+  build(doctor, *registry, *replicas, *monitor, *status, recent_log, stopping);
+  build(history, *replicas);
+  build(shard_logs, *registry, *replicas);
 }
 
-void Node::Parts::register_handlers() {
-  serve_shard_log(*this);
+// Passes a newer registry to the parts that depend on it.
+void Node::Parts::registry_changed() {
+  const placement::Registry& now = registry->get();
+  // The first registry gives a single node the id and the secret with which it can grow.
+  if (!config.enrolled) {
+    config.enrolled = {now.cluster_id, {}, membership::planned_table(config).encode(), {}};
+    if (config.cluster_secret.empty()) config.cluster_secret = registry->enrollment().secret;
+    identity.cluster_id = now.cluster_id;
+    identity.secret = config.cluster_secret;
+    agreement->set_own(config);
+  }
+  if (!now.nodes.contains(config.id)) {
+    log.warn("membership", "this node was removed from the cluster, and stops", {});
+    runtime.probe("membership.removed");
+    failed.cancel();
+    return;
+  }
+  config.enrolled->last_id = now.last_id;
+  cluster->update();
+  services->options.alone = registry->has_sole_copies();
+  update_members();
+  admit_if_due();
+}
+
+void Node::Parts::update_members() {
+  if (!registry->get().nodes.contains(config.id)) return;
+  placement::Registry addressed;
+  addressed.nodes = registry->get().nodes;
+  address_book->correct(addressed.nodes);
+  config.members = membership::members_of(addressed, given.members);
+  set_peers();
 }
 
 void Node::Parts::set_peers() {
@@ -496,9 +263,12 @@ void Node::Parts::not_wanted(const Status& why) {
 void Node::Parts::start() {
   replicas->start();
   rpc::ServerOptions server_options = server_options_of(config, frame_buffers);
-  server_options.on_join = std::bind_front(serve_join, std::ref(*this));
+  server_options.on_join =
+      std::bind_front(membership::serve_join,
+                      membership::JoinHost{self, *updater, *replicas, *peer_disks, *address_book,
+                                           encrypt, configured.ring.fingerprint()});
   peer_server = std::make_unique<rpc::Server>(runtime, observer, identity, *peer_disks, nodes,
-                                              std::move(peer_listener), server_options);
+                                              std::move(listeners.peer), server_options);
   peer_server->start();
   peers.start();
   if (peer_disks->admitted()) runtime.spawn("introduction", [this] { take_part(); });
@@ -507,27 +277,42 @@ void Node::Parts::start() {
   start_membership();
   services->on_news = [this](uint32_t shard) { router->on_news(shard); };
   router->start();
-  rotation.start();
-  if (key_server) runtime.spawn("transit token", [this] { key_server->watch_token(failed); });
-  webhooks = std::make_unique<notify::Webhooks>(runtime, observer, *router, webhook_settings);
+  rotation->start();
+  if (configured.key_server)
+    runtime.spawn("transit token", [this] { configured.key_server->watch_token(failed); });
+  webhooks = std::make_unique<notify::Webhooks>(runtime, observer, *router, configured.webhooks);
   webhooks->start();
-  gauges = std::make_unique<Gauges>(*this);
-  runtime.spawn("health", [this] { monitor.run(failed); });
-  runtime.spawn("open roles", [this] { monitor.watch_roles(failed); });
-  runtime.spawn("history", [this] { history.run(failed); });
+  build(gauges, hooks.version, *data, *registry, *services, *replicas, *router, peers, *peer_server,
+        *monitor, [this] { return fronts->s3_requests(); });
+  runtime.spawn("health", [this] { monitor->run(failed); });
+  runtime.spawn("open roles", [this] { monitor->watch_roles(failed); });
+  runtime.spawn("history", [this] { history->run(failed); });
   if (const Status opened = audit ? audit->start() : Status(); !opened.ok()) {
     fatal = opened.with_context("audit.file");
     failed.cancel();
   }
-  fronts = std::make_unique<Frontends>(*this);
+  const Costs costs{self, *registry, *reports, *services, *replicas, *router};
+  admin = std::make_unique<Admin>(Admin{*status,
+                                        *doctor,
+                                        *gauges,
+                                        *history,
+                                        *shard_logs,
+                                        {self, *updater, *reports, *replicas, *monitor, costs},
+                                        {self, *updater, *reports, *monitor, costs},
+                                        {self, *data, *replicas, *monitor, costs},
+                                        {self, *data, *replicas, *completeness},
+                                        {*registry, *reports, *replacement, *recovery},
+                                        {config, *webhooks, audit.get()}});
+  build(fronts, hooks, listeners, configured, *router, *admin, audit.get(), rotation->root_keys(),
+        data->kv->durable());
   fronts->start();
   observer.log.info("node", "serving",
                     {{"s3", Endpoint{config.listen, config.s3_port}.to_string()},
                      {"api", Endpoint{config.listen, config.api_port}.to_string()},
                      {"peer", Endpoint{config.listen, config.peer_port}.to_string()},
-                     {"console", fmt::format("{}://{}/console/", tls ? "https" : "http",
+                     {"console", fmt::format("{}://{}/console/", configured.tls ? "https" : "http",
                                              Endpoint{config.listen, config.api_port}.to_string())},
-                     {"tls", tls != nullptr},
+                     {"tls", configured.tls != nullptr},
                      {"reactors", 1 + runtime.other_reactors().size()},
                      {"shards", config.shards},
                      {"nodes", config.members.size()},
@@ -535,7 +320,7 @@ void Node::Parts::start() {
                      {"boot", identity.boot},
                      {"incarnation", identity.incarnation}});
   if ((hooks.ready || hooks.prepare) && !failed.cancelled())
-    runtime.spawn("say when ready", [this] { monitor.become_ready(); });
+    runtime.spawn("say when ready", [this] { monitor->become_ready(); });
 }
 
 Status Node::Parts::stop_in_order() {
@@ -566,29 +351,19 @@ Status Node::Parts::stop_in_order() {
     // vote for another.
     for (const GroupId group : lost_groups) {
       if (lost_disk->terms[group] != Term())
-        hard_states->put(group, {lost_disk->terms[group], config.id});
+        data->hard_states->put(group, {lost_disk->terms[group], config.id});
     }
   }
-  DRUMLIN_TRY(hard_states->close());
-  DRUMLIN_TRY(wal->close());
+  DRUMLIN_TRY(data->hard_states->close());
+  DRUMLIN_TRY(data->wal->close());
   Status flushed;
-  runtime.offload([&] { flushed = kv->flush(); });
+  runtime.offload([&] { flushed = data->kv->flush(); });
   DRUMLIN_TRY(flushed);
   DRUMLIN_TRY(peer_disks->write_records());
-  if (lost_disk) DRUMLIN_TRY(take_over(*superblock, *lost_disk, lost_groups));
-  DRUMLIN_TRY(superblock->change([](wal::Superblock& block) { block.clean = true; }));
+  if (lost_disk) DRUMLIN_TRY(take_over(*data->superblock, *lost_disk, lost_groups));
+  DRUMLIN_TRY(data->superblock->change([](wal::Superblock& block) { block.clean = true; }));
   observer.log.info("node", "stopped");
   return {};
-}
-
-void await_fibers(Runtime& runtime, const observe::Log& log) {
-  Instant say = after(runtime.clock(), kEndOfFibers);
-  while (runtime.domain().fibers() > 1) {
-    (void)runtime.sleep_for(1ms);
-    if (runtime.clock().now() < say) continue;
-    log.warn("node", "still at work", {{"fibers", fiber_names(runtime.domain())}});
-    say = kNever;
-  }
 }
 
 // Starts again after a join, and after learning that the disk replaces a lost one.
@@ -604,11 +379,15 @@ Status Node::run(Cancellation& stop) {
 }
 
 Status Node::Parts::run(Cancellation& stop) {
-  DRUMLIN_ASSIGN(audit, make_audit_log(*this));
-  DRUMLIN_TRY(bind(stop));
-  DRUMLIN_ASSIGN(const bool looks, looks_for_cluster(runtime, config));
+  // Before anything on the disk is changed, so that a port in use or a bad certificate does not
+  // raise the boot counter.
+  DRUMLIN_ASSIGN(audit, make_audit_log(self, hooks));
+  DRUMLIN_ASSIGN(configured, read_configured_files(self, hooks));
+  DRUMLIN_ASSIGN(listeners, bind_listeners(self, stop));
+  DRUMLIN_ASSIGN(const bool looks, membership::looks_for_cluster(runtime, config));
   if (looks) return find_cluster(stop);
-  DRUMLIN_TRY(open_disk(stop));
+  DRUMLIN_TRY(open(stop));
+  build_views();
   start();
   // One fiber waits for both a stop and a failure, so the failure is forwarded to it.
   WaitQueue ended(runtime.scheduler(), runtime.clock());
@@ -626,14 +405,14 @@ Status Node::Parts::run(Cancellation& stop) {
 }
 
 Status Node::check_files() {
-  return parts_->read_files();
+  return read_configured_files(parts_->self, parts_->hooks).status();
 }
 
 void Node::reload() {
-  if (parts_->tls == nullptr) {
+  if (parts_->configured.tls == nullptr) {
     parts_->log.info("tls", "asked to reload, but there is no certificate to reload");
   } else {
-    parts_->tls->reload();
+    parts_->configured.tls->reload();
   }
 }
 

@@ -10,7 +10,8 @@
 #include <string>
 
 #include "base/status.h"
-#include "node/config.h"
+#include "membership/local_node.h"
+#include "node/config/config.h"
 #include "observe/observer.h"
 #include "replica/observer.h"
 #include "runtime/runtime.h"
@@ -21,6 +22,8 @@ struct RocksOptions;
 }  // namespace drumlin::kv
 
 namespace drumlin::node {
+
+using membership::LocalNode;
 
 struct Hooks {
   observe::LogSink log;

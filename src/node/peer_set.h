@@ -8,7 +8,7 @@
 #include <map>
 #include <memory>
 #include <vector>
-#include "node/config.h"
+#include "node/config/config.h"
 #include "rpc/peer.h"
 
 namespace drumlin::node {

@@ -9,7 +9,7 @@
 #include <memory>
 
 #include "bodies/log/segment_values.h"
-#include "node/config.h"
+#include "node/config/config.h"
 #include "node/node.h"
 #include "runtime/runtime.h"
 #include "salvage/quarantine.h"

@@ -6,7 +6,7 @@
 #include <string>
 
 #include "base/guarded.h"
-#include "node/config.h"
+#include "node/config/config.h"
 #include "observe/observer.h"
 #include "runtime/runtime.h"
 #include "tls/context.h"

@@ -9,7 +9,7 @@ void Group::raise_level() {
   if (stopped_ || core_->role() != raft::Role::kLeader) return;
   uint32_t common = services_.options.known_level;
   for (const auto& [node, progress] : core_->progress())
-    common = std::min(common, services_.level_of ? services_.level_of(node).value_or(0) : 0);
+    common = std::min(common, services_.cluster.level_of(node).value_or(0));
   const bool proposed = level_raised_in_ == core_->term() && level_raised_to_ >= common;
   if (common <= applier_->level() || proposed) return;
   const shard::RaiseLevel raise{common, std::string(shard::kFeatures.at(common))};
@@ -31,7 +31,7 @@ Status Group::reached(uint32_t level) const {
   };
   if (services_.options.known_level < level) return lacks(services_.options.self);
   for (const auto& [node, progress] : core_->progress()) {
-    const auto known = services_.level_of ? services_.level_of(node) : std::nullopt;
+    const auto known = services_.cluster.level_of(node);
     if (known && *known < level) return lacks(node);
   }
   return {Code::kUnavailable,

@@ -29,7 +29,7 @@ void LeaderBalancer::tick(bool has_room) {
     if (group->vacant()) continue;
     group->set_willing_to_lead(has_room && reaches_majority(*group));
     if (!balances || begun == kTransfersPerTick) continue;
-    const NodeId to = services_.placement_of(id).preferred_leader;
+    const NodeId to = services_.cluster.placement_of(id).preferred_leader;
     if (is_due(*group, to) && transfer(*group, to)) ++begun;
   }
 }

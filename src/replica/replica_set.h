@@ -105,7 +105,7 @@ class ReplicaSet : public LocalReplicas, private Loop {
   bool admitted() const override { return requests_.admitted(); }
   bool holds(uint32_t shard) const override;
   raft::Nodes holders(uint32_t shard) const override {
-    return services_.placement_of(GroupId(shard)).holders;
+    return services_.cluster.placement_of(GroupId(shard)).holders;
   }
   NodeId leader(uint32_t shard) const override;
   Term term(uint32_t shard) const override;
@@ -115,7 +115,7 @@ class ReplicaSet : public LocalReplicas, private Loop {
   }
   std::optional<uint32_t> level_of(NodeId node) const override {
     if (node == services_.options.self) return services_.options.known_level;
-    return services_.level_of ? services_.level_of(node) : std::nullopt;
+    return services_.cluster.level_of(node);
   }
   WallTime cluster_time(const Clock& clock) const override { return clocks_.now(clock).time; }
   Result<std::string> propose(uint32_t shard, Buffer command, Instant deadline) override {

@@ -17,11 +17,6 @@ Status erase(kv::Kv& kv, std::string_view first, std::string_view end) {
   return batch.empty() ? Status() : kv.write(batch, kv::Access::kBlocking);
 }
 
-const ShardPlacement& Services::placement_of(GroupId group) const {
-  static const ShardPlacement kUnknown;
-  return group.value() < placements.size() ? placements[group.value()] : kUnknown;
-}
-
 bool has_last_copy(const Services& services) {
   return services.options.alone || services.superblock.get().others_lack;
 }

@@ -8,10 +8,10 @@
 #include <vector>
 
 #include "bodies/api/body_store.h"
-#include "coding/scheme.h"
 #include "kv/api/kv.h"
 #include "observe/observer.h"
 #include "raft/raft.h"
+#include "replica/cluster_view.h"
 #include "replica/observer.h"
 #include "replica/transport/rate_limiter.h"
 #include "rpc/nodes.h"
@@ -31,30 +31,6 @@ namespace drumlin::replica {
 
 // The groups of the cluster, with the founders of each: they vote until its log says otherwise.
 using Voters = std::map<GroupId, std::vector<NodeId>>;
-
-// What this node was last told about a shard. It may be outdated: only the shard's log says who its
-// members are.
-struct ShardPlacement {
-  raft::Nodes holders;  // the nodes that have a replica, or are to get one
-  // What the leader changes the members to. Nothing: the cluster has never changed.
-  std::optional<raft::Membership> target;
-  NodeId preferred_leader;  // 0: none
-  size_t copies = 0;        // the operator's number: a shard that has as many voters keeps them
-  raft::Nodes voters = {};
-};
-
-// What the operator has chosen for large bodies (coding/coder.h).
-struct CodingPolicy {
-  uint64_t changes = 0;   // 0: this cluster has never used erasure coding
-  coding::Scheme scheme;  // without data cells: whole copies stay
-  uint64_t hurried = 0;   // grows when bodies are to be converted without waiting for their age
-  raft::Nodes nodes;      // all of the cluster
-  // The node for each slot of a stripe set of the shard, whose slots have `current` now. Empty: the
-  // cluster has too few nodes.
-  std::function<std::vector<NodeId>(uint32_t shard, coding::Scheme scheme,
-                                    const std::vector<NodeId>& current)>
-      plan;
-};
 
 struct Options {
   NodeId self;
@@ -112,29 +88,21 @@ struct Services {
   ReplicaObserver* watch;  // simulation only; may be null
   wal::SuperblockStore& superblock;
   rpc::Nodes& nodes;
+  const ClusterView& cluster;
   Options options;
   size_t uncommitted_bytes = 0;  // total of all groups that lead; updated by Group
   RateLimiter snapshots{};       // for snapshots, and chunks that no client waits for
   RateLimiter read_back{};       // limits reads of old log entries for followers that are behind
   RateMeter proposed{};          // rate of proposals to all groups that lead
-  // The newest boot counter of a node that this node knows; may be empty.
-  std::function<uint64_t(NodeId)> newest_boot{};
   // There are new events of a feed in a shard whose leader this node had asked (shard::ReadFeed::tell).
   std::function<void(uint32_t shard)> on_news{};
-  // The highest feature level that a node serves; nothing if it has not said so since it started.
-  std::function<std::optional<uint32_t>(NodeId)> level_of{};
-  // By shard; may be empty. It is replaced at any wait.
-  std::vector<ShardPlacement> placements{};
   // Reads a whole body from stores that were set aside as damaged; may be empty. Blocks. kNotFound.
   std::function<Result<Blob>(const bodies::BodyKey&)> former_body{};
   drives::BodyFiles* files = nullptr;  // null if the kv is in memory, and in tests
   // While this is set, the state may lack rows (node/recovery/completeness.h). So no file is deleted
   // only because no row refers to it.
   bool protects_files = false;
-  CodingPolicy coding{};
   RateLimiter coding_rate{};
-
-  const ShardPlacement& placement_of(GroupId group) const;
 };
 
 // Halts this node because its kv failed. Log and other replicas have the correct data: the next

@@ -1,5 +1,6 @@
 #include "router/router.h"
 
+#include "base/handler_of.h"
 #include "placement/planner.h"
 #include "router/parts.h"
 #include "router/txn/open_transactions.h"
@@ -9,23 +10,6 @@ namespace {
 
 constexpr Duration kSweepEvery = 5s;
 constexpr Duration kMaintenanceEvery = 5s;
-
-template <typename Handler, typename Request>
-concept Handles = requires(Handler& handler, Request& request, const store::Call& call) {
-  handler.on(request, call);
-};
-
-// The handler that has an on() for Request, chosen at compile time.
-template <typename Request, typename First, typename... Rest>
-auto& handler_of(First& first, Rest&... rest) {
-  if constexpr (Handles<First, Request>) {
-    static_assert(!(Handles<Rest, Request> || ...), "a request has several handlers");
-    return first;
-  } else {
-    static_assert(sizeof...(Rest) > 0, "a request has no handler");
-    return handler_of<Request>(rest...);
-  }
-}
 
 }  // namespace
 
@@ -68,9 +52,9 @@ Router::Parts::Parts(store::Store& store, Runtime& node_runtime, observe::Observ
 
 template <typename Request>
 Result<typename Request::Answer> Router::Parts::on(Request& request, const store::Call& call) {
-  return handler_of<Request>(object_requests, large_requests, list_requests, bucket_requests,
-                             transaction_requests, change_requests, backup_requests, front_requests,
-                             key_uses)
+  return handler_of<Request, const store::Call>(
+             object_requests, large_requests, list_requests, bucket_requests, transaction_requests,
+             change_requests, backup_requests, front_requests, key_uses)
       .on(request, call);
 }
 

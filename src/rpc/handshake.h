@@ -22,7 +22,7 @@
 // The proofs cover the offered versions, so a third party cannot force an older one.
 //
 // A node that wants to join sends a Hello that says so. After the Welcome the connection belongs to
-// node/membership/join.h.
+// membership/join.h.
 #pragma once
 
 #include <optional>

@@ -1,6 +1,6 @@
 drumlin_room(
   NAME server COLD
-  DEPS base auth runtime http client tls wal bodies/log observe shard backup s3 audit transfer xml setup minio node host
+  DEPS base auth runtime http client tls wal bodies/log observe shard backup s3 audit transfer xml setup minio node node/config host
   EXCEPT main.cpp allocator_options.cpp cli/*.cpp
   LIBS tomlplusplus::tomlplusplus fmt::fmt Boost::json)
 

@@ -147,7 +147,7 @@ class Tree:
 
     def settings(self):
         """Their names; tests/server compares the whole page with what the program says."""
-        tables = self.read("src/node/settings.inc") + self.read("src/server/config/config_file.cpp")
+        tables = self.read("src/node/config/settings.inc") + self.read("src/server/config/config_file.cpp")
         there = set(re.findall(r'(?:\{|SETTING\(|LIMIT\(|TIMER\()"([a-z]+\.[a-z0-9_]+)",', tables))
         sections = "|".join(sorted({name.split(".")[0] for name in there}))
         yield from self.described("setting", "docs/SETTINGS.md", there, rf"(?:{sections})\.[a-z0-9_]+")
@@ -291,7 +291,7 @@ class Planted(unittest.TestCase):
         self.assert_finds("paths", files, "src/raft/no.h", "src/*.h", "src/raft/gone.h", "tools/gone")
 
     def test_settings(self):
-        files = {"src/node/settings.inc": 'SETTING("ports.s3", uint16_t, s3_port)\n',
+        files = {"src/node/config/settings.inc": 'SETTING("ports.s3", uint16_t, s3_port)\n',
                  "src/server/config/config_file.cpp": '{"ports.api", &c.api_port}\n',
                  "docs/SETTINGS.md": "| `ports.s3` | `9000` | S3 |\n| `ports.api` | `9001` | API |\n",
                  "docs/OPERATING.md": "`ports.s3 = 9100`"}

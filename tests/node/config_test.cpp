@@ -1,6 +1,6 @@
 // The configuration: what a node refuses to start with, in words for its operator, and what makes a
 // cluster one.
-#include "node/config.h"
+#include "node/config/config.h"
 
 #include <gtest/gtest.h>
 

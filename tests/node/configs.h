@@ -1,7 +1,7 @@
 // Configurations that are good, for the tests to spoil.
 #pragma once
 
-#include "node/config.h"
+#include "node/config/config.h"
 
 namespace drumlin::node::test {
 

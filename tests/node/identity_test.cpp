@@ -5,7 +5,7 @@
 
 #include <functional>
 
-#include "node/membership/enrollment.h"
+#include "membership/enrollment.h"
 #include "tests/node/configs.h"
 #include "tests/wal/machine.h"
 

@@ -5,15 +5,16 @@
 #include <concepts>
 
 #include "base/rng.h"
-#include "node/agreement.h"
+#include "membership/address_book.h"
+#include "membership/agreement.h"
+#include "membership/registry_updater.h"
+#include "membership/reports.h"
+#include "node/admin/history.h"
+#include "node/admin/shard_log.h"
 #include "node/health/node_view.h"
-#include "node/membership/address_book.h"
-#include "node/membership/reports.h"
 #include "node/recovery/catalogue_copy.h"
 #include "node/recovery/completeness.h"
 #include "node/recovery/replacement.h"
-#include "node/views/history.h"
-#include "node/views/shard_log.h"
 #include "replica/coding/messages.h"
 #include "router/txn/open_transactions.h"
 
@@ -95,11 +96,12 @@ TEST(WireBytes, NumbersAndTraits) {
                        r::CheckFragments, r::GetEpochs, r::JudgeFragments, r::GetLayout,
                        r::FindStrays, r::ReleaseStrays, r::InspectShard>()),
             "25cpr 26r 27cpr 28 29 30p 31 32p 60 61 62 ");
-  EXPECT_EQ((traits_of<ViewDisks, RetireDisks, GetLostDiskBounds, CountCopies, GetSettings,
-                       router::GetOpenTransactions, GetShardsWithoutState, ExchangeRegistry,
-                       GetReport, ReadShardLog, GetTraffic, GetCatalogue, RecoveryStep, Addresses,
-                       health::GetView>()),
-            "12 13 14 15 16 17 19 21p 22p 23 24 52 53 54 56p ");
+  EXPECT_EQ(
+      (traits_of<ViewDisks, RetireDisks, GetLostDiskBounds, CountCopies, membership::GetSettings,
+                 router::GetOpenTransactions, GetShardsWithoutState, membership::ExchangeRegistry,
+                 membership::GetReport, ReadShardLog, GetTraffic, GetCatalogue, RecoveryStep,
+                 membership::Addresses, health::GetView>()),
+      "12 13 14 15 16 17 19 21p 22p 23 24 52 53 54 56p ");
 }
 
 TEST(WireBytes, OfReplacementsAndRecoveries) {
@@ -124,18 +126,19 @@ TEST(WireBytes, OfReplacementsAndRecoveries) {
 }
 
 TEST(WireBytes, OfMembership) {
-  expect_request(ExchangeRegistry{7, "registry"}, u64(7) + "registry");
+  expect_request(membership::ExchangeRegistry{7, "registry"}, u64(7) + "registry");
   expect_request(
-      Addresses{{}, {{NodeId(2), {3, 4, {"host", 5, 6, 7}}}}},
+      membership::Addresses{{}, {{NodeId(2), {3, 4, {"host", 5, 6, 7}}}}},
       std::string(rpc::ClusterId().size(), '\0') + u64(2, 3, 4) + text("host") + u16(5, 6, 7));
   const std::string earlier_settings = text("region") + text("key") + u32(16);
-  expect_answer<GetSettings>(
+  expect_answer<membership::GetSettings>(
       {"region", "key", "owner", {"a", "b"}, {"c", "d"}, false, "strict", 16},
       earlier_settings + text("owner") + text("a") + text("b") + text("c") + text("d") +
           text("strict"));
-  EXPECT_TRUE(decode_plain<NodeSettings>(earlier_settings, "settings")->one_secret_only);
+  EXPECT_TRUE(
+      decode_plain<membership::NodeSettings>(earlier_settings, "settings")->one_secret_only);
 
-  NodeReport report{
+  membership::NodeReport report{
       1, 2, 3, 4, true, 5, {NodeId(6)}, {{7, Term(8), {{NodeId(1)}, {NodeId(2)}}, true, 9}}, true};
   const std::string earlier_report = u64(1, 2, 3, 4) + u8(1) + u32(5, 1) + u64(6) + u32(1, 7) +
                                      u64(8) + u32(1) + u64(1) + u32(1) + u64(2) + u8(1) + u64(9) +
@@ -146,10 +149,10 @@ TEST(WireBytes, OfMembership) {
   report.lost_bodies = 16;
   report.awaited_bodies = 17;
   report.looks_for_bodies = true;
-  expect_answer<GetReport>(report, earlier_report + u64(1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12) +
-                                       u32(1) + u64(2, 13) + text("problem") + u32(14, 15) +
-                                       u64(16, 17) + u8(1));
-  EXPECT_TRUE(decode_plain<NodeReport>(earlier_report, "report")->busy);
+  expect_answer<membership::GetReport>(
+      report, earlier_report + u64(1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12) + u32(1) + u64(2, 13) +
+                  text("problem") + u32(14, 15) + u64(16, 17) + u8(1));
+  EXPECT_TRUE(decode_plain<membership::NodeReport>(earlier_report, "report")->busy);
 }
 
 TEST(WireBytes, OfViews) {

@@ -140,7 +140,7 @@ TEST(NodeCrash, ASnapshotIsInstalledWholeOrNotAtAll) {
       EXPECT_TRUE(acknowledged);
       EXPECT_FALSE(send_snapshot(node, kNew - 3, 2)) << "an older one";
       // That the old rows are gone becomes durable, too.
-      node.parts().runtime.offload([&] { node.parts().kv->flush().ignore(); });
+      node.parts().runtime.offload([&] { node.parts().data->kv->flush().ignore(); });
     });
     node.boot();
     node.run([&] {

@@ -74,10 +74,11 @@ class Storage {
   replica::Services services(Runtime& runtime, observe::Observer observer,
                              replica::Options options = {}) {
     rpc::Nodes& nodes = nodes_.emplace_back(runtime, options.self);
-    return {runtime, observer, *wal_,        *hard_states_, kv,
-            bodies,  nullptr,  *superblock_, nodes,         options};
+    return {runtime, observer,     *wal_, *hard_states_, kv,     bodies,
+            nullptr, *superblock_, nodes, cluster,       options};
   }
 
+  replica::ClusterView cluster;
   MapKv kv;
   MapBodies bodies;
 

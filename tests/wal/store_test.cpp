@@ -269,7 +269,7 @@ TEST(SuperblockFile, BadSectorsAreRewritten) {
 
 // As many as there may be, and all may have lost their end at once.
 TEST(SuperblockFile, HasRoomForTheLossesOfAllShards) {
-  constexpr size_t kShards = 512;  // node/config.cpp
+  constexpr size_t kShards = 512;  // node/config/config.cpp
   Machine machine;
   ASSERT_TRUE(format_and_update(machine, 1).ok());
   EXPECT_TRUE(reopen(machine, [](SuperblockStore& store) {

@@ -5,7 +5,7 @@
 #include <concepts>
 
 #include "base/text/text.h"
-#include "node/setting_table.h"
+#include "node/config/setting_table.h"
 
 namespace drumlin::node::health {
 namespace {

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "base/guarded.h"
-#include "node/config.h"
+#include "node/config/config.h"
 #include "observe/log.h"
 
 namespace drumlin::node::health {

@@ -5,11 +5,10 @@
 
 #include <boost/json.hpp>
 
-#include "node/health/bundle.h"
+#include "membership/survey.h"
 #include "node/health/rules.h"
 #include "node/health/verdicts.h"
-#include "node/parts.h"
-#include "node/status.h"
+#include "node/recovery/replacement.h"
 
 namespace drumlin::node::health {
 namespace {
@@ -19,7 +18,7 @@ constexpr Duration kProbePause = 200ms;
 
 }  // namespace
 
-Doctor::Doctor(Node::Parts& parts)
+Doctor::Doctor(const Parts& parts)
     : parts_(parts), probing_(parts.runtime.scheduler(), parts.runtime.clock()) {
   parts.nodes.serve<GetView>(std::bind_front(&Doctor::own_view, this));
 }
@@ -27,25 +26,26 @@ Doctor::Doctor(Node::Parts& parts)
 NodeView Doctor::own_view(const GetView& request) const {
   const Facts facts = parts_.monitor.facts();
   NodeView out;
-  out.version = parts_.hooks.version;
+  out.version = parts_.status.version;
   out.conditions = judge(facts);
   out.fetches_bodies = facts.fetches_bodies;
   out.refuses_entries = facts.space == replica::Space::Level::kFull;
   out.short_for_bodies = facts.short_for_bodies;
   out.stopping = parts_.stopping;
-  for (const auto& [id, group] : parts_.replicas->groups()) {
+  for (const auto& [id, group] : parts_.replicas.groups()) {
     const raft::Raft& core = group->core();
     if (core.role() != raft::Role::kLeader || core.state_lost()) continue;
     out.led.push_back({static_cast<uint32_t>(id.value()), core.term(), core.members(),
                        parts_.monitor.complete_replicas(*group)});
   }
   if (request.without != NodeId()) {
-    const replica::CodingReport loss = parts_.replicas->coding_without(request.without);
+    const replica::CodingReport loss = parts_.replicas.coding_without(request.without);
     out.coding_shards = loss.shards;
     out.unreadable_without = loss.unreadable_bodies;
   }
   if (request.details)
-    out.details = details_json(parts_.config, status_json(parts_), parts_.recent_log.lines());
+    out.details =
+        details_json(parts_.config, parts_.status.on(api::GetStatus{}), parts_.recent_log.lines());
   return out;
 }
 
@@ -54,13 +54,13 @@ NodeView Doctor::own_view(const GetView& request) const {
 NodeView Doctor::view_of_earlier_release(NodeId peer, Instant deadline) const {
   NodeView out;
   out.earlier_release = true;
-  if (const auto report = parts_.nodes.call(peer, GetReport{}, deadline); report.ok()) {
+  if (const auto report = parts_.nodes.call(peer, membership::GetReport{}, deadline); report.ok()) {
     out.coding_shards = report->coding.shards;
     out.unreadable_without = report->coding.degraded_bodies;
   }
   const auto copies = parts_.nodes.call(peer, CountCopies{}, deadline);
   if (!copies.ok()) return out;
-  const std::vector<placement::ShardRecord>& shards = parts_.registry->get().shards;
+  const std::vector<placement::ShardRecord>& shards = parts_.registry.get().shards;
   for (const auto& [number, complete] : copies->shards) {
     if (number >= shards.size()) continue;
     const placement::ShardRecord& shard = shards[number];
@@ -100,11 +100,22 @@ const NodeViews& Doctor::gather_for_probe() {
   return probed_;
 }
 
-std::string Doctor::health_json(bool details) {
+Result<std::string> Doctor::on(const api::GetReady& request) {
+  using Probe = api::GetReady::Probe;
+  const std::string why_not = request.probe == Probe::kCanStop ? why_not_stop()
+                              : request.probe == Probe::kCaughtUp
+                                  ? why_not_caught_up()
+                                  : why_not_ready(parts_.monitor.conditions());
+  if (!why_not.empty()) return Status(Code::kUnavailable, why_not);
+  return std::string();
+}
+
+Result<std::string> Doctor::on(const api::GetHealth& request) {
+  const bool details = request.bundle;
   const NodeViews views = gather({NodeId(), details});
-  const Conditions conditions = cluster_conditions(parts_.registry->get(), views);
+  const Conditions conditions = cluster_conditions(parts_.registry.get(), views);
   boost::json::array nodes;
-  for (const auto& [id, record] : parts_.registry->get().nodes) {
+  for (const auto& [id, record] : parts_.registry.get().nodes) {
     const auto view = views.find(id);
     const bool checked = view != views.end() && !view->second.earlier_release;
     boost::json::object node{{"id", id.value()}, {"checked", checked}};
@@ -119,11 +130,12 @@ std::string Doctor::health_json(bool details) {
   return boost::json::serialize(out) + "\n";
 }
 
-Result<std::string> Doctor::can_stop_json(NodeId node) {
-  if (!parts_.registry->get().nodes.contains(node))
+Result<std::string> Doctor::on(const api::CanStop& request) {
+  const NodeId node = request.node == 0 ? parts_.config.id : NodeId(request.node);
+  if (!parts_.registry.get().nodes.contains(node))
     return Status(Code::kNotFound, "this cluster has no node " + node.to_string());
   const NodeViews views = gather({node, false});
-  const StopVerdict verdict = judge_stop(parts_.registry->get(), views, node);
+  const StopVerdict verdict = judge_stop(parts_.registry.get(), views, node);
   const boost::json::object out{{"node", node.value()},
                                 {"can_stop", verdict.obstacles.empty()},
                                 {"obstacles", boost::json::value_from(verdict.obstacles)},
@@ -133,7 +145,7 @@ Result<std::string> Doctor::can_stop_json(NodeId node) {
 
 std::string Doctor::why_not_stop() {
   const NodeViews& views = gather_for_probe();
-  const StopVerdict verdict = judge_stop(parts_.registry->get(), views, parts_.config.id);
+  const StopVerdict verdict = judge_stop(parts_.registry.get(), views, parts_.config.id);
   return fmt::format("{}", fmt::join(verdict.obstacles, "; "));
 }
 

@@ -11,7 +11,7 @@
 
 #include "base/time.h"
 #include "drives/drive_set.h"
-#include "node/secrets/change.h"
+#include "membership/secret_change.h"
 #include "placement/registry.h"
 #include "replica/coding/report.h"
 #include "replica/disk/space.h"
@@ -65,8 +65,8 @@ struct Facts {
   bool clocks_agree = true;            // false: the nodes that answer have no unambiguous median
 
   // Changes of secrets.
-  SecretChange cluster_secret;
-  SecretChange root_key;
+  membership::SecretChange cluster_secret;
+  membership::SecretChange root_key;
   placement::Nodes with_one_secret_only;  // as Agreement::with_one_secret_only()
   bool new_access_key_is_taken = false;
 

@@ -4,9 +4,8 @@
 #include <utility>
 
 #include "iam/roles.h"
+#include "node/admin/capacity.h"
 #include "node/health/rules.h"
-#include "node/parts.h"
-#include "node/views/capacity.h"
 
 namespace drumlin::node::health {
 namespace {
@@ -32,7 +31,7 @@ bool Monitor::is_away(NodeId node) const {
 void Monitor::run(Cancellation& stop) {
   const Clock& clock = parts_.runtime.clock();
   do {
-    const bool takes_part = parts_.replicas->holds(0) && !parts_.replicas->group(0)->set_aside();
+    const bool takes_part = parts_.replicas.holds(0) && !parts_.replicas.group(0)->set_aside();
     const bool answered = takes_part || ask_catalogue();
     if (answered) catalogue_answered_at_ = clock.now();
     catalogue_answers_ = catalogue_answered_at_ &&
@@ -51,8 +50,8 @@ void Monitor::watch_roles(Cancellation& stop) {
   while (
       parts_.runtime.sleep_for(version && open_roles_.empty() ? kRolesInterval : kRolesRetry, &stop)
           .ok()) {
-    if (!parts_.replicas->admitted()) continue;
-    const auto table = parts_.router->ask(
+    if (!parts_.replicas.admitted()) continue;
+    const auto table = parts_.router.ask(
         store::GetUsers{}, store::for_front(after(parts_.runtime.clock(), kWatchInterval)));
     if (!table.ok() || (*table)->version() == version) continue;
     version = (*table)->version();
@@ -62,7 +61,7 @@ void Monitor::watch_roles(Cancellation& stop) {
 
 // Only a leader answers GetMembers.
 bool Monitor::ask_catalogue() {
-  const placement::Nodes holders = parts_.replicas->holders(0);
+  const placement::Nodes holders = parts_.replicas.holders(0);
   std::vector<NodeId> asked = parts_.nodes.connected_peers();
   std::erase_if(asked, [&](NodeId node) {
     return catalogue_leader_ == NodeId() ? !holders.contains(node) : node != catalogue_leader_;
@@ -73,7 +72,7 @@ bool Monitor::ask_catalogue() {
   catalogue_leader_ = answers.empty() ? NodeId() : answers.begin()->first;
   // Earlier releases do not know the request. Their connections have to do.
   return !answers.empty() || std::ranges::any_of(holders, [this](NodeId node) {
-    return parts_.agreement->level_of(node).value_or(shard::kMembership) < shard::kMembership;
+    return parts_.agreement.level_of(node).value_or(shard::kMembership) < shard::kMembership;
   });
 }
 
@@ -87,14 +86,14 @@ void Monitor::become_ready() {
     if (!parts_.runtime.sleep_for(kStartPollInterval, &parts_.failed).ok()) return;
   }
   while (parts_.hooks.prepare) {
-    const Status prepared = parts_.hooks.prepare(parts_.log);
+    const Status prepared = parts_.hooks.prepare(parts_.observer.log);
     if (prepared.ok()) {
       parts_.hooks.prepare = nullptr;
       break;
     }
     const std::string why = prepared.message();
     if (std::exchange(setup_error_, why) != why && !parts_.failed.cancelled())
-      parts_.log.warn("setup", "cannot apply the set-up; retrying", {{"why", why}});
+      parts_.observer.log.warn("setup", "cannot apply the set-up; retrying", {{"why", why}});
     if (!parts_.runtime.sleep_for(kPrepareInterval, &parts_.failed).ok()) return;
   }
   if (parts_.hooks.ready) parts_.hooks.ready();
@@ -118,17 +117,17 @@ placement::Nodes Monitor::complete_replicas(const replica::Group& group) const {
 }
 
 void Monitor::add_replicas(Facts& out) const {
-  for (replica::ShardStatus& shard : parts_.replicas->status()) {
+  for (replica::ShardStatus& shard : parts_.replicas.status()) {
     const size_t copies = shard.copies != 0
                               ? shard.copies
-                              : complete_replicas(*parts_.replicas->group(shard.shard)).size();
+                              : complete_replicas(*parts_.replicas.group(shard.shard)).size();
     out.replicas[shard.shard] = {shard.leader,
                                  shard.down,
                                  std::move(shard.loss),
                                  copies,
                                  shard.level < parts_.config.feature_level,
                                  std::move(shard.migration),
-                                 parts_.replicas->group(shard.shard)->set_aside()};
+                                 parts_.replicas.group(shard.shard)->set_aside()};
   }
 }
 
@@ -143,13 +142,13 @@ void Monitor::add_peers(Facts& out) const {
   }
   out.catalogue_answers = catalogue_answers_;
   out.catalogue_copy_problem = parts_.catalogue_copy.why_outdated();
-  out.settings_differ = parts_.agreement->differs();
-  out.other_access = parts_.agreement->with_other_access_settings();
-  out.cluster_secret = parts_.agreement->cluster_secret_change();
-  out.root_key = parts_.agreement->root_key_change();
-  out.with_one_secret_only = parts_.agreement->with_one_secret_only();
+  out.settings_differ = parts_.agreement.differs();
+  out.other_access = parts_.agreement.with_other_access_settings();
+  out.cluster_secret = parts_.agreement.cluster_secret_change();
+  out.root_key = parts_.agreement.root_key_change();
+  out.with_one_secret_only = parts_.agreement.with_one_secret_only();
   out.new_access_key_is_taken = parts_.rotation.new_access_key_is_taken();
-  const replica::ClusterTime::Report clocks = parts_.replicas->clocks()->report();
+  const replica::ClusterTime::Report clocks = parts_.replicas.clocks()->report();
   out.clock_ahead = clocks.own;
   // The median is also unsure while too few nodes answer, which other conditions report.
   out.clocks_agree =
@@ -159,27 +158,27 @@ void Monitor::add_peers(Facts& out) const {
 }
 
 void Monitor::add_storage(Facts& out) const {
-  replica::ReplicaSet& replicas = *parts_.replicas;
+  replica::ReplicaSet& replicas = parts_.replicas;
   out.space = replicas.space().level();
   out.short_for_bodies = replicas.space().short_for_bodies();
   out.disk.free_bytes = replicas.space().free_bytes();
   out.disk.total_bytes = replicas.space().total_bytes();
-  if (parts_.drives != nullptr) {
-    for (const drives::DrivePtr& drive : parts_.drives->all()) {
+  if (parts_.data.drives != nullptr) {
+    for (const drives::DrivePtr& drive : parts_.data.drives->all()) {
       if (drive->is_system()) continue;
       out.drives.push_back(
           {drive->path, id_text_of(*drive), drive->state(), drive->problem, drive->file_system});
     }
-    out.drive_space = parts_.drives->data_space();
+    out.drive_space = parts_.data.drives->data_space();
     // Each drive keeps a rest that is too small for a chunk.
     if (out.drive_space.free_bytes < out.drives.size() * parts_.config.chunk_bytes)
       out.drive_space.free_bytes = 0;
   }
-  out.copies_in_files = parts_.services->options.copies_in_files;
-  out.without_sound_state = parts_.completeness->without_sound_state();
-  if (parts_.quarantine != nullptr && parts_.quarantine->stores() != nullptr)
-    out.damaged_store = parts_.completeness->why_protected();
-  out.fetches_bodies = parts_.kv->durable() &&
+  out.copies_in_files = parts_.services.options.copies_in_files;
+  out.without_sound_state = parts_.completeness.without_sound_state();
+  if (parts_.data.quarantine != nullptr && parts_.data.quarantine->stores() != nullptr)
+    out.damaged_store = parts_.completeness.why_protected();
+  out.fetches_bodies = parts_.data.kv->durable() &&
                        (!replicas.chunk_upkeep().up_to_date() || replicas.repair().fetching());
   out.bodies_given_up = replicas.repair().bodies_given_up();
   out.bodies_on_absent_drives = replicas.repair().bodies_on_absent_drives();
@@ -194,26 +193,27 @@ void Monitor::add_services(Facts& out) const {
     out.audit_error = parts_.audit->write_error();
     out.audit_refuses = parts_.audit->failing();
   }
-  if (parts_.tls != nullptr)
-    out.certificate_left = parts_.tls->not_after() - parts_.runtime.clock().wall();
-  if (parts_.key_server == nullptr) return;
-  parts_.metrics.read_gauges([&](const std::string& name, const observe::Labels&, double value) {
-    if (name == "drumlin_transit_token_expiring") out.key_server_token_expires = value != 0;
-  });
+  if (parts_.configured.tls != nullptr)
+    out.certificate_left = parts_.configured.tls->not_after() - parts_.runtime.clock().wall();
+  if (parts_.configured.key_server == nullptr) return;
+  parts_.observer.metrics.read_gauges(
+      [&](const std::string& name, const observe::Labels&, double value) {
+        if (name == "drumlin_transit_token_expiring") out.key_server_token_expires = value != 0;
+      });
 }
 
 Facts Monitor::facts() const {
   Facts out;
   out.self = parts_.config.id;
-  out.registry = &parts_.registry->get();
-  out.disk_admitted = parts_.peer_disks->admitted();
+  out.registry = &parts_.registry.get();
+  out.disk_admitted = parts_.peer_disks.admitted();
   if (!out.disk_admitted) {
-    out.waits_for = parts_.peer_disks->waits_for();
+    out.waits_for = parts_.peer_disks.waits_for();
     out.peer_address = parts_.config.self().peer.to_string();
   }
-  out.former_peer = parts_.peer_disks->former_peer();
-  out.first_boot = parts_.peer_disks->is_first_boot();
-  out.takes_part = parts_.replicas->admitted();
+  out.former_peer = parts_.peer_disks.former_peer();
+  out.first_boot = parts_.peer_disks.is_first_boot();
+  out.takes_part = parts_.replicas.admitted();
   if (parts_.hooks.prepare) out.setup_pending = setup_error_;
   add_replicas(out);
   add_peers(out);

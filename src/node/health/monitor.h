@@ -6,13 +6,14 @@
 #include <string>
 #include <vector>
 
+#include "audit/log.h"
+#include "membership/peer_disks.h"
+#include "node/configured_files.h"
+#include "node/data_directory.h"
 #include "node/health/condition.h"
-#include "node/node.h"
-#include "placement/registry.h"
-
-namespace drumlin::replica {
-class Group;
-}
+#include "node/recovery/catalogue_copy.h"
+#include "node/recovery/completeness.h"
+#include "node/secrets/rotation.h"
 
 namespace drumlin::node::health {
 
@@ -22,8 +23,22 @@ inline constexpr Duration kStartPollInterval = 20ms;  // of those that wait for 
 
 class Monitor {
  public:
-  // `parts` must outlive it.
-  explicit Monitor(Node::Parts& parts) : parts_(parts) {}
+  struct Parts : LocalNode {
+    Hooks& hooks;
+    const ConfiguredFiles& configured;
+    const DataDirectory& data;
+    const membership::LocalRegistry& registry;
+    const membership::PeerDisks& peer_disks;
+    const membership::Agreement& agreement;
+    const replica::Services& services;
+    replica::ReplicaSet& replicas;
+    store::Store& router;
+    const CatalogueCopy& catalogue_copy;
+    const Completeness& completeness;
+    const Rotation& rotation;
+    const audit::Log* audit;  // may be null
+  };
+  explicit Monitor(const Parts& parts) : parts_(parts) {}
 
   // Watches what takes time to know, until `stop`, in a fiber of its own: for how long peers are
   // away, and whether shard 0 has a leader if this node has no replica of it.
@@ -50,7 +65,7 @@ class Monitor {
   void add_storage(Facts& out) const;
   void add_services(Facts& out) const;
 
-  Node::Parts& parts_;
+  const Parts parts_;
   std::map<NodeId, Instant> connected_at_;  // when each peer was last seen connected
   NodeId catalogue_leader_;
   std::optional<Instant> catalogue_answered_at_;

@@ -15,7 +15,8 @@ struct SecretWords {
   std::string_view effect;
 };
 
-Finding describe_change(const SecretChange& change, const Facts& facts, const SecretWords& words) {
+Finding describe_change(const membership::SecretChange& change, const Facts& facts,
+                        const SecretWords& words) {
   const auto finding = [&](const std::string& state, const std::string& next) {
     return Finding{fmt::format("{} is being changed: {}", words.what, state),
                    std::string(words.effect), next};

@@ -4,7 +4,6 @@
 
 #include "base/hash/digest.h"
 #include "drives/labels.h"
-#include "node/parts.h"
 #include "node/recovery/checked_file.h"
 #include "replica/read_state.h"
 #include "router/objects/own_key.h"
@@ -24,9 +23,9 @@ constexpr size_t kCopiedBytesPerMs = 16 << 10;  // to all nodes together
 
 // Salvage may have lost the key while this node was stopped. If the cluster has made another one
 // since, the former stays in a file of its own. Returns the cluster's key.
-Result<std::string> put_own_key_back(Node::Parts& parts, const std::string& kept) {
+Result<std::string> put_own_key_back(const CatalogueCopy::Parts& parts, const std::string& kept) {
   const Instant deadline = after(parts.runtime.clock(), kOwnKeyTimeout);
-  DRUMLIN_ASSIGN(std::string key, router::offer_own_key(*parts.router, kept, deadline));
+  DRUMLIN_ASSIGN(std::string key, router::offer_own_key(parts.router, kept, deadline));
   if (key == kept) return key;
   Status written;
   parts.runtime.offload([&] {
@@ -34,16 +33,17 @@ Result<std::string> put_own_key_back(Node::Parts& parts, const std::string& kept
                                        "cluster " + base64_encode(kept) + "\n");
   });
   DRUMLIN_TRY(written);
-  parts.log.error("catalogue",
-                  "the cluster has lost its own key for encryption, and has made another: objects "
-                  "that were encrypted before cannot be read. The former key is kept",
-                  {{"file", kFormerKeyPath}});
+  parts.observer.log.error(
+      "catalogue",
+      "the cluster has lost its own key for encryption, and has made another: objects "
+      "that were encrypted before cannot be read. The former key is kept",
+      {{"file", kFormerKeyPath}});
   return key;
 }
 
 }  // namespace
 
-CatalogueCopy::CatalogueCopy(Node::Parts& parts)
+CatalogueCopy::CatalogueCopy(const Parts& parts)
     : parts_(parts), reading_(parts.runtime.scheduler(), parts.runtime.clock()) {
   parts.nodes.serve<GetCatalogue>(std::bind_front(&CatalogueCopy::answer, this));
 }
@@ -61,20 +61,21 @@ void CatalogueCopy::load() {
     copy_ = std::move(*copy);
     copy_bytes_ = bytes->size();
   } else if (!copy.is(Code::kNotFound)) {
-    parts_.log.warn("catalogue", "the copy of the catalogue is unreadable, and is fetched again",
-                    {{"why", copy.status().message()}});
+    parts_.observer.log.warn("catalogue",
+                             "the copy of the catalogue is unreadable, and is fetched again",
+                             {{"why", copy.status().message()}});
   }
 }
 
 Result<std::string> CatalogueCopy::answer(const GetCatalogue& request) {
   const Mutex::Guard guard(reading_);
-  replica::Group& group = *parts_.replicas->group(shard::kCatalogueShard);
+  replica::Group& group = *parts_.replicas.group(shard::kCatalogueShard);
   const raft::Raft& core = group.core();
   if (core.role() != raft::Role::kLeader || core.state_lost() ||
       group.applier().applied_term() != core.term()) {
     return Status(Code::kUnavailable, "this node does not lead shard 0");
   }
-  const WallTime now = parts_.replicas->clocks()->now().time;
+  const WallTime now = parts_.replicas.clocks()->now().time;
   if (offered_.index == group.applied().value()) {
     offered_.date = now;
   } else if (parts_.runtime.clock().now() >= offered_until_ ||
@@ -88,7 +89,7 @@ Result<std::string> CatalogueCopy::answer(const GetCatalogue& request) {
       return shard::Catalogue{whole.term, whole.index, whole.date, whole.digest};
     };
     const uint64_t state = group.states_discarded();
-    DRUMLIN_ASSIGN(shard::Catalogue head, replica::read_state(*parts_.services, group, read));
+    DRUMLIN_ASSIGN(shard::Catalogue head, replica::read_state(parts_.services, group, read));
     if (state != group.states_discarded()) return Status(Code::kUnavailable, "the state was wrong");
     offered_ = std::move(head);
     offered_bytes_ = std::move(bytes);
@@ -120,7 +121,7 @@ void CatalogueCopy::fetch_own_key() {
       std::ranges::count(copy_->buckets, shard::kOwnKeyBucket, &shard::BucketRecord::name) == 0) {
     return;
   }
-  auto key = router::read_own_key(*parts_.router, after(parts_.runtime.clock(), kOwnKeyTimeout));
+  auto key = router::read_own_key(parts_.router, after(parts_.runtime.clock(), kOwnKeyTimeout));
   if (!key.ok() || !*key) return;
   copy_->own_key = std::move(**key);
   stored_ = false;
@@ -146,7 +147,7 @@ void CatalogueCopy::run(Cancellation& stop) {
       key_is_checked = key.ok();
       if (key.ok() && std::exchange(copy_->own_key, *key) != *key) stored_ = false;
     }
-    const placement::Registry& registry = parts_.registry->get();
+    const placement::Registry& registry = parts_.registry.get();
     const placement::Nodes voters = registry.shards[shard::kCatalogueShard].voters;
     const size_t nodes = registry.nodes.size();
     if (nodes == 1 || (registry.version == 0 && nodes == voters.size())) continue;
@@ -163,8 +164,9 @@ void CatalogueCopy::run(Cancellation& stop) {
     if (done.ok()) fetch_own_key();
     if (done.ok() && !stored_) done = store();
     if (!done.ok() && why_outdated_.empty()) {
-      parts_.log.warn("catalogue", "the copy of the catalogue cannot be brought up to date",
-                      {{"why", done.message()}});
+      parts_.observer.log.warn("catalogue",
+                               "the copy of the catalogue cannot be brought up to date",
+                               {{"why", done.message()}});
     }
     why_outdated_ = done.message();
   }

@@ -10,10 +10,11 @@
 #include <optional>
 #include <string>
 
+#include "membership/local_registry.h"
 #include "node/node.h"
-#include "rpc/kind.h"
-#include "runtime/sync.h"
+#include "replica/replica_set.h"
 #include "shard/recovery/catalogue.h"
+#include "store/store.h"
 
 namespace drumlin::node {
 
@@ -31,8 +32,13 @@ struct GetCatalogue {
 
 class CatalogueCopy {
  public:
-  // `parts` must outlive it.
-  explicit CatalogueCopy(Node::Parts& parts);
+  struct Parts : LocalNode {
+    const membership::LocalRegistry& registry;
+    replica::Services& services;
+    replica::ReplicaSet& replicas;
+    store::Store& router;
+  };
+  explicit CatalogueCopy(const Parts& parts);
 
   // Reads the file. Yields.
   void load();
@@ -51,7 +57,7 @@ class CatalogueCopy {
   void fetch_own_key();
   Status store();
 
-  Node::Parts& parts_;
+  const Parts parts_;
   std::optional<shard::Catalogue> copy_;
   size_t copy_bytes_ = 0;
   bool stored_ = true;

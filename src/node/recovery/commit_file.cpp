@@ -1,6 +1,5 @@
 #include "node/recovery/commit_file.h"
 
-#include "node/parts.h"
 #include "node/recovery/checked_file.h"
 
 namespace drumlin::node {
@@ -28,29 +27,29 @@ Status write_commits(Disk& disk, std::unique_ptr<File>& file, const Commits& com
 
 }  // namespace
 
-void load_commits(Node::Parts& parts) {
-  if (parts.config.members.size() == 1) return;
-  const auto payload = read_checked_file(parts.runtime, kCommitsPath, kCommitsMagic);
+void load_commits(const LocalNode& self, const replica::Groups& groups) {
+  if (self.config.members.size() == 1) return;
+  const auto payload = read_checked_file(self.runtime, kCommitsPath, kCommitsMagic);
   if (!payload.ok()) return;
   Reader in(*payload);
-  for (const auto& [id, group] : parts.replicas->groups()) {
+  for (const auto& [id, group] : groups) {
     const LogIndex index(in.u64());
     const Term term(in.u64());
     if (in.ok()) group->remember_commit(index, term);
   }
 }
 
-void record_commits(Node::Parts& parts, Cancellation& stop) {
+void record_commits(const LocalNode& self, const replica::Groups& groups) {
   std::unique_ptr<File> file;
   Commits written;
   Commits now;
   for (bool runs = true; runs;) {
-    runs = parts.runtime.sleep_for(kCommitsInterval, &stop).ok();
-    if (parts.config.members.size() == 1) continue;
+    runs = self.runtime.sleep_for(kCommitsInterval, &self.failed).ok();
+    if (self.config.members.size() == 1) continue;
     now.clear();
-    for (const auto& [id, group] : parts.replicas->groups())
+    for (const auto& [id, group] : groups)
       now.push_back(group->known_commit());
-    if (now != written && write_commits(parts.runtime.disk(), file, now).ok()) written = now;
+    if (now != written && write_commits(self.runtime.disk(), file, now).ok()) written = now;
   }
 }
 

@@ -7,13 +7,13 @@
 #pragma once
 
 #include "node/node.h"
-#include "runtime/sync.h"
+#include "replica/group.h"
 
 namespace drumlin::node {
 
 // Passes the file to the replicas, before they take any message. Yields.
-void load_commits(Node::Parts& parts);
-// Keeps it up to date until `stop`, in a fiber of its own.
-void record_commits(Node::Parts& parts, Cancellation& stop);
+void load_commits(const LocalNode& self, const replica::Groups& groups);
+// Keeps it up to date until the node stops, in a fiber of its own.
+void record_commits(const LocalNode& self, const replica::Groups& groups);
 
 }  // namespace drumlin::node

@@ -5,8 +5,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "node/parts.h"
-
 namespace drumlin::node {
 namespace {
 
@@ -18,7 +16,7 @@ constexpr const char* kSalvageRemedy = "stop all nodes and run `drumlin admin sa
 
 }  // namespace
 
-Completeness::Completeness(Node::Parts& parts) : parts_(parts) {
+Completeness::Completeness(const Parts& parts) : parts_(parts) {
   parts.nodes.serve<GetShardsWithoutState>(
       [this](const GetShardsWithoutState&) { return shards_without_state(); });
 }
@@ -26,7 +24,7 @@ Completeness::Completeness(Node::Parts& parts) : parts_(parts) {
 void Completeness::run(Cancellation& stop) {
   Runtime& runtime = parts_.runtime;
   Instant ask = runtime.clock().now();
-  while (parts_.kv->durable()) {
+  while (parts_.storage.kv->durable()) {
     if (!runtime.sleep_for(kCompletenessPollInterval, &stop).ok()) return;
     why_protected_ = why_incomplete();
     if (why_protected_.empty()) break;
@@ -46,7 +44,7 @@ void Completeness::await_release(Cancellation& stop) const {
 }
 
 std::string Completeness::why_incomplete() {
-  replica::ReplicaSet& replicas = *parts_.replicas;
+  replica::ReplicaSet& replicas = parts_.replicas;
   size_t lost = 0;
   size_t behind = 0;
   for (const replica::ShardStatus& shard : replicas.status()) {
@@ -64,7 +62,7 @@ std::string Completeness::why_incomplete() {
         "`drumlin admin verify` names",
         bodies, kSalvageRemedy);
   }
-  const bool suspect = parts_.quarantine->stores() != nullptr;
+  const bool suspect = parts_.storage.quarantine->stores() != nullptr;
   if (!suspect && replicas.space().short_for_bodies()) return {};
   if (behind > 0) return fmt::format("{} shards have not applied their logs yet", behind);
   if (!replicas.chunk_upkeep().up_to_date() || replicas.repair().completing()) {
@@ -74,34 +72,36 @@ std::string Completeness::why_incomplete() {
 }
 
 void Completeness::release() {
-  if (parts_.quarantine != nullptr && !parts_.quarantine->losses_file().empty()) {
+  if (parts_.storage.quarantine != nullptr && !parts_.storage.quarantine->losses_file().empty()) {
     why_protected_ = fmt::format(
         "salvage could not restore what {} lists; to give that up, stop the node and run `drumlin "
         "admin salvage --discard`",
-        parts_.quarantine->losses_file());
+        parts_.storage.quarantine->losses_file());
     return;
   }
-  if (parts_.quarantine != nullptr && parts_.quarantine->stores() != nullptr) {
+  if (parts_.storage.quarantine != nullptr && parts_.storage.quarantine->stores() != nullptr) {
     why_protected_ = "the damaged store is being deleted";
-    parts_.services->former_body = nullptr;
+    parts_.services.former_body = nullptr;
     Status done;
     parts_.runtime.offload([&] {
-      done = parts_.kv->flush();  // the data that replaces the damaged store must be durable
-      if (done.ok()) done = parts_.quarantine->discard();
+      done =
+          parts_.storage.kv->flush();  // the data that replaces the damaged store must be durable
+      if (done.ok()) done = parts_.storage.quarantine->discard();
     });
-    if (!done.ok()) replica::kv_is_broken(*parts_.services, done);
+    if (!done.ok()) replica::kv_is_broken(parts_.services, done);
     parts_.runtime.probe("node.quarantine_discarded");
-    parts_.log.info("node", "this node is complete again, and has deleted its damaged store");
+    parts_.observer.log.info("node",
+                             "this node is complete again, and has deleted its damaged store");
   }
   why_protected_.clear();
-  parts_.services->protects_files = false;
-  if (parts_.values != nullptr) parts_.values->protect_old_files(false);
+  parts_.services.protects_files = false;
+  if (parts_.storage.values != nullptr) parts_.storage.values->protect_old_files(false);
 }
 
 ShardNumbers Completeness::shards_without_state() const {
   ShardNumbers out;
-  for (const replica::ShardStatus& shard : parts_.replicas->status()) {
-    if (parts_.replicas->group(shard.shard)->core().state_lost()) out.shards.push_back(shard.shard);
+  for (const replica::ShardStatus& shard : parts_.replicas.status()) {
+    if (parts_.replicas.group(shard.shard)->core().state_lost()) out.shards.push_back(shard.shard);
   }
   return out;
 }
@@ -122,12 +122,12 @@ void Completeness::ask_other_nodes() {
   }
   const auto unsound = static_cast<size_t>(std::ranges::count_if(without, [&](const auto& each) {
     const auto& [shard, replicas] = each;
-    return parts_.replicas->holds(shard) &&
-           replicas == parts_.registry->table().replicas[shard].size();
+    return parts_.replicas.holds(shard) &&
+           replicas == parts_.registry.table().replicas[shard].size();
   }));
   if (std::exchange(unsound_shards_, unsound) == unsound || unsound == 0) return;
   parts_.runtime.probe("node.no_sound_state");
-  parts_.log.error("node", without_sound_state());
+  parts_.observer.log.error("node", without_sound_state());
 }
 
 std::string Completeness::without_sound_state() const {

@@ -18,9 +18,9 @@
 #include <string>
 #include <vector>
 
-#include "node/node.h"
-#include "rpc/kind.h"
-#include "runtime/sync.h"
+#include "membership/local_registry.h"
+#include "node/storage.h"
+#include "replica/replica_set.h"
 
 namespace drumlin::node {
 
@@ -39,8 +39,13 @@ struct GetShardsWithoutState {
 
 class Completeness {
  public:
-  // `parts` must outlive it.
-  explicit Completeness(Node::Parts& parts);
+  struct Parts : LocalNode {
+    const membership::LocalRegistry& registry;
+    const Storage& storage;
+    replica::Services& services;
+    replica::ReplicaSet& replicas;
+  };
+  explicit Completeness(const Parts& parts);
 
   // Runs until the node is complete or `stop` is cancelled, in a fiber of its own.
   void run(Cancellation& stop);
@@ -60,7 +65,7 @@ class Completeness {
   void ask_other_nodes();
   void release();
 
-  Node::Parts& parts_;
+  const Parts parts_;
   std::string why_protected_ = "the node is starting";
   std::map<uint32_t, LogIndex> log_ends_;  // when each shard was first seen without a loss
   size_t unsound_shards_ = 0;

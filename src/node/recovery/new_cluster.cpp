@@ -5,8 +5,8 @@
 #include <algorithm>
 
 #include "kv/rocksdb/damaged_store.h"
+#include "membership/enrollment.h"
 #include "node/identity.h"
-#include "node/membership/enrollment.h"
 #include "node/recovery/replacement.h"
 #include "salvage/quarantine.h"
 #include "shard/coding/codec.h"
@@ -42,7 +42,8 @@ Status check_enrolled(const Config& given, const Config& config) {
         "this cluster has changed since its first start, so the survivor starts alone: remove "
         "cluster.nodes, run this again, and add the other nodes with --join");
   }
-  DRUMLIN_ASSIGN(const Enrollment stored, Enrollment::decode(config.enrolled->enrollment));
+  DRUMLIN_ASSIGN(const membership::Enrollment stored,
+                 membership::Enrollment::decode(config.enrolled->enrollment));
   const auto held = std::ranges::count_if(stored.registry.shards, [&](const auto& shard) {
     return (shard.moving ? shard.voters : shard.holders).contains(config.id);
   });
@@ -51,7 +52,7 @@ Status check_enrolled(const Config& given, const Config& config) {
 
 // The survivor becomes the only founder. Its next start makes that the members of every shard.
 void enroll_alone(wal::Superblock& block) {
-  Enrollment enrollment = Enrollment::decode(block.enrollment).value();
+  membership::Enrollment enrollment = membership::Enrollment::decode(block.enrollment).value();
   const placement::Registry old = enrollment.registry;
   const placement::ShardTable table = placement::plan({block.node}, old.shards.size(), 1);
   placement::NodeRecord self = old.nodes.at(block.node);
@@ -107,7 +108,7 @@ Result<wal::Superblock> read_survivor(Runtime& runtime, const Config& given) {
                                old.shards(), config.shards));
   }
   DRUMLIN_TRY(check_holds_all(shards_of(old, config.id), old.shards()));
-  const placement::ShardTable next = planned_table(config);
+  const placement::ShardTable next = membership::planned_table(config);
   if (shards_of(next, config.id) < next.shards()) {
     return refused(
         "in the cluster that cluster.nodes describes this node would not hold every shard, and "
@@ -165,7 +166,8 @@ Result<Survivor> examine_survivor(Runtime& runtime, const Config& config) {
                  salvage::set_aside_stores(runtime.disk().list(salvage::kStoreDirectory)));
   out.rebuilding = !set_aside.empty();
   if (!block.enrollment.empty()) {
-    DRUMLIN_ASSIGN(const Enrollment enrollment, Enrollment::decode(block.enrollment));
+    DRUMLIN_ASSIGN(const membership::Enrollment enrollment,
+                   membership::Enrollment::decode(block.enrollment));
     out.has_used_coding = enrollment.registry.coding.changes != 0;
   }
   for (const auto& [node, seen] : block.peers)
@@ -193,7 +195,7 @@ Status found_new_cluster(Runtime& runtime, observe::Observer observer, const Con
     block.losses.clear();
     block.others_lack = config.members.size() > 1;
     block.cluster_id = config.cluster_id();
-    block.shard_table = planned_table(config).encode();
+    block.shard_table = membership::planned_table(config).encode();
   });
 }
 

@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-#include "node/config.h"
+#include "node/config/config.h"
 #include "observe/observer.h"
 #include "runtime/runtime.h"
 

@@ -23,21 +23,12 @@ std::vector<uint64_t> values_of(const std::vector<NodeId>& nodes) {
 
 }  // namespace
 
-Replacement::Replacement(Runtime& runtime, observe::Observer observer, const Config& config,
-                         LocalRegistry& registry, PeerDisks& peer_disks,
-                         replica::ReplicaSet& replicas, rpc::Nodes& nodes, ShardRecovery& recovery)
-    : runtime_(runtime),
-      observer_(observer),
-      config_(config),
-      registry_(registry),
-      peer_disks_(peer_disks),
-      replicas_(replicas),
-      nodes_(nodes),
-      recovery_(recovery) {
+Replacement::Replacement(const Parts& parts) : parts_(parts) {
+  rpc::Nodes& nodes = parts.nodes;
   nodes.serve<ViewDisks>([this](const ViewDisks& request) { return view(request.nodes); });
   nodes.serve<RetireDisks>([this](const RetireDisks& request) -> Status {
-    if (request.node == nodes_.self()) return {Code::kInvalidArgument, "that is this node"};
-    return peer_disks_.retire(request.node, request.incarnations);
+    if (request.node == parts_.nodes.self()) return {Code::kInvalidArgument, "that is this node"};
+    return parts_.peer_disks.retire(request.node, request.incarnations);
   });
   nodes.serve<GetLostDiskBounds>(
       [this](NodeId from, const GetLostDiskBounds&) { return bounds_of(from); });
@@ -46,35 +37,35 @@ Replacement::Replacement(Runtime& runtime, observe::Observer observer, const Con
 
 Replacement::View Replacement::view(const std::vector<NodeId>& nodes) const {
   View out;
-  out.has_listened = peer_disks_.has_listened();
+  out.has_listened = parts_.peer_disks.has_listened();
   for (const NodeId node : nodes) {
     View::Disk& disk = out.disks[node];
-    const auto seen = peer_disks_.seen().find(node);
-    if (seen != peer_disks_.seen().end()) {
+    const auto seen = parts_.peer_disks.seen().find(node);
+    if (seen != parts_.peer_disks.seen().end()) {
       disk.known = seen->second.incarnation;
-      disk.heard = peer_disks_.hears(node, disk.known);
+      disk.heard = parts_.peer_disks.hears(node, disk.known);
     }
-    for (const wal::Retired& retired : peer_disks_.retired(node))
+    for (const wal::Retired& retired : parts_.peer_disks.retired(node))
       disk.retired.push_back(retired.incarnation);
   }
-  for (const replica::ShardStatus& shard : replicas_.status()) {
+  for (const replica::ShardStatus& shard : parts_.replicas.status()) {
     // A fresh disk has lost nothing, but has no data either.
-    if (peer_disks_.admitted() && shard.loss.empty()) out.whole.insert(shard.shard);
+    if (parts_.peer_disks.admitted() && shard.loss.empty()) out.whole.insert(shard.shard);
     if (shard.role == raft::Role::kLeader) out.led.insert(shard.shard);
   }
   return out;
 }
 
 Instant Replacement::deadline() const {
-  return after(runtime_.clock(), kReplacementTimeout);
+  return after(parts_.runtime.clock(), kReplacementTimeout);
 }
 
 Result<std::map<NodeId, Replacement::View>> Replacement::ask_others(
     const std::vector<NodeId>& nodes) {
-  std::map<NodeId, View> views{{config_.id, view(nodes)}};
-  for (const NodeId peer : nodes_.peers()) {
+  std::map<NodeId, View> views{{parts_.config.id, view(nodes)}};
+  for (const NodeId peer : parts_.nodes.peers()) {
     if (std::find(nodes.begin(), nodes.end(), peer) != nodes.end()) continue;
-    auto answer = nodes_.call(peer, ViewDisks{nodes}, deadline());
+    auto answer = parts_.nodes.call(peer, ViewDisks{nodes}, deadline());
     if (!answer.ok()) {
       std::vector<uint64_t> all = values_of(nodes);
       all.push_back(peer.value());
@@ -96,8 +87,8 @@ Result<std::map<NodeId, Replacement::View>> Replacement::ask_others(
 size_t Replacement::count(const std::vector<NodeId>& nodes, const std::map<NodeId, View>& views,
                           Replaced& out) const {
   size_t in_doubt = 0;
-  for (size_t shard = 0; shard < registry_.table().shards(); ++shard) {
-    const auto& voters = registry_.table().replicas[shard];
+  for (size_t shard = 0; shard < parts_.registry.table().shards(); ++shard) {
+    const auto& voters = parts_.registry.table().replicas[shard];
     const auto lost = [&](NodeId voter) {
       return std::find(nodes.begin(), nodes.end(), voter) != nodes.end();
     };
@@ -125,7 +116,7 @@ Result<ShardRecovery::Plan> Replacement::weigh(const std::vector<NodeId>& nodes,
                                                const std::map<NodeId, View>& views,
                                                bool accept_loss, Replaced& out) {
   const size_t in_doubt = count(nodes, views, out);
-  auto plan = recovery_.plan({nodes.begin(), nodes.end()});
+  auto plan = parts_.recovery.plan({nodes.begin(), nodes.end()});
   if (plan.is(Code::kUnsupported) && out.no_copy == 0) plan = ShardRecovery::Plan();
   if (plan.is(Code::kUnsupported))
     return Status(Code::kFailedPrecondition,
@@ -134,13 +125,14 @@ Result<ShardRecovery::Plan> Replacement::weigh(const std::vector<NodeId>& nodes,
   // Shards with a copy can also wait for the new disks, which vote with it. Founders that never
   // changed do so, as they need no shard 0 to return, and so does one of two voters unless the
   // operator insists, or a new disk would have to join, which takes a leader of shard 0.
-  const bool disks_can_return = !plan->restarts_catalogue() ||
-                                placement::can_return_without_leader(registry_.get(), plan->lost);
+  const bool disks_can_return =
+      !plan->restarts_catalogue() ||
+      placement::can_return_without_leader(parts_.registry.get(), plan->lost);
   const bool waits_for_disks =
-      (registry_.get().version == 0 || (in_doubt == 0 && !accept_loss && disks_can_return)) &&
+      (parts_.registry.get().version == 0 || (in_doubt == 0 && !accept_loss && disks_can_return)) &&
       std::ranges::none_of(plan->restarts, &placement::ShardRestart::empty);
   if (!plan->restarts.empty() && (in_doubt > 0 || !waits_for_disks)) {
-    DRUMLIN_ASSIGN(out.loss, recovery_.cost_of(*plan, !waits_for_disks));
+    DRUMLIN_ASSIGN(out.loss, parts_.recovery.cost_of(*plan, !waits_for_disks));
   } else if (in_doubt > 0) {
     out.loss = fmt::format(
         "  - in {} shards with too few whole copies, the acknowledged writes that only these disks "
@@ -149,8 +141,8 @@ Result<ShardRecovery::Plan> Replacement::weigh(const std::vector<NodeId>& nodes,
   }
   if (waits_for_disks) plan->restarts.clear();
   // Coded bodies can be lost although every shard keeps its majority.
-  if (out.loss.empty() && registry_.get().coding.changes != 0 && !plan->remaining.empty()) {
-    DRUMLIN_ASSIGN(out.loss, recovery_.cost_of(*plan));
+  if (out.loss.empty() && parts_.registry.get().coding.changes != 0 && !plan->remaining.empty()) {
+    DRUMLIN_ASSIGN(out.loss, parts_.recovery.cost_of(*plan));
   }
   out.restarted = plan->restarts.size();
   return plan;
@@ -158,11 +150,11 @@ Result<ShardRecovery::Plan> Replacement::weigh(const std::vector<NodeId>& nodes,
 
 Status Replacement::retire(const std::map<NodeId, std::vector<uint64_t>>& lost) {
   for (const auto& [node, disks] : lost) {
-    for (const NodeId peer : nodes_.peers()) {
+    for (const NodeId peer : parts_.nodes.peers()) {
       if (!lost.contains(peer))
-        DRUMLIN_TRY(nodes_.call(peer, RetireDisks{node, disks}, deadline()));
+        DRUMLIN_TRY(parts_.nodes.call(peer, RetireDisks{node, disks}, deadline()));
     }
-    DRUMLIN_TRY(peer_disks_.retire(node, disks));
+    DRUMLIN_TRY(parts_.peer_disks.retire(node, disks));
   }
   return {};
 }
@@ -171,12 +163,12 @@ Result<Replaced> Replacement::replace(const std::vector<NodeId>& nodes, bool acc
                                       bool dry_run) {
   if (nodes.empty()) return Status(Code::kInvalidArgument, "no node was named");
   for (const NodeId node : nodes) {
-    if (node == config_.id) {
+    if (node == parts_.config.id) {
       return Status(Code::kInvalidArgument,
                     fmt::format("this is node {} itself, and it has a disk: ask another node",
-                                config_.id.value()));
+                                parts_.config.id.value()));
     }
-    if (!peer_disks_.is_member(node))
+    if (!parts_.peer_disks.is_member(node))
       return Status(Code::kInvalidArgument, "this cluster has no node " + node.to_string());
   }
   DRUMLIN_ASSIGN(const auto views, ask_others(nodes));
@@ -235,7 +227,7 @@ Result<Replaced> Replacement::replace(const std::vector<NodeId>& nodes, bool acc
                               fmt::join(values_of(nodes), " and "), out.loss));
   }
   DRUMLIN_TRY(retire(lost));
-  const Status restarted = recovery_.carry_out(plan);
+  const Status restarted = parts_.recovery.carry_out(plan);
   if (restarted.ok()) return out;
   return Status(Code::kUnavailable, "the disks are retired, but not all shards are restarted: " +
                                         restarted.message() + ". Repeat the command");
@@ -246,14 +238,14 @@ std::optional<LostDiskBounds> Replacement::lost_disk_bounds(Cancellation& stop) 
   bool replaces = false;
   // The peers may know of further nodes, which must be asked too.
   for (std::set<NodeId> answered;;) {
-    const std::vector<NodeId> peers = nodes_.peers();
+    const std::vector<NodeId> peers = parts_.nodes.peers();
     const auto next =
         std::ranges::find_if(peers, [&](NodeId peer) { return !answered.contains(peer); });
     if (next == peers.end()) break;
     // An older release does not know these requests.
-    const Status exchanged = registry_.exchange(*next);
+    const Status exchanged = parts_.registry.exchange(*next);
     const auto answer = exchanged.ok() || exchanged.is(Code::kUnsupported)
-                            ? nodes_.call(*next, GetLostDiskBounds{}, deadline())
+                            ? parts_.nodes.call(*next, GetLostDiskBounds{}, deadline())
                             : exchanged;
     if (answer.ok()) {
       replaces = replaces || answer->retired;
@@ -263,7 +255,7 @@ std::optional<LostDiskBounds> Replacement::lost_disk_bounds(Cancellation& stop) 
     }
     if (answer.ok() || answer.is(Code::kUnsupported)) {
       answered.insert(*next);
-    } else if (!runtime_.sleep_for(kReplacementRetryDelay, &stop).ok()) {
+    } else if (!parts_.runtime.sleep_for(kReplacementRetryDelay, &stop).ok()) {
       return std::nullopt;
     }
   }
@@ -273,18 +265,18 @@ std::optional<LostDiskBounds> Replacement::lost_disk_bounds(Cancellation& stop) 
 
 KnownBounds Replacement::bounds_of(NodeId node) const {
   KnownBounds out;
-  for (const wal::Retired& disk : peer_disks_.retired(node)) {
+  for (const wal::Retired& disk : parts_.peer_disks.retired(node)) {
     out.retired = true;
     out.bounds.boot = std::max(out.bounds.boot, disk.boot);
   }
-  for (const auto& [id, group] : replicas_.groups())
+  for (const auto& [id, group] : parts_.replicas.groups())
     out.bounds.terms[id] = group->core().term();
   return out;
 }
 
 LedCopies Replacement::led() const {
   LedCopies out;
-  for (const replica::ShardStatus& shard : replicas_.status()) {
+  for (const replica::ShardStatus& shard : parts_.replicas.status()) {
     if (shard.copies != 0) out.shards.emplace_back(shard.shard, shard.copies);
   }
   return out;
@@ -292,7 +284,7 @@ LedCopies Replacement::led() const {
 
 CopyCounts Replacement::copies() {
   std::map<uint32_t, size_t> by_shard;
-  for (size_t shard = 0; shard < registry_.table().shards(); ++shard)
+  for (size_t shard = 0; shard < parts_.registry.table().shards(); ++shard)
     by_shard[static_cast<uint32_t>(shard)] = 0;
   const auto add = [&](const LedCopies& answer) {
     for (const auto& [shard, whole] : answer.shards) {
@@ -300,11 +292,12 @@ CopyCounts Replacement::copies() {
     }
   };
   add(led());
-  for (const NodeId peer : nodes_.peers()) {
-    if (!nodes_.connected(peer, rpc::Lane::kBulk)) continue;
-    if (const auto answer = nodes_.call(peer, CountCopies{}, deadline()); answer.ok()) add(*answer);
+  for (const NodeId peer : parts_.nodes.peers()) {
+    if (!parts_.nodes.connected(peer, rpc::Lane::kBulk)) continue;
+    if (const auto answer = parts_.nodes.call(peer, CountCopies{}, deadline()); answer.ok())
+      add(*answer);
   }
-  const placement::Registry& registry = registry_.get();
+  const placement::Registry& registry = parts_.registry.get();
   const size_t usual = registry.copies();
   CopyCounts out;
   for (const auto& [shard, whole] : by_shard) {

@@ -19,17 +19,12 @@
 #pragma once
 
 #include <map>
-#include <memory>
 #include <optional>
 #include <set>
 #include <string>
 #include <vector>
 
-#include "node/config.h"
-#include "node/membership/local_registry.h"
-#include "node/recovery/peer_disks.h"
 #include "node/recovery/shard_recovery.h"
-#include "replica/replica_set.h"
 
 namespace drumlin::node {
 
@@ -129,10 +124,13 @@ struct CopyCounts {
 
 class Replacement {
  public:
-  // All arguments must outlive it.
-  Replacement(Runtime& runtime, observe::Observer observer, const Config& config,
-              LocalRegistry& registry, PeerDisks& peer_disks, replica::ReplicaSet& replicas,
-              rpc::Nodes& nodes, ShardRecovery& recovery);
+  struct Parts : LocalNode {
+    membership::RegistryUpdater& registry;
+    membership::PeerDisks& peer_disks;
+    const replica::ReplicaSet& replicas;
+    ShardRecovery& recovery;
+  };
+  explicit Replacement(const Parts& parts);
 
   // Declares the disks of these nodes lost. Yields. kInvalidArgument: no such nodes.
   // kFailedPrecondition: one of them still runs, or acknowledged writes may be lost and
@@ -163,14 +161,7 @@ class Replacement {
   KnownBounds bounds_of(NodeId node) const;
   LedCopies led() const;
 
-  Runtime& runtime_;
-  observe::Observer observer_;
-  const Config& config_;
-  LocalRegistry& registry_;
-  PeerDisks& peer_disks_;
-  replica::ReplicaSet& replicas_;
-  const rpc::Nodes& nodes_;
-  ShardRecovery& recovery_;
+  const Parts parts_;
 };
 
 // Turns the fresh disk of a stopped node into that of a replica that has lost everything.

@@ -7,8 +7,8 @@
 #include <utility>
 
 #include "drives/drive_set.h"
+#include "membership/enrollment.h"
 #include "node/identity.h"
-#include "node/membership/enrollment.h"
 #include "node/secrets/record.h"
 #include "node/storage.h"
 #include "runtime/read_file.h"
@@ -56,8 +56,9 @@ class Salvage {
     if (!options_.dry_run) DRUMLIN_TRY(in_job(runtime_, [&] { return inherit_losses(); }));
     report("reading the logs");
     const placement::ShardTable table =
-        config_.enrolled ? Enrollment::decode(config_.enrolled->enrollment)->registry.voters()
-                         : planned_table(config_);
+        config_.enrolled
+            ? membership::Enrollment::decode(config_.enrolled->enrollment)->registry.voters()
+            : membership::planned_table(config_);
     const auto record_losses = [this](const salvage::ShardReport& shard) {
       if (options_.on_loss) options_.on_loss(shard);
       return storage_.quarantine->add_losses(shard.describe_losses());

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "node/config.h"
+#include "node/config/config.h"
 #include "node/node.h"
 #include "runtime/sync.h"
 #include "salvage/report.h"

@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "node/parts.h"
+#include "node/recovery/replacement.h"
 #include "replica/read_state.h"
 #include "runtime/fan_out.h"
 #include "shard/placement.h"
@@ -22,18 +22,18 @@ constexpr Duration kRecoveryStepTimeout = 60s;
 constexpr Duration kViewsTimeout = 5s;
 constexpr size_t kRecoveryStepsAtOnce = 8;
 
-bool is_on_new_disk(const Node::Parts& parts, GroupId group) {
-  const auto& losses = parts.superblock->get().losses;
+bool is_on_new_disk(const ShardRecovery::Parts& parts, GroupId group) {
+  const auto& losses = parts.services.superblock.get().losses;
   return losses.contains(group) && losses.at(group).where == kDiskWasReplaced;
 }
 
-ReplicaView view_of(const Node::Parts& parts, const replica::Group& group) {
+ReplicaView view_of(const ShardRecovery::Parts& parts, const replica::Group& group) {
   using Copy = ReplicaView::Copy;
   const raft::Raft& core = group.core();
   const bool on_new_disk = is_on_new_disk(parts, group.id());
   const bool votes = core.members().votes(parts.config.id);
   ReplicaView out;
-  if (!parts.peer_disks->admitted()) {
+  if (!parts.peer_disks.admitted()) {
     out.copy = Copy::kUnused;
   } else if (group.vacant() || (on_new_disk && group.applied() == LogIndex())) {
     out.copy = Copy::kNone;
@@ -71,23 +71,23 @@ Status first_failure(const Results& results) {
 
 // --- What each node does
 
-ShardRecovery::ShardRecovery(Node::Parts& parts) : parts_(parts) {
+ShardRecovery::ShardRecovery(const Parts& parts) : parts_(parts) {
   parts.nodes.serve<RecoveryStep>(std::bind_front(&ShardRecovery::answer, this));
 }
 
 std::string ShardRecovery::own_views() const {
   ReplicaViews out;
-  for (const auto& [id, group] : parts_.replicas->groups())
+  for (const auto& [id, group] : parts_.replicas.groups())
     out.shards.push_back(view_of(parts_, *group));
   return encode_plain(out);
 }
 
 // The newer of this node's replica and its copy. Empty: it has neither.
 Result<std::string> ShardRecovery::own_catalogue() {
-  replica::Group& group = *parts_.replicas->group(shard::kCatalogueShard);
+  replica::Group& group = *parts_.replicas.group(shard::kCatalogueShard);
   std::optional<shard::Catalogue> newest;
   if (view_of(parts_, group).has_state && group.applied() != LogIndex()) {
-    DRUMLIN_ASSIGN(newest, replica::read_state(*parts_.services, group, shard::read_catalogue));
+    DRUMLIN_ASSIGN(newest, replica::read_state(parts_.services, group, shard::read_catalogue));
   }
   const std::optional<shard::Catalogue>& copy = parts_.catalogue_copy.get();
   if (copy && (!newest || !newest->is_newer_than(*copy))) newest = copy;
@@ -96,16 +96,16 @@ Result<std::string> ShardRecovery::own_catalogue() {
 }
 
 Result<std::string> ShardRecovery::answer(const RecoveryStep& step) {
-  if (parts_.config.feature_level < shard::kCatalogueRecovery || !parts_.kv->durable())
+  if (parts_.config.feature_level < shard::kCatalogueRecovery || !parts_.services.kv.durable())
     return Status(Code::kUnsupported, "this node cannot restart shards");
-  replica::Group* const group = parts_.replicas->group(step.shard);
+  replica::Group* const group = parts_.replicas.group(step.shard);
   if (group == nullptr) return Status(Code::kInvalidArgument, "no such shard");
   switch (step.task) {
     case Step::kViews:
       return own_views();
     case Step::kContents: {
       DRUMLIN_ASSIGN(const shard::Contents contents,
-                     replica::read_state(*parts_.services, *group, shard::read_contents));
+                     replica::read_state(parts_.services, *group, shard::read_contents));
       return shard::encode(contents);
     }
     case Step::kCatalogue:
@@ -139,7 +139,7 @@ Status ShardRecovery::add_views(NodeId node, Views& views) {
   for (size_t shard = 0; shard < views.size(); ++shard) {
     ReplicaView& view = views[shard][node] = theirs.shards[shard];
     // A fresh disk does not know yet that it replaces another.
-    if (view.copy == ReplicaView::Copy::kUnused && !parts_.peer_disks->retired(node).empty())
+    if (view.copy == ReplicaView::Copy::kUnused && !parts_.peer_disks.retired(node).empty())
       view.copy = ReplicaView::Copy::kNone;
   }
   return {};
@@ -148,9 +148,9 @@ Status ShardRecovery::add_views(NodeId node, Views& views) {
 Result<ShardRecovery::Plan> ShardRecovery::plan(const placement::Nodes& lost) {
   // Any node may have the newest registry, with the last ids that were given out.
   for (const NodeId peer : parts_.nodes.peers()) {
-    if (!lost.contains(peer)) parts_.registry->exchange(peer).ignore();
+    if (!lost.contains(peer)) parts_.registry.exchange(peer).ignore();
   }
-  const placement::Registry registry = parts_.registry->get();
+  const placement::Registry registry = parts_.registry.get();
   Plan out{lost, {}, {}, {}};
   Views views(registry.shards.size());
   std::vector<NodeId> hosts;
@@ -176,7 +176,7 @@ Result<ShardRecovery::Plan> ShardRecovery::plan(const placement::Nodes& lost) {
     if (record.state == placement::NodeRecord::State::kActive && takes_part) hosts.push_back(node);
   }
   if (hosts.empty()) hosts.push_back(parts_.config.id);
-  const WallTime now = parts_.replicas->clocks()->now().time;
+  const WallTime now = parts_.replicas.clocks()->now().time;
   if (placement::can_return_without_leader(registry, lost) ||
       !is_without_majority(views[shard::kCatalogueShard], hosts, now)) {
     // Voters with shortened logs can wait for the new disks, which keeps cursors and sessions.
@@ -206,7 +206,7 @@ Status ShardRecovery::find_catalogue(const Plan& plan, Remains& remains) {
     if (!same) remains.catalogue_date = found.date;
     remains.catalogue = std::move(found);
   }
-  remains.catalogue.date = remains.catalogue_date.value_or(parts_.replicas->clocks()->now().time);
+  remains.catalogue.date = remains.catalogue_date.value_or(parts_.replicas.clocks()->now().time);
   return {};
 }
 
@@ -272,17 +272,17 @@ Status ShardRecovery::carry_out(const Plan& plan) {
       })));
   DRUMLIN_ASSIGN(Remains gathered, gather(plan));
   const auto remains = std::make_shared<const Remains>(std::move(gathered));
-  const LocalRegistry::Edit record = [&](placement::Registry& registry) {
+  const membership::RegistryUpdater::Edit record = [&](placement::Registry& registry) {
     placement::record_restarts(registry, restarts, plan.lost);
     return Status();
   };
   const size_t first = plan.restarts_catalogue() ? 1 : 0;
   if (plan.restarts_catalogue()) {
-    DRUMLIN_TRY(parts_.registry->impose(record));
+    DRUMLIN_TRY(parts_.registry.impose(record));
     DRUMLIN_TRY(restart(restarts.front(), *remains));
   } else {
     DRUMLIN_TRY(
-        parts_.registry->change(record, after(parts_.runtime.clock(), kRecoveryStepTimeout)));
+        parts_.registry.change(record, after(parts_.runtime.clock(), kRecoveryStepTimeout)));
   }
   return first_failure(results_of(parts_.runtime, "restart shard", restarts.size() - first,
                                   kRecoveryStepsAtOnce, [this, restarts, remains, first](size_t i) {
@@ -301,18 +301,18 @@ Result<std::string> ShardRecovery::give_up_copy(uint32_t number, const placement
                               "one is not given up: start them",
                               number));
   }
-  const auto copies = parts_.replicas->copy_proof().ask(other, {number});
+  const auto copies = parts_.replicas.copy_proof().ask(other, {number});
   const char* const bodies =
       copies.ok() && copies->complete
           ? ""
           : " So are the large bodies that only this copy has: that node "
             "lacks some, or has not checked yet. Run `drumlin admin repair` there first.";
-  replica::Group& group = *parts_.replicas->group(number);
+  replica::Group& group = *parts_.replicas.group(number);
   if (!group.set_aside())  // the question above has yielded
     return Status(Code::kFailedPrecondition, "another command has given this copy up meanwhile");
   if (!dry_run) {
     DRUMLIN_TRY(
-        group.give_up_copy([&] { return parts_.replicas->chunk_store().remove_all(number); }));
+        group.give_up_copy([&] { return parts_.replicas.chunk_store().remove_all(number); }));
   }
   return fmt::format(
       "This node's copy of shard {} is deleted, and filled again from node {}. The acknowledged "
@@ -325,7 +325,7 @@ Result<std::string> ShardRecovery::give_up_copy(uint32_t number, const placement
 Result<std::string> ShardRecovery::restart_without_copy(uint32_t number, bool dry_run) {
   placement::Nodes lost;
   for (const Member& member : parts_.config.members) {
-    if (parts_.peer_disks->awaits_new_disk(member.id)) lost.insert(member.id);
+    if (parts_.peer_disks.awaits_new_disk(member.id)) lost.insert(member.id);
   }
   DRUMLIN_ASSIGN(const Plan planned, plan(lost));
   if (std::ranges::count(planned.restarts, number, &ShardRestart::shard) == 0) {
@@ -344,7 +344,7 @@ Result<std::string> ShardRecovery::restart_without_copy(uint32_t number, bool dr
 }
 
 Result<std::string> ShardRecovery::accept_loss(uint32_t number, bool dry_run) {
-  replica::Group* const group = parts_.replicas->group(number);
+  replica::Group* const group = parts_.replicas.group(number);
   if (group == nullptr || !(group->held() || group->set_aside()))
     return Status(Code::kNotFound, fmt::format("this node holds no shard {}", number));
   if (!group->set_aside() && group->core().damage().mark == 0) {
@@ -364,7 +364,7 @@ Result<std::string> ShardRecovery::accept_loss(uint32_t number, bool dry_run) {
   if (!led && !group->set_aside() && all_know_views && (best == NodeId() || is_new))
     return restart_without_copy(number, dry_run);
 
-  const auto own = replica::read_state(*parts_.services, *group, shard::read_contents);
+  const auto own = replica::read_state(parts_.services, *group, shard::read_contents);
   std::string holds =
       own.ok() ? fmt::format("This node's copy holds {}.\n", describe_contents(*own)) : "";
   if (const LogIndex last = group->core().last_index(); last > group->applied()) {

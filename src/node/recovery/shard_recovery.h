@@ -15,11 +15,10 @@
 #include <string>
 #include <vector>
 
-#include "node/node.h"
+#include "membership/registry_updater.h"
+#include "node/recovery/catalogue_copy.h"
 #include "node/recovery/loss_report.h"
 #include "placement/restarts.h"
-#include "raft/membership.h"
-#include "rpc/kind.h"
 
 namespace drumlin::node {
 
@@ -61,8 +60,14 @@ struct ReplicaViews {
 // All calls yield.
 class ShardRecovery {
  public:
-  // `parts` must outlive it.
-  explicit ShardRecovery(Node::Parts& parts);
+  struct Parts : LocalNode {
+    membership::RegistryUpdater& registry;
+    replica::Services& services;
+    replica::ReplicaSet& replicas;
+    const membership::PeerDisks& peer_disks;
+    const CatalogueCopy& catalogue_copy;
+  };
+  explicit ShardRecovery(const Parts& parts);
 
   struct Plan {
     placement::Nodes lost;
@@ -102,7 +107,7 @@ class ShardRecovery {
                                    bool dry_run);
   Result<std::string> restart_without_copy(uint32_t number, bool dry_run);
 
-  Node::Parts& parts_;
+  const Parts parts_;
 };
 
 }  // namespace drumlin::node

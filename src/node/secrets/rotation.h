@@ -7,14 +7,21 @@
 #include <memory>
 
 #include "identity/root_keys.h"
+#include "membership/agreement.h"
+#include "membership/local_registry.h"
 #include "node/node.h"
+#include "store/store.h"
 
 namespace drumlin::node {
 
 class Rotation {
  public:
-  // `parts` must outlive it. Only their configuration is used until start().
-  explicit Rotation(Node::Parts& parts);
+  struct Parts : LocalNode {
+    membership::LocalRegistry& registry;
+    const membership::Agreement& agreement;
+    store::Store& router;
+  };
+  explicit Rotation(const Parts& parts);
 
   // Spawns a fiber, if there is a change to follow. It ends with the node.
   void start();
@@ -27,7 +34,7 @@ class Rotation {
   void follow_root_key();
   void replace_stored_secrets();
 
-  Node::Parts& parts_;
+  const Parts parts_;
   const std::shared_ptr<identity::RootKeys> root_keys_;
   bool new_access_key_is_taken_ = false;
 };

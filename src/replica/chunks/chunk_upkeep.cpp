@@ -302,7 +302,7 @@ void ChunkUpkeep::remove_due(const Cancellation& stop) {
 
 // Whether the client has stopped writing the draft.
 bool ChunkUpkeep::abandoned(uint32_t shard, const shard::Leftovers::OpenDraft& open) {
-  if (services_.newest_boot && services_.newest_boot(NodeId(open.draft.node)) > open.draft.boot) {
+  if (services_.cluster.newest_boot(NodeId(open.draft.node)) > open.draft.boot) {
     return true;
   }
   const Instant last = chunks_.last_came(shard, open.number);

@@ -57,9 +57,9 @@ bool Chunks::uses_files(uint32_t shard) const {
   if (group.applied() != LogIndex()) return group.applier().level() >= shard::kBodyFiles;
   const auto serves_level = [this](NodeId node) {
     if (node == services_.options.self) return services_.options.known_level >= shard::kBodyFiles;
-    return services_.level_of && services_.level_of(node).value_or(0) >= shard::kBodyFiles;
+    return services_.cluster.level_of(node).value_or(0) >= shard::kBodyFiles;
   };
-  const raft::Nodes& holders = services_.placement_of(group.id()).holders;
+  const raft::Nodes& holders = services_.cluster.placement_of(group.id()).holders;
   return serves_level(services_.options.self) && std::ranges::all_of(holders, serves_level);
 }
 

@@ -50,7 +50,7 @@ Coder::Coder(Services& services, const Groups& groups, const Requests& requests,
 }
 
 void Coder::start() {
-  hurried_ = services_.coding.hurried;
+  hurried_ = services_.cluster.coding().hurried;
   Runtime& runtime = services_.runtime;
   runtime.spawn("collect fragments", [this] { collector_.run(stop_); });
   runtime.spawn("coder ticks", [this] {
@@ -69,9 +69,9 @@ void Coder::drives_changed() {
 // Followers keep the history too, so that a new leader need not wait for bodies to age again.
 void Coder::tick() {
   const Instant now = services_.runtime.clock().now();
-  const bool hurries =
-      std::exchange(hurried_, services_.coding.hurried) != services_.coding.hurried ||
-      space_.short_for_bodies();
+  const bool hurries = std::exchange(hurried_, services_.cluster.coding().hurried) !=
+                           services_.cluster.coding().hurried ||
+                       space_.short_for_bodies();
   for (const auto& [id, group] : groups_) {
     Shard& shard = shards_[id];
     shard.history.note(now, group->applied(), services_.options.coding_age);
@@ -79,7 +79,7 @@ void Coder::tick() {
     if (shard.coder != nullptr && !shard.coder->leads()) shard.coder.reset();
     const bool ready =
         leads_with_state(*group) && group->applier().level() >= shard::kErasureCoding;
-    if (shard.coder == nullptr && ready && services_.coding.changes != 0) {
+    if (shard.coder == nullptr && ready && services_.cluster.coding().changes != 0) {
       shard.coder = std::make_shared<ShardCoder>(
           CodingContext::Parts{services_, chunks_, reader_, stop_}, *group);
       shard.due = now + kCoderTick;  // after the first poll
@@ -95,7 +95,7 @@ void Coder::tick() {
 }
 
 void Coder::poll_holders() {
-  const std::set<NodeId>& nodes = services_.coding.nodes;
+  const std::set<NodeId>& nodes = services_.cluster.coding().nodes;
   std::erase_if(epochs_, [&](const auto& each) {
     return !nodes.contains(each.first) || !nodes_.connected(each.first);
   });
@@ -244,7 +244,7 @@ Result<GotLayout> Coder::on(const GetLayout& request) {
   const auto valid_ms = static_cast<uint64_t>(to_ms(services_.options.reader_patience / 4));
   const bool doubtful = coder != nullptr && coder->is_unreadable(*found);
   const auto is_down = [this](NodeId node) {
-    return services_.coding.nodes.contains(node) && !nodes_.connected(node);
+    return services_.cluster.coding().nodes.contains(node) && !nodes_.connected(node);
   };
   const bool current = leads_with_state(*group) && !found->retired &&
                        std::ranges::none_of(shards_[group->id()].with_strays, is_down);

@@ -12,7 +12,7 @@ constexpr Duration kCodingRequestTimeout = 10s;
 std::vector<uint64_t> all_nodes(const Services& services) {
   std::vector<uint64_t> out;
   const wal::Superblock& known = services.superblock.get();
-  for (const NodeId node : services.coding.nodes) {
+  for (const NodeId node : services.cluster.coding().nodes) {
     const bool awaits_new_disk = known.retired.contains(node) && !known.peers.contains(node);
     if (!awaits_new_disk) out.push_back(node.value());
   }

@@ -57,7 +57,7 @@ Verdict verdict_of_majority(const std::vector<Verdict>& votes, size_t voters) {
 }
 
 std::vector<NodeId> possible_leaders(const Services& services, uint32_t shard) {
-  const ShardPlacement& placement = services.placement_of(GroupId(shard));
+  const ShardPlacement& placement = services.cluster.placement_of(GroupId(shard));
   raft::Nodes all = placement.holders;
   all.insert(placement.voters.begin(), placement.voters.end());
   return {all.begin(), all.end()};
@@ -97,10 +97,10 @@ void FragmentCollector::drives_changed() {
 }
 
 size_t FragmentCollector::unjudged_shards() const {
-  if (services_.coding.changes == 0) return 0;
+  if (services_.cluster.coding().changes == 0) return 0;
   const auto judged =
       std::ranges::count_if(work_, [](const auto& each) { return each.second.judged; });
-  return services_.placements.size() - static_cast<size_t>(judged);
+  return services_.cluster.shards() - static_cast<size_t>(judged);
 }
 
 size_t FragmentCollector::stray_slots() const {
@@ -113,12 +113,12 @@ size_t FragmentCollector::stray_slots() const {
 void FragmentCollector::run(Cancellation& stop) {
   Runtime& runtime = services_.runtime;
   while (runtime.sleep_for(kCollectorTick, &stop).ok()) {
-    if (services_.coding.changes == 0) continue;
+    if (services_.cluster.coding().changes == 0) continue;
     for (const drives::FileId& id :
          services_.files->idle_since(runtime.clock().now() - kAbandonedAfter)) {
       if (!id.is_copy()) services_.files->abandon(id);
     }
-    for (uint32_t shard = 0; shard < services_.placements.size() && !stop.cancelled(); ++shard) {
+    for (uint32_t shard = 0; shard < services_.cluster.shards() && !stop.cancelled(); ++shard) {
       Work& work = work_[shard];
       const Instant began = runtime.clock().now();
       if (began >= work.all_due) check({shard, 0, {}});
@@ -137,7 +137,7 @@ void FragmentCollector::run(Cancellation& stop) {
       if (work.unlisted || !work.files.empty()) work.due = std::min(work.due, now + kAskAgainAfter);
       if (!all) continue;
       work.all_due = now + check_interval(services_.options.fragment_check, now - began,
-                                          services_.placements.size());
+                                          services_.cluster.shards());
     }
   }
 }
@@ -273,7 +273,7 @@ void FragmentCollector::remove(const drives::FileId& id) {
 // The verdicts of the majority; empty if no majority has answered. The registry's voters may be
 // outdated, but what any replica has applied is committed.
 std::vector<Verdict> FragmentCollector::ask_voters(const CheckFragments& request) {
-  const raft::Nodes& set = services_.placement_of(GroupId(request.shard)).voters;
+  const raft::Nodes& set = services_.cluster.placement_of(GroupId(request.shard)).voters;
   const std::vector<NodeId> voters(set.begin(), set.end());
   std::vector<Verdicts> answers;
   for (auto& [voter, answer] : services_.nodes.call_all(

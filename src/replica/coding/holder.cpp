@@ -15,7 +15,7 @@ uint64_t random_epoch(Runtime& runtime) {
 
 // Attempt 0 would name a whole copy.
 Result<drives::FileId> checked_file_of(const Services& services, const FragmentId& id) {
-  if (id.name.attempt == 0 || id.shard >= services.placements.size())
+  if (id.name.attempt == 0 || id.shard >= services.cluster.shards())
     return Status(Code::kInvalidArgument, "not the name of a fragment");
   return file_of(id.shard, id.name);
 }
@@ -35,12 +35,12 @@ HolderEpochs Holder::on(const GetEpochs& /*request*/) const {
 }
 
 Status Holder::on(const CheckFragments& hint) {
-  if (hint.shard < services_.placements.size()) collector_.check(hint);
+  if (hint.shard < services_.cluster.shards()) collector_.check(hint);
   return {};
 }
 
 Result<FoundStrays> Holder::on(const FindStrays& request) {
-  if (request.shard >= services_.placements.size())
+  if (request.shard >= services_.cluster.shards())
     return Status(Code::kInvalidArgument, "no such shard");
   return collector_.find(request);
 }
@@ -82,7 +82,7 @@ Result<Blob> Holder::on(const ReadCell& request) {
 }
 
 Result<ListedFragments> Holder::on(const ListFragments& request) {
-  if (request.shard >= services_.placements.size())
+  if (request.shard >= services_.cluster.shards())
     return Status(Code::kInvalidArgument, "no such shard");
   ListedFragments out{on(GetEpochs{}).of(request.shard), {}, 0};
   DRUMLIN_ASSIGN(const auto files, services_.files->list(request.shard));

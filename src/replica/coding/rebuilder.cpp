@@ -90,7 +90,7 @@ Status Rebuilder::compare(const Epochs& epochs) {
   if (!context_.leads()) return not_leader({});
   const Services& services = context_.parts.services;
   const Duration interval = check_interval(services.options.fragment_check, context_.now() - began,
-                                           services.placements.size());
+                                           services.cluster.shards());
   bool more_missing = false;
   for (auto& [target, each] : listed) {
     Comparison& known = compared_[target];

@@ -31,10 +31,11 @@ ShardCoder::ShardCoder(const CodingContext::Parts& parts, Group& group)
     : context_(parts, group),
       converter_(context_),
       rebuilder_(context_),
-      to_hint_(parts.services.coding.nodes.begin(), parts.services.coding.nodes.end()) {}
+      to_hint_(parts.services.cluster.coding().nodes.begin(),
+               parts.services.cluster.coding().nodes.end()) {}
 
 bool ShardCoder::step(const Rebuilder::Epochs& epochs, LogIndex aged) {
-  const uint64_t policy = context_.parts.services.coding.changes;
+  const uint64_t policy = context_.parts.services.cluster.coding().changes;
   if (policy != reported_policy_) converter_.count_soon();
   const Result<bool> more = work(epochs, aged);
   if (more.ok()) reported_policy_ = policy;
@@ -161,7 +162,7 @@ bool ShardCoder::renews_slot() {
 Status ShardCoder::plan_moves() {
   for (const shard::StripeSet& set : std::vector(context_.stripes.sets)) {
     const std::vector<NodeId> planned =
-        context_.parts.services.coding.plan(context_.shard(), set.scheme, nodes_of(set));
+        context_.parts.services.cluster.plan_slots(context_.shard(), set.scheme, nodes_of(set));
     for (uint32_t slot = 0; slot < set.slots.size(); ++slot) {
       const auto& [holder, successor] = set.slots[slot];
       const uint64_t node = planned.empty() ? holder.node : planned[slot].value();
@@ -183,9 +184,9 @@ Status ShardCoder::plan_moves() {
 // needs no protocol of its own, and a deleted copy is never wanted again.
 Converter::Goal ShardCoder::goal() const {
   const Services& services = context_.parts.services;
-  if (services.coding.scheme.data != 0)
-    return {services.coding.scheme, true, services.options.uncoded_bytes};
-  const auto& target = services.placement_of(context_.group.id()).target;
+  if (services.cluster.coding().scheme.data != 0)
+    return {services.cluster.coding().scheme, true, services.options.uncoded_bytes};
+  const auto& target = services.cluster.placement_of(context_.group.id()).target;
   const size_t copies =
       target ? target->all().size() : context_.group.core().members().all().size();
   return {{1, static_cast<uint8_t>(copies - 1)}, false};
@@ -197,7 +198,7 @@ Result<shard::StripeSet> ShardCoder::set_for(coding::Scheme scheme,
   const auto found = std::ranges::find(context_.stripes.sets, scheme, &shard::StripeSet::scheme);
   shard::StripeSet set = found == context_.stripes.sets.end() ? shard::StripeSet() : *found;
   const std::vector<NodeId> planned =
-      context_.parts.services.coding.plan(context_.shard(), scheme, nodes_of(set));
+      context_.parts.services.cluster.plan_slots(context_.shard(), scheme, nodes_of(set));
   if (planned.empty()) {
     return Status(Code::kFailedPrecondition,
                   fmt::format("the cluster has too few active nodes for {}", scheme.name()));
@@ -264,7 +265,7 @@ void ShardCoder::update_report(const Rebuilder::Epochs& epochs, bool counted) {
 
 CodingReport ShardCoder::report() const {
   CodingReport out = report_;
-  if (reported_policy_ != context_.parts.services.coding.changes) out.shards = 0;
+  if (reported_policy_ != context_.parts.services.cluster.coding().changes) out.shards = 0;
   return out;
 }
 

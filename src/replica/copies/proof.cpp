@@ -53,7 +53,7 @@ Result<CopyProof::Members> CopyProof::members_of(uint32_t shard) {
   if (auto own = groups_.at(GroupId(shard))->core().committed_members())
     return Members{services_.options.self, std::move(*own)};
   // A copy, because the placement is replaced at any wait.
-  for (const NodeId node : raft::Nodes(services_.placement_of(GroupId(shard)).holders)) {
+  for (const NodeId node : raft::Nodes(services_.cluster.placement_of(GroupId(shard)).holders)) {
     const auto committed = services_.nodes.call(node, GetMembers{shard},
                                                 after(services_.runtime.clock(), kMembersTimeout));
     if (committed.ok()) return Members{node, *committed};

@@ -54,7 +54,8 @@ Result<SoleCopies> find_sole_copies(const drives::DrivePtr& drive, Services& ser
       return Status(Code::kUnavailable, "shard " + id.to_string() +
                                             " has no leader, and has not applied its last writes");
     }
-    raft::Nodes others = vacant ? services.placement_of(id).voters : group->core().members().all();
+    raft::Nodes others =
+        vacant ? services.cluster.placement_of(id).voters : group->core().members().all();
     others.erase(services.options.self);
     // This spares the usual case a census, which lists the directories of all drives.
     const auto is_complete = [&](NodeId node) {

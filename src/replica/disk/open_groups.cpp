@@ -118,7 +118,7 @@ Status OpeningGroups::record_losses(const std::map<GroupId, RecoveredLog>& logs)
     services_.runtime.probe("replica.entries_lost");
     services_.observer.log.error(
         "raft",
-        services_.placement_of(id).holders.size() == 1
+        services_.cluster.placement_of(id).holders.size() == 1
             ? "log entries lost, and the shard has no other replica; the shard is stopped"
             : "log entries lost; they will be restored from other replicas",
         {{"shard", id},

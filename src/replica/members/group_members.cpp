@@ -11,7 +11,7 @@ namespace drumlin::replica {
 bool Group::held() const {
   const NodeId self = services_.options.self;
   return core_->members().contains(self) ||
-         (core_->damage().mark != 0 && services_.placement_of(id_).holders.contains(self));
+         (core_->damage().mark != 0 && services_.cluster.placement_of(id_).holders.contains(self));
 }
 
 bool Group::alone() const {
@@ -21,14 +21,14 @@ bool Group::alone() const {
 // A leader with an outdated target must not fill a node that is being emptied.
 bool Group::occupy() {
   if (dropping_) return false;
-  if (vacant_ && services_.placement_of(id_).holders.contains(services_.options.self))
+  if (vacant_ && services_.cluster.placement_of(id_).holders.contains(services_.options.self))
     vacant_ = false;
   return !vacant_ && !set_aside_;
 }
 
 void Group::move_to_target(bool has_all_bodies) {
   if (stopped_ || core_->role() != raft::Role::kLeader) return;
-  const std::optional<raft::Membership>& target = services_.placement_of(id_).target;
+  const std::optional<raft::Membership>& target = services_.cluster.placement_of(id_).target;
   if (!target || *target == core_->members()) return;
   if (applier_->level() < shard::kMembership || pause_.active()) return;
   if (!next_change(*target, has_all_bodies).ok()) return;  // the next tick tries again
@@ -48,12 +48,13 @@ Status Group::next_change(const raft::Membership& target, bool has_all_bodies) {
   const raft::Membership members = core_->members();
   for (const NodeId node : target.all()) {
     if (members.contains(node)) continue;
-    const auto level = services_.level_of ? services_.level_of(node) : std::nullopt;
+    const auto level = services_.cluster.level_of(node);
     if (level >= applier_->level()) return core_->add_learner(node);
   }
   if (target.voters != members.voters) {
     // The planner may not know yet that the shard has grown.
-    if (target.voters.size() < std::min(members.voters.size(), services_.placement_of(id_).copies))
+    if (target.voters.size() <
+        std::min(members.voters.size(), services_.cluster.placement_of(id_).copies))
       return Status(Code::kUnavailable);
     // With fewer voters than before, each one that stays must be good.
     const bool shrinks = target.voters.size() < members.voters.size();
@@ -69,7 +70,7 @@ Status Group::next_change(const raft::Membership& target, bool has_all_bodies) {
 }
 
 bool Group::seems_removed() const {
-  const ShardPlacement& placement = services_.placement_of(id_);
+  const ShardPlacement& placement = services_.cluster.placement_of(id_);
   return !vacant_ && !set_aside_ && placement.target &&
          !placement.holders.contains(services_.options.self) &&
          core_->role() != raft::Role::kLeader &&

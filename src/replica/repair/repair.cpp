@@ -78,7 +78,7 @@ std::vector<NodeId> Repair::others(uint32_t shard) const {
   const Group& group = *groups_.at(GroupId(shard));
   const raft::Raft& core = group.core();
   // The log of a replica that is being filled does not know the members yet.
-  raft::Nodes nodes = services_.placement_of(group.id()).holders;
+  raft::Nodes nodes = services_.cluster.placement_of(group.id()).holders;
   if (group.held()) nodes.merge(core.members().all());
   nodes.insert(core.leader());
   std::vector<NodeId> out;

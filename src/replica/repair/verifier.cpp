@@ -66,7 +66,7 @@ void Verifier::run(const std::vector<Group*>& held) {
   }
   if (report_.task.repair && !await_repair(std::move(incomplete))) return;
   if (report_.task.deep && !read_all()) return;
-  if (coder_ != nullptr && services_.coding.changes != 0 && !check_coded()) return;
+  if (coder_ != nullptr && services_.cluster.coding().changes != 0 && !check_coded()) return;
   if (files != nullptr && files->drives().changes() != drive_changes)
     report_.unchecked.emplace_back("the files of a drive that came or went during the check");
   report_.unrepairable = repair_.unrepairable();

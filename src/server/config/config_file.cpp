@@ -9,7 +9,7 @@
 #include <sstream>
 
 #include "base/text/text.h"
-#include "node/setting_table.h"
+#include "node/config/setting_table.h"
 #include "server/config/toml_text.h"
 #include "server/shell/numbers.h"
 #include "server/shell/suggestions.h"

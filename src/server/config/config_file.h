@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "base/status.h"
-#include "node/config.h"
+#include "node/config/config.h"
 #include "setup/declaration.h"
 
 namespace drumlin::node {
@@ -61,7 +61,7 @@ Status apply_environment(const std::map<std::string, std::string>& environment, 
 // The variable that somebody may have meant with one that is no setting; empty if none is near.
 std::string nearest_variable(std::string_view variable);
 
-// The rows of node/setting_table.h and those of the daemon. Their fields point into `settings`.
+// The rows of node/config/setting_table.h and those of the daemon. Their fields point into `settings`.
 std::vector<node::Setting> all_settings(Settings& settings);
 // The current value of a row's field as TOML, even if it is secret.
 std::string toml_value(const node::Setting& setting);

@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <string>
 
-#include "node/config.h"
+#include "node/config/config.h"
 
 namespace drumlin::server {
 

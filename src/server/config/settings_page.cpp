@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "node/setting_table.h"
+#include "node/config/setting_table.h"
 #include "server/config/config_file.h"
 #include "server/shell/numbers.h"
 

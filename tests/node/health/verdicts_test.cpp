@@ -5,8 +5,8 @@
 
 #include <functional>
 
+#include "node/config/setting_table.h"
 #include "node/health/bundle.h"
-#include "node/setting_table.h"
 #include "tests/node/health/registries.h"
 
 namespace drumlin::node::health {

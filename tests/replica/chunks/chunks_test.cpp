@@ -67,7 +67,7 @@ struct ChunksTest : ::testing::Test {
     storage->disk().free_bytes = uint64_t{1} << 40;
     Services made = storage->services(world, world.observer(), options);
     services.emplace(Services{made.runtime, made.observer, made.wal, made.hard_states, made.kv,
-                              bodies, nullptr, made.superblock, made.nodes, options});
+                              bodies, nullptr, made.superblock, made.nodes, made.cluster, options});
     RecoveredLogs logs({GroupId(0)}, 1u << 20);
     set.emplace(*services, ReplicaSet::Voters{{GroupId(0), std::move(voters)}},
                 std::map<NodeId, rpc::Peer*>{});

@@ -9,7 +9,7 @@
 #include <sstream>
 #include <string>
 
-#include "node/setting_table.h"
+#include "node/config/setting_table.h"
 #include "server/config/config_file.h"
 
 // For tools that compile this file without CMake.

@@ -1,0 +1,96 @@
+#include "membership/address_book.h"
+
+#include <algorithm>
+
+#include "membership/join.h"
+
+namespace drumlin::membership {
+namespace {
+
+constexpr Duration kAnnouncementInterval = 500ms;
+constexpr Duration kAnnouncementTimeout = 2s;
+
+}  // namespace
+
+AddressBook::AddressBook(const Parts& parts) : parts_(parts) {
+  parts.nodes.serve<Addresses>(std::bind_front(&AddressBook::answer, this));
+}
+
+bool AddressBook::has_moved() const {
+  const placement::Registry& registry = parts_.registry.get();
+  const auto own = registry.nodes.find(parts_.config.id);
+  const Endpoint now = parts_.given.self().peer;
+  return registry.version > 0 && own != registry.nodes.end() && !node::is_wildcard(now.host) &&
+         (own->second.address.host != now.host || own->second.address.peer_port != now.port);
+}
+
+bool AddressBook::is_current(NodeId node, const Announcement& announcement) const {
+  const PeerDisks& disks = parts_.peer_disks;
+  if (node == parts_.config.id || !disks.is_member(node)) return false;
+  const auto seen = disks.seen().find(node);
+  if (seen == disks.seen().end())
+    return std::ranges::count(disks.retired(node), announcement.incarnation,
+                              &wal::Retired::incarnation) == 0;
+  return seen->second.incarnation == announcement.incarnation &&
+         seen->second.boot <= announcement.boot;
+}
+
+void AddressBook::correct(std::map<NodeId, placement::NodeRecord>& nodes) const {
+  for (const auto& [node, announcement] : announced_) {
+    if (nodes.contains(node)) nodes.at(node).address = announcement.address;
+  }
+}
+
+Addresses AddressBook::known() const {
+  std::map<NodeId, Announcement> all = announced_;
+  const placement::NodeAddress own = address_of(parts_.given.self());
+  if (!node::is_wildcard(own.host))
+    all[parts_.config.id] = {parts_.identity.incarnation, parts_.identity.boot, own};
+  return {parts_.identity.cluster_id, {all.begin(), all.end()}};
+}
+
+Status AddressBook::take(const Addresses& addresses) {
+  if (addresses.cluster != parts_.identity.cluster_id)
+    return {Code::kFailedPrecondition, "the two nodes belong to different clusters"};
+  const std::map<NodeId, Announcement> before = announced_;
+  for (const auto& [node, next] : addresses.nodes) {
+    const auto last = announced_.find(node);
+    const bool newer = last == announced_.end() || last->second.boot < next.boot;
+    if (newer && is_current(node, next)) announced_[node] = next;
+  }
+  if (announced_ != before) parts_.changed();
+  return {};
+}
+
+Result<Addresses> AddressBook::answer(const Addresses& request) {
+  DRUMLIN_TRY(take(request));
+  return known();
+}
+
+void AddressBook::announce() {
+  bool misses_peers = false;
+  for (const NodeId peer : parts_.nodes.peers()) {
+    const auto reply =
+        parts_.nodes.call(peer, known(), after(parts_.runtime.clock(), kAnnouncementTimeout));
+    if (reply.ok()) take(*reply).ignore();
+    misses_peers = misses_peers || reply.is(Code::kUnavailable);
+  }
+  if (!misses_peers || parts_.config.join.empty() || parts_.failed.cancelled()) return;
+  const auto reply = exchange_addresses(parts_, parts_.encrypt, known(),
+                                        after(parts_.runtime.clock(), kAnnouncementTimeout));
+  const Status done = reply.ok() ? take(*reply) : reply.status();
+  if (std::exchange(last_failure_, done.code()) == done.code() || done.ok()) return;
+  parts_.observer.log.warn("membership",
+                           "cannot announce this node's new address at cluster.join yet",
+                           {{"join", parts_.config.join}, {"why", done.message()}});
+}
+
+void AddressBook::run(Cancellation& stop) {
+  while (parts_.runtime.sleep_for(kAnnouncementInterval, &stop).ok()) {
+    const auto outdated = [this](const auto& each) { return !is_current(each.first, each.second); };
+    if (std::erase_if(announced_, outdated) > 0) parts_.changed();
+    if (has_moved()) announce();
+  }
+}
+
+}  // namespace drumlin::membership

@@ -1,0 +1,42 @@
+#include "membership/cluster_state.h"
+
+#include <algorithm>
+
+#include "placement/leaders.h"
+#include "placement/slots.h"
+
+namespace drumlin::membership {
+
+void ClusterState::update() {
+  const placement::Registry& registry = parts_.registry.get();
+  const placement::ShardTable& table = parts_.registry.table();
+  // Each move would change the preferred leaders of many shards.
+  const bool rests = std::ranges::none_of(registry.shards, &placement::ShardRecord::moving);
+  const std::vector<NodeId> leaders =
+      rests ? placement::preferred_leaders(table) : std::vector<NodeId>(table.shards());
+  placements_.clear();
+  for (const placement::ShardRecord& shard : registry.shards) {
+    placements_.push_back(
+        {shard.holders, std::nullopt, leaders[placements_.size()], registry.factor, shard.voters});
+    if (registry.version > 0)
+      placements_.back().target = {shard.target.voters, {}, shard.target.learners};
+  }
+  coding_ = {registry.coding.changes, registry.coding.scheme, registry.coding.hurried, {}};
+  for (const auto& [id, node] : registry.nodes)
+    coding_.nodes.insert(id);
+}
+
+std::vector<NodeId> ClusterState::plan_slots(uint32_t shard, coding::Scheme scheme,
+                                             const std::vector<NodeId>& current) const {
+  return placement::plan_slots(parts_.registry.get(), shard, scheme, current);
+}
+
+uint64_t ClusterState::newest_boot(NodeId node) const {
+  if (node == parts_.config.id) return parts_.identity.boot;
+  // A removed node never returns, so all that it has begun is abandoned.
+  if (parts_.registry.get().was_removed(node)) return UINT64_MAX;
+  const auto seen = parts_.peer_disks.seen().find(node);
+  return seen == parts_.peer_disks.seen().end() ? 0 : seen->second.boot;
+}
+
+}  // namespace drumlin::membership

@@ -1,0 +1,80 @@
+#include "membership/controller.h"
+
+namespace drumlin::membership {
+namespace {
+
+constexpr Duration kBusyRound = 200ms;
+constexpr Duration kIdleRound = 1s;
+constexpr Duration kRoundTimeout = 5s;
+
+}  // namespace
+
+uint64_t expected_bytes_per_s(const Config& config) {
+  constexpr uint64_t kWithoutLimit = 256 << 20;
+  const uint64_t limit = config.limits.snapshot_bytes_per_s;
+  return limit == 0 ? kWithoutLimit : limit;
+}
+
+void Controller::run(Cancellation& stop) {
+  Instant due{};
+  uint64_t version = 0;
+  while (parts_.runtime.sleep_for(kBusyRound, &stop).ok()) {
+    const placement::Registry& registry = parts_.registry.get();
+    if (registry.version == 0 || parts_.replicas.leader(0) != parts_.config.id) {
+      heard_.clear();
+      seen_ = {};
+      continue;
+    }
+    const bool busy = registry.backlog.moves > 0 || registry.version != version;
+    if (!busy && parts_.runtime.clock().now() < due) continue;
+    version = registry.version;
+    round();
+    due = after(parts_.runtime.clock(), kIdleRound);
+  }
+}
+
+// A node that only this one cannot reach is not dead.
+void Controller::note_signs_of_life(const Survey& survey) {
+  const Instant now = parts_.runtime.clock().now();
+  for (const auto& [id, node] : parts_.registry.get().nodes)
+    heard_.try_emplace(id, now);
+  for (const auto& [id, report] : survey.nodes) {
+    heard_[id] = now;
+    for (const NodeId other : report.hears)
+      heard_[other] = now;
+  }
+}
+
+void Controller::round() {
+  seen_.survey = parts_.reports.survey();
+  note_signs_of_life(seen_.survey);
+  const auto leaders = seen_.survey.leaders(parts_.registry.get().shards.size());
+  for (const auto& [leader, shard] : leaders) {
+    if (shard != nullptr) seen_.sizes[shard->number] = shard->bytes;
+  }
+  const std::map<NodeId, placement::NodeRecord> before = parts_.registry.get().nodes;
+  const auto edit = [this](placement::Registry& registry) {
+    for (const auto& [id, heard] : heard_)
+      seen_.silences[id] = parts_.runtime.clock().now() - heard;
+    registry = next_registry(registry, seen_,
+                             {parts_.config.dead_after, expected_bytes_per_s(parts_.config)});
+    return Status();
+  };
+  const Status done = parts_.registry.change(edit, after(parts_.runtime.clock(), kRoundTimeout));
+  if (!done.ok())
+    parts_.observer.log.debug("membership", "a round failed", {{"why", done.to_string()}});
+  for (const auto& [id, node] : before) {
+    if (!parts_.registry.get().nodes.contains(id))
+      parts_.observer.log.warn("membership", "a node was removed", {{"peer", id}});
+  }
+  for (const auto& [id, node] : parts_.registry.get().nodes) {
+    if (!before.contains(id) || before.at(id).state == node.state) continue;
+    const bool dead = node.state == placement::NodeRecord::State::kDead;
+    if (dead) parts_.runtime.probe("membership.node_dead");
+    parts_.observer.log.write(dead ? observe::Level::kWarn : observe::Level::kInfo, "membership",
+                              "the state of a node has changed",
+                              {{"peer", id}, {"state", std::string(name_of(node.state))}});
+  }
+}
+
+}  // namespace drumlin::membership

@@ -1,0 +1,91 @@
+#include "membership/next_registry.h"
+
+#include <algorithm>
+
+#include "placement/changes.h"
+
+namespace drumlin::membership {
+namespace {
+
+using NodeState = placement::NodeRecord::State;
+
+// A node that restarts keeps what it has received, so a move waits this long for it.
+constexpr Duration kMovePatience = 5min;
+
+// So many silent nodes suggest a network failure, after which all that was copied would be in vain.
+bool needs_an_operator(const placement::Registry& registry, const placement::Nodes& silent) {
+  std::map<std::string, std::pair<size_t, size_t>> zones;  // nodes, and silent ones
+  for (const auto& [id, node] : registry.nodes) {
+    ++zones[node.zone].first;
+    zones[node.zone].second += silent.count(id);
+  }
+  return 3 * silent.size() > registry.nodes.size() ||
+         std::ranges::any_of(zones, [](const auto& zone) {
+           return zone.second.first > 1 && zone.second.first == zone.second.second;
+         });
+}
+
+Duration silence_of(const Observations& seen, NodeId node) {
+  return seen.silences.contains(node) ? seen.silences.at(node) : Duration(0);
+}
+
+void update_nodes(placement::Registry& registry, const Observations& seen, Duration dead_after) {
+  // Nodes that fail together are noticed at different times, so the suspects count from halfway.
+  placement::Nodes silent;
+  for (auto& [id, node] : registry.nodes) {
+    const auto report = seen.survey.nodes.find(id);
+    if (report == seen.survey.nodes.end()) {
+      const bool counts = node.state == NodeState::kActive || node.state == NodeState::kDead;
+      if (counts && silence_of(seen, id) > dead_after / 2) silent.insert(id);
+    } else if (node.state == NodeState::kJoining) {
+      placement::confirm_join(registry, id, report->second.incarnation);
+    } else if (node.state == NodeState::kDead) {
+      node.state = NodeState::kActive;
+    }
+  }
+  if (dead_after == Duration(0) || needs_an_operator(registry, silent)) return;
+  for (const NodeId id : silent) {
+    if (silence_of(seen, id) > dead_after) registry.nodes.at(id).state = NodeState::kDead;
+  }
+}
+
+void update_shards(placement::Registry& registry, const Survey& survey) {
+  const auto leaders = survey.leaders(registry.shards.size());
+  for (uint32_t number = 0; number < leaders.size(); ++number) {
+    const auto& [leader, shard] = leaders[number];
+    if (shard == nullptr) continue;
+    // A leader with an older registry may still be on its way to an older target.
+    const bool informed = survey.nodes.at(leader).version == registry.version;
+    placement::observe(registry, number, shard->members, shard->settled && informed);
+  }
+}
+
+placement::Load load_of(const placement::Registry& registry, const Observations& seen) {
+  placement::Load load = seen.survey.load(registry.shards.size());
+  // A shard that is between two leaders has not become empty.
+  for (const auto& [number, bytes] : seen.sizes)
+    load.shards.at(number).bytes = bytes;
+  for (const auto& [id, node] : registry.nodes) {
+    if (silence_of(seen, id) > kMovePatience) load.nodes[id].unusable = true;
+  }
+  return load;
+}
+
+}  // namespace
+
+placement::Registry next_registry(const placement::Registry& registry, const Observations& seen,
+                                  const ControllerOptions& options) {
+  placement::Registry next = registry;
+  update_nodes(next, seen, options.dead_after);
+  update_shards(next, seen.survey);
+  placement::remove_displaced(next, seen.survey.holdings(next));
+  const placement::Load load = load_of(next, seen);
+  const std::vector<placement::Move> moves = placement::plan_moves(next, load);
+  const placement::Backlog backlog = placement::backlog_of(next, load, moves, options.bytes_per_s);
+  placement::begin_moves(next, load, moves);
+  // Sizes change all the time, and are not worth a write by themselves.
+  if (next != registry || backlog.moves != next.backlog.moves) next.backlog = backlog;
+  return next;
+}
+
+}  // namespace drumlin::membership

@@ -1,0 +1,27 @@
+// The decisions of the controller (controller.h). Pure.
+#pragma once
+
+#include <map>
+
+#include "membership/survey.h"
+
+namespace drumlin::membership {
+
+// What the controller has observed since its node began to lead shard 0.
+struct Observations {
+  Survey survey;                        // of this round
+  std::map<NodeId, Duration> silences;  // since any node has heard from them; absent: none
+  std::map<uint32_t, uint64_t> sizes;   // of shards, as their leaders have last reported
+};
+
+struct ControllerOptions {
+  Duration dead_after{};     // 0: never
+  uint64_t bytes_per_s = 0;  // at which moves are expected to proceed
+};
+
+// Confirms joins, declares nodes dead or alive, records the members that leaders report, removes
+// displaced nodes that nothing needs, and begins moves. It keeps the version.
+placement::Registry next_registry(const placement::Registry& registry, const Observations& seen,
+                                  const ControllerOptions& options);
+
+}  // namespace drumlin::membership

@@ -1,0 +1,386 @@
+#include "membership/peer_disks.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <optional>
+
+namespace drumlin::membership {
+namespace {
+
+// Minimum time between writes of the superblock that only record the peers' positions: at
+// intervals, and when connections end, which can be often on a bad network.
+constexpr Duration kRecordEvery = 60s;
+constexpr Duration kRecordPause = 2s;
+
+// Without a message for this long, the node of a disk counts as down. Silent connections are closed
+// earlier.
+constexpr Duration kSilence = 8s;
+// Peers dial every second. The rest is for host names that resolve late.
+constexpr Duration kFormerPeersCallWithin = 120s;
+
+constexpr const char* kRemedy =
+    "It has forgotten what it promised since, and must not take part. Start the node on its newest "
+    "data directory, and on no other";
+
+std::string if_lost(uint64_t node) {
+  return fmt::format(
+      "If that disk is lost for good, tell another node: drumlin admin replace {}; then start "
+      "node {} with an empty data directory",
+      node, node);
+}
+
+// The run that had this boot counter, if the peer's disk still has it.
+std::optional<uint64_t> run_of(const rpc::PeerIdentity& peer, uint64_t boot) {
+  if (boot == peer.boot) return peer.run;
+  const uint64_t back = peer.boot - boot - 1;
+  if (boot > peer.boot || back >= peer.earlier_runs.size()) return std::nullopt;
+  return peer.earlier_runs[back];
+}
+
+bool less_far(const rpc::DiskPosition& disk, const wal::LastSeen& seen) {
+  return disk.lsn < seen.lsn || disk.votes < seen.votes;
+}
+
+// Several founders that have all lost their disks start a new cluster too, without the nodes that
+// had joined them.
+bool may_be_former_peer(const Config& config, NodeId dialer, bool just_founded) {
+  if (config.members.size() == 1) return true;
+  return just_founded && !config.enrolled &&
+         std::ranges::count(config.members, dialer, &Member::id) == 0;
+}
+
+}  // namespace
+
+PeerDisks::PeerDisks(Runtime& runtime, observe::Observer observer, const Config& config,
+                     wal::SuperblockStore& superblock, Events events)
+    : runtime_(runtime),
+      began_(runtime.clock().now()),
+      observer_(observer),
+      config_(config),
+      superblock_(superblock),
+      events_(std::move(events)),
+      changing_(runtime.scheduler(), runtime.clock()),
+      recording_(runtime.scheduler(), runtime.clock()),
+      seen_(superblock.get().peers),
+      noting_(runtime.scheduler(), runtime.clock()) {}
+
+bool PeerDisks::is_member(NodeId node) const {
+  return std::ranges::count(config_.members, node, &Member::id) > 0;
+}
+
+bool PeerDisks::was_removed(NodeId node) const {
+  return config_.enrolled && node <= config_.enrolled->last_id && !is_member(node);
+}
+
+void PeerDisks::forget_removed() {
+  std::erase_if(seen_, [this](const auto& each) { return was_removed(each.first); });
+}
+
+bool PeerDisks::recorded_by_all() const {
+  return std::ranges::all_of(config_.members, [this](const Member& member) {
+    return member.id == config_.id || recorded_.contains(member.id);
+  });
+}
+
+Status PeerDisks::check_member(NodeId node) const {
+  const bool may_be_new =
+      node > config_.members.back().id && config_.feature_level >= shard::kMembership;
+  if (!is_member(node) && !was_removed(node) && !may_be_new)
+    return {Code::kRefused, fmt::format("this cluster has no node {}", node.value())};
+  if (node == config_.id) {
+    return {Code::kRefused, fmt::format("there is another node {} in this cluster", node.value())};
+  }
+  return {};
+}
+
+rpc::Judgement PeerDisks::judge(const rpc::PeerIdentity& peer, const wal::LastSeen& seen) const {
+  const auto refused = [&](std::string message, bool outdated) {
+    return rpc::Judgement{{Code::kRefused, std::move(message)}, outdated};
+  };
+  const uint64_t self = config_.id.value();
+  const uint64_t node = peer.node.value();
+  if (peer.incarnation != seen.incarnation) {
+    return refused(
+        fmt::format("node {} knows node {} by another disk (incarnation {:016x}, not {:016x}): its "
+                    "data directory was wiped or swapped, or two nodes have the id {}. {}",
+                    self, node, seen.incarnation, peer.incarnation, node, if_lost(node)),
+        false);
+  }
+  if (peer.boot < seen.boot) {
+    return refused(
+        fmt::format("node {} has seen a later start of node {} on this disk (boot {}, now {}): its "
+                    "data directory is an old copy, or was put back from one. {}. {}",
+                    self, node, seen.boot, peer.boot, kRemedy, if_lost(node)),
+        true);
+  }
+  const std::optional<uint64_t> run = run_of(peer, seen.boot);
+  if (run && *run != seen.run) {
+    return refused(
+        fmt::format("node {} has seen boot {} of node {} by another process (run {:016x}, not "
+                    "{:016x}): its data directory is a copy of one in use elsewhere, or was put "
+                    "back from a copy. {}. {}",
+                    self, seen.boot, node, seen.run, *run, kRemedy, if_lost(node)),
+        true);
+  }
+  if (peer.boot > seen.boot && less_far(peer.found, seen)) {
+    return refused(
+        fmt::format("node {} has seen the disk of node {} further than it is (log up to record {}, "
+                    "now {}; votes {}, now {}): its data directory was put back from a copy, or "
+                    "the disk has lost synced writes. {}. {}",
+                    self, node, seen.lsn, peer.found.lsn, seen.votes, peer.found.votes, kRemedy,
+                    if_lost(node)),
+        true);
+  }
+  return {};
+}
+
+rpc::Judgement PeerDisks::admit(const rpc::PeerIdentity& peer) {
+  Status member = check_member(peer.node);
+  if (!member.ok()) return {std::move(member), false};
+  const Mutex::Guard guard(changing_);
+  if (was_removed(peer.node)) {
+    return {{Code::kRefused,
+             fmt::format("node {} was removed from the cluster. To add its machine again, join "
+                         "with an empty data directory, and not as a founder of cluster.nodes",
+                         peer.node.value())},
+            true};
+  }
+  if (is_retired(peer.node, peer.incarnation)) {
+    return {
+        {Code::kRefused,
+         fmt::format("node {} has been told that this disk of node {} is lost (drumlin admin "
+                     "replace {}), and goes on without it: start node {} with an empty data "
+                     "directory",
+                     config_.id.value(), peer.node.value(), peer.node.value(), peer.node.value())},
+        true};
+  }
+  const auto known = seen_.find(peer.node);
+  if (known != seen_.end()) {
+    rpc::Judgement judged = judge(peer, known->second);
+    if (!judged.status.ok()) {
+      // Records the evidence for the refusal, which may be only in memory: the peer will ask again,
+      // maybe after this node has restarted.
+      if (judged.outdated && superblock_.get().peers != seen_) {
+        const Status written = superblock_.change([this](wal::Superblock& block) { fill(block); });
+        if (!written.ok()) return {written, false};
+      }
+      return judged;
+    }
+    if (known->second.boot == peer.boot) {
+      advanced(peer.node, peer.disk);
+      return {};
+    }
+  }
+  const bool first = known == seen_.end();
+  const wal::LastSeen seen{peer.incarnation, peer.boot, peer.run, peer.disk.lsn, peer.disk.votes};
+  const Status written = superblock_.change([&](wal::Superblock& block) {
+    fill(block);
+    block.peers[peer.node] = seen;
+  });
+  if (!written.ok()) return {written, false};
+  seen_[peer.node] = seen;
+  forget_removed();  // during the write
+  observer_.log.info("membership", first ? "recorded a peer's disk" : "recorded a peer's start",
+                     {{"peer", peer.node},
+                      {"incarnation", peer.incarnation},
+                      {"boot", peer.boot},
+                      {"durable_lsn", peer.disk.lsn}});
+  return {};
+}
+
+bool PeerDisks::current(const rpc::PeerIdentity& peer) const {
+  const auto seen = seen_.find(peer.node);
+  const bool current = seen != seen_.end() && seen->second.incarnation == peer.incarnation &&
+                       seen->second.boot == peer.boot && seen->second.run == peer.run;
+  if (current) heard_[peer.node] = runtime_.clock().now();
+  return current;
+}
+
+const std::vector<wal::Retired>& PeerDisks::retired(NodeId node) const {
+  static const std::vector<wal::Retired> kNone;
+  const auto& retired = superblock_.get().retired;
+  const auto disks = retired.find(node);
+  return disks == retired.end() ? kNone : disks->second;
+}
+
+bool PeerDisks::is_retired(NodeId node, uint64_t incarnation) const {
+  const auto& disks = retired(node);
+  return std::any_of(disks.begin(), disks.end(),
+                     [&](const wal::Retired& disk) { return disk.incarnation == incarnation; });
+}
+
+bool PeerDisks::hears(NodeId node, uint64_t incarnation) const {
+  const auto seen = seen_.find(node);
+  const auto heard = heard_.find(node);
+  return seen != seen_.end() && seen->second.incarnation == incarnation && heard != heard_.end() &&
+         runtime_.clock().now() - heard->second < kSilence;
+}
+
+bool PeerDisks::has_listened() const {
+  return runtime_.clock().now() - began_ >= kSilence;
+}
+
+Status PeerDisks::retire(NodeId node, const std::vector<uint64_t>& incarnations) {
+  const Mutex::Guard guard(changing_);
+  for (const uint64_t incarnation : incarnations) {
+    if (hears(node, incarnation)) {
+      return {Code::kFailedPrecondition, fmt::format("node {} still hears node {} on that disk",
+                                                     config_.id.value(), node.value())};
+    }
+  }
+  // From here on the disk is refused, even if the write below fails.
+  std::vector<wal::Retired> fresh;
+  for (const uint64_t incarnation : incarnations) {
+    if (is_retired(node, incarnation)) continue;
+    const auto seen = seen_.find(node);
+    const bool met = seen != seen_.end() && seen->second.incarnation == incarnation;
+    fresh.push_back({incarnation, met ? seen->second.boot : 0});
+    if (met) seen_.erase(seen);
+  }
+  if (fresh.empty()) return {};
+  observer_.log.warn("membership", "an operator has replaced a peer's disk: the old one is refused",
+                     {{"peer", node}, {"incarnation", fresh.back().incarnation}});
+  return superblock_.change([&](wal::Superblock& block) {
+    fill(block);
+    auto& disks = block.retired[node];
+    disks.insert(disks.end(), fresh.begin(), fresh.end());
+    block.others_lack = true;
+  });
+}
+
+void PeerDisks::advanced(NodeId peer, const rpc::DiskPosition& disk) {
+  const auto seen = seen_.find(peer);
+  if (seen == seen_.end()) return;
+  seen->second.lsn = std::max(seen->second.lsn, disk.lsn);
+  seen->second.votes = std::max(seen->second.votes, disk.votes);
+}
+
+void PeerDisks::parted(NodeId peer) {
+  const auto recorded = superblock_.get().peers.find(peer);
+  const auto seen = seen_.find(peer);
+  if (recorded == superblock_.get().peers.end() || seen == seen_.end()) return;
+  if (recorded->second == seen->second) return;
+  parted_ = true;
+  noting_.notify_all();
+}
+
+// Called under changing_. Writes the latest positions of the peers' disks; nothing else can differ
+// from the superblock.
+void PeerDisks::fill(wal::Superblock& block) const {
+  block.peers = seen_;
+}
+
+Status PeerDisks::write_records() {
+  const Mutex::Guard guard(changing_);
+  if (superblock_.get().peers == seen_) return {};
+  return superblock_.change([this](wal::Superblock& block) { fill(block); });
+}
+
+void PeerDisks::keep_records(Cancellation& stop) {
+  while (!stop.cancelled()) {
+    if (!parted_) (void)noting_.wait(after(runtime_.clock(), kRecordEvery), &stop);
+    if (stop.cancelled()) return;
+    parted_ = false;
+    const Status written = write_records();
+    if (!written.ok()) runtime_.halt("the superblock cannot be written: " + written.to_string());
+    runtime_.probe("membership.positions_written");
+    if (!runtime_.sleep_for(kRecordPause, &stop).ok()) return;
+  }
+}
+
+void PeerDisks::recorded_by(NodeId peer) {
+  if (!check_member(peer).ok()) return;
+  recorded_.insert(peer);
+  refusals_.erase(peer);
+  recording_.notify_all();
+  admit_if_complete();
+}
+
+void PeerDisks::await_recorded(Duration patience, Cancellation& stop) {
+  const Instant limit = after(runtime_.clock(), patience);
+  while (!recorded_by_all()) {
+    if (recording_.wait(limit, &stop) != Wake::kNotified) return;
+  }
+}
+
+void PeerDisks::admit_if_complete() {
+  if (admitted() || !recorded_by_all()) return;
+  if (events_.recorded == nullptr || config_.members.size() == 1) {
+    join();
+  } else if (!std::exchange(told_recorded_, true)) {
+    events_.recorded();
+  }
+}
+
+void PeerDisks::join() {
+  const Mutex::Guard guard(changing_);
+  if (admitted()) return;
+  const Status written = superblock_.change([](wal::Superblock& block) { block.admitted = true; });
+  if (!written.ok()) runtime_.halt("the superblock cannot be written: " + written.to_string());
+  observer_.log.info("membership", "this disk is a member now",
+                     {{"incarnation", superblock_.get().incarnation}});
+  events_.admitted();
+}
+
+void PeerDisks::refused_by(NodeId peer, const Status& why, bool outdated) {
+  // The registry's addresses can be outdated for a while. Those of the settings need a correction.
+  if (config_.enrolled && why.is(Code::kNotFound)) {
+    observer_.log.warn("membership", "another node has the address of a peer",
+                       {{"peer", peer}, {"why", why.message()}});
+    return;
+  }
+  runtime_.probe("membership.refused");
+  observer_.log.error("membership", "a peer refuses this node",
+                      {{"peer", peer}, {"why", why.message()}});
+  if (admitted() && !outdated) return;
+  const std::string said =
+      fmt::format("node {} refuses this node: {}", peer.value(), why.message());
+  if (!outdated) {
+    refusals_[peer] = why.message();
+    if (refusals_.size() * 2 <= config_.members.size() - 1) return;
+  }
+  events_.refused({Code::kRefused, said});
+  if (!outdated) return;
+  // Recorded on the disk, or the node would be restarted until its boot counter exceeds the known
+  // one.
+  const Mutex::Guard guard(changing_);
+  const Status written = superblock_.change([&](wal::Superblock& block) { block.outdated = said; });
+  if (!written.ok()) runtime_.halt("the superblock cannot be written: " + written.to_string());
+}
+
+void PeerDisks::mistaken_by(NodeId dialer) {
+  const Instant now = runtime_.clock().now();
+  if (former_peer() == NodeId()) {
+    if (!may_be_former_peer(config_, dialer, is_first_boot() && admitted()) ||
+        now - began_ > kFormerPeersCallWithin) {
+      return;
+    }
+    former_peer_ = dialer;
+  }
+  former_peer_called_ = now;
+}
+
+NodeId PeerDisks::former_peer() const {
+  const bool calls = runtime_.clock().now() - former_peer_called_ < kSilence;
+  const bool counts =
+      calls && may_be_former_peer(config_, former_peer_, is_first_boot() && admitted());
+  return counts ? former_peer_ : NodeId();
+}
+
+std::string PeerDisks::waits_for() const {
+  std::vector<uint64_t> missing;
+  std::string refused;
+  for (const Member& member : config_.members) {
+    if (member.id == config_.id || recorded_.contains(member.id)) continue;
+    missing.push_back(member.id.value());
+    const auto refusal = refusals_.find(member.id);
+    if (refusal != refusals_.end()) refused += "; " + refusal->second;
+  }
+  if (missing.empty()) return {};
+  return fmt::format("node{} {}{}", missing.size() == 1 ? "" : "s", fmt::join(missing, ", "),
+                     refused);
+}
+
+}  // namespace drumlin::membership

@@ -1,0 +1,85 @@
+#include "membership/reports.h"
+
+#include <algorithm>
+
+namespace drumlin::membership {
+namespace {
+
+constexpr Duration kReportTimeout = 2s;
+constexpr Duration kSizeLifetime = 5s;
+
+NodeReport::Shard report_of(uint32_t number, const raft::Raft& core, uint64_t bytes) {
+  const raft::Membership& members = core.members();
+  placement::Replicas replicas{members.joint() ? members.outgoing : members.voters, members.all()};
+  std::erase_if(replicas.learners, [&](NodeId node) { return replicas.voters.contains(node); });
+  const bool settled =
+      core.committed_members() && !members.joint() &&
+      std::ranges::all_of(members.learners, [&](NodeId node) { return core.is_complete(node); });
+  return {number, core.term(), std::move(replicas), settled, bytes};
+}
+
+}  // namespace
+
+Reports::Reports(const Parts& parts) : parts_(parts) {
+  parts.nodes.serve<GetReport>([this](const GetReport&) { return own(); });
+}
+
+NodeReport Reports::own() {
+  const auto leads = [](const replica::Group& group) {
+    return group.core().role() == raft::Role::kLeader && !group.core().state_lost();
+  };
+  const Clock& clock = parts_.runtime.clock();
+  for (const auto& [id, group] : parts_.replicas.groups()) {
+    Size& size = sizes_[static_cast<uint32_t>(id.value())];
+    if (!leads(*group) || clock.now() < size.valid_until) continue;
+    const auto bytes = group->applier().object_bytes();
+    size = {bytes.value_or(size.bytes), after(clock, kSizeLifetime)};
+  }
+  // No wait from here on, so that the members are those of this version.
+  const replica::Space& space = parts_.replicas.space();
+  NodeReport out;
+  out.incarnation = parts_.identity.incarnation;
+  out.version = parts_.registry.get().version;
+  busy_ <<= 1;
+  busy_[0] = parts_.replicas.waiting() > 0;
+  out.busy = busy_.count() > 1;
+  out.capacity = space.body_space().total_bytes;
+  out.free = space.body_space().free_bytes;
+  out.full = space.short_for_bodies();
+  out.coding = parts_.replicas.coding_report();
+  if (parts_.drives != nullptr) {
+    out.unusable_drives = static_cast<uint32_t>(
+        std::ranges::count_if(parts_.drives->all(), std::not_fn(&drives::DriveEntry::usable)));
+  }
+  out.stray_shards = static_cast<uint32_t>(parts_.replicas.shards_with_unproven_files());
+  out.lost_bodies = parts_.replicas.repair().bodies_given_up();
+  out.looks_for_bodies =
+      !parts_.replicas.chunk_upkeep().up_to_date() || parts_.replicas.repair().fetching();
+  out.awaited_bodies = parts_.replicas.repair().bodies_awaited();
+  for (const NodeId peer : parts_.nodes.connected_peers())
+    out.hears.insert(peer);
+  for (const auto& [id, group] : parts_.replicas.groups()) {
+    const auto number = static_cast<uint32_t>(id.value());
+    if (!group->vacant()) ++out.replicas;
+    // Without a size the shard would be planned as an empty one.
+    if (leads(*group) && sizes_[number].valid_until != Instant())
+      out.led.push_back(report_of(number, group->core(), sizes_[number].bytes));
+  }
+  return out;
+}
+
+Survey Reports::survey() {
+  auto reports = parts_.nodes.call_all(parts_.nodes.peers(), GetReport{},
+                                       after(parts_.runtime.clock(), kReportTimeout));
+  Survey out;
+  out.nodes.emplace(parts_.config.id, own());
+  for (auto& [node, report] : reports) {
+    if (report.ok()) out.nodes.emplace(node, std::move(*report));
+  }
+  out.mixed_releases = std::ranges::any_of(out.nodes, [this](const auto& each) {
+    return parts_.replicas.level_of(each.first).value_or(0) < shard::kCatalogueRecovery;
+  });
+  return out;
+}
+
+}  // namespace drumlin::membership

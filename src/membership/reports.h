@@ -1,0 +1,38 @@
+// Reports: makes this node's report, and collects those of all nodes.
+#pragma once
+
+#include <bitset>
+#include <map>
+
+#include "membership/local_node.h"
+#include "membership/local_registry.h"
+#include "membership/survey.h"
+#include "replica/replica_set.h"
+
+namespace drumlin::membership {
+
+class Reports {
+ public:
+  struct Parts : LocalNode {
+    const LocalRegistry& registry;
+    replica::ReplicaSet& replicas;
+    const drives::DriveSet* drives;  // null if the kv is in memory
+  };
+  explicit Reports(const Parts& parts);
+
+  // Both yield.
+  NodeReport own();
+  Survey survey();
+
+ private:
+  struct Size {
+    uint64_t bytes = 0;
+    Instant valid_until{};
+  };
+
+  const Parts parts_;
+  std::map<uint32_t, Size> sizes_;  // of shards
+  std::bitset<8> busy_;             // at the last reports
+};
+
+}  // namespace drumlin::membership

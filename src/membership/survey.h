@@ -1,0 +1,65 @@
+// What each node says about its disk and about the shards that it leads. The controller plans by it,
+// and operators see it. Pure.
+#pragma once
+
+#include <map>
+#include <vector>
+
+#include "placement/moves.h"
+#include "placement/removal.h"
+#include "replica/coding/report.h"
+#include "rpc/kind.h"
+
+namespace drumlin::membership {
+
+struct NodeReport {
+  struct Shard {
+    uint32_t number = 0;
+    Term term;
+    placement::Replicas members;  // in a joint state, the old voters count as the voters
+    bool settled = false;         // they are committed, and all learners are filled
+    uint64_t bytes = 0;
+    void fields(auto& a) { a(number, term, members.voters, members.learners, settled, bytes); }
+  };
+  uint64_t incarnation = 0;
+  uint64_t version = 0;  // of its registry
+  uint64_t capacity = 0;
+  uint64_t free = 0;
+  bool full = false;
+  uint32_t replicas = 0;   // shards of which it has anything
+  placement::Nodes hears;  // the peers that it is connected to
+  std::vector<Shard> led;
+  bool busy = false;                  // with requests of clients
+  replica::CodingReport coding = {};  // of the shards that it leads
+  uint32_t unusable_drives = 0;
+  uint32_t stray_shards = 0;      // as replica::ReplicaSet::shards_with_unproven_files()
+  uint64_t lost_bodies = 0;       // as replica::Repair::bodies_given_up()
+  uint64_t awaited_bodies = 0;    // as replica::Repair::bodies_awaited()
+  bool looks_for_bodies = false;  // so these two numbers may be too low
+
+  void fields(auto& a) {
+    a(incarnation, version, capacity, free, full, replicas, hears, led, busy);
+    if (a.more()) a(coding);
+    if (a.more()) a(unusable_drives);
+    if (a.more()) a(stray_shards, lost_bodies, awaited_bodies, looks_for_bodies);
+  }
+};
+struct GetReport {
+  static constexpr rpc::Kind kKind{
+      .number = 22, .lane = rpc::Lane::kBulk, .prompt = true, .patient = false, .versioned = false};
+  using Answer = NodeReport;
+};
+
+// The reports of all nodes that have answered.
+struct Survey {
+  std::map<NodeId, NodeReport> nodes;
+  bool mixed_releases = false;  // as placement::Load's
+
+  // By shard: the node that leads it in the highest term, and what it says. Null: none does.
+  std::vector<std::pair<NodeId, const NodeReport::Shard*>> leaders(size_t shards) const;
+  placement::Load load(size_t shards) const;
+  replica::CodingReport coding() const;
+  placement::Holdings holdings(const placement::Registry& registry) const;
+};
+
+}  // namespace drumlin::membership

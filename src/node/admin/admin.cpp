@@ -1,0 +1,15 @@
+#include "node/admin/admin.h"
+
+#include "base/handler_of.h"
+
+namespace drumlin::node {
+
+Result<std::string> Admin::answer(const api::NodeRequest& request) {
+  return request.visit([this]<typename Request>(const Request& each) -> Result<std::string> {
+    return handler_of<const Request>(status, doctor, gauges, history, shard_logs, cluster, coding,
+                                     drives, storage, recovery, events)
+        .on(each);
+  });
+}
+
+}  // namespace drumlin::node

@@ -1,0 +1,97 @@
+// Admin: answers the requests of api/admin/node.h, which documents them. Each subject has a struct
+// with an on() for its requests, and a file of its own.
+#pragma once
+
+#include <string>
+
+#include "node/admin/costs.h"
+#include "node/admin/history.h"
+#include "node/admin/shard_log.h"
+#include "node/health/doctor.h"
+#include "node/health/gauges.h"
+#include "node/recovery/replacement.h"
+
+namespace drumlin::node {
+
+struct ClusterAdmin : LocalNode {
+  Result<std::string> on(const api::GetCluster& request) const;
+  Result<std::string> on(const api::ChangeCluster& request) const;
+  Result<std::string> on(const api::CreateToken& request) const;
+
+  membership::RegistryUpdater& registry;
+  membership::Reports& reports;
+  const replica::ReplicaSet& replicas;
+  const health::Monitor& monitor;
+  Costs costs;
+};
+
+struct CodingAdmin : LocalNode {
+  Result<std::string> on(const api::GetCoding& request) const;
+  Result<std::string> on(const api::ChangeCoding& request) const;
+
+  membership::RegistryUpdater& registry;
+  membership::Reports& reports;
+  const health::Monitor& monitor;
+  Costs costs;
+};
+
+struct DriveAdmin : LocalNode {
+  Result<std::string> on(const api::GetDrives& request) const;
+  Result<std::string> on(const api::ChangeDrive& request) const;
+
+  const DataDirectory& data;
+  replica::ReplicaSet& replicas;
+  const health::Monitor& monitor;
+  Costs costs;
+};
+
+struct StorageAdmin : LocalNode {
+  Result<std::string> on(const api::Verify& request) const;
+  Result<std::string> on(const api::GetVerified& request) const;
+  Result<std::string> on(const api::GetSegments& request) const;
+  Result<std::string> on(const api::CompactSegments& request) const;
+  Result<std::string> on(const api::GetMigrations& request) const;
+
+  const Storage& storage;
+  replica::ReplicaSet& replicas;
+  const Completeness& completeness;
+};
+
+struct RecoveryAdmin {
+  Result<std::string> on(const api::AcceptLoss& request) const;
+  Result<std::string> on(const api::ReplaceDisks& request) const;
+  Result<std::string> on(const api::GetCopies& request) const;
+
+  const membership::LocalRegistry& registry;
+  membership::Reports& reports;
+  Replacement& replacement;
+  ShardRecovery& recovery;
+};
+
+struct EventAdmin {
+  Result<std::string> on(const api::Undelivered& request) const;
+  Result<std::string> on(const api::VerifyAudit& request) const;
+
+  const Config& config;
+  notify::Webhooks& webhooks;
+  audit::Log* audit;  // may be null
+};
+
+struct Admin {
+  // On the first reactor. May yield.
+  Result<std::string> answer(const api::NodeRequest& request);
+
+  const StatusPage& status;
+  health::Doctor& doctor;
+  Gauges& gauges;
+  const History& history;
+  const ShardLogs& shard_logs;
+  ClusterAdmin cluster;
+  CodingAdmin coding;
+  DriveAdmin drives;
+  StorageAdmin storage;
+  RecoveryAdmin recovery;
+  EventAdmin events;
+};
+
+}  // namespace drumlin::node

@@ -1,0 +1,293 @@
+// The nodes of the cluster, and the moves between them.
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <algorithm>
+#include <boost/json.hpp>
+#include "base/codec.h"
+#include "membership/join.h"
+#include "node/admin/admin.h"
+#include "node/admin/capacity.h"
+#include "placement/changes.h"
+#include "membership/controller.h"
+
+namespace drumlin::node {
+namespace {
+
+using placement::Registry;
+
+constexpr Duration kClusterChangeTimeout = 10s;
+constexpr Duration kMaxSlotCountWait = 5s;
+constexpr Duration kSlotCountPollInterval = 250ms;
+
+boost::json::array ids_json(const placement::Nodes& nodes) {
+  boost::json::array out;
+  for (const NodeId node : nodes)
+    out.emplace_back(node.value());
+  return out;
+}
+
+// The registry together with the nodes' reports, for operators.
+class ClusterPage {
+ public:
+  ClusterPage(const ClusterAdmin& parts, Registry registry, membership::Survey survey)
+      : parts_(parts),
+        registry_(std::move(registry)),
+        survey_(std::move(survey)),
+        leaders_(survey_.leaders(registry_.shards.size())),
+        load_(survey_.load(registry_.shards.size())),
+        holdings_(survey_.holdings(registry_)),
+        planned_(placement::plan_moves(registry_, load_)) {}
+
+  std::string json(const std::vector<std::string>& cost = {}) const {
+    const placement::Backlog left = placement::backlog_of(
+        registry_, load_, planned_, membership::expected_bytes_per_s(parts_.config));
+    boost::json::array moving;
+    boost::json::array shards;
+    for (uint32_t number = 0; number < registry_.shards.size(); ++number) {
+      const placement::ShardRecord& shard = registry_.shards[number];
+      if (shard.moving) moving.emplace_back(move_json(number, shard.target));
+      shards.emplace_back(boost::json::object{{"shard", number},
+                                              {"leader", leaders_[number].first.value()},
+                                              {"voters", ids_json(shard.voters)},
+                                              {"holders", ids_json(shard.holders)},
+                                              {"bytes", load_.shards[number].bytes}});
+    }
+    boost::json::array planned;
+    for (const placement::Move& move : planned_) {
+      // The last move of a shard includes the earlier ones.
+      const auto same_shard = [&](const placement::Move& each) { return each.shard == move.shard; };
+      if (&*std::find_if(planned_.rbegin(), planned_.rend(), same_shard) != &move) continue;
+      planned.emplace_back(move_json(move.shard, move.target)).as_object()["reason"] =
+          name_of(move.reason);
+    }
+    boost::json::object out{
+        {"version", registry_.version}, {"replicas", registry_.factor},
+        {"copies", registry_.copies()}, {"balance", registry_.balance == Registry::Balance::kOn},
+        {"nodes", nodes_json()},        {"shards", std::move(shards)},
+        {"moving", std::move(moving)},  {"planned", std::move(planned)},
+        {"moves_left", left.moves},     {"bytes_left", left.bytes},
+        {"seconds_left", left.seconds}, {"warnings", warnings()}};
+    out["catalogue_copies"] = registry_.copies_of(0);
+    if (registry_.coding.changes != 0) out["coding"] = cluster_coding_json(registry_, survey_);
+    return with_cost(std::move(out), cost);
+  }
+
+ private:
+  boost::json::object move_json(uint32_t number, const placement::Replicas& target) const {
+    const placement::ShardRecord& shard = registry_.shards[number];
+    return {{"shard", number},
+            {"from", ids_json(shard.moving ? shard.voters : shard.holders)},
+            {"to", ids_json(target.all())},
+            {"bytes", placement::bytes_to_copy(shard, target, load_.shards[number].bytes)}};
+  }
+
+  boost::json::object node_json(const Member& member) const {
+    const placement::NodeRecord& node = registry_.nodes.at(member.id);
+    uint64_t bytes = 0;
+    size_t leads = 0;
+    for (uint32_t number = 0; number < registry_.shards.size(); ++number) {
+      if (registry_.shards[number].holders.contains(member.id)) bytes += load_.shards[number].bytes;
+      if (leaders_[number].first == member.id) ++leads;
+    }
+    const auto report = survey_.nodes.find(member.id);
+    const bool up = report != survey_.nodes.end();
+    const std::map<NodeId, uint64_t> slots = survey_.coding().slots;
+    // A replica counts until the node has deleted it.
+    const size_t replicas =
+        std::max<size_t>(registry_.shards_held_by(member.id), up ? report->second.replicas : 0);
+    boost::json::object out{{"id", member.id.value()},
+                            {"state", name_of(node.state)},
+                            {"up", up},
+                            {"zone", node.zone},
+                            {"peer", member.peer.to_string()},
+                            {"s3", member.s3.to_string()},
+                            {"api", member.api.to_string()},
+                            {"replicas", replicas},
+                            {"slots", slots.contains(member.id) ? slots.at(member.id) : 0},
+                            {"leaders", leads},
+                            {"bytes", bytes}};
+    if (up) {
+      out["free_bytes"] = report->second.free;
+      out["total_bytes"] = report->second.capacity;
+      out["unusable_drives"] = report->second.unusable_drives;
+    }
+    if (node.state == placement::NodeRecord::State::kDraining) {
+      const Status removable = placement::check_removal(registry_, holdings_, member.id);
+      if (!removable.ok()) out["removal_waits"] = removable.message();
+    }
+    return out;
+  }
+
+  boost::json::array nodes_json() const {
+    boost::json::array out;
+    for (const Member& member : membership::members_of(registry_, parts_.given.members))
+      out.emplace_back(node_json(member));
+    return out;
+  }
+
+  // Shards that should leave a node or get more copies, and for which no move is planned.
+  size_t stuck_shards() const {
+    const placement::Nodes active = registry_.active();
+    const size_t copies = registry_.copies();
+    size_t stuck = 0;
+    for (uint32_t number = 0; number < registry_.shards.size(); ++number) {
+      const placement::Nodes target = registry_.shards[number].target.all();
+      const bool placed = std::ranges::includes(active, target) && target.size() >= copies;
+      const bool planned = std::ranges::count(planned_, number, &placement::Move::shard) > 0;
+      if (!placed && !planned && load_.shards[number].led) ++stuck;
+    }
+    return stuck;
+  }
+
+  void warn_of_waits(boost::json::array& out) const {
+    uint64_t awaited = 0;
+    for (const auto& [id, report] : survey_.nodes)
+      awaited = std::max(awaited, report.awaited_bodies);
+    std::vector<std::string> absent;
+    for (const auto& [id, node] : registry_.nodes) {
+      const auto report = survey_.nodes.find(id);
+      if (report == survey_.nodes.end()) {
+        absent.push_back(fmt::format("node {}", id.value()));
+      } else if (report->second.unusable_drives > 0) {
+        absent.push_back(fmt::format("a drive of node {}", id.value()));
+      }
+      if (const NodeId successor = placement::successor_of(registry_, id); successor != NodeId()) {
+        out.emplace_back(fmt::format(
+            "node {1} has joined at the address of node {0}, which is therefore drained, and "
+            "removed once nothing needs it; it can still start at another address",
+            id.value(), successor.value()));
+      }
+    }
+    if (awaited == 0 || absent.empty()) return;
+    out.emplace_back(fmt::format(
+        "at least {} large bodies wait for {}, which may have their only copies: their shards do "
+        "not finish moving until then",
+        awaited, fmt::join(absent, " or ")));
+  }
+
+  boost::json::array warnings() const {
+    boost::json::array out;
+    std::set<std::string> zones;
+    for (const NodeId id : registry_.active()) {
+      zones.insert(registry_.nodes.at(id).zone);
+      const auto report = survey_.nodes.find(id);
+      if (report == survey_.nodes.end()) {
+        out.emplace_back(fmt::format(
+            "node {0} does not answer, so balancing waits: start it, or drain it", id.value()));
+      } else if (report->second.full) {
+        out.emplace_back(fmt::format("node {} is short of space, and gets no replica", id.value()));
+      }
+    }
+    for (const auto& [id, report] : survey_.nodes) {
+      if (report.unusable_drives == 0) continue;
+      out.emplace_back(
+          fmt::format("node {} does not use {} of its drives: run `drumlin admin drive list` there",
+                      id.value(), report.unusable_drives));
+    }
+    warn_of_waits(out);
+    for (const std::string& warning : coding_warnings(parts_.monitor, survey_))
+      out.emplace_back(warning);
+    const auto leaderless = std::ranges::count(load_.shards, false, &placement::ShardLoad::led);
+    if (leaderless > 0)
+      out.emplace_back(fmt::format("{} shards have no leader, and cannot move", leaderless));
+    if (const size_t stuck = stuck_shards()) {
+      out.emplace_back(fmt::format(
+          "{} shards need another node that is up and below 85 % full: join one", stuck));
+    }
+    if (zones.size() == 2)
+      out.emplace_back("with two zones, the loss of one stops shards: add a third");
+    return out;
+  }
+
+  const ClusterAdmin& parts_;
+  const Registry registry_;
+  const membership::Survey survey_;
+  const std::vector<std::pair<NodeId, const membership::NodeReport::Shard*>> leaders_;
+  const placement::Load load_;
+  const placement::Holdings holdings_;
+  const std::vector<placement::Move> planned_;
+};
+
+bool still_counts(const Registry& registry, const membership::Survey& survey) {
+  const placement::Holdings holdings = survey.holdings(registry);
+  return holdings.uncounted_shards + holdings.unchecked_shards > 0;
+}
+
+Status check_receiver(const membership::Survey& survey, NodeId node, uint64_t shard) {
+  const auto report = survey.nodes.find(node);
+  if (report == survey.nodes.end())
+    return {Code::kFailedPrecondition, fmt::format("node {} does not answer", node.value())};
+  const uint64_t bytes = survey.load(shard + 1).shards.back().bytes;
+  if (!report->second.full && bytes < report->second.free) return {};
+  return {Code::kFailedPrecondition, fmt::format("node {} lacks the space", node.value())};
+}
+
+Status apply_change(Registry& registry, const api::ChangeCluster& request,
+                    const membership::Survey& survey) {
+  using Task = api::ChangeCluster::Task;
+  const NodeId node(request.node);
+  switch (request.task) {
+    case Task::kDrain:
+      return placement::drain(registry, node);
+    case Task::kResume:
+      return placement::resume(registry, node);
+    case Task::kRemove:
+      return placement::remove(registry, survey.holdings(registry), node);
+    case Task::kSetReplicas:
+      return placement::set_factor(registry, request.number);
+    case Task::kMove:
+      DRUMLIN_TRY(placement::move_replica(registry, request.number, node, NodeId(request.to)));
+      return check_receiver(survey, NodeId(request.to), request.number);
+    case Task::kBalanceOn:
+    case Task::kBalanceOff:
+      placement::set_balance(registry, request.task == Task::kBalanceOn);
+      return {};
+  }
+  DRUMLIN_UNREACHABLE("task");
+}
+
+}  // namespace
+
+Result<std::string> ClusterAdmin::on(const api::GetCluster& request) const {
+  membership::Survey survey = reports.survey();
+  Registry shown = registry.get();
+  if (request.as_if_balancing) placement::set_balance(shown, true);
+  return ClusterPage(*this, std::move(shown), std::move(survey)).json();
+}
+
+Result<std::string> ClusterAdmin::on(const api::ChangeCluster& request) const {
+  membership::Survey survey = reports.survey();
+  // A removal often follows a drain at once, when the new leaders are still counting.
+  const Instant limit = after(runtime.clock(), kMaxSlotCountWait);
+  while (request.task == api::ChangeCluster::Task::kRemove &&
+         still_counts(registry.get(), survey) && runtime.clock().now() < limit) {
+    DRUMLIN_TRY(runtime.sleep_for(kSlotCountPollInterval));
+    survey = reports.survey();
+  }
+  const Registry before = registry.get();
+  Registry next = before;
+  const auto edit = [&](Registry& edited) { return apply_change(edited, request, survey); };
+  DRUMLIN_TRY(request.dry_run
+                  ? edit(next)
+                  : registry.change(edit, after(runtime.clock(), kClusterChangeTimeout)));
+  if (!request.dry_run) next = registry.get();
+  const std::vector<std::string> cost = costs.of_change(before, next);
+  return ClusterPage(*this, std::move(next), std::move(survey)).json(cost);
+}
+
+Result<std::string> ClusterAdmin::on(const api::CreateToken& request) const {
+  std::array<char, sizeof(uint64_t)> drawn{};
+  runtime.secure_random(drawn);
+  const uint64_t id = load_le<uint64_t>(drawn.data()) | 1U;
+  const WallTime now = replicas.clocks()->now().time;
+  const Duration lifetime = std::chrono::seconds(request.lifetime_s);
+  DRUMLIN_TRY(
+      registry.change([&](Registry& next) { return placement::add_token(next, id, now, lifetime); },
+                      after(runtime.clock(), kClusterChangeTimeout)));
+  const boost::json::object out{{"token", membership::token_text(config, id)},
+                                {"join", given.self().peer.to_string()},
+                                {"lifetime_s", request.lifetime_s}};
+  return boost::json::serialize(out) + "\n";
+}
+
+}  // namespace drumlin::node

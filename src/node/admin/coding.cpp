@@ -1,0 +1,137 @@
+// Erasure coding.
+#include <fmt/format.h>
+
+#include <boost/json.hpp>
+
+#include "node/admin/admin.h"
+#include "node/admin/capacity.h"
+#include "placement/changes.h"
+#include "placement/slots.h"
+
+namespace drumlin::node {
+namespace {
+
+constexpr Duration kCodingChangeTimeout = 10s;
+
+std::string nodes_text(size_t count) {
+  return count == 1 ? "one node" : fmt::format("{} nodes", count);
+}
+
+// The fewest nodes with which the scheme survives the loss of any two.
+size_t nodes_for_two_losses(coding::Scheme scheme) {
+  return scheme.slots() - (scheme.parity - 2);
+}
+
+void note_tolerance(const placement::Registry& cluster, placement::Tolerance tolerance,
+                    boost::json::array& notes) {
+  const coding::Scheme scheme = cluster.coding.scheme;
+  const size_t nodes = cluster.active().size();
+  notes.emplace_back(fmt::format(
+      "On these {} nodes, coded bodies survive the loss of any {}{}.", nodes,
+      nodes_text(tolerance.nodes),
+      tolerance.zones == 0 ? "" : fmt::format(", or of any {} of the zones", tolerance.zones)));
+  if (tolerance.nodes > 1) return;
+  const bool bare = (scheme.slots() + nodes - 1) / nodes >= scheme.parity;
+  notes.emplace_back(bare ? "While a node is down, they have no redundancy: a damaged sector or a "
+                            "failed drive then loses data."
+                          : "While a node is down, they may not survive the loss of another.");
+  if (nodes >= nodes_for_two_losses(scheme)) return;
+  notes.emplace_back(
+      fmt::format("With {} nodes they survive the loss of two.", nodes_for_two_losses(scheme)));
+}
+
+// A coded body is found through its shard, so it is only as safe as that.
+void note_metadata(size_t copies, size_t survived_nodes, boost::json::array& notes) {
+  if (copies == 1) {
+    notes.emplace_back(
+        "Metadata and small bodies have one copy: the loss of a node loses its shards with all "
+        "their objects, coded or not. `drumlin admin replicas 3` prevents that.");
+    return;
+  }
+  const size_t majority_lost = (copies + 1) / 2;
+  notes.emplace_back(fmt::format(
+      "Metadata and small bodies keep {} copies: with {} down, some shards stop, and none of their "
+      "objects can be read.{}",
+      copies, nodes_text(majority_lost),
+      copies < 5 && survived_nodes >= 2
+          ? " With `drumlin admin replicas 5`, all serve without any two nodes."
+          : ""));
+}
+
+// Adds what the scheme costs and survives on this cluster.
+void describe_scheme(const placement::Registry& cluster, boost::json::object& out) {
+  const coding::Scheme scheme = cluster.coding.scheme;
+  boost::json::array notes;
+  if (scheme.data == 0) {
+    notes.emplace_back(fmt::format(
+        "Each replica of a shard has its bodies whole, so a byte costs {}.", cluster.copies()));
+    out["notes"] = std::move(notes);
+    return;
+  }
+  const double cost = static_cast<double>(scheme.slots()) / scheme.data;
+  out["scheme_cost"] = cost;
+  notes.emplace_back(fmt::format("A byte of a large body costs {} once it is coded, and {} before.",
+                                 cost, cluster.copies()));
+  placement::Tolerance tolerance;
+  if (cluster.active().size() >= placement::nodes_needed(scheme)) {
+    tolerance = placement::tolerance_of(cluster, scheme);
+    out["survives_nodes"] = tolerance.nodes;
+    out["survives_zones"] = tolerance.zones;
+    note_tolerance(cluster, tolerance, notes);
+  } else {
+    notes.emplace_back(fmt::format("Nothing is coded until {} nodes are active.",
+                                   placement::nodes_needed(scheme)));
+  }
+  note_metadata(cluster.copies(), tolerance.nodes, notes);
+  out["notes"] = std::move(notes);
+}
+
+Result<coding::Scheme> parse_scheme(const std::string& text) {
+  if (text == "off") return coding::Scheme();
+  for (const coding::Scheme scheme : {coding::Scheme{4, 2}, coding::Scheme{8, 3}}) {
+    if (text == scheme.name()) return scheme;
+  }
+  return Status(Code::kInvalidArgument, "the scheme must be 4+2, 8+3 or off");
+}
+
+boost::json::object coding_json(const health::Monitor& monitor, const placement::Registry& cluster,
+                                const membership::Survey& survey) {
+  boost::json::object out = cluster_coding_json(cluster, survey);
+  out["active_nodes"] = cluster.active().size();
+  describe_scheme(cluster, out);
+  out["warnings"] = boost::json::value_from(coding_warnings(monitor, survey));
+  return out;
+}
+
+}  // namespace
+
+Result<std::string> CodingAdmin::on(const api::GetCoding& /*request*/) const {
+  const membership::Survey survey = reports.survey();
+  return with_cost(coding_json(monitor, registry.get(), survey), {});
+}
+
+Result<std::string> CodingAdmin::on(const api::ChangeCoding& request) const {
+  std::optional<coding::Scheme> scheme;
+  if (!request.scheme.empty()) {
+    DRUMLIN_ASSIGN(scheme, parse_scheme(request.scheme));
+  }
+  const bool turns_on = scheme && scheme->data != 0;
+  if (!turns_on && registry.get().version == 0) return on(api::GetCoding());
+  if (turns_on && registry.get().coding.changes == 0)
+    DRUMLIN_TRY(registry.check_upgraded(shard::kErasureCoding));
+  const auto edit = [&](placement::Registry& edited) -> Status {
+    if (scheme) DRUMLIN_TRY(placement::set_coding(edited, *scheme));
+    if (request.now) placement::hurry_coding(edited);
+    return {};
+  };
+  const placement::Registry before = registry.get();
+  placement::Registry next = before;
+  DRUMLIN_TRY(request.dry_run
+                  ? edit(next)
+                  : registry.change(edit, after(runtime.clock(), kCodingChangeTimeout)));
+  if (!request.dry_run) next = registry.get();
+  const std::vector<std::string> cost = costs.of_change(before, next);
+  return with_cost(coding_json(monitor, next, reports.survey()), cost);
+}
+
+}  // namespace drumlin::node

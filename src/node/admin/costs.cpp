@@ -1,0 +1,132 @@
+#include "node/admin/costs.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <set>
+
+#include "placement/survival.h"
+#include "replica/copies/sole_copies.h"
+#include "store/usage.h"
+
+namespace drumlin::node {
+namespace {
+
+constexpr size_t kNamedInCosts = 5;
+// A command must not wait long for the figures, least of all while shards are down.
+constexpr Duration kCostUsageTimeout = 2s;
+
+std::string count_of(uint64_t number, std::string_view noun) {
+  return fmt::format("{} {}{}", number, noun, number == 1 ? "" : "s");
+}
+
+std::string failures_of(size_t number, std::string_view noun) {
+  return number == 0 ? fmt::format("no {}", noun) : count_of(number, noun);
+}
+
+std::string first_names(const std::set<std::string>& names) {
+  std::vector<std::string> first;
+  for (auto name = names.begin(); name != names.end() && first.size() < kNamedInCosts; ++name)
+    first.push_back(observe::json_safe(*name));
+  return fmt::format("{}{}", fmt::join(first, "; "),
+                     names.size() > first.size() ? "; and more" : "");
+}
+
+std::string stored_objects(const Costs& parts) {
+  const store::Call call{after(parts.runtime.clock(), kCostUsageTimeout),
+                         {auth::Principal::root(), "admin:ViewUsage"}};
+  const auto report = store::report_usage(parts.router, call);
+  if (!report.ok()) return "all objects (which cannot be counted now)";
+  uint64_t objects = 0;
+  size_t buckets = 0;
+  for (const auto* const rows : {&report->buckets, &report->namespaces}) {
+    for (const store::UsageReport::Row& row : *rows) {
+      objects += row.objects;
+      buckets += row.objects > 0 ? 1 : 0;
+    }
+  }
+  return fmt::format("{} in {}", count_of(objects, "object"), count_of(buckets, "bucket"));
+}
+
+bool has_fragments(const Costs& parts, const drives::DrivePtr& drive) {
+  for (uint32_t shard = 0; shard < parts.registry.table().shards(); ++shard) {
+    const auto files = parts.services.files->list(shard, drive);
+    const auto is_copy = [](const drives::BodyFiles::Listed& file) { return file.id.is_copy(); };
+    if (!files.ok() || !std::ranges::all_of(*files, is_copy)) return true;
+  }
+  return false;
+}
+
+// The leaders count the fragments of usable drives only. So the bodies that depend on a drive that
+// is away are unreadable by now, and those that depend on a usable one are at least degraded.
+std::string coded_bodies_at_risk(const Costs& parts, const drives::DrivePtr& drive) {
+  const placement::Registry& registry = parts.registry.get();
+  if (registry.coding.changes == 0) return {};
+  const size_t shards = registry.shards.size();
+  const replica::CodingReport report = parts.reports.survey().coding();
+  const uint64_t bodies = drive->usable() ? report.degraded_bodies : report.unreadable_bodies;
+  if ((bodies == 0 && report.shards >= shards) || !has_fragments(parts, drive)) return {};
+  if (bodies == 0) {
+    return fmt::format("{} have not counted their fragments, and may need those on this drive.",
+                       count_of(shards - report.shards, "shard"));
+  }
+  return fmt::format("{} coded bodies {}, and may be lost without this drive{}.", bodies,
+                     drive->usable() ? "lack fragments already" : "have too few fragments",
+                     drive->usable() ? "" : "; `drumlin admin verify` names their objects");
+}
+
+}  // namespace
+
+std::vector<std::string> Costs::of_change(const placement::Registry& before,
+                                          const placement::Registry& after) const {
+  const placement::Survival now = placement::survival_of(before);
+  const placement::Survival then = placement::survival_of(after);
+  std::vector<std::string> out;
+  const auto note = [&](std::string_view what, size_t former, size_t next, std::string_view noun) {
+    if (next >= former) return;
+    out.push_back(fmt::format("{} will survive the loss of {}, instead of {}.", what,
+                              failures_of(next, noun), former));
+  };
+  if (then.nodes >= now.nodes && then.nodes_of_bodies >= now.nodes_of_bodies &&
+      then.zones_of_bodies >= now.zones_of_bodies) {
+    return out;
+  }
+  const std::string objects = stored_objects(*this);
+  note("The cluster, with " + objects + ",", now.nodes, then.nodes, "node");
+  if (!out.empty()) return out;
+  const std::string bodies = "Of " + objects + ", the bytes of the large ones";
+  note(bodies, now.nodes_of_bodies, then.nodes_of_bodies, "node");
+  note(bodies, now.zones_of_bodies, then.zones_of_bodies, "zone");
+  return out;
+}
+
+std::vector<std::string> Costs::of_giving_up(const drives::DrivePtr& drive) const {
+  std::vector<std::string> out;
+  const auto sole =
+      replica::find_sole_copies(drive, services, replicas.groups(), replicas.copy_proof());
+  if (!sole.ok()) {
+    out.push_back("It is not known which objects only this drive has: " +
+                  observe::json_safe(sole.status().message()) + ".");
+    return out;
+  }
+  if (!sole->objects.empty()) {
+    std::set<std::string> buckets;
+    for (const std::string& name : sole->objects)
+      buckets.insert(name.substr(0, name.find_first_of("/,")));
+    out.push_back(fmt::format("No other drive or node confirms a copy of {} in {}: {}.",
+                              count_of(sole->objects.size(), "object"),
+                              count_of(buckets.size(), "bucket"), first_names(sole->objects)));
+  }
+  if (sole->other_shards > 0) {
+    out.push_back(fmt::format(
+        "The drive may have the only copies of objects in {} of other nodes, which lack bodies or "
+        "do not answer.",
+        count_of(sole->other_shards, "shard")));
+  }
+  if (std::string coded = coded_bodies_at_risk(*this, drive); !coded.empty())
+    out.push_back(std::move(coded));
+  return out;
+}
+
+}  // namespace drumlin::node

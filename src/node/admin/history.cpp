@@ -1,0 +1,105 @@
+#include "node/admin/history.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <boost/json.hpp>
+#include <map>
+
+namespace drumlin::node {
+namespace {
+
+constexpr Duration kHistoryStep = 10s;
+constexpr Duration kTrafficTimeout = 2s;
+constexpr uint64_t kHistorySteps = 1h / kHistoryStep;
+// These last as long as the client wants, which says nothing about the node's latency.
+constexpr std::array kWaitingOperations{"Changes", "Consumers", "ListenBucketNotification"};
+
+uint64_t step_at(WallTime time) {
+  return static_cast<uint64_t>(time.time_since_epoch() / kHistoryStep);
+}
+
+}  // namespace
+
+History::History(const Parts& parts) : parts_(parts) {
+  parts.nodes.serve<GetTraffic>([this](const GetTraffic&) { return own_; });
+}
+
+WallTime History::now() const {
+  return parts_.replicas.clocks()->now().time;
+}
+
+History::Figures History::totals() const {
+  const observe::Metrics& metrics = parts_.observer.metrics;
+  const auto of_both = [&](const std::string& name,
+                           const std::pair<std::string, std::string>& label) {
+    const auto of = [&](std::string_view api) {
+      return metrics.total(fmt::format("drumlin_{}_{}", api, name), label);
+    };
+    return of("s3") + of("kv");
+  };
+  const auto of_timed = [&](const std::string& name) {
+    double sum = of_both(name, {});
+    for (const char* const operation : kWaitingOperations)
+      sum -= of_both(name, {"operation", operation});
+    return std::max(sum, 0.0);
+  };
+  return {static_cast<uint64_t>(of_both("requests_total", {})),
+          static_cast<uint64_t>(of_both("requests_total", {"class", "5xx"})),
+          static_cast<uint64_t>(metrics.total("drumlin_http_received_bytes_total")),
+          static_cast<uint64_t>(metrics.total("drumlin_http_sent_bytes_total")),
+          static_cast<uint64_t>(of_timed("requests_total")),
+          static_cast<uint64_t>(of_timed("request_seconds") * 1e6)};
+}
+
+// Samples end at multiples of the step in cluster time, so those of all nodes can be added.
+void History::run(Cancellation& stop) {
+  Figures before{};
+  for (;;) {
+    const uint64_t step = step_at(now() + kHistoryStep / 10) + 1;
+    const Duration left = kHistoryStep * static_cast<int64_t>(step) - now().time_since_epoch();
+    if (!parts_.runtime.sleep_for(left, &stop).ok()) return;
+    const Figures after = totals();
+    TrafficSample& sample = own_.samples.emplace_back(TrafficSample{step});
+    // Rounding can make a sum smaller than it was.
+    for (size_t i = 0; i < after.size(); ++i)
+      sample.growth.at(i) = after.at(i) - std::min(before.at(i), after.at(i));
+    before = after;
+    if (own_.samples.size() > kHistorySteps) own_.samples.erase(own_.samples.begin());
+  }
+}
+
+std::string History::on(const api::GetHistory& /*request*/) const {
+  auto answers = parts_.nodes.call_all(parts_.nodes.connected_peers(), GetTraffic{},
+                                       after(parts_.runtime.clock(), kTrafficTimeout));
+  answers.emplace(parts_.nodes.self(), own_);
+  boost::json::array nodes;
+  std::map<uint64_t, Figures> sums;
+  for (const auto& [node, traffic] : answers) {
+    if (!traffic.ok()) continue;
+    nodes.emplace_back(node.value());
+    for (const auto& [step, growth] : traffic->samples)
+      std::ranges::transform(sums[step], growth, sums[step].begin(), std::plus());
+  }
+  boost::json::array samples;
+  const uint64_t last = step_at(now());
+  for (const auto& [step, sum] : sums) {
+    if (step + kHistorySteps <= last || step > last) continue;
+    const auto rate = [](uint64_t n) { return static_cast<double>(n) / to_seconds(kHistoryStep); };
+    const auto requests = static_cast<double>(std::max<uint64_t>(sum[TrafficSample::kTimed], 1));
+    samples.push_back(boost::json::object{
+        {"time", step * (kHistoryStep / 1s)},
+        {"requests_per_s", rate(sum[TrafficSample::kRequests])},
+        {"errors_per_s", rate(sum[TrafficSample::kErrors])},
+        {"received_bytes_per_s", rate(sum[TrafficSample::kReceived])},
+        {"sent_bytes_per_s", rate(sum[TrafficSample::kSent])},
+        {"mean_latency_ms",
+         static_cast<double>(sum[TrafficSample::kMicroseconds]) / 1e3 / requests}});
+  }
+  return boost::json::serialize(boost::json::object{{"step_s", kHistoryStep / 1s},
+                                                    {"nodes", std::move(nodes)},
+                                                    {"samples", std::move(samples)}}) +
+         "\n";
+}
+
+}  // namespace drumlin::node

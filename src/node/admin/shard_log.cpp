@@ -1,0 +1,112 @@
+#include "node/admin/shard_log.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <boost/json.hpp>
+
+namespace drumlin::node {
+namespace {
+
+// Entries hold bodies, and the console asks every second.
+constexpr size_t kMaxLogBytesRead = 16U << 20U;
+constexpr Duration kShardLogTimeout = 2s;
+
+std::string_view role_name(const raft::Raft& core, NodeId self) {
+  if (core.role() == raft::Role::kLeader) return "leader";
+  if (core.role() != raft::Role::kFollower) return "candidate";
+  return core.members().votes(self) ? "follower" : "learner";
+}
+
+std::string_view entry_kind(const raft::Entry& entry) {
+  if (entry.kind == raft::EntryKind::kCommand) return shard::kind_name(entry.data.view());
+  return entry.kind == raft::EntryKind::kMembership ? "membership" : "noop";
+}
+
+// The log may be cut while this reads. Then fewer entries are shown.
+boost::json::array newest_entries(replica::Group& group, uint32_t limit) {
+  boost::json::array out;
+  size_t bytes = 0;
+  for (LogIndex index = group.core().durable();
+       index > group.core().log().start() && out.size() < limit && bytes < kMaxLogBytesRead;
+       index = LogIndex(index.value() - 1)) {
+    const auto read = group.read_log(index, index, kMaxLogBytesRead);
+    if (!read.ok() || read->empty()) break;
+    const raft::Entry& entry = read->front();
+    bytes += entry.data.size();
+    out.push_back(boost::json::object{{"index", entry.index.value()},
+                                      {"term", entry.term.value()},
+                                      {"kind", entry_kind(entry)},
+                                      {"bytes", entry.data.size()}});
+  }
+  std::reverse(out.begin(), out.end());
+  return out;
+}
+
+// What those of `nodes` say that answer.
+std::map<NodeId, boost::json::object> ask_replicas(const LocalNode& parts,
+                                                   const placement::Nodes& nodes, uint32_t shard,
+                                                   uint32_t limit) {
+  std::vector<NodeId> asked = parts.nodes.connected_peers();
+  std::erase_if(asked, [&](NodeId node) { return !nodes.contains(node); });
+  const ReadShardLog request{shard, limit};
+  auto answers =
+      parts.nodes.call_all(asked, request, after(parts.runtime.clock(), kShardLogTimeout));
+  const NodeId self = parts.nodes.self();
+  if (nodes.contains(self)) answers.emplace(self, parts.nodes.call(self, request, kNever));
+  std::map<NodeId, boost::json::object> out;
+  for (const auto& [node, text] : answers) {
+    if (!text.ok()) continue;
+    boost::json::error_code error;
+    boost::json::value parsed = boost::json::parse(*text, error);
+    if (parsed.is_object()) out.emplace(node, std::move(parsed.get_object()));
+  }
+  return out;
+}
+
+Result<std::string> answer_shard_log(const ShardLogs::Parts& parts, const ReadShardLog& request) {
+  replica::Group* const group = parts.replicas.group(request.shard);
+  if (group == nullptr || group->vacant()) return Status(Code::kNotFound);
+  boost::json::array entries = newest_entries(*group, request.limit);
+  const raft::Raft& core = group->core();
+  return boost::json::serialize(boost::json::object{{"node", parts.config.id.value()},
+                                                    {"role", role_name(core, parts.config.id)},
+                                                    {"term", core.term().value()},
+                                                    {"last", core.last_index().value()},
+                                                    {"commit", core.commit().value()},
+                                                    {"applied", group->applied().value()},
+                                                    {"entries", std::move(entries)}});
+}
+
+}  // namespace
+
+ShardLogs::ShardLogs(const Parts& parts) : parts_(parts) {
+  parts.nodes.serve<ReadShardLog>(std::bind_front(answer_shard_log, parts));
+}
+
+Result<std::string> ShardLogs::on(const api::GetShardLog& request) const {
+  const auto [shard, limit] = request;
+  const auto& shards = parts_.registry.get().shards;
+  if (shard >= shards.size())
+    return Status(Code::kNotFound, fmt::format("the shards are 0 to {}", shards.size() - 1));
+  const placement::Nodes holders = shards[shard].holders;
+  auto states = ask_replicas(parts_, holders, shard, 0);
+  if (states.empty())
+    return Status(Code::kUnavailable, fmt::format("no replica of shard {} answers", shard));
+  const auto leader =
+      std::ranges::find_if(states, [](auto& each) { return each.second["role"] == "leader"; });
+  const NodeId shown = (leader != states.end() ? leader : states.begin())->first;
+  for (auto& [node, state] : ask_replicas(parts_, {shown}, shard, limit))
+    states[node] = std::move(state);
+  boost::json::object out{{"shard", shard}, {"node", shown.value()}};
+  out["entries"] = std::move(states[shown]["entries"]);
+  boost::json::array& replicas = out["replicas"].emplace_array();
+  for (const NodeId node : holders) {
+    states.try_emplace(node, boost::json::object{{"node", node.value()}, {"role", "down"}});
+    states[node].erase("entries");
+    replicas.push_back(std::move(states[node]));
+  }
+  return boost::json::serialize(out) + "\n";
+}
+
+}  // namespace drumlin::node

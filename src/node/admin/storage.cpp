@@ -1,0 +1,120 @@
+// Verification, segments and migrations.
+#include <boost/json.hpp>
+
+#include "node/admin/admin.h"
+#include "shard/buckets/usage.h"
+
+namespace drumlin::node {
+namespace {
+
+namespace json = boost::json;
+
+Status no_segments(const Config& config) {
+  return {Code::kUnsupported, "storage.kv is \"" + config.kv_engine + "\": there are no segments"};
+}
+
+}  // namespace
+
+Result<std::string> StorageAdmin::on(const api::GetVerified& /*request*/) const {
+  const replica::Verifier::Report report = replicas.verifier().report();
+  json::array unrepairable(report.unrepairable.begin(), report.unrepairable.end());
+  json::array incomplete(report.incomplete_objects.begin(), report.incomplete_objects.end());
+  json::array unreadable(report.unreadable_objects.begin(), report.unreadable_objects.end());
+  const json::object out{
+      {"boot", identity.boot},
+      {"running", report.running},
+      {"deep", report.task.deep},
+      {"repair", report.task.repair},
+      {"shards", report.shards},
+      {"shards_done", report.shards_done},
+      {"lost_shards", report.lost},
+      {"incomplete_bodies", report.incomplete},
+      {"orphaned_bodies", report.orphans},
+      {"drafts", report.drafts},
+      {"wrong", report.wrong},
+      {"read_rows", report.read.rows},
+      {"read_bytes", report.read.bytes},
+      {"read_shards", report.read.shards},
+      {"damaged", report.read.damaged},
+      {"mended", report.read.repaired},
+      {"incomplete_objects", std::move(incomplete)},
+      {"unreadable_bodies", report.unreadable},
+      {"unreadable_objects", std::move(unreadable)},
+      {"incomplete_coded_bodies", report.incomplete_coded},
+      {"incomplete_coded_objects",
+       json::array(report.incomplete_coded_objects.begin(), report.incomplete_coded_objects.end())},
+      {"degraded_bodies", report.degraded},
+      {"unchecked", json::array(report.unchecked.begin(), report.unchecked.end())},
+      {"damaged_objects", std::move(unrepairable)}};
+  return json::serialize(out) + "\n";
+}
+
+Result<std::string> StorageAdmin::on(const api::GetSegments& /*request*/) const {
+  if (storage.segments == nullptr) return no_segments(config);
+  const bodies::SegmentValues::Report report = storage.segments->report();
+  json::array segments;
+  for (const auto& segment : report.segments) {
+    const json::value live =
+        segment.live_bytes ? json::value(*segment.live_bytes) : json::value(nullptr);
+    segments.push_back(json::object{{"file", segment.name},
+                                    {"bytes", segment.bytes},
+                                    {"live_bytes", live},
+                                    {"emptied", segment.going}});
+  }
+  const json::object out{{"boot", identity.boot},           {"counts", report.counts},
+                         {"compacting", report.compacting}, {"moved_bytes", report.moved_bytes},
+                         {"failed", report.failed},         {"passed_over", report.passed_over},
+                         {"segments", std::move(segments)}};
+  return json::serialize(out) + "\n";
+}
+
+Result<std::string> StorageAdmin::on(const api::Verify& request) const {
+  DRUMLIN_TRY(replicas.verifier().begin({request.deep, request.repair}));
+  return on(api::GetVerified{});
+}
+
+Result<std::string> StorageAdmin::on(const api::CompactSegments& request) const {
+  if (storage.segments == nullptr) return no_segments(config);
+  if (!replicas.has_room_to_tidy()) {
+    return Status(Code::kNoSpace, "the disk is too full for a compaction");
+  }
+  if (request.waste_percent) {
+    completeness.await_release(failed);
+    if (const std::string& why = completeness.why_protected(); !why.empty()) {
+      return Status(Code::kFailedPrecondition, "older files may hold last copies, because " + why);
+    }
+  }
+  storage.segments->compact(request.waste_percent);
+  replicas.tidy();
+  return on(api::GetSegments{});
+}
+
+// Reads the bucket rows of all shards on this node, but no objects.
+Result<std::string> StorageAdmin::on(const api::GetMigrations& /*request*/) const {
+  std::vector<std::pair<shard::Keys, uint32_t>> shards;  // with their levels
+  size_t below = 0;
+  for (const replica::ShardStatus& shard : replicas.status()) {
+    shards.emplace_back(replicas.group(shard.shard)->applier().keys(), shard.level);
+    if (shard.level < config.feature_level) ++below;
+  }
+  const auto view = storage.kv->snapshot(kv::Access::kBlocking);
+  uint64_t buckets = 0;
+  Status read;
+  runtime.offload([&] {
+    for (const auto& [keys, level] : shards) {
+      // A bucket is done when its last counter is.
+      const auto found = shard::count_uncounted(*view, keys, shard::counters_at(level).back());
+      if (!found.ok()) read = found.status();
+      if (found.ok()) buckets += *found;
+    }
+  });
+  DRUMLIN_TRY(read);
+  const json::object out{{"known_feature_level", config.feature_level},
+                         {"shards", shards.size()},
+                         {"shards_below", below},
+                         {"buckets_to_count", buckets},
+                         {"bodies_in_segments", replicas.chunk_upkeep().bodies_in_rows()}};
+  return json::serialize(out) + "\n";
+}
+
+}  // namespace drumlin::node

@@ -1,0 +1,59 @@
+#include "node/configured_files.h"
+
+#include <algorithm>
+
+namespace drumlin::node {
+namespace {
+
+Result<encryption::Ring> read_ring(const LocalNode& self, const Hooks& hooks) {
+  const std::string& path = self.config.key_file;
+  if (path.empty()) return encryption::Ring();
+  Result<std::string> text = Status(Code::kCancelled);
+  self.runtime.offload([&] { text = hooks.read_file(path); });
+  if (!text.ok()) return text.status().with_context("encryption.key_file");
+  auto ring = encryption::Ring::parse(*text);
+  if (!ring.ok()) return ring.status().with_context("encryption.key_file " + path);
+  if (ring->empty())
+    return Status(Code::kInvalidArgument, "encryption.key_file " + path + " has no key");
+  return ring;
+}
+
+}  // namespace
+
+Result<std::shared_ptr<const tls::Context>> read_webhook_issuers(const LocalNode& self,
+                                                                 const Hooks& hooks) {
+  const std::string& path = self.config.webhook_ca_file;
+  Result<std::string> text = Status(Code::kCancelled);
+  self.runtime.offload([&] { text = hooks.read_file(path); });
+  auto context =
+      text.ok() ? tls::Context::client(self.runtime, {*text, path}, tls::Context::Trust::kIssuer)
+                : text.status();
+  if (!context.ok()) return context.status().with_context("notifications.ca_file");
+  return context;
+}
+
+Result<ConfiguredFiles> read_configured_files(const LocalNode& self, const Hooks& hooks) {
+  const Config& config = self.config;
+  ConfiguredFiles out;
+  DRUMLIN_ASSIGN(out.ring, read_ring(self, hooks));
+  if (!config.transit_url.empty()) {
+    transit::Options options{config.transit_url, config.transit_token_file, config.transit_ca_file,
+                             config.transit_key, hooks.read_file};
+    DRUMLIN_ASSIGN(out.key_server,
+                   transit::open_client(self.runtime, self.observer, std::move(options)));
+  }
+  if (!config.tls_certificate.empty()) {
+    out.tls = std::make_unique<TlsIdentity>(self.runtime, self.observer, config, hooks.read_file);
+    DRUMLIN_TRY(out.tls->load());
+  }
+  DRUMLIN_ASSIGN(auto targets, notify::parse_targets(config.webhooks));
+  out.webhooks = {std::move(targets),      config.private_networks, nullptr,
+                  config.webhook_attempts, config.webhook_retry,    config.region,
+                  config.owner_key()};
+  if (std::ranges::any_of(out.webhooks.targets, &notify::Target::https)) {
+    DRUMLIN_ASSIGN(out.webhooks.tls, read_webhook_issuers(self, hooks));
+  }
+  return out;
+}
+
+}  // namespace drumlin::node

@@ -1,0 +1,19 @@
+// The three ports of a node.
+#pragma once
+
+#include <memory>
+
+#include "node/node.h"
+
+namespace drumlin::node {
+
+struct Listeners {
+  std::unique_ptr<Listener> s3;
+  std::unique_ptr<Listener> api;
+  std::unique_ptr<Listener> peer;
+};
+
+// Resolves node.listen, and binds all ports to one of its addresses. Yields.
+Result<Listeners> bind_listeners(const LocalNode& self, Cancellation& stop);
+
+}  // namespace drumlin::node

@@ -1,0 +1,3 @@
+drumlin_test(NAME membership_test
+  ALSO ../wal/fake_disk.cpp ../wal/machine.cpp
+  DEPS node sim/runtime)
