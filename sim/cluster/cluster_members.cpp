@@ -159,9 +159,10 @@ std::string Cluster::unsettled(Nodes set) {
     if (registry_.nodes.at(NodeId(number)).state == placement::NodeRecord::State::kDead)
       return fmt::format("node {} runs, but counts as dead", number);
     for (const auto& [id, group] : parts.replicas->groups()) {
-      if (group->vacant() != raft_.members(id).contains(NodeId(number))) continue;
-      return fmt::format("node {}, shard {}: {}", number, id.value(),
-                         group->vacant() ? "is a member, but vacant" : "keeps a removed replica");
+      if (group->life().vacant() != raft_.members(id).contains(NodeId(number))) continue;
+      return fmt::format(
+          "node {}, shard {}: {}", number, id.value(),
+          group->life().vacant() ? "is a member, but vacant" : "keeps a removed replica");
     }
   }
   return {};

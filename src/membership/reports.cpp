@@ -60,7 +60,7 @@ NodeReport Reports::own() {
     out.hears.insert(peer);
   for (const auto& [id, group] : parts_.replicas.groups()) {
     const auto number = static_cast<uint32_t>(id.value());
-    if (!group->vacant()) ++out.replicas;
+    if (!group->life().vacant()) ++out.replicas;
     // Without a size the shard would be planned as an empty one.
     if (leads(*group) && sizes_[number].valid_until != Instant())
       out.led.push_back(report_of(number, group->core(), sizes_[number].bytes));

@@ -344,7 +344,7 @@ Status Node::Parts::stop_in_order() {
   // In a cluster that has changed, the lost disk may have had a replica of any shard.
   std::vector<GroupId> lost_groups;
   for (const auto& [id, group] : replicas->groups()) {
-    if (lost_disk && (config.enrolled || group->held())) lost_groups.push_back(id);
+    if (lost_disk && (config.enrolled || group->life().held())) lost_groups.push_back(id);
   }
   if (lost_disk) {
     // The lost disk may have voted in this term, so this node records a vote for itself, and cannot

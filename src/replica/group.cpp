@@ -1,6 +1,7 @@
 #include "replica/group.h"
 
 #include <algorithm>
+#include <array>
 
 #include "base/codec.h"
 #include "replica/chunks/chunk_tracker.h"
@@ -22,7 +23,7 @@ constexpr Duration kFreshCoding = 5s;
 
 // The transaction's client has its answer by then.
 bool ends_transaction(std::string_view command) {
-  return shard::is_finish(command) || shard::kind_name(command) == "Forget";
+  return shard::is_kind<shard::Finish>(command) || shard::is_kind<shard::Forget>(command);
 }
 
 // It must not wait for its own locks. Its session has the reply.
@@ -61,14 +62,15 @@ Group::Group(Services& services, Loop& loop, GroupId id, std::unique_ptr<raft::R
       auditor_(services, loop, id, *core_, *applier_, snapshots_, applied_,
                [this](shard::Payload command) { return propose_own(std::move(command)); }),
       migrator_(services, id, *core_, *applier_, applied_,
-                [this](shard::Payload command) { return propose_own(std::move(command)); }) {
-  vacant_ = !held() && !applier_->found_rows() && core_->damage().mark == 0 &&
-            core_->log().start() == core_->last_index();
-  const auto& losses = services_.superblock.get().losses;
-  mark_set_aside(losses.contains(id_) && losses.at(id_).where == kSetAside);
-}
+                [this](shard::Payload command) { return propose_own(std::move(command)); }),
+      life_(*this) {}
 
 Group::~Group() = default;
+
+LedShard Group::led_shard() {
+  return {
+      services_, loop_, id_, *core_, *applier_, pause_, std::bind_front(&Group::propose_own, this)};
+}
 
 Result<std::string> Group::propose(Buffer command, Instant deadline) {
   std::optional<LockWaitQueue::Ticket> ticket;
@@ -76,7 +78,7 @@ Result<std::string> Group::propose(Buffer command, Instant deadline) {
   if (!lock_waits_.free() || pause_.active()) {
     auto [claims, waits] = shard::claims_of_command(command.view());
     // Transactions whose locks overlap would keep a key from expiring, so they take turns.
-    after_expiry = expiry_is_due(kExpiryPatience);
+    after_expiry = expirer_.is_due(kExpiryPatience);
     for (shard::Claim& claim : claims)
       claim.exclusive = claim.exclusive || after_expiry;
     // A Prepare that cannot wait must not overtake a queued command, which would starve. Nor may it
@@ -92,8 +94,8 @@ Result<std::string> Group::propose(Buffer command, Instant deadline) {
       hurry();
       DRUMLIN_TRY(ticket->wait(deadline));
     }
-    if (after_expiry) expire_objects();
-    if (pause_.active() && !shard::is_finish(command.view())) pause_.wait(deadline);
+    if (after_expiry && !stopped_ && core_->role() == raft::Role::kLeader) expirer_.tick();
+    if (pause_.active() && !shard::is_kind<shard::Finish>(command.view())) pause_.wait(deadline);
     Blob sent;
     auto reply = propose_once(std::move(command), deadline, sent);
     if (!reply.ok() || !shard::was_locked(*reply)) {
@@ -123,7 +125,7 @@ Result<std::string> Group::propose_once(Buffer command, Instant deadline, Blob& 
     services_.runtime.probe("replica.uncommitted_full");
     return Status(Code::kExhausted, "too many uncommitted bytes on this node");
   }
-  shard::stamp(command.bytes(), stamp());
+  shard::stamp(command.bytes(), log_time(services_, loop_, id_));
   services_.proposed.add(command.size());
   sent = std::move(command).into_blob();
   DRUMLIN_ASSIGN(const raft::Proposed at, core_->propose(sent));
@@ -148,7 +150,7 @@ Result<raft::Proposed> Group::propose_own(shard::Payload command) {
     return Status(Code::kExhausted, "the log's queue is full");
   }
   shard::Command stamped;
-  stamped.log_time = stamp();
+  stamped.log_time = log_time(services_, loop_, id_);
   stamped.payload = std::move(command);
   DRUMLIN_ASSIGN(const raft::Proposed at, core_->propose(Blob(shard::encode(stamped))));
   loop_.wake(id_);
@@ -173,10 +175,10 @@ Result<QueryReply> Group::query(const QueryRequest& request, Instant deadline) {
     to_tell_.insert(NodeId(*node));
     return query_feed(request, deadline);
   }
-  const uint64_t state = states_discarded();
+  const uint64_t state = life_.states_discarded();
   DRUMLIN_ASSIGN(const LogIndex index, read_barrier(request, deadline));
   while (applied() < index) {
-    if (stopped_ || state != states_discarded()) return not_leader({});
+    if (stopped_ || state != life_.states_discarded()) return not_leader({});
     if (applied_.wait(deadline) != Wake::kNotified) {
       return Status(Code::kTimeout, "the read index was not applied in time");
     }
@@ -184,13 +186,14 @@ Result<QueryReply> Group::query(const QueryRequest& request, Instant deadline) {
   if (!lock_waits_.free()) hurry();
   DRUMLIN_TRY(lock_waits_.await_writers(request.query, deadline));
   if (request.applied != LogIndex() && request.applied >= applied()) {
-    if (state != states_discarded()) return not_leader({});
+    if (state != life_.states_discarded()) return not_leader({});
     QueryReply confirmation;
     confirmation.confirmed = applied();
     return confirmation;
   }
   auto reply = applier_->query(request, deadline);
-  if (reply.is(Code::kCorrupt) && !alone() && loop_.bodies() != nullptr) {
+  if (reply.is(Code::kCorrupt) && core_->members().all() != raft::Nodes{services_.options.self} &&
+      loop_.bodies() != nullptr) {
     // Other replicas may have an intact copy of the damaged body.
     (void)loop_.bodies()->restore_damaged(deadline);
     if (stopped_ || core_->role() != raft::Role::kLeader) return not_leader(core_->leader());
@@ -198,7 +201,7 @@ Result<QueryReply> Group::query(const QueryRequest& request, Instant deadline) {
     if (reply.is(Code::kCorrupt)) reply = Status(Code::kUnavailable, reply.status().message());
   }
   // The answer came from a wrong state.
-  if (state != states_discarded()) return not_leader({});
+  if (state != life_.states_discarded()) return not_leader({});
   if (reply.ok() && services_.watch != nullptr) services_.watch->read_served(id_, index, applied());
   return reply;
 }
@@ -206,7 +209,7 @@ Result<QueryReply> Group::query(const QueryRequest& request, Instant deadline) {
 // The leader has passed the read barrier, and waited for the transactions that write these keys.
 // Any state from then on is as good as the leader's.
 Result<QueryReply> Group::query_confirmed(const QueryRequest& request, Instant deadline) {
-  if (stopped_ || vacant_ || !loss().empty() || applied() < request.confirmed)
+  if (stopped_ || life_.vacant() || !life_.loss().empty() || applied() < request.confirmed)
     return not_leader({});
   services_.runtime.probe("replica.follower_answered");
   return query_feed(request, deadline);
@@ -215,9 +218,9 @@ Result<QueryReply> Group::query_confirmed(const QueryRequest& request, Instant d
 // Only committed entries are applied, so events are never wrong, even if this leader was deposed: they
 // may be late.
 Result<QueryReply> Group::query_feed(const QueryRequest& request, Instant deadline) {
-  const uint64_t state = states_discarded();
+  const uint64_t state = life_.states_discarded();
   auto reply = applier_->query(request, deadline);
-  return state == states_discarded() ? std::move(reply) : not_leader({});
+  return state == life_.states_discarded() ? std::move(reply) : not_leader({});
 }
 
 // Also when this leader is deposed: then they find the next one.
@@ -235,8 +238,7 @@ void Group::tell_of_events() {
 }
 
 void Group::tick() {
-  if (!set_aside_ && !dropping_) core_->tick();
-  if (silent_ticks_ < services_.options.election_ticks_min) ++silent_ticks_;
+  if (life_.tick()) core_->tick();
   if (!is_down()) leaderless_ticks_ = core_->leader() == NodeId() ? leaderless_ticks_ + 1 : 0;
   const Duration patience = services_.options.tick * services_.options.election_ticks_max;
   if (lost_leadership_ != kNever && services_.runtime.clock().now() - lost_leadership_ > patience) {
@@ -244,6 +246,13 @@ void Group::tick() {
     waiters_.abandon(applied());
   }
   if (core_->has_output()) loop_.wake(id_);
+}
+
+void Group::run_duties() {
+  for (LeaderDuty* const duty :
+       std::array<LeaderDuty*, 4>{&level_raiser_, &mover_, &date_corrector_, &expirer_}) {
+    if (!stopped_ && core_->role() == raft::Role::kLeader) duty->tick();
+  }
 }
 
 void Group::set_disk_stalled(bool stalled) {
@@ -260,10 +269,10 @@ Status Group::transfer_leadership(NodeId to) {
 }
 
 void Group::step(raft::Message message) {
-  if (stopped_ || !occupy()) return;
+  if (stopped_ || !life_.occupy()) return;
   if (services_.watch != nullptr) services_.watch->received(id_, message);
   if (message.type == raft::MessageType::kHeartbeat && message.term >= core_->term())
-    silent_ticks_ = 0;
+    life_.heard_leader();
   core_->step(std::move(message));
   if (core_->has_output()) loop_.wake(id_);
 }
@@ -321,63 +330,16 @@ void Group::take_output(std::vector<raft::Message>& out) {
     }
     // An entry of an earlier term may be committed, and yet be missing on a leader of the past.
     if (output.commit_changed && core_->log().term_at(core_->commit()) == core_->term())
-      known_commit_ = std::max(known_commit_, core_->commit());
+      life_.remember_commit(core_->commit(), core_->term());
     if (output.commit_changed && services_.watch != nullptr) {
       const bool leads = core_->role() == raft::Role::kLeader;
       services_.watch->committed(id_, core_->commit(), core_->log().term_at(core_->commit()),
                                  leads ? core_->term() : Term());
     }
     finish_reads(output);
-    if (output.healed != 0) heal(output.healed);
+    if (output.healed != 0) life_.heal(output.healed);
   }
   count_uncommitted();
-}
-
-std::string Group::loss() const {
-  if (set_aside_) return kSetAside;
-  if (auditor_.state_is_wrong()) return "a state that differed from the other replicas";
-  if (core_->state_lost()) return "the key-value store";
-  if (core_->damage().mark == 0) return {};
-  const auto& losses = services_.superblock.get().losses;
-  const auto loss = losses.find(id_);
-  return loss == losses.end() ? "?" : loss->second.where;
-}
-
-void Group::heal(uint64_t mark) {
-  if (std::exchange(healing_, true)) return;
-  services_.runtime.spawn("heal", [this, mark] {
-    forget_loss(mark);
-    healing_ = false;
-    services_.runtime.probe("replica.loss_healed");
-    services_.observer.log.info("raft", "lost log entries restored", {{"shard", id_}});
-    if (!stopped_) loop_.wake(id_);
-  });
-}
-
-void Group::forget_loss(uint64_t mark) {
-  const Status written = services_.superblock.change([&](wal::Superblock& block) {
-    const auto loss = block.losses.find(id_);
-    if (loss != block.losses.end() && loss->second.mark == mark) block.losses.erase(loss);
-  });
-  if (!written.ok()) {
-    services_.runtime.halt("the superblock cannot be written: " + written.to_string());
-  }
-  if (services_.watch != nullptr) services_.watch->healed(id_);
-  core_->mark_cleared(mark);
-}
-
-Status Group::accept_loss() {
-  DRUMLIN_CHECK(!set_aside_);
-  if (core_->damage().mark == 0) {
-    return {Code::kFailedPrecondition,
-            "shard " + id_.to_string() + " has lost nothing on this node"};
-  }
-  services_.observer.log.warn("raft", "operator accepted the loss of log entries",
-                              {{"shard", id_}, {"where", loss()}});
-  DRUMLIN_TRY(
-      services_.superblock.change([&](wal::Superblock& block) { block.losses.erase(id_); }));
-  core_->accept_loss();
-  return {};
 }
 
 // Called in each turn, as the core's uncommitted bytes change only with proposals, commits and
@@ -419,7 +381,7 @@ void Group::role_changed() {
   was_leader_ = leader;
   if (leader) {
     lost_leadership_ = kNever;
-    expiring_ = LogIndex();
+    expirer_.became_leader();
     auditor_.became_leader();
     services_.observer.log.debug("raft", "leader", {{"shard", id_}, {"term", core_->term()}});
     if (services_.watch != nullptr) {

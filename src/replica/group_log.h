@@ -33,6 +33,8 @@ class GroupLog {
   // removed. Does nothing if the log changes meanwhile, or exceeds Options::uncommitted_bytes.
   // Yields.
   void rewrite();
+  // As raft::Raft::set_cache_bytes().
+  void set_cache_bytes(size_t bytes) { core_.set_cache_bytes(bytes); }
   void stop() { stopped_ = true; }
 
  private:

@@ -26,7 +26,7 @@ void LeaderBalancer::tick(bool has_room) {
   const bool balances = services_.options.leader_balance > Duration(0);
   size_t begun = 0;
   for (const auto& [id, group] : groups_) {
-    if (group->vacant()) continue;
+    if (group->life().vacant()) continue;
     group->set_willing_to_lead(has_room && reaches_majority(*group));
     if (!balances || begun == kTransfersPerTick) continue;
     const NodeId to = services_.cluster.placement_of(id).preferred_leader;

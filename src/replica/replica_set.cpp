@@ -42,7 +42,7 @@ ReplicaSet::ReplicaSet(Services& services, Voters voters, Outbox::Peers peers)
       eviction_(services, static_cast<Loop&>(*this), groups_, repair_, proof_, strays_),
       scrub_(services, groups_, repair_),
       verifier_(services, groups_, upkeep_, repair_, scrub_, stopping_),
-      requests_(groups_, space_, health_, repair_),
+      requests_(services, groups_, space_, health_, repair_),
       inbox_({services, groups_, requests_, gate_, space_, health_, catch_up_, chunks_, repair_}),
       cached_bytes_(services.observer.metrics.counter(
           "drumlin_body_cached_bytes_total",
@@ -141,7 +141,7 @@ void ReplicaSet::set_peers(const Outbox::Peers& peers) {
   outbox_.set_peers(peers);
   clocks_.set_peers(clocks_of(peers));
   for (auto& [id, group] : groups_)
-    group->set_cache_bytes(peers.empty() ? 0 : services_.options.log_cache_bytes);
+    group->log().set_cache_bytes(peers.empty() ? 0 : services_.options.log_cache_bytes);
 }
 
 void ReplicaSet::stop() {
@@ -171,9 +171,8 @@ void ReplicaSet::tick() {
       bool migrates = std::any_of(groups_.begin(), groups_.end(), [](const auto& group) {
         return group.second->migrator().running();
       });
-      const bool complete = has_all_bodies();
       for (auto& [id, group] : groups_) {
-        if (group->vacant()) {
+        if (group->life().vacant()) {
           leads.push_back(false);
           continue;
         }
@@ -182,13 +181,10 @@ void ReplicaSet::tick() {
           services_.runtime.probe("never.work_without_a_turn");
         }
         group->tick();
-        group->raise_level();
-        group->move_to_target(complete && !repair_.awaits_drive(static_cast<uint32_t>(id.value())));
-        group->correct_time();
-        group->expire_objects();
+        group->run_duties();
         if (room && !migrates) group->migrator().tick();
         migrates = migrates || group->migrator().running();
-        if (room) group->audit();
+        if (room) group->auditor().tick();
         leads.push_back(group->core().role() == raft::Role::kLeader);
       }
       balancer_.tick(room && !space_.drives_are_full());
@@ -204,8 +200,9 @@ void ReplicaSet::tick() {
 }
 
 // A body that no replica has is not waited for.
-bool ReplicaSet::has_all_bodies() const {
-  return upkeep_.up_to_date() && !repair_.fetching() && repair_.tally().waiting == 0;
+bool ReplicaSet::has_all_bodies(GroupId group) const {
+  return upkeep_.up_to_date() && !repair_.fetching() && repair_.tally().waiting == 0 &&
+         !repair_.awaits_drive(static_cast<uint32_t>(group.value()));
 }
 
 // Removes rows in the kv that the shards no longer need.
@@ -217,7 +214,7 @@ void ReplicaSet::sweep() {
   do {
     for (auto& [id, group] : groups_) {
       if (stopping_.cancelled()) return;
-      group->sweep_snapshots(catch_up_.keeps_snapshot(id));
+      group->snapshots().sweep(catch_up_.keeps_snapshot(id));
     }
   } while (services_.runtime.sleep_for(kSweepPause, &stopping_).ok());
 }
@@ -228,7 +225,7 @@ Result<Blob> ReplicaSet::read_cached(Runtime& runtime, const bodies::BodyKey& bo
     return Status(Code::kWouldBlock);
   }
   const bool chunk = body.generation == bodies::BodyKey::kChunks;
-  if (chunk && groups_.at(GroupId(body.shard))->set_aside_anywhere())
+  if (chunk && groups_.at(GroupId(body.shard))->life().set_aside_anywhere())
     return Status(Code::kWouldBlock);
   if (chunk) chunks_.note_reader(body.shard, body.index, runtime.clock().now());
   Result<Blob> bytes = Status(Code::kWouldBlock);
@@ -286,7 +283,7 @@ size_t ReplicaSet::waiting() const {
 
 bool ReplicaSet::holds(uint32_t shard) const {
   const auto it = groups_.find(GroupId(shard));
-  return it != groups_.end() && it->second->held();
+  return it != groups_.end() && it->second->life().held();
 }
 
 NodeId ReplicaSet::leader(uint32_t shard) const {
@@ -296,7 +293,7 @@ NodeId ReplicaSet::leader(uint32_t shard) const {
 
 Term ReplicaSet::term(uint32_t shard) const {
   const auto it = groups_.find(GroupId(shard));
-  if (!admitted() || it == groups_.end() || it->second->vacant()) return {};
+  if (!admitted() || it == groups_.end() || it->second->life().vacant()) return {};
   return it->second->core().term();
 }
 
@@ -307,11 +304,11 @@ LogIndex ReplicaSet::applied(uint32_t shard) const {
 std::vector<ShardStatus> ReplicaSet::status() const {
   std::vector<ShardStatus> out;
   for (const auto& [id, group] : groups_) {
-    if (!group->held()) continue;
+    if (!group->life().held()) continue;
     const raft::Raft& core = group->core();
     out.push_back(ShardStatus{static_cast<uint32_t>(id.value()), core.role(), core.leader(),
                               core.term(), core.commit(), group->applied(), core.durable(),
-                              core.last_index(), group->loss(), core.copies(),
+                              core.last_index(), group->life().loss(), core.copies(),
                               core.members().all().size(), group->applier().level(),
                               group->migrator().pending(), group->is_down()});
   }

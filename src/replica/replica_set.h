@@ -17,6 +17,8 @@
 //   chunks.h, chunk_upkeep.h    chunks of large objects: stored here, and removed in the end
 //   repair.h, scrub.h           missing or damaged bytes: found, and fetched from other replicas
 //   coding/coder.h              large bodies as fragments on any nodes, instead of whole copies
+//   leader_duties.h             what a leader does by itself: moves, feature levels, expiry
+//   members/life_cycle.h        how a replica begins and ends
 //   auditor.h                   a replica whose state differs from that of the others
 //   migrator.h                  data of before a feature level, brought into its form
 //   verifier.h                  an operator asks whether all data is there
@@ -180,6 +182,7 @@ class ReplicaSet : public LocalReplicas, private Loop {
     outbox_.tell(to, kind, std::move(payload));
   }
   ChunkTracker* bodies() override { return &upkeep_; }
+  bool has_all_bodies(GroupId group) const override;
   Cancellation* stopping() override { return &stopping_; }
   Semaphore& snapshot_turns(NodeId peer) override;
 
@@ -187,7 +190,6 @@ class ReplicaSet : public LocalReplicas, private Loop {
   void wal_durable(Lsn lsn);
   void tick();
   void sweep();
-  bool has_all_bodies() const;
 
   Services& services_;
   const Voters voters_;

@@ -390,8 +390,8 @@ std::optional<Audit> audit_in(std::string_view encoded) {
   return get<Audit>(command->payload);
 }
 
-bool is_finish(std::string_view encoded) {
-  return encoded.size() > kKindAt && static_cast<uint8_t>(encoded[kKindAt]) == kKindOf<Finish>;
+size_t kind_of(std::string_view encoded) {
+  return encoded.size() > kKindAt ? static_cast<uint8_t>(encoded[kKindAt]) : SIZE_MAX;
 }
 
 bool needs_sync(std::string_view encoded) {

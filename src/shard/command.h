@@ -371,8 +371,12 @@ std::string_view kind_name(std::string_view encoded);
 uint32_t level_of(std::string_view encoded);
 // If the command is one. Made by encode(), of any release.
 std::optional<Audit> audit_in(std::string_view encoded);
-// Whether the command is a Finish. Made by encode(), of any release.
-bool is_finish(std::string_view encoded);
+// The index of the command's type in Payload. The same requirement.
+size_t kind_of(std::string_view encoded);
+template <typename T>
+bool is_kind(std::string_view encoded) {
+  return kind_of(encoded) == Payload::kIndexOf<T>;
+}
 // Whether the command must be synced under every policy of the log. The same requirement.
 bool needs_sync(std::string_view encoded);
 // The large bodies whose chunks a replica must have before the command is in its log.

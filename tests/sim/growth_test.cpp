@@ -50,7 +50,7 @@ bool has_its_share(node::Node* node) {
   size_t replicas = 0;
   size_t leads = 0;
   for (const auto& [id, group] : node->parts().replicas->groups()) {
-    if (group->vacant()) continue;
+    if (group->life().vacant()) continue;
     const size_t copies = id == GroupId(0) ? 5 : 3;  // the catalogue has more
     if (group->core().leader() == NodeId() || group->core().members().all().size() != copies)
       return false;

@@ -4,11 +4,11 @@
 #include <algorithm>
 #include <boost/json.hpp>
 #include "base/codec.h"
+#include "membership/controller.h"
 #include "membership/join.h"
 #include "node/admin/admin.h"
 #include "node/admin/capacity.h"
 #include "placement/changes.h"
-#include "membership/controller.h"
 
 namespace drumlin::node {
 namespace {

@@ -30,7 +30,7 @@ boost::json::array newest_entries(replica::Group& group, uint32_t limit) {
   for (LogIndex index = group.core().durable();
        index > group.core().log().start() && out.size() < limit && bytes < kMaxLogBytesRead;
        index = LogIndex(index.value() - 1)) {
-    const auto read = group.read_log(index, index, kMaxLogBytesRead);
+    const auto read = group.log().read(index, index, kMaxLogBytesRead);
     if (!read.ok() || read->empty()) break;
     const raft::Entry& entry = read->front();
     bytes += entry.data.size();
@@ -66,7 +66,7 @@ std::map<NodeId, boost::json::object> ask_replicas(const LocalNode& parts,
 
 Result<std::string> answer_shard_log(const ShardLogs::Parts& parts, const ReadShardLog& request) {
   replica::Group* const group = parts.replicas.group(request.shard);
-  if (group == nullptr || group->vacant()) return Status(Code::kNotFound);
+  if (group == nullptr || group->life().vacant()) return Status(Code::kNotFound);
   boost::json::array entries = newest_entries(*group, request.limit);
   const raft::Raft& core = group->core();
   return boost::json::serialize(boost::json::object{{"node", parts.config.id.value()},

@@ -26,7 +26,7 @@ struct ReplicaFacts {
   size_t copies = 0;  // complete ones, if this node leads; 0: it does not, or does not know yet
   bool below_level = false;  // the shard's feature level is below that of this release
   std::string migration = {};
-  bool set_aside = false;  // as Group::set_aside()
+  bool set_aside = false;  // as LifeCycle::set_aside()
 };
 
 // A data drive.

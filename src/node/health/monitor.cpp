@@ -31,7 +31,8 @@ bool Monitor::is_away(NodeId node) const {
 void Monitor::run(Cancellation& stop) {
   const Clock& clock = parts_.runtime.clock();
   do {
-    const bool takes_part = parts_.replicas.holds(0) && !parts_.replicas.group(0)->set_aside();
+    const bool takes_part =
+        parts_.replicas.holds(0) && !parts_.replicas.group(0)->life().set_aside();
     const bool answered = takes_part || ask_catalogue();
     if (answered) catalogue_answered_at_ = clock.now();
     catalogue_answers_ = catalogue_answered_at_ &&
@@ -127,7 +128,7 @@ void Monitor::add_replicas(Facts& out) const {
                                  copies,
                                  shard.level < parts_.config.feature_level,
                                  std::move(shard.migration),
-                                 parts_.replicas.group(shard.shard)->set_aside()};
+                                 parts_.replicas.group(shard.shard)->life().set_aside()};
   }
 }
 

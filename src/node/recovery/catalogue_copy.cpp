@@ -88,9 +88,10 @@ Result<std::string> CatalogueCopy::answer(const GetCatalogue& request) {
       bytes = shard::encode(whole);
       return shard::Catalogue{whole.term, whole.index, whole.date, whole.digest};
     };
-    const uint64_t state = group.states_discarded();
+    const uint64_t state = group.life().states_discarded();
     DRUMLIN_ASSIGN(shard::Catalogue head, replica::read_state(parts_.services, group, read));
-    if (state != group.states_discarded()) return Status(Code::kUnavailable, "the state was wrong");
+    if (state != group.life().states_discarded())
+      return Status(Code::kUnavailable, "the state was wrong");
     offered_ = std::move(head);
     offered_bytes_ = std::move(bytes);
     offered_until_ = after(parts_.runtime.clock(), interval(offered_bytes_.size()) / 2);

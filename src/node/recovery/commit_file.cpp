@@ -35,7 +35,7 @@ void load_commits(const LocalNode& self, const replica::Groups& groups) {
   for (const auto& [id, group] : groups) {
     const LogIndex index(in.u64());
     const Term term(in.u64());
-    if (in.ok()) group->remember_commit(index, term);
+    if (in.ok()) group->life().remember_commit(index, term);
   }
 }
 
@@ -48,7 +48,7 @@ void record_commits(const LocalNode& self, const replica::Groups& groups) {
     if (self.config.members.size() == 1) continue;
     now.clear();
     for (const auto& [id, group] : groups)
-      now.push_back(group->known_commit());
+      now.push_back(group->life().known_commit());
     if (now != written && write_commits(self.runtime.disk(), file, now).ok()) written = now;
   }
 }

@@ -35,9 +35,9 @@ ReplicaView view_of(const ShardRecovery::Parts& parts, const replica::Group& gro
   ReplicaView out;
   if (!parts.peer_disks.admitted()) {
     out.copy = Copy::kUnused;
-  } else if (group.vacant() || (on_new_disk && group.applied() == LogIndex())) {
+  } else if (group.life().vacant() || (on_new_disk && group.applied() == LogIndex())) {
     out.copy = Copy::kNone;
-  } else if (group.set_aside()) {
+  } else if (group.life().set_aside()) {
     out.copy = Copy::kSetAside;
   } else if (on_new_disk || (core.state_lost() && !votes)) {
     out.copy = Copy::kFilling;
@@ -111,12 +111,14 @@ Result<std::string> ShardRecovery::answer(const RecoveryStep& step) {
     case Step::kCatalogue:
       return own_catalogue();
     case Step::kApplyLog:
-      DRUMLIN_TRY(group->apply_whole_log(after(parts_.runtime.clock(), kRecoveryStepTimeout)));
+      DRUMLIN_TRY(
+          group->life().apply_whole_log(after(parts_.runtime.clock(), kRecoveryStepTimeout)));
       return std::string();
     case Step::kRestart: {
       DRUMLIN_ASSIGN(const shard::Restart order, shard::decode_restart(step.order));
       DRUMLIN_TRY(raft::Membership::decode(order.members).status());
-      DRUMLIN_TRY(group->restart(order, after(parts_.runtime.clock(), kRecoveryStepTimeout / 2)));
+      DRUMLIN_TRY(
+          group->life().restart(order, after(parts_.runtime.clock(), kRecoveryStepTimeout / 2)));
       return std::string();
     }
     default:
@@ -308,11 +310,11 @@ Result<std::string> ShardRecovery::give_up_copy(uint32_t number, const placement
           : " So are the large bodies that only this copy has: that node "
             "lacks some, or has not checked yet. Run `drumlin admin repair` there first.";
   replica::Group& group = *parts_.replicas.group(number);
-  if (!group.set_aside())  // the question above has yielded
+  if (!group.life().set_aside())  // the question above has yielded
     return Status(Code::kFailedPrecondition, "another command has given this copy up meanwhile");
   if (!dry_run) {
-    DRUMLIN_TRY(
-        group.give_up_copy([&] { return parts_.replicas.chunk_store().remove_all(number); }));
+    DRUMLIN_TRY(group.life().give_up_copy(
+        [&] { return parts_.replicas.chunk_store().remove_all(number); }));
   }
   return fmt::format(
       "This node's copy of shard {} is deleted, and filled again from node {}. The acknowledged "
@@ -345,9 +347,9 @@ Result<std::string> ShardRecovery::restart_without_copy(uint32_t number, bool dr
 
 Result<std::string> ShardRecovery::accept_loss(uint32_t number, bool dry_run) {
   replica::Group* const group = parts_.replicas.group(number);
-  if (group == nullptr || !(group->held() || group->set_aside()))
+  if (group == nullptr || !(group->life().held() || group->life().set_aside()))
     return Status(Code::kNotFound, fmt::format("this node holds no shard {}", number));
-  if (!group->set_aside() && group->core().damage().mark == 0) {
+  if (!group->life().set_aside() && group->core().damage().mark == 0) {
     return Status(Code::kFailedPrecondition,
                   fmt::format("shard {} has lost nothing on this node", number));
   }
@@ -361,7 +363,7 @@ Result<std::string> ShardRecovery::accept_loss(uint32_t number, bool dry_run) {
   // An empty disk that forgot its loss could be elected, and would replace the remaining copies.
   const bool led = best != NodeId() && views.at(best).leads;
   const bool is_new = is_on_new_disk(parts_, group->id()) && best != parts_.config.id;
-  if (!led && !group->set_aside() && all_know_views && (best == NodeId() || is_new))
+  if (!led && !group->life().set_aside() && all_know_views && (best == NodeId() || is_new))
     return restart_without_copy(number, dry_run);
 
   const auto own = replica::read_state(parts_.services, *group, shard::read_contents);
@@ -371,7 +373,7 @@ Result<std::string> ShardRecovery::accept_loss(uint32_t number, bool dry_run) {
     holds += fmt::format("Its log has {} further entries, whose writes are not counted.\n",
                          last.value() - group->applied().value());
   }
-  if (group->set_aside()) {
+  if (group->life().set_aside()) {
     DRUMLIN_ASSIGN(const std::string cost, give_up_copy(number, views, dry_run));
     return cost + holds;
   }
@@ -384,8 +386,8 @@ Result<std::string> ShardRecovery::accept_loss(uint32_t number, bool dry_run) {
   const std::string cost = fmt::format(
       "Shard {} goes on without what this node has lost ({}). Every acknowledged write that none "
       "of its running replicas has is lost, and a replica that is down must not be needed again.\n",
-      number, group->loss());
-  if (!dry_run) DRUMLIN_TRY(group->accept_loss());
+      number, group->life().loss());
+  if (!dry_run) DRUMLIN_TRY(group->life().accept_loss());
   return cost + holds;
 }
 

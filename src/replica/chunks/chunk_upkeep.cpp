@@ -71,7 +71,7 @@ void ChunkUpkeep::coded(uint32_t shard, const std::vector<uint64_t>& bodies, boo
 void ChunkUpkeep::drives_changed() {
   chunks_.drives_changed();
   for (const auto& [id, group] : groups_) {
-    if (!group->vacant()) reconcile(static_cast<uint32_t>(id.value()));
+    if (!group->life().vacant()) reconcile(static_cast<uint32_t>(id.value()));
   }
 }
 
@@ -156,7 +156,7 @@ void ChunkUpkeep::run(Cancellation& stop) {
   services_.runtime.spawn("leftovers", [this, &stop] { end_leftovers(stop); });
   if (!services_.kv.durable()) return;  // a store in memory has no large bodies
   for (const auto& [id, group] : groups_) {
-    if (group->vacant()) continue;
+    if (group->life().vacant()) continue;
     const auto shard = static_cast<uint32_t>(id.value());
     to_reconcile_.insert(shard);
     if (services_.options.log_may_be_short) lost_ends_[shard] = LogIndex(0);

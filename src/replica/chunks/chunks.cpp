@@ -30,7 +30,7 @@ Chunks::Chunks(Services& services, const Groups& groups, Space& space)
 
 bool Chunks::occupies(uint32_t shard) const {
   const auto group = groups_.find(GroupId(shard));
-  return group != groups_.end() && group->second->occupy();
+  return group != groups_.end() && group->second->life().occupy();
 }
 
 // Reads the disk if necessary.
@@ -128,7 +128,7 @@ Result<uint64_t> Chunks::move_to_file(uint32_t shard, uint64_t number) {
                  read_state(services_, group, [&](const auto& view, const auto& keys) {
                    return shard::read_large_body(view, keys, number);
                  }));
-  if (!body || body->coded() || group.vacant() || !uses_files(shard)) return 0;
+  if (!body || body->coded() || group.life().vacant() || !uses_files(shard)) return 0;
   DRUMLIN_TRY(space_.admit_body(body->size, /*wanted=*/false, /*to_file=*/true));
   const auto move = [&]() -> Status {
     DRUMLIN_TRY(store_.finish(shard, *body, /*in_file=*/true));
@@ -148,9 +148,9 @@ void Chunks::drives_changed() {
 Result<Blob> Chunks::read(const ChunkId& id, uint64_t first, uint64_t count) {
   const auto group = groups_.find(GroupId(id.shard));
   if (group == groups_.end()) return Status(Code::kUnavailable, "not a replica");
-  if (group->second->vacant()) return Status(Code::kFailedPrecondition, "not a replica");
+  if (group->second->life().vacant()) return Status(Code::kFailedPrecondition, "not a replica");
   // The shard's present history may have another body under this number.
-  if (group->second->set_aside()) return Status(Code::kUnavailable, kSetAside);
+  if (group->second->life().set_aside()) return Status(Code::kUnavailable, kSetAside);
   note_reader(id.shard, id.body, services_.runtime.clock().now());
   Result<Blob> bytes = store_.read(id, first, count);
   if (bytes.ok()) return bytes;
@@ -283,7 +283,8 @@ Result<std::vector<uint64_t>> Chunks::list_strays(uint32_t shard) {
   if (storing_[shard] > 0) return Status(Code::kUnavailable, "chunks are still being written");
   if (services_.files != nullptr) {
     for (const drives::FileId& id : services_.files->idle_since(kNever)) {
-      if (id.shard != shard || !id.is_copy() || !groups_.at(GroupId(shard))->vacant()) continue;
+      if (id.shard != shard || !id.is_copy() || !groups_.at(GroupId(shard))->life().vacant())
+        continue;
       forget(shard, id.body);
       services_.files->abandon(id);
     }
@@ -301,7 +302,7 @@ Status Chunks::remove_all(uint32_t shard) {
 }
 
 Status Chunks::remove_stray(uint32_t shard, uint64_t body) {
-  return groups_.at(GroupId(shard))->while_vacant([&] {
+  return groups_.at(GroupId(shard))->life().while_vacant([&] {
     forget(shard, body);
     return store_.remove(shard, body);
   });

@@ -68,7 +68,7 @@ bool Gate::fetch(const Group& group, const raft::Entry& entry, LogIndex commit, 
 }
 
 void Gate::step(Group& group, raft::Message message) {
-  if (!group.occupy()) return;
+  if (!group.life().occupy()) return;
   const size_t n = first_lacking(group, message);
   if (n < message.entries.size()) {
     hold(group, rest_of(message, n));
@@ -85,12 +85,12 @@ void Gate::hold(Group& group, raft::Message message) {
     const Duration patience = services_.runtime.buggify(
         "replica.hasty_gate", services_.options.request_timeout, 1ms, 200ms);
     const Instant deadline = after(services_.runtime.clock(), patience);
-    const uint64_t state = group.states_discarded();
+    const uint64_t state = group.life().states_discarded();
     size_t n = 0;
     while (n < held.entries.size() && fetch(group, held.entries[n], held.commit, deadline))
       ++n;
     waiting_.erase(group.id());
-    if (n == 0 || state != group.states_discarded()) return;
+    if (n == 0 || state != group.life().states_discarded()) return;
     cut(held, n);
     group.step(std::move(held));
   });

@@ -169,7 +169,7 @@ CodingReport Coder::without(NodeId node) const {
 }
 
 Result<InspectedShard> Coder::inspect(uint32_t shard) {
-  return ask_inspection({shard, nodes_.self().value(), groups_.at(GroupId(shard))->held()});
+  return ask_inspection({shard, nodes_.self().value(), groups_.at(GroupId(shard))->life().held()});
 }
 
 Result<bool> Coder::fragments_suffice(uint32_t shard) {
@@ -184,7 +184,8 @@ Result<InspectedShard> Coder::ask_inspection(const InspectShard& request) {
 
 Result<Group*> Coder::replica_of(uint32_t shard) const {
   const auto group = groups_.find(GroupId(shard));
-  if (group == groups_.end() || !group->second->held() || !group->second->loss().empty())
+  if (group == groups_.end() || !group->second->life().held() ||
+      !group->second->life().loss().empty())
     return Status(Code::kUnavailable, "this node has no sound replica of the shard");
   return group->second.get();
 }

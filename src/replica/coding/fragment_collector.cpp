@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "replica/coding/decisions.h"
 #include "replica/group.h"
 #include "replica/repair/check_interval.h"
 
@@ -44,17 +45,6 @@ bool is_set_aside(const Services& services, uint32_t shard) {
 }
 
 }  // namespace
-
-// A single vote against keeping may come from a voter that is ahead of the others. Earlier releases
-// call every stray garbage, so one vote for a stray is enough to leave the decision to the leader.
-Verdict verdict_of_majority(const std::vector<Verdict>& votes, size_t voters) {
-  const auto majority = static_cast<ptrdiff_t>(voters / 2 + 1);
-  const ptrdiff_t stray = std::ranges::count(votes, Verdict::kStray);
-  const ptrdiff_t against = stray + std::ranges::count(votes, Verdict::kGarbage);
-  if (against >= majority) return stray > 0 ? Verdict::kStray : Verdict::kGarbage;
-  const bool needed = against == 0 && std::ranges::count(votes, Verdict::kNeeded) >= majority;
-  return needed ? Verdict::kNeeded : Verdict::kUndecided;
-}
 
 std::vector<NodeId> possible_leaders(const Services& services, uint32_t shard) {
   const ShardPlacement& placement = services.cluster.placement_of(GroupId(shard));
@@ -262,6 +252,7 @@ bool FragmentCollector::release(uint32_t shard, const std::vector<drives::FileId
 
 // The file may be written again meanwhile, and then stays in doubt.
 void FragmentCollector::remove(const drives::FileId& id) {
+  DRUMLIN_CHECK(!id.is_copy());  // no verdict is about a whole copy
   const uint64_t began = doubts_;
   if (!services_.files->remove(id).ok()) return;
   services_.runtime.probe("coding.fragment_removed");

@@ -23,8 +23,6 @@ inline drives::FileId file_of(uint32_t shard, const shard::FragmentName& name) {
   return {shard, name.body, name.attempt, name.slot, name.assignment};
 }
 
-// What follows from the verdicts of those voters that have answered.
-shard::Verdict verdict_of_majority(const std::vector<shard::Verdict>& votes, size_t voters);
 // The nodes that may lead the shard.
 std::vector<NodeId> possible_leaders(const Services& services, uint32_t shard);
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "replica/coding/decisions.h"
 #include "replica/read_state.h"
 #include "replica/repair/check_interval.h"
 #include "shard/coding/rows.h"
@@ -211,7 +212,7 @@ Rebuilder::Health Rebuilder::health(const Epochs& epochs) const {
   Health out;
   for (const shard::StripeSet& set : context_.stripes.sets) {
     size_t down = 0;
-    std::map<uint64_t, size_t> lacks;
+    std::vector<const std::set<uint64_t>*> missing;
     for (const Target& target : targets()) {
       if (target.set != set.id) continue;
       const bool answers = epochs.contains(NodeId(target.node));
@@ -220,17 +221,11 @@ Rebuilder::Health Rebuilder::health(const Epochs& epochs) const {
       if (known != compared_.end()) out.to_restore += known->second.missing.size();
       if (!is_holder(target)) continue;
       if (!answers) ++down;
-      if (!answers || known == compared_.end()) continue;
-      for (const uint64_t body : known->second.missing)
-        ++lacks[body];
+      if (answers && known != compared_.end()) missing.push_back(&known->second.missing);
     }
-    out.degraded += down > 0 ? set.bodies : lacks.size();
-    const auto has_too_few = [&](const auto& body) {
-      return down + body.second > set.scheme.parity;
-    };
-    out.unreadable += down > set.scheme.parity
-                          ? set.bodies
-                          : static_cast<uint64_t>(std::ranges::count_if(lacks, has_too_few));
+    const SetHealth of_set = health_of(set, down, missing);
+    out.degraded += of_set.degraded;
+    out.unreadable += of_set.unreadable;
   }
   return out;
 }

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "replica/coding/decisions.h"
 #include "replica/read_state.h"
 #include "shard/read_value.h"
 
@@ -166,12 +167,11 @@ Status ShardCoder::plan_moves() {
     for (uint32_t slot = 0; slot < set.slots.size(); ++slot) {
       const auto& [holder, successor] = set.slots[slot];
       const uint64_t node = planned.empty() ? holder.node : planned[slot].value();
-      // A slot can move to its own holder, as when it returns to a node that still has garbage.
-      const bool renews = successor.node == node || (set.bodies > 1 && renews_slot());
+      const bool renews = successor.node != node && set.bodies > 1 && renews_slot();
       shard::MoveSlot move;
       move.set = set.id;
       move.slot = slot;
-      move.node = node == holder.node && !renews ? 0 : node;
+      move.node = successor_for(set.slots[slot], node, renews);
       if (move.node == successor.node) continue;
       if (move.node != 0) ++report_.slots[NodeId(move.node)];
       DRUMLIN_TRY(context_.propose(move).status());

@@ -89,15 +89,16 @@ CopyAnswers CopyProof::ask_earlier_release(NodeId node, const AskCopies& request
 
 Result<CopyAnswers> CopyProof::answer(const AskCopies& request) {
   const auto found = groups_.find(GroupId(request.shard));
-  if (found == groups_.end() || found->second->vacant() || found->second->set_aside() ||
-      found->second->core().state_lost())
+  if (found == groups_.end() || found->second->life().vacant() ||
+      found->second->life().set_aside() || found->second->core().state_lost())
     return Status(Code::kUnavailable, "this node has no state of the shard");
   Group& group = *found->second;
   const LogIndex applied = group.applied();
-  const uint64_t discarded = group.states_discarded();
+  const uint64_t discarded = group.life().states_discarded();
   CopyAnswers out;
-  out.complete = group.loss().empty() && group.core().last_index().value() >= request.index &&
-                 upkeep_.up_to_date() && repair_.lacks_nothing();
+  out.complete = group.life().loss().empty() &&
+                 group.core().last_index().value() >= request.index && upkeep_.up_to_date() &&
+                 repair_.lacks_nothing();
   DRUMLIN_ASSIGN(const auto bodies,
                  read_state(services_, group, [&](const auto& view, const auto& keys) {
                    return look_up_bodies(view, keys, request.bodies);
@@ -125,7 +126,7 @@ Result<CopyAnswers> CopyProof::answer(const AskCopies& request) {
     }
     out.states.push_back(static_cast<uint8_t>(state));
   }
-  if (discarded != group.states_discarded() || group.core().state_lost())
+  if (discarded != group.life().states_discarded() || group.core().state_lost())
     return Status(Code::kUnavailable, "the state of the shard was discarded meanwhile");
   return out;
 }

@@ -43,7 +43,7 @@ Result<SoleCopies> find_sole_copies(const drives::DrivePtr& drive, Services& ser
                                     const Groups& groups, CopyProof& proof) {
   SoleCopies out;
   for (const auto& [id, group] : groups) {
-    const bool vacant = group->vacant();
+    const bool vacant = group->life().vacant();
     const AskCopies request{static_cast<uint32_t>(id.value()),
                             vacant ? 0 : group->applied().value()};
     if (vacant && !may_have_copies(*services.files, request.shard, drive)) continue;

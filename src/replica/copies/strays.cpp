@@ -53,7 +53,7 @@ void Strays::look_at(uint32_t shard) {
 void Strays::look_at_all() {
   damaged_.clear();
   for (const auto& [id, group] : groups_) {
-    if (group->vacant()) look_at(static_cast<uint32_t>(id.value()));
+    if (group->life().vacant()) look_at(static_cast<uint32_t>(id.value()));
   }
 }
 
@@ -82,12 +82,12 @@ void Strays::run(Cancellation& stop) {
 // True: the shard has no strays. The copies of a replica that has returned are its own again.
 bool Strays::clear(uint32_t shard, Cancellation& stop) {
   const Group& group = *groups_.at(GroupId(shard));
-  if (!group.vacant()) return true;
+  if (!group.life().vacant()) return true;
   const auto bodies = chunks_.list_strays(shard);
   if (!bodies.ok()) return false;
   size_t kept = 0;
   std::optional<bool> fragments_suffice;  // asked once, because all holders list their files for it
-  for (std::span<const uint64_t> rest = *bodies; !rest.empty() && group.vacant();) {
+  for (std::span<const uint64_t> rest = *bodies; !rest.empty() && group.life().vacant();) {
     const auto some = rest.first(std::min(rest.size(), CopyProof::kBodiesPerRequest));
     rest = rest.subspan(some.size());
     const Result<size_t> removed = clear_some(shard, some, fragments_suffice, stop);

@@ -105,7 +105,7 @@ void CatchUp::ask_leader(Group& group, Cancellation& stop) {
   if (group.applied() >= index) services_.runtime.probe("disk.caught_up_with_deletions");
   if (transfer_->too_large) too_large_[group.id()] = {promise->size, free_bytes};
   transfer_.reset();
-  group.sweep_snapshots(keeps_snapshot(group.id()));
+  group.snapshots().sweep(keeps_snapshot(group.id()));
 }
 
 // The leader sends a snapshot to a follower that needs entries which the log no longer has.

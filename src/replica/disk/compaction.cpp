@@ -201,7 +201,7 @@ void Compaction::cut(const std::map<GroupId, LogIndex>& kept_by_kv,
 void Compaction::move_stragglers() {
   for (const auto& [id, index] : services_.wal.older_than(services_.options.wal_max_bytes)) {
     const auto group = groups_.find(id);
-    if (group != groups_.end()) group->second->rewrite_log();
+    if (group != groups_.end()) group->second->log().rewrite();
   }
 }
 

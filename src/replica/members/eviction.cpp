@@ -24,12 +24,12 @@ Eviction::Eviction(Services& services, Loop& loop, const Groups& groups, Repair&
 void Eviction::tick() {
   if (running_ || services_.runtime.clock().now() < not_before_) return;
   not_before_ = after(services_.runtime.clock(), kEvictionPause);
-  const auto seems_removed = [](const auto& each) { return each.second->seems_removed(); };
+  const auto seems_removed = [](const auto& each) { return each.second->life().seems_removed(); };
   if (std::ranges::none_of(groups_, seems_removed)) return;
   running_ = true;
   services_.runtime.spawn("eviction", [this] {
     for (const auto& [id, group] : groups_) {
-      if (group->seems_removed() && !loop_.stopping()->cancelled()) evict(*group);
+      if (group->life().seems_removed() && !loop_.stopping()->cancelled()) evict(*group);
     }
     running_ = false;
   });
@@ -38,7 +38,7 @@ void Eviction::tick() {
 void Eviction::evict(Group& group) {
   const auto shard = static_cast<uint32_t>(group.id().value());
   const Result<CopyProof::Members> members = proof_.members_of(shard);
-  if (!members.ok() || !group.drop(members->committed)) return;
+  if (!members.ok() || !group.life().drop(members->committed)) return;
   repair_.forget_given_up(shard);
   strays_.look_at(shard);
   dropped_.Increment();

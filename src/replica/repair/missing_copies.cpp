@@ -16,10 +16,10 @@ void find_missing_copies(Services& services, const Groups& groups, Repair& repai
   while (services.runtime.sleep_for(least, &stop).ok()) {
     for (const auto& [id, group] : groups) {
       const Instant began = clock.now();
-      if (stop.cancelled() || group->vacant() || began < due[id]) continue;
+      if (stop.cancelled() || group->life().vacant() || began < due[id]) continue;
       const Result<Census> census = Census::take(services, *group);
       due[id] = clock.now() + check_interval(least, clock.now() - began, groups.size());
-      if (!census.ok() || group->vacant()) continue;  // ChunkUpkeep deals with errors
+      if (!census.ok() || group->life().vacant()) continue;  // ChunkUpkeep deals with errors
       for (const shard::LargeBody& body : census->lacking)
         repair.want(static_cast<uint32_t>(id.value()), body);
     }

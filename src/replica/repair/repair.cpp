@@ -79,7 +79,7 @@ std::vector<NodeId> Repair::others(uint32_t shard) const {
   const raft::Raft& core = group.core();
   // The log of a replica that is being filled does not know the members yet.
   raft::Nodes nodes = services_.cluster.placement_of(group.id()).holders;
-  if (group.held()) nodes.merge(core.members().all());
+  if (group.life().held()) nodes.merge(core.members().all());
   nodes.insert(core.leader());
   std::vector<NodeId> out;
   std::ranges::copy_if(nodes, std::back_inserter(out), [this](NodeId node) {
@@ -188,7 +188,7 @@ void Repair::probe_absent_drives() {
 Status Repair::complete(uint32_t shard, const shard::LargeBody& body, Instant deadline, Rate rate) {
   for (bool first = true; !chunks_.here(shard, body);) {
     if (stops()) return {Code::kUnavailable, "this node stops"};
-    if (groups_.at(GroupId(shard))->vacant()) return {Code::kUnavailable, "not a replica"};
+    if (groups_.at(GroupId(shard))->life().vacant()) return {Code::kUnavailable, "not a replica"};
     const Instant began = services_.runtime.clock().now();
     const bool drive_was_away = services_.files != nullptr && services_.files->drives().away();
     const auto lacking = chunks_.try_finish(shard, body);
@@ -298,7 +298,8 @@ void Repair::complete_next(RepairJob job) {
       shard, job.body, after(services_.runtime.clock(), 2 * kChunkFetchTimeout), Rate::kLimited);
   if (here.is(Code::kNoSpace)) services_.runtime.sleep_for(kChunkPollInterval).ignore();
   const Result<bool> gone = here.ok() ? false : chunks_.is_gone(shard, body);
-  const bool needed = !groups_.at(GroupId(shard))->vacant() && !here.ok() && !(gone.ok() && *gone);
+  const bool needed =
+      !groups_.at(GroupId(shard))->life().vacant() && !here.ok() && !(gone.ok() && *gone);
   std::optional<Lack> lack;
   if (needed && (here.is(Code::kUnavailable) || here.is(Code::kNoSpace))) {
     lack = Lack::kOverdue;

@@ -31,7 +31,7 @@ Status Verifier::begin(Task task) {
   report_.running = true;
   std::vector<Group*> held;
   for (const auto& [id, group] : groups_) {
-    if (group->held()) held.push_back(group.get());
+    if (group->life().held()) held.push_back(group.get());
   }
   report_.shards = static_cast<uint32_t>(held.size());
   services_.runtime.spawn("verify", [this, held = std::move(held)] { run(held); });
@@ -55,7 +55,7 @@ void Verifier::run(const std::vector<Group*>& held) {
     if (stop_.cancelled()) return;
     const Census census = check(*group);
     ++report_.shards_done;
-    const bool lost = !group->loss().empty();
+    const bool lost = !group->life().loss().empty();
     report_.lost += lost ? 1 : 0;
     report_.incomplete += census.lacking.size();
     report_.orphans += census.orphans.size();
@@ -87,7 +87,7 @@ bool Verifier::await_repair(std::vector<Group*> incomplete) {
     report_.incomplete_objects.clear();
     std::erase_if(incomplete, [&](Group* group) {
       const Census census = check(*group);
-      const bool lost = group->held() && !group->loss().empty();
+      const bool lost = group->life().held() && !group->life().loss().empty();
       shards += lost ? 1 : 0;
       bodies += census.lacking.size();
       missing += census.lacking_chunks + (lost ? 1 : 0);

@@ -82,7 +82,8 @@ void Inbox::take_raft(NodeId from, const Blob& payload) {
       continue;
     }
     if (entries) parts_.space.took(entry_bytes(message.message));
-    if (group->follows(message.message)) parts_.gate.step(*group, std::move(message.message));
+    if (group->life().follows(message.message))
+      parts_.gate.step(*group, std::move(message.message));
   }
 }
 
@@ -109,7 +110,7 @@ void Inbox::take_audited(NodeId from, std::string_view payload) {
     return;
   }
   Group* const group = find(GroupId(audited->shard));
-  if (group != nullptr) group->hear(from, audited->index, audited->hash);
+  if (group != nullptr) group->auditor().hear(from, audited->index, audited->hash);
 }
 
 void Inbox::drop_undecodable(NodeId from, const Status& why) {
@@ -134,7 +135,7 @@ Result<QueryReply> Inbox::query(NodeId from, QueryRequest& request) {
 
 Result<SnapshotReply> Inbox::take_snapshot(NodeId from, const SnapshotPart& part) {
   Group* const group = find(GroupId(part.shard));
-  if (group == nullptr || !parts_.requests.admitted() || !group->occupy()) {
+  if (group == nullptr || !parts_.requests.admitted() || !group->life().occupy()) {
     return Status(Code::kUnavailable, "not a replica (yet)");
   }
   if (from != group->core().leader() && !group->core().members().contains(from)) {
@@ -143,7 +144,7 @@ Result<SnapshotReply> Inbox::take_snapshot(NodeId from, const SnapshotPart& part
   if (!parts_.catch_up.admit_snapshot(group->id(), part.wire_bytes)) {
     return Status(Code::kNoSpace, "no room for a snapshot");
   }
-  return group->receive_snapshot(part);
+  return group->life().receive_snapshot(part);
 }
 
 Result<ConfirmedMembers> Inbox::committed_members(uint32_t shard) const {

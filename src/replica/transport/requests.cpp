@@ -9,6 +9,27 @@ Group* Requests::find(uint32_t shard) const {
   return it == groups_.end() ? nullptr : it->second.get();
 }
 
+// OK if the shard has reached the level. kUnavailable: it will, if all nodes are up; kUnsupported: a
+// node must be upgraded first.
+Status Requests::check_level(Group& group, uint32_t level) const {
+  if (level <= group.applier().level()) return {};
+  if (level > shard::kNewestLevel)
+    return {Code::kUnsupported, "this release does not know the command"};
+  const std::string name = "feature level " + std::to_string(level) + " (" +
+                           std::string(shard::kFeatures.at(level)) + ")";
+  const auto lacks = [&](NodeId node) {
+    return Status(Code::kUnsupported, "node " + node.to_string() + " does not serve " + name +
+                                          ": upgrade it, or remove its setting cluster.features");
+  };
+  if (services_.options.known_level < level) return lacks(services_.options.self);
+  for (const auto& [node, progress] : group.core().progress()) {
+    const auto known = services_.cluster.level_of(node);
+    if (known && *known < level) return lacks(node);
+  }
+  return {Code::kUnavailable,
+          "the shard has not reached " + name + " yet: it does once all of its nodes are up"};
+}
+
 // Returns when this node has the chunks that the command names.
 Status Requests::admit_command(const Group& group, std::string_view command, Instant deadline) {
   DRUMLIN_TRY(space_.admit(command));
@@ -26,7 +47,7 @@ Result<std::string> Requests::propose(uint32_t shard, Buffer command, Instant de
   Group* const group = find(shard);
   if (group == nullptr || !admitted_) return not_leader({});
   if (group->core().role() == raft::Role::kLeader) {
-    DRUMLIN_TRY(group->reached(shard::level_of(command.view())));
+    DRUMLIN_TRY(check_level(*group, shard::level_of(command.view())));
     const Status room = admit_command(*group, command.view(), deadline);
     if (room.is(Code::kNoSpace) && health_.hands_over(*group)) return not_leader({});
     DRUMLIN_TRY(room);
@@ -42,7 +63,7 @@ Result<QueryReply> Requests::query(const QueryRequest& request, Instant deadline
 
 Status Requests::finish_body(uint32_t shard, const shard::LargeBody& body, Instant deadline) {
   Group* const group = find(shard);
-  if (group == nullptr || !group->occupy()) return {Code::kUnavailable, "not a replica"};
+  if (group == nullptr || !group->life().occupy()) return {Code::kUnavailable, "not a replica"};
   DRUMLIN_TRY(repair_.complete(shard, body, deadline));
   repair_.forget(shard, body.number);  // a stray copy may have supplied a body that was given up
   return {};

@@ -16,8 +16,9 @@ namespace drumlin::replica {
 class Requests {
  public:
   // All arguments must outlive it.
-  Requests(const Groups& groups, Space& space, DiskHealth& health, Repair& repair)
-      : groups_(groups), space_(space), health_(health), repair_(repair) {}
+  Requests(const Services& services, const Groups& groups, Space& space, DiskHealth& health,
+           Repair& repair)
+      : services_(services), groups_(groups), space_(space), health_(health), repair_(repair) {}
 
   // Before this call the node leads no shard and answers no request.
   void admit() { admitted_ = true; }
@@ -31,8 +32,10 @@ class Requests {
 
  private:
   Group* find(uint32_t shard) const;
+  Status check_level(Group& group, uint32_t level) const;
   Status admit_command(const Group& group, std::string_view command, Instant deadline);
 
+  const Services& services_;
   const Groups& groups_;
   Space& space_;
   DiskHealth& health_;

@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include "replica/coding/decisions.h"
 #include "replica/repair/check_interval.h"
 
 namespace drumlin::replica {

@@ -93,7 +93,7 @@ class Node final : public Loop, public drumlin::test::NoWatch {
     services_.nodes.serve<SnapshotPart>([this](const SnapshotPart& part) -> Result<SnapshotReply> {
       if (!takes_parts) return Status(Code::kUnavailable, "not now");
       ++parts;
-      return group->receive_snapshot(part);
+      return group->life().receive_snapshot(part);
     });
     for (const auto& [id, other] : all) {
       connect_to(*other);
@@ -135,7 +135,7 @@ class Node final : public Loop, public drumlin::test::NoWatch {
   void tell(NodeId to, uint8_t kind, std::string payload) override {
     EXPECT_EQ(kind, kAudited);
     const Audited audited = decode_audited(payload).value();
-    all_.at(to)->group->hear(self_, audited.index, audited.hash);
+    all_.at(to)->group->auditor().hear(self_, audited.index, audited.hash);
   }
   void await_append(GroupId /*group*/, Lsn lsn, uint64_t append, LogIndex last,
                     Term term) override {
@@ -246,7 +246,7 @@ struct AuditedShard : ::testing::Test {
     for (int i = 0; i < intervals; ++i) {
       world.run([this] { world.sleep_for(1s).ignore(); });
       for (auto& [id, node] : all) {
-        node->group->audit();
+        node->group->auditor().tick();
         settle();
         beat();
       }
@@ -257,7 +257,7 @@ struct AuditedShard : ::testing::Test {
     for (auto& [id, node] : all) {
       EXPECT_EQ(node->group->applied(), one.applied()) << id.value();
       EXPECT_EQ(node->group->applier().state_hash(), one.state_hash()) << id.value();
-      EXPECT_EQ(node->group->loss(), "") << id.value();
+      EXPECT_EQ(node->group->life().loss(), "") << id.value();
     }
   }
   int given_up() {
@@ -309,13 +309,13 @@ TEST_F(AuditedShard, ALeaderThatDiffersStepsDownAndServesNothing) {
   spoiled.spoiled_at = spoiled.group->applied() + 1;
   put("k");
   world.run([this] { world.sleep_for(1s).ignore(); });
-  spoiled.group->audit();
+  spoiled.group->auditor().tick();
   settle();
   beat();
   EXPECT_EQ(spoiled.states_given_up, 1);
   EXPECT_NE(spoiled.group->core().role(), raft::Role::kLeader);
-  EXPECT_NE(spoiled.group->loss(), "");
-  spoiled.group->audit();
+  EXPECT_NE(spoiled.group->life().loss(), "");
+  spoiled.group->auditor().tick();
   settle();
   while (leader() == nullptr)
     tick(*all.at(kTwo));
@@ -351,7 +351,7 @@ TEST_F(AuditedShard, WhomTheLogDoesNotCureGetsTheLeadersState) {
   put("k");
   pass(8);
   EXPECT_EQ(given_up(), 2) << "not again and again";
-  EXPECT_NE(follower().group->loss(), "");
+  EXPECT_NE(follower().group->life().loss(), "");
   follower().takes_parts = true;
   pass(2);
   EXPECT_EQ(given_up(), 2);

@@ -1,0 +1,41 @@
+#include "replica/coding/decisions.h"
+
+#include <algorithm>
+#include <map>
+
+namespace drumlin::replica {
+
+using shard::Verdict;
+
+// A single vote against keeping may come from a voter that is ahead of the others. Earlier releases
+// call every stray garbage, so one vote for a stray is enough to leave the decision to the leader.
+Verdict verdict_of_majority(const std::vector<Verdict>& votes, size_t voters) {
+  DRUMLIN_CHECK_LE(votes.size(), voters);
+  const auto majority = static_cast<ptrdiff_t>(voters / 2 + 1);
+  const ptrdiff_t stray = std::ranges::count(votes, Verdict::kStray);
+  const ptrdiff_t against = stray + std::ranges::count(votes, Verdict::kGarbage);
+  if (against >= majority) return stray > 0 ? Verdict::kStray : Verdict::kGarbage;
+  const bool needed = against == 0 && std::ranges::count(votes, Verdict::kNeeded) >= majority;
+  return needed ? Verdict::kNeeded : Verdict::kUndecided;
+}
+
+uint64_t successor_for(const shard::Slot& slot, uint64_t planned, bool renews) {
+  // A move to the slot's own holder goes on once it has begun.
+  const bool stays = planned == slot.holder.node && !renews && slot.successor.node != planned;
+  return stays ? 0 : planned;
+}
+
+SetHealth health_of(const shard::StripeSet& set, size_t down,
+                    const std::vector<const std::set<uint64_t>*>& missing) {
+  if (down > set.scheme.parity) return {set.bodies, set.bodies};
+  std::map<uint64_t, size_t> lacks;  // by body
+  for (const std::set<uint64_t>* const bodies : missing) {
+    for (const uint64_t body : *bodies)
+      ++lacks[body];
+  }
+  const auto has_too_few = [&](const auto& body) { return down + body.second > set.scheme.parity; };
+  return {down > 0 ? set.bodies : lacks.size(),
+          static_cast<uint64_t>(std::ranges::count_if(lacks, has_too_few))};
+}
+
+}  // namespace drumlin::replica

@@ -1,0 +1,102 @@
+#include "replica/leader_duties.h"
+
+#include <algorithm>
+
+#include "replica/cluster_time.h"
+#include "replica/members/member_change.h"
+
+namespace drumlin::replica {
+namespace {
+
+// A clock that jumps back may itself be wrong for a moment, as on a machine that starts before it
+// has synchronised its time. Until then the shard's date does not change.
+constexpr Duration kCorrectionDelay = 20s;
+
+}  // namespace
+
+WallTime log_time(const Services& services, const Loop& loop, GroupId id) {
+  const ClusterTime* const clocks = loop.clocks();
+  if (clocks == nullptr) return services.runtime.clock().wall();
+  const ClusterTime::Now now = clocks->now();
+  if (services.watch != nullptr) services.watch->stamped(id, now.time, now.clocks);
+  return now.time;
+}
+
+void LevelRaiser::tick() {
+  uint32_t common = shard_.services.options.known_level;
+  for (const auto& [node, progress] : shard_.core.progress())
+    common = std::min(common, shard_.services.cluster.level_of(node).value_or(0));
+  const bool proposed = raised_in_ == shard_.core.term() && raised_to_ >= common;
+  if (common <= shard_.applier.level() || proposed) return;
+  const shard::RaiseLevel raise{common, std::string(shard::kFeatures.at(common))};
+  if (!shard_.propose(raise).ok()) return;
+  raised_in_ = shard_.core.term();
+  raised_to_ = common;
+  shard_.services.runtime.probe("replica.level_raised");
+}
+
+void Mover::tick() {
+  const ShardPlacement& placement = shard_.services.cluster.placement_of(shard_.id);
+  if (!placement.target || *placement.target == shard_.core.members()) return;
+  // A backup's pause would be in vain if the leader changed.
+  if (shard_.applier.level() < shard::kMembership || shard_.pause.active()) return;
+  MoveFacts facts{shard_.core.members(), *placement.target, placement.copies,
+                  shard_.loop.has_all_bodies(shard_.id)};
+  for (const NodeId node : facts.target.all()) {
+    if (shard_.services.cluster.level_of(node) >= shard_.applier.level())
+      facts.serve_level.insert(node);
+    if (shard_.core.is_complete(node) &&
+        (node == shard_.services.options.self || shard_.core.progress().at(node).can_lead))
+      facts.ready.insert(node);
+  }
+  const auto [step, node] = next_member_change(facts);
+  using Step = MemberChange::Step;
+  if (step == Step::kWait) return;
+  const Status changed = step == Step::kAddLearner ? shard_.core.add_learner(node)
+                         : step == Step::kRemoveLearner
+                             ? shard_.core.remove_learner(node)
+                             : shard_.core.change_voters(facts.target.voters);
+  if (!changed.ok()) return;  // the former change is not committed yet; the next tick tries again
+  shard_.services.runtime.probe("replica.members_changed");
+  shard_.services.observer.log.debug(
+      "raft", "changing the members",
+      {{"shard", shard_.id}, {"members", to_string(shard_.core.members())}});
+  shard_.loop.wake(shard_.id);
+}
+
+bool Expirer::is_due(Duration late_by) const {
+  const WallTime due = shard_.applier.next_expiry();
+  return due != WallTime::max() &&
+         due <= std::max(log_time(shard_.services, shard_.loop, shard_.id),
+                         shard_.applier.time().instant) -
+                    late_by;
+}
+
+void Expirer::tick() {
+  if (proposed_ > shard_.applier.applied()) return;
+  if (shard_.pause.active() || !is_due()) return;
+  const auto proposed = shard_.propose(shard::ExpireObjects());
+  if (proposed.ok()) proposed_ = proposed->index;
+}
+
+void DateCorrector::tick() {
+  const ClusterTime* const clocks = shard_.loop.clocks();
+  if (clocks == nullptr) return;
+  if (shard_.applier.level() < shard::CorrectTime::kLevel) return;
+  const ClusterTime::Now now = clocks->now();
+  const Duration ahead = shard_.applier.time().date - now.time;
+  const Instant instant = shard_.services.runtime.clock().now();
+  if (!now.sure || ahead <= shard::LogTime::kTolerated) {
+    ahead_since_ = kNever;
+    return;
+  }
+  ahead_since_ = std::min(ahead_since_, instant);
+  if (instant - ahead_since_ < kCorrectionDelay || !shard_.propose(shard::CorrectTime()).ok())
+    return;
+  shard_.services.runtime.probe("clock.date_corrected");
+  shard_.services.observer.log.info("clock", "the date of a shard lay in the future: taken back",
+                                    {{"shard", shard_.id}, {"ahead_s", to_seconds(ahead)}});
+  ahead_since_ = instant;  // if the command is lost, another one follows
+}
+
+}  // namespace drumlin::replica

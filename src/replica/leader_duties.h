@@ -1,0 +1,78 @@
+// What the leader of a shard does by itself, with each tick. A duty proposes at most one command and
+// does not wait for it. It keeps nothing that the next leader needs.
+#pragma once
+
+#include <functional>
+
+#include "replica/applier.h"
+#include "replica/services.h"
+#include "replica/write_pause.h"
+
+namespace drumlin::replica {
+
+// The time that a leader puts into an entry.
+WallTime log_time(const Services& services, const Loop& loop, GroupId id);
+
+// The parts of a group that duties use.
+struct LedShard {
+  Services& services;
+  Loop& loop;
+  GroupId id;
+  raft::Raft& core;
+  const Applier& applier;
+  const WritePause& pause;
+  std::function<Result<raft::Proposed>(shard::Payload command)> propose;
+};
+
+class LeaderDuty {
+ public:
+  explicit LeaderDuty(LedShard shard) : shard_(std::move(shard)) {}
+  virtual ~LeaderDuty() = default;
+  // Does not yield. REQUIRES: this node leads the shard.
+  virtual void tick() = 0;
+
+ protected:
+  const LedShard shard_;
+};
+
+// Raises the shard's feature level (shard/features.h) once all its replicas support a higher one.
+class LevelRaiser final : public LeaderDuty {
+ public:
+  using LeaderDuty::LeaderDuty;
+  void tick() override;
+
+ private:
+  Term raised_in_;          // the last term in which this leader proposed a higher level...
+  uint32_t raised_to_ = 0;  // ...and which one
+};
+
+// Takes the next step towards the shard's target: see members/member_change.h.
+class Mover final : public LeaderDuty {
+ public:
+  using LeaderDuty::LeaderDuty;
+  void tick() override;
+};
+
+// Corrects the shard's date if it has been in the future for a while.
+class DateCorrector final : public LeaderDuty {
+ public:
+  using LeaderDuty::LeaderDuty;
+  void tick() override;
+
+ private:
+  Instant ahead_since_ = kNever;
+};
+
+// Has objects deleted whose time to live is over.
+class Expirer final : public LeaderDuty {
+ public:
+  using LeaderDuty::LeaderDuty;
+  void tick() override;
+  bool is_due(Duration late_by = {}) const;
+  void became_leader() { proposed_ = LogIndex(); }
+
+ private:
+  LogIndex proposed_;  // the last command in this term
+};
+
+}  // namespace drumlin::replica

@@ -1,0 +1,30 @@
+// The next step of a shard's leader towards its target. Pure.
+//
+// A move adds a learner, waits until it is filled, changes the voters, and removes the former
+// voter. Each step follows from the members and the target alone, so any leader can continue it.
+#pragma once
+
+#include "raft/membership.h"
+
+namespace drumlin::replica {
+
+struct MoveFacts {
+  raft::Membership members;
+  raft::Membership target;
+  size_t copies = 0;            // the operator's number
+  bool has_all_bodies = false;  // the leader could do without the other replicas
+  // Nodes of the target:
+  raft::Nodes serve_level = {};  // their release knows the shard's feature level
+  raft::Nodes ready = {};        // complete, with room on their disks and connections to the voters
+};
+
+struct MemberChange {
+  enum class Step : uint8_t { kWait, kAddLearner, kChangeVoters, kRemoveLearner };
+  Step step = Step::kWait;
+  NodeId learner = {};
+  bool operator==(const MemberChange&) const = default;
+};
+
+MemberChange next_member_change(const MoveFacts& facts);
+
+}  // namespace drumlin::replica
