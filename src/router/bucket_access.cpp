@@ -3,46 +3,9 @@
 #include <string>
 
 #include "encryption/api/bucket_default.h"
-#include "shard/buckets/metadata_size.h"
 #include "shard/placement.h"
 
 namespace drumlin::router {
-
-namespace {
-
-// What the command may add to the bucket. Completing an upload adds nothing: it was counted.
-std::optional<Quotas::Write> growth_of(const shard::BucketRecord& bucket,
-                                       const shard::Payload& payload) {
-  using shard::metadata_size;
-  using Replaces = Quotas::Replaces;
-  using Write = Quotas::Write;
-  const auto object = [&bucket](const shard::Put& put, uint64_t size) {
-    return Write{&bucket, {size, 1, metadata_size(put.key, put.attributes)}, put.key};
-  };
-  if (const auto* const put = get_if<shard::Put>(&payload)) return object(*put, put->body.size());
-  if (const auto* const put = get_if<shard::PutIf>(&payload)) return object(*put, put->body.size());
-  if (const auto* const put = get_if<shard::PutLarge>(&payload))
-    return object(*put, put->large.clear_size(!put->attributes.seal.empty()));
-  if (const auto* const put = get_if<shard::PutPart>(&payload))
-    return Write{&bucket, {put->body.size, 0, shard::kRecordBytes}};
-  if (const auto* const begin = get_if<shard::BeginUpload>(&payload))
-    return Write{&bucket, {0, 1, metadata_size(begin->key, begin->attributes)}};
-  if (const auto* const set = get_if<shard::ReplaceMetadata>(&payload)) {
-    return Write{
-        &bucket, {0, 0, metadata_size(set->key, set->attributes)}, set->key, Replaces::kAttributes};
-  }
-  if (const auto* const set = get_if<shard::SetTags>(&payload))
-    return Write{&bucket, {0, 0, metadata_size(set->tags)}, set->key, Replaces::kTags, set->id};
-  if (const auto* const set = get_if<shard::SetAcl>(&payload))
-    return Write{&bucket, {0, 0, set->acl.size()}, set->key, Replaces::kAcl, set->id};
-  const shard::Delete* const del = shard::delete_of(payload);
-  if (del == nullptr || bucket.versioning() == shard::Versioning::kNever) return std::nullopt;
-  const auto* const conditional = get_if<shard::DeleteIf>(&payload);
-  if (conditional != nullptr && conditional->id) return std::nullopt;
-  return Quotas::deletion(bucket, del->key);
-}
-
-}  // namespace
 
 std::optional<uint64_t> version_in(const shard::BucketRecord& bucket, std::optional<uint64_t> id) {
   // In this order, or GCC compares the value of an empty optional, which valgrind reports.
@@ -130,7 +93,7 @@ Result<store::Written> BucketAccess::write_object(const shard::BucketRecord& buc
                                                   std::string_view key, shard::Command& command,
                                                   const store::Call& call, CallSite site) {
   Quotas::Reservation room;
-  if (const auto growth = growth_of(bucket, command.payload)) {
+  if (const auto growth = Quotas::write_of(bucket, command.payload)) {
     DRUMLIN_ASSIGN(const bool covered, quotas_.cover(bucket, call.deadline));
     if (covered) {
       DRUMLIN_ASSIGN(room, reserve(*growth, call.deadline));

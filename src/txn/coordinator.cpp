@@ -7,9 +7,14 @@
 
 namespace drumlin::txn {
 
-Coordinator::Coordinator(std::vector<uint32_t> shards, uint32_t anchor, bool in_order, bool staged)
-    : shards_(std::move(shards)), anchor_(anchor), in_order_(in_order), staged_(staged) {
-  DRUMLIN_CHECK(!in_order_ || !staged_);
+Coordinator::Coordinator(std::vector<uint32_t> shards, uint32_t anchor, bool in_order, bool staged,
+                         bool has_ranges)
+    : shards_(std::move(shards)),
+      anchor_(anchor),
+      in_order_(in_order),
+      staged_(staged),
+      has_ranges_(has_ranges) {
+  DRUMLIN_CHECK(!staged_ || (!in_order_ && !has_ranges_));
   DRUMLIN_CHECK(std::is_sorted(shards_.begin(), shards_.end()));
   DRUMLIN_CHECK(std::binary_search(shards_.begin(), shards_.end(), anchor_));
 }
@@ -41,14 +46,20 @@ Sends Coordinator::voted(uint32_t shard, Vote vote) {
   }
   ready_.insert(shard);
   if (staged_) return continue_staged();
-  if (ready_.size() == shards_.size()) {
-    deciding_ = true;
-    return {{Send::What::kDecide, anchor_, true}};
-  }
+  if (ready_.size() == shards_.size())
+    return has_ranges_ ? Sends{{Send::What::kReadRanges, anchor_, false}} : ranges_read(true);
   if (!in_order_) return {};
   const uint32_t next = *std::upper_bound(shards_.begin(), shards_.end(), shard);
   open_.insert(next);
   return {{Send::What::kPrepare, next, false}};
+}
+
+// Ranges that fail are withdrawn at the anchor too. Its answer proves that the locks were held while
+// they were read.
+Sends Coordinator::ranges_read(bool hold) {
+  DRUMLIN_CHECK(outcome_ == Outcome::kOpen && !deciding_ && ready_.size() == shards_.size());
+  deciding_ = true;
+  return {{Send::What::kDecide, anchor_, hold}};
 }
 
 Sends Coordinator::continue_staged() {
@@ -79,6 +90,7 @@ Sends Coordinator::give_up() {
 }
 
 Sends Coordinator::end_aborted() {
+  DRUMLIN_CHECK(outcome_ == Outcome::kOpen && !deciding_);
   outcome_ = Outcome::kAborted;
   Sends out;
   for (const uint32_t ready : ready_)
@@ -88,6 +100,7 @@ Sends Coordinator::end_aborted() {
 
 Sends Coordinator::decided(bool committed) {
   if (outcome_ != Outcome::kOpen) return {};
+  DRUMLIN_CHECK(deciding_);
   outcome_ = committed ? Outcome::kCommitted : Outcome::kAborted;
   if (committed) open_.erase(anchor_);
   Sends out;

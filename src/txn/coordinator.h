@@ -23,6 +23,10 @@
 // yes, and all participants get "finish". No one may abort it for mere silence any more: a resolver
 // must prove that a participant never prepares, and a coordinator that lacks a vote must withdraw
 // the transaction at the anchor before it says "aborted".
+//
+// Invariants:
+//   - The outcome is kCommitted only if every participant has voted yes, and never changes.
+//   - Once the decision may be in flight, only the anchor's answer ends the transaction.
 #pragma once
 
 #include <compare>
@@ -43,6 +47,8 @@ struct Send {
     kFinish,  // the outcome, to each participant that has prepared
     kForget,  // to those that remember the commit: every participant has finished
     kAsk,     // asks for the outcome. See resolver.h
+    // Not a message: all participants hold their locks, so the ranges of the transaction can be read.
+    kReadRanges,
   };
   What what = What::kPrepare;
   uint32_t shard = 0;
@@ -62,14 +68,17 @@ enum class Outcome : uint8_t { kOpen, kCommitted, kAborted };
 class Coordinator {
  public:
   // `shards`: all participants including the anchor, ascending. `in_order`: prepare one at a time.
-  // REQUIRES: not both `in_order` and `staged`.
-  Coordinator(std::vector<uint32_t> shards, uint32_t anchor, bool in_order, bool staged = false);
+  // `has_ranges`: they are read before the decision. REQUIRES: with `staged` neither of the others.
+  Coordinator(std::vector<uint32_t> shards, uint32_t anchor, bool in_order, bool staged = false,
+              bool has_ranges = false);
 
   // Each call returns what to send next. Every step is repeated until it is answered, kDecide
   // always under the same number: once all participants have finished, a resolver may make the
   // anchor forget the decision, and the anchor would answer a new command with "aborted".
   Sends start();
   Sends voted(uint32_t shard, Vote vote);
+  // After kReadRanges: whether their conditions hold. If they cannot be read, call give_up().
+  Sends ranges_read(bool hold);
   // The anchor's answer to kDecide. False: a resolver has aborted the transaction.
   Sends decided(bool committed);
   // The anchor's answer to a withdrawal. False: a resolver was first, and the votes decide.
@@ -100,6 +109,7 @@ class Coordinator {
   uint32_t anchor_;
   bool in_order_;
   bool staged_;
+  bool has_ranges_;
   Withdrawal withdrawal_ = Withdrawal::kNone;
   std::set<uint32_t> open_;   // asked to prepare, and not known to have ended
   std::set<uint32_t> ready_;  // those of them that have voted kYes

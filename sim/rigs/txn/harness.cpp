@@ -30,6 +30,10 @@ Vote vote_of(const shard::Reply& reply) {
   return reply.detail == shard::Detail::kSession ? Vote::kUnclear : Vote::kNo;
 }
 
+shard::Decide decision_of(const txn::TransactionId& id, const Send& step) {
+  return step.commit ? shard::Decide::to_commit(id, {}, {}) : shard::Decide::to_withdraw(id);
+}
+
 txn::Sends next_steps(txn::Coordinator& coordinator, bool staged, Send::What step, uint32_t shard,
                       const shard::Reply& reply) {
   if (step == Send::What::kPrepare) return coordinator.voted(shard, vote_of(reply));
@@ -424,13 +428,13 @@ void TxnHarness::take_step(size_t transaction, const Send& step) {
     case Send::What::kFence:
       return send(message, shard, shard::Fence(), request.numbers.at(shard));
     case Send::What::kDecide:
-      return send(message, shard, shard::Decide{request.id, step.commit, {}, {}, {}, !step.commit},
-                  request.decision);
+      return send(message, shard, decision_of(request.id, step), request.decision);
     case Send::What::kFinish:
       return send(message, shard, shard::Finish{request.id, step.commit});
     case Send::What::kForget:
       return send(message, shard, shard::Forget{{request.id}});
     case Send::What::kAsk:
+    case Send::What::kReadRanges:
       break;
   }
   DRUMLIN_UNREACHABLE("a coordinator does not ask");
@@ -491,9 +495,9 @@ void TxnHarness::ask(size_t transaction, const txn::Resolver& resolver, const tx
     message.command = std::make_shared<ShardCommand>(step.shard, of_prepare, shard::Fence());
     messages_.push_back(std::move(message));
   } else if (step.what == Send::What::kAsk) {
-    send(std::move(message), step.shard, shard::Decide{id, false, {}, {}});
+    send(std::move(message), step.shard, shard::Decide::to_ask(id));
   } else if (step.what == Send::What::kDecide) {
-    send(std::move(message), step.shard, shard::Decide{id, step.commit, {}, {}, {}, !step.commit});
+    send(std::move(message), step.shard, decision_of(id, step));
   } else {
     send(std::move(message), step.shard, shard::Finish{id, step.commit});
   }

@@ -54,6 +54,9 @@ class Quotas {
     Replaces replaces = Replaces::kObject;
     std::optional<uint64_t> version = {};  // of that key; else the present one
   };
+  // What the command may add to the bucket. growth.cpp must declare that for each type of command.
+  static std::optional<Write> write_of(const shard::BucketRecord& bucket,
+                                       const shard::Payload& command);
   // The write that deletes a key's present object.
   static Write deletion(const shard::BucketRecord& bucket, const std::string& key);
 

@@ -100,13 +100,13 @@ std::optional<Sends> TransactionRecovery::ask(txn::Resolver& resolver, const Sen
     return resolver.fenced(kept_out ? Fenced::kNeverPrepared : Fenced::kUnclear);
   }
   std::ranges::sort(open.prepared, {}, &shard::PreparedAt::shard);
-  shard::Payload payload = shard::Decide{id, false, {}, {}};
+  shard::Payload payload = shard::Decide::to_ask(id);
   const WallTime date = step.commit ? open.date : WallTime();
   if (step.what == Send::What::kFinish)
     payload = shard::Finish{id, step.commit, open.prepared, date};
   if (step.what == Send::What::kDecide)
-    payload =
-        shard::Decide{id, step.commit, {}, {}, open.prepared, /*withdraws=*/!step.commit, date};
+    payload = step.commit ? shard::Decide::to_commit(id, open.prepared, date)
+                          : shard::Decide::to_withdraw(id, open.prepared);
   const auto reply = shards_.write(step.shard, command_of(std::move(payload)), until);
   if (!reply.ok() || reply->detail == shard::Detail::kSession) return std::nullopt;
   if (step.what != Send::What::kAsk) return Sends();

@@ -37,9 +37,11 @@ class TransactionRequests {
         encryptor_(encryptor),
         levels_(levels) {}
 
-  // operations.cpp
+  // transact.cpp
   Result<store::Transacted> on(store::Transact& request, const store::Call& call);
+  // batches.cpp
   Result<store::Transacted> on(store::RunBatch& request, const store::Call& call);
+  // stored_answers.cpp
   Result<store::FoundTransaction> on(store::FindTransaction& request, const store::Call& call);
   Result<Blob> on(store::Remember& request, const store::Call& call);
   // reads.cpp
@@ -80,6 +82,10 @@ class TransactionRequests {
       const store::Transact& request, const std::shared_ptr<Explanation>& explanation,
       const store::Call& call);
   void mark_drafts_used(const std::vector<store::Operation>& all);
+  static store::Transacted transacted(std::vector<shard::OperationResult> results,
+                                      std::vector<store::RangeResult> ranges,
+                                      std::string note = {});
+  static Result<store::Transacted> stored_answer(std::string_view bytes);
   uint32_t anchor_of(const shard::RequestDigest& name) const;
   Result<shard::GetOutcomeReply> outcome_under(const shard::RequestDigest& name, Instant deadline);
 

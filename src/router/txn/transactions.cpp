@@ -47,11 +47,13 @@ bool has_drafts(const Transactions::Work& work) {
   });
 }
 
-// REQUIRES: all participants have voted yes.
+// Of a transaction that commits.
 WallTime date_of(const Transactions::Votes& votes) {
   WallTime out = votes.begin()->second.date;
-  for (const auto& [shard, vote] : votes)
+  for (const auto& [shard, vote] : votes) {
+    DRUMLIN_CHECK(vote.code == Code::kOk, shard);
     out = shard::later_date(out, vote.date);
+  }
   return out;
 }
 
@@ -82,7 +84,8 @@ store::TransactionStep::What name_of(Send::What what) {
     case Send::What::kForget:
       return What::kForget;
     case Send::What::kAsk:
-      break;  // only resolvers send it
+    case Send::What::kReadRanges:
+      break;  // a coordinator sends neither to a shard
   }
   DRUMLIN_UNREACHABLE("a step of a transaction");
 }
@@ -100,7 +103,7 @@ struct Transactions::Run {
         deadline(until),
         decision(shards.take_ticket(work->anchor)),
         changed(runtime.scheduler(), runtime.clock()),
-        coordinator(shards_of(*work), work->anchor, order, stages) {
+        coordinator(shards_of(*work), work->anchor, order, stages, work->read_ranges != nullptr) {
     for (const auto& [shard, part] : work->parts)
       tickets.emplace(shard, shards.take_ticket(shard));
     id = {work->anchor, origin.node.value(), origin.boot, tickets.at(work->anchor).number()};
@@ -123,7 +126,7 @@ struct Transactions::Run {
   std::map<uint32_t, ShardClient::SequenceTicket> tickets;  // to prepare
   ShardClient::SequenceTicket decision;
   Votes votes;
-  bool reads_ranges = false;  // all have prepared, and the decision waits for Work::read_ranges
+  bool reads_ranges = false;  // the client's fiber is to take that step
   Ranges ranges;
   shard::Reply answered;  // kAnswered: the anchor's stored answer for the client's name
   WaitQueue changed;
@@ -230,7 +233,7 @@ Result<Transactions::Ended> Transactions::record_refusal(const Work& work, Ended
   const Instant sent = runtime_.clock().now();
   DRUMLIN_ASSIGN(
       const shard::Reply reply,
-      shards_.write(work.anchor, command_of(shard::Decide{{}, false, work.request, named_answer}),
+      shards_.write(work.anchor, command_of(shard::Decide::to_remember(work.request, named_answer)),
                     deadline));
   if (work.explanation != nullptr) {
     store::TransactionStep step;
@@ -268,16 +271,16 @@ bool Transactions::may_stage(const Work& work) const {
   });
 }
 
-// Runs in the client's fiber, and then sends the decision.
+// Runs in the client's fiber, because Work::read_ranges refers to its stack.
 Status Transactions::read_ranges(const RunPtr& run) {
   run->reads_ranges = false;
   auto ranges = run->work->read_ranges();
   if (!ranges.ok()) {
-    send_all(run, run->coordinator.decided(false));
+    send_all(run, run->coordinator.give_up());
     return ranges.status();
   }
   run->ranges = std::move(*ranges);
-  send_all(run, {{Send::What::kDecide, run->id.anchor, !any_fails(run->ranges)}});
+  send_all(run, run->coordinator.ranges_read(!any_fails(run->ranges)));
   return {};
 }
 
@@ -294,8 +297,7 @@ Result<Transactions::Ended> Transactions::try_once(const std::shared_ptr<const W
     if (run->changed.wait(deadline, &stopping_) == Wake::kNotified) continue;
     // The last answer may have come between the deadline and this fiber's turn.
     if (run->coordinator.outcome() != txn::Outcome::kOpen) break;
-    const bool undecided = std::exchange(run->reads_ranges, false);
-    send_all(run, undecided ? run->coordinator.decided(false) : run->coordinator.give_up());
+    send_all(run, run->coordinator.give_up());
     if (run->coordinator.outcome() == txn::Outcome::kOpen) {
       return Status(Code::kOutcomeUnknown, "the transaction was not decided in time");
     }
@@ -311,7 +313,7 @@ Result<Transactions::Ended> Transactions::try_once(const std::shared_ptr<const W
 void Transactions::send_all(const RunPtr& run, const Sends& sends) {
   Explanation* const explanation = run->work->explanation.get();
   for (const Send& send : sends) {
-    if (send.what == Send::What::kDecide && run->work->read_ranges && run->ranges.empty()) {
+    if (send.what == Send::What::kReadRanges) {
       run->reads_ranges = true;
       continue;
     }
@@ -387,7 +389,8 @@ Sends Transactions::take_step(Run& run, const Send& send, std::optional<shard::R
       if (forgotten_[send.shard].size() >= kForgetAtOnce) forget();
       return {};
     case Send::What::kAsk:
-      break;  // only resolvers send it
+    case Send::What::kReadRanges:
+      break;  // a coordinator sends neither to a shard
   }
   DRUMLIN_UNREACHABLE("a step of a transaction");
 }
@@ -425,9 +428,7 @@ Sends Transactions::prepare(Run& run, uint32_t shard, std::optional<shard::Reply
 // Aborts at the anchor, which tells whether the transaction was still prepared.
 Sends Transactions::withdraw(Run& run, std::optional<shard::Reply>& reply) {
   reply = retry_until_answered([&](Instant until) {
-    return shards_.write(run.decision,
-                         command_of(shard::Decide{run.id, false, {}, {}, {}, /*withdraws=*/true}),
-                         until);
+    return shards_.write(run.decision, command_of(shard::Decide::to_withdraw(run.id)), until);
   });
   const bool aborted = reply && reply->code == Code::kAborted;
   if (run.staged) {
@@ -445,8 +446,8 @@ Sends Transactions::decide(Run& run, std::optional<shard::Reply>& reply) {
   bool uncertain = false;
   const shard::RequestDigest name = run.work->request;
   const std::string named_answer = name ? run.work->answer(run.votes, run.ranges) : std::string();
-  shard::Decide commit{run.id, true, name, named_answer, prepared_by(run.votes)};
-  commit.date = date_of(run.votes);
+  const auto commit = shard::Decide::to_commit(run.id, prepared_by(run.votes), date_of(run.votes),
+                                               name, named_answer);
   reply = retry_until_answered([&](Instant until) -> Result<shard::Reply> {
     auto answer = shards_.write(run.decision, command_of(commit), until);
     uncertain = uncertain || answer.is(Code::kOutcomeUnknown);

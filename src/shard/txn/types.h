@@ -165,6 +165,19 @@ struct Decide {
   std::vector<PreparedAt> prepared = {};  // commit: by all participants
   bool withdraws = false;                 // without `commit`: aborts a staged transaction, too
   WallTime date = {};                     // commit: of the transaction, if it has one
+
+  static Decide to_commit(txn::TransactionId id, std::vector<PreparedAt> prepared, WallTime date,
+                          RequestDigest request = {}, std::string answer = {}) {
+    return {id, true, request, std::move(answer), std::move(prepared), false, date};
+  }
+  static Decide to_ask(txn::TransactionId id) { return {id, false, {}, {}}; }
+  static Decide to_withdraw(txn::TransactionId id, std::vector<PreparedAt> prepared = {}) {
+    return {id, false, {}, {}, std::move(prepared), true};
+  }
+  // Stores the answer under the name, without any transaction.
+  static Decide to_remember(RequestDigest request, std::string answer) {
+    return {{}, false, request, std::move(answer)};
+  }
 };
 
 // Tells a participant the outcome. Has no effect if the transaction is not prepared there. A shard
