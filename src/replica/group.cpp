@@ -192,8 +192,7 @@ Result<QueryReply> Group::query(const QueryRequest& request, Instant deadline) {
     return confirmation;
   }
   auto reply = applier_->query(request, deadline);
-  if (reply.is(Code::kCorrupt) && core_->members().all() != raft::Nodes{services_.options.self} &&
-      loop_.bodies() != nullptr) {
+  if (reply.is(Code::kCorrupt) && !life_.alone() && loop_.bodies() != nullptr) {
     // Other replicas may have an intact copy of the damaged body.
     (void)loop_.bodies()->restore_damaged(deadline);
     if (stopped_ || core_->role() != raft::Role::kLeader) return not_leader(core_->leader());

@@ -171,7 +171,7 @@ Result<Blob> Chunks::read(const ChunkId& id, uint64_t first, uint64_t count) {
     return chunk->share(chunk->view().substr(std::min<uint64_t>(first, chunk->size()), count));
   }
   if (away) return Status(kOnAbsentDrive, bytes.status().message());
-  if (bytes.is(Code::kCorrupt) && group->second->alone()) return bytes;
+  if (bytes.is(Code::kCorrupt) && group->second->life().alone()) return bytes;
   return Status(Code::kFailedPrecondition, "the chunk is not here: " + bytes.status().message());
 }
 

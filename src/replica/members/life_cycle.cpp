@@ -10,7 +10,7 @@ LifeCycle::LifeCycle(Group& group)
   const bool empty = !group.applier_->found_rows() && core_.damage().mark == 0 &&
                      core_.log().start() == core_.last_index();
   if (losses.contains(id_) && losses.at(id_).where == kSetAside) {
-    enter(Stage::kSetAside);
+    enter(Stage::kAside);
   } else if (empty && !held()) {
     stage_ = Stage::kVacant;
   }

@@ -42,8 +42,10 @@ class LifeCycle {
 
   // Whether this node is a member of the shard, as far as it knows.
   bool held() const;
+  // Whether it is the only one.
+  bool alone() const { return core_.members().all() == raft::Nodes{services_.options.self}; }
   bool vacant() const { return stage_ == Stage::kVacant; }
-  bool set_aside() const { return stage_ == Stage::kSetAside; }
+  bool set_aside() const { return stage_ == Stage::kAside; }
   // The same for any reactor.
   bool set_aside_anywhere() const { return set_aside_for_readers_.get(); }
   // What this replica has lost and not got back: the place in the log, or why its state is wrong.
@@ -93,7 +95,7 @@ class LifeCycle {
   void heal(uint64_t mark);
 
  private:
-  enum class Stage : uint8_t { kVacant, kActive, kSetAside };
+  enum class Stage : uint8_t { kVacant, kActive, kAside };
   void enter(Stage next);
   void begin_erasing();
   void end_erasing();

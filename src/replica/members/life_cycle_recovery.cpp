@@ -48,7 +48,7 @@ void LifeCycle::record_loss(const char* where) {
 }
 
 void LifeCycle::set_copy_aside(LogIndex index) {
-  enter(Stage::kSetAside);
+  enter(Stage::kAside);
   core_.step_down();
   group_.loop_.wake(id_);
   services_.runtime.probe("replica.set_aside");

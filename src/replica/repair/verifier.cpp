@@ -78,7 +78,7 @@ void Verifier::run(const std::vector<Group*>& held) {
 bool Verifier::await_repair(std::vector<Group*> incomplete) {
   uint64_t least = UINT64_MAX;
   Instant deadline = after(services_.runtime.clock(), kRepairPatience);
-  while (!std::ranges::all_of(incomplete, &Group::alone) &&
+  while (!std::ranges::all_of(incomplete, [](const auto& each) { return each->life().alone(); }) &&
          services_.runtime.clock().now() < deadline) {
     if (!services_.runtime.sleep_for(kPause, &stop_).ok()) return false;
     uint64_t bodies = 0;
