@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "base/backoff.h"
 #include "base/text/uri.h"
 #include "notify/sender.h"
 
@@ -76,8 +77,7 @@ std::string Log::own_fields(std::string_view action, std::string_view resource) 
 }
 
 Status Log::start() {
-  Result<uint64_t> torn = uint64_t{0};
-  first_.offload([&] { torn = file_.recover(); });
+  Result<uint64_t> torn = first_.offload([&] { return file_.recover(); });
   Status opened = torn.status();
   std::string lines;
   if (opened.ok()) {
@@ -189,7 +189,7 @@ void Log::queue_for_webhook(std::string_view lines) {
 }
 
 void Log::send_loop() {
-  Duration retry = kFirstRetry;
+  Backoff backoff(kLastRetry, kFirstRetry);
   while (!stop_sending_.cancelled()) {
     if (messages_.empty()) {
       first_.sleep_for(kWriteEvery, &stop_sending_).ignore();
@@ -205,14 +205,14 @@ void Log::send_loop() {
     if (sent.ok()) {
       message_bytes_ -= messages_.front().size();
       messages_.pop_front();
-      retry = kFirstRetry;
+      backoff.reset();
       continue;
     }
+    const Duration retry = backoff.next();
     if (retry == kFirstRetry)
       observer_.log.warn("audit_log", "the webhook does not accept lines",
                          {{"why", sent.message()}});
     first_.sleep_for(retry, &stop_sending_).ignore();
-    retry = std::min(2 * retry, kLastRetry);
   }
 }
 

@@ -46,7 +46,7 @@ Result<std::string> Node::attempt(const std::string& request) {
 
 Result<std::string> Node::send(const std::string& request) {
   const Instant deadline = after(runtime().clock(), retry_time_);
-  for (client::Backoff backoff(3s);;) {
+  for (Backoff backoff(3s);;) {
     auto answer = attempt(request);
     if (!answer.is(Code::kUnavailable) || !api_.has_answered()) return answer;
     const Duration delay = backoff.next();

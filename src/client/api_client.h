@@ -10,6 +10,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/backoff.h"
 #include "http/client.h"
 
 namespace drumlin::client {
@@ -44,22 +45,6 @@ class ApiClient {
   const std::string authorization_;
   bool has_answered_ = false;
   std::vector<std::unique_ptr<http::Client>> idle_;
-};
-
-// Exponential back-off: delays of 100 ms, 200 ms, and so on up to `max`.
-class Backoff {
- public:
-  explicit Backoff(Duration max) : max_(max) {}
-
-  Duration next() {
-    const Duration delay = delay_;
-    delay_ = std::min(2 * delay, max_);
-    return delay;
-  }
-
- private:
-  const Duration max_;
-  Duration delay_ = 100ms;
 };
 
 }  // namespace drumlin::client

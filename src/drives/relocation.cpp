@@ -1,4 +1,5 @@
 #include "drives/relocation.h"
+#include "base/backoff.h"
 
 #include <algorithm>
 
@@ -12,10 +13,10 @@ constexpr Duration kMaxPause = 30s;
 
 void Relocation::run(Cancellation& stop) {
   DriveSet& drives = files_.drives();
-  for (Duration pause = kMinPause; runtime_.sleep_for(pause, &stop).ok();) {
+  for (Backoff pauses(kMaxPause, kMinPause); runtime_.sleep_for(pauses.next(), &stop).ok();) {
     const uint64_t changes = drives.changes();
     const bool idle = (done() && !drives.has_displaced_files()) || pass(stop);
-    pause = idle || changes != drives.changes() ? kMinPause : std::min(2 * pause, kMaxPause);
+    if (idle || changes != drives.changes()) pauses.reset();
   }
 }
 

@@ -2,14 +2,15 @@
 
 #include <algorithm>
 
+#include "tls/outgoing.h"
+
 namespace drumlin::node {
 namespace {
 
 Result<encryption::Ring> read_ring(const LocalNode& self, const Hooks& hooks) {
   const std::string& path = self.config.key_file;
   if (path.empty()) return encryption::Ring();
-  Result<std::string> text = Status(Code::kCancelled);
-  self.runtime.offload([&] { text = hooks.read_file(path); });
+  Result<std::string> text = self.runtime.offload([&] { return hooks.read_file(path); });
   if (!text.ok()) return text.status().with_context("encryption.key_file");
   auto ring = encryption::Ring::parse(*text);
   if (!ring.ok()) return ring.status().with_context("encryption.key_file " + path);
@@ -22,12 +23,7 @@ Result<encryption::Ring> read_ring(const LocalNode& self, const Hooks& hooks) {
 
 Result<std::shared_ptr<const tls::Context>> read_webhook_issuers(const LocalNode& self,
                                                                  const Hooks& hooks) {
-  const std::string& path = self.config.webhook_ca_file;
-  Result<std::string> text = Status(Code::kCancelled);
-  self.runtime.offload([&] { text = hooks.read_file(path); });
-  auto context =
-      text.ok() ? tls::Context::client(self.runtime, {*text, path}, tls::Context::Trust::kIssuer)
-                : text.status();
+  auto context = tls::trust_issuers(self.runtime, hooks.read_file, self.config.webhook_ca_file);
   if (!context.ok()) return context.status().with_context("notifications.ca_file");
   return context;
 }

@@ -356,9 +356,7 @@ Status Node::Parts::stop_in_order() {
   }
   DRUMLIN_TRY(data->hard_states->close());
   DRUMLIN_TRY(data->wal->close());
-  Status flushed;
-  runtime.offload([&] { flushed = data->kv->flush(); });
-  DRUMLIN_TRY(flushed);
+  DRUMLIN_TRY(runtime.offload([&] { return data->kv->flush(); }));
   DRUMLIN_TRY(peer_disks->write_records());
   if (lost_disk) DRUMLIN_TRY(take_over(*data->superblock, *lost_disk, lost_groups));
   DRUMLIN_TRY(data->superblock->change([](wal::Superblock& block) { block.clean = true; }));

@@ -144,8 +144,8 @@ Status open_values(Runtime& runtime, BlockingDisk& disk, observe::Metrics& metri
 Result<Storage> open_storage(Runtime& runtime, observe::Metrics& metrics, const Config& config,
                              const Hooks& hooks, bool set_aside) {
   if (config.kv_engine == "memory") return Storage{kv::make_memory(), nullptr, nullptr, nullptr};
-  Result<Storage> opened = Status(Code::kCancelled);
-  runtime.offload([&] { opened = open_on_disk(runtime, metrics, config, hooks, set_aside); });
+  Result<Storage> opened =
+      runtime.offload([&] { return open_on_disk(runtime, metrics, config, hooks, set_aside); });
   if (!opened.ok()) {
     return opened.status().with_context("key-value store in " + config.kv_path);
   }

@@ -114,9 +114,7 @@ std::vector<std::string> Client::for_browsers() const {
 }
 
 Result<std::string> Client::read(const std::string& path) {
-  Result<std::string> text = Status(Code::kCancelled);
-  first_.offload([&] { text = read_file_(path); });
-  return text;
+  return first_.offload([&] { return read_file_(path); });
 }
 
 // Reads the file each time, because Kubernetes replaces it while a pod runs. Parses it only after a

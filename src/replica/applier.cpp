@@ -182,8 +182,7 @@ std::string Applier::rows_of(uint32_t generation) const {
 }
 
 void Applier::in_job(const std::function<Status()>& work) {
-  Status status;
-  services_.runtime.offload([&] { status = work(); });
+  const Status status = services_.runtime.offload([&] { return work(); });
   if (!status.ok()) kv_is_broken(services_, status);
 }
 
@@ -196,8 +195,7 @@ Applier::Leftovers Applier::leftovers(const shard::FeedLimits& limits) {
     DRUMLIN_ASSIGN(auto upkeep, shard::upkeep_of(*view, now, limits, date));
     return Leftovers{std::move(bodies), std::move(upkeep)};
   };
-  Result<Leftovers> found = Status(Code::kCancelled);
-  services_.runtime.offload([&] { found = find(); });
+  Result<Leftovers> found = services_.runtime.offload([&] { return find(); });
   if (found.ok()) return std::move(*found);
   if (!can_go_on(services_, found.status())) kv_is_broken(services_, found.status());
   return {};

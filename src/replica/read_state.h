@@ -14,8 +14,7 @@ template <typename Read>
 auto read_state(Services& services, Group& group, const Read& read) {
   const shard::Keys keys = group.applier().keys();
   const auto view = services.kv.snapshot(kv::Access::kBlocking);
-  decltype(read(*view, keys)) out = Status(Code::kCancelled);
-  services.runtime.offload([&] { out = read(*view, keys); });
+  decltype(read(*view, keys)) out = services.runtime.offload([&] { return read(*view, keys); });
   if (out.is(Code::kIo) || out.is(Code::kCorrupt)) {
     Status why;
     if constexpr (std::is_same_v<decltype(out), Status>) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <deque>
 
+#include "base/backoff.h"
 #include "base/codec.h"
 #include "rpc/session_frames.h"
 
@@ -236,7 +237,7 @@ Result<Blob> Peer::call_once(Kind kind, Rope payload, Instant deadline, bool& bu
 void Peer::run_lane(Lane lane) {
   LaneState& state = *lanes_[static_cast<size_t>(lane)];
   Rng jitter = runtime_.random().stream("peer-retry/" + node_.to_string());
-  Duration pause = options_.retry_min;
+  Backoff backoff(options_.retry_max, options_.retry_min);
   bool was_refused = false;
   while (!stopping_.cancelled()) {
     if (lane == Lane::kChunks && !std::exchange(wants_chunk_lane_, false)) {
@@ -255,9 +256,9 @@ void Peer::run_lane(Lane lane) {
     observer_.log.debug(
         "rpc", "connection ended",
         {{"peer", node_}, {"lane", static_cast<uint64_t>(lane)}, {"why", ended.to_string()}});
-    if (runtime_.clock().now() - began > options_.retry_max) pause = options_.retry_min;
+    if (runtime_.clock().now() - began > options_.retry_max) backoff.reset();
+    const Duration pause = backoff.next();
     if (!runtime_.sleep_for(jitter.duration_between(pause / 2, pause), &stopping_).ok()) return;
-    pause = std::min(pause * 2, options_.retry_max);
   }
 }
 

@@ -6,8 +6,10 @@
 #pragma once
 
 #include <functional>
+#include <optional>
 #include <span>
 #include <string_view>
+#include <type_traits>
 #include <utility>
 
 #include "base/rng.h"
@@ -40,9 +42,18 @@ class Runtime {
   // blocks (BlockingDisk) or takes more than ~50 us of CPU: a hop costs 10-15 us. The job owns its
   // inputs and outputs and touches no reactor state; it must not throw. In simulation it takes
   // effect at a drawn point while other fibers run, and the node may crash before, inside or after.
-  void offload(std::function<void()> job, CallSite site = CallSite::here()) {
-    run_job(std::move(job));
-    may_wait(site);
+  // Returns the job's result.
+  template <typename Job>
+  auto offload(Job job, CallSite site = CallSite::here()) {
+    if constexpr (std::is_void_v<decltype(job())>) {
+      run_job(std::move(job));
+      may_wait(site);
+    } else {
+      std::optional<decltype(job())> result;
+      run_job([&result, owned = std::move(job)]() mutable { result.emplace(owned()); });
+      may_wait(site);
+      return std::move(result).value();
+    }
   }
 
   // The node's other reactors, if this is its first. Each has its own thread, scheduler, clock and

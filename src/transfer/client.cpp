@@ -232,7 +232,7 @@ Result<Response> Client::attempt(const Request& request, std::string_view body_s
 Result<Response> Client::send(const Request& request, std::string* error_code) {
   std::string body_sha256;
   compute(runtime_, request.body.size(), [&] { body_sha256 = hex(sha256(request.body)); });
-  client::Backoff backoff(kMaxPause);
+  Backoff backoff(kMaxPause);
   for (int attempts = 1;; ++attempts) {
     const std::string region = remote_.region;
     auto response = attempt(request, body_sha256);

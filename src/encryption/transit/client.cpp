@@ -12,7 +12,8 @@
 #include "base/text/text.h"
 #include "encryption/transit/token_expiry.h"
 #include "http/client.h"
-#include "tls/stream.h"
+#include "http/url.h"
+#include "tls/outgoing.h"
 
 namespace drumlin::transit {
 namespace {
@@ -43,42 +44,23 @@ bool is_key_name(std::string_view name) {
                      [&](char c) { return word(c) || c == '-' || c == '.'; });
 }
 
-struct Address {
-  bool secure = false;
-  Endpoint endpoint;
-  std::string path;  // without a final slash
-};
-
-Result<Address> parse_url(std::string_view url) {
-  const Status wrong(Code::kInvalidArgument,
-                     "encryption.transit_url must be the address of a transit engine, such as "
-                     "https://HOST:8200/v1/transit");
-  const bool secure = url.starts_with("https://");
-  if (!secure && !url.starts_with("http://")) return wrong;
-  if (!is_printable_word(url) || url.find_first_of("?#@") != std::string_view::npos) return wrong;
-  url.remove_prefix(url.find("//") + 2);
-  while (url.ends_with('/'))
-    url.remove_suffix(1);
-  if (url.find("/v1/") == std::string_view::npos) return wrong;
-  const size_t slash = url.find('/');
-  std::string host(url.substr(0, slash));
-  if (host.ends_with(']') || host.find(':') == std::string::npos) host += secure ? ":443" : ":80";
-  const auto endpoint = Endpoint::parse(host);
-  if (!endpoint.ok()) return wrong;
-  return Address{secure, *endpoint, std::string(url.substr(slash))};
-}
-
-Result<std::string> read_file(Runtime& runtime, const Options& options, const std::string& path) {
-  Result<std::string> text = Status(Code::kCancelled);
-  runtime.offload([&] { text = options.read_file(path); });
-  return text;
+// The path of the result has no final slash.
+Result<http::Url> parse_url(std::string_view text) {
+  Result<http::Url> url = http::Url::parse(text);
+  while (url.ok() && url->path.ends_with('/'))
+    url->path.pop_back();
+  const bool plain = is_printable_word(text) && text.find_first_of("?#@") == std::string_view::npos;
+  if (url.ok() && plain && url->path.find("/v1/") != std::string::npos) return url;
+  return Status(Code::kInvalidArgument,
+                "encryption.transit_url must be the address of a transit engine, such as "
+                "https://HOST:8200/v1/transit");
 }
 
 Result<std::string> read_token(Runtime& runtime, const Options& options) {
   const Status wrong(Code::kInvalidArgument,
                      "encryption.transit_token_file must name a file that contains only a token");
   if (options.token_file.empty()) return wrong;
-  const auto text = read_file(runtime, options, options.token_file);
+  const auto text = runtime.offload([&] { return options.read_file(options.token_file); });
   if (!text.ok()) return text.status().with_context("encryption.transit_token_file");
   std::string token = text_of(*text);
   token.erase(token.find_last_not_of(" \t\n") + 1);
@@ -90,9 +72,8 @@ Result<http::Client::Connect> tls_connector(Runtime& runtime, const Options& opt
   if (options.ca_file.empty()) {
     return Status(Code::kInvalidArgument, "https needs the certificate of the server's issuer");
   }
-  DRUMLIN_ASSIGN(const std::string text, read_file(runtime, options, options.ca_file));
-  DRUMLIN_ASSIGN(const auto context, tls::Context::client(runtime, {text, options.ca_file},
-                                                          tls::Context::Trust::kIssuer));
+  DRUMLIN_ASSIGN(const auto context,
+                 tls::trust_issuers(runtime, options.read_file, options.ca_file));
   return http::Client::Connect(
       [&runtime, context](const Endpoint& to, Instant deadline) -> Result<std::unique_ptr<Stream>> {
         DRUMLIN_ASSIGN(auto stream, runtime.network().connect(to, deadline));
@@ -153,7 +134,7 @@ Status error_for(int status, const std::string& key) {
 
 class HttpClient final : public Client {
  public:
-  HttpClient(Runtime& runtime, observe::Observer observer, Options options, Address address,
+  HttpClient(Runtime& runtime, observe::Observer observer, Options options, http::Url address,
              http::Client::Connect connect, std::string token)
       : runtime_(runtime),
         log_(observer.log),
@@ -286,7 +267,7 @@ class HttpClient final : public Client {
   observe::Log& log_;
   TokenExpiry expiry_;
   const Options options_;
-  const Address address_;
+  const http::Url address_;
   const http::Client::Connect connect_;  // empty: without TLS
   std::string token_;
   std::vector<std::unique_ptr<http::Client>> idle_;
@@ -296,14 +277,14 @@ class HttpClient final : public Client {
 
 Result<std::unique_ptr<Client>> open_client(Runtime& runtime, observe::Observer observer,
                                             Options options) {
-  DRUMLIN_ASSIGN(Address address, parse_url(options.url));
+  DRUMLIN_ASSIGN(http::Url address, parse_url(options.url));
   if (!is_key_name(options.default_key)) {
     return Status(Code::kInvalidArgument,
                   fmt::format("encryption.transit_key must consist of {}", kNameRule));
   }
   DRUMLIN_ASSIGN(std::string token, read_token(runtime, options));
   Result<http::Client::Connect> connect = http::Client::Connect();
-  if (address.secure) connect = tls_connector(runtime, options);
+  if (address.https) connect = tls_connector(runtime, options);
   if (!connect.ok()) return connect.status().with_context("encryption.transit_ca_file");
   return std::unique_ptr<Client>(
       std::make_unique<HttpClient>(runtime, observer, std::move(options), std::move(address),

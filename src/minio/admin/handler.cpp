@@ -214,8 +214,8 @@ Result<BodyKey> AdminHandler::derive_key(const Signer& signer, KeyParameters par
   const Instant deadline = after(runtime_.clock(), shared_.request_timeout);
   if (!shared_.derivations.acquire(runtime_, 1, deadline).ok())
     return Status(Code::kExhausted, "too many encrypted requests are waiting: try again");
-  Result<BodyKey> key = Status(Code::kCancelled);
-  runtime_.offload([&] { key = derive_body_key(signer.secret_key, std::move(parameters)); });
+  Result<BodyKey> key =
+      runtime_.offload([&] { return derive_body_key(signer.secret_key, std::move(parameters)); });
   shared_.derivations.release(1);
   return key;
 }

@@ -222,8 +222,8 @@ Result<std::string> translate_text(std::string_view text, const OtherName& user,
 
 Result<std::string> translate_whole(AdminCall& call, std::string_view text, const OtherName& user,
                                     size_t max_bytes) {
-  Result<std::string> out = Status(Code::kCancelled);
-  call.runtime.offload([&] { out = translate_text(text, user, max_bytes); });
+  Result<std::string> out =
+      call.runtime.offload([&] { return translate_text(text, user, max_bytes); });
   if (out.ok()) return out;
   return call.refuse({400, "XMinioMalformedIAMPolicy"}, out.status().message());
 }

@@ -27,12 +27,10 @@ Result<std::string> put_own_key_back(const CatalogueCopy::Parts& parts, const st
   const Instant deadline = after(parts.runtime.clock(), kOwnKeyTimeout);
   DRUMLIN_ASSIGN(std::string key, router::offer_own_key(parts.router, kept, deadline));
   if (key == kept) return key;
-  Status written;
-  parts.runtime.offload([&] {
-    written = drives::write_small_file(parts.runtime.disk().blocking(), kFormerKeyPath,
-                                       "cluster " + base64_encode(kept) + "\n");
-  });
-  DRUMLIN_TRY(written);
+  DRUMLIN_TRY(parts.runtime.offload([&] {
+    return drives::write_small_file(parts.runtime.disk().blocking(), kFormerKeyPath,
+                                    "cluster " + base64_encode(kept) + "\n");
+  }));
   parts.observer.log.error(
       "catalogue",
       "the cluster has lost its own key for encryption, and has made another: objects "
@@ -130,9 +128,8 @@ void CatalogueCopy::fetch_own_key() {
 
 Status CatalogueCopy::store() {
   const std::string bytes = checked_file_of(kCatalogueMagic, shard::encode(*copy_));
-  Status written;
-  parts_.runtime.offload([&] {
-    written = drives::write_small_file(parts_.runtime.disk().blocking(), kCataloguePath, bytes);
+  Status written = parts_.runtime.offload([&] {
+    return drives::write_small_file(parts_.runtime.disk().blocking(), kCataloguePath, bytes);
   });
   stored_ = written.ok();
   if (stored_) parts_.runtime.probe("catalogue.copied");

@@ -33,8 +33,8 @@ inline Result<std::string> checked_payload_of(std::string_view bytes, const std:
 // The payload. Yields. kNotFound, kCorrupt, and errors of the disk.
 inline Result<std::string> read_checked_file(Runtime& runtime, const std::string& path,
                                              std::string_view magic) {
-  Result<std::string> bytes = Status(Code::kCancelled);
-  runtime.offload([&] { bytes = read_damaged_file(runtime.disk().blocking(), path); });
+  Result<std::string> bytes =
+      runtime.offload([&] { return read_damaged_file(runtime.disk().blocking(), path); });
   DRUMLIN_TRY(bytes.status());
   return checked_payload_of(*bytes, path, magic);
 }

@@ -17,13 +17,6 @@
 namespace drumlin::node {
 namespace {
 
-template <typename Work>
-auto in_job(Runtime& runtime, const Work& work) {
-  decltype(work()) result = Status(Code::kCancelled);
-  runtime.offload([&] { result = work(); });
-  return result;
-}
-
 class Salvage {
  public:
   Salvage(Runtime& runtime, observe::Observer observer, const Config& config,
@@ -45,7 +38,7 @@ class Salvage {
     cluster_ids_.push_back(found.block.cluster_id);
     for (const SalvageOptions::Other& other : options_.others) {
       report("reading the metadata in " + other.name);
-      auto opened = in_job(runtime_, [&] { return open_directory(*other.disk, found.block); });
+      auto opened = runtime_.offload([&] { return open_directory(*other.disk, found.block); });
       if (!opened.ok()) return opened.status().with_context(other.name);
       directories.push_back(std::move(*opened));
     }
@@ -53,7 +46,7 @@ class Salvage {
     DRUMLIN_ASSIGN(salvage::DataDirectory own, open_own(found.block, hooks));
     DRUMLIN_ASSIGN(own.drives, open_drives());
     directories.insert(directories.begin(), std::move(own));
-    if (!options_.dry_run) DRUMLIN_TRY(in_job(runtime_, [&] { return inherit_losses(); }));
+    if (!options_.dry_run) DRUMLIN_TRY(runtime_.offload([&] { return inherit_losses(); }));
     report("reading the logs");
     const placement::ShardTable table =
         config_.enrolled
@@ -63,11 +56,11 @@ class Salvage {
       if (options_.on_loss) options_.on_loss(shard);
       return storage_.quarantine->add_losses(shard.describe_losses());
     };
-    DRUMLIN_ASSIGN(const auto restorer, in_job(runtime_, [&] {
-                     return salvage::Restorer::open(std::move(directories), storage_.kv.get(),
-                                                    {table.replicas, config_.feature_level,
-                                                     options_.accept_loss, record_losses});
-                   }));
+    DRUMLIN_ASSIGN(const auto restorer, runtime_.offload([&] {
+      return salvage::Restorer::open(
+          std::move(directories), storage_.kv.get(),
+          {table.replicas, config_.feature_level, options_.accept_loss, record_losses});
+    }));
     std::vector<uint32_t> shards;
     for (uint32_t shard = 0; shard < table.shards(); ++shard) {
       if (std::ranges::count(table.replicas[shard], config_.id) != 0) shards.push_back(shard);
@@ -75,7 +68,7 @@ class Salvage {
     DRUMLIN_ASSIGN(shards, restore(*restorer, shards));
     if (!shards.empty()) {
       report("searching all files for bodies whose rows are lost");
-      DRUMLIN_TRY(in_job(runtime_, [&] { return restorer->search_files(); }));
+      DRUMLIN_TRY(runtime_.offload([&] { return restorer->search_files(); }));
       DRUMLIN_TRY(restore(*restorer, shards).status());
     }
     std::ranges::sort(reports_, {}, &salvage::ShardReport::shard);
@@ -113,7 +106,7 @@ class Salvage {
 
   Result<salvage::DataDirectory> open_own(const wal::Superblock& block, const Hooks& hooks) {
     BlockingDisk& disk = runtime_.disk().blocking();
-    if (options_.dry_run) return in_job(runtime_, [&] { return open_directory(disk, block); });
+    if (options_.dry_run) return runtime_.offload([&] { return open_directory(disk, block); });
     DRUMLIN_ASSIGN(storage_, open_storage(runtime_, observer_.metrics, config_, hooks,
                                           /*set_aside=*/true));
     DRUMLIN_ASSIGN(superblock_, wal::SuperblockStore::open(runtime_, observer_));
@@ -136,9 +129,8 @@ class Salvage {
   // Notes those of the table that are missing: an empty mount point can be opened too.
   Result<std::vector<BlockingDisk*>> open_drives() {
     std::set<std::string> paths(config_.drives.begin(), config_.drives.end());
-    const auto table = in_job(runtime_, [&] {
-      return drives::read_small_file(runtime_.disk().blocking(), drives::kTableFile);
-    });
+    const auto table = runtime_.offload(
+        [&] { return drives::read_small_file(runtime_.disk().blocking(), drives::kTableFile); });
     const auto rows = table.ok() ? drives::decode_table(*table) : table.status();
     auto missing = rows.ok() ? *rows : std::vector<drives::TableRow>();
     for (const drives::TableRow& row : missing)
@@ -167,7 +159,7 @@ class Salvage {
     for (const uint32_t shard : shards) {
       if (stop_.cancelled()) return Status(Code::kCancelled, "interrupted: run it again");
       report(fmt::format("restoring shard {}", shard));
-      auto done = in_job(runtime_, [&] { return restorer.restore(shard); });
+      auto done = runtime_.offload([&] { return restorer.restore(shard); });
       if (!done.ok()) return done.status().with_context(fmt::format("shard {}", shard));
       *done ? reports_.push_back(std::move(**done)) : again.push_back(shard);
     }
@@ -177,7 +169,7 @@ class Salvage {
   // The only replica of a shard has now applied all remaining entries, including those after a
   // hole.
   Status finish(const placement::ShardTable& table) {
-    DRUMLIN_TRY(in_job(runtime_, [&] { return storage_.kv->flush(); }));
+    DRUMLIN_TRY(runtime_.offload([&] { return storage_.kv->flush(); }));
     return superblock_->change([&](wal::Superblock& block) {
       std::erase_if(block.losses, [&](const auto& loss) {
         return table.replicas.at(loss.first.value()) == std::vector{config_.id};
@@ -209,7 +201,7 @@ Result<Salvaged> salvage_node(Runtime& runtime, observe::Observer observer, cons
 }
 
 Result<bool> discard_quarantine(Runtime& runtime) {
-  return in_job(runtime, [&]() -> Result<bool> {
+  return runtime.offload([&]() -> Result<bool> {
     DRUMLIN_ASSIGN(const auto quarantine,
                    salvage::Quarantine::open(runtime.disk().blocking(), false, nullptr));
     if (quarantine->stores() == nullptr) return false;

@@ -69,9 +69,8 @@ Result<Census> Census::take(Services& services, Group& group, const drives::Driv
       if (file.id.is_copy()) files.emplace(file.id.body, file.bytes);
     }
   }
-  Result<Census> out = Status(Code::kCancelled);
-  services.runtime.offload([&] { out = count(*view, services.bodies, keys, applied, files); });
-  return out;
+  return services.runtime.offload(
+      [&] { return count(*view, services.bodies, keys, applied, files); });
 }
 
 }  // namespace drumlin::replica

@@ -249,8 +249,7 @@ void ChunkUpkeep::make_states_durable(const std::vector<PendingRemoval>& due) {
   std::map<GroupId, LogIndex> applied;
   for (const PendingRemoval& next : due)
     applied[GroupId(next.shard)] = groups_.at(GroupId(next.shard))->applied();
-  Status flushed;
-  services_.runtime.offload([&] { flushed = services_.kv.flush(); });
+  const Status flushed = services_.runtime.offload([&] { return services_.kv.flush(); });
   if (!flushed.ok()) kv_is_broken(services_, flushed);
   for (const auto& [group, index] : applied) {
     if (services_.watch != nullptr) services_.watch->state_relied_on(group, index);

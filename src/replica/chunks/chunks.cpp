@@ -178,8 +178,7 @@ Result<Blob> Chunks::read(const ChunkId& id, uint64_t first, uint64_t count) {
 std::optional<Blob> Chunks::read_former(const ChunkId& id) {
   const auto read = services_.former_body;  // a copy, as it may be cleared meanwhile
   if (!read) return std::nullopt;
-  Result<Blob> chunk = Status(Code::kCancelled);
-  services_.runtime.offload([&] { chunk = read(key_of_chunk(id)); });
+  Result<Blob> chunk = services_.runtime.offload([&] { return read(key_of_chunk(id)); });
   if (!chunk.ok()) return std::nullopt;
   return std::move(*chunk);
 }

@@ -64,8 +64,7 @@ Status CopyStore::write(const StoreChunk& chunk, bool to_file) {
 
 void CopyStore::sync_rows() {
   unsynced_bytes_ = 0;
-  Status synced;
-  services_.runtime.offload([&] { synced = services_.kv.sync_log(); });
+  const Status synced = services_.runtime.offload([&] { return services_.kv.sync_log(); });
   if (!synced.ok()) kv_is_broken(services_, synced);
 }
 
@@ -143,9 +142,9 @@ Result<Blob> CopyStore::read(const ChunkId& id, uint64_t first, uint64_t count) 
 }
 
 Result<std::vector<uint64_t>> CopyStore::list(uint32_t shard) {
-  Result<std::set<uint64_t>> bodies = Status(Code::kCancelled);
   const auto view = services_.kv.snapshot(kv::Access::kBlocking);
-  services_.runtime.offload([&] { bodies = bodies_with_rows(*view, shard); });
+  Result<std::set<uint64_t>> bodies =
+      services_.runtime.offload([&] { return bodies_with_rows(*view, shard); });
   if (!bodies.ok() && !can_go_on(services_, bodies.status()))
     kv_is_broken(services_, bodies.status());
   DRUMLIN_TRY(bodies.status());
@@ -159,9 +158,8 @@ Result<std::vector<uint64_t>> CopyStore::list(uint32_t shard) {
 }
 
 Status CopyStore::erase_rows(const std::string& prefix) {
-  Status status;
-  services_.runtime.offload(
-      [&] { status = erase(services_.kv, prefix, shard::Keys::after_prefix(prefix)); });
+  Status status = services_.runtime.offload(
+      [&] { return erase(services_.kv, prefix, shard::Keys::after_prefix(prefix)); });
   if (!status.ok() && !can_go_on(services_, status)) kv_is_broken(services_, status);
   return status;
 }

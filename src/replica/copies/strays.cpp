@@ -46,7 +46,8 @@ Strays::Strays(Services& services, const Groups& groups, Chunks& chunks, CopyPro
 
 void Strays::look_at(uint32_t shard) {
   Pending& pending = pending_[shard];
-  pending = {services_.runtime.clock().now(), kMinStraysPause, pending.requests + 1};
+  pending = {services_.runtime.clock().now(), Backoff(kMaxStraysPause, kMinStraysPause),
+             pending.requests + 1};
   wanted_.notify_one();
 }
 
@@ -73,8 +74,7 @@ void Strays::run(Cancellation& stop) {
     const bool cleared = clear(shard, stop);
     Pending& pending = pending_.at(shard);
     if (pending.requests != requests) continue;
-    pending.due = after(clock, std::max(pending.pause, clock.now() - began));
-    pending.pause = std::min(2 * pending.pause, kMaxStraysPause);
+    pending.due = after(clock, std::max(pending.pauses.next(), clock.now() - began));
     if (cleared) pending_.erase(shard);
   }
 }

@@ -11,6 +11,7 @@
 #include <span>
 #include <utility>
 
+#include "base/backoff.h"
 #include "replica/copies/proof.h"
 
 namespace drumlin::replica {
@@ -34,7 +35,7 @@ class Strays {
  private:
   struct Pending {
     Instant due{};
-    Duration pause{};
+    Backoff pauses{Duration()};
     uint64_t requests = 0;  // one that comes during a pass needs another pass
   };
   bool clear(uint32_t shard, Cancellation& stop);

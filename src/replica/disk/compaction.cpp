@@ -129,8 +129,7 @@ void Compaction::run_tidying(Cancellation& stop) {
       if (tidying_wanted_.wait(kNever, &stop) == Wake::kCancelled) return;
       continue;
     }
-    Status done;
-    services_.runtime.offload([&] { done = services_.kv.upkeep().tidy(); });
+    Status done = services_.runtime.offload([&] { return services_.kv.upkeep().tidy(); });
     if (done.ok()) continue;
     if (!done.is(Code::kNoSpace) && !can_go_on(services_, done)) kv_is_broken(services_, done);
     tidy_failed_ = true;
@@ -143,22 +142,20 @@ void Compaction::run_tidying(Cancellation& stop) {
 
 void Compaction::run_write_back(Cancellation& stop) {
   while (write_back_wanted_.wait(kNever, &stop) != Wake::kCancelled) {
-    Status done;
-    services_.runtime.offload([&] { done = services_.kv.upkeep().write_back(); });
+    Status done = services_.runtime.offload([&] { return services_.kv.upkeep().write_back(); });
     if (!done.ok() && !can_go_on(services_, done)) kv_is_broken(services_, done);
   }
 }
 
 void Compaction::flush_ahead() {
   ahead_at_bytes_ = services_.wal.bytes_appended();
-  Status done;
-  services_.runtime.offload([&] { done = services_.kv.upkeep().flush_ahead(); });
+  const Status done =
+      services_.runtime.offload([&] { return services_.kv.upkeep().flush_ahead(); });
   if (!done.ok()) kv_is_broken(services_, done);
 }
 
 void Compaction::flush() {
-  Status flushed;
-  services_.runtime.offload([&] { flushed = services_.kv.flush(); });
+  Status flushed = services_.runtime.offload([&] { return services_.kv.flush(); });
   if (!flushed.ok()) {
     services_.runtime.halt("the key-value store cannot be flushed: " + flushed.to_string());
   }

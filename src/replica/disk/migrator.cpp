@@ -77,8 +77,8 @@ Status Migrator::count_bucket(Term term, const std::string& bucket, shard::Count
   while (!count.finished) {
     const size_t limit =
         services_.runtime.buggify("replica.short_counts", kObjectsPerJob, size_t{1}, size_t{9});
-    Status read;
-    services_.runtime.offload([&] { read = count_objects(*state, keys, bucket, limit, count); });
+    Status read = services_.runtime.offload(
+        [&] { return count_objects(*state, keys, bucket, limit, count); });
     DRUMLIN_TRY(read.with_context("bucket " + bucket));
     if (!leads(term)) return {Code::kNotLeader, "another node leads the shard"};
   }
@@ -95,8 +95,8 @@ bool Migrator::run(Term term, shard::Counter counter) {
   while (leads(term)) {
     const auto view = services_.kv.snapshot(kv::Access::kBlocking);
     const shard::Keys keys = applier_.keys();
-    Result<std::optional<std::string>> next = Status(Code::kCancelled);
-    services_.runtime.offload([&] { next = shard::next_uncounted(*view, keys, last, counter); });
+    Result<std::optional<std::string>> next = services_.runtime.offload(
+        [&] { return shard::next_uncounted(*view, keys, last, counter); });
     if (next.ok() && !*next) return !damaged;
     found_work_ = true;
     const Status counted = next.ok() ? count_bucket(term, **next, counter) : next.status();

@@ -406,10 +406,8 @@ size_t Repair::restore_damaged(Instant deadline) {
 // The piece may have been removed or written again since the repair was given up.
 bool Repair::needs_repair(const std::string& key) {
   if (damaged_file_of(key)) return true;
-  bool damaged = false;
   const auto view = services_.kv.snapshot(kv::Access::kBlocking);
-  services_.runtime.offload([&] { damaged = !view->get(key).ok(); });
-  return damaged;
+  return services_.runtime.offload([&] { return !view->get(key).ok(); });
 }
 
 Repair::Found Repair::restore(const std::string& key, Instant deadline) {
@@ -423,9 +421,8 @@ Repair::Found Repair::restore(const std::string& key, Instant deadline) {
   return ask(request.shard, request, kPieceFetchTimeout, deadline, [&](const Result<Blob>& answer) {
     if (answer.is(Code::kNotFound) || answer.is(Code::kCorrupt)) return Found::kNowhere;
     if (!answer.ok()) return Found::kNotYet;
-    Status restored;
-    services_.runtime.offload(
-        [&] { restored = services_.kv.upkeep().restore(key, std::string(answer->view())); });
+    Status restored = services_.runtime.offload(
+        [&] { return services_.kv.upkeep().restore(key, std::string(answer->view())); });
     if (restored.is(Code::kNoSpace)) return Found::kNoRoom;
     if (restored.is(Code::kFailedPrecondition)) return Found::kNowhere;
     if (!restored.ok()) kv_is_broken(services_, restored);
@@ -450,8 +447,8 @@ void Repair::log_unrepairable(const std::vector<std::string>& keys) {
     const auto group = groups_.find(GroupId(shard));
     if (group == groups_.end()) continue;
     const shard::Keys rows = group->second->applier().keys();
-    Result<std::map<shard::BodyName, std::string>> found = Status(Code::kCancelled);
-    services_.runtime.offload([&, &wanted = wanted] { found = owners_of(*view, rows, wanted); });
+    Result<std::map<shard::BodyName, std::string>> found =
+        services_.runtime.offload([&, &wanted = wanted] { return owners_of(*view, rows, wanted); });
     if (!found.ok()) continue;  // the next reader of this metadata reports the error
     for (auto& [body, owner] : *found)
       owners.emplace(std::pair(shard, body), std::move(owner));
@@ -495,9 +492,9 @@ Result<std::string> Repair::piece(uint32_t shard, bool chunk, std::string_view s
   if (!bodies::PieceKey::is_piece(key)) {
     return Status(Code::kInvalidArgument, "not the row of a body");
   }
-  Result<std::optional<std::string>> value = Status(Code::kCancelled);
   const auto view = services_.kv.snapshot(kv::Access::kBlocking);
-  services_.runtime.offload([&] { value = view->get(key); });
+  Result<std::optional<std::string>> value =
+      services_.runtime.offload([&] { return view->get(key); });
   if (!value.ok()) return value.status();
   if (*value) return std::move(**value);
   const auto wanted = bodies::PieceKey::decode(key);

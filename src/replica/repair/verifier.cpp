@@ -165,8 +165,8 @@ void Verifier::name_owners(Group& group, const std::vector<uint64_t>& bodies,
     wanted.insert({body, true});
   const shard::Keys keys = group.applier().keys();
   const auto view = services_.kv.snapshot(kv::Access::kBlocking);
-  Result<std::map<shard::BodyName, std::string>> found = Status(Code::kCancelled);
-  services_.runtime.offload([&] { found = owners_of(*view, keys, wanted); });
+  Result<std::map<shard::BodyName, std::string>> found =
+      services_.runtime.offload([&] { return owners_of(*view, keys, wanted); });
   if (!found.ok()) return;
   for (const auto& [body, owner] : *found) {
     if (names.size() < kMaxNamed) names.insert(owner);
@@ -179,8 +179,8 @@ Census Verifier::check(Group& group) {
   Result<Census> census = Census::take(services_, group);
   const shard::Keys keys = group.applier().keys();
   const auto view = services_.kv.snapshot(kv::Access::kBlocking);
-  Result<std::string> owners = Status(Code::kCancelled);
-  services_.runtime.offload([&] { owners = shard::check_rows(*view, keys); });
+  Result<std::string> owners =
+      services_.runtime.offload([&] { return shard::check_rows(*view, keys); });
   std::vector<uint64_t> lacking;
   for (size_t i = 0; census.ok() && i < census->lacking.size(); ++i)
     lacking.push_back(census->lacking[i].number);
