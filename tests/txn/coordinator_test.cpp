@@ -13,8 +13,8 @@ namespace {
 std::string text(const Sends& sends) {
   std::string out;
   for (const Send& send : sends) {
-    static constexpr const char* kWords[] = {"prepare", "fence",  "decide",
-                                             "finish",  "forget", "ask"};
+    static constexpr const char* kWords[] = {"prepare", "fence", "decide", "finish",
+                                             "forget",  "ask",   "read"};
     if (!out.empty()) out += ", ";
     out += std::string(kWords[static_cast<size_t>(send.what)]) + " " + std::to_string(send.shard);
     if (send.what == Send::What::kFinish) out += send.commit ? " commit" : " abort";
@@ -36,6 +36,24 @@ TEST(Coordinator, CommitsWhenAllAgree) {
   EXPECT_EQ(text(c.finished(3)), "");
   EXPECT_EQ(text(c.finished(1)), "forget 2");
   EXPECT_TRUE(c.done());
+}
+
+Coordinator with_locked_ranges() {
+  Coordinator c({1, 2}, 1, /*in_order=*/false, /*staged=*/false, /*has_ranges=*/true);
+  c.start();
+  EXPECT_EQ(text(c.voted(1, Vote::kYes)), "");
+  EXPECT_EQ(text(c.voted(2, Vote::kYes)), "read 1");
+  return c;
+}
+
+TEST(Coordinator, RangesAreReadUnderAllLocksAndDecideTheOutcome) {
+  for (const bool hold : {true, false}) {
+    Coordinator c = with_locked_ranges();
+    EXPECT_EQ(c.ranges_read(hold), (Sends{{Send::What::kDecide, 1, hold}}));
+    EXPECT_EQ(text(c.give_up()), "") << "only the anchor can end it now";
+  }
+  Coordinator unread = with_locked_ranges();
+  EXPECT_EQ(text(unread.give_up()), "finish 1 abort, finish 2 abort");
 }
 
 TEST(Coordinator, AStagedTransactionCommitsWithTheLastVote) {
