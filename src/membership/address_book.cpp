@@ -8,6 +8,7 @@ namespace drumlin::membership {
 namespace {
 
 constexpr Duration kAnnouncementInterval = 500ms;
+constexpr Duration kSearchInterval = 2s;
 constexpr Duration kAnnouncementTimeout = 2s;
 
 }  // namespace
@@ -67,6 +68,27 @@ Result<Addresses> AddressBook::answer(const Addresses& request) {
   return known();
 }
 
+// Whether the node at cluster.join may lead to peers that this one cannot reach.
+bool AddressBook::seeks_peers() const {
+  const Config& config = parts_.config;
+  const auto is_reached = [this](const Member& member) {
+    return parts_.nodes.connected(member.id);
+  };
+  const auto is_at_join = [&](const Member& member) {
+    return is_reached(member) && member.peer.to_string() == config.join;
+  };
+  return parts_.registry.get().version > 0 && !config.join.empty() &&
+         !std::ranges::all_of(config.members, is_reached) &&
+         std::ranges::none_of(config.members, is_at_join);
+}
+
+Status AddressBook::announce_at_join() {
+  DRUMLIN_ASSIGN(const Addresses theirs,
+                 exchange_addresses(parts_, parts_.encrypt, known(),
+                                    after(parts_.runtime.clock(), kAnnouncementTimeout)));
+  return take(theirs);
+}
+
 void AddressBook::announce() {
   bool misses_peers = false;
   for (const NodeId peer : parts_.nodes.peers()) {
@@ -76,9 +98,7 @@ void AddressBook::announce() {
     misses_peers = misses_peers || reply.is(Code::kUnavailable);
   }
   if (!misses_peers || parts_.config.join.empty() || parts_.failed.cancelled()) return;
-  const auto reply = exchange_addresses(parts_, parts_.encrypt, known(),
-                                        after(parts_.runtime.clock(), kAnnouncementTimeout));
-  const Status done = reply.ok() ? take(*reply) : reply.status();
+  const Status done = announce_at_join();
   if (std::exchange(last_failure_, done.code()) == done.code() || done.ok()) return;
   parts_.observer.log.warn("membership",
                            "cannot announce this node's new address at cluster.join yet",
@@ -86,10 +106,18 @@ void AddressBook::announce() {
 }
 
 void AddressBook::run(Cancellation& stop) {
+  Instant next_search{};
   while (parts_.runtime.sleep_for(kAnnouncementInterval, &stop).ok()) {
     const auto outdated = [this](const auto& each) { return !is_current(each.first, each.second); };
     if (std::erase_if(announced_, outdated) > 0) parts_.changed();
-    if (has_moved()) announce();
+    if (has_moved()) {
+      announce();
+    } else if (parts_.runtime.clock().now() >= next_search && seeks_peers()) {
+      // A majority of shard 0 can correct its own records before any other node has heard of them.
+      // Usually the peers are just down, so a failure is not worth a warning.
+      announce_at_join().ignore();
+      next_search = after(parts_.runtime.clock(), kSearchInterval);
+    }
   }
 }
 

@@ -3,7 +3,7 @@
 // A node corrects its address in the registry, but that needs shard 0, which may be down because of
 // the change. So until its record is correct, a node announces its address: to the peers that it
 // reaches, and to the node at `cluster.join`, whichever that is. Each answers with its own address
-// and the announcements that it has got.
+// and the announcements that it has got. A node that lacks peers asks at `cluster.join` too.
 //
 // Both ways need the cluster's secret, and an announcement counts only for the disk and the start
 // that made it. It only says where to dial: the handshake still decides who is admitted.
@@ -67,6 +67,8 @@ class AddressBook {
   bool is_current(NodeId node, const Announcement& announcement) const;
   Addresses known() const;
   Status take(const Addresses& addresses);
+  bool seeks_peers() const;
+  Status announce_at_join();
   void announce();
 
   const Parts parts_;
