@@ -51,7 +51,7 @@ struct Growth {
     return object(put, put.large.clear_size(!put.attributes.seal.empty()));
   }
   std::optional<Write> operator()(const s::PutPart& put) const {
-    return Write{&bucket, {put.body.size, 0, s::kRecordBytes}};
+    return Write{&bucket, {put.body.clear_size(put.encrypted), 0, s::kRecordBytes}};
   }
   std::optional<Write> operator()(const s::BeginUpload& begin) const {
     return Write{&bucket, {0, 1, metadata_size(begin.key, begin.attributes)}};

@@ -243,7 +243,8 @@ Result<Written> LargeRequests::on(store::PutPart& request, const Call& call) {
         record, request.key,
         command_of(shard::PutPart{record.name, record.incarnation, record.epoch, request.key,
                                   request.upload, request.number, request.etag, request.checksums,
-                                  empty ? shard::LargeBody() : draft->body}),
+                                  empty ? shard::LargeBody() : draft->body,
+                                  !draft->data_key.empty()}),
         call);
   };
   auto written = access_.with_bucket<Written>(request.bucket, request.key, call, put);

@@ -36,7 +36,7 @@ Quotas::Write quota_write(const shard::BucketRecord& bucket, const store::Operat
     return {&bucket, {0, 0, metadata}, op.key, Quotas::Replaces::kAttributes};
   Quotas::Write out{&bucket, {op.body.size(), 1, metadata}, op.key};
   for (const shard::LargePiece& piece : large)
-    out.adds.bytes += piece.body.size;
+    out.adds.bytes += piece.body.clear_size(!attributes.seal.empty());
   return out;
 }
 

@@ -144,6 +144,7 @@ struct PutPart {
   std::string etag;
   Pairs checksums;
   LargeBody body;
+  bool encrypted = false;  // not encoded: for the sender's quotas
 };
 // kNoUpload. All that it has is gone. Works on what a bucket that is gone has left, too.
 struct AbortUpload {
