@@ -72,6 +72,7 @@ bool AdvisedOperator::strike(const Fault& fault) {
   const DevicePtr device = hardware_.drive_of(fault.a, bay);
   if (device == nullptr || std::ranges::count(removals_, device, &Removal::device) > 0) return true;
   oracle_.set_leaving(*device, true);
+  cluster_.machine(fault.a).drives().trouble_until(world_.now());  // it takes no new files
   removals_.push_back({fault.a, label_on(device->disk).value().id, device, fault.c != 0});
   return true;
 }
