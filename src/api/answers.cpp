@@ -6,6 +6,23 @@
 #include "observe/log.h"
 
 namespace drumlin::api {
+namespace {
+
+constexpr ErrorRule kErrorRules[] = {
+    {Code::kInvalidArgument, 400, "InvalidArgument"},
+    {Code::kPermissionDenied, 403, "Forbidden"},
+    {Code::kNotFound, 404, "NotFound"},
+    {Code::kAborted, 409, "ConcurrentChange"},
+    {Code::kOutcomeUnknown, 500, "OutcomeUnknown"},
+    {Code::kUnsupported, 501, "NotSupportedYet"},
+    {Code::kExhausted, 503, "SlowDown"},
+    {Code::kUnavailable, 503, "Unavailable"},
+    {Code::kTimeout, 503, "Unavailable"},
+    {Code::kCancelled, 503, "Unavailable"},
+    {Code::kNoSpace, 507, "InsufficientStorage"},
+};
+
+}  // namespace
 
 std::string error_json(std::string_view code, std::string_view message) {
   // Messages say again what stood in the request.
@@ -23,59 +40,64 @@ http::ResponseHead head_of(int status, std::string_view type) {
   return head;
 }
 
-void answer(http::Exchange& exchange, int status, std::string_view type, std::string_view body) {
-  exchange.respond(head_of(status, type), body).ignore();
+Response text_response(std::string body, int status, std::string_view type) {
+  return {head_of(status, type), std::move(body)};
 }
 
-void answer_with(http::Exchange& exchange, const Result<std::string>& said) {
-  if (said.ok()) return answer(exchange, 200, kJson, *said);
-  answer_error(exchange, 503, "Unavailable", said.status().message());
+Response json_response(const boost::json::object& body, int status) {
+  return text_response(boost::json::serialize(body) + "\n", status);
 }
 
-void answer_error(http::Exchange& exchange, int status, std::string_view code,
-                  std::string_view message) {
-  answer(exchange, status, kJson, error_json(code, message));
+Response no_content() {
+  return text_response("", 204);
 }
 
-void refuse_method(http::Exchange& exchange, const std::string& allowed) {
-  http::ResponseHead head = head_of(405, kJson);
-  head.headers.append("Allow", allowed);
-  exchange.respond(std::move(head), error_json("MethodNotAllowed", "only " + allowed)).ignore();
+Response already_sent() {
+  return {.sent = true};
 }
 
-Words words_of(Code code) {
-  switch (code) {
-    case Code::kNotFound:
-      return {404, "NotFound"};
-    case Code::kInvalidArgument:
-      return {400, "InvalidArgument"};
-    case Code::kPermissionDenied:
-      return {403, "Forbidden"};
-    case Code::kAborted:
-      return {409, "ConcurrentChange"};
-    case Code::kOutcomeUnknown:
-      return {500, "OutcomeUnknown"};
-    case Code::kUnsupported:
-      return {501, "NotSupportedYet"};
-    case Code::kExhausted:
-      return {503, "SlowDown"};
-    case Code::kNoSpace:
-      return {507, "InsufficientStorage"};
-    case Code::kUnavailable:
-    case Code::kTimeout:
-    case Code::kCancelled:
-      return {503, "Unavailable"};
-    default:
-      return {500, "InternalError"};
+ErrorCode error_code_of(Code code) {
+  for (const ErrorRule& rule : kErrorRules) {
+    if (rule.when == code) return {rule.status, rule.name};
   }
+  return {500, "InternalError"};
 }
 
-void answer_failure(http::Exchange& exchange, const Status& failed) {
-  const Words words =
-      failed.is(Reason::kOverQuota) ? Words{403, "QuotaExceeded"} : words_of(failed.code());
-  http::ResponseHead head = head_of(words.status, kJson);
-  if (failed.is(Code::kOutcomeUnknown)) head.headers.append("x-drumlin-outcome", "unknown");
-  exchange.respond(std::move(head), error_json(words.code, failed.message())).ignore();
+Status RouteCall::refuse(int status, std::string_view name, std::string_view message) const {
+  error.code = {status, name};
+  // No caller acts on this code, so none takes the refusal for an error of the store.
+  return {Code::kRefused, std::string(message)};
+}
+
+Status RouteCall::refuse_method(const std::string& allowed) const {
+  error.headers.append("Allow", allowed);
+  return refuse(405, "MethodNotAllowed", "only " + allowed);
+}
+
+Status RouteCall::translate(const Status& outcome, std::initializer_list<ErrorRule> exceptions,
+                            ErrorCode otherwise) const {
+  if (outcome.ok() || error.code.status != 0) return outcome;
+  const std::string& message = outcome.message();
+  for (const ErrorRule& rule : exceptions) {
+    if (outcome.is(rule.when)) return refuse(rule.status, rule.name, message);
+  }
+  if (otherwise.status != 0) return refuse(otherwise.status, otherwise.name, message);
+  if (outcome.is(Reason::kOverQuota)) return refuse(403, "QuotaExceeded", message);
+  if (outcome.is(Code::kOutcomeUnknown)) error.headers.append("x-drumlin-outcome", "unknown");
+  const ErrorCode usual = error_code_of(outcome.code());
+  return refuse(usual.status, usual.name, message);
+}
+
+void RouteCall::send(Result<Response> result) const {
+  if (!result.ok()) {
+    const Status failed = translate(result.status());
+    result = text_response(error_json(error.code.name, failed.message()), error.code.status);
+    for (const http::Header header : error.headers)
+      result->head.headers.set(header.name, header.value);
+  }
+  if (result->sent || exchange.responded()) return;
+  const std::string_view body = result->blob.empty() ? result->text : result->blob.view();
+  exchange.respond(std::move(result->head), body).ignore();
 }
 
 }  // namespace drumlin::api

@@ -7,7 +7,7 @@
 
 namespace drumlin::api {
 
-std::optional<BucketQuery> BucketQuery::of(const KvCall& call) {
+Result<BucketQuery> BucketQuery::of(const KvCall& call) {
   BucketQuery out(call);
   out.parameters_ = parameters_of(call.exchange.head().target);
   size_t named = 0;
@@ -17,8 +17,7 @@ std::optional<BucketQuery> BucketQuery::of(const KvCall& call) {
     ++named;
   }
   if (named == 1 && !out.bucket_.empty() && !shard::is_internal(out.bucket_)) return out;
-  answer_error(call.exchange, 400, "BadRequest", "wanted: one bucket=B or namespace=N");
-  return std::nullopt;
+  return call.bad_request("wanted: one bucket=B or namespace=N");
 }
 
 std::string BucketQuery::text(std::string_view name) const {
@@ -28,40 +27,36 @@ std::string BucketQuery::text(std::string_view name) const {
   return {};
 }
 
-std::optional<uint32_t> BucketQuery::number(std::string_view name, uint32_t fallback, uint32_t min,
-                                            uint32_t max) const {
+Result<uint32_t> BucketQuery::number(std::string_view name, uint32_t fallback, uint32_t min,
+                                     uint32_t max) const {
   const std::string digits = text(name);
   if (digits.empty()) return fallback;
   const auto out = parse_unsigned(digits);
   if (out && *out >= min && *out <= max) return static_cast<uint32_t>(*out);
-  answer_error(call_.exchange, 400, "BadRequest",
-               fmt::format("{} is a number from {} to {}", name, min, max));
-  return std::nullopt;
+  return call_.bad_request(fmt::format("{} is a number from {} to {}", name, min, max));
 }
 
-void refuse_for_bucket(const KvCall& call, const std::string& bucket, const Status& why,
-                       std::string_view verb) {
+Status translate_for_bucket(const KvCall& call, const std::string& bucket, const Status& why,
+                            std::string_view verb) {
+  if (why.ok()) return {};
   const bool is_namespace = shard::is_namespace(bucket);
   const std::string named = is_namespace
                                 ? "namespace " + api::quoted(shard::namespace_of_bucket(bucket))
                                 : "bucket " + api::quoted(bucket);
   if (why.is(Code::kNotFound)) {
-    return answer_error(call.exchange, 404, is_namespace ? "NoSuchNamespace" : "NoSuchBucket",
-                        "there is no " + named);
+    return call.refuse(404, is_namespace ? "NoSuchNamespace" : "NoSuchBucket",
+                       "there is no " + named);
   }
-  if (why.is(Code::kPermissionDenied)) {
-    return answer_error(call.exchange, 403, "Forbidden",
-                        fmt::format("you may not {} the {}", verb, named));
-  }
-  answer_refusal(call.exchange, why, "Conflict");
+  if (why.is(Code::kPermissionDenied))
+    return call.refuse(403, "Forbidden", fmt::format("you may not {} the {}", verb, named));
+  return translate_change_error(call, why, "Conflict");
 }
 
-bool check_name(const KvCall& call, std::string_view name) {
+Status check_name(const KvCall& call, std::string_view name) {
   constexpr size_t kMaxBytes = 64;
-  if (!name.empty() && name.size() <= kMaxBytes && percent_encode(name, false) == name) return true;
-  answer_error(call.exchange, 400, "InvalidName",
-               "a name has 1 to 64 letters, digits, \"-\", \"_\" or \".\"");
-  return false;
+  if (!name.empty() && name.size() <= kMaxBytes && percent_encode(name, false) == name) return {};
+  return call.refuse(400, "InvalidName",
+                     "a name has 1 to 64 letters, digits, \"-\", \"_\" or \".\"");
 }
 
 }  // namespace drumlin::api

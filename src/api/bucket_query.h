@@ -12,15 +12,15 @@ namespace drumlin::api {
 
 class BucketQuery {
  public:
-  // Sends 400 and returns nullopt unless the query names exactly one subject.
-  static std::optional<BucketQuery> of(const KvCall& call);
+  // Refuses a query that does not name exactly one subject.
+  static Result<BucketQuery> of(const KvCall& call);
 
   const std::string& bucket() const { return bucket_; }
   const Parameters& all() const { return parameters_; }
   std::string text(std::string_view name) const;  // empty if the parameter is absent
-  // Returns `fallback` if the parameter is absent. Sends 400 and returns nullopt if it is invalid.
-  std::optional<uint32_t> number(std::string_view name, uint32_t fallback, uint32_t min,
-                                 uint32_t max) const;
+  // Returns `fallback` if the parameter is absent.
+  Result<uint32_t> number(std::string_view name, uint32_t fallback, uint32_t min,
+                          uint32_t max) const;
 
   store::Call store_call() const { return call_.on(bucket_); }
 
@@ -31,11 +31,11 @@ class BucketQuery {
   Parameters parameters_;
 };
 
-// Sends the error of the store. `verb` completes "you may not ... the bucket".
-void refuse_for_bucket(const KvCall& call, const std::string& bucket, const Status& why,
-                       std::string_view verb);
+// As RouteCall::translate(). `verb` completes "you may not ... the bucket".
+Status translate_for_bucket(const KvCall& call, const std::string& bucket, const Status& why,
+                            std::string_view verb);
 
-// Sends 400 and returns false unless `name` is valid for a group or an index.
-bool check_name(const KvCall& call, std::string_view name);
+// Refuses an invalid name of a group or an index.
+Status check_name(const KvCall& call, std::string_view name);
 
 }  // namespace drumlin::api

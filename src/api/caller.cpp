@@ -1,6 +1,5 @@
 #include "api/caller.h"
 
-#include "api/answers.h"
 #include "auth/authorization.h"
 #include "auth/basic.h"
 #include "base/hash/digest.h"
@@ -112,16 +111,16 @@ Result<auth::Principal> confirm_caller(const auth::Principal& who,
   return now.ok() ? now : as_refusal(now.status());
 }
 
-void refuse_caller(http::Exchange& exchange, const Status& failed, bool metrics_token_would_do) {
-  if (!failed.is(Code::kNotFound)) return answer_failure(exchange, failed);
-  const http::Headers& sent = exchange.head().headers;
-  http::ResponseHead head = head_of(401, kJson);
+Status translate_caller_error(const RouteCall& call, const Status& outcome,
+                              bool metrics_token_would_do) {
+  if (!outcome.is(Code::kNotFound)) return call.translate(outcome);
+  const http::Headers& sent = call.exchange.head().headers;
   // The challenge "Basic" would make the browser show its own prompt over the console.
   if (sent.has(kCsrfHeader) || sent.get("Referer").ends_with("/console/"))
-    head.headers.set("WWW-Authenticate", "Bearer realm=\"drumlin\"");
-  const std::string message =
-      failed.message() + (metrics_token_would_do ? ", or Bearer with auth.metrics_token" : "");
-  exchange.respond(std::move(head), error_json("Unauthorized", message)).ignore();
+    call.error.headers.append("WWW-Authenticate", "Bearer realm=\"drumlin\"");
+  return call.refuse(
+      401, "Unauthorized",
+      outcome.message() + (metrics_token_would_do ? ", or Bearer with auth.metrics_token" : ""));
 }
 
 std::shared_ptr<const auth::PolicyContext> policy_context(const http::Exchange& exchange,

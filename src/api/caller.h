@@ -11,6 +11,7 @@
 #include <string_view>
 #include <vector>
 
+#include "api/answers.h"
 #include "api/settings.h"
 #include "audit/entry.h"
 #include "auth/policy/context.h"
@@ -60,8 +61,9 @@ Result<Caller> find_caller(const http::Exchange& exchange, const Settings& setti
 // For lasting requests: the caller with its present rights. The errors of find_caller(). Yields.
 Result<auth::Principal> confirm_caller(const auth::Principal& who,
                                        identity::Authenticator& authenticator, Instant deadline);
-// Sends an error of find_caller(). Yields.
-void refuse_caller(http::Exchange& exchange, const Status& failed, bool metrics_token_would_do);
+// As RouteCall::translate(), for the outcome of find_caller() or confirm_caller().
+Status translate_caller_error(const RouteCall& call, const Status& outcome,
+                              bool metrics_token_would_do = false);
 
 // The value of kCsrfHeader that changes with this session's cookie need.
 std::string csrf_token(const identity::Authenticator& authenticator, const auth::Session& session);

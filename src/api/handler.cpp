@@ -112,14 +112,17 @@ bool Handler::serve(http::Exchange& exchange, const RouteMatch& match, RequestNo
     return auth::verify_bearer(sent, settings_.metrics_token) &&
            !auth::authorize(auth::Principal::metrics(), route.permission.action, {}, {}).ok();
   };
+  ChosenError chosen;
+  const RouteCall call{exchange, chosen};
   if (!match.method_allowed && route.is(Route::kMethodFirst) && !misuses_metrics_token()) {
-    refuse_method(exchange, allowed_methods(route));
+    call.send(call.refuse_method(allowed_methods(route)));
     return false;
   }
-  std::optional<Caller> caller = admit(exchange, route, note);
+  Result<Caller> caller = admit(call, route, note);
+  if (!caller.ok()) call.send(caller.status());
   if (route.function.kv != nullptr) {
-    kv_.handle(exchange, match, caller ? &caller->who : nullptr, note);
-  } else if (caller && route.is(Route::kS3) && links_.s3) {
+    kv_.handle(call, match, caller.ok() ? &caller->who : nullptr, note);
+  } else if (caller.ok() && route.is(Route::kS3) && links_.s3) {
     std::string target = exchange.head().target.substr(kS3Path.size());
     if (!target.starts_with('/')) target.insert(0, 1, '/');
     // Objects may say "Cache-Control: public".
@@ -127,29 +130,27 @@ bool Handler::serve(http::Exchange& exchange, const RouteMatch& match, RequestNo
     links_.s3(exchange, std::move(target), std::move(caller->who), std::move(note.access_key),
               std::move(note.details.token));
     return true;
-  } else if (caller) {
-    serve_admin(exchange, match, *caller, note);
+  } else if (caller.ok()) {
+    call.send(serve_admin(call, match, *caller, note));
   }
   return false;
 }
 
-std::optional<Caller> Handler::admit(http::Exchange& exchange, const Route& route,
-                                     RequestNote& note) {
+Result<Caller> Handler::admit(const RouteCall& call, const Route& route, RequestNote& note) {
+  http::Exchange& exchange = call.exchange;
   const http::RequestHead& request = exchange.head();
-  const auto refuse = [&exchange](int status, std::string_view code, std::string_view message) {
-    answer_error(exchange, status, code, message);
-    return std::nullopt;
-  };
   // Browsers remember Basic credentials, too, and send them with the forms of any page.
   if (is_change(request) && is_from_other_origin(request, settings_) &&
       !allows_change(request, settings_)) {
-    return refuse(403, "Forbidden",
-                  "a page of another origin has sent this change: name that origin in "
-                  "server.cors_origins, or that of a proxy in server.api_url");
+    return call.refuse(403, "Forbidden",
+                       "a page of another origin has sent this change: name that origin in "
+                       "server.cors_origins, or that of a proxy in server.api_url");
   }
   // The console's content security policy trusts its own origin, which serves stored files, too.
-  if (is_loaded_as_code(request) && !route.is(Route::kConsole))
-    return refuse(403, "Forbidden", "pages must load stored scripts and styles from the S3 port");
+  if (is_loaded_as_code(request) && !route.is(Route::kConsole)) {
+    return call.refuse(403, "Forbidden",
+                       "pages must load stored scripts and styles from the S3 port");
+  }
   Runtime& runtime = services_.runtime;
   Result<Caller> caller = Caller();
   if (!route.is(Route::kPublic)) {
@@ -157,33 +158,30 @@ std::optional<Caller> Handler::admit(http::Exchange& exchange, const Route& rout
                          after(runtime.clock(), settings_.request_timeout), note);
   }
   const auth::Action action = route.permission.action;
-  if (!caller.ok()) {
-    refuse_caller(exchange, caller.status(), action == "admin:ViewMetrics");
-    return std::nullopt;
-  }
+  DRUMLIN_TRY(translate_caller_error(call, caller.status(), action == "admin:ViewMetrics"));
   const auth::Principal& who = caller->who;
   if (who.kind == auth::Principal::Kind::kMetrics && !auth::authorize(who, action, {}, {}).ok()) {
-    return refuse(403, "Forbidden",
-                  "this token, auth.metrics_token, is for GET /metrics and nothing else");
+    return call.refuse(403, "Forbidden",
+                       "this token, auth.metrics_token, is for GET /metrics and nothing else");
   }
-  if (route.is(Route::kS3)) return std::move(*caller);  // the S3 handler checks the next two
+  if (route.is(Route::kS3)) return caller;  // the S3 handler checks the next two
   if (!links_.callers->rates.admit(runtime, who, exchange)) {
     note.important = note.over_rate = true;
-    return refuse(503, "SlowDown", identity::RateLimits::kRefusal);
+    return call.refuse(503, "SlowDown", identity::RateLimits::kRefusal);
   }
   // Signing in and out stays possible, so that an operator can look at the cluster.
   const bool of_session = route.is(Route::kPublic) || action == "session:SignOut";
   if (note.wanted && links_.audit->failing() && is_change(request) && !of_session)
-    return refuse(503, "Unavailable", audit::Log::kRefusal);
-  return std::move(*caller);
+    return call.refuse(503, "Unavailable", audit::Log::kRefusal);
+  return caller;
 }
 
-void Handler::serve_admin(http::Exchange& exchange, const RouteMatch& match, const Caller& caller,
-                          RequestNote& note) {
+Result<Response> Handler::serve_admin(const RouteCall& call, const RouteMatch& match,
+                                      const Caller& caller, RequestNote& note) {
   const Route& route = *match.route;
   auth::Access access{caller.who, route.permission.action};
   if (caller.who.rights || route.is(Route::kAnyUser))
-    access.in.context = policy_context(exchange, caller.who, settings_, authenticator_.now());
+    access.in.context = policy_context(call.exchange, caller.who, settings_, authenticator_.now());
   if (!route.is(Route::kPublic | Route::kAnyUser)) {
     Status may = auth::authorize(access, {});
     // The refusal names admin:ManageOwnKeys, so that an administrator grants no more than that.
@@ -191,21 +189,20 @@ void Handler::serve_admin(http::Exchange& exchange, const RouteMatch& match, con
       may = auth::authorize(access.who, auth::kManageOwnKeys, {}, access.in);
     // Scripts may rely on the 401 that earlier releases documented for such keys.
     if (!may.ok() && caller.session() == nullptr && !is_administrator(access))
-      return answer_error(exchange, 401, "Unauthorized", may.message());
-    if (!may.ok() && !route.is(Route::kFallback)) return answer_failure(exchange, may);
+      return call.refuse(401, "Unauthorized", may.message());
+    if (!may.ok() && !route.is(Route::kFallback)) return may;
   }
-  const auto checked = check_request(exchange);
-  if (!checked) return;
-  // Other routes may use the store after their response.
+  DRUMLIN_ASSIGN(const CheckedRequest checked, check_request(call));
   audit::PolicyRecorder recorder(services_.store, note.details);
   const bool records = note.wanted && route.permission.action == "admin:ManageUsers";
   const Services recording{services_.runtime, services_.observer, recorder,
                            settings_,         authenticator_,     services_.sign_ins};
-  ids_.serve(exchange, *checked, owner_of_answers(caller, route), [&](const Attempt& attempt) {
-    if (!match.method_allowed) return refuse_method(exchange, allowed_methods(route));
-    route.function.admin({records ? recording : services_, exchange, caller, access, match.names,
-                          checked->body, attempt, node_, note});
-  });
+  const auto handle = [&](const Attempt& attempt) -> Result<Response> {
+    if (!match.method_allowed) return call.refuse_method(allowed_methods(route));
+    return route.function.admin({call, records ? recording : services_, caller, access, match.names,
+                                 checked.body, attempt, node_, note});
+  };
+  return ids_.serve(call, checked, owner_of_answers(caller, route), handle);
 }
 
 void Handler::record(const http::Exchange& exchange, const Route& route, const RequestNote& note,

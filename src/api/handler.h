@@ -46,10 +46,9 @@ class Handler {
  private:
   // Returns true if the S3 handler has served the request, and so has recorded it.
   bool serve(http::Exchange& exchange, const RouteMatch& match, RequestNote& note);
-  // Sends the refusal if it returns nothing.
-  std::optional<Caller> admit(http::Exchange& exchange, const Route& route, RequestNote& note);
-  void serve_admin(http::Exchange& exchange, const RouteMatch& match, const Caller& caller,
-                   RequestNote& note);
+  Result<Caller> admit(const RouteCall& call, const Route& route, RequestNote& note);
+  Result<Response> serve_admin(const RouteCall& call, const RouteMatch& match, const Caller& caller,
+                               RequestNote& note);
   void record(const http::Exchange& exchange, const Route& route, const RequestNote& note,
               std::string_view request_id) const;
 

@@ -44,7 +44,7 @@ void JsonWriter::add_list(std::string_view name, size_t count,
 
 void JsonWriter::finish() {
   unsent_ += "}\n";
-  if (!chunked_) return answer(exchange_, status_, kJson, unsent_);
+  if (!chunked_) return exchange_.respond(head_of(status_, kJson), unsent_).ignore();
   if (exchange_.write(unsent_).ok()) exchange_.finish().ignore();
 }
 

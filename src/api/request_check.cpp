@@ -7,7 +7,6 @@
 #include <utility>
 
 #include "api/admin/users_json.h"
-#include "api/answers.h"
 #include "api/caller.h"
 #include "auth/policy/policy.h"
 #include "base/text/edit_distance.h"
@@ -184,13 +183,12 @@ Result<std::string> checked_body(const Route& route, http::Exchange& exchange) {
 
 }  // namespace
 
-std::optional<CheckedRequest> check_request(http::Exchange& exchange) {
-  const Route* const route = nearest_route(exchange.head());
+Result<CheckedRequest> check_request(const RouteCall& call) {
+  const Route* const route = nearest_route(call.exchange.head());
   if (route == nullptr) return CheckedRequest();
-  auto body = checked_body(*route, exchange);
-  if (body.ok()) return CheckedRequest{route, std::move(*body)};
-  answer_error(exchange, 400, "BadRequest", body.status().message());
-  return std::nullopt;
+  auto body = checked_body(*route, call.exchange);
+  if (!body.ok()) return call.bad_request(body.status().message());
+  return CheckedRequest{route, std::move(*body)};
 }
 
 Parameters parameters_of(std::string_view target) {

@@ -6,6 +6,7 @@
 #include <string>
 #include <string_view>
 
+#include "api/answers.h"
 #include "api/routes.h"
 #include "base/text/uri.h"
 #include "http/exchange.h"
@@ -19,9 +20,8 @@ struct CheckedRequest {
   std::string body;              // of a route with kSmallBody
 };
 
-// Checks parameters, headers and the presence of a body. On failure sends 400 and returns nullopt.
-// Yields.
-std::optional<CheckedRequest> check_request(http::Exchange& exchange);
+// Checks parameters, headers and the presence of a body. Yields.
+Result<CheckedRequest> check_request(const RouteCall& call);
 
 // As parse_query() of the target's query, but a part with a broken escape stays as it was sent: it
 // must not hide the others.

@@ -58,11 +58,6 @@ std::string bytes_of(shard::RequestDigest digest) {
   return out;
 }
 
-void refuse_id(http::Exchange& exchange, const Status& failed) {
-  if (!failed.is(Code::kAlreadyExists)) return answer_failure(exchange, failed);
-  answer_error(exchange, 409, "AlreadyUsed", failed.message());
-}
-
 Result<std::string> RequestIds::remember(shard::RequestDigest name, std::string text) const {
   DRUMLIN_ASSIGN(const Blob first, store_.ask(store::Remember{name, std::move(text)},
                                               store::for_front(after(runtime_.clock(), timeout_))));
@@ -93,8 +88,10 @@ Result<std::string> RequestIds::await_answer(shard::RequestDigest name, WallTime
   }
 }
 
-void RequestIds::serve(http::Exchange& exchange, const CheckedRequest& request, uint64_t user,
-                       const std::function<void(const Attempt&)>& handle) const {
+Result<Response> RequestIds::serve(
+    const RouteCall& call, const CheckedRequest& request, uint64_t user,
+    const std::function<Result<Response>(const Attempt&)>& handle) const {
+  http::Exchange& exchange = call.exchange;
   const std::string_view id = exchange.head().headers.get(store::kRequestIdHeader);
   if (id.empty() || request.route == nullptr || !request.route->is(Route::kKeepsAnswer))
     return handle({});
@@ -103,14 +100,13 @@ void RequestIds::serve(http::Exchange& exchange, const CheckedRequest& request, 
   runtime_.secure_random(note);
   Writer(note).i64(unix_nanos(runtime_.clock().wall()));
   const auto first = bind(user, id, name, note);
-  if (!first.ok()) return refuse_id(exchange, first.status());
+  DRUMLIN_TRY(call.translate(first.status(), {kAlreadyUsed}));
   const Attempt attempt{first->substr(0, Attempt::kRandomBytes), *first != note};
   if (attempt.repeated) {
     Reader rest(std::string_view(*first).substr(attempt.random.size()));
-    const auto kept = await_answer(name, WallTime(Duration(rest.i64())));
-    if (!kept.ok()) return answer_failure(exchange, kept.status());
-    const auto [status, body] = decode_answer(*kept);
-    if (!kept->empty()) return answer(exchange, status, kJson, body);
+    DRUMLIN_ASSIGN(const std::string kept, await_answer(name, WallTime(Duration(rest.i64()))));
+    const auto [status, body] = decode_answer(kept);
+    if (!kept.empty()) return text_response(std::string(body), status);
   }
   // Store the response before sending it, or a quick retry could miss it.
   exchange.before_response([this, name](int& status, std::string& body) {
@@ -118,7 +114,7 @@ void RequestIds::serve(http::Exchange& exchange, const CheckedRequest& request, 
     const auto kept = remember(name, encode_answer(status, body));
     if (kept.ok()) std::tie(status, body) = decode_answer(*kept);
   });
-  handle(attempt);
+  return handle(attempt);
 }
 
 }  // namespace drumlin::api

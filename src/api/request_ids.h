@@ -43,10 +43,10 @@ class RequestIds {
   Result<std::string> bind(uint64_t user, std::string_view id, shard::RequestDigest request,
                            std::string_view note = {}) const;
 
-  // Replays the response that is stored for the request's id, if there is one. Otherwise calls
-  // `handle`, which must use Exchange::respond(). Yields.
-  void serve(http::Exchange& exchange, const CheckedRequest& request, uint64_t user,
-             const std::function<void(const Attempt&)>& handle) const;
+  // Returns the response that is stored for the request's id, if there is one. Otherwise calls
+  // `handle`, which must not stream. This object must live until the response is sent. Yields.
+  Result<Response> serve(const RouteCall& call, const CheckedRequest& request, uint64_t user,
+                         const std::function<Result<Response>(const Attempt&)>& handle) const;
 
  private:
   Result<std::string> remember(shard::RequestDigest name, std::string text) const;
@@ -63,7 +63,7 @@ shard::RequestDigest name_for(uint64_t user, std::string_view kind, std::string_
                               std::string_view content = {});
 std::string bytes_of(shard::RequestDigest digest);
 
-// Sends the error of bind(). Yields.
-void refuse_id(http::Exchange& exchange, const Status& failed);
+// For the error of bind().
+inline constexpr ErrorRule kAlreadyUsed{Code::kAlreadyExists, 409, "AlreadyUsed"};
 
 }  // namespace drumlin::api

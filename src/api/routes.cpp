@@ -32,8 +32,14 @@ using enum Route::Trait;
 std::string known_paths_near(std::string_view target);
 
 template <typename Call>
-void answer_unknown_path(const Call& call) {
-  answer_error(call.exchange, 404, "NotFound", known_paths_near(call.exchange.head().target));
+Result<Response> answer_unknown_path(const Call& call) {
+  return Status(Code::kNotFound, known_paths_near(call.exchange.head().target));
+}
+
+// For a route that only shows the node's answer to a request without parameters.
+template <typename Request>
+Result<Response> relay(const AdminCall& call) {
+  return call.ask_node(Request{});
 }
 
 constexpr Permission kMayConsume{"kv:ConsumeChanges", "s3:ConsumeChanges"};
@@ -53,34 +59,39 @@ constexpr Permission kMayChangeUsers{"admin:ManageUsers"};
 // clang-format off
 constexpr Route kRoutes[] = {
     {"GET HEAD", "/v1/kv/*/** /v1/kv//**", {"kv:GetValue"},
-     {get_value, "GetValue", parse_kv_path}, "wait", kConditional},
+     {get_value, "GetValue", parse_kv_path}, "wait", kConditional | kNamespace},
     {"PUT", "/v1/kv/*/** /v1/kv//**", {"kv:PutValue"},
-     {put_value, "PutValue", parse_kv_path}, "ttl", kConditional | kOwnBody | kBindsId},
+     {put_value, "PutValue", parse_kv_path}, "ttl",
+     kConditional | kOwnBody | kBindsId | kNamespace},
     {"PATCH", "/v1/kv/*/** /v1/kv//**", {"kv:PutValue"},
-     {change_ttl, "ChangeTtl", parse_kv_path}, "ttl", kConditional | kBindsId},
+     {change_ttl, "ChangeTtl", parse_kv_path}, "ttl", kConditional | kBindsId | kNamespace},
     {"DELETE", "/v1/kv/*/** /v1/kv//**", {"kv:DeleteValue"},
-     {delete_value, "DeleteValue", parse_kv_path}, "", kConditional | kBindsId},
+     {delete_value, "DeleteValue", parse_kv_path}, "", kConditional | kBindsId | kNamespace},
     {"POST", "/v1/batch", {"kv:Batch"}, {post_batch, "Operations"}, "", kOwnBody | kBindsId},
     {"POST", "/v1/transactions", {"kv:Transact"},
      {post_transaction, "Operations"}, "", kOwnBody | kBindsId},
     {"GET HEAD", "/v1/transactions", kMayGetStatus, {list_transactions, "Operations"}},
     {"GET HEAD", "/v1/transactions/**", {"kv:Transact"}, {find_transaction, "Operations"}},
     {"GET HEAD", "/v1/kv /v1/kv/", {"kv:ListNamespaces"},
-     {list_namespaces, "ListNamespaces"}, "prefix after limit", kStrict},
+     {list_namespaces, "ListNamespaces"}, "prefix after limit", kStrict | kNamespace},
     {"GET HEAD", "/v1/kv/*", {"kv:ListKeys"}, {list_keys, "ListKeys", parse_kv_path},
-     "prefix after before delimiter order limit values format count consistent cursor", kStrict | kNeedsQuery},
-    {"GET HEAD", "/v1/kv/*", {"kv:GetNamespace"}, {show_namespace, "GetNamespace", parse_kv_path}},
+     "prefix after before delimiter order limit values format count consistent cursor",
+     kStrict | kNeedsQuery | kNamespace},
+    {"GET HEAD", "/v1/kv/*", {"kv:GetNamespace"}, {show_namespace, "GetNamespace", parse_kv_path},
+     "", kNamespace},
     {"PUT", "/v1/kv/*", {"kv:CreateNamespace"},
-     {create_namespace, "CreateNamespace", parse_kv_path}, "partitions", kStrict | kKeepsAnswer},
+     {create_namespace, "CreateNamespace", parse_kv_path}, "partitions",
+     kStrict | kKeepsAnswer | kNamespace},
     {"DELETE", "/v1/kv/*", {"kv:DeleteValue"}, {delete_keys, "DeleteKeys", parse_kv_path},
-     "prefix", kStrict | kNeedsQuery | kBindsId},
+     "prefix", kStrict | kNeedsQuery | kBindsId | kNamespace},
     {"DELETE", "/v1/kv/*", {"kv:DeleteNamespace"},
-     {delete_namespace, "DeleteNamespace", parse_kv_path}, "", kStrict | kKeepsAnswer},
+     {delete_namespace, "DeleteNamespace", parse_kv_path}, "", kStrict | kKeepsAnswer | kNamespace},
     // For generated clients, in which a path and a method can have only one meaning.
     {"GET HEAD", "/v1/namespaces/{name}", {"kv:GetNamespace"},
-     {show_namespace, "GetNamespace", parse_namespace_path}, "", kStrict},
+     {show_namespace, "GetNamespace", parse_namespace_path}, "", kStrict | kNamespace},
     {"DELETE", "/v1/namespaces/{name}", {"kv:DeleteNamespace"},
-     {delete_namespace, "DeleteNamespace", parse_namespace_path}, "", kStrict | kKeepsAnswer},
+     {delete_namespace, "DeleteNamespace", parse_namespace_path},
+     "", kStrict | kKeepsAnswer | kNamespace},
 
     {"GET", "/v1/changes", kMayWatch, {get_changes, "Changes"},
      "bucket namespace prefix kinds* after before values format limit wait", kStrict},
@@ -123,18 +134,18 @@ constexpr Route kRoutes[] = {
     {"GET HEAD", "/health/live", kMayGetHealth, get_live, "", kProbe | kPublic | kMethodFirst},
     {"GET HEAD", "/health/ready", kMayGetHealth, get_ready, "", kProbe | kPublic | kMethodFirst},
     {"GET HEAD", "/metrics", {"admin:ViewMetrics"}, get_metrics, "", kProbe | kMethodFirst},
-    {"GET HEAD", "/v1/status", kMayGetStatus, get_status, "", kProbe | kMethodFirst},
+    {"GET HEAD", "/v1/status", kMayGetStatus, relay<GetStatus>, "", kProbe | kMethodFirst},
     {"GET HEAD", "/v1/openapi.json", kMayGetStatus, get_openapi, "", kPublic | kMethodFirst},
     {"GET HEAD", "/v1/buckets", {"admin:ViewUsage"}, list_buckets,
      "prefix after limit", kStrict | kMethodFirst},
-    {"GET HEAD", "/v1/migrations", kMayGetStatus, get_migrations, "", kMethodFirst},
+    {"GET HEAD", "/v1/migrations", kMayGetStatus, relay<GetMigrations>, "", kMethodFirst},
     {"GET HEAD", "/health/caught-up", kMayGetHealth, get_caught_up, "", kProbe | kPublic | kMethodFirst},
     {"GET HEAD", "/health/can-stop", kMayGetHealth, probe_can_stop, "", kProbe | kPublic | kMethodFirst},
-    {"GET HEAD", "/v1/health", kMayGetStatus, get_health, "", kStrict},
+    {"GET HEAD", "/v1/health", kMayGetStatus, relay<GetHealth>, "", kStrict},
     {"GET HEAD", "/v1/health/bundle", kMayChangeCluster, get_health_bundle, "", kStrict},
     {"GET HEAD", "/v1/can-stop", kMayGetStatus, get_can_stop, "node", kStrict},
-    {"GET HEAD", "/v1/copies", kMayGetStatus, get_copies},
-    {"GET HEAD", "/v1/verify", kMayGetStatus, get_verification},
+    {"GET HEAD", "/v1/copies", kMayGetStatus, relay<GetCopies>},
+    {"GET HEAD", "/v1/verify", kMayGetStatus, relay<GetVerified>},
     {"POST", "/v1/verify", {"admin:RepairData"}, start_verification, "deep repair", kStrict},
     {"GET HEAD", "/v1/segments", kMayGetStatus, get_segments},
     {"POST", "/v1/segments/count", {"admin:RepairData"}, count_segments},
@@ -146,9 +157,9 @@ constexpr Route kRoutes[] = {
     {"POST", "/v1/shards/{number}/accept-loss", {"admin:RepairData"}, accept_loss},
     {"GET HEAD", "/v1/shards/{number}/loss", {"admin:RepairData"}, get_loss, "", kStrict},
     {"GET HEAD", "/v1/shards/{number}/log", kMayGetStatus, get_shard_log, "limit", kStrict},
-    {"GET HEAD", "/v1/history", kMayGetStatus, get_history, "", kStrict},
+    {"GET HEAD", "/v1/history", kMayGetStatus, relay<GetHistory>, "", kStrict},
     {"GET", "/v1/audit/verify", {"admin:VerifyAudit"}, verify_audit_log, "", kStrict},
-    {"GET HEAD", "/v1/cluster", kMayGetStatus, get_cluster},
+    {"GET HEAD", "/v1/cluster", kMayGetStatus, relay<GetCluster>},
     {"POST", "/v1/cluster/tokens", kMayChangeCluster, create_token, "lifetime", kStrict},
     {"POST", "/v1/cluster/nodes/{number}/drain", kMayChangeCluster, drain_node, "dry-run", kStrict},
     {"POST", "/v1/cluster/nodes/{number}/resume", kMayChangeCluster, resume_node, "", kStrict},
@@ -159,7 +170,7 @@ constexpr Route kRoutes[] = {
     {"GET HEAD", "/v1/drives", kMayGetStatus, get_drives, "count", kStrict},
     {"POST", "/v1/drives", kMayChangeCluster, add_drive, "path adopt", kStrict},
     {"DELETE", "/v1/drives", kMayChangeCluster, remove_drive, "drive force dry-run", kStrict},
-    {"GET HEAD", "/v1/coding", kMayGetStatus, get_coding, "", kStrict},
+    {"GET HEAD", "/v1/coding", kMayGetStatus, relay<GetCoding>, "", kStrict},
     {"POST", "/v1/coding", kMayChangeCluster, change_coding, "scheme now dry-run", kStrict},
     {"GET", "/v1/undelivered", {"admin:ManageEvents"}, list_undelivered,
      "bucket after", kStrict},

@@ -10,12 +10,14 @@
 #include <vector>
 
 #include "auth/access.h"
+#include "base/status.h"
 #include "http/message.h"
 
 namespace drumlin::api {
 
 struct AdminCall;
 struct KvCall;
+struct Response;
 
 struct Permission {
   auth::Action action;
@@ -25,17 +27,16 @@ struct Permission {
 // The function of a route. Exactly one of the first two members is set. The handler authorizes a
 // function that takes an AdminCall, and the store one that takes a KvCall.
 struct RouteFunction {
-  // Returns false if it has refused the request.
-  using Guard = bool (*)(KvCall&);
+  using Guard = Status (*)(KvCall&);
 
   // NOLINTNEXTLINE(google-explicit-constructor): rows of the table name just the function
-  constexpr RouteFunction(void (*function)(const AdminCall&)) : admin(function) {}
-  constexpr RouteFunction(void (*function)(const KvCall&), std::string_view label,
+  constexpr RouteFunction(Result<Response> (*function)(const AdminCall&)) : admin(function) {}
+  constexpr RouteFunction(Result<Response> (*function)(const KvCall&), std::string_view label,
                           Guard path_guard = nullptr)
       : kv(function), operation(label), guard(path_guard) {}
 
-  void (*admin)(const AdminCall&) = nullptr;
-  void (*kv)(const KvCall&) = nullptr;
+  Result<Response> (*admin)(const AdminCall&) = nullptr;
+  Result<Response> (*kv)(const KvCall&) = nullptr;
   std::string_view operation;  // the label in drumlin_kv_requests_total and in the log
   Guard guard = nullptr;       // runs before the method is checked
 };
@@ -59,6 +60,7 @@ struct Route {
     kS3 = 1U << 13U,          // the S3 handler serves it
     kConsole = 1U << 14U,     // a browser may run the response
     kOwnKeys = 1U << 15U,     // admin:ManageOwnKeys admits too, and the function decides the rest
+    kNamespace = 1U << 16U,   // errors of the store go through KvCall::translate_for_namespace()
   };
   std::string_view methods;  // separated by spaces; "*": all
   // A pattern, and after it any aliases, separated by spaces. Wildcards:

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "api/answers.h"
 #include "api/openapi/document.h"
 
 namespace drumlin::api {
@@ -14,7 +15,9 @@ namespace {
 
 using Problems = std::vector<std::string>;
 
-void serve_nothing(const AdminCall& /*call*/) {}
+Result<Response> serve_nothing(const AdminCall& /*call*/) {
+  return no_content();
+}
 
 std::vector<Route> routes_with(const Route& added) {
   std::vector<Route> out = {added};

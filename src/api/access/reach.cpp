@@ -6,7 +6,6 @@
 
 #include "api/access/reach_report.h"
 #include "api/admin/tenant_scope.h"
-#include "api/admin/users_json.h"
 #include "api/answers.h"
 #include "base/text/text.h"
 #include "shard/buckets/namespaces.h"
@@ -35,11 +34,13 @@ Result<std::string> read_reach_query(const AdminCall& request, ReachQuery& query
   return bucket ? *bucket : shard::bucket_of_namespace(*space);
 }
 
-Result<std::string> reach_answer(const AdminCall& request) {
+}  // namespace
+
+Result<Response> show_reach(const AdminCall& request) {
   const Services& services = request.services;
   struct Job {
     ReachQuery query;
-    std::string answer;
+    Response answer;
   };
   const auto job = std::make_shared<Job>();
   ReachQuery& query = job->query;
@@ -55,16 +56,8 @@ Result<std::string> reach_answer(const AdminCall& request) {
   query.now = services.authenticator.now();
   query.sees_all_tenants = TenantScope(request).has_all();
   query.has_providers = services.authenticator.providers() != nullptr;
-  services.runtime.offload([job] { job->answer = line(report_reach(job->query)); });
+  services.runtime.offload([job] { job->answer = json_response(report_reach(job->query)); });
   return std::move(job->answer);
-}
-
-}  // namespace
-
-void show_reach(const AdminCall& request) {
-  const auto text = reach_answer(request);
-  if (!text.ok()) return answer_failure(request.exchange, text.status());
-  answer(request.exchange, 200, kJson, *text);
 }
 
 std::set<std::string> public_among(Runtime& runtime, std::vector<shard::BucketRecord> buckets) {
@@ -96,12 +89,10 @@ Result<std::set<std::string>> public_buckets(const AdminCall& request, const aut
   return out;
 }
 
-void list_public_buckets(const AdminCall& request) {
-  const auto names =
-      public_buckets(request, request.access, request.parameter("prefix").value_or(""));
-  if (!names.ok()) return answer_failure(request.exchange, names.status());
-  answer(request.exchange, 200, kJson,
-         line(boost::json::object{{"buckets", boost::json::value_from(*names)}}));
+Result<Response> list_public_buckets(const AdminCall& request) {
+  DRUMLIN_ASSIGN(const auto names,
+                 public_buckets(request, request.access, request.parameter("prefix").value_or("")));
+  return json_response({{"buckets", boost::json::value_from(names)}});
 }
 
 }  // namespace drumlin::api

@@ -12,9 +12,9 @@
 
 namespace drumlin::api {
 
-// Each sends a response, and yields.
-void show_reach(const AdminCall& request);
-void list_public_buckets(const AdminCall& request);
+// Each may yield.
+Result<Response> show_reach(const AdminCall& request);
+Result<Response> list_public_buckets(const AdminCall& request);
 
 // The names of those that are public. Yields.
 std::set<std::string> public_among(Runtime& runtime, std::vector<shard::BucketRecord> buckets);

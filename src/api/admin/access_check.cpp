@@ -4,7 +4,6 @@
 #include "api/admin/tenant_scope.h"
 #include "api/admin/user_details.h"
 #include "api/admin/users.h"
-#include "api/admin/users_json.h"
 #include "api/answers.h"
 #include "auth/session_token.h"
 #include "shard/buckets/namespaces.h"
@@ -66,13 +65,12 @@ std::string_view why_locked_out(const shard::UserRecord& user, const shard::Acce
 
 }  // namespace
 
-void check_access(const AdminCall& request) {
-  const auto name = TenantScope(request).resolve(request.names[0]);
-  if (!name) return;
+Result<Response> check_access(const AdminCall& request) {
+  DRUMLIN_ASSIGN(const auto name, TenantScope(request).resolve(request.names[0]));
   const auto action = auth::Action::named(request.parameter("action").value_or(""));
   if (!action) {
-    return answer_error(request.exchange, 400, "BadRequest",
-                        "wanted: ?action=A with one action of policies, such as s3:GetObject");
+    return request.bad_request(
+        "wanted: ?action=A with one action of policies, such as s3:GetObject");
   }
   const std::string_view service = cut(action->name(), ':').first;
   const std::string bucket = request.parameter("bucket").value_or("");
@@ -82,35 +80,30 @@ void check_access(const AdminCall& request) {
       auth::is_object_action(action->name()) || auth::is_value_action(action->name());
   if (bucket.empty() == (service == "s3") || space.empty() == (service == "kv") ||
       key.empty() == of_key || shard::is_namespace(bucket)) {
-    return answer_error(request.exchange, 400, "BadRequest",
-                        std::string(action->name()) + " needs " +
-                            (service == "s3"   ? "a bucket"
-                             : service == "kv" ? "a namespace"
-                                               : "no bucket or namespace,") +
-                            (of_key ? " and a key" : " and no key"));
+    return request.bad_request(std::string(action->name()) + " needs " +
+                               (service == "s3"   ? "a bucket"
+                                : service == "kv" ? "a namespace"
+                                                  : "no bucket or namespace,") +
+                               (of_key ? " and a key" : " and no key"));
   }
-  const auto table = request.users_now();
-  if (!table.ok()) return answer_failure(request.exchange, table.status());
-  const shard::UserRecord* const user = (*table)->user(*name);
-  if (user == nullptr)
-    return answer_error(request.exchange, 404, "NotFound", "no user \"" + *name + "\"");
+  DRUMLIN_ASSIGN(const auto table, request.users_now());
+  const shard::UserRecord* const user = table->user(name);
+  if (user == nullptr) return Status(Code::kNotFound, "no user \"" + name + "\"");
   const Services& services = request.services;
   const auto access_key = request.parameter("access_key");
-  const auto holder = access_key ? (*table)->key(*access_key) : std::nullopt;
-  if (access_key && (!holder || holder->user != user)) {
-    return answer_error(request.exchange, 404, "NotFound",
-                        "\"" + *name + "\" has no access key \"" + *access_key + "\"");
-  }
+  const auto holder = access_key ? table->key(*access_key) : std::nullopt;
+  if (access_key && (!holder || holder->user != user))
+    return Status(Code::kNotFound, "\"" + name + "\" has no access key \"" + *access_key + "\"");
   const WallTime now = services.authenticator.now();
-  auth::Access access{
-      holder ? (*table)->principal(*holder) : principal_to_check(**table, *user, now), *action};
+  auth::Access access{holder ? table->principal(*holder) : principal_to_check(*table, *user, now),
+                      *action};
   access.in.context = policy_context(request.exchange, access.who, services.settings, now);
   const std::string_view locked_out = why_locked_out(*user, holder ? holder->key : nullptr, now);
   const Status may =
       !locked_out.empty()
           ? Status(Code::kPermissionDenied, std::string(locked_out))
           : judge(request, access, space.empty() ? bucket : shard::bucket_of_namespace(space), key);
-  if (!may.ok() && !may.is(Code::kPermissionDenied)) return answer_failure(request.exchange, may);
+  if (!may.is(Code::kPermissionDenied)) DRUMLIN_TRY(may);
   std::string reason = may.ok() ? "a policy, an ACL or ownership allows it, and no policy denies it"
                                 : observe::json_safe(may.message());
   if (user->identity == shard::kRoleIdentity)
@@ -120,8 +113,7 @@ void check_access(const AdminCall& request) {
                   ? ". No sign-in with groups or policies is on record, so a token's do not count"
                   : ". The groups and policies of the user's last sign-in count";
   }
-  answer(request.exchange, 200, kJson,
-         line(boost::json::object{{"allowed", may.ok()}, {"reason", reason}}));
+  return json_response({{"allowed", may.ok()}, {"reason", reason}});
 }
 
 }  // namespace drumlin::api

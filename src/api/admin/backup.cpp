@@ -4,33 +4,27 @@
 
 namespace drumlin::api {
 
-bool check_backup_caller(KvCall& call) {
+Status check_backup_caller(KvCall& call) {
   if (!auth::authorize(call.as(call.permission.action).access, {}).ok()) {
-    answer_error(call.exchange, 403, "Forbidden",
-                 "only root, and users with admin:Backup, may back up and restore");
-    return false;
+    return call.refuse(403, "Forbidden",
+                       "only root, and users with admin:Backup, may back up and restore");
   }
   call.who = auth::Principal::root();  // a backup has all data of all tenants
-  return true;
+  return {};
 }
 
-void post_backup_step(const KvCall& call) {
+Result<Response> post_backup_step(const KvCall& call) {
   constexpr size_t kMaxBytes = 64u << 20;  // the table of users comes in one step
   // A page of another origin can make a browser send a form, but not this type.
-  if (call.exchange.head().headers.get("Content-Type") != "application/octet-stream") {
-    return answer_error(call.exchange, 400, "BadRequest",
-                        "this route is for `drumlin backup` and `drumlin restore`");
-  }
+  if (call.exchange.head().headers.get("Content-Type") != "application/octet-stream")
+    return call.bad_request("this route is for `drumlin backup` and `drumlin restore`");
   auto body = read_body(call.exchange, kMaxBytes);
-  if (!body.ok()) return answer_error(call.exchange, 400, "BadRequest", body.status().message());
+  if (!body.ok()) return call.bad_request(body.status().message());
   const auto done = call.ask(store::BackupStep{Blob(std::move(*body))});
-  if (done.is(Code::kCorrupt))
-    return answer_error(call.exchange, 412, "Damaged", done.status().message());
-  if (done.is(Code::kFailedPrecondition) || done.is(Code::kTooLarge)) {
-    return answer_error(call.exchange, 412, "PreconditionFailed", done.status().message());
-  }
-  if (!done.ok()) return answer_failure(call.exchange, done.status());
-  answer(call.exchange, 200, "application/octet-stream", done->view());
+  DRUMLIN_TRY(call.translate(done.status(), {{Code::kCorrupt, 412, "Damaged"},
+                                             {Code::kFailedPrecondition, 412, "PreconditionFailed"},
+                                             {Code::kTooLarge, 412, "PreconditionFailed"}}));
+  return Response{.head = head_of(200, "application/octet-stream"), .blob = *done};
 }
 
 }  // namespace drumlin::api

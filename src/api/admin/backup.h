@@ -6,8 +6,8 @@
 namespace drumlin::api {
 
 // The guard of the route: refuses all callers but root.
-bool check_backup_caller(KvCall& call);
-// Always sends a response. Yields.
-void post_backup_step(const KvCall& call);
+Status check_backup_caller(KvCall& call);
+// Yields.
+Result<Response> post_backup_step(const KvCall& call);
 
 }  // namespace drumlin::api

@@ -46,21 +46,15 @@ std::string_view owner_name(const store::UserTable& users, uint64_t owner) {
   return user == nullptr ? std::string_view() : user->name;
 }
 
-void list_buckets(const AdminCall& request) {
-  http::Exchange& exchange = request.exchange;
-  const auto page = page_of_buckets(exchange.head().target);
-  if (!page) {
-    return answer_error(exchange, 400, "BadRequest",
-                        "known: prefix=P, after=NAME and limit=N, from 1 to 1000");
-  }
+Result<Response> list_buckets(const AdminCall& request) {
+  const auto page = page_of_buckets(request.exchange.head().target);
+  if (!page) return request.bad_request("known: prefix=P, after=NAME and limit=N, from 1 to 1000");
   const std::string& root_key = request.services.settings.root.access_key;
   const auto usage = request.ask(store::ListUsage{*page});
   const auto users = request.ask(store::GetUsers{});
-  const Status& failed = usage.ok() ? users.status() : usage.status();
-  if (failed.is(Code::kUnsupported)) {
-    return answer_error(exchange, 501, "NotSupportedYet", failed.message());
-  }
-  if (!failed.ok()) return answer_error(exchange, 503, "Unavailable", failed.message());
+  DRUMLIN_TRY(request.translate(usage.ok() ? users.status() : usage.status(),
+                                {{Code::kUnsupported, 501, "NotSupportedYet"}},
+                                {503, "Unavailable"}));
   std::vector<shard::BucketRecord> records;
   for (const store::BucketUsage& each : usage->buckets)
     records.push_back(each.bucket);
@@ -76,10 +70,9 @@ void list_buckets(const AdminCall& request) {
                                    {"bytes", each.bytes},
                                    {"public", open.contains(each.bucket.name)}});
   }
-  const json::object out{{"buckets", std::move(buckets)},
-                         {"truncated", usage->truncated},
-                         {"counted", usage->counted}};
-  answer(exchange, 200, kJson, json::serialize(out) + "\n");
+  return json_response({{"buckets", std::move(buckets)},
+                        {"truncated", usage->truncated},
+                        {"counted", usage->counted}});
 }
 
 }  // namespace drumlin::api

@@ -22,6 +22,6 @@ std::optional<store::ListBuckets> page_of_buckets(std::string_view target);
 // The display name, or empty if the user was deleted.
 std::string_view owner_name(const store::UserTable& users, uint64_t owner);
 
-void list_buckets(const AdminCall& request);  // Yields.
+Result<Response> list_buckets(const AdminCall& request);  // Yields.
 
 }  // namespace drumlin::api

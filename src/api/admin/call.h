@@ -31,9 +31,8 @@ struct Services {
   identity::SignInThrottle& sign_ins;
 };
 
-struct AdminCall {
+struct AdminCall : RouteCall {
   const Services& services;
-  http::Exchange& exchange;
   const Caller& caller;  // nobody, on a public route
   const auth::Access& access;
   std::span<const std::string> names;  // what the wildcards of the route have matched
@@ -49,6 +48,13 @@ struct AdminCall {
   template <typename T>
   Result<typename T::Answer> ask(T request) const {
     return services.store.ask(std::move(request), {deadline(), access});
+  }
+  // The node's answer as the response. Failures are 503, but for `exceptions`. May yield.
+  Result<Response> ask_node(NodeRequest request, std::initializer_list<ErrorRule> exceptions = {},
+                            std::string_view type = kJson) const {
+    auto said = node(std::move(request));
+    DRUMLIN_TRY(translate(said.status(), exceptions, {503, "Unavailable"}));
+    return text_response(std::move(*said), 200, type);
   }
   Result<store::UserTablePtr> users_now() const { return ask(store::GetUsers{/*now=*/true}); }
   Status may(auth::Action action) const {

@@ -59,55 +59,47 @@ Status check_new_group(const AdminCall& request, const std::string& given,
 
 }  // namespace
 
-void delete_group(const AdminCall& request) {
-  if (const auto name = TenantScope(request).resolve_group(request.names[0]))
-    change_users(request, "group deleted", *name, {shard::DeleteGroup{*name}});
+Result<Response> delete_group(const AdminCall& request) {
+  DRUMLIN_ASSIGN(const auto name, TenantScope(request).resolve_group(request.names[0]));
+  return change_users(request, "group deleted", name, {shard::DeleteGroup{name}});
 }
 
-void change_membership(const AdminCall& request) {
+Result<Response> change_membership(const AdminCall& request) {
   const TenantScope scope(request);
-  const auto group = scope.resolve_group(request.names[0]);
-  const auto user = group ? scope.resolve(request.names[1], *group) : std::nullopt;
-  if (!group || !user) return;
+  DRUMLIN_ASSIGN(const auto group, scope.resolve_group(request.names[0]));
+  DRUMLIN_ASSIGN(const auto user, scope.resolve(request.names[1], group));
   const bool joins = request.exchange.head().method == "PUT";
-  change_users(request, joins ? "user joined a group" : "user left a group", *user,
-               {shard::JoinGroup{*group, *user, joins}});
+  return change_users(request, joins ? "user joined a group" : "user left a group", user,
+                      {shard::JoinGroup{group, user, joins}});
 }
 
-void show_group(const AdminCall& request) {
-  const auto name = TenantScope(request).resolve_group(request.names[0]);
-  if (!name) return;
-  const auto table = request.users_now();
-  if (!table.ok()) return answer_failure(request.exchange, table.status());
-  const shard::GroupRecord* const group = (*table)->group(*name);
-  if (group == nullptr)
-    return answer_error(request.exchange, 404, "NotFound",
-                        "no group \"" + shown_group(*name) + "\"");
-  GroupMembers members(**table);
-  answer(request.exchange, 200, kJson, line(group_json(**table, *group, members)));
+Result<Response> show_group(const AdminCall& request) {
+  DRUMLIN_ASSIGN(const auto name, TenantScope(request).resolve_group(request.names[0]));
+  DRUMLIN_ASSIGN(const auto table, request.users_now());
+  const shard::GroupRecord* const group = table->group(name);
+  if (group == nullptr) return Status(Code::kNotFound, "no group \"" + shown_group(name) + "\"");
+  GroupMembers members(*table);
+  return json_response(group_json(*table, *group, members));
 }
 
-void list_groups(const AdminCall& request) {
-  const auto table = request.users_now();
-  if (!table.ok()) return answer_failure(request.exchange, table.status());
+Result<Response> list_groups(const AdminCall& request) {
+  DRUMLIN_ASSIGN(const auto table, request.users_now());
   const TenantScope scope(request);
   json::array groups;
-  GroupMembers members(**table);
-  for (const shard::GroupRecord& group : (*table)->groups()) {
-    if (scope.has(group.name)) groups.push_back(group_json(**table, group, members));
+  GroupMembers members(*table);
+  for (const shard::GroupRecord& group : table->groups()) {
+    if (scope.has(group.name)) groups.push_back(group_json(*table, group, members));
   }
-  answer(request.exchange, 200, kJson, line(json::object{{"groups", std::move(groups)}}));
+  return json_response({{"groups", std::move(groups)}});
 }
 
-void create_group(const AdminCall& request) {
-  const auto given = read_name(request.exchange, request.body);
-  const auto name = given ? TenantScope(request).resolve_group(*given) : std::nullopt;
-  if (!name) return;
-  request.note.resource = "/v1/groups/" + shown_group(*name);
-  if (const Status possible = check_new_group(request, *given, *name); !possible.ok())
-    return answer_failure(request.exchange, possible);
-  if (try_change(request, "group created", *name, {shard::CreateGroup{*name}}))
-    answer(request.exchange, 201, kJson, line(json::object{{"name", shown_group(*name)}}));
+Result<Response> create_group(const AdminCall& request) {
+  DRUMLIN_ASSIGN(const std::string given, read_name(request.body));
+  DRUMLIN_ASSIGN(const auto name, TenantScope(request).resolve_group(given));
+  request.note.resource = "/v1/groups/" + shown_group(name);
+  DRUMLIN_TRY(check_new_group(request, given, name));
+  DRUMLIN_TRY(try_change(request, "group created", name, {shard::CreateGroup{name}}));
+  return json_response({{"name", shown_group(name)}}, 201);
 }
 
 }  // namespace drumlin::api

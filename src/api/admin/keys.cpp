@@ -105,23 +105,22 @@ Result<shard::CreateKey> make_key(const AdminCall& request, const std::string& u
   return manager_for(request, table).create(user, key.access_key, wanted);
 }
 
-// Applies `change` to a KeyManager, logs `what`, and sends 204 or the error. `policy`: the one
-// that `change` has stored.
+// Applies `change` to a KeyManager, and logs `what`. `policy`: the one that `change` has stored.
 template <typename Change>
-void change_key(const AdminCall& request, std::string_view what, const Change& change,
-                const std::string& policy = {}) {
+Result<Response> change_key(const AdminCall& request, std::string_view what, const Change& change,
+                            const std::string& policy = {}) {
   const auto table = request.users_now();
   const Status done = table.ok() ? change(manager_for(request, *table)) : table.status();
-  if (!done.ok()) return answer_refusal(request.exchange, done, "Changed");
+  DRUMLIN_TRY(translate_change_error(request, done, "Changed"));
   request.services.observer.log.info("users", what, {{"of", request.names[0]}});
-  answer_with_warnings(request.exchange, 204, "", policy);
+  return with_warnings(no_content(), policy);
 }
 
-void set_key_enabled(const AdminCall& request, bool enabled) {
+Result<Response> set_key_enabled(const AdminCall& request, bool enabled) {
   KeyChange wanted;
   wanted.enabled = enabled;
-  change_key(request, enabled ? "key enabled" : "key disabled",
-             [&](const KeyManager& keys) { return keys.update(request.names[0], wanted); });
+  return change_key(request, enabled ? "key enabled" : "key disabled",
+                    [&](const KeyManager& keys) { return keys.update(request.names[0], wanted); });
 }
 
 void add_details(const shard::KeyDetails& details, json::object& out) {
@@ -147,28 +146,24 @@ json::object key_json(const identity::ShownKey& shown, WallTime now) {
   return out;
 }
 
-void list_access_keys(const AdminCall& request) {
+Result<Response> list_access_keys(const AdminCall& request) {
   const auto given = request.parameter("user");
-  if (given == "")
-    return answer_error(request.exchange, 400, "BadRequest", "user is empty: name one, or omit it");
-  const auto user = given ? TenantScope(request).resolve(*given) : std::string();
-  if (!user) return;
-  const auto table = request.users_now();
-  if (!table.ok()) return answer_failure(request.exchange, table.status());
-  const auto keys = manager_for(request, *table).list(*user);
-  if (!keys.ok()) return answer_failure(request.exchange, keys.status());
+  if (given == "") return request.bad_request("user is empty: name one, or omit it");
+  DRUMLIN_ASSIGN(const auto user, given ? TenantScope(request).resolve(*given) : std::string());
+  DRUMLIN_ASSIGN(const auto table, request.users_now());
+  DRUMLIN_ASSIGN(const auto keys, manager_for(request, table).list(user));
   json::array out;
-  for (const identity::ShownKey& key : *keys)
+  for (const identity::ShownKey& key : keys)
     out.push_back(key_json(key, request.services.authenticator.now()));
-  answer(request.exchange, 200, kJson, line(json::object{{"keys", std::move(out)}}));
+  return json_response({{"keys", std::move(out)}});
 }
 
-void create_key(const AdminCall& request) {
-  const auto user =
-      request.names.empty() ? std::string() : TenantScope(request).resolve(request.names[0]);
-  if (!user) return;
-  const auto key = make_key(request, *user);
-  if (!key.ok()) return answer_refusal(request.exchange, key.status(), "InUse");
+Result<Response> create_key(const AdminCall& request) {
+  DRUMLIN_ASSIGN(const auto user, request.names.empty()
+                                      ? std::string()
+                                      : TenantScope(request).resolve(request.names[0]));
+  const auto key = make_key(request, user);
+  DRUMLIN_TRY(translate_change_error(request, key.status(), "InUse"));
   request.services.observer.log.info("users", "key created",
                                      {{"of", key->user}, {"access_key", key->access_key}});
   request.note.keys = {key->access_key};
@@ -179,10 +174,10 @@ void create_key(const AdminCall& request) {
   // Without the policies, which could exceed what is kept for a retry.
   out["expires"] = time_or_null(key->details.expires);
   out["limited"] = !key->details.policy.empty() || !key->details.inherited.empty();
-  answer_with_warnings(request.exchange, 201, line(out), key->details.policy);
+  return with_warnings(json_response(out, 201), key->details.policy);
 }
 
-void update_key(const AdminCall& request) {
+Result<Response> update_key(const AdminCall& request) {
   std::string policy;
   const auto update = [&](const KeyManager& keys) -> Status {
     DRUMLIN_ASSIGN(const json::object given, read_json(request.body, kKeyUpdateSchema));
@@ -196,36 +191,32 @@ void update_key(const AdminCall& request) {
     policy = wanted.policy.value_or("");
     return keys.update(request.names[0], wanted);
   };
-  change_key(request, "key changed", update, policy);
+  return change_key(request, "key changed", update, policy);
 }
 
-void enable_key(const AdminCall& request) {
-  set_key_enabled(request, true);
+Result<Response> enable_key(const AdminCall& request) {
+  return set_key_enabled(request, true);
 }
 
-void disable_key(const AdminCall& request) {
-  set_key_enabled(request, false);
+Result<Response> disable_key(const AdminCall& request) {
+  return set_key_enabled(request, false);
 }
 
-void delete_key(const AdminCall& request) {
-  change_key(request, "key deleted",
-             [&](const KeyManager& keys) { return keys.remove(request.names[0]); });
+Result<Response> delete_key(const AdminCall& request) {
+  return change_key(request, "key deleted",
+                    [&](const KeyManager& keys) { return keys.remove(request.names[0]); });
 }
 
-void check_key(const AdminCall& request) {
+Result<Response> check_key(const AdminCall& request) {
   const std::string& key = request.names[0];
-  const auto given = read_json(request.body, kSecretSchema);
-  if (!given.ok()) return answer_failure(request.exchange, given.status());
-  if (!given->contains("secret_key"))
-    return answer_error(request.exchange, 400, "BadRequest", "the body needs secret_key");
-  const auto table = request.users_now();
-  if (!table.ok()) return answer_failure(request.exchange, table.status());
-  const auto found = (*table)->key(key);
+  DRUMLIN_ASSIGN(const auto given, read_json(request.body, kSecretSchema));
+  if (!given.contains("secret_key")) return request.bad_request("the body needs secret_key");
+  DRUMLIN_ASSIGN(const auto table, request.users_now());
+  const auto found = table->key(key);
   if (!found || !TenantScope(request).has(found->user->name))
-    return answer_error(request.exchange, 404, "NotFound", "no access key \"" + key + "\"");
-  const bool matches =
-      constant_time_equal(found->key->secret, given->at("secret_key").get_string());
-  answer(request.exchange, 200, kJson, line(json::object{{"matches", matches}}));
+    return Status(Code::kNotFound, "no access key \"" + key + "\"");
+  const bool matches = constant_time_equal(found->key->secret, given.at("secret_key").get_string());
+  return json_response({{"matches", matches}});
 }
 
 }  // namespace drumlin::api

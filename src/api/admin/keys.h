@@ -21,13 +21,13 @@ namespace drumlin::api {
 // Without the secret.
 boost::json::object key_json(const identity::ShownKey& shown, WallTime now);
 
-// Each sends a response, and yields.
-void list_access_keys(const AdminCall& request);
-void create_key(const AdminCall& request);
-void update_key(const AdminCall& request);
-void enable_key(const AdminCall& request);
-void disable_key(const AdminCall& request);
-void check_key(const AdminCall& request);
-void delete_key(const AdminCall& request);
+// Each may yield.
+Result<Response> list_access_keys(const AdminCall& request);
+Result<Response> create_key(const AdminCall& request);
+Result<Response> update_key(const AdminCall& request);
+Result<Response> enable_key(const AdminCall& request);
+Result<Response> disable_key(const AdminCall& request);
+Result<Response> check_key(const AdminCall& request);
+Result<Response> delete_key(const AdminCall& request);
 
 }  // namespace drumlin::api

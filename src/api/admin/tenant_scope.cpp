@@ -2,33 +2,31 @@
 
 #include <fmt/format.h>
 
-#include "api/answers.h"
 #include "base/text/group_name.h"
 
 namespace drumlin::api {
 
-std::optional<std::string> TenantScope::resolve(std::string_view name,
-                                                std::optional<std::string_view> beside) const {
+Result<std::string> TenantScope::resolve(std::string_view name,
+                                         std::optional<std::string_view> beside) const {
   if (name.find('/') == std::string_view::npos)
     return name_in_tenant(beside ? tenant_of_name(*beside) : own_, name);
   const std::string full = without_tenant(name).find('/') == std::string_view::npos
                                ? name_in_tenant(tenant_of_name(name), without_tenant(name))
                                : std::string(name);
   if (has(full)) return full;
-  refuse(name);
-  return std::nullopt;
+  return outside(name);
 }
 
-std::optional<std::string> TenantScope::resolve_group(std::string_view name) const {
+Result<std::string> TenantScope::resolve_group(std::string_view name) const {
   std::string stored = parse_group(name, own_);
   if (has(stored)) return stored;
-  refuse(name, fmt::format(". For a group with a slash in its name, write \"{}/{}\"", own_, name));
-  return std::nullopt;
+  return outside(
+      name, fmt::format(". For a group with a slash in its name, write \"{}/{}\"", own_, name));
 }
 
-void TenantScope::refuse(std::string_view name, std::string_view hint) const {
-  answer_error(call_.exchange, 403, "Forbidden",
-               fmt::format("\"{}\" is outside your tenant, \"{}\"{}", name, own_, hint));
+Status TenantScope::outside(std::string_view name, std::string_view hint) const {
+  return {Code::kPermissionDenied,
+          fmt::format("\"{}\" is outside your tenant, \"{}\"{}", name, own_, hint)};
 }
 
 }  // namespace drumlin::api

@@ -14,9 +14,7 @@ namespace drumlin::api {
 class TenantScope {
  public:
   explicit TenantScope(const AdminCall& call)
-      : call_(call),
-        own_(tenant_of_name(call.access.who.name)),
-        all_(call.may(auth::kManageTenants).ok()) {}
+      : own_(tenant_of_name(call.access.who.name)), all_(call.may(auth::kManageTenants).ok()) {}
 
   std::string_view own() const { return own_; }
   bool has_all() const { return all_; }
@@ -24,16 +22,15 @@ class TenantScope {
   bool has(std::string_view name) const { return has_tenant(tenant_of_name(name)); }
 
   // The name as it is stored. One without a tenant is in the caller's, or in that of `beside`. For
-  // a tenant outside the scope it sends 403, whether or not that exists. Yields then.
-  std::optional<std::string> resolve(std::string_view name,
-                                     std::optional<std::string_view> beside = std::nullopt) const;
+  // a tenant outside the scope it fails with kPermissionDenied, whether or not that exists.
+  Result<std::string> resolve(std::string_view name,
+                              std::optional<std::string_view> beside = std::nullopt) const;
   // The same for a group, whose name may have slashes: see base/text/group_name.h.
-  std::optional<std::string> resolve_group(std::string_view name) const;
+  Result<std::string> resolve_group(std::string_view name) const;
 
  private:
-  void refuse(std::string_view name, std::string_view hint = {}) const;
+  Status outside(std::string_view name, std::string_view hint = {}) const;
 
-  const AdminCall& call_;
   std::string_view own_;
   bool all_;
 };

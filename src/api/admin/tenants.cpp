@@ -159,70 +159,64 @@ boost::json::array rows_json(const std::vector<store::UsageReport::Row>& rows,
 
 }  // namespace
 
-void list_tenants(const AdminCall& call) {
-  const auto table = call.users_now();
-  if (!table.ok()) return answer_failure(call.exchange, table.status());
+Result<Response> list_tenants(const AdminCall& call) {
+  DRUMLIN_ASSIGN(const auto table, call.users_now());
   boost::json::array out;
-  for (const shard::TenantRecord& each : (*table)->tenants())
+  for (const shard::TenantRecord& each : table->tenants())
     out.push_back(boost::json::object{{"name", each.name}, {"created", rfc3339(each.created)}});
-  answer(call.exchange, 200, kJson, line(boost::json::object{{"tenants", std::move(out)}}));
+  return json_response({{"tenants", std::move(out)}});
 }
 
-void create_tenant(const AdminCall& call) {
-  const auto name = read_name(call.exchange, call.body);
-  if (!name) return;
-  call.note.resource = "/v1/tenants/" + *name;
-  if (try_change(call, "tenant created", *name, {shard::CreateTenant{*name}}))
-    answer(call.exchange, 201, kJson, line(boost::json::object{{"name", *name}}));
+Result<Response> create_tenant(const AdminCall& call) {
+  DRUMLIN_ASSIGN(const auto name, read_name(call.body));
+  call.note.resource = "/v1/tenants/" + name;
+  DRUMLIN_TRY(try_change(call, "tenant created", name, {shard::CreateTenant{name}}));
+  return json_response({{"name", name}}, 201);
 }
 
-void delete_tenant(const AdminCall& call) {
-  change_users(call, "tenant deleted", call.names[0], {shard::DeleteTenant{call.names[0]}});
+Result<Response> delete_tenant(const AdminCall& call) {
+  return change_users(call, "tenant deleted", call.names[0], {shard::DeleteTenant{call.names[0]}});
 }
 
-void change_quota(const AdminCall& call) {
+Result<Response> change_quota(const AdminCall& call) {
   Parameters holders;
   for (const char* const kind : {"bucket", "namespace", "user", "tenant"}) {
     if (auto name = call.parameter(kind)) holders.emplace_back(kind, std::move(*name));
   }
-  if (holders.size() != 1 || holders[0].second.empty() || shard::is_namespace(holders[0].second)) {
-    return answer_error(call.exchange, 400, "BadRequest",
-                        "name exactly one of bucket, namespace, user and tenant");
-  }
+  if (holders.size() != 1 || holders[0].second.empty() || shard::is_namespace(holders[0].second))
+    return call.bad_request("name exactly one of bucket, namespace, user and tenant");
   const auto& [kind, given] = holders[0];
-  const auto name = kind == "user" ? TenantScope(call).resolve(given) : given;
-  if (!name) return;
-  const Status done =
-      kind == "user" || kind == "tenant"
-          ? change_holder_quota(call, *name, kind == "tenant")
-          : change_bucket_quota(call, kind == "bucket" ? given : shard::bucket_of_namespace(given));
-  if (!done.ok()) return answer_failure(call.exchange, done);
-  call.services.observer.log.info("users", "quota changed", {{"kind", kind}, {"of", *name}});
-  answer(call.exchange, 204, kJson, "");
+  DRUMLIN_ASSIGN(const auto name, kind == "user" ? TenantScope(call).resolve(given) : given);
+  if (kind == "user" || kind == "tenant") {
+    DRUMLIN_TRY(change_holder_quota(call, name, kind == "tenant"));
+  } else {
+    DRUMLIN_TRY(
+        change_bucket_quota(call, kind == "bucket" ? given : shard::bucket_of_namespace(given)));
+  }
+  call.services.observer.log.info("users", "quota changed", {{"kind", kind}, {"of", name}});
+  return no_content();
 }
 
-void get_usage(const AdminCall& call) {
+Result<Response> get_usage(const AdminCall& call) {
   const auth::Principal& who = call.access.who;
   const auto skips_empty = call.flag("skip-empty-users");
-  if (!skips_empty)
-    return answer_error(call.exchange, 400, "BadRequest", "skip-empty-users is true or false");
+  if (!skips_empty) return call.bad_request("skip-empty-users is true or false");
   const Status administers = call.may("admin:ViewUsage");
   const bool restricted =
       who.rights && (!who.rights->limits.empty() ||
                      who.rights->deny("s3:ListAllMyBuckets", {}, *call.access.in.context));
-  if (!administers.ok() && restricted) return answer_failure(call.exchange, administers);
+  if (!administers.ok() && restricted) return administers;
   // Without its policies, a user lists exactly its own buckets.
   const auth::Access own{auth::Principal::of_user(who.user, who.name), "s3:ListAllMyBuckets"};
-  auto report = store::report_usage(call.services.store,
-                                    {call.deadline(), administers.ok() ? call.access : own});
-  if (!report.ok()) return answer_failure(call.exchange, report.status());
+  DRUMLIN_ASSIGN(auto report,
+                 store::report_usage(call.services.store,
+                                     {call.deadline(), administers.ok() ? call.access : own}));
   if (*skips_empty) {
-    std::erase_if(report->users, [](const store::UsageReport::Row& row) {
+    std::erase_if(report.users, [](const store::UsageReport::Row& row) {
       return row.bytes == 0 && row.objects == 0 && row.quota == Quota();
     });
   }
-  const auto open = public_buckets(call, administers.ok() ? call.access : own);
-  if (!open.ok()) return answer_failure(call.exchange, open.status());
+  DRUMLIN_ASSIGN(const auto open, public_buckets(call, administers.ok() ? call.access : own));
   const TenantScope scope(call);
   const auto tenants = [&](std::string_view name) {
     return administers.ok() && scope.has_tenant(name);
@@ -231,20 +225,19 @@ void get_usage(const AdminCall& call) {
     return administers.ok() ? scope.has(name) : name == who.name;
   };
   const auto all = [](std::string_view /*name*/) { return true; };
-  boost::json::array buckets = rows_json(report->buckets, all);
+  boost::json::array buckets = rows_json(report.buckets, all);
   for (boost::json::value& row : buckets)
-    row.as_object()["public"] = open->contains(std::string(row.at("name").as_string()));
-  boost::json::object out{{"tenants", rows_json(report->tenants, tenants)},
-                          {"users", rows_json(report->users, users)},
+    row.as_object()["public"] = open.contains(std::string(row.at("name").as_string()));
+  boost::json::object out{{"tenants", rows_json(report.tenants, tenants)},
+                          {"users", rows_json(report.users, users)},
                           {"buckets", std::move(buckets)},
-                          {"namespaces", rows_json(report->namespaces, all)},
-                          {"counted", report->counted}};
+                          {"namespaces", rows_json(report.namespaces, all)},
+                          {"counted", report.counted}};
   if (administers.ok()) {
-    auto kept = kept_quotas_json(call);
-    if (!kept.ok()) return answer_failure(call.exchange, kept.status());
-    if (!kept->empty()) out["kept_quotas"] = std::move(*kept);
+    DRUMLIN_ASSIGN(auto kept, kept_quotas_json(call));
+    if (!kept.empty()) out["kept_quotas"] = std::move(kept);
   }
-  answer(call.exchange, 200, kJson, line(out));
+  return json_response(out);
 }
 
 }  // namespace drumlin::api

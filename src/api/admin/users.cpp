@@ -70,45 +70,44 @@ Result<json::array> users_json(const AdminCall& request, const store::UserTable&
   return out;
 }
 
-void set_user_state(const AdminCall& request, std::string_view what, shard::UserState state) {
-  if (const auto name = TenantScope(request).resolve(request.names[0]))
-    change_users(request, what, *name, {shard::SetUserState{*name, state}});
+Result<Response> set_user_state(const AdminCall& request, std::string_view what,
+                                shard::UserState state) {
+  DRUMLIN_ASSIGN(const auto name, TenantScope(request).resolve(request.names[0]));
+  return change_users(request, what, name, {shard::SetUserState{name, state}});
 }
 
 }  // namespace
 
-void delete_user(const AdminCall& request) {
-  if (const auto name = TenantScope(request).resolve(request.names[0]))
-    change_users(request, "user deleted", *name, {shard::DeleteUser{*name}});
+Result<Response> delete_user(const AdminCall& request) {
+  DRUMLIN_ASSIGN(const auto name, TenantScope(request).resolve(request.names[0]));
+  return change_users(request, "user deleted", name, {shard::DeleteUser{name}});
 }
 
-void enable_user(const AdminCall& request) {
-  set_user_state(request, "user enabled", shard::UserState::kActive);
+Result<Response> enable_user(const AdminCall& request) {
+  return set_user_state(request, "user enabled", shard::UserState::kActive);
 }
 
-void disable_user(const AdminCall& request) {
-  set_user_state(request, "user disabled", shard::UserState::kDisabled);
+Result<Response> disable_user(const AdminCall& request) {
+  return set_user_state(request, "user disabled", shard::UserState::kDisabled);
 }
 
-void list_users(const AdminCall& request) {
+Result<Response> list_users(const AdminCall& request) {
   const auto search = request.parameter("search");
   const auto after = request.parameter("after");
   const auto given_limit = request.parameter("limit");
   const uint64_t limit = given_limit ? parse_unsigned(*given_limit).value_or(0) : kMaxUsersOfPage;
   if (limit < 1 || limit > kMaxUsersOfPage)
-    return answer_error(request.exchange, 400, "BadRequest", "limit is a number from 1 to 1000");
+    return request.bad_request("limit is a number from 1 to 1000");
   const auto with_uses = request.flag("last_used");
-  if (!with_uses)
-    return answer_error(request.exchange, 400, "BadRequest", "last_used is true or false");
-  const auto table = request.users_now();
-  if (!table.ok()) return answer_failure(request.exchange, table.status());
+  if (!with_uses) return request.bad_request("last_used is true or false");
+  DRUMLIN_ASSIGN(const auto table, request.users_now());
   const TenantScope scope(request);
   std::vector<const shard::UserRecord*> visible;
   const bool is_paged = search || after || given_limit;
   bool truncated = false;
   if (is_paged) {
     const std::string part = lower(search.value_or(""));
-    for_each_named((*table)->users_by_name(), scope.has_all() ? std::string_view() : scope.own(),
+    for_each_named(table->users_by_name(), scope.has_all() ? std::string_view() : scope.own(),
                    after.value_or(""), [&](const shard::UserRecord& user) {
                      if (lower(user.name).find(part) == std::string::npos) return true;
                      truncated = visible.size() == limit;
@@ -116,43 +115,37 @@ void list_users(const AdminCall& request) {
                      return !truncated;
                    });
   } else {
-    for (const shard::UserRecord& user : (*table)->users()) {
+    for (const shard::UserRecord& user : table->users()) {
       if (scope.has(user.name)) visible.push_back(&user);
     }
   }
-  auto users = users_json(request, **table, visible, *with_uses);
-  if (!users.ok()) return answer_failure(request.exchange, users.status());
+  DRUMLIN_ASSIGN(auto users, users_json(request, *table, visible, *with_uses));
   json::object out;
-  out["users"] = std::move(*users);
+  out["users"] = std::move(users);
   if (is_paged) out["truncated"] = truncated;
-  answer(request.exchange, 200, kJson, line(std::move(out)));
+  return json_response(out);
 }
 
-void show_user(const AdminCall& request) {
-  const auto name = TenantScope(request).resolve(request.names[0]);
-  if (!name) return;
-  const auto table = request.users_now();
-  if (!table.ok()) return answer_failure(request.exchange, table.status());
-  const shard::UserRecord* const user = (*table)->user(*name);
-  if (user == nullptr)
-    return answer_error(request.exchange, 404, "NotFound", "no user \"" + *name + "\"");
-  const auto one = users_json(request, **table, {user}, /*with_uses=*/true);
-  if (!one.ok()) return answer_failure(request.exchange, one.status());
-  answer(request.exchange, 200, kJson, line(one->front()));
+Result<Response> show_user(const AdminCall& request) {
+  DRUMLIN_ASSIGN(const auto name, TenantScope(request).resolve(request.names[0]));
+  DRUMLIN_ASSIGN(const auto table, request.users_now());
+  const shard::UserRecord* const user = table->user(name);
+  if (user == nullptr) return Status(Code::kNotFound, "no user \"" + name + "\"");
+  DRUMLIN_ASSIGN(const auto one, users_json(request, *table, {user}, /*with_uses=*/true));
+  return json_response(one.front().as_object());
 }
 
-void create_user(const AdminCall& request) {
-  const auto given = read_name(request.exchange, request.body);
-  const auto name = given ? TenantScope(request).resolve(*given) : std::nullopt;
-  if (!name) return;
-  request.note.resource = "/v1/users/" + *name;
-  if (!try_change(request, "user created", *name, {shard::CreateUser{*name}})) return;
+Result<Response> create_user(const AdminCall& request) {
+  DRUMLIN_ASSIGN(const std::string given, read_name(request.body));
+  DRUMLIN_ASSIGN(const auto name, TenantScope(request).resolve(given));
+  request.note.resource = "/v1/users/" + name;
+  DRUMLIN_TRY(try_change(request, "user created", name, {shard::CreateUser{name}}));
   const auto table = request.users_now();
-  const shard::UserRecord* const user = table.ok() ? (*table)->user(*name) : nullptr;
+  const shard::UserRecord* const user = table.ok() ? (*table)->user(name) : nullptr;
   // It was made, whatever came between.
-  answer(request.exchange, 201, kJson,
-         line(user != nullptr ? user_json(request, **table, *user, {}, false)
-                              : json::object{{"name", *name}, {"state", "active"}}));
+  return json_response(user != nullptr ? user_json(request, **table, *user, {}, false)
+                                       : json::object{{"name", name}, {"state", "active"}},
+                       201);
 }
 
 }  // namespace drumlin::api

@@ -23,35 +23,34 @@
 
 namespace drumlin::api {
 
-// Each sends a response, and yields.
-void list_users(const AdminCall& request);
-void create_user(const AdminCall& request);
-void show_user(const AdminCall& request);
-void delete_user(const AdminCall& request);
-void enable_user(const AdminCall& request);
-void disable_user(const AdminCall& request);
+// Each may yield.
+Result<Response> list_users(const AdminCall& request);
+Result<Response> create_user(const AdminCall& request);
+Result<Response> show_user(const AdminCall& request);
+Result<Response> delete_user(const AdminCall& request);
+Result<Response> enable_user(const AdminCall& request);
+Result<Response> disable_user(const AdminCall& request);
 // users_policies.cpp
-// The answer to a request that has stored `policy`, which may be empty.
-void answer_with_warnings(http::Exchange& exchange, int status, std::string_view body,
-                          std::string_view policy);
-void list_policies(const AdminCall& request);
-void show_policy(const AdminCall& request);
-void put_policy(const AdminCall& request);
-void delete_policy(const AdminCall& request);
+// For a request that has stored `policy`, which may be empty.
+Response with_warnings(Response response, std::string_view policy);
+Result<Response> list_policies(const AdminCall& request);
+Result<Response> show_policy(const AdminCall& request);
+Result<Response> put_policy(const AdminCall& request);
+Result<Response> delete_policy(const AdminCall& request);
 // PUT attaches, DELETE detaches.
-void change_user_policy(const AdminCall& request);
-void change_group_policy(const AdminCall& request);
+Result<Response> change_user_policy(const AdminCall& request);
+Result<Response> change_group_policy(const AdminCall& request);
 // policy_translations.cpp: a policy together with the text that it was translated from.
-void show_translation(const AdminCall& request);
-void put_translation(const AdminCall& request);
+Result<Response> show_translation(const AdminCall& request);
+Result<Response> put_translation(const AdminCall& request);
 // groups.cpp
-void list_groups(const AdminCall& request);
-void create_group(const AdminCall& request);
-void show_group(const AdminCall& request);
-void delete_group(const AdminCall& request);
+Result<Response> list_groups(const AdminCall& request);
+Result<Response> create_group(const AdminCall& request);
+Result<Response> show_group(const AdminCall& request);
+Result<Response> delete_group(const AdminCall& request);
 // PUT adds, DELETE removes.
-void change_membership(const AdminCall& request);
+Result<Response> change_membership(const AdminCall& request);
 // access_check.cpp: whether a user may perform an action.
-void check_access(const AdminCall& request);
+Result<Response> check_access(const AdminCall& request);
 
 }  // namespace drumlin::api

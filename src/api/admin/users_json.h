@@ -2,9 +2,8 @@
 // room.
 #pragma once
 
-#include <boost/json/value.hpp>
+#include <boost/json/array.hpp>
 #include <map>
-#include <optional>
 #include <string>
 #include <string_view>
 
@@ -25,25 +24,22 @@ Holders holders_in(const Records& records, List list) {
   return out;
 }
 
-// Serializes `value`, with a line break at the end.
-std::string line(const boost::json::value& value);
-
 // kTooLarge: the body exceeds `max_bytes`. Yields.
 Result<std::string> read_body(http::Exchange& exchange, size_t max_bytes);
 
-// Parses {"name": ...}. For any other body sends 400 and returns nullopt. Yields.
-std::optional<std::string> read_name(http::Exchange& exchange, std::string_view body);
+// Parses {"name": ...}.
+Result<std::string> read_name(std::string_view body);
 
-// Sends the error of a change to the user table. `in_use` is the error code for deleting something
-// that is still referenced. Yields.
-void answer_refusal(http::Exchange& exchange, const Status& failed, std::string_view in_use);
+// As RouteCall::translate(), for a change to the user table or to a bucket's settings. `in_use` is
+// the error code for deleting something that is still referenced.
+Status translate_change_error(const RouteCall& call, const Status& outcome,
+                              std::string_view in_use);
 
-// Changes the table of users, and logs `what` with the name `of`. Sends the error if it returns
-// false. Yields.
-bool try_change(const AdminCall& request, std::string_view what, std::string_view of,
-                store::ChangeUsers change);
-// The same, and sends 204 on success.
-void change_users(const AdminCall& request, std::string_view what, std::string_view of,
+// Changes the table of users, and logs `what` with the name `of`. Yields.
+Status try_change(const AdminCall& request, std::string_view what, std::string_view of,
                   store::ChangeUsers change);
+// The same, with the response 204.
+Result<Response> change_users(const AdminCall& request, std::string_view what, std::string_view of,
+                              store::ChangeUsers change);
 
 }  // namespace drumlin::api

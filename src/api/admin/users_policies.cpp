@@ -26,63 +26,55 @@ const auth::BuiltInPolicy* built_in(std::string_view name) {
 }
 
 // A built-in policy is stored as an ordinary one when it is first attached.
-void change_attachment(const AdminCall& request, bool of_group) {
+Result<Response> change_attachment(const AdminCall& request, bool of_group) {
   const TenantScope scope(request);
-  const auto holder =
-      of_group ? scope.resolve_group(request.names[0]) : scope.resolve(request.names[0]);
-  const auto policy = holder ? scope.resolve(request.names[1], *holder) : std::nullopt;
-  if (!holder || !policy) return;
+  DRUMLIN_ASSIGN(const auto holder, of_group ? scope.resolve_group(request.names[0])
+                                             : scope.resolve(request.names[0]));
+  DRUMLIN_ASSIGN(const auto policy, scope.resolve(request.names[1], holder));
   const bool attached = request.exchange.head().method == "PUT";
-  const auth::BuiltInPolicy* const own = attached ? built_in(*policy) : nullptr;
+  const auth::BuiltInPolicy* const own = attached ? built_in(policy) : nullptr;
   if (own != nullptr) {
-    const auto table = request.users_now();
-    if (!table.ok()) return answer_failure(request.exchange, table.status());
-    if ((*table)->policies().find(*policy) == nullptr &&
-        !try_change(request, "policy written", *policy,
-                    {shard::PutPolicy{*policy, std::string(own->text)}})) {
-      return;
+    DRUMLIN_ASSIGN(const auto table, request.users_now());
+    if (table->policies().find(policy) == nullptr) {
+      DRUMLIN_TRY(try_change(request, "policy written", policy,
+                             {shard::PutPolicy{policy, std::string(own->text)}}));
     }
   }
-  change_users(request, attached ? "policy attached" : "policy detached", *holder,
-               {shard::AttachPolicy{*policy, *holder, of_group, attached}});
+  return change_users(request, attached ? "policy attached" : "policy detached", holder,
+                      {shard::AttachPolicy{policy, holder, of_group, attached}});
 }
 
 }  // namespace
 
-void answer_with_warnings(http::Exchange& exchange, int status, std::string_view body,
-                          std::string_view policy) {
-  http::ResponseHead head = head_of(status, kJson);
+Response with_warnings(Response response, std::string_view policy) {
   const auto parsed = auth::UserPolicy::parse(policy);
   const auto warnings = parsed.ok() ? parsed->warnings() : std::vector<std::string>();
   if (!warnings.empty())
-    head.headers.append(auth::kWarningHeader, auth::warning_header_value(warnings));
-  exchange.respond(std::move(head), body).ignore();
+    response.head.headers.append(auth::kWarningHeader, auth::warning_header_value(warnings));
+  return response;
 }
 
-void show_policy(const AdminCall& request) {
-  const auto name = TenantScope(request).resolve(request.names[0]);
-  if (!name) return;
-  const auto table = request.users_now();
-  if (!table.ok()) return answer_failure(request.exchange, table.status());
-  const shard::PolicyRecord* const policy = (*table)->policies().find(*name);
-  const auth::BuiltInPolicy* const own = built_in(*name);
+Result<Response> show_policy(const AdminCall& request) {
+  DRUMLIN_ASSIGN(const auto name, TenantScope(request).resolve(request.names[0]));
+  DRUMLIN_ASSIGN(const auto table, request.users_now());
+  const shard::PolicyRecord* const policy = table->policies().find(name);
+  const auth::BuiltInPolicy* const own = built_in(name);
   if (policy == nullptr && own == nullptr)
-    return answer_error(request.exchange, 404, "NotFound", "no policy \"" + *name + "\"");
-  answer(request.exchange, 200, kJson, policy != nullptr ? policy->text : own->text);
+    return Status(Code::kNotFound, "no policy \"" + name + "\"");
+  return text_response(std::string(policy != nullptr ? policy->text : own->text));
 }
 
-void list_policies(const AdminCall& request) {
-  const auto table = request.users_now();
-  if (!table.ok()) return answer_failure(request.exchange, table.status());
+Result<Response> list_policies(const AdminCall& request) {
+  DRUMLIN_ASSIGN(const auto table, request.users_now());
   const TenantScope scope(request);
   json::array policies;
-  Holders users = holders_in((*table)->users(), &shard::UserRecord::policies);
+  Holders users = holders_in(table->users(), &shard::UserRecord::policies);
   Holders groups;
-  for (const shard::GroupRecord& group : (*table)->groups()) {
+  for (const shard::GroupRecord& group : table->groups()) {
     for (const std::string& policy : group.policies)
       groups[policy].emplace_back(shown_group(group.name));
   }
-  for (const store::StoredPolicy& policy : (*table)->policies()) {
+  for (const store::StoredPolicy& policy : table->policies()) {
     if (!scope.has(policy.name)) continue;
     policies.push_back(json::object{{"name", policy.name},
                                     {"changed", rfc3339(policy.changed)},
@@ -92,43 +84,42 @@ void list_policies(const AdminCall& request) {
   }
   for (const auth::BuiltInPolicy& each : auth::built_in_policies()) {
     const std::string name = name_in_tenant(scope.own(), each.name);
-    if ((*table)->policies().find(name) != nullptr) continue;
+    if (table->policies().find(name) != nullptr) continue;
     policies.push_back(json::object{{"name", name},
                                     {"changed", nullptr},
                                     {"users", json::array()},
                                     {"groups", json::array()},
                                     {"warnings", json::array()}});
   }
-  answer(request.exchange, 200, kJson, line(json::object{{"policies", std::move(policies)}}));
+  return json_response({{"policies", std::move(policies)}});
 }
 
-void put_policy(const AdminCall& request) {
-  const auto name = TenantScope(request).resolve(request.names[0]);
-  if (!name) return;
+Result<Response> put_policy(const AdminCall& request) {
+  DRUMLIN_ASSIGN(const auto name, TenantScope(request).resolve(request.names[0]));
   const std::string text = drumlin::text_of(request.body);
   if (const Status syntax = check_json_syntax(text); !syntax.ok())
-    return answer_error(request.exchange, 400, "MalformedPolicy", syntax.message());
+    return request.refuse(400, "MalformedPolicy", syntax.message());
   std::string detail;
   const auto policy = auth::UserPolicy::parse_new(text, &detail);
   if (!policy.ok()) {
-    return answer_error(request.exchange, 400, "MalformedPolicy",
-                        policy.status().message() + (detail.empty() ? "" : " (" + detail + ")"));
+    return request.refuse(400, "MalformedPolicy",
+                          policy.status().message() + (detail.empty() ? "" : " (" + detail + ")"));
   }
-  if (try_change(request, "policy written", *name, {shard::PutPolicy{*name, text}}))
-    answer_with_warnings(request.exchange, 204, "", text);
+  DRUMLIN_TRY(try_change(request, "policy written", name, {shard::PutPolicy{name, text}}));
+  return with_warnings(no_content(), text);
 }
 
-void delete_policy(const AdminCall& request) {
-  if (const auto name = TenantScope(request).resolve(request.names[0]))
-    change_users(request, "policy deleted", *name, {shard::DeletePolicy{*name}});
+Result<Response> delete_policy(const AdminCall& request) {
+  DRUMLIN_ASSIGN(const auto name, TenantScope(request).resolve(request.names[0]));
+  return change_users(request, "policy deleted", name, {shard::DeletePolicy{name}});
 }
 
-void change_user_policy(const AdminCall& request) {
-  change_attachment(request, /*of_group=*/false);
+Result<Response> change_user_policy(const AdminCall& request) {
+  return change_attachment(request, /*of_group=*/false);
 }
 
-void change_group_policy(const AdminCall& request) {
-  change_attachment(request, /*of_group=*/true);
+Result<Response> change_group_policy(const AdminCall& request) {
+  return change_attachment(request, /*of_group=*/true);
 }
 
 }  // namespace drumlin::api

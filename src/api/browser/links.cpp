@@ -5,7 +5,6 @@
 #include <array>
 #include <boost/json.hpp>
 
-#include "api/admin/users_json.h"
 #include "api/answers.h"
 #include "api/browser/session.h"
 #include "auth/sigv4.h"
@@ -44,7 +43,7 @@ Status may_read(const AdminCall& call, const std::string& bucket, const std::str
 
 }  // namespace
 
-void create_link(const AdminCall& call) {
+Result<Response> create_link(const AdminCall& call) {
   const std::string bucket = call.parameter("bucket").value_or("");
   const std::string key = call.parameter("key").value_or("");
   const auto version = call.parameter("version");
@@ -53,14 +52,14 @@ void create_link(const AdminCall& call) {
           .value_or(0);
   if (bucket.empty() || shard::is_namespace(bucket) || key.empty() || seconds == 0 ||
       seconds > auth::kMaxPresignedSeconds) {
-    return answer_error(call.exchange, 400, "BadRequest",
-                        "wanted: ?bucket=B&key=K, and optionally version=V and lifetime=S, in "
-                        "seconds from 1 to 604800 (7 days)");
+    return call.bad_request(
+        "wanted: ?bucket=B&key=K, and optionally version=V and lifetime=S, in "
+        "seconds from 1 to 604800 (7 days)");
   }
   const Status may = may_read(call, bucket, key, version.has_value());
   if (may.is(Code::kPermissionDenied))
-    return answer_error(call.exchange, 403, "Forbidden", "you may not read this object");
-  if (!may.ok()) return answer_failure(call.exchange, may);
+    return call.refuse(403, "Forbidden", "you may not read this object");
+  DRUMLIN_TRY(may);
 
   identity::Authenticator& authenticator = call.services.authenticator;
   const WallTime now = authenticator.now();
@@ -89,9 +88,7 @@ void create_link(const AdminCall& call) {
       {"GET", target, headers}, {session.access_key, authenticator.tokens().secret_key_of(session)},
       call.services.settings.region, now, static_cast<uint64_t>(lifetime / 1s));
   call.note.keys = {session.access_key};  // under which the log shows the link's use
-  answer(call.exchange, 200, kJson,
-         line(boost::json::object{{"url", base + signed_target},
-                                  {"expires", rfc3339(session.expires)}}));
+  return json_response({{"url", base + signed_target}, {"expires", rfc3339(session.expires)}});
 }
 
 }  // namespace drumlin::api

@@ -4,7 +4,6 @@
 
 #include <boost/json.hpp>
 
-#include "api/admin/users_json.h"
 #include "api/answers.h"
 #include "api/json_reader.h"
 #include "base/hash/digest.h"
@@ -64,21 +63,21 @@ void start_session(const AdminCall& call, auth::Session& session, Duration lifet
   call.note.resource = session.access_key;  // under which the log shows the session's requests
 }
 
-void redirect(const AdminCall& call, std::string_view location) {
-  http::ResponseHead head = head_of(302, "text/plain");
-  head.headers.append("Location", location);
-  call.exchange.respond(std::move(head), "").ignore();
+Response redirect(std::string_view location) {
+  Response out = text_response("", 302, "text/plain");
+  out.head.headers.append("Location", location);
+  return out;
 }
 
-void show_failure(const AdminCall& call, const Status& failed) {
+Response show_failure(const AdminCall& call, const Status& failed) {
   call.note.important = true;
   call.note.status = failed.is(Code::kUnavailable) ? 503 : 401;
   call.services.observer.log.info("oidc", "a sign-in has failed", {{"why", failed.message()}});
-  redirect(call, fmt::format("{}#/sign-in?error={}", kConsolePath,
-                             percent_encode(failed.message(), /*keep_slash=*/false)));
+  return redirect(fmt::format("{}#/sign-in?error={}", kConsolePath,
+                              percent_encode(failed.message(), /*keep_slash=*/false)));
 }
 
-void describe(const AdminCall& call, const Caller& caller) {
+Response describe(const AdminCall& call, const Caller& caller) {
   const Services& services = call.services;
   const auth::RequestFacts facts{
       {},
@@ -95,7 +94,7 @@ void describe(const AdminCall& call, const Caller& caller) {
     out["expires"] = rfc3339(session->expires);
     if (caller.by_cookie) out["csrf_token"] = csrf_token(services.authenticator, *session);
   }
-  answer(call.exchange, 200, kJson, line(out));
+  return json_response(out);
 }
 
 // The cookie is "PROVIDER.RANDOM". All values follow from it and root's secret, so that any node
@@ -143,30 +142,30 @@ Status finish(const AdminCall& call) {
 
 }  // namespace
 
-void get_console(const AdminCall& call) {
-  if (call.names.empty()) return redirect(call, kConsolePath);
-  if (!console::serve_asset(call.exchange, call.names[0]))
-    answer_error(call.exchange, 404, "NotFound", "the console is at /console/");
+Result<Response> get_console(const AdminCall& call) {
+  if (call.names.empty()) return redirect(kConsolePath);
+  if (console::serve_asset(call.exchange, call.names[0])) return already_sent();
+  return Status(Code::kNotFound, "the console is at /console/");
 }
 
-void show_session(const AdminCall& call) {
-  describe(call, call.caller);
+Result<Response> show_session(const AdminCall& call) {
+  return describe(call, call.caller);
 }
 
-void create_session(const AdminCall& call) {
+Result<Response> create_session(const AdminCall& call) {
   const Services& services = call.services;
   // A page of another origin can make a browser send a form, but not this type.
   const std::string type = lower(call.exchange.head().headers.get("Content-Type"));
   const auto sent = read_json(call.body, {kSignInFields});
   if (!type.starts_with(kJson) || !sent.ok() || sent->size() != std::size(kSignInFields)) {
-    return answer_error(call.exchange, 400, "BadRequest",
-                        R"(send {"access_key": "...", "secret_key": "..."} as application/json)");
+    return call.bad_request(
+        R"(send {"access_key": "...", "secret_key": "..."} as application/json)");
   }
   const std::string access_key(string_in(*sent, "access_key"));
   const auto key = services.authenticator.find_key(
       auth::Credentials{access_key, std::string(string_in(*sent, "secret_key"))}, {},
       call.deadline());
-  if (!key.ok() && !key.is(Code::kNotFound)) return answer_failure(call.exchange, key.status());
+  if (!key.is(Code::kNotFound)) DRUMLIN_TRY(key.status());
   if (key.ok()) call.note.access_key = access_key;
   const std::string address = call.exchange.client_address();
   const Duration wait =
@@ -174,14 +173,13 @@ void create_session(const AdminCall& call) {
   if (wait > Duration(0)) {
     const auto seconds = std::chrono::ceil<std::chrono::seconds>(wait).count();
     call.exchange.add_header("Retry-After", std::to_string(seconds));
-    return answer_error(call.exchange, 429, "TooManyAttempts",
-                        fmt::format("too many sign-ins have failed: wait {} s", seconds));
+    return call.refuse(429, "TooManyAttempts",
+                       fmt::format("too many sign-ins have failed: wait {} s", seconds));
   }
   if (!key.ok() || !constant_time_equal(string_in(*sent, "secret_key"), key->secret)) {
     services.runtime.sleep_for(kFailedSignInDelay).ignore();
-    return refuse_caller(
-        call.exchange,
-        {Code::kNotFound, "the access key or the secret key is wrong, disabled or expired"}, false);
+    return translate_caller_error(
+        call, {Code::kNotFound, "the access key or the secret key is wrong, disabled or expired"});
   }
   services.sign_ins.succeeded(address, access_key);
   services.authenticator.note_use(key->who);
@@ -194,15 +192,15 @@ void create_session(const AdminCall& call) {
   credential.session = std::move(session);
   caller.who.credential = std::make_shared<const auth::Credential>(std::move(credential));
   call.note.set_user(caller.who);
-  describe(call, caller);
+  return describe(call, caller);
 }
 
-void delete_session(const AdminCall& call) {
+Result<Response> delete_session(const AdminCall& call) {
   set_cookie(call, kSessionCookie, "", Duration(0));
-  answer(call.exchange, 204, kJson, "");
+  return no_content();
 }
 
-void list_providers(const AdminCall& call) {
+Result<Response> list_providers(const AdminCall& call) {
   boost::json::array out;
   if (const oidc::Client* const providers = call.services.authenticator.providers()) {
     // The sign-in must begin at the address at which it ends, or its cookie would be missing.
@@ -212,15 +210,13 @@ void list_providers(const AdminCall& call) {
           {"url", call.services.settings.api_url + "/v1/session/providers/" + name}});
     }
   }
-  answer(call.exchange, 200, kJson, line(boost::json::object{{"providers", std::move(out)}}));
+  return json_response({{"providers", std::move(out)}});
 }
 
-void begin_sign_in(const AdminCall& call) {
+Result<Response> begin_sign_in(const AdminCall& call) {
   oidc::Client* const providers = call.services.authenticator.providers();
-  if (providers == nullptr || std::ranges::count(providers->for_browsers(), call.names[0]) == 0) {
-    return answer_error(call.exchange, 404, "NotFound",
-                        "oidc.providers has no provider of this name with a client_id");
-  }
+  if (providers == nullptr || std::ranges::count(providers->for_browsers(), call.names[0]) == 0)
+    return Status(Code::kNotFound, "oidc.providers has no provider of this name with a client_id");
   std::string random(kSignInRandomBytes, '\0');
   call.services.runtime.secure_random(random);
   const std::string cookie = call.names[0] + "." + base64url_encode(random);
@@ -229,13 +225,13 @@ void begin_sign_in(const AdminCall& call) {
       sign_in_of(call, cookie, call.services.authenticator.root().issuing()));
   if (!url.ok()) return show_failure(call, url.status());
   set_cookie(call, kSignInCookie, cookie, kSignInLifetime);
-  redirect(call, *url);
+  return redirect(*url);
 }
 
-void finish_sign_in(const AdminCall& call) {
+Result<Response> finish_sign_in(const AdminCall& call) {
   call.note.important = true;
   const Status done = finish(call);
-  done.ok() ? redirect(call, kConsolePath) : show_failure(call, done);
+  return done.ok() ? redirect(kConsolePath) : show_failure(call, done);
 }
 
 }  // namespace drumlin::api

@@ -3,16 +3,14 @@
 #include <boost/json/serialize.hpp>
 #include <utility>
 
-#include "api/answers.h"
 #include "api/request_check.h"
 
 namespace drumlin::api {
 
-bool check_page_format(http::Exchange& exchange) {
-  const std::string format = parameter_of(exchange.head().target, "format").value_or("jsonl");
-  if (format == "json" || format == "jsonl") return true;
-  answer_error(exchange, 400, "BadRequest", "format is json or jsonl");
-  return false;
+Status check_page_format(const RouteCall& call) {
+  const std::string format = parameter_of(call.exchange.head().target, "format").value_or("jsonl");
+  if (format == "json" || format == "jsonl") return {};
+  return call.bad_request("format is json or jsonl");
 }
 
 ChangePage::ChangePage(http::Exchange& exchange)
@@ -37,15 +35,8 @@ void ChangePage::finish(const boost::json::object& last) {
   std::string members = boost::json::serialize(last);
   if (as_object_) members.replace(0, 1, last.empty() ? "]" : "],");
   buffered_.append(members).append("\n");
-  if (!exchange_.responded()) return answer(exchange_, 200, type(), buffered_);
+  if (!exchange_.responded()) return exchange_.respond(head_of(200, type()), buffered_).ignore();
   if (exchange_.write(buffered_).ok()) exchange_.finish().ignore();
-}
-
-void ChangePage::fail(const Status& why) {
-  if (exchange_.responded()) return;
-  if (why.is(Code::kPermissionDenied))
-    return answer_error(exchange_, 403, "Forbidden", why.message());
-  answer_failure(exchange_, why);
 }
 
 }  // namespace drumlin::api

@@ -6,12 +6,13 @@
 #include <string>
 #include <string_view>
 
+#include "api/answers.h"
 #include "http/exchange.h"
 
 namespace drumlin::api {
 
-// Sends 400 and returns false if the parameter `format` is neither "json" nor "jsonl".
-bool check_page_format(http::Exchange& exchange);
+// Refuses a parameter `format` that is neither "json" nor "jsonl".
+Status check_page_format(const RouteCall& call);
 
 // A response sends its changes once it has this many bytes of them.
 inline constexpr size_t kMaxBufferedChangeBytes = 256 << 10;
@@ -26,8 +27,6 @@ class ChangePage {
   Status add(const boost::json::object& change);
   // JSON Lines end with `last`. With format=json the response is `last`, with the member "changes".
   void finish(const boost::json::object& last);
-  // Instead of finish(). Sends the error, or breaks the response off if a part has been sent.
-  void fail(const Status& why);
 
  private:
   std::string_view type() const;

@@ -55,26 +55,21 @@ bool read_kinds(std::string_view text, std::vector<shard::Event::What>& out) {
   return true;
 }
 
-// Sends 400 and returns false if the cursor is invalid.
-bool read_cursor(const KvCall& call, std::string_view text, Subscription& out) {
+Status read_cursor(const KvCall& call, std::string_view text, Subscription& out) {
   out.read.after = feed::parse_position(text);
-  if (out.read.after) return true;
-  answer_error(call.exchange, 400, "InvalidCursor",
-               "that is no cursor: send what an earlier answer gave, or none to begin now");
-  return false;
+  if (out.read.after) return {};
+  return call.refuse(400, "InvalidCursor",
+                     "that is no cursor: send what an earlier answer gave, or none to begin now");
 }
 
-// Sends 400 and returns nullopt if the query is invalid.
-std::optional<Subscription> parse_subscription(const KvCall& call, bool pulls) {
-  const auto refuse = [&](const std::string& why) {
-    answer_error(call.exchange, 400, "BadRequest", why);
-    return std::nullopt;
-  };
+Result<Subscription> parse_subscription(const KvCall& call, bool pulls) {
   const std::string known = std::string(kSharedParameters) +
                             (pulls ? ", limit=N (1 to 1000) and wait=DURATION (up to 60s)" : "");
   const auto query = parse_query(cut(call.exchange.head().target, '?').second);
-  if (!query)
-    return refuse("the query has a \"%\" without two hexadecimal digits: write %25 for it");
+  if (!query) {
+    return call.bad_request(
+        "the query has a \"%\" without two hexadecimal digits: write %25 for it");
+  }
   Subscription out;
   out.read.limit = kMaxChanges;
   bool named = false;
@@ -82,17 +77,17 @@ std::optional<Subscription> parse_subscription(const KvCall& call, bool pulls) {
     const uint64_t number = parse_unsigned(value).value_or(UINT64_MAX);
     const uint64_t ms = parse_duration_ms(value, 1000).value_or(UINT64_MAX);
     if (name == "bucket" || name == "namespace") {
-      if (named || value.empty()) return refuse("wanted: one bucket=B or namespace=N");
+      if (named || value.empty()) return call.bad_request("wanted: one bucket=B or namespace=N");
       named = true;
       out.read.bucket = name == "bucket" ? value : shard::bucket_of_namespace(value);
     } else if (name == "prefix") {
       out.read.prefix = value;
     } else if (name == "after") {
-      if (!read_cursor(call, value, out)) return std::nullopt;
+      DRUMLIN_TRY(read_cursor(call, value, out));
     } else if (name == "format") {
-      if (!check_page_format(call.exchange)) return std::nullopt;
+      DRUMLIN_TRY(check_page_format(call));
     } else if (name == "kinds") {
-      if (!read_kinds(value, out.kinds)) return refuse(known);
+      if (!read_kinds(value, out.kinds)) return call.bad_request(known);
     } else if (name == "before" && (value == "true" || value == "false")) {
       out.before = value == "true";
     } else if (name == "values" && (value == "true" || value == "false")) {
@@ -102,12 +97,12 @@ std::optional<Subscription> parse_subscription(const KvCall& call, bool pulls) {
     } else if (pulls && name == "wait" && ms <= kMaxWaitMs) {
       out.wait = std::chrono::milliseconds(ms);
     } else {
-      return refuse(known);
+      return call.bad_request(known);
     }
   }
-  if (!named) return refuse("wanted: bucket=B or namespace=N. " + known);
+  if (!named) return call.bad_request("wanted: bucket=B or namespace=N. " + known);
   if (out.values && !shard::is_namespace(out.read.bucket))
-    return refuse(std::string(kValuesNeedNamespace));
+    return call.bad_request(kValuesNeedNamespace);
   if (out.values) out.read.max_object_bytes = kChangeValueBytes;
   return out;
 }
@@ -125,8 +120,8 @@ Result<store::Changes> next(Watchers::Member& watcher, const Subscription& subsc
   return watcher.next(std::move(read));
 }
 
-void refuse(const KvCall& call, const Subscription& subscription, const Status& why) {
-  refuse_for_bucket(call, subscription.read.bucket, why, "follow the changes of");
+Status translate_for_feed(const KvCall& call, const Subscription& subscription, const Status& why) {
+  return translate_for_bucket(call, subscription.read.bucket, why, "follow the changes of");
 }
 
 bool wanted(const Subscription& subscription, const feed::Change& change) {
@@ -162,30 +157,27 @@ Status send_changes(const KvCall& call, const Subscription& subscription, store:
 }
 
 // Responds when a change matches the subscription, or the wait is over.
-void pull(KvCall& call, Watchers::Member& watcher, Subscription subscription) {
+Result<Response> pull(KvCall& call, Watchers::Member& watcher, Subscription subscription) {
   const Instant deadline = after(call.runtime.clock(), subscription.wait);
   ChangePage page(call.exchange);
   for (;;) {
     const Instant now = call.runtime.clock().now();
     const Duration left = std::max(deadline - now, Duration(0));
     auto changes = next(watcher, subscription, std::min(left, kStep));
-    if (!changes.ok()) return refuse(call, subscription, changes.status());
-    if (subscription.wait > Duration(0)) {
-      const Status valid = call.refresh_caller();
-      if (!valid.ok()) return refuse_caller(call.exchange, valid, /*metrics_token_would_do=*/false);
-    }
+    DRUMLIN_TRY(translate_for_feed(call, subscription, changes.status()));
+    if (subscription.wait > Duration(0))
+      DRUMLIN_TRY(translate_caller_error(call, call.refresh_caller()));
     const bool began = !subscription.read.after.has_value();
     subscription.read.after = changes->position;
-    const Status sent =
-        send_changes(call, subscription, *changes, /*retries=*/0,
-                     [&](const feed::Change&, const json::object& line) { return page.add(line); });
-    if (!sent.ok()) return page.fail(sent);
+    const auto add = [&](const feed::Change&, const json::object& line) { return page.add(line); };
+    DRUMLIN_TRY(send_changes(call, subscription, *changes, /*retries=*/0, add));
     const bool waits = changes->changes.empty() && !changes->gap && left > Duration(0) &&
                        !call.exchange.stopping() && !began;
     if (waits) continue;
     json::object last{{"next", feed::to_text(changes->position)}};
     if (changes->gap) last["missed"] = true;
-    return page.finish(last);
+    page.finish(last);
+    return already_sent();
   }
 }
 
@@ -208,21 +200,22 @@ Status stream_changes(const KvCall& call, const Subscription& subscription, stor
                       });
 }
 
-void end_stream(WatchStream& stream, const Status& why, const feed::Position& cursor) {
-  const json::object end{{"error", words_of(why.code()).code},
+Response end_stream(WatchStream& stream, const Status& why, const feed::Position& cursor) {
+  const json::object end{{"error", error_code_of(why.code()).name},
                          {"message", observe::json_safe(why.message())}};
   stream.add("end", json::serialize(end));
   stream.add_cursor(feed::to_text(cursor));
   if (stream.flush()) stream.finish();
+  return already_sent();
 }
 
-void watch(KvCall& call, Watchers::Member& watcher, Subscription subscription) {
+Result<Response> watch(KvCall& call, Watchers::Member& watcher, Subscription subscription) {
   const std::string_view last_seen = call.exchange.head().headers.get("Last-Event-ID");
-  if (!last_seen.empty() && !read_cursor(call, last_seen, subscription)) return;
+  if (!last_seen.empty()) DRUMLIN_TRY(read_cursor(call, last_seen, subscription));
   auto answer = next(watcher, subscription, Duration(0));
-  if (!answer.ok()) return refuse(call, subscription, answer.status());
-  const auto stream = WatchStream::open(call);
-  if (stream == nullptr) return;
+  DRUMLIN_TRY(translate_for_feed(call, subscription, answer.status()));
+  DRUMLIN_ASSIGN(const auto stream, WatchStream::open(call));
+  if (stream == nullptr) return already_sent();
   std::optional<feed::Position>& cursor = subscription.read.after;
   if (!cursor) cursor = answer->position;
   Instant sent = call.runtime.clock().now() - kHeartbeat;
@@ -244,7 +237,7 @@ void watch(KvCall& call, Watchers::Member& watcher, Subscription subscription) {
         return end_stream(*stream, answer.status(), *cursor);
       (void)call.runtime.sleep_for(kStep / 4);
     }
-    if (!stream->flush()) return;  // the client is gone
+    if (!stream->flush()) return already_sent();  // the client is gone
     if (call.exchange.stopping()) break;
     Status valid = call.refresh_caller();
     if (valid.ok()) answer = next(watcher, subscription, kStep);
@@ -255,30 +248,28 @@ void watch(KvCall& call, Watchers::Member& watcher, Subscription subscription) {
     if (!valid.ok()) answer = valid;  // the changes are read again once the caller can be checked
   }
   stream->finish();
+  return already_sent();
 }
 
-// `call` must outlive the result.
-Watchers::Member join_watchers(const KvCall& call, const Subscription& subscription) {
-  return {call.watchers, subscription.read.bucket,
-          [&call](store::ReadChanges read) { return read_changes(call, std::move(read)); }};
+// `call` is a copy, since refresh_caller() updates it.
+Result<Response> follow_changes(KvCall call, bool pulls) {
+  DRUMLIN_ASSIGN(Subscription subscription, parse_subscription(call, pulls));
+  Watchers::Member watcher(
+      call.watchers, subscription.read.bucket,
+      [&call](store::ReadChanges read) { return read_changes(call, std::move(read)); });
+  // The client counts as a watcher until it has its response.
+  call.send((pulls ? pull : watch)(call, watcher, std::move(subscription)));
+  return already_sent();
 }
 
 }  // namespace
 
-void get_changes(const KvCall& call) {
-  auto subscription = parse_subscription(call, /*pulls=*/true);
-  if (!subscription) return;
-  KvCall current = call;  // refresh_caller() updates it
-  Watchers::Member watcher = join_watchers(current, *subscription);
-  pull(current, watcher, std::move(*subscription));
+Result<Response> get_changes(const KvCall& call) {
+  return follow_changes(call, /*pulls=*/true);
 }
 
-void watch_changes(const KvCall& call) {
-  auto subscription = parse_subscription(call, /*pulls=*/false);
-  if (!subscription) return;
-  KvCall current = call;  // refresh_caller() updates it
-  Watchers::Member watcher = join_watchers(current, *subscription);
-  watch(current, watcher, std::move(*subscription));
+Result<Response> watch_changes(const KvCall& call) {
+  return follow_changes(call, /*pulls=*/false);
 }
 
 }  // namespace drumlin::api

@@ -1,5 +1,4 @@
-// The change feed of a bucket or namespace. docs/CHANGES.md is the manual. Both functions send a
-// response, and yield.
+// The change feed of a bucket or namespace. docs/CHANGES.md is the manual. Both functions yield.
 #pragma once
 
 #include "api/kv/call.h"
@@ -7,8 +6,8 @@
 namespace drumlin::api {
 
 // The changes since a cursor, as JSON Lines.
-void get_changes(const KvCall& call);
+Result<Response> get_changes(const KvCall& call);
 // The same as an endless stream: Server-Sent Events, or a WebSocket.
-void watch_changes(const KvCall& call);
+Result<Response> watch_changes(const KvCall& call);
 
 }  // namespace drumlin::api

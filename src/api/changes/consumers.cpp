@@ -1,7 +1,6 @@
 #include "api/changes/consumers.h"
 #include <fmt/format.h>
 #include <algorithm>
-#include "api/admin/users_json.h"
 #include "api/answers.h"
 #include "api/bucket_query.h"
 #include "api/caller.h"
@@ -43,19 +42,17 @@ shard::GroupSettings settings_of(const shard::BucketRecord& bucket, const std::s
   return shard::GroupSettings::parse(bucket.setting(consumer));
 }
 
-// Sends 400 and returns nullopt if the value is invalid.
-std::optional<Duration> read_duration(const KvCall& call, const BucketQuery& query,
-                                      const DurationParameter& parameter) {
+Result<Duration> read_duration(const KvCall& call, const BucketQuery& query,
+                               const DurationParameter& parameter) {
   const std::string text = query.text(parameter.name);
   if (text.empty()) return parameter.fallback;
   const auto min = static_cast<uint64_t>(to_ms(parameter.min));
   const auto max = static_cast<uint64_t>(to_ms(parameter.max));
   const auto ms = parse_duration_ms(text, 1000);
-  if (ms && *ms >= min && *ms <= max) return std::chrono::milliseconds(*ms);
-  answer_error(call.exchange, 400, "BadRequest",
-               fmt::format("{} is a duration from {} to {}, such as 30s; a bare number is seconds",
-                           parameter.name, format_duration_ms(min), format_duration_ms(max)));
-  return std::nullopt;
+  if (ms && *ms >= min && *ms <= max) return Duration(std::chrono::milliseconds(*ms));
+  return call.bad_request(
+      fmt::format("{} is a duration from {} to {}, such as 30s; a bare number is seconds",
+                  parameter.name, format_duration_ms(min), format_duration_ms(max)));
 }
 
 // The optional parts of each change in a response.
@@ -64,26 +61,30 @@ struct ChangeParts {
   bool values = false;
 };
 
-// Sends 400 and returns nullopt if a parameter is invalid.
-std::optional<ChangeParts> read_parts(const KvCall& call, const BucketQuery& query) {
+Result<ChangeParts> read_parts(const KvCall& call, const BucketQuery& query) {
   for (const auto& [name, value] : query.all()) {
     if ((name != "before" && name != "values") || value == "true" || value == "false") continue;
-    answer_error(call.exchange, 400, "BadRequest", name + " is true or false");
-    return std::nullopt;
+    return call.bad_request(name + " is true or false");
   }
   const ChangeParts out{query.text("before") == "true", query.text("values") == "true"};
   if (!out.values || shard::is_namespace(query.bucket())) return out;
-  answer_error(call.exchange, 400, "BadRequest", kValuesNeedNamespace);
-  return std::nullopt;
+  return call.bad_request(kValuesNeedNamespace);
 }
 
-void refuse_consumer(const KvCall& call, const BucketQuery& query, const Status& why) {
+Status translate_for_group(const KvCall& call, const BucketQuery& query, const Status& why) {
   if (why.is(Code::kFailedPrecondition)) {
-    return answer_error(call.exchange, 404, "NoSuchGroup",
-                        "there is no such group, or the receipt is of another one: PUT "
-                        "/v1/consumers/GROUP creates a group");
+    return call.refuse(404, "NoSuchGroup",
+                       "there is no such group, or the receipt is of another one: PUT "
+                       "/v1/consumers/GROUP creates a group");
   }
-  refuse_for_bucket(call, query.bucket(), why, "consume the changes of");
+  return translate_for_bucket(call, query.bucket(), why, "consume the changes of");
+}
+
+template <typename T>
+Result<typename T::Answer> ask_for_group(const KvCall& call, const BucketQuery& query, T request) {
+  auto out = call.store.ask(std::move(request), query.store_call());
+  DRUMLIN_TRY(translate_for_group(call, query, out.status()));
+  return out;
 }
 
 std::string receipt_text(const store::AckChanges& ack) {
@@ -98,8 +99,7 @@ std::string receipt_text(const store::AckChanges& ack) {
   return feed::to_token(std::move(bytes));
 }
 
-// Sends 400 and returns nullopt if the receipt is invalid.
-std::optional<store::AckChanges> read_receipt(const KvCall& call, const BucketQuery& query) {
+Result<store::AckChanges> read_receipt(const KvCall& call, const BucketQuery& query) {
   store::AckChanges ack{query.bucket(), consumer_named(call.names[0]), 0, {}};
   const std::string bytes = feed::from_token(query.text("receipt")).value_or("");
   Reader in(bytes);
@@ -107,21 +107,18 @@ std::optional<store::AckChanges> read_receipt(const KvCall& call, const BucketQu
   while (in.ok() && !in.done())
     ack.receipts.push_back({in.u32(), in.u64(), in.u64(), {in.u64(), in.u64()}});
   if (in.ok()) return ack;
-  answer_error(call.exchange, 400, "InvalidReceipt",
-               "wanted: receipt=R, from the last line of the answer to a pull");
-  return std::nullopt;
+  return call.refuse(400, "InvalidReceipt",
+                     "wanted: receipt=R, from the last line of the answer to a pull");
 }
 
 // `if_late`: what has happened instead, if the lease was lost.
-void end_lease(const KvCall& call, const BucketQuery& query, store::AckChanges ack,
-               std::string_view if_late) {
-  const auto done = call.store.ask(std::move(ack), query.store_call());
-  if (!done.ok()) return refuse_consumer(call, query, done.status());
-  if (!done->lost) return answer(call.exchange, 204, kJson, "");
+Result<Response> end_lease(const KvCall& call, const BucketQuery& query, store::AckChanges ack,
+                           std::string_view if_late) {
+  DRUMLIN_ASSIGN(const auto done, ask_for_group(call, query, std::move(ack)));
+  if (!done.lost) return no_content();
   const std::string message =
       fmt::format("{}: pull with a longer lease, or extend it before it ends", if_late);
-  answer(call.exchange, 200, kJson,
-         line(boost::json::object{{"late", true}, {"message", message}}));
+  return json_response({{"late", true}, {"message", message}});
 }
 
 // Leaves in `pulled` only the changes that the group wants.
@@ -170,14 +167,14 @@ void give_back(const KvCall& call, const BucketQuery& query, store::Deliveries& 
   pulled.each.clear();
 }
 
-void answer_pull(const KvCall& call, const BucketQuery& query, ChangeParts parts,
-                 store::Deliveries& pulled) {
+Result<Response> answer_pull(const KvCall& call, const BucketQuery& query, ChangeParts parts,
+                             store::Deliveries& pulled) {
   const store::AckChanges ack = ack_of(call, query, pulled);
   ChangePage page(call.exchange);
   const Status added = add_deliveries(call, ack.consumer, parts, pulled, page);
   if (!added.ok()) {
     give_back(call, query, pulled);
-    return page.fail(added);
+    return added;
   }
   uint64_t missed = 0;
   for (const store::Delivery& delivery : pulled.each)
@@ -185,35 +182,7 @@ void answer_pull(const KvCall& call, const BucketQuery& query, ChangeParts parts
   boost::json::object last{{"receipt", receipt_text(ack)}};
   if (missed > 0) last["missed"] = missed;
   page.finish(last);
-}
-
-void pull_for_group(KvCall& call) {
-  if (!check_page_format(call.exchange)) return;
-  const auto query = BucketQuery::of(call);
-  const auto limit =
-      query ? query->number("limit", shard::kMaxEvents, 1, shard::kMaxEvents) : std::nullopt;
-  const auto wait = limit ? read_duration(call, *query, kWaitParameter) : std::nullopt;
-  const auto lease = wait ? read_duration(call, *query, kLeaseParameter) : std::nullopt;
-  const auto parts = lease ? read_parts(call, *query) : std::nullopt;
-  if (!parts) return;
-  const Instant deadline = after(call.runtime.clock(), *wait);
-  store::PullChanges request{query->bucket(), consumer_named(call.names[0]), *limit, *lease};
-  for (;;) {
-    request.wait = std::clamp(deadline - call.runtime.clock().now(), Duration(0), kPullStep);
-    store::Call as = query->store_call();
-    as.deadline += request.wait;
-    auto pulled = call.store.ask(request, as);
-    if (!pulled.ok()) return refuse_consumer(call, *query, pulled.status());
-    // Nothing must reach a caller who has lost access while waiting.
-    const Status valid = *wait > Duration(0) ? call.refresh_caller() : Status();
-    const Instant now = call.runtime.clock().now();
-    const bool waited = *wait > Duration(0) && now - call.exchange.started() >= kLongWait;
-    const bool gone = waited && call.exchange.client_gone();
-    if (gone || !valid.ok()) give_back(call, *query, *pulled);
-    if (!valid.ok()) return refuse_caller(call.exchange, valid, /*metrics_token_would_do=*/false);
-    if (gone || !pulled->each.empty() || now >= deadline || call.exchange.stopping())
-      return answer_pull(call, *query, *parts, *pulled);
-  }
+  return already_sent();
 }
 
 Result<boost::json::object> set_aside_json(const KvCall& call, const shard::BucketRecord& bucket,
@@ -230,34 +199,30 @@ Result<boost::json::object> set_aside_json(const KvCall& call, const shard::Buck
   return out;
 }
 
-void handle_set_aside(const KvCall& call, Task task) {
+Result<Response> handle_set_aside(const KvCall& call, Task task) {
   constexpr size_t kMaxPageBytes = 4 << 20;  // reached only with values
-  const auto query = BucketQuery::of(call);
-  const auto parts = query ? read_parts(call, *query) : std::nullopt;
-  if (!parts) return;
-  const store::HandleUndelivered request{task, query->bucket(), consumer_named(call.names[0]),
-                                         query->text("after"), query->text("id")};
+  DRUMLIN_ASSIGN(const auto query, BucketQuery::of(call));
+  DRUMLIN_ASSIGN(const ChangeParts parts, read_parts(call, query));
+  const store::HandleUndelivered request{task, query.bucket(), consumer_named(call.names[0]),
+                                         query.text("after"), query.text("id")};
   // An empty id must not select all changes.
   if (parameter_of(call.exchange.head().target, "id") &&
       (request.id.empty() || !request.after.empty())) {
-    return answer_error(call.exchange, 400, "BadRequest",
-                        "wanted: id=ID for one change, or after=NEXT for the next page");
+    return call.bad_request("wanted: id=ID for one change, or after=NEXT for the next page");
   }
-  const auto page = call.store.ask(request, query->store_call());
-  if (!page.ok()) return refuse_consumer(call, *query, page.status());
-  if (!request.id.empty() && page->each.empty()) {
-    return answer_error(call.exchange, 404, "NoSuchChange",
-                        "the group has no such change set aside: it was resent or discarded, or "
-                        "is older than 14 days");
+  DRUMLIN_ASSIGN(const auto page, ask_for_group(call, query, request));
+  if (!request.id.empty() && page.each.empty()) {
+    return call.refuse(404, "NoSuchChange",
+                       "the group has no such change set aside: it was resent or discarded, or "
+                       "is older than 14 days");
   }
   boost::json::array changes;
-  std::string next = page->next;
+  std::string next = page.next;
   uint64_t bytes = 0;
-  for (const store::UndeliveredChange& each : page->each) {
-    auto one = set_aside_json(call, page->bucket, each, *parts);
-    if (!one.ok()) return ChangePage(call.exchange).fail(one.status());
-    changes.push_back(std::move(*one));
-    if (parts->values) bytes += each.change.event->size;
+  for (const store::UndeliveredChange& each : page.each) {
+    DRUMLIN_ASSIGN(auto one, set_aside_json(call, page.bucket, each, parts));
+    changes.push_back(std::move(one));
+    if (parts.values) bytes += each.change.event->size;
     if (bytes < kMaxPageBytes) continue;
     next = each.id;
     break;
@@ -265,7 +230,7 @@ void handle_set_aside(const KvCall& call, Task task) {
   boost::json::object out;
   out["changes"] = std::move(changes);
   if (!next.empty()) out["next"] = next;
-  answer(call.exchange, 200, kJson, line(out));
+  return json_response(out);
 }
 
 void add_consumers(const store::ConsumerListing& listing, bool for_root, boost::json::array& out) {
@@ -292,114 +257,130 @@ void add_consumers(const store::ConsumerListing& listing, bool for_root, boost::
   }
 }
 
-void declare_group(const KvCall& call, bool exists) {
-  const auto query = BucketQuery::of(call);
-  if (!query) return;
-  const std::string prefix = query->text("prefix");
-  if (prefix.size() > kMaxKeyBytes)
-    return answer_error(call.exchange, 400, "BadRequest", "a prefix has at most 1024 bytes");
-  const auto max_attempts = query->number("max_attempts", 0, 1, kMaxGroupAttempts);
-  if (!max_attempts) return;
-  const std::string value = exists ? shard::GroupSettings{prefix, *max_attempts}.text() : "";
-  const auto done = call.store.ask(
-      store::Configure{query->bucket(), consumer_named(call.names[0]), value}, query->store_call());
-  if (!done.ok()) return refuse_consumer(call, *query, done.status());
-  answer(call.exchange, 204, kJson, "");
+Result<Response> declare_group(const KvCall& call, bool exists) {
+  DRUMLIN_ASSIGN(const auto query, BucketQuery::of(call));
+  const std::string prefix = query.text("prefix");
+  if (prefix.size() > kMaxKeyBytes) return call.bad_request("a prefix has at most 1024 bytes");
+  DRUMLIN_ASSIGN(const auto max_attempts, query.number("max_attempts", 0, 1, kMaxGroupAttempts));
+  const std::string value = exists ? shard::GroupSettings{prefix, max_attempts}.text() : "";
+  DRUMLIN_TRY(ask_for_group(call, query,
+                            store::Configure{query.bucket(), consumer_named(call.names[0]), value})
+                  .status());
+  return no_content();
 }
 
 }  // namespace
 
-bool check_group(KvCall& call) {
+Status check_group(KvCall& call) {
   return check_name(call, call.names[0]);
 }
 
-void list_consumers(const KvCall& call) {
+Result<Response> list_consumers(const KvCall& call) {
   boost::json::array out;
   constexpr auth::Action kOfAll = "admin:ManageEvents";
   if (cut(call.exchange.head().target, '?').second.empty() &&
       auth::authorize(call.as(kOfAll).access, {}).ok()) {
-    const auto found = call.ask(kOfAll, store::FindConsumed{});
-    if (!found.ok()) return answer_failure(call.exchange, found.status());
-    for (const shard::BucketRecord& bucket : found->buckets) {
+    DRUMLIN_ASSIGN(const auto found, call.ask(kOfAll, store::FindConsumed{}));
+    for (const shard::BucketRecord& bucket : found.buckets) {
       const auto listing = call.ask(kOfAll, store::ListConsumers{bucket.name});
       if (listing.is(Code::kNotFound)) continue;
-      if (!listing.ok()) return answer_failure(call.exchange, listing.status());
+      DRUMLIN_TRY(listing.status());
       add_consumers(*listing, true, out);
     }
   } else {
-    const auto query = BucketQuery::of(call);
-    if (!query) return;
-    const auto listing = call.store.ask(store::ListConsumers{query->bucket()}, query->store_call());
-    if (!listing.ok()) return refuse_consumer(call, *query, listing.status());
-    add_consumers(*listing, call.who.is_root(), out);
+    DRUMLIN_ASSIGN(const auto query, BucketQuery::of(call));
+    DRUMLIN_ASSIGN(const auto listing,
+                   ask_for_group(call, query, store::ListConsumers{query.bucket()}));
+    add_consumers(listing, call.who.is_root(), out);
   }
-  answer(call.exchange, 200, kJson, line(boost::json::object{{"consumers", std::move(out)}}));
+  return json_response({{"consumers", std::move(out)}});
 }
 
-void put_consumer(const KvCall& call) {
-  declare_group(call, /*exists=*/true);
+Result<Response> put_consumer(const KvCall& call) {
+  return declare_group(call, /*exists=*/true);
 }
 
-void delete_consumer(const KvCall& call) {
-  declare_group(call, /*exists=*/false);
+Result<Response> delete_consumer(const KvCall& call) {
+  return declare_group(call, /*exists=*/false);
 }
 
-void pull_group(const KvCall& call) {
-  KvCall current = call;  // refresh_caller() updates it
-  pull_for_group(current);
+Result<Response> pull_group(const KvCall& original) {
+  KvCall call = original;  // refresh_caller() updates it
+  DRUMLIN_TRY(check_page_format(call));
+  DRUMLIN_ASSIGN(const auto query, BucketQuery::of(call));
+  DRUMLIN_ASSIGN(const auto limit, query.number("limit", shard::kMaxEvents, 1, shard::kMaxEvents));
+  DRUMLIN_ASSIGN(const Duration wait, read_duration(call, query, kWaitParameter));
+  DRUMLIN_ASSIGN(const Duration lease, read_duration(call, query, kLeaseParameter));
+  DRUMLIN_ASSIGN(const ChangeParts parts, read_parts(call, query));
+  const Instant deadline = after(call.runtime.clock(), wait);
+  store::PullChanges request{query.bucket(), consumer_named(call.names[0]), limit, lease};
+  for (;;) {
+    request.wait = std::clamp(deadline - call.runtime.clock().now(), Duration(0), kPullStep);
+    store::Call as = query.store_call();
+    as.deadline += request.wait;
+    auto pulled = call.store.ask(request, as);
+    DRUMLIN_TRY(translate_for_group(call, query, pulled.status()));
+    // Nothing must reach a caller who has lost access while waiting.
+    const Status valid = wait > Duration(0) ? call.refresh_caller() : Status();
+    const Instant now = call.runtime.clock().now();
+    const bool waited = wait > Duration(0) && now - call.exchange.started() >= kLongWait;
+    const bool gone = waited && call.exchange.client_gone();
+    if (gone || !valid.ok()) give_back(call, query, *pulled);
+    DRUMLIN_TRY(translate_caller_error(call, valid));
+    if (gone || !pulled->each.empty() || now >= deadline || call.exchange.stopping())
+      return answer_pull(call, query, parts, *pulled);
+  }
 }
 
-void ack_group(const KvCall& call) {
-  const auto query = BucketQuery::of(call);
-  auto ack = query ? read_receipt(call, *query) : std::nullopt;
-  if (!ack) return;
-  end_lease(call, *query, std::move(*ack),
-            "the changes are acknowledged, but the lease had ended, so another worker may have "
-            "processed them too, or they were set aside");
+Result<Response> ack_group(const KvCall& call) {
+  DRUMLIN_ASSIGN(const auto query, BucketQuery::of(call));
+  DRUMLIN_ASSIGN(store::AckChanges ack, read_receipt(call, query));
+  return end_lease(
+      call, query, std::move(ack),
+      "the changes are acknowledged, but the lease had ended, so another worker may have "
+      "processed them too, or they were set aside");
 }
 
-void extend_lease(const KvCall& call) {
-  const auto query = BucketQuery::of(call);
-  const auto lease = query ? read_duration(call, *query, kLeaseParameter) : std::nullopt;
-  auto of = lease ? read_receipt(call, *query) : std::nullopt;
-  if (!of) return;
-  const auto done =
-      call.store.ask(store::ExtendLeases{std::move(*of), *lease}, query->store_call());
-  if (!done.ok()) return refuse_consumer(call, *query, done.status());
-  if (!done->lost) return answer(call.exchange, 204, kJson, "");
-  answer_error(call.exchange, 409, "LeaseLost",
-               "the lease has ended, and another worker may have the changes: stop processing "
-               "them, release the receipt, and pull again");
+Result<Response> extend_lease(const KvCall& call) {
+  DRUMLIN_ASSIGN(const auto query, BucketQuery::of(call));
+  DRUMLIN_ASSIGN(const Duration lease, read_duration(call, query, kLeaseParameter));
+  DRUMLIN_ASSIGN(store::AckChanges ack, read_receipt(call, query));
+  DRUMLIN_ASSIGN(const auto done,
+                 ask_for_group(call, query, store::ExtendLeases{std::move(ack), lease}));
+  if (!done.lost) return no_content();
+  return call.refuse(
+      409, "LeaseLost",
+      "the lease has ended, and another worker may have the changes: stop processing "
+      "them, release the receipt, and pull again");
 }
 
-void release_lease(const KvCall& call) {
-  const auto query = BucketQuery::of(call);
-  const auto delay = query ? read_duration(call, *query, kDelayParameter) : std::nullopt;
-  auto ack = delay ? read_receipt(call, *query) : std::nullopt;
-  if (!ack) return;
-  const std::string error = query->text("error");
-  if (error.size() > kMaxErrorBytes)
-    return answer_error(call.exchange, 400, "BadRequest", "an error has at most 1024 bytes");
-  for (store::Receipt& receipt : ack->receipts) {
+Result<Response> release_lease(const KvCall& call) {
+  DRUMLIN_ASSIGN(const auto query, BucketQuery::of(call));
+  DRUMLIN_ASSIGN(const Duration delay, read_duration(call, query, kDelayParameter));
+  DRUMLIN_ASSIGN(store::AckChanges ack, read_receipt(call, query));
+  const std::string error = query.text("error");
+  if (error.size() > kMaxErrorBytes) return call.bad_request("an error has at most 1024 bytes");
+  for (store::Receipt& receipt : ack.receipts) {
     receipt.through = {};
-    receipt.hold = *delay;
+    receipt.hold = delay;
     receipt.error = error;
   }
-  end_lease(call, *query, std::move(*ack),
-            "the lease had ended, so the changes may have been delivered again without the delay, "
-            "or set aside");
+  return end_lease(
+      call, query, std::move(ack),
+      "the lease had ended, so the changes may have been delivered again without the delay, "
+      "or set aside");
 }
 
-void list_set_aside(const KvCall& call) {
-  handle_set_aside(call, Task::kList);
+Result<Response> list_set_aside(const KvCall& call) {
+  return handle_set_aside(call, Task::kList);
 }
 
-void resend_set_aside(const KvCall& call) {
-  handle_set_aside(call, Task::kResend);
+Result<Response> resend_set_aside(const KvCall& call) {
+  return handle_set_aside(call, Task::kResend);
 }
 
-void discard_set_aside(const KvCall& call) {
-  handle_set_aside(call, Task::kDiscard);
+Result<Response> discard_set_aside(const KvCall& call) {
+  return handle_set_aside(call, Task::kDiscard);
 }
 
 }  // namespace drumlin::api

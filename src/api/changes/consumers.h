@@ -1,5 +1,5 @@
 // Consumer groups, each with ?bucket=B or ?namespace=N. docs/CHANGES.md is the manual. Every
-// function of a route sends a response, and yields.
+// function of a route may yield.
 #pragma once
 
 #include "api/kv/call.h"
@@ -7,19 +7,19 @@
 namespace drumlin::api {
 
 // The guard of the routes whose first wildcard is a group: refuses an invalid name.
-bool check_group(KvCall& call);
+Status check_group(KvCall& call);
 
-void list_consumers(const KvCall& call);  // with their lag; root may list those of all buckets
-void put_consumer(const KvCall& call);    // creates a group, which gets all later changes
-void delete_consumer(const KvCall& call);
-void pull_group(const KvCall& call);  // changes as JSON Lines, and a receipt
-void ack_group(const KvCall& call);   // acknowledges the changes of a receipt
-void extend_lease(const KvCall& call);
-void release_lease(const KvCall& call);  // gives the changes of a receipt back
+Result<Response> list_consumers(const KvCall& call);  // with their lag; for root, of all buckets
+Result<Response> put_consumer(const KvCall& call);    // a new group gets all later changes
+Result<Response> delete_consumer(const KvCall& call);
+Result<Response> pull_group(const KvCall& original);  // changes as JSON Lines, and a receipt
+Result<Response> ack_group(const KvCall& call);       // acknowledges the changes of a receipt
+Result<Response> extend_lease(const KvCall& call);
+Result<Response> release_lease(const KvCall& call);  // gives the changes of a receipt back
 
 // One page of the changes that a group has set aside.
-void list_set_aside(const KvCall& call);
-void resend_set_aside(const KvCall& call);
-void discard_set_aside(const KvCall& call);
+Result<Response> list_set_aside(const KvCall& call);
+Result<Response> resend_set_aside(const KvCall& call);
+Result<Response> discard_set_aside(const KvCall& call);
 
 }  // namespace drumlin::api

@@ -47,19 +47,17 @@ class SocketStream final : public WatchStream {
 
 }  // namespace
 
-std::unique_ptr<WatchStream> WatchStream::open(const KvCall& call) {
+Result<std::unique_ptr<WatchStream>> WatchStream::open(const KvCall& call) {
   http::Exchange& exchange = call.exchange;
-  if (!http::WebSocket::is_requested(exchange.head())) {
-    if (!exchange.begin_chunked(head_of(200, "text/event-stream")).ok()) return nullptr;
-    return std::make_unique<EventStream>(exchange);
+  std::unique_ptr<WatchStream> out;
+  if (http::WebSocket::is_requested(exchange.head())) {
+    DRUMLIN_TRY(http::WebSocket::check(exchange.head()));
+    auto socket = http::WebSocket(exchange, call.runtime.clock());
+    if (socket.accept().ok()) out = std::make_unique<SocketStream>(std::move(socket));
+  } else if (exchange.begin_chunked(head_of(200, "text/event-stream")).ok()) {
+    out = std::make_unique<EventStream>(exchange);
   }
-  if (const Status handshake = http::WebSocket::check(exchange.head()); !handshake.ok()) {
-    answer_failure(exchange, handshake);
-    return nullptr;
-  }
-  auto socket = http::WebSocket(exchange, call.runtime.clock());
-  if (!socket.accept().ok()) return nullptr;
-  return std::make_unique<SocketStream>(std::move(socket));
+  return out;
 }
 
 }  // namespace drumlin::api

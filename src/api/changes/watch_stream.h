@@ -10,9 +10,9 @@ namespace drumlin::api {
 
 class WatchStream {
  public:
-  // Opens the kind of stream that the request asks for. Returns null if the handshake was refused,
-  // or the client has disconnected. Yields.
-  static std::unique_ptr<WatchStream> open(const KvCall& call);
+  // Opens the kind of stream that the request asks for. Returns null if the client has
+  // disconnected. Yields.
+  static Result<std::unique_ptr<WatchStream>> open(const KvCall& call);
   virtual ~WatchStream() = default;
 
   // `data`: one line of JSON.

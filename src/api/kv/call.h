@@ -33,15 +33,15 @@ inline constexpr uint64_t kMaxWaitMs = 60'000;            // of a request with `
 // The largest object that any frontend can write as one message.
 inline constexpr uint64_t kMaxObjectBytes = 8 << 20;
 
-struct KvCall {
+struct KvCall : RouteCall {
   Runtime& runtime;
   store::Store& store;
   const Settings& settings;
   identity::Authenticator& authenticator;
   Watchers& watchers;
   KeyWaiters& key_waiters;
-  http::Exchange& exchange;
   RequestNote& note;
+  store::Memory& memory;               // is held until the response has been sent
   const Permission& permission;        // of the route
   std::span<const std::string> names;  // what the wildcards of the route have matched
   auth::Principal who;
@@ -75,6 +75,10 @@ struct KvCall {
   std::string_view request_id() const {
     return exchange.head().headers.get(store::kRequestIdHeader);
   }
+  // Refuses the request if its id is bound to another. Yields.
+  Status bind_id(shard::RequestDigest request) const {
+    return translate(ids().bind(who.user, request_id(), request).status(), {kAlreadyUsed});
+  }
   // Waits until the user's share of memory has room. Fails with kExhausted.
   Result<store::Memory> take_memory(uint64_t bytes) const {
     if (bytes == 0) return store::Memory();
@@ -84,22 +88,22 @@ struct KvCall {
     if (!taken.ok()) return Status(Code::kExhausted, "too many requests at once: slow down");
     return store::Memory(store, who.user, granted);
   }
-  // Sends the error of the store, in terms of namespaces.
-  void refuse(const Status& failed) const;
+  // As translate(), in terms of the namespace.
+  Status translate_for_namespace(const Status& outcome) const;
   // For requests that last: checks the caller's credential again, and takes its present rights.
   // The errors of find_caller(). The store checks permissions on each request. Yields.
   Status refresh_caller();
 };
 
 // values.cpp: one key.
-void get_value(const KvCall& call);
-void put_value(const KvCall& call);
-void delete_value(const KvCall& call);
-void change_ttl(const KvCall& call);
+Result<Response> get_value(const KvCall& call);
+Result<Response> put_value(const KvCall& call);
+Result<Response> delete_value(const KvCall& call);
+Result<Response> change_ttl(const KvCall& call);
 
 // keys.cpp: GET of a namespace with parameters.
-void list_keys(const KvCall& call);
+Result<Response> list_keys(const KvCall& call);
 // delete_prefix.cpp: DELETE of a namespace with a prefix.
-void delete_keys(const KvCall& call);
+Result<Response> delete_keys(const KvCall& call);
 
 }  // namespace drumlin::api

@@ -59,23 +59,20 @@ Result<boost::json::object> delete_all(const KvCall& call, const store::ListObje
 
 }  // namespace
 
-void delete_keys(const KvCall& call) {
+Result<Response> delete_keys(const KvCall& call) {
   const auto prefix = parameter_of(call.exchange.head().target, "prefix");
   if (!prefix) {
-    return answer_error(call.exchange, 400, "BadRequest",
-                        "wanted: ?prefix=P to delete keys, or no query to delete the namespace");
+    return call.bad_request(
+        "wanted: ?prefix=P to delete keys, or no query to delete the namespace");
   }
   shard::RequestDigest name;
   if (const std::string_view id = call.request_id(); !id.empty()) {
     name = name_for(call.who.user, "deletion by prefix", id, call.name + "/" + *prefix);
-    const Status bound = call.ids().bind(call.who.user, id, name).status();
-    if (!bound.ok()) return refuse_id(call.exchange, bound);
+    DRUMLIN_TRY(call.bind_id(name));
   }
-  const auto memory = call.take_memory(kDeletionMemory);
-  if (!memory.ok()) return call.refuse(memory.status());
-  const auto done = delete_all(call, {call.bucket, *prefix, {}, {}}, name);
-  if (!done.ok()) return call.refuse(done.status());
-  answer(call.exchange, 200, kJson, boost::json::serialize(*done) + "\n");
+  DRUMLIN_ASSIGN(call.memory, call.take_memory(kDeletionMemory));
+  DRUMLIN_ASSIGN(const auto done, delete_all(call, {call.bucket, *prefix, {}, {}}, name));
+  return json_response(done);
 }
 
 }  // namespace drumlin::api

@@ -132,24 +132,17 @@ Result<Page> next_page(const KvCall& call, const Range& range) {
                 "read pages with format=json, the first with cursor=true, and follow the changes");
 }
 
-void refuse_list(const KvCall& call, const Status& why) {
-  if (why.is(Code::kTooLarge)) return answer_error(call.exchange, 413, "TooLarge", why.message());
-  call.refuse(why);
-}
-
-void answer_page(const KvCall& call, const Range& range) {
-  const auto page = next_page(call, range);
-  if (!page.ok()) return refuse_list(call, page.status());
-  std::string text = page_json(range.list, page->keys, page->cursor);
-  answer(call.exchange, 200, kJson, text += '\n');
+Result<Response> answer_page(const KvCall& call, const Range& range) {
+  DRUMLIN_ASSIGN(const Page page, next_page(call, range));
+  return text_response(page_json(range.list, page.keys, page.cursor) + '\n');
 }
 
 // An error after the first page can only be reported in the last line.
-void answer_lines(const KvCall& call, Range range) {
+Result<Response> answer_lines(const KvCall& call, Range range) {
   uint64_t left = range.limit.value_or(UINT64_MAX);
   auto page = next_page(call, range);
-  if (!page.ok()) return refuse_list(call, page.status());
-  if (!call.exchange.begin_chunked(head_of(200, "application/jsonl")).ok()) return;
+  DRUMLIN_TRY(page.status());
+  if (!call.exchange.begin_chunked(head_of(200, "application/jsonl")).ok()) return already_sent();
   json::object last;
   for (;;) {
     const store::Listing& keys = page->keys;
@@ -159,7 +152,7 @@ void answer_lines(const KvCall& call, Range range) {
       lines += '\n';
     }
     left -= keys.items.size();
-    if (!lines.empty() && !call.exchange.write(lines).ok()) return;  // the client is gone
+    if (!lines.empty() && !call.exchange.write(lines).ok()) return already_sent();
     last = {{"complete", !keys.truncated}};
     if (keys.truncated) last["next"] = keys.items.back().key;
     if (range.cursor) last["cursor"] = page->cursor;
@@ -168,39 +161,40 @@ void answer_lines(const KvCall& call, Range range) {
     range.list.limit = std::min(left, kPageKeys);
     page = next_page(call, range);
     if (!page.ok()) {
-      last["error"] = words_of(page.code()).code;
+      last["error"] = error_code_of(page.code()).name;
       last["message"] = observe::json_safe(page.status().message());
       break;
     }
   }
-  if (!call.exchange.write(json::serialize(last) + "\n").ok()) return;
-  call.exchange.finish().ignore();
+  if (call.exchange.write(json::serialize(last) + "\n").ok()) call.exchange.finish().ignore();
+  return already_sent();
 }
 
-void answer_count(const KvCall& call, Range range) {
+Result<Response> answer_count(const KvCall& call, Range range) {
   uint64_t count = 0;
   for (bool more = true; more;) {
-    const auto page = next_page(call, range);
-    if (!page.ok()) return refuse_list(call, page.status());
-    count += page->keys.items.size();
-    more = page->keys.truncated;
-    if (more) range.list.after = page->keys.items.back().key;
+    DRUMLIN_ASSIGN(const auto page, next_page(call, range));
+    count += page.keys.items.size();
+    more = page.keys.truncated;
+    if (more) range.list.after = page.keys.items.back().key;
   }
-  answer(call.exchange, 200, kJson, json::serialize(json::object{{"count", count}}) + "\n");
+  return json_response({{"count", count}});
 }
 
 }  // namespace
 
-void list_keys(const KvCall& call) {
+Result<Response> list_keys(const KvCall& call) {
   auto range = range_in(call);
-  if (!range) return answer_error(call.exchange, 400, "BadRequest", kKnown);
-  const auto memory = call.take_memory(
-      range->values ? kCopiesOfValues * (range->list.value_bytes + kMaxValueBytes)
-                    : kKeysMemory * ((range->list.limit + kPageKeys - 1) / kPageKeys));
-  if (!memory.ok()) return call.refuse(memory.status());
-  if (range->count) return answer_count(call, std::move(*range));
-  if (range->lines) return answer_lines(call, std::move(*range));
-  answer_page(call, *range);
+  if (!range) return call.bad_request(kKnown);
+  const uint64_t bytes = range->values
+                             ? kCopiesOfValues * (range->list.value_bytes + kMaxValueBytes)
+                             : kKeysMemory * ((range->list.limit + kPageKeys - 1) / kPageKeys);
+  DRUMLIN_ASSIGN(call.memory, call.take_memory(bytes));
+  auto out = range->count   ? answer_count(call, std::move(*range))
+             : range->lines ? answer_lines(call, std::move(*range))
+                            : answer_page(call, *range);
+  if (out.is(Code::kTooLarge)) return call.refuse(413, "TooLarge", out.status().message());
+  return out;
 }
 
 }  // namespace drumlin::api

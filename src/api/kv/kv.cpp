@@ -24,18 +24,18 @@ std::vector<std::string_view> all_operations() {
 
 }  // namespace
 
-void KvCall::refuse(const Status& failed) const {
-  if (failed.is(Code::kNotFound)) {
-    return answer_error(exchange, 404, "NoSuchNamespace",
-                        "there is no namespace " + quoted(name) + ": create it with PUT " +
-                            std::string(kKvPath) + "/" + name);
+Status KvCall::translate_for_namespace(const Status& outcome) const {
+  if (outcome.is(Code::kNotFound)) {
+    return refuse(404, "NoSuchNamespace",
+                  "there is no namespace " + quoted(name) + ": create it with PUT " +
+                      std::string(kKvPath) + "/" + name);
   }
-  if (failed.is(Code::kPermissionDenied)) {
-    return answer_error(exchange, 403, "Forbidden",
-                        "the namespace " + quoted(name) + " is another user's" +
-                            (who.rights ? ", or your policies do not allow this" : ""));
+  if (outcome.is(Code::kPermissionDenied)) {
+    return refuse(403, "Forbidden",
+                  "the namespace " + quoted(name) + " is another user's" +
+                      (who.rights ? ", or your policies do not allow this" : ""));
   }
-  answer_failure(exchange, failed);
+  return translate(outcome);
 }
 
 Status KvCall::refresh_caller() {
@@ -54,10 +54,11 @@ KvApi::KvApi(const Services& services)
       watchers_(services.runtime),
       key_waiters_(services.runtime, services.store, services.settings.request_timeout) {}
 
-void KvApi::handle(http::Exchange& exchange, const RouteMatch& match, auth::Principal* who,
+void KvApi::handle(const RouteCall& request, const RouteMatch& match, auth::Principal* who,
                    RequestNote& note) {
+  const http::Exchange& exchange = request.exchange;
   const std::string_view operation =
-      who == nullptr ? kNoOperation : serve(exchange, match, std::move(*who), note);
+      who == nullptr ? kNoOperation : serve(request, match, std::move(*who), note);
   const int status = exchange.status();
   if (status == 0) return;  // the client has gone
   const Duration took = services_.runtime.clock().now() - exchange.started();
@@ -77,26 +78,39 @@ void KvApi::handle(http::Exchange& exchange, const RouteMatch& match, auth::Prin
 }
 
 // Sends the response, and returns the label of the operation.
-std::string_view KvApi::serve(http::Exchange& exchange, const RouteMatch& match,
+std::string_view KvApi::serve(const RouteCall& request, const RouteMatch& match,
                               auth::Principal who, RequestNote& note) {
   const Route& route = *match.route;
-  KvCall call{services_.runtime, services_.store, services_.settings, services_.authenticator,
-              watchers_,         key_waiters_,    exchange,           note,
-              route.permission,  match.names,     std::move(who)};
+  store::Memory memory;
+  KvCall call{request,
+              services_.runtime,
+              services_.store,
+              services_.settings,
+              services_.authenticator,
+              watchers_,
+              key_waiters_,
+              note,
+              memory,
+              route.permission,
+              match.names,
+              std::move(who)};
   const bool below_kv = call.path().starts_with(kKvPath);
   if (call.who.rights || !below_kv)
-    call.context = policy_context(exchange, call.who, call.settings, call.authenticator.now());
-  const auto checked = check_request(exchange);
-  if (!checked) return kNoOperation;
+    call.context = policy_context(call.exchange, call.who, call.settings, call.authenticator.now());
   std::string_view operation = kNoOperation;
-  call.ids().serve(exchange, *checked, call.who.user, [&](const Attempt& /*attempt*/) {
+  const auto handle = [&](const Attempt& /*attempt*/) -> Result<Response> {
     // Below /v1/kv the label depends on the method. Elsewhere the path alone determines it.
     if (!below_kv) operation = route.function.operation;
-    if (route.function.guard != nullptr && !route.function.guard(call)) return;
-    if (!match.method_allowed) return refuse_method(exchange, allowed_methods(route));
+    if (route.function.guard != nullptr) DRUMLIN_TRY(route.function.guard(call));
+    if (!match.method_allowed) return call.refuse_method(allowed_methods(route));
     operation = route.function.operation;
-    route.function.kv(call);
-  });
+    Result<Response> result = route.function.kv(call);
+    if (route.is(Route::kNamespace)) DRUMLIN_TRY(call.translate_for_namespace(result.status()));
+    return result;
+  };
+  const RequestIds ids = call.ids();
+  const auto checked = check_request(call);
+  call.send(checked.ok() ? ids.serve(call, *checked, call.who.user, handle) : checked.status());
   return operation;
 }
 

@@ -31,11 +31,11 @@ class KvApi {
 
   // Sends a response, unless `who` is null: then the handler has refused the request. REQUIRES: the
   // function of the route takes a KvCall. Yields.
-  void handle(http::Exchange& exchange, const RouteMatch& match, auth::Principal* who,
+  void handle(const RouteCall& request, const RouteMatch& match, auth::Principal* who,
               RequestNote& note);
 
  private:
-  std::string_view serve(http::Exchange& exchange, const RouteMatch& match, auth::Principal who,
+  std::string_view serve(const RouteCall& request, const RouteMatch& match, auth::Principal who,
                          RequestNote& note);
 
   const Services& services_;

@@ -41,34 +41,28 @@ std::optional<uint32_t> partitions_in(std::string_view target) {
   return found == std::end(kPartitions) ? std::nullopt : std::optional(*found);
 }
 
-// Refuses the request if the key is invalid.
-bool valid_key(const KvCall& call) {
+Status check_key_in_path(const KvCall& call) {
   if (call.key.empty()) {
-    answer_error(
-        call.exchange, 400, "InvalidKey",
+    return call.refuse(
+        400, "InvalidKey",
         "the key is empty: nothing follows " + std::string(kKvPath) + "/" + call.name + "/");
-    return false;
   }
   const bool valid = call.key.size() <= kMaxKeyBytes && valid_utf8(call.key) &&
                      call.key.find('\0') == std::string::npos;
-  if (!valid) {
-    answer_error(call.exchange, 400, "InvalidKey",
-                 "a key has 1 to 1024 bytes of UTF-8 without a zero byte");
-  }
-  return valid;
+  if (valid) return {};
+  return call.refuse(400, "InvalidKey", "a key has 1 to 1024 bytes of UTF-8 without a zero byte");
 }
 
 }  // namespace
 
-bool parse_kv_path(KvCall& call) {
+Status parse_kv_path(KvCall& call) {
   const std::string_view path = call.path().substr(kKvPath.size() + 1);
   const auto [encoded_name, encoded_key] = cut(path, '/');
   auto name = percent_decode(encoded_name, false);
   auto key = percent_decode(encoded_key, false);
   if (!name || !key) {
-    answer_error(call.exchange, 400, "BadRequest",
-                 "the path has a \"%\" without two hexadecimal digits: write %25 for it");
-    return false;
+    return call.bad_request(
+        "the path has a \"%\" without two hexadecimal digits: write %25 for it");
   }
   call.name = std::move(*name);
   call.bucket = shard::bucket_of_namespace(call.name);
@@ -77,102 +71,86 @@ bool parse_kv_path(KvCall& call) {
   const bool writes =
       method == "DELETE" || (method != "GET" && method != "HEAD" && path != encoded_name);
   if (writes && shard::is_internal(call.bucket)) {
-    answer_error(call.exchange, 403, "Forbidden",
-                 "namespaces that begin with a dot belong to the cluster, and cannot be changed");
-    return false;
+    return call.refuse(
+        403, "Forbidden",
+        "namespaces that begin with a dot belong to the cluster, and cannot be changed");
   }
-  return path == encoded_name || valid_key(call);
+  return path == encoded_name ? Status() : check_key_in_path(call);
 }
 
-bool parse_namespace_path(KvCall& call) {
+Status parse_namespace_path(KvCall& call) {
   call.name = call.names[0];
   call.bucket = shard::bucket_of_namespace(call.name);
-  return true;
+  return {};
 }
 
-void list_namespaces(const KvCall& call) {
+Result<Response> list_namespaces(const KvCall& call) {
   auto page = page_of_buckets(call.exchange.head().target);
-  if (!page) {
-    return answer_error(call.exchange, 400, "BadRequest",
-                        "known: prefix=P, after=NAMESPACE and limit=N, from 1 to 1000");
-  }
+  if (!page)
+    return call.bad_request("known: prefix=P, after=NAMESPACE and limit=N, from 1 to 1000");
   page->namespaces = true;
   page->prefix = shard::bucket_of_namespace(page->prefix);
   page->after = shard::bucket_of_namespace(page->after);
-  const auto usage = call.ask(store::ListUsage{*page});
-  if (!usage.ok()) return call.refuse(usage.status());
-  const auto users = call.ask(store::GetUsers{});
-  if (!users.ok()) return call.refuse(users.status());
+  DRUMLIN_ASSIGN(const auto usage, call.ask(store::ListUsage{*page}));
+  DRUMLIN_ASSIGN(const auto users, call.ask(store::GetUsers{}));
   json::array namespaces;
-  for (const store::BucketUsage& each : usage->buckets)
-    namespaces.push_back(object_of(each, **users));
-  const json::object out{{"namespaces", std::move(namespaces)},
-                         {"truncated", usage->truncated},
-                         {"counted", usage->counted}};
-  answer(call.exchange, 200, kJson, json::serialize(out) + "\n");
+  for (const store::BucketUsage& each : usage.buckets)
+    namespaces.push_back(object_of(each, *users));
+  return json_response({{"namespaces", std::move(namespaces)},
+                        {"truncated", usage.truncated},
+                        {"counted", usage.counted}});
 }
 
-void show_namespace(const KvCall& call) {
+Result<Response> show_namespace(const KvCall& call) {
   // GetBucket tells a missing namespace from another user's. ListUsage has only the caller's.
-  const auto record = call.ask(store::GetBucket{call.bucket});
-  if (!record.ok()) return call.refuse(record.status());
-  const auto usage = call.ask(store::ListUsage{{call.bucket, "", 1, true}});
-  if (!usage.ok()) return call.refuse(usage.status());
-  if (usage->buckets.empty() || usage->buckets[0].bucket.name != call.bucket) {
-    return call.refuse(Status(Code::kNotFound));
-  }
-  const auto users = call.ask(store::GetUsers{});
-  if (!users.ok()) return call.refuse(users.status());
-  json::object out = object_of(usage->buckets[0], **users);
-  out["counted"] = usage->counted;
-  answer(call.exchange, 200, kJson, json::serialize(out) + "\n");
+  DRUMLIN_TRY(call.ask(store::GetBucket{call.bucket}).status());
+  DRUMLIN_ASSIGN(const auto usage, call.ask(store::ListUsage{{call.bucket, "", 1, true}}));
+  if (usage.buckets.empty() || usage.buckets[0].bucket.name != call.bucket)
+    return Status(Code::kNotFound);
+  DRUMLIN_ASSIGN(const auto users, call.ask(store::GetUsers{}));
+  json::object out = object_of(usage.buckets[0], *users);
+  out["counted"] = usage.counted;
+  return json_response(out);
 }
 
-void create_namespace(const KvCall& call) {
+Result<Response> create_namespace(const KvCall& call) {
   if (!shard::valid_namespace(call.name)) {
-    return answer_error(call.exchange, 400, "InvalidNamespace",
-                        "the name of a namespace has 1 to 62 lower-case letters, digits, \"-\", "
-                        "\"_\" and \".\", and begins with a letter or digit");
+    return call.refuse(400, "InvalidNamespace",
+                       "the name of a namespace has 1 to 62 lower-case letters, digits, \"-\", "
+                       "\"_\" and \".\", and begins with a letter or digit");
   }
   const auto partitions = partitions_in(call.exchange.head().target);
-  if (!partitions) {
-    return answer_error(call.exchange, 400, "BadRequest",
-                        "known: partitions=N, which is 1, 4, 16, 64 or 256");
-  }
+  if (!partitions) return call.bad_request("known: partitions=N, which is 1, 4, 16, 64 or 256");
   const Status made = call.ask(store::CreateBucket{call.bucket, *partitions}).status();
   if (made.is(Code::kTooLarge)) {
-    return answer_error(call.exchange, 409, "LimitReached",
-                        "you have as many buckets and namespaces as a user may have: "
-                        "limits.buckets_per_user");
+    return call.refuse(409, "LimitReached",
+                       "you have as many buckets and namespaces as a user may have: "
+                       "limits.buckets_per_user");
   }
-  if (!made.ok() && !made.is(Code::kAlreadyExists)) {
-    return call.refuse(made.is(Code::kFailedPrecondition) ? Status(Code::kPermissionDenied) : made);
-  }
+  if (made.is(Code::kFailedPrecondition)) return Status(Code::kPermissionDenied);
+  if (!made.is(Code::kAlreadyExists)) DRUMLIN_TRY(made);
   // The creator need not have the permission to read the namespace.
   const auth::Action read_action =
       made.ok() ? call.permission.action : auth::Action("kv:GetNamespace");
-  const auto record = call.ask(read_action, store::GetBucket{call.bucket});
-  if (!record.ok()) return call.refuse(record.status());
-  if (*partitions != 0 && record->partitions != *partitions) {
-    return answer_error(call.exchange, 409, "AlreadyExists",
-                        "the namespace " + quoted(call.name) + " is there, with " +
-                            std::to_string(record->partitions) +
-                            " partitions; their number never changes");
+  DRUMLIN_ASSIGN(const auto record, call.ask(read_action, store::GetBucket{call.bucket}));
+  if (*partitions != 0 && record.partitions != *partitions) {
+    return call.refuse(409, "AlreadyExists",
+                       "the namespace " + quoted(call.name) + " is there, with " +
+                           std::to_string(record.partitions) +
+                           " partitions; their number never changes");
   }
-  const auto users = call.ask(read_action, store::GetUsers{});
-  if (!users.ok()) return call.refuse(users.status());
-  answer(call.exchange, made.ok() ? 201 : 200, kJson,
-         json::serialize(object_of(*record, **users)) + "\n");
+  DRUMLIN_ASSIGN(const auto users, call.ask(read_action, store::GetUsers{}));
+  return json_response(object_of(record, *users), made.ok() ? 201 : 200);
 }
 
-void delete_namespace(const KvCall& call) {
+Result<Response> delete_namespace(const KvCall& call) {
   const Status gone = call.ask(store::DeleteBucket{call.bucket}).status();
   if (gone.is(Code::kFailedPrecondition)) {
-    return answer_error(call.exchange, 409, "NotEmpty",
-                        "the namespace " + quoted(call.name) + " has keys: delete them first");
+    return call.refuse(409, "NotEmpty",
+                       "the namespace " + quoted(call.name) + " has keys: delete them first");
   }
-  if (!gone.ok()) return call.refuse(gone);
-  answer(call.exchange, 204, kJson, "");
+  DRUMLIN_TRY(gone);
+  return no_content();
 }
 
 }  // namespace drumlin::api

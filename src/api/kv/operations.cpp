@@ -35,26 +35,21 @@ constexpr int kReadRounds = 20;
 // How often a read-only transaction is tried without locks.
 constexpr int kLockFreeRounds = 3;
 
-void refuse(const KvCall& call, const Status& status) {
-  if (status.is(Code::kInvalidArgument)) {
-    return answer_error(call.exchange, 400, "BadRequest", status.message());
-  }
-  if (status.is(Code::kTooLarge)) {
-    const bool of_value = status.is(Reason::kValueTooLarge);
-    return answer_error(call.exchange, 413, of_value ? "ValueTooLarge" : "TooLarge",
-                        status.message());
-  }
-  if (status.is(Code::kAlreadyExists)) return refuse_id(call.exchange, status);
+Status translate_for_operations(const KvCall& call, const Status& status) {
   if (status.is(Code::kNotFound)) {
-    return answer_error(call.exchange, 404, "NoSuchNamespace",
-                        "a bucket or namespace of the request does not exist: " + status.message());
+    return call.refuse(404, "NoSuchNamespace",
+                       "a bucket or namespace of the request does not exist: " + status.message());
   }
   if (status.is(Code::kPermissionDenied)) {
-    return answer_error(call.exchange, 403, "Forbidden",
-                        "a bucket or namespace of the request is another user's, or the policy of "
-                        "the bucket does not allow this");
+    return call.refuse(403, "Forbidden",
+                       "a bucket or namespace of the request is another user's, or the policy of "
+                       "the bucket does not allow this");
   }
-  answer_failure(call.exchange, status);
+  const std::string_view too_large =
+      status.is(Reason::kValueTooLarge) ? "ValueTooLarge" : "TooLarge";
+  return call.translate(status, {{Code::kInvalidArgument, 400, "BadRequest"},
+                                 {Code::kTooLarge, 413, too_large},
+                                 kAlreadyUsed});
 }
 
 Status request_too_large() {
@@ -162,10 +157,6 @@ json::object object_of(const store::RangeOperation& range, const store::RangeRes
     return json::parse(page_json(range.list, result.page)).get_object();
   if (range.kind == Kind::kDelete && committed) return {{"deleted", result.deleted}};
   return {};
-}
-
-void answer_json(const KvCall& call, int status, const json::object& out) {
-  answer(call.exchange, status, kJson, json::serialize(out) + "\n");
 }
 
 Result<ReadValues> read_all(const KvCall& call, const Operations& parsed, bool with_bodies = true) {
@@ -512,74 +503,72 @@ json::object object_of(const store::AwaitedLock& wait) {
   return out;
 }
 
-void read_and_run(const KvCall& call, OperationsReader::Kind kind) {
+Result<Response> read_and_run(const KvCall& call, OperationsReader::Kind kind) {
   using Kind = OperationsReader::Kind;
   // Reserve all memory at once: requests that hold some and wait for more could deadlock.
-  auto memory = call.take_memory(max_memory(call, kind));
-  if (!memory.ok()) return refuse(call, memory.status());
+  DRUMLIN_ASSIGN(call.memory, call.take_memory(max_memory(call, kind)));
   const auto parsed = read_operations(call, kind);
   if (!parsed.ok()) {
-    refuse(call, parsed.status());
-    memory->shrink(0);
+    call.send(translate_for_operations(call, parsed.status()));
+    call.memory.shrink(0);
     // Many clients read the answer only when they have sent all of the body.
     read_pieces(call, [](std::string_view /*piece*/) { return Status(); }).ignore();
-    return;
+    return already_sent();
   }
-  memory->shrink(memory_for(*parsed, kind));
+  call.memory.shrink(memory_for(*parsed, kind));
   if (!parsed->ranges.empty()) {
     // The length of the body says nothing about ranges. Release first, so as not to hold and wait.
-    memory->shrink(0);
-    memory = call.take_memory(memory_for(*parsed, kind) +
-                              kRangeMemory * (1 + parsed->ranges_of("reads")));
-    if (!memory.ok()) return refuse(call, memory.status());
+    call.memory.shrink(0);
+    const size_t of_ranges = kRangeMemory * (1 + parsed->ranges_of("reads"));
+    DRUMLIN_ASSIGN(call.memory, call.take_memory(memory_for(*parsed, kind) + of_ranges));
   }
   OperationResults results;
   const Status done = kind == Kind::kBatch ? run_batch(call, *parsed, results)
                                            : TransactionRun(call, *parsed, results).run();
   if (call.note.wanted)
     note_operations(*parsed, results, done.is(Code::kPermissionDenied), call.note);
-  if (!done.ok()) refuse(call, done);
+  DRUMLIN_TRY(translate_for_operations(call, done));
+  return already_sent();
 }
 
 }  // namespace
 
-void post_batch(const KvCall& call) {
-  read_and_run(call, OperationsReader::Kind::kBatch);
+Result<Response> post_batch(const KvCall& call) {
+  return read_and_run(call, OperationsReader::Kind::kBatch);
 }
 
-void post_transaction(const KvCall& call) {
-  read_and_run(call, OperationsReader::Kind::kTransaction);
+Result<Response> post_transaction(const KvCall& call) {
+  return read_and_run(call, OperationsReader::Kind::kTransaction);
 }
 
-void find_transaction(const KvCall& call) {
+Result<Response> find_transaction(const KvCall& call) {
   const auto name = percent_decode(call.names[0], false);
-  if (!name || name->empty()) {
-    return answer_error(call.exchange, 400, "BadRequest", "wanted: /v1/transactions/NAME");
-  }
+  if (!name || name->empty()) return call.bad_request("wanted: /v1/transactions/NAME");
   const auto found = call.ask(store::FindTransaction{name_of(call, *name)});
-  if (!found.ok()) return refuse(call, found.status());
+  DRUMLIN_TRY(translate_for_operations(call, found.status()));
   using State = store::FoundTransaction::State;
   if (found->state == State::kUnknown) {
-    return answer_error(call.exchange, 404, "UnknownTransaction",
-                        "no transaction \"" + *name +
-                            "\" is known: there was none, or it ended more than 15 minutes ago");
+    return call.refuse(404, "UnknownTransaction",
+                       "no transaction \"" + *name +
+                           "\" is known: there was none, or it ended more than 15 minutes ago");
   }
-  if (found->state == State::kPending) return answer_json(call, 200, {{"state", "pending"}});
+  if (found->state == State::kPending) return json_response({{"state", "pending"}});
   const store::Transacted& done = found->transacted;
   JsonWriter out(call.exchange, 200);
   out.add("state", done.outcome == Code::kOk ? "committed" : "aborted");
   out.add_list("results", done.results.size(),
                [&](size_t i) { return object_of(done.results[i]); });
   out.finish();
+  return already_sent();
 }
 
-void list_transactions(const KvCall& call) {
+Result<Response> list_transactions(const KvCall& call) {
   const auto open = call.ask(store::ListTransactions{});
   if (open.is(Code::kPermissionDenied)) {
-    return answer_error(call.exchange, 403, "Forbidden",
-                        "only root, and users with admin:ViewStatus, see the transactions of all");
+    return call.refuse(403, "Forbidden",
+                       "only root, and users with admin:ViewStatus, see the transactions of all");
   }
-  if (!open.ok()) return refuse(call, open.status());
+  DRUMLIN_TRY(translate_for_operations(call, open.status()));
   json::array transactions, waits, silent;
   for (const store::OpenTransaction& each : open->transactions)
     transactions.push_back(object_of(each));
@@ -587,10 +576,9 @@ void list_transactions(const KvCall& call) {
     waits.push_back(object_of(each));
   for (const auto& each : open->silent)
     silent.push_back(json::object{{"node", each.node}, {"why", each.why}});
-  answer_json(call, 200,
-              {{"transactions", std::move(transactions)},
-               {"waits", std::move(waits)},
-               {"silent_nodes", std::move(silent)}});
+  return json_response({{"transactions", std::move(transactions)},
+                        {"waits", std::move(waits)},
+                        {"silent_nodes", std::move(silent)}});
 }
 
 }  // namespace drumlin::api

@@ -2,7 +2,6 @@
 #include <algorithm>
 #include <array>
 #include <cmath>
-#include "api/admin/users_json.h"
 #include "api/answers.h"
 #include "api/bucket_query.h"
 #include "base/hash/digest.h"
@@ -65,21 +64,18 @@ Result<shard::IndexSpec> spec_in(const BucketQuery& query, std::string_view name
   return out;
 }
 
-void declare_index(const KvCall& call, bool exists) {
+Result<Response> declare_index(const KvCall& call, bool exists) {
   const std::string& name = call.names[0];
-  if (!check_name(call, name)) return;
-  const auto query = BucketQuery::of(call);
-  if (!query) return;
-  store::Configure change{query->bucket(), std::string(shard::kIndexItem).append(name), {}};
+  DRUMLIN_TRY(check_name(call, name));
+  DRUMLIN_ASSIGN(const auto query, BucketQuery::of(call));
+  store::Configure change{query.bucket(), std::string(shard::kIndexItem).append(name), {}};
   if (exists) {
-    const auto spec = spec_in(*query, name);
-    if (!spec.ok()) return answer_failure(call.exchange, spec.status());
-    change.value = shard::index_setting(*spec);
+    DRUMLIN_ASSIGN(const auto spec, spec_in(query, name));
+    change.value = shard::index_setting(spec);
   }
-  const auto done = call.store.ask(std::move(change), query->store_call());
-  if (!done.ok())
-    return refuse_for_bucket(call, query->bucket(), done.status(), "change the indexes of");
-  answer(call.exchange, 204, kJson, "");
+  const auto done = call.store.ask(std::move(change), query.store_call());
+  DRUMLIN_TRY(translate_for_bucket(call, query.bucket(), done.status(), "change the indexes of"));
+  return no_content();
 }
 
 // One for each index that the query names; the first gives the order.
@@ -167,11 +163,10 @@ Result<boost::json::object> search_page(const KvCall& call, const BucketQuery& q
 
 }  // namespace
 
-void list_indexes(const KvCall& call) {
-  const auto query = BucketQuery::of(call);
-  if (!query) return;
-  const auto list = call.store.ask(store::ListIndexes{query->bucket()}, query->store_call());
-  if (!list.ok()) return refuse_for_bucket(call, query->bucket(), list.status(), "search");
+Result<Response> list_indexes(const KvCall& call) {
+  DRUMLIN_ASSIGN(const auto query, BucketQuery::of(call));
+  const auto list = call.store.ask(store::ListIndexes{query.bucket()}, query.store_call());
+  DRUMLIN_TRY(translate_for_bucket(call, query.bucket(), list.status(), "search"));
   boost::json::array out;
   for (const shard::Index& index : list->each) {
     const shard::IndexSpec& spec = index.spec;
@@ -183,28 +178,27 @@ void list_indexes(const KvCall& call) {
                                       {"order", spec.descending ? "descending" : "ascending"},
                                       {"ready", index.ready}});
   }
-  answer(call.exchange, 200, kJson, line(boost::json::object{{"indexes", std::move(out)}}));
+  return json_response({{"indexes", std::move(out)}});
 }
 
-void search_objects(const KvCall& call) {
-  const auto query = BucketQuery::of(call);
-  const auto limit = query ? query->number("limit", kMaxFound, 1, kMaxFound) : std::nullopt;
-  if (!limit) return;
-  const auto page = search_page(call, *query, *limit);
+Result<Response> search_objects(const KvCall& call) {
+  DRUMLIN_ASSIGN(const auto query, BucketQuery::of(call));
+  DRUMLIN_ASSIGN(const uint32_t limit, query.number("limit", kMaxFound, 1, kMaxFound));
+  const auto page = search_page(call, query, limit);
   if (page.is(Code::kFailedPrecondition)) {
-    return answer_error(call.exchange, 409, "IndexNotReady",
-                        "an index is still being built: GET /v1/indexes says when it is ready");
+    return call.refuse(409, "IndexNotReady",
+                       "an index is still being built: GET /v1/indexes says when it is ready");
   }
-  if (!page.ok()) return refuse_for_bucket(call, query->bucket(), page.status(), "search");
-  answer(call.exchange, 200, kJson, line(*page));
+  DRUMLIN_TRY(translate_for_bucket(call, query.bucket(), page.status(), "search"));
+  return json_response(*page);
 }
 
-void put_index(const KvCall& call) {
-  declare_index(call, /*exists=*/true);
+Result<Response> put_index(const KvCall& call) {
+  return declare_index(call, /*exists=*/true);
 }
 
-void delete_index(const KvCall& call) {
-  declare_index(call, /*exists=*/false);
+Result<Response> delete_index(const KvCall& call) {
+  return declare_index(call, /*exists=*/false);
 }
 
 }  // namespace drumlin::api

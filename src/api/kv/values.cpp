@@ -35,41 +35,38 @@ std::string etag_of(uint64_t version) {
   return "\"" + std::to_string(version) + "\"";
 }
 
-void refuse_condition(const KvCall& call) {
-  answer_error(
-      call.exchange, 412, "PreconditionFailed",
+Status refuse_condition(const KvCall& call) {
+  return call.refuse(
+      412, "PreconditionFailed",
       call.exchange.head().headers.has(kIfCreatedHeader)
           ? "the key is absent, or not as X-Drumlin-If-Created or another condition demands"
           : "the key is not as If-Match, If-None-Match or If-Unmodified-Since demands");
 }
 
-// Sets `out` if the request has the header. If that is invalid, sends 400 and returns false.
-bool read_if_created(const KvCall& call, std::optional<uint64_t>& out) {
+Result<std::optional<uint64_t>> read_if_created(const KvCall& call) {
   const auto text = call.exchange.head().headers.find(kIfCreatedHeader);
-  if (!text) return true;
-  out = parse_unsigned(*text);
-  if (out.value_or(0) != 0) return true;
-  answer_error(call.exchange, 400, "BadRequest",
-               "X-Drumlin-If-Created is the number that X-Drumlin-Created gave, without quotes");
-  return false;
+  const auto out = text ? parse_unsigned(*text) : std::nullopt;
+  if (!text || out.value_or(0) != 0) return out;
+  return call.bad_request(
+      "X-Drumlin-If-Created is the number that X-Drumlin-Created gave, without quotes");
 }
 
 bool has_created(const store::GotObject& got, std::optional<uint64_t> created) {
   return !created || (got.found && shard::created_of(got.object) == *created);
 }
 
-void refuse_key(const KvCall& call) {
-  answer_error(call.exchange, 404, "NoSuchKey",
-               "the namespace \"" + call.name + "\" has no key \"" + call.key + "\"");
+Status refuse_key(const KvCall& call) {
+  return call.refuse(404, "NoSuchKey",
+                     "the namespace \"" + call.name + "\" has no key \"" + call.key + "\"");
 }
 
-void answer_done(const KvCall& call, uint64_t version, bool with_etag, bool creates = false) {
+Response done_response(const KvCall& call, uint64_t version, bool with_etag, bool creates = false) {
   if (with_etag && call.note.wanted) call.note.details.version = std::to_string(version);
   http::ResponseHead head;
   head.status = 204;
   if (with_etag) head.headers.append("ETag", etag_of(version));
   if (creates) head.headers.append(kCreatedHeader, std::to_string(version));
-  call.exchange.respond(std::move(head), "").ignore();
+  return {std::move(head)};
 }
 
 // The conditional headers of a write, as far as the key's shard can evaluate them.
@@ -127,39 +124,35 @@ Result<store::Written> read_then_write(const KvCall& call, Write write) {
   return Status(Code::kExhausted, "others change this key all the time: try again later");
 }
 
-// Sets `out` if the request has an id. `content`: all that the write would store. On failure sends
-// the error and returns false.
-bool bind_id(const KvCall& call, std::string_view content, const shard::Precondition& when,
-             shard::RequestDigest& out) {
+// Returns the digest of a request with an id. `content`: all that the write would store.
+Result<shard::RequestDigest> bind_write(const KvCall& call, std::string_view content,
+                                        const shard::Precondition& when) {
   const std::string_view id = call.request_id();
-  if (id.empty()) return true;
+  if (id.empty()) return shard::RequestDigest();
   const std::string sender = "user " + std::to_string(call.who.user);
-  out = store::digest_of({sender, id, call.exchange.head().method, call.bucket, call.key, content},
-                         when);
-  const Status bound = call.ids().bind(call.who.user, id, out).status();
-  if (!bound.ok()) refuse_id(call.exchange, bound);
-  return bound.ok();
+  const shard::RequestDigest out = store::digest_of(
+      {sender, id, call.exchange.head().method, call.bucket, call.key, content}, when);
+  DRUMLIN_TRY(call.bind_id(out));
+  return out;
 }
 
 template <typename Write>
-void run_write(const KvCall& call, Write write, std::string_view content) {
+Result<Response> run_write(const KvCall& call, Write write, std::string_view content) {
   const http::RequestHead& request = call.exchange.head();
   WriteCondition condition = write_condition_of(request.headers);
-  if (!read_if_created(call, condition.when.created)) return;
+  DRUMLIN_ASSIGN(condition.when.created, read_if_created(call));
   if (condition.needs_read && !call.request_id().empty()) {
-    return answer_error(
-        call.exchange, 400, "BadRequest",
+    return call.bad_request(
         "with x-drumlin-request-id a write can have If-Match with versions or \"*\", "
         "or If-None-Match: *, and no other condition");
   }
   write.terms.when = condition.when;
-  if (!bind_id(call, content, condition.when, write.terms.request)) return;
-  const auto written =
-      condition.needs_read ? read_then_write(call, write) : call.ask(std::move(write));
-  if (!written.ok()) return call.refuse(written.status());
-  if (written->outcome != store::Written::Outcome::kDone) return refuse_condition(call);
+  DRUMLIN_ASSIGN(write.terms.request, bind_write(call, content, condition.when));
+  DRUMLIN_ASSIGN(const auto written,
+                 condition.needs_read ? read_then_write(call, write) : call.ask(std::move(write)));
+  if (written.outcome != store::Written::Outcome::kDone) return refuse_condition(call);
   constexpr bool kPuts = std::is_same_v<Write, store::PutObject>;
-  answer_done(call, written->version, kPuts, kPuts && condition.when.absent);
+  return done_response(call, written.version, kPuts, kPuts && condition.when.absent);
 }
 
 // The query parameter "ttl" in milliseconds, 0 without it. nullopt if it is invalid.
@@ -170,8 +163,8 @@ std::optional<uint64_t> ttl_in(std::string_view target) {
   return out >= 1 && out <= kMaxTtlMs ? std::optional(out) : std::nullopt;
 }
 
-void refuse_size(const KvCall& call) {
-  answer_error(call.exchange, 413, "ValueTooLarge", kValueTooLarge);
+Status refuse_size(const KvCall& call) {
+  return call.refuse(413, "ValueTooLarge", kValueTooLarge);
 }
 
 // kTooLarge: the body exceeds kMaxValueBytes.
@@ -187,23 +180,21 @@ Result<std::string> read_value(const KvCall& call) {
   }
 }
 
-void send_value(const KvCall& call) {
+Result<Response> current_value(const KvCall& call) {
   const bool with_body = call.exchange.head().method == "GET";
   store::GetObject get{call.bucket, call.key, with_body, {}, kMaxValueBytes};
-  auto memory = call.take_memory(with_body ? get.max_body : 0);
-  if (!memory.ok()) return call.refuse(memory.status());
+  DRUMLIN_ASSIGN(call.memory, call.take_memory(with_body ? get.max_body : 0));
   auto got = call.ask(get);
   if (got.ok() && with_body && got->body_left_out) {
     // Only a transaction can have written a value this large.
-    memory->shrink(0);
+    call.memory.shrink(0);
     get.max_body = kMaxObjectBytes;
-    memory = call.take_memory(get.max_body);
-    if (!memory.ok()) return call.refuse(memory.status());
+    DRUMLIN_ASSIGN(call.memory, call.take_memory(get.max_body));
     got = call.ask(get);
   }
-  if (!got.ok()) return call.refuse(got.status());
+  DRUMLIN_TRY(got.status());
   if (!got->found) return refuse_key(call);
-  memory->shrink(got->body.size());
+  call.memory.shrink(got->body.size());
   const shard::ObjectRecord& value = got->object;
   const http::Headers& conditions = call.exchange.head().headers;
   const auto holds = http::evaluate(conditions, std::to_string(value.version), value.modified);
@@ -218,14 +209,13 @@ void send_value(const KvCall& call) {
   head.headers.append("Cache-Control", "no-cache");  // caches must revalidate
   if (holds == http::Condition::kNotModified) {
     head.status = 304;
-    call.exchange.respond(std::move(head), "").ignore();
-    return;
+    return Response{std::move(head)};
   }
   for (const auto& [name, text] : value.attributes.headers)
     head.headers.append(name, text);
   if (!head.headers.has("Content-Type")) head.headers.append("Content-Type", kDefaultType);
   if (!with_body) head.content_length = value.size;
-  call.exchange.respond(std::move(head), got->body.view()).ignore();
+  return Response{.head = std::move(head), .blob = std::move(got->body)};
 }
 
 // Whether a GET would tell the client nothing new: 304, or 404 if it names no version that it has.
@@ -260,42 +250,34 @@ Status await_change(KvCall& call, Instant until) {
   return {};
 }
 
-void wait_and_send_value(KvCall call, std::string_view wait) {
+Result<Response> awaited_value(KvCall call, std::string_view wait) {
   const uint64_t ms = parse_duration_ms(wait, 1000).value_or(UINT64_MAX);
-  if (ms > kMaxWaitMs) {
-    return answer_error(call.exchange, 400, "BadRequest",
-                        "wait is a duration such as 30s, or a number of seconds, up to 60s");
-  }
-  if (ms == 0) return send_value(call);
-  const Status waited =
-      await_change(call, after(call.runtime.clock(), std::chrono::milliseconds(ms)));
-  if (!waited.ok()) return call.refuse(waited);
-  const Status valid = call.refresh_caller();
-  if (!valid.ok()) return refuse_caller(call.exchange, valid, /*metrics_token_would_do=*/false);
-  send_value(call);
+  if (ms > kMaxWaitMs)
+    return call.bad_request("wait is a duration such as 30s, or a number of seconds, up to 60s");
+  if (ms == 0) return current_value(call);
+  DRUMLIN_TRY(await_change(call, after(call.runtime.clock(), std::chrono::milliseconds(ms))));
+  DRUMLIN_TRY(translate_caller_error(call, call.refresh_caller()));
+  return current_value(call);
 }
 
 }  // namespace
 
-void get_value(const KvCall& call) {
+Result<Response> get_value(const KvCall& call) {
   const auto wait = parameter_of(call.exchange.head().target, "wait");
-  wait ? wait_and_send_value(call, *wait) : send_value(call);
+  return wait ? awaited_value(call, *wait) : current_value(call);
 }
 
-void put_value(const KvCall& call) {
+Result<Response> put_value(const KvCall& call) {
   const http::RequestHead& request = call.exchange.head();
   if (request.content_length.value_or(0) > kMaxValueBytes) return refuse_size(call);
   const auto ttl = ttl_in(request.target);
-  if (!ttl)
-    return answer_error(call.exchange, 400, "BadRequest", "ttl is " + std::string(kTtlRange));
+  if (!ttl) return call.bad_request("ttl is " + std::string(kTtlRange));
   // Before the client sends the value.
-  const Status may = call.ask(store::CheckBucket{call.bucket, call.key}).status();
-  if (!may.ok()) return call.refuse(may);
-  const auto memory = call.take_memory(request.content_length.value_or(kMaxValueBytes));
-  if (!memory.ok()) return call.refuse(memory.status());
+  DRUMLIN_TRY(call.ask(store::CheckBucket{call.bucket, call.key}).status());
+  DRUMLIN_ASSIGN(call.memory, call.take_memory(request.content_length.value_or(kMaxValueBytes)));
   auto body = read_value(call);
   if (body.is(Code::kTooLarge)) return refuse_size(call);
-  if (!body.ok()) return answer_error(call.exchange, 400, "BadRequest", body.status().message());
+  if (!body.ok()) return call.bad_request(body.status().message());
   store::PutObject put{call.bucket, call.key, {}, {}, {}};
   put.attributes.ttl_ms = *ttl;
   std::string content;
@@ -307,23 +289,20 @@ void put_value(const KvCall& call) {
   if (*ttl != 0) content.append(std::to_string(*ttl)).append("\n");
   if (request.headers.has(store::kRequestIdHeader)) content.append(*body);
   put.body = Blob(std::move(*body));
-  run_write(call, std::move(put), content);
+  return run_write(call, std::move(put), content);
 }
 
-void delete_value(const KvCall& call) {
-  run_write(call, store::DeleteObject{call.bucket, call.key, {}}, {});
+Result<Response> delete_value(const KvCall& call) {
+  return run_write(call, store::DeleteObject{call.bucket, call.key, {}}, {});
 }
 
-void change_ttl(const KvCall& call) {
+Result<Response> change_ttl(const KvCall& call) {
   const http::RequestHead& request = call.exchange.head();
   const bool removes = parameter_of(request.target, "ttl") == "none";
   const uint64_t ttl = ttl_in(request.target).value_or(0);
-  if (ttl == 0 && !removes) {
-    return answer_error(call.exchange, 400, "BadRequest",
-                        "wanted: ?ttl=none, or ?ttl= with " + std::string(kTtlRange));
-  }
-  std::optional<uint64_t> created;
-  if (!read_if_created(call, created)) return;
+  if (ttl == 0 && !removes)
+    return call.bad_request("wanted: ?ttl=none, or ?ttl= with " + std::string(kTtlRange));
+  DRUMLIN_ASSIGN(const std::optional<uint64_t> created, read_if_created(call));
   http::Headers conditions = request.headers;
   conditions.remove("If-Modified-Since");  // is for GET and HEAD
   std::string content = std::to_string(ttl);
@@ -333,34 +312,32 @@ void change_ttl(const KvCall& call) {
       content.append(value).append(",");
   }
   if (created) content.append("\n").append(std::to_string(*created));
-  shard::RequestDigest digest;
-  if (!bind_id(call, content, {}, digest)) return;
+  DRUMLIN_ASSIGN(const shard::RequestDigest digest, bind_write(call, content, {}));
   // The holder of a lock gets the same answer whether the lock has expired or is another's now.
   const auto refuse_absent = created ? refuse_condition : refuse_key;
   for (int round = 0; round < kRounds; ++round) {
-    auto got = call.ask(store::GetObject{call.bucket, call.key});
-    if (!got.ok()) return call.refuse(got.status());
+    DRUMLIN_ASSIGN(auto got, call.ask(store::GetObject{call.bucket, call.key}));
     const bool fails =
-        got->found && (!has_created(*got, created) ||
-                       http::evaluate(conditions, std::to_string(got->version),
-                                      got->object.modified) != http::Condition::kHolds);
-    if (!digest && !got->found) return refuse_absent(call);
+        got.found && (!has_created(got, created) ||
+                      http::evaluate(conditions, std::to_string(got.version),
+                                     got.object.modified) != http::Condition::kHolds);
+    if (!digest && !got.found) return refuse_absent(call);
     if (!digest && fails) return refuse_condition(call);
     // With an id the refusal must come from the shard, which replays or stores the outcome.
     store::WriteTerms terms{{}, digest};
     terms.when.present = true;
     terms.when.absent = fails;
     terms.when.created = created;
-    got->object.attributes.ttl_ms = ttl;
-    const auto written = call.ask(store::ReplaceMetadata{
-        call.bucket, call.key, got->object.attributes, got->found ? got->version : 0, terms});
-    if (!written.ok()) return call.refuse(written.status());
+    got.object.attributes.ttl_ms = ttl;
+    DRUMLIN_ASSIGN(const auto written,
+                   call.ask(store::ReplaceMetadata{call.bucket, call.key, got.object.attributes,
+                                                   got.found ? got.version : 0, terms}));
     using Outcome = store::Written::Outcome;
-    if (written->outcome == Outcome::kDone) return answer_done(call, written->version, true);
-    if (written->outcome == Outcome::kNothingToMatch) return refuse_absent(call);
-    if (written->outcome == Outcome::kConditionFailed) return refuse_condition(call);
+    if (written.outcome == Outcome::kDone) return done_response(call, written.version, true);
+    if (written.outcome == Outcome::kNothingToMatch) return refuse_absent(call);
+    if (written.outcome == Outcome::kConditionFailed) return refuse_condition(call);
   }
-  call.refuse({Code::kExhausted, "others change this key all the time: try again later"});
+  return Status(Code::kExhausted, "others change this key all the time: try again later");
 }
 
 }  // namespace drumlin::api
