@@ -33,10 +33,6 @@ Result<Response> change_or_estimate(const AdminCall& call, Change change) {
   return ask_for_change(call, std::move(change));
 }
 
-Result<Response> change_node(const AdminCall& call, ClusterTask task) {
-  return change_or_estimate(call, ChangeCluster{task, parse_unsigned(call.names[0]).value()});
-}
-
 }  // namespace
 
 Result<Response> create_token(const AdminCall& call) {
@@ -45,18 +41,6 @@ Result<Response> create_token(const AdminCall& call) {
   if (seconds == 0 || seconds > kMaxTokenSeconds)
     return call.bad_request("wanted: ?lifetime=S, seconds from 1 to 2592000 (30 days)");
   return ask_for_change(call, CreateToken{seconds});
-}
-
-Result<Response> drain_node(const AdminCall& call) {
-  return change_node(call, ClusterTask::kDrain);
-}
-
-Result<Response> resume_node(const AdminCall& call) {
-  return change_node(call, ClusterTask::kResume);
-}
-
-Result<Response> remove_node(const AdminCall& call) {
-  return change_node(call, ClusterTask::kRemove);
 }
 
 Result<Response> set_replicas(const AdminCall& call) {
@@ -114,6 +98,10 @@ Result<Response> change_coding(const AdminCall& call) {
   // In a query, a "+" that was not encoded is a space.
   if (scheme) std::ranges::replace(*scheme, ' ', '+');
   return change_or_estimate(call, ChangeCoding{scheme.value_or(""), *now});
+}
+
+Result<Response> change_node(const AdminCall& call, ClusterTask task) {
+  return change_or_estimate(call, ChangeCluster{task, parse_unsigned(call.names[0]).value()});
 }
 
 }  // namespace drumlin::api

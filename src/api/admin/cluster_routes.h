@@ -7,9 +7,7 @@
 namespace drumlin::api {
 
 Result<Response> create_token(const AdminCall& call);
-Result<Response> drain_node(const AdminCall& call);
-Result<Response> resume_node(const AdminCall& call);
-Result<Response> remove_node(const AdminCall& call);
+Result<Response> change_node(const AdminCall& call, ChangeCluster::Task task);
 Result<Response> set_replicas(const AdminCall& call);
 Result<Response> move_replica(const AdminCall& call);
 Result<Response> set_balance(const AdminCall& call);

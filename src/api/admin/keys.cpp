@@ -116,13 +116,6 @@ Result<Response> change_key(const AdminCall& request, std::string_view what, con
   return with_warnings(no_content(), policy);
 }
 
-Result<Response> set_key_enabled(const AdminCall& request, bool enabled) {
-  KeyChange wanted;
-  wanted.enabled = enabled;
-  return change_key(request, enabled ? "key enabled" : "key disabled",
-                    [&](const KeyManager& keys) { return keys.update(request.names[0], wanted); });
-}
-
 void add_details(const shard::KeyDetails& details, json::object& out) {
   out["name"] = details.name;
   out["description"] = details.description;
@@ -194,14 +187,6 @@ Result<Response> update_key(const AdminCall& request) {
   return change_key(request, "key changed", update, policy);
 }
 
-Result<Response> enable_key(const AdminCall& request) {
-  return set_key_enabled(request, true);
-}
-
-Result<Response> disable_key(const AdminCall& request) {
-  return set_key_enabled(request, false);
-}
-
 Result<Response> delete_key(const AdminCall& request) {
   return change_key(request, "key deleted",
                     [&](const KeyManager& keys) { return keys.remove(request.names[0]); });
@@ -217,6 +202,14 @@ Result<Response> check_key(const AdminCall& request) {
     return Status(Code::kNotFound, "no access key \"" + key + "\"");
   const bool matches = constant_time_equal(found->key->secret, given.at("secret_key").get_string());
   return json_response({{"matches", matches}});
+}
+
+Result<Response> set_key_state(const AdminCall& request, shard::UserState state) {
+  const bool enabled = state == shard::UserState::kActive;
+  KeyChange wanted;
+  wanted.enabled = enabled;
+  return change_key(request, enabled ? "key enabled" : "key disabled",
+                    [&](const KeyManager& keys) { return keys.update(request.names[0], wanted); });
 }
 
 }  // namespace drumlin::api

@@ -25,8 +25,7 @@ boost::json::object key_json(const identity::ShownKey& shown, WallTime now);
 Result<Response> list_access_keys(const AdminCall& request);
 Result<Response> create_key(const AdminCall& request);
 Result<Response> update_key(const AdminCall& request);
-Result<Response> enable_key(const AdminCall& request);
-Result<Response> disable_key(const AdminCall& request);
+Result<Response> set_key_state(const AdminCall& request, shard::UserState state);
 Result<Response> check_key(const AdminCall& request);
 Result<Response> delete_key(const AdminCall& request);
 

@@ -11,10 +11,6 @@
 namespace drumlin::api {
 namespace {
 
-std::string_view query_of(const AdminCall& call) {
-  return cut(call.exchange.head().target, '?').second;
-}
-
 // As split(), but a separator may also end the list.
 std::vector<std::string_view> items_in(std::string_view list, char separator) {
   std::vector<std::string_view> out = split(list, separator);
@@ -68,12 +64,6 @@ Result<Response> answer_segments(const AdminCall& call, int status,
   DRUMLIN_TRY(call.translate(segments.status(), {{Code::kNoSpace, 507, "InsufficientStorage"}},
                              {409, "NoSegments"}));
   return text_response(*segments, status);
-}
-
-Result<Response> answer_undelivered(const AdminCall& call, Undelivered::Task task) {
-  const std::string_view target = call.exchange.head().target;
-  return call.ask_node(Undelivered{task, parameter_of(target, "bucket").value_or(""),
-                                   parameter_of(target, "after").value_or("")});
 }
 
 }  // namespace
@@ -145,7 +135,7 @@ Result<Response> count_segments(const AdminCall& call) {
 }
 
 Result<Response> compact_segments(const AdminCall& call) {
-  const auto [name, digits] = cut(query_of(call), '=');
+  const auto [name, digits] = cut(cut(call.exchange.head().target, '?').second, '=');
   const uint64_t waste = parse_unsigned(digits).value_or(0);
   if (name != "waste" || waste < 1 || waste > 50)
     return call.bad_request("wanted: ?waste=P, a percentage from 1 to 50");
@@ -168,16 +158,9 @@ Result<Response> get_loss(const AdminCall& call) {
   return answer_loss(call, true);
 }
 
-Result<Response> list_undelivered(const AdminCall& call) {
-  return answer_undelivered(call, Undelivered::Task::kList);
-}
-
-Result<Response> resend_undelivered(const AdminCall& call) {
-  return answer_undelivered(call, Undelivered::Task::kResend);
-}
-
-Result<Response> discard_undelivered(const AdminCall& call) {
-  return answer_undelivered(call, Undelivered::Task::kDiscard);
+Result<Response> handle_undelivered(const AdminCall& call, Undelivered::Task task) {
+  return call.ask_node(Undelivered{task, call.parameter("bucket").value_or(""),
+                                   call.parameter("after").value_or("")});
 }
 
 }  // namespace drumlin::api

@@ -30,8 +30,6 @@ Result<Response> get_replacement_cost(const AdminCall& call);
 Result<Response> accept_loss(const AdminCall& call);
 Result<Response> get_loss(const AdminCall& call);
 
-Result<Response> list_undelivered(const AdminCall& call);
-Result<Response> resend_undelivered(const AdminCall& call);
-Result<Response> discard_undelivered(const AdminCall& call);
+Result<Response> handle_undelivered(const AdminCall& call, Undelivered::Task task);
 
 }  // namespace drumlin::api

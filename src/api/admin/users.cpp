@@ -70,12 +70,6 @@ Result<json::array> users_json(const AdminCall& request, const store::UserTable&
   return out;
 }
 
-Result<Response> set_user_state(const AdminCall& request, std::string_view what,
-                                shard::UserState state) {
-  DRUMLIN_ASSIGN(const auto name, TenantScope(request).resolve(request.names[0]));
-  return change_users(request, what, name, {shard::SetUserState{name, state}});
-}
-
 }  // namespace
 
 Result<Response> delete_user(const AdminCall& request) {
@@ -83,12 +77,10 @@ Result<Response> delete_user(const AdminCall& request) {
   return change_users(request, "user deleted", name, {shard::DeleteUser{name}});
 }
 
-Result<Response> enable_user(const AdminCall& request) {
-  return set_user_state(request, "user enabled", shard::UserState::kActive);
-}
-
-Result<Response> disable_user(const AdminCall& request) {
-  return set_user_state(request, "user disabled", shard::UserState::kDisabled);
+Result<Response> set_user_state(const AdminCall& request, shard::UserState state) {
+  DRUMLIN_ASSIGN(const auto name, TenantScope(request).resolve(request.names[0]));
+  const char* const what = state == shard::UserState::kActive ? "user enabled" : "user disabled";
+  return change_users(request, what, name, {shard::SetUserState{name, state}});
 }
 
 Result<Response> list_users(const AdminCall& request) {

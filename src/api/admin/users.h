@@ -28,8 +28,7 @@ Result<Response> list_users(const AdminCall& request);
 Result<Response> create_user(const AdminCall& request);
 Result<Response> show_user(const AdminCall& request);
 Result<Response> delete_user(const AdminCall& request);
-Result<Response> enable_user(const AdminCall& request);
-Result<Response> disable_user(const AdminCall& request);
+Result<Response> set_user_state(const AdminCall& request, shard::UserState state);
 // users_policies.cpp
 // For a request that has stored `policy`, which may be empty.
 Response with_warnings(Response response, std::string_view policy);

@@ -1,5 +1,6 @@
 #include "api/admin/users_json.h"
 
+#include <algorithm>
 #include <boost/json.hpp>
 
 #include "api/answers.h"
@@ -9,6 +10,7 @@ namespace drumlin::api {
 
 Result<std::string> read_body(http::Exchange& exchange, size_t max_bytes) {
   std::string body;
+  body.reserve(std::min<uint64_t>(exchange.head().content_length.value_or(0), max_bytes));
   char piece[16 << 10];
   for (;;) {
     DRUMLIN_ASSIGN(const size_t n, exchange.read_body(piece));

@@ -15,8 +15,6 @@
 namespace drumlin::api {
 namespace {
 
-using Task = store::HandleUndelivered::Task;
-
 // A bare number counts seconds.
 struct DurationParameter {
   std::string_view name;
@@ -199,40 +197,6 @@ Result<boost::json::object> set_aside_json(const KvCall& call, const shard::Buck
   return out;
 }
 
-Result<Response> handle_set_aside(const KvCall& call, Task task) {
-  constexpr size_t kMaxPageBytes = 4 << 20;  // reached only with values
-  DRUMLIN_ASSIGN(const auto query, BucketQuery::of(call));
-  DRUMLIN_ASSIGN(const ChangeParts parts, read_parts(call, query));
-  const store::HandleUndelivered request{task, query.bucket(), consumer_named(call.names[0]),
-                                         query.text("after"), query.text("id")};
-  // An empty id must not select all changes.
-  if (parameter_of(call.exchange.head().target, "id") &&
-      (request.id.empty() || !request.after.empty())) {
-    return call.bad_request("wanted: id=ID for one change, or after=NEXT for the next page");
-  }
-  DRUMLIN_ASSIGN(const auto page, ask_for_group(call, query, request));
-  if (!request.id.empty() && page.each.empty()) {
-    return call.refuse(404, "NoSuchChange",
-                       "the group has no such change set aside: it was resent or discarded, or "
-                       "is older than 14 days");
-  }
-  boost::json::array changes;
-  std::string next = page.next;
-  uint64_t bytes = 0;
-  for (const store::UndeliveredChange& each : page.each) {
-    DRUMLIN_ASSIGN(auto one, set_aside_json(call, page.bucket, each, parts));
-    changes.push_back(std::move(one));
-    if (parts.values) bytes += each.change.event->size;
-    if (bytes < kMaxPageBytes) continue;
-    next = each.id;
-    break;
-  }
-  boost::json::object out;
-  out["changes"] = std::move(changes);
-  if (!next.empty()) out["next"] = next;
-  return json_response(out);
-}
-
 void add_consumers(const store::ConsumerListing& listing, bool for_root, boost::json::array& out) {
   const std::string_view bucket = listing.bucket.name;
   const bool is_namespace = shard::is_namespace(bucket);
@@ -255,18 +219,6 @@ void add_consumers(const store::ConsumerListing& listing, bool for_root, boost::
       one["error"] = shown ? observe::json_safe(each.error) : "the last attempt has failed";
     out.push_back(std::move(one));
   }
-}
-
-Result<Response> declare_group(const KvCall& call, bool exists) {
-  DRUMLIN_ASSIGN(const auto query, BucketQuery::of(call));
-  const std::string prefix = query.text("prefix");
-  if (prefix.size() > kMaxKeyBytes) return call.bad_request("a prefix has at most 1024 bytes");
-  DRUMLIN_ASSIGN(const auto max_attempts, query.number("max_attempts", 0, 1, kMaxGroupAttempts));
-  const std::string value = exists ? shard::GroupSettings{prefix, max_attempts}.text() : "";
-  DRUMLIN_TRY(ask_for_group(call, query,
-                            store::Configure{query.bucket(), consumer_named(call.names[0]), value})
-                  .status());
-  return no_content();
 }
 
 }  // namespace
@@ -294,14 +246,6 @@ Result<Response> list_consumers(const KvCall& call) {
     add_consumers(listing, call.who.is_root(), out);
   }
   return json_response({{"consumers", std::move(out)}});
-}
-
-Result<Response> put_consumer(const KvCall& call) {
-  return declare_group(call, /*exists=*/true);
-}
-
-Result<Response> delete_consumer(const KvCall& call) {
-  return declare_group(call, /*exists=*/false);
 }
 
 Result<Response> pull_group(const KvCall& original) {
@@ -371,16 +315,51 @@ Result<Response> release_lease(const KvCall& call) {
       "or set aside");
 }
 
-Result<Response> list_set_aside(const KvCall& call) {
-  return handle_set_aside(call, Task::kList);
+Result<Response> change_consumer(const KvCall& call) {
+  const bool exists = call.exchange.head().method == "PUT";
+  DRUMLIN_ASSIGN(const auto query, BucketQuery::of(call));
+  const std::string prefix = query.text("prefix");
+  if (prefix.size() > kMaxKeyBytes) return call.bad_request("a prefix has at most 1024 bytes");
+  DRUMLIN_ASSIGN(const auto max_attempts, query.number("max_attempts", 0, 1, kMaxGroupAttempts));
+  const std::string value = exists ? shard::GroupSettings{prefix, max_attempts}.text() : "";
+  DRUMLIN_TRY(ask_for_group(call, query,
+                            store::Configure{query.bucket(), consumer_named(call.names[0]), value})
+                  .status());
+  return no_content();
 }
 
-Result<Response> resend_set_aside(const KvCall& call) {
-  return handle_set_aside(call, Task::kResend);
-}
-
-Result<Response> discard_set_aside(const KvCall& call) {
-  return handle_set_aside(call, Task::kDiscard);
+Result<Response> handle_set_aside(const KvCall& call, SetAsideTask task) {
+  constexpr size_t kMaxPageBytes = 4 << 20;  // reached only with values
+  DRUMLIN_ASSIGN(const auto query, BucketQuery::of(call));
+  DRUMLIN_ASSIGN(const ChangeParts parts, read_parts(call, query));
+  const store::HandleUndelivered request{task, query.bucket(), consumer_named(call.names[0]),
+                                         query.text("after"), query.text("id")};
+  // An empty id must not select all changes.
+  if (parameter_of(call.exchange.head().target, "id") &&
+      (request.id.empty() || !request.after.empty())) {
+    return call.bad_request("wanted: id=ID for one change, or after=NEXT for the next page");
+  }
+  DRUMLIN_ASSIGN(const auto page, ask_for_group(call, query, request));
+  if (!request.id.empty() && page.each.empty()) {
+    return call.refuse(404, "NoSuchChange",
+                       "the group has no such change set aside: it was resent or discarded, or "
+                       "is older than 14 days");
+  }
+  boost::json::array changes;
+  std::string next = page.next;
+  uint64_t bytes = 0;
+  for (const store::UndeliveredChange& each : page.each) {
+    DRUMLIN_ASSIGN(auto one, set_aside_json(call, page.bucket, each, parts));
+    changes.push_back(std::move(one));
+    if (parts.values) bytes += each.change.event->size;
+    if (bytes < kMaxPageBytes) continue;
+    next = each.id;
+    break;
+  }
+  boost::json::object out;
+  out["changes"] = std::move(changes);
+  if (!next.empty()) out["next"] = next;
+  return json_response(out);
 }
 
 }  // namespace drumlin::api

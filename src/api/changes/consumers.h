@@ -10,16 +10,15 @@ namespace drumlin::api {
 Status check_group(KvCall& call);
 
 Result<Response> list_consumers(const KvCall& call);  // with their lag; for root, of all buckets
-Result<Response> put_consumer(const KvCall& call);    // a new group gets all later changes
-Result<Response> delete_consumer(const KvCall& call);
+// PUT creates a group, which gets all later changes. DELETE removes it.
+Result<Response> change_consumer(const KvCall& call);
 Result<Response> pull_group(const KvCall& original);  // changes as JSON Lines, and a receipt
 Result<Response> ack_group(const KvCall& call);       // acknowledges the changes of a receipt
 Result<Response> extend_lease(const KvCall& call);
 Result<Response> release_lease(const KvCall& call);  // gives the changes of a receipt back
 
+using SetAsideTask = store::HandleUndelivered::Task;
 // One page of the changes that a group has set aside.
-Result<Response> list_set_aside(const KvCall& call);
-Result<Response> resend_set_aside(const KvCall& call);
-Result<Response> discard_set_aside(const KvCall& call);
+Result<Response> handle_set_aside(const KvCall& call, SetAsideTask task);
 
 }  // namespace drumlin::api

@@ -269,6 +269,7 @@ Result<std::vector<shard::OperationResult>> write_slices(const KvCall& call,
 
 using OperationResults = std::vector<shard::OperationResult>;
 
+// Sends the response, unless it returns an error.
 Status run_batch(const KvCall& call, const Operations& parsed, OperationResults& results) {
   DRUMLIN_ASSIGN(ReadValues got, read_all(call, parsed));
   Reads reads(std::move(got));

@@ -64,20 +64,6 @@ Result<shard::IndexSpec> spec_in(const BucketQuery& query, std::string_view name
   return out;
 }
 
-Result<Response> declare_index(const KvCall& call, bool exists) {
-  const std::string& name = call.names[0];
-  DRUMLIN_TRY(check_name(call, name));
-  DRUMLIN_ASSIGN(const auto query, BucketQuery::of(call));
-  store::Configure change{query.bucket(), std::string(shard::kIndexItem).append(name), {}};
-  if (exists) {
-    DRUMLIN_ASSIGN(const auto spec, spec_in(query, name));
-    change.value = shard::index_setting(spec);
-  }
-  const auto done = call.store.ask(std::move(change), query.store_call());
-  DRUMLIN_TRY(translate_for_bucket(call, query.bucket(), done.status(), "change the indexes of"));
-  return no_content();
-}
-
 // One for each index that the query names; the first gives the order.
 Result<std::vector<shard::IndexRange>> ranges_in(const BucketQuery& query,
                                                  const std::vector<shard::IndexSpec>& specs) {
@@ -193,12 +179,18 @@ Result<Response> search_objects(const KvCall& call) {
   return json_response(*page);
 }
 
-Result<Response> put_index(const KvCall& call) {
-  return declare_index(call, /*exists=*/true);
-}
-
-Result<Response> delete_index(const KvCall& call) {
-  return declare_index(call, /*exists=*/false);
+Result<Response> change_index(const KvCall& call) {
+  const std::string& name = call.names[0];
+  DRUMLIN_TRY(check_name(call, name));
+  DRUMLIN_ASSIGN(const auto query, BucketQuery::of(call));
+  store::Configure change{query.bucket(), std::string(shard::kIndexItem).append(name), {}};
+  if (call.exchange.head().method == "PUT") {
+    DRUMLIN_ASSIGN(const auto spec, spec_in(query, name));
+    change.value = shard::index_setting(spec);
+  }
+  const auto done = call.store.ask(std::move(change), query.store_call());
+  DRUMLIN_TRY(translate_for_bucket(call, query.bucket(), done.status(), "change the indexes of"));
+  return no_content();
 }
 
 }  // namespace drumlin::api

@@ -7,8 +7,7 @@
 namespace drumlin::api {
 
 Result<Response> list_indexes(const KvCall& call);
-Result<Response> put_index(const KvCall& call);
-Result<Response> delete_index(const KvCall& call);
+Result<Response> change_index(const KvCall& call);  // PUT declares it, DELETE removes it
 Result<Response> search_objects(const KvCall& call);
 
 }  // namespace drumlin::api

@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "api/admin/users_json.h"
 #include "api/answers.h"
 #include "api/caller.h"
 #include "api/kv/call.h"
@@ -167,19 +168,6 @@ Status refuse_size(const KvCall& call) {
   return call.refuse(413, "ValueTooLarge", kValueTooLarge);
 }
 
-// kTooLarge: the body exceeds kMaxValueBytes.
-Result<std::string> read_value(const KvCall& call) {
-  std::string body;
-  body.reserve(call.exchange.head().content_length.value_or(0));
-  char piece[16 << 10];
-  for (;;) {
-    DRUMLIN_ASSIGN(const size_t n, call.exchange.read_body(piece));
-    if (n == 0) return body;
-    if (body.size() + n > kMaxValueBytes) return Status(Code::kTooLarge);
-    body.append(piece, n);
-  }
-}
-
 Result<Response> current_value(const KvCall& call) {
   const bool with_body = call.exchange.head().method == "GET";
   store::GetObject get{call.bucket, call.key, with_body, {}, kMaxValueBytes};
@@ -275,7 +263,7 @@ Result<Response> put_value(const KvCall& call) {
   // Before the client sends the value.
   DRUMLIN_TRY(call.ask(store::CheckBucket{call.bucket, call.key}).status());
   DRUMLIN_ASSIGN(call.memory, call.take_memory(request.content_length.value_or(kMaxValueBytes)));
-  auto body = read_value(call);
+  auto body = read_body(call.exchange, kMaxValueBytes);
   if (body.is(Code::kTooLarge)) return refuse_size(call);
   if (!body.ok()) return call.bad_request(body.status().message());
   store::PutObject put{call.bucket, call.key, {}, {}, {}};
