@@ -211,12 +211,21 @@ def check_cmake(root, table, used):
     return errors
 
 
+def check_restricted(root: str, restricted: dict[str, list[str]]) -> list[str]:
+    """Headers that only some files of src may include."""
+    return [f"{path}:{line}: only {' and '.join(restricted[header])} may include {header}"
+            for path in cxx.files(root, cxx.SUFFIXES, ("src",))
+            for line, _, header in cxx.includes(cxx.mask(cxx.read(root, path)))
+            if path not in restricted.get(header, [path])]
+
+
 def check(root, table_text):
     table = Table(table_text)
     used, errors = {}, []
     for path in cxx.files(root, cxx.SUFFIXES, TOP):
         errors += check_file(root, table, path, used)
-    return errors + check_cmake(root, table, used)
+    restricted = tomllib.loads(table_text).get("restricted", {})
+    return errors + check_cmake(root, table, used) + check_restricted(root, restricted)
 
 
 def main(arguments):

@@ -17,7 +17,8 @@ std::string short_text(const Plan& plan);
 // The plan's complexity for a reader, roughly in characters of its text.
 uint64_t weight(const Plan& plan);
 
-// Whether the plan keeps to the damage budget (docs/SIMULATOR.md), and its core can make progress.
+// Whether the plan keeps to the damage budget (docs/SIMULATOR-REFERENCE.md), and its core can make
+// progress.
 bool within_budget(const Plan& plan);
 
 // Changes a plan. It may leave it as it was, or make it invalid.

@@ -12,8 +12,8 @@
 namespace drumlin::sim {
 
 // A variation has other latencies, moved and repeated faults, more aims or more operations. The
-// same number gives the same plan. It keeps to the damage budget (docs/SIMULATOR.md) if `plan`
-// does.
+// same number gives the same plan. It keeps to the damage budget (docs/SIMULATOR-REFERENCE.md) if
+// `plan` does.
 Plan vary(const Plan& plan, uint32_t number);
 
 // Identifies a plan: that of `seed`, varied with each of `variations` in turn. A seed's plan is

@@ -1,4 +1,4 @@
 drumlin_room(
   NAME membership COLD
-  DEPS base runtime observe auth coding drives node/config placement raft replica router rpc shard wal
+  DEPS base runtime observe auth node/config placement replica router rpc wal
   LIBS fmt::fmt)

@@ -1,5 +1,5 @@
-// ClusterState: what the replicas of a node may know of the cluster, from the registry and from what
-// the peers have reported.
+// ClusterState: what the replicas of a node may know of the cluster, from the registry and from
+// what the peers have reported.
 #pragma once
 
 #include <vector>

@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <cctype>
 #include <charconv>
-#include "base/archive.h"
+#include "base/format/archive.h"
 #include "base/hash/digest.h"
 #include "placement/changes.h"
 #include "rpc/handshake.h"

@@ -25,7 +25,8 @@ namespace drumlin::membership {
 std::string token_text(const Config& config, uint64_t id);
 
 // Joins the cluster at `cluster.join`, and returns this node's configuration in it. Retries for
-// half a minute while that cluster cannot answer. `ring`: the fingerprint of its keys for encryption. Yields. Errors name cause and remedy.
+// half a minute while that cluster cannot answer. `ring`: the fingerprint of its keys for
+// encryption. Yields. Errors name cause and remedy.
 Result<Config> request_join(const LocalNode& self, const rpc::Encrypt& encrypt,
                             const std::string& ring, Cancellation& stop);
 

@@ -80,7 +80,8 @@ void LocalRegistry::adopt(Registry next) {
     enrollment.secret = hex(drawn);
   }
   store(enrollment);
-  // In place, because the router refers to the rows. A removed node finishes its requests as it was.
+  // In place, because the router refers to the rows. A removed node finishes its requests as it
+  // was.
   if (get().nodes.contains(config_.id))
     std::ranges::move(get().voters().replicas, table_.replicas.begin());
   events_.adopted();

@@ -1,5 +1,5 @@
-// LocalRegistry: this node's copy of the registry (placement/registry.h). registry_updater.h changes
-// the original in shard 0, and exchanges copies.
+// LocalRegistry: this node's copy of the registry (placement/registry.h). registry_updater.h
+// changes the original in shard 0, and exchanges copies.
 //
 // Invariants:
 //   - The copy is durable before any part of the node acts on it, so a start needs no shard 0.
@@ -19,7 +19,8 @@ class LocalRegistry {
  public:
   struct Events {
     std::function<void(const Enrollment&)> store;  // durable on return; yields
-    // get() has a newer registry, which may lack this node. May yield; no other is adopted meanwhile.
+    // get() has a newer registry, which may lack this node. May yield; no other is adopted
+    // meanwhile.
     std::function<void()> adopted;
   };
   // `config` must outlive it.

@@ -1,7 +1,7 @@
 // RegistryUpdater: changes the registry in shard 0, and keeps the copies of all nodes up to date.
 //
-// A change names the version that it has read, and shard 0 refuses it if another came first. The node
-// that made it sends the result to all others. Those that miss it get it from any peer.
+// A change names the version that it has read, and shard 0 refuses it if another came first. The
+// node that made it sends the result to all others. Those that miss it get it from any peer.
 #pragma once
 
 #include <functional>

@@ -1,5 +1,5 @@
-// What each node says about its disk and about the shards that it leads. The controller plans by it,
-// and operators see it. Pure.
+// What each node says about its disk and about the shards that it leads. The controller plans by
+// it, and operators see it. Pure.
 #pragma once
 
 #include <map>

@@ -47,7 +47,8 @@ class ClusterView {
                                          const std::vector<NodeId>& /*current*/) const {
     return {};
   }
-  // The highest feature level that another node serves; nothing if it has not said so since it started.
+  // The highest feature level that another node serves; nothing if it has not said so since it
+  // started.
   virtual std::optional<uint32_t> level_of(NodeId /*node*/) const { return std::nullopt; }
   // The highest boot counter of the node that is known here.
   virtual uint64_t newest_boot(NodeId /*node*/) const { return 0; }

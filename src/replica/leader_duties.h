@@ -1,5 +1,5 @@
-// What the leader of a shard does by itself, with each tick. A duty proposes at most one command and
-// does not wait for it. It keeps nothing that the next leader needs.
+// What the leader of a shard does by itself, with each tick. A duty proposes at most one command
+// and does not wait for it. It keeps nothing that the next leader needs.
 #pragma once
 
 #include <functional>

@@ -25,7 +25,7 @@ struct Kind {
   // It is sent again for about a second if the queue is full, or the peer is busy. For callers that
   // need many requests to succeed at once, whose next attempt would fare no better.
   bool patient;
-  // Request and answer are versioned values instead of plain ones: see base/archive.h.
+  // Request and answer are versioned values instead of plain ones: see base/format/archive.h.
   bool versioned;
 };
 

@@ -4,22 +4,23 @@
 //     static constexpr rpc::Kind kKind{.number = 70, ...};  // see kind.h
 //     using Answer = RowCount;                              // void: only a Status
 //     uint32_t shard = 0;
-//     void fields(auto& a) { a(shard); }                    // see base/archive.h
+//     void fields(auto& a) { a(shard); }                    // see base/format/archive.h
 //   };
 //
 // Nodes::serve() registers the function that answers it, and Nodes::call() sends it. A node of an
 // earlier release answers a number that it does not know with kUnsupported.
 //
-// Three kinds of message need no fields(). An empty struct has no bytes. A string or Blob is sent as
-// it is. A type with a static decode() has a format of its own, and a function encode() beside it.
+// Three kinds of message need no fields(). An empty struct has no bytes. A string or Blob is sent
+// as it is. A type with a static decode() has a format of its own, and a function encode() beside
+// it.
 #pragma once
 
 #include <string>
 #include <type_traits>
 #include <utility>
 
-#include "base/archive.h"
 #include "base/buffer.h"
+#include "base/format/archive.h"
 #include "base/rope.h"
 #include "rpc/kind.h"
 

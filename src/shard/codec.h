@@ -1,4 +1,4 @@
-// The fields of the values in types.h, as base/archive.h encodes them. For this room, and for backups,
+// The fields of the values in types.h, as base/format/archive.h encodes them. For this room, and for backups,
 // which store its records.
 //
 // An added field that a command can bring takes a feature level (features.h) as its last argument:
@@ -11,7 +11,7 @@
 #include <utility>
 #include <vector>
 
-#include "base/archive.h"
+#include "base/format/archive.h"
 #include "base/status.h"
 #include "shard/features.h"
 #include "shard/types.h"

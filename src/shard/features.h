@@ -2,8 +2,9 @@
 //
 // A release knows the levels up to kNewestLevel. A shard's level is part of its replicated state
 // and only rises, by the entry RaiseLevel, once the nodes of all replicas support the next level
-// (replica/leader_duties.cpp). A command or field of a level is used only in shards that have reached
-// that level. So different releases can run side by side, and their replicas hold the same bytes.
+// (replica/leader_duties.cpp). A command or field of a level is used only in shards that have
+// reached that level. So different releases can run side by side, and their replicas hold the same
+// bytes.
 //
 // To add a level, add a line and a constant here. Use the constant as `kLevel` of new commands
 // (command.h) and as the level of their added fields (codec.h).

@@ -54,8 +54,8 @@ Sends Coordinator::voted(uint32_t shard, Vote vote) {
   return {{Send::What::kPrepare, next, false}};
 }
 
-// Ranges that fail are withdrawn at the anchor too. Its answer proves that the locks were held while
-// they were read.
+// Ranges that fail are withdrawn at the anchor too. Its answer proves that the locks were held
+// while they were read.
 Sends Coordinator::ranges_read(bool hold) {
   DRUMLIN_CHECK(outcome_ == Outcome::kOpen && !deciding_ && ready_.size() == shards_.size());
   deciding_ = true;

@@ -47,7 +47,8 @@ struct Send {
     kFinish,  // the outcome, to each participant that has prepared
     kForget,  // to those that remember the commit: every participant has finished
     kAsk,     // asks for the outcome. See resolver.h
-    // Not a message: all participants hold their locks, so the ranges of the transaction can be read.
+    // Not a message: all participants hold their locks, so the ranges of the transaction can be
+    // read.
     kReadRanges,
   };
   What what = What::kPrepare;

@@ -5,7 +5,7 @@
 
 #include "base/check.h"
 #include "base/codec.h"
-#include "base/file_header.h"
+#include "base/format/file_header.h"
 #include "base/hash/digest.h"
 
 namespace drumlin::wal {

@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "base/file_header.h"
+#include "base/format/file_header.h"
 #include "base/hash/digest.h"
 #include "bodies/keys/piece_key.h"
 #include "bodies/log/segment_values.h"

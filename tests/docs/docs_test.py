@@ -174,7 +174,8 @@ class Tree:
 
     def simulator(self):
         page = "docs/SIMULATOR.md"
-        text, plan = self.read(page), self.read("sim/plan/plan_text.cpp")
+        text = self.read(page) + self.read("docs/SIMULATOR-REFERENCE.md")
+        plan = self.read("sim/plan/plan_text.cpp")
         for kind in ("op_names", "encoding_names", "fault_names"):
             body = re.search(rf"& {kind}\(\) \{{(.*?)return", plan, re.DOTALL).group(1)
             yield from self.missing(page, text, kind[:-6], re.findall(r'"([a-z_-]+)"', body))

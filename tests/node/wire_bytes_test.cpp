@@ -1,5 +1,5 @@
-// The bytes and traits of requests between nodes, which must stay those of the releases. The requests
-// in Cap'n Proto are in tests/replica/transport/wire_test.cpp.
+// The bytes and traits of requests between nodes, which must stay those of the releases. The
+// requests in Cap'n Proto are in tests/replica/transport/wire_test.cpp.
 #include <gtest/gtest.h>
 
 #include <concepts>
@@ -75,7 +75,8 @@ void expect_answer(const typename Request::Answer& answer, const std::string& ex
   expect_bytes<Request>(answer, expected);
 }
 
-// Each number, with c for the lane of chunks, p for prompt, and r for a patient one that is retried.
+// Each number, with c for the lane of chunks, p for prompt, and r for a patient one that is
+// retried.
 template <typename... Request>
 std::string traits_of() {
   std::string out;

@@ -17,7 +17,7 @@ from mutant_build import Build, Failure, Unit, write_atomically
 from mutant_runs import Run
 from mutant_sites import Site
 
-ROOMS = ("shard", "txn", "router", "replica", "wal", "node", "drives", "placement")
+ROOMS = ("shard", "txn", "router", "replica", "wal", "node", "membership", "drives", "placement")
 _LIB = pathlib.Path(__file__).resolve().parent
 _SLOTS = 1 << 20  # as in mutant_switch.h
 _SLOTS_PER_FILE = 2048  # fixed, so that a change of one file leaves the schemata of the others in the compiler cache

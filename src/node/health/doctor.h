@@ -1,5 +1,6 @@
 // Doctor: asks all nodes for their views, and answers the questions that concern the whole cluster.
-// All calls run on the first reactor, and yield. Each waits up to two seconds for a node that hangs.
+// All calls run on the first reactor, and yield. Each waits up to two seconds for a node that
+// hangs.
 #pragma once
 
 #include <string>

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "base/archive.h"
+#include "base/format/archive.h"
 #include "node/health/condition.h"
 #include "raft/membership.h"
 #include "rpc/kind.h"

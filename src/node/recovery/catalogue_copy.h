@@ -18,7 +18,8 @@
 
 namespace drumlin::node {
 
-// To the leader of shard 0. The answer is the encoded catalogue, without its lists if the asker has them.
+// To the leader of shard 0. The answer is the encoded catalogue, without its lists if the asker has
+// them.
 struct GetCatalogue {
   static constexpr rpc::Kind kKind{.number = 52,
                                    .lane = rpc::Lane::kBulk,

@@ -2,8 +2,8 @@
 //
 // After a crash Raft cannot tell committed entries from others, and lets a new leader replace them.
 // That is safe only if no other disk has gone back in time. With this file the replica notices such
-// a leader (replica::LifeCycle::follows()). The file is never synced: without it the node only knows
-// less.
+// a leader (replica::LifeCycle::follows()). The file is never synced: without it the node only
+// knows less.
 #pragma once
 
 #include "node/node.h"

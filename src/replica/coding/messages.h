@@ -166,8 +166,8 @@ struct GetLayout {
 
 // -- To leaders. Other replicas answer kNotLeader.
 
-// A stray is kGarbage if the holders of all slots have just listed their fragments of its body. It is kNeeded if the
-// holder of its own slot has not.
+// A stray is kGarbage if the holders of all slots have just listed their fragments of its body. It
+// is kNeeded if the holder of its own slot has not.
 struct ReleaseStrays : CheckFragments {
   static constexpr rpc::Kind kKind{
       .number = 61, .lane = rpc::Lane::kBulk, .prompt = false, .patient = false, .versioned = true};

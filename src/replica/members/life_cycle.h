@@ -5,8 +5,8 @@
 //   active    -> set aside   follows(): the leader contradicts a committed entry
 //   set aside -> active      give_up_copy(): an operator's command
 //
-// restart() makes it active from any stage. A vacant replica has no data, and ignores all messages. One
-// that is set aside takes no part in the shard, and keeps all that it has.
+// restart() makes it active from any stage. A vacant replica has no data, and ignores all messages.
+// One that is set aside takes no part in the shard, and keeps all that it has.
 //
 // Invariants:
 //   - State and log are deleted only with a proof of removal, or on an operator's command.

@@ -1,5 +1,5 @@
-// LifeCycle: what happens outside of Raft's rules, after disks have lost what they had promised. A copy
-// that the leader contradicts is set aside, and a shard without a majority is restarted.
+// LifeCycle: what happens outside of Raft's rules, after disks have lost what they had promised. A
+// copy that the leader contradicts is set aside, and a shard without a majority is restarted.
 #include <algorithm>
 
 #include "raft/contradiction.h"

@@ -9,8 +9,8 @@ Group* Requests::find(uint32_t shard) const {
   return it == groups_.end() ? nullptr : it->second.get();
 }
 
-// OK if the shard has reached the level. kUnavailable: it will, if all nodes are up; kUnsupported: a
-// node must be upgraded first.
+// OK if the shard has reached the level. kUnavailable: it will, if all nodes are up; kUnsupported:
+// a node must be upgraded first.
 Status Requests::check_level(Group& group, uint32_t level) const {
   if (level <= group.applier().level()) return {};
   if (level > shard::kNewestLevel)

@@ -1,4 +1,5 @@
-// The operations of a batch or transaction (store/transactions.h), by shard. Internal to this folder.
+// The operations of a batch or transaction (store/transactions.h), by shard. Internal to this
+// folder.
 #pragma once
 
 #include <map>

@@ -3,7 +3,7 @@
 //   on(Transact)               while a source of a copy or move has changed since it was read
 //   transact_with()            while a shard finds the record of a bucket outdated
 //   Transactions::try_until()  while another transaction holds a key, or a resolver has aborted it
-//   retry_until_answered()     each step after the votes, under the same number, until it is answered
+//   retry_until_answered()     each step after the votes, until it is answered
 //
 // The outer three repeat only attempts that are known to have aborted.
 #include <algorithm>

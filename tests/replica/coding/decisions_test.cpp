@@ -1,4 +1,5 @@
-// When a fragment is deleted, moved or counted as lost, and how often a holder looks at all of them.
+// When a fragment is deleted, moved or counted as lost, and how often a holder looks at all of
+// them.
 #include "replica/coding/decisions.h"
 
 #include <gtest/gtest.h>

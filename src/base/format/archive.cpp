@@ -1,4 +1,4 @@
-#include "base/archive.h"
+#include "base/format/archive.h"
 
 #include "base/check.h"
 

@@ -1,6 +1,6 @@
-// Encodes and decodes values. One list of fields serves both directions, so they cannot drift apart.
-// The list is a function fields() in the value's namespace, or a member of that name. There are two
-// formats.
+// Encodes and decodes values. One list of fields serves both directions, so they cannot drift
+// apart. The list is a function fields() in the value's namespace, or a member of that name. There
+// are two formats.
 //
 // A plain value is only its fields. A later release can append fields, which earlier ones ignore:
 //

@@ -1,4 +1,4 @@
-#include "base/file_header.h"
+#include "base/format/file_header.h"
 
 #include "base/check.h"
 #include "base/codec.h"
