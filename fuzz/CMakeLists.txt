@@ -25,7 +25,7 @@ drumlin_batches(batches fuzz_decoders
   targets/storage.cpp targets/damaged_files.cpp targets/body_files.cpp
   targets/tls.cpp targets/bucket_settings.cpp
   ../src/node/config/config.cpp ../src/node/config/setting_table.cpp
-  ../src/server/config/config_file.cpp ../src/server/shell/suggestions.cpp ../src/server/shell/numbers.cpp
+  ../src/server/config/config_file.cpp ../src/server/config/suggestions.cpp ../src/server/config/numbers.cpp
   ../src/server/config/toml_text.cpp
   ../tests/tls/certificates.cpp ../tests/wal/fake_disk.cpp ../tests/wal/machine.cpp
   targets/transfer.cpp targets/capture.cpp targets/minio_admin.cpp targets/minio_export.cpp targets/sessions.cpp)

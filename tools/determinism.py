@@ -32,7 +32,8 @@ EXEMPTIONS = [
      "a fuzzer's driver; campaigns are seeded by RapidCheck, last for --seconds of real time and have a "
      "check_failed() of their own"),
     ("src/rpc/capnp.h", ("address",), "asks whether a buffer is aligned; the address goes nowhere"),
-    ("src/server/", ("console",), "the daemon's and the admin command's terminal"),
+    ("src/server/", ("console",), "the daemon's terminal"),
+    ("src/cli/", ("console",), "the terminal of the client commands"),
     ("src/base/check.cpp", ("console", "process"), "a failed CHECK says so and ends the process"),
     ("src/kv/rocksdb/", ("threads",), "RocksDB's own threads report their errors there"),
     ("src/base/flag_lock.h", ("threads",), "what the reactor, jobs and RocksDB's threads enter at once"),

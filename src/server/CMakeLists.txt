@@ -1,8 +1,12 @@
 drumlin_room(
-  NAME server COLD
-  DEPS base auth runtime http client tls wal bodies/log observe shard backup s3 audit transfer xml setup minio node node/config host
-  EXCEPT main.cpp allocator_options.cpp cli/*.cpp
+  NAME server/config COLD
+  DEPS base auth shard xml setup minio node/config host
   LIBS tomlplusplus::tomlplusplus fmt::fmt Boost::json)
+drumlin_room(
+  NAME server COLD
+  DEPS base observe wal bodies/log minio node host server/config cli
+  EXCEPT main.cpp allocator_options.cpp offline/commands.cpp config/*
+  LIBS fmt::fmt Boost::json)
 
 set(DRUMLIN_COMMIT "$ENV{DRUMLIN_COMMIT}" CACHE STRING "the commit that `drumlin --version` names; empty: ask git")
 set(version_source ${CMAKE_CURRENT_BINARY_DIR}/version.cpp)
@@ -21,8 +25,8 @@ target_link_libraries(drumlin_version_text PRIVATE drumlin_flags)
 target_link_libraries(drumlin_server PUBLIC drumlin_version_text)
 
 # One batch, so that CLI11 is compiled once.
-drumlin_find_sources(commands ${CMAKE_CURRENT_SOURCE_DIR}/cli "")
-drumlin_batches(batches drumlin_main ${commands} main.cpp)
+drumlin_find_sources(commands ${PROJECT_SOURCE_DIR}/src/cli/commands "")
+drumlin_batches(batches drumlin_main ${commands} offline/commands.cpp main.cpp)
 add_library(drumlin_main STATIC ${batches})
 target_compile_options(drumlin_main PRIVATE ${DRUMLIN_COLD_FLAGS})
 target_link_libraries(drumlin_main PRIVATE drumlin_server CLI11::CLI11)

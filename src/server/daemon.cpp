@@ -4,12 +4,12 @@
 #include <cstdio>
 
 #include "base/text/text.h"
+#include "cli/admin/apply.h"
 #include "host/cgroups.h"
 #include "host/files/mounts.h"
 #include "host/host.h"
 #include "host/operator.h"
 #include "node/node.h"
-#include "server/admin/apply.h"
 #include "server/config/local_dir.h"
 #include "server/config/memory_budget.h"
 #include "server/config/minio_start.h"
@@ -218,7 +218,7 @@ int run_daemon(const Settings& settings) {
     if (!settings.setup.empty()) {
       hooks.prepare = [&](observe::Log& log) {
         const auto report = [&log](const std::string& change) { log.info("setup", change, {}); };
-        return apply_setup(runtime, identified, settings.setup, {false, report});
+        return cli::apply_setup(runtime, identified, settings.setup, {false, report});
       };
     }
     node::Node node(runtime, config, hooks);

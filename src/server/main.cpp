@@ -1,5 +1,5 @@
-// drumlin: the daemon and the admin commands. Only this file and cli/ use CLI11: they declare the
-// commands, and pass the arguments to the files that do the work.
+// drumlin: the daemon and the admin commands. Only this file, offline/commands.cpp and cli/commands/
+// use CLI11: they declare the commands, and pass the arguments to the files that do the work.
 #include <CLI/CLI.hpp>
 #include <algorithm>
 #include <cstdio>
@@ -7,17 +7,19 @@
 #include <string_view>
 #include <vector>
 
+#include "cli/commands/commands.h"
+#include "cli/shell/command.h"
+#include "cli/shell/completion.h"
 #include "minio/start.h"
-#include "server/cli/commands.h"
 #include "server/config/settings_page.h"
+#include "server/config/suggestions.h"
 #include "server/daemon.h"
-#include "server/shell/command.h"
-#include "server/shell/completion.h"
-#include "server/shell/suggestions.h"
+#include "server/offline/commands.h"
 #include "server/version.h"
 
 namespace {
 
+using namespace drumlin::cli;
 using namespace drumlin::server;
 
 int list_settings(const Sources& sources) {

@@ -1,5 +1,5 @@
 // LocalFile: a file or pipe of the user, which is read from its start and written at its end.
-// Commands get one from server/data/local_files.h; tests and simulations use MemoryFile.
+// Commands get one from cli/data/local_files.h; tests and simulations use MemoryFile.
 #pragma once
 
 #include <cstdint>

@@ -155,8 +155,9 @@ class Tree:
     def daemon_flags(self):
         """Each is on one of their pages, be it in an example."""
         named = {flag for page in GUIDES for flag in re.findall(r"--[a-z-]+", self.read(page))}
-        declared = "".join(self.read(path) for path in self.sources("src/server")
-                           if path.startswith(("src/server/main.cpp", "src/server/cli/")))
+        declared = "".join(self.read(path) for path in self.sources("src")
+                           if path.startswith(("src/server/main.cpp", "src/server/offline/commands.cpp",
+                                               "src/cli/commands/")))
         for flag in sorted(set(re.findall(r'"(--[a-z-]+)"', declared)) - named):
             yield f"{' '.join(GUIDES)}: flag {flag} is not described"
 

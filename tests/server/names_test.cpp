@@ -1,10 +1,10 @@
 // server: suggestions for typos, node ids by host name, and completion scripts.
 #include <gtest/gtest.h>
 
+#include "cli/shell/completion.h"
 #include "server/config/config_file.h"
 #include "server/config/own_id.h"
-#include "server/shell/completion.h"
-#include "server/shell/suggestions.h"
+#include "server/config/suggestions.h"
 
 namespace drumlin::server {
 namespace {
@@ -118,9 +118,10 @@ TEST(OwnId, NoMatchNamesAllNodes) {
 
 // The scripts themselves are run by tests/clients/startup_test.py.
 TEST(Completion, HelpTextsCannotEndTheirQuotes) {
-  const Command root{"drumlin", "", {}, {{"run", "it's a \\ test", {}, {}}}};
-  EXPECT_NE(completion(root, {"a.b"}, "zsh").find(R"('run:it'\''s a \ test')"), std::string::npos);
-  EXPECT_NE(completion(root, {"a.b"}, "fish").find(R"('it\'s a \\ test')"), std::string::npos);
+  const cli::Command root{"drumlin", "", {}, {{"run", "it's a \\ test", {}, {}}}};
+  EXPECT_NE(cli::completion(root, {"a.b"}, "zsh").find(R"('run:it'\''s a \ test')"),
+            std::string::npos);
+  EXPECT_NE(cli::completion(root, {"a.b"}, "fish").find(R"('it\'s a \\ test')"), std::string::npos);
 }
 
 }  // namespace

@@ -190,7 +190,7 @@ class TableItself(unittest.TestCase):
         self.assertEqual(table.allowed("shard"), {"shard", "base", "bodies/keys", "coding", "kv/api", "txn"})
         self.assertNotIn("host", table.allowed("sim"))
         for room in table.src_rooms:
-            if room not in ("host", "server"):
+            if room not in ("host", "cli", "server", "server/config"):
                 self.assertNotIn("host", table.allowed(room), room)
         self.assertFalse(table.may_use("src/s3/x.cpp", "s3", "openssl"))
         self.assertTrue(table.may_use("sim/cli/main.cpp", "sim", "cli11"))

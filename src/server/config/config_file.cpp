@@ -10,9 +10,9 @@
 
 #include "base/text/text.h"
 #include "node/config/setting_table.h"
+#include "server/config/numbers.h"
+#include "server/config/suggestions.h"
 #include "server/config/toml_text.h"
-#include "server/shell/numbers.h"
-#include "server/shell/suggestions.h"
 
 namespace drumlin::server {
 namespace {

@@ -23,7 +23,7 @@ struct Settings {
   node::Config config;
   std::string data_dir = "drumlin-data";
   uint32_t reactors = 0;          // of the daemon; 0: by the number of cores
-  std::string ca_file;            // of the admin commands: whom to believe, see data/remotes.h
+  std::string ca_file;            // of the admin commands: whom to believe, see cli/data/remotes.h
   std::string local_dir;          // of a node without a configuration, see local_dir.h; else empty
   bool local_is_new = false;      // its keys were made for this start
   bool local_keys_given = false;  // flags or environment have other keys for it

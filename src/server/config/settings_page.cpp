@@ -4,7 +4,7 @@
 
 #include "node/config/setting_table.h"
 #include "server/config/config_file.h"
-#include "server/shell/numbers.h"
+#include "server/config/numbers.h"
 
 namespace drumlin::server {
 namespace {

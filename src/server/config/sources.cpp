@@ -11,7 +11,7 @@
 #include "server/config/own_id.h"
 #include "server/config/running_node.h"
 #include "server/config/setup_file.h"
-#include "server/shell/suggestions.h"
+#include "server/config/suggestions.h"
 
 namespace drumlin::server {
 namespace {

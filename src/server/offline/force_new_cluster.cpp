@@ -5,10 +5,10 @@
 
 #include <cstdio>
 
+#include "cli/api_call.h"
 #include "host/host.h"
 #include "node/recovery/loss_report.h"
 #include "node/recovery/new_cluster.h"
-#include "server/api_call.h"
 
 namespace drumlin::server {
 namespace {
@@ -74,11 +74,11 @@ int run_force_new_cluster(const Settings& settings, bool accept_loss) {
   host::Host::Options options;
   options.data_dir = settings.data_dir;
   auto created = host::Host::create(options);
-  if (!created.ok()) return print_error(created.status());
+  if (!created.ok()) return cli::print_error(created.status());
   return (*created)->run([&](Runtime& runtime, Cancellation& /*stop*/) {
     const node::Config& config = settings.config;
     const auto found = node::examine_survivor(runtime, config);
-    if (!found.ok()) return print_error(found.status());
+    if (!found.ok()) return cli::print_error(found.status());
     say_what_may_be_missing(*found);
     if (!accept_loss) {
       fmt::print(
@@ -89,7 +89,7 @@ int run_force_new_cluster(const Settings& settings, bool accept_loss) {
     observe::Log log(runtime.clock(), config.id, observe::Level::kWarn, host::stderr_log_sink());
     observe::Metrics metrics;
     const Status done = node::found_new_cluster(runtime, {log, metrics, nullptr}, config);
-    if (!done.ok()) return print_error(done);
+    if (!done.ok()) return cli::print_error(done);
     fmt::print(
         "\nThis is the whole of a new cluster now. The data directories of the old one are "
         "refused. Keep them and their drives until `drumlin admin verify` finds all objects.\n"

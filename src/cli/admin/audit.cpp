@@ -1,0 +1,72 @@
+// `drumlin admin audit verify`.
+#include <fmt/format.h>
+
+#include <boost/json.hpp>
+
+#include "audit/chain.h"
+#include "cli/admin/tenants.h"
+#include "cli/api_call.h"
+#include "host/host.h"
+
+namespace drumlin::cli {
+namespace {
+
+// `verdict`: as GET /v1/audit/verify answers.
+int report_audit(const boost::json::object& verdict, bool as_json) {
+  const bool intact = verdict.at("intact").as_bool();
+  const auto text = [&](const char* name) {
+    return std::string_view(verdict.at(name).as_string());
+  };
+  if (as_json) {
+    fmt::print("{}\n", boost::json::serialize(verdict));
+  } else if (intact) {
+    fmt::print("intact: seq {} to {}, last hash {}\n", verdict.at("first").to_number<uint64_t>(),
+               verdict.at("last").to_number<uint64_t>(), text("hash"));
+  } else {
+    fmt::print(stderr, "drumlin: {}: {}\n", text("file"), text("problem"));
+  }
+  return intact ? 0 : 1;
+}
+
+Status verify_file(const std::string& path, audit::Verifier& verifier) {
+  DRUMLIN_ASSIGN(const auto file, host::open_file(path, OpenMode::kRead));
+  std::string block(1U << 20U, '\0');
+  for (uint64_t at = 0;;) {
+    DRUMLIN_ASSIGN(const size_t got, file->read_at(at, block));
+    if (got == 0 && at == 0) return {Code::kCorrupt, "the file has no lines"};
+    if (got == 0) return verifier.end_file();
+    if (at == 0 && block.starts_with("\x1f\x8b"))
+      return {Code::kInvalidArgument, path + " is compressed: unpack it first"};
+    DRUMLIN_TRY(verifier.read(std::string_view(block).substr(0, got)));
+    at += got;
+  }
+}
+
+}  // namespace
+
+int run_audit_verify(const Settings& settings, bool as_json) {
+  return run_client([&](Runtime& runtime) {
+    const auto answer = ask_api(runtime, settings, "GET", "/v1/audit/verify");
+    if (!answer.ok()) return print_error(answer.status());
+    return report_audit(boost::json::parse(*answer).as_object(), as_json);
+  });
+}
+
+int run_audit_verify_files(const std::vector<std::string>& files, bool as_json) {
+  audit::Verifier verifier;
+  for (const std::string& path : files) {
+    const Status verified = verify_file(path, verifier);
+    if (verified.is(Code::kCorrupt))
+      return report_audit({{"file", path}, {"intact", false}, {"problem", verified.message()}},
+                          as_json);
+    if (!verified.ok()) return print_error(verified);
+  }
+  return report_audit({{"file", files.back()},
+                       {"intact", true},
+                       {"first", verifier.first()},
+                       {"last", verifier.position().sequence},
+                       {"hash", verifier.position().hash}},
+                      as_json);
+}
+
+}  // namespace drumlin::cli

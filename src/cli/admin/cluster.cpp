@@ -1,0 +1,336 @@
+#include "cli/admin/cluster.h"
+
+#include <fmt/format.h>
+#include <algorithm>
+#include <boost/json.hpp>
+#include <cstdio>
+#include <functional>
+#include "base/text/text.h"
+#include "cli/api_call.h"
+#include "cli/shell/units.h"
+
+namespace drumlin::cli {
+namespace {
+
+constexpr Duration kClusterPoll = 300ms;
+constexpr Duration kProgressInterval = 2s;
+constexpr Duration kNodePatience = 60s;  // the node that is asked may restart meanwhile
+
+std::string ids_in(const ClusterJson& object, std::string_view name) {
+  std::string out;
+  for (const ClusterJson& id : object.at(name).as_array())
+    out += (out.empty() ? "" : ",") + std::to_string(id.to_number<uint64_t>());
+  return out;
+}
+
+// Nodes of earlier releases have no slots.
+uint64_t slots_of(const ClusterJson& node) {
+  return node.as_object().contains("slots") ? count_in(node, "slots") : 0;
+}
+
+// Of the member "coding", which a cluster has once it has used erasure coding.
+uint64_t coding_count_in(const ClusterJson& cluster, std::string_view name) {
+  return cluster.as_object().contains("coding") ? count_in(cluster.at("coding"), name) : 0;
+}
+
+std::string progress_of_slots(const ClusterJson& cluster) {
+  const uint64_t slots = coding_count_in(cluster, "moving_slots");
+  if (slots == 0) return {};
+  return fmt::format("{} slots to move, {} fragments to copy\n", slots,
+                     coding_count_in(cluster, "fragments_to_restore"));
+}
+
+// Only of nodes without replicas and slots, as the moves of those have lines of their own.
+std::string removal_waits(const ClusterJson& cluster) {
+  std::string out;
+  for (const ClusterJson& node : cluster.at("nodes").as_array()) {
+    if (node.as_object().contains("removal_waits") &&
+        count_in(node, "replicas") + slots_of(node) == 0)
+      out += "Waiting: " + text_in(node, "removal_waits") + "\n";
+  }
+  return out;
+}
+
+void print_nodes(const ClusterJson& cluster) {
+  constexpr std::string_view kRow = "{:>4}  {:<14} {:>8} {:>7} {:>5} {:>10} {:>10}  {:<21} {}\n";
+  fmt::print(kRow, "node", "state", "replicas", "leaders", "slots", "objects", "free", "peer",
+             "zone");
+  for (const ClusterJson& node : cluster.at("nodes").as_array()) {
+    const bool up = node.at("up").as_bool();
+    fmt::print(kRow, count_in(node, "id"), text_in(node, "state") + (up ? "" : ", down"),
+               count_in(node, "replicas"), count_in(node, "leaders"), slots_of(node),
+               format_bytes(count_in(node, "bytes")),
+               up ? format_bytes(count_in(node, "free_bytes")) : "-", text_in(node, "peer"),
+               text_in(node, "zone"));
+  }
+  if (cluster.as_object().contains("catalogue_copies") &&
+      count_in(cluster, "catalogue_copies") > count_in(cluster, "copies")) {
+    fmt::print("Copies of shard 0, the catalogue: {}.\n", count_in(cluster, "catalogue_copies"));
+  }
+  fmt::print("Copies of each shard: {} (replicas: {}). Balancing is {}.\n{}\n{}{}",
+             count_in(cluster, "copies"), count_in(cluster, "replicas"),
+             cluster.at("balance").as_bool() ? "on" : "off", progress_of_moves(cluster),
+             progress_of_slots(cluster) + removal_waits(cluster), warnings_of(cluster));
+}
+
+void print_plan(const ClusterJson& cluster) {
+  for (const ClusterJson& move : cluster.at("planned").as_array()) {
+    fmt::print("shard {}: nodes {} -> {}, {} ({})\n", count_in(move, "shard"), ids_in(move, "from"),
+               ids_in(move, "to"), format_bytes(count_in(move, "bytes")), text_in(move, "reason"));
+  }
+  fmt::print("{}\n{}Nothing was changed.\n", progress_of_moves(cluster), warnings_of(cluster));
+}
+
+// A shard that is between two leaders is missing from the plan.
+Result<bool> is_at_rest(const ClusterJson& cluster) {
+  return count_in(cluster, "moves_left") == 0 &&
+         std::ranges::none_of(cluster.at("shards").as_array(), [](const ClusterJson& shard) {
+           return count_in(shard, "leader") == 0;
+         });
+}
+
+Status await_cluster(Runtime& runtime, const Settings& settings, const Awaited& awaited) {
+  ProgressLines progress(runtime);
+  const auto step = [&](const ClusterJson& cluster) -> Result<bool> {
+    DRUMLIN_ASSIGN(const bool done, awaited(cluster));
+    if (done) {
+      fmt::print("{}", warnings_of(cluster));
+    } else if (count_in(cluster, "moves_left") == 0) {
+      progress.show(progress_of_slots(cluster) + removal_waits(cluster) + warnings_of(cluster));
+    } else {
+      progress.show(progress_of_moves(cluster) + "\n" + progress_of_slots(cluster) +
+                    warnings_of(cluster));
+    }
+    return done;
+  };
+  return await_answer(runtime, settings, "/v1/cluster", kClusterPoll, step);
+}
+
+int send_request(Runtime& runtime, const Settings& settings, std::string_view method,
+                 const std::string& target, bool json, const ReportAnswer& report) {
+  const auto answer = ask_api(runtime, settings, method, target);
+  if (!answer.ok()) return print_error(answer.status());
+  if (json) {
+    fmt::print("{}", *answer);
+    return 0;
+  }
+  const Status done = report(runtime, boost::json::parse(*answer));
+  return done.ok() ? 0 : print_error(done);
+}
+
+// False: the answer names no cost.
+bool print_cost(const ClusterJson& answer) {
+  const ClusterJson* const cost = answer.as_object().if_contains("cost");
+  if (cost == nullptr) return false;
+  for (const ClusterJson& sentence : cost->as_array())
+    fmt::print("Cost: {}\n", std::string_view(sentence.as_string()));
+  std::fflush(stdout);
+  return true;
+}
+
+struct ClusterCommand {
+  std::string method;
+  std::string target;
+  std::function<void(const ClusterJson&)> accepted;
+  Awaited awaited = nullptr;
+  std::string finished = {};
+  bool costly = false;
+};
+
+int run_cluster_command(const Settings& settings, const ClusterCommand& command,
+                        ClusterOutput output) {
+  const auto report = [&](Runtime& runtime, const ClusterJson& answer) -> Status {
+    command.accepted(answer);
+    if (!command.awaited || output.no_wait) return {};
+    DRUMLIN_TRY(await_cluster(runtime, settings, command.awaited));
+    fmt::print("{}\n", command.finished);
+    return {};
+  };
+  if (command.costly)
+    return run_costly_request(settings, command.method, command.target, output, report);
+  return run_request(settings, command.method, command.target, output.json, report);
+}
+
+std::function<void(const ClusterJson&)> saying(std::string line) {
+  return [line = std::move(line)](const ClusterJson& /*cluster*/) { fmt::print("{}\n", line); };
+}
+
+}  // namespace
+
+uint64_t count_in(const ClusterJson& object, std::string_view name) {
+  return object.at(name).to_number<uint64_t>();
+}
+
+std::string text_in(const ClusterJson& object, std::string_view name) {
+  return std::string(object.at(name).as_string());
+}
+
+std::string warnings_of(const ClusterJson& object) {
+  std::string out;
+  for (const ClusterJson& warning : object.at("warnings").as_array())
+    out += "Warning: " + std::string(warning.as_string()) + "\n";
+  return out;
+}
+
+int run_request(const Settings& settings, std::string_view method, const std::string& target,
+                bool json, const ReportAnswer& report) {
+  return run_client([&](Runtime& runtime) {
+    return send_request(runtime, settings, method, target, json, report);
+  });
+}
+
+int run_costly_request(const Settings& settings, std::string_view method, const std::string& target,
+                       ClusterOutput output, const ReportAnswer& report) {
+  const std::string estimate =
+      target + (target.find('?') == std::string::npos ? "?" : "&") + "dry-run";
+  if (output.dry_run) {
+    return run_request(
+        settings, method, estimate, output.json,
+        [](Runtime& /*runtime*/, const ClusterJson& answer) {
+          if (!print_cost(answer))
+            fmt::print("This loses no data, and the cluster survives as much as now.\n");
+          fmt::print("Nothing was changed.\n");
+          return Status();
+        });
+  }
+  return run_client([&](Runtime& runtime) {
+    if (!output.json) {
+      // Earlier releases know no dry run. Any other error is that of the request itself.
+      const auto answer = ask_api(runtime, settings, method, estimate);
+      if (answer.ok()) print_cost(boost::json::parse(*answer));
+    }
+    return send_request(runtime, settings, method, target, output.json, report);
+  });
+}
+
+Status await_answer(Runtime& runtime, const Settings& settings, std::string_view target,
+                    Duration interval, const Awaited& awaited) {
+  fmt::print("Ctrl-C ends this command, not the work.\n");
+  std::fflush(stdout);
+  Instant give_up = after(runtime.clock(), kNodePatience);
+  for (;;) {
+    const auto answer = ask_api(runtime, settings, "GET", target);
+    if (!answer.ok() && runtime.clock().now() >= give_up) return answer.status();
+    if (answer.ok()) {
+      DRUMLIN_ASSIGN(const bool done, awaited(boost::json::parse(*answer)));
+      if (done) return {};
+      give_up = after(runtime.clock(), kNodePatience);
+    }
+    DRUMLIN_TRY(runtime.sleep_for(interval));
+  }
+}
+
+void ProgressLines::show(const std::string& lines) {
+  if (lines == shown_ || runtime_.clock().now() < next_) return;
+  shown_ = lines;
+  fmt::print("{}", lines);
+  std::fflush(stdout);
+  next_ = after(runtime_.clock(), kProgressInterval);
+}
+
+std::string progress_of_moves(const ClusterJson& cluster) {
+  const uint64_t seconds = count_in(cluster, "seconds_left");
+  if (count_in(cluster, "moves_left") == 0) return "No shard is moving.";
+  return fmt::format(
+      "{} shards to move, {} to copy, about {}", count_in(cluster, "moves_left"),
+      format_bytes(count_in(cluster, "bytes_left")),
+      seconds < 120 ? fmt::format("{} s", seconds) : fmt::format("{} min", seconds / 60));
+}
+
+int run_admin_cluster(const Settings& settings, bool json) {
+  return run_cluster_command(settings, {"GET", "/v1/cluster", print_nodes}, {json});
+}
+
+int run_admin_token(const Settings& settings, uint64_t lifetime_s, bool json) {
+  const auto print = [](const ClusterJson& answer) {
+    Endpoint member = Endpoint::parse(text_in(answer, "join")).value();
+    if (node::is_wildcard(member.host)) member.host = "THIS_HOST";
+    fmt::print(
+        "One node can join with this token, within {} s. Start it with --data DIR and:\n"
+        "  drumlin server --join {} --token {}\n",
+        count_in(answer, "lifetime_s"), member.to_string(), text_in(answer, "token"));
+  };
+  return run_cluster_command(
+      settings, {"POST", fmt::format("/v1/cluster/tokens?lifetime={}", lifetime_s), print}, {json});
+}
+
+int run_admin_drain(const Settings& settings, uint64_t node, ClusterOutput output) {
+  const Awaited is_empty = [node](const ClusterJson& cluster) -> Result<bool> {
+    for (const ClusterJson& each : cluster.at("nodes").as_array()) {
+      if (count_in(each, "id") != node) continue;
+      if (text_in(each, "state") != "draining")
+        return Status(Code::kAborted, fmt::format("node {} was resumed meanwhile", node));
+      // The slots of a shard are unknown until its leader has counted them.
+      return count_in(each, "replicas") == 0 && slots_of(each) == 0 &&
+             coding_count_in(cluster, "uncounted_shards") == 0 &&
+             !each.as_object().contains("removal_waits");
+    }
+    return true;
+  };
+  return run_cluster_command(
+      settings,
+      {"POST", fmt::format("/v1/cluster/nodes/{}/drain", node),
+       saying(
+           fmt::format("Node {0} is being emptied; `drumlin admin resume {0}` undoes that.", node)),
+       is_empty, fmt::format("Node {0} is empty. Next: drumlin admin remove {0}", node),
+       /*costly=*/true},
+      output);
+}
+
+int run_admin_resume(const Settings& settings, uint64_t node, bool json) {
+  return run_cluster_command(settings,
+                             {"POST", fmt::format("/v1/cluster/nodes/{}/resume", node),
+                              saying(fmt::format("Node {} is not being drained.", node))},
+                             {json});
+}
+
+int run_admin_remove(const Settings& settings, uint64_t node, bool json) {
+  return run_cluster_command(
+      settings,
+      {"DELETE", fmt::format("/v1/cluster/nodes/{}", node),
+       saying(fmt::format("Node {} is removed, and stops. Wipe its disk, which still has keys.",
+                          node))},
+      {json});
+}
+
+int run_admin_replicas(const Settings& settings, uint64_t count, ClusterOutput output) {
+  const auto print = [count](const ClusterJson& cluster) {
+    fmt::print("Copies of each shard from now on: {}.\n", count_in(cluster, "copies"));
+    if (count == 1) fmt::print("With one copy, the loss of any disk loses data.\n");
+  };
+  return run_cluster_command(settings,
+                             {"POST", fmt::format("/v1/cluster/replicas?count={}", count), print,
+                              is_at_rest, "No shard is moving any more.", /*costly=*/true},
+                             output);
+}
+
+int run_admin_move(const Settings& settings, uint64_t shard, uint64_t from, uint64_t to,
+                   ClusterOutput output) {
+  const Awaited has_moved = [shard, to](const ClusterJson& cluster) -> Result<bool> {
+    const bool moving = std::ranges::any_of(
+        cluster.at("moving").as_array(),
+        [&](const ClusterJson& move) { return count_in(move, "shard") == shard; });
+    const auto& holders = cluster.at("shards").at(shard).at("holders").as_array();
+    if (moving || std::ranges::count(holders, ClusterJson(to)) > 0) return !moving;
+    return Status(Code::kAborted,
+                  fmt::format("the move was cancelled: node {} is down, full or drained", to));
+  };
+  return run_cluster_command(
+      settings,
+      {"POST", fmt::format("/v1/cluster/moves?shard={}&from={}&to={}", shard, from, to),
+       saying(fmt::format("Shard {} moves from node {} to node {}.", shard, from, to)), has_moved,
+       "It has moved, and stays there until the next `drumlin admin balance`."},
+      output);
+}
+
+int run_admin_balance(const Settings& settings, const std::string& mode, ClusterOutput output) {
+  ClusterCommand command{"POST", "/v1/cluster/balance", saying("Balancing is on."), is_at_rest,
+                         "No shard is moving any more."};
+  if (mode != "on") {
+    command = {"POST", command.target + "?" + mode,
+               mode == "off" ? saying("Balancing is off. Drains and repairs go on.") : print_plan};
+  }
+  return run_cluster_command(settings, command, output);
+}
+
+}  // namespace drumlin::cli

@@ -1,0 +1,169 @@
+// `drumlin admin drive`.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <boost/json.hpp>
+#include <utility>
+
+#include "base/text/uri.h"
+#include "cli/admin/capacity.h"
+#include "cli/api_call.h"
+#include "cli/shell/units.h"
+
+namespace drumlin::cli {
+namespace {
+
+constexpr Duration kDrivePoll = 300ms;
+constexpr Duration kFileCountInterval = 2s;
+constexpr int kFileCountShare = 10;  // counting takes at most this fraction of the time
+constexpr Duration kStuckDrive = 60s;
+
+// The node may have to read all directories of a large hard disk before it answers.
+Settings with_time_for_listing(Settings settings) {
+  settings.config.limits.request_timeout = 1h;
+  return settings;
+}
+
+std::string bytes_or_dash(const ClusterJson& drive, std::string_view name) {
+  return drive.as_object().contains(name) ? format_bytes(count_in(drive, name)) : "-";
+}
+
+void print_drives(const ClusterJson& node) {
+  constexpr std::string_view kRow = "{:<16}  {:<10} {:>9} {:>10} {:>10} {:>10}  {}\n";
+  fmt::print(kRow, "drive", "state", "files", "in files", "free", "size", "path");
+  for (const ClusterJson& drive : node.at("drives").as_array()) {
+    const std::string id = drive.at("system").as_bool() ? "system" : text_in(drive, "id");
+    fmt::print(kRow, id.empty() ? "-" : id, text_in(drive, "state"),
+               drive.as_object().contains("files") ? std::to_string(count_in(drive, "files")) : "-",
+               bytes_or_dash(drive, "file_bytes"), bytes_or_dash(drive, "free_bytes"),
+               bytes_or_dash(drive, "total_bytes"), text_in(drive, "path"));
+  }
+  if (node.at("moving_files").as_bool()) fmt::print("Files are moving between the drives.\n");
+  if (node.at("refilling").as_bool())
+    fmt::print("The node looks for copies that it lacks, and fetches them from other nodes.\n");
+  if (const uint64_t bodies = count_in(node, "bodies_in_segments"); bodies > 0)
+    fmt::print("{} large bodies are still to move from segments to files.\n", bodies);
+  fmt::print("{}", warnings_of(node));
+}
+
+// Null: the node has no drive with this value in that field, and in that state if one is given.
+const ClusterJson* find_drive(const ClusterJson& node, std::string_view field,
+                              std::string_view value, std::string_view state = {}) {
+  for (const ClusterJson& drive : node.at("drives").as_array()) {
+    if (text_in(drive, field) == value && (state.empty() || text_in(drive, "state") == state))
+      return &drive;
+  }
+  return nullptr;
+}
+
+// Follows a drive until the node has emptied and forgotten it.
+class DriveRemoval {
+ public:
+  DriveRemoval(Runtime& runtime, const Settings& settings, std::string id)
+      : runtime_(runtime), settings_(settings), id_(std::move(id)), progress_(runtime) {}
+
+  Result<bool> is_done(const ClusterJson& node) {
+    const ClusterJson* const drive = find_drive(node, "id", id_);
+    if (drive == nullptr) return true;
+    const std::string state = text_in(*drive, "state");
+    if (state == "active") return Status(Code::kAborted, "the drive was added again meanwhile");
+    if (state == "failed" || state == "missing") {
+      return Status(
+          Code::kAborted,
+          fmt::format("the drive is {} now, and was not empty: bring it back, or run this "
+                      "command again to give up its files",
+                      state));
+    }
+    if (state == "stalled") progress_.show("The drive does not respond.\n");
+    if (state == "draining" && runtime_.clock().now() >= count_again_) show_files();
+    return false;
+  }
+
+ private:
+  void show_files() {
+    const Instant began = runtime_.clock().now();
+    const auto answer = ask_api(runtime_, settings_, "GET", "/v1/drives?count");
+    const Instant now = runtime_.clock().now();
+    count_again_ = now + std::max(kFileCountInterval, (now - began) * kFileCountShare);
+    if (!answer.ok()) return;
+    const ClusterJson node = boost::json::parse(*answer);
+    const ClusterJson* const drive = find_drive(node, "id", id_);
+    if (drive == nullptr || !drive->as_object().contains("files")) return;
+    const uint64_t files = count_in(*drive, "files");
+    if (std::exchange(files_, files) != files) moved_at_ = now;
+    progress_.show(
+        fmt::format("{} files to move, {}\n{}", files, format_bytes(count_in(*drive, "file_bytes")),
+                    now - moved_at_ < kStuckDrive
+                        ? ""
+                        : "None has moved for a minute: the other drives may be full, or a file "
+                          "is damaged. See the node's log.\n"));
+  }
+
+  Runtime& runtime_;
+  const Settings& settings_;
+  const std::string id_;
+  ProgressLines progress_;
+  Instant count_again_{};
+  uint64_t files_ = UINT64_MAX;
+  Instant moved_at_{};
+};
+
+Status finish_removal(Runtime& runtime, const Settings& settings, const ClusterJson& node,
+                      std::string_view name, bool no_wait) {
+  while (name.size() > 1 && name.ends_with('/'))
+    name.remove_suffix(1);
+  const ClusterJson* const drive =
+      find_drive(node, name.starts_with('/') ? "path" : "id", name, "draining");
+  if (drive == nullptr) {
+    fmt::print(
+        "The drive is removed. Its files are rebuilt if other nodes have their bodies. Keep it "
+        "until they are:\n`drumlin admin drive add --adopt PATH` takes its files back.\n");
+  } else {
+    fmt::print("{0} is being emptied; `drumlin admin drive add {0}` undoes that.\n",
+               text_in(*drive, "path"));
+    if (no_wait) return {};
+    DriveRemoval removal(runtime, settings, text_in(*drive, "id"));
+    DRUMLIN_TRY(await_answer(runtime, settings, "/v1/drives", kDrivePoll,
+                             [&](const ClusterJson& now) { return removal.is_done(now); }));
+    fmt::print("The drive is empty and removed.\n");
+  }
+  fmt::print("Unless another drive takes its place, take its path out of storage.drives.\n");
+  return {};
+}
+
+}  // namespace
+
+int run_admin_drive_list(const Settings& settings, bool json) {
+  return run_request(settings, "GET", "/v1/drives?count", json,
+                     [](Runtime& /*runtime*/, const ClusterJson& node) {
+                       print_drives(node);
+                       return Status();
+                     });
+}
+
+int run_admin_drive_add(const Settings& settings, const std::string& path, bool adopt, bool json) {
+  const std::string target = "/v1/drives?path=" + percent_encode(path) + (adopt ? "&adopt" : "");
+  return run_request(
+      adopt ? with_time_for_listing(settings) : settings, "POST", target, json,
+      [&](Runtime& /*runtime*/, const ClusterJson& node) {
+        fmt::print("Node {} uses {} from now on, also after restarts.\n{}{}",
+                   count_in(node, "node"), path,
+                   adopt ? "Its files restore what the cluster lacks, and are deleted only when "
+                           "their shards confirm that they are not needed.\n"
+                         : "",
+                   warnings_of(node));
+        return Status();
+      });
+}
+
+int run_admin_drive_remove(const Settings& settings, const std::string& drive, bool force,
+                           ClusterOutput output) {
+  const std::string target =
+      fmt::format("/v1/drives?drive={}{}", percent_encode(drive), force ? "&force" : "");
+  return run_costly_request(with_time_for_listing(settings), "DELETE", target, output,
+                            [&](Runtime& runtime, const ClusterJson& node) {
+                              return finish_removal(runtime, settings, node, drive, output.no_wait);
+                            });
+}
+
+}  // namespace drumlin::cli

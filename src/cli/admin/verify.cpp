@@ -1,0 +1,145 @@
+// `drumlin admin verify` and `repair`.
+#include <fmt/format.h>
+
+#include <boost/json/parse.hpp>
+#include <boost/json/value.hpp>
+#include <cstdio>
+
+#include "cli/admin/admin.h"
+#include "cli/api_call.h"
+#include "cli/health/doctor.h"
+#include "cli/shell/units.h"
+#include "node/health/verification.h"
+
+namespace drumlin::cli {
+namespace {
+
+namespace json = boost::json;
+
+constexpr Duration kLook = 200ms;
+
+std::string wrong_of(const json::object& report) {
+  return std::string(report.at("wrong").as_string());
+}
+
+void print_progress(const json::object& report) {
+  const auto number = [&](const char* name) { return report.at(name).to_number<uint64_t>(); };
+  std::string line = fmt::format("{} of {} shards", number("shards_done"), number("shards"));
+  if (report.at("deep").as_bool()) {
+    line += fmt::format(", all bytes of {} of {} read ({} MiB)", number("read_shards"),
+                        number("shards"), number("read_bytes") >> 20);
+  }
+  if (report.at("repair").as_bool()) {
+    line += fmt::format(", {} large bodies and {} shards are not whole ",
+                        number("incomplete_bodies"), number("lost_shards"));
+  }
+  fmt::print(stderr, "\r{}", line);
+  std::fflush(stderr);
+}
+
+// Nodes of earlier releases leave some fields out.
+uint64_t optional_count(const json::object& report, const char* name) {
+  const json::value* const count = report.if_contains(name);
+  return count == nullptr ? 0 : count->to_number<uint64_t>();
+}
+
+json::array optional_list(const json::object& report, const char* name) {
+  const json::value* const list = report.if_contains(name);
+  return list == nullptr ? json::array() : list->as_array();
+}
+
+void print_objects(const json::object& report, const char* name) {
+  const json::array objects = optional_list(report, name);
+  for (const json::value& object : objects)
+    fmt::print("  {}\n", name_for_terminal(object.as_string()));
+}
+
+void print_coded(const json::object& report) {
+  if (const uint64_t bodies = optional_count(report, "unreadable_bodies"); bodies > 0) {
+    fmt::print(
+        "coded bodies with too few fragments: {} (start all nodes, mount all drives, and adopt "
+        "those "
+        "of former nodes; only if none is left, upload the objects again, or delete them)\n",
+        bodies);
+    print_objects(report, "unreadable_objects");
+  }
+  if (const uint64_t bodies = optional_count(report, "incomplete_coded_bodies"); bodies > 0) {
+    fmt::print("coded bodies that can be read, but lack a fragment here: {} ({})\n", bodies,
+               report.at("repair").as_bool()
+                   ? "they cannot be rebuilt now: see `drumlin admin status`"
+                   : "`drumlin admin repair` waits until they are rebuilt");
+    print_objects(report, "incomplete_coded_objects");
+  }
+  if (const uint64_t bodies = optional_count(report, "degraded_bodies"); bodies > 0)
+    fmt::print("coded bodies that can be read, but lack a fragment on another node: {}\n", bodies);
+}
+
+void print_verified(const json::object& report) {
+  const auto number = [&](const char* name) { return report.at(name).to_number<uint64_t>(); };
+  const bool repair = report.at("repair").as_bool();
+  fmt::print("shards looked at: {}\n", number("shards_done"));
+  if (number("lost_shards") > 0) {
+    fmt::print("shards that lack something here: {} (see `drumlin admin status`)\n",
+               number("lost_shards"));
+  }
+  fmt::print("large bodies with bytes missing here: {}{}\n", number("incomplete_bodies"),
+             number("incomplete_bodies") == 0 ? ""
+             : repair                         ? " (no other node gives them now)"
+                                              : " (`drumlin admin repair` fetches them)");
+  print_objects(report, "incomplete_objects");
+  print_coded(report);
+  fmt::print("large bodies that nobody needs any more: {} (they go by themselves)\n",
+             number("orphaned_bodies"));
+  fmt::print("large bodies that are coming in, or were given up: {}\n", number("drafts"));
+  if (report.at("deep").as_bool()) {
+    fmt::print("read: {} values, {} bytes; damaged: {}, of which {} are whole again\n",
+               number("read_rows"), number("read_bytes"), number("damaged"), number("mended"));
+  }
+  for (const json::value& object : report.at("damaged_objects").as_array()) {
+    const std::string name(object.as_string());
+    fmt::print("{} is damaged, and there is no good copy: {}\n", name_for_terminal(name),
+               name.ends_with("an earlier version")   ? "delete the version that cannot be read"
+               : name.ends_with("waits for a backup") ? "the next backup releases it"
+                                                      : "upload it again");
+  }
+  const json::array unchecked = optional_list(report, "unchecked");
+  for (const json::value& what : unchecked)
+    fmt::print("NOT checked: {}\n", name_for_terminal(what.as_string()));
+  if (!wrong_of(report).empty()) fmt::print("WRONG: {}\n", wrong_of(report));
+}
+
+int verify(Runtime& runtime, const Settings& settings, const std::string& target, bool as_json) {
+  auto answer = ask_api(runtime, settings, "POST", target);
+  RestartDetector node;
+  for (;;) {
+    if (!answer.ok()) return print_error(answer.status());
+    const json::value parsed = json::parse(*answer);
+    const json::object& report = parsed.as_object();
+    const Status still = node.check(report.at("boot").to_number<uint64_t>());
+    if (!still.ok()) return print_error(still);
+    const bool running = report.at("running").as_bool();
+    if (!as_json) print_progress(report);
+    if (!running) {
+      if (!as_json) fmt::print(stderr, "\n");
+      if (as_json) std::fputs(answer->c_str(), stdout);
+      if (!as_json) print_verified(report);
+      const node::health::Conditions found = node::health::judge_verification(report);
+      if (!as_json) fmt::print("{}", conditions_text(found, /*name_nodes=*/false));
+      return node::health::is_healthy(found) ? 0 : 1;
+    }
+    if (!runtime.sleep_for(kLook).ok()) return 1;
+    answer = ask_api(runtime, settings, "GET", "/v1/verify");
+  }
+}
+
+}  // namespace
+
+int run_admin_verify(const Settings& settings, bool deep, bool repair, bool as_json) {
+  return run_client([&](Runtime& runtime) {
+    const std::string target = std::string("/v1/verify") + (deep ? "?deep" : "") +
+                               (repair ? deep ? "&repair" : "?repair" : "");
+    return verify(runtime, settings, target, as_json);
+  });
+}
+
+}  // namespace drumlin::cli

@@ -1,0 +1,124 @@
+#include "cli/health/doctor.h"
+
+#include <fmt/format.h>
+
+#include <boost/json.hpp>
+
+#include "cli/admin/cluster.h"
+#include "cli/api_call.h"
+#include "host/operator.h"
+#include "observe/escape.h"
+
+namespace drumlin::cli {
+namespace {
+
+constexpr Duration kCanStopInterval = 500ms;
+constexpr Duration kAskedNodePatience = 20s;  // the node that is asked may be starting
+
+int print_failure(const Status& failed) {
+  if (!failed.is(Code::kNotFound)) return print_error(failed);
+  return print_error({Code::kUnsupported,
+                      "this node runs an earlier release: ask one that is upgraded, or use "
+                      "`drumlin admin status`"});
+}
+
+std::string verdict_text(const boost::json::value& verdict) {
+  const uint64_t id = count_in(verdict, "node");
+  if (verdict.at("can_stop").as_bool()) return fmt::format("Node {} can stop.\n", id);
+  std::string out = fmt::format("Node {} cannot stop{}:\n", id,
+                                verdict.at("waiting_helps").as_bool() ? " now" : " unnoticed");
+  for (const boost::json::value& obstacle : verdict.at("obstacles").as_array())
+    out += fmt::format("  {}\n", std::string_view(obstacle.as_string()));
+  return out;
+}
+
+int ask_can_stop(Runtime& runtime, const Settings& settings, const CanStopFlags& flags, bool json) {
+  const std::string target =
+      flags.node == 0 ? "/v1/can-stop" : fmt::format("/v1/can-stop?node={}", flags.node);
+  ProgressLines progress(runtime);
+  Duration pause = std::chrono::seconds(flags.delay_s);
+  Instant give_up = after(runtime.clock(), pause + kAskedNodePatience);
+  for (; runtime.sleep_for(pause).ok(); pause = kCanStopInterval) {
+    const auto answer = ask_api(runtime, settings, "GET", target);
+    if (!answer.ok()) {
+      if (flags.wait && answer.is(Code::kUnavailable) && runtime.clock().now() < give_up) continue;
+      return print_failure(answer.status());
+    }
+    give_up = after(runtime.clock(), kAskedNodePatience);
+    const boost::json::value verdict = boost::json::parse(*answer);
+    const bool can_stop = verdict.at("can_stop").as_bool();
+    if (can_stop || !flags.wait || !verdict.at("waiting_helps").as_bool()) {
+      fmt::print("{}", json ? *answer : verdict_text(verdict));
+      return can_stop ? 0 : 1;
+    }
+    if (!json) progress.show(verdict_text(verdict));
+  }
+  return 1;
+}
+
+}  // namespace
+
+std::string conditions_text(const node::health::Conditions& conditions, bool name_nodes) {
+  std::string out;
+  for (const node::health::Condition& each : conditions) {
+    std::string severity(name_of(each.severity));
+    severity.front() = static_cast<char>(severity.front() - 'a' + 'A');
+    out += fmt::format("{}: {} [{}{}]\n  clients notice: {}\n  next: {}\n", severity, each.cause,
+                       each.id, name_nodes ? ", " + node::health::nodes_text(each.nodes) : "",
+                       each.effect, each.next);
+  }
+  return observe::escape_controls(out);
+}
+
+std::string health_in_status(const boost::json::object& status) {
+  const boost::json::value* const list = status.if_contains("conditions");
+  if (list == nullptr) {
+    return (status.contains("warnings") ? warnings_of(status) : "") +
+           "This node runs an earlier release: its own `drumlin admin status` shows more.\n";
+  }
+  const auto conditions = node::health::conditions_from_json(*list);
+  if (!conditions.ok()) return conditions.status().message() + "\n";
+  return conditions_text(*conditions, /*name_nodes=*/false) +
+         (node::health::is_healthy(*conditions) ? "This node sees no problem. " : "") +
+         "`drumlin admin doctor` checks all nodes.\n";
+}
+
+int run_admin_doctor(const Settings& settings, const std::string& bundle, bool json) {
+  return run_client([&](Runtime& runtime) {
+    const auto answer =
+        ask_api(runtime, settings, "GET", bundle.empty() ? "/v1/health" : "/v1/health/bundle");
+    if (!answer.ok()) return print_failure(answer.status());
+    boost::json::value health = boost::json::parse(*answer);
+    boost::json::array& nodes = health.at("nodes").as_array();
+    for (boost::json::value& node : nodes)
+      node.as_object().erase("details");
+    const bool healthy = health.at("healthy").as_bool();
+    if (json) {
+      fmt::print("{}\n", boost::json::serialize(health));
+    } else {
+      const auto conditions = node::health::conditions_from_json(health.at("conditions"));
+      if (!conditions.ok()) return print_error(conditions.status());
+      fmt::print("{}", conditions_text(*conditions, /*name_nodes=*/true));
+      fmt::print("{}\n", healthy ? fmt::format("The cluster is healthy: {} checked.",
+                                               node::health::counted(nodes.size(), "node", "nodes"))
+                                 : "The cluster is NOT healthy.");
+    }
+    if (!bundle.empty()) {
+      Status written;
+      runtime.offload([&] {
+        written = host::write_private_file(host::absolute_path(bundle), *answer,
+                                           host::Existing::kReplace);
+      });
+      if (!written.ok()) return print_error(written.with_context("--bundle"));
+      fmt::print(stderr, "Wrote {}. It has no secrets, but addresses and names of objects.\n",
+                 bundle);
+    }
+    return healthy ? 0 : 1;
+  });
+}
+
+int run_admin_can_stop(const Settings& settings, const CanStopFlags& flags, bool json) {
+  return run_client([&](Runtime& runtime) { return ask_can_stop(runtime, settings, flags, json); });
+}
+
+}  // namespace drumlin::cli
