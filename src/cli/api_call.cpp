@@ -79,6 +79,12 @@ Result<std::string> ask_api(Runtime& runtime, const Settings& settings, std::str
   return std::move(answer.body);
 }
 
+Result<json::object> ask_json(Runtime& runtime, const Settings& settings, std::string_view method,
+                              std::string_view target, std::string_view body) {
+  DRUMLIN_ASSIGN(const std::string answer, ask_api(runtime, settings, method, target, body));
+  return std::move(json::parse(answer).as_object());
+}
+
 int print_error(const Status& status) {
   std::fprintf(stderr, "drumlin: %s\n", observe::escape_controls(status.message()).c_str());
   return 1;
@@ -110,6 +116,35 @@ int run_client(const std::function<int(Runtime&)>& command) {
     }
     if (!ended->code) std::fprintf(stderr, "\ndrumlin: interrupted; what the node does goes on\n");
     return ended->code.value_or(kInterrupted);
+  });
+}
+
+int run_steps(const std::function<Status(Runtime&)>& command) {
+  return run_client([&](Runtime& runtime) {
+    const Status done = command(runtime);
+    return done.ok() ? 0 : print_error(done);
+  });
+}
+
+int ask_and_print(const Settings& settings, const ApiRequest& request, bool as_json,
+                  const std::function<void(const json::object&)>& print) {
+  return run_steps([&](Runtime& runtime) -> Status {
+    DRUMLIN_ASSIGN(const std::string answer,
+                   ask_api(runtime, settings, request.method, request.target, request.body));
+    if (as_json) {
+      fmt::print("{}", answer);
+    } else {
+      print(json::parse(answer).as_object());
+    }
+    return {};
+  });
+}
+
+int ask_and_confirm(const Settings& settings, const ApiRequest& request, const std::string& done) {
+  return run_steps([&](Runtime& runtime) -> Status {
+    DRUMLIN_TRY(ask_api(runtime, settings, request.method, request.target, request.body).status());
+    fmt::print("{}\n", done);
+    return {};
   });
 }
 

@@ -3,9 +3,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <boost/json/parse.hpp>
-#include <boost/json/serialize.hpp>
-#include <boost/json/value.hpp>
 #include <cstdio>
 #include <functional>
 #include <map>
@@ -18,15 +15,9 @@
 namespace drumlin::cli {
 namespace {
 
-namespace json = boost::json;
-
-std::string text(const json::value& v) {
-  return std::string(v.as_string());
-}
-
 // An address that the configuration does not name is ":0".
 std::string address(const json::object& member, const char* name) {
-  const std::string known = text(member.at(name));
+  const std::string known = text_in(member, name);
   return known == ":0" ? "-" : known;
 }
 
@@ -41,8 +32,8 @@ void print_members(const json::array& members) {
              width, "connected");
   for (const json::value& item : members) {
     const json::object& m = item.as_object();
-    fmt::print("{:>4}  {:<{}}  {:<{}}  {:<{}}  {}\n", m.at("id").to_number<uint64_t>(),
-               address(m, "peer"), width, address(m, "s3"), width, address(m, "api"), width,
+    fmt::print("{:>4}  {:<{}}  {:<{}}  {:<{}}  {}\n", count_in(m, "id"), address(m, "peer"), width,
+               address(m, "s3"), width, address(m, "api"), width,
                m.at("connected").as_bool() ? "yes" : "NO");
   }
 }
@@ -54,7 +45,7 @@ void print_clocks(const json::object& clock) {
   fmt::print("clock: this node {:+.3f} s", clock.at("offset_s").to_number<double>());
   for (const json::value& item : peers) {
     const json::object& peer = item.as_object();
-    fmt::print(", node {} {:+.3f} s", peer.at("node").to_number<uint64_t>(),
+    fmt::print(", node {} {:+.3f} s", count_in(peer, "node"),
                peer.at("offset_s").to_number<double>());
   }
   fmt::print("{}\n",
@@ -63,19 +54,13 @@ void print_clocks(const json::object& clock) {
 
 void print_status(const json::object& status) {
   fmt::print("node {}   cluster {}   boot {}   incarnation {:016x}   {}\n",
-             status.at("node").to_number<uint64_t>(), text(status.at("cluster")),
-             status.at("boot").to_number<uint64_t>(),
-             status.at("incarnation").to_number<uint64_t>(),
+             count_in(status, "node"), text_in(status, "cluster"), count_in(status, "boot"),
+             count_in(status, "incarnation"),
              status.at("admitted").as_bool() ? "member" : "not yet a member");
-  if (const json::value* const version = status.if_contains("version")) {
-    fmt::print("drumlin {}\n", text(*version));
-  }
-  if (const json::value* const why = status.if_contains("why_not_ready")) {
-    fmt::print("NOT READY: {}\n", text(*why));
-  }
-  if (const json::value* const why = status.if_contains("degraded")) {
-    fmt::print("DEGRADED: {}\n", text(*why));
-  }
+  if (status.contains("version")) fmt::print("drumlin {}\n", text_in(status, "version"));
+  if (status.contains("why_not_ready"))
+    fmt::print("NOT READY: {}\n", text_in(status, "why_not_ready"));
+  if (status.contains("degraded")) fmt::print("DEGRADED: {}\n", text_in(status, "degraded"));
   if (const auto* const moves = status.if_contains("moves"))
     fmt::print("moving: {}\n", progress_of_moves(*moves));
   print_members(status.at("members").as_array());
@@ -84,10 +69,9 @@ void print_status(const json::object& status) {
   uint64_t lag = 0;
   for (const json::value& item : status.at("shards").as_array()) {
     const json::object& s = item.as_object();
-    ++roles[text(s.at("role"))];
-    if (s.at("leader").to_number<uint64_t>() == 0) ++leaderless;
-    lag =
-        std::max(lag, s.at("commit").to_number<uint64_t>() - s.at("applied").to_number<uint64_t>());
+    ++roles[text_in(s, "role")];
+    if (count_in(s, "leader") == 0) ++leaderless;
+    lag = std::max(lag, count_in(s, "commit") - count_in(s, "applied"));
   }
   fmt::print("\nshards here: {}", status.at("shards").as_array().size());
   for (const auto& [role, count] : roles)
@@ -95,15 +79,14 @@ void print_status(const json::object& status) {
   fmt::print("\nwithout a leader: {}   largest apply lag: {}\n", leaderless, lag);
   const json::object& wal = status.at("wal").as_object();
   fmt::print("log: {} bytes kept, durable to LSN {}, {} bytes queued\n",
-             wal.at("retained_bytes").to_number<uint64_t>(),
-             wal.at("durable_lsn").to_number<uint64_t>(),
-             wal.at("queued_bytes").to_number<uint64_t>());
+             count_in(wal, "retained_bytes"), count_in(wal, "durable_lsn"),
+             count_in(wal, "queued_bytes"));
   const json::object& disk = status.at("disk").as_object();
   const auto gib = [&](const char* name) {
-    return static_cast<double>(disk.at(name).to_number<uint64_t>()) / (1U << 30U);
+    return static_cast<double>(count_in(disk, name)) / (1U << 30U);
   };
   fmt::print("disk: {}, {:.1f} of {:.1f} GiB free, writes are refused below {:.1f} GiB\n",
-             text(disk.at("state")), gib("free_bytes"), gib("total_bytes"), gib("reserve_bytes"));
+             text_in(disk, "state"), gib("free_bytes"), gib("total_bytes"), gib("reserve_bytes"));
   if (disk.contains("body_room_bytes"))
     fmt::print("room for large bodies: {:.1f} GiB\n", gib("body_room_bytes"));
   if (const json::value* const clock = status.if_contains("clock"))
@@ -112,27 +95,27 @@ void print_status(const json::object& status) {
 }
 
 void print_wal(const json::object& wal) {
-  const auto number = [&](const char* name) { return wal.at(name).to_number<uint64_t>(); };
+  const auto number = [&](const char* name) { return count_in(wal, name); };
   fmt::print(
       "durable to LSN {}   {} records behind it wait   {} bytes queued   sync policy: {}\n\n",
       number("durable_lsn"), number("lag_records"), number("queued_bytes"),
-      text(wal.at("sync_policy")));
+      text_in(wal, "sync_policy"));
   fmt::print("{:<34} {:>20} {:>12} {:>10}\n", "file", "first LSN", "bytes", "needed");
   for (const json::value& item : wal.at("files").as_array()) {
     const json::object& file = item.as_object();
-    fmt::print("{:<34} {:>20} {:>12} {:>10}\n", text(file.at("path")),
-               file.at("first_lsn").to_number<uint64_t>(), file.at("bytes").to_number<uint64_t>(),
-               file.at("live_entries").to_number<uint64_t>());
+    fmt::print("{:<34} {:>20} {:>12} {:>10}\n", text_in(file, "path"), count_in(file, "first_lsn"),
+               count_in(file, "bytes"), count_in(file, "live_entries"));
   }
   fmt::print("{} bytes kept\n\nsyncs, with what each has written, since the node started:\n",
              number("retained_bytes"));
   uint64_t before = 0;
   for (const json::value& item : wal.at("sync_seconds").as_array()) {
     const json::object& bucket = item.as_object();
-    const auto count = bucket.at("count").to_number<uint64_t>();
+    const auto count = count_in(bucket, "count");
     const json::value& max = bucket.at("le");
-    const std::string bound =
-        max.is_string() ? text(max) : fmt::format("{:g} ms", 1000 * max.to_number<double>());
+    const std::string bound = max.is_string()
+                                  ? text_in(bucket, "le")
+                                  : fmt::format("{:g} ms", 1000 * max.to_number<double>());
     if (count > before) fmt::print("  up to {:>10}  {}\n", bound, count - before);
     before = count;
   }
@@ -173,7 +156,7 @@ int run_admin_wal_status(const Settings& settings, bool as_json) {
 
 int run_admin_migrations(const Settings& settings, bool as_json) {
   const auto print = [](const json::object& now) {
-    const auto number = [&](const char* name) { return now.at(name).to_number<uint64_t>(); };
+    const auto number = [&](const char* name) { return count_in(now, name); };
     if (number("shards_below") > 0) {
       fmt::print(
           "{} of {} shards are below feature level {}: they wait until all their nodes run this "
@@ -181,7 +164,7 @@ int run_admin_migrations(const Settings& settings, bool as_json) {
           number("shards_below"), number("shards"), number("known_feature_level"));
     }
     const uint64_t buckets = number("buckets_to_count");
-    const uint64_t bodies = now.contains("bodies_in_segments") ? number("bodies_in_segments") : 0;
+    const uint64_t bodies = optional_count(now, "bodies_in_segments");
     if (buckets + bodies == 0) fmt::print("there is nothing to migrate\n");
     if (buckets > 0)
       fmt::print("to do: count the objects of {} parts of buckets, in the background\n", buckets);

@@ -1,8 +1,6 @@
 // `drumlin admin audit verify`.
 #include <fmt/format.h>
 
-#include <boost/json.hpp>
-
 #include "audit/chain.h"
 #include "cli/admin/tenants.h"
 #include "cli/api_call.h"
@@ -12,18 +10,15 @@ namespace drumlin::cli {
 namespace {
 
 // `verdict`: as GET /v1/audit/verify answers.
-int report_audit(const boost::json::object& verdict, bool as_json) {
+int report_audit(const json::object& verdict, bool as_json) {
   const bool intact = verdict.at("intact").as_bool();
-  const auto text = [&](const char* name) {
-    return std::string_view(verdict.at(name).as_string());
-  };
   if (as_json) {
-    fmt::print("{}\n", boost::json::serialize(verdict));
+    fmt::print("{}\n", json::serialize(verdict));
   } else if (intact) {
-    fmt::print("intact: seq {} to {}, last hash {}\n", verdict.at("first").to_number<uint64_t>(),
-               verdict.at("last").to_number<uint64_t>(), text("hash"));
+    fmt::print("intact: seq {} to {}, last hash {}\n", count_in(verdict, "first"),
+               count_in(verdict, "last"), text_in(verdict, "hash"));
   } else {
-    fmt::print(stderr, "drumlin: {}: {}\n", text("file"), text("problem"));
+    fmt::print(stderr, "drumlin: {}: {}\n", text_in(verdict, "file"), text_in(verdict, "problem"));
   }
   return intact ? 0 : 1;
 }
@@ -46,9 +41,8 @@ Status verify_file(const std::string& path, audit::Verifier& verifier) {
 
 int run_audit_verify(const Settings& settings, bool as_json) {
   return run_client([&](Runtime& runtime) {
-    const auto answer = ask_api(runtime, settings, "GET", "/v1/audit/verify");
-    if (!answer.ok()) return print_error(answer.status());
-    return report_audit(boost::json::parse(*answer).as_object(), as_json);
+    const auto verdict = ask_json(runtime, settings, "GET", "/v1/audit/verify");
+    return verdict.ok() ? report_audit(*verdict, as_json) : print_error(verdict.status());
   });
 }
 

@@ -2,8 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <boost/json/parse.hpp>
-#include <boost/json/serialize.hpp>
 #include <cstdio>
 
 #include "base/text/uri.h"
@@ -12,8 +10,6 @@
 
 namespace drumlin::cli {
 namespace {
-
-namespace json = boost::json;
 
 // Merges all pages into one response.
 Result<json::object> all_buckets(Runtime& runtime, const Settings& settings,
@@ -24,13 +20,12 @@ Result<json::object> all_buckets(Runtime& runtime, const Settings& settings,
   for (bool more = true; more;) {
     const std::string target = "/v1/buckets?prefix=" + percent_encode(prefix, false) +
                                "&after=" + percent_encode(after, false);
-    DRUMLIN_ASSIGN(const std::string answer, ask_api(runtime, settings, "GET", target));
-    const json::object page = json::parse(answer).as_object();
+    DRUMLIN_ASSIGN(const json::object page, ask_json(runtime, settings, "GET", target));
     for (const json::value& bucket : page.at("buckets").as_array())
       buckets.push_back(bucket);
     counted = counted && page.at("counted").as_bool();
     more = page.at("truncated").as_bool();
-    if (more) after = std::string(buckets.back().as_object().at("name").as_string());
+    if (more) after = text_in(buckets.back(), "name");
   }
   return json::object{{"buckets", std::move(buckets)}, {"truncated", false}, {"counted", counted}};
 }
@@ -41,13 +36,11 @@ void print(const json::object& all) {
   uint64_t bytes = 0;
   for (const json::value& item : all.at("buckets").as_array()) {
     const json::object& bucket = item.as_object();
-    const auto text = [&](const char* name) {
-      return std::string_view(bucket.at(name).as_string());
-    };
-    const auto count = bucket.at("objects").to_number<uint64_t>();
-    const auto size = bucket.at("bytes").to_number<uint64_t>();
-    fmt::print("{:<40} {:>12} {:>12}  {:<20} {}{}\n", text("name"), count, format_bytes(size),
-               text("owner"), text("created"), public_mark(bucket));
+    const auto count = count_in(bucket, "objects");
+    const auto size = count_in(bucket, "bytes");
+    fmt::print("{:<40} {:>12} {:>12}  {:<20} {}{}\n", text_in(bucket, "name"), count,
+               format_bytes(size), text_in(bucket, "owner"), text_in(bucket, "created"),
+               public_mark(bucket));
     objects += count;
     bytes += size;
   }
@@ -61,8 +54,7 @@ void print(const json::object& all) {
 }  // namespace
 
 std::string_view public_mark(const json::object& bucket) {
-  const json::value* const is_public = bucket.if_contains("public");
-  return is_public != nullptr && is_public->as_bool() ? "  PUBLIC" : "";
+  return optional_flag(bucket, "public") ? "  PUBLIC" : "";
 }
 
 int run_admin_buckets(const Settings& settings, const std::string& prefix, bool as_json) {

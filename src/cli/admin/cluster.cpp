@@ -2,7 +2,6 @@
 
 #include <fmt/format.h>
 #include <algorithm>
-#include <boost/json.hpp>
 #include <cstdio>
 #include <functional>
 #include "base/text/text.h"
@@ -16,24 +15,19 @@ constexpr Duration kClusterPoll = 300ms;
 constexpr Duration kProgressInterval = 2s;
 constexpr Duration kNodePatience = 60s;  // the node that is asked may restart meanwhile
 
-std::string ids_in(const ClusterJson& object, std::string_view name) {
+std::string ids_in(const json::value& object, std::string_view name) {
   std::string out;
-  for (const ClusterJson& id : object.at(name).as_array())
+  for (const json::value& id : object.at(name).as_array())
     out += (out.empty() ? "" : ",") + std::to_string(id.to_number<uint64_t>());
   return out;
 }
 
-// Nodes of earlier releases have no slots.
-uint64_t slots_of(const ClusterJson& node) {
-  return node.as_object().contains("slots") ? count_in(node, "slots") : 0;
-}
-
 // Of the member "coding", which a cluster has once it has used erasure coding.
-uint64_t coding_count_in(const ClusterJson& cluster, std::string_view name) {
+uint64_t coding_count_in(const json::value& cluster, std::string_view name) {
   return cluster.as_object().contains("coding") ? count_in(cluster.at("coding"), name) : 0;
 }
 
-std::string progress_of_slots(const ClusterJson& cluster) {
+std::string progress_of_slots(const json::value& cluster) {
   const uint64_t slots = coding_count_in(cluster, "moving_slots");
   if (slots == 0) return {};
   return fmt::format("{} slots to move, {} fragments to copy\n", slots,
@@ -41,30 +35,29 @@ std::string progress_of_slots(const ClusterJson& cluster) {
 }
 
 // Only of nodes without replicas and slots, as the moves of those have lines of their own.
-std::string removal_waits(const ClusterJson& cluster) {
+std::string removal_waits(const json::value& cluster) {
   std::string out;
-  for (const ClusterJson& node : cluster.at("nodes").as_array()) {
+  for (const json::value& node : cluster.at("nodes").as_array()) {
     if (node.as_object().contains("removal_waits") &&
-        count_in(node, "replicas") + slots_of(node) == 0)
+        count_in(node, "replicas") + optional_count(node, "slots") == 0)
       out += "Waiting: " + text_in(node, "removal_waits") + "\n";
   }
   return out;
 }
 
-void print_nodes(const ClusterJson& cluster) {
+void print_nodes(const json::value& cluster) {
   constexpr std::string_view kRow = "{:>4}  {:<14} {:>8} {:>7} {:>5} {:>10} {:>10}  {:<21} {}\n";
   fmt::print(kRow, "node", "state", "replicas", "leaders", "slots", "objects", "free", "peer",
              "zone");
-  for (const ClusterJson& node : cluster.at("nodes").as_array()) {
+  for (const json::value& node : cluster.at("nodes").as_array()) {
     const bool up = node.at("up").as_bool();
     fmt::print(kRow, count_in(node, "id"), text_in(node, "state") + (up ? "" : ", down"),
-               count_in(node, "replicas"), count_in(node, "leaders"), slots_of(node),
+               count_in(node, "replicas"), count_in(node, "leaders"), optional_count(node, "slots"),
                format_bytes(count_in(node, "bytes")),
                up ? format_bytes(count_in(node, "free_bytes")) : "-", text_in(node, "peer"),
                text_in(node, "zone"));
   }
-  if (cluster.as_object().contains("catalogue_copies") &&
-      count_in(cluster, "catalogue_copies") > count_in(cluster, "copies")) {
+  if (optional_count(cluster, "catalogue_copies") > count_in(cluster, "copies")) {
     fmt::print("Copies of shard 0, the catalogue: {}.\n", count_in(cluster, "catalogue_copies"));
   }
   fmt::print("Copies of each shard: {} (replicas: {}). Balancing is {}.\n{}\n{}{}",
@@ -73,8 +66,8 @@ void print_nodes(const ClusterJson& cluster) {
              progress_of_slots(cluster) + removal_waits(cluster), warnings_of(cluster));
 }
 
-void print_plan(const ClusterJson& cluster) {
-  for (const ClusterJson& move : cluster.at("planned").as_array()) {
+void print_plan(const json::value& cluster) {
+  for (const json::value& move : cluster.at("planned").as_array()) {
     fmt::print("shard {}: nodes {} -> {}, {} ({})\n", count_in(move, "shard"), ids_in(move, "from"),
                ids_in(move, "to"), format_bytes(count_in(move, "bytes")), text_in(move, "reason"));
   }
@@ -82,16 +75,16 @@ void print_plan(const ClusterJson& cluster) {
 }
 
 // A shard that is between two leaders is missing from the plan.
-Result<bool> is_at_rest(const ClusterJson& cluster) {
+Result<bool> is_at_rest(const json::value& cluster) {
   return count_in(cluster, "moves_left") == 0 &&
-         std::ranges::none_of(cluster.at("shards").as_array(), [](const ClusterJson& shard) {
+         std::ranges::none_of(cluster.at("shards").as_array(), [](const json::value& shard) {
            return count_in(shard, "leader") == 0;
          });
 }
 
 Status await_cluster(Runtime& runtime, const Settings& settings, const Awaited& awaited) {
   ProgressLines progress(runtime);
-  const auto step = [&](const ClusterJson& cluster) -> Result<bool> {
+  const auto step = [&](const json::value& cluster) -> Result<bool> {
     DRUMLIN_ASSIGN(const bool done, awaited(cluster));
     if (done) {
       fmt::print("{}", warnings_of(cluster));
@@ -114,15 +107,15 @@ int send_request(Runtime& runtime, const Settings& settings, std::string_view me
     fmt::print("{}", *answer);
     return 0;
   }
-  const Status done = report(runtime, boost::json::parse(*answer));
+  const Status done = report(runtime, json::parse(*answer));
   return done.ok() ? 0 : print_error(done);
 }
 
 // False: the answer names no cost.
-bool print_cost(const ClusterJson& answer) {
-  const ClusterJson* const cost = answer.as_object().if_contains("cost");
+bool print_cost(const json::value& answer) {
+  const json::value* const cost = answer.as_object().if_contains("cost");
   if (cost == nullptr) return false;
-  for (const ClusterJson& sentence : cost->as_array())
+  for (const json::value& sentence : cost->as_array())
     fmt::print("Cost: {}\n", std::string_view(sentence.as_string()));
   std::fflush(stdout);
   return true;
@@ -131,7 +124,7 @@ bool print_cost(const ClusterJson& answer) {
 struct ClusterCommand {
   std::string method;
   std::string target;
-  std::function<void(const ClusterJson&)> accepted;
+  std::function<void(const json::value&)> accepted;
   Awaited awaited = nullptr;
   std::string finished = {};
   bool costly = false;
@@ -139,7 +132,7 @@ struct ClusterCommand {
 
 int run_cluster_command(const Settings& settings, const ClusterCommand& command,
                         ClusterOutput output) {
-  const auto report = [&](Runtime& runtime, const ClusterJson& answer) -> Status {
+  const auto report = [&](Runtime& runtime, const json::value& answer) -> Status {
     command.accepted(answer);
     if (!command.awaited || output.no_wait) return {};
     DRUMLIN_TRY(await_cluster(runtime, settings, command.awaited));
@@ -151,23 +144,15 @@ int run_cluster_command(const Settings& settings, const ClusterCommand& command,
   return run_request(settings, command.method, command.target, output.json, report);
 }
 
-std::function<void(const ClusterJson&)> saying(std::string line) {
-  return [line = std::move(line)](const ClusterJson& /*cluster*/) { fmt::print("{}\n", line); };
+std::function<void(const json::value&)> saying(std::string line) {
+  return [line = std::move(line)](const json::value& /*cluster*/) { fmt::print("{}\n", line); };
 }
 
 }  // namespace
 
-uint64_t count_in(const ClusterJson& object, std::string_view name) {
-  return object.at(name).to_number<uint64_t>();
-}
-
-std::string text_in(const ClusterJson& object, std::string_view name) {
-  return std::string(object.at(name).as_string());
-}
-
-std::string warnings_of(const ClusterJson& object) {
+std::string warnings_of(ObjectRef answer) {
   std::string out;
-  for (const ClusterJson& warning : object.at("warnings").as_array())
+  for (const json::value& warning : answer.object.at("warnings").as_array())
     out += "Warning: " + std::string(warning.as_string()) + "\n";
   return out;
 }
@@ -186,7 +171,7 @@ int run_costly_request(const Settings& settings, std::string_view method, const 
   if (output.dry_run) {
     return run_request(
         settings, method, estimate, output.json,
-        [](Runtime& /*runtime*/, const ClusterJson& answer) {
+        [](Runtime& /*runtime*/, const json::value& answer) {
           if (!print_cost(answer))
             fmt::print("This loses no data, and the cluster survives as much as now.\n");
           fmt::print("Nothing was changed.\n");
@@ -197,7 +182,7 @@ int run_costly_request(const Settings& settings, std::string_view method, const 
     if (!output.json) {
       // Earlier releases know no dry run. Any other error is that of the request itself.
       const auto answer = ask_api(runtime, settings, method, estimate);
-      if (answer.ok()) print_cost(boost::json::parse(*answer));
+      if (answer.ok()) print_cost(json::parse(*answer));
     }
     return send_request(runtime, settings, method, target, output.json, report);
   });
@@ -212,7 +197,7 @@ Status await_answer(Runtime& runtime, const Settings& settings, std::string_view
     const auto answer = ask_api(runtime, settings, "GET", target);
     if (!answer.ok() && runtime.clock().now() >= give_up) return answer.status();
     if (answer.ok()) {
-      DRUMLIN_ASSIGN(const bool done, awaited(boost::json::parse(*answer)));
+      DRUMLIN_ASSIGN(const bool done, awaited(json::parse(*answer)));
       if (done) return {};
       give_up = after(runtime.clock(), kNodePatience);
     }
@@ -228,7 +213,7 @@ void ProgressLines::show(const std::string& lines) {
   next_ = after(runtime_.clock(), kProgressInterval);
 }
 
-std::string progress_of_moves(const ClusterJson& cluster) {
+std::string progress_of_moves(const json::value& cluster) {
   const uint64_t seconds = count_in(cluster, "seconds_left");
   if (count_in(cluster, "moves_left") == 0) return "No shard is moving.";
   return fmt::format(
@@ -242,7 +227,7 @@ int run_admin_cluster(const Settings& settings, bool json) {
 }
 
 int run_admin_token(const Settings& settings, uint64_t lifetime_s, bool json) {
-  const auto print = [](const ClusterJson& answer) {
+  const auto print = [](const json::value& answer) {
     Endpoint member = Endpoint::parse(text_in(answer, "join")).value();
     if (node::is_wildcard(member.host)) member.host = "THIS_HOST";
     fmt::print(
@@ -255,13 +240,13 @@ int run_admin_token(const Settings& settings, uint64_t lifetime_s, bool json) {
 }
 
 int run_admin_drain(const Settings& settings, uint64_t node, ClusterOutput output) {
-  const Awaited is_empty = [node](const ClusterJson& cluster) -> Result<bool> {
-    for (const ClusterJson& each : cluster.at("nodes").as_array()) {
+  const Awaited is_empty = [node](const json::value& cluster) -> Result<bool> {
+    for (const json::value& each : cluster.at("nodes").as_array()) {
       if (count_in(each, "id") != node) continue;
       if (text_in(each, "state") != "draining")
         return Status(Code::kAborted, fmt::format("node {} was resumed meanwhile", node));
       // The slots of a shard are unknown until its leader has counted them.
-      return count_in(each, "replicas") == 0 && slots_of(each) == 0 &&
+      return count_in(each, "replicas") == 0 && optional_count(each, "slots") == 0 &&
              coding_count_in(cluster, "uncounted_shards") == 0 &&
              !each.as_object().contains("removal_waits");
     }
@@ -294,7 +279,7 @@ int run_admin_remove(const Settings& settings, uint64_t node, bool json) {
 }
 
 int run_admin_replicas(const Settings& settings, uint64_t count, ClusterOutput output) {
-  const auto print = [count](const ClusterJson& cluster) {
+  const auto print = [count](const json::value& cluster) {
     fmt::print("Copies of each shard from now on: {}.\n", count_in(cluster, "copies"));
     if (count == 1) fmt::print("With one copy, the loss of any disk loses data.\n");
   };
@@ -306,12 +291,12 @@ int run_admin_replicas(const Settings& settings, uint64_t count, ClusterOutput o
 
 int run_admin_move(const Settings& settings, uint64_t shard, uint64_t from, uint64_t to,
                    ClusterOutput output) {
-  const Awaited has_moved = [shard, to](const ClusterJson& cluster) -> Result<bool> {
+  const Awaited has_moved = [shard, to](const json::value& cluster) -> Result<bool> {
     const bool moving = std::ranges::any_of(
         cluster.at("moving").as_array(),
-        [&](const ClusterJson& move) { return count_in(move, "shard") == shard; });
+        [&](const json::value& move) { return count_in(move, "shard") == shard; });
     const auto& holders = cluster.at("shards").at(shard).at("holders").as_array();
-    if (moving || std::ranges::count(holders, ClusterJson(to)) > 0) return !moving;
+    if (moving || std::ranges::count(holders, json::value(to)) > 0) return !moving;
     return Status(Code::kAborted,
                   fmt::format("the move was cancelled: node {} is down, full or drained", to));
   };

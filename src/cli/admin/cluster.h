@@ -2,12 +2,12 @@
 // code.
 #pragma once
 
-#include <boost/json/fwd.hpp>
 #include <cstdint>
 #include <functional>
 #include <string>
 #include <string_view>
 
+#include "cli/answer.h"
 #include "cli/settings.h"
 #include "runtime/runtime.h"
 
@@ -19,16 +19,11 @@ struct ClusterOutput {
   bool dry_run = false;  // only says what the change would cost
 };
 
-using ClusterJson = boost::json::value;
-
-// These throw if the member is missing or has another type.
-uint64_t count_in(const ClusterJson& object, std::string_view name);
-std::string text_in(const ClusterJson& object, std::string_view name);
 // A line for each item of the member "warnings".
-std::string warnings_of(const ClusterJson& object);
+std::string warnings_of(ObjectRef answer);
 
 // Sends the request. With `json` it prints the answer, and else passes it to `report`.
-using ReportAnswer = std::function<Status(Runtime&, const ClusterJson&)>;
+using ReportAnswer = std::function<Status(Runtime&, const json::value&)>;
 int run_request(const Settings& settings, std::string_view method, const std::string& target,
                 bool json, const ReportAnswer& report);
 // The same for a change that may have a cost, which it prints before it sends the request.
@@ -36,7 +31,7 @@ int run_costly_request(const Settings& settings, std::string_view method, const 
                        ClusterOutput output, const ReportAnswer& report);
 
 // Whether the awaited state is reached. An error ends the wait.
-using Awaited = std::function<Result<bool>(const ClusterJson& answer)>;
+using Awaited = std::function<Result<bool>(const json::value& answer)>;
 // Gets `target` at intervals, also across a restart of the node. Yields.
 Status await_answer(Runtime& runtime, const Settings& settings, std::string_view target,
                     Duration interval, const Awaited& awaited);
@@ -54,7 +49,7 @@ class ProgressLines {
 };
 
 // A line from the fields moves_left, bytes_left and seconds_left.
-std::string progress_of_moves(const boost::json::value& cluster);
+std::string progress_of_moves(const json::value& cluster);
 
 int run_admin_cluster(const Settings& settings, bool json);
 int run_admin_token(const Settings& settings, uint64_t lifetime_s, bool json);

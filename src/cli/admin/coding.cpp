@@ -2,7 +2,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <boost/json.hpp>
 #include <map>
 
 #include "base/text/uri.h"
@@ -18,7 +17,7 @@ constexpr Duration kCodingPoll = 500ms;
 constexpr Duration kMinHurryPause = 5s;
 constexpr Duration kMaxHurryPause = 60s;
 
-std::string cost_text(const ClusterJson& coding) {
+std::string cost_text(const json::value& coding) {
   if (count_in(coding, "object_bytes") == 0) return "nothing is stored";
   return fmt::format("{} take {}, or {:.2f} per byte",
                      format_bytes(count_in(coding, "object_bytes")),
@@ -26,18 +25,18 @@ std::string cost_text(const ClusterJson& coding) {
                      coding.at("cost_per_byte").to_number<double>());
 }
 
-std::string bodies_text(const ClusterJson& coding, const std::string& kind) {
+std::string bodies_text(const json::value& coding, const std::string& kind) {
   return fmt::format("{} bodies, {}", count_in(coding, kind + "_bodies"),
                      format_bytes(count_in(coding, kind + "_bytes")));
 }
 
-void print_scheme(const ClusterJson& coding) {
+void print_scheme(const json::value& coding) {
   fmt::print("Erasure coding is {}.\n", text_in(coding, "scheme"));
-  for (const ClusterJson& note : coding.at("notes").as_array())
+  for (const json::value& note : coding.at("notes").as_array())
     fmt::print("{}\n", std::string_view(note.as_string()));
 }
 
-void print_coding_state(const ClusterJson& coding) {
+void print_coding_state(const json::value& coding) {
   fmt::print("objects:    {}\ncoded:      {}\nto convert: {}\n", cost_text(coding),
              bodies_text(coding, "coded"), bodies_text(coding, "backlog"));
   if (count_in(coding, "fragments_to_restore") + count_in(coding, "moving_slots") > 0) {
@@ -59,7 +58,7 @@ class Conversion {
         progress_(runtime),
         progressed_at_(runtime.clock().now()) {}
 
-  Result<bool> is_done(const ClusterJson& coding) {
+  Result<bool> is_done(const json::value& coding) {
     const uint64_t uncounted = count_in(coding, "uncounted_shards");
     if (uncounted == 0 && count_in(coding, "backlog_bodies") == 0) {
       fmt::print("All large bodies are converted.\n");
@@ -93,11 +92,11 @@ class Conversion {
   uint64_t uncounted_ = 0;
 };
 
-std::string drives_in_status(const boost::json::array& drives) {
+std::string drives_in_status(const json::array& drives) {
   std::map<std::string, size_t> states;
   uint64_t free = 0;
   uint64_t total = 0;
-  for (const ClusterJson& drive : drives) {
+  for (const json::value& drive : drives) {
     ++states[text_in(drive, "state")];
     if (!drive.as_object().contains("free_bytes")) continue;
     free += count_in(drive, "free_bytes");
@@ -115,7 +114,7 @@ int run_admin_coding(const Settings& settings, const std::string& scheme, bool n
                      ClusterOutput output) {
   std::string query = now ? "?now" : "";
   if (!scheme.empty()) query += (now ? "&scheme=" : "?scheme=") + percent_encode(scheme);
-  const auto report = [&](Runtime& runtime, const ClusterJson& coding) -> Status {
+  const auto report = [&](Runtime& runtime, const json::value& coding) -> Status {
     print_scheme(coding);
     const bool unused =
         text_in(coding, "scheme") == "off" &&
@@ -127,7 +126,7 @@ int run_admin_coding(const Settings& settings, const std::string& scheme, bool n
     } else {
       Conversion conversion(runtime, settings);
       return await_answer(runtime, settings, "/v1/coding", kCodingPoll,
-                          [&](const ClusterJson& state) { return conversion.is_done(state); });
+                          [&](const json::value& state) { return conversion.is_done(state); });
     }
     return {};
   };
@@ -136,11 +135,11 @@ int run_admin_coding(const Settings& settings, const std::string& scheme, bool n
   return run_request(settings, now ? "POST" : "GET", "/v1/coding" + query, output.json, report);
 }
 
-std::string capacity_in_status(const ClusterJson& status) {
+std::string capacity_in_status(const json::value& status) {
   std::string out;
-  if (const ClusterJson* const drives = status.as_object().if_contains("drives"))
+  if (const json::value* const drives = status.as_object().if_contains("drives"))
     out += drives_in_status(drives->as_array());
-  if (const ClusterJson* const coding = status.as_object().if_contains("coding")) {
+  if (const json::value* const coding = status.as_object().if_contains("coding")) {
     out += fmt::format("erasure coding {}, in the shards led here: {}; to convert: {}\n",
                        text_in(*coding, "scheme"), cost_text(*coding),
                        bodies_text(*coding, "backlog"));

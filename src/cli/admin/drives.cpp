@@ -2,7 +2,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <boost/json.hpp>
 #include <utility>
 
 #include "base/text/uri.h"
@@ -24,14 +23,14 @@ Settings with_time_for_listing(Settings settings) {
   return settings;
 }
 
-std::string bytes_or_dash(const ClusterJson& drive, std::string_view name) {
+std::string bytes_or_dash(const json::value& drive, std::string_view name) {
   return drive.as_object().contains(name) ? format_bytes(count_in(drive, name)) : "-";
 }
 
-void print_drives(const ClusterJson& node) {
+void print_drives(const json::object& node) {
   constexpr std::string_view kRow = "{:<16}  {:<10} {:>9} {:>10} {:>10} {:>10}  {}\n";
   fmt::print(kRow, "drive", "state", "files", "in files", "free", "size", "path");
-  for (const ClusterJson& drive : node.at("drives").as_array()) {
+  for (const json::value& drive : node.at("drives").as_array()) {
     const std::string id = drive.at("system").as_bool() ? "system" : text_in(drive, "id");
     fmt::print(kRow, id.empty() ? "-" : id, text_in(drive, "state"),
                drive.as_object().contains("files") ? std::to_string(count_in(drive, "files")) : "-",
@@ -47,9 +46,9 @@ void print_drives(const ClusterJson& node) {
 }
 
 // Null: the node has no drive with this value in that field, and in that state if one is given.
-const ClusterJson* find_drive(const ClusterJson& node, std::string_view field,
+const json::value* find_drive(const json::value& node, std::string_view field,
                               std::string_view value, std::string_view state = {}) {
-  for (const ClusterJson& drive : node.at("drives").as_array()) {
+  for (const json::value& drive : node.at("drives").as_array()) {
     if (text_in(drive, field) == value && (state.empty() || text_in(drive, "state") == state))
       return &drive;
   }
@@ -62,8 +61,8 @@ class DriveRemoval {
   DriveRemoval(Runtime& runtime, const Settings& settings, std::string id)
       : runtime_(runtime), settings_(settings), id_(std::move(id)), progress_(runtime) {}
 
-  Result<bool> is_done(const ClusterJson& node) {
-    const ClusterJson* const drive = find_drive(node, "id", id_);
+  Result<bool> is_done(const json::value& node) {
+    const json::value* const drive = find_drive(node, "id", id_);
     if (drive == nullptr) return true;
     const std::string state = text_in(*drive, "state");
     if (state == "active") return Status(Code::kAborted, "the drive was added again meanwhile");
@@ -86,8 +85,8 @@ class DriveRemoval {
     const Instant now = runtime_.clock().now();
     count_again_ = now + std::max(kFileCountInterval, (now - began) * kFileCountShare);
     if (!answer.ok()) return;
-    const ClusterJson node = boost::json::parse(*answer);
-    const ClusterJson* const drive = find_drive(node, "id", id_);
+    const json::value node = json::parse(*answer);
+    const json::value* const drive = find_drive(node, "id", id_);
     if (drive == nullptr || !drive->as_object().contains("files")) return;
     const uint64_t files = count_in(*drive, "files");
     if (std::exchange(files_, files) != files) moved_at_ = now;
@@ -108,11 +107,11 @@ class DriveRemoval {
   Instant moved_at_{};
 };
 
-Status finish_removal(Runtime& runtime, const Settings& settings, const ClusterJson& node,
+Status finish_removal(Runtime& runtime, const Settings& settings, const json::value& node,
                       std::string_view name, bool no_wait) {
   while (name.size() > 1 && name.ends_with('/'))
     name.remove_suffix(1);
-  const ClusterJson* const drive =
+  const json::value* const drive =
       find_drive(node, name.starts_with('/') ? "path" : "id", name, "draining");
   if (drive == nullptr) {
     fmt::print(
@@ -124,7 +123,7 @@ Status finish_removal(Runtime& runtime, const Settings& settings, const ClusterJ
     if (no_wait) return {};
     DriveRemoval removal(runtime, settings, text_in(*drive, "id"));
     DRUMLIN_TRY(await_answer(runtime, settings, "/v1/drives", kDrivePoll,
-                             [&](const ClusterJson& now) { return removal.is_done(now); }));
+                             [&](const json::value& now) { return removal.is_done(now); }));
     fmt::print("The drive is empty and removed.\n");
   }
   fmt::print("Unless another drive takes its place, take its path out of storage.drives.\n");
@@ -134,18 +133,14 @@ Status finish_removal(Runtime& runtime, const Settings& settings, const ClusterJ
 }  // namespace
 
 int run_admin_drive_list(const Settings& settings, bool json) {
-  return run_request(settings, "GET", "/v1/drives?count", json,
-                     [](Runtime& /*runtime*/, const ClusterJson& node) {
-                       print_drives(node);
-                       return Status();
-                     });
+  return ask_and_print(settings, {"GET", "/v1/drives?count"}, json, print_drives);
 }
 
 int run_admin_drive_add(const Settings& settings, const std::string& path, bool adopt, bool json) {
   const std::string target = "/v1/drives?path=" + percent_encode(path) + (adopt ? "&adopt" : "");
   return run_request(
       adopt ? with_time_for_listing(settings) : settings, "POST", target, json,
-      [&](Runtime& /*runtime*/, const ClusterJson& node) {
+      [&](Runtime& /*runtime*/, const json::value& node) {
         fmt::print("Node {} uses {} from now on, also after restarts.\n{}{}",
                    count_in(node, "node"), path,
                    adopt ? "Its files restore what the cluster lacks, and are deleted only when "
@@ -161,7 +156,7 @@ int run_admin_drive_remove(const Settings& settings, const std::string& drive, b
   const std::string target =
       fmt::format("/v1/drives?drive={}{}", percent_encode(drive), force ? "&force" : "");
   return run_costly_request(with_time_for_listing(settings), "DELETE", target, output,
-                            [&](Runtime& runtime, const ClusterJson& node) {
+                            [&](Runtime& runtime, const json::value& node) {
                               return finish_removal(runtime, settings, node, drive, output.no_wait);
                             });
 }

@@ -2,17 +2,14 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include <boost/json/parse.hpp>
-#include <boost/json/value.hpp>
 #include <cstdio>
 
 #include "cli/admin/admin.h"
 #include "cli/api_call.h"
+#include "node/health/condition.h"
 
 namespace drumlin::cli {
 namespace {
-
-namespace json = boost::json;
 
 constexpr Duration kLookAtCopies = 500ms;
 constexpr Duration kRecoveryTime = 10min;
@@ -23,25 +20,13 @@ Settings with_patience(Settings settings) {
   return settings;
 }
 
-// An older node does not say it.
-std::string loss_in(const json::value& answer) {
-  const json::value* const loss = answer.as_object().if_contains("loss");
-  return loss == nullptr ? "" : std::string(loss->as_string());
-}
-
-std::string plural(uint64_t count, const char* one, const char* many) {
-  return fmt::format("{} {}", count, count == 1 ? one : many);
-}
-
 struct Copies {
   std::string line;  // for display
   bool whole = false;
 };
 
-Copies copies_in(const std::string& answer) {
-  const json::value parsed = json::parse(answer);
-  const json::object& all = parsed.as_object();
-  const auto wanted = all.at("wanted").to_number<uint64_t>();
+Copies copies_in(const json::object& all) {
+  const auto wanted = count_in(all, "wanted");
   uint64_t shards = 0;
   uint64_t whole = 0;
   std::string others;
@@ -57,8 +42,7 @@ Copies copies_in(const std::string& answer) {
                             key == "1" ? "one copy" : std::string(key) + " copies");
     }
   }
-  const json::value* const incomplete = all.if_contains("incomplete");
-  const bool complete = incomplete == nullptr || incomplete->to_number<uint64_t>() == 0;
+  const bool complete = optional_count(all, "incomplete") == 0;
   if (whole == shards && !complete) others = "; shard 0 waits for its further copies";
   return {fmt::format("{} of {} shards have {} good copies{}", whole, shards, wanted, others),
           whole == shards && complete};
@@ -67,7 +51,7 @@ Copies copies_in(const std::string& answer) {
 int follow(Runtime& runtime, const Settings& settings) {
   std::string last;
   for (;;) {
-    const auto answer = ask_api(runtime, settings, "GET", "/v1/copies");
+    const auto answer = ask_json(runtime, settings, "GET", "/v1/copies");
     if (!answer.ok()) return print_error(answer.status());
     const Copies now = copies_in(*answer);
     if (now.line != last) fmt::print("{}\n", now.line);
@@ -78,28 +62,22 @@ int follow(Runtime& runtime, const Settings& settings) {
   }
 }
 
-// 0 if an older node does not say it.
-uint64_t number_in(const json::value& answer, const char* name) {
-  const json::value* const number = answer.as_object().if_contains(name);
-  return number == nullptr ? 0 : number->to_number<uint64_t>();
-}
-
-void print_cost(const json::value& answer, const std::string& names, bool dry_run) {
-  const uint64_t one_copy = number_in(answer, "one_copy");
+void print_cost(const json::object& answer, const std::string& names, bool dry_run) {
+  const uint64_t one_copy = optional_count(answer, "one_copy");
   fmt::print(
       "The old disk of node {} {}. It had copies of {}; of these {} one good copy left, and {} "
       "none.\n",
       names, dry_run ? "would be refused for good" : "is refused from now on",
-      plural(number_in(answer, "shards"), "shard", "shards"), plural(one_copy, "has", "have"),
-      number_in(answer, "no_copy"));
-  if (!loss_in(answer).empty())
-    fmt::print("{}:\n{}", dry_run ? "It would give up" : "Given up", loss_in(answer));
-  if (const uint64_t bodies = number_in(answer, "unreadable_bodies")) {
+      node::health::counted(optional_count(answer, "shards"), "shard", "shards"),
+      node::health::counted(one_copy, "has", "have"), optional_count(answer, "no_copy"));
+  if (const std::string_view loss = optional_text(answer, "loss"); !loss.empty())
+    fmt::print("{}:\n{}", dry_run ? "It would give up" : "Given up", loss);
+  if (const uint64_t bodies = optional_count(answer, "unreadable_bodies")) {
     fmt::print(
         "{} too few fragments on the drives that are in use; `drumlin admin verify` names their "
         "objects. Keep the data drives of node {}, and add them with `drumlin admin drive add "
         "--adopt`.\n",
-        plural(bodies, "coded body has", "coded bodies have"), names);
+        node::health::counted(bodies, "coded body has", "coded bodies have"), names);
   }
 }
 
@@ -108,21 +86,20 @@ int replace(Runtime& runtime, const Settings& settings, const ReplaceFlags& flag
       fmt::format("/v1/replace{}?nodes={}{}", flags.dry_run ? "/cost" : "",
                   fmt::join(flags.nodes, ","), flags.accept_loss ? "&accept-loss" : "");
   const auto answer =
-      ask_api(runtime, with_patience(settings), flags.dry_run ? "GET" : "POST", target);
+      ask_json(runtime, with_patience(settings), flags.dry_run ? "GET" : "POST", target);
   if (!answer.ok()) return print_error(answer.status());
-  const json::value parsed = json::parse(*answer);
   const std::string names = fmt::format("{}", fmt::join(flags.nodes, " and "));
-  print_cost(parsed, names, flags.dry_run);
+  print_cost(*answer, names, flags.dry_run);
   if (flags.dry_run) {
     fmt::print("Nothing was changed.\n");
     return 0;
   }
-  if (const uint64_t restarted = number_in(parsed, "restarted")) {
+  if (const uint64_t restarted = optional_count(*answer, "restarted")) {
     fmt::print(
         "{} without a majority now run on the remaining nodes. If these are enough, they get all "
         "copies, and `drumlin admin drain` and `remove` then remove each lost node. Or, to keep "
         "its id:\n",
-        plural(restarted, "shard", "shards"));
+        node::health::counted(restarted, "shard", "shards"));
   }
   fmt::print(
       "Start node {} with an empty data directory, and keep its data drives. Unless cluster.nodes "
@@ -138,10 +115,10 @@ int recover(Runtime& runtime, const Settings& settings, const std::vector<uint32
             bool accept_loss) {
   for (const uint32_t shard : shards) {
     const auto answer =
-        ask_api(runtime, with_patience(settings), accept_loss ? "POST" : "GET",
-                fmt::format("/v1/shards/{}/{}", shard, accept_loss ? "accept-loss" : "loss"));
+        ask_json(runtime, with_patience(settings), accept_loss ? "POST" : "GET",
+                 fmt::format("/v1/shards/{}/{}", shard, accept_loss ? "accept-loss" : "loss"));
     if (!answer.ok()) return print_error(answer.status());
-    const std::string loss = loss_in(json::parse(*answer));
+    const std::string_view loss = optional_text(*answer, "loss");
     fmt::print("{}", loss);
     if (loss.empty()) fmt::print("shard {} goes on without what it has lost on this node\n", shard);
   }

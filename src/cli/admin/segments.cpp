@@ -3,24 +3,14 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <boost/json/parse.hpp>
-#include <boost/json/serialize.hpp>
-#include <boost/json/value.hpp>
 #include <cstdio>
-#include <functional>
 
 #include "cli/api_call.h"
 
 namespace drumlin::cli {
 namespace {
 
-namespace json = boost::json;
-
 constexpr Duration kLookAtSegments = 200ms;
-
-uint64_t number(const json::object& of, const char* name) {
-  return of.at(name).to_number<uint64_t>();
-}
 
 // As it is counted now. The bytes of a segment that came since then are all taken for needed.
 struct Segment {
@@ -34,18 +24,12 @@ std::vector<Segment> segments_in(const json::object& report) {
   std::vector<Segment> out;
   for (const json::value& item : report.at("segments").as_array()) {
     const json::object& segment = item.as_object();
-    const uint64_t bytes = number(segment, "bytes");
+    const uint64_t bytes = count_in(segment, "bytes");
     const json::value& live = segment.at("live_bytes");
-    out.push_back({std::string(segment.at("file").as_string()), bytes,
-                   live.is_null() ? bytes : live.to_number<uint64_t>()});
+    out.push_back(
+        {text_in(segment, "file"), bytes, live.is_null() ? bytes : live.to_number<uint64_t>()});
   }
   return out;
-}
-
-Result<json::object> ask(Runtime& runtime, const Settings& settings, std::string_view method,
-                         const std::string& target) {
-  DRUMLIN_ASSIGN(const std::string answer, ask_api(runtime, settings, method, target));
-  return json::parse(answer).as_object();
 }
 
 Status failure_in(const json::object& report) {
@@ -55,16 +39,16 @@ Status failure_in(const json::object& report) {
 }
 
 Result<json::object> count(Runtime& runtime, const Settings& settings) {
-  DRUMLIN_ASSIGN(json::object report, ask(runtime, settings, "GET", "/v1/segments"));
-  const uint64_t before = number(report, "counts");
+  DRUMLIN_ASSIGN(json::object report, ask_json(runtime, settings, "GET", "/v1/segments"));
+  const uint64_t before = count_in(report, "counts");
   RestartDetector node;
-  DRUMLIN_TRY(node.check(number(report, "boot")));
-  DRUMLIN_ASSIGN(report, ask(runtime, settings, "POST", "/v1/segments/count"));
-  while (number(report, "counts") == before) {
+  DRUMLIN_TRY(node.check(count_in(report, "boot")));
+  DRUMLIN_ASSIGN(report, ask_json(runtime, settings, "POST", "/v1/segments/count"));
+  while (count_in(report, "counts") == before) {
     DRUMLIN_TRY(failure_in(report));
     DRUMLIN_TRY(runtime.sleep_for(kLookAtSegments));
-    DRUMLIN_ASSIGN(report, ask(runtime, settings, "GET", "/v1/segments"));
-    DRUMLIN_TRY(node.check(number(report, "boot")));
+    DRUMLIN_ASSIGN(report, ask_json(runtime, settings, "GET", "/v1/segments"));
+    DRUMLIN_TRY(node.check(count_in(report, "boot")));
   }
   return report;
 }
@@ -84,24 +68,24 @@ void print(const std::vector<Segment>& segments, uint64_t least_waste_percent) {
 }
 
 Status compact(Runtime& runtime, const Settings& settings, uint32_t waste_percent) {
-  DRUMLIN_ASSIGN(json::object report, ask(runtime, settings, "GET", "/v1/segments"));
+  DRUMLIN_ASSIGN(json::object report, ask_json(runtime, settings, "GET", "/v1/segments"));
   RestartDetector node;
-  DRUMLIN_TRY(node.check(number(report, "boot")));
-  const uint64_t moved_before = number(report, "moved_bytes");
+  DRUMLIN_TRY(node.check(count_in(report, "boot")));
+  const uint64_t moved_before = count_in(report, "moved_bytes");
   uint64_t before = 0;
   for (const Segment& segment : segments_in(report))
     before += segment.bytes;
   const auto target = fmt::format("/v1/segments/compact?waste={}", waste_percent);
-  DRUMLIN_ASSIGN(report, ask(runtime, settings, "POST", target));
+  DRUMLIN_ASSIGN(report, ask_json(runtime, settings, "POST", target));
   uint64_t moved = 0;
   while (report.at("compacting").as_bool()) {
-    moved = number(report, "moved_bytes") - moved_before;
+    moved = count_in(report, "moved_bytes") - moved_before;
     fmt::print(stderr, "\r{} segments, {} MiB moved", report.at("segments").as_array().size(),
                moved >> 20);
     std::fflush(stderr);
     DRUMLIN_TRY(runtime.sleep_for(kLookAtSegments));
-    DRUMLIN_ASSIGN(report, ask(runtime, settings, "GET", "/v1/segments"));
-    DRUMLIN_TRY(node.check(number(report, "boot")));
+    DRUMLIN_ASSIGN(report, ask_json(runtime, settings, "GET", "/v1/segments"));
+    DRUMLIN_TRY(node.check(count_in(report, "boot")));
   }
   fmt::print(stderr, "\n");
   DRUMLIN_TRY(failure_in(report));
@@ -109,8 +93,8 @@ Status compact(Runtime& runtime, const Settings& settings, uint32_t waste_percen
   for (const Segment& segment : segments_in(report))
     after += segment.bytes;
   fmt::print("{} bytes in segments before, {} after; {} were moved\n", before, after,
-             number(report, "moved_bytes") - moved_before);
-  const uint64_t stay = number(report, "passed_over");
+             count_in(report, "moved_bytes") - moved_before);
+  const uint64_t stay = count_in(report, "passed_over");
   if (stay == 0) return {};
   return {Code::kUnavailable,
           fmt::format("{} of them hold damaged values and stay as they are: see `drumlin admin "
@@ -118,17 +102,10 @@ Status compact(Runtime& runtime, const Settings& settings, uint32_t waste_percen
                       stay)};
 }
 
-int run(const std::function<Status(Runtime&)>& command) {
-  return run_client([&](Runtime& runtime) {
-    const Status done = command(runtime);
-    return done.ok() ? 0 : print_error(done);
-  });
-}
-
 }  // namespace
 
 int run_admin_segments(const Settings& settings, bool as_json) {
-  return run([&](Runtime& runtime) -> Status {
+  return run_steps([&](Runtime& runtime) -> Status {
     DRUMLIN_ASSIGN(const json::object report, count(runtime, settings));
     if (as_json) {
       fmt::print("{}\n", json::serialize(report));
@@ -140,7 +117,7 @@ int run_admin_segments(const Settings& settings, bool as_json) {
 }
 
 int run_admin_compact(const Settings& settings, uint32_t waste_percent, bool dry_run) {
-  return run([&](Runtime& runtime) -> Status {
+  return run_steps([&](Runtime& runtime) -> Status {
     if (!dry_run) return compact(runtime, settings, waste_percent);
     DRUMLIN_ASSIGN(const json::object report, count(runtime, settings));
     print(segments_in(report), waste_percent);

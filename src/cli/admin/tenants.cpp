@@ -2,8 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <boost/json.hpp>
-
 #include "base/text/text.h"
 #include "base/text/uri.h"
 #include "cli/admin/buckets.h"
@@ -14,20 +12,7 @@
 namespace drumlin::cli {
 namespace {
 
-namespace json = boost::json;
-
 constexpr int kWrongFlags = 2;
-
-// Asks the node, and passes the body of its answer to `show`.
-int ask_and_show(const Settings& settings, std::string_view method, const std::string& target,
-                 const std::string& body, const std::function<void(const std::string&)>& show) {
-  return run_client([&](Runtime& runtime) {
-    const auto answer = ask_api(runtime, settings, method, target, body);
-    if (!answer.ok()) return print_error(answer.status());
-    show(*answer);
-    return 0;
-  });
-}
 
 void print_usage(const json::object& all, bool only_quotas) {
   constexpr std::string_view kRow = "{:<10} {:<32} {:>11} {:>11} {:>11} {:>11} {:>11} {:>11}{}\n";
@@ -35,7 +20,7 @@ void print_usage(const json::object& all, bool only_quotas) {
              "");
   const auto cell = [](const json::object& from, std::string_view name) -> std::string {
     if (!from.contains(name)) return "-";
-    const auto number = from.at(name).to_number<uint64_t>();
+    const auto number = count_in(from, name);
     return name.starts_with("bytes") ? format_bytes(number) : std::to_string(number);
   };
   for (const std::string kind : {"tenant", "user", "bucket", "namespace"}) {
@@ -50,9 +35,9 @@ void print_usage(const json::object& all, bool only_quotas) {
   }
   if (const json::value* const kept = all.if_contains("kept_quotas"); kept && only_quotas) {
     for (const json::value& row : kept->as_array()) {
-      const auto text = [&](const char* name) { return std::string(row.at(name).as_string()); };
       const json::object& quota = row.at("quota").as_object();
-      fmt::print(kRow, text("kind"), text("name") + " (deleted; " + text("tenant") + ")", "-",
+      fmt::print(kRow, text_in(row, "kind"),
+                 text_in(row, "name") + " (deleted; " + text_in(row, "tenant") + ")", "-",
                  cell(quota, "bytes"), "-", cell(quota, "objects"), "-", "-", "");
     }
   }
@@ -64,22 +49,17 @@ void print_usage(const json::object& all, bool only_quotas) {
 
 int run_admin_tenants(const Settings& settings, const std::string& verb, const std::string& name,
                       bool as_json) {
-  const auto done = [&](const std::string& /*answer*/) {
-    fmt::print("tenant {} {}d\n", name, verb);
-  };
+  const std::string done = fmt::format("tenant {} {}d", name, verb);
   if (verb == "create")
-    return ask_and_show(settings, "POST", "/v1/tenants",
-                        json::serialize(json::object{{"name", name}}), done);
+    return ask_and_confirm(
+        settings, {"POST", "/v1/tenants", json::serialize(json::object{{"name", name}})}, done);
   if (verb == "delete")
-    return ask_and_show(settings, "DELETE", "/v1/tenants/" + percent_encode(name, false), "", done);
-  return ask_and_show(settings, "GET", "/v1/tenants", "", [&](const std::string& answer) {
-    if (as_json) return fmt::print("{}", answer);
-    const json::value all = json::parse(answer);
+    return ask_and_confirm(settings, {"DELETE", "/v1/tenants/" + percent_encode(name, false)},
+                           done);
+  return ask_and_print(settings, {"GET", "/v1/tenants"}, as_json, [](const json::object& all) {
     fmt::print("{:<32} {}\n", "tenant", "created");
-    for (const json::value& each : all.at("tenants").as_array()) {
-      fmt::print("{:<32} {}\n", std::string_view(each.at("name").as_string()),
-                 std::string_view(each.at("created").as_string()));
-    }
+    for (const json::value& each : all.at("tenants").as_array())
+      fmt::print("{:<32} {}\n", text_in(each, "name"), text_in(each, "created"));
   });
 }
 
@@ -102,17 +82,13 @@ int run_admin_quota(const Settings& settings, const QuotaCommand& command, bool 
     }
     target += "&" + limit + "=" + (number ? std::to_string(*number) : "none");
   }
-  return ask_and_show(settings, removes ? "DELETE" : "PUT", target, "",
-                      [&](const std::string& /*answer*/) {
-                        fmt::print("quota of {} {} {}\n", kind, name, removes ? "removed" : "set");
-                      });
+  return ask_and_confirm(settings, {removes ? "DELETE" : "PUT", target},
+                         fmt::format("quota of {} {} {}", kind, name, removes ? "removed" : "set"));
 }
 
 int run_admin_usage(const Settings& settings, bool only_quotas, bool as_json) {
-  return ask_and_show(settings, "GET", "/v1/usage", "", [&](const std::string& answer) {
-    if (as_json) return fmt::print("{}", answer);
-    print_usage(json::parse(answer).as_object(), only_quotas);
-  });
+  return ask_and_print(settings, {"GET", "/v1/usage"}, as_json,
+                       [&](const json::object& all) { print_usage(all, only_quotas); });
 }
 
 }  // namespace drumlin::cli

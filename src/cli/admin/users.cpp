@@ -2,13 +2,11 @@
 
 #include <fmt/format.h>
 
-#include <boost/json/parse.hpp>
-#include <boost/json/serialize.hpp>
-#include <boost/json/value.hpp>
 #include <cstdio>
 
 #include "auth/reach/outline.h"
 #include "base/text/text.h"
+#include "base/text/uri.h"
 #include "cli/api_call.h"
 #include "cli/shell/units.h"
 #include "host/host.h"
@@ -16,30 +14,7 @@
 namespace drumlin::cli {
 namespace {
 
-namespace json = boost::json;
-
 constexpr int kMissingArgument = 2;  // the exit code of any invalid command line
-
-std::string string_of(const json::value& v) {
-  return std::string(v.as_string());
-}
-
-// A name as part of a path.
-std::string encoded(std::string_view name) {
-  std::string out;
-  for (const char c : name) {
-    const bool plain = (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') ||
-                       c == '-' || c == '_' || c == '.';
-    out += plain ? std::string(1, c) : fmt::format("%{:02X}", static_cast<unsigned char>(c));
-  }
-  return out;
-}
-
-struct Request {
-  std::string method;
-  std::string target;
-  std::string body;
-};
 
 // Empty for a random key.
 Result<std::string> key_body(const UsersCommand& command) {
@@ -65,22 +40,23 @@ Result<std::string> key_body(const UsersCommand& command) {
   return out.empty() ? std::string() : json::serialize(out);
 }
 
-Result<Request> request_of(const UsersCommand& command) {
-  const std::string user = "/v1/users/" + encoded(command.name);
-  const std::string target = command.keys ? "/v1/keys/" + encoded(command.name) : user;
+Result<ApiRequest> request_of(const UsersCommand& command) {
+  const std::string user = "/v1/users/" + percent_encode(command.name, false);
+  const std::string target =
+      command.keys ? "/v1/keys/" + percent_encode(command.name, false) : user;
   const std::string all = command.keys ? "/v1/users?last_used=true" : "/v1/users";
-  if (command.verb == "list") return Request{"GET", command.name.empty() ? all : user, ""};
-  if (command.verb == "delete") return Request{"DELETE", target, ""};
+  if (command.verb == "list") return ApiRequest{"GET", command.name.empty() ? all : user, ""};
+  if (command.verb == "delete") return ApiRequest{"DELETE", target, ""};
   if (command.verb == "create" && !command.keys)
-    return Request{"POST", "/v1/users", json::serialize(json::object{{"name", command.name}})};
+    return ApiRequest{"POST", "/v1/users", json::serialize(json::object{{"name", command.name}})};
   DRUMLIN_ASSIGN(const std::string body, key_body(command));
   if (command.verb == "create")
-    return Request{"POST", command.name.empty() ? "/v1/keys" : user + "/keys", body};
+    return ApiRequest{"POST", command.name.empty() ? "/v1/keys" : user + "/keys", body};
   if (command.verb == "update" && body.empty()) {
     return Status(Code::kInvalidArgument,
                   "give one of --name, --description, --expires, --policy and --secret-key");
   }
-  return Request{"POST", target + "/" + command.verb, body};
+  return ApiRequest{"POST", target + "/" + command.verb, body};
 }
 
 // Appends the names of a list, each with `mark`. Nodes of earlier releases lack some lists.
@@ -90,7 +66,8 @@ void add_marked_names(const json::value& holder, std::string_view list, std::str
       holder.is_object() ? holder.get_object().if_contains(list) : nullptr;
   if (names == nullptr) return;
   for (const json::value& each : names->as_array())
-    out.push_back(string_of(each.is_object() ? each.at("name") : each).append(mark));
+    out.push_back(
+        std::string((each.is_object() ? each.at("name") : each).as_string()).append(mark));
 }
 
 std::string rights_in_words(const json::value& user) {
@@ -126,25 +103,23 @@ void print_users(const json::array& users) {
              "owner id", "rights");
   for (const json::value& item : users) {
     const json::object& user = item.as_object();
-    fmt::print("{:<24} {:<9} {:>4}  {:<28} {}{}\n", string_of(user.at("name")),
-               string_of(user.at("state")), user.at("keys").as_array().size(),
-               string_of(user.at("created")), string_of(user.at("owner_id")),
-               rights_in_words(item));
+    fmt::print("{:<24} {:<9} {:>4}  {:<28} {}{}\n", text_in(user, "name"), text_in(user, "state"),
+               user.at("keys").as_array().size(), text_in(user, "created"),
+               text_in(user, "owner_id"), rights_in_words(item));
   }
 }
 
 // Nodes of earlier releases send fewer fields.
 std::string field_or(const json::object& key, std::string_view field, const char* otherwise) {
   const json::value* const value = key.if_contains(field);
-  return value != nullptr && value->is_string() && !value->get_string().empty() ? string_of(*value)
-                                                                                : otherwise;
+  return value != nullptr && value->is_string() && !value->get_string().empty()
+             ? text_in(key, field)
+             : otherwise;
 }
 
 std::string notes_on(const json::object& key) {
   std::string out;
-  const json::value* const inherited = key.if_contains("inherited_policies");
-  if (!field_or(key, "policy", "").empty() ||
-      (inherited != nullptr && !inherited->as_array().empty()))
+  if (!field_or(key, "policy", "").empty() || !optional_list(key, "inherited_policies").empty())
     out += "  limited by a policy";
   for (const char* const field : {"name", "description"}) {
     if (const std::string text = field_or(key, field, ""); !text.empty())
@@ -154,12 +129,11 @@ std::string notes_on(const json::object& key) {
 }
 
 void print_key(const json::object& key, const std::string& user) {
-  const json::value* const expired = key.if_contains("expired");
-  const bool is_over = expired != nullptr && expired->as_bool();
   // The user stays the last word of the line, where scripts look for it.
-  fmt::print("{:<22} {:<9} {:<25} {:<25} {:<25} {}\n", string_of(key.at("access_key")),
-             is_over ? "expired" : string_of(key.at("state")), string_of(key.at("created")),
-             field_or(key, "expires", "never"), field_or(key, "last_used", "-"), user);
+  fmt::print("{:<22} {:<9} {:<25} {:<25} {:<25} {}\n", text_in(key, "access_key"),
+             optional_flag(key, "expired") ? "expired" : text_in(key, "state"),
+             text_in(key, "created"), field_or(key, "expires", "never"),
+             field_or(key, "last_used", "-"), user);
   if (const std::string notes = notes_on(key); !notes.empty()) fmt::print("  {}\n", notes);
 }
 
@@ -185,11 +159,11 @@ void print_answer(const UsersCommand& command, const std::string& body) {
   if (command.verb == "list") return print_list(command, json::parse(body).as_object());
   if (command.verb == "create" && command.keys) {
     const json::object key = json::parse(body).as_object();
-    fmt::print("access_key  {}\nsecret_key  {}\n", string_of(key.at("access_key")),
-               string_of(key.at("secret_key")));
+    fmt::print("access_key  {}\nsecret_key  {}\n", text_in(key, "access_key"),
+               text_in(key, "secret_key"));
     if (const std::string expires = field_or(key, "expires", ""); !expires.empty())
       fmt::print(stderr, "It expires at {}.\n", expires);
-    if (!command.policy_file && key.contains("limited") && key.at("limited").as_bool())
+    if (!command.policy_file && optional_flag(key, "limited"))
       std::fputs("It is limited by the policy of the credentials that created it.\n", stderr);
     std::fputs("The secret key is shown this once and never again.\n", stderr);
     return;
@@ -212,7 +186,8 @@ int run_admin_users(const Settings& settings, const UsersCommand& command) {
     auto body = ask_api(runtime, settings, request->method, request->target, request->body);
     if (body.is(Code::kPermissionDenied) && command.keys && command.verb == "list") {
       // A user who is no administrator may still see its own keys.
-      const std::string query = command.name.empty() ? "" : "?user=" + encoded(command.name);
+      const std::string query =
+          command.name.empty() ? "" : "?user=" + percent_encode(command.name, false);
       if (auto own = ask_api(runtime, settings, "GET", "/v1/keys" + query, ""); own.ok())
         body = std::move(own);
     }

@@ -1,8 +1,6 @@
 // `drumlin admin verify` and `repair`.
 #include <fmt/format.h>
 
-#include <boost/json/parse.hpp>
-#include <boost/json/value.hpp>
 #include <cstdio>
 
 #include "cli/admin/admin.h"
@@ -14,16 +12,10 @@
 namespace drumlin::cli {
 namespace {
 
-namespace json = boost::json;
-
 constexpr Duration kLook = 200ms;
 
-std::string wrong_of(const json::object& report) {
-  return std::string(report.at("wrong").as_string());
-}
-
 void print_progress(const json::object& report) {
-  const auto number = [&](const char* name) { return report.at(name).to_number<uint64_t>(); };
+  const auto number = [&](const char* name) { return count_in(report, name); };
   std::string line = fmt::format("{} of {} shards", number("shards_done"), number("shards"));
   if (report.at("deep").as_bool()) {
     line += fmt::format(", all bytes of {} of {} read ({} MiB)", number("read_shards"),
@@ -37,20 +29,8 @@ void print_progress(const json::object& report) {
   std::fflush(stderr);
 }
 
-// Nodes of earlier releases leave some fields out.
-uint64_t optional_count(const json::object& report, const char* name) {
-  const json::value* const count = report.if_contains(name);
-  return count == nullptr ? 0 : count->to_number<uint64_t>();
-}
-
-json::array optional_list(const json::object& report, const char* name) {
-  const json::value* const list = report.if_contains(name);
-  return list == nullptr ? json::array() : list->as_array();
-}
-
 void print_objects(const json::object& report, const char* name) {
-  const json::array objects = optional_list(report, name);
-  for (const json::value& object : objects)
+  for (const json::value& object : optional_list(report, name))
     fmt::print("  {}\n", name_for_terminal(object.as_string()));
 }
 
@@ -75,7 +55,7 @@ void print_coded(const json::object& report) {
 }
 
 void print_verified(const json::object& report) {
-  const auto number = [&](const char* name) { return report.at(name).to_number<uint64_t>(); };
+  const auto number = [&](const char* name) { return count_in(report, name); };
   const bool repair = report.at("repair").as_bool();
   fmt::print("shards looked at: {}\n", number("shards_done"));
   if (number("lost_shards") > 0) {
@@ -102,10 +82,10 @@ void print_verified(const json::object& report) {
                : name.ends_with("waits for a backup") ? "the next backup releases it"
                                                       : "upload it again");
   }
-  const json::array unchecked = optional_list(report, "unchecked");
-  for (const json::value& what : unchecked)
+  for (const json::value& what : optional_list(report, "unchecked"))
     fmt::print("NOT checked: {}\n", name_for_terminal(what.as_string()));
-  if (!wrong_of(report).empty()) fmt::print("WRONG: {}\n", wrong_of(report));
+  if (const std::string wrong = text_in(report, "wrong"); !wrong.empty())
+    fmt::print("WRONG: {}\n", wrong);
 }
 
 int verify(Runtime& runtime, const Settings& settings, const std::string& target, bool as_json) {
@@ -115,7 +95,7 @@ int verify(Runtime& runtime, const Settings& settings, const std::string& target
     if (!answer.ok()) return print_error(answer.status());
     const json::value parsed = json::parse(*answer);
     const json::object& report = parsed.as_object();
-    const Status still = node.check(report.at("boot").to_number<uint64_t>());
+    const Status still = node.check(count_in(report, "boot"));
     if (!still.ok()) return print_error(still);
     const bool running = report.at("running").as_bool();
     if (!as_json) print_progress(report);

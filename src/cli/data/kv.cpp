@@ -3,8 +3,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <boost/json/parse.hpp>
-#include <boost/json/serialize.hpp>
 #include <cstdio>
 #include <map>
 #include <utility>
@@ -20,8 +18,6 @@
 
 namespace drumlin::cli {
 namespace {
-
-namespace json = boost::json;
 
 constexpr uint64_t kMaxPageKeys = 1000;
 constexpr uint64_t kMaxConsistentKeys = 10'000;
@@ -51,9 +47,8 @@ Status over_pages(Runtime& runtime, const Settings& settings, const std::string&
   std::string after;
   for (bool more = true; more;) {
     DRUMLIN_ASSIGN(
-        const std::string answer,
-        ask_api(runtime, settings, "GET", target + "&after=" + percent_encode(after, false)));
-    const json::object page = json::parse(answer).as_object();
+        const json::object page,
+        ask_json(runtime, settings, "GET", target + "&after=" + percent_encode(after, false)));
     after = each(page);
     more = page.at("truncated").as_bool();
   }
@@ -111,9 +106,8 @@ Status list_keys(Runtime& runtime, const Settings& settings, const KvCommand& co
     std::string target = fmt::format("{}&limit={}", list_target(command), limit);
     if (!after.empty()) target += "&after=" + percent_encode(after, false);
     if (command.cursor && !cursor) target += "&cursor=true";
-    DRUMLIN_ASSIGN(const std::string answer, ask_api(runtime, settings, "GET", target));
-    const json::object page = json::parse(answer).as_object();
-    if (command.cursor && !cursor) cursor = std::string(page.at("cursor").as_string());
+    DRUMLIN_ASSIGN(const json::object page, ask_json(runtime, settings, "GET", target));
+    if (command.cursor && !cursor) cursor = text_in(page, "cursor");
     left -= print_page(page, command, left);
     if (!page.at("truncated").as_bool()) break;
     if (command.consistent && left > 0) {
@@ -186,17 +180,14 @@ Status list_namespaces(Runtime& runtime, const Settings& settings, const KvComma
   return over_pages(runtime, settings, target, [&](const json::object& page) {
     std::string last;
     for (const json::value& each : page.at("namespaces").as_array()) {
-      const auto text = [&](const char* name) {
-        return std::string_view(each.at(name).as_string());
-      };
-      last = text("name");
+      last = text_in(each, "name");
       if (command.json) {
         fmt::print("{}\n", json::serialize(each));
         continue;
       }
-      fmt::print("{:<40} {:>12} {:>12}  {:<20} {}\n", last, each.at("keys").to_number<uint64_t>(),
-                 format_bytes(each.at("bytes").to_number<uint64_t>()), text("owner"),
-                 text("created"));
+      fmt::print("{:<40} {:>12} {:>12}  {:<20} {}\n", last, count_in(each, "keys"),
+                 format_bytes(count_in(each, "bytes")), text_in(each, "owner"),
+                 text_in(each, "created"));
     }
     return last;
   });
@@ -232,7 +223,7 @@ Status run_explained(Runtime& runtime, const Settings& settings, std::string_vie
     fmt::print("\n{}\n", observe::escape_controls(json::serialize(outcome)));
   }
   if (answer.status != kConditionFailed) return {};
-  return {Code::kFailedPrecondition, std::string(outcome.at("message").as_string())};
+  return {Code::kFailedPrecondition, text_in(outcome, "message")};
 }
 
 // Adds the fields from the command line to the user's JSON. The rest stays unchanged, so that the
@@ -297,10 +288,7 @@ Status carry_out(Runtime& runtime, const Settings& settings, const KvCommand& co
 }  // namespace
 
 int run_kv(const Settings& settings, const KvCommand& command) {
-  return run_client([&](Runtime& runtime) {
-    const Status done = carry_out(runtime, settings, command);
-    return done.ok() ? 0 : print_error(done);
-  });
+  return run_steps([&](Runtime& runtime) { return carry_out(runtime, settings, command); });
 }
 
 }  // namespace drumlin::cli

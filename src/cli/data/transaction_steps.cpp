@@ -2,23 +2,13 @@
 
 #include <fmt/format.h>
 
-#include <boost/json/value.hpp>
 #include <cstdint>
 #include <string_view>
 
+#include "cli/answer.h"
+
 namespace drumlin::cli {
 namespace {
-
-namespace json = boost::json;
-
-std::string_view text_in(const json::object& step, const char* name) {
-  return step.at(name).as_string();
-}
-
-bool flag_in(const json::object& step, const char* name) {
-  const json::value* const flag = step.if_contains(name);
-  return flag != nullptr && flag->as_bool();
-}
 
 struct Words {
   std::string_view step;
@@ -44,22 +34,23 @@ constexpr Words kWords[] = {
     {"", "none", "has not answered in time"},
 };
 
-std::string_view words_for(const json::object& step) {
-  const std::string_view what = text_in(step, "step");
-  const std::string_view answer = text_in(step, "answer");
-  if (answer == "yes" && !flag_in(step, "commit")) {
+std::string words_for(const json::object& step) {
+  const std::string what = text_in(step, "step");
+  const std::string answer = text_in(step, "answer");
+  if (answer == "yes" && !optional_flag(step, "commit")) {
     if (what == "finish") return "is released from its promise: values dropped, keys unlocked";
     if (what == "decide") return "DECIDES: aborted. A name keeps the refusal as its answer";
   }
   for (const Words& each : kWords) {
-    if ((each.step.empty() || each.step == what) && each.answer == answer) return each.text;
+    if ((each.step.empty() || each.step == what) && each.answer == answer)
+      return std::string(each.text);
   }
   return answer;  // unknown: from a later release
 }
 
 // The introduction before the first step of an attempt.
 std::string heading(const json::object& step) {
-  const auto attempt = step.at("attempt").to_number<uint64_t>();
+  const auto attempt = count_in(step, "attempt");
   const json::value* const id = step.if_contains("transaction");
   std::string out;
   if (attempt > 1) out += fmt::format("\nAttempt {}. ", attempt);
@@ -68,11 +59,11 @@ std::string heading(const json::object& step) {
     const size_t node = name.find('-') + 1;
     out += fmt::format("Node {} coordinates transaction {}. ",
                        name.substr(node, name.find('.') - node), name);
-    out += flag_in(step, "staged")
+    out += optional_flag(step, "staged")
                ? "It is committed once all shards have prepared.\n"
                : fmt::format("Shard {} will decide.\n", name.substr(0, node - 1));
   }
-  if (flag_in(step, "in_order")) {
+  if (optional_flag(step, "in_order")) {
     out += "It asks one shard after the other, so that they may let it wait for locked keys.\n";
   }
   return out;
@@ -86,8 +77,8 @@ std::string describe_steps(const json::array& steps) {
   for (const json::value& each : steps) {
     const json::object& step = each.as_object();
     // The last steps of an attempt may come while the next one is under way.
-    if (step.at("attempt").to_number<uint64_t>() > attempt) {
-      attempt = step.at("attempt").to_number<uint64_t>();
+    if (count_in(step, "attempt") > attempt) {
+      attempt = count_in(step, "attempt");
       out += heading(step);
       out += fmt::format("{:>9} {:>9}  {:<8} {:>5} {:>7}  {}\n", "sent", "answered", "step",
                          "shard", "entry", "what the shard does");
@@ -97,7 +88,7 @@ std::string describe_steps(const json::array& steps) {
     out += fmt::format(
         "{:>6.1f} ms {:>6.1f} ms  {:<8} {:>5} {:>7}  {}{}\n",
         step.at("sent_ms").to_number<double>(), step.at("answered_ms").to_number<double>(),
-        text_in(step, "step"), step.at("shard").to_number<uint64_t>(),
+        text_in(step, "step"), count_in(step, "shard"),
         entry == nullptr ? "-" : std::to_string(entry->to_number<uint64_t>()),
         in_line == nullptr ? ""
                            : fmt::format("{:.1f} ms in line, then ", in_line->to_number<double>()),

@@ -2,8 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <boost/json/parse.hpp>
-#include <boost/json/value.hpp>
 #include <cstdio>
 #include <string_view>
 
@@ -16,28 +14,22 @@
 namespace drumlin::cli {
 namespace {
 
-namespace json = boost::json;
-
 constexpr Duration kRetryDelay = 1s;
 
-std::string_view text_of(const json::object& change, const char* name) {
-  const json::value* const value = change.if_contains(name);
-  return value == nullptr ? std::string_view() : std::string_view(value->as_string());
-}
-
 std::string format_change(const json::object& change) {
-  std::string out = fmt::format("{}  {:<15} {}", text_of(change, "time"), text_of(change, "change"),
-                                quote_for_terminal(text_of(change, "key")));
+  std::string out =
+      fmt::format("{}  {:<15} {}", optional_text(change, "time"), optional_text(change, "change"),
+                  quote_for_terminal(optional_text(change, "key")));
   if (const json::value* const size = change.if_contains("size")) {
     out += "  " + format_bytes(size->to_number<uint64_t>());
   }
-  const std::string_view by = text_of(change, "by");
+  const std::string_view by = optional_text(change, "by");
   if (!by.empty()) out += fmt::format("  by {}", by);
-  const std::string_view means = text_of(change, "means");
+  const std::string_view means = optional_text(change, "means");
   if (!means.empty() && means != "request") out += fmt::format("  ({})", means);
-  if (change.contains("value")) out += "  = " + quote_for_terminal(text_of(change, "value"));
+  if (change.contains("value")) out += "  = " + quote_for_terminal(optional_text(change, "value"));
   if (change.contains("value_base64"))
-    out += fmt::format("  = base64:{}", text_of(change, "value_base64"));
+    out += fmt::format("  = base64:{}", optional_text(change, "value_base64"));
   if (change.contains("superseded")) out += "  (a later change has replaced the value)";
   return out;
 }

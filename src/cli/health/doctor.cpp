@@ -2,8 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <boost/json.hpp>
-
 #include "cli/admin/cluster.h"
 #include "cli/api_call.h"
 #include "host/operator.h"
@@ -22,12 +20,12 @@ int print_failure(const Status& failed) {
                       "`drumlin admin status`"});
 }
 
-std::string verdict_text(const boost::json::value& verdict) {
+std::string verdict_text(const json::value& verdict) {
   const uint64_t id = count_in(verdict, "node");
   if (verdict.at("can_stop").as_bool()) return fmt::format("Node {} can stop.\n", id);
   std::string out = fmt::format("Node {} cannot stop{}:\n", id,
                                 verdict.at("waiting_helps").as_bool() ? " now" : " unnoticed");
-  for (const boost::json::value& obstacle : verdict.at("obstacles").as_array())
+  for (const json::value& obstacle : verdict.at("obstacles").as_array())
     out += fmt::format("  {}\n", std::string_view(obstacle.as_string()));
   return out;
 }
@@ -45,7 +43,7 @@ int ask_can_stop(Runtime& runtime, const Settings& settings, const CanStopFlags&
       return print_failure(answer.status());
     }
     give_up = after(runtime.clock(), kAskedNodePatience);
-    const boost::json::value verdict = boost::json::parse(*answer);
+    const json::value verdict = json::parse(*answer);
     const bool can_stop = verdict.at("can_stop").as_bool();
     if (can_stop || !flags.wait || !verdict.at("waiting_helps").as_bool()) {
       fmt::print("{}", json ? *answer : verdict_text(verdict));
@@ -70,8 +68,8 @@ std::string conditions_text(const node::health::Conditions& conditions, bool nam
   return observe::escape_controls(out);
 }
 
-std::string health_in_status(const boost::json::object& status) {
-  const boost::json::value* const list = status.if_contains("conditions");
+std::string health_in_status(const json::object& status) {
+  const json::value* const list = status.if_contains("conditions");
   if (list == nullptr) {
     return (status.contains("warnings") ? warnings_of(status) : "") +
            "This node runs an earlier release: its own `drumlin admin status` shows more.\n";
@@ -88,13 +86,13 @@ int run_admin_doctor(const Settings& settings, const std::string& bundle, bool j
     const auto answer =
         ask_api(runtime, settings, "GET", bundle.empty() ? "/v1/health" : "/v1/health/bundle");
     if (!answer.ok()) return print_failure(answer.status());
-    boost::json::value health = boost::json::parse(*answer);
-    boost::json::array& nodes = health.at("nodes").as_array();
-    for (boost::json::value& node : nodes)
+    json::value health = json::parse(*answer);
+    json::array& nodes = health.at("nodes").as_array();
+    for (json::value& node : nodes)
       node.as_object().erase("details");
     const bool healthy = health.at("healthy").as_bool();
     if (json) {
-      fmt::print("{}\n", boost::json::serialize(health));
+      fmt::print("{}\n", json::serialize(health));
     } else {
       const auto conditions = node::health::conditions_from_json(health.at("conditions"));
       if (!conditions.ok()) return print_error(conditions.status());

@@ -2,16 +2,12 @@
 
 #include <fmt/format.h>
 
-#include <boost/json.hpp>
-
 #include "base/text/uri.h"
 #include "cli/api_call.h"
 #include "cli/shell/units.h"
 
 namespace drumlin::cli {
 namespace {
-
-namespace json = boost::json;
 
 // Above this, the actions of a scope are shown by their kinds.
 constexpr size_t kMaxActionsShown = 6;
@@ -24,29 +20,16 @@ Result<json::object> whole_reach(Runtime& runtime, const Settings& settings,
       percent_encode(command.name, false));
   json::array principals;
   for (std::string after;;) {
-    DRUMLIN_ASSIGN(const std::string answer,
-                   ask_api(runtime, settings, "GET", target + percent_encode(after, false)));
-    json::object page = json::parse(answer).as_object();
+    DRUMLIN_ASSIGN(json::object page,
+                   ask_json(runtime, settings, "GET", target + percent_encode(after, false)));
     for (json::value& each : page.at("principals").as_array())
       principals.push_back(std::move(each));
     if (page.at("next").is_null()) {
       page["principals"] = std::move(principals);
       return page;
     }
-    after = std::string(page.at("next").as_string());
+    after = text_in(page, "next");
   }
-}
-
-// Empty if it is absent.
-std::string_view member_text(const json::value& object, std::string_view name) {
-  const json::value* const value = object.as_object().if_contains(name);
-  return value == nullptr ? std::string_view() : std::string_view(value->as_string());
-}
-
-const json::array& member_list(const json::value& object, std::string_view name) {
-  static const json::array kEmpty;
-  const json::value* const value = object.as_object().if_contains(name);
-  return value == nullptr ? kEmpty : value->as_array();
 }
 
 std::string joined_texts(const json::array& texts, bool quoted = false) {
@@ -60,20 +43,20 @@ std::string joined_texts(const json::array& texts, bool quoted = false) {
 
 std::string statement_words(const json::value& rule) {
   if (!rule.as_object().contains("statement")) return {};
-  const std::string_view sid = member_text(rule, "sid");
-  return fmt::format("statement {}{}", rule.at("statement").to_number<uint64_t>(),
+  const std::string_view sid = optional_text(rule, "sid");
+  return fmt::format("statement {}{}", count_in(rule, "statement"),
                      sid.empty() ? "" : " " + quote_for_terminal(sid));
 }
 
 std::string source_words(const json::value& rule) {
-  const std::string_view source = member_text(rule, "source");
+  const std::string_view source = optional_text(rule, "source");
   if (source == "root") return "being root";
   if (source == "acl") return "the bucket's ACL";
   std::string out(source);
   std::replace(out.begin(), out.end(), '_', ' ');
-  if (const auto policy = member_text(rule, "policy"); !policy.empty())
+  if (const auto policy = optional_text(rule, "policy"); !policy.empty())
     out.append(" ").append(policy);
-  if (const json::array& groups = member_list(rule, "groups"); !groups.empty())
+  if (const json::array& groups = optional_list(rule, "groups"); !groups.empty())
     out += " of group " + joined_texts(groups);
   if (rule.as_object().contains("from_sign_in")) out += " (last sign-in)";
   const std::string statement = statement_words(rule);
@@ -81,7 +64,7 @@ std::string source_words(const json::value& rule) {
 }
 
 void print_condition(const json::value& rule, const std::string& indent) {
-  const std::string_view condition = member_text(rule, "condition");
+  const std::string_view condition = optional_text(rule, "condition");
   if (condition.empty()) return;
   // It is JSON, so its own quotes and backslashes need no escapes.
   const std::string quoted = quote_for_terminal(condition);
@@ -96,15 +79,15 @@ void print_condition(const json::value& rule, const std::string& indent) {
 void print_reach_rule(const json::value& rule, std::string_view verb, std::string_view whole,
                       const std::string& indent) {
   fmt::print("{}{} by {}\n", indent, verb, source_words(rule));
-  for (const json::value& scope : member_list(rule, "scopes")) {
-    const json::array& actions = member_list(scope, "actions");
+  for (const json::value& scope : optional_list(rule, "scopes")) {
+    const json::array& actions = optional_list(scope, "actions");
     std::string text = actions.size() <= kMaxActionsShown
                            ? joined_texts(actions)
                            : fmt::format("{} actions ({})", actions.size(),
-                                         joined_texts(member_list(scope, "can")));
-    const std::string_view keys = member_text(scope, "keys");
+                                         joined_texts(optional_list(scope, "can")));
+    const std::string_view keys = optional_text(scope, "keys");
     text += keys.empty() ? " on the " + std::string(whole) : " on keys " + quote_for_terminal(keys);
-    if (const json::array& except = member_list(scope, "except"); !except.empty())
+    if (const json::array& except = optional_list(scope, "except"); !except.empty())
       text += " except " + joined_texts(except, true);
     if (scope.at("conditional").as_bool()) text += ", depending on the request";
     fmt::print("{}  {}\n", indent, text);
@@ -113,8 +96,8 @@ void print_reach_rule(const json::value& rule, std::string_view verb, std::strin
 }
 
 std::string principal_words(const json::value& principal) {
-  const std::string_view kind = member_text(principal, "kind");
-  const std::string name(member_text(principal, "name"));
+  const std::string_view kind = optional_text(principal, "kind");
+  const std::string name(optional_text(principal, "name"));
   if (kind == "anonymous") return "everybody, without credentials";
   if (kind == "authenticated") return "every user of every tenant";
   if (kind == "root") return "root";
@@ -122,50 +105,49 @@ std::string principal_words(const json::value& principal) {
   if (kind == "sso_user") return "user " + name + " (single sign-on)";
   if (kind != "key") return std::string(kind) + " " + name;
   std::string out = "key " + name;
-  if (const auto label = member_text(principal, "key_name"); !label.empty())
+  if (const auto label = optional_text(principal, "key_name"); !label.empty())
     out += " " + quote_for_terminal(label);
-  if (const auto state = member_text(principal, "state"); state != "active")
+  if (const auto state = optional_text(principal, "state"); state != "active")
     return out + " (" + std::string(state) + ")";
-  const std::string_view expires = member_text(principal, "expires");
+  const std::string_view expires = optional_text(principal, "expires");
   return expires.empty() ? out : out + " (until " + std::string(expires) + ")";
 }
 
 void print_principal(const json::value& principal, std::string_view whole,
                      const std::string& indent) {
-  const std::string can = joined_texts(member_list(principal, "can"));
+  const std::string can = joined_texts(optional_list(principal, "can"));
   fmt::print("{}{}: {}\n", indent, principal_words(principal), can.empty() ? "nothing" : can);
   const std::string inner = indent + "  ";
-  for (const json::value& rule : member_list(principal, "grants"))
+  for (const json::value& rule : optional_list(principal, "grants"))
     print_reach_rule(rule, "allowed", whole, inner);
-  for (const json::value& rule : member_list(principal, "limits"))
+  for (const json::value& rule : optional_list(principal, "limits"))
     print_reach_rule(rule, "limited", whole, inner);
-  for (const json::value& rule : member_list(principal, "denials"))
+  for (const json::value& rule : optional_list(principal, "denials"))
     print_reach_rule(rule, "denied", whole, inner);
   if (principal.at("approximate").as_bool())
     fmt::print("{}the policies are too large to compare in full: it may have less access\n", inner);
-  for (const json::value& statement : member_list(principal, "trust")) {
+  for (const json::value& statement : optional_list(principal, "trust")) {
     fmt::print("{}{} assumed by {} (trust policy, {})\n", inner,
-               member_text(statement, "effect") == "Allow" ? "may be" : "may not be",
-               joined_texts(member_list(statement, "principals"), true),
+               optional_text(statement, "effect") == "Allow" ? "may be" : "may not be",
+               joined_texts(optional_list(statement, "principals"), true),
                statement_words(statement));
     print_condition(statement, inner);
   }
-  for (const json::value& key : member_list(principal, "keys"))
+  for (const json::value& key : optional_list(principal, "keys"))
     print_principal(key, whole, inner);
-  const json::value* const others = principal.as_object().if_contains("other_keys");
-  if (others != nullptr && others->to_number<uint64_t>() > 0)
-    fmt::print("{}keys with all of this access: {}\n", inner, others->to_number<uint64_t>());
+  if (const uint64_t others = optional_count(principal, "other_keys"); others > 0)
+    fmt::print("{}keys with all of this access: {}\n", inner, others);
 }
 
 void print_reach(const json::value& all, std::string_view whole) {
-  fmt::print("{} {}, owned by {}{}\n", whole, member_text(all, whole), member_text(all, "owner"),
-             all.at("public").as_bool() ? ", is PUBLIC" : "");
-  for (const json::value& principal : member_list(all, "principals")) {
+  fmt::print("{} {}, owned by {}{}\n", whole, optional_text(all, whole),
+             optional_text(all, "owner"), all.at("public").as_bool() ? ", is PUBLIC" : "");
+  for (const json::value& principal : optional_list(all, "principals")) {
     fmt::print("\n");
     print_principal(principal, whole, "");
   }
   fmt::print("\nNot checked:\n");
-  for (const json::value& each : member_list(all, "not_checked"))
+  for (const json::value& each : optional_list(all, "not_checked"))
     fmt::print("- {}\n", std::string_view(each.as_string()));
 }
 
