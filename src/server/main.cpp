@@ -42,7 +42,9 @@ void add_server(CLI::App& app, Arguments& args) {
       ->add_option("--join", args.sources.join,
                    "join this node's cluster, or find it again after addresses have changed")
       ->type_name("HOST:PEER_PORT");
-  server->add_option("--token", args.sources.token, "for --join, from `drumlin admin token`")
+  server
+      ->add_option("--token", args.sources.token,
+                   "the token for --join, from `drumlin admin token`")
       ->type_name("TOKEN");
   server->add_flag("--quiet", args.sources.quiet, "do not print addresses, keys and examples");
   for (const drumlin::minio::Flag& flag : drumlin::minio::flags()) {
@@ -55,7 +57,7 @@ void add_server(CLI::App& app, Arguments& args) {
   }
   CLI::Option* const list =
       server->add_flag("--settings")
-          ->description("list every setting with the value that it would have, without secrets");
+          ->description("list all settings with their effective values, without secrets");
   CLI::Option* const check = server->add_flag("--check")->description(
       "check the configuration and its files, and start nothing");
   check->excludes(list);
@@ -80,7 +82,7 @@ Value value_of(const CLI::Option& option) {
   if (option.get_items_expected_max() == 0) return Value::kNone;
   const std::string type = option.get_positional() ? option.get_name() : option.get_type_name();
   if (type == "FILE") return Value::kFile;
-  if (type == "DIR") return Value::kDirectory;
+  if (type == "DIR" || type == "PATH" || type == "PLACE") return Value::kDirectory;
   return type == "NAME=VALUE" ? Value::kSetting : Value::kText;
 }
 
@@ -89,9 +91,11 @@ Command tree_of(const CLI::App& app) {
   for (const CLI::Option* option : app.get_options()) {
     Flag flag{"", option->get_description(), value_of(*option), {}};
     if (!option->get_lnames().empty()) flag.name = "--" + option->get_lnames().front();
-    if (option->get_name() == "SHELL") {
+    // CLI11 shows the values of IsMember() only in the type's name, as "TEXT:{on,off}".
+    if (const std::string type = option->get_type_name(); type.ends_with('}')) {
+      const size_t first = type.find('{') + 1;
       flag.value = Value::kOneOf;
-      flag.choices = kShells;
+      flag.choices = CLI::detail::split(type.substr(first, type.size() - first - 1), ',');
     }
     out.flags.push_back(std::move(flag));
   }
@@ -144,7 +148,7 @@ ResolvedCommand resolve_command(const CLI::App& app, int argc, char** argv) {
 }
 
 // Lists the subcommands when none was given.
-int print_commands(const ResolvedCommand& at) {
+int print_commands(const ResolvedCommand& at, const CLI::App& admin) {
   if (at.path == "drumlin") {
     std::fprintf(stderr,
                  "Drumlin %s: a strongly consistent, S3-compatible object store\n\n"
@@ -158,6 +162,10 @@ int print_commands(const ResolvedCommand& at) {
     return kUsage;
   }
   std::fprintf(stderr, "drumlin: \"%s\" wants one of its commands:\n", at.path.c_str());
+  if (at.path == "drumlin admin") {
+    std::fprintf(stderr, "\n%s\n", admin.get_footer().c_str());
+    return kUsage;
+  }
   for (const Command& sub : at.command.commands)
     std::fprintf(stderr, "  %s %-10s %s\n", at.path.c_str(), sub.name.c_str(), sub.help.c_str());
   return kUsage;
@@ -218,8 +226,7 @@ int main(int argc, char** argv) {
   Arguments args;
   std::string shell;
   add_server(app, args);
-  CLI::App& admin = *app.add_subcommand("admin", "ask a running node");
-  admin.require_subcommand(1);
+  CLI::App& admin = add_group(app, "admin", "inspect and manage a node and its cluster");
   add_admin_commands(admin, args);
   add_cluster_commands(admin, args);
   add_capacity_commands(admin, args);
@@ -229,6 +236,7 @@ int main(int argc, char** argv) {
   add_transfer_commands(app, args);
   add_capture_commands(app, admin, args);
   add_offline_commands(app, admin, args);
+  add_admin_help(admin);
   add_completion(app, args, shell);
 
   const ResolvedCommand at = resolve_command(app, argc, argv);
@@ -242,7 +250,7 @@ int main(int argc, char** argv) {
     app.parse(argc, argv);
   } catch (const CLI::RequiredError& e) {
     if (report_unknown_flag(at, app.remaining(/*recurse=*/true))) return kUsage;
-    if (!at.command.commands.empty()) return print_commands(at);
+    if (!at.command.commands.empty()) return print_commands(at, admin);
     return app.exit(e) == 0 ? 0 : kUsage;
   } catch (const CLI::ParseError& e) {
     if (e.get_exit_code() != 0 && report_unknown_flag(at, app.remaining(/*recurse=*/true)))

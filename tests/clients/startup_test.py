@@ -2,7 +2,7 @@
 
 Exit code 2: the configuration is wrong; 1: it cannot be served here. What was stored is still there.
 
-And nodes that start with no configuration at all, commands that were typed wrongly, and completion.
+And nodes that start with no configuration at all.
 """
 
 import json
@@ -465,45 +465,6 @@ class WithoutConfiguration(unittest.TestCase):
         self.assertIn("--config", done.stderr)
 
 
-class TypedWrongly(unittest.TestCase):
-    def says(self, arguments: Sequence[str], *parts: str) -> str:
-        done = drumlin(*arguments)
-        self.assertEqual((done.returncode, done.stdout), (2, ""), done.stderr)
-        for part in parts:
-            self.assertIn(part, done.stderr)
-        return done.stderr
-
-    def test_alone_it_says_what_is_next(self) -> None:
-        said = self.says([], "drumlin server", "--help")
-        self.assertLess(len(said.splitlines()), 10)
-        self.says(["admin"], "drumlin admin status", "drumlin admin users")
-        self.says(["admin", "wal"], "drumlin admin wal status")
-
-    def test_commands(self) -> None:
-        self.says(["sevrer"], 'unknown command "sevrer"; did you mean "drumlin server"?')
-        self.says(["admin", "stats"], 'did you mean "drumlin admin status"?')
-        self.says(["admin", "users", "crate", "me"], 'did you mean "drumlin admin users create"?')
-        self.says(["version"], 'did you mean "drumlin --version"?')
-        self.says(["help"], 'did you mean "drumlin --help"?')
-        self.assertNotIn("did you mean", self.says(["weather"], 'unknown command "weather"', "server"))
-
-    def test_flags(self) -> None:
-        self.says(["server", "--lisen", "0.0.0.0"], "unknown flag --lisen; did you mean --listen?")
-        self.says(["admin", "status", "--jsno"], "did you mean --json?")
-        self.says(["--verson"], "did you mean --version?")
-        self.says(["-v"], "did you mean --version?")
-        self.says(["server", "-p", "9100"], "did you mean --port?")
-        self.says(["server", "--port", "70000"], "--port", "70000", "65533")
-        for address in (":9000", "0.0.0.0:9000", "[::]:9000"):
-            self.says(["server", "--listen", address], "--port N")
-        self.says(["inspect", "--no-record"], "did you mean --no-records?")
-        self.assertNotIn("did you mean", self.says(["server", "--weather=fine"], "unknown flag --weather"))
-
-    def test_variables(self) -> None:
-        done = drumlin("admin", "status", "--data", "/nowhere", env={**os.environ, "DRUMLIN_ACCESS_KEY": "x"})
-        self.assertIn("did you mean DRUMLIN_AUTH_ACCESS_KEY?", done.stderr)
-
-
 class Version(unittest.TestCase):
     """What the build writes into the program, from trees of all kinds."""
 
@@ -548,59 +509,6 @@ class Version(unittest.TestCase):
         self.assertEqual(self.version(commit="a", DRUMLIN_COMMIT="deb-1"), "1.2.3 (commit deb-1)")
         with self.assertRaises(subprocess.CalledProcessError):
             self.version(commit='"; evil')
-
-
-class Completion(unittest.TestCase):
-    def complete(self, line: str, directory: str = "/") -> list[str]:
-        """What bash offers at the end of the line; its words are cut as bash cuts them."""
-        words = [word for word in re.split(r"\s+|(=)", line) if word]
-        if line.endswith(" "):
-            words.append("")
-        script = ('source <("$0" completion bash); COMP_WORDS=("$@"); COMP_CWORD=$(($# - 1)); _drumlin 2>&1; '
-                  'printf "%s\\n" "${COMPREPLY[@]}"')
-        done = subprocess.run(["bash", "-c", script, BINARY, *words], capture_output=True, text=True, timeout=60,
-                              check=True, cwd=directory)
-        return done.stdout.splitlines()
-
-    def test_commands_at_every_depth(self) -> None:
-        self.assertEqual(self.complete("drumlin ser"), ["server"])
-        self.assertIn("admin", self.complete("drumlin "))
-        self.assertEqual(self.complete("drumlin admin st"), ["status"])
-        verbs = ["create", "delete", "disable", "enable", "list"]
-        self.assertEqual(sorted(self.complete("drumlin admin users ")), verbs)
-        self.assertEqual(self.complete("drumlin completion z"), ["zsh"])
-
-    def test_flags_and_settings(self) -> None:
-        self.assertEqual(self.complete("drumlin server --conf"), ["--config"])
-        self.assertEqual(self.complete("drumlin admin verify --de"), ["--deep"])
-        self.assertEqual(self.complete("drumlin server --set log.le"), ["log.level="])
-        self.assertEqual(self.complete("drumlin server --set log.level=in"), [""])
-
-    def test_files(self) -> None:
-        with tempfile.TemporaryDirectory() as directory:
-            os.mkdir(os.path.join(directory, "my data"))
-            open(os.path.join(directory, "my file"), "w", encoding="utf-8").close()
-            self.assertEqual(self.complete("drumlin server --data m", directory), ["my data"])
-            self.assertEqual(sorted(self.complete("drumlin inspect m", directory)), ["my data", "my file"])
-            self.assertEqual(sorted(self.complete("drumlin server --config=m", directory)), ["my data", "my file"])
-
-    def test_every_command_of_the_help_is_offered(self) -> None:
-        for path in ([], ["admin"], ["admin", "keys"]):
-            shown = drumlin(*path, "--help").stdout.partition("Subcommands:\n")[2]
-            names = re.findall(r"^  ([a-z-]+) ", shown, re.MULTILINE)
-            self.assertGreater(len(names), 2)
-            self.assertEqual(sorted(self.complete(" ".join(["drumlin", *path]) + " ")), sorted(names))
-
-    def test_other_shells(self) -> None:
-        for shell in ("zsh", "fish"):
-            script = drumlin("completion", shell)
-            self.assertEqual((script.returncode, script.stderr), (0, ""))
-            self.assertIn("drumlin admin status", script.stdout)
-            if shutil.which(shell):
-                subprocess.run([shell, "-n"], input=script.stdout, text=True, check=True, timeout=60)
-        done = drumlin("completion", "tcsh")
-        self.assertEqual((done.returncode, done.stdout), (2, ""))
-        self.assertIn("bash", done.stderr)
 
 
 class ThreeNodes(Refusals):

@@ -27,9 +27,7 @@ std::string refuse_empty_value(const std::string& value) {
 }
 
 void add_place_flags(CLI::App& command, BackupPlace& own, const char* names) {
-  command.add_option("PLACE", own.place, "a directory, or s3://BUCKET/PREFIX")
-      ->required()
-      ->type_name("");
+  add_argument(command, "PLACE", own.place, "a directory, or s3://BUCKET/PREFIX");
   add_remote_flags(command, "--s3", "the S3 server that has the backup", own.remote);
   command.add_option("--bucket", own.buckets, "include only this bucket; can be repeated")
       ->type_name(names)
@@ -49,9 +47,8 @@ void add_place_flags(CLI::App& command, BackupPlace& own, const char* names) {
 }
 
 void add_prune_flags(CLI::App& command, BackupCommand& own) {
-  CLI::Option* const prune =
-      command.add_flag("--prune", own.prune,
-                       "remove the oldest cuts that no --keep flag keeps, and free their space");
+  CLI::Option* const prune = command.add_flag(
+      "--prune", own.prune, "remove old cuts (restore points) that no --keep flag covers");
   for (const char* const other :
        {"--every", "--stop", "--list", "--verify", "--bucket", "--kv", "--parallel"})
     prune->excludes(command.get_option(other));
@@ -105,13 +102,6 @@ CommandAction declare_restore(CLI::App& command) {
   return [own](const Settings& settings) { return run_restore(settings, *own); };
 }
 
-CommandAction declare_consumers(CLI::App& command) {
-  const CLI::Option* const json =
-      command.add_flag("--json")->description("print the API's JSON response");
-  return
-      [json](const Settings& settings) { return run_admin_consumers(settings, json->count() > 0); };
-}
-
 CommandAction declare_undelivered(CLI::App& command) {
   const auto own = std::make_shared<UndeliveredCommand>();
   command.add_option("BUCKET", own->bucket, "only this bucket; default: all")->type_name("");
@@ -139,9 +129,9 @@ void add_capture_commands(CLI::App& app, CLI::App& admin, Arguments& args) {
     };
   });
   add(app, "restore", "restore a backup, or any point in time that it covers", declare_restore);
-  add(admin, "consumers", "show the lag of consumer groups, webhooks and backups",
-      declare_consumers);
-  add(admin, "undelivered", "list, resend or discard what webhooks and groups have set aside",
+  add_json_command(admin, "consumers", "show the lag of consumer groups, webhooks and backups",
+                   args, run_admin_consumers);
+  add(admin, "undelivered", "list, resend or discard messages that could not be delivered",
       declare_undelivered);
 }
 

@@ -22,14 +22,20 @@ void set_action(CLI::App& command, Arguments& args, CommandAction action, Role r
 }
 
 void add_sources(CLI::App& command, Sources& sources) {
-  command.add_option("--config", sources.config_file, "TOML file")->type_name("FILE");
+  command.add_option("--config", sources.config_file, "the node's configuration file, in TOML")
+      ->type_name("FILE");
   command.add_option("--data", sources.data, "data directory (node.data)")->type_name("DIR");
-  command.add_option("--listen", sources.listen, "address of the three listeners (node.listen)")
+  command
+      .add_option("--listen", sources.listen, "address of the S3, API and peer ports (node.listen)")
       ->type_name("ADDRESS");
-  command.add_option("--port", sources.port, "ports.s3; ports.api and ports.peer follow it")
+  command
+      .add_option("--port", sources.port,
+                  "the S3 port (ports.s3); the next two are the API and peer ports")
       ->type_name("N")
       ->check(CLI::Range(0, 65533).description(""));
-  command.add_option("--set", sources.set, "any setting: --set log.level=debug (see --settings)")
+  command
+      .add_option("--set", sources.set,
+                  "set any setting, such as log.level=debug; see `drumlin server --settings`")
       ->type_name("NAME=VALUE");
 }
 
@@ -38,13 +44,27 @@ CLI::App& add_client_command(CLI::App& group, const char* name, const char* help
   add_sources(*command, args.sources);
   command
       ->add_option("--ca", args.sources.ca_file,
-                   "PEM file: speak TLS, believe whom these have issued")
+                   "use TLS, and trust the CA certificates in this PEM file")
       ->type_name("FILE");
   return *command;
 }
 
+CLI::App& add_json_command(CLI::App& group, const char* name, const char* help, Arguments& args,
+                           JsonAction action) {
+  CLI::App& command = add_client_command(group, name, help, args);
+  add_json(command, args);
+  set_action(command, args, [&args, action = std::move(action)](const Settings& s) {
+    return action(s, args.json);
+  });
+  return command;
+}
+
+CLI::App& add_group(CLI::App& parent, const char* name, const char* help) {
+  return *parent.add_subcommand(name, help)->require_subcommand(1);
+}
+
 void add_json(CLI::App& command, Arguments& args) {
-  command.add_flag("--json", args.json, "as the API answers it");
+  command.add_flag("--json", args.json, "print the API's JSON response");
 }
 
 }  // namespace drumlin::cli

@@ -46,6 +46,18 @@ void set_action(CLI::App& command, Arguments& args, CommandAction action,
 
 // Adds a command that talks to a running node, with --ca and the flags of add_sources().
 CLI::App& add_client_command(CLI::App& group, const char* name, const char* help, Arguments& args);
+// The same for a command that also has --json, with its action.
+using JsonAction = std::function<int(const Settings&, bool json)>;
+CLI::App& add_json_command(CLI::App& group, const char* name, const char* help, Arguments& args,
+                           JsonAction action);
+// Adds a command that only has subcommands.
+CLI::App& add_group(CLI::App& parent, const char* name, const char* help);
+
+// Adds a required positional argument.
+template <typename T>
+CLI::Option* add_argument(CLI::App& command, const char* name, T& value, const char* help) {
+  return command.add_option(name, value, help)->required()->type_name("");
+}
 // Adds --config, --data, --listen, --port and --set.
 void add_sources(CLI::App& command, Sources& sources);
 void add_json(CLI::App& command, Arguments& args);
@@ -62,5 +74,7 @@ void add_tenant_commands(CLI::App& admin, Arguments& args);
 void add_kv_commands(CLI::App& app, Arguments& args);
 void add_transfer_commands(CLI::App& app, Arguments& args);
 void add_capture_commands(CLI::App& app, CLI::App& admin, Arguments& args);
+// Call it after all admin commands are declared.
+void add_admin_help(CLI::App& admin);
 
 }  // namespace drumlin::cli

@@ -42,8 +42,8 @@ constexpr const char* kLockHelp =
 void add_lock(CLI::App& kv, Arguments& args, LockCommand& own) {
   CLI::App& lock = add_client_command(kv, "lock", "run a command while holding a lock", args);
   lock.footer(kLockHelp);
-  lock.add_option("NAMESPACE", own.name, "an existing namespace")->required()->type_name("");
-  lock.add_option("KEY", own.key, "the name of the lock")->required()->type_name("");
+  add_argument(lock, "NAMESPACE", own.name, "an existing namespace");
+  add_argument(lock, "KEY", own.key, "the name of the lock");
   lock.add_option("COMMAND", own.command, "after --: the program and its arguments")->type_name("");
   lock.add_option("--ttl", own.ttl_ms, "how long the lock outlasts a crash; default: 20s")
       ->transform(duration_in_ms(1, 1000))
@@ -69,20 +69,20 @@ void add_lock(CLI::App& kv, Arguments& args, LockCommand& own) {
 void add_list_options(CLI::App& list, Arguments& args, KvCommand& own) {
   list.add_flag("--values", own.values, "include the values, as JSON Lines");
   list.add_flag("--json", args.json, "print JSON Lines with key, version, size and modified");
-  list.add_flag("--consistent", own.consistent, "show one moment, of up to 10,000 keys");
+  list.add_flag("--consistent", own.consistent, "list a consistent snapshot of up to 10,000 keys");
   list.add_flag("--descending", own.descending, "begin with the last key");
-  list.add_option("--after", own.after, "only keys that the list has after this one")
+  list.add_option("--after", own.after, "list only the keys that follow this one")
       ->type_name("KEY");
-  list.add_option("--before", own.before, "only keys that the list has before this one")
+  list.add_option("--before", own.before, "list only the keys that precede this one")
       ->type_name("KEY");
   list.add_option("--delimiter", own.delimiter,
-                  "show keys that have this text after PREFIX as one line, which ends with it")
+                  "group keys by their part up to the first TEXT after PREFIX, like folders")
       ->type_name("TEXT");
   list.add_option("--limit", own.limit, "print at most this many lines")
       ->check(CLI::PositiveNumber)
       ->type_name("N");
   list.add_flag("--cursor", own.cursor,
-                "print JSON Lines, and last the cursor for `drumlin watch --kv --after`");
+                "print JSON Lines, ending with a cursor for `drumlin watch --kv --after`");
 }
 
 void add_get_options(CLI::App& get, KvCommand& own) {
@@ -118,11 +118,10 @@ constexpr const char* kKvExamples =
 
 // `kv` with its verbs.
 void add_kv(CLI::App& app, Arguments& args, KvFlags& own) {
-  CLI::App* const kv = app.add_subcommand("kv", "read and write the key-value store");
-  kv->require_subcommand(1);
-  kv->footer(kKvExamples);
+  CLI::App& kv = add_group(app, "kv", "read and write the key-value store");
+  kv.footer(kKvExamples);
   const auto add = [&](const char* verb, const char* help, const char* key) -> CLI::App& {
-    CLI::App& made = add_client_command(*kv, verb, help, args);
+    CLI::App& made = add_client_command(kv, verb, help, args);
     made.footer(kKvExamples);
     const bool all = std::string(verb) == "namespaces";
     made.add_option(all ? "PREFIX" : "NAMESPACE", own.command.name,
@@ -152,7 +151,7 @@ void add_kv(CLI::App& app, Arguments& args, KvFlags& own) {
       ->excludes(value);
   CLI::App& counter = add("add", "add to a key's decimal number, and print the sum", "KEY");
   counter.get_option("KEY")->required();
-  counter.add_option("VALUE", own.value, "such as 1, -5 or 0.25")->required()->type_name("");
+  add_argument(counter, "VALUE", own.value, "such as 1, -5 or 0.25");
   for (CLI::App* const write : {&put, &counter}) {
     write->add_option("--ttl", own.command.ttl_ms, "time to live, such as 30s, or milliseconds")
         ->transform(duration_in_ms(1, 1))
@@ -169,7 +168,7 @@ void add_kv(CLI::App& app, Arguments& args, KvFlags& own) {
         ->type_name("FILE")
         ->excludes(request);
   }
-  CLI::App& txn = *kv->get_subcommand("txn");
+  CLI::App& txn = *kv.get_subcommand("txn");
   txn.add_flag("--explain", own.command.explain,
                "wait for all steps of the commit, and print each shard's request and reply");
   txn.add_flag("--json", args.json, "with --explain: print the API's JSON response");
@@ -189,7 +188,7 @@ void add_kv(CLI::App& app, Arguments& args, KvFlags& own) {
       ->type_name("PREFIX");
   add_list_options(add("list", "print the keys of a namespace in order, one per line", "PREFIX"),
                    args, own.command);
-  add_lock(*kv, args, args.make<LockCommand>());
+  add_lock(kv, args, args.make<LockCommand>());
   add("create", "create a namespace", nullptr)
       .add_option("--partitions", own.command.partitions,
                   "number of shards that hold its keys; 1 keeps them together")
@@ -200,23 +199,20 @@ void add_kv(CLI::App& app, Arguments& args, KvFlags& own) {
 }
 
 void add_watch(CLI::App& app, Arguments& args, WatchCommand& own) {
-  CLI::App& watch = add_client_command(
-      app, "watch", "print the changes of a bucket or namespace as they happen", args);
-  watch
-      .add_option("BUCKET", own.what, "BUCKET, or BUCKET/PREFIX for only the keys with that prefix")
-      ->required()
-      ->type_name("");
+  CLI::App& watch =
+      add_json_command(app, "watch", "print the changes of a bucket or namespace as they happen",
+                       args, [&](const Settings& s, bool json) {
+                         own.json = json;
+                         return run_watch(s, own);
+                       });
+  add_argument(watch, "BUCKET", own.what,
+               "BUCKET, or BUCKET/PREFIX for only the keys with that prefix");
   CLI::Option* const kv =
       watch.add_flag("--kv", own.of_namespace, "watch a key-value namespace instead of a bucket");
   watch.add_flag("--values", own.values, "include the values")->needs(kv);
   watch
       .add_option("--after", own.after, "begin after this cursor, which --json prints as \"next\"")
       ->type_name("CURSOR");
-  add_json(watch, args);
-  set_action(watch, args, [&](const Settings& s) {
-    own.json = args.json;
-    return run_watch(s, own);
-  });
 }
 
 }  // namespace

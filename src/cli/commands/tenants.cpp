@@ -9,30 +9,27 @@ namespace drumlin::cli {
 namespace {
 
 void add_tenants(CLI::App& admin, Arguments& args, std::string& name) {
-  CLI::App* const group =
-      admin.add_subcommand("tenants", "manage tenants, whose users see nothing of each other");
-  group->require_subcommand(1);
+  CLI::App& group =
+      add_group(admin, "tenants", "manage tenants, which isolate sets of users from each other");
   const auto add = [&](const char* verb, const char* help) -> CLI::App& {
-    CLI::App& command = add_client_command(*group, verb, help, args);
+    CLI::App& command = add_client_command(group, verb, help, args);
     set_action(command, args, [&args, &name, verb](const Settings& s) {
       return run_admin_tenants(s, verb, name, args.json);
     });
     return command;
   };
-  add_json(add("list", "list the tenants beside the default one"), args);
+  add_json(add("list", "list all tenants except the default one"), args);
   for (CLI::App* const command :
        {&add("create", "create a tenant; its users, groups and policies are named TENANT/NAME"),
         &add("delete", "delete a tenant that has no users, with its groups and policies")}) {
-    command->add_option("TENANT", name, "the tenant's name")->required()->type_name("");
+    add_argument(*command, "TENANT", name, "the tenant's name");
   }
 }
 
 void add_usage(CLI::App& group, const char* name, const char* help, bool only_quotas,
                Arguments& args) {
-  CLI::App& command = add_client_command(group, name, help, args);
-  add_json(command, args);
-  set_action(command, args, [&args, only_quotas](const Settings& s) {
-    return run_admin_usage(s, only_quotas, args.json);
+  add_json_command(group, name, help, args, [only_quotas](const Settings& s, bool json) {
+    return run_admin_usage(s, only_quotas, json);
   });
 }
 
@@ -49,13 +46,12 @@ void add_parameter(CLI::App& command, const std::string& flag, const char* type,
 }
 
 void add_quota(CLI::App& admin, Arguments& args, QuotaCommand& own) {
-  CLI::App* const group =
-      admin.add_subcommand("quota", "limit what a bucket, user or tenant stores and asks");
-  group->require_subcommand(1);
-  add_usage(*group, "list", "list quotas with their usage", true, args);
+  CLI::App& group =
+      add_group(admin, "quota", "limit the storage and requests of a bucket, user or tenant");
+  add_usage(group, "list", "list quotas with their usage", true, args);
   CLI::App& set = add_client_command(
-      *group, "set", "change the given limits; the value \"none\" removes one", args);
-  CLI::App& remove = add_client_command(*group, "remove", "remove all limits", args);
+      group, "set", "change the given limits; the value \"none\" removes one", args);
+  CLI::App& remove = add_client_command(group, "remove", "remove all limits", args);
   for (CLI::App* const command : {&set, &remove}) {
     for (const std::string kind : {"bucket", "namespace", "user", "tenant"})
       add_parameter(*command, kind, "NAME", "the quota of this " + kind, own.holder);
@@ -63,19 +59,22 @@ void add_quota(CLI::App& admin, Arguments& args, QuotaCommand& own) {
       return run_admin_quota(s, own, removes);
     });
   }
-  add_parameter(set, "bytes", "SIZE", "such as 10GiB, with versions and unfinished uploads",
+  add_parameter(set, "bytes", "SIZE",
+                "maximum size, such as 10GiB, including versions and unfinished uploads",
                 own.limits);
-  add_parameter(set, "objects", "N", "with versions and unfinished uploads", own.limits);
-  add_parameter(set, "requests-per-s", "N", "of a user or tenant, on each node", own.limits);
-  add_parameter(set, "bytes-per-s", "SIZE", "sent and received, likewise", own.limits);
+  add_parameter(set, "objects", "N",
+                "maximum number of objects, including versions and unfinished uploads", own.limits);
+  add_parameter(set, "requests-per-s", "N",
+                "maximum request rate of a user or tenant, on each node", own.limits);
+  add_parameter(set, "bytes-per-s", "SIZE",
+                "maximum traffic of a user or tenant, sent and received, on each node", own.limits);
 }
 
 void add_audit(CLI::App& admin, Arguments& args, std::vector<std::string>& files) {
-  CLI::App* const group = admin.add_subcommand("audit", "check the audit log");
-  group->require_subcommand(1);
+  CLI::App& group = add_group(admin, "audit", "check that the audit log was not altered");
   CLI::App& verify = add_client_command(
-      *group, "verify",
-      "find removed or altered lines in the node's audit file; exit code 1 if any", args);
+      group, "verify", "find removed or altered lines in the node's audit file; exit code 1 if any",
+      args);
   verify.add_option("FILE", files, "verify these files instead, oldest first, without a node")
       ->type_name("");
   add_json(verify, args);
@@ -93,7 +92,7 @@ void add_audit(CLI::App& admin, Arguments& args, std::vector<std::string>& files
 void add_tenant_commands(CLI::App& admin, Arguments& args) {
   add_tenants(admin, args, args.make<std::string>());
   add_quota(admin, args, args.make<QuotaCommand>());
-  add_usage(admin, "usage", "show what tenants, users and buckets store", false, args);
+  add_usage(admin, "usage", "show how much each tenant, user and bucket stores", false, args);
   add_audit(admin, args, args.make<std::vector<std::string>>());
 }
 

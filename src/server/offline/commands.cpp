@@ -34,8 +34,7 @@ cli::CommandAction declare_salvage(CLI::App& command) {
     discard->excludes(other);
   command.footer(
       "Stop all nodes, and run this on each of them. It deletes nothing. Exit code 0: everything\n"
-      "was restored. Example:\n"
-      "  drumlin admin salvage --config node-1.toml --from /mnt/node-2 --from /mnt/node-3\n");
+      "was restored.\n\n");
   return [own](const Settings& s) { return run_admin_salvage(s, *own); };
 }
 
@@ -45,13 +44,12 @@ struct InspectFlags {
 };
 
 void add_inspect(CLI::App& app, cli::Arguments& args, InspectFlags& own) {
-  CLI::App* const inspect = app.add_subcommand(
-      "inspect",
-      "say what files of a data directory hold: the log, hardstate.a and .b, superblock");
-  inspect->add_option("FILE", own.files, "of a node that is stopped, or a copy")
-      ->required()
-      ->type_name("");
-  inspect->add_flag("--no-records", own.no_records, "of the log: batches only");
+  CLI::App* const inspect =
+      app.add_subcommand("inspect", "print the contents of log, hardstate and superblock files");
+  cli::add_argument(*inspect, "FILE", own.files,
+                    "a file from the data directory of a stopped node, or a copy");
+  inspect->add_flag("--no-records", own.no_records,
+                    "show only the batches of a log file, not their records");
   inspect->callback([&] { args.run = [&] { return run_inspect(own.files, !own.no_records); }; });
 }
 
@@ -66,7 +64,7 @@ void add_offline_commands(CLI::App& app, CLI::App& admin, cli::Arguments& args) 
   add(app, "force-new-cluster",
       "form a new cluster from this stopped node after most disks are permanently lost",
       declare_force_new_cluster);
-  add(admin, "salvage", "rebuild this stopped node's metadata when it is damaged on all nodes",
+  add(admin, "salvage", "rebuild a stopped node's metadata if it is damaged on all nodes",
       declare_salvage);
   add_inspect(app, args, args.make<InspectFlags>());
 }
