@@ -109,7 +109,7 @@ struct RecoverFlags {
 
 void add_recover(CLI::App& admin, Arguments& args, RecoverFlags& own) {
   CLI::App& recover = add_client_command(
-      admin, "recover", "resume a shard without log entries that no replica has any more", args);
+      admin, "recover", "let a shard continue after it has permanently lost log entries", args);
   recover
       .add_option("--shard", own.shards,
                   "shard numbers, separated by commas; `admin status` lists the affected shards")
