@@ -1,0 +1,72 @@
+#include "cli/admin/consumers.h"
+#include <fmt/format.h>
+#include "base/text/uri.h"
+#include "cli/api_call.h"
+#include "observe/escape.h"
+#include "transfer/text.h"
+
+namespace drumlin::cli {
+namespace {
+
+std::string shown_field(ObjectRef of, std::string_view name) {
+  const auto* const value = of.object.if_contains(name);
+  if (value == nullptr) return {};
+  return value->is_string() ? transfer::printable(value->get_string()) : json::serialize(*value);
+}
+
+}  // namespace
+
+int run_admin_consumers(const Settings& settings, bool as_json) {
+  return ask_and_print(settings, {"GET", "/v1/consumers"}, as_json, [](const json::object& all) {
+    constexpr std::string_view kRow = "{:<28} {:<8} {:<20} {:>10} {:>10} {:>7}  {}\n";
+    fmt::print(kRow, "bucket", "kind", "name", "lag", "oldest", "leased", "last error");
+    for (const json::value& each : all.at("consumers").as_array()) {
+      const std::string bucket = shown_field(each, "bucket");
+      fmt::print(kRow, bucket.empty() ? shown_field(each, "namespace") + " (kv)" : bucket,
+                 shown_field(each, "kind"), shown_field(each, "name"), shown_field(each, "lag"),
+                 fmt::format("{} s", each.at("lag_ms").to_number<int64_t>() / 1000),
+                 shown_field(each, "leased") + "/" + shown_field(each, "partitions"),
+                 shown_field(each, "error"));
+    }
+  });
+}
+
+int run_admin_undelivered(const Settings& settings, const UndeliveredCommand& command) {
+  return run_steps([&](Runtime& runtime) -> Status {
+    const char* const method = command.resend ? "POST" : command.discard ? "DELETE" : "GET";
+    const std::string target =
+        "/v1/undelivered?bucket=" + percent_encode(command.bucket) + "&after=";
+    size_t all = 0;
+    size_t delivered = 0;
+    std::string next;
+    do {
+      DRUMLIN_ASSIGN(const json::object page,
+                     ask_json(runtime, settings, method, target + percent_encode(next)));
+      for (const json::value& each : page.at("messages").as_array()) {
+        const bool done = shown_field(each, "delivered") == "true";
+        ++all;
+        if (done) ++delivered;
+        const std::string group = shown_field(each, "group");
+        fmt::print("{}\n", command.json
+                               ? observe::escape_controls(json::serialize(each))
+                               : fmt::format("{}  {}  {}/{}  {}", shown_field(each, "time"),
+                                             group.empty() ? shown_field(each, "webhook")
+                                                           : "group " + group,
+                                             shown_field(each, "bucket"), shown_field(each, "key"),
+                                             done ? "delivered" : shown_field(each, "error")));
+      }
+      next = shown_field(page, "next");
+    } while (!next.empty());
+    if (command.resend && delivered < all)
+      return {Code::kRefused, fmt::format("{} of {} messages have failed again, and are kept",
+                                          all - delivered, all)};
+    if (!command.json)
+      fmt::print("{} messages{}\n", all,
+                 command.resend    ? " delivered"
+                 : command.discard ? " discarded"
+                                   : "");
+    return {};
+  });
+}
+
+}  // namespace drumlin::cli
