@@ -8,6 +8,9 @@ install(FILES ${DRUMLIN_PACKAGING}/drumlin.toml DESTINATION share/drumlin)
 install(FILES ${DRUMLIN_PACKAGING}/monitoring/alerts.yml ${DRUMLIN_PACKAGING}/monitoring/grafana.json
   DESTINATION share/drumlin/monitoring)
 install(FILES ${PROJECT_SOURCE_DIR}/LICENSE DESTINATION share/doc/drumlin)
+# The manual, under the names by which alerts and help texts refer to it, and the programs that it explains.
+install(DIRECTORY ${PROJECT_SOURCE_DIR}/docs ${PROJECT_SOURCE_DIR}/examples DESTINATION share/doc/drumlin
+  PATTERN __pycache__ EXCLUDE)
 # Notices of the libraries inside a portable binary; tools/package writes them.
 install(FILES ${PROJECT_BINARY_DIR}/copyright DESTINATION share/doc/drumlin OPTIONAL)
 

@@ -24,7 +24,7 @@ ROOT_FILES = ("README.md", "CONTRIBUTING.md", "CHANGELOG.md", "LICENSE", "CMakeL
 GUIDES = tuple(f"docs/{name}.md" for name in (
     "OPERATING", "CONFIGURING", "SETTINGS", "API", "METRICS", "DATA", "INSTALLING", "S3", "KEY_VALUE", "USERS",
     "TENANTS", "LIMITS", "COMPATIBILITY", "MOVING", "TROUBLESHOOTING", "SCALING", "CHANGES", "BACKUP",
-    "SSO", "AUDIT", "CAPACITY", "HEALTH", "KEYS"))
+    "SSO", "AUDIT", "CAPACITY", "HEALTH", "KEYS", "PRODUCTION"))
 MUTANTS = "scenarios/mutants/README.md"
 FENCE = re.compile(r"^(?:    |```)")
 LINK = re.compile(r"\[[^\]]*\]\(([^)\s]+)\)")
@@ -88,7 +88,7 @@ class Tree:
         return {re.sub(r"[^\w\- ]", "", heading.lower()).replace(" ", "-") for heading in headings}
 
     def indexes(self):
-        for folder in ("docs", "docs/decisions"):
+        for folder in ("docs", "docs/decisions", "docs/formats"):
             listed = {*LINK.findall(self.read(f"{folder}/README.md")), "README.md"}
             for page in self.pages():
                 if os.path.dirname(page) == folder and os.path.basename(page) not in listed:
@@ -272,7 +272,8 @@ class Planted(unittest.TestCase):
                           "C.md leads nowhere", "no such heading")
 
     def test_indexes(self):
-        files = {"docs/README.md": "[a](A.md)", "docs/A.md": "", "docs/decisions/README.md": ""}
+        files = {"docs/README.md": "[a](A.md)", "docs/A.md": "", "docs/decisions/README.md": "",
+                 "docs/formats/README.md": ""}
         self.assert_finds("indexes", files)
         self.assert_finds("indexes", {**files, "docs/B.md": "", "docs/decisions/0001-c.md": ""}, "B.md", "0001-c.md")
 

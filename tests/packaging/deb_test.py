@@ -187,6 +187,13 @@ class Contents(unittest.TestCase):
                 found = {(member.mtime, member.uid, member.gid) for member in archive}
             self.assertEqual(found, {(machine.release.epoch(), 0, 0)})
 
+    def test_the_manual_is_included(self) -> None:
+        pages = {path.relative_to(machine.ROOT) for path in (machine.ROOT / "docs").rglob("*") if path.is_file()}
+        data = subprocess.run(["dpkg-deb", "--fsys-tarfile", machine.DEB], stdout=subprocess.PIPE, check=True).stdout
+        for content, folder in ((data, "./usr/share/doc/drumlin"), (machine.TAR.read_bytes(), machine.NAME)):
+            with tarfile.open(fileobj=io.BytesIO(content)) as archive:
+                self.assertEqual({f"{folder}/{page}" for page in pages} - set(archive.getnames()), set())
+
     def test_unit(self) -> None:
         if shutil.which("systemd-analyze") is None:
             self.skipTest("systemd-analyze is not installed")
