@@ -2,7 +2,8 @@
 
 A transcript is an indented block of "$ command" lines, each followed by its output. "..." stands for any text within a
 line, or alone for any lines. A command whose output ends with a line that says "ready" runs in the first terminal,
-until the next such command. The page's ports, from 9000 on, are replaced by free ones.
+until the next such command. The page's ports, from 9000 on, are replaced by free ones. The simulator is expected
+beside the daemon.
 """
 
 import dataclasses
@@ -24,6 +25,8 @@ from world import BINARY, ROOT, cluster
 WAIT_S = 90
 PAGE_PORT = 9000
 NODES = 3
+SIMULATOR = os.path.join(os.path.dirname(os.path.abspath(BINARY)), "drumlin-sim")
+INCONCLUSIVE = 14  # what a seed does changes with the code
 
 
 @dataclasses.dataclass
@@ -34,6 +37,16 @@ class Step:
     @property
     def starts_nodes(self) -> bool:
         return bool(self.output) and self.output[-1].lower().startswith("ready")
+
+    @property
+    def only_looks(self) -> bool:
+        return self.command.startswith(("drumlin admin cluster", "drumlin admin doctor"))
+
+    @property
+    def exit_codes(self) -> tuple[int, ...]:
+        if self.command.startswith("drumlin-sim"):
+            return 0, INCONCLUSIVE
+        return (1,) if "The cluster is NOT healthy." in self.output else (0,)
 
     def shows(self, output: str) -> bool:
         """Runs of spaces count as one, because the width of a column depends on the ports."""
@@ -66,12 +79,8 @@ class Terminals:
         self.port = port
         (directory / "build/release/bin").mkdir(parents=True)
         (directory / "build/release/bin/drumlin").symlink_to(os.path.abspath(BINARY))
+        (directory / "build/release/bin/drumlin-sim").symlink_to(SIMULATOR)
         shutil.copy(os.path.join(ROOT, "LICENSE"), directory)
-        # What tools/run executes after its build.
-        run = shlex.join([sys.executable, os.path.join(ROOT, "tools", "cluster.py"), "--binary", BINARY])
-        (directory / "tools").mkdir()
-        (directory / "tools/run").write_text(f'#!/bin/sh\nexec {run} "$@"\n', encoding="utf-8")
-        (directory / "tools/run").chmod(0o755)
         # Without the caller's AWS configuration and proxies, so that aws reaches only our nodes.
         self.environment = {"PATH": os.path.dirname(sys.executable) + os.pathsep + os.environ["PATH"],
                             "HOME": str(directory), "AWS_EC2_METADATA_DISABLED": "true"}
@@ -125,9 +134,11 @@ class Terminals:
 
 
 class Transcripts(unittest.TestCase):
-    def follow(self, path: str) -> None:
+    def follow(self, path: str) -> str:
+        """Returns all that the commands have printed."""
         port = cluster.free_port(NODES)
-        page = re.sub(r"(?<=127\.0\.0\.1:)90[0-2]\d\b", lambda found: str(int(found[0]) - PAGE_PORT + port),
+        page = re.sub(r"(127\.0\.0\.1:|--port )(90[0-2]\d)\b",
+                      lambda found: f"{found[1]}{int(found[2]) - PAGE_PORT + port}",
                       pathlib.Path(ROOT, path).read_text(encoding="utf-8"))
         steps = steps_of(page)
         self.assertGreater(len(steps), 1)
@@ -136,25 +147,29 @@ class Transcripts(unittest.TestCase):
         self.addCleanup(directory.cleanup)
         terminals = Terminals(pathlib.Path(directory.name), port)
         self.addCleanup(terminals.close)
+        printed = ""
         for step in steps:
             if step.starts_nodes:
                 code, output = 0, terminals.start_nodes(step.command)
             else:
                 code, output = terminals.run(step.command)
-            # A reader is slower than elections and restarts. Only the status is asked for again.
+            # A reader is slower than elections, moves and restarts.
             deadline = time.monotonic() + WAIT_S
-            while "admin status" in step.command and not step.shows(output) and time.monotonic() < deadline:
+            while step.only_looks and not step.shows(output) and time.monotonic() < deadline:
                 time.sleep(0.2)
                 code, output = terminals.run(step.command)
-            self.assertTrue(code == 0 and step.shows(output),
+            self.assertTrue(code in step.exit_codes and step.shows(output),
                             f"{path}: {step.command}\nexit code {code}, output:\n{output}\nthe page shows:\n"
                             + "\n".join(step.output))
+            printed += output
+        return printed
 
     def test_readme(self) -> None:
         self.follow("README.md")
 
     def test_tutorial(self) -> None:
-        self.follow("docs/TUTORIAL.md")
+        run, replay = re.findall(r'"trace_hash":"(\w+)"', self.follow("docs/TUTORIAL.md"))[:2]
+        self.assertEqual(run, replay)
 
     def test_other_output_is_noticed(self) -> None:
         (step,) = steps_of("Text\n\n    $ a \\\n      b\n    cut 1  ...\n    ...\n    end\n\n    no transcript\n")
