@@ -95,6 +95,7 @@ foreach(name IN ITEMS boto3 awscli admin users failover large)
 endforeach()
 clients_test(api_limits api_limits)
 clients_test(tutorial tutorial)
+set_property(TEST clients_tutorial APPEND PROPERTY LABELS drumlin-sim)  # tools/test then builds it
 # boto3, aws, s3cmd and rclone; one node and three.
 foreach(world IN ITEMS Http1 Tls1 Http3 Tls3)
   string(TOLOWER ${world} name)
