@@ -58,6 +58,7 @@ nav:
       - LEARNING.md
       - TRANSACTIONS.md
       - SIMULATOR.md
+      - SIMULATOR-REFERENCE.md
       - HACKING.md
       - source/CONTRIBUTING.md
       - RELEASING.md

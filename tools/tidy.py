@@ -7,8 +7,8 @@ Files over 700 lines, functions over 100, Python lines over 120 columns (clang-f
 C++), markers of unfinished work, tabs, trailing blanks, a missing newline at the end, a header without
 #pragma once, a script that cannot be executed, a file over 1 MiB, two classes of one name in a namespace (the
 linker keeps one function of both, and no compiler says so). Also: more than 30 source files in a folder of src, code
-that compares the message of a Status, a constant that hides one of its room's headers, and comments over 100 columns
-in C++ files newer than the preview release.
+that compares the message of a Status, a constant that hides one of its room's headers, and in C++ files newer than
+the preview release, comments over 100 columns and names such as kMost or kPatience.
 """
 
 import collections
@@ -113,6 +113,16 @@ def comment_findings(text: str) -> Iterator[tuple[int, str]]:
             yield number, f"a comment of {len(line)} columns, at most {COMMENT_COLUMNS}"
 
 
+_NAME = re.compile(r"(?<![.>:\w])(?:k(?:Most|Least)\w*|k\w*Patience|most|least|(?:seal|unseal)_(?!of\b)\w+(?=\())\b")
+
+
+def name_findings(text: str) -> Iterator[tuple[int, str]]:
+    """A name after `.`, `->` or `::` may be declared in an older file, so it is not judged."""
+    masked = cxx.mask(text)
+    for match in _NAME.finditer(masked):
+        yield cxx.line_of(masked, match.start()), f"{match[0]}: use the usual word (max, min, timeout, encrypt)"
+
+
 def folder_findings(paths: list[str]) -> list[str]:
     sources = collections.Counter(os.path.dirname(path) for path in paths if path.endswith(cxx.SUFFIXES))
     return [f"{folder}:1: {count} source files, at most {FOLDER_FILES}: make sub-folders"
@@ -158,7 +168,7 @@ def check(root, new=frozenset()):
         if path.endswith(cxx.SUFFIXES):
             found += function_findings(text)
             found += message_findings(text) if path.startswith(("src/", "sim/")) else []
-            found += comment_findings(text) if path in new else []
+            found += [*comment_findings(text), *name_findings(text)] if path in new else []
             found += [(1, f"{name} is also defined in {classes[name]}") for name in classes_in(text) & classes.keys()]
             classes |= dict.fromkeys(classes_in(text), path)
         if path.endswith(".h") and not re.search(r"^#pragma once$", text, re.MULTILINE):

@@ -65,7 +65,7 @@ std::string FileCensus::unused_drive(uint32_t node) const {
   const std::string text = machine.disk().cache_read(drives::kTableFile, 0, SIZE_MAX);
   const auto table = text.empty() ? std::vector<drives::TableRow>() : drives::decode_table(text);
   if (!table.ok()) return {};  // damage from `rot`, which the next start repairs
-  uint64_t most_room = 0;      // of a data drive that takes files
+  uint64_t max_room = 0;       // of a data drive that takes files
   for (const DevicePtr& device : machine.drives().working()) {
     if (device->stalled_until > world_.now()) return "has a drive that still stalls";
     const auto label = label_on(device->disk);
@@ -74,10 +74,10 @@ std::string FileCensus::unused_drive(uint32_t node) const {
     if (row == table->end() || row->state == State::kFailed) return "does not use a working drive";
     if (row->state == State::kDraining && has_complete_files(device->disk))
       return "does not empty a drive that is being removed";
-    if (row->state == State::kActive) most_room = std::max(most_room, device->disk.free_bytes());
+    if (row->state == State::kActive) max_room = std::max(max_room, device->disk.free_bytes());
   }
   const auto could_move = [&](const StoredFile& file) {
-    return !file.partial && most_room >= cluster_.config(node).reserve_bytes + file.bytes;
+    return !file.partial && max_room >= cluster_.config(node).reserve_bytes + file.bytes;
   };
   if (std::ranges::any_of(body_files_on(machine.disk()), could_move))
     return "keeps body files on its system drive";

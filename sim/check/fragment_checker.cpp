@@ -224,7 +224,7 @@ void FragmentChecker::check_spread(const ShardBodies& bodies, const shard::Large
       return device->disk.total_bytes() < DiskModel().capacity_bytes;
     };
     if (std::ranges::any_of(devices, may_fill)) continue;
-    size_t most = 0;
+    size_t max = 0;
     size_t all = 0;
     for (const DevicePtr& device : devices) {
       size_t here = 0;
@@ -232,15 +232,15 @@ void FragmentChecker::check_spread(const ShardBodies& bodies, const shard::Large
         const drives::FileId id = bodies.fragment(body, slot, set.slots[slot].holder.number);
         here += device->disk.cache_read(id.path(), 0, 1).size();
       }
-      most = std::max(most, here);
+      max = std::max(max, here);
       all += here;
     }
     if (all < 2) continue;
     verdict_.evaluated("spread");
-    if (most <= (all + devices.size() - 1) / devices.size()) continue;
+    if (max <= (all + devices.size() - 1) / devices.size()) continue;
     verdict_.safety(
         "spread", fmt::format("node {} has {} drives, and {} of its {} fragments of a body on one",
-                              node, devices.size(), most, all));
+                              node, devices.size(), max, all));
   }
 }
 

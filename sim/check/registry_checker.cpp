@@ -14,7 +14,7 @@ RegistryChecker::RegistryChecker(World& world, const Plan& plan, Cluster& cluste
     : world_(world), plan_(plan), cluster_(cluster) {
   if (!plan.changes_members()) return;
   for (const Fault& fault : plan.faults) {
-    if (fault.kind == FaultKind::kReplicas && fault.b == 1) least_copies_ = 1;
+    if (fault.kind == FaultKind::kReplicas && fault.b == 1) min_copies_ = 1;
   }
   commands.listen([this](const AppliedCommands::Entry& entry) { applied(entry); });
   cluster.replica_events().listen([this](const ReplicaEvent& event) {
@@ -79,7 +79,7 @@ void RegistryChecker::appended(const ReplicaEvent& event) {
   for (const raft::Entry& entry : event.entries) {
     if (entry.kind != raft::EntryKind::kMembership) continue;
     const raft::Membership members = raft::Membership::decode(entry.data.view()).value();
-    require(members.voters.size() >= std::min(members.outgoing.size(), least_copies_),
+    require(members.voters.size() >= std::min(members.outgoing.size(), min_copies_),
             fmt::format("shard {} gives up copies: {}", event.group.value(), to_string(members)));
   }
 }

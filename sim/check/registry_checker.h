@@ -33,7 +33,7 @@ class RegistryChecker {
   World& world_;
   const Plan& plan_;
   Cluster& cluster_;
-  size_t least_copies_ = 3;
+  size_t min_copies_ = 3;
   uint64_t version_ = 0;                           // in shard 0
   std::map<NodeId, placement::NodeRecord> nodes_;  // of that version
   std::set<std::string> written_;

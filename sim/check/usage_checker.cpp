@@ -94,12 +94,12 @@ void UsageChecker::absent(Instant now, Item item) {
 
 void UsageChecker::reported(Instant asked, Instant now, StoredAmount usage) {
   verdict_.evaluated("usage");
-  const StoredAmount least = certain(asked, now);
-  const StoredAmount most = possible(asked, now);
+  const StoredAmount min = certain(asked, now);
+  const StoredAmount max = possible(asked, now);
   for (const auto& [of, unit] : kMeasures) {
-    if (usage.*of >= least.*of && usage.*of <= most.*of) continue;
+    if (usage.*of >= min.*of && usage.*of <= max.*of) continue;
     verdict_.safety("usage", fmt::format("{} {} were reported, but {} to {} were stored", usage.*of,
-                                         unit, least.*of, most.*of));
+                                         unit, min.*of, max.*of));
   }
 }
 

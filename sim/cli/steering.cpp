@@ -13,7 +13,7 @@ constexpr uint64_t kRare = 8;         // reached in fewer than one of 8 runs
 // With fewer runs it is unknown what is rare, and a new seed finds more than a variation.
 constexpr uint64_t kEnoughRuns = 100;
 // Failed variations allowed before a probe is given up, and again for each that reached it.
-constexpr uint64_t kPatience = 10;
+constexpr uint64_t kMaxFailedVariations = 10;
 
 }  // namespace
 
@@ -53,7 +53,7 @@ std::optional<Origin> Steering::next() {
   for (const bool states : {true, false}) {
     for (auto& [name, place] : places_) {
       const bool rare = place.runs * kRare <= runs_;
-      const bool barren = place.tries >= kPatience * (1 + place.varied);
+      const bool barren = place.tries >= kMaxFailedVariations * (1 + place.varied);
       if (place.parents.empty() || !rare || barren || name.starts_with("state.") != states)
         continue;
       if (best == nullptr || place.runs + place.tries < best->runs + best->tries) best = &place;

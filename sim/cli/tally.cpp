@@ -115,7 +115,7 @@ std::vector<std::pair<const GroupKey*, const Group*>> Tally::groups(
 }
 
 std::vector<std::string> Tally::typical_probes(const Group& group) const {
-  constexpr size_t kMost = 5;
+  constexpr size_t kMax = 5;
   const uint64_t passing = count("pass");
   std::vector<std::pair<uint64_t, std::string>> found;
   for (const auto& [name, runs] : group.probes) {
@@ -127,7 +127,7 @@ std::vector<std::string> Tally::typical_probes(const Group& group) const {
   std::sort(found.begin(), found.end());
   std::vector<std::string> out;
   for (const auto& [others, name] : found) {
-    if (out.size() < kMost) out.push_back(name);
+    if (out.size() < kMax) out.push_back(name);
   }
   return out;
 }

@@ -73,7 +73,7 @@ void end_faults(Rng& rng, Plan& plan) {
   sort_faults(plan);
 }
 
-bool has_patience(const Plan& plan) {
+bool has_timeouts(const Plan& plan) {
   uint64_t aimed_ms = 0;
   for (const Aim& aim : plan.aims)
     aimed_ms += uint64_t{aim.times} * aim.lasts_ms;
@@ -181,7 +181,7 @@ Plan vary(const Plan& plan, uint32_t number) {
   Plan changed = out;
   change(rng, changed);
   const bool valid = Plan::decode(changed.encode()).ok() &&
-                     (has_patience(changed) || !has_patience(plan)) &&
+                     (has_timeouts(changed) || !has_timeouts(plan)) &&
                      (!fair || within_budget(changed));
   return valid ? changed : out;
 }

@@ -44,7 +44,7 @@ bool DriveFaults::all_bodies_readable() {
   return true;
 }
 
-bool DriveFaults::break_drives(uint32_t most) {
+bool DriveFaults::break_drives(uint32_t max) {
   std::vector<std::pair<uint32_t, uint32_t>> bays;  // node, bay
   for (uint32_t node = 1; node <= cluster_.nodes(); ++node) {
     for (uint32_t bay = 1; bay <= DataDrives::kBays; ++bay) {
@@ -55,7 +55,7 @@ bool DriveFaults::break_drives(uint32_t most) {
   rng.shuffle(bays);
   uint32_t broken = 0;
   for (const auto& [node, bay] : bays) {
-    if (broken == most) break;
+    if (broken == max) break;
     const DevicePtr device = cluster_.machine(node).drives().in(bay);
     device->broken = true;
     device->broken = all_bodies_readable();

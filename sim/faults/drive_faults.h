@@ -23,9 +23,9 @@ class DriveFaults {
   bool strike(const Fault& fault);
   // Ends the faults that would end by themselves, except for long stalls.
   void end();
-  // Breaks up to `most` data drives of any nodes, as far as every body stays readable by what the
+  // Breaks up to `max` data drives of any nodes, as far as every body stays readable by what the
   // disks hold. Returns whether it has broken one. REQUIRES: all nodes have converged.
-  bool break_drives(uint32_t most);
+  bool break_drives(uint32_t max);
   // Whether no command is in progress.
   bool done() const { return operator_.done(); }
 

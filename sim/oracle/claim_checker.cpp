@@ -33,7 +33,7 @@ Duration time_to_notice(DefectKind kind) {
 }
 
 // The most fragments that `count` of the groups have together.
-size_t most_in(const std::map<std::string, size_t>& by_group, uint64_t count) {
+size_t max_in(const std::map<std::string, size_t>& by_group, uint64_t count) {
   std::vector<size_t> sizes;
   sizes.reserve(by_group.size());
   for (const auto& [group, size] : by_group)
@@ -257,7 +257,7 @@ void ClaimChecker::survives(uint64_t nodes, uint64_t zones) {
         ++by_node[std::to_string(slot.holder.node)];
         ++by_zone[cluster_.config(static_cast<uint32_t>(slot.holder.node)).zone];
       }
-      const size_t lost = std::max(most_in(by_node, nodes), most_in(by_zone, zones));
+      const size_t lost = std::max(max_in(by_node, nodes), max_in(by_zone, zones));
       if (lost <= set.scheme.parity) continue;
       cluster_.verdict().safety(
           "survives",

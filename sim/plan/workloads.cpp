@@ -110,8 +110,8 @@ Scenario with_workloads(const Workloads& workloads, Theme theme, Scenario scenar
   prefer(&Scenario::clients, 4);
   // A cluster that is mostly down opens no windows, and a range needs all its partitions.
   prefer(&Scenario::fault_every_ms, (workloads.serial ? 3 : 2) * usual.fault_every_ms);
-  const uint32_t least = !workloads.serial ? 2 : workloads.many_shards ? 16 : 4;
-  scenario.shards_min = std::clamp(least, scenario.shards_min, scenario.shards_max);
+  const uint32_t min = !workloads.serial ? 2 : workloads.many_shards ? 16 : 4;
+  scenario.shards_min = std::clamp(min, scenario.shards_min, scenario.shards_max);
   scenario.shards_max =
       std::clamp(workloads.reactions ? 4u : 8u, scenario.shards_min, scenario.shards_max);
   scenario.nodes_max = std::clamp(4u, scenario.nodes_min, scenario.nodes_max);

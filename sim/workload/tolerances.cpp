@@ -8,14 +8,14 @@ namespace drumlin::sim {
 namespace {
 
 Duration range_of_clocks(Cluster& cluster) {
-  Duration least{};
-  Duration most{};
+  Duration minimum{};
+  Duration maximum{};
   for (uint32_t node = 1; node <= cluster.nodes(); ++node) {
     const auto [min, max] = cluster.machine(node).wall_errors(Instant());
-    least = std::min(least, min);
-    most = std::max(most, max);
+    minimum = std::min(minimum, min);
+    maximum = std::max(maximum, max);
   }
-  return most - least;
+  return maximum - minimum;
 }
 
 }  // namespace

@@ -19,8 +19,8 @@ bool needs_care(char c) {
   return c < ' ' || c > '~' || c == '"' || c == '\\';
 }
 
-void append_string(std::string& out, std::string_view text, size_t most = kMaxTextBytes) {
-  text = text.substr(0, most);
+void append_string(std::string& out, std::string_view text, size_t max = kMaxTextBytes) {
+  text = text.substr(0, max);
   out += '"';
   if (std::none_of(text.begin(), text.end(), needs_care)) {
     out += text;
@@ -41,11 +41,11 @@ void append_string(std::string& out, std::string_view text, size_t most = kMaxTe
 
 // Nothing if all texts are empty.
 void append_list(std::string& out, std::string_view name, std::span<const std::string> texts,
-                 size_t most = kMaxTextBytes) {
+                 size_t max = kMaxTextBytes) {
   if (std::ranges::all_of(texts, &std::string::empty)) return;
   out.append(",\"").append(name).append("\":[");
   for (const std::string& text : texts) {
-    append_string(out, text, most);
+    append_string(out, text, max);
     out += ',';
   }
   out.back() = ']';

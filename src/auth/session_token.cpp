@@ -70,7 +70,7 @@ std::string SessionTokens::seal(const Session& session, std::string_view nonce, 
   write_names(writer, session.policies);
   writer.bytes(session.parent_stamp);
   const std::string& key = keys_.at(session.sealed_by.value_or(0)).tokens;
-  return base64_encode(std::string(nonce) + aead_seal(key, nonce, plain, purpose_of(use)));
+  return base64_encode(std::string(nonce) + aead_encrypt(key, nonce, plain, purpose_of(use)));
 }
 
 std::optional<Session> SessionTokens::open(std::string_view token, Use use) const {

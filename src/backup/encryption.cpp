@@ -105,7 +105,7 @@ std::string encrypt_file(std::string_view backup_key, std::string_view name, std
   out.reserve(plain.size() + segments * (kSaltBytes + kAeadTagBytes));
   for (uint64_t i = 0; i < segments; ++i) {
     out += salt;
-    out += aead_seal(key, segment_nonce(i), plain.substr(i * kSegmentBytes, kSegmentBytes));
+    out += aead_encrypt(key, segment_nonce(i), plain.substr(i * kSegmentBytes, kSegmentBytes));
   }
   return out;
 }

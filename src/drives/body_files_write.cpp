@@ -9,7 +9,7 @@ namespace drumlin::drives {
 namespace {
 
 // Other uploads may take the room of a drive while a partial file is moved there.
-constexpr int kMostMoves = 3;
+constexpr int kMaxMoves = 3;
 
 // Far above the largest body, and low enough that no offset overflows.
 constexpr uint64_t kMaxFileBytes = uint64_t{1} << 44;
@@ -134,9 +134,9 @@ Status BodyFiles::write_to(Entry& entry, const FileId& id, uint32_t chunk_bytes,
 }
 
 Status BodyFiles::admit(const FileId& id) {
-  const size_t most = runtime_.buggify("drives.few_partial_files",
-                                       drives_.options().max_partial_files, size_t{1}, size_t{3});
-  if (entries_.size() < most || entries_.contains(id)) return {};
+  const size_t max = runtime_.buggify("drives.few_partial_files",
+                                      drives_.options().max_partial_files, size_t{1}, size_t{3});
+  if (entries_.size() < max || entries_.contains(id)) return {};
   constexpr Duration kWarningInterval = 60s;
   constexpr std::string_view kWhy =
       "too many large bodies are being written at once; if that lasts, raise ulimit -n or add "
@@ -164,7 +164,7 @@ Status BodyFiles::write(const FileId& id, uint32_t chunk_bytes, uint32_t number,
   if (drives_.has_room(*partial->drive, id, bytes.size())) partial->drive->space.free_bytes = 0;
   const Mutex::Guard guard(entry->changing);
   (void)entry->writes.wait();
-  for (int moves = 0; moves < kMostMoves && written.is(Code::kNoSpace); ++moves) {
+  for (int moves = 0; moves < kMaxMoves && written.is(Code::kNoSpace); ++moves) {
     if (entry->partial != nullptr && (moves > 0 || entry->partial == partial)) {
       const Status moved = move_partial(*entry, id);
       // Fragments that are written together must not all wait for each other's space.
@@ -185,7 +185,7 @@ Status BodyFiles::move_partial(Entry& entry, const FileId& id) {
   const uint32_t chunk_bytes = former->chunk_bytes;
   const uint64_t room = (former->chunks.size() + 1) * uint64_t{chunk_bytes};
   Status moved(Code::kNoSpace);
-  for (int moves = 0; moves < kMostMoves && moved.is(Code::kNoSpace); ++moves) {
+  for (int moves = 0; moves < kMaxMoves && moved.is(Code::kNoSpace); ++moves) {
     DRUMLIN_ASSIGN(const DrivePtr other, drives_.choose(id, room));
     if (moves == 0 && other == former->drive) return {};  // it has room again
     runtime_.probe("drives.partial_file_moved");

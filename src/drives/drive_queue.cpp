@@ -80,11 +80,11 @@ Status DriveQueue::submit(Job job, Length length) {
 
 // The queue responds again only after all jobs have ended. Until then a job whose caller was
 // released could still change a file that a later caller relies on.
-void DriveQueue::tick(uint64_t patience) {
+void DriveQueue::tick(uint64_t max_ticks) {
   ++ticks_;
   if (unresponsive_) {
     unresponsive_ = !started_.empty() || !calls_.empty();
-  } else if (releases_ && oldest_job() > patience) {
+  } else if (releases_ && oldest_job() > max_ticks) {
     runtime_.probe("drives.unresponsive");
     unresponsive_ = true;
     turns_.notify_all();

@@ -36,9 +36,9 @@ class DriveQueue : public std::enable_shared_from_this<DriveQueue> {
   // As Drive::mount(). Yields.
   Result<uint64_t> mount();
 
-  // Called once a second. The queue is unresponsive while a job is older than `patience` ticks.
+  // Called once a second. The queue is unresponsive while a job is older than `max_ticks` ticks.
   // Counting ticks ignores times in which the whole process stood still.
-  void tick(uint64_t patience);
+  void tick(uint64_t max_ticks);
   bool unresponsive() const { return unresponsive_; }
   // The age of the oldest running job, in ticks, without the allowance of a long one.
   uint64_t oldest_job() const;

@@ -230,10 +230,10 @@ void DriveSet::tick() {
   for (const DrivePtr& drive : drives_)
     before.push_back(drive->state());
   const bool awaited = awaits_drive();
-  const uint64_t patience = options_.has_last_copies() ? kLostTicks : kUnresponsiveTicks;
+  const uint64_t max_ticks = options_.has_last_copies() ? kLostTicks : kUnresponsiveTicks;
   std::erase_if(queue_at_, [](const auto& each) { return each.second.expired(); });
   for (const auto& [path, queue] : queue_at_)
-    queue.lock()->tick(patience);
+    queue.lock()->tick(max_ticks);
   bool any = awaited != awaits_drive();
   for (size_t i = 0; i < drives_.size(); ++i) {
     if (drives_[i]->state() == before[i]) continue;

@@ -92,7 +92,7 @@ Result<Subject> Call::find(Type wanted) const {
 }
 
 Result<std::vector<Subject>> Call::page(const std::vector<Type>& types, const Filter& keep) const {
-  DRUMLIN_ASSIGN(const size_t most, max_items());
+  DRUMLIN_ASSIGN(const size_t maximum, max_items());
   const std::string marker = get("Marker");
   const std::string path = get("PathPrefix");
   std::vector<Subject> out;
@@ -109,7 +109,7 @@ Result<std::vector<Subject>> Call::page(const std::vector<Type>& types, const Fi
           !std::string("/").append(table->path_of(names_of(each).kind, stored)).starts_with(path)) {
         return true;
       }
-      truncated = out.size() == most;
+      truncated = out.size() == maximum;
       if (truncated) return false;
       if (auto found = find_subject(*table, each, tenant(), name)) out.push_back(std::move(*found));
       last = label + std::string(name);
@@ -167,9 +167,9 @@ Status Call::malformed_policy(std::string message) const {
 }
 
 Result<size_t> Call::max_items() const {
-  constexpr uint64_t kMost = 1000;
+  constexpr uint64_t kMax = 1000;
   const uint64_t count = parse_unsigned(get("MaxItems", "100")).value_or(0);
-  if (count == 0 || count > kMost) return invalid_input("MaxItems is a number from 1 to 1000");
+  if (count == 0 || count > kMax) return invalid_input("MaxItems is a number from 1 to 1000");
   return static_cast<size_t>(count);
 }
 

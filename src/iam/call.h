@@ -72,11 +72,11 @@ struct Call {
   // whether more follow.
   template <typename T>
   Status keep_page(std::map<std::string, T>& entries) const {
-    DRUMLIN_ASSIGN(const size_t most, max_items());
+    DRUMLIN_ASSIGN(const size_t maximum, max_items());
     if (has("Marker")) entries.erase(entries.begin(), entries.upper_bound(get("Marker")));
-    result.boolean("IsTruncated", entries.size() > most);
-    if (entries.size() <= most) return {};
-    entries.erase(std::next(entries.begin(), static_cast<std::ptrdiff_t>(most)), entries.end());
+    result.boolean("IsTruncated", entries.size() > maximum);
+    if (entries.size() <= maximum) return {};
+    entries.erase(std::next(entries.begin(), static_cast<std::ptrdiff_t>(maximum)), entries.end());
     result.text("Marker", entries.rbegin()->first);
     return {};
   }

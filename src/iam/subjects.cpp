@@ -19,8 +19,8 @@ constexpr size_t kMaxTagKey = 128;
 constexpr size_t kMaxTagValue = 256;
 constexpr size_t kMaxPath = 512;
 constexpr size_t kMaxDescription = 1000;
-constexpr uint64_t kLeastMaxSession = 3600;
-constexpr uint64_t kMostMaxSession = auth::kMaxSessionDuration / 1s;
+constexpr uint64_t kShortestMaxSession = 3600;
+constexpr uint64_t kLongestMaxSession = auth::kMaxSessionDuration / 1s;
 
 Status set_tags(const Call& call, Subject& subject) {
   const std::vector<std::string> keys = call.list("Tags", ".Key");
@@ -64,9 +64,9 @@ std::vector<std::string> unknown_principals(const Call& call, const auth::TrustP
 Status set_role_attributes(const Call& call, Subject& role) {
   if (call.has("MaxSessionDuration")) {
     const uint64_t seconds = parse_unsigned(call.get("MaxSessionDuration")).value_or(0);
-    if (seconds < kLeastMaxSession || seconds > kMostMaxSession) {
+    if (seconds < kShortestMaxSession || seconds > kLongestMaxSession) {
       return invalid_input(fmt::format("MaxSessionDuration is a number from {} to {}",
-                                       kLeastMaxSession, kMostMaxSession));
+                                       kShortestMaxSession, kLongestMaxSession));
     }
     role.set(kMaxSessionItem, std::to_string(seconds));
   }

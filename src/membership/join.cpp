@@ -12,8 +12,8 @@
 namespace drumlin::membership {
 namespace {
 
-constexpr Duration kJoinPatience = 30s;
-constexpr Duration kSearchPatience = 3s;
+constexpr Duration kJoinTimeout = 30s;
+constexpr Duration kSearchTimeout = 3s;
 constexpr Duration kJoinAttempt = 10s;
 constexpr Duration kJoinRetryDelay = 500ms;
 constexpr int kFailedHandshakes = 3;  // a damaged packet looks like a wrong key
@@ -298,7 +298,7 @@ Result<Config> request_join(const LocalNode& self, const rpc::Encrypt& encrypt,
                             const std::string& ring, Cancellation& stop) {
   DRUMLIN_ASSIGN(const JoinCredential credential, credential_of(self.config));
   DRUMLIN_ASSIGN(const Endpoint member, Endpoint::parse(self.config.join));
-  const Instant limit = after(self.runtime.clock(), kJoinPatience);
+  const Instant limit = after(self.runtime.clock(), kJoinTimeout);
   bool logged = false;
   for (int failed_handshakes = 0;;) {
     auto joined = try_join(self, encrypt, ring, member, credential);
@@ -334,7 +334,7 @@ Result<bool> looks_for_cluster(Runtime& runtime, const Config& config) {
 
 bool finds_cluster(Runtime& runtime, const Config& config, Cancellation& stop) {
   const Endpoint member = Endpoint::parse(config.join).value();
-  const Instant limit = after(runtime.clock(), kSearchPatience);
+  const Instant limit = after(runtime.clock(), kSearchTimeout);
   do {
     const auto stream = runtime.network().connect(member, limit);
     if (!stream.ok()) continue;

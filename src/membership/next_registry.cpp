@@ -10,7 +10,7 @@ namespace {
 using NodeState = placement::NodeRecord::State;
 
 // A node that restarts keeps what it has received, so a move waits this long for it.
-constexpr Duration kMovePatience = 5min;
+constexpr Duration kMoveTimeout = 5min;
 
 // So many silent nodes suggest a network failure, after which all that was copied would be in vain.
 bool needs_an_operator(const placement::Registry& registry, const placement::Nodes& silent) {
@@ -66,7 +66,7 @@ placement::Load load_of(const placement::Registry& registry, const Observations&
   for (const auto& [number, bytes] : seen.sizes)
     load.shards.at(number).bytes = bytes;
   for (const auto& [id, node] : registry.nodes) {
-    if (silence_of(seen, id) > kMovePatience) load.nodes[id].unusable = true;
+    if (silence_of(seen, id) > kMoveTimeout) load.nodes[id].unusable = true;
   }
   return load;
 }

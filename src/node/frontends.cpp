@@ -97,7 +97,7 @@ api::Settings api_settings(const Frontends::Parts& node) {
 api::AskNode ask_node(const Frontends::Parts& node, Runtime& runtime) {
   return [&node, &runtime](api::NodeRequest request) {
     std::optional<Result<std::string>> answer;
-    run_on(runtime, node.runtime, "front request",
+    run_on(runtime, node.runtime, "frontend request",
            [&] { answer.emplace(node.admin.answer(request)); });
     return std::move(*answer);
   };
@@ -181,8 +181,8 @@ struct Frontends::Common {
 };
 
 // Created, used and destroyed on its reactor.
-struct Frontends::Front {
-  Front(const Frontends::Parts& node, Common& common, size_t reactor, Runtime& own)
+struct Frontends::Frontend {
+  Frontend(const Frontends::Parts& node, Common& common, size_t reactor, Runtime& own)
       : runtime(own),
         proxies(common.proxies),
         check_health(health_check(node, own)),
@@ -234,17 +234,17 @@ Frontends::Frontends(const Parts& node) : node_(node), common_(std::make_unique<
 
 Frontends::~Frontends() = default;
 
-void Frontends::for_each(const std::function<void(Front&)>& step) {
-  for (const auto& front : fronts_)
-    run_on(node_.runtime, front->runtime, "front control", [&] { step(*front); });
+void Frontends::for_each(const std::function<void(Frontend&)>& step) {
+  for (const auto& frontend : frontends_)
+    run_on(node_.runtime, frontend->runtime, "frontend control", [&] { step(*frontend); });
 }
 
 void Frontends::start() {
   const auto add = [this](Runtime& runtime) {
-    run_on(node_.runtime, runtime, "front control", [&] {
-      fronts_.push_back(std::make_unique<Front>(node_, *common_, fronts_.size(), runtime));
-      fronts_.back()->api_server.start();
-      fronts_.back()->s3_server.start();
+    run_on(node_.runtime, runtime, "frontend control", [&] {
+      frontends_.push_back(std::make_unique<Frontend>(node_, *common_, frontends_.size(), runtime));
+      frontends_.back()->api_server.start();
+      frontends_.back()->s3_server.start();
     });
   };
   add(node_.runtime);
@@ -257,24 +257,24 @@ void Frontends::start() {
 void Frontends::stop() {
   common_->s3_port.stop();
   common_->api_port.stop();
-  for_each([](Front& front) {
-    front.s3_server.stop();
-    front.api_server.stop();
+  for_each([](Frontend& frontend) {
+    frontend.s3_server.stop();
+    frontend.api_server.stop();
   });
 }
 
 bool Frontends::await_requests(Instant deadline) {
   bool ended = true;
-  for_each([&](Front& front) {
-    if (!front.s3_server.settle(deadline).ok()) ended = false;
-    if (!front.api_server.settle(deadline).ok()) ended = false;
+  for_each([&](Frontend& frontend) {
+    if (!frontend.s3_server.settle(deadline).ok()) ended = false;
+    if (!frontend.api_server.settle(deadline).ok()) ended = false;
   });
   return ended;
 }
 
 bool Frontends::settle(Instant deadline) {
   const bool ended = await_requests(deadline);
-  for_each([&](Front& front) { front.s3.flush_logs(deadline); });
+  for_each([&](Frontend& frontend) { frontend.s3.flush_logs(deadline); });
   return ended;
 }
 
@@ -282,17 +282,17 @@ void Frontends::drain(Instant deadline) {
   if (!await_requests(deadline)) {
     // Close all before waiting: a request may wait for memory that another frontend's connection
     // holds.
-    for_each([](Front& front) {
-      front.s3_server.cut_off();
-      front.api_server.cut_off();
+    for_each([](Frontend& frontend) {
+      frontend.s3_server.cut_off();
+      frontend.api_server.cut_off();
     });
     await_requests(kNever);
   }
-  for (; fronts_.size() > 1; fronts_.pop_back()) {
-    Front& front = *fronts_.back();
-    run_on(node_.runtime, front.runtime, "front control", [&] {
-      await_fibers(front.runtime, front.log);
-      fronts_.back().reset();
+  for (; frontends_.size() > 1; frontends_.pop_back()) {
+    Frontend& frontend = *frontends_.back();
+    run_on(node_.runtime, frontend.runtime, "frontend control", [&] {
+      await_fibers(frontend.runtime, frontend.log);
+      frontends_.back().reset();
     });
   }
 }

@@ -45,14 +45,14 @@ class Frontends {
 
  private:
   struct Common;
-  struct Front;
+  struct Frontend;
   // Runs `step` for each frontend, on its reactor.
-  void for_each(const std::function<void(Front&)>& step);
+  void for_each(const std::function<void(Frontend&)>& step);
   bool await_requests(Instant deadline);
 
   const Parts node_;
   std::unique_ptr<Common> common_;
-  std::vector<std::unique_ptr<Front>> fronts_;
+  std::vector<std::unique_ptr<Frontend>> frontends_;
 };
 
 // Waits until all other fibers of the calling fiber's reactor have ended, because they use parts.

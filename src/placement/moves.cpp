@@ -65,11 +65,11 @@ class MovePlanner {
 
   size_t wanted_copies(uint32_t shard) const {
     const size_t usual = std::min<size_t>(active_.size(), registry_.factor);
-    const size_t most = shard == 0 ? registry_.catalogue_copies() : usual;
-    if (most < Registry::kCatalogueVoters) return usual;
+    const size_t max = shard == 0 ? registry_.catalogue_copies() : usual;
+    if (max < Registry::kCatalogueVoters) return usual;
     return load_.mixed_releases
-               ? std::clamp(registry_.shards[shard].target.all().size(), usual, most)
-               : most;
+               ? std::clamp(registry_.shards[shard].target.all().size(), usual, max)
+               : max;
   }
 
   void set_shares() {
@@ -96,10 +96,10 @@ class MovePlanner {
       capacity += by_capacity.back().first;
     }
     std::sort(by_capacity.begin(), by_capacity.end());
-    const double most_fill = (left / capacity) + kFillAboveAverage;
+    const double max_fill = (left / capacity) + kFillAboveAverage;
     double sharing = nodes;
     for (const auto& [bytes, id] : by_capacity) {
-      nodes_.at(id).share = std::min(left / sharing--, bytes * most_fill);
+      nodes_.at(id).share = std::min(left / sharing--, bytes * max_fill);
       left -= nodes_.at(id).share;
     }
   }
@@ -199,8 +199,8 @@ class MovePlanner {
 
   void restore_copies(uint32_t shard) {
     const ShardRecord& record = registry_.shards[shard];
-    const size_t least = std::min<size_t>(record.voters.size(), registry_.factor);
-    const size_t wanted = std::max(wanted_copies(shard), least);
+    const size_t min = std::min<size_t>(record.voters.size(), registry_.factor);
+    const size_t wanted = std::max(wanted_copies(shard), min);
     std::vector<NodeId> chosen = staying(shard);
     while (chosen.size() > wanted) {
       const NodeId worst = std::ranges::max(chosen, {}, [&](NodeId id) {
@@ -218,11 +218,11 @@ class MovePlanner {
     for (const bool up : {true, false}) {
       for (const NodeId id : record.voters) {
         const bool fits = nodes_.at(id).load.up == up && std::ranges::count(chosen, id) == 0;
-        if (fits && chosen.size() < least) chosen.push_back(id);
+        if (fits && chosen.size() < min) chosen.push_back(id);
       }
     }
     // An even number of voters survives no more failures than one voter fewer.
-    const bool all_vote = chosen.size() % 2 == 1 || chosen.size() <= least;
+    const bool all_vote = chosen.size() % 2 == 1 || chosen.size() <= min;
     const auto learners = all_vote ? chosen.end() : chosen.end() - 1;
     const bool drains = std::ranges::any_of(record.target.all(), [this](NodeId id) {
       return registry_.nodes.at(id).state == NodeRecord::State::kDraining && nodes_.at(id).load.up;

@@ -140,10 +140,10 @@ size_t Registry::catalogue_copies() const {
   for (const NodeId id : active())
     ++zones[nodes.at(id).zone];
   // With fewer than three zones no placement survives the loss of each.
-  const size_t most_in_zone = zones.size() < 3 ? kCatalogueVoters : kCatalogueVoters / 2;
+  const size_t max_in_zone = zones.size() < 3 ? kCatalogueVoters : kCatalogueVoters / 2;
   size_t possible = 0;
   for (const auto& [zone, count] : zones)
-    possible += std::min(count, most_in_zone);
+    possible += std::min(count, max_in_zone);
   return factor > 1 && possible >= kCatalogueVoters ? kCatalogueVoters : copies();
 }
 

@@ -7,11 +7,12 @@
 
 namespace drumlin::router {
 
-Result<store::UserTablePtr> FrontRequests::on(store::GetUsers& request, const store::Call& call) {
+Result<store::UserTablePtr> FrontendRequests::on(store::GetUsers& request,
+                                                 const store::Call& call) {
   return request.now ? users_.users_now(call.deadline) : users_.users(call.deadline);
 }
 
-Result<store::Done> FrontRequests::on(store::ChangeUsers& request, const store::Call& call) {
+Result<store::Done> FrontendRequests::on(store::ChangeUsers& request, const store::Call& call) {
   DRUMLIN_TRY(auth::authorize(call.access, {}));
   if (const auto* const key = request.change.get_if<shard::CreateKey>();
       key != nullptr && std::ranges::count(users_.settings().reserved_keys, key->access_key) > 0) {
@@ -30,17 +31,17 @@ Result<store::Done> FrontRequests::on(store::ChangeUsers& request, const store::
   return store::Done{};
 }
 
-Result<store::Done> FrontRequests::on(store::TakeMemory& request, const store::Call& call) {
+Result<store::Done> FrontendRequests::on(store::TakeMemory& request, const store::Call& call) {
   DRUMLIN_TRY(body_bytes_.take(runtime_, request.user, request.bytes, call.deadline));
   return store::Done{};
 }
 
-Result<WallTime> FrontRequests::on(store::GetTime& /*request*/, const store::Call& /*call*/) {
+Result<WallTime> FrontendRequests::on(store::GetTime& /*request*/, const store::Call& /*call*/) {
   return local_.cluster_time(runtime_.clock());
 }
 
-Result<store::BucketItem> FrontRequests::on(store::GetBucketItem& request,
-                                            const store::Call& call) {
+Result<store::BucketItem> FrontendRequests::on(store::GetBucketItem& request,
+                                               const store::Call& call) {
   DRUMLIN_ASSIGN(const shard::BucketRecord bucket,
                  buckets_.lookup(request.bucket, request.now, call.deadline));
   return store::BucketItem{std::string(bucket.setting(request.item))};

@@ -1,5 +1,5 @@
-// FrontRequests: handles the requests for what all fronts of a node share: users (store/users.h),
-// memory, the time and bucket settings (store/front.h).
+// FrontendRequests: handles the requests for what all frontends of a node share: users
+// (store/users.h), memory, the time and bucket settings (store/front.h).
 #pragma once
 
 #include "replica/local_replicas.h"
@@ -13,11 +13,11 @@ class Buckets;
 class FeatureLevels;
 class Users;
 
-class FrontRequests {
+class FrontendRequests {
  public:
   // All references must outlive it.
-  FrontRequests(Runtime& runtime, replica::LocalReplicas& local, const FeatureLevels& levels,
-                Buckets& buckets, Users& users, BodyBudget& body_bytes)
+  FrontendRequests(Runtime& runtime, replica::LocalReplicas& local, const FeatureLevels& levels,
+                   Buckets& buckets, Users& users, BodyBudget& body_bytes)
       : runtime_(runtime),
         local_(local),
         levels_(levels),

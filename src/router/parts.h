@@ -62,7 +62,7 @@ struct Router::Parts {
   TransactionRequests transaction_requests;
   ChangeRequests change_requests;
   BackupRequests backup_requests;
-  FrontRequests front_requests;
+  FrontendRequests frontend_requests;
   KeyUses key_uses;
 };
 

@@ -44,7 +44,7 @@ Router::Parts::Parts(store::Store& store, Runtime& node_runtime, observe::Observ
       change_requests(access, buckets, levels, feeds, consumers, indexes),
       backup_requests{runtime,   origin,    shards, chunks, buckets,
                       consumers, encryptor, levels, store},
-      front_requests(runtime, local, levels, buckets, users, body_bytes),
+      frontend_requests(runtime, local, levels, buckets, users, body_bytes),
       key_uses(runtime, local, shards, stopping) {
   nodes.serve<GetOpenTransactions>(
       [this](const GetOpenTransactions&) { return transactions.open(); });
@@ -54,7 +54,7 @@ template <typename Request>
 Result<typename Request::Answer> Router::Parts::on(Request& request, const store::Call& call) {
   return handler_of<Request, const store::Call>(
              object_requests, large_requests, list_requests, bucket_requests, transaction_requests,
-             change_requests, backup_requests, front_requests, key_uses)
+             change_requests, backup_requests, frontend_requests, key_uses)
       .on(request, call);
 }
 

@@ -58,12 +58,12 @@ class PartReader {
 
 // 0: one request.
 uint64_t part_size(const ObjectInfo& info) {
-  const uint64_t least = info.size / kMaxParts + 1;
+  const uint64_t min = info.size / kMaxParts + 1;
   const uint64_t wanted = info.part_bytes;
-  if (wanted <= kMaxPart && (wanted == info.size || wanted >= std::max(kMinPart, least))) {
+  if (wanted <= kMaxPart && (wanted == info.size || wanted >= std::max(kMinPart, min))) {
     return wanted;
   }
-  return info.size <= kMaxPart ? 0 : std::max(kDefaultPart, least);
+  return info.size <= kMaxPart ? 0 : std::max(kDefaultPart, min);
 }
 
 // Tags in other scripts can take 46 KiB when they are encoded, which no server takes as a header.

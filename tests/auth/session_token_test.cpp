@@ -64,7 +64,7 @@ TEST(SessionTokens, KnowWhenTheyWereIssued) {
   writer.bytes("job");
   writer.bytes("");
   const auto key = hmac_sha256("secret of root", "drumlin session tokens");
-  const std::string sealed = aead_seal(as_view(key), kNonce, plain, "drumlin session 1");
+  const std::string sealed = aead_encrypt(as_view(key), kNonce, plain, "drumlin session 1");
   EXPECT_EQ(tokens.open(base64_encode(std::string(kNonce) + sealed)).value().issued, WallTime(1h));
 }
 

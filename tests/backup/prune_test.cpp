@@ -381,9 +381,9 @@ TEST_F(Prunes, MayBeOvertakenAtEveryCall) {
 using Program = std::function<void(Process& process)>;
 void at_each_pair_of_steps(Site& site, const std::array<Program, 2>& programs) {
   const auto before = site.files.all;
-  std::array<int, 2> most = {1, 1};
-  for (int first = 1; first <= most[0]; ++first) {
-    for (int second = 1; second <= most[1] && !testing::Test::HasFailure(); ++second) {
+  std::array<int, 2> max = {1, 1};
+  for (int first = 1; first <= max[0]; ++first) {
+    for (int second = 1; second <= max[1] && !testing::Test::HasFailure(); ++second) {
       SCOPED_TRACE(fmt::format("steps {} and {}", first, second));
       site.files.all = before;
       fan_out(site.world, "process", 2, 2, [&](size_t i) {
@@ -393,7 +393,7 @@ void at_each_pair_of_steps(Site& site, const std::array<Program, 2>& programs) {
         std::string kind;
         process.before = [&](const std::string& name) {
           if (std::exchange(kind, name.substr(0, 4)) == name.substr(0, 4)) return;
-          most[i] = std::max(most[i], ++step);
+          max[i] = std::max(max[i], ++step);
           if (step == (i == 0 ? first : second)) site.world.pause(10s);
         };
         programs[i](process);

@@ -19,10 +19,10 @@ std::string varied(size_t size) {
 }
 
 // Mostly next to a mark.
-size_t place_up_to(size_t most) {
+size_t place_up_to(size_t max) {
   const size_t near = *rc::gen::inRange<size_t>(0, 6) * CrcMarks::kDistance +
                       *rc::gen::element<size_t>(0, 1, CrcMarks::kDistance - 1, 1000);
-  return std::min(near, most);
+  return std::min(near, max);
 }
 
 TEST(Body, SlicesKnowTheirOriginButCopiesDoNot) {

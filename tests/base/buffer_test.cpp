@@ -14,11 +14,11 @@ constexpr size_t kPooled = 1 << 20;
 
 TEST(Blob, SharesMostOfItsBytesAndCopiesFew) {
   Blob whole(std::string(60, 'a') + std::string(40, 'b'));
-  const std::string_view most = whole.view().substr(10, 51);
+  const std::string_view max = whole.view().substr(10, 51);
   const std::string_view few = whole.view().substr(50);
-  const Blob shared = whole.share(most);
+  const Blob shared = whole.share(max);
   const Blob copied = whole.share(few);
-  EXPECT_EQ(shared.view().data(), most.data());
+  EXPECT_EQ(shared.view().data(), max.data());
   EXPECT_NE(copied.view().data(), few.data());
   EXPECT_EQ(whole.share(std::string(99, 'c')).view(), std::string(99, 'c')) << "bytes of another";
   whole = Blob();

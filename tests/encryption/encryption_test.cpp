@@ -23,13 +23,13 @@ std::string from_hex(std::string_view text) {
 // Test case 14 of "The Galois/Counter Mode of Operation" by McGrew and Viega.
 TEST(Aead, IsAes256Gcm) {
   const std::string sealed =
-      aead_seal(std::string(32, '\0'), std::string(12, '\0'), std::string(16, '\0'));
+      aead_encrypt(std::string(32, '\0'), std::string(12, '\0'), std::string(16, '\0'));
   EXPECT_EQ(sealed, from_hex("cea7403d4d606b6e074ec5d3baf39d18d0d1c8a799996bf0265b98b5d48ab919"));
 }
 
 TEST(Aead, EveryBitCounts) {
   const std::string nonce(kAeadNonceBytes, 'n');
-  const std::string sealed = aead_seal(kKey, nonce, "some text", "also");
+  const std::string sealed = aead_encrypt(kKey, nonce, "some text", "also");
   EXPECT_EQ(aead_open(kKey, nonce, sealed, "also"), "some text");
   EXPECT_EQ(aead_open(kKey, nonce, sealed, "else"), std::nullopt);
   EXPECT_EQ(aead_open(kKey, nonce, sealed.substr(1), "also"), std::nullopt);

@@ -128,7 +128,7 @@ struct ModelReader {
       }
     }
     cursor = to_text(position);
-    most_ahead = std::max(most_ahead, position.ahead.size());
+    max_ahead = std::max(max_ahead, position.ahead.size());
     std::string previous;
     for (const Change& change : merged.changes) {
       const shard::Event& event = *change.event;
@@ -144,11 +144,11 @@ struct ModelReader {
   std::map<std::string, uint64_t> heard;
   std::set<std::string> transactions;
   size_t divided = 0;
-  size_t most_ahead = 0;
+  size_t max_ahead = 0;
 };
 
 TEST(Merge, KeepsTransactionsTogetherAndKeysInOrder) {
-  size_t most_ahead = 0;
+  size_t max_ahead = 0;
   size_t divided_by_the_impatient = 0;
   for (uint64_t seed = 1; seed <= 100; ++seed) {
     SCOPED_TRACE(seed);
@@ -169,10 +169,10 @@ TEST(Merge, KeepsTransactionsTogetherAndKeysInOrder) {
       EXPECT_TRUE(parse_position(reader->cursor).value().ahead.empty());
     }
     EXPECT_EQ(live.divided + late.divided, 0U);
-    most_ahead = std::max(most_ahead, late.most_ahead);
+    max_ahead = std::max(max_ahead, late.max_ahead);
     divided_by_the_impatient += impatient.divided;
   }
-  EXPECT_GT(most_ahead, 3U);
+  EXPECT_GT(max_ahead, 3U);
   EXPECT_GT(divided_by_the_impatient, 0U);
 }
 
@@ -195,7 +195,7 @@ TEST(Merge, AnUnfinishedTransactionDoesNotLetCursorsGrowWithoutBound) {
     EXPECT_EQ(reader.heard.contains("0/stuck"), i >= kMaxAhead) << i;
   }
   EXPECT_EQ(reader.heard, cluster.written);
-  EXPECT_LE(reader.most_ahead, kMaxAhead);
+  EXPECT_LE(reader.max_ahead, kMaxAhead);
 }
 
 }  // namespace

@@ -17,14 +17,14 @@ struct NodeNames : ::testing::Test {
     out.log_level = "error";
     return out;
   }
-  // Returns the exit status of node 1, which is told to stop after `patience`.
-  Status run(node::Config config, Duration patience, observe::LogSink log = {}) {
+  // Returns the exit status of node 1, which is told to stop after `timeout`.
+  Status run(node::Config config, Duration timeout, observe::LogSink log = {}) {
     EXPECT_TRUE(config.validate().ok()) << config.validate().to_string();
     Status ended;
     run_on(world, one, [&](Runtime& runtime) {
       Cancellation stop;
       runtime.spawn("signal", [&] {
-        (void)runtime.sleep_for(patience);
+        (void)runtime.sleep_for(timeout);
         stop.cancel();
       });
       node::Hooks hooks;

@@ -31,9 +31,9 @@ class SimReactors : public ::testing::Test {
         [&there, run = std::move(body)] { there.spawn("test", [&there, run] { run(there); }); });
     first.sleep_for(10ms).ignore();
   }
-  void take(Runtime& first, size_t number, const std::string& name, size_t n, Duration patience) {
+  void take(Runtime& first, size_t number, const std::string& name, size_t n, Duration timeout) {
     start(first, number, [=, this](Runtime& own) {
-      const Status taken = permits.acquire(own, n, after(own.clock(), patience));
+      const Status taken = permits.acquire(own, n, after(own.clock(), timeout));
       lines.push_back(taken.ok() ? name : name + " gives up");
     });
   }

@@ -105,6 +105,12 @@ class Includes(unittest.TestCase):
         self.fails({"src/placement/planner.cpp": '#include "replica/g.h"\n'},
                    "placement/planner may not include replica")
 
+    def test_a_restricted_header(self) -> None:
+        table = TABLE + '[restricted]\n"runtime/r.h" = ["src/host/h.h"]\n'
+        with Tree(BASE) as root:
+            self.assertEqual(layers.check(root, table),
+                             ["src/replica/g.h:1: only src/host/h.h may include runtime/r.h"])
+
     def test_a_file_of_no_room(self):
         self.fails({"src/kv/loose.h": ""}, "src/kv/loose.h:1:", "no room")
 

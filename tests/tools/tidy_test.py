@@ -79,6 +79,13 @@ class Tidy(unittest.TestCase):
             self.assertEqual(tidy.check(root), [])
             self.assertEqual(tidy.check(root, {"src/a.cpp"}), ["src/a.cpp:1: a comment of 101 columns, at most 100"])
 
+    def test_unusual_names_only_in_new_files(self) -> None:
+        text = "int kMostRows = old.most;  // at most\nint least = kReadPatience;\nint almost = seal_all(1);\n"
+        with Tree({"src/a.cpp": text}) as root:
+            self.assertEqual(tidy.check(root), [])
+            self.assertEqual([finding.split(": ")[1] for finding in tidy.check(root, {"src/a.cpp"})],
+                             ["kMostRows", "least", "kReadPatience", "seal_all"])
+
     def test_a_crowded_folder(self) -> None:
         files = {f"src/a/{i}.cpp": "" for i in range(30)} | {"src/a/b/c.cpp": ""}
         with Tree(files) as root:

@@ -79,10 +79,10 @@ class Recreation::Client {
 
   // Repeats a request while it has had no effect.
   S3Answer persist(const std::function<S3Answer()>& request) {
-    constexpr int kMostAttempts = 20;
+    constexpr int kMaxAttempts = 20;
     for (int attempt = 1;; ++attempt) {
       S3Answer answer = request();
-      if (!worth_another_node(answer) || attempt == kMostAttempts) return answer;
+      if (!worth_another_node(answer) || attempt == kMaxAttempts) return answer;
       next_node();
       pause(kPause);
     }

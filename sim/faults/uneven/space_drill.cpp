@@ -19,7 +19,7 @@ namespace drumlin::sim {
 namespace {
 
 constexpr uint64_t kDrillReserve = 16 << 20;
-constexpr Duration kDrillPatience = 30s;  // for one request, with all its attempts
+constexpr Duration kDrillTimeout = 30s;  // for one request, with all its attempts
 
 uint64_t bytes_in_folder(const SimDisk& disk, const std::string& folder) {
   uint64_t sum = 0;
@@ -136,7 +136,7 @@ class SpaceClient {
 
   // All requests of the drill may be repeated.
   S3Answer answer_to(const Request& request, bool waits_for_room) {
-    const Instant limit = world_.now() + kDrillPatience;
+    const Instant limit = world_.now() + kDrillTimeout;
     for (;; pause(500ms)) {
       S3Answer answer = request(next_node());
       const bool passes = answer.status == 507

@@ -74,11 +74,11 @@ class Play {
  private:
   using State = Taker::State;
 
-  void take(size_t n, Duration patience) {
+  void take(size_t n, Duration timeout) {
     const size_t number = takers_.size() + 1;
     Taker& taker = takers_.emplace_back();
     taker.wanted = n;
-    taker.due = world_.now() + patience;
+    taker.due = world_.now() + timeout;
     runtime_.spawn("taker", [this, number, &taker] {
       const Status status = permits_.acquire(taker.wanted, taker.due, &taker.stop);
       taker.state = status.ok() ? State::kHolds : State::kGone;

@@ -33,8 +33,8 @@ void LogUser::audit_queue() {
         "a source with ", bytes[static_cast<size_t>(source)], " queued bytes of ",
         options_.queue_bytes, " is not told as what it is");
   }
-  constexpr Duration kPatience = 100ms;  // exceeds any wait for more records
-  findings_.require(queue_.empty() || closing_ || runtime_.clock().now() - last_step_ < kPatience ||
+  constexpr Duration kTimeout = 100ms;  // exceeds any wait for more records
+  findings_.require(queue_.empty() || closing_ || runtime_.clock().now() - last_step_ < kTimeout ||
                         log_->writing_since(),
                     "records wait for long, and no write is told to be under way");
 }

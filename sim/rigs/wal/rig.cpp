@@ -184,9 +184,9 @@ void Play::note(Words& words) {
 }
 
 void Play::wait(Words&) {
-  constexpr Duration kPatience = 20s;
+  constexpr Duration kTimeout = 20s;
   constexpr Duration kLittle = 20ms;
-  wait_for_all(node_.disk_works() ? kPatience : kLittle);
+  wait_for_all(node_.disk_works() ? kTimeout : kLittle);
 }
 
 void Play::wait_for_all(Duration limit) {

@@ -135,13 +135,13 @@ class CommandsDrill {
     if (nodes < nodes_for(data)) return client_.expect_api(409, node_, "POST", target);
     const boost::json::value answer = client_.json(node_, "POST", target);
     // The fullest nodes of an even spread, as many as have no more cells than the parity.
-    uint64_t most = 0;
-    for (uint64_t lost = 0; most < nodes; ++most) {
-      lost += (data + parity + nodes - 1 - most) / nodes;
+    uint64_t max = 0;
+    for (uint64_t lost = 0; max < nodes; ++max) {
+      lost += (data + parity + nodes - 1 - max) / nodes;
       if (lost > parity) break;
     }
     const uint64_t survives = figure_at(answer, "survives_nodes");
-    client_.require(survives >= 1 && survives <= most, "a scheme survives too few or many nodes");
+    client_.require(survives >= 1 && survives <= max, "a scheme survives too few or many nodes");
     client_.require(answer.at("scheme_cost").to_number<double>() * data == data + parity,
                     "the cost of a byte is wrong");
   }

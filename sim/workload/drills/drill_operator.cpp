@@ -133,9 +133,9 @@ void DrillOperator::require(bool holds, std::string_view otherwise) {
 }
 
 void DrillOperator::await(const std::function<bool()>& holds, std::string_view otherwise,
-                          Duration patience) {
+                          Duration timeout) {
   cluster.verdict().evaluated("drill");
-  const Instant limit = world.now() + patience;
+  const Instant limit = world.now() + timeout;
   for (Duration delay = 10ms; !holds(); delay = std::min<Duration>(2 * delay, 160ms)) {
     if (world.now() > limit) fail(Class::kLiveness, otherwise);
     pause(delay);

@@ -53,7 +53,7 @@ class DrillOperator {
   // `otherwise` describes the violation. The last request and its answer are added.
   void require(bool holds, std::string_view otherwise);
   void await(const std::function<bool()>& holds, std::string_view otherwise,
-             Duration patience = 20s);
+             Duration timeout = 20s);
   void pause(Duration time) { runtime.sleep_for(time).ignore(); }
 
   World& world;

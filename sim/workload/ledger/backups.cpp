@@ -11,7 +11,7 @@
 namespace drumlin::sim {
 namespace {
 
-constexpr Duration kBackupPatience = 5s;
+constexpr Duration kBackupTimeout = 5s;
 constexpr Duration kHangingStep = 200ms;
 
 bool is_passing(const Status& failed) {
@@ -29,7 +29,7 @@ backup::Node LedgerWorkload::node_for(Client& client) {
     return std::make_unique<http::Client>(client.api.runtime, cluster_.api(node), limits);
   };
   return {client.api.runtime, connect, fmt::format("{}:{}", kAccessKey, kSecretKey),
-          kBackupPatience};
+          kBackupTimeout};
 }
 
 // Each backup begins during a step, and at once if a step hangs, as its transaction may then be

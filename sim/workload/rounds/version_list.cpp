@@ -7,7 +7,7 @@
 namespace drumlin::sim {
 namespace {
 
-constexpr size_t kMostListedItems = 1000;  // a list with more repeats itself
+constexpr size_t kMaxListedItems = 1000;  // a list with more repeats itself
 
 // Versions and markers are in one sequence, so xml_elements() cannot keep their order.
 void add_listed_versions(std::string_view page, std::vector<std::string>& lines) {
@@ -50,7 +50,7 @@ std::optional<VersionList> list_all_versions(RoundClient& client, const std::str
   const std::string target = fmt::format("{}?versions&max-keys={}{}", bucket, max_keys,
                                          with_delimiter ? "&delimiter=%2F" : "");
   VersionList out;
-  for (std::string from; out.versions.size() + out.prefixes.size() < kMostListedItems;) {
+  for (std::string from; out.versions.size() + out.prefixes.size() < kMaxListedItems;) {
     const auto page = client.expect(200, {"GET", target + from});
     if (!page) return std::nullopt;
     add_listed_versions(page->body, out.versions);

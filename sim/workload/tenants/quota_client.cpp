@@ -56,9 +56,9 @@ std::string QuotaClient::new_key() {
 
 // Some are small enough for a node's allowance.
 std::string QuotaClient::new_body() {
-  const uint64_t most = client_.rng.chance(1, 2) ? kQuotaBytes / 1000 : kQuotaBytes / 3;
+  const uint64_t max = client_.rng.chance(1, 2) ? kQuotaBytes / 1000 : kQuotaBytes / 3;
   // NOLINTNEXTLINE(modernize-return-braced-init-list)
-  return std::string(client_.rng.between(most / 2, most), 'q');
+  return std::string(client_.rng.between(max / 2, max), 'q');
 }
 
 QuotaClient::Result QuotaClient::send(const std::string& bucket, std::string_view method,

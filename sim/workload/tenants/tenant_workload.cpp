@@ -240,8 +240,8 @@ void TenantWorkload::exceed_rate(PersistentClient& client) {
   if (cluster_.machine(number).boots() != boots) return;
   cluster_.verdict().evaluated("rate");
   const double seconds = std::chrono::duration<double>(world_.now() - began).count();
-  const uint32_t least = began - 2s < cluster_.calm_since() ? 0 : kRequestsPerSecond;
-  if (served >= least && served <= kRequestsPerSecond * (1 + seconds) + 1) return;
+  const uint32_t min = began - 2s < cluster_.calm_since() ? 0 : kRequestsPerSecond;
+  if (served >= min && served <= kRequestsPerSecond * (1 + seconds) + 1) return;
   cluster_.verdict().safety(
       "rate", fmt::format("{} requests were served in {:.2f} s under a limit of {} per second",
                           served, seconds, kRequestsPerSecond));

@@ -50,11 +50,11 @@ bool KeyWaiters::Waiter::wait(Instant until) {
   return changed_;
 }
 
-void KeyWaiters::Waiter::read_feed(Duration patience) {
-  const store::Call as_node{after(all_.runtime_.clock(), patience + all_.timeout_),
+void KeyWaiters::Waiter::read_feed(Duration timeout) {
+  const store::Call as_node{after(all_.runtime_.clock(), timeout + all_.timeout_),
                             {auth::Principal::root(), "drumlin:Serve"}};
   store::ReadChanges read{bucket_, {}, group_.cursor};
-  read.wait = patience;
+  read.wait = timeout;
   group_.reading = true;
   auto found = all_.store_.ask(std::move(read), as_node);
   group_.reading = false;

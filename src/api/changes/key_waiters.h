@@ -41,7 +41,7 @@ class KeyWaiters {
     bool wait(Instant until);
 
    private:
-    void read_feed(Duration patience);
+    void read_feed(Duration max_wait);
     void wake();
     void pass_turn();
 

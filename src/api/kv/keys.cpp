@@ -86,12 +86,12 @@ std::optional<Range> range_in(const KvCall& call) {
   }
   list.bucket = call.bucket;
   list.consistent = list.consistent || out.cursor;
-  const uint64_t most = list.consistent ? store::kMaxRangeKeys : kPageKeys;
+  const uint64_t max = list.consistent ? store::kMaxRangeKeys : kPageKeys;
   if (out.count && (out.limit || out.values || out.lines || out.cursor)) return std::nullopt;
-  if (!out.lines && out.limit.value_or(0) > most) return std::nullopt;
-  list.limit = std::min(most, out.limit.value_or(out.lines || out.count ? most : kPageKeys));
+  if (!out.lines && out.limit.value_or(0) > max) return std::nullopt;
+  list.limit = std::min(max, out.limit.value_or(out.lines || out.count ? max : kPageKeys));
   // A consistent stream has no second page, so a low limit must not leave less room for values.
-  const uint64_t keys = out.lines ? most : list.limit;
+  const uint64_t keys = out.lines ? max : list.limit;
   if (out.values) list.value_bytes = kPageValueBytes * ((keys + kPageKeys - 1) / kPageKeys);
   return out;
 }

@@ -222,9 +222,9 @@ class Reads {
 
 // The end of the operations from `first` on that fit one slice.
 size_t end_of_slice(const OperationList& all, size_t first) {
-  const size_t most = all.size() <= kMaxUnslicedOperations ? all.size() : kSliceOperations;
+  const size_t max = all.size() <= kMaxUnslicedOperations ? all.size() : kSliceOperations;
   size_t end = first;
-  for (size_t bytes = 0; end < all.size() && end - first < most && bytes < kSliceBytes; ++end)
+  for (size_t bytes = 0; end < all.size() && end - first < max && bytes < kSliceBytes; ++end)
     bytes += all.packed_bytes(end);
   return end;
 }

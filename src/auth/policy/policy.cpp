@@ -55,10 +55,10 @@ bool is_object_action(std::string_view action) {
 Result<PolicyStatements> parse_policy(std::string_view text, std::string_view bucket,
                                       std::string* detail) {
   // UserPolicy::parse_new() has the lower limit for the policies that users write.
-  const size_t most = bucket.empty() ? kMaxTranslatedPolicyBytes : kMaxPolicyBytes;
-  if (text.size() > most) {
+  const size_t max = bucket.empty() ? kMaxTranslatedPolicyBytes : kMaxPolicyBytes;
+  if (text.size() > max) {
     return malformed_policy("Policy document exceeds the maximum allowed size of " +
-                            std::to_string(most) + " bytes");
+                            std::to_string(max) + " bytes");
   }
   const auto document = parse_policy_json(text);
   if (!document || !document->is(PolicyJson::Kind::kObject)) {

@@ -28,7 +28,7 @@ void Encoder::begin_required(uint8_t number, std::string_view name) {
 
 void Encoder::put_added(void* field, uint32_t level, Visitor<Encoder> encode) {
   std::string bytes;
-  Encoder encoder(bytes, most_);
+  Encoder encoder(bytes, max_level_);
   encode(encoder, field);
   encoder.finish();
   Writer(added_).bytes(bytes);

@@ -73,16 +73,17 @@ using Visitor = void (*)(Archive& archive, void* value);
 
 class Encoder {
  public:
-  // Leaves out added fields of a higher level than `most`: for a reader of an earlier release.
+  // Leaves out added fields of a higher level than `max_level`: for a reader of an earlier release.
   // With 0 all are left out, because the first release takes any for damage.
-  explicit Encoder(std::string& out, uint32_t most = UINT32_MAX) : writer_(out), most_(most) {}
+  explicit Encoder(std::string& out, uint32_t max_level = UINT32_MAX)
+      : writer_(out), max_level_(max_level) {}
   template <typename... T>
   void operator()(T&... fields) {
     (put(fields), ...);
   }
   template <typename T>
   void added(uint8_t number, T& field, uint32_t level = 0) {
-    if (field == T() || level > most_ || most_ == 0) return;
+    if (field == T() || level > max_level_ || max_level_ == 0) return;
     begin_added(number);
     value(field, level);
   }
@@ -197,7 +198,7 @@ class Encoder {
   uint32_t record_ = 0;   // whose fields are being written
   uint32_t records_ = 0;  // begun so far, but for the value itself
   uint32_t level_ = 0;
-  const uint32_t most_;
+  const uint32_t max_level_;
   std::string_view left_out_;
   std::optional<size_t> gap_;
 };
@@ -403,11 +404,11 @@ void AddedFields::added(uint8_t number, T& field, uint32_t /*level*/) {
 }
 
 template <typename T>
-std::string encode_value(const T& value, uint32_t most_level = UINT32_MAX) {
+std::string encode_value(const T& value, uint32_t max_level = UINT32_MAX) {
   std::string out;
   out.reserve(kUsualBytes);
   Writer(out).u8(kFormatVersion);
-  Encoder encoder(out, most_level);
+  Encoder encoder(out, max_level);
   fields(encoder, const_cast<T&>(value));
   encoder.finish();
   return out;

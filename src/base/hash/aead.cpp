@@ -45,8 +45,8 @@ CipherContext begin_cipher(std::string_view key, std::string_view nonce, std::st
 
 }  // namespace
 
-std::string aead_seal(std::string_view key, std::string_view nonce, std::string_view plain,
-                      std::string_view also) {
+std::string aead_encrypt(std::string_view key, std::string_view nonce, std::string_view plain,
+                         std::string_view also) {
   const CipherContext context = begin_cipher(key, nonce, also, true);
   std::string out(plain.size() + kAeadTagBytes, '\0');
   int length = 0;

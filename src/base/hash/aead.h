@@ -18,9 +18,9 @@ inline constexpr size_t kAeadTagBytes = 16;
 
 // Returns the ciphertext, which is as long as `plain`, followed by the tag. `also` is the
 // additional authenticated data; it is not part of the result.
-std::string aead_seal(std::string_view key, std::string_view nonce, std::string_view plain,
-                      std::string_view also = {});
-// Returns nullopt if `sealed`, `also`, the nonce or the key differ from those of aead_seal().
+std::string aead_encrypt(std::string_view key, std::string_view nonce, std::string_view plain,
+                         std::string_view also = {});
+// Returns nullopt if `sealed`, `also`, the nonce or the key differ from those of aead_encrypt().
 std::optional<std::string> aead_open(std::string_view key, std::string_view nonce,
                                      std::string_view sealed, std::string_view also = {});
 

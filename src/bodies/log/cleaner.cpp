@@ -11,22 +11,22 @@ namespace {
 // A round costs a flush of the kv, and may move values that were about to be removed. So it waits
 // until writes and removals reach this fraction of the live bytes, or the segment limit below.
 constexpr uint64_t kPartOfLive = 4;
-constexpr uint64_t kMostSegmentsBetween = 4;
+constexpr uint64_t kMaxSegmentsBetween = 4;
 constexpr uint64_t kSooner = 64;  // while the disk is short of space
 // Moved values take twice their space until their old segments are removed, and the disk may fill
 // up meanwhile. So each round moves only this fraction of the free space, within bounds.
 constexpr uint64_t kPartOfFree = 20;
-constexpr uint64_t kLeastMoved = 64 << 20;
+constexpr uint64_t kMinMoved = 64 << 20;
 // Half of the space that is left for this (replica/disk/space.h).
-constexpr uint64_t kMostMoved = 512 << 20;
+constexpr uint64_t kMaxMoved = 512 << 20;
 // And at most this fraction, unless a single segment needs more.
-constexpr uint64_t kMostOfRoom = 4;
+constexpr uint64_t kMaxOfRoom = 4;
 constexpr uint32_t kTightWastePercent = 10;
 // A growing segment is not ended before it has this fraction of its size.
-constexpr uint64_t kLeastSealedPart = 16;
+constexpr uint64_t kMinSealedPart = 16;
 // Limits of one step, so that other users of the disk can proceed, and the node can stop.
-constexpr size_t kMostCountedAtOnce = 32;
-constexpr uint64_t kMostMovedAtOnce = 8 << 20;
+constexpr size_t kMaxCountedAtOnce = 32;
+constexpr uint64_t kMaxMovedAtOnce = 8 << 20;
 
 }  // namespace
 
@@ -52,7 +52,7 @@ bool Cleaner::untidy(bool tight) const {
   if (tight && segments_.links() != links_at_look_) return true;
   const uint64_t segment = segments_.segment_bytes();
   const uint64_t enough = std::min(std::max(summaries_.all_live_bytes(), segment) / kPartOfLive,
-                                   kMostSegmentsBetween * segment);
+                                   kMaxSegmentsBetween * segment);
   return summaries_.lost_bytes() > lost_at_look_ + (tight ? enough / kSooner : enough) ||
          segments_.written() >= written_at_look_ + std::max(enough, segment);
 }
@@ -120,7 +120,7 @@ void Cleaner::count_all() {
 }
 
 Status Cleaner::count_some(Values::Rows& rows) {
-  for (size_t n = 0; n < kMostCountedAtOnce && !to_count_.empty(); ++n) {
+  for (size_t n = 0; n < kMaxCountedAtOnce && !to_count_.empty(); ++n) {
     DRUMLIN_TRY(summaries_.count(to_count_.back(), rows).status());
     to_count_.pop_back();
   }
@@ -225,7 +225,7 @@ bool Cleaner::is_worth_sealing(uint32_t segment) const {
   const std::shared_ptr<SegmentFile> file = segments_.files()->find(segment);
   if (!tight_ || file == nullptr) return false;
   const uint64_t bytes = file->bytes;
-  return bytes >= segments_.segment_bytes() / kLeastSealedPart &&
+  return bytes >= segments_.segment_bytes() / kMinSealedPart &&
          summaries_.live_bytes(segment).value_or(bytes) < bytes / 2;
 }
 
@@ -237,36 +237,36 @@ Status Cleaner::choose(Values::Rows& rows) {
   for (const uint32_t number : wasteful_)
     candidates.emplace_back(summaries_.live_bytes(number).value_or(0), number);
   std::sort(candidates.begin(), candidates.end());
-  candidates.resize(std::min(candidates.size(), kMostCountedAtOnce));
+  candidates.resize(std::min(candidates.size(), kMaxCountedAtOnce));
   const uint64_t free = segments_.free_bytes();
   const uint64_t room =
       policy_.spare_bytes == 0 ? UINT64_MAX : free - std::min(free, policy_.spare_bytes);
-  const uint64_t most =
-      std::min(std::clamp(free / kPartOfFree, kLeastMoved, kMostMoved), room / kMostOfRoom);
+  const uint64_t max =
+      std::min(std::clamp(free / kPartOfFree, kMinMoved, kMaxMoved), room / kMaxOfRoom);
   uint64_t to_move = 0;
-  uint64_t least_missing = UINT64_MAX;
+  uint64_t min_missing = UINT64_MAX;
   for (const auto& [estimate, number] : candidates) {
-    if (to_move > 0 && to_move + estimate > most) break;
+    if (to_move > 0 && to_move + estimate > max) break;
     DRUMLIN_ASSIGN(const std::optional<uint64_t> live, summaries_.count(number, rows));
     if (!live || !is_wasteful(number, *live)) {
       wasteful_.erase(number);
     } else if (*live == 0) {
       emptied_.push_back(number);
     } else if (to_move + *live > room) {
-      least_missing = std::min(least_missing, to_move + *live + policy_.spare_bytes - free);
+      min_missing = std::min(min_missing, to_move + *live + policy_.spare_bytes - free);
     } else {
       to_move_.push_back(number);
       to_move += *live;
     }
   }
   remove_first_ = !emptied_.empty();
-  if (remove_first_ || to_move > 0 || least_missing == UINT64_MAX) return {};
+  if (remove_first_ || to_move > 0 || min_missing == UINT64_MAX) return {};
   return {Code::kNoSpace, "no segment can be emptied: delete more objects, or free " +
-                              std::to_string(least_missing) + " bytes"};
+                              std::to_string(min_missing) + " bytes"};
 }
 
 Status Cleaner::move_some(Values::Rows& rows) {
-  const uint64_t enough = mover_.moved_bytes() + kMostMovedAtOnce;
+  const uint64_t enough = mover_.moved_bytes() + kMaxMovedAtOnce;
   while (!to_move_.empty() && mover_.moved_bytes() < enough) {
     const uint32_t number = to_move_.front();
     DRUMLIN_ASSIGN(const Mover::Outcome outcome, mover_.move_some(number, move_from_, rows));

@@ -19,11 +19,11 @@ FileTable::File FileTable::find(uint32_t number) const {
   return file == page->second->end() ? nullptr : file->second;
 }
 
-std::vector<uint32_t> FileTable::numbers_after(uint32_t number, size_t most) const {
+std::vector<uint32_t> FileTable::numbers_after(uint32_t number, size_t max) const {
   std::vector<uint32_t> out;
   for (auto page = pages_.lower_bound(number / kPage); page != pages_.end(); ++page) {
     for (auto file = page->second->upper_bound(number); file != page->second->end(); ++file) {
-      if (out.size() == most) return out;
+      if (out.size() == max) return out;
       out.push_back(file->first);
     }
   }

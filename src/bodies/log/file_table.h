@@ -22,7 +22,7 @@ class FileTable {
   // Null if there is none.
   File find(uint32_t number) const;
   // The numbers above `number`, in ascending order.
-  std::vector<uint32_t> numbers_after(uint32_t number, size_t most = SIZE_MAX) const;
+  std::vector<uint32_t> numbers_after(uint32_t number, size_t max = SIZE_MAX) const;
   // A copy in which the number has this file, or none if it is null.
   FileTable with(uint32_t number, File file) const;
 

@@ -14,7 +14,7 @@ using kv::Access;
 // A head is written again when its estimate is off by this part of a segment.
 constexpr uint64_t kPartOff = 64;
 // More than the ranges that a node fills at one time.
-constexpr size_t kMostNoted = 4096;
+constexpr size_t kMaxNoted = 4096;
 
 uint64_t at_least_zero(int64_t bytes) {
   return static_cast<uint64_t>(std::max<int64_t>(bytes, 0));
@@ -105,7 +105,7 @@ Status Summaries::write(const kv::Batch& batch, std::span<const Row> leaving, kv
   const auto slack = static_cast<int64_t>(segments_.segment_bytes() / kPartOff);
   DRUMLIN_TRY(write_with(batch, std::move(ranges), changes, slack, rows, access));
   lost_ += lost;
-  if (noted_.size() > kMostNoted) noted_.clear();
+  if (noted_.size() > kMaxNoted) noted_.clear();
   noted_.merge(noted);
   return {};
 }
@@ -220,8 +220,8 @@ bool Summaries::needs_walk() const {
 
 // The steps need no common snapshot: write() adds the ranges of the rows that come meanwhile.
 Result<bool> Summaries::walk_some(Values::Rows& rows) {
-  constexpr size_t kMostRows = 1 << 16;
-  constexpr size_t kMostRanges = 1024;  // other writers wait for the batch
+  constexpr size_t kMaxRows = 1 << 16;
+  constexpr size_t kMaxRanges = 1024;  // other writers wait for the batch
   if (walk_from_.empty()) {
     const FlagLock lock(changing_);
     walking_ = missing_;
@@ -229,7 +229,7 @@ Result<bool> Summaries::walk_some(Values::Rows& rows) {
   const auto view = rows.snapshot();
   const auto cursor = view->cursor(walk_from_, Values::kOwnKeys);
   std::map<std::string, std::string> ranges;
-  for (size_t n = 0; cursor->valid() && n < kMostRows && ranges.size() < kMostRanges; ++n) {
+  for (size_t n = 0; cursor->valid() && n < kMaxRows && ranges.size() < kMaxRanges; ++n) {
     const auto place = decode_place(cursor->value());
     if (place && walking_.contains(place->segment)) {
       RangeRow range(place->segment, cursor->key());

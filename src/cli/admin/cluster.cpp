@@ -13,7 +13,7 @@ namespace {
 
 constexpr Duration kClusterPoll = 300ms;
 constexpr Duration kProgressInterval = 2s;
-constexpr Duration kNodePatience = 60s;  // the node that is asked may restart meanwhile
+constexpr Duration kNodeTimeout = 60s;  // the node that is asked may restart meanwhile
 
 std::string ids_in(const json::value& object, std::string_view name) {
   std::string out;
@@ -192,14 +192,14 @@ Status await_answer(Runtime& runtime, const Settings& settings, std::string_view
                     Duration interval, const Awaited& awaited) {
   fmt::print("Ctrl-C ends this command, not the work.\n");
   std::fflush(stdout);
-  Instant give_up = after(runtime.clock(), kNodePatience);
+  Instant give_up = after(runtime.clock(), kNodeTimeout);
   for (;;) {
     const auto answer = ask_api(runtime, settings, "GET", target);
     if (!answer.ok() && runtime.clock().now() >= give_up) return answer.status();
     if (answer.ok()) {
       DRUMLIN_ASSIGN(const bool done, awaited(json::parse(*answer)));
       if (done) return {};
-      give_up = after(runtime.clock(), kNodePatience);
+      give_up = after(runtime.clock(), kNodeTimeout);
     }
     DRUMLIN_TRY(runtime.sleep_for(interval));
   }

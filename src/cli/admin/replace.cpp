@@ -15,7 +15,7 @@ constexpr Duration kLookAtCopies = 500ms;
 constexpr Duration kRecoveryTime = 10min;
 
 // Restarting hundreds of shards takes longer than other requests.
-Settings with_patience(Settings settings) {
+Settings with_long_timeout(Settings settings) {
   settings.config.limits.request_timeout = kRecoveryTime;
   return settings;
 }
@@ -86,7 +86,7 @@ int replace(Runtime& runtime, const Settings& settings, const ReplaceFlags& flag
       fmt::format("/v1/replace{}?nodes={}{}", flags.dry_run ? "/cost" : "",
                   fmt::join(flags.nodes, ","), flags.accept_loss ? "&accept-loss" : "");
   const auto answer =
-      ask_json(runtime, with_patience(settings), flags.dry_run ? "GET" : "POST", target);
+      ask_json(runtime, with_long_timeout(settings), flags.dry_run ? "GET" : "POST", target);
   if (!answer.ok()) return print_error(answer.status());
   const std::string names = fmt::format("{}", fmt::join(flags.nodes, " and "));
   print_cost(*answer, names, flags.dry_run);
@@ -115,7 +115,7 @@ int recover(Runtime& runtime, const Settings& settings, const std::vector<uint32
             bool accept_loss) {
   for (const uint32_t shard : shards) {
     const auto answer =
-        ask_json(runtime, with_patience(settings), accept_loss ? "POST" : "GET",
+        ask_json(runtime, with_long_timeout(settings), accept_loss ? "POST" : "GET",
                  fmt::format("/v1/shards/{}/{}", shard, accept_loss ? "accept-loss" : "loss"));
     if (!answer.ok()) return print_error(answer.status());
     const std::string_view loss = optional_text(*answer, "loss");

@@ -67,8 +67,8 @@ std::string list_target(const KvCommand& command) {
   return out;
 }
 
-// Prints the first `most` keys and common prefixes of a page, and returns their number.
-size_t print_page(const json::object& page, const KvCommand& command, uint64_t most) {
+// Prints the first `max` keys and common prefixes of a page, and returns their number.
+size_t print_page(const json::object& page, const KvCommand& command, uint64_t max) {
   const bool as_json = command.json || command.values || command.cursor;
   std::map<std::string, std::string> lines;
   for (const json::value& each : page.at("keys").as_array()) {
@@ -85,7 +85,7 @@ size_t print_page(const json::object& page, const KvCommand& command, uint64_t m
     fmt::print("{}\n",
                as_json ? observe::escape_controls(line.second) : name_for_terminal(line.second));
   };
-  const size_t count = std::min<uint64_t>(lines.size(), most);
+  const size_t count = std::min<uint64_t>(lines.size(), max);
   if (command.descending) {
     std::for_each_n(lines.rbegin(), count, print);
   } else {

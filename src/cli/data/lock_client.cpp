@@ -92,8 +92,8 @@ Result<bool> LockClient::try_acquire(Duration timeout) {
   return true;
 }
 
-Status LockClient::await_release(Duration patience) {
-  const Duration wait = std::clamp<Duration>(patience, 1ms, kLongestLockWait);
+Status LockClient::await_release(Duration max_wait) {
+  const Duration wait = std::clamp<Duration>(max_wait, 1ms, kLongestLockWait);
   return send("GET", fmt::format("?wait={}ms", to_ms(wait)), http::Headers{{"If-None-Match", "*"}},
               wait + kLockWaitAnswerTime)
       .status();

@@ -24,8 +24,8 @@ class LockClient {
 
   // False: holder() has the lock.
   Result<bool> try_acquire(Duration timeout);
-  // Returns when the lock may be free, or after about `patience`.
-  Status await_release(Duration patience);
+  // Returns when the lock may be free, or after about `max_wait`.
+  Status await_release(Duration max_wait);
   // False: the lock is lost. REQUIRES: try_acquire() has returned true.
   Result<bool> renew(Duration timeout);
   // Also releases a lock whose acquisition had an unknown outcome. False: it had been lost.

@@ -11,7 +11,7 @@ namespace drumlin::cli {
 namespace {
 
 constexpr Duration kCanStopInterval = 500ms;
-constexpr Duration kAskedNodePatience = 20s;  // the node that is asked may be starting
+constexpr Duration kAskedNodeTimeout = 20s;  // the node that is asked may be starting
 
 int print_failure(const Status& failed) {
   if (!failed.is(Code::kNotFound)) return print_error(failed);
@@ -35,14 +35,14 @@ int ask_can_stop(Runtime& runtime, const Settings& settings, const CanStopFlags&
       flags.node == 0 ? "/v1/can-stop" : fmt::format("/v1/can-stop?node={}", flags.node);
   ProgressLines progress(runtime);
   Duration pause = std::chrono::seconds(flags.delay_s);
-  Instant give_up = after(runtime.clock(), pause + kAskedNodePatience);
+  Instant give_up = after(runtime.clock(), pause + kAskedNodeTimeout);
   for (; runtime.sleep_for(pause).ok(); pause = kCanStopInterval) {
     const auto answer = ask_api(runtime, settings, "GET", target);
     if (!answer.ok()) {
       if (flags.wait && answer.is(Code::kUnavailable) && runtime.clock().now() < give_up) continue;
       return print_failure(answer.status());
     }
-    give_up = after(runtime.clock(), kAskedNodePatience);
+    give_up = after(runtime.clock(), kAskedNodeTimeout);
     const json::value verdict = json::parse(*answer);
     const bool can_stop = verdict.at("can_stop").as_bool();
     if (can_stop || !flags.wait || !verdict.at("waiting_helps").as_bool()) {

@@ -67,12 +67,13 @@ std::string key_check(std::string_view data_key) {
 }
 
 std::string wrap(std::string_view wrapping_key, std::string_view salt, std::string_view data_key) {
-  return std::string(salt) + aead_seal(derived_key(wrapping_key, salt), nonce_of(0, 0), data_key);
+  return std::string(salt) +
+         aead_encrypt(derived_key(wrapping_key, salt), nonce_of(0, 0), data_key);
 }
 
 std::string wrap_directly(std::string_view wrapping_key, std::string_view nonce,
                           std::string_view data_key) {
-  return std::string(nonce) + aead_seal(wrapping_key, nonce, data_key);
+  return std::string(nonce) + aead_encrypt(wrapping_key, nonce, data_key);
 }
 
 std::optional<std::string> unwrap(std::string_view wrapping_key, std::string_view wrapped) {
@@ -86,7 +87,7 @@ std::optional<std::string> unwrap(std::string_view wrapping_key, std::string_vie
 }
 
 std::string encrypt_whole(std::string_view data_key, std::string_view plain, std::string& tag) {
-  std::string out = aead_seal(data_key, nonce_of(0, 0), plain);
+  std::string out = aead_encrypt(data_key, nonce_of(0, 0), plain);
   tag = out.substr(plain.size());
   out.resize(plain.size());
   return out;
@@ -99,7 +100,7 @@ std::optional<std::string> decrypt_whole(std::string_view data_key, std::string_
 
 std::string encrypt_chunk(std::string_view data_key, uint64_t body, uint32_t chunk,
                           std::string_view plain) {
-  return aead_seal(data_key, nonce_of(body, chunk), plain);
+  return aead_encrypt(data_key, nonce_of(body, chunk), plain);
 }
 
 std::optional<std::string> decrypt_chunk(std::string_view data_key, uint64_t body, uint32_t chunk,

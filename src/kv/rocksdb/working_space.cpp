@@ -34,33 +34,33 @@ std::optional<std::string> end_of_next_table(rocksdb::DB& db, const std::string&
 // A compaction of level 0 takes all its tables, whatever max_compaction_bytes says. If large values
 // make these tables large, writes must wait for it before there are many.
 void limit_level_zero(rocksdb::DB& db, uint64_t compaction_bytes) {
-  constexpr int kMostLargeTables = 3;
+  constexpr int kMaxLargeTables = 3;
   rocksdb::ColumnFamilyMetaData tables;
   db.GetColumnFamilyMetaData(&tables);
   const auto is_large = [&](const rocksdb::SstFileMetaData& table) {
     return table.size > compaction_bytes / 5;
   };
   if (std::ranges::none_of(tables.levels.front().files, is_large) ||
-      db.GetOptions().level0_stop_writes_trigger == kMostLargeTables) {
+      db.GetOptions().level0_stop_writes_trigger == kMaxLargeTables) {
     return;
   }
-  const std::string most = std::to_string(kMostLargeTables);
+  const std::string max = std::to_string(kMaxLargeTables);
   // After a failure the next flush tries again.
   db.SetOptions({{"level0_file_num_compaction_trigger", "2"},
-                 {"level0_slowdown_writes_trigger", most},
-                 {"level0_stop_writes_trigger", most}})
+                 {"level0_slowdown_writes_trigger", max},
+                 {"level0_stop_writes_trigger", max}})
       .PermitUncheckedError();
 }
 
 }  // namespace
 
 void WorkingSpace::limit(const RocksOptions& in, rocksdb::Options& out) {
-  const uint64_t most = in.space.compaction_bytes;
-  if (most == 0) return;
-  out.max_compaction_bytes = most;
-  out.target_file_size_base = std::min(out.target_file_size_base, most / kTablesPerCompaction);
+  const uint64_t max = in.space.compaction_bytes;
+  if (max == 0) return;
+  out.max_compaction_bytes = max;
+  out.target_file_size_base = std::min(out.target_file_size_base, max / kTablesPerCompaction);
   // Opening would start those that were due when the store last stopped.
-  out.disable_auto_compactions = in.space.free_bytes() < most;
+  out.disable_auto_compactions = in.space.free_bytes() < max;
 }
 
 WorkingSpace::WorkingSpace(rocksdb::DB& db, const RocksOptions& options)

@@ -18,7 +18,7 @@ constexpr Duration kRolesInterval = 60s;
 constexpr Duration kRolesRetry = 3s;
 
 // Long enough for the followers of a dead leader to notice, and to elect another.
-Duration election_patience(const Config& config) {
+Duration election_timeout(const Config& config) {
   return kWatchInterval + 2 * config.timers.tick * config.timers.election_ticks_max;
 }
 
@@ -36,7 +36,7 @@ void Monitor::run(Cancellation& stop) {
     const bool answered = takes_part || ask_catalogue();
     if (answered) catalogue_answered_at_ = clock.now();
     catalogue_answers_ = catalogue_answered_at_ &&
-                         clock.now() - *catalogue_answered_at_ < election_patience(parts_.config);
+                         clock.now() - *catalogue_answered_at_ < election_timeout(parts_.config);
     for (const NodeId peer : parts_.nodes.peers()) {
       if (!is_away(peer)) connected_at_[peer] = clock.now();
     }
@@ -138,7 +138,7 @@ void Monitor::add_peers(Facts& out) const {
     if (!is_away(peer)) continue;
     out.away.insert(peer);
     const auto seen = connected_at_.find(peer);
-    if (seen == connected_at_.end() || now - seen->second > election_patience(parts_.config))
+    if (seen == connected_at_.end() || now - seen->second > election_timeout(parts_.config))
       out.long_away.insert(peer);
   }
   out.catalogue_answers = catalogue_answers_;

@@ -269,11 +269,11 @@ void key_server_token_expires(const Facts& facts, Findings& out) {
 }
 
 void roles_open_to_all(const Facts& facts, Findings& out) {
-  constexpr size_t kMostNamed = 5;
+  constexpr size_t kMaxNamesShown = 5;
   if (facts.open_roles.empty()) return;
   std::vector<std::string> names = facts.open_roles;
-  if (names.size() > kMostNamed) {
-    names.resize(kMostNamed);
+  if (names.size() > kMaxNamesShown) {
+    names.resize(kMaxNamesShown);
     names.emplace_back("...");
   }
   out.push_back(

@@ -8,7 +8,7 @@ namespace drumlin::node {
 namespace {
 
 constexpr Duration kUsageValidFor = 2s;
-constexpr Duration kScrapePatience = 250ms;
+constexpr Duration kScrapeTimeout = 250ms;
 
 struct UsageMetric {
   const char* name;
@@ -35,7 +35,7 @@ void UsageGauges::refresh() {
     valid_until_ = after(self_.runtime.clock(), kUsageValidFor);
     measured_.notify_all();
   });
-  (void)measured_.wait(after(runtime.clock(), kScrapePatience));
+  (void)measured_.wait(after(runtime.clock(), kScrapeTimeout));
 }
 
 void UsageGauges::measure() {

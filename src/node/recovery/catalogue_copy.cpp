@@ -16,7 +16,7 @@ namespace {
 constexpr const char* kCataloguePath = "catalogue";
 constexpr const char* kFormerKeyPath = "former-key";
 constexpr std::string_view kCatalogueMagic = "DrCa";
-constexpr Duration kLeastCopyInterval = 400ms;
+constexpr Duration kMinCopyInterval = 400ms;
 constexpr Duration kCopyTimeout = 10s;
 constexpr Duration kOwnKeyTimeout = 500ms;      // the catalogue is not stored meanwhile
 constexpr size_t kCopiedBytesPerMs = 16 << 10;  // to all nodes together
@@ -48,7 +48,7 @@ CatalogueCopy::CatalogueCopy(const Parts& parts)
 
 Duration CatalogueCopy::interval(size_t bytes) const {
   const size_t ms = bytes * parts_.config.members.size() / kCopiedBytesPerMs;
-  return std::max<Duration>(kLeastCopyInterval, std::chrono::milliseconds(ms));
+  return std::max<Duration>(kMinCopyInterval, std::chrono::milliseconds(ms));
 }
 
 void CatalogueCopy::load() {

@@ -27,11 +27,11 @@ shard::FragmentName fragment_name_of(const drives::FileId& id) {
   return {id.body, id.attempt, id.slot, id.assignment};
 }
 
-// Visits runs of at most `most` files, until `visit` returns false.
+// Visits runs of at most `max` files, until `visit` returns false.
 template <typename Visit>
-void in_batches(const std::vector<drives::FileId>& files, size_t most, const Visit& visit) {
+void in_batches(const std::vector<drives::FileId>& files, size_t max, const Visit& visit) {
   for (auto first = files.begin(); first != files.end();) {
-    const auto end = first + std::min(static_cast<ptrdiff_t>(most), files.end() - first);
+    const auto end = first + std::min(static_cast<ptrdiff_t>(max), files.end() - first);
     if (!visit(std::vector(first, end))) return;
     first = end;
   }

@@ -86,7 +86,7 @@ Result<ListedFragments> Holder::on(const ListFragments& request) {
     return Status(Code::kInvalidArgument, "no such shard");
   ListedFragments out{on(GetEpochs{}).of(request.shard), {}, 0};
   DRUMLIN_ASSIGN(const auto files, services_.files->list(request.shard));
-  const size_t most =
+  const size_t max =
       services_.runtime.buggify("coding.short_listing", kMaxListedFragments, size_t{1}, size_t{3});
   for (const drives::BodyFiles::Listed& file : files) {
     const drives::FileId& id = file.id;
@@ -94,7 +94,7 @@ Result<ListedFragments> Holder::on(const ListFragments& request) {
         id.body < request.from_body || services_.files->damaged().contains(id)) {
       continue;
     }
-    if (out.fragments.size() >= most && out.fragments.back().first != id.body) {
+    if (out.fragments.size() >= max && out.fragments.back().first != id.body) {
       out.next_body = id.body;
       break;
     }

@@ -71,10 +71,9 @@ Result<bool> ShardCoder::restore_some(const Rebuilder::Epochs& epochs) {
 // The parts of an object are retired by one entry, and stay while any of them is read.
 Status ShardCoder::forget_retired() {
   Services& services = context_.parts.services;
-  const Duration patience = services.options.reader_patience;
-  retired_history_.note(context_.now(), context_.group.applied(), patience);
-  std::erase_if(readers_,
-                [&](const auto& each) { return context_.now() - each.second > patience; });
+  const Duration timeout = services.options.reader_patience;
+  retired_history_.note(context_.now(), context_.group.applied(), timeout);
+  std::erase_if(readers_, [&](const auto& each) { return context_.now() - each.second > timeout; });
   const auto has_retired = [](const shard::StripeSet& set) { return set.retired > 0; };
   if (context_.now() < forget_again_ || std::ranges::none_of(context_.stripes.sets, has_retired))
     return {};
@@ -92,7 +91,7 @@ Status ShardCoder::forget_retired() {
       read_state(services, context_.group, [&](const kv::View& view, const shard::Keys& keys) {
         return shard::each_row<shard::RetiredBody>(view, keys.all_retired(), note);
       }));
-  forget_again_ = context_.now() + patience / 8;
+  forget_again_ = context_.now() + timeout / 8;
   std::set<uint64_t> read;  // entries
   for (const Row& row : rows) {
     if (readers_.contains({row.body, row.attempt})) read.insert(row.since);

@@ -13,9 +13,9 @@ namespace {
 
 constexpr Duration kCatchUpInterval = 1s;
 constexpr Duration kTransferPollInterval = 100ms;
-constexpr Duration kTransferPatience = 30s;    // without a part
+constexpr Duration kTransferTimeout = 30s;     // without a part
 constexpr uint64_t kRowBytesOfAnObject = 256;  // an estimate, so that empty objects count
-constexpr uint64_t kMostCountedOfABody = 1 << 20;
+constexpr uint64_t kMaxCountedOfABody = 1 << 20;
 constexpr uint64_t kShrunkByPart = 64;
 constexpr uint64_t kMoreRoomByPart = 8;  // of the reserve
 // Other shards get their turn if a snapshot waits for a body that cannot be fetched.
@@ -56,7 +56,7 @@ Result<ShardSize> CatchUp::size_of(Group& group) {
   const auto add = [&size](auto /*bucket*/, const shard::BucketRow& row) {
     for (const shard::Usage& usage : {row.usage, row.retained}) {
       if (usage.partial) continue;
-      size.capped += std::min(usage.bytes, usage.objects * kMostCountedOfABody) +
+      size.capped += std::min(usage.bytes, usage.objects * kMaxCountedOfABody) +
                      usage.objects * kRowBytesOfAnObject;
       size.copied += usage.bytes;
     }
@@ -99,7 +99,7 @@ void CatchUp::ask_leader(Group& group, Cancellation& stop) {
   transfer_ = Transfer{group.id(), clock.now()};
   const Instant limit = after(clock, kLongestTransfer);
   while (group.applied() < index && !transfer_->too_large && clock.now() < limit &&
-         clock.now() - transfer_->last_part < kTransferPatience) {
+         clock.now() - transfer_->last_part < kTransferTimeout) {
     if (!services_.runtime.sleep_for(kTransferPollInterval, &stop).ok()) return;
   }
   if (group.applied() >= index) services_.runtime.probe("disk.caught_up_with_deletions");

@@ -9,13 +9,13 @@
 
 namespace drumlin::replica {
 
-// The pause after a comparison of one shard that took so long. It is `least` while there are few
+// The pause after a comparison of one shard that took so long. It is `min` while there are few
 // files, and then grows so that the comparisons of all shards take a fiftieth of the time.
-inline Duration check_interval(Duration least, Duration took, size_t shards) {
+inline Duration check_interval(Duration min, Duration took, size_t shards) {
   constexpr int64_t kShare = 50;
   constexpr Duration kLongest = 6h;
-  return std::max(least, std::min(kLongest, std::min<Duration>(took, 10min) * kShare *
-                                                static_cast<int64_t>(shards)));
+  return std::max(min, std::min(kLongest, std::min<Duration>(took, 10min) * kShare *
+                                              static_cast<int64_t>(shards)));
 }
 
 }  // namespace drumlin::replica

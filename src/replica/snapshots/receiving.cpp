@@ -69,9 +69,9 @@ void Snapshots::sweep(bool room) {
 
 Status Snapshots::get_chunks(const SnapshotPart& part) {
   if (loop_.bodies() == nullptr) return {};
-  const Duration patience =
+  const Duration timeout =
       services_.runtime.buggify("replica.hasty_snapshot") ? 10ms : kPartTimeout * 8 / 10;
-  const Instant deadline = after(services_.runtime.clock(), patience);
+  const Instant deadline = after(services_.runtime.clock(), timeout);
   std::vector<shard::LargeBody> named;
   for (const SnapshotPart::Row& row : part.rows) {
     auto body = shard::large_body_in_row(row.key, row.value);

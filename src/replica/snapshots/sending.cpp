@@ -38,7 +38,7 @@ class Snapshots::Source {
 
   // Fills `part` with the next rows. Yields.
   Status next(SnapshotPart& part, Pieces pieces) {
-    const size_t most =
+    const size_t max =
         runtime_.buggify("replica.small_snapshot_parts", part_bytes_, size_t{1}, size_t{4096});
     part.offset += part.rows.size();
     part.rows.clear();
@@ -47,7 +47,7 @@ class Snapshots::Source {
     runtime_.offload([&] {
       size_t bytes = 0;
       size_t keys = 0;
-      for (; cursor_->valid() && bytes < most && keys < kMaxKeysOffered; cursor_->next()) {
+      for (; cursor_->valid() && bytes < max && keys < kMaxKeysOffered; cursor_->next()) {
         // The answer to the first part says whether the receiver takes offers.
         const bool piece = bodies::PieceKey::is_piece(cursor_->key());
         if (piece && part.offset == 0 && part.continues == 0 && !part.rows.empty()) break;

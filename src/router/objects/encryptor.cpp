@@ -18,7 +18,7 @@ constexpr std::string_view kOwnKey = shard::kOwnKeyName;  // also its name in se
 static_assert(kKeysBucket == shard::kOwnKeyBucket);
 // Seal::wrapper if the key server has wrapped the data key. No name in a ring has a blank.
 constexpr std::string_view kByServer = "on the key server";
-constexpr Duration kOwnKeyPatience = 2s;
+constexpr Duration kOwnKeyTimeout = 2s;
 
 std::optional<encryption::BucketDefault> default_of(const shard::BucketRecord& bucket) {
   const std::string_view text = bucket.setting(shard::kEncryptionItem);
@@ -46,10 +46,10 @@ std::string Encryptor::random(size_t bytes) {
 Status Encryptor::load(Instant deadline) {
   if (loaded_) return {};
   const Instant now = runtime_.clock().now();
-  const Instant patience = now + std::min<Duration>(kOwnKeyPatience, (deadline - now) / 2);
+  const Instant timeout = now + std::min<Duration>(kOwnKeyTimeout, (deadline - now) / 2);
   auto key = read_own_key(store_, deadline);
-  while (key.ok() && !*key && runtime_.clock().now() < patience) {
-    DRUMLIN_TRY(runtime_.sleep_for(kOwnKeyPatience / 20));
+  while (key.ok() && !*key && runtime_.clock().now() < timeout) {
+    DRUMLIN_TRY(runtime_.sleep_for(kOwnKeyTimeout / 20));
     key = read_own_key(store_, deadline);
   }
   if (!key.ok() && !key.is(Code::kNotFound)) return key.status();

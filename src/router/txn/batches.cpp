@@ -92,13 +92,13 @@ Result<store::Transacted> TransactionRequests::on(store::RunBatch& request,
   std::vector<size_t> rest(request.operations.size());
   std::iota(rest.begin(), rest.end(), size_t{0});
   const auto in_bucket = [](const store::Operation& op) { return !shard::is_namespace(op.bucket); };
-  const bool may_seal = std::ranges::any_of(request.operations, in_bucket);
+  const bool may_encrypt = std::ranges::any_of(request.operations, in_bucket);
   const auto run_round = [&](int round) -> Status {
     // A later round needs the operations as they were before they were encrypted.
     std::vector<store::Operation> copies;
-    for (size_t i = 0; i < rest.size() && (may_seal || round > 0); ++i)
+    for (size_t i = 0; i < rest.size() && (may_encrypt || round > 0); ++i)
       copies.push_back(request.operations[rest[i]]);
-    DRUMLIN_TRY(seal_all(copies, call));
+    DRUMLIN_TRY(encrypt_all(copies, call));
     DRUMLIN_ASSIGN(Parts parts,
                    parts_of(copies.empty() ? request.operations : copies, call,
                             /*fresh=*/round > 0,

@@ -166,7 +166,8 @@ Result<std::vector<shard::LargePiece>> TransactionRequests::large_of(const store
 }
 
 // Encrypts inline bodies as their request or bucket demands. Drafts are already encrypted.
-Status TransactionRequests::seal_all(std::vector<store::Operation>& all, const store::Call& call) {
+Status TransactionRequests::encrypt_all(std::vector<store::Operation>& all,
+                                        const store::Call& call) {
   std::set<std::string_view> refreshed;
   for (store::Operation& each : all) {
     const bool plain = each.kind == store::Operation::Kind::kPut && each.large.empty() &&

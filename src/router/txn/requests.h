@@ -70,7 +70,7 @@ class TransactionRequests {
   Result<shard::Addition> addition_of(const store::Operation& op, const store::Call& call,
                                       bool with_value);
   Result<std::vector<shard::LargePiece>> large_of(const store::Operation& op, uint32_t shard) const;
-  Status seal_all(std::vector<store::Operation>& all, const store::Call& call);
+  Status encrypt_all(std::vector<store::Operation>& all, const store::Call& call);
 
   struct Results;
   Result<Results> transact(Parts parts, const std::vector<store::Operation>& all,

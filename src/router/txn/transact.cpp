@@ -57,7 +57,7 @@ Result<store::Transacted> TransactionRequests::on(store::Transact& request,
     }
     // Without sources there is only one round.
     std::vector<store::Operation>& all = reads ? completed : request.operations;
-    DRUMLIN_TRY(seal_all(all, call));
+    DRUMLIN_TRY(encrypt_all(all, call));
     DRUMLIN_ASSIGN(auto out,
                    transact_with(sources.source_checks(), all, request, explanation,
                                  {reads ? sources.deadline() : call.deadline, call.access}));

@@ -127,13 +127,13 @@ struct PostPolicy::Reader {
   }
 
   Check read_range(const json::value& from, const json::value& to) {
-    const auto least = bytes_in(from);
-    const auto most = bytes_in(to);
-    if (!least || !most) {
+    const auto min = bytes_in(from);
+    const auto max = bytes_in(to);
+    if (!min || !max) {
       return invalid_policy("Invalid content-length-range: it takes two numbers of bytes.");
     }
-    policy.min_bytes_ = std::max(policy.min_bytes_, *least);
-    policy.max_bytes_ = std::min(policy.max_bytes_, *most);
+    policy.min_bytes_ = std::max(policy.min_bytes_, *min);
+    policy.max_bytes_ = std::min(policy.max_bytes_, *max);
     return good();
   }
 

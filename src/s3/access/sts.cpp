@@ -370,10 +370,10 @@ std::optional<Sts::Failure> Sts::issue_credentials(ParsedRequest& asked, const X
   }
   const std::string_view given = find(asked.form, "DurationSeconds");
   const uint64_t seconds = given.empty() ? kDefaultSeconds : parse_unsigned(given).value_or(0);
-  const uint64_t most = asked.role ? asked.role->max_session_seconds() : kMaxSeconds;
-  if (seconds < kMinSeconds || seconds > most) {
+  const uint64_t max = asked.role ? asked.role->max_session_seconds() : kMaxSeconds;
+  if (seconds < kMinSeconds || seconds > max) {
     return invalid("DurationSeconds is a number from " + std::to_string(kMinSeconds) + " to " +
-                   std::to_string(most) + (asked.role ? ", the role's MaxSessionDuration" : ""));
+                   std::to_string(max) + (asked.role ? ", the role's MaxSessionDuration" : ""));
   }
   session.policy = find(asked.form, "Policy");
   // A script with an unset variable must not get a session without limits.

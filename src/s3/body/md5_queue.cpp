@@ -92,12 +92,11 @@ struct Md5Queue::Shared : std::enable_shared_from_this<Shared> {
 
   void hash(const Messages& now) {
     if (now.size() > 1) runtime.probe("s3.md5_shared");
-    const size_t most =
+    const size_t max =
         runtime.buggify("s3.short_md5_turn", kMd5TurnBytes, size_t{50}, size_t{5000});
     std::vector<Md5Lane::Piece> pieces;
     for (const auto& message : now)
-      pieces.push_back(
-          {&message->lane, message->pieces.front().view().substr(message->done, most)});
+      pieces.push_back({&message->lane, message->pieces.front().view().substr(message->done, max)});
     runtime.offload([now, pieces] { Md5Lane::update(pieces); });
     were_active = {were_active.back(), active};
     last_job = runtime.clock().now();

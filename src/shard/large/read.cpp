@@ -7,8 +7,8 @@
 namespace drumlin::shard {
 namespace {
 
-constexpr uint32_t kMostListed = 1000;
-constexpr size_t kMostListedBytes = 2 << 20;
+constexpr uint32_t kMaxLargeListingItems = 1000;
+constexpr size_t kMaxLargeListingBytes = 2 << 20;
 
 }  // namespace
 
@@ -33,8 +33,8 @@ Result<std::string> answer(const Source& from, const ListUploads& list) {
   const auto cursor = from.view.cursor(first, end);
   size_t bytes = 0;
   for (; cursor->valid(); cursor->next()) {
-    reply.more =
-        reply.items.size() >= std::min(list.limit, kMostListed) || bytes > kMostListedBytes;
+    reply.more = reply.items.size() >= std::min(list.limit, kMaxLargeListingItems) ||
+                 bytes > kMaxLargeListingBytes;
     if (reply.more) break;
     DRUMLIN_ASSIGN(Upload upload, decode_value<Upload>(cursor->value(), "upload"));
     Reader key(cursor->key().substr(base.size()));

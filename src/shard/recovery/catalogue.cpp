@@ -42,16 +42,16 @@ struct RowsOfBucket {
 };
 
 // The last partitions may have been in shards without a copy. Then a usual number is most likely.
-uint32_t likely_partitions(const std::string& bucket, uint32_t least,
+uint32_t likely_partitions(const std::string& bucket, uint32_t min,
                            const std::vector<std::optional<Contents>>& shards) {
   const auto count = static_cast<uint32_t>(shards.size());
-  uint32_t most = least;
-  while (most < count && !shards[shard_of_partition(bucket, most, count)])
-    ++most;
+  uint32_t max = min;
+  while (max < count && !shards[shard_of_partition(bucket, max, count)])
+    ++max;
   for (const uint32_t usual : {16U, 64U, 256U, count}) {
-    if (least <= usual && usual <= most) return usual;
+    if (min <= usual && usual <= max) return usual;
   }
-  return least;
+  return min;
 }
 
 void set_item(BucketRecord& record, std::string_view item, std::string_view value) {

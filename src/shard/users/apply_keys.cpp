@@ -71,8 +71,8 @@ Result<Reply> apply(Context& c, const CreateKey& create) {
     return refused_as(Code::kInvalidArgument, "a role has no keys: assume it instead");
   DRUMLIN_ASSIGN(const auto taken, c.rows.get(c.keys.access_key(create.access_key)));
   if (taken) return refused_as(Code::kAlreadyExists, "the access key is in use");
-  if (const size_t most = max_keys_of_user(c.state.level); user->keys.size() >= most) {
-    return refused_as(Code::kTooLarge, "user \"" + create.user + "\" has " + std::to_string(most) +
+  if (const size_t max = max_keys_of_user(c.state.level); user->keys.size() >= max) {
+    return refused_as(Code::kTooLarge, "user \"" + create.user + "\" has " + std::to_string(max) +
                                            " keys, as many as it may: delete one first");
   }
   UserRecord changed = *user;

@@ -45,13 +45,13 @@ bool set_in(std::vector<std::string>& names, const std::string& name, bool there
   return true;
 }
 
-// The users who have `name` in that list, by id. At most `most`.
+// The users who have `name` in that list, by id. At most `maximum`.
 Result<std::vector<UserRecord>> users_with(const Context& c, const std::string& name,
                                            std::vector<std::string> UserRecord::*list,
-                                           size_t most) {
+                                           size_t maximum) {
   std::vector<UserRecord> out;
   const auto cursor = c.rows.cursor(c.keys.users(), Keys::after_prefix(c.keys.users()));
-  for (; cursor->valid() && out.size() < most; cursor->next()) {
+  for (; cursor->valid() && out.size() < maximum; cursor->next()) {
     // Names are stored as they are, so most records need no decoding.
     if (cursor->value().find(name) == std::string_view::npos) continue;
     DRUMLIN_ASSIGN(UserRecord user, decode_value<UserRecord>(cursor->value(), "user record"));

@@ -126,12 +126,12 @@ TEST_F(KeyWaitersTest, NoChangeIsMissed) {
         feed.write(key);
         written[number].push_back(world.clock().now());
       } else {
-        const Duration patience = std::chrono::milliseconds(rng.between(1, 60));
-        world.spawn("waiter", [&, key, number, patience] {
+        const Duration timeout = std::chrono::milliseconds(rng.between(1, 60));
+        world.spawn("waiter", [&, key, number, timeout] {
           KeyWaiters::Waiter waiter(all, "~n", key);
           ASSERT_TRUE(waiter.arm().ok());
           const auto known = static_cast<size_t>(feed.version(key));
-          (void)waiter.wait(after(world.clock(), patience));
+          (void)waiter.wait(after(world.clock(), timeout));
           if (written[number].size() == known) return;
           ++checked;
           EXPECT_LE(world.clock().now() - written[number][known], 3ms);

@@ -117,15 +117,15 @@ TEST_F(KvTest, KeepsAValueWithItsType) {
 
 TEST_F(KvTest, TakesValuesUpToAMebibyte) {
   run([&] {
-    const std::string most(1 << 20, 'x');
-    put("large", most);
-    EXPECT_EQ(ask("GET", "/v1/kv/n/large").body, most);
-    const auto refused = ask("PUT", "/v1/kv/n/larger", most + "x");
+    const std::string max(1 << 20, 'x');
+    put("large", max);
+    EXPECT_EQ(ask("GET", "/v1/kv/n/large").body, max);
+    const auto refused = ask("PUT", "/v1/kv/n/larger", max + "x");
     EXPECT_EQ(refused.head.status, 413);
     EXPECT_EQ(error_of(refused), "ValueTooLarge");
     EXPECT_EQ(status("GET", "/v1/kv/n/larger"), 404);
 
-    const std::string more = most + most;
+    const std::string more = max + max;
     ASSERT_TRUE(store->put_object("~n", "of another front", {}, Blob(more), {}, c.in(5s)).ok());
     EXPECT_EQ(ask("GET", "/v1/kv/n/of%20another%20front").body, more);
   });

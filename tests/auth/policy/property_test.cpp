@@ -215,9 +215,9 @@ class Maker {
     return pattern && rng_.chance(1, 8) ? out + "${aws:username}" : out;
   }
   std::string key() { return one_of<std::string>({"a", "a/b", "ab/alice", "bob", "aab", "b/a"}); }
-  std::string quoted_list(const std::function<std::string()>& make, uint64_t least = 1) {
+  std::string quoted_list(const std::function<std::string()>& make, uint64_t min = 1) {
     std::string out;
-    for (uint64_t n = rng_.between(least, 3); n > 0; --n)
+    for (uint64_t n = rng_.between(min, 3); n > 0; --n)
       out += (out.empty() ? "\"" : ", \"") + make() + "\"";
     return "[" + out + "]";
   }

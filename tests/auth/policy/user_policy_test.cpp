@@ -94,9 +94,9 @@ class Cases {
     std::string action;
     std::string resource;  // without its ARN; "*" matches anything behind it
   };
-  std::vector<Plain> rules(uint64_t least) {
+  std::vector<Plain> rules(uint64_t min) {
     std::vector<Plain> out;
-    for (uint64_t n = rng_.between(least, 3); n > 0; --n) {
+    for (uint64_t n = rng_.between(min, 3); n > 0; --n) {
       out.push_back({rng_.chance(1, 4) ? "Deny" : "Allow",
                      pick({"s3:*", "s3:GetObject", "s3:PutObject", "s3:ListBucket"}),
                      pick({"*", "b", "b/*", "b/k", "other/*"})});

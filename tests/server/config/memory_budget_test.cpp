@@ -42,11 +42,11 @@ TEST(MemoryBudget, TheKvCacheGrowsWithMemoryThatIsLeft) {
     grow_kv_cache(memory, config);
     return config.kv_cache_bytes;
   };
-  const uint64_t least = node::Config().kv_cache_bytes;
+  const uint64_t min = node::Config().kv_cache_bytes;
   const uint64_t needed = memory_allowed_by(of_nodes(3));
-  EXPECT_EQ(cache_with(0), least);
-  EXPECT_EQ(cache_with(needed), least);
-  EXPECT_EQ(cache_with(needed + kMiB), least + kMiB);
+  EXPECT_EQ(cache_with(0), min);
+  EXPECT_EQ(cache_with(needed), min);
+  EXPECT_EQ(cache_with(needed + kMiB), min + kMiB);
   EXPECT_EQ(cache_with(16'384 * kMiB), 1024 * kMiB);
 }
 
