@@ -10,7 +10,7 @@ function(clients_test test script)
   set_tests_properties(clients_${test} PROPERTIES LABELS "clients;venv" TIMEOUT 600
     ENVIRONMENT "DRUMLIN_BINARY=$<TARGET_FILE:drumlin>;DRUMLIN_BENCH_CLIENT=$<TARGET_FILE:drumlin-bench>;PYTHONDONTWRITEBYTECODE=1")
 endfunction()
-foreach(name IN ITEMS boto3 awscli bad_input conditional startup command_line names failover leaders run admin users bench tls limits log damage engines full disks large java minio_js s3fs signing replace monitoring odd_node openapi kv transactions rename versions object_lock post_form policy condition_keys acl encryption lifecycle outsiders cors virtual_host website user_policies access_log browser go changes ttl consumers webhooks search backup backup_retention reactors nextcloud other_node api_versions)
+foreach(name IN ITEMS boto3 awscli bad_input conditional startup help names failover leaders run admin users bench tls limits log damage engines full disks large java minio_js s3fs signing replace monitoring odd_node openapi kv transactions rename versions object_lock post_form policy condition_keys acl encryption lifecycle outsiders cors virtual_host website user_policies access_log browser go changes ttl consumers webhooks search backup backup_retention reactors nextcloud other_node api_versions)
   clients_test(${name} ${name})
 endforeach()
 clients_test(queues queues)
@@ -102,7 +102,7 @@ foreach(world IN ITEMS Http1 Tls1 Http3 Tls3)
   clients_test(matrix_${name} matrix ${world})
 endforeach()
 # The round that every run of tools/test has: every client, one node and three, both protocols.
-foreach(name IN ITEMS boto3 awscli_tls bad_input conditional startup command_line names admin monitoring minio_js signing openapi matrix_tls3 consumers webhooks search backup reactors tutorial scaling_under_load)
+foreach(name IN ITEMS boto3 awscli_tls bad_input conditional startup help names admin monitoring minio_js signing openapi matrix_tls3 consumers webhooks search backup reactors tutorial scaling_under_load)
   set_property(TEST clients_${name} APPEND PROPERTY LABELS round)
 endforeach()
 # tools/test --part tsan-node
