@@ -5,6 +5,7 @@
 #include "cli/api_call.h"
 #include "cli/data/remotes.h"
 #include "server/config/setup_file.h"
+#include "base/backoff.h"
 
 namespace drumlin::cli {
 namespace {
@@ -34,7 +35,7 @@ int run_admin_apply(const Settings& settings, const std::string& path, bool dry_
       ++changes;
       fmt::print("{}{}\n", dry_run ? "would " : "", change);
     };
-    client::Backoff backoff(2s);
+    Backoff backoff(2s);
     for (int attempt = 1;; ++attempt) {
       const Status applied = apply_setup(runtime, settings, wanted, {dry_run, report});
       if (applied.ok()) break;

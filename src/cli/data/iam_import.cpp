@@ -14,6 +14,7 @@
 #include "setup/apply.h"
 #include "shard/users/types.h"
 #include "transfer/text.h"
+#include "base/backoff.h"
 
 namespace drumlin::cli {
 namespace {
@@ -138,7 +139,7 @@ setup::Declaration with_gone_users(setup::Declaration wanted, const setup::Names
 }
 
 Status with_retries(Runtime& runtime, const std::function<Status()>& attempt) {
-  client::Backoff backoff(2s);
+  Backoff backoff(2s);
   for (int i = 1;; ++i) {
     Status status = attempt();
     if (!status.is(Code::kUnavailable) || i == kAttempts) return status;
