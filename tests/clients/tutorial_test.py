@@ -87,6 +87,7 @@ class Terminals:
         self.nodes: subprocess.Popen[bytes] | None = None
         self.shell = subprocess.Popen(["bash", "-o", "pipefail"], cwd=directory, env=self.environment, text=True,
                                       stdin=subprocess.PIPE, stdout=subprocess.PIPE, start_new_session=True)
+        self.run("trap 'kill -KILL 0' EXIT")  # nodes in the background end even if this test is killed
 
     def read(self, name: str) -> str:
         return (self.directory / name).read_text(encoding="utf-8")
@@ -125,7 +126,9 @@ class Terminals:
         self.shell.stdin.flush()
         if not select.select([self.shell.stdout], [], [], WAIT_S)[0]:
             raise AssertionError(f"{command}: still running after {WAIT_S} s")
-        return int(self.shell.stdout.readline()), self.read("command.out")
+        code = int(self.shell.stdout.readline())
+        # The shell reports a killed node during whichever command comes next.
+        return code, re.sub(r"^bash: line \d+: +\d+ Killed .*\n", "", self.read("command.out"), flags=re.MULTILINE)
 
     def close(self) -> None:
         os.killpg(self.shell.pid, signal.SIGKILL)
