@@ -6,7 +6,10 @@
 # A change of one file compiles its whole batch. So the files named in build/<preset>/alone.txt, one path from the top
 # of the tree a line, are compiled by themselves: tools/test writes those that are being worked on.
 option(DRUMLIN_UNITY "compile several files as one" ON)
-set(DRUMLIN_BATCH 14)  # files, at most
+# Files of a batch, at most. Each batch instantiates the same containers and records again, so the server, which every
+# newcomer builds, has large ones. Tests and the simulator have small ones, which are quicker to rebuild.
+set(DRUMLIN_SERVER_BATCH 52)
+set(DRUMLIN_BATCH 14)
 
 if(DRUMLIN_UNITY)
   if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
@@ -28,6 +31,10 @@ function(drumlin_batches out target)
   if(NOT DRUMLIN_UNITY)
     set(${out} ${ARGN} PARENT_SCOPE)
     return()
+  endif()
+  file(RELATIVE_PATH folder ${PROJECT_SOURCE_DIR} ${CMAKE_CURRENT_SOURCE_DIR})
+  if(folder MATCHES "^src/")
+    set(DRUMLIN_BATCH ${DRUMLIN_SERVER_BATCH})
   endif()
   list(LENGTH ARGN total)
   math(EXPR batches "(${total} + ${DRUMLIN_BATCH} - 1) / ${DRUMLIN_BATCH}")

@@ -17,14 +17,16 @@ function(drumlin_libraries_of out rooms)
 endfunction()
 
 # drumlin_room(NAME <room> [DEPS <rooms> ...] [LIBS <outside libraries> ...]
-#              [FOLDERS ...] [EXCEPT <files> ...] [ALONE <files> ...] [GENERATED <files> ...] [COLD])
+#              [FOLDERS ...] [EXCEPT <files> ...] [ALONE <files> ...] [GENERATED <files> ...]
+#              [COLD | COLD_FOLDERS <sub-folders> ...])
 #
 # One room = one static library drumlin_<room>, of all sources below src/<room> or below FOLDERS. DEPS are the rooms
 # it may include: tools/layers.py reads these calls and fails on an include that no call names. A slash in NAME
 # (kv/api) becomes an underscore in the target. ALONE files are in no batch (Batches.cmake). A COLD room runs
-# only at start or in client commands, and is optimized less.
+# only at start or in client commands, and is optimized less. So are COLD_FOLDERS, which reads and writes of data
+# do not run through; they have a batch of their own.
 function(drumlin_room)
-  cmake_parse_arguments(R "COLD" "NAME" "DEPS;LIBS;FOLDERS;EXCEPT;ALONE;GENERATED" ${ARGN})
+  cmake_parse_arguments(R "COLD" "NAME" "DEPS;LIBS;FOLDERS;EXCEPT;ALONE;GENERATED;COLD_FOLDERS" ${ARGN})
   drumlin_libraries_of(target ${R_NAME})
   drumlin_libraries_of(deps "${R_DEPS}")
   if(NOT R_FOLDERS)
@@ -32,14 +34,22 @@ function(drumlin_room)
   endif()
   drumlin_find_sources(sources "${R_FOLDERS}" "${R_EXCEPT};${R_ALONE}")
   if(sources)
+    # Aligned as with -O2: drumlin-sim --mutant overwrites the first bytes of functions.
+    set(cold_flags ${DRUMLIN_COLD_FLAGS} -falign-functions=16)
+    set(cold_batches)
+    if(R_COLD_FOLDERS)
+      drumlin_find_sources(cold "${R_COLD_FOLDERS}" "")
+      list(REMOVE_ITEM sources ${cold})
+      drumlin_batches(cold_batches ${target}_cold ${cold})
+      set_source_files_properties(${cold_batches} PROPERTIES COMPILE_OPTIONS "${cold_flags}")
+    endif()
     drumlin_batches(batches ${target} ${sources})
-    add_library(${target} STATIC ${batches} ${R_ALONE} ${R_GENERATED})
+    add_library(${target} STATIC ${batches} ${R_ALONE} ${R_GENERATED} ${cold_batches})
     target_link_libraries(${target} PUBLIC drumlin_flags ${deps} ${R_LIBS})
     drumlin_use_precompiled(${target} drumlin_headers)
     drumlin_count_edges(${target} ${R_NAME})
     if(R_COLD)
-      # Aligned as with -O2: drumlin-sim --mutant overwrites the first bytes of functions.
-      target_compile_options(${target} PRIVATE ${DRUMLIN_COLD_FLAGS} -falign-functions=16)
+      target_compile_options(${target} PRIVATE ${cold_flags})
     else()
       set_property(GLOBAL APPEND PROPERTY DRUMLIN_HOT_ROOMS ${target})
     endif()

@@ -167,7 +167,8 @@ def cmake_rooms(text):
     """(line, name, deps, libs) of each drumlin_room() call."""
     text = re.sub(r"#[^\n]*", lambda m: " " * len(m.group(0)), text)
     for match in _CALL.finditer(text):
-        fields = {"NAME": [], "DEPS": [], "LIBS": [], "FOLDERS": [], "EXCEPT": [], "ALONE": [], "GENERATED": []}
+        fields = {"NAME": [], "DEPS": [], "LIBS": [], "FOLDERS": [], "EXCEPT": [], "ALONE": [], "GENERATED": [],
+                  "COLD_FOLDERS": []}
         current = "NAME"
         for word in match.group(1).split():
             if word in fields:

@@ -1,1 +1,2 @@
-drumlin_room(NAME shard DEPS base coding bodies/keys kv/api txn)
+drumlin_room(NAME shard COLD_FOLDERS backups buckets invariants recovery registry users
+  DEPS base coding bodies/keys kv/api txn)

@@ -435,7 +435,7 @@ SETTING("changes.keep_ms", Duration, changes_kept, replica::Options().feeds.age,
     "How long [changes](CHANGES.md) are kept, and so how long a watcher may be disconnected. At "
     "least 1000. The same on all nodes.")
 SETTING("changes.partition_bytes", uint64_t, changes_bytes, replica::Options().feeds.bytes,
-    "Space for changes in each of a bucket's 16 partitions. The oldest are removed first.")
+    "Space for changes in each of a bucket's partitions. The oldest are removed first.")
 SETTING("changes.consumer_bytes", uint64_t, consumer_bytes, replica::Options().feeds.consumer_bytes,
     "The same space while a [consumer group](CHANGES.md#consumer-groups), a webhook or a backup "
     "has not acknowledged the changes. A change takes about 200 bytes and its key, and in a "
