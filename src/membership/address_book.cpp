@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/backoff.h"
 #include "membership/join.h"
 
 namespace drumlin::membership {
@@ -107,16 +108,19 @@ void AddressBook::announce() {
 
 void AddressBook::run(Cancellation& stop) {
   Instant next_search{};
+  Backoff search_delay(5 * kSearchInterval, kSearchInterval);
   while (parts_.runtime.sleep_for(kAnnouncementInterval, &stop).ok()) {
     const auto outdated = [this](const auto& each) { return !is_current(each.first, each.second); };
     if (std::erase_if(announced_, outdated) > 0) parts_.changed();
     if (has_moved()) {
       announce();
-    } else if (parts_.runtime.clock().now() >= next_search && seeks_peers()) {
+    } else if (!seeks_peers()) {
+      search_delay.reset();
+    } else if (parts_.runtime.clock().now() >= next_search) {
       // A majority of shard 0 can correct its own records before any other node has heard of them.
       // Usually the peers are just down, so a failure is not worth a warning.
       announce_at_join().ignore();
-      next_search = after(parts_.runtime.clock(), kSearchInterval);
+      next_search = after(parts_.runtime.clock(), search_delay.next());
     }
   }
 }

@@ -36,7 +36,7 @@ Result<bool> looks_for_cluster(Runtime& runtime, const Config& config);
 bool finds_cluster(Runtime& runtime, const Config& config, Cancellation& stop);
 
 // Sends a member's address book (address_book.h) to the node at `cluster.join` in the same way, as
-// its id is not known, and returns that node's. Yields.
+// its id is not known, and returns that node's. Yields until its deadline, even at a stop.
 Result<Addresses> exchange_addresses(const LocalNode& self, const rpc::Encrypt& encrypt,
                                      const Addresses& addresses, Instant deadline);
 

@@ -19,7 +19,7 @@ struct LocalNode {
   observe::Observer observer;
   const Config& given;   // by the operator
   const Config& config;  // completed by the disk or a join. Its members change at any wait.
-  const rpc::Identity& identity;
+  const rpc::Identity& identity;  // changes with the first registry, as `config` does
   rpc::Nodes& nodes;
   Cancellation& failed;  // cancelled when the node stops, for any reason
 };

@@ -20,7 +20,7 @@ class LocalRegistry {
   struct Events {
     std::function<void(const Enrollment&)> store;  // durable on return; yields
     // get() has a newer registry, which may lack this node. May yield; no other is adopted
-    // meanwhile.
+    // meanwhile, so it must not call adopt() or store_secrets().
     std::function<void()> adopted;
   };
   // `config` must outlive it.
@@ -29,7 +29,8 @@ class LocalRegistry {
   // The content changes at any wait.
   const placement::Registry& get() const { return enrollment_.registry; }
   const Enrollment& enrollment() const { return enrollment_; }
-  // The voters of each shard. The reference stays valid.
+  // The voters of each shard. The reference stays valid. It stops following get() once this node
+  // is removed.
   const placement::ShardTable& table() const { return table_; }
   // Whether this node is the only voter of any shard.
   bool has_sole_copies() const;
@@ -43,6 +44,7 @@ class LocalRegistry {
   // The same for the bytes from a peer or shard 0, which may be empty. kCorrupt, kUnsupported.
   Status adopt(std::string_view bytes);
   // Records that the members were reset after `force-new-cluster`.
+  // REQUIRES: the node has not started, so nothing else stores.
   void members_were_reset();
   // Replaces the former secrets.
   void store_secrets();

@@ -74,7 +74,7 @@ class PeerDisks : public rpc::PeerAdmission {
   void forget_removed();
   bool is_member(NodeId node) const;
 
-  // The latest known state of the peers' disks. For tests and checkers.
+  // The latest known state of the peers' disks.
   const std::map<NodeId, wal::LastSeen>& seen() const { return seen_; }
 
   // Declares these disks of the node lost: they are refused for good. Durable on return; yields.

@@ -49,7 +49,8 @@ class RegistryUpdater {
   const placement::ShardTable& table() const { return parts_.copy.table(); }
 
   // Changes the original, and spreads the result. `edit` may be called several times, and must not
-  // yield; its refusal changes nothing. The first change of a cluster creates the registry.
+  // yield, nor change the version or the number of shards; its refusal changes nothing. The first
+  // change of a cluster creates the registry.
   // kUnavailable: it may or may not be done.
   using Edit = std::function<Status(placement::Registry&)>;
   Status change(const Edit& edit, Instant deadline);

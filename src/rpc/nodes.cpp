@@ -23,7 +23,8 @@ std::vector<NodeId> Nodes::connected_peers() const {
 
 Result<Blob> Nodes::send(NodeId node, Kind kind, Rope payload, Instant deadline) const {
   const auto peer = peers_.find(node);
-  if (peer == peers_.end()) return Status(Code::kUnavailable, "the node is not known here");
+  if (peer == peers_.end())
+    return Status(Code::kUnavailable, "node " + node.to_string() + " is not known here");
   return peer->second->call(kind, std::move(payload), deadline);
 }
 

@@ -25,7 +25,7 @@ class Nodes final : public Handler {
   Nodes(Runtime& runtime, NodeId self) : runtime_(runtime), self_(self) {}
 
   NodeId self() const { return self_; }
-  // The channels must outlive this object, also after they were replaced.
+  // The channels must outlive every call, also after they were replaced.
   void set_peers(Channels peers) { peers_ = std::move(peers); }
   // The other nodes, in order. The next wait may change them.
   std::vector<NodeId> peers() const;
@@ -63,7 +63,8 @@ class Nodes final : public Handler {
   }
 
   // `answer` takes the request, or the sender's id and the request. It runs in a fiber of its own,
-  // and may yield. REQUIRES: no other request has that number.
+  // and may yield. It is never removed, so what it captures must outlive the server's fibers.
+  // REQUIRES: no other request has that number.
   template <typename Request, typename Answer>
   void serve(Answer answer) {
     Typed<Request> typed = [answer](NodeId from, Request& request) -> Reply<Request> {

@@ -48,7 +48,7 @@ class FileReader {
   Result<std::string_view> peek(size_t size);
   Result<std::string_view> take(size_t size);
   // The next line with its '\n', which the last one may lack; empty at the end. kCorrupt if it has
-  // more than `maximum` bytes.
+  // more than `max` bytes.
   Result<std::string_view> take_line(size_t max);
   uint64_t offset() const { return offset_; }  // bytes consumed
 

@@ -2,10 +2,10 @@
 
 #include <fmt/format.h>
 
+#include "base/backoff.h"
 #include "cli/api_call.h"
 #include "cli/data/remotes.h"
 #include "server/config/setup_file.h"
-#include "base/backoff.h"
 
 namespace drumlin::cli {
 namespace {

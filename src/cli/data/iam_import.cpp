@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "auth/minio_rules.h"
+#include "base/backoff.h"
 #include "base/text/text.h"
 #include "base/text/uri.h"
 #include "cli/data/long_command.h"
@@ -14,7 +15,6 @@
 #include "setup/apply.h"
 #include "shard/users/types.h"
 #include "transfer/text.h"
-#include "base/backoff.h"
 
 namespace drumlin::cli {
 namespace {

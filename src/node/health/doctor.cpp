@@ -75,13 +75,20 @@ NodeView Doctor::view_of_earlier_release(NodeId peer, Instant deadline) const {
 }
 
 NodeViews Doctor::gather(const GetView& request) const {
-  const Clock& clock = parts_.runtime.clock();
+  const Instant deadline = after(parts_.runtime.clock(), kViewTimeout);
+  const std::vector<NodeId> peers = parts_.nodes.peers();
+  // Not call_all(): a peer that hangs must not use up the time for asking an older one again.
+  auto views = results_of(parts_.runtime, "call nodes", peers.size(), peers.size(),
+                          [this, peers, request, deadline](size_t i) -> Result<NodeView> {
+                            if (!parts_.nodes.connected(peers[i]))
+                              return Status(Code::kUnavailable);
+                            auto view = parts_.nodes.call(peers[i], request, deadline);
+                            if (!view.is(Code::kUnsupported)) return view;
+                            return view_of_earlier_release(peers[i], deadline);
+                          });
   NodeViews out;
-  for (auto& [node, view] :
-       parts_.nodes.call_all(parts_.nodes.peers(), request, after(clock, kViewTimeout))) {
-    if (view.is(Code::kUnsupported))
-      view = view_of_earlier_release(node, after(clock, kViewTimeout));
-    if (view.ok()) out.emplace(node, std::move(*view));
+  for (size_t i = 0; i < peers.size(); ++i) {
+    if (views[i].ok()) out.emplace(peers[i], std::move(*views[i]));
   }
   out.emplace(parts_.config.id, own_view(request));
   return out;

@@ -100,7 +100,7 @@ Status LifeCycle::while_vacant(const std::function<Status()>& erase) {
 }
 
 bool LifeCycle::state_is_in_use() const {
-  return group_.applying_slowly_ || healing_ || group_.snapshots_.receiving() ||
+  return group_.applying_slowly_ || healing_ || restarting_ || group_.snapshots_.receiving() ||
          group_.auditor_.rebuilding() || group_.waiters_.size() > 0;
 }
 

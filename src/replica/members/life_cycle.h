@@ -111,6 +111,7 @@ class LifeCycle {
   raft::Raft& core_;
   Stage stage_ = Stage::kActive;
   Guarded<bool> set_aside_for_readers_;
+  bool restarting_ = false;
   bool erasing_ = false;  // stays set if the node stops meanwhile
   bool healing_ = false;
   uint32_t silent_ticks_ = 0;  // since the last message of a leader, up to an election's timeout

@@ -127,8 +127,14 @@ Status LifeCycle::restart(const shard::Restart& order, Instant deadline) {
   core_.enter_term(term);
   group_.snapshot_installed(index, term);
   group_.loop_.wake(id_);
-  if (services_.superblock.get().losses.contains(id_))
-    DRUMLIN_TRY(services_.superblock.change([&](auto& block) { block.losses.erase(id_); }));
+  if (services_.superblock.get().losses.contains(id_)) {
+    // The copy still counts as set aside during this write, but is no longer one to give up.
+    restarting_ = true;
+    const Status written =
+        services_.superblock.change([&](auto& block) { block.losses.erase(id_); });
+    restarting_ = false;
+    DRUMLIN_TRY(written);
+  }
   core_.accept_loss();
   if (set_aside()) enter(Stage::kActive);
   group_.loop_.wake(id_);

@@ -11,7 +11,7 @@
 namespace drumlin::s3 {
 namespace {
 
-constexpr std::string_view kPrefix = "x-amz-checksum-";
+constexpr std::string_view kChecksumHeaderPrefix = "x-amz-checksum-";
 
 struct KindInfo {
   ChecksumKind kind;
@@ -42,8 +42,8 @@ std::optional<ChecksumKind> kind_of(std::string_view name) {
 
 // x-amz-checksum-mode, -type and -algorithm speak about checksums but are none.
 bool is_value_header(std::string_view lower_name) {
-  if (!lower_name.starts_with(kPrefix)) return false;
-  const std::string_view rest = lower_name.substr(kPrefix.size());
+  if (!lower_name.starts_with(kChecksumHeaderPrefix)) return false;
+  const std::string_view rest = lower_name.substr(kChecksumHeaderPrefix.size());
   return rest != "mode" && rest != "type" && rest != "algorithm";
 }
 
@@ -67,7 +67,7 @@ Check plan_trailers(const http::Headers& headers, ChecksumPlan& plan) {
                      "The value specified in the x-amz-trailer header "
                      "is not supported");
       }
-      const auto kind = kind_of(std::string_view(name).substr(kPrefix.size()));
+      const auto kind = kind_of(std::string_view(name).substr(kChecksumHeaderPrefix.size()));
       if (!kind.has_value()) return not_implemented("The trailer " + name);
       if (plan.in_trailer.has_value()) {
         return Error(ErrorCode::kInvalidRequest,
@@ -85,7 +85,7 @@ Check plan_headers(const http::Headers& headers, ChecksumPlan& plan) {
   for (const http::Header& header : headers) {
     const std::string name = lower(header.name);
     if (!is_value_header(name)) continue;
-    const auto kind = kind_of(std::string_view(name).substr(kPrefix.size()));
+    const auto kind = kind_of(std::string_view(name).substr(kChecksumHeaderPrefix.size()));
     if (!kind.has_value()) return not_implemented("The header " + name);
     if (plan.expected.has_value()) {
       return Error(ErrorCode::kInvalidRequest,
@@ -109,7 +109,7 @@ std::string_view checksum_name(ChecksumKind kind) {
 }
 
 std::string checksum_header(ChecksumKind kind) {
-  return std::string(kPrefix).append(checksum_name(kind));
+  return std::string(kChecksumHeaderPrefix).append(checksum_name(kind));
 }
 
 Checksummer::Checksummer(ChecksumKind kind) : kind_(kind) {
