@@ -275,9 +275,13 @@ Result<std::string> grant_join(const JoinHost& parts, JoinRequest request, const
   parts.runtime.probe("membership.joined");
   parts.observer.log.info("membership", "a node joins", {{"peer", id}, {"host", host}});
   const Config& config = parts.config;
-  const Enrollment enrollment{
-      parts.registry.get(), true,         false, config.cluster_secret, config.access_key,
-      config.secret_key,    config.region};
+  const Enrollment enrollment{.registry = parts.registry.get(),
+                              .joined = true,
+                              .resets_members = false,
+                              .secret = config.cluster_secret,
+                              .access_key = config.access_key,
+                              .secret_key = config.secret_key,
+                              .region = config.region};
   return encode_plain(
       JoinGrant{id, config.enrolled->founders, enrollment.encode(), config.first_access_key});
 }

@@ -122,8 +122,14 @@ Result<backup::Enrolment> serve(const BackupCall& c, const backup::Enrol& reques
 Result<backup::Scanned> serve(const BackupCall& c, const backup::Scan& request) {
   const backup::Partition& from = request.partition;
   const uint32_t limit = c.runtime.buggify("router.small_backup_pages", kSavedAtOnce, 1U, 3U);
-  shard::ListPartition list{from.bucket, from.incarnation,  UINT64_MAX, {},
-                            {},          request.after_key, false,      limit};
+  shard::ListPartition list{.bucket = from.bucket,
+                            .incarnation = from.incarnation,
+                            .epoch = UINT64_MAX,
+                            .prefix = {},
+                            .delimiter = {},
+                            .after = request.after_key,
+                            .after_is_prefix = false,
+                            .limit = limit};
   list.versions.emplace();
   if (!request.after_key.empty()) list.versions->after_rank = request.after_rank;
   DRUMLIN_ASSIGN(const auto answer, ask_shard(c.shards, c.shard_of(from), list, c.call.deadline));

@@ -119,18 +119,18 @@ Result<backup::Nothing> serve(const BackupCall& c, const backup::WriteVersions& 
     const shard::ObjectRecord& object = item.version.object;
     const bool marker = item.version.what == backup::Version::What::kMarker;
     batch.operations.push_back(
-        {marker ? shard::Operation::Kind::kDelete : shard::Operation::Kind::kPut,
-         in.bucket,
-         in.incarnation,
-         UINT64_MAX,
-         item.version.key,
-         {},
-         object.attributes,
-         item.version.body,
-         item.large,
-         object.modified,
-         shard::RestoredVersion{shard::rank_of(object), object.id == 0, object.source_id,
-                                object.source_date}});
+        {.kind = marker ? shard::Operation::Kind::kDelete : shard::Operation::Kind::kPut,
+         .bucket = in.bucket,
+         .incarnation = in.incarnation,
+         .epoch = UINT64_MAX,
+         .key = item.version.key,
+         .when = {},
+         .attributes = object.attributes,
+         .body = item.version.body,
+         .large = item.large,
+         .modified = object.modified,
+         .restored = shard::RestoredVersion{shard::rank_of(object), object.id == 0,
+                                            object.source_id, object.source_date}});
     for (const shard::LargePiece& piece : item.large) {
       if (piece.body.size > 0 && !drafts.insert(piece.body.number).second)
         return Status(Code::kInvalidArgument, "a draft is named twice");

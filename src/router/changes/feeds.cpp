@@ -213,7 +213,13 @@ Result<store::Changes> Feeds::read(const shard::BucketRecord& record,
     return out;
   }
   const Instant wait_until = std::min(deadline, after(runtime_.clock(), request.wait));
-  Reading reading{bucket, request, tail_of(bucket), deadline, {}, {}, false};
+  Reading reading{.bucket = bucket,
+                  .request = request,
+                  .tail = tail_of(bucket),
+                  .deadline = deadline,
+                  .out = {},
+                  .fetched = {},
+                  .asked = false};
   reading.out.position = *request.after;
   reading.out.owner = bucket.owner;
   for (;;) {

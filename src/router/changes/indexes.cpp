@@ -87,8 +87,14 @@ Status Indexes::build_all(const shard::BucketRecord& bucket) {
 Status Indexes::build_step(const shard::BucketRecord& bucket, uint32_t shard, shard::Index& index) {
   const Instant deadline = after(runtime_.clock(), kForIndexStep);
   const uint32_t limit = runtime_.buggify("router.small_index_steps", kIndexedAtOnce, 1U, 2U);
-  const shard::ListPartition list{bucket.name, bucket.incarnation, UINT64_MAX, {},
-                                  {},          index.built_to,     false,      limit};
+  const shard::ListPartition list{.bucket = bucket.name,
+                                  .incarnation = bucket.incarnation,
+                                  .epoch = UINT64_MAX,
+                                  .prefix = {},
+                                  .delimiter = {},
+                                  .after = index.built_to,
+                                  .after_is_prefix = false,
+                                  .limit = limit};
   DRUMLIN_ASSIGN(const auto bytes, ask_shard(shards_, shard, list, deadline));
   DRUMLIN_ASSIGN(auto page, shard::decode_list_partition_reply(bytes));
   if (page.code != Code::kOk) return {Code::kAborted, "the bucket is gone"};

@@ -123,7 +123,14 @@ Status Expiry::walk_all(Cancellation& stop) {
 
 Status Expiry::walk(const shard::BucketRecord& bucket, uint32_t shard, Cancellation& stop) {
   const lifecycle::Rules rules = rules_of(bucket);
-  Walk walk{bucket, shard, rules, local_.cluster_time(runtime_.clock()), {}, 0, {}, {}};
+  Walk walk{.bucket = bucket,
+            .shard = shard,
+            .rules = rules,
+            .now = local_.cluster_time(runtime_.clock()),
+            .modified = {},
+            .old = 0,
+            .attributes = {},
+            .deletes = {}};
   shard::ListPartition list;
   list.bucket = bucket.name;
   list.incarnation = bucket.incarnation;
@@ -282,7 +289,13 @@ Status Expiry::end_uploads(Walk& walk, Cancellation& stop) {
     return rule.enabled && rule.upload_days.has_value();
   });
   if (!any) return {};
-  shard::ListUploads list{bucket.name, bucket.incarnation, bucket.epoch, {}, {}, 0, kPage};
+  shard::ListUploads list{.bucket = bucket.name,
+                          .incarnation = bucket.incarnation,
+                          .epoch = bucket.epoch,
+                          .prefix = {},
+                          .after = {},
+                          .after_upload = 0,
+                          .limit = kPage};
   for (bool more = true; more;) {
     replica::QueryRequest query;
     query.shard = walk.shard;

@@ -85,14 +85,14 @@ Outcome<Response> get_object_attributes(Context& context, const Request& request
   DRUMLIN_S3_ASSIGN(const Wanted wanted, wanted(request.head.headers));
   DRUMLIN_S3_ASSIGN(const auto version, version_asked(context, request.target));
   DRUMLIN_S3_ASSIGN(const std::string key, customer_key_of(request.head.headers));
-  const auto got = context.ask(store::GetObject{request.target.bucket,
-                                                request.target.key,
-                                                wanted.has("ObjectParts"),
-                                                {},
-                                                0,
-                                                version,
-                                                key,
-                                                /*only_parts=*/true});
+  const auto got = context.ask(store::GetObject{.bucket = request.target.bucket,
+                                                .key = request.target.key,
+                                                .with_body = wanted.has("ObjectParts"),
+                                                .range = {},
+                                                .max_body = 0,
+                                                .id = version,
+                                                .customer_key = key,
+                                                .only_parts = true});
   if (!got.ok()) return bucket_error(got.status(), request.target.bucket);
   DRUMLIN_S3_TRY(check_key(*got, key));
   if (auto early = early_answer(request, *got)) return std::move(*early);

@@ -52,7 +52,13 @@ Result<bool> user_exists(const Context& c, uint64_t id) {
 
 // A bucket is visible from its activation until its removal is decided.
 void add_bucket_change(Context& c, Change::What what, const BucketRecord& bucket) {
-  c.applied.changes.push_back({what, bucket.name, bucket.incarnation, {}, c.index(), {}, {}});
+  c.applied.changes.push_back({.what = what,
+                               .bucket = bucket.name,
+                               .incarnation = bucket.incarnation,
+                               .key = {},
+                               .version = c.index(),
+                               .before = {},
+                               .after = {}});
 }
 
 }  // namespace

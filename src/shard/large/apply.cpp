@@ -84,8 +84,13 @@ Result<Reply> apply(Context& c, const PutPart& put) {
   const std::string row = c.keys.part(put.upload, put.part);
   DRUMLIN_ASSIGN(const auto before, c.read<Part>(row, "part"));
   if (before) DRUMLIN_TRY(release_large(c, before->body));
-  const Part part{put.part, put.etag, put.checksums, put.body.number, size, put.body.chunk_bytes,
-                  c.date()};
+  const Part part{.number = put.part,
+                  .etag = put.etag,
+                  .checksums = put.checksums,
+                  .body = put.body.number,
+                  .size = size,
+                  .chunk_bytes = put.body.chunk_bytes,
+                  .modified = c.date()};
   c.write(row, (part));
   const auto growth = static_cast<int64_t>(size - (before ? before->size : 0));
   DRUMLIN_TRY(count_retained(c, put.bucket, put.incarnation, 0, growth,

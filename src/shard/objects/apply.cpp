@@ -138,14 +138,14 @@ Status write_object(Context& c, const ObjectName& name, Found before, ObjectAttr
   DRUMLIN_ASSIGN(const uint64_t id,
                  displace_present(c, name, before, as, is_backdated(as, stored.modified, before)));
   Change& change = c.applied.changes.emplace_back();
-  change = {Change::What::kObjectWritten,
-            name.bucket,
-            name.incarnation,
-            name.key,
-            as.version,
-            std::move(before),
-            {},
-            named_by(as, false)};
+  change = {.what = Change::What::kObjectWritten,
+            .bucket = name.bucket,
+            .incarnation = name.incarnation,
+            .key = name.key,
+            .version = as.version,
+            .before = std::move(before),
+            .after = {},
+            .named = named_by(as, false)};
   ObjectRecord& record = change.after.emplace();
   record.attributes = std::move(attributes);
   DRUMLIN_ASSIGN(const auto row, c.bucket_row(name.bucket));
@@ -183,16 +183,16 @@ Status remove_object(Context& c, const ObjectName& name, Found before, const New
     track_expiry(c, name, &*before, nullptr);
   }
   const auto what = before ? Change::What::kObjectDeleted : Change::What::kMarkerAdded;
-  c.applied.changes.push_back({what,
-                               name.bucket,
-                               name.incarnation,
-                               name.key,
-                               c.version(),
-                               std::move(before),
-                               {},
-                               marker,
-                               Change::Aspect::kAll,
-                               std::move(kept)});
+  c.applied.changes.push_back({.what = what,
+                               .bucket = name.bucket,
+                               .incarnation = name.incarnation,
+                               .key = name.key,
+                               .version = c.version(),
+                               .before = std::move(before),
+                               .after = {},
+                               .named = marker,
+                               .aspect = Change::Aspect::kAll,
+                               .kept = std::move(kept)});
   return {};
 }
 
@@ -207,9 +207,15 @@ void update_metadata(Context& c, const ObjectName& name, ObjectRecord before, Ob
   c.write(c.keys.object(name.incarnation, name.key), after);
   track_expiry(c, name, &before, &after);
   const uint64_t version = after.version;
-  c.applied.changes.push_back({Change::What::kObjectDescribed, name.bucket, name.incarnation,
-                               name.key, version, std::move(before), std::move(after), named,
-                               aspect});
+  c.applied.changes.push_back({.what = Change::What::kObjectDescribed,
+                               .bucket = name.bucket,
+                               .incarnation = name.incarnation,
+                               .key = name.key,
+                               .version = version,
+                               .before = std::move(before),
+                               .after = std::move(after),
+                               .named = named,
+                               .aspect = aspect});
 }
 
 namespace {
@@ -398,16 +404,16 @@ Result<Reply> edit_object(Context& c, const Set& set, Change::Aspect aspect, Edi
     const uint64_t growth = metadata_size(set.key, record.attributes) -
                             metadata_size(set.key, found->version.object.attributes);
     DRUMLIN_TRY(count_retained(c, set.bucket, set.incarnation, 0, 0, static_cast<int64_t>(growth)));
-    c.applied.changes.push_back({Change::What::kVersionDescribed,
-                                 set.bucket,
-                                 set.incarnation,
-                                 set.key,
-                                 c.version(),
-                                 {},
-                                 {},
-                                 reply.named,
-                                 aspect,
-                                 record});
+    c.applied.changes.push_back({.what = Change::What::kVersionDescribed,
+                                 .bucket = set.bucket,
+                                 .incarnation = set.incarnation,
+                                 .key = set.key,
+                                 .version = c.version(),
+                                 .before = {},
+                                 .after = {},
+                                 .named = reply.named,
+                                 .aspect = aspect,
+                                 .kept = record});
   } else {
     update_metadata(c, ObjectName::of(set), std::move(found->version.object), std::move(record),
                     reply.named, aspect);

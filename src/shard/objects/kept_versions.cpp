@@ -113,8 +113,14 @@ Result<std::optional<NamedVersion>> remove_version(Context& c, const ObjectName&
   if (!found) return std::optional<NamedVersion>();
   const NamedVersion removed = NamedVersion::of(found->version.object, found->version.marker);
   const auto add_change = [&](FoundObject was, FoundObject is) {
-    c.applied.changes.push_back({Change::What::kVersionDeleted, name.bucket, name.incarnation,
-                                 name.key, c.version(), std::move(was), std::move(is), removed});
+    c.applied.changes.push_back({.what = Change::What::kVersionDeleted,
+                                 .bucket = name.bucket,
+                                 .incarnation = name.incarnation,
+                                 .key = name.key,
+                                 .version = c.version(),
+                                 .before = std::move(was),
+                                 .after = std::move(is),
+                                 .named = removed});
   };
   FoundObject before;
   if (found->rank) {

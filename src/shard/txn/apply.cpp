@@ -380,9 +380,15 @@ Result<Reply> apply(Context& c, const Batch& batch) {
 Result<Reply> apply(Context& c, const Prepare& prepare) {
   DRUMLIN_ASSIGN(std::vector<Evaluation> judged,
                  evaluate_all(c, prepare.operations, /*prepares=*/true));
-  Prepared prepared{
-      prepare.id,       c.index(),      prepare.others, claims_of(Payload(prepare)), {}, c.author,
-      c.state.era.base, prepare.staged, prepare.numbers};
+  Prepared prepared{.id = prepare.id,
+                    .index = c.index(),
+                    .others = prepare.others,
+                    .claims = claims_of(Payload(prepare)),
+                    .writes = {},
+                    .author = c.author,
+                    .base = c.state.era.base,
+                    .staged = prepare.staged,
+                    .numbers = prepare.numbers};
   const Reply verdict = combined_reply(c, judged);
   if (verdict.code != Code::kOk) return verdict;
   if (c.state.level >= kCommitTimes) prepared.date = c.date();
@@ -392,7 +398,14 @@ Result<Reply> apply(Context& c, const Prepare& prepare) {
     if (op.kind == Operation::Kind::kCheck) continue;
     judged[i].result.version = c.version();
     judged[i].result.named = named_by(judged[i].as, op.kind == Operation::Kind::kDelete);
-    PreparedWrite write{op.kind, op.bucket, op.incarnation, op.key, op.attributes, 0, {}, {}};
+    PreparedWrite write{.kind = op.kind,
+                        .bucket = op.bucket,
+                        .incarnation = op.incarnation,
+                        .key = op.key,
+                        .attributes = op.attributes,
+                        .size = 0,
+                        .body = {},
+                        .modified = {}};
     write.range = op.range;
     write.versioning = judged[i].as.versioning;
     if (op.kind == Operation::Kind::kPut) {
