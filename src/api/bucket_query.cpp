@@ -1,6 +1,5 @@
 #include "api/bucket_query.h"
 #include <fmt/format.h>
-#include <algorithm>
 #include "api/admin/users_json.h"
 #include "api/answers.h"
 #include "base/text/text.h"

@@ -9,7 +9,6 @@
 #include "api/answers.h"
 #include "api/routes.h"
 #include "base/text/uri.h"
-#include "http/exchange.h"
 
 namespace drumlin::api {
 

@@ -96,8 +96,7 @@ Result<Response> RequestIds::serve(
   if (id.empty() || request.route == nullptr || !request.route->is(Route::kKeepsAnswer))
     return handle({});
   const auto name = name_for(user, "answer", id, content_of(exchange.head(), request));
-  std::string note(Attempt::kRandomBytes, '\0');
-  runtime_.secure_random(note);
+  std::string note = runtime_.secure_bytes(Attempt::kRandomBytes);
   Writer(note).i64(unix_nanos(runtime_.clock().wall()));
   const auto first = bind(user, id, name, note);
   DRUMLIN_TRY(call.translate(first.status(), {kAlreadyUsed}));

@@ -16,7 +16,6 @@
 #include <string_view>
 
 #include "api/request_check.h"
-#include "http/exchange.h"
 #include "runtime/runtime.h"
 #include "store/store.h"
 

@@ -2,7 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <cstdint>
 #include <utility>
 
@@ -21,6 +20,7 @@
 #include "api/kv/namespaces.h"
 #include "api/kv/operations.h"
 #include "api/kv/search.h"
+#include "base/search.h"
 #include "base/text/text.h"
 #include "base/text/uri.h"
 
@@ -339,7 +339,7 @@ RouteMatch match_path(std::string_view path) {
 }
 
 void add_once(std::vector<std::string_view>& list, std::string_view word) {
-  if (std::ranges::find(list, word) == list.end()) list.push_back(word);
+  if (!contains(list, word)) list.push_back(word);
 }
 
 // "/v1/users" for all paths at or below it.
@@ -379,7 +379,7 @@ std::vector<std::string_view> Route::parameter_names() const {
 
 bool Route::takes(std::string_view parameter) const {
   const auto names = parameter_names();
-  return std::ranges::find(names, parameter) != names.end();
+  return contains(names, parameter);
 }
 
 bool Route::repeats(std::string_view parameter) const {

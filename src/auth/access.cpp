@@ -7,6 +7,7 @@
 #include "auth/minio_rules.h"
 #include "auth/policy/names.h"
 #include "auth/rights.h"
+#include "base/search.h"
 #include "base/tenant.h"
 #include "base/text/text.h"
 
@@ -75,9 +76,7 @@ constexpr std::array kByObject = {
 
 template <typename Table>
 const ByList* find_action(const Table& table, Action action) {
-  const auto it = std::find_if(table.begin(), table.end(),
-                               [&](const ByList& each) { return each.action == action; });
-  return it == table.end() ? nullptr : &*it;
+  return find_or_null(table, [&](const ByList& each) { return each.action == action; });
 }
 
 bool is_user(const Principal& who) {

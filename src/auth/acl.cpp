@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 
+#include "base/search.h"
 #include "base/text/text.h"
 
 namespace drumlin::auth {
@@ -58,12 +59,6 @@ constexpr std::array kCanned = {
            true},
 };
 
-const Canned* canned(std::string_view name) {
-  const auto it = std::find_if(kCanned.begin(), kCanned.end(),
-                               [&](const Canned& each) { return each.name == name; });
-  return it == kCanned.end() ? nullptr : &*it;
-}
-
 std::optional<AclGrant> read_grant(std::string_view word) {
   const size_t colon = word.find(':');
   if (colon == std::string_view::npos) return std::nullopt;
@@ -101,13 +96,13 @@ std::optional<AclPermission> acl_permission(std::string_view name) {
 }
 
 bool is_canned_acl(std::string_view name, bool of_bucket) {
-  const Canned* const found = canned(name);
+  const Canned* const found = find_named(kCanned, name);
   return found != nullptr && (of_bucket ? found->of_bucket : found->of_object);
 }
 
 std::vector<AclGrant> acl_grants(std::string_view acl, uint64_t owner, uint64_t bucket_owner) {
   std::vector<AclGrant> out;
-  const Canned* const known = canned(acl.empty() ? "private" : acl);
+  const Canned* const known = find_named(kCanned, acl.empty() ? "private" : acl);
   if (known == nullptr) {
     for_words(acl, [&](std::string_view word) {
       if (const auto read = read_grant(word)) out.push_back(*read);

@@ -28,17 +28,4 @@ std::string make_basic(const Credentials& credentials) {
   return "Basic " + base64_encode(credentials.access_key + ":" + credentials.secret_key);
 }
 
-std::optional<std::string> verify_basic(std::string_view authorization,
-                                        const SecretLookup& lookup) {
-  std::optional<Credentials> given = parse_basic(authorization);
-  if (!given.has_value()) return std::nullopt;
-  const std::optional<std::string> secret = lookup(given->access_key);
-  // Over digests: the time then tells nothing about the length either.
-  if (!secret.has_value() ||
-      !constant_time_equal(as_view(sha256(*secret)), as_view(sha256(given->secret_key)))) {
-    return std::nullopt;
-  }
-  return std::move(given->access_key);
-}
-
 }  // namespace drumlin::auth

@@ -16,7 +16,4 @@ std::optional<Credentials> parse_basic(std::string_view authorization);
 // For clients.
 std::string make_basic(const Credentials& credentials);
 
-// The access key, if the header carries a pair that `lookup` confirms. Compares in constant time.
-std::optional<std::string> verify_basic(std::string_view authorization, const SecretLookup& lookup);
-
 }  // namespace drumlin::auth

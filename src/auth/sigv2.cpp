@@ -3,13 +3,13 @@
 #include <algorithm>
 #include <array>
 #include <charconv>
-#include <functional>
 #include <iterator>
 #include <map>
 #include <utility>
 
 #include "auth/sigv4.h"
 #include "base/hash/digest.h"
+#include "base/search.h"
 #include "base/text/text.h"
 
 namespace drumlin::auth {
@@ -123,10 +123,8 @@ std::string amz_headers(const RequestView& request, const Parameters& query) {
 // "?acl&versionId=1": sorted by name, values not encoded; or nothing.
 std::string subresources(const Parameters& query) {
   Parameters chosen;
-  std::copy_if(query.begin(), query.end(), std::back_inserter(chosen), [](const auto& parameter) {
-    return std::find(kSignedParameters.begin(), kSignedParameters.end(), parameter.first) !=
-           kSignedParameters.end();
-  });
+  std::copy_if(query.begin(), query.end(), std::back_inserter(chosen),
+               [](const auto& parameter) { return contains(kSignedParameters, parameter.first); });
   std::sort(chosen.begin(), chosen.end());
   std::string out;
   for (const auto& [name, value] : chosen) {

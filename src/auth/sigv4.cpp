@@ -386,15 +386,6 @@ std::vector<std::string> names_of(std::span<const HeaderView> headers) {
   return names;
 }
 
-std::string join(const std::vector<std::string>& names, std::string_view separator) {
-  std::string out;
-  for (const std::string& name : names) {
-    if (!out.empty()) out.append(separator);
-    out.append(name);
-  }
-  return out;
-}
-
 std::string headers_text(std::span<const HeaderView> headers,
                          const std::vector<std::string>& names) {
   const std::vector<std::string_view> views(names.begin(), names.end());

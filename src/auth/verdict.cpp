@@ -1,19 +1,9 @@
 #include "auth/verdict.h"
+#include "base/text/text.h"
 
-#include <algorithm>
 #include <utility>
 
 namespace drumlin::auth {
-namespace {
-
-bool is_hex_digest(std::string_view text) {
-  return text.size() == 64 && std::all_of(text.begin(), text.end(), [](char c) {
-           return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'f');
-         });
-}
-
-}  // namespace
-
 std::optional<AuthError> read_payload(std::string_view declared, Verified& out) {
   static constexpr std::pair<std::string_view, PayloadKind> kKinds[] = {
       {kUnsignedPayloadText, PayloadKind::kUnsigned},

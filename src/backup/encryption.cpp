@@ -1,5 +1,4 @@
 #include "backup/encryption.h"
-#include <fmt/format.h>
 #include <algorithm>
 #include "base/codec.h"
 #include "base/hash/aead.h"
@@ -58,8 +57,7 @@ class EncryptedMedium final : public Medium {
 
  private:
   std::string encrypt(const std::string& name, std::string_view bytes) {
-    std::string salt(kSaltBytes, '\0');
-    runtime_.secure_random(salt);
+    const std::string salt = runtime_.secure_bytes(kSaltBytes);
     return encrypt_file(backup_key_, name, salt, bytes);
   }
 

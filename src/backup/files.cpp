@@ -7,38 +7,30 @@
 
 namespace drumlin::backup {
 
-template <typename A>
-void fields(A& a, Extent& v) {
+void fields(auto& a, Extent& v) {
   a(v.run, v.pack, v.offset, v.size, v.hash);
 }
-template <typename A>
-void fields(A& a, SavedVersion& v) {
+void fields(auto& a, SavedVersion& v) {
   a(v.version, v.bytes);
 }
-template <typename A>
-void fields(A& a, Page& v) {
+void fields(auto& a, Page& v) {
   a(v.versions);
 }
-template <typename A>
-void fields(A& a, LostVersion& v) {
+void fields(auto& a, LostVersion& v) {
   a(v.version, v.part, v.chunk);
 }
-template <typename A>
-void fields(A& a, SavedPartition& v) {
+void fields(auto& a, SavedPartition& v) {
   a(v.cursor, v.pages);
   a.required(128, "lost bodies", v.lost);
 }
-template <typename A>
-void fields(A& a, SavedBucket& v) {
+void fields(auto& a, SavedBucket& v) {
   a(v.record, v.id, v.full, v.partitions);
 }
-template <typename A>
-void fields(A& a, Manifest& v) {
+void fields(auto& a, Manifest& v) {
   a(v.number, v.time, v.only, v.users, v.buckets, v.records, v.bytes);
   a.added(1, v.lost);
 }
-template <typename A>
-void fields(A& a, Base& v) {
+void fields(auto& a, Base& v) {
   a(v.manifest, v.packs, v.runs);
 }
 
@@ -93,12 +85,6 @@ Status write_checksummed(Medium& medium, const std::string& name, const std::str
 }
 
 }  // namespace
-
-uint64_t random_id(Runtime& runtime) {
-  std::string bytes(sizeof(uint64_t), '\0');
-  runtime.secure_random(bytes);
-  return Reader(bytes).u64();
-}
 
 std::string pack_file(PackId pack) {
   return FileName{FileName::Kind::kPack, pack.second, pack.first}.text();

@@ -137,7 +137,6 @@ std::string describe_lost(std::string_view bucket, const Version& version);
 // The size of each stored chunk of a part.
 std::vector<uint64_t> chunk_sizes(const shard::ObjectPart& part, bool sealed);
 
-uint64_t random_id(Runtime& runtime);
 std::string pack_file(PackId pack);
 PackId pack_id_of(const FileName& pack);
 std::string encode_page(const Page& page);

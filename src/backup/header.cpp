@@ -91,7 +91,7 @@ Result<OpenBackup> OpenBackup::open_or_create(Runtime& runtime, Medium& medium,
                   "the backup has cuts, but its file drumlin-backup is missing: take it from "
                   "another copy, or start a backup in another place");
   }
-  Header header{1, fmt::format("{:016x}", random_id(runtime))};
+  Header header{1, fmt::format("{:016x}", runtime.secure_u64())};
   if (!key.empty()) {
     header.format = kLatestFormat;
     header.key_check = key_check(key, header.name);

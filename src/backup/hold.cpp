@@ -23,7 +23,7 @@ void HoldingMedium::renew() {
   if (runtime_.clock().now() < next_renewal_) return;
   next_renewal_ = after(runtime_.clock(), kHoldRenewal);
   const std::string name =
-      FileName{FileName::Kind::kHold, whole_seconds(runtime_.clock().wall()), random_id(runtime_)}
+      FileName{FileName::Kind::kHold, whole_seconds(runtime_.clock().wall()), runtime_.secure_u64()}
           .text();
   const Status written = files_.create(name, {});
   if (written.ok()) {

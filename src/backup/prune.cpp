@@ -98,7 +98,7 @@ class Pruner {
 
   FileName next_marker(const std::optional<FileName>& unfinished) {
     const uint64_t latest = unfinished.value_or(cuts_.base.value_or(FileName())).number;
-    return {Kind::kPruneMarker, latest + 1, random_id(runtime_)};
+    return {Kind::kPruneMarker, latest + 1, runtime_.secure_u64()};
   }
 
   void use_base(const BaseBuilder& builder, const FileName& marker) {

@@ -19,7 +19,7 @@ constexpr int kMaxCuts = 20;
 
 // Its marker lets a prune prove that the packs of an interrupted run are not needed.
 PackWriter new_run(Runtime& runtime, Medium& medium, uint64_t cut, size_t pack_bytes) {
-  const uint64_t run = random_id(runtime);
+  const uint64_t run = runtime.secure_u64();
   return {medium, run, FileName{FileName::Kind::kRunMarker, cut, run}.text(), pack_bytes};
 }
 

@@ -85,8 +85,6 @@ class [[nodiscard]] Status {
     if (details_ != nullptr) release(details_);
   }
 
-  static Status ok_status() { return {}; }
-
   bool ok() const { return code_ == Code::kOk; }
   Code code() const { return code_; }
   bool is(Code code) const { return code_ == code; }

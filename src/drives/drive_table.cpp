@@ -182,9 +182,7 @@ Status DriveSet::label(Mounted& mounted, const std::string& path) {
                     "add --adopt {0}`",
                     path));
   }
-  std::string drawn(sizeof(uint64_t), '\0');
-  runtime_.secure_random(drawn);
-  mounted.label = Label{Reader(drawn).u64() | 1, options_.node, options_.incarnation};
+  mounted.label = Label{runtime_.secure_u64() | 1, options_.node, options_.incarnation};
   return mounted.queue->run([text = mounted.label->encode()](BlockingDisk& disk) {
     return write_small_file(disk, kLabelFile, text);
   });

@@ -20,13 +20,6 @@ std::string with_checksum(const std::string& text) {
   return fmt::format("{}crc32c {:08x}\n", text, crc32c(text));
 }
 
-// Removes a word and the separator after it.
-std::string_view take_until(std::string_view& text, char separator) {
-  const std::string_view word = text.substr(0, text.find(separator));
-  text.remove_prefix(std::min(text.size(), word.size() + 1));
-  return word;
-}
-
 uint64_t take_number(std::string_view& text, int base) {
   take_until(text, ' ');
   return parse_unsigned(take_until(text, '\n'), base).value_or(0);

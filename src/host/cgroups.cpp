@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <set>
 #include <sstream>
-#include <string_view>
 #include <vector>
 
 #include "base/text/text.h"

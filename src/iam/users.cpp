@@ -48,8 +48,7 @@ Status set_membership(const Call& call, bool member) {
 
 Status create_access_key(Call& call) {
   DRUMLIN_ASSIGN(const Subject user, call.subject());
-  std::string random(auth::kNewKeyRandomBytes, '\0');
-  call.request.runtime.secure_random(random);
+  const std::string random = call.request.runtime.secure_bytes(auth::kNewKeyRandomBytes);
   const auth::Credentials key = auth::new_key(random);
   call.answer.related.push_back(key.access_key);
   DRUMLIN_TRY(

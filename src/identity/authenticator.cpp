@@ -351,8 +351,7 @@ Result<auth::Session> Authenticator::session_of_bearer(std::string_view token, I
 
 std::string Authenticator::issue(auth::Session& session, Duration lifetime,
                                  auth::SessionTokens::Use use) {
-  std::string random(kTemporaryKeyLetters, '\0');
-  runtime_.secure_random(random);
+  const std::string random = runtime_.secure_bytes(kTemporaryKeyLetters);
   session.access_key = kTemporaryKeyPrefix;
   for (const char c : random) {
     session.access_key +=
@@ -363,8 +362,7 @@ std::string Authenticator::issue(auth::Session& session, Duration lifetime,
   if (session.issued == WallTime()) session.issued = time;
   session.expires = time + lifetime;
   if (!session.sealed_by) session.sealed_by = root_->issuing();
-  std::string nonce(kAeadNonceBytes, '\0');
-  runtime_.secure_random(nonce);
+  const std::string nonce = runtime_.secure_bytes(kAeadNonceBytes);
   return tokens_.seal(session, nonce, use);
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/codec.h"
+#include "base/search.h"
 
 namespace drumlin::lifecycle {
 namespace {
@@ -72,9 +73,8 @@ bool Filter::fits(std::string_view key, uint64_t size) const {
 }
 
 bool Filter::fits(const Tags& of_object) const {
-  return std::all_of(tags.begin(), tags.end(), [&](const auto& tag) {
-    return std::find(of_object.begin(), of_object.end(), tag) != of_object.end();
-  });
+  return std::all_of(tags.begin(), tags.end(),
+                     [&](const auto& tag) { return contains(of_object, tag); });
 }
 
 std::string encode(const Rules& rules, std::string_view document) {

@@ -8,10 +8,8 @@
 
 #include <functional>
 #include <map>
-#include <memory>
 #include <optional>
 #include <string>
-#include <vector>
 
 #include "membership/local_node.h"
 #include "membership/secret_change.h"

@@ -75,8 +75,7 @@ void LocalRegistry::adopt(Registry next) {
   enrollment.registry = std::move(next);
   // A single node needs no secret until it grows.
   if (!config_.enrolled && config_.members.size() == 1 && config_.cluster_secret.empty()) {
-    std::string drawn(32, '\0');
-    runtime_.secure_random(drawn);
+    const std::string drawn = runtime_.secure_bytes(32);
     enrollment.secret = hex(drawn);
   }
   store(enrollment);

@@ -107,8 +107,7 @@ Status RegistryUpdater::try_change(const Edit& edit, Instant deadline) {
     // one must not found a second cluster with the same id.
     Registry first = get();
     if (first.nodes.size() == 1) {
-      std::string drawn(first.cluster_id.size(), '\0');
-      parts_.runtime.secure_random(drawn);
+      const std::string drawn = parts_.runtime.secure_bytes(first.cluster_id.size());
       std::ranges::copy(drawn, first.cluster_id.begin());
     }
     // A change of its own: no controller would find and spread a first change that was cut short.

@@ -4,20 +4,10 @@
 
 #include <utility>
 
+#include "base/text/text.h"
 #include "tls/listener.h"
 
 namespace drumlin::node {
-namespace {
-
-std::string joined(const std::vector<std::string>& names) {
-  std::string out;
-  for (const std::string& name : names)
-    out += (out.empty() ? "" : ", ") + name;
-  return out;
-}
-
-}  // namespace
-
 TlsIdentity::TlsIdentity(Runtime& runtime, observe::Observer observer, const Config& config,
                          ReadFile read_file)
     : runtime_(runtime),
@@ -52,7 +42,7 @@ Status TlsIdentity::load() {
   observer_.log.info("tls", "certificate in use",
                      {{"file", config_.tls_certificate},
                       {"subject", got.subject},
-                      {"names", joined(got.names)},
+                      {"names", join(got.names)},
                       {"key", got.key}});
   const std::string trouble = got.trouble(runtime_.clock().wall());
   if (!trouble.empty()) {

@@ -10,6 +10,7 @@
 #include <memory>
 
 #include "base/hash/digest.h"
+#include "base/search.h"
 #include "base/text/text.h"
 #include "base/text/uri.h"
 #include "base/text/utc.h"
@@ -141,7 +142,7 @@ Result<Token> Token::parse(std::string_view text) {
   if (!header.ok() || !claims.ok() || !base64url_decode(parts[2], signature))
     return bad_token("is no JWT: a part is not base64url, or not JSON");
   const std::string_view algorithm = text_in(*header, "alg");
-  if (std::ranges::find(kAlgorithms, algorithm) == kAlgorithms.end() || signature.empty())
+  if (!contains(kAlgorithms, algorithm) || signature.empty())
     return bad_token("must be signed with RS, PS or ES and 256, 384 or 512");
   if (header->contains("crit")) return bad_token("needs an extension: its header has \"crit\"");
   return Token{std::string(text), std::string(algorithm), std::string(text_in(*header, "kid")),

@@ -6,6 +6,7 @@
 #include <array>
 #include <set>
 
+#include "base/text/ascii.h"
 #include "base/text/text.h"
 #include "base/text/uri.h"
 #include "http/url.h"
@@ -94,9 +95,7 @@ Status set_option(std::string_view word, std::set<std::string_view>& given, Prov
 Result<Provider> parse_provider(std::string_view entry) {
   constexpr size_t kMaxNameBytes = 20;
   const std::vector<std::string> words = items_of(entry, ' ');
-  const auto plain = [](char c) {
-    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-';
-  };
+  const auto plain = [](char c) { return is_alphanumeric(c) || c == '-'; };
   if (words.size() < 2 || words[0].size() > kMaxNameBytes ||
       !std::ranges::all_of(words[0], plain)) {
     return wrong_entry(

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "auth/policy/pattern.h"
+#include "base/search.h"
 #include "base/text/text.h"
 #include "oidc/provider.h"
 
@@ -12,17 +13,13 @@ namespace {
 
 constexpr size_t kMaxSubjectBytes = 512;
 
-bool lists(const std::vector<std::string>& names, std::string_view name) {
-  return std::ranges::find(names, name) != names.end();
-}
-
 bool reads(const Provider::Rule& rule, std::string_view claim) {
   return std::ranges::any_of(rule.patterns, [&](const auto& each) { return each.first == claim; });
 }
 
 std::optional<std::string> accepted_audience(const Provider& provider, const Token& token) {
   for (const std::string& named : token.values_of("aud")) {
-    if (lists(provider.audiences, named) || (!named.empty() && named == provider.client_id))
+    if (contains(provider.audiences, named) || (!named.empty() && named == provider.client_id))
       return named;
   }
   return std::nullopt;
@@ -32,11 +29,11 @@ std::optional<std::string> accepted_audience(const Provider& provider, const Tok
 // an access token, "azp" is whichever client calls the API that "aud" names.
 Status check_party(const Provider& provider, const Token& token) {
   const std::string_view party = token.text_of("azp");
-  if (!token.has("azp") || lists(provider.authorized_parties, party) ||
+  if (!token.has("azp") || contains(provider.authorized_parties, party) ||
       (!party.empty() && party == provider.client_id)) {
     return {};
   }
-  const auto is_api = [&](const std::string& named) { return lists(provider.audiences, named); };
+  const auto is_api = [&](const std::string& named) { return contains(provider.audiences, named); };
   if (provider.authorized_parties.empty() && std::ranges::any_of(token.values_of("aud"), is_api))
     return {};
   return {Code::kInvalidArgument,
@@ -94,7 +91,7 @@ Status apply_rule(const Provider& provider, const Provider::Rule& rule, const To
         doubt.why = "the provider has not verified the token's \"email\"";
     } else if (Status checked = token.check_complete(claim); !checked.ok()) {
       complete = std::move(checked);
-    } else if (!token.has(claim) && !lists(provider.optional_claims, claim)) {
+    } else if (!token.has(claim) && !contains(provider.optional_claims, claim)) {
       doubt.claim_is_missing = true;
       doubt.why = fmt::format(
           "the token has no claim \"{0}\": have the provider send it, or add optional_claims={0} "
@@ -145,9 +142,9 @@ std::string Provider::scope() const {
   std::vector<std::string> wanted = scopes.empty() ? std::vector<std::string>{"profile"} : scopes;
   for (const std::string_view claim : {"email", "email_verified"}) {
     const auto in_rule = [&](const Rule& rule) { return reads(rule, claim); };
-    if (lists({name_claim, groups_claim, policy_claim}, claim) || lists(required_claims, claim) ||
-        std::ranges::any_of(rules, in_rule)) {
-      if (!lists(wanted, "email")) wanted.emplace_back("email");
+    if (contains({name_claim, groups_claim, policy_claim}, claim) ||
+        contains(required_claims, claim) || std::ranges::any_of(rules, in_rule)) {
+      if (!contains(wanted, "email")) wanted.emplace_back("email");
     }
   }
   std::string out = "openid";

@@ -1,5 +1,4 @@
 // Leadership transfer of raft::Raft (Ongaro's thesis, 3.10).
-#include <algorithm>
 
 #include "raft/raft.h"
 

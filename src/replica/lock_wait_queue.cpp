@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/search.h"
 #include "replica/transport/wire.h"
 
 namespace drumlin::replica {
@@ -147,7 +148,7 @@ std::vector<LockWaitQueue::Wait> LockWaitQueue::waits() const {
     const auto locked =
         std::find_if(read->claims.begin(), read->claims.end(), [&](const shard::Claim& claim) {
           const auto holders = locks_().holders_of(claim);
-          return std::find(holders.begin(), holders.end(), read->writer) != holders.end();
+          return contains(holders, read->writer);
         });
     // A measurement of usage has no key to show.
     if (locked != read->claims.end() && !locked->name.empty()) add(*locked, read->since);

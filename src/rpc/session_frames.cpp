@@ -1,6 +1,5 @@
 #include "rpc/session_frames.h"
 
-#include <optional>
 #include <utility>
 
 #include "runtime/reactors.h"

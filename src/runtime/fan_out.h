@@ -5,6 +5,7 @@
 #include <functional>
 #include <string_view>
 
+#include <algorithm>
 #include <memory>
 #include <vector>
 #include "runtime/runtime.h"
@@ -32,6 +33,11 @@ auto results_of(Runtime& runtime, std::string_view name, size_t n, size_t most, 
   const auto out = std::make_shared<std::vector<Each>>(n, Status(Code::kCancelled));
   fan_out(runtime, name, n, most, [out, step](size_t i) { (*out)[i] = step(i); });
   return std::move(*out);
+}
+
+inline Status first_failure(const std::vector<Status>& results) {
+  const auto failed = std::ranges::find_if_not(results, &Status::ok);
+  return failed == results.end() ? Status() : *failed;
 }
 
 }  // namespace drumlin

@@ -3,34 +3,21 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/text/ascii.h"
 #include "base/text/text.h"
 #include "runtime/clock.h"
 
 namespace drumlin {
 namespace {
 
-bool is_digit(char c) {
-  return c >= '0' && c <= '9';
-}
 bool is_hex(char c) {
   return is_digit(c) || (c >= 'a' && c <= 'f') || (c >= 'A' && c <= 'F');
-}
-bool is_letter(char c) {
-  return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
-}
-
-// Takes the text up to the next `separator`, and that, off the front.
-std::string_view take_part(std::string_view& text, char separator) {
-  const size_t end = std::min(text.find(separator), text.size());
-  const std::string_view part = text.substr(0, end);
-  text.remove_prefix(std::min(end + 1, text.size()));
-  return part;
 }
 
 bool is_ipv4(std::string_view text) {
   if (std::count(text.begin(), text.end(), '.') != 3) return false;
   for (int i = 0; i < 4; ++i) {
-    const std::string_view part = take_part(text, '.');
+    const std::string_view part = take_until(text, '.');
     const auto value = parse_unsigned(part);
     if (!value || *value > 255 || (part.size() > 1 && part.front() == '0')) return false;
   }
@@ -45,7 +32,7 @@ bool is_ipv6(std::string_view text) {
   size_t groups = 0;
   while (!text.empty()) {
     const bool last = text.find(':') == std::string_view::npos;
-    const std::string_view group = take_part(text, ':');
+    const std::string_view group = take_until(text, ':');
     if (last && is_ipv4(group)) {
       groups += 2;
       break;
@@ -71,7 +58,7 @@ bool is_name(std::string_view text) {
   if (text.empty() || text.size() > kNameMax || text.back() == '.') return false;
   std::string_view label;
   while (!text.empty()) {
-    label = take_part(text, '.');
+    label = take_until(text, '.');
     const bool good = std::all_of(label.begin(), label.end(), [](char c) {
       return is_letter(c) || is_digit(c) || c == '-' || c == '_';
     });

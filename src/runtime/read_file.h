@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <span>
 #include <string>
-#include <string_view>
 
 #include "runtime/disk.h"
 #include "runtime/read_again.h"

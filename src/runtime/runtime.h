@@ -8,10 +8,12 @@
 #include <functional>
 #include <optional>
 #include <span>
+#include <string>
 #include <string_view>
 #include <type_traits>
 #include <utility>
 
+#include "base/codec.h"
 #include "base/rng.h"
 #include "base/status.h"
 #include "runtime/chaos.h"
@@ -37,6 +39,12 @@ class Runtime {
   virtual const Rng& random() = 0;
   // For keys, nonces and tokens. From the operating system; seeded in simulation.
   virtual void secure_random(std::span<char> into) = 0;
+  std::string secure_bytes(size_t count) {
+    std::string out(count, '\0');
+    secure_random(out);
+    return out;
+  }
+  uint64_t secure_u64() { return load_le<uint64_t>(secure_bytes(sizeof(uint64_t)).data()); }
 
   // Runs `job` off the reactor and suspends the calling fiber until it has ended. For work that
   // blocks (BlockingDisk) or takes more than ~50 us of CPU: a hop costs 10-15 us. The job owns its

@@ -174,10 +174,6 @@ class Channel {
     }
     return take();
   }
-  std::optional<T> try_receive() {
-    if (items_.empty()) return std::nullopt;
-    return take();
-  }
   void close() {
     closed_ = true;
     senders_.notify_all();

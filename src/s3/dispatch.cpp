@@ -3,6 +3,7 @@
 #include <charconv>
 #include <string>
 
+#include "base/search.h"
 #include "s3/config/acl.h"
 #include "s3/config/encryption.h"
 #include "s3/config/website.h"
@@ -15,11 +16,6 @@
 
 namespace drumlin::s3 {
 namespace {
-
-template <typename Names>
-bool contains(const Names& names, std::string_view name) {
-  return std::find(names.begin(), names.end(), name) != names.end();
-}
 
 bool iequals_prefix(std::string_view text, std::string_view prefix) {
   return text.size() >= prefix.size() && http::iequals(text.substr(0, prefix.size()), prefix);

@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <bit>
-#include <utility>
 
 #include "base/tenant.h"
 #include "salvage/merge.h"

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/codec.h"
+#include "base/search.h"
 #include "shard/keys.h"
 
 namespace drumlin::salvage {
@@ -55,7 +56,7 @@ std::vector<std::string> OldStores::rows_of(const bodies::PieceKey& piece) const
       auto row = store.rows->get(there.encode());
       if (!row.ok() || !*row || !(*row)->value) continue;
       std::string& value = *(*row)->value;
-      if (std::ranges::find(rows, value) == rows.end()) rows.push_back(std::move(value));
+      if (!contains(rows, value)) rows.push_back(std::move(value));
     }
   }
   return rows;

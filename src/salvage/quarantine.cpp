@@ -2,9 +2,9 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <utility>
 
+#include "base/search.h"
 #include "kv/rocksdb/rocksdb.h"
 #include "runtime/read_file.h"
 
@@ -34,7 +34,7 @@ Status move_store(BlockingDisk& disk, const std::vector<std::string>& taken) {
   DRUMLIN_TRY(disk.sync_dir(collected));
   DRUMLIN_TRY(disk.sync_dir(kStoreDirectory));
   std::string name;
-  for (int n = 1; name.empty() || std::ranges::find(taken, name) != taken.end(); ++n)
+  for (int n = 1; name.empty() || contains(taken, name); ++n)
     name = store_path(fmt::format("-{}", n));
   DRUMLIN_TRY(disk.rename(collected, name));
   return disk.sync_dir(kStoreDirectory);
@@ -67,7 +67,7 @@ Result<std::shared_ptr<Quarantine>> Quarantine::open(BlockingDisk& disk, bool se
                                                      std::shared_ptr<const bodies::Values> values) {
   DRUMLIN_ASSIGN(std::vector<std::string> directories,
                  set_aside_stores(disk.list(kStoreDirectory)));
-  if (set_aside || std::ranges::find(directories, store_path(kIncomplete)) != directories.end()) {
+  if (set_aside || contains(directories, store_path(kIncomplete))) {
     DRUMLIN_TRY(move_store(disk, directories));
     DRUMLIN_ASSIGN(directories, set_aside_stores(disk.list(kStoreDirectory)));
   }

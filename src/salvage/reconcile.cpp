@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <set>
-#include <tuple>
 
 #include "salvage/owners.h"
 #include "shard/coding/codec.h"

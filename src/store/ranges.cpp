@@ -15,8 +15,7 @@ namespace drumlin::store {
 constexpr bool is_valid(RangeResult::State state) {
   return state <= RangeResult::State::kFails;
 }
-template <typename A>
-void fields(A& a, RangeResult& v) {
+void fields(auto& a, RangeResult& v) {
   a(v.state, v.deleted, v.page.truncated, v.page.items);
 }
 
@@ -25,8 +24,7 @@ namespace {
 struct StoredRanges {
   std::vector<RangeResult> each;
 };
-template <typename A>
-void fields(A& a, StoredRanges& v) {
+void fields(auto& a, StoredRanges& v) {
   a(v.each);
 }
 

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <utility>
 
+#include "base/text/ascii.h"
 #include "base/text/text.h"
 #include "xml/element.h"
 
@@ -23,8 +24,7 @@ bool skip(std::string_view& text, std::string_view prefix) {
 }
 
 bool begins_name(char c) {
-  return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_' || c == ':' ||
-         (c & 0x80) != 0;
+  return is_letter(c) || c == '_' || c == ':' || (c & 0x80) != 0;
 }
 
 bool continues_name(char c) {

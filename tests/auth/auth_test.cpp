@@ -441,14 +441,12 @@ TEST(Canonical, Dates) {
   }
 }
 
-TEST(Basic, ParsesAndVerifies) {
-  const SecretLookup lookup = single_key({"user", "pass:word"});
-  EXPECT_EQ(verify_basic(make_basic({"user", "pass:word"}), lookup), "user");
-  EXPECT_EQ(verify_basic("bAsIc dXNlcjpwYXNzOndvcmQ=", lookup), "user");
-  EXPECT_FALSE(verify_basic(make_basic({"user", "pass"}), lookup).has_value());
-  EXPECT_FALSE(verify_basic(make_basic({"user", ""}), lookup).has_value());
-  EXPECT_FALSE(verify_basic(make_basic({"", "pass:word"}), lookup).has_value());
-  EXPECT_FALSE(verify_basic(make_basic({"", ""}), single_key({"", ""})).has_value());
+TEST(Basic, Parses) {
+  for (const std::string& header :
+       {make_basic({"user", "pass:word"}), std::string("bAsIc dXNlcjpwYXNzOndvcmQ=")}) {
+    EXPECT_EQ(parse_basic(header).value().access_key, "user");
+    EXPECT_EQ(parse_basic(header).value().secret_key, "pass:word");
+  }
   for (const char* bad : {"", "Basic", "Basic ", "Bearer dXNlcjp4", "Basic dXNlcg==", "Basic !!!!",
                           "Basic dXNlcjp4 x"}) {
     EXPECT_FALSE(parse_basic(bad).has_value()) << bad;

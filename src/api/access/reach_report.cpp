@@ -9,6 +9,7 @@
 #include "api/admin/user_details.h"
 #include "auth/reach/outline.h"
 #include "auth/reach/reach.h"
+#include "base/search.h"
 #include "base/tenant.h"
 #include "base/text/utc.h"
 #include "shard/buckets/namespaces.h"
@@ -69,10 +70,9 @@ class PolicyOrigins {
   }
 
   const PolicyOrigin* find(const auth::UserPolicy& policy) const {
-    const auto found = std::find_if(all_.begin(), all_.end(), [&](const PolicyOrigin& each) {
+    return find_or_null(all_, [&](const PolicyOrigin& each) {
       return &each.policy->statements() == &policy.statements();
     });
-    return found == all_.end() ? nullptr : &*found;
   }
 
  private:

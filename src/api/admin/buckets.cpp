@@ -10,7 +10,6 @@
 #include "base/text/text.h"
 #include "base/text/uri.h"
 #include "base/text/utc.h"
-#include "observe/log.h"
 
 namespace drumlin::api {
 namespace {

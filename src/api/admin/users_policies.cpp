@@ -9,6 +9,7 @@
 #include "api/answers.h"
 #include "api/json_reader.h"
 #include "auth/policy/user_policy.h"
+#include "base/search.h"
 #include "base/text/group_name.h"
 #include "base/text/text.h"
 #include "base/text/utc.h"
@@ -20,9 +21,7 @@ namespace json = boost::json;
 
 const auth::BuiltInPolicy* built_in(std::string_view name) {
   const auto& all = auth::built_in_policies();
-  const auto found = std::find_if(
-      all.begin(), all.end(), [&](const auto& each) { return each.name == without_tenant(name); });
-  return found == all.end() ? nullptr : &*found;
+  return find_named(all, without_tenant(name));
 }
 
 // A built-in policy is stored as an ordinary one when it is first attached.

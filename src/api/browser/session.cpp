@@ -217,8 +217,7 @@ Result<Response> begin_sign_in(const AdminCall& call) {
   oidc::Client* const providers = call.services.authenticator.providers();
   if (providers == nullptr || std::ranges::count(providers->for_browsers(), call.names[0]) == 0)
     return Status(Code::kNotFound, "oidc.providers has no provider of this name with a client_id");
-  std::string random(kSignInRandomBytes, '\0');
-  call.services.runtime.secure_random(random);
+  const std::string random = call.services.runtime.secure_bytes(kSignInRandomBytes);
   const std::string cookie = call.names[0] + "." + base64url_encode(random);
   const auto url = providers->authorization_url(
       call.services.runtime,

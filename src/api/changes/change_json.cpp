@@ -1,7 +1,6 @@
 #include "api/changes/change_json.h"
 
 #include <array>
-#include <string>
 #include <utility>
 
 #include "base/text/utc.h"

@@ -13,6 +13,7 @@
 #include "api/changes/change_page.h"
 #include "api/changes/change_values.h"
 #include "api/changes/watch_stream.h"
+#include "base/search.h"
 #include "base/text/duration.h"
 #include "base/text/text.h"
 #include "base/text/uri.h"
@@ -125,9 +126,7 @@ Status translate_for_feed(const KvCall& call, const Subscription& subscription, 
 }
 
 bool wanted(const Subscription& subscription, const feed::Change& change) {
-  return subscription.kinds.empty() ||
-         std::find(subscription.kinds.begin(), subscription.kinds.end(), change.event->what) !=
-             subscription.kinds.end();
+  return subscription.kinds.empty() || contains(subscription.kinds, change.event->what);
 }
 
 bool is_transient(const Status& failure) {

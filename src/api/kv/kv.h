@@ -7,7 +7,6 @@
 #pragma once
 
 #include <cstddef>
-#include <string>
 #include <string_view>
 #include <vector>
 
@@ -16,11 +15,9 @@
 #include "api/changes/watchers.h"
 #include "api/routes.h"
 #include "auth/credentials.h"
-#include "http/exchange.h"
 #include "observe/observer.h"
 #include "observe/request_metrics.h"
 #include "runtime/runtime.h"
-#include "store/store.h"
 
 namespace drumlin::api {
 

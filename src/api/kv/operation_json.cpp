@@ -10,6 +10,7 @@
 #include "api/kv/key_page.h"
 #include "base/codec.h"
 #include "base/hash/digest.h"
+#include "base/text/ascii.h"
 #include "base/text/decimal.h"
 #include "base/text/duration.h"
 #include "base/text/text.h"
@@ -167,8 +168,7 @@ Status parse_metadata(const json::object& metadata, store::Operation& out) {
   for (const auto& [field, value] : metadata) {
     std::string name(field);
     const bool sound = !name.empty() && std::all_of(name.begin(), name.end(), [](char c) {
-      return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
-             c == '-' || c == '_' || c == '.';
+      return is_alphanumeric(c) || c == '-' || c == '_' || c == '.';
     });
     if (!sound)
       return wrong("the name " + api::quoted(name) + " in \"metadata\" cannot be a header");

@@ -15,7 +15,6 @@
 #include "base/text/utc.h"
 #include "http/conditions.h"
 #include "http/date.h"
-#include "observe/log.h"
 #include "store/request_digest.h"
 
 namespace drumlin::api {

@@ -6,6 +6,7 @@
 
 #include "auth/canonical.h"
 #include "base/hash/digest.h"
+#include "base/search.h"
 #include "base/text/text.h"
 
 namespace drumlin::auth {
@@ -85,9 +86,7 @@ const PolicyCondition::Operator* PolicyCondition::find_operator(std::string_view
       Operator{"NotIpAddress", Test::kAddress, true},
       Operator{"Null", Test::kNull},
   };
-  const auto it = std::find_if(kOperators.begin(), kOperators.end(),
-                               [&](const Operator& each) { return each.name == name; });
-  return it == kOperators.end() ? nullptr : &*it;
+  return find_named(kOperators, name);
 }
 
 Result<PolicyCondition::Value> PolicyCondition::parse_value(const Operator& op,

@@ -57,6 +57,13 @@ struct PolicyActionRow {
 inline constexpr size_t kMaxPolicyActions = 128;
 using PolicyActions = std::bitset<kMaxPolicyActions>;  // by index in the table
 std::span<const PolicyActionRow> policy_actions();
+bool any_action(const PolicyActions& actions, const auto& fits) {
+  const auto table = policy_actions();
+  for (size_t i = 0; i < table.size(); ++i) {
+    if (actions[i] && fits(table[i])) return true;
+  }
+  return false;
+}
 // Returns the index in the table, or 0 (the row for all other actions) if it is not there.
 size_t policy_action(std::string_view name);
 

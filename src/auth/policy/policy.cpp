@@ -7,6 +7,7 @@
 #include "auth/policy/json.h"
 #include "auth/policy/statement.h"
 #include "auth/policy/warnings.h"
+#include "base/search.h"
 
 namespace drumlin::auth {
 namespace {
@@ -19,7 +20,7 @@ Status malformed_policy(std::string message) {
 Status check_members(const PolicyJson& json, std::initializer_list<std::string_view> known) {
   for (size_t i = 0; i < json.names.size(); ++i) {
     const std::string& name = json.names[i];
-    if (std::find(known.begin(), known.end(), name) == known.end()) {
+    if (!contains(known, name)) {
       return malformed_policy("Unknown field " + name);
     }
     if (json.find(name) != &json.items[i]) {

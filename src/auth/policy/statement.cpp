@@ -7,6 +7,7 @@
 #include "auth/canonical.h"
 #include "auth/policy/arn.h"
 #include "auth/policy/warnings.h"
+#include "base/search.h"
 #include "base/text/role_name.h"
 #include "base/text/text.h"
 
@@ -31,12 +32,6 @@ Status bad_syntax() {
   return malformed_statement("Invalid policy syntax.");
 }
 
-bool is_canonical_id(std::string_view text) {
-  return text.size() == 64 && std::all_of(text.begin(), text.end(), [](char c) {
-           return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'f');
-         });
-}
-
 // A string or a list of strings. Numbers and Booleans are accepted only with `scalars`.
 Result<std::vector<std::string>> texts_of(const Json& json, bool scalars) {
   const auto fits = [&](const Json& each) {
@@ -58,7 +53,7 @@ Result<std::vector<std::string>> texts_of(const Json& json, bool scalars) {
 bool add_principal(std::string_view kind, const std::string& text, PolicyPrincipals& out) {
   if (kind == "AWS") return out.add(text);
   if (kind == "CanonicalUser") {
-    if (!is_canonical_id(text)) return false;
+    if (!is_hex_digest(text)) return false;
     out.ids.push_back(text);
     return true;
   }
@@ -119,15 +114,6 @@ PolicyActions matching_actions(std::string_view text) {
   for (size_t i = 0; i < table.size(); ++i)
     out[i] = pattern->match(table[i].name, nobody) == PolicyMatch::kYes;
   return out;
-}
-
-template <typename Fits>
-bool any_action(const PolicyActions& actions, Fits fits) {
-  const auto table = policy_actions();
-  for (size_t i = 0; i < table.size(); ++i) {
-    if (actions[i] && fits(table[i])) return true;
-  }
-  return false;
 }
 
 bool acts_on(const PolicyActionRow& row, PolicyTarget target) {
@@ -430,7 +416,7 @@ bool PolicyPrincipals::add(std::string_view text) {
   std::string_view owner = text;  // alone, it stands for its root
   std::string_view who = "root";
   if (is_arn) std::tie(owner, who) = cut(text.substr(kArnOfIam.size()), ':');
-  if (who == "root" && is_canonical_id(owner)) {
+  if (who == "root" && is_hex_digest(owner)) {
     ids.emplace_back(owner);
     return true;
   }
@@ -458,7 +444,7 @@ bool PolicyPrincipals::include(const PolicyCaller& caller, bool restricts) const
   const bool named = caller.kind == PolicyCaller::Kind::kRoot
                          ? root
                          : (account && restricts) || std::ranges::any_of(users, is_caller);
-  return named || std::find(ids.begin(), ids.end(), caller.id) != ids.end();  // none is empty
+  return named || contains(ids, caller.id);  // none is empty
 }
 
 PolicyMatch PolicyResource::match(std::string_view name, const PolicyContext& context) const {

@@ -7,6 +7,7 @@
 #include <string>
 
 #include "auth/canonical.h"
+#include "base/text/ascii.h"
 #include "base/text/text.h"
 #include "base/text/uri.h"
 
@@ -161,8 +162,7 @@ std::optional<double> policy_number(std::string_view text) {
 }
 
 std::optional<double> policy_date(std::string_view text) {
-  const bool digits =
-      std::all_of(text.begin(), text.end(), [](char c) { return c >= '0' && c <= '9'; });
+  const bool digits = std::all_of(text.begin(), text.end(), is_digit);
   return digits && text.size() > 4 ? policy_number(text) : iso_date(text);
 }
 

@@ -50,15 +50,6 @@ bool can_match(const PolicyActionRow& action, const PolicyResource& resource) {
   return true;
 }
 
-template <typename Test>
-bool has_action(const PolicyActions& actions, const Test& test) {
-  const auto table = policy_actions();
-  for (size_t i = 0; i < table.size(); ++i) {
-    if (actions[i] && test(table[i])) return true;
-  }
-  return false;
-}
-
 void check_resources(const PolicyJson& json, const std::vector<PolicyActions>& actions,
                      PolicyStatement& statement) {
   const size_t known = statement.warnings.size();
@@ -78,7 +69,7 @@ void check_resources(const PolicyJson& json, const std::vector<PolicyActions>& a
                                [&](const PolicyResource& each) { return can_match(action, each); });
   };
   for (size_t i = 0; i < texts.size(); ++i) {
-    if (actions[i].none() || has_action(actions[i], fits)) continue;
+    if (actions[i].none() || any_action(actions[i], fits)) continue;
     if (texts[i] == "*" && statement.identity && statement.identity->names_targets()) continue;
     statement.warnings.push_back(
         "the action " + quoted_for_warning(texts[i]) +
@@ -89,7 +80,7 @@ void check_resources(const PolicyJson& json, const std::vector<PolicyActions>& a
 
 void check_conditions(PolicyStatement& statement) {
   const PolicyContext without_values{PolicyCaller()};
-  const bool lists = has_action(statement.actions, [](const PolicyActionRow& each) {
+  const bool lists = any_action(statement.actions, [](const PolicyActionRow& each) {
     return (each.takes & kKeysOfLists) != 0;
   });
   for (const PolicyCondition& condition : statement.conditions) {

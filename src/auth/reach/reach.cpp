@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "auth/policy/statement.h"
+#include "base/search.h"
 #include "base/tenant.h"
 #include "base/text/role_name.h"
 #include "base/text/uri.h"
@@ -190,7 +191,7 @@ std::vector<std::string_view> kinds_of_access(const PolicyActions& actions) {
   }
   std::vector<std::string_view> out;
   for (const std::string_view kind : kKindsOfAccess) {
-    if (std::find(found.begin(), found.end(), kind) != found.end()) out.push_back(kind);
+    if (contains(found, kind)) out.push_back(kind);
   }
   return out;
 }

@@ -18,7 +18,7 @@
 // An added field is written only where its value is not the default, so a value without any has the
 // bytes of the first release, and no reader or stored row cares that the field exists. To add one:
 //
-//   template <typename A> void fields(A& a, Thing& v) {
+//   void fields(auto& a, Thing& v) {
 //     a(v.old, v.older);             // frozen for ever
 //     a.added(1, v.fresh);           // a reader that does not know number 1 ignores it
 //     a.required(128, "lock", v.x);  // such a reader refuses the whole value, and names the field

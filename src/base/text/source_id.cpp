@@ -1,4 +1,5 @@
 #include "base/text/source_id.h"
+#include "base/text/ascii.h"
 
 #include <algorithm>
 
@@ -11,8 +12,7 @@ bool is_source_id(std::string_view text) {
     return place == '-' ? c == '-' : (c >= '0' && c <= '9') || (c >= 'a' && c <= 'f');
   };
   const auto of_amazon = [](char c) {
-    return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '.' ||
-           c == '_' || c == '-';
+    return is_alphanumeric(c) || c == '.' || c == '_' || c == '-';
   };
   return std::ranges::equal(text, kUuid, in_uuid) ||
          (text.size() == kAmazonBytes && std::ranges::all_of(text, of_amazon));

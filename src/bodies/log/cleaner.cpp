@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/flag_lock.h"
+#include "base/search.h"
 
 namespace drumlin::bodies {
 namespace {
@@ -167,7 +168,7 @@ Status Cleaner::look(Values::Rows& rows) {
   skipped_old_ = protecting && segments_.newest_old() != 0;
   std::erase_if(to_look_at_, [&](uint32_t number) {
     if (protecting && number <= segments_.newest_old()) return false;
-    if (std::ranges::find(growing, number) != growing.end()) return false;
+    if (contains(growing, number)) return false;
     const auto live = summaries_.live_bytes(number);
     if (live > 0U && is_young(number)) {
       skipped_young_ = true;

@@ -16,24 +16,16 @@ class DirectoryMedium final : public backup::Medium {
       : runtime_(runtime), path_(path.ends_with('/') ? path : path + "/") {}
 
   Status create(const std::string& name, std::string_view bytes) override {
-    Status out;
-    runtime_.offload([&] { out = host::publish_file(path_ + name, bytes); });
-    return out;
+    return runtime_.offload([&] { return host::publish_file(path_ + name, bytes); });
   }
   Result<std::string> read(const std::string& name, uint64_t offset, uint64_t size) override {
-    Result<std::string> out = Status(Code::kCancelled);
-    runtime_.offload([&] { out = host::read_file_range(path_ + name, offset, size); });
-    return out;
+    return runtime_.offload([&] { return host::read_file_range(path_ + name, offset, size); });
   }
   Status replace(const std::string& name, std::string_view bytes) override {
-    Status out;
-    runtime_.offload([&] { out = host::replace_file(path_ + name, bytes); });
-    return out;
+    return runtime_.offload([&] { return host::replace_file(path_ + name, bytes); });
   }
   Status remove(const std::string& name) override {
-    Status out;
-    runtime_.offload([&] { out = host::remove_file(path_ + name); });
-    return out;
+    return runtime_.offload([&] { return host::remove_file(path_ + name); });
   }
   Result<std::vector<Entry>> list(const std::string& prefix) override {
     const std::string directory = prefix.substr(0, prefix.rfind('/') + 1);

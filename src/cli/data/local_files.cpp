@@ -28,9 +28,7 @@ class OffloadedFile final : public transfer::LocalFile {
 
  private:
   Status offload(const std::function<Status()>& call) {
-    Status status;
-    runtime_.offload([&] { status = call(); });
-    return status;
+    return runtime_.offload([&] { return call(); });
   }
 
   Runtime& runtime_;

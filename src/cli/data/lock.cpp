@@ -82,8 +82,7 @@ class LockRun {
 
 void LockRun::receive_signals() {
   while (!done_) {
-    int signal = 0;
-    runtime_.offload([&] { signal = signals_.next(); });
+    const int signal = runtime_.offload([&] { return signals_.next(); });
     if (signal != 0 && child_ != nullptr) child_->send_signal(signal);
     if (signal != 0 && child_ == nullptr) signal_ = signal;
     changed_.notify_all();

@@ -19,9 +19,7 @@ constexpr Duration kLongestLockWait = 30s;
 constexpr Duration kLockWaitAnswerTime = 15s;  // after the wait
 
 std::string unique_holder_name(Runtime& runtime) {
-  std::array<char, 12> random{};
-  runtime.secure_random(random);
-  return host::host_name() + " " + hex(std::string_view(random.data(), random.size()));
+  return host::host_name() + " " + hex(runtime.secure_bytes(12));
 }
 
 }  // namespace

@@ -5,6 +5,7 @@
 #include <functional>
 
 #include "base/check.h"
+#include "base/text/text.h"
 
 namespace drumlin::cli {
 namespace {
@@ -16,15 +17,6 @@ void walk(const Command& command, const std::string& path, const Visit& visit) {
   visit(path, command);
   for (const Command& sub : command.commands)
     walk(sub, path + " " + sub.name, visit);
-}
-
-std::string joined(const std::vector<std::string>& words, std::string_view between) {
-  std::string out;
-  for (const std::string& word : words) {
-    if (!out.empty()) out += between;
-    out += word;
-  }
-  return out;
 }
 
 // Escapes text for single quotes. All three shells end them at ' and accept \' outside; fish also
@@ -64,7 +56,7 @@ std::string deeper(const Command& root) {
   walk(root, root.name, [&](const std::string& path, const Command& command) {
     if (&command != &root) paths.push_back(in_quotes(path));
   });
-  return joined(paths, " | ");
+  return join(paths, " | ");
 }
 
 // -- bash: `words`, `files`, ... are functions of the script that fill COMPREPLY.
@@ -81,7 +73,7 @@ std::string bash_value(const Flag& flag) {
     case Value::kSetting:
       return "_drumlin_settings";
     case Value::kOneOf:
-      return "_drumlin_words " + in_quotes(joined(flag.choices, " "));
+      return "_drumlin_words " + in_quotes(join(flag.choices, " "));
   }
   DRUMLIN_UNREACHABLE("value of a flag");
 }
@@ -115,7 +107,7 @@ _drumlin() {
 std::string bash(const Command& root, const std::vector<std::string>& settings) {
   std::string out(kBashHead);
   out += fmt::format("      {}) at+=\" ${{COMP_WORDS[i]}}\" ;;\n    esac\n  done\n", deeper(root));
-  out += "  local settings=" + in_quotes(joined(settings, "= ") + "=") + "\n";
+  out += "  local settings=" + in_quotes(join(settings, "= ") + "=") + "\n";
   out += "  case \"$at $before\" in\n";
   walk(root, root.name, [&](const std::string& path, const Command& command) {
     for (const Flag& flag : command.flags) {
@@ -136,10 +128,10 @@ std::string bash(const Command& root, const std::vector<std::string>& settings) 
     for (const Flag& flag : command.flags) {
       if (flag.name.empty()) behind = bash_value(flag);
     }
-    const std::string flags = in_quotes(joined(flags_of(command), " "));
+    const std::string flags = in_quotes(join(flags_of(command), " "));
     out += fmt::format("    {})\n      if [[ $current == -* ]]; then _drumlin_words {}\n",
                        in_quotes(path), flags);
-    if (!words.empty()) behind = "_drumlin_words " + in_quotes(joined(words, " "));
+    if (!words.empty()) behind = "_drumlin_words " + in_quotes(join(words, " "));
     out +=
         fmt::format("      else {}; fi ;;\n", behind.empty() ? "_drumlin_words " + flags : behind);
   });
@@ -160,7 +152,7 @@ std::string zsh_value(const Flag& flag) {
     case Value::kSetting:
       return "compadd -S = -- $settings";
     case Value::kOneOf:
-      return "compadd -- " + joined(flag.choices, " ");
+      return "compadd -- " + join(flag.choices, " ");
   }
   DRUMLIN_UNREACHABLE("value of a flag");
 }
@@ -177,7 +169,7 @@ _drumlin() {
 std::string zsh(const Command& root, const std::vector<std::string>& settings) {
   std::string out(kZshHead);
   out += fmt::format("      ({}) at+=\" ${{words[i]}}\" ;;\n    esac\n  done\n", deeper(root));
-  out += "  settings=(" + joined(settings, " ") + ")\n  case \"$at ${words[CURRENT - 1]}\" in\n";
+  out += "  settings=(" + join(settings, " ") + ")\n  case \"$at ${words[CURRENT - 1]}\" in\n";
   walk(root, root.name, [&](const std::string& path, const Command& command) {
     for (const Flag& flag : command.flags) {
       if (flag.name.empty() || flag.value == Value::kNone) continue;
@@ -226,9 +218,9 @@ std::string fish_value(const Flag& flag, const std::vector<std::string>& setting
     case Value::kDirectory:
       return " -x -a '(__fish_complete_directories)'";
     case Value::kSetting:
-      return " -x -a " + in_quotes(joined(settings, "= ") + "=", true);
+      return " -x -a " + in_quotes(join(settings, "= ") + "=", true);
     case Value::kOneOf:
-      return " -x -a " + in_quotes(joined(flag.choices, " "), true);
+      return " -x -a " + in_quotes(join(flag.choices, " "), true);
   }
   DRUMLIN_UNREACHABLE("value of a flag");
 }
@@ -249,7 +241,7 @@ std::string fish(const Command& root, const std::vector<std::string>& settings) 
     if (&command != &root) paths.push_back(in_quotes(path, true));
   });
   std::string out(kFishHead);
-  out += joined(paths, " ") +
+  out += join(paths, " ") +
          "\n                set at \"$at $word\"\n        end\n    end\n"
          "    test \"$at\" = \"$argv\"\nend\ncomplete -c drumlin -f\n";
   walk(root, root.name, [&](const std::string& path, const Command& command) {

@@ -9,6 +9,7 @@
 
 #include "base/hash/aead.h"
 #include "base/hash/digest.h"
+#include "base/text/ascii.h"
 #include "base/text/text.h"
 #include "encryption/transit/token_expiry.h"
 #include "http/client.h"
@@ -36,9 +37,7 @@ bool is_printable_word(std::string_view text) {
 
 // Names come from clients and become part of a path, which they must not be able to leave.
 bool is_key_name(std::string_view name) {
-  const auto word = [](char c) {
-    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '_';
-  };
+  const auto word = [](char c) { return is_alphanumeric(c) || c == '_'; };
   return !name.empty() && name.size() <= kMaxNameBytes && word(name.front()) && word(name.back()) &&
          std::all_of(name.begin(), name.end(),
                      [&](char c) { return word(c) || c == '-' || c == '.'; });

@@ -1,4 +1,5 @@
 #include "host/files/mounts.h"
+#include "base/search.h"
 
 #include <mntent.h>
 
@@ -39,7 +40,7 @@ std::string missing_mount(const std::string& path, const char* fstab, const char
   for (const std::string& place : mount_points(fstab)) {
     if (whole.starts_with(place + "/") && place.size() > deepest.size()) deepest = place;
   }
-  const bool there = std::find(mounted.begin(), mounted.end(), deepest) != mounted.end();
+  const bool there = contains(mounted, deepest);
   return there ? std::string() : deepest;
 }
 

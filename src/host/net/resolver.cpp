@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/search.h"
 #include "host/error.h"
 #include "host/fd.h"
 #include "host/mutex.h"
@@ -143,7 +144,7 @@ Result<std::vector<std::string>> look_up(const std::string& name) {
     address.length = std::min<socklen_t>(item->ai_addrlen, sizeof address.storage);
     std::memcpy(&address.storage, item->ai_addr, address.length);
     std::string host = to_endpoint(address).host;
-    if (!host.empty() && std::find(out.begin(), out.end(), host) == out.end()) {
+    if (!host.empty() && !contains(out, host)) {
       out.push_back(std::move(host));
     }
   }

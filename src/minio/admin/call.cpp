@@ -16,12 +16,6 @@ std::string AdminCall::parameter(std::string_view name) const {
   return {};
 }
 
-std::string AdminCall::random(size_t bytes) const {
-  std::string out(bytes, '\0');
-  runtime.secure_random(out);
-  return out;
-}
-
 Result<std::string> AdminCall::stored_name(std::string_view name) const {
   if (shard::valid_user_name(name)) return name_in_tenant(tenant(), name);
   return Status(Code::kInvalidArgument,

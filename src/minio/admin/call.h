@@ -38,7 +38,6 @@ struct AdminCall {
 
   Status refuse(AdminError as, std::string message);
   std::string parameter(std::string_view name) const;  // empty if it is absent
-  std::string random(size_t bytes) const;
   Instant deadline() const { return after(runtime.clock(), shared.request_timeout); }
 
   // These two yield.
@@ -57,9 +56,5 @@ struct AdminCall {
   Result<const shard::UserRecord*> find_user(std::string_view name);
   Result<const shard::GroupRecord*> find_group(std::string_view name);
 };
-
-inline bool lists_name(const std::vector<std::string>& names, std::string_view name) {
-  return std::find(names.begin(), names.end(), name) != names.end();
-}
 
 }  // namespace drumlin::minio

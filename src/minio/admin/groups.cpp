@@ -1,6 +1,7 @@
 // `mc admin group`.
 #include <boost/json.hpp>
 
+#include "base/search.h"
 #include "base/text/group_name.h"
 #include "minio/admin/policies.h"
 #include "minio/admin/requests.h"
@@ -28,7 +29,7 @@ Result<std::string> update_members(AdminCall& call) {
   for (const std::string& name : request.members) {
     DRUMLIN_ASSIGN(const shard::UserRecord* const user, call.find_user(name));
     call.subjects.push_back("user " + user->name);
-    if (lists_name(user->groups, group) != request.remove) continue;
+    if (contains(user->groups, group) != request.remove) continue;
     if (!request.remove && user->groups.size() >= shard::kMaxGroupsOfUser)
       return Status(Code::kTooLarge, "user \"" + name + "\" is in as many groups as it may be");
     members.push_back(user);
@@ -59,7 +60,7 @@ Result<std::string> show_group(AdminCall& call) {
   DRUMLIN_ASSIGN(const shard::GroupRecord* const group, call.find_group(call.parameter("group")));
   json::array members;
   for (const shard::UserRecord& user : call.table->users()) {
-    if (lists_name(user.groups, group->name)) members.emplace_back(without_tenant(user.name));
+    if (contains(user.groups, group->name)) members.emplace_back(without_tenant(user.name));
   }
   return json::serialize(json::object{{"name", name_of_group(group->name)},
                                       {"status", "enabled"},

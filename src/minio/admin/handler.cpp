@@ -198,14 +198,14 @@ Result<std::string> AdminHandler::perform(const AdminRoute& route, AdminCall& ca
     DRUMLIN_ASSIGN(key, derive_key(signer, std::move(parameters)));
     DRUMLIN_ASSIGN(call.body, decrypt_body(key, call.body));
   } else if (route.is(AdminRoute::kEncryptedResponse)) {
-    DRUMLIN_ASSIGN(key, derive_key(signer, {call.random(kSaltBytes)}));
+    DRUMLIN_ASSIGN(key, derive_key(signer, {call.runtime.secure_bytes(kSaltBytes)}));
   }
   if (!route.is(AdminRoute::kWithoutUsers)) {
     DRUMLIN_ASSIGN(call.table, call.ask(store::GetUsers{/*now=*/true}));
   }
   DRUMLIN_ASSIGN(std::string body, route.function(call));
   if (!route.is(AdminRoute::kEncryptedResponse)) return body;
-  const std::string nonce = call.random(kStreamNonceBytes);
+  const std::string nonce = call.runtime.secure_bytes(kStreamNonceBytes);
   runtime_.offload([&] { body = encrypt_body(key, nonce, body); });
   return body;
 }

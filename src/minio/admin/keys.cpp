@@ -202,7 +202,8 @@ Result<shard::CreateKey> create_with_user(const AdminCall& call, const std::stri
 
 Result<std::string> add_key(AdminCall& call) {
   DRUMLIN_ASSIGN(KeyRequest request, parse_key_request(call.body));
-  const auth::Credentials random = auth::new_key(call.random(auth::kNewKeyRandomBytes));
+  const auth::Credentials random =
+      auth::new_key(call.runtime.secure_bytes(auth::kNewKeyRandomBytes));
   const std::string key = request.access_key.empty() ? random.access_key : request.access_key;
   if (request.fields.secret_key.empty()) request.fields.secret_key = random.secret_key;
   DRUMLIN_TRY(check_key(call, key, request.fields.secret_key));

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "auth/policy/user_policy.h"
+#include "base/search.h"
 #include "base/text/text.h"
 #include "base/text/utc.h"
 #include "minio/admin/requests.h"
@@ -130,7 +131,7 @@ Result<std::vector<std::string>> missing_policies(AdminCall& call, const PolicyH
   std::vector<std::string> out;
   for (const std::string& name : names) {
     DRUMLIN_ASSIGN(std::string stored, existing_policy(call, name));
-    if (!lists_name(holder.policies, stored) && !lists_name(out, stored))
+    if (!contains(holder.policies, stored) && !contains(out, stored))
       out.push_back(std::move(stored));
   }
   if (holder.policies.size() + out.size() <= shard::kMaxPoliciesOfOne) return out;
@@ -152,7 +153,7 @@ Status detach_all(AdminCall& call, const PolicyHolder& holder,
                   const std::vector<std::string>& stored) {
   if (stored.empty()) return {};
   for (const shard::UserRecord& user : call.table->users()) {
-    if (holder.is_group ? lists_name(user.groups, holder.name) : user.name == holder.name)
+    if (holder.is_group ? contains(user.groups, holder.name) : user.name == holder.name)
       DRUMLIN_TRY(prevent_default_rights(call, user));
   }
   for (const std::string& policy : stored) {
@@ -254,7 +255,7 @@ Status attach_all_rights(AdminCall& call, const std::string& user) {
 Status prevent_default_rights(const AdminCall& call, const shard::UserRecord& user) {
   // Users of single sign-on have no default rights.
   const bool needed = !call.table->rights_of(user).policies.empty() && user.identity.empty() &&
-                      !lists_name(user.policies, name_in_tenant(call.tenant(), kNoRights));
+                      !contains(user.policies, name_in_tenant(call.tenant(), kNoRights));
   return needed ? attach_no_rights(call, user.name) : Status();
 }
 
@@ -323,7 +324,7 @@ Result<std::string> detach_policies(AdminCall& call) {
   DRUMLIN_ASSIGN(const PolicyHolder holder, find_holder(call, request.holder, request.of_group));
   std::vector<std::string> removed = holder.policies;
   std::erase_if(removed, [&](const std::string& each) {
-    return shown_policy(each).empty() || !lists_name(request.policies, shown_policy(each));
+    return shown_policy(each).empty() || !contains(request.policies, shown_policy(each));
   });
   DRUMLIN_TRY(detach_all(call, holder, removed));
   return report_attachment(call, "policiesDetached", removed);

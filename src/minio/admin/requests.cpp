@@ -4,8 +4,8 @@
 #include <boost/json.hpp>
 #include <initializer_list>
 #include <set>
-#include <utility>
 
+#include "base/search.h"
 #include "base/text/uri.h"
 #include "base/text/utc.h"
 
@@ -42,7 +42,7 @@ class BodyFields {
     for (const json::key_value_pair& field : whole.get_object()) {
       if (is_unset(field.value())) continue;
       const std::string_view name = field.key();
-      if (std::ranges::find(known, name) == known.end()) return unsupported_field(name);
+      if (!contains(known, name)) return unsupported_field(name);
       out.fields_[name] = field.value();
     }
     return out;

@@ -276,9 +276,7 @@ Result<std::string> ClusterAdmin::on(const api::ChangeCluster& request) const {
 }
 
 Result<std::string> ClusterAdmin::on(const api::CreateToken& request) const {
-  std::array<char, sizeof(uint64_t)> drawn{};
-  runtime.secure_random(drawn);
-  const uint64_t id = load_le<uint64_t>(drawn.data()) | 1U;
+  const uint64_t id = runtime.secure_u64() | 1U;
   const WallTime now = replicas.clocks()->now().time;
   const Duration lifetime = std::chrono::seconds(request.lifetime_s);
   DRUMLIN_TRY(

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <set>
 
+#include "base/text/text.h"
 #include "placement/survival.h"
 #include "replica/copies/sole_copies.h"
 #include "store/usage.h"
@@ -17,12 +18,8 @@ constexpr size_t kNamedInCosts = 5;
 // A command must not wait long for the figures, least of all while shards are down.
 constexpr Duration kCostUsageTimeout = 2s;
 
-std::string count_of(uint64_t number, std::string_view noun) {
-  return fmt::format("{} {}{}", number, noun, number == 1 ? "" : "s");
-}
-
 std::string failures_of(size_t number, std::string_view noun) {
-  return number == 0 ? fmt::format("no {}", noun) : count_of(number, noun);
+  return number == 0 ? fmt::format("no {}", noun) : with_noun(number, noun);
 }
 
 std::string first_names(const std::set<std::string>& names) {
@@ -46,7 +43,7 @@ std::string stored_objects(const Costs& parts) {
       buckets += row.objects > 0 ? 1 : 0;
     }
   }
-  return fmt::format("{} in {}", count_of(objects, "object"), count_of(buckets, "bucket"));
+  return fmt::format("{} in {}", with_noun(objects, "object"), with_noun(buckets, "bucket"));
 }
 
 bool has_fragments(const Costs& parts, const drives::DrivePtr& drive) {
@@ -69,7 +66,7 @@ std::string coded_bodies_at_risk(const Costs& parts, const drives::DrivePtr& dri
   if ((bodies == 0 && report.shards >= shards) || !has_fragments(parts, drive)) return {};
   if (bodies == 0) {
     return fmt::format("{} have not counted their fragments, and may need those on this drive.",
-                       count_of(shards - report.shards, "shard"));
+                       with_noun(shards - report.shards, "shard"));
   }
   return fmt::format("{} coded bodies {}, and may be lost without this drive{}.", bodies,
                      drive->usable() ? "lack fragments already" : "have too few fragments",
@@ -115,14 +112,14 @@ std::vector<std::string> Costs::of_giving_up(const drives::DrivePtr& drive) cons
     for (const std::string& name : sole->objects)
       buckets.insert(name.substr(0, name.find_first_of("/,")));
     out.push_back(fmt::format("No other drive or node confirms a copy of {} in {}: {}.",
-                              count_of(sole->objects.size(), "object"),
-                              count_of(buckets.size(), "bucket"), first_names(sole->objects)));
+                              with_noun(sole->objects.size(), "object"),
+                              with_noun(buckets.size(), "bucket"), first_names(sole->objects)));
   }
   if (sole->other_shards > 0) {
     out.push_back(fmt::format(
         "The drive may have the only copies of objects in {} of other nodes, which lack bodies or "
         "do not answer.",
-        count_of(sole->other_shards, "shard")));
+        with_noun(sole->other_shards, "shard")));
   }
   if (std::string coded = coded_bodies_at_risk(*this, drive); !coded.empty())
     out.push_back(std::move(coded));

@@ -10,20 +10,6 @@ namespace {
 
 namespace json = boost::json;
 
-std::string_view role_name(raft::Role role) {
-  switch (role) {
-    case raft::Role::kFollower:
-      return "follower";
-    case raft::Role::kPreCandidate:
-      return "pre-candidate";
-    case raft::Role::kCandidate:
-      return "candidate";
-    case raft::Role::kLeader:
-      return "leader";
-  }
-  DRUMLIN_UNREACHABLE("role");
-}
-
 json::array members_json(const StatusPage& parts) {
   json::array out;
   for (const Member& member : parts.config.members) {
@@ -43,7 +29,7 @@ json::array shards_json(const StatusPage& parts) {
   json::array out;
   for (const replica::ShardStatus& shard : parts.replicas.status()) {
     json::object row{{"shard", shard.shard},
-                     {"role", role_name(shard.role)},
+                     {"role", raft::to_string(shard.role)},
                      {"leader", shard.leader.value()},
                      {"term", shard.term.value()},
                      {"commit", shard.commit.value()},

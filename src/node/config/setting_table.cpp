@@ -11,7 +11,6 @@
 #include "rpc/peer.h"
 #include "rpc/server.h"
 #include "s3/settings.h"
-#include "wal/wal.h"
 
 namespace drumlin::node {
 namespace {

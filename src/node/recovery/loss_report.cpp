@@ -7,6 +7,7 @@
 #include <map>
 #include <set>
 
+#include "base/text/text.h"
 #include "base/text/utc.h"
 #include "shard/buckets/namespaces.h"
 #include "shard/placement.h"
@@ -16,10 +17,6 @@ namespace drumlin::node {
 namespace {
 
 using placement::ShardRestart;
-
-std::string with_noun(uint64_t count, std::string_view noun) {
-  return fmt::format("{} {}{}", count, noun, count == 1 ? "" : "s");
-}
 
 std::string bucket_title(const std::string& name) {
   if (!shard::is_namespace(name)) return "bucket " + name;

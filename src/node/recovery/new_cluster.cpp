@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "base/search.h"
 #include "kv/rocksdb/damaged_store.h"
 #include "membership/enrollment.h"
 #include "node/identity.h"
@@ -22,9 +23,8 @@ Status refused(std::string message) {
 
 size_t shards_of(const placement::ShardTable& table, NodeId node) {
   return static_cast<size_t>(
-      std::count_if(table.replicas.begin(), table.replicas.end(), [&](const auto& voters) {
-        return std::find(voters.begin(), voters.end(), node) != voters.end();
-      }));
+      std::count_if(table.replicas.begin(), table.replicas.end(),
+                    [&](const auto& voters) { return contains(voters, node); }));
 }
 
 Status check_holds_all(size_t held, size_t shards) {

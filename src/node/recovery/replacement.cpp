@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <set>
 
+#include "base/search.h"
 #include "raft/quorum.h"
 
 namespace drumlin::node {
@@ -64,7 +65,7 @@ Result<std::map<NodeId, Replacement::View>> Replacement::ask_others(
     const std::vector<NodeId>& nodes) {
   std::map<NodeId, View> views{{parts_.config.id, view(nodes)}};
   for (const NodeId peer : parts_.nodes.peers()) {
-    if (std::find(nodes.begin(), nodes.end(), peer) != nodes.end()) continue;
+    if (contains(nodes, peer)) continue;
     auto answer = parts_.nodes.call(peer, ViewDisks{nodes}, deadline());
     if (!answer.ok()) {
       std::vector<uint64_t> all = values_of(nodes);
@@ -89,9 +90,7 @@ size_t Replacement::count(const std::vector<NodeId>& nodes, const std::map<NodeI
   size_t in_doubt = 0;
   for (size_t shard = 0; shard < parts_.registry.table().shards(); ++shard) {
     const auto& voters = parts_.registry.table().replicas[shard];
-    const auto lost = [&](NodeId voter) {
-      return std::find(nodes.begin(), nodes.end(), voter) != nodes.end();
-    };
+    const auto lost = [&](NodeId voter) { return contains(nodes, voter); };
     if (std::none_of(voters.begin(), voters.end(), lost)) continue;
     const auto number = static_cast<uint32_t>(shard);
     size_t whole = 0;

@@ -61,12 +61,6 @@ bool is_without_majority(const placement::ShardViews& catalogue, const std::vect
   return !restart.ok() || restart->has_value();
 }
 
-template <typename Results>
-Status first_failure(const Results& results) {
-  const auto failed = std::ranges::find_if(results, [](const Status& each) { return !each.ok(); });
-  return failed == results.end() ? Status() : *failed;
-}
-
 }  // namespace
 
 // --- What each node does

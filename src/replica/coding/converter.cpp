@@ -15,11 +15,6 @@ constexpr Duration kMinCountInterval = 1s;
 constexpr int kCountShare = 20;  // counting takes at most this fraction of the time
 constexpr Duration kUnreadablePause = 10s;
 
-Status first_failure(const std::vector<Status>& results) {
-  const auto failed = std::ranges::find_if_not(results, &Status::ok);
-  return failed == results.end() ? Status() : *failed;
-}
-
 }  // namespace
 
 // One pass over the rows from the cursor on. It runs in a job.

@@ -7,12 +7,6 @@ namespace {
 
 constexpr size_t kMaxListedFragments = 256 << 10;
 
-uint64_t random_epoch(Runtime& runtime) {
-  std::string drawn(sizeof(uint64_t), '\0');
-  runtime.secure_random(drawn);
-  return Reader(drawn).u64();
-}
-
 // Attempt 0 would name a whole copy.
 Result<drives::FileId> checked_file_of(const Services& services, const FragmentId& id) {
   if (id.name.attempt == 0 || id.shard >= services.cluster.shards())
@@ -26,7 +20,7 @@ Holder::Holder(Services& services, Space& space, FragmentCollector& collector)
     : services_(services),
       space_(space),
       collector_(collector),
-      base_epoch_(random_epoch(services.runtime)),
+      base_epoch_(services.runtime.secure_u64()),
       stored_(services.observer.metrics.counter("drumlin_fragment_bytes_stored_total",
                                                 "Bytes of fragments written on this node")) {}
 

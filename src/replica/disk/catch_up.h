@@ -12,8 +12,6 @@
 #include <map>
 #include <optional>
 #include <set>
-#include <string>
-#include <string_view>
 
 #include "replica/disk/compaction.h"
 #include "replica/disk/space.h"

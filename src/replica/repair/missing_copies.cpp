@@ -1,6 +1,5 @@
 #include "replica/repair/missing_copies.h"
 
-#include <algorithm>
 #include <map>
 
 #include "replica/chunks/census.h"

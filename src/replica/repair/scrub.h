@@ -7,7 +7,6 @@
 
 #include <cstdint>
 #include <string>
-#include <string_view>
 
 #include "drives/scrub_position.h"
 #include "replica/group.h"

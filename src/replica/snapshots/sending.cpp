@@ -160,9 +160,8 @@ Result<LogIndex> Snapshots::send_image(const Applier::Image& image,
   part.term = wanted.term;
   part.index = image.index;
   part.index_term = core_.log().term_at(image.index);
-  std::array<char, 8> id{};
-  services_.runtime.secure_random(id);  // two transfers must not have the same id
-  part.transfer = (load_le<uint64_t>(id.data()) + 2 * static_cast<uint64_t>(round.number)) | 1U;
+  // two transfers must not have the same id
+  part.transfer = (services_.runtime.secure_u64() + 2 * static_cast<uint64_t>(round.number)) | 1U;
   part.continues = std::exchange(round.transfer, part.transfer);
   // Snapshots are the usual way to fill a new replica, and a join would log hundreds.
   const bool repairs = core_.members().votes(wanted.peer);

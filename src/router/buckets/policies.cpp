@@ -2,8 +2,6 @@
 
 #include "store/objects.h"
 
-#include <utility>
-
 namespace drumlin::router {
 namespace {
 

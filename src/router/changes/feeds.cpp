@@ -5,6 +5,7 @@
 #include <numeric>
 #include <utility>
 
+#include "base/search.h"
 #include "feed/history.h"
 #include "feed/merge.h"
 #include "router/ask_shard.h"
@@ -108,8 +109,7 @@ bool Feeds::will_reach(uint32_t shard, uint32_t level) const {
 void Feeds::set_marks(feed::Position& position,
                       std::span<const feed::PartitionChanges> fetched) const {
   feed::set_marks(position, fetched);
-  if (std::ranges::find(position.marks, 0U) != position.marks.end() && has_old_node())
-    position.marks.clear();
+  if (contains(position.marks, 0U) && has_old_node()) position.marks.clear();
 }
 
 bool Feeds::has_old_node() const {

@@ -18,7 +18,6 @@
 #include <vector>
 
 #include "feed/window.h"
-#include "observe/observer.h"
 #include "replica/local_replicas.h"
 #include "router/buckets/buckets.h"
 #include "router/shard_client.h"

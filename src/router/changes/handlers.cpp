@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/search.h"
 #include "router/changes/consumers.h"
 #include "router/changes/feeds.h"
 #include "router/changes/indexes.h"
@@ -76,7 +77,7 @@ Result<shard::BucketRecord> ChangeRequests::lookup_with_consumer(const std::stri
                                                                  bool fresh) {
   DRUMLIN_ASSIGN(auto record, access_.lookup_for(bucket, {}, call, fresh));
   const auto names = shard::consumers_of(record);
-  if (std::find(names.begin(), names.end(), consumer) != names.end()) return record;
+  if (contains(names, consumer)) return record;
   if (fresh) return Status(Code::kFailedPrecondition, "the bucket has no such consumer");
   return lookup_with_consumer(bucket, consumer, call, /*fresh=*/true);
 }

@@ -1,5 +1,4 @@
 // Reads the indexed fields out of a JSON value: see indexes.h.
-#include <algorithm>
 #include <boost/json/basic_parser_impl.hpp>
 #include <optional>
 #include <utility>

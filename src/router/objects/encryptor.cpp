@@ -35,12 +35,6 @@ Status lost(const Status& status) {
 
 }  // namespace
 
-std::string Encryptor::random(size_t bytes) {
-  std::string out(bytes, '\0');
-  runtime_.secure_random(out);
-  return out;
-}
-
 // Creates the cluster's key on first use. If its bucket has no key, another node may be about to
 // store one, or to put back the one that the cluster has lost (node/recovery/catalogue_copy.h).
 Status Encryptor::load(Instant deadline) {
@@ -53,9 +47,10 @@ Status Encryptor::load(Instant deadline) {
     key = read_own_key(store_, deadline);
   }
   if (!key.ok() && !key.is(Code::kNotFound)) return key.status();
-  DRUMLIN_ASSIGN(std::string stored, key.ok() && *key
-                                         ? Result<std::string>(std::move(**key))
-                                         : offer_own_key(store_, random(kAeadKeyBytes), deadline));
+  DRUMLIN_ASSIGN(std::string stored,
+                 key.ok() && *key
+                     ? Result<std::string>(std::move(**key))
+                     : offer_own_key(store_, runtime_.secure_bytes(kAeadKeyBytes), deadline));
   if (!std::exchange(loaded_, true)) ring_.add(std::string(kOwnKey), std::move(stored));
   return {};
 }
@@ -134,10 +129,11 @@ Result<Encryptor::Sealing> Encryptor::begin(const shard::BucketRecord& bucket,
     seal.wrapper = ring_.newest();
   }
   DRUMLIN_ASSIGN(const std::string key, wrapping_key(seal, wanted.customer_key));
-  Sealing out{random(kAeadKeyBytes), {}};
-  seal.wrapped = levels_.all_serve(shard::kDerivedWrappingKeys)
-                     ? encryption::wrap(key, random(encryption::kSaltBytes), out.data_key)
-                     : encryption::wrap_directly(key, random(kAeadNonceBytes), out.data_key);
+  Sealing out{runtime_.secure_bytes(kAeadKeyBytes), {}};
+  seal.wrapped =
+      levels_.all_serve(shard::kDerivedWrappingKeys)
+          ? encryption::wrap(key, runtime_.secure_bytes(encryption::kSaltBytes), out.data_key)
+          : encryption::wrap_directly(key, runtime_.secure_bytes(kAeadNonceBytes), out.data_key);
   out.seal = encode(seal);
   return out;
 }

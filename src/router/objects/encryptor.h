@@ -70,7 +70,6 @@ class Encryptor {
   Result<std::string> open_on_server(const encryption::Seal& seal, Instant deadline);
   Result<std::string> wrapping_key(const encryption::Seal& seal,
                                    std::string_view customer_key) const;
-  std::string random(size_t bytes);
 
   Runtime& runtime_;
   store::Store& store_;

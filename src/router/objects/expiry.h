@@ -9,8 +9,6 @@
 #pragma once
 
 #include <map>
-#include <string>
-#include <vector>
 
 #include "lifecycle/rules.h"
 #include "observe/observer.h"

@@ -10,7 +10,6 @@
 #include <map>
 #include <optional>
 #include <set>
-#include <vector>
 
 #include "observe/observer.h"
 #include "replica/local_replicas.h"

@@ -6,6 +6,7 @@
 #include <optional>
 
 #include "base/hash/digest.h"
+#include "base/search.h"
 #include "base/text/text.h"
 #include "base/text/utc.h"
 
@@ -74,8 +75,7 @@ std::optional<uint64_t> bytes_in(const json::value& value) {
 }
 
 bool is_exempt(std::string_view field) {
-  return field.starts_with(kExemptPrefix) ||
-         std::find(kExempt.begin(), kExempt.end(), field) != kExempt.end();
+  return field.starts_with(kExemptPrefix) || contains(kExempt, field);
 }
 
 }  // namespace

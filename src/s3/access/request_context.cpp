@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <span>
 #include <string>
-#include <utility>
 
 #include "auth/acl.h"
 #include "s3/config/encryption.h"

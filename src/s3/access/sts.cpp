@@ -8,6 +8,7 @@
 #include "auth/canonical.h"
 #include "auth/policy/user_policy.h"
 #include "base/hash/digest.h"
+#include "base/text/ascii.h"
 #include "base/text/role_name.h"
 #include "base/text/text.h"
 #include "base/text/uri.h"
@@ -85,7 +86,7 @@ std::string assumed_role_arn(const auth::Principal& who, const std::string& sess
 bool valid_session_name(std::string_view name) {
   return name.size() >= 2 && name.size() <= kMaxSessionName &&
          std::all_of(name.begin(), name.end(), [](char c) {
-           return (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') ||
+           return is_alphanumeric(c) ||
                   std::string_view("_+=,.@-").find(c) != std::string_view::npos;
          });
 }

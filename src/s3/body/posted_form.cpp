@@ -4,6 +4,8 @@
 #include <array>
 #include <utility>
 
+#include "base/search.h"
+#include "base/text/ascii.h"
 #include "base/text/text.h"
 #include "s3/access/post_policy.h"
 #include "s3/access/request_context.h"
@@ -31,11 +33,6 @@ Error body_too_small(uint64_t bytes, uint64_t min) {
   return Error(ErrorCode::kEntityTooSmall)
       .with("ProposedSize", std::to_string(bytes))
       .with("MinSizeAllowed", std::to_string(min));
-}
-
-template <typename Names>
-bool is_one_of(const Names& names, std::string_view name) {
-  return std::find(names.begin(), names.end(), name) != names.end();
 }
 
 Error missing_field(std::string_view name) {
@@ -68,7 +65,7 @@ std::string with_filename(std::string_view text, std::string_view filename) {
 // Validates a field as an HTTP header (RFC 9110, 5.1 and 5.5), so that it cannot inject one.
 bool can_be_header(std::string_view name, std::string_view value) {
   const auto is_token = [](char c) {
-    return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') ||
+    return is_alphanumeric(c) ||
            std::string_view("!#$%&'*+-.^_`|~").find(c) != std::string_view::npos;
   };
   const auto is_control = [](char c) {
@@ -152,8 +149,8 @@ Check PostedForm::merge_fields() {
 
 bool PostedForm::is_signed() const {
   return std::any_of(fields_.begin(), fields_.end(), [](const auto& field) {
-    return field.first == "policy" || is_one_of(kSignatureFields, field.first) ||
-           is_one_of(kOldSignatureFields, field.first);
+    return field.first == "policy" || contains(kSignatureFields, field.first) ||
+           contains(kOldSignatureFields, field.first);
   });
 }
 
@@ -206,8 +203,8 @@ Check PostedForm::make_headers() {
     } else if (name == "tagging") {
       header = kTaggingHeader;
       DRUMLIN_S3_ASSIGN(text, tags_as_header(value));
-    } else if (!is_one_of(kHeaderFields, name) && !name.starts_with("x-minio-") &&
-               (!name.starts_with("x-amz-") || is_one_of(kSignatureFields, name))) {
+    } else if (!contains(kHeaderFields, name) && !name.starts_with("x-minio-") &&
+               (!name.starts_with("x-amz-") || contains(kSignatureFields, name))) {
       continue;
     }
     if (!can_be_header(header, text)) {

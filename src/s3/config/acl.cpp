@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "auth/acl.h"
+#include "base/search.h"
 #include "base/text/text.h"
 #include "s3/access/canonical_users.h"
 #include "s3/body/body.h"
@@ -100,20 +101,14 @@ bool is_blank(std::string_view document) {
   return document.find_first_not_of(" \t\r\n") == std::string_view::npos;
 }
 
-const XmlElement* child_of(const XmlElement& element, std::string_view name) {
-  const auto it = std::find_if(element.children.begin(), element.children.end(),
-                               [&](const XmlElement& each) { return each.name == name; });
-  return it == element.children.end() ? nullptr : &*it;
-}
-
 Outcome<AclGrant> read_grant_element(CanonicalUsers& owners, const XmlElement& grant) {
-  const XmlElement* const grantee = child_of(grant, "Grantee");
-  const XmlElement* const name = child_of(grant, "Permission");
+  const XmlElement* const grantee = find_named(grant.children, "Grantee");
+  const XmlElement* const name = find_named(grant.children, "Permission");
   if (grantee == nullptr || name == nullptr) return malformed_acl();
   const auto permission = auth::acl_permission(trim(name->text));
   if (!permission) return malformed_acl();
   for (const std::string_view kind : {"ID", "URI", "EmailAddress"}) {
-    if (const XmlElement* const who = child_of(*grantee, kind)) {
+    if (const XmlElement* const who = find_named(grantee->children, kind)) {
       return grant_to(owners, *permission, kind, trim(who->text));
     }
   }
@@ -126,9 +121,9 @@ Outcome<std::string> read_acl_document(const Context& context, std::string_view 
   const auto root = read_xml(document, "AccessControlPolicy");
   if (!root.ok()) return Error(ErrorCode::kMalformedAcl, root.error().message);
   CanonicalUsers owners(context);
-  const XmlElement* const named = child_of(*root, "Owner");
-  const XmlElement* const id = named == nullptr ? nullptr : child_of(*named, "ID");
-  const XmlElement* const list = child_of(*root, "AccessControlList");
+  const XmlElement* const named = find_named(root->children, "Owner");
+  const XmlElement* const id = named == nullptr ? nullptr : find_named(named->children, "ID");
+  const XmlElement* const list = find_named(root->children, "AccessControlList");
   if (id == nullptr || list == nullptr) return malformed_acl();
   DRUMLIN_S3_ASSIGN(const auto user, owners.find(trim(id->text)));
   if (user != owner) return ErrorCode::kAccessDenied;

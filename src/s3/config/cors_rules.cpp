@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "auth/canonical.h"
+#include "base/search.h"
 #include "base/text/text.h"
 #include "base/text/utf8.h"
 #include "s3/xml.h"
@@ -95,13 +96,6 @@ bool fits_pattern(std::string_view pattern, std::string_view text) {
          text.ends_with(behind);
 }
 
-std::string in_one_header(const std::vector<std::string>& texts) {
-  std::string out;
-  for (const std::string& text : texts)
-    out.append(out.empty() ? "" : ", ").append(text);
-  return out;
-}
-
 // The origin that a rule names for this one: "*" for a rule that is open to all.
 std::optional<std::string_view> allowed_origin(const CorsRule& rule, std::string_view origin) {
   const auto found =
@@ -123,10 +117,9 @@ http::Headers headers_of(const CorsRule& rule, std::string_view origin,
   out.append("Access-Control-Allow-Origin", origin);
   // Browsers refuse it together with "*".
   if (origin != "*") out.append("Access-Control-Allow-Credentials", "true");
-  out.append("Access-Control-Allow-Methods", in_one_header(rule.methods));
-  if (!requested.empty()) out.append("Access-Control-Allow-Headers", in_one_header(requested));
-  if (!rule.exposed.empty())
-    out.append("Access-Control-Expose-Headers", in_one_header(rule.exposed));
+  out.append("Access-Control-Allow-Methods", join(rule.methods));
+  if (!requested.empty()) out.append("Access-Control-Allow-Headers", join(requested));
+  if (!rule.exposed.empty()) out.append("Access-Control-Expose-Headers", join(rule.exposed));
   if (rule.max_age) out.append("Access-Control-Max-Age", std::to_string(*rule.max_age));
   add_cors_vary(out);
   return out;
@@ -138,7 +131,7 @@ std::optional<http::Headers> first_match(const std::vector<CorsRule>& rules,
   for (const CorsRule& rule : rules) {
     const auto allowed = allowed_origin(rule, origin);
     if (!allowed) continue;
-    if (std::find(rule.methods.begin(), rule.methods.end(), method) == rule.methods.end()) continue;
+    if (!contains(rule.methods, method)) continue;
     const bool all = std::all_of(requested.begin(), requested.end(), [&](const std::string& name) {
       return allows_header(rule, name);
     });
@@ -150,7 +143,7 @@ std::optional<http::Headers> first_match(const std::vector<CorsRule>& rules,
 }  // namespace
 
 bool is_cors_method(std::string_view method) {
-  return std::find(kCorsMethods.begin(), kCorsMethods.end(), method) != kCorsMethods.end();
+  return contains(kCorsMethods, method);
 }
 
 void add_cors_vary(http::Headers& headers) {

@@ -1,7 +1,6 @@
 #include "s3/config/encryption.h"
 
 #include <algorithm>
-#include <optional>
 #include <utility>
 
 #include "base/hash/aead.h"

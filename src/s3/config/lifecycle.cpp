@@ -6,6 +6,7 @@
 
 #include "auth/policy/values.h"
 #include "base/hash/digest.h"
+#include "base/search.h"
 #include "base/text/text.h"
 #include "http/date.h"
 #include "s3/protocol/tags.h"
@@ -29,12 +30,6 @@ constexpr std::string_view kMinVaries = "varies_by_storage_class";
 // Appended to the document, where clients and earlier releases ignore it.
 constexpr std::string_view kVariesMark = "<!--varies_by_storage_class-->";
 
-const XmlElement* element_in(const XmlElement& parent, std::string_view name) {
-  const auto it = std::find_if(parent.children.begin(), parent.children.end(),
-                               [&](const XmlElement& each) { return each.name == name; });
-  return it == parent.children.end() ? nullptr : &*it;
-}
-
 template <typename T>
 Outcome<T> number_in(const XmlElement& element, T min) {
   if (!element.text.starts_with('-')) {
@@ -53,8 +48,8 @@ Check read_condition(const XmlElement& element, lifecycle::Filter& out) {
     return good();
   }
   if (element.name == "Tag") {
-    const XmlElement* const key = element_in(element, "Key");
-    const XmlElement* const value = element_in(element, "Value");
+    const XmlElement* const key = find_named(element.children, "Key");
+    const XmlElement* const value = find_named(element.children, "Value");
     if (key == nullptr || value == nullptr) return malformed_xml("A Tag needs Key and Value.");
     const auto same = [&](const auto& tag) { return tag.first == key->text; };
     if (std::any_of(out.tags.begin(), out.tags.end(), same)) {
@@ -149,7 +144,7 @@ Outcome<Rule> read_rule(const XmlElement& element) {
       DRUMLIN_S3_TRY(read_noncurrent(field, out));
       acts = true;
     } else if (field.name == "AbortIncompleteMultipartUpload") {
-      const XmlElement* const days = element_in(field, "DaysAfterInitiation");
+      const XmlElement* const days = find_named(field.children, "DaysAfterInitiation");
       if (days == nullptr) return malformed_xml("DaysAfterInitiation is missing.");
       DRUMLIN_S3_ASSIGN(out.upload_days, number_in<uint32_t>(*days, 1));
       acts = true;
@@ -158,9 +153,9 @@ Outcome<Rule> read_rule(const XmlElement& element) {
     }
   }
   // Exactly one of the two: a rule for all objects must say so explicitly.
-  const bool one =
-      (element_in(element, "Prefix") != nullptr) != (element_in(element, "Filter") != nullptr);
-  if (element_in(element, "Status") == nullptr || !one) {
+  const bool one = (find_named(element.children, "Prefix") != nullptr) !=
+                   (find_named(element.children, "Filter") != nullptr);
+  if (find_named(element.children, "Status") == nullptr || !one) {
     return malformed_xml("A Rule needs Status, and either Filter or Prefix.");
   }
   if (!acts) {
@@ -211,7 +206,7 @@ Outcome<std::string> read_lifecycle(const Context& /*context*/, const Request& r
   lifecycle::Rules rules;
   std::set<std::string> ids;
   for (XmlElement& element : root.children) {
-    const XmlElement* const id = element_in(element, "ID");
+    const XmlElement* const id = find_named(element.children, "ID");
     if (id == nullptr || id->text.empty()) {
       std::erase_if(element.children, [](const XmlElement& each) { return each.name == "ID"; });
       element.children.insert(element.children.begin(), {"ID", id_for(element, rules.size()), {}});

@@ -2,8 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <array>
-
 #include "base/text/text.h"
 #include "s3/protocol/operations.h"
 #include "s3/xml.h"
@@ -17,14 +15,6 @@ constexpr std::string_view kByDeliveryTime = "DeliveryTime";
 constexpr std::string_view kByEventTime = "EventTime";
 // Earlier releases read this as the number of kSimple.
 constexpr const char* kNamesNotGiven = "00";
-
-// Consumes the text up to and including the next space, and returns it without the space.
-std::string_view take_word(std::string_view& text) {
-  const size_t space = std::min(text.find(' '), text.size());
-  const std::string_view out = text.substr(0, space);
-  text.remove_prefix(std::min(space + 1, text.size()));
-  return out;
-}
 
 Outcome<Names> read_names(const XmlElement& format) {
   if (format.children.size() != 1) return ErrorCode::kMalformedXml;
@@ -77,14 +67,14 @@ std::string LogTarget::encode() const {
 
 std::optional<LogTarget> LogTarget::decode(std::string_view kept) {
   LogTarget out;
-  const auto owner = parse_unsigned(take_word(kept));
-  const std::string_view names = take_word(kept);
+  const auto owner = parse_unsigned(take_until(kept, ' '));
+  const std::string_view names = take_until(kept, ' ');
   const auto kind = parse_unsigned(names);
   if (!owner || !kind || *kind > static_cast<uint64_t>(Names::kByEvent)) return std::nullopt;
   out.owner = *owner;
   out.names = static_cast<Names>(*kind);
   out.names_given = names != kNamesNotGiven;
-  out.bucket = take_word(kept);
+  out.bucket = take_until(kept, ' ');
   out.prefix = kept;
   return out;
 }

@@ -1,8 +1,8 @@
 // https://docs.aws.amazon.com/AmazonS3/latest/API/API_PutBucketNotificationConfiguration.html
 #include "s3/config/notification.h"
-#include <algorithm>
 #include <set>
 #include "base/hash/digest.h"
+#include "base/search.h"
 #include "base/text/text.h"
 #include "base/text/uri.h"
 #include "notify/rules.h"
@@ -68,7 +68,7 @@ Outcome<std::string> read_notification(const Context& context, const Request& /*
   std::set<std::string> ids;
   for (const XmlElement& element : root.children) {
     DRUMLIN_S3_ASSIGN(notify::Rule rule, read_notification_rule(element));
-    if (std::find(known.begin(), known.end(), rule.webhook()) == known.end()) {
+    if (!contains(known, rule.webhook())) {
       return invalid_argument(
           "The destination must be a webhook of the setting notifications.webhooks, as "
           "arn:aws:sqs:::NAME or arn:minio:sqs::NAME:webhook",

@@ -1,8 +1,8 @@
 #include "s3/config/subresources.h"
 
-#include <algorithm>
 #include <array>
 
+#include "base/search.h"
 #include "s3/config/acl.h"
 #include "s3/config/cors.h"
 #include "s3/config/encryption.h"
@@ -227,15 +227,9 @@ constexpr std::array kSettings = {
 
 }  // namespace
 
-const BucketSetting* bucket_setting(std::string_view name) {
-  const auto it = std::find_if(kSettings.begin(), kSettings.end(),
-                               [&](const BucketSetting& each) { return each.name == name; });
-  return it == kSettings.end() ? nullptr : &*it;
-}
-
 const BucketSetting& requested_setting(const Target& target) {
   for (const auto& [name, value] : target.query.items()) {
-    if (const BucketSetting* setting = bucket_setting(name)) return *setting;
+    if (const BucketSetting* setting = find_named(kSettings, name)) return *setting;
   }
   DRUMLIN_UNREACHABLE("routed here without such a subresource");
 }

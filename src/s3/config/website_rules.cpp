@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/search.h"
+#include "base/text/ascii.h"
 #include "base/text/text.h"
 #include "base/text/uri.h"
 
@@ -24,8 +26,7 @@ std::optional<int> status_in(std::string_view text) {
 // Whether `text` is a valid host for a URL, with an optional port.
 bool is_host(std::string_view text) {
   return !text.empty() && std::all_of(text.begin(), text.end(), [](char c) {
-    return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') ||
-           std::string_view(".-_:[]").find(c) != std::string_view::npos;
+    return is_alphanumeric(c) || std::string_view(".-_:[]").find(c) != std::string_view::npos;
   });
 }
 
@@ -201,10 +202,9 @@ std::string WebsiteRules::to_document() const {
 }
 
 const RoutingRule* WebsiteRules::route(std::string_view key, std::optional<int> error) const {
-  const auto found = std::find_if(routes_.begin(), routes_.end(), [&](const RoutingRule& rule) {
+  return find_or_null(routes_, [&](const RoutingRule& rule) {
     return rule.error == error && key.starts_with(rule.prefix.value_or(""));
   });
-  return found == routes_.end() ? nullptr : &*found;
 }
 
 std::string path_of_key(std::string_view key) {

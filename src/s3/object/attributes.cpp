@@ -3,6 +3,7 @@
 #include <array>
 
 #include "auth/canonical.h"
+#include "base/search.h"
 #include "base/text/text.h"
 #include "http/date.h"
 #include "s3/config/encryption.h"
@@ -26,9 +27,7 @@ struct Wanted {
   size_t max_parts = kMaxListedParts;
   size_t after_part = 0;
 
-  bool has(std::string_view name) const {
-    return std::find(names.begin(), names.end(), name) != names.end();
-  }
+  bool has(std::string_view name) const { return contains(names, name); }
 };
 
 Outcome<Wanted> wanted(const http::Headers& headers) {
@@ -38,7 +37,7 @@ Outcome<Wanted> wanted(const http::Headers& headers) {
       const size_t comma = std::min(value.find(','), value.size());
       const std::string_view name = trim(value.substr(0, comma));
       value.remove_prefix(std::min(comma + 1, value.size()));
-      if (std::find(kAttributes.begin(), kAttributes.end(), name) == kAttributes.end()) {
+      if (!contains(kAttributes, name)) {
         return invalid_argument("Invalid attribute name specified.", kWantedHeader, name);
       }
       out.names.push_back(name);

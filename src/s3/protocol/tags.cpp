@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "base/text/ascii.h"
 #include "base/text/uri.h"
 #include "s3/protocol/uri.h"
 #include "s3/xml.h"
@@ -23,8 +24,7 @@ size_t characters(std::string_view utf8) {
 bool is_tag_text(std::string_view text, size_t max) {
   return valid_utf8(text) && characters(text) <= max &&
          std::all_of(text.begin(), text.end(), [](char c) {
-           return (c & 0x80) != 0 || (c >= '0' && c <= '9') || (c >= 'A' && c <= 'Z') ||
-                  (c >= 'a' && c <= 'z') || kMarks.find(c) != std::string_view::npos;
+           return (c & 0x80) != 0 || is_alphanumeric(c) || kMarks.find(c) != std::string_view::npos;
          });
 }
 

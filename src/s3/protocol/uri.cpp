@@ -1,4 +1,5 @@
 #include "s3/protocol/uri.h"
+#include "base/text/ascii.h"
 
 #include <algorithm>
 #include <array>
@@ -6,9 +7,6 @@
 namespace drumlin::s3 {
 namespace {
 
-bool is_digit(char c) {
-  return c >= '0' && c <= '9';
-}
 bool is_lower(char c) {
   return c >= 'a' && c <= 'z';
 }

@@ -7,6 +7,7 @@
 #include <boost/json/serialize.hpp>
 #include <boost/json/value.hpp>
 
+#include "base/search.h"
 #include "host/host.h"
 #include "host/operator.h"
 #include "host/system.h"
@@ -29,10 +30,6 @@ std::string random_text(size_t length, std::string_view letters) {
     if (number < 256 / letters.size() * letters.size()) out += letters[number % letters.size()];
   }
   return out;
-}
-
-bool contains(const std::vector<std::string>& names, std::string_view name) {
-  return std::find(names.begin(), names.end(), name) != names.end();
 }
 
 // Ignores the lost+found of a new file system, and the half-written key file of a killed start.

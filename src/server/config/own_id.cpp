@@ -1,4 +1,5 @@
 #include "server/config/own_id.h"
+#include "base/text/text.h"
 
 #include <fmt/format.h>
 
@@ -7,11 +8,7 @@ namespace {
 
 std::string normal(std::string_view name) {
   if (name.ends_with('.')) name.remove_suffix(1);
-  std::string out(name);
-  for (char& c : out) {
-    if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
-  }
-  return out;
+  return lower(name);
 }
 
 std::string first_label(const std::string& name) {

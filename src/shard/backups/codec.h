@@ -6,16 +6,13 @@
 
 namespace drumlin::shard {
 
-template <typename A>
-void fields(A& a, ReleaseHeld& v) {
+void fields(auto& a, ReleaseHeld& v) {
   a(v.incarnation, v.bodies);
 }
-template <typename A>
-void fields(A& a, GetPosition& v) {
+void fields(auto& a, GetPosition& v) {
   a(v.pause_ms);
 }
-template <typename A>
-void fields(A& a, LogPosition& v) {
+void fields(auto& a, LogPosition& v) {
   a(v.applied, v.settled, v.prepared, v.decided);
 }
 

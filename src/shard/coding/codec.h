@@ -11,59 +11,46 @@ template <typename A>
 void scheme_fields(A& a, coding::Scheme& v) {
   a(v.data, v.parity);
 }
-template <typename A>
-void fields(A& a, Assignment& v) {
+void fields(auto& a, Assignment& v) {
   a(v.node, v.number);
 }
-template <typename A>
-void fields(A& a, Slot& v) {
+void fields(auto& a, Slot& v) {
   a(v.holder, v.successor);
 }
-template <typename A>
-void fields(A& a, StripeSet& v) {
+void fields(auto& a, StripeSet& v) {
   scheme_fields(a, v.scheme);
   a(v.id, v.slots, v.bodies, v.bytes, v.fragment_bytes, v.retired);
   if (!v.scheme.sound() || v.slots.size() != v.scheme.slots()) a.fail();
 }
-template <typename A>
-void fields(A& a, Stripes& v) {
+void fields(auto& a, Stripes& v) {
   a(v.sets, v.attempt, v.attempt_set);
 }
-template <typename A>
-void fields(A& a, RetiredBody& v) {
+void fields(auto& a, RetiredBody& v) {
   a(v.body, v.since);
 }
-template <typename A>
-void fields(A& a, FragmentName& v) {
+void fields(auto& a, FragmentName& v) {
   a(v.body, v.attempt, v.slot, v.assignment);
 }
-template <typename A>
-void fields(A& a, BeginCoding& v) {
+void fields(auto& a, BeginCoding& v) {
   scheme_fields(a, v.scheme);
   a(v.set, v.nodes);
 }
-template <typename A>
-void fields(A& a, FinishCoding::Body& v) {
+void fields(auto& a, FinishCoding::Body& v) {
   a(v.number, v.crcs);
 }
-template <typename A>
-void fields(A& a, FinishCoding& v) {
+void fields(auto& a, FinishCoding& v) {
   a(v.attempt, v.bodies);
 }
-template <typename A>
-void fields(A& a, MoveSlot& v) {
+void fields(auto& a, MoveSlot& v) {
   a(v.set, v.slot, v.node);
 }
-template <typename A>
-void fields(A& a, SwitchSlot& v) {
+void fields(auto& a, SwitchSlot& v) {
   a(v.set, v.slot, v.assignment);
 }
-template <typename A>
-void fields(A& a, ForgetFragments::Body& v) {
+void fields(auto& a, ForgetFragments::Body& v) {
   a(v.number, v.attempt);
 }
-template <typename A>
-void fields(A& a, ForgetFragments& v) {
+void fields(auto& a, ForgetFragments& v) {
   a(v.bodies);
 }
 

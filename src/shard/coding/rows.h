@@ -3,7 +3,6 @@
 
 #include <functional>
 #include <optional>
-#include <string>
 
 #include "kv/api/kv.h"
 #include "shard/coding/types.h"

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <chrono>
 #include <utility>
+#include "base/search.h"
 #include "shard/apply.h"
 #include "shard/consumers/codec.h"
 #include "shard/feed/rows.h"
@@ -10,12 +11,6 @@
 
 namespace drumlin::shard {
 namespace {
-
-Consumer* find_consumer(ConsumerList& list, std::string_view name) {
-  const auto found = std::find_if(list.each.begin(), list.each.end(),
-                                  [&](const Consumer& each) { return each.name == name; });
-  return found == list.each.end() ? nullptr : &*found;
-}
 
 CaptureState capture_of(const ConsumerList& list, uint64_t count) {
   CaptureState out{!list.each.empty(), count, false, 0};
@@ -95,7 +90,7 @@ Status declare_consumers(Context& c, BucketRow& row, const std::vector<std::stri
   DRUMLIN_ASSIGN(ConsumerList before, read_consumers(c.rows, c.keys, row.incarnation));
   ConsumerList list;
   for (const std::string& name : names) {
-    const Consumer* const known = find_consumer(before, name);
+    const Consumer* const known = find_named(before.each, name);
     const FeedCursor now{c.index(), row.capture.count, c.state.era.base};
     list.each.push_back(known != nullptr ? *known : Consumer{name, row.epoch, now});
   }
@@ -110,7 +105,7 @@ Status declare_consumers(Context& c, BucketRow& row, const std::vector<std::stri
 
 Result<Reply> apply(Context& c, const LeaseFeed& lease) {
   DRUMLIN_ASSIGN(ConsumerList list, read_consumers(c.rows, c.keys, lease.incarnation));
-  Consumer* const consumer = find_consumer(list, lease.consumer);
+  Consumer* const consumer = find_named(list.each, lease.consumer);
   if (consumer == nullptr) return reply_of(Code::kNotFound, Detail::kNone, c.index());
   const auto& terms = lease.terms;
   if (terms && terms->purpose != consumer->attempts.next(terms->group.max_attempts))
@@ -132,7 +127,7 @@ Result<Reply> apply(Context& c, const LeaseFeed& lease) {
 
 Result<Reply> apply(Context& c, const ExtendLease& extend) {
   DRUMLIN_ASSIGN(ConsumerList list, read_consumers(c.rows, c.keys, extend.incarnation));
-  Consumer* const consumer = find_consumer(list, extend.consumer);
+  Consumer* const consumer = find_named(list.each, extend.consumer);
   if (consumer == nullptr || consumer->id != extend.id)
     return reply_of(Code::kNotFound, Detail::kNone, c.index());
   if (extend.lease == 0 || extend.lease != consumer->lease)
@@ -149,7 +144,7 @@ Result<Reply> apply(Context& c, const ResendEvent& resend) {
   DRUMLIN_ASSIGN(auto row, c.bucket_row(resend.bucket));
   DRUMLIN_ASSIGN(ConsumerList list, read_consumers(c.rows, c.keys, resend.incarnation));
   if (!row || row->incarnation != resend.incarnation ||
-      find_consumer(list, resend.consumer) == nullptr) {
+      find_named(list.each, resend.consumer) == nullptr) {
     return reply_of(Code::kNotFound, Detail::kNone, c.index());
   }
   Event event = resend.event;
@@ -168,7 +163,7 @@ Result<Reply> apply(Context& c, const ResendEvent& resend) {
 Result<Reply> apply(Context& c, const AckFeed& ack) {
   DRUMLIN_ASSIGN(auto row, c.bucket_row(ack.bucket));
   DRUMLIN_ASSIGN(ConsumerList list, read_consumers(c.rows, c.keys, ack.incarnation));
-  Consumer* const consumer = find_consumer(list, ack.consumer);
+  Consumer* const consumer = find_named(list.each, ack.consumer);
   if (!row || row->incarnation != ack.incarnation || consumer == nullptr ||
       consumer->id != ack.id) {
     return reply_of(Code::kNotFound, Detail::kNone, c.index());

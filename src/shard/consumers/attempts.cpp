@@ -1,5 +1,6 @@
 #include "shard/consumers/attempts.h"
 #include <algorithm>
+#include "base/search.h"
 
 namespace drumlin::shard {
 
@@ -17,7 +18,7 @@ LeaseFor Attempts::next(uint32_t max_attempts) const {
 }
 
 bool Attempts::has_lost(uint64_t lease) const {
-  return std::find(lost_leases.begin(), lost_leases.end(), lease) != lost_leases.end();
+  return contains(lost_leases, lease);
 }
 
 void Attempts::count(uint64_t through) {

@@ -11,25 +11,20 @@ constexpr bool is_valid(Event::What what) {
   return what >= Event::What::kWritten && what <= Event::What::kVersionDeleted;
 }
 
-template <typename A>
-void fields(A& a, Era& v) {
+void fields(auto& a, Era& v) {
   a(v.first, v.base);
 }
-template <typename A>
-void fields(A& a, Eras& v) {
+void fields(auto& a, Eras& v) {
   a(v.each);
 }
-template <typename A>
-void fields(A& a, FormerObject& v) {
+void fields(auto& a, FormerObject& v) {
   a(v.version, v.id, v.etag, v.size);
   a.added(1, v.source_id, kImports);
 }
-template <typename A>
-void fields(A& a, Resent& v) {
+void fields(auto& a, Resent& v) {
   a(v.consumer, v.time);
 }
-template <typename A>
-void fields(A& a, Event& v) {
+void fields(auto& a, Event& v) {
   a(v.what, v.by, v.key, v.version, v.named, v.etag, v.size, v.time, v.transaction, v.before);
   a.added(1, v.serial, kCapture);
   a.added(2, v.image, kCapture);
@@ -41,21 +36,17 @@ void fields(A& a, Event& v) {
   a.added(8, v.created, kKeyPrimitives);
   a.added(9, v.resent, kKeyPrimitives);
 }
-template <typename A>
-void fields(A& a, TrimFeed& v) {
+void fields(auto& a, TrimFeed& v) {
   a(v.bucket, v.incarnation, v.before, v.max_bytes);
   a.added(1, v.consumer_bytes, kCapture);
 }
-template <typename A>
-void fields(A& a, ReadFeed& v) {
+void fields(auto& a, ReadFeed& v) {
   a(v.bucket, v.incarnation, v.after, v.limit, v.prefix, v.tell);
 }
-template <typename A>
-void fields(A& a, ReadFeedReply::Item& v) {
+void fields(auto& a, ReadFeedReply::Item& v) {
   a(v.index, v.event);
 }
-template <typename A>
-void fields(A& a, ReadFeedReply& v) {
+void fields(auto& a, ReadFeedReply& v) {
   a(v.code, v.detail, v.records, v.since, v.through, v.more, v.items);
   a.added(1, v.open, kCapture);
   a.added(2, v.eras.each, kVersionsAfterRestore);

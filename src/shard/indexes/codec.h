@@ -10,36 +10,28 @@ constexpr bool is_valid(IndexSpec::Source source) {
   return source <= IndexSpec::Source::kSize;
 }
 
-template <typename A>
-void fields(A& a, IndexSpec& v) {
+void fields(auto& a, IndexSpec& v) {
   a(v.name, v.source, v.field, v.numeric, v.descending);
 }
-template <typename A>
-void fields(A& a, IndexRange& v) {
+void fields(auto& a, IndexRange& v) {
   a(v.index, v.first, v.end);
 }
-template <typename A>
-void fields(A& a, Index& v) {
+void fields(auto& a, Index& v) {
   a(v.spec, v.id, v.ready, v.built_to);
 }
-template <typename A>
-void fields(A& a, IndexList& v) {
+void fields(auto& a, IndexList& v) {
   a(v.each);
 }
-template <typename A>
-void fields(A& a, BuildIndex::Object& v) {
+void fields(auto& a, BuildIndex::Object& v) {
   a(v.key, v.body, v.field);
 }
-template <typename A>
-void fields(A& a, BuildIndex& v) {
+void fields(auto& a, BuildIndex& v) {
   a(v.incarnation, v.id, v.after, v.objects);
 }
-template <typename A>
-void fields(A& a, DropIndex& v) {
+void fields(auto& a, DropIndex& v) {
   a(v.incarnation, v.id);
 }
-template <typename A>
-void fields(A& a, GetIndexes& v) {
+void fields(auto& a, GetIndexes& v) {
   a(v.incarnation);
 }
 

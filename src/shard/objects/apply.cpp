@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <chrono>
 
+#include "base/search.h"
 #include "shard/apply.h"
 #include "shard/buckets/metadata_size.h"
 #include "shard/buckets/namespaces.h"
@@ -95,16 +96,13 @@ Result<Found> read_object(const Context& c, const ObjectName& name) {
 
 bool holds(const Precondition& when, const ObjectRecord& object) {
   if (when.absent) return false;
-  if (!when.etags.empty() &&
-      std::find(when.etags.begin(), when.etags.end(), object.attributes.etag) == when.etags.end()) {
+  if (!when.etags.empty() && !contains(when.etags, object.attributes.etag)) {
     return false;
   }
-  if (std::find(when.other_than.begin(), when.other_than.end(), object.attributes.etag) !=
-      when.other_than.end()) {
+  if (contains(when.other_than, object.attributes.etag)) {
     return false;
   }
-  if (!when.versions.empty() && std::find(when.versions.begin(), when.versions.end(),
-                                          object.version) == when.versions.end()) {
+  if (!when.versions.empty() && !contains(when.versions, object.version)) {
     return false;
   }
   if (when.created && *when.created != created_of(object)) return false;

@@ -1,8 +1,6 @@
 // Object lock: protects a version from deletion. Internal to the room.
 #pragma once
 
-#include <string_view>
-
 #include "base/time.h"
 #include "shard/types.h"
 

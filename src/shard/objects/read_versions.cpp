@@ -1,5 +1,4 @@
 // Lists of versions: the present objects and the kept versions, merged by key.
-#include <utility>
 
 #include "shard/codec.h"
 #include "shard/objects/listing.h"

@@ -30,8 +30,7 @@ struct KeptVersion {
   // When an object with an earlier date replaced this one, as in a rename. Otherwise zero.
   WallTime replaced{};
 };
-template <typename A>
-void fields(A& a, KeptVersion& v) {
+void fields(auto& a, KeptVersion& v) {
   a(v.object, v.marker);
   a.added(1, v.replaced, kSafeExpiry);
 }

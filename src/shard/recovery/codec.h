@@ -7,13 +7,11 @@
 
 namespace drumlin::shard {
 
-template <typename A>
-void fields(A& a, Catalogue& v) {
+void fields(auto& a, Catalogue& v) {
   a(v.term, v.index, v.date, v.digest, v.buckets, v.user_rows);
   a.added(1, v.own_key);
 }
-template <typename A>
-void fields(A& a, Contents& v) {
+void fields(auto& a, Contents& v) {
   a(v.date, v.rows, v.stripe_sets);
 }
 

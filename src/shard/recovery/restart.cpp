@@ -10,8 +10,7 @@
 
 namespace drumlin::shard {
 
-template <typename A>
-void fields(A& a, Restart& v) {
+void fields(auto& a, Restart& v) {
   a(v.term, v.index, v.members, v.buckets, v.catalogue);
   a.added(1, v.own_key);
 }

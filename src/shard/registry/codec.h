@@ -6,16 +6,13 @@
 
 namespace drumlin::shard {
 
-template <typename A>
-void fields(A& a, StoredRegistry& v) {
+void fields(auto& a, StoredRegistry& v) {
   a(v.version, v.bytes);
 }
-template <typename A>
-void fields(A& a, PutRegistry& v) {
+void fields(auto& a, PutRegistry& v) {
   a(v.expected, v.next);
 }
-template <typename A>
-void fields(A& a, GetRegistry& v) {
+void fields(auto& a, GetRegistry& v) {
   a(v.known);
 }
 

@@ -17,8 +17,7 @@ constexpr bool is_valid(Operation::Kind kind) {
 
 namespace drumlin::txn {
 
-template <typename A>
-void fields(A& a, TransactionId& v) {
+void fields(auto& a, TransactionId& v) {
   a(v.anchor, v.node, v.boot, v.number);
 }
 
@@ -26,37 +25,31 @@ void fields(A& a, TransactionId& v) {
 
 namespace drumlin::shard {
 
-template <typename A>
-void fields(A& a, LargePiece& v) {
+void fields(auto& a, LargePiece& v) {
   a(v.number, v.checksums, v.body);
   a.added(1, v.sealed_as, kCapture);
 }
-template <typename A>
-void fields(A& a, RestoredVersion& v) {
+void fields(auto& a, RestoredVersion& v) {
   a(v.rank, v.null);
   a.added(1, v.source_id, kImports);
   a.added(2, v.source_date, kImports);
 }
-template <typename A>
-void fields(A& a, Addition& v) {
+void fields(auto& a, Addition& v) {
   a(v.amount, v.known_version, v.known);
 }
-template <typename A>
-void fields(A& a, Operation& v) {
+void fields(auto& a, Operation& v) {
   a(v.kind, v.bucket, v.incarnation, v.epoch, v.key, v.when, v.attributes, v.body, v.large,
     v.modified);
   a.added(1, v.restored, kCapture);
   a.required(128, "add", v.add, kKeyPrimitives);
   a.required(129, "range", v.range, kKeyPrimitives);
 }
-template <typename A>
-void fields(A& a, OperationResult& v) {
+void fields(auto& a, OperationResult& v) {
   a(v.code, v.detail, v.version);
   a.added(1, v.named, kConfiguration);
   a.added(2, v.sum, kKeyPrimitives);
 }
-template <typename A>
-void fields(A& a, NamedAnswer& v) {
+void fields(auto& a, NamedAnswer& v) {
   a(v.results);
   a.added(1, v.note);
   a.added(2, v.ranges);
@@ -68,55 +61,46 @@ void large_bodies(A& a, const std::vector<Operation>& operations, bool& any) {
                     [](const Operation& op) { return !op.large.empty(); });
   a(any);
 }
-template <typename A>
-void fields(A& a, Batch& v) {
+void fields(auto& a, Batch& v) {
   bool any_large = false;
   large_bodies(a, v.operations, any_large);
   a(v.operations, v.together, v.request);
 }
-template <typename A>
-void fields(A& a, Prepare& v) {
+void fields(auto& a, Prepare& v) {
   bool any_large = false;
   large_bodies(a, v.operations, any_large);
   a(v.id, v.others, v.operations, v.waits, v.request);
   a.required(128, "staged", v.staged, kKeyPrimitives);
   a.added(2, v.numbers, kKeyPrimitives);
 }
-template <typename A>
-void fields(A& a, PreparedAt& v) {
+void fields(auto& a, PreparedAt& v) {
   a(v.shard, v.index);
 }
-template <typename A>
-void fields(A& a, Decide& v) {
+void fields(auto& a, Decide& v) {
   a(v.id, v.commit, v.request, v.answer, v.prepared);
   a.required(128, "withdraws", v.withdraws, kKeyPrimitives);
   a.added(1, v.date, kCommitTimes);
 }
-template <typename A>
-void fields(A& a, Finish& v) {
+void fields(auto& a, Finish& v) {
   a(v.id, v.commit, v.prepared);
   a.added(1, v.date, kCommitTimes);
 }
-template <typename A>
-void fields(A& a, Forget& v) {
+void fields(auto& a, Forget& v) {
   a(v.ids);
 }
 template <typename A>
 void fields(A& /*a*/, Fence& /*v*/) {}
-template <typename A>
-void fields(A& a, Claim& v) {
+void fields(auto& a, Claim& v) {
   a(v.name, v.exclusive, v.all);
   a.added(1, v.end, kKeyPrimitives);
 }
-template <typename A>
-void fields(A& a, PreparedWrite& v) {
+void fields(auto& a, PreparedWrite& v) {
   a(v.kind, v.bucket, v.incarnation, v.key, v.attributes, v.size, v.body, v.modified);
   a.added(1, v.versioning, kConfiguration);
   a.added(2, v.value, kKeyPrimitives);
   a.added(3, v.range, kKeyPrimitives);
 }
-template <typename A>
-void fields(A& a, Prepared& v) {
+void fields(auto& a, Prepared& v) {
   a(v.id, v.index, v.others, v.claims, v.writes);
   a.added(1, v.author, kChangeFeeds);
   a.added(2, v.base, kVersionsAfterRestore);
@@ -124,13 +108,11 @@ void fields(A& a, Prepared& v) {
   a.added(4, v.numbers, kKeyPrimitives);
   a.added(5, v.date, kCommitTimes);
 }
-template <typename A>
-void fields(A& a, Decided& v) {
+void fields(auto& a, Decided& v) {
   a(v.id, v.others, v.prepared);
   a.added(1, v.date, kCommitTimes);
 }
-template <typename A>
-void fields(A& a, Dependencies& v) {
+void fields(auto& a, Dependencies& v) {
   a(v.each);
 }
 

@@ -1,6 +1,7 @@
 // Commands on access keys.
 #include <algorithm>
 
+#include "base/text/ascii.h"
 #include "base/text/role_name.h"
 #include "shard/users/apply.h"
 
@@ -43,8 +44,7 @@ Status set_secret(const Context& c, const std::string& secret, AccessKey& key) {
 bool valid_access_key(std::string_view key, uint32_t level) {
   const std::string_view marks = level >= kImports ? "+.@_-" : "";
   const auto is_allowed = [marks](char c) {
-    return (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') ||
-           marks.find(c) != std::string_view::npos;
+    return is_alphanumeric(c) || marks.find(c) != std::string_view::npos;
   };
   return !key.empty() && key.size() <= kMaxAccessKeyBytes && key != "." && key != ".." &&
          std::all_of(key.begin(), key.end(), is_allowed);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/search.h"
 #include "base/tenant.h"
 #include "base/text/role_name.h"
 #include "shard/read_value.h"
@@ -29,17 +30,13 @@ Reply no_such_group(const std::string& name) {
   return refused_as(Code::kNotFound, "no group \"" + name + "\"");
 }
 
-bool has(const std::vector<std::string>& names, const std::string& name) {
-  return std::find(names.begin(), names.end(), name) != names.end();
-}
-
 // Returns false if the list is full.
 bool set_in(std::vector<std::string>& names, const std::string& name, bool there, size_t max) {
   if (!there) {
     names.erase(std::remove(names.begin(), names.end(), name), names.end());
     return true;
   }
-  if (has(names, name)) return true;
+  if (contains(names, name)) return true;
   if (names.size() >= max) return false;
   names.push_back(name);
   return true;
@@ -55,7 +52,7 @@ Result<std::vector<UserRecord>> users_with(const Context& c, const std::string& 
     // Names are stored as they are, so most records need no decoding.
     if (cursor->value().find(name) == std::string_view::npos) continue;
     DRUMLIN_ASSIGN(UserRecord user, decode_value<UserRecord>(cursor->value(), "user record"));
-    if (has(user.*list, name)) out.push_back(std::move(user));
+    if (contains(user.*list, name)) out.push_back(std::move(user));
   }
   DRUMLIN_TRY(cursor->status());
   return out;
@@ -66,7 +63,7 @@ Result<std::string> first_holder(const Context& c, const std::string& policy) {
   const std::string prefix = c.keys.group(name_in_tenant(tenant_of_name(policy), ""));
   DRUMLIN_ASSIGN(const auto groups, records_under<GroupRecord>(c, prefix));
   for (const GroupRecord& group : groups) {
-    if (has(group.policies, policy)) return "group \"" + group.name + "\"";
+    if (contains(group.policies, policy)) return "group \"" + group.name + "\"";
   }
   DRUMLIN_ASSIGN(const auto users, users_with(c, policy, &UserRecord::policies, 1));
   return users.empty() ? std::string() : "user \"" + users.front().name + "\"";

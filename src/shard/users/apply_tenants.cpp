@@ -1,5 +1,4 @@
 // Commands on tenants and quotas. Each tenant has one record, by name.
-#include <algorithm>
 #include <set>
 
 #include "base/tenant.h"

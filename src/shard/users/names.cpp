@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/text/ascii.h"
 #include "base/text/group_name.h"
 #include "base/text/text.h"
 #include "shard/users/apply.h"
@@ -42,7 +43,7 @@ Result<std::vector<std::string>> stored_spellings(const Context& c, const std::s
 bool valid_user_name(std::string_view name) {
   return !name.empty() && name.size() <= kMaxUserNameBytes && name != "." && name != ".." &&
          std::all_of(name.begin(), name.end(), [](char c) {
-           return (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') ||
+           return is_alphanumeric(c) ||
                   std::string_view("+=,.@_-").find(c) != std::string_view::npos;
          });
 }

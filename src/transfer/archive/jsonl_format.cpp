@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "base/hash/digest.h"
+#include "base/search.h"
 #include "base/text/utf8.h"
 #include "transfer/archive/format.h"
 #include "transfer/text.h"
@@ -38,7 +39,7 @@ Names fields_of(const Entry& entry) {
 Status reject_unknown_fields(const boost::json::object& line, const Names& known) {
   for (const auto& field : line) {
     const std::string_view name = field.key();
-    if (std::ranges::find(known, name) != known.end()) continue;
+    if (contains(known, name)) continue;
     return {Code::kCorrupt,
             fmt::format("the field \"{}\" is not known here: remove it, or use one of {}",
                         printable(name), fmt::join(known, ", "))};

@@ -6,7 +6,6 @@
 #include <iterator>
 #include <map>
 #include <set>
-#include <utility>
 
 #include "transfer/mirror/bucket_mirror.h"
 #include "transfer/mirror/hints.h"
