@@ -4,7 +4,9 @@
 
 #include "base/hash/digest.h"
 #include "base/text/text.h"
-#include "shard/coding/codec.h"
+#include "shard/coding/rows.h"
+#include "shard/coding/types.h"
+#include "shard/large/codec.h"
 #include "shard/read_value.h"
 
 namespace drumlin::sim {

@@ -7,33 +7,6 @@
 
 namespace drumlin::backup {
 
-void fields(auto& a, Extent& v) {
-  a(v.run, v.pack, v.offset, v.size, v.hash);
-}
-void fields(auto& a, SavedVersion& v) {
-  a(v.version, v.bytes);
-}
-void fields(auto& a, Page& v) {
-  a(v.versions);
-}
-void fields(auto& a, LostVersion& v) {
-  a(v.version, v.part, v.chunk);
-}
-void fields(auto& a, SavedPartition& v) {
-  a(v.cursor, v.pages);
-  a.required(128, "lost bodies", v.lost);
-}
-void fields(auto& a, SavedBucket& v) {
-  a(v.record, v.id, v.full, v.partitions);
-}
-void fields(auto& a, Manifest& v) {
-  a(v.number, v.time, v.only, v.users, v.buckets, v.records, v.bytes);
-  a.added(1, v.lost);
-}
-void fields(auto& a, Base& v) {
-  a(v.manifest, v.packs, v.runs);
-}
-
 namespace {
 
 // A directory's file is written under its name, followed by this and six characters.

@@ -59,14 +59,17 @@ struct Extent {
   uint64_t hash = 0;  // XXH3
 
   PackId pack_id() const { return {run, pack}; }
+  void fields(auto& a) { a(run, pack, offset, size, hash); }
 };
 
 struct SavedVersion {
   Version version;            // without `body`
   std::vector<Extent> bytes;  // the inline body, or each chunk of each part
+  void fields(auto& a) { a(version, bytes); }
 };
 struct Page {
   std::vector<SavedVersion> versions;
+  void fields(auto& a) { a(versions); }
 };
 
 // A version that exists in the cluster, and that the backup has without its bytes.
@@ -79,18 +82,24 @@ struct LostVersion {
   bool operator==(const LostVersion& other) const {
     return version.key == other.version.key && version.object == other.version.object;
   }
+  void fields(auto& a) { a(version, part, chunk); }
 };
 
 struct SavedPartition {
   shard::FeedCursor cursor;            // at the cut
   std::vector<Extent> pages = {};      // that this cut adds, in their order
   std::vector<LostVersion> lost = {};  // at the cut, ascending by key and id
+  void fields(auto& a) {
+    a(cursor, pages);
+    a.required(128, "lost bodies", lost);
+  }
 };
 struct SavedBucket {
   shard::BucketRecord record;
   uint64_t id = 0;    // Enrolment::id
   bool full = false;  // its pages begin with a scan; else they continue those of the cut before
   std::vector<SavedPartition> partitions = {};
+  void fields(auto& a) { a(record, id, full, partitions); }
 };
 struct Manifest {
   uint64_t number = 0;
@@ -105,6 +114,10 @@ struct Manifest {
 
   const SavedBucket* find(std::string_view bucket) const;  // null: none
   std::set<uint64_t> runs() const;                         // whose packs have its pages
+  void fields(auto& a) {
+    a(number, time, only, users, buckets, records, bytes);
+    a.added(1, lost);
+  }
 };
 
 // Replaces all cuts up to and including that of its manifest.
@@ -112,6 +125,7 @@ struct Base {
   Manifest manifest;           // every bucket is `full`
   std::vector<PackId> packs;   // all that it needs
   std::vector<uint64_t> runs;  // of the cuts and prunes that it replaces, and its own
+  void fields(auto& a) { a(manifest, packs, runs); }
 };
 
 // The cuts of a backup. `last` is 0 if there is none.

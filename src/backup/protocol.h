@@ -28,6 +28,7 @@ struct Partition {
   std::string bucket;
   uint64_t incarnation = 0;
   uint32_t number = 0;
+  void fields(auto& a) { a(bucket, incarnation, number); }
 };
 
 // A version of a key as a scan found it, or a change of one.
@@ -43,6 +44,10 @@ struct Version {
   uint64_t serial = 0;     // shard::Event::serial
   std::string batch = {};  // changes that were made together have the same one
   std::string lost = {};   // kObject: why the cluster could not give its bytes; empty: it could
+  void fields(auto& a) {
+    a(what, key, object, body, parts, time, serial, batch);
+    a.required(128, "lost bodies", lost);
+  }
 };
 
 // For operators: its key and date.
@@ -56,15 +61,18 @@ struct Cut {
   std::vector<uint64_t> settled;
   std::vector<shard::BucketRecord> buckets;
   shard::GetUsersReply users;
+  void fields(auto& a) { a(time, applied, settled, buckets, users); }
 };
 struct TakeCut {
   using Answer = Cut;
   bool only_catalogue = false;  // no positions, and no write is held back
+  void fields(auto& a) { a(only_catalogue); }
 };
 
 struct Enrolment {
   uint64_t id = 0;                         // of the consumer
   std::vector<shard::FeedCursor> cursors;  // by partition
+  void fields(auto& a) { a(id, cursors); }
 };
 // Ends an earlier enrolment of the same backup.
 struct Enrol {
@@ -72,17 +80,20 @@ struct Enrol {
   std::string bucket;
   uint64_t incarnation = 0;
   std::string backup;
+  void fields(auto& a) { a(bucket, incarnation, backup); }
 };
 struct Withdraw {
   using Answer = Nothing;
   std::string bucket;
   std::string backup;
+  void fields(auto& a) { a(bucket, backup); }
 };
 
 struct Scanned {
   std::vector<Version> versions;
   std::string last_key;  // empty: the scan has ended
   uint64_t last_rank = 0;
+  void fields(auto& a) { a(versions, last_key, last_rank); }
 };
 struct Scan {
   using Answer = Scanned;
@@ -90,11 +101,16 @@ struct Scan {
   std::string after_key = {};
   uint64_t after_rank = 0;
   bool takes_lost = false;  // knows Version::lost; else a damaged body fails the request
+  void fields(auto& a) {
+    a(partition, after_key, after_rank);
+    a.added(1, takes_lost);
+  }
 };
 
 struct Logged {
   std::vector<Version> changes;  // none: the cut is reached
   shard::FeedCursor through;
+  void fields(auto& a) { a(changes, through); }
 };
 struct ReadLog {
   using Answer = Logged;
@@ -104,10 +120,15 @@ struct ReadLog {
   shard::FeedCursor after;
   uint64_t until = 0;       // Cut::applied
   bool takes_lost = false;  // as in Scan
+  void fields(auto& a) {
+    a(partition, backup, id, after, until);
+    a.added(1, takes_lost);
+  }
 };
 
 struct Chunk {
   std::string bytes;
+  void fields(auto& a) { a(bytes); }
 };
 // kCorrupt: the cluster has lost it.
 struct ReadChunk {
@@ -116,6 +137,7 @@ struct ReadChunk {
   uint64_t body = 0;
   uint32_t number = 0;
   uint64_t size = 0;
+  void fields(auto& a) { a(partition, body, number, size); }
 };
 
 struct Confirm {
@@ -125,6 +147,7 @@ struct Confirm {
   uint64_t id = 0;
   shard::FeedCursor through;
   uint64_t settled = 0;
+  void fields(auto& a) { a(partition, backup, id, through, settled); }
 };
 
 // -- Restoring. kFailedPrecondition: it would overwrite something.
@@ -137,6 +160,7 @@ inline constexpr std::string_view kRestored = " done";
 struct WriteUsers {
   using Answer = Nothing;
   shard::GetUsersReply table;
+  void fields(auto& a) { a(table); }
 };
 
 // Creates the bucket with owner and versioning, or accepts one that is empty or of the same
@@ -145,20 +169,24 @@ struct BeginBucket {
   using Answer = shard::BucketRecord;
   shard::BucketRecord bucket;
   std::string restore;
+  void fields(auto& a) { a(bucket, restore); }
 };
 struct SetItem {
   using Answer = Nothing;
   std::string bucket;
   std::string item;
   std::string value;
+  void fields(auto& a) { a(bucket, item, value); }
 };
 
 struct Draft {
   uint64_t body = 0;
+  void fields(auto& a) { a(body); }
 };
 struct BeginDraft {
   using Answer = Draft;
   Partition partition;
+  void fields(auto& a) { a(partition); }
 };
 struct WriteChunk {
   using Answer = Nothing;
@@ -168,11 +196,16 @@ struct WriteChunk {
   std::string label;  // see kv::Batch
   std::string bytes;
   uint32_t chunk_bytes = 0;  // of the body; 0 from earlier releases
+  void fields(auto& a) {
+    a(partition, body, number, label, bytes);
+    a.added(1, chunk_bytes);
+  }
 };
 struct FinishDraft {
   using Answer = Nothing;
   Partition partition;
   shard::LargeBody body;
+  void fields(auto& a) { a(partition, body); }
 };
 
 // Versions that the partition has already are skipped. kAborted: a draft is gone.
@@ -181,9 +214,11 @@ struct WriteVersions {
   struct Item {
     Version version;                       // kObject or kMarker
     std::vector<shard::LargePiece> large;  // instead of its parts
+    void fields(auto& a) { a(version, large); }
   };
   Partition partition;
   std::vector<Item> items;  // those of a key oldest first
+  void fields(auto& a) { a(partition, items); }
 };
 
 // The index is the kind on the wire: append only.

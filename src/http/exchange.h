@@ -24,7 +24,7 @@
 #include <string_view>
 #include <utility>
 
-#include "base/file_origin.h"
+#include "base/blob.h"
 #include "base/status.h"
 #include "base/time.h"
 #include "http/message.h"

@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 
 #include "auth/policy/pattern.h"
 #include "base/search.h"
@@ -142,7 +143,7 @@ std::string Provider::scope() const {
   std::vector<std::string> wanted = scopes.empty() ? std::vector<std::string>{"profile"} : scopes;
   for (const std::string_view claim : {"email", "email_verified"}) {
     const auto in_rule = [&](const Rule& rule) { return reads(rule, claim); };
-    if (contains({name_claim, groups_claim, policy_claim}, claim) ||
+    if (contains(std::array{name_claim, groups_claim, policy_claim}, claim) ||
         contains(required_claims, claim) || std::ranges::any_of(rules, in_rule)) {
       if (!contains(wanted, "email")) wanted.emplace_back("email");
     }

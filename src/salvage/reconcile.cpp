@@ -6,12 +6,14 @@
 #include <set>
 
 #include "salvage/owners.h"
-#include "shard/coding/codec.h"
-#include "shard/consumers/codec.h"
+#include "shard/coding/rows.h"
+#include "shard/coding/types.h"
+#include "shard/consumers/types.h"
 #include "shard/feed/rows.h"
 #include "shard/indexes/rows.h"
 #include "shard/large/codec.h"
 #include "shard/objects/versions.h"
+#include "shard/txn/codec.h"
 
 namespace drumlin::salvage {
 namespace {

@@ -5,15 +5,9 @@
 #include <type_traits>
 #include <utility>
 
-#include "shard/backups/codec.h"
 #include "shard/codec.h"
-#include "shard/coding/codec.h"
-#include "shard/consumers/codec.h"
 #include "shard/features.h"
-#include "shard/feed/codec.h"
-#include "shard/indexes/codec.h"
 #include "shard/large/codec.h"
-#include "shard/registry/codec.h"
 #include "shard/txn/codec.h"
 #include "shard/users/codec.h"
 

@@ -2,14 +2,9 @@
 
 #include <vector>
 
-#include "shard/backups/codec.h"
 #include "shard/buckets/namespaces.h"
 #include "shard/codec.h"
-#include "shard/consumers/codec.h"
-#include "shard/feed/codec.h"
-#include "shard/indexes/codec.h"
 #include "shard/large/codec.h"
-#include "shard/registry/codec.h"
 #include "shard/txn/codec.h"
 #include "shard/users/codec.h"
 

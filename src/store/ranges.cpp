@@ -15,18 +15,13 @@ namespace drumlin::store {
 constexpr bool is_valid(RangeResult::State state) {
   return state <= RangeResult::State::kFails;
 }
-void fields(auto& a, RangeResult& v) {
-  a(v.state, v.deleted, v.page.truncated, v.page.items);
-}
 
 namespace {
 
 struct StoredRanges {
   std::vector<RangeResult> each;
+  void fields(auto& a) { a(each); }
 };
-void fields(auto& a, StoredRanges& v) {
-  a(v.each);
-}
 
 }  // namespace
 

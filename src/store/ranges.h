@@ -31,6 +31,7 @@ struct RangeResult {
   State state = State::kUnread;
   Listing page = {};     // kRead
   uint64_t deleted = 0;  // kDelete: the number of keys
+  void fields(auto& a) { a(state, deleted, page.truncated, page.items); }
 };
 // For the answer under a transaction's name. Of pages it keeps the items and `truncated`.
 std::string encode(const std::vector<RangeResult>& results);

@@ -10,7 +10,9 @@
 #include "node/identity.h"
 #include "node/recovery/replacement.h"
 #include "salvage/quarantine.h"
-#include "shard/coding/codec.h"
+#include "shard/coding/rows.h"
+#include "shard/coding/types.h"
+#include "shard/large/codec.h"
 #include "shard/state.h"
 #include "wal/superblock.h"
 

@@ -8,8 +8,9 @@
 #include "replica/transport/wire.h"
 #include "rpc/nodes.h"
 #include "runtime/hedge.h"
-#include "shard/coding/codec.h"
 #include "shard/coding/rows.h"
+#include "shard/coding/types.h"
+#include "shard/large/codec.h"
 
 namespace drumlin::replica {
 

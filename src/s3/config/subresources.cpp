@@ -1,8 +1,8 @@
 #include "s3/config/subresources.h"
 
+#include <algorithm>
 #include <array>
 
-#include "base/search.h"
 #include "s3/config/acl.h"
 #include "s3/config/cors.h"
 #include "s3/config/encryption.h"
@@ -17,6 +17,7 @@
 #include "s3/protocol/tags.h"
 #include "s3/xml.h"
 #include "shard/types.h"
+#include "base/search.h"
 
 namespace drumlin::s3 {
 namespace {
@@ -227,9 +228,13 @@ constexpr std::array kSettings = {
 
 }  // namespace
 
+const BucketSetting* bucket_setting(std::string_view name) {
+  return find_named(kSettings, name);
+}
+
 const BucketSetting& requested_setting(const Target& target) {
   for (const auto& [name, value] : target.query.items()) {
-    if (const BucketSetting* setting = find_named(kSettings, name)) return *setting;
+    if (const BucketSetting* setting = bucket_setting(name)) return *setting;
   }
   DRUMLIN_UNREACHABLE("routed here without such a subresource");
 }

@@ -1,9 +1,9 @@
 // Log positions, and held bodies that can be released.
 #include "shard/read.h"
 #include <algorithm>
-#include "shard/backups/codec.h"
 #include "shard/feed/rows.h"
 #include "shard/read_value.h"
+#include "shard/txn/codec.h"
 
 namespace drumlin::shard {
 namespace {

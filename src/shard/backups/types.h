@@ -22,12 +22,14 @@ struct ReleaseHeld {
   static constexpr uint32_t kLevel = kCapture;
   uint64_t incarnation = 0;
   std::vector<BodyId> bodies;
+  void fields(auto& a) { a(incarnation, bodies); }
 };
 
 // Query: where the log of the shard is, for a consistent cut (router/backup/cut.h).
 struct GetPosition {
   // How long the leader delays new commands, except Finish. 0 ends a pause.
   std::optional<uint32_t> pause_ms;
+  void fields(auto& a) { a(pause_ms); }
 };
 struct LogPosition {
   uint64_t applied = 0;
@@ -35,6 +37,7 @@ struct LogPosition {
   std::vector<txn::TransactionId> prepared;
   // Committed here, and maybe not finished elsewhere; or staged, and so maybe committed.
   std::vector<txn::TransactionId> decided;
+  void fields(auto& a) { a(applied, settled, prepared, decided); }
 };
 Result<LogPosition> decode_log_position(std::string_view bytes);
 

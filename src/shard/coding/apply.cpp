@@ -4,8 +4,8 @@
 #include <algorithm>
 
 #include "shard/apply.h"
-#include "shard/coding/codec.h"
 #include "shard/coding/rows.h"
+#include "shard/large/codec.h"
 
 namespace drumlin::shard {
 namespace {

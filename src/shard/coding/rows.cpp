@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "shard/coding/codec.h"
+#include "shard/large/codec.h"
 #include "shard/read_value.h"
 
 namespace drumlin::shard {

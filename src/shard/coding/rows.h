@@ -27,6 +27,7 @@ struct FragmentName {
   uint64_t attempt = 0;
   uint32_t slot = 0;
   uint64_t assignment = 0;
+  void fields(auto& a) { a(body, attempt, slot, assignment); }
 };
 // kStray: its body still has this fragment, but the slot is another node's, or was assigned again.
 // The bytes are the same wherever they lie, so they may be the last ones of that slot.

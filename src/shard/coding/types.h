@@ -31,11 +31,13 @@ struct Assignment {
   uint64_t node = 0;
   uint64_t number = 0;
   bool operator==(const Assignment&) const = default;
+  void fields(auto& a) { a(node, number); }
 };
 struct Slot {
   Assignment holder;
   Assignment successor;  // is being filled; node 0: the slot does not move
   bool operator==(const Slot&) const = default;
+  void fields(auto& a) { a(holder, successor); }
 };
 
 struct StripeSet {
@@ -57,6 +59,11 @@ struct StripeSet {
   uint32_t column_of(uint64_t body, uint32_t slot) const;
   // Whether these are as many checksums as the body has cells in this set.
   bool fits(const LargeBody& body, const std::vector<uint32_t>& crcs) const;
+  void fields(auto& a) {
+    a(scheme.data, scheme.parity);
+    a(id, slots, bodies, bytes, fragment_bytes, retired);
+    if (!scheme.sound() || slots.size() != scheme.slots()) a.fail();
+  }
 };
 
 // Stored. A set without bodies and without the open attempt is removed.
@@ -68,10 +75,12 @@ struct Stripes {
 
   const StripeSet* find(uint64_t set) const;  // null: there is none
   StripeSet* find(uint64_t set);
+  void fields(auto& a) { a(sets, attempt, attempt_set); }
 };
 struct RetiredBody {
   LargeBody body;
   uint64_t since = 0;  // index of the entry; the parts of an object share it
+  void fields(auto& a) { a(body, since); }
 };
 
 struct CodingCommand {
@@ -86,6 +95,10 @@ struct BeginCoding : CodingCommand {
   uint64_t set = 0;
   coding::Scheme scheme;
   std::vector<uint64_t> nodes;
+  void fields(auto& a) {
+    a(scheme.data, scheme.parity);
+    a(set, nodes);
+  }
 };
 // Ends the attempt, and switches those of the bodies that still exist. kAborted: it is not open.
 struct FinishCoding : CodingCommand {
@@ -93,9 +106,11 @@ struct FinishCoding : CodingCommand {
   struct Body {
     uint64_t number = 0;
     std::vector<uint32_t> crcs;  // as Coding::crcs
+    void fields(auto& a) { a(number, crcs); }
   };
   uint64_t attempt = 0;
   std::vector<Body> bodies;
+  void fields(auto& a) { a(attempt, bodies); }
 };
 // Names the successor of a slot; 0: none. Drops an open attempt in the set, whose fragments the
 // successor would not get. kAborted: there is no such slot.
@@ -104,6 +119,7 @@ struct MoveSlot : CodingCommand {
   uint64_t set = 0;
   uint32_t slot = 0;
   uint64_t node = 0;
+  void fields(auto& a) { a(set, slot, node); }
 };
 // The successor has all fragments, and becomes the holder. kAborted: it is no longer the successor.
 struct SwitchSlot : CodingCommand {
@@ -111,6 +127,7 @@ struct SwitchSlot : CodingCommand {
   uint64_t set = 0;
   uint32_t slot = 0;
   uint64_t assignment = 0;
+  void fields(auto& a) { a(set, slot, assignment); }
 };
 // Removes these retired rows, so that their fragments are garbage.
 struct ForgetFragments : CodingCommand {
@@ -118,8 +135,10 @@ struct ForgetFragments : CodingCommand {
   struct Body {
     uint64_t number = 0;
     uint64_t attempt = 0;
+    void fields(auto& a) { a(number, attempt); }
   };
   std::vector<Body> bodies;
+  void fields(auto& a) { a(bodies); }
 };
 
 }  // namespace drumlin::shard

@@ -4,10 +4,10 @@
 #include <utility>
 #include "base/search.h"
 #include "shard/apply.h"
-#include "shard/consumers/codec.h"
 #include "shard/feed/rows.h"
 #include "shard/objects/apply.h"
 #include "shard/time/era_rows.h"
+#include "shard/txn/codec.h"
 
 namespace drumlin::shard {
 namespace {

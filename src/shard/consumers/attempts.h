@@ -18,6 +18,9 @@ enum class LeaseFor : uint8_t {
   kRetry = 1,     // one event, which must be the only one of its pull
   kSetAside = 2,  // the router sets the event aside; no worker gets it
 };
+constexpr bool is_valid(LeaseFor purpose) {
+  return purpose <= LeaseFor::kSetAside;
+}
 
 // Stored. Events are named by Event::serial.
 struct Attempts {
@@ -26,6 +29,7 @@ struct Attempts {
     uint64_t through = 0;
     uint32_t times = 0;
     bool operator==(const Range&) const = default;
+    void fields(auto& a) { a(through, times); }
   };
   static constexpr size_t kMaxRanges = 16;  // more are merged, which counts too many attempts
   static constexpr size_t kMaxLostLeases = 32;
@@ -47,6 +51,7 @@ struct Attempts {
   // The latest leases that were replaced by another before their acknowledgement, oldest first.
   std::vector<uint64_t> lost_leases;
   bool operator==(const Attempts&) const = default;
+  void fields(auto& a) { a(ranges, leased, alone, lost_leases); }
 };
 
 }  // namespace drumlin::shard

@@ -1,9 +1,9 @@
 // The progress of consumers, and their next events.
 #include "shard/read.h"
 #include <algorithm>
-#include "shard/consumers/codec.h"
 #include "shard/feed/rows.h"
 #include "shard/time/era_rows.h"
+#include "shard/txn/codec.h"
 
 namespace drumlin::shard {
 namespace {

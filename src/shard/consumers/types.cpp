@@ -2,9 +2,9 @@
 #include <algorithm>
 #include "base/text/text.h"
 #include "base/text/uri.h"
-#include "shard/consumers/codec.h"
 #include "shard/feed/rows.h"
 #include "shard/read_value.h"
+#include "shard/txn/codec.h"
 
 namespace drumlin::shard {
 

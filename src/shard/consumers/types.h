@@ -16,6 +16,7 @@
 #include <string_view>
 #include <vector>
 #include "shard/consumers/attempts.h"
+#include "shard/features.h"
 #include "shard/feed/types.h"
 
 namespace drumlin::shard {
@@ -52,6 +53,10 @@ struct FeedCursor {
   uint64_t serial = 0;  // Event::serial
   uint64_t base = 0;    // of the era of `index` (eras.h); 0: not known
   bool operator==(const FeedCursor&) const = default;
+  void fields(auto& a) {
+    a(index, serial);
+    a.added(1, base, kVersionsAfterRestore);
+  }
 };
 
 // Stored.
@@ -66,9 +71,14 @@ struct Consumer {
   std::string error = {};   // of the last failure
   uint64_t saved = 0;       // a backup has the bodies up to this ObjectRecord::version
   Attempts attempts = {};   // of a group
+  void fields(auto& a) {
+    a(name, id, acked, lease, leased_until, turn, failures, error, saved);
+    a.added(1, attempts, kKeyPrimitives);
+  }
 };
 struct ConsumerList {
   std::vector<Consumer> each;
+  void fields(auto& a) { a(each); }
 };
 
 // What a partition needs to count the attempts of a group.
@@ -79,6 +89,9 @@ struct LeaseTerms {
   LeaseFor purpose = LeaseFor::kBatch;
   bool only_partition = false;  // of its pull
   bool operator==(const LeaseTerms&) const = default;
+  void fields(auto& a) {
+    a(bucket, group.prefix, group.max_attempts, limit, purpose, only_partition);
+  }
 };
 
 // Reply::version names the lease. kFailedPrecondition: another lease has not expired, or
@@ -94,6 +107,10 @@ struct LeaseFeed {
   // enough: it stands still after the clocks were set back.
   uint64_t expired_turn = 0;
   std::optional<LeaseTerms> terms = {};
+  void fields(auto& a) {
+    a(incarnation, consumer, ms, expired_turn);
+    a.added(1, terms, kKeyPrimitives);
+  }
 };
 
 // Makes the latest lease last at least `ms` from now, even if it has expired. kFailedPrecondition:
@@ -107,6 +124,7 @@ struct ExtendLease {
   uint64_t id = 0;
   uint64_t lease = 0;
   uint32_t ms = 0;
+  void fields(auto& a) { a(incarnation, consumer, id, lease, ms); }
 };
 
 // Records an event that was set aside once more, for this consumer alone. kNotFound.
@@ -118,6 +136,7 @@ struct ResendEvent {
   uint64_t incarnation = 0;
   std::string consumer;
   Event event;
+  void fields(auto& a) { a(bucket, incarnation, consumer, event); }
 };
 
 // Advances the cursor, even after the lease has expired, and ends the lease if it is the latest
@@ -138,6 +157,10 @@ struct AckFeed {
   std::string error = {};  // why the event after `through` has failed
   uint64_t saved = 0;      // as Consumer::saved
   bool unused = false;     // no worker has got the events, so the lease was no attempt
+  void fields(auto& a) {
+    a(bucket, incarnation, consumer, id, lease, through, hold_ms, error, saved);
+    a.added(1, unused, kKeyPrimitives);
+  }
 };
 
 // Query: the progress of one consumer or of all, and the next events of one. An entry's events are
@@ -151,6 +174,10 @@ struct ReadConsumers {
   std::optional<FeedCursor> after = {};  // instead of the consumer's cursor
   uint64_t tell = 0;                     // as ReadFeed::tell; also told when a lease is returned
   bool only_leased = false;              // no events after Attempts::leased
+  void fields(auto& a) {
+    a(bucket, incarnation, epoch, consumer, limit, after, tell);
+    a.added(1, only_leased, kKeyPrimitives);
+  }
 };
 struct ReadConsumersReply {
   struct Progress {
@@ -159,6 +186,7 @@ struct ReadConsumersReply {
     WallTime oldest{};     // the time of the first of them
     WallTime free_at{};    // when the lease ends, as a date; zero: not leased
     uint64_t left_ms = 0;  // of the lease, at most
+    void fields(auto& a) { a(consumer, lag, oldest, free_at, left_ms); }
   };
   Code code = Code::kOk;  // kAborted: the reader's record is outdated; kUnsupported: feature level
   std::vector<Progress> consumers;
@@ -167,6 +195,11 @@ struct ReadConsumersReply {
   FeedCursor through;            // after the missed events and the items
   Eras eras = {};                // from the cursor on, if events were asked for
   bool counts_attempts = false;  // the shard's feature level allows LeaseTerms
+  void fields(auto& a) {
+    a(code, consumers, missed, items, through);
+    a.added(1, eras.each, kVersionsAfterRestore);
+    a.added(2, counts_attempts, kKeyPrimitives);
+  }
 };
 
 Result<ReadConsumersReply> decode_read_consumers_reply(std::string_view bytes);

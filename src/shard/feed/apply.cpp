@@ -5,8 +5,8 @@
 
 #include "shard/apply.h"
 #include "shard/buckets/namespaces.h"
-#include "shard/feed/codec.h"
 #include "shard/feed/rows.h"
+#include "shard/txn/codec.h"
 
 namespace drumlin::shard {
 namespace {

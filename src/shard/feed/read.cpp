@@ -1,9 +1,9 @@
 #include <algorithm>
 
-#include "shard/feed/codec.h"
 #include "shard/read.h"
 #include "shard/read_value.h"
 #include "shard/time/era_rows.h"
+#include "shard/txn/codec.h"
 
 namespace drumlin::shard {
 namespace {

@@ -5,9 +5,9 @@
 #include <map>
 
 #include "base/text/text.h"
-#include "shard/feed/codec.h"
 #include "shard/feed/rows.h"
 #include "shard/read_value.h"
+#include "shard/txn/codec.h"
 
 namespace drumlin::shard {
 

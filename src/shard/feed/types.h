@@ -30,6 +30,10 @@ struct FormerObject {
   uint64_t size = 0;
   std::string source_id = {};
   bool operator==(const FormerObject&) const = default;
+  void fields(auto& a) {
+    a(version, id, etag, size);
+    a.added(1, source_id, kImports);
+  }
 };
 
 // Marks an event that a consumer group had set aside, and gets again (consumers/types.h).
@@ -37,6 +41,7 @@ struct Resent {
   std::string consumer;  // no other reader gets the event
   WallTime time{};       // of the change; Event::time says when it was resent
   bool operator==(const Resent&) const = default;
+  void fields(auto& a) { a(consumer, time); }
 };
 
 // Stored.
@@ -77,7 +82,22 @@ struct Event {
   uint64_t created = 0;
   std::optional<Resent> resent = {};
   bool operator==(const Event&) const = default;
+  void fields(auto& a) {
+    a(what, by, key, version, named, etag, size, time, transaction, before);
+    a.added(1, serial, kCapture);
+    a.added(2, image, kCapture);
+    a.added(3, prepared, kCapture);
+    a.added(4, open, kCapture);
+    a.added(5, content_type, kEventDetails);
+    a.added(6, user, kEventDetails);
+    a.added(7, value, kKeyPrimitives);
+    a.added(8, created, kKeyPrimitives);
+    a.added(9, resent, kKeyPrimitives);
+  }
 };
+constexpr bool is_valid(Event::What what) {
+  return what >= Event::What::kWritten && what <= Event::What::kVersionDeleted;
+}
 
 // Removes the oldest events while they are older than `before`, or the rest has more than
 // `max_bytes`. kCut: there are more to remove. All events of a bucket that is gone are removed.
@@ -91,6 +111,10 @@ struct TrimFeed {
   WallTime before{};
   uint64_t max_bytes = 0;
   uint64_t consumer_bytes = 0;
+  void fields(auto& a) {
+    a(bucket, incarnation, before, max_bytes);
+    a.added(1, consumer_bytes, kCapture);
+  }
 };
 
 // Limits on the age and size of the events in a partition.
@@ -112,11 +136,13 @@ struct ReadFeed {
   // The node that the leader notifies, once, of the next event after this answer; 0: none. Such a
   // query is not linearizable: the answer may lack what a newer leader has written.
   uint64_t tell = 0;
+  void fields(auto& a) { a(bucket, incarnation, after, limit, prefix, tell); }
 };
 struct ReadFeedReply {
   struct Item {
     uint64_t index = 0;
     Event event;
+    void fields(auto& a) { a(index, event); }
   };
   // kAborted with kStaleBucket: the partition knows another incarnation. kUnsupported: the shard
   // has not reached the feature level. kOk with kRowClosed: the bucket was deleted.
@@ -130,6 +156,11 @@ struct ReadFeedReply {
   // Transactions that were prepared before this entry had ended at `through`. 0: all had.
   uint64_t open = 0;
   Eras eras = {};  // from `after` on; with a limit of 0 the present one
+  void fields(auto& a) {
+    a(code, detail, records, since, through, more, items);
+    a.added(1, open, kCapture);
+    a.added(2, eras.each, kVersionsAfterRestore);
+  }
 };
 inline constexpr uint32_t kMaxEvents = 1000;         // per answer; its last entry may exceed it
 inline constexpr size_t kMaxEventBytes = 512 << 10;  // the same

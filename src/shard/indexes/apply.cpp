@@ -1,7 +1,7 @@
 #include "shard/indexes/apply.h"
 #include <algorithm>
 #include "shard/apply.h"
-#include "shard/indexes/codec.h"
+#include "shard/codec.h"
 #include "shard/indexes/rows.h"
 #include "shard/objects/apply.h"
 

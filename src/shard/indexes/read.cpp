@@ -1,6 +1,6 @@
 // Searches in the indexes of a partition.
 #include <algorithm>
-#include "shard/indexes/codec.h"
+#include "shard/codec.h"
 #include "shard/indexes/rows.h"
 #include "shard/objects/listing.h"
 #include "shard/read_value.h"

@@ -1,6 +1,6 @@
 #include "shard/indexes/rows.h"
 #include <algorithm>
-#include "shard/indexes/codec.h"
+#include "shard/codec.h"
 #include "shard/read_value.h"
 
 namespace drumlin::shard {

@@ -11,7 +11,7 @@
 #include <cmath>
 #include "base/text/text.h"
 #include "base/text/uri.h"
-#include "shard/indexes/codec.h"
+#include "shard/codec.h"
 #include "shard/keys.h"
 
 namespace drumlin::shard {

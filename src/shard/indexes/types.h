@@ -34,7 +34,11 @@ struct IndexSpec {
   bool numeric = false;
   bool descending = false;
   bool operator==(const IndexSpec&) const = default;
+  void fields(auto& a) { a(name, source, field, numeric, descending); }
 };
+constexpr bool is_valid(IndexSpec::Source source) {
+  return source <= IndexSpec::Source::kSize;
+}
 // The value of the item kIndexItem + spec.name.
 std::string index_setting(const IndexSpec& spec);
 std::vector<IndexSpec> indexes_of(const BucketRecord& bucket);
@@ -61,6 +65,7 @@ struct IndexRange {
   // Keeps the objects whose field has this relation to `value`. kInvalidArgument.
   Status narrow(Relation relation, std::string_view value);
   bool contains(const ObjectRecord& object) const;
+  void fields(auto& a) { a(index, first, end); }
 };
 
 // Stored.
@@ -69,9 +74,11 @@ struct Index {
   uint64_t id = 0;  // unique in the partition
   bool ready = false;
   std::string built_to = {};  // until then: objects up to this key are in the index
+  void fields(auto& a) { a(spec, id, ready, built_to); }
 };
 struct IndexList {
   std::vector<Index> each;
+  void fields(auto& a) { a(each); }
 };
 
 // Adds the next objects to an index that is not ready. kAborted: it is not built to `after`.
@@ -83,11 +90,13 @@ struct BuildIndex {
     std::string key;
     BodyId body = {};                       // kJson: where `field` was read from
     std::optional<std::string> field = {};  // kJson: for ObjectAttributes::terms
+    void fields(auto& a) { a(key, body, field); }
   };
   uint64_t incarnation = 0;
   uint64_t id = 0;
   std::string after;
   std::vector<Object> objects;  // ascending; none: the index is ready
+  void fields(auto& a) { a(incarnation, id, after, objects); }
 };
 
 // Removes entries of an index that was deleted. kCut: there are more. From the leader.
@@ -97,11 +106,13 @@ struct DropIndex {
   static constexpr uint32_t kLevel = kCapture;
   uint64_t incarnation = 0;
   uint64_t id = 0;
+  void fields(auto& a) { a(incarnation, id); }
 };
 
 // Query, answered with an IndexList.
 struct GetIndexes {
   uint64_t incarnation = 0;
+  void fields(auto& a) { a(incarnation); }
 };
 Result<IndexList> decode_index_list(std::string_view bytes);
 

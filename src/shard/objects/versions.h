@@ -18,6 +18,7 @@
 
 #include "kv/api/kv.h"
 #include "shard/codec.h"
+#include "shard/features.h"
 #include "shard/keys.h"
 #include "shard/types.h"
 
@@ -29,11 +30,11 @@ struct KeptVersion {
   bool marker = false;
   // When an object with an earlier date replaced this one, as in a rename. Otherwise zero.
   WallTime replaced{};
+  void fields(auto& a) {
+    a(object, marker);
+    a.added(1, replaced, kSafeExpiry);
+  }
 };
-void fields(auto& a, KeptVersion& v) {
-  a(v.object, v.marker);
-  a.added(1, v.replaced, kSafeExpiry);
-}
 
 struct FoundVersion {
   KeptVersion version;

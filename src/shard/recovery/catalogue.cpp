@@ -5,9 +5,9 @@
 
 #include "base/hash/digest.h"
 #include "shard/coding/rows.h"
+#include "shard/large/codec.h"
 #include "shard/placement.h"
 #include "shard/read_value.h"
-#include "shard/recovery/codec.h"
 #include "shard/state.h"
 #include "shard/users/codec.h"
 

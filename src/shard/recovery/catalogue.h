@@ -33,6 +33,10 @@ struct Catalogue {
     return std::pair(term, index) > std::pair(other.term, other.index);
   }
   Result<std::vector<UserRecord>> users() const;  // kCorrupt
+  void fields(auto& a) {
+    a(term, index, date, digest, buckets, user_rows);
+    a.added(1, own_key);
+  }
 };
 // The prefixes of the rows in Catalogue::user_rows.
 std::vector<std::string> user_row_prefixes(const Keys& keys);
@@ -46,6 +50,7 @@ struct Contents {
   WallTime date{};  // of its last applied command
   std::vector<std::pair<std::string, BucketRow>> rows = {};
   std::vector<StripeSet> stripe_sets = {};
+  void fields(auto& a) { a(date, rows, stripe_sets); }
 };
 Result<Contents> read_contents(const kv::View& view, const Keys& keys);
 std::string encode(const Contents& contents);

@@ -4,16 +4,11 @@
 
 #include "shard/apply.h"
 #include "shard/buckets/usage.h"
-#include "shard/recovery/codec.h"
+#include "shard/large/codec.h"
 #include "shard/recovery/own_key.h"
 #include "shard/time/era_rows.h"
 
 namespace drumlin::shard {
-
-void fields(auto& a, Restart& v) {
-  a(v.term, v.index, v.members, v.buckets, v.catalogue);
-  a.added(1, v.own_key);
-}
 
 namespace {
 

@@ -26,6 +26,10 @@ struct Restart {
   std::vector<BucketRecord> buckets = {};
   std::optional<Catalogue> catalogue = {};  // for shard 0: replaces the one that it has
   std::string own_key = {};                 // for the shard of own_key.h: stored unless it has one
+  void fields(auto& a) {
+    a(term, index, members, buckets, catalogue);
+    a.added(1, own_key);
+  }
 };
 std::string encode(const Restart& restart);
 Result<Restart> decode_restart(std::string_view bytes);  // kCorrupt, kUnsupported

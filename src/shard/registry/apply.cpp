@@ -1,7 +1,7 @@
 #include "shard/apply.h"
 
+#include "shard/codec.h"
 #include "shard/read.h"
-#include "shard/registry/codec.h"
 
 namespace drumlin::shard {
 

@@ -14,6 +14,7 @@ namespace drumlin::shard {
 struct StoredRegistry {
   uint64_t version = 0;  // 0: no registry is stored yet
   std::string bytes;
+  void fields(auto& a) { a(version, bytes); }
 };
 
 // kAborted: the stored version is not `expected`.
@@ -23,11 +24,13 @@ struct PutRegistry {
   static constexpr uint32_t kLevel = kMembership;
   uint64_t expected = 0;
   StoredRegistry next;
+  void fields(auto& a) { a(expected, next); }
 };
 
 // Query. The answer has no bytes unless its version is above `known`.
 struct GetRegistry {
   uint64_t known = 0;
+  void fields(auto& a) { a(known); }
 };
 Result<StoredRegistry> decode_stored_registry(std::string_view bytes);
 

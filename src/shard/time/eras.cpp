@@ -3,9 +3,10 @@
 #include <algorithm>
 #include <iterator>
 
-#include "shard/feed/codec.h"
+#include "shard/feed/types.h"
 #include "shard/read_value.h"
 #include "shard/time/era_rows.h"
+#include "shard/txn/codec.h"
 
 namespace drumlin::shard {
 namespace {

@@ -25,6 +25,7 @@ struct Era {
   uint64_t first = 0;  // index of its first entry
   uint64_t base = 0;
   bool operator==(const Era&) const = default;
+  void fields(auto& a) { a(first, base); }
 };
 
 // Consecutive eras of a shard, oldest first. The last one was current when they were read. Empty:
@@ -42,6 +43,7 @@ struct Eras {
   // Appends the eras of `later` that began after the last one here.
   void extend(const Eras& later);
   bool operator==(const Eras&) const = default;
+  void fields(auto& a) { a(each); }
 };
 
 // The new base at the first command of a term, given its index and time. Never below `base`.

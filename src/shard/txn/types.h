@@ -39,6 +39,10 @@ struct LargePiece {
   LargeBody body;
   uint64_t sealed_as = 0;  // as ObjectPart::sealed_as
   bool operator==(const LargePiece&) const = default;
+  void fields(auto& a) {
+    a(number, checksums, body);
+    a.added(1, sealed_as, kCapture);
+  }
 };
 
 // A version from a backup, which keeps its id. The versions of a key are restored oldest first.
@@ -48,6 +52,11 @@ struct RestoredVersion {
   std::string source_id = {};  // these two: as in ObjectRecord
   bool source_date = false;
   bool operator==(const RestoredVersion&) const = default;
+  void fields(auto& a) {
+    a(rank, null);
+    a.added(1, source_id, kImports);
+    a.added(2, source_date, kImports);
+  }
 };
 
 // Makes a kPut add to the decimal number that the key has; an absent key counts as 0.
@@ -57,6 +66,7 @@ struct Addition {
   uint64_t known_version = 0;
   std::string known = {};
   bool operator==(const Addition&) const = default;
+  void fields(auto& a) { a(amount, known_version, known); }
 };
 
 struct Operation {
@@ -83,6 +93,12 @@ struct Operation {
   // kDelete locks them against all, and at the commit deletes those that the transaction does not
   // write. The coordinator reads the range under the lock, and so bounds that work.
   std::optional<KeyRange> range = {};
+  void fields(auto& a) {
+    a(kind, bucket, incarnation, epoch, key, when, attributes, body, large, modified);
+    a.added(1, restored, kCapture);
+    a.required(128, "add", add, kKeyPrimitives);
+    a.required(129, "range", range, kKeyPrimitives);
+  }
 };
 
 // The result of one operation.
@@ -93,6 +109,11 @@ struct OperationResult {
   std::optional<NamedVersion> named = {};  // as Reply::named
   std::string sum = {};                    // of an Addition
   bool operator==(const OperationResult&) const = default;
+  void fields(auto& a) {
+    a(code, detail, version);
+    a.added(1, named, kConfiguration);
+    a.added(2, sum, kKeyPrimitives);
+  }
 };
 
 // The answer that is stored under a client's request id. Shards treat it as opaque bytes.
@@ -100,6 +121,11 @@ struct NamedAnswer {
   std::vector<OperationResult> results;
   std::string note = {};    // of the sender; empty in answers from releases before level 11
   std::string ranges = {};  // store::encode() of the results of ranges
+  void fields(auto& a) {
+    a(results);
+    a.added(1, note);
+    a.added(2, ranges);
+  }
 };
 std::string encode(const NamedAnswer& answer);
 Result<NamedAnswer> decode_named_answer(std::string_view bytes);
@@ -114,6 +140,11 @@ struct Batch {
   std::vector<Operation> operations;
   bool together = false;
   RequestDigest request;
+  void fields(auto& a) {
+    bool any_large = false;
+    large_bodies(a, operations, any_large);
+    a(operations, together, request);
+  }
 };
 
 // This shard's part of a transaction. kConflict: a key is locked. kCondition: see the results. As
@@ -137,6 +168,7 @@ struct PreparedAt {
   uint32_t shard = 0;
   uint64_t index = 0;
   bool operator==(const PreparedAt&) const = default;
+  void fields(auto& a) { a(shard, index); }
 };
 
 // The date of a transaction, from those of two of its Prepares. A shard below kCommitTimes tells
@@ -178,6 +210,11 @@ struct Decide {
   static Decide to_remember(RequestDigest request, std::string answer) {
     return {{}, false, request, std::move(answer)};
   }
+  void fields(auto& a) {
+    a(id, commit, request, answer, prepared);
+    a.required(128, "withdraws", withdraws, kKeyPrimitives);
+    a.added(1, date, kCommitTimes);
+  }
 };
 
 // Tells a participant the outcome. Has no effect if the transaction is not prepared there. A shard
@@ -190,6 +227,10 @@ struct Finish {
   bool commit = false;
   std::vector<PreparedAt> prepared = {};  // commit: by all participants
   WallTime date = {};                     // as in Decide
+  void fields(auto& a) {
+    a(id, commit, prepared);
+    a.added(1, date, kCommitTimes);
+  }
 };
 
 // To the shards that remember a commit: all participants have finished.
@@ -198,6 +239,7 @@ struct Forget {
   static constexpr Locking kLocks = Locking::kNone;
   static constexpr uint32_t kLevel = kTransactions;
   std::vector<txn::TransactionId> ids;
+  void fields(auto& a) { a(ids); }
 };
 
 // Only uses up its session number: a later Prepare with that number gets this command's reply,
@@ -224,6 +266,10 @@ struct Claim {
   bool conflicts_with(const Claim& other) const {
     return (exclusive || other.exclusive) && (covers(other.name) || other.covers(name));
   }
+  void fields(auto& a) {
+    a(name, exclusive, all);
+    a.added(1, end, kKeyPrimitives);
+  }
 };
 std::string lock_name(uint64_t incarnation, std::string_view key);
 std::string lock_name(const RequestDigest& request);
@@ -245,6 +291,12 @@ struct PreparedWrite {
   std::optional<KeyRange> range = {};          // as in Operation
 
   uint64_t body_bytes() const { return size - value.size(); }
+  void fields(auto& a) {
+    a(kind, bucket, incarnation, key, attributes, size, body, modified);
+    a.added(1, versioning, kConfiguration);
+    a.added(2, value, kKeyPrimitives);
+    a.added(3, range, kKeyPrimitives);
+  }
 };
 struct Prepared {
   txn::TransactionId id;
@@ -259,6 +311,14 @@ struct Prepared {
   WallTime date = {};  // of that entry; none below kCommitTimes
 
   uint64_t version() const { return index + base; }  // of its writes
+  void fields(auto& a) {
+    a(id, index, others, claims, writes);
+    a.added(1, author, kChangeFeeds);
+    a.added(2, base, kVersionsAfterRestore);
+    a.added(3, staged, kKeyPrimitives);
+    a.added(4, numbers, kKeyPrimitives);
+    a.added(5, date, kCommitTimes);
+  }
 };
 // Stored until all participants have finished: by the anchor, and by each participant of a staged
 // transaction. `others` must have finished before it is forgotten.
@@ -268,12 +328,17 @@ struct Decided {
   std::vector<PreparedAt> prepared = {};
   WallTime date = {};  // as in Decide
   bool operator==(const Decided&) const = default;
+  void fields(auto& a) {
+    a(id, others, prepared);
+    a.added(1, date, kCommitTimes);
+  }
 };
 // Stored for each bucket: the entries at which the transactions that are visible here were prepared
 // in their shards. A reader of several shards must see the same transactions everywhere, so it
 // rereads a shard whose answer is older. The latest entry of each shard is enough.
 struct Dependencies {
   std::vector<PreparedAt> each;  // ascending by shard
+  void fields(auto& a) { a(each); }
 };
 
 }  // namespace drumlin::shard
