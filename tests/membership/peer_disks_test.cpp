@@ -11,6 +11,7 @@
 namespace drumlin::membership {
 namespace {
 
+using node::test::single;
 using wal::test::Image;
 using wal::test::Machine;
 

@@ -60,7 +60,8 @@ TEST(Identity, FirstStartFormatsTheDisk) {
   EXPECT_FALSE(block.admitted);
   EXPECT_FALSE(block.clean);
   EXPECT_EQ(block.kv_engine, "memory");
-  EXPECT_EQ(placement::ShardTable::decode(block.shard_table).value(), planned_table(config));
+  EXPECT_EQ(placement::ShardTable::decode(block.shard_table).value(),
+            membership::planned_table(config));
 }
 
 TEST(Identity, EveryStartIsCountedAndTheDiskStaysTheSame) {

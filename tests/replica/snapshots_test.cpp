@@ -204,7 +204,7 @@ TEST_F(SnapshotsTest, APartWithoutThoseBeforeItIsRefused) {
   wire.far = [this](SnapshotPart part) -> Result<SnapshotReply> {
     if (part.offset == 0) {
       ++parts;
-      return encode(SnapshotReply{part.rows.size(), LogIndex()});
+      return SnapshotReply{part.rows.size(), LogIndex()};
     }
     return deliver(std::move(part));
   };
@@ -393,7 +393,7 @@ TEST_F(BodiesTest, AnOlderReleaseGetsAllValues) {
     EXPECT_TRUE(std::ranges::none_of(part.rows, &SnapshotPart::Row::offered));
     DRUMLIN_ASSIGN(SnapshotReply reply, follower.snapshots->receive(part));
     reply.takes_offers = false;
-    return encode(reply);
+    return reply;
   };
   send();
   expect_equal_rows();

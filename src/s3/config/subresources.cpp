@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 
+#include "base/search.h"
 #include "s3/config/acl.h"
 #include "s3/config/cors.h"
 #include "s3/config/encryption.h"
@@ -17,7 +18,6 @@
 #include "s3/protocol/tags.h"
 #include "s3/xml.h"
 #include "shard/types.h"
-#include "base/search.h"
 
 namespace drumlin::s3 {
 namespace {

@@ -202,21 +202,23 @@ TEST(HealthRules, ANodeOnTheLargerSideStaysReadyAndNamesShardsThatItDoesNotHold)
 }
 
 TEST(HealthRules, AChangeOfTheSecretNamesTheNextStep) {
-  const auto next = [](const HeldSecrets& held) {
+  const auto next = [](const membership::HeldSecrets& held) {
     WellNode node;
     node.facts.cluster_secret = change_of(held);
     node.facts.with_one_secret_only = ids({3});
     return node.condition("cluster_secret_changing").next;
   };
-  const HeldSecret both{"old", "new"};
-  const auto with = [&](std::optional<HeldSecret> second, std::optional<HeldSecret> third) {
+  const membership::HeldSecret both{"old", "new"};
+  const auto with = [&](std::optional<membership::HeldSecret> second,
+                        std::optional<membership::HeldSecret> third) {
     return next({{NodeId(1), both}, {NodeId(2), std::move(second)}, {NodeId(3), std::move(third)}});
   };
-  EXPECT_PRED2(says, with(HeldSecret{"old"}, both), "step 1 of 2 on node 2: set");
-  EXPECT_PRED2(says, with(both, HeldSecret{"old"}), "upgrade node 3, then step 1");
+  EXPECT_PRED2(says, with(membership::HeldSecret{"old"}, both), "step 1 of 2 on node 2: set");
+  EXPECT_PRED2(says, with(both, membership::HeldSecret{"old"}), "upgrade node 3, then step 1");
   EXPECT_PRED2(says, with(std::nullopt, both), "step 1 of 2 on node 2: start it");
-  EXPECT_PRED2(says, with(HeldSecret{"old", "nwe"}, both), "make cluster.new_secret equal");
-  EXPECT_PRED2(says, with(HeldSecret{"new"}, both), "step 2 of 2 on nodes 1, 3");
+  EXPECT_PRED2(says, with(membership::HeldSecret{"old", "nwe"}, both),
+               "make cluster.new_secret equal");
+  EXPECT_PRED2(says, with(membership::HeldSecret{"new"}, both), "step 2 of 2 on nodes 1, 3");
 }
 
 TEST(HealthRules, ADrainIsNotAdvisedIfTheFirstChangeWouldWaitForTheLostNode) {

@@ -41,13 +41,23 @@ struct Bodies final : bodies::BodyStore {
   mutable size_t reads = 0;
 };
 
+// The replicas of node 1, and the channels to nodes 2 and 3.
 struct Replicas final : ReplicaSet {
+  struct Other final : rpc::Channel {
+    Other(Replicas& of, NodeId to) : set(of), node(to) {}
+    bool connected(rpc::Lane /*lane*/) const override { return true; }
+    Result<Blob> call(rpc::Kind /*kind*/, Rope /*payload*/, Instant /*deadline*/) override {
+      ++set.calls;
+      set.asked.push_back(node);
+      if (!set.others.ok()) return set.others.status();
+      return Blob(*set.others);
+    }
+    Replicas& set;
+    NodeId node;
+  };
   using ReplicaSet::ReplicaSet;
-  Result<std::string> call(NodeId to, uint8_t, std::string, Instant) override {
-    ++calls;
-    asked.push_back(to);
-    return others;
-  }
+  Other second{*this, NodeId(2)};
+  Other third{*this, NodeId(3)};
   Result<std::string> others = Status(Code::kUnavailable, "there are none");  // what they say
   size_t calls = 0;
   std::vector<NodeId> asked;
@@ -71,6 +81,7 @@ struct ChunksTest : ::testing::Test {
     RecoveredLogs logs({GroupId(0)}, 1u << 20);
     set.emplace(*services, ReplicaSet::Voters{{GroupId(0), std::move(voters)}},
                 std::map<NodeId, rpc::Peer*>{});
+    if (!options.alone) made.nodes.set_peers({{NodeId(2), &set->second}, {NodeId(3), &set->third}});
     world.run([&] { ASSERT_TRUE(set->open(logs).ok()); });
     set->admit();
   }
