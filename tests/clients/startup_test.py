@@ -312,6 +312,14 @@ class WithoutConfiguration(unittest.TestCase):
             self.paste(command)
         self.assertEqual(again.end()[0], 0)
 
+    def test_a_later_configuration_file_starts_no_second_cluster(self) -> None:
+        self.assertEqual(self.start().end()[0], 0)
+        path = os.path.join(self.directory, "later.toml")
+        with open(path, "w", encoding="utf-8") as f:
+            f.write(f'[node]\ndata = "{self.data}"\n[auth]\naccess_key = "root"\nsecret_key = "0123456789abcdef"\n')
+        self.refuses(2, f"{self.data}/node-1: set node.data", arguments=["--config", path])
+        self.assertNotIn("superblock", os.listdir(self.data))
+
     def test_tools_run_finds_the_same_node_and_the_other_way_round(self) -> None:
         node = self.start()
         self.paste(node.commands[0])

@@ -46,8 +46,8 @@ size_t searches(const std::string& join, bool reaches_2, bool reaches_3) {
 }
 
 TEST(AddressBook, ANodeWithACorrectRecordStillLooksForLostPeers) {
-  EXPECT_EQ(searches("10.0.0.9:9002", false, false), 5U);
-  EXPECT_EQ(searches("10.0.0.9:9002", true, false), 5U);
+  EXPECT_EQ(searches("10.0.0.9:9002", false, false), 3U) << "after 0, 2 and 6 seconds";
+  EXPECT_EQ(searches("10.0.0.9:9002", true, false), 3U);
   EXPECT_EQ(searches("10.0.0.9:9002", true, true), 0U);
   EXPECT_EQ(searches("127.0.0.1:9022", true, false), 0U)
       << "that is node 2, which has our registry";

@@ -81,7 +81,8 @@ TEST(ShardClientWrite, AsksTheLeaderOfItsOwnReplicaBeforeTheNodeThatAnsweredLast
     NodeId follows{2};
   };
   Cluster c;
-  Follower own(c.services, {}, {});
+  replica::Services services = c.storage.services(c.world, c.world.observer());
+  Follower own(services, {}, {});
   own.admit();
   c.run([&] {
     const auto client = c.client(own);

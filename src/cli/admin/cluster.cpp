@@ -231,8 +231,8 @@ int run_admin_token(const Settings& settings, uint64_t lifetime_s, bool json) {
     Endpoint member = Endpoint::parse(text_in(answer, "join")).value();
     if (node::is_wildcard(member.host)) member.host = "THIS_HOST";
     fmt::print(
-        "One node can join with this token, within {} s. Start it with --data DIR and:\n"
-        "  drumlin server --join {} --token {}\n",
+        "One node can join with this token, within {} s. Start it with its --config FILE, or with "
+        "--data DIR --listen ADDRESS, and:\n  drumlin server --join {} --token {}\n",
         count_in(answer, "lifetime_s"), member.to_string(), text_in(answer, "token"));
   };
   return run_cluster_command(

@@ -101,7 +101,9 @@ void add_admin_help(CLI::App& admin) {
     }
     overview += "\n";
   }
-  admin.footer(overview + "`drumlin admin COMMAND --help` shows its flags and more examples.");
+  admin.footer(overview +
+               "To name the node, put --config FILE or --data DIR after the command.\n"
+               "`drumlin admin COMMAND --help` shows its flags and more examples.");
 }
 
 }  // namespace drumlin::cli

@@ -43,6 +43,14 @@ Status MinioStart::apply_directory_and_keys(Settings& settings) {
     }
   }
   const bool is_local = is_local_node(settings.data_dir);
+  // The node would start a new, empty cluster beside its data.
+  if (role_ == Role::kNode && !sources_.config_file.empty() && !has_store(settings) &&
+      host::is_file(settings.data_dir + "/node-1/superblock")) {
+    return {Code::kInvalidArgument,
+            fmt::format("{0} was made without a configuration file, so its data is in {0}/node-1: "
+                        "set node.data to that",
+                        settings.data_dir)};
+  }
   if (role_ == Role::kNode && !is_local && !has_store(settings)) {
     if (const auto entries = host::list_directory(settings.data_dir); entries.ok())
       DRUMLIN_TRY(minio::refuse_foreign_data(settings.data_dir, *entries));
