@@ -11,10 +11,10 @@
 
 namespace drumlin {
 
-// Where bytes that were just read and verified lie in a file, which never changes them.
-// A socket can then take them from the page cache, without a copy (Stream::write_some_from_file()).
 class FileCalls;  // runtime/disk.h
 
+// Where bytes that were just read and verified lie in a file, which never changes them.
+// A socket can then take them from the page cache, without a copy (Stream::write_some_from_file()).
 struct FileOrigin {
   std::weak_ptr<FileCalls> file;
   uint64_t offset = 0;

@@ -16,8 +16,8 @@ namespace json = boost::json;
 // A parameter that takes an object or a value. Converting one to the other would copy it.
 struct ObjectRef {
   ObjectRef(const json::object& of) : object(of) {}  // NOLINT(google-explicit-constructor)
-  ObjectRef(const json::value& of)
-      : object(of.as_object()) {}  // NOLINT(google-explicit-constructor)
+  // NOLINTNEXTLINE(google-explicit-constructor)
+  ObjectRef(const json::value& of) : object(of.as_object()) {}
   const json::object& object;
 };
 

@@ -77,6 +77,7 @@ struct EventAdmin {
   audit::Log* audit;  // may be null
 };
 
+// NOLINTNEXTLINE(cppcoreguidelines-pro-type-member-init): an aggregate of references
 struct Admin {
   // On the first reactor. May yield.
   Result<std::string> answer(const api::NodeRequest& request);
