@@ -144,7 +144,17 @@ class Full(WorldTest):
         for node in self.world.nodes:
             self.restart(node)
         self.wait_for_state("ok", self.world.nodes)
-        self.world.s3(1, retries=10).put_object(Bucket=bucket, Key="key", Body=b"again")
+
+        def written() -> bool:
+            try:
+                self.world.s3(1, retries=10).put_object(Bucket=bucket, Key="key", Body=b"again")
+            except botocore.exceptions.ClientError as error:
+                self.assertEqual(error.response["Error"]["Code"], "InsufficientStorage")
+                return False
+            return True
+
+        # A leader believes a peer's last report of a full disk for two seconds, also if that peer has restarted.
+        self.wait_for("writes are still refused", written)
         self.assertEqual(self.s3.get_object(Bucket=bucket, Key="key")["Body"].read(), b"again")
 
 
