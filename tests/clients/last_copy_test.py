@@ -114,6 +114,8 @@ class OneCopy(WithDrives):
             s3.create_bucket(Bucket=self.BUCKET)
             for key, body in self.objects.items():
                 s3.put_object(Bucket=self.BUCKET, Key=key, Body=body[::-1])
+            # A file gets its final name after the answer.
+            wait_until("the files are complete", lambda: len(body_files(foreign)) == len(SIZES))
 
         def contents() -> dict[pathlib.Path, bytes]:
             return {path: path.read_bytes() for path in pathlib.Path(foreign).rglob("*") if path.is_file()}

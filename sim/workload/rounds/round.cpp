@@ -53,7 +53,7 @@ S3Answer RoundClient::send(const Request& request) {
 }
 
 std::optional<S3Answer> RoundClient::ask(const Request& request) {
-  while (!in_doubt && !stopped_) {
+  for (repeated_ = false; !in_doubt && !stopped_; repeated_ = true) {
     S3Answer answer = send(request);
     if (tells_something(answer) && !meets_bucket_change(answer)) return answer;
     // An old node lacks the feature.
@@ -69,6 +69,8 @@ std::optional<S3Answer> RoundClient::expect(int status, const Request& request) 
   std::optional<S3Answer> answer = ask(request);
   if (!answer) return answer;
   cluster.verdict().evaluated(checker_);
+  // A namespace whose creation got 503 may be completed all the same. The repetition then finds it.
+  if (status == 201 && answer->status == 200 && repeated_) return answer;
   if (answer->status == status) return answer->ok() ? std::move(answer) : std::nullopt;
   std::string sent = fmt::format("{} {}", request.method, request.target);
   for (const http::Header& header : request.headers)

@@ -53,6 +53,7 @@ class RoundClient {
   const bool& stopped_;
   PersistentClient s3_;
   ApiClient api_;
+  bool repeated_ = false;  // whether ask() sent its last request more than once
 };
 
 class Round {
