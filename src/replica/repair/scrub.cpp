@@ -113,7 +113,12 @@ void Scrub::scrub(Cancellation& stop) {
                           const bool damaged = read.is(Code::kCorrupt);
                           ++(read.ok() || damaged ? report_.rows : report_.unread);
                           if (damaged && !id.is_copy()) fragments.insert(id);
-                          if (damaged && id.is_copy()) ++report_.damaged;
+                          if (!damaged || !id.is_copy()) return;
+                          ++report_.damaged;
+                          // A drive reports a file only once. If its repair was given up, a good
+                          // copy may have returned since.
+                          if (groups_.contains(GroupId(id.shard)))
+                            repair_.copy_damaged(id.shard, id.body);
                         }};
   const auto shards = static_cast<uint32_t>(groups_.size());
   const bool all =
