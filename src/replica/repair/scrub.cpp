@@ -117,7 +117,7 @@ void Scrub::scrub(Cancellation& stop) {
                           ++report_.damaged;
                           // A drive reports a file only once. If its repair was given up, a good
                           // copy may have returned since.
-                          if (groups_.contains(GroupId(id.shard)))
+                          if (services_.files->damaged().contains(id))
                             repair_.copy_damaged(id.shard, id.body);
                         }};
   const auto shards = static_cast<uint32_t>(groups_.size());
