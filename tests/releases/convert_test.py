@@ -1,5 +1,6 @@
 """The large bodies of earlier releases move to files, are coded, and read back unchanged."""
 
+import contextlib
 import json
 import os
 import unittest
@@ -45,7 +46,11 @@ class Converted(unittest.TestCase):
             def has_only_fragments() -> bool:
                 files = body_files(*(os.path.join(node.data, below)
                                      for node in store.nodes for below in ("", "node-1")))
-                return len(files) >= 6 * bodies and all(map(is_fragment, files))
+                copies = [file for file in files if not is_fragment(file)]
+                # The archives have a few bodies of less than 200 bytes, which are too small to be coded.
+                with contextlib.suppress(FileNotFoundError):  # a copy was deleted just now
+                    return len(files) - len(copies) >= 6 * bodies and all(f.stat().st_size < 200 for f in copies)
+                return False
 
             wait_until("the copies are deleted", has_only_fragments)
             store.kill()
