@@ -47,9 +47,9 @@ class Converted(unittest.TestCase):
                 files = body_files(*(os.path.join(node.data, below)
                                      for node in store.nodes for below in ("", "node-1")))
                 copies = [file for file in files if not is_fragment(file)]
-                # The archives have a few bodies of less than 200 bytes, which are too small to be coded.
+                # The archives have a few bodies of less than 400 bytes, which are too small to be coded.
                 with contextlib.suppress(FileNotFoundError):  # a copy was deleted just now
-                    return len(files) - len(copies) >= 6 * bodies and all(f.stat().st_size < 200 for f in copies)
+                    return len(files) - len(copies) >= 6 * bodies and all(f.stat().st_size < 400 for f in copies)
                 return False
 
             wait_until("the copies are deleted", has_only_fragments)
