@@ -400,7 +400,8 @@ void Peer::hear_clock(const LaneState& state, const ReceivedFrame& answer) {
   if (in.done()) clock_.answered(state.asked, runtime_.clock().now(), time);
 }
 
-// Updates the position of our disk that the peer knows from the handshake: see membership/peer_disks.h.
+// Updates the position of our disk that the peer knows from the handshake
+// (membership/peer_disks.h).
 void Peer::state_position(LaneState& state) {
   const Instant now = runtime_.clock().now();
   const bool control = &state == lanes_[static_cast<size_t>(Lane::kControl)].get();

@@ -47,9 +47,10 @@ class Converted(unittest.TestCase):
                 files = body_files(*(os.path.join(node.data, below)
                                      for node in store.nodes for below in ("", "node-1")))
                 copies = [file for file in files if not is_fragment(file)]
-                # The archives have a few bodies of less than 400 bytes, which are too small to be coded.
+                uncoded = int(settings["storage.inline_bytes"])  # bodies up to this size keep their copies
                 with contextlib.suppress(FileNotFoundError):  # a copy was deleted just now
-                    return len(files) - len(copies) >= 6 * bodies and all(f.stat().st_size < 400 for f in copies)
+                    only_small = all(copy.stat().st_size <= uncoded for copy in copies)
+                    return only_small and len(files) - len(copies) >= 6 * bodies
                 return False
 
             wait_until("the copies are deleted", has_only_fragments)

@@ -20,7 +20,7 @@ Verdict verdict_of_majority(const std::vector<Verdict>& votes, size_t voters) {
 }
 
 uint64_t successor_for(const shard::Slot& slot, uint64_t planned, bool renews) {
-  // A move to the slot's own holder goes on once it has begun.
+  // A slot whose successor is already its holder is being renewed, and that is not cancelled.
   const bool stays = planned == slot.holder.node && !renews && slot.successor.node != planned;
   return stays ? 0 : planned;
 }

@@ -63,7 +63,7 @@ struct ReadCell {
 struct ListedFragments {
   uint64_t epoch = 0;                                    // of the shard, before the listing began
   std::vector<std::pair<uint64_t, uint64_t>> fragments;  // body and attempt, in order
-  uint64_t next_body = 0;  // where the next page begins; 0: there is none
+  uint64_t next_body = 0;  // first body number of the next page; 0: this is the last page
   void fields(auto& a) { a(epoch, fragments, next_body); }
 };
 // The fragments of one assignment that are complete and not known to be damaged.
