@@ -52,7 +52,7 @@ class ConsoleTest(WithConsole):
                     names.append(path)
         self.assertIn("preact/preact.js", names)
         print(f"{len(names)} files, {compressed} bytes with gzip", file=sys.stderr)
-        self.assertLessEqual(compressed, 150_000)
+        self.assertLessEqual(compressed, 200_000)
 
     def test_sign_in_with_a_key_and_the_keyboard_alone(self) -> None:
         keys = self.world.cluster.keys

@@ -5,12 +5,8 @@
 // acknowledges with a line, and then { result } or { error }.
 
 import assert from "node:assert/strict";
+import { readdirSync } from "node:fs";
 import { createInterface } from "node:readline";
-import * as access from "./access.mjs";
-import * as cluster from "./cluster.mjs";
-import * as data from "./data.mjs";
-import * as everyPage from "./every_page.mjs";
-import * as people from "./people.mjs";
 import { launch, Tab } from "./tab.mjs";
 
 /**
@@ -21,8 +17,18 @@ import { launch, Tab } from "./tab.mjs";
  * @property {(step: string) => Promise<void>} ask has the test do something outside the browser
  */
 
-/** @type {Record<string, (stage: Stage) => Promise<unknown>>} */
-const SCENARIOS = { ...access, ...cluster, ...data, ...everyPage, ...people };
+/** These are programs, which importing would run. */
+const PROGRAMS = ["run.mjs", "first_page.mjs"];
+
+/** @type {Record<string, (stage: Stage) => Promise<unknown>>} the exports of the other modules */
+const SCENARIOS = {};
+for (const file of readdirSync(new URL(".", import.meta.url))) {
+  if (!file.endsWith(".mjs") || PROGRAMS.includes(file)) continue;
+  for (const [name, scenario] of Object.entries(await import(`./${file}`))) {
+    assert(!(name in SCENARIOS), `${file} exports "${name}", as another module does`);
+    SCENARIOS[name] = scenario;
+  }
+}
 
 const [chromium, api] = process.argv.slice(2);
 const { AWS_ACCESS_KEY_ID: accessKey = "", AWS_SECRET_ACCESS_KEY: secretKey = "" } = process.env;
