@@ -71,7 +71,8 @@ Handler::Handler(Runtime& runtime, observe::Observer observer, store::Store& sto
       links_(completed(std::move(links), observer.metrics)),
       authenticator_(runtime, store, links_.callers->root_or(settings_.root),
                      links_.callers->providers),
-      services_{runtime, observer, store, settings_, authenticator_, links_.callers->sign_ins},
+      services_{runtime,  observer, store, settings_, authenticator_, links_.callers->sign_ins,
+                links_.s3},
       kv_(services_),
       ids_(runtime, store, settings_.request_timeout),
       request_ids_(runtime.random().stream("api.request_ids")) {}
@@ -195,8 +196,8 @@ Result<Response> Handler::serve_admin(const RouteCall& call, const RouteMatch& m
   DRUMLIN_ASSIGN(const CheckedRequest checked, check_request(call));
   audit::PolicyRecorder recorder(services_.store, note.details);
   const bool records = note.wanted && route.permission.action == "admin:ManageUsers";
-  const Services recording{services_.runtime, services_.observer, recorder,
-                           settings_,         authenticator_,     services_.sign_ins};
+  const Services recording{services_.runtime, services_.observer, recorder,    settings_,
+                           authenticator_,    services_.sign_ins, services_.s3};
   const auto handle = [&](const Attempt& attempt) -> Result<Response> {
     if (!match.method_allowed) return call.refuse_method(allowed_methods(route));
     return route.function.admin({call, records ? recording : services_, caller, access, match.names,

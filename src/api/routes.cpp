@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "api/access/reach.h"
+#include "api/access/rights.h"
 #include "api/admin/backup.h"
 #include "api/admin/buckets.h"
 #include "api/admin/cluster_routes.h"
@@ -14,6 +15,7 @@
 #include "api/admin/tenants.h"
 #include "api/admin/users.h"
 #include "api/answers.h"
+#include "api/archive/archive.h"
 #include "api/browser/session.h"
 #include "api/changes/changes.h"
 #include "api/changes/consumers.h"
@@ -249,6 +251,10 @@ constexpr Route kRoutes[] = {
     {"*", "/v1/s3/** /v1/s3", {"s3:*"}, answer_unknown_path<AdminCall>, "", kAnyUser | kS3},
     {"POST", "/v1/links", {"s3:GetObject"}, create_link,
      "bucket key version lifetime", kStrict | kAnyUser},
+    {"GET", "/v1/archive/{name}", {"s3:GetObject"}, get_archive,
+     "prefix name* as_of", kStrict | kAnyUser},
+    {"GET HEAD", "/v1/rights", {"session:Show"}, show_rights,
+     "bucket prefix key", kStrict | kAnyUser},
     {"GET HEAD", "/v1/session", {"session:Show"}, show_session, "", kStrict | kAnyUser},
     {"POST", "/v1/session", kMaySignIn, create_session, "", kStrict | kSmallBody | kPublic},
     {"DELETE", "/v1/session", {"session:SignOut"}, delete_session, "", kStrict | kAnyUser},

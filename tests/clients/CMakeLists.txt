@@ -84,6 +84,8 @@ endforeach()
 clients_test(s3_documents s3_documents)
 clients_test(console console)
 clients_test(reach reach)
+clients_test(archive archive)
+clients_test(rights rights)
 clients_test(console_access console_access)
 set_tests_properties(clients_console_access PROPERTIES SKIP_RETURN_CODE 77)
 # What these need may not be there: /dev/fuse, packages of Java, Chromium, Go, mc.

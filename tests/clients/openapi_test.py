@@ -366,6 +366,11 @@ class OpenApiTest(WorldTest):
             self.expect(status, name)
         self.expect(404, "beginSignIn", provider="none")
         self.expect(200, "getConsoleFile", file="index.html")
+        self.expect(200, "putObject", b"", bucket="photos", key="a/b c")
+        self.expect(200, "getArchive", bucket="photos", prefix="a/", name=["b c"])
+        self.expect(404, "getArchive", bucket="photos", as_of="2000-01-01T00:00:00Z")
+        for query in ({}, {"bucket": "photos", "prefix": "a/"}, {"bucket": "photos", "key": "a/b c"}):
+            self.expect(200, "getRights", None, **query)
         for status, name, body in ((200, "putObject", b"\xff"), (200, "getObject", None), (200, "createLink", None),
                                    (204, "deleteObject", None)):
             self.expect(status, name, body, bucket="photos", key="a/b c")

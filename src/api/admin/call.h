@@ -29,6 +29,7 @@ struct Services {
   const Settings& settings;
   identity::Authenticator& authenticator;
   identity::SignInThrottle& sign_ins;
+  const ServeS3& s3;
 };
 
 struct AdminCall : RouteCall {

@@ -246,6 +246,14 @@ bool PolicyCondition::holds(const PolicyContext& context, bool allows) const {
   return negated && set_ == Set::kNone;
 }
 
+std::vector<PolicyPattern> PolicyCondition::text_values() const {
+  std::vector<PolicyPattern> out;
+  for (const Value& value : values_) {
+    if (const auto* const pattern = std::get_if<PolicyPattern>(&value)) out.push_back(*pattern);
+  }
+  return out;
+}
+
 bool PolicyCondition::asks_about(PolicyKey key) const {
   return key_.key == key || has_variable(key);
 }

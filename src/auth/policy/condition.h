@@ -36,6 +36,8 @@ class PolicyCondition {
   bool is_unsupported() const { return key_.key == PolicyKey::kUnsupported; }
   PolicyKey key() const { return key_.key; }
   const std::string& key_name() const { return key_name_; }
+  // Empty unless the operator compares strings.
+  std::vector<PolicyPattern> text_values() const;
   // For a claim of a provider that serves everybody: whether the values select a customer of it.
   bool names_owner() const;
 

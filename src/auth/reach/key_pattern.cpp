@@ -87,6 +87,13 @@ bool KeyPattern::matches_empty() const {
   return std::all_of(units_.begin(), units_.end(), is_any_text);
 }
 
+std::string KeyPattern::fixed_start() const {
+  std::string out;
+  for (size_t i = 0; i < size() && units_[i] < kStar; ++i)
+    out.push_back(static_cast<char>(units_[i]));
+  return out;
+}
+
 // Matches the other pattern as if it were a text, in which only a star can take a wildcard.
 bool KeyPattern::covers(const KeyPattern& other) const {
   constexpr size_t kNone = std::u16string::npos;

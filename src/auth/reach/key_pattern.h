@@ -27,6 +27,8 @@ class KeyPattern {
   bool has_variables() const;
   bool is_empty() const { return units_.empty(); }
   bool matches_empty() const;
+  bool has_byte(char c) const { return units_.find(static_cast<unsigned char>(c)) != units_.npos; }
+  std::string fixed_start() const;  // the bytes before the first wildcard or variable
   size_t size() const { return units_.size(); }
   // Whether it matches every name that `other` matches. False in doubt. Takes linear time.
   bool covers(const KeyPattern& other) const;

@@ -1,0 +1,67 @@
+#include "api/access/rights.h"
+
+#include <boost/json.hpp>
+#include <memory>
+#include <utility>
+
+#include "auth/reach/offers.h"
+#include "base/search.h"
+#include "shard/buckets/namespaces.h"
+#include "store/access_settings.h"
+
+namespace drumlin::api {
+namespace {
+
+// kNotFound: there is no such bucket, which S3 tells every user as well.
+Result<auth::Offers> offers_of(const AdminCall& call, const std::string& bucket,
+                               const auth::OfferQuery& query) {
+  if (shard::is_namespace(bucket)) return Status(Code::kNotFound);
+  // The caller learns only its own rights, so the node reads the record for itself.
+  const store::Call own{call.deadline(), {auth::Principal::root(), "drumlin:Serve"}};
+  DRUMLIN_ASSIGN(auto record, call.services.store.ask(store::GetBucket{bucket}, own));
+  const auto out = std::make_shared<auth::Offers>();
+  call.services.runtime.offload([out, query, record = std::move(record)] {
+    const store::AccessSettings settings(record);
+    *out = auth::offers_in({record.name, record.owner, {}, &settings.rules()}, query);
+  });
+  return std::move(*out);
+}
+
+Result<Response> show_rights_without_bucket(const AdminCall& call, const auth::OfferQuery& query) {
+  boost::json::array actions;
+  for (const auth::Action action : {auth::Action("s3:CreateBucket"), {"kv:CreateNamespace"}}) {
+    if (auth::may_create_some(query.who, action)) actions.emplace_back(action.name());
+  }
+  boost::json::array buckets;
+  for (const std::string& name : auth::buckets_named_for(query)) {
+    const auto offers = offers_of(call, name, query);
+    if (offers.is(Code::kNotFound)) continue;
+    DRUMLIN_TRY(offers.status());
+    if (!offers->prefixes.empty() || contains(offers->actions, std::string_view("s3:ListBucket")))
+      buckets.emplace_back(name);
+  }
+  return json_response({{"actions", std::move(actions)}, {"buckets", std::move(buckets)}});
+}
+
+}  // namespace
+
+Result<Response> show_rights(const AdminCall& call) {
+  const auto bucket = call.parameter("bucket");
+  const auto prefix = call.parameter("prefix");
+  const auto key = call.parameter("key");
+  if ((bucket ? bucket->empty() : prefix || key) || (key && (prefix || key->empty())))
+    return call.bad_request("wanted: nothing, or ?bucket=B, and optionally prefix=P or key=K");
+  const auth::OfferQuery query{call.caller.who, call.access.in.context,
+                               call.services.settings.root.access_key,
+                               key.value_or(prefix.value_or("")), key.has_value()};
+  if (query.path.size() > 1024) return call.bad_request("a prefix or key has at most 1024 bytes");
+  if (!bucket) return show_rights_without_bucket(call, query);
+  const auto offers = offers_of(call, *bucket, query);
+  if (offers.is(Code::kNotFound)) return Status(Code::kNotFound, "there is no such bucket");
+  DRUMLIN_TRY(offers.status());
+  return json_response({{"actions", boost::json::value_from(offers->actions)},
+                        {"actions_below", boost::json::value_from(offers->actions_below)},
+                        {"prefixes", boost::json::value_from(offers->prefixes)}});
+}
+
+}  // namespace drumlin::api
