@@ -7,6 +7,7 @@
 #include "cli/api_call.h"
 #include "cli/health/doctor.h"
 #include "cli/shell/units.h"
+#include "host/operator.h"
 #include "node/health/verification.h"
 
 namespace drumlin::cli {
@@ -14,7 +15,10 @@ namespace {
 
 constexpr Duration kLook = 200ms;
 
-void print_progress(const json::object& report) {
+// A terminal shows one line that changes. A pipe or a file gets only the last.
+void print_progress(const json::object& report, bool running) {
+  const bool terminal = host::stderr_is_terminal();
+  if (running && !terminal) return;
   const auto number = [&](const char* name) { return count_in(report, name); };
   std::string line = fmt::format("{} of {} shards", number("shards_done"), number("shards"));
   if (report.at("deep").as_bool()) {
@@ -25,7 +29,7 @@ void print_progress(const json::object& report) {
     line += fmt::format(", {} large bodies and {} shards are not whole ",
                         number("incomplete_bodies"), number("lost_shards"));
   }
-  fmt::print(stderr, "\r{}", line);
+  fmt::print(stderr, "{}{}{}", terminal ? "\r" : "", line, running ? "" : "\n");
   std::fflush(stderr);
 }
 
@@ -98,9 +102,8 @@ int verify(Runtime& runtime, const Settings& settings, const std::string& target
     const Status still = node.check(count_in(report, "boot"));
     if (!still.ok()) return print_error(still);
     const bool running = report.at("running").as_bool();
-    if (!as_json) print_progress(report);
+    if (!as_json) print_progress(report, running);
     if (!running) {
-      if (!as_json) fmt::print(stderr, "\n");
       if (as_json) std::fputs(answer->c_str(), stdout);
       if (!as_json) print_verified(report);
       const node::health::Conditions found = node::health::judge_verification(report);
