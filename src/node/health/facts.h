@@ -13,6 +13,7 @@
 #include "drives/drive_set.h"
 #include "membership/secret_change.h"
 #include "placement/registry.h"
+#include "raft/membership.h"
 #include "replica/coding/report.h"
 #include "replica/disk/space.h"
 
@@ -26,7 +27,8 @@ struct ReplicaFacts {
   size_t copies = 0;  // complete ones, if this node leads; 0: it does not, or does not know yet
   bool below_level = false;  // the shard's feature level is below that of this release
   std::string migration = {};
-  bool set_aside = false;  // as LifeCycle::set_aside()
+  bool set_aside = false;         // as LifeCycle::set_aside()
+  raft::Membership members = {};  // by its own log
 };
 
 // A data drive.

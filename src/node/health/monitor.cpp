@@ -119,16 +119,16 @@ placement::Nodes Monitor::complete_replicas(const replica::Group& group) const {
 
 void Monitor::add_replicas(Facts& out) const {
   for (replica::ShardStatus& shard : parts_.replicas.status()) {
-    const size_t copies = shard.copies != 0
-                              ? shard.copies
-                              : complete_replicas(*parts_.replicas.group(shard.shard)).size();
+    replica::Group& group = *parts_.replicas.group(shard.shard);
+    const size_t copies = shard.copies != 0 ? shard.copies : complete_replicas(group).size();
     out.replicas[shard.shard] = {shard.leader,
                                  shard.down,
                                  std::move(shard.loss),
                                  copies,
                                  shard.level < parts_.config.feature_level,
                                  std::move(shard.migration),
-                                 parts_.replicas.group(shard.shard)->life().set_aside()};
+                                 group.life().set_aside(),
+                                 group.core().members()};
   }
 }
 

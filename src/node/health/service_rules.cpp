@@ -57,24 +57,36 @@ void no_sound_state(const Facts& facts, Findings& out) {
                  kNotReady});
 }
 
+// The registry learns of a move only after it, and not at all while shard 0 is down.
+raft::Membership members_of(const Facts& facts, uint32_t shard) {
+  const auto own = facts.replicas.find(shard);
+  if (own != facts.replicas.end() && !own->second.set_aside && !own->second.members.voters.empty())
+    return own->second.members;
+  return {facts.registry->shards[shard].voters, {}, {}};
+}
+
 placement::Nodes absent_voters(const Facts& facts, uint32_t shard) {
+  const raft::Membership members = members_of(facts, shard);
   placement::Nodes out;
-  for (const NodeId node : facts.registry->shards[shard].voters) {
-    if (facts.away.contains(node)) out.insert(node);
+  for (const NodeId node : facts.away) {
+    if (members.votes(node)) out.insert(node);
   }
   return out;
 }
 
 // How many more voters a majority needs, of those that this node does not reach.
 size_t voters_short(const Facts& facts, uint32_t shard) {
-  const size_t voters = facts.registry->shards[shard].voters.size();
-  size_t present = voters - absent_voters(facts, shard).size();
   const auto own = facts.replicas.find(shard);
-  if (own != facts.replicas.end() && own->second.set_aside &&
-      facts.registry->shards[shard].voters.contains(facts.self)) {
-    --present;
-  }
-  return raft::majority_of(voters) - std::min(raft::majority_of(voters), present);
+  const bool set_aside = own != facts.replicas.end() && own->second.set_aside;
+  const auto short_in = [&](const placement::Nodes& voters) -> size_t {
+    if (voters.empty()) return 0;
+    const auto present = static_cast<size_t>(std::ranges::count_if(voters, [&](NodeId node) {
+      return !facts.away.contains(node) && !(set_aside && node == facts.self);
+    }));
+    return raft::majority_of(voters.size()) - std::min(raft::majority_of(voters.size()), present);
+  };
+  const raft::Membership members = members_of(facts, shard);
+  return std::max(short_in(members.voters), short_in(members.outgoing));
 }
 
 // A node that has no replica of a shard judges it by its connections.
@@ -131,7 +143,7 @@ class Outage {
       return "an election takes seconds; if this lasts, `drumlin admin doctor` shows what the "
              "other nodes lack";
     }
-    if (facts_.registry->shards[*with_loss_].voters.size() == 1)
+    if (members_of(facts_, *with_loss_).voters.size() == 1)
       return "stop this node, and run `drumlin admin salvage`, which deletes nothing";
     return fmt::format(
         "wait a minute, as other replicas may have the entries. If this lasts, `drumlin admin "

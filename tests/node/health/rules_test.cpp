@@ -263,6 +263,17 @@ TEST(HealthRules, ALossIsAcceptedOnlyWhenNobodyElseCanHaveTheEntries) {
   EXPECT_FALSE(says(node.condition("shards_down").next, "recover"));
 }
 
+TEST(HealthRules, AnOutageNamesAVoterThatTheRegistryDoesNotKnowYet) {
+  WellNode node(6, 1);
+  node.stop_shard(0);
+  node.facts.replicas[0].loss = "somewhere";
+  node.facts.replicas[0].members = {
+      {NodeId(1), NodeId(2), NodeId(6)}, {NodeId(1), NodeId(2), NodeId(3)}, {}};
+  node.facts.away = {NodeId(6)};
+  EXPECT_PRED2(says, node.condition("catalogue_down").cause, "it needs node 6");
+  EXPECT_PRED2(says, node.condition("catalogue_down").next, "admin replace 6`");
+}
+
 TEST(HealthRules, AVerificationIsHealthyOnlyIfItFoundAndSkippedNothing) {
   const std::pair<const char*, const char*> cases[] = {
       {R"({"damaged":2,"mended":2,"wrong":"","damaged_objects":[],"orphaned_bodies":3})", ""},
