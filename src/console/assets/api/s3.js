@@ -1,9 +1,10 @@
 // The S3 API, which the API port serves below /v1/s3/: requests, listings, versions and tags.
 
 import { crc32 } from "../lib/crc32.js";
+import { batchesOf } from "../lib/parallel.js";
 import { queryString } from "../lib/router.js";
 import { findAll, parseXml, textOf, writeXml } from "../lib/xml.js";
-import { encodeKey, path, refusal, request, unless } from "./http.js";
+import { ApiError, encodeKey, path, refusal, request, unless } from "./http.js";
 
 /** @import { Query } from "../lib/router.js" */
 /** @import { Tree } from "../lib/xml.js" */
@@ -19,6 +20,9 @@ import { encodeKey, path, refusal, request, unless } from "./http.js";
  * @property {string} modified
  * @property {string} [version]
  * @property {boolean} [latest]
+ * @property {boolean} [deleted] of a folder: it has only older versions and delete markers
+ * @property {boolean} [unchecked] of a folder: it may have had no object at the time that is shown
+ * @property {string | number} [field] its value in the index by which a search is ordered
  */
 
 /** @typedef {{ items: Item[], next?: Query }} Listing */
@@ -51,6 +55,13 @@ export async function s3(method, url, tree, headers = {}) {
   if (answer?.localName === "Error") throw refusal(500, text); // slow operations fail after 200
   return answer;
 }
+
+/**
+ * Also false if the user may not know.
+ * @param {ObjectTarget} target
+ */
+export const exists = async (target) =>
+  Boolean(await unless(request("HEAD", s3Url(target)), 403, 404));
 
 /**
  * Reads a subresource such as "tagging". Undefined if it is not set.
@@ -135,6 +146,15 @@ export async function listObjects(bucket, query) {
 }
 
 /**
+ * Uses the first version of the listing, whose marker may be a folder, as that of versions may.
+ * @param {string} bucket
+ * @param {Query} query
+ * @param {Query[string]} marker
+ */
+export const listObjectsAfter = async (bucket, query, marker) =>
+  (await list(bucket, { ...query, marker })).items;
+
+/**
  * @param {string} bucket
  * @param {Query} query
  * @returns {Promise<Listing>}
@@ -173,35 +193,61 @@ export async function undelete(target) {
   await deleteObjects(target.bucket, items.slice(0, markers));
 }
 
+/** @param {ObjectTarget} source */
+export const copySource = ({ bucket, key, version }) =>
+  `/${bucket}/${encodeKey(key)}${queryString({ versionId: version })}`;
+
 /**
  * Copies a version onto its key, which makes it the newest one.
  * @param {ObjectTarget} source
  */
-export function restoreVersion({ bucket, key, version }) {
-  const copied = `/${bucket}/${encodeKey(key)}${queryString({ versionId: version })}`;
-  return s3("PUT", s3Url({ bucket, key }), undefined, { "x-amz-copy-source": copied });
-}
+export const restoreVersion = (source) => s3("PUT", s3Url({ ...source, version: undefined }),
+  undefined, { "x-amz-copy-source": copySource(source) });
+
+const MAX_DELETES = 1000;
 
 /**
  * @param {string} bucket
- * @param {{ key: string, version?: string }[]} items at most 1000
+ * @param {{ key: string, version?: string }[]} items
+ * @returns {Promise<{ key: string, version?: string, reason: string }[]>} those that were refused
  */
-export async function deleteObjects(bucket, items) {
+export async function deleteEach(bucket, items) {
+  const refused = [];
   /** @type {Tree[]} */
-  const batch = [];
+  const objects = [];
   for (const { key, version } of items) {
     // XML cannot carry every character that a key may have.
-    if (/[\p{Cc}\uFFFE\uFFFF]/u.test(key)) await s3("DELETE", s3Url({ bucket, key, version }));
-    else batch.push(["Object", [["Key", key], ["VersionId", version]]]);
+    if (!/[\p{Cc}\uFFFE\uFFFF]/u.test(key)) {
+      objects.push(["Object", [["Key", key], ["VersionId", version]]]);
+      continue;
+    }
+    try {
+      await s3("DELETE", s3Url({ bucket, key, version }));
+    } catch (error) {
+      if (!(error instanceof ApiError) || error.status !== 403) throw error;
+      refused.push({ key, version, reason: error.message });
+    }
   }
-  if (batch.length === 0) return;
   const url = s3Url({ bucket }, { delete: "" });
-  const errors = findAll(await s3("POST", url, ["Delete", [["Quiet", "true"], ...batch]]), "Error");
-  if (errors.length > 0) {
-    const others = errors.length > 1 ? ` and ${errors.length - 1} more` : "";
-    const reason = textOf(errors[0], "Message");
-    throw new Error(`Could not delete "${textOf(errors[0], "Key")}"${others}: ${reason}`);
+  for (const batch of batchesOf(objects, MAX_DELETES)) {
+    const result = await s3("POST", url, ["Delete", [["Quiet", "true"], ...batch]]);
+    refused.push(...findAll(result, "Error").map((error) => ({
+      key: textOf(error, "Key"),
+      version: textOf(error, "VersionId") || undefined,
+      reason: textOf(error, "Message"),
+    })));
   }
+  return refused;
+}
+
+/**
+ * Throws if one is refused.
+ * @param {string} bucket
+ * @param {{ key: string, version?: string }[]} items
+ */
+export async function deleteObjects(bucket, items) {
+  const [first] = await deleteEach(bucket, items);
+  if (first) throw new Error(`Could not delete "${first.key}": ${first.reason}`);
 }
 
 /**
@@ -229,3 +275,11 @@ export function downloadUrl(target) {
     .replace(/['()*]/g, (character) => `%${character.charCodeAt(0).toString(16)}`);
   return s3Url(target, { "response-content-disposition": `attachment; filename*=UTF-8''${name}` });
 }
+
+/**
+ * The address of a ZIP archive of a folder.
+ * @param {{ bucket: string, prefix: string, time?: string }} folder
+ * @param {string[]} [names] only these of its objects and folders
+ */
+export const archiveUrl = ({ bucket, prefix, time }, names) =>
+  path`/v1/archive/${bucket}` + queryString({ prefix, name: names, as_of: time });

@@ -1,11 +1,11 @@
 // Sends one file to S3: in one request if it is small, otherwise in parts.
 
 import { crc32 } from "../lib/crc32.js";
-import { textOf } from "../lib/xml.js";
-import { ApiError, commonHeaders, refusal, request, unless, UNREACHABLE } from "./http.js";
-import { s3, s3Url } from "./s3.js";
+import { ApiError, commonHeaders, refusal, UNREACHABLE } from "./http.js";
+import { writeInParts } from "./multipart.js";
+import { withRetries, writeCondition } from "./retry.js";
+import { s3Url } from "./s3.js";
 
-/** @import { Tree } from "../lib/xml.js" */
 /** @import { ObjectTarget } from "./s3.js" */
 
 /**
@@ -18,30 +18,6 @@ import { s3, s3Url } from "./s3.js";
  */
 
 export const PART_BYTES = 8 * 1024 * 1024;
-const MAX_PARTS = 10000;
-// Browsers open six connections to a host. The others keep the pages responsive.
-const PARALLEL_PARTS = 3;
-const ATTEMPTS = 8;
-const TRANSIENT_STATUSES = [0, 500, 502, 503, 504];
-
-/**
- * @template T
- * @param {AbortSignal} signal
- * @param {() => Promise<T>} action
- */
-async function withRetries(signal, action) {
-  for (let attempt = 1; ; attempt++) {
-    signal.throwIfAborted();
-    try {
-      return await action();
-    } catch (error) {
-      const transient = error instanceof ApiError && TRANSIENT_STATUSES.includes(error.status);
-      if (!transient || attempt === ATTEMPTS) throw error;
-    }
-    const pause = Math.min(250 * 2 ** attempt, 10000) * (0.5 + Math.random() / 2);
-    await new Promise((resolve) => setTimeout(resolve, pause));
-  }
-}
 
 /**
  * Uses XMLHttpRequest, because fetch does not report the progress of uploads.
@@ -73,64 +49,25 @@ async function put(url, blob, headers, { signal, progress }) {
   return { etag, checksum };
 }
 
-/**
- * @param {Transfer} transfer
- * @param {string} uploadId
- */
-async function putParts({ target, file, signal, progress }, uploadId) {
-  const size = Math.max(PART_BYTES, Math.ceil(file.size / MAX_PARTS));
-  const sent = new Array(Math.ceil(file.size / size)).fill(0);
-  const failure = new AbortController();
-  /** @type {Tree[]} */
-  const parts = [];
-  let next = 0;
-  let total = 0;
-  const work = async () => {
-    while (next < sent.length) {
-      const index = next++;
-      const url = s3Url(target, { partNumber: index + 1, uploadId });
-      const { etag, checksum } = await put(url, file.slice(index * size, (index + 1) * size), {}, {
-        signal: AbortSignal.any([signal, failure.signal]),
-        progress(bytes) {
-          total += bytes - sent[index];
-          sent[index] = bytes;
-          progress(total);
-        },
-      });
-      parts[index] = [
-        "Part", [["PartNumber", index + 1], ["ETag", etag], ["ChecksumCRC32", checksum]],
-      ];
-    }
-  };
-  await Promise.all(Array.from({ length: PARALLEL_PARTS }, work)).finally(() => failure.abort());
-  return parts;
-}
-
 /** @param {Transfer} transfer */
 export async function sendFile(transfer) {
-  const { target, file, replace, signal } = transfer;
-  const type = { "Content-Type": file.type || "application/octet-stream" };
-  /** @type {Record<string, string>} */
-  const condition = replace ? {} : { "If-None-Match": "*" };
+  const { target, file, replace, signal, progress } = transfer;
+  const headers = { "Content-Type": file.type || "application/octet-stream" };
   if (file.size <= PART_BYTES) {
-    await put(s3Url(target), file, { ...type, ...condition }, transfer);
+    await put(s3Url(target), file, { ...headers, ...writeCondition(replace) }, transfer);
     return;
   }
-  // The condition is checked at the end. Do not send gigabytes only to learn that it fails.
-  const look = () => unless(request("HEAD", s3Url(target)), 403, 404);
-  if (!replace && await withRetries(signal, look)) throw new ApiError(412, "", "It exists.");
-
-  const created = await withRetries(signal, () => s3(
-    "POST", s3Url(target, { uploads: "" }), undefined,
-    { ...type, "x-amz-checksum-algorithm": "CRC32" }));
-  const uploadId = textOf(created, "UploadId");
-  const url = s3Url(target, { uploadId });
-  try {
-    const parts = await putParts(transfer, uploadId);
-    await withRetries(signal, () => s3("POST", url, ["CompleteMultipartUpload", parts], condition));
-  } catch (error) {
-    // If this fails too, the bucket's settings list the upload as unfinished.
-    await s3("DELETE", url).catch(() => undefined);
-    throw error;
-  }
+  const plan = { target, size: file.size, partBytes: PART_BYTES, headers, replace, signal };
+  let total = 0;
+  await writeInParts(plan, (part) => {
+    let sent = 0;
+    return put(part.url, file.slice(part.start, part.end), {}, {
+      signal: part.signal,
+      progress(bytes) {
+        total += bytes - sent;
+        sent = bytes;
+        progress(total);
+      },
+    });
+  });
 }

@@ -27,6 +27,10 @@ export const uploadsChanged = new Topic();
 /** @type {Upload[]} */
 export let uploads = [];
 let nextId = 0;
+/** No upload before this index waits. It spares a large folder a search after each file. */
+let firstWaiting = 0;
+/** Of PARALLEL_FILES. */
+let taken = 0;
 
 /** @param {Upload} upload */
 export const isActive = ({ state }) => state === "waiting" || state === "sending";
@@ -57,6 +61,7 @@ export function retry(chosen) {
     upload.state = "waiting";
     upload.sent = 0;
   }
+  firstWaiting = 0;
   advance();
 }
 
@@ -71,18 +76,19 @@ export function cancel(chosen) {
 
 export function forgetFinished() {
   uploads = uploads.filter(isActive);
+  firstWaiting = 0;
   uploadsChanged.publish();
 }
 
+/** @param {Upload} upload */
+const weight = ({ file }) => (file.size > PART_BYTES ? PARALLEL_FILES : 1);
+
 /** Starts what may start: a few small files, or one large file, whose parts are parallel. */
 function advance() {
-  const weight = (/** @type {Upload} */ { file }) => (file.size > PART_BYTES ? PARALLEL_FILES : 1);
-  let free = PARALLEL_FILES;
-  for (const upload of uploads) if (upload.state === "sending") free -= weight(upload);
-  for (const upload of uploads) {
+  for (; firstWaiting < uploads.length; firstWaiting++) {
+    const upload = uploads[firstWaiting];
     if (upload.state !== "waiting") continue;
-    free -= weight(upload);
-    if (free < 0) break;
+    if (taken + weight(upload) > PARALLEL_FILES) break;
     run(upload);
   }
   uploadsChanged.publish();
@@ -91,6 +97,7 @@ function advance() {
 /** @param {Upload} upload */
 async function run(upload) {
   upload.state = "sending";
+  taken += weight(upload);
   upload.controller = new AbortController();
   const { signal } = upload.controller;
   const progress = (/** @type {number} */ bytes) => {
@@ -105,6 +112,7 @@ async function run(upload) {
     if (signal.aborted) upload.state = "canceled";
     else upload.state = error instanceof ApiError && error.status === 412 ? "exists" : "failed";
   }
+  taken -= weight(upload);
   advance();
-  if (upload.file.size > PART_BYTES || !uploads.some(isActive)) dataChanged.publish();
+  if (upload.file.size > PART_BYTES || taken === 0) dataChanged.publish();
 }

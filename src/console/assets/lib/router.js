@@ -1,17 +1,15 @@
 // Routes live in the URL's fragment: #/SEGMENT/SEGMENT?QUERY.
 
-/** @typedef {Record<string, string | number | boolean | undefined>} Query */
+/** @typedef {Record<string, string | string[] | number | boolean | undefined>} Query */
 /** @typedef {{ path: string[], query: URLSearchParams }} Route */
 
 /**
- * Formats parameters with their leading "?". Undefined ones are left out.
+ * Formats parameters with their leading "?". Undefined ones are left out, and lists are repeated.
  * @param {Query} query
  */
 export function queryString(query) {
-  const pairs = Object.entries(query).flatMap(([name, value]) => {
-    if (value === undefined) return [];
-    return value === "" ? name : `${name}=${encodeURIComponent(value)}`;
-  });
+  const pairs = Object.entries(query).flatMap(([name, values]) => [values ?? []].flat()
+    .map((value) => (value === "" ? name : `${name}=${encodeURIComponent(value)}`)));
   return pairs.length > 0 ? `?${pairs.join("&")}` : "";
 }
 
@@ -27,6 +25,23 @@ export function href(path, query = {}) {
 export function navigate(target) {
   location.hash = target;
 }
+
+/**
+ * Keeps a value in the current entry of the browser's history, where Back and Reload find it.
+ * @param {string} name
+ * @param {unknown} value
+ */
+export function remember(name, value) {
+  history.replaceState({ ...history.state, [name]: value }, "");
+}
+
+/**
+ * @template T
+ * @param {string} name
+ * @param {T} fallback
+ * @returns {T}
+ */
+export const remembered = (name, fallback) => history.state?.[name] ?? fallback;
 
 /** @returns {Route} */
 export function currentRoute() {

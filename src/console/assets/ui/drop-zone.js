@@ -10,7 +10,7 @@ import { toast } from "./toast.js";
 /** @import { Child } from "../lib/dom.js" */
 
 /** @param {File} file */
-const named = (file) => ({ name: file.name, file });
+const named = (file) => ({ name: file.webkitRelativePath || file.name, file });
 
 /**
  * @param {FileSystemEntry} entry
@@ -43,9 +43,13 @@ async function filesOf(dropped) {
   return (await Promise.all(lists)).flat();
 }
 
-/** @param {(files: NamedFile[]) => void} accept */
-export function chooseFiles(accept) {
-  const input = Object.assign(document.createElement("input"), { type: "file", multiple: true });
+/**
+ * @param {(files: NamedFile[]) => void} accept
+ * @param {boolean} [folder] the user chooses one folder, with all files below it
+ */
+export function chooseFiles(accept, folder = false) {
+  const input = Object.assign(document.createElement("input"),
+    { type: "file", multiple: true, webkitdirectory: folder });
   input.addEventListener("change", () => accept([...(input.files ?? [])].map(named)));
   input.click();
 }

@@ -2,6 +2,7 @@
 
 import { h } from "../lib/dom.js";
 import { count } from "../lib/format.js";
+import { remember, remembered } from "../lib/router.js";
 import { empty, muted, row } from "./elements.js";
 import { searchBox } from "./form.js";
 import { icon } from "./icons.js";
@@ -10,11 +11,13 @@ import { withState } from "./state.js";
 
 /** @import { Child } from "../lib/dom.js" */
 
+/** @typedef {"ascending" | "descending"} Order */
+
 /**
  * A column's classes: "main" takes the spare width, "number" is aligned to the right, "minor" is
  * left out on narrow screens, and "actions" has a title only for screen readers.
  * @template T
- * @typedef {[title: Child, cell: (item: T) => Child, classes?: string]} Column
+ * @typedef {[title: Child, cell: (item: T) => Child, classes?: string, sorted?: Order]} Column
  */
 
 export const PAGE_SIZE = 100;
@@ -29,12 +32,21 @@ export const PAGE_SIZE = 100;
 export function table(label, items, keyOf, columns) {
   return h("div.table", { key: "table", tabindex: 0, role: "group", "aria-label": label },
     h("table",
-      h("thead", h("tr", columns.map(([title, , classes]) => h("th",
-        { scope: "col", class: classes },
+      h("thead", h("tr", columns.map(([title, , classes, sorted]) => h("th",
+        { scope: "col", class: classes, "aria-sort": sorted },
         classes === "actions" ? h("span.offscreen", title) : title)))),
       h("tbody", items.map((item) => h("tr", { key: keyOf(item) },
         columns.map(([, cell, classes]) => h("td", { class: classes }, cell(item))))))));
 }
+
+/**
+ * The title of a column by which the table can be sorted.
+ * @param {string} label
+ * @param {Order | undefined} order
+ * @param {() => void} onClick
+ */
+export const sortButton = (label, order, onClick) => h("button.sort", { type: "button", onClick },
+  label, icon(order ?? "unsorted"));
 
 /**
  * @param {string} position
@@ -57,21 +69,28 @@ function pager(position, previous, next) {
  * @param {(cursor: Cursor | undefined) => Promise<Page>} fetch
  * @param {(page: Page) => Child} view
  * @param {string} [query] when this changes, the first page is shown again
+ * @param {string} [name] under which the browser's history keeps the page, for Back
  */
-export function paged(fetch, view, query = "") {
-  return withState({ query, cursors: /** @type {Cursor[]} */ ([]) }, (state, update) => {
-    if (state.query !== query) update({ query, cursors: [] });
+export function paged(fetch, view, query = "", name) {
+  const first = { query, cursors: /** @type {Cursor[]} */ ([]) };
+  return withState(name ? remembered(name, first) : first, (state, update) => {
+    /** @param {Cursor[]} cursors */
+    const go = (cursors) => {
+      update({ query, cursors });
+      if (name) remember(name, { query, cursors });
+    };
+    if (state.query !== query) go([]);
     const wanted = state.cursors;
     return load(
       async () => ({ cursors: wanted, page: await fetch(wanted.at(-1)) }),
       ({ cursors, page }) => {
         const { next } = page;
         return [view(page), pager(`Page ${count(cursors.length + 1)}`,
-          cursors.length > 0 ? () => update({ cursors: cursors.slice(0, -1) }) : undefined,
-          next === undefined ? undefined : () => update({ cursors: [...cursors, next] }))];
+          cursors.length > 0 ? () => go(cursors.slice(0, -1)) : undefined,
+          next === undefined ? undefined : () => go([...cursors, next]))];
       },
       { watch: JSON.stringify([query, wanted]) });
-  });
+  }, name);
 }
 
 /**

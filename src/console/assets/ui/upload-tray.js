@@ -1,15 +1,18 @@
-// The panel in a corner that shows the progress of uploads.
+// The panels in a corner that show the progress of uploads and jobs.
 
+import { jobs, jobsChanged } from "../api/jobs.js";
 import {
   cancel, forgetFinished, isActive, retry, uploads, uploadsChanged,
 } from "../api/uploads.js";
-import { Component, h } from "../lib/dom.js";
+import { Component, component, focusHeading, h } from "../lib/dom.js";
 import { bytes, count, plural } from "../lib/format.js";
 import { badge, button, iconButton, meter, muted, row } from "./elements.js";
+import { JobPanel } from "./job-panel.js";
 
 /** @import { Upload } from "../api/uploads.js" */
 
 const SHOWN = 50;
+const REDRAW_MS = 150;
 const ORDER = ["sending", "failed", "exists", "waiting", "canceled", "done"];
 
 /** @param {Upload} upload */
@@ -34,29 +37,56 @@ const line = (upload) => h("li", { key: upload.id },
   upload.state === "sending"
     && meter(upload.sent / (upload.file.size || 1), upload.target.key, "good"));
 
+function closeUploads() {
+  focusHeading();
+  forgetFinished();
+}
+
+function uploadPanel() {
+  const inState = (/** @type {string} */ state) => uploads.filter((one) => one.state === state);
+  const active = uploads.filter(isActive);
+  const [done, existing, failed] = ["done", "exists", "failed"].map(inState);
+  const summary = `${count(done.length)} of ${plural(uploads.length, "file")} uploaded`
+    + (failed.length > 0 ? `, ${count(failed.length)} failed` : "");
+  return h("section.tray", { key: "uploads", "aria-label": "Uploads" },
+    h("div.spread",
+      h("strong", { role: "status" }, summary),
+      row(
+        existing.length > 1 && button("Replace all", () => retry(existing), { kind: "small" }),
+        failed.length > 1 && button("Retry all", () => retry(failed), { kind: "small" }),
+        active.length > 1 && button("Cancel all", () => cancel(active), { kind: "small" }),
+        active.length === 0 && iconButton("close", "Close uploads", closeUploads))),
+    h("ul", { tabindex: 0, "aria-label": "Files" },
+      ORDER.flatMap(inState).slice(0, SHOWN).map(line),
+      uploads.length > SHOWN && h("li", muted(`and ${count(uploads.length - SHOWN)} more`))));
+}
+
 /** @extends {Component<object, object>} */
 export class UploadTray extends Component {
-  unsubscribe = uploadsChanged.subscribe(() => this.setState({}));
+  subscriptions = [uploadsChanged, jobsChanged]
+    .map((topic) => topic.subscribe(() => this.redraw()));
+  timer = 0;
+  stale = false;
 
   componentWillUnmount() {
-    this.unsubscribe();
+    for (const unsubscribe of this.subscriptions) unsubscribe();
+    clearTimeout(this.timer);
+  }
+
+  /** At once, but not again for a while: drawing after each small file would slow the work. */
+  redraw() {
+    this.stale = this.timer !== 0;
+    if (this.stale) return;
+    this.setState({});
+    this.timer = setTimeout(() => {
+      this.timer = 0;
+      if (this.stale) this.redraw();
+    }, REDRAW_MS);
   }
 
   render() {
-    if (uploads.length === 0) return null;
-    const inState = (/** @type {string} */ state) => uploads.filter((one) => one.state === state);
-    const active = uploads.filter(isActive);
-    const existing = inState("exists");
-    const summary = `${count(inState("done").length)} of ${plural(uploads.length, "file")}`;
-    return h("section.tray", { "aria-label": "Uploads" },
-      h("div.spread",
-        h("strong", { role: "status" }, `${summary} uploaded`),
-        row(
-          existing.length > 1 && button("Replace all", () => retry(existing), { kind: "small" }),
-          active.length > 1 && button("Cancel all", () => cancel(active), { kind: "small" }),
-          active.length === 0 && iconButton("close", "Close uploads", forgetFinished))),
-      h("ul", { tabindex: 0, "aria-label": "Files" },
-        ORDER.flatMap(inState).slice(0, SHOWN).map(line),
-        uploads.length > SHOWN && h("li", muted(`and ${count(uploads.length - SHOWN)} more`))));
+    return h("div.trays",
+      jobs.map((job) => component(JobPanel, { job }, String(job.id))),
+      uploads.length > 0 && uploadPanel());
   }
 }

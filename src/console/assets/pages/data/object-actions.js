@@ -1,16 +1,16 @@
 // What can be done to an object, both in a folder's table and on the object's page.
 
 import { post } from "../../api/http.js";
-import { deleteObjects, downloadUrl, getVersioning, listObjects, undelete } from "../../api/s3.js";
+import { deleteObjects, downloadUrl, undelete } from "../../api/s3.js";
 import { h } from "../../lib/dom.js";
 import { date } from "../../lib/format.js";
-import { dataChanged } from "../../lib/topic.js";
 import { copyField } from "../../ui/copy.js";
-import { confirmDialog, formDialog, openDialog, resultDialog } from "../../ui/dialog.js";
+import { confirmDialog, formDialog, resultDialog } from "../../ui/dialog.js";
 import { button } from "../../ui/elements.js";
-import { form, select } from "../../ui/form.js";
+import { select } from "../../ui/form.js";
 import { icon } from "../../ui/icons.js";
-import { act, toast } from "../../ui/toast.js";
+import { act } from "../../ui/toast.js";
+import { consequenceOfDelete, versioningOf } from "./bulk-actions.js";
 
 /** @import { ObjectTarget } from "../../api/s3.js" */
 
@@ -50,14 +50,6 @@ export function shareObject({ bucket, key, version }) {
   });
 }
 
-/** @param {string} bucket */
-async function consequence(bucket) {
-  const status = await getVersioning(bucket).catch(() => "");
-  return status === "Enabled"
-    ? "The bucket keeps versions, so this can be undone."
-    : "This cannot be undone.";
-}
-
 /**
  * @param {ObjectTarget} target
  * @param {() => void} [afterwards]
@@ -68,39 +60,8 @@ export async function deleteObject(target, afterwards) {
     title: version ? "Delete version" : "Delete object",
     text: version
       ? `Delete version ${version} of "${key}"? This cannot be undone.`
-      : `Delete "${key}"? ${await consequence(bucket)}`,
+      : `Delete "${key}"? ${consequenceOfDelete(await versioningOf(bucket))}`,
     done: version ? "Version deleted." : "Object deleted.",
     run: () => deleteObjects(bucket, [target]).then(() => afterwards),
   });
-}
-
-/**
- * Deletes a page of objects at a time. Closing the dialog stops it.
- * @param {string} bucket
- * @param {string} prefix
- */
-export async function deleteFolder(bucket, prefix) {
-  const text = `Delete all objects whose names start with "${prefix}"? `
-    + await consequence(bucket);
-  openDialog("Delete folder", (close, closed) => form({
-    fields: h("p.name", text),
-    action: "Delete",
-    danger: true,
-    buttons: button("Cancel", close),
-    async run() {
-      try {
-        let cursor;
-        do {
-          const { items, next } = await listObjects(bucket, { prefix, ...cursor });
-          if (closed.aborted) return;
-          await deleteObjects(bucket, items);
-          cursor = next;
-        } while (cursor);
-        close();
-        toast("good", "Folder deleted.");
-      } finally {
-        dataChanged.publish();
-      }
-    },
-  }));
 }

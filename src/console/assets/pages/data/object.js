@@ -1,6 +1,7 @@
 // One object, or one of its versions: preview, details, tags, locks and all versions.
 
 import { request, unless } from "../../api/http.js";
+import { getRights } from "../../api/rights.js";
 import { restoreVersion, s3Url, versionsOf } from "../../api/s3.js";
 import { h } from "../../lib/dom.js";
 import { bytes, count, date, moment } from "../../lib/format.js";
@@ -11,6 +12,7 @@ import {
 import { load } from "../../ui/load.js";
 import { paged, table } from "../../ui/table.js";
 import { act } from "../../ui/toast.js";
+import { relocateChosen, renameChosen } from "./bulk-actions.js";
 import { folderHref, folderOf, folderTrail, objectHref } from "./links.js";
 import { objectLockCard } from "./locks.js";
 import { deleteObject, downloadLink, shareObject, undeleteButton } from "./object-actions.js";
@@ -18,6 +20,7 @@ import { preview } from "./preview.js";
 import { publicMark } from "./reach.js";
 import { tagsCard } from "./tags.js";
 
+/** @import { Rights } from "../../api/rights.js" */
 /** @import { Item, ObjectTarget } from "../../api/s3.js" */
 /** @import { Child } from "../../lib/dom.js" */
 /** @import { Query } from "../../lib/router.js" */
@@ -54,20 +57,27 @@ function detailsCard({ key }, headers) {
 /**
  * @param {ObjectTarget} target
  * @param {Item} item
+ * @param {Rights} rights
  */
-function versionActions({ bucket, key }, { kind, version, latest }) {
+function versionActions({ bucket, key }, { kind, version, latest }, { may }) {
   const target = { bucket, key, version };
   const restore = () => act(() => restoreVersion(target), "Version restored as the newest.");
+  const readable = kind === "object" && may("GetObjectVersion");
+  const deletable = may("DeleteObjectVersion");
   return row(
-    kind === "marker" && latest && undeleteButton({ bucket, key }),
-    kind === "object" && !latest
+    kind === "marker" && latest && deletable && undeleteButton({ bucket, key }),
+    readable && !latest && may("PutObject")
       && button("Restore", restore, { icon: "undo", kind: "small", about: `version ${version}` }),
-    kind === "object" && downloadLink(target),
-    iconButton("trash", `Delete version ${version}`, () => deleteObject(target)));
+    readable && downloadLink(target),
+    deletable && iconButton("trash", `Delete version ${version}`, () => deleteObject(target)));
 }
 
-/** @param {ObjectTarget} target */
-function versionsCard(target) {
+/**
+ * @param {ObjectTarget} target
+ * @param {Rights} rights
+ */
+function versionsCard(target, rights) {
+  if (!rights.may("ListBucketVersions")) return null;
   /** @param {Query | undefined} cursor */
   const fetch = (cursor) => versionsOf(target, { "max-keys": 20, ...cursor });
   /** @param {Item} item */
@@ -82,28 +92,51 @@ function versionsCard(target) {
     : table("Versions", items, (item) => item.version ?? "", [
       ["Written", name, "main"],
       ["Size", (item) => (item.kind === "object" ? bytes(item.size) : "–"), "number"],
-      ["Actions", (item) => versionActions(target, item), "actions"],
+      ["Actions", (item) => versionActions(target, item, rights), "actions"],
     ]))));
 }
 
 /**
  * @param {ObjectTarget} target
- * @param {Headers} headers
+ * @param {Rights} rights
  */
-function present(target, headers) {
+function objectActions(target, { may }) {
   const { bucket, key, version } = target;
-  const leave = () => navigate(folderHref(bucket, folderOf(key)));
+  const folder = { bucket, prefix: folderOf(key) };
+  const leave = () => navigate(folderHref(bucket, folder.prefix));
+  const choice = { folder, items: [{ kind: /** @type {const} */ ("object"), key, version }] };
+  const leaving = { ...choice, started: leave };
+  const deletable = may(version ? "DeleteObjectVersion" : "DeleteObject");
+  return row(
+    downloadLink(target, true),
+    button("Share", () => shareObject(target), { icon: "link" }),
+    button("Copy", () => relocateChosen(choice, "Copy"), { icon: "copy" }),
+    !version && deletable && [
+      button("Move", () => relocateChosen(leaving, "Move"), { icon: "move" }),
+      may("PutObject") && button("Rename", () => renameChosen(leaving), { icon: "edit" }),
+    ],
+    deletable
+      && button("Delete", () => deleteObject(target, leave), { icon: "trash", kind: "danger" }));
+}
+
+/**
+ * @param {ObjectTarget} target
+ * @param {Headers} headers
+ * @param {Rights} rights
+ */
+function present(target, headers, rights) {
+  const { bucket, key, version } = target;
+  const tagging = version ? "ObjectVersionTagging" : "ObjectTagging";
   return stack(
     version && notice("info", "This page shows one version. ",
       link("Show the current object", objectHref({ bucket, key }))),
-    row(
-      downloadLink(target, true),
-      button("Share", () => shareObject(target), { icon: "link" }),
-      button("Delete", () => deleteObject(target, leave), { icon: "trash", kind: "danger" })),
+    objectActions(target, rights),
     h("div.columns.with-aside",
       stack(card({ title: "Preview" }, preview(target, headers)),
-        headers.has("x-amz-version-id") && versionsCard(target)),
-      stack(detailsCard(target, headers), tagsCard(target), objectLockCard(target))));
+        headers.has("x-amz-version-id") && versionsCard(target, rights)),
+      stack(detailsCard(target, headers),
+        rights.may(`Get${tagging}`) && tagsCard(target, rights.may(`Put${tagging}`)),
+        rights.may("GetObjectRetention") && objectLockCard(target))));
 }
 
 /** @param {ObjectTarget} target */
@@ -111,12 +144,13 @@ export function objectPage(target) {
   const folder = folderOf(target.key);
   const title = target.key.slice(folder.length) || target.key;
   // 405 is the answer for a version that is a delete marker.
-  const fetch = () => unless(request("HEAD", s3Url(target)), 404, 405);
+  const fetch = () =>
+    Promise.all([unless(request("HEAD", s3Url(target)), 404, 405), getRights(target)]);
   return page({ title, mark: publicMark(target.bucket), trail: folderTrail(target.bucket, folder) },
-    load(fetch, (response) => (response
-      ? h("div", { key: "present" }, present(target, response.headers))
+    load(fetch, ([response, rights]) => (response
+      ? h("div", { key: "present" }, present(target, response.headers, rights))
       : stack(
         card({}, empty("file", "This object does not exist",
           "If it was deleted and a version is left below, you can undelete it.")),
-        versionsCard(target)))));
+        versionsCard(target, rights)))));
 }

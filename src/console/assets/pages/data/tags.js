@@ -20,8 +20,11 @@ async function changeTag(target, name, value) {
   await setTags(target, value === undefined ? tags : [...tags, [name, value]]);
 }
 
-/** @param {Target} target */
-export function tagsCard(target) {
+/**
+ * @param {Target} target
+ * @param {boolean} [editable]
+ */
+export function tagsCard(target, editable = true) {
   const add = () => formDialog({
     title: "Add tag",
     fields: [
@@ -35,9 +38,9 @@ export function tagsCard(target) {
   /** @param {[string, string]} tag */
   const chip = ([name, value]) => h("span.chip", { key: name },
     h("span.name", h("strong", name), value && ` ${value}`),
-    iconButton("close", `Remove tag ${name}`,
+    editable && iconButton("close", `Remove tag ${name}`,
       () => act(() => changeTag(target, name, undefined), "Tag removed.")));
-  return card({ title: "Tags", actions: button("Add tag", add, { kind: "small" }) },
+  return card({ title: "Tags", actions: editable && button("Add tag", add, { kind: "small" }) },
     load(() => getTags(target), (tags) =>
       body(tags.length > 0 ? row(tags.map(chip)) : muted("No tags."))));
 }
