@@ -88,6 +88,8 @@ clients_test(archive archive)
 clients_test(rights rights)
 clients_test(console_access console_access)
 set_tests_properties(clients_console_access PROPERTIES SKIP_RETURN_CODE 77)
+clients_test(console_objects console_objects)
+set_tests_properties(clients_console_objects PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 1200)
 # What these need may not be there: /dev/fuse, packages of Java, Chromium, Go, mc.
 set_tests_properties(clients_s3fs clients_java clients_browser clients_console clients_go clients_mc PROPERTIES SKIP_RETURN_CODE 77)
 # The same over TLS.

@@ -75,7 +75,10 @@ export class Tab {
       }
     });
     page.on("request", (request) => {
-      const foreign = !request.url().startsWith(`${api}/`) && !request.isNavigationRequest();
+      // The viewer for PDF loads its own files, which are part of the browser.
+      const allowed = [`${api}/`, "chrome://", "chrome-extension://"];
+      const foreign = !allowed.some((start) => request.url().startsWith(start))
+        && !request.isNavigationRequest();
       if (foreign && inConsole()) this.problems.push(`a request to ${request.url()}`);
     });
   }
@@ -116,6 +119,21 @@ export class Tab {
    */
   click(name, within = this.page) {
     return within.getByRole("button", { name, exact: true }).click();
+  }
+
+  /**
+   * Presses Tab until a control has the focus, and then a key.
+   * @param {Locator} control
+   * @param {string} key
+   * @param {"Tab" | "Shift+Tab"} [step]
+   */
+  async press(control, key, step = "Tab") {
+    await control.waitFor();
+    for (let steps = 0; !await control.evaluate((it) => it === document.activeElement); steps++) {
+      assert(steps < 40, `${control} is too far away for the keyboard`);
+      await this.page.keyboard.press(step);
+    }
+    await this.page.keyboard.press(key);
   }
 
   /** @param {string} name of a link */
