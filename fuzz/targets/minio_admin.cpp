@@ -24,6 +24,7 @@ void check_admin_documents(std::string_view body) {
   is_accepted(minio::parse_key_request(body));
   is_accepted(minio::parse_key_update(body));
   is_accepted(minio::parse_members_request(body));
+  is_accepted(minio::parse_quota_request(body));
   const auto attachment = minio::parse_attachment_request(body);
   if (!is_accepted(attachment)) return;
   DRUMLIN_CHECK(!attachment->holder.empty() && !attachment->policies.empty());

@@ -32,6 +32,7 @@ s3::Settings s3_settings(const Frontends::Parts& node) {
   out.iam = config.admin_on_s3_port;
   out.any_region = config.any_region;
   out.listed_milliseconds = config.listed_milliseconds;
+  out.veeam_sosapi = config.veeam_sosapi;
   out.cors_origins = config.bucket_cors_origins;
   if (!config.s3_url.empty()) out.own_host = config.s3_url.substr(config.s3_url.rfind('/') + 1);
   out.domains = config.domains;

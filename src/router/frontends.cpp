@@ -18,6 +18,10 @@ Result<store::Done> FrontendRequests::on(store::ChangeUsers& request, const stor
       key != nullptr && std::ranges::count(users_.settings().reserved_keys, key->access_key) > 0) {
     return Status(Code::kAlreadyExists, "the access key is root's: choose another");
   }
+  if (const auto* const set = request.change.get_if<shard::SetUserState>();
+      set != nullptr && set->of_group) {
+    DRUMLIN_TRY(levels_.require(shard::kDisabledGroups));
+  }
   bool has_details = false;
   shard::Payload command = request.change.visit([&](auto& change) -> shard::Payload {
     if constexpr (requires { change.ignore_case; }) change.ignore_case = users_.settings().strict;

@@ -37,6 +37,7 @@ struct Settings {
   bool iam = true;                                // whether the IAM API is served
   bool any_region = false;                        // in signatures, and for new buckets
   bool listed_milliseconds = false;               // see listed_time()
+  bool veeam_sosapi = false;                      // see s3/vendor/veeam.h
 
   // Of an object that comes in one request.
   uint64_t max_object_bytes() const { return large_bodies ? max_put_bytes : max_body_bytes; }

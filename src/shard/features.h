@@ -20,7 +20,7 @@
 namespace drumlin::shard {
 
 // What each level adds, as shown to operators.
-inline constexpr std::array<std::string_view, 19> kFeatures = {
+inline constexpr std::array<std::string_view, 20> kFeatures = {
     "the first release",
     "feature levels",
     "object tags",
@@ -40,6 +40,7 @@ inline constexpr std::array<std::string_view, 19> kFeatures = {
     "body files and erasure coding",
     "a recoverable catalogue, and transactions dated by their commit",
     "keys with policies, and a larger table of users",
+    "disabled groups",
 };
 inline constexpr uint32_t kObjectTags = 2;
 inline constexpr uint32_t kTransactions = 3;
@@ -74,6 +75,7 @@ inline constexpr uint32_t kUsersJournal = 18;  // and limits in bytes instead of
 inline constexpr uint32_t kGroupNames = 18;    // base/text/group_name.h
 inline constexpr uint32_t kMetadataUsage = 18;
 inline constexpr uint32_t kQuotasOfDeleted = 18;
+inline constexpr uint32_t kDisabledGroups = 19;
 inline constexpr uint32_t kNewestLevel = kFeatures.size() - 1;
 
 // Why a node that knows levels up to `known` cannot serve a shard at `level`.

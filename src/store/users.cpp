@@ -1,6 +1,7 @@
 #include "store/users.h"
 
 #include <charconv>
+#include <map>
 #include <set>
 
 #include "base/tenant.h"
@@ -212,24 +213,35 @@ auth::Rights UserTable::rights_of(const shard::UserRecord& user,
                                   const shard::Claims& claims) const {
   auth::Rights out;
   out.needs_policy = settings_.strict || !user.identity.empty();
-  const auto add_inline = [&](shard::EntityKind kind, std::string_view name) {
+  // The policies of a disabled group stay among the rights, so that its members neither lose a
+  // Deny nor get the rights of a user without policies.
+  const auto add = [&](std::string_view name, const auth::UserPolicy& policy, bool grants) {
+    out.policies.push_back({std::string(name), grants ? policy : policy.only_denying()});
+  };
+  const auto add_inline = [&](shard::EntityKind kind, std::string_view name, bool grants) {
     if (const StoredEntity* const holder = entity(kind, name)) {
-      out.policies.insert(out.policies.end(), holder->inline_policies.begin(),
-                          holder->inline_policies.end());
+      for (const auth::Rights::Named& each : holder->inline_policies)
+        add(each.name, each.policy, grants);
     }
   };
-  add_inline(shard::EntityKind::kUser, user.name);
-  std::set<std::string_view> names(user.policies.begin(), user.policies.end());
-  names.insert(claims.policies.begin(), claims.policies.end());
+  std::map<std::string_view, bool> attached;  // whether any holder of the policy grants it
+  const auto attach = [&](const std::vector<std::string>& names, bool grants) {
+    for (const std::string& name : names)
+      attached[name] |= grants;
+  };
+  add_inline(shard::EntityKind::kUser, user.name, /*grants=*/true);
+  attach(user.policies, /*grants=*/true);
+  attach(claims.policies, /*grants=*/true);
   std::set<std::string_view> memberships(user.groups.begin(), user.groups.end());
   memberships.insert(claims.groups.begin(), claims.groups.end());
   for (const std::string_view name : memberships) {
-    if (const shard::GroupRecord* const found = group(name))
-      names.insert(found->policies.begin(), found->policies.end());
-    add_inline(shard::EntityKind::kGroup, name);
+    const shard::GroupRecord* const found = group(name);
+    if (found == nullptr) continue;
+    attach(found->policies, !found->disabled);
+    add_inline(shard::EntityKind::kGroup, name, !found->disabled);
   }
-  for (const std::string_view name : names) {
-    if (const auto* const found = policy(name)) out.policies.push_back({std::string(name), *found});
+  for (const auto& [name, grants] : attached) {
+    if (const auto* const found = policy(name)) add(name, *found, grants);
   }
   return out;
 }

@@ -29,7 +29,7 @@ DIFFERENCES: dict[str, str] = {
     f"mc admin accesskey create bob --access-key by-bob --secret-key {SECRET}": "a user's own access keys",
     "mc admin user remove s bob": "removing a user who has created a bucket",
     "mc admin policy create s single single.json": "single `admin:` actions",
-    "mc admin group disable s team": "disabling a group",
+    "a member of a disabled group, by its own policy": "a member of a disabled group",
     "a new user: list buckets": "an empty list",
     "mc mb s/site again": "creating one's own bucket again",
     "create an existing bucket": "creating one's own bucket again",
@@ -204,6 +204,15 @@ def groups_and_keys(s: Script) -> None:
     s.policy_file("single.json", {"Effect": "Allow", "Action": ["admin:CreateUser"]})
     s.mc("admin policy create s single single.json")
     s.mc("admin group disable s team")
+    s.mc("admin group info s team", lambda m: m["groupStatus"])
+    s.call("a member of a disabled group", s.server.s3("bob", SECRET).get_object, Bucket="team", Key="k")
+    s.mc("admin policy attach s readonly --user bob")
+    s.call("a member of a disabled group, by its own policy", s.server.s3("bob", SECRET).get_object, Bucket="team",
+           Key="k")
+    s.mc("admin policy detach s readonly --user bob")
+    s.mc("admin group enable s team")
+    s.rights("a member of an enabled group", "bob", "team")
+    s.mc("admin group disable s no-group")
     s.mc("admin group remove s team")
     s.mc("admin group remove s team bob")
     s.rights("a former member", "bob", "team")
@@ -216,6 +225,9 @@ def commands_of_mc(s: Script) -> None:
     s.file("site/a b+c.txt", "text")
     s.mc("ready s", lambda m: m["healthy"])
     s.mc("mb s/site")
+    for command in ("info s/site", "set s/site --size 1GiB", "info s/site", "clear s/site", "info s/site",
+                    "set s/missing --size 1GiB", "info s/missing"):
+        s.mc("quota " + command)
     s.mc("mb s/site")
     s.mc("mb --ignore-existing s/site")
     s.mc("mirror site s/site/www", lambda m: m["status"])

@@ -46,7 +46,7 @@ def encrypted(secret_key: str, text: str) -> bytes:
                           check=True).stdout
 
 
-class McAdmin(WithTenants):
+class WithMc(WithTenants):
     """The alias `d` has root's key."""
 
     TLS = False
@@ -103,6 +103,8 @@ class McAdmin(WithTenants):
         finally:
             connection.close()
 
+
+class McAdmin(WithMc):
     def assert_no_default_rights(self, user: User) -> None:
         self.assert_error("AccessDenied", 403, self.client(user).create_bucket, Bucket=unique("bucket"))
         self.expect(403, user, "PUT", "/v1/kv/" + unique("namespace"))
@@ -181,7 +183,8 @@ class McAdmin(WithTenants):
         changes = ["PUT add-user", "DELETE remove-user", "PUT set-user-status", "PUT add-service-account",
                    "DELETE delete-service-account", "POST update-service-account", "PUT add-canned-policy",
                    "DELETE remove-canned-policy", "POST idp/builtin/policy/attach", "POST idp/builtin/policy/detach",
-                   "PUT set-user-or-group-policy", "PUT update-group-members", "GET info"]
+                   "PUT set-user-or-group-policy", "PUT update-group-members", "PUT set-group-status", "GET info",
+                   "PUT set-bucket-quota", "GET get-bucket-quota", "POST service"]
         for user, requests in ((viewer, changes), (elsewhere, changes + ["GET " + each for each in reads])):
             for each in requests:
                 method, command = each.split()
@@ -288,12 +291,11 @@ class McAdmin(WithTenants):
                                ("admin config get d region", "drumlin server --explain-settings"),
                                ("admin rebalance start d", "drumlin admin balance"),
                                ("admin decommission status d", "drumlin admin cluster"),
-                               ("admin service restart d --json", "service manager"),
+                               ("admin service stop d --json", "service manager"),
                                ("admin logs d", "audit.file"),
                                ("--debug admin trace d", "audit.file"),
                                ("--debug admin cluster iam export d", "drumlin backup"),
                                ("admin kms key status d", "docs/S3.md"),
-                               ("quota set d/bucket --size 1GiB", "drumlin admin quota set"),
                                ("ilm tier ls d", "drumlin admin --help")):
             with self.subTest(command):
                 done = self.mc.run(*command.split())

@@ -68,6 +68,7 @@ struct AccessModel {
   std::map<std::string, ModelKey> keys = {};
   std::map<std::string, ModelPolicy> policies = {};
   std::map<std::string, std::set<std::string>> groups = {};  // their policies
+  std::set<std::string> disabled_groups = {};
   int last_number = 0;
 
   template <typename Map>
@@ -79,14 +80,18 @@ struct AccessModel {
   // The union of the policies of a user with further groups; nullopt if there is none.
   std::optional<ModelPolicy> policy_of(const ModelUser& user, std::set<std::string> more) const {
     std::set<std::string> names = user.policies;
+    std::set<std::string> granting = names;
     more.insert(user.groups.begin(), user.groups.end());
     for (const std::string& group : more) {
-      if (groups.contains(group)) names.insert(groups.at(group).begin(), groups.at(group).end());
+      if (!groups.contains(group)) continue;
+      const std::set<std::string>& attached = groups.at(group);
+      names.insert(attached.begin(), attached.end());
+      if (!disabled_groups.contains(group)) granting.insert(attached.begin(), attached.end());
     }
     if (names.empty()) return std::nullopt;
     ModelPolicy out;
     for (const std::string& name : names) {
-      out.allowed |= policies.at(name).allowed;
+      if (granting.contains(name)) out.allowed |= policies.at(name).allowed;
       out.denied |= policies.at(name).denied;
     }
     return out;

@@ -166,6 +166,12 @@ class History {
     const bool member = one_in(2);
     if (applies(shard::CreateGroup{group})) {
       model_.groups[group];
+      model_.disabled_groups.erase(group);
+    } else if (one_in(5)) {
+      const bool disabled = one_in(2);
+      const auto state = disabled ? shard::UserState::kDisabled : shard::UserState::kActive;
+      if (applies(shard::SetUserState{group, state, /*of_group=*/true}))
+        set_in(model_.disabled_groups, group, disabled);
     } else if (one_in(6)) {
       if (applies(shard::DeleteGroup{group})) model_.groups.erase(group);
     } else if (applies(shard::JoinGroup{group, user, member})) {

@@ -30,7 +30,9 @@ Result<UserPolicy> UserPolicy::parse_new(std::string_view text, std::string* det
 
 PolicyDecision UserPolicy::evaluate(std::string_view action, std::string_view path,
                                     const PolicyContext& context) const {
-  return decide(*statements_, action, path, context);
+  const PolicyDecision decision = decide(*statements_, action, path, context);
+  const bool allows = decision.effect == PolicyDecision::Effect::kAllow;
+  return allows && only_denies_ ? PolicyDecision() : decision;
 }
 
 std::string UserPolicy::explain(const PolicyDecision& decision) const {
@@ -41,11 +43,21 @@ bool UserPolicy::has(Effect effect) const {
   return std::ranges::count(*statements_, effect == Effect::kAllow, &PolicyStatement::allows) > 0;
 }
 
+UserPolicy UserPolicy::only_denying() const {
+  UserPolicy out = *this;
+  out.only_denies_ = true;
+  return out;
+}
+
+bool UserPolicy::in_force(const PolicyStatement& statement) const {
+  return !statement.allows || !only_denies_;
+}
+
 bool UserPolicy::asks_about(PolicyKey key, std::string_view action, std::string_view path,
                             const PolicyContext& context) const {
   const size_t number = policy_action(action);
   return std::ranges::any_of(*statements_, [&](const PolicyStatement& each) {
-    return each.asks_about(key, number, path, context);
+    return in_force(each) && each.asks_about(key, number, path, context);
   });
 }
 

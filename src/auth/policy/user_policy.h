@@ -41,8 +41,12 @@ class UserPolicy {
   bool protects_by_name(const PolicyContext& before, const PolicyContext& after) const;
 
   enum class Effect : bool { kDeny, kAllow };
-  // Whether any statement has this effect.
+  // Whether any statement has this effect, even if it is not in force.
   bool has(Effect effect) const;
+
+  // The same statements, of which only those with the effect Deny are in force.
+  UserPolicy only_denying() const;
+  bool in_force(const PolicyStatement& statement) const;
 
   const std::vector<PolicyStatement>& statements() const { return *statements_; }
 
@@ -50,6 +54,7 @@ class UserPolicy {
   using Statements = std::vector<PolicyStatement>;
   explicit UserPolicy(std::shared_ptr<const Statements> statements);
   std::shared_ptr<const Statements> statements_;
+  bool only_denies_ = false;
 };
 
 // The policies that every cluster offers, besides those that root writes.

@@ -15,7 +15,7 @@ void add_allowing(const std::vector<Rights::Named>& policies,
                   std::vector<const PolicyStatement*>& out) {
   for (const Rights::Named& named : policies) {
     for (const PolicyStatement& statement : named.policy.statements()) {
-      if (statement.allows) out.push_back(&statement);
+      if (statement.allows && named.policy.in_force(statement)) out.push_back(&statement);
     }
   }
 }

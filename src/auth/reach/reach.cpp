@@ -353,6 +353,7 @@ void BucketReach::add_policy(const Rights::Named& named, const Subject& subject,
     if (&found->second.policy.statements() == &statements) analysed = &found->second.statements;
   }
   for (size_t i = 0; i < statements.size(); ++i) {
+    if (!named.policy.in_force(statements[i])) continue;
     Scopes scopes =
         scopes_of(statements[i], subject, analysed == nullptr ? nullptr : &(*analysed)[i]);
     if (scopes.empty()) continue;

@@ -48,6 +48,16 @@ Result<std::string> update_members(AdminCall& call) {
   return std::string();
 }
 
+Result<std::string> set_group_status(AdminCall& call) {
+  DRUMLIN_ASSIGN(const bool enabled, parse_enabled(call.parameter("status")));
+  DRUMLIN_ASSIGN(const shard::GroupRecord* const group, call.find_group(call.parameter("group")));
+  // So that a script can enable a group even while the cluster lacks the feature level.
+  if (enabled && !group->disabled) return std::string();
+  const auto state = enabled ? shard::UserState::kActive : shard::UserState::kDisabled;
+  DRUMLIN_TRY(call.change({shard::SetUserState{group->name, state, /*of_group=*/true}}));
+  return std::string();
+}
+
 Result<std::string> list_groups(AdminCall& call) {
   json::array out;
   for (const shard::GroupRecord& group : call.table->groups()) {
@@ -63,7 +73,7 @@ Result<std::string> show_group(AdminCall& call) {
     if (contains(user.groups, group->name)) members.emplace_back(without_tenant(user.name));
   }
   return json::serialize(json::object{{"name", name_of_group(group->name)},
-                                      {"status", "enabled"},
+                                      {"status", group->disabled ? "disabled" : "enabled"},
                                       {"members", std::move(members)},
                                       {"policy", shown_policies(group->policies)}});
 }

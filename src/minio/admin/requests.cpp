@@ -61,6 +61,15 @@ class BodyFields {
     return has(name);
   }
 
+  // 0 if it is absent.
+  Result<uint64_t> number(std::string_view name) const {
+    if (!has(name)) return uint64_t{0};
+    const json::value& given = fields_.at(name);
+    if (!given.is_int64() || given.get_int64() < 0)
+      return mistyped(name, "a whole number from 0 to 2^63 - 1");
+    return static_cast<uint64_t>(given.get_int64());
+  }
+
   // MinIO's "never" is the beginning of 1970, which is zero.
   Result<std::optional<WallTime>> time(std::string_view name) const {
     DRUMLIN_ASSIGN(const std::string given, text(name));
@@ -187,12 +196,36 @@ Result<MembersRequest> parse_members_request(std::string_view body) {
                  BodyFields::parse(body, {"group", "members", "groupStatus", "isRemove"}));
   DRUMLIN_ASSIGN(const std::string status, fields.text("groupStatus"));
   if (!status.empty() && status != "enabled")
-    return Status(Code::kUnsupported, "groups cannot be disabled: detach their policies instead");
+    return Status(Code::kUnsupported,
+                  "change the members without a status, and then disable the group");
   MembersRequest out;
   DRUMLIN_ASSIGN(out.group, fields.text("group"));
   DRUMLIN_ASSIGN(out.members, fields.names("members"));
   DRUMLIN_ASSIGN(out.remove, fields.flag("isRemove"));
   return out;
+}
+
+Result<uint64_t> parse_quota_request(std::string_view body) {
+  DRUMLIN_ASSIGN(const BodyFields fields,
+                 BodyFields::parse(body, {"quota", "size", "quotatype", "rate", "requests"}));
+  for (const std::string_view rate : {"rate", "requests"}) {
+    DRUMLIN_ASSIGN(const uint64_t limit, fields.number(rate));
+    if (limit != 0) {
+      return Status(Code::kUnsupported,
+                    "a bucket has no rates: set them for a user with `drumlin admin quota set`");
+    }
+  }
+  DRUMLIN_ASSIGN(const std::string type, fields.text("quotatype"));
+  if (!type.empty() && type != "hard") {
+    return Status(Code::kUnsupported,
+                  "only hard quotas are supported: delete old objects with lifecycle rules");
+  }
+  // Older clients call the size "quota", and some send both.
+  DRUMLIN_ASSIGN(const uint64_t quota, fields.number("quota"));
+  DRUMLIN_ASSIGN(const uint64_t size, fields.number("size"));
+  if (quota != 0 && size != 0 && quota != size)
+    return Status(Code::kInvalidArgument, "\"quota\" and \"size\" differ: send only one of them");
+  return std::max(quota, size);
 }
 
 }  // namespace drumlin::minio

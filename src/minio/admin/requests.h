@@ -4,6 +4,7 @@
 // for something that Drumlin cannot do. Go sends unset fields as empty values, which are accepted.
 #pragma once
 
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -67,5 +68,8 @@ struct MembersRequest {
   bool remove = false;
 };
 Result<MembersRequest> parse_members_request(std::string_view body);
+
+// The most bytes that a bucket may hold. 0: no limit.
+Result<uint64_t> parse_quota_request(std::string_view body);
 
 }  // namespace drumlin::minio

@@ -14,6 +14,11 @@ constexpr unsigned kShowsKeys = kEncryptedResponse | kOwnKeys;
 
 constexpr AdminRoute kAdminRoutes[] = {
     {"GET", "info", "admin:ViewStatus", show_cluster, "", kWithoutUsers},
+    {"POST", "service", "admin:ManageCluster", control_service, "action dry-run type",
+     kWithoutUsers},
+
+    {"PUT", "set-bucket-quota", "admin:ManageQuotas", set_bucket_quota, "bucket", kWithoutUsers},
+    {"GET", "get-bucket-quota", "admin:ViewUsage", show_bucket_quota, "bucket", kWithoutUsers},
 
     {"PUT", "add-user", kManageUsers, add_user, "accessKey", kEncryptedRequest},
     {"DELETE", "remove-user", kManageUsers, remove_user, "accessKey"},
@@ -42,6 +47,7 @@ constexpr AdminRoute kAdminRoutes[] = {
      "policyName userOrGroup isGroup"},
 
     {"PUT", "update-group-members", kManageUsers, update_members},
+    {"PUT", "set-group-status", kManageUsers, set_group_status, "group status"},
     {"GET", "groups", kViewUsers, list_groups},
     {"GET", "group", kViewUsers, show_group, "group"},
 };
@@ -53,11 +59,8 @@ struct Alternative {
 
 // The first matching row applies.
 constexpr Alternative kAlternatives[] = {
-    {"set-bucket-quota", "use `drumlin admin quota set --bucket NAME --bytes SIZE`"},
-    {"get-bucket-quota", "use `drumlin admin quota list`"},
     {"datausageinfo accountinfo", "use `drumlin admin usage`"},
     {"idp/builtin/policy-entities", "use `drumlin admin policy list`"},
-    {"set-group-status", "use `drumlin admin policy detach NAME --group GROUP`"},
     {"revoke-tokens", "use `drumlin admin keys disable KEY`, which ends the key's sessions"},
     {"import-iam import-bucket-metadata", "use `drumlin admin apply FILE`, or `drumlin import`"},
     {"export-iam export-bucket-metadata", "use `drumlin backup`"},
@@ -68,7 +71,7 @@ constexpr Alternative kAlternatives[] = {
     {"storageinfo healthinfo info", "use `drumlin admin status`"},
     {"metrics", "use `drumlin admin status`, or GET /metrics on the API port"},
     {"trace log", "read the node's log, or set audit.file"},
-    {"service update", "restart or upgrade the nodes one by one, with their service manager"},
+    {"service update", "stop or upgrade the nodes one by one, with their service manager"},
     {"idp", "configure an OpenID provider as in docs/SSO.md"},
     {"kms", "configure encryption keys as in docs/S3.md"},
     {"config get-config set-config del-config help-config list-config clear-config restore-config",

@@ -37,6 +37,13 @@ std::string alternative_to(std::string_view command);
 // info.cpp
 Result<std::string> show_cluster(AdminCall& call);
 
+// service.cpp
+Result<std::string> control_service(AdminCall& call);
+
+// quotas.cpp
+Result<std::string> set_bucket_quota(AdminCall& call);
+Result<std::string> show_bucket_quota(AdminCall& call);
+
 // users.cpp
 Result<std::string> add_user(AdminCall& call);
 Result<std::string> remove_user(AdminCall& call);
@@ -63,6 +70,7 @@ Result<std::string> set_policies(AdminCall& call);
 
 // groups.cpp
 Result<std::string> update_members(AdminCall& call);
+Result<std::string> set_group_status(AdminCall& call);
 Result<std::string> list_groups(AdminCall& call);
 Result<std::string> show_group(AdminCall& call);
 

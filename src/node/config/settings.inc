@@ -62,6 +62,9 @@ SETTING("server.bucket_cors_origins", std::vector<std::string>, bucket_cors_orig
 SETTING("server.listed_milliseconds", bool, listed_milliseconds, false,
     "Whether the times in S3's listings have milliseconds, as MinIO's do, or whole seconds, as "
     "Amazon's do. `mc --rewind` and `mc diff` compare them.")
+SETTING("server.veeam_sosapi", bool, veeam_sosapi, false,
+    "Whether each bucket has the two documents of [Veeam's SOSAPI](CLIENTS.md#veeam), which tell its "
+    "readers how much space is free.")
 SETTING("server.trusted_proxies", std::vector<std::string>, trusted_proxies, {},
     "Addresses and ranges of [proxies](CONFIGURING.md#behind-a-proxy) whose `X-Forwarded-For` and "
     "`X-Forwarded-Proto` count for policies and logs, such as `[\"10.0.0.0/8\"]`.")

@@ -118,6 +118,7 @@ Result<Reply> apply(Context& c, const DeleteUser& remove) {
 }
 
 Result<Reply> apply(Context& c, const SetUserState& set) {
+  if (set.of_group) return set_group_state(c, set.user, set.state);
   DRUMLIN_ASSIGN(const auto user, read_user(c, c.keys.user_name(set.user)));
   if (!user) return no_such_user(set.user);
   UserRecord changed = *user;

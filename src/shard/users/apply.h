@@ -65,6 +65,8 @@ Result<Reply> add_policy(const Context& c, const PutPolicy& put, TableChange& ch
 // Commits the change unless `prepared` is a refusal or an error.
 Result<Reply> commit_if(Result<Reply> prepared, TableChange& change);
 
+Result<Reply> set_group_state(Context& c, const std::string& name, UserState state);
+
 // Removes the entity, if there is one, and returns it.
 Result<std::optional<EntityRecord>> remove_entity(const Context& c, EntityKind kind,
                                                   std::string_view name, TableChange& change);

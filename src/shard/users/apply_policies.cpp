@@ -83,7 +83,9 @@ Result<Reply> rename_user(const Context& c, const Rename& rename, TableChange& c
 Result<Reply> rename_group(const Context& c, const Rename& rename, TableChange& change) {
   DRUMLIN_ASSIGN(const auto group, c.read<GroupRecord>(c.keys.group(rename.from), "group record"));
   if (!group) return no_such_group(rename.from);
-  change.replace(*group, GroupRecord{rename.to, group->created, group->policies});
+  GroupRecord renamed = *group;
+  renamed.name = rename.to;
+  change.replace(*group, renamed);
   DRUMLIN_ASSIGN(const auto members, users_with(c, rename.from, &UserRecord::groups, SIZE_MAX));
   for (const UserRecord& member : members) {
     UserRecord changed = member;
@@ -164,6 +166,16 @@ Result<Reply> apply(Context& c, const DeleteGroup& remove) {
   DRUMLIN_TRY(remove_entity(c, EntityKind::kGroup, remove.group, change).status());
   change.remove(*group);
   return change.commit();
+}
+
+Result<Reply> set_group_state(Context& c, const std::string& name, UserState state) {
+  DRUMLIN_ASSIGN(const auto group, c.read<GroupRecord>(c.keys.group(name), "group record"));
+  if (!group) return no_such_group(name);
+  GroupRecord changed = *group;
+  changed.disabled = state == UserState::kDisabled;
+  TableChange change(c, tenant_of_name(name));
+  change.replace(*group, changed);
+  return change.commit(TableChange::Space::kWithMargin);
 }
 
 Result<Reply> apply(Context& c, const Rename& rename) {

@@ -111,6 +111,8 @@ void fields(A& a, PolicyRecord& v) {
 template <typename A>
 void fields(A& a, GroupRecord& v) {
   a(v.name, v.created, v.policies);
+  // A release that ignored it would give the members their rights back.
+  a.required(128, "disabled group", v.disabled, kDisabledGroups);
 }
 template <typename A>
 void fields(A& a, EntityItem& v) {
@@ -145,6 +147,7 @@ void fields(A& a, DeleteUser& v) {
 template <typename A>
 void fields(A& a, SetUserState& v) {
   a(v.user, v.state);
+  a.required(128, "state of a group", v.of_group, kDisabledGroups);
 }
 template <typename A>
 void fields(A& a, CreateKey& v) {

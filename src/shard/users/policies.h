@@ -30,6 +30,7 @@ struct GroupRecord {
   std::string name;  // base/text/group_name.h; below the level kGroupNames as a user's
   WallTime created{};
   std::vector<std::string> policies;  // names
+  bool disabled = false;              // its policies deny as before, and allow nothing
   bool operator==(const GroupRecord&) const = default;
 };
 

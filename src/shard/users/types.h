@@ -58,8 +58,9 @@ struct DeleteUser {
 struct SetUserState {
   static constexpr bool kGrows = false;
   static constexpr Locking kLocks = Locking::kNone;
-  std::string user;
+  std::string user;  // or a group. kNotFound
   UserState state = UserState::kActive;
+  bool of_group = false;
 };
 struct RecordSignIn {
   static constexpr bool kGrows = false;
