@@ -35,6 +35,7 @@
 #include "shard/command.h"
 #include "shard/query.h"
 #include "tests/oidc/tokens.h"
+#include "tests/tar/tars.h"
 #include "tests/transfer/archives.h"
 #include "tests/wal/machine.h"
 #include "wal/format.h"
@@ -652,6 +653,11 @@ void transfers(Seeds& seeds) {
   seeds.add("archive", "jsonl", transfer::test::write_archive(transfer::Format::kJsonLines, items));
   seeds.add("archive", "by-hand",
             "{\"key\":\"a\",\"size\":2,\"value\":\"1\"}\r\n{\"value\":\"2\"}");
+  const std::string tar = tar_test::tar_of({{"./dir/a.txt", "text"}, {"dir/", ""}});
+  seeds.add("snowball", "plain", tar);
+  seeds.add("snowball", "gzip", tar_test::gzip_of(tar));
+  seeds.add("snowball", "s2", tar_test::s2_start() + tar_test::s2_block(1, tar, tar));
+  seeds.add("snowball", "block", "\x10\x08xyz\x01\x03\x15\x00\x01"s);
   seeds.add("journal", "torn", fmt::format("drumlin journal 1\na b {:08x}\nc", crc32c("a b")));
   seeds.add("s3_answers", "versions",
             "<ListVersionsResult><EncodingType>url</EncodingType><IsTruncated>true</IsTruncated>"

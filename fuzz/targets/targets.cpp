@@ -40,6 +40,7 @@ std::span<const Named> all_targets() {
       {"tls_files", tls_files},
       {"tls_server", tls_server},
       {"archive", archive},
+      {"snowball", snowball},
       {"journal", journal},
       {"s3_answers", s3_answers},
       {"capture", capture},

@@ -52,6 +52,7 @@ void operations_json(std::string_view input);
 void tls_files(std::string_view input);
 void tls_server(std::string_view input);
 void archive(std::string_view input);
+void snowball(std::string_view input);
 void journal(std::string_view input);
 void s3_answers(std::string_view input);
 void capture(std::string_view input);

@@ -1,32 +1,14 @@
 // What `drumlin import` reads: archives, its state file, and the answers of another S3 server.
-#include <fmt/format.h>
-
 #include "base/check.h"
+#include "fuzz/targets/tar_checksums.h"
 #include "fuzz/targets/targets.h"
 #include "tests/transfer/archives.h"
-#include "transfer/archive/tar.h"
 #include "transfer/listing.h"
 #include "transfer/mirror/hints.h"
 #include "transfer/mirror/journal.h"
 #include "transfer/text.h"
 
 namespace drumlin::fuzz {
-namespace {
-
-// Corrects the checksums of tar headers, so that mutations reach the code behind that check.
-std::string with_tar_checksums(std::string bytes) {
-  for (size_t at = 0; at + transfer::kTarBlock <= bytes.size(); at += transfer::kTarBlock) {
-    if (bytes.compare(at + 257, 5, "ustar") != 0) continue;
-    bytes.replace(at + 148, 8, 8, ' ');
-    unsigned sum = 0;
-    for (const char c : bytes.substr(at, transfer::kTarBlock))
-      sum += static_cast<unsigned char>(c);
-    bytes.replace(at + 148, 6, fmt::format("{:06o}", sum));
-  }
-  return bytes;
-}
-
-}  // namespace
 
 void archive(std::string_view input) {
   using transfer::test::read_archive;

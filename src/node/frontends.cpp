@@ -11,6 +11,7 @@
 #include "minio/admin/requests.h"
 #include "minio/health.h"
 #include "node/access.h"
+#include "node/free_bytes.h"
 #include "router/remote_store.h"
 #include "runtime/reactors.h"
 #include "s3/handler.h"
@@ -111,6 +112,13 @@ minio::CheckHealth health_check(const Frontends::Parts& node, Runtime& runtime) 
   };
 }
 
+s3::GetFreeBytes free_bytes_check(const Frontends::Parts& node, Runtime& runtime) {
+  return [ask = ask_node(node, runtime)]() -> Result<uint64_t> {
+    DRUMLIN_ASSIGN(const std::string cluster, ask(api::GetCluster{}));
+    return free_bytes_of(cluster);
+  };
+}
+
 // A port that all frontends share. With a single reactor, its frontend uses the listener directly.
 class Port {
  public:
@@ -191,7 +199,7 @@ struct Frontends::Frontend {
         observer{log, node.observer.metrics, node.observer.sink},
         remote(own, node.router),
         store(reactor == 0 ? static_cast<store::Store&>(node.router) : remote),
-        s3(own, observer, store, common.settings, common.s3),
+        s3(own, observer, store, common.settings, common.s3, free_bytes_check(node, own)),
         api(own, observer, store, api_settings(node), ask_node(node, own),
             {common.s3->callers, node.audit, std::bind_front(&s3::S3Handler::handle_as, &s3)}),
         minio_admin(own, log, store, common.minio_admin,

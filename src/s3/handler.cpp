@@ -196,7 +196,7 @@ std::vector<std::string_view> operation_names() {
 }  // namespace
 
 S3Handler::S3Handler(Runtime& runtime, observe::Observer observer, store::Store& store,
-                     Settings settings, std::shared_ptr<Shared> shared)
+                     Settings settings, std::shared_ptr<Shared> shared, GetFreeBytes free_bytes)
     : runtime_(runtime),
       observer_(observer),
       store_(store),
@@ -205,6 +205,7 @@ S3Handler::S3Handler(Runtime& runtime, observe::Observer observer, store::Store&
                   ? std::move(shared)
                   : std::make_shared<Shared>(runtime, settings_,
                                              std::make_shared<identity::Shared>(observer.metrics))),
+      free_bytes_(std::move(free_bytes)),
       authenticator_(runtime, store,
                      shared_->callers->root_or({settings_.access_key, settings_.secret_key}),
                      shared_->callers->providers),
@@ -439,14 +440,14 @@ Outcome<Response> S3Handler::perform(auth::Principal who, Operation operation,
   store::Store& store = trace.action == "s3:PutBucketPolicy" ? recorder : store_;
   Context context{runtime_, store, settings_, caller, shared_->intake, authenticator_};
   runtime_.scheduler().join_cohort();
-  Outcome<Response> outcome = run(operation, context, repeatable);
+  Outcome<Response> outcome = carry_out(operation, context, repeatable, trace);
   const bool unavailable = !outcome.ok() && outcome.error().code == ErrorCode::kServiceUnavailable;
   if (unavailable && !caller.access.in.context) {
     DRUMLIN_S3_ASSIGN(Caller informed, admit(caller.access.who));
     const bool knows_more = informed.access.in.context != nullptr;
     caller = std::move(informed);
     kept.rewind();
-    if (knows_more) outcome = run(operation, context, repeatable);
+    if (knows_more) outcome = carry_out(operation, context, repeatable, trace);
   }
   return callers_.discreet(std::move(outcome), caller, asking, context.deadline());
 }

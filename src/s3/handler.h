@@ -32,6 +32,7 @@
 #include "s3/protocol/virtual_host.h"
 #include "s3/settings.h"
 #include "s3/trace.h"
+#include "s3/vendor/veeam.h"
 #include "store/store.h"
 
 namespace drumlin::s3 {
@@ -54,9 +55,9 @@ struct Shared {
 class S3Handler {
  public:
   // All references outlive the handler, and the handler every exchange that it was given. Without
-  // `shared` it is the only handler.
+  // `shared` it is the only handler. REQUIRES: `free_bytes`, if Settings::veeam_sosapi is set.
   S3Handler(Runtime& runtime, observe::Observer observer, store::Store& store, Settings settings,
-            std::shared_ptr<Shared> shared = nullptr);
+            std::shared_ptr<Shared> shared = nullptr, GetFreeBytes free_bytes = nullptr);
   S3Handler(const S3Handler&) = delete;
   S3Handler& operator=(const S3Handler&) = delete;
 
@@ -91,6 +92,11 @@ class S3Handler {
   // Once it is known who asks for what.
   Outcome<Response> perform(auth::Principal who, Operation operation, const Request& request,
                             Trace& trace);
+  // As run(), with the extensions of s3/vendor. Both are in s3/vendor/dispatch.cpp.
+  Outcome<Response> carry_out(Operation operation, Context& context, const Request& request,
+                              const Trace& trace);
+  Outcome<Response> put_entry(const auth::Principal& who, const Request& entry,
+                              const Trace& of_archive);
   Outcome<Response> serve_form(PostedForm& form, const std::string& bucket, Trace& trace,
                                Permits& turn);
   Outcome<auth::Verified> authenticate(const PathStyle& asked, auth::Principal& principal,
@@ -123,6 +129,7 @@ class S3Handler {
   store::Store& store_;
   const Settings settings_;
   const std::shared_ptr<Shared> shared_;
+  const GetFreeBytes free_bytes_;
   identity::Authenticator authenticator_;
   Callers callers_;
   Sts sts_;

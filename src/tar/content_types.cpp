@@ -1,12 +1,11 @@
-#include "transfer/archive/content_types.h"
+#include "tar/content_types.h"
 
 #include <string>
 #include <utility>
 
-#include "auth/canonical.h"
 #include "base/text/text.h"
 
-namespace drumlin::transfer {
+namespace drumlin {
 namespace {
 
 // Built in, so that an import gives the same types on every machine.
@@ -81,4 +80,4 @@ std::string_view content_type_of(std::string_view path) {
   return {};
 }
 
-}  // namespace drumlin::transfer
+}  // namespace drumlin

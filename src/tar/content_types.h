@@ -3,9 +3,9 @@
 
 #include <string_view>
 
-namespace drumlin::transfer {
+namespace drumlin {
 
 // Empty if the extension is not known.
 std::string_view content_type_of(std::string_view path);
 
-}  // namespace drumlin::transfer
+}  // namespace drumlin

@@ -1,4 +1,4 @@
-#include "transfer/archive/tar.h"
+#include "tar/headers.h"
 
 #include <fmt/format.h>
 
@@ -6,9 +6,8 @@
 
 #include "base/text/text.h"
 #include "base/text/uri.h"
-#include "transfer/text.h"
 
-namespace drumlin::transfer {
+namespace drumlin {
 namespace {
 
 struct TarField {
@@ -33,6 +32,8 @@ constexpr TarField kPrefix{345, 155};
 
 constexpr uint64_t kMaxOctal = 077777777777;
 constexpr uint64_t kMaxExtension = 1 << 20;
+constexpr size_t kMaxMinioRecordBytes = 64 << 10;
+constexpr size_t kShownTarNameBytes = 1024;
 // The name of our extended headers. Unlike their records, it is covered by the header's checksum.
 constexpr std::string_view kOwnExtension = "PaxHeaders/.drumlin-entry";
 
@@ -43,6 +44,8 @@ struct Extensions {
   std::optional<std::string> comment;
   std::optional<uint64_t> size;
   bool sparse = false;
+  std::vector<std::pair<std::string, std::string>> minio_records;
+  size_t minio_bytes = 0;
 };
 
 bool all_zero(std::string_view bytes) {
@@ -108,6 +111,12 @@ Status parse_pax(std::string_view records, bool own, Extensions& out) {
     if (name == "linkpath") out.link = value;
     if (name == "comment" && own) out.comment = value;
     if (name.starts_with("GNU.sparse.")) out.sparse = true;
+    if (name.starts_with("minio.")) {
+      out.minio_bytes += length;
+      if (out.minio_bytes > kMaxMinioRecordBytes)
+        return {Code::kUnsupported, "a member has more than 64 KiB of MinIO's pax records"};
+      out.minio_records.emplace_back(name, value);
+    }
     if (name == "size") {
       out.size = parse_unsigned(value);
       if (!out.size) return malformed;
@@ -126,11 +135,12 @@ Result<TarHeader> member_header(std::string_view block, uint64_t size, const Ext
   out.path = extended.path.value_or(path);
   out.link = extended.link.value_or(kLink.text(block));
   out.comment = extended.comment;
+  out.minio_records = extended.minio_records;
   const char type = block[kTypeAt];
   if (extended.sparse || type == 'S' || type == 'M') {
     return Status(Code::kUnsupported,
-                  display_name(out.path, "") +
-                      " is sparse or continues another volume: create the tar without --sparse "
+                  "\"" + percent_encode(out.path.substr(0, kShownTarNameBytes)) +
+                      "\" is sparse or continues another volume: create the tar without --sparse "
                       "and --multi-volume (bsdtar: with --no-read-sparse)");
   }
   if (type < '1' || type > '6') out.size = extended.size.value_or(size);
@@ -144,7 +154,7 @@ Result<TarHeader> member_header(std::string_view block, uint64_t size, const Ext
   return out;
 }
 
-Status expect_only_zeros(FileReader& input) {
+Status expect_only_zeros(SourceReader& input) {
   for (;;) {
     DRUMLIN_ASSIGN(const std::string_view rest, input.take(kTarBlock));
     if (rest.empty()) return {};
@@ -169,13 +179,13 @@ void write_tar_header(const TarHeader& header, std::string& out) {
                       header.size, header.modified);
 }
 
-Result<std::string> read_tar_bytes(FileReader& input, size_t size) {
+Result<std::string> read_tar_bytes(SourceReader& input, size_t size) {
   DRUMLIN_ASSIGN(const std::string_view bytes, input.take(size));
-  if (bytes.size() < size) return Status(Code::kCorrupt, "it is truncated");
+  if (bytes.size() < size) return truncated_input();
   return std::string(bytes);
 }
 
-Result<std::optional<TarHeader>> read_tar_header(FileReader& input) {
+Result<std::optional<TarHeader>> read_tar_header(SourceReader& input) {
   for (Extensions extended;;) {
     DRUMLIN_ASSIGN(const std::string block, read_tar_bytes(input, kTarBlock));
     if (all_zero(block)) {
@@ -199,4 +209,4 @@ Result<std::optional<TarHeader>> read_tar_header(FileReader& input) {
   }
 }
 
-}  // namespace drumlin::transfer
+}  // namespace drumlin

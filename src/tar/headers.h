@@ -6,10 +6,12 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <utility>
+#include <vector>
 
-#include "transfer/local_file.h"
+#include "tar/source.h"
 
-namespace drumlin::transfer {
+namespace drumlin {
 
 inline constexpr size_t kTarBlock = 512;
 
@@ -22,6 +24,8 @@ struct TarHeader {
   uint64_t modified = 0;  // Unix seconds; only written
   // The pax record "comment", which tar programs ignore. Read only from headers that Drumlin wrote.
   std::optional<std::string> comment;
+  // The pax records whose names begin with "minio.", in order. Only read.
+  std::vector<std::pair<std::string, std::string>> minio_records;
 };
 
 // The number of zero bytes after content of this size.
@@ -37,9 +41,9 @@ void write_tar_header(const TarHeader& header, std::string& out);
 
 // Nothing at the end mark, after which only zeros may follow. kCorrupt for damage and for an input
 // that ends early; kUnsupported for sparse files and multi-volume archives. May yield.
-Result<std::optional<TarHeader>> read_tar_header(FileReader& input);
+Result<std::optional<TarHeader>> read_tar_header(SourceReader& input);
 
 // Exactly `size` bytes, or kCorrupt. May yield.
-Result<std::string> read_tar_bytes(FileReader& input, size_t size);
+Result<std::string> read_tar_bytes(SourceReader& input, size_t size);
 
-}  // namespace drumlin::transfer
+}  // namespace drumlin

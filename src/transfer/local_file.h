@@ -8,15 +8,13 @@
 #include <utility>
 
 #include "base/status.h"
+#include "tar/source.h"
 
 namespace drumlin::transfer {
 
 // All calls may yield; one fiber at a time. Errors name the file.
-class LocalFile {
+class LocalFile : public ByteSource {
  public:
-  virtual ~LocalFile() = default;
-  // The next bytes, in a piece of any size; empty at the end.
-  virtual Result<std::string> read() = 0;
   // Once this returns, the bytes survive the end of the process.
   virtual Status append(std::string_view bytes) = 0;
   virtual Status truncate(uint64_t size) = 0;
@@ -38,26 +36,6 @@ class MemoryFile final : public LocalFile {
   std::string content_;
   size_t piece_bytes_;
   size_t position_ = 0;
-};
-
-// Buffered reading. A returned view lasts until the next call.
-class FileReader {
- public:
-  explicit FileReader(LocalFile& file) : file_(file) {}
-  // `size` bytes; fewer only at the end of the file. peek() does not consume them.
-  Result<std::string_view> peek(size_t size);
-  Result<std::string_view> take(size_t size);
-  // The next line with its '\n', which the last one may lack; empty at the end. kCorrupt if it has
-  // more than `max` bytes.
-  Result<std::string_view> take_line(size_t max);
-  uint64_t offset() const { return offset_; }  // bytes consumed
-
- private:
-  LocalFile& file_;
-  std::string buffer_;
-  size_t begin_ = 0;
-  uint64_t offset_ = 0;
-  bool ended_ = false;
 };
 
 }  // namespace drumlin::transfer

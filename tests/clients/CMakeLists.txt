@@ -81,6 +81,8 @@ foreach(name IN ITEMS mc_admin mc_keys mc_groups mc_provisioning like_minio as_m
   clients_test(${name} ${name})
   set_tests_properties(clients_${name} PROPERTIES SKIP_RETURN_CODE 77)
 endforeach()
+clients_test(snowball snowball)
+clients_test(veeam veeam)
 clients_test(s3_documents s3_documents)
 clients_test(console console)
 clients_test(reach reach)

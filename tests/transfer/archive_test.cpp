@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
+#include "tar/headers.h"
 #include "tests/transfer/archives.h"
-#include "transfer/archive/tar.h"
 
 namespace drumlin::transfer::test {
 namespace {
@@ -106,7 +106,7 @@ TEST(Tar, sizes_above_8_gib_are_kept) {
   std::string bytes;
   write_tar_header(header, bytes);
   MemoryFile file(bytes);
-  FileReader input(file);
+  SourceReader input(file);
   EXPECT_EQ(read_tar_header(input)->value().size, header.size);
 }
 

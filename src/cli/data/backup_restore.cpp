@@ -65,7 +65,7 @@ Result<std::string> read_backup_key(Runtime& runtime, const std::string& path) {
   if (path.empty()) return std::string();
   const auto read = [&]() -> Result<std::string> {
     DRUMLIN_ASSIGN(const auto file, open_local_file(runtime, path, FileMode::kRead));
-    transfer::FileReader reader(*file);
+    SourceReader reader(*file);
     DRUMLIN_ASSIGN(const std::string_view text, reader.take(4096));
     return backup::parse_key(text);
   };

@@ -5,11 +5,11 @@
 #include <utility>
 
 #include "base/search.h"
-#include "base/text/ascii.h"
 #include "base/text/text.h"
 #include "s3/access/post_policy.h"
 #include "s3/access/request_context.h"
 #include "s3/body/body.h"
+#include "s3/protocol/attributes.h"
 #include "s3/protocol/tags.h"
 
 namespace drumlin::s3 {
@@ -60,19 +60,6 @@ std::string with_filename(std::string_view text, std::string_view filename) {
     text.remove_prefix(at + kFilename.size());
   }
   return out.append(text);
-}
-
-// Validates a field as an HTTP header (RFC 9110, 5.1 and 5.5), so that it cannot inject one.
-bool can_be_header(std::string_view name, std::string_view value) {
-  const auto is_token = [](char c) {
-    return is_alphanumeric(c) ||
-           std::string_view("!#$%&'*+-.^_`|~").find(c) != std::string_view::npos;
-  };
-  const auto is_control = [](char c) {
-    return (static_cast<unsigned char>(c) < ' ' && c != '\t') || c == '\x7f';
-  };
-  return std::all_of(name.begin(), name.end(), is_token) &&
-         std::none_of(value.begin(), value.end(), is_control);
 }
 
 Outcome<std::string> tags_as_header(std::string_view document) {

@@ -5,6 +5,7 @@
 #include "s3/body/posted_form.h"
 #include "s3/protocol/operations.h"
 #include "s3/protocol/virtual_host.h"
+#include "s3/vendor/archive_entry.h"
 #include "s3/xml.h"
 
 namespace drumlin::s3 {
@@ -74,6 +75,10 @@ Outcome<Response> post_object(Context& context, const Request& request) {
                  "An upload by POST form is signed in the form, not in a header or the query.");
   }
   PostedForm& form = *request.form;
+  if (asks_to_unpack(form.head().headers) || asks_to_unpack(form.sent().headers)) {
+    return Error(ErrorCode::kNotImplemented,
+                 "The file of a form is not unpacked: send the archive with PutObject.");
+  }
   DRUMLIN_S3_TRY(form.limit(context.settings.max_object_bytes()));
   Outcome<Response> put = put_object(context, request);
   if (!put.ok()) return form.refusal() ? Outcome<Response>(*form.refusal()) : std::move(put);

@@ -5,6 +5,7 @@
 
 #include "auth/canonical.h"
 #include "base/codec.h"
+#include "base/text/ascii.h"
 #include "base/text/duration.h"
 #include "base/text/text.h"
 #include "s3/body/checksum.h"
@@ -93,6 +94,18 @@ Outcome<shard::ObjectAttributes> attributes_of(const http::Headers& headers) {
         .with("MaxSizeAllowed", std::to_string(kMaxUserMetadataBytes));
   }
   return attributes;
+}
+
+bool can_be_header(std::string_view name, std::string_view value) {
+  const auto is_token = [](char c) {
+    return is_alphanumeric(c) ||
+           std::string_view("!#$%&'*+-.^_`|~").find(c) != std::string_view::npos;
+  };
+  const auto is_control = [](char c) {
+    return (static_cast<unsigned char>(c) < ' ' && c != '\t') || c == '\x7f';
+  };
+  return std::all_of(name.begin(), name.end(), is_token) &&
+         std::none_of(value.begin(), value.end(), is_control);
 }
 
 Outcome<uint64_t> ttl_of(const http::Headers& headers) {

@@ -13,6 +13,8 @@ namespace drumlin::s3 {
 // Content-Type and its like, the storage class, and x-amz-meta-*. kMetadataTooLarge,
 // kInvalidStorageClass.
 Outcome<shard::ObjectAttributes> attributes_of(const http::Headers& headers);
+// Whether texts from a body are a valid HTTP header (RFC 9110, 5.1 and 5.5), and cannot inject one.
+bool can_be_header(std::string_view name, std::string_view value);
 
 // The storage class that the request names, else STANDARD, in place of what there is. Nothing but
 // answers depends on it. kInvalidStorageClass.

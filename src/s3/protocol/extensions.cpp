@@ -25,8 +25,8 @@ struct Extension {
   bool (*applies)(Operation) = nullptr;  // of a header; null: to all operations
 };
 
-bool begins_object(Operation operation) {
-  return operation == Operation::kPutObject || operation == Operation::kCreateUpload;
+bool begins_upload(Operation operation) {
+  return operation == Operation::kCreateUpload;
 }
 
 bool deletes_bucket(Operation operation) {
@@ -40,8 +40,11 @@ constexpr std::string_view kLeaveOut = "Leave it out";
 
 // The first match decides. Collected from mc, minio-go, minio-js and minio-py.
 constexpr std::array kExtensions = {
-    Extension{kRequestHeader, "x-amz-meta-snowball-auto-extract", kRefused, "unpacking an archive",
-              "Upload the files one by one, or use drumlin import", begins_object},
+    Extension{kRequestHeader, "x-amz-meta-snowball-auto-extract", kRefused,
+              "unpacking an archive that comes in parts",
+              "Send it with one PutObject, or use drumlin import", begins_upload},
+    Extension{kRequestHeader, "x-amz-meta-snowball-auto-extract", kObeyed, "unpacking an archive",
+              "See [Snowball archives](MOVING.md#snowball-archives)"},
     Extension{kRequestHeader, "x-amz-tagging-directive", kObeyed,
               "with ACCESS, the tags in a GET or HEAD",
               "They are in x-amz-tagging, if the caller may read them"},

@@ -3,8 +3,8 @@
 #include <fmt/format.h>
 
 #include "base/hash/digest.h"
+#include "tar/headers.h"
 #include "transfer/archive/format.h"
-#include "transfer/archive/tar.h"
 #include "transfer/text.h"
 
 namespace drumlin::transfer {

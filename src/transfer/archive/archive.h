@@ -79,7 +79,7 @@ class ArchiveReader {
   Status located(const Status& status) const;
   Status corrupt(const std::string& reason) const { return located({Code::kCorrupt, reason}); }
 
-  FileReader input_;
+  SourceReader input_;
   std::unique_ptr<Decoder> decoder_;
   Entry entry_;
   uint32_t checksum_ = 0;

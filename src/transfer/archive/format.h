@@ -40,9 +40,9 @@ class Decoder {
 };
 
 std::unique_ptr<Encoder> tar_encoder();
-std::unique_ptr<Decoder> tar_decoder(FileReader& input);
+std::unique_ptr<Decoder> tar_decoder(SourceReader& input);
 std::unique_ptr<Encoder> jsonl_encoder();
-std::unique_ptr<Decoder> jsonl_decoder(FileReader& input);
+std::unique_ptr<Decoder> jsonl_decoder(SourceReader& input);
 
 boost::json::object entry_to_json(const Entry& entry);
 Result<Entry> entry_from_json(const boost::json::object& object);

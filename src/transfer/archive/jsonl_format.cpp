@@ -79,7 +79,7 @@ class JsonlEncoder final : public Encoder {
 
 class JsonlDecoder final : public Decoder {
  public:
-  explicit JsonlDecoder(FileReader& input) : input_(input) {}
+  explicit JsonlDecoder(SourceReader& input) : input_(input) {}
 
   Result<std::optional<Entry>> begin() override {
     DRUMLIN_ASSIGN(const bool found, read_line());
@@ -145,7 +145,7 @@ class JsonlDecoder final : public Decoder {
     return {};
   }
 
-  FileReader& input_;
+  SourceReader& input_;
   boost::json::object line_;
   uint64_t number_ = 0;
   bool terminated_ = false;
@@ -160,7 +160,7 @@ std::unique_ptr<Encoder> jsonl_encoder() {
   return std::make_unique<JsonlEncoder>();
 }
 
-std::unique_ptr<Decoder> jsonl_decoder(FileReader& input) {
+std::unique_ptr<Decoder> jsonl_decoder(SourceReader& input) {
   return std::make_unique<JsonlDecoder>(input);
 }
 

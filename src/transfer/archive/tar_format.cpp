@@ -8,9 +8,9 @@
 
 #include "auth/canonical.h"
 #include "base/text/text.h"
-#include "transfer/archive/content_types.h"
+#include "tar/content_types.h"
+#include "tar/headers.h"
 #include "transfer/archive/format.h"
-#include "transfer/archive/tar.h"
 #include "transfer/text.h"
 
 namespace drumlin::transfer {
@@ -69,7 +69,7 @@ class TarEncoder final : public Encoder {
 
 class TarDecoder final : public Decoder {
  public:
-  explicit TarDecoder(FileReader& input) : input_(input) {}
+  explicit TarDecoder(SourceReader& input) : input_(input) {}
 
   Result<std::optional<Entry>> begin() override {
     if (input_.offset() == 0) DRUMLIN_TRY(look_ahead());
@@ -104,9 +104,8 @@ class TarDecoder final : public Decoder {
         take_ordinary(*header);
         return {};
       }
-      for (left_ = header->size; left_ > 0;)
-        DRUMLIN_TRY(content().status());
-      DRUMLIN_TRY(read_tar_bytes(input_, tar_padding(header->size)).status());
+      DRUMLIN_TRY(input_.skip(header->size));
+      DRUMLIN_TRY(input_.skip(tar_padding(header->size)));
     }
   }
 
@@ -126,7 +125,7 @@ class TarDecoder final : public Decoder {
     if (header.type == TarHeader::Type::kSpecial) next_->kind = Entry::Kind::kSpecial;
   }
 
-  FileReader& input_;
+  SourceReader& input_;
   std::optional<Entry> next_;
   std::optional<uint64_t> previous_checksum_;
   uint64_t size_ = 0;
@@ -139,7 +138,7 @@ std::unique_ptr<Encoder> tar_encoder() {
   return std::make_unique<TarEncoder>();
 }
 
-std::unique_ptr<Decoder> tar_decoder(FileReader& input) {
+std::unique_ptr<Decoder> tar_decoder(SourceReader& input) {
   return std::make_unique<TarDecoder>(input);
 }
 

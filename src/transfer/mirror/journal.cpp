@@ -29,7 +29,7 @@ void assign(JournalValues& values, const std::string& name, const std::string& v
 }  // namespace
 
 Result<JournalValues> recover_journal(LocalFile& file) {
-  FileReader input(file);
+  SourceReader input(file);
   JournalValues values;
   DRUMLIN_ASSIGN(const std::string_view header, input.take(kJournalHeader.size()));
   if (header.empty()) {

@@ -225,6 +225,42 @@ func backups(ctx context.Context, endpoint, key, secret string) {
 	expect("all blobs are kept", kept == len(blobs))
 }
 
+// snowballs has archives unpacked, plain and in S2, with texts that need S2's repeated offsets of every length.
+func snowballs(ctx context.Context, endpoint, key, secret string) {
+	where, err := url.Parse(endpoint)
+	check("url.Parse", err)
+	client, err := minio.New(where.Host, &minio.Options{Creds: miniocredentials.NewStaticV4(key, secret, ""), Secure: where.Scheme == "https"})
+	check("minio.New", err)
+	check("MakeBucket", client.MakeBucket(ctx, "go-snowball", minio.MakeBucketOptions{}))
+	contents := [][]byte{{}, random(3 << 20)}
+	for _, times := range []int{2, 9, 100, 5000, 300000} {
+		contents = append(contents, bytes.Repeat(random(11), times))
+	}
+	upload := func(compress bool, prefix, version string) error {
+		objects := make(chan minio.SnowballObject, len(contents))
+		for i, content := range contents {
+			objects <- minio.SnowballObject{Key: fmt.Sprint(prefix, i), Size: int64(len(content)), Content: bytes.NewReader(content),
+				VersionID: version, Headers: http.Header{"Content-Type": {"a/b"}, "X-Amz-Meta-Number": {fmt.Sprint(i)}}}
+		}
+		close(objects)
+		return client.PutObjectsSnowball(ctx, "go-snowball", minio.SnowballOptions{InMemory: true, Compress: compress}, objects)
+	}
+	for _, compress := range []bool{false, true} {
+		prefix := fmt.Sprint(compress, "/größe-")
+		check("PutObjectsSnowball", upload(compress, prefix, ""))
+		for i, content := range contents {
+			object, err := client.GetObject(ctx, "go-snowball", fmt.Sprint(prefix, i), minio.GetObjectOptions{})
+			check("GetObject", err)
+			got, err := io.ReadAll(object)
+			check("ReadAll", err)
+			stat, err := object.Stat()
+			check("Stat", err)
+			expect("an entry is an object", bytes.Equal(got, content) && stat.ContentType == "a/b" && stat.UserMetadata["Number"] == fmt.Sprint(i))
+		}
+	}
+	expect("version ids are refused", minio.ToErrorResponse(upload(true, "versions/", "an-id")).Code == "NotImplemented")
+}
+
 func main() {
 	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Minute)
 	defer cancel()
@@ -232,5 +268,6 @@ func main() {
 	sdk(ctx, endpoint, key, secret)
 	minioClient(ctx, endpoint, key, secret)
 	backups(ctx, endpoint, key, secret)
+	snowballs(ctx, endpoint, key, secret)
 	fmt.Println("done")
 }

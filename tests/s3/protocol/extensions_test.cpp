@@ -21,7 +21,6 @@ struct ExtensionsTest : S3Test {
 
 TEST_F(ExtensionsTest, HeadersThatWouldBeDroppedAreRefused) {
   for (const auto& [method, target, name] : std::vector<std::array<std::string, 3>>{
-           {"PUT", "/bucket/new", "X-Amz-Meta-Snowball-Auto-Extract"},
            {"POST", "/bucket/new?uploads", "x-amz-meta-snowball-auto-extract"},
            {"PUT", "/bucket/new", "X-Minio-Source-Mtime"},
            {"PUT", "/bucket/new", "x-minio-something-new"},

@@ -1,0 +1,1 @@
+drumlin_room(NAME tar DEPS base LIBS fmt::fmt ZLIB::ZLIB)

@@ -1,0 +1,1 @@
+drumlin_test(NAME tar_test DEPS tar LIBS ZLIB::ZLIB)
