@@ -2,10 +2,12 @@
 
 #include <algorithm>
 #include <cstdio>
+#include <optional>
 
 #include "base/text/text.h"
 #include "cli/admin/apply.h"
 #include "host/cgroups.h"
+#include "host/files/link_watch.h"
 #include "host/files/mounts.h"
 #include "host/host.h"
 #include "host/operator.h"
@@ -221,6 +223,9 @@ int run_daemon(const Settings& settings) {
         return cli::apply_setup(runtime, identified, settings.setup, {false, report});
       };
     }
+    std::optional<host::LinkWatch> renewals;
+    if (!config.tls_certificate.empty())
+      renewals.emplace(std::vector{config.tls_certificate, config.tls_key});
     node::Node node(runtime, config, hooks);
     running = &node;
     const Status ended = node.run(stop);
