@@ -34,6 +34,7 @@ nav:
   - Operate:
       - PRODUCTION.md
       - INSTALLING.md
+      - KUBERNETES.md
       - CONFIGURING.md
       - SETUP.md
       - OPERATING.md

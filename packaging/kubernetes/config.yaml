@@ -12,6 +12,15 @@ data:
     data = "/data"
     listen = "0.0.0.0"
 
+    # These three fit a node into the memory request of 1Gi. For another, copy them from the output of
+    # `helm template packaging/helm/drumlin --set resources.requests.memory=SIZE`.
+    [limits]
+    body_bytes_in_flight = 297271296
+    log_cache_bytes = 774144
+
+    [storage]
+    kv_cache_bytes = 67108864
+
     [cluster]
     join = "drumlin-nodes:9002"
     nodes = [

@@ -6,7 +6,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drumlin
 spec:
-  # Raise it to add nodes. Before you lower it, drain and remove the last pods' nodes: see docs/INSTALLING.md.
+  # Raise it to add nodes. Before you lower it, drain the last pods' nodes: see docs/KUBERNETES.md.
   replicas: 3
   serviceName: drumlin-nodes
   # All at once: at the first start no node is ready before the others are there. An update still goes one by one, and
@@ -71,13 +71,15 @@ spec:
           lifecycle:
             preStop:
               exec:
-                command: [drumlin, admin, can-stop, --wait, --delay, "5", --config, /etc/drumlin/drumlin.toml]
+                # Not --config: during an update that file is already the new one, which this release may refuse.
+                command: [drumlin, admin, can-stop, --wait, --delay, "5", --data, /data]
           # A new pod counts as ready only after it has got what it missed, which may take hours. Updates and evictions
-          # wait for that. With [tls] add `scheme: HTTPS` to all three probes.
+          # wait for that. With [tls], all three probes need `scheme: HTTPS`.
           startupProbe:
             httpGet:
               path: /health/caught-up
               port: api
+              scheme: HTTP
             periodSeconds: 5
             timeoutSeconds: 5
             failureThreshold: 17280
@@ -85,6 +87,7 @@ spec:
             httpGet:
               path: /health/live
               port: api
+              scheme: HTTP
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
@@ -93,12 +96,13 @@ spec:
             httpGet:
               path: /health/ready
               port: api
+              scheme: HTTP
             periodSeconds: 5
             timeoutSeconds: 3
           resources:
             requests:
               cpu: 500m
-              memory: 1Gi
+              memory: 1Gi  # config.yaml has the settings that fit it
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true

@@ -1,3 +1,8 @@
+{{/*
+`helm upgrade --reuse-values` lacks the defaults of values that are newer than the installed chart. So the templates
+read them as (.Values.a).b, and take a missing value for its default.
+*/}}
+
 {{/* Also the selector of the pods. So it has no version, which would change. */}}
 {{- define "drumlin.labels" -}}
 app.kubernetes.io/name: drumlin
@@ -8,22 +13,38 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{ .Values.existingSecret | default (printf "%s-keys" .Release.Name) }}
 {{- end }}
 
-{{/* The file of all nodes. It must not depend on `replicas`, or scaling would restart the pods. */}}
-{{- define "drumlin.config" -}}
-{{- $service := printf "%s-nodes" .Release.Name -}}
-node.data = "/data"
-node.listen = "0.0.0.0"
-cluster.join = "{{ $service }}:9002"
-cluster.nodes = [
-{{- range $number := until (int .Values.founders) }}
-{{- $host := printf "%s-%d.%s" $.Release.Name $number $service }}
-  {id = {{ add1 $number }}, peer = "{{ $host }}:9002", s3 = "{{ $host }}:9000", api = "{{ $host }}:9001"},
+{{- define "drumlin.serviceAccount" -}}
+{{- with .Values.serviceAccount }}{{ .name | default (ternary $.Release.Name "" (.create | default false)) }}{{ end }}
 {{- end }}
-]
-{{- range $name, $value := .Values.settings }}
-{{- if regexMatch `^(node\.(data|listen|id|advertise)|cluster\.(join|nodes)|ports\..*)$` $name }}
-{{- fail (printf "settings: the chart sets %s itself" $name) }}
+
+{{/* The bytes of a quantity, such as 1.5Gi or 2e9. */}}
+{{- define "drumlin.bytes" -}}
+{{- $units := dict "" 1 "k" 1e3 "M" 1e6 "G" 1e9 "T" 1e12 "P" 1e15 "m" 1e-3 -}}
+{{- $units = merge $units (dict "Ki" 0x1p10 "Mi" 0x1p20 "Gi" 0x1p30 "Ti" 0x1p40 "Pi" 0x1p50) -}}
+{{- $unit := regexFind "[A-Za-z]+$" (toString .) -}}
+{{ mulf (trimSuffix $unit (toString .)) (get $units $unit) | int64 }}
 {{- end }}
-{{ $name }} = {{ toJson $value }}
+
+{{/* The volumes that each pod claims, as JSON: a list of name, path, size and className. */}}
+{{- define "drumlin.claims" -}}
+{{- $claims := list (merge (dict "name" "data" "path" "/data") .Values.storage) -}}
+{{- range until (int (.Values.drives).count) -}}
+{{- $drive := dict "name" (printf "drive-%d" (add1 .)) "path" (printf "/drives/%d" (add1 .)) -}}
+{{- $claims = append $claims (merge $drive $.Values.drives) -}}
+{{- end -}}
+{{ toJson $claims }}
 {{- end }}
+
+{{/* The set-up and the files that it names, as JSON. */}}
+{{- define "drumlin.setupFiles" -}}
+{{ merge (dict "setup.toml" .Values.setup.toml) (.Values.setup.files | default dict) | toJson }}
+{{- end }}
+
+{{/* The fields that all services have. */}}
+{{- define "drumlin.serviceSpec" -}}
+{{- if .Values.ipv6 -}}
+ipFamilyPolicy: PreferDualStack
+{{ end -}}
+selector:
+  {{- include "drumlin.labels" . | nindent 2 }}
 {{- end }}

@@ -22,4 +22,7 @@ data:
   DRUMLIN_AUTH_SECRET_KEY: {{ randAlphaNum 40 | b64enc }}
   DRUMLIN_CLUSTER_SECRET: {{ randAlphaNum 64 | b64enc }}
   {{- end }}
+  {{- if and (.Values.serviceMonitor).enabled (not (hasKey ($kept.data | default dict) "DRUMLIN_AUTH_METRICS_TOKEN")) }}
+  DRUMLIN_AUTH_METRICS_TOKEN: {{ randAlphaNum 40 | b64enc }}
+  {{- end }}
 {{- end }}
