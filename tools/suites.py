@@ -37,7 +37,7 @@ SANITIZERS = {
 # that a change that breaks them is noticed.
 BINARIES = {"clients": ["drumlin", "drumlin-bench"], "round": ["benchmarks"], "sim": ["drumlin-sim"],
             "drumlin-sim": ["drumlin-sim"], "package": ["drumlin"], "upgrade": ["drumlin"],
-            "upgrade-latest": ["drumlin"]}
+            "upgrade-latest": ["drumlin"], "kubernetes": ["drumlin"], "kubernetes-upgrade": ["drumlin"]}
 
 
 class Failure(Exception):
@@ -237,7 +237,8 @@ class Part:
     run: Callable[[Run], None]
 
 
-# In the order in which continuous integration takes them in turn: long and short ones mixed.
+# In the order in which continuous integration takes them in turn: long and short ones mixed. With a prime number of
+# them, each comes first even if commits arrive in groups.
 PARTS = {
     "asan-disk": Part(200, "what writes to disk, with AddressSanitizer and UBSan",
                       core_of("asan", "base", "kv", "runtime", "bodies", "wal")),
@@ -261,12 +262,16 @@ PARTS = {
     "asan-sim": Part(1150, "the simulator, with AddressSanitizer and UBSan", core_of("asan", "sim", "host")),
     "packages": Part(300, "the Debian package, the archive and the image, each on a root file system of its own",
                      suites("release", labelled("package"), "of packages")),
+    "kubernetes-upgrade": Part(240, "the latest release's chart upgraded; a rollout with a pod down; new drives",
+                               suites("release", labelled("kubernetes-upgrade"), "of the chart's upgrade")),
     "mutants": Part(120, "some planted bugs, others for each commit",
                     suites("release", labelled("mutants"), "of mutants")),
     "upgrade": Part(840, "clusters of the earlier releases, upgraded node by node under load",
                     suites("release", labelled("upgrade"), "of upgrades")),
     "upgrade-latest": Part(650, "the same from the latest release, also grown and coded",
                            suites("release", labelled("upgrade-latest"), "of upgrades")),
+    "kubernetes": Part(300, "the Helm chart under Kubernetes' own API server and controllers",
+                       suites("release", labelled("kubernetes"), "of Kubernetes")),
     "tsan-node": Part(480, "a node with four reactors under ThreadSanitizer",
                       suites("tsan", labelled("reactors"), "of reactors")),
     "lint": Part(450, "clang-tidy over all that is newer than its first commit", steps("lint", "tools/lint")),

@@ -22,7 +22,20 @@ set_tests_properties(package_build package_build_image package_deb package_image
 add_test(NAME package_helm
   COMMAND ${PROJECT_SOURCE_DIR}/build/venv/bin/python tests/packaging/helm_test.py
   WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
-set_tests_properties(package_helm PROPERTIES LABELS "package;venv" TIMEOUT 600 SKIP_RETURN_CODE 77
+set_tests_properties(package_helm PROPERTIES LABELS "package;kubernetes;venv" TIMEOUT 600 SKIP_RETURN_CODE 77
   ENVIRONMENT PYTHONDONTWRITEBYTECODE=1)
-# Both may install helm.
-set_tests_properties(package_helm package_cluster PROPERTIES RESOURCE_LOCK helm)
+
+# The chart under Kubernetes' own controllers: two parts of tools/suites.py. They need namespaces, but not the image.
+add_test(NAME kubernetes_programs COMMAND tools/venv --kubernetes WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
+set_tests_properties(kubernetes_programs PROPERTIES LABELS "kubernetes;kubernetes-upgrade;venv" FIXTURES_SETUP kubernetes
+  TIMEOUT 900)
+foreach(name IN ITEMS production upgrade ipv6 memory)
+  add_test(NAME kubernetes_${name}
+    COMMAND ${PROJECT_SOURCE_DIR}/build/venv/bin/python tests/packaging/kubernetes/${name}_test.py
+    WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
+  set_tests_properties(kubernetes_${name} PROPERTIES LABELS "kubernetes;venv" FIXTURES_REQUIRED kubernetes TIMEOUT 1200
+    SKIP_RETURN_CODE 77 ENVIRONMENT "DRUMLIN_BINARY=$<TARGET_FILE:drumlin>;PYTHONDONTWRITEBYTECODE=1")
+endforeach()
+set_tests_properties(kubernetes_upgrade PROPERTIES LABELS "kubernetes-upgrade;venv")
+# Each may install helm.
+set_tests_properties(package_helm package_cluster kubernetes_programs PROPERTIES RESOURCE_LOCK helm)

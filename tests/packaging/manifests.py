@@ -1,7 +1,6 @@
 """The Kubernetes objects of packaging/kubernetes, and those that helm renders from packaging/helm/drumlin."""
 
 import os
-import shutil
 import subprocess
 from pathlib import Path
 from typing import Any
@@ -10,22 +9,15 @@ import yaml  # type: ignore[import-untyped]
 
 ROOT = Path(__file__).resolve().parent.parent.parent
 CHART = ROOT / "packaging" / "helm" / "drumlin"
-HELM_VERSION = "4.2.0"
-HELM_PREFIX = ROOT / "build" / f"helm-{HELM_VERSION}"
-HELM = HELM_PREFIX / "bin" / "helm"
+HELM = ROOT / "build" / "venv" / "helm" / "bin" / "helm"
 
 Manifests = dict[tuple[str, str], Any]  # by kind and name
 
 
 def install_helm() -> str:
-    """Gets helm from conda-forge, once. Returns why it cannot be had, or nothing."""
-    if HELM.exists():
-        return ""
-    if shutil.which("micromamba") is None:
-        return "there is no helm, and no micromamba to install it"
-    done = subprocess.run(["micromamba", "create", "--quiet", "--yes", "--prefix", str(HELM_PREFIX), "--channel",
-                           "conda-forge", f"kubernetes-helm={HELM_VERSION}"], check=False)
-    return "" if done.returncode == 0 else "micromamba could not install helm"
+    """Gets helm, once. Returns why it cannot be had, or nothing."""
+    subprocess.run([ROOT / "tools" / "venv", "--helm"], check=True)
+    return "" if HELM.exists() else "there is no helm; tools/venv --helm installs it if micromamba is there"
 
 
 def helm(*words: str) -> subprocess.CompletedProcess[str]:
