@@ -105,7 +105,7 @@ class DisabledGroups(WithKeys):
         self.assertEqual([self.rights_of(each) for each in callers], [{"read", "write", "status"}] * 4)
 
     def test_access_checks_agree(self) -> None:
-        group = self.new_group("read")
+        group = self.new_group("write")
         for verb, allowed in (("enable", True), ("disable", False)):
             self.switch(verb, group)
             question = f"/v1/users/{self.user}/allowed?action=s3:GetObject&bucket=shared&key=k"
@@ -113,6 +113,8 @@ class DisabledGroups(WithKeys):
             report = self.as_root(200, "GET", "/v1/access?bucket=shared").json()
             listed = {each["name"] for each in report["principals"]}
             self.assertEqual(listed & {group, self.user}, {group, self.user} if allowed else set())
+            self.assertEqual("s3:CreateBucket" in self.ask(200, "GET", "/v1/rights", self.member).json()["actions"],
+                             allowed)
 
     def test_new_members_and_a_set_up_do_not_enable_it(self) -> None:
         group = self.new_group()

@@ -1,12 +1,13 @@
 """The documents of Veeam's SOSAPI."""
 
 import shutil
+import subprocess
 import typing
 import unittest
 import xml.etree.ElementTree
 
 from with_tenants import WithTenants, allow, unique
-from world import WorldTest
+from world import BINARY, WorldTest
 
 SYSTEM = ".system-d26a9498-cb7c-4a87-a44a-8ae204f5ba6c/system.xml"
 CAPACITY = ".system-d26a9498-cb7c-4a87-a44a-8ae204f5ba6c/capacity.xml"
@@ -29,10 +30,17 @@ class WithoutTheSetting(WorldTest):
         self.s3.put_object(Bucket=bucket, Key=CAPACITY, Body=b"<own/>")
         self.assertEqual(document(self.s3, bucket, CAPACITY), {"own": ""})
 
+    def test_it_is_refused_for_objects_in_memory(self) -> None:
+        done = subprocess.run([BINARY, "server", "--config", self.world.nodes[0].config, "--set", "storage.kv=memory",
+                               "--set", "server.veeam_sosapi=true"], capture_output=True, text=True, timeout=60,
+                              check=False)
+        self.assertNotEqual(done.returncode, 0)
+        self.assertIn("server.veeam_sosapi", done.stderr)
+
 
 class Documents(WithTenants):
     NODES = 3
-    SETTINGS: typing.ClassVar = {"server.veeam_sosapi": "true", "cluster.shards": "8"}
+    SETTINGS = {"server.veeam_sosapi": "true", "cluster.shards": "8"}
 
     def test_the_system_is_read_like_an_object(self) -> None:
         where = {"Bucket": self.new_bucket(self.s3), "Key": SYSTEM}

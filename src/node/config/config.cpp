@@ -180,6 +180,11 @@ Status validate_sizes(const Config& config) {
 
 // Also removes slashes at the ends. Other spellings of a path would escape the comparisons.
 Status validate_drives(Config& config) {
+  if (config.veeam_sosapi && config.kv_engine == "memory") {
+    return bad(
+        "server.veeam_sosapi reports the space of disks, which storage.kv = \"memory\" does not "
+        "use: turn it off");
+  }
   if (!config.drives.empty() && config.kv_engine == "memory")
     return bad("storage.drives does not work with storage.kv = \"memory\", which has no files");
   std::vector<std::string> seen;
