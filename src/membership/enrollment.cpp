@@ -47,7 +47,8 @@ std::vector<Member> members_of(const placement::Registry& registry,
   std::vector<Member> out;
   for (const auto& [id, node] : registry.nodes) {
     const auto& [host, peer, s3, api] = node.address;
-    out.push_back({id, {host, peer}, {host, s3}, {host, api}});
+    // cluster.nodes need not name these two ports, and then their addresses are unknown.
+    out.push_back({id, {host, peer}, {s3 == 0 ? "" : host, s3}, {api == 0 ? "" : host, api}});
     // A list of one is only the node's own address, which it keeps up to date in the registry.
     const auto own = std::ranges::find(listed, id, &Member::id);
     if (listed.size() < 2 || own == listed.end()) continue;
