@@ -625,7 +625,11 @@ void S3Handler::answer(http::Exchange& exchange, const http::RequestHead& asked,
   if (!outcome.ok()) {
     trace.error = info(outcome.error().code).name;
     trace.why = outcome.error().why;
-    outcome = error_response(outcome.error(), asked, trace);
+    Error error = outcome.error();
+    // For the console. The reason of a denial is kept back: it may quote the policies of others.
+    if (trace.on_api_port && info(error.code).status >= 500 && !trace.why.empty())
+      error = std::move(error).with("Reason", observe::json_safe(trace.why));
+    outcome = error_response(error, asked, trace);
   }
   Response& response = *outcome;
   trace.status = response.status;

@@ -43,12 +43,12 @@ constexpr std::array kRoutes = {
           .scope = Scope::kBucket,
           .action = "s3:CreateBucket",
           .add_actions = add_bucket_creation_actions,
-          .headers = kAclHeaders | kBucketLock,
+          .headers = kAclHeaders | kBucketLock | kIfNoneMatch,
           .run = create_bucket,
           .about =
               "200; BucketAlreadyExists; TooManyBuckets. For the caller's own bucket 200 in "
               "region us-east-1, where it resets the [list](USERS.md#access-control-lists), else "
-              "BucketAlreadyOwnedByYou"},
+              "or with `If-None-Match: *` BucketAlreadyOwnedByYou"},
     Route{.operation = Operation::kHeadBucket,
           .name = "HeadBucket",
           .method = "HEAD",

@@ -113,7 +113,9 @@ Outcome<Response> create_with(const Context& context, const Request& request,
   const std::string& name = request.target.bucket;
   const Status status = context.ask(store::CreateBucket{name}).status();
   if (status.is(Code::kAlreadyExists)) {
-    if (context.settings.region == kClassicRegion) return create_again(context, request, settings);
+    const bool only_new = request.head.headers.has("If-None-Match");
+    if (context.settings.region == kClassicRegion && !only_new)
+      return create_again(context, request, settings);
     return Error(ErrorCode::kBucketAlreadyOwnedByYou).with("BucketName", name);
   }
   if (status.is(Code::kFailedPrecondition)) {
@@ -131,6 +133,8 @@ Outcome<Response> create_with(const Context& context, const Request& request,
 }  // namespace
 
 Outcome<Response> create_bucket(Context& context, const Request& request) {
+  if (request.head.headers.find("If-None-Match").value_or("*") != "*")
+    return header_not_implemented("If-None-Match");
   DRUMLIN_S3_ASSIGN(const BodyPlan plan, plan_body(request, kMaxConfigurationBytes, false));
   DRUMLIN_S3_ASSIGN(const auto memory, acquire_body_bytes(context, plan.size, context.deadline()));
   DRUMLIN_S3_ASSIGN(const Body body, read_body(context, request, plan));

@@ -114,7 +114,7 @@ struct Error {
   std::string message;  // instead of the usual one, unless empty
   std::vector<std::pair<std::string, std::string>> details;
   http::Headers headers;
-  std::string why;  // for the log alone: clients are not told of nodes and shards
+  std::string why;  // for the log and the API port: S3 clients are not told of nodes and shards
 };
 
 Error not_implemented(std::string_view what);
