@@ -7,7 +7,7 @@ add_custom_command(
   COMMENT "Embedding the descriptions of the API"
   VERBATIM)
 drumlin_room(
-  NAME api COLD_FOLDERS access admin archive browser openapi
+  NAME api COLD_FOLDERS access admin archive browser lifecycle openapi
     GENERATED ${CMAKE_CURRENT_BINARY_DIR}/descriptions.cpp
-  DEPS base runtime observe http auth shard feed store identity audit console xml
+  DEPS base runtime observe http auth lifecycle shard feed store identity audit console xml
   LIBS Boost::json)

@@ -22,6 +22,7 @@
 #include "api/kv/namespaces.h"
 #include "api/kv/operations.h"
 #include "api/kv/search.h"
+#include "api/lifecycle/preview.h"
 #include "base/search.h"
 #include "base/text/text.h"
 #include "base/text/uri.h"
@@ -169,11 +170,13 @@ constexpr Route kRoutes[] = {
     {"GET HEAD", "/v1/history", kMayGetStatus, relay<GetHistory>, "", kStrict},
     {"GET", "/v1/audit/verify", {"admin:VerifyAudit"}, verify_audit_log, "", kStrict},
     {"GET HEAD", "/v1/cluster", kMayGetStatus, relay<GetCluster>},
+    {"GET HEAD", "/v1/cluster/events", kMayGetStatus, relay<GetEvents>, "", kStrict},
     {"POST", "/v1/cluster/tokens", kMayChangeCluster, create_token, "lifetime", kStrict},
     {"POST", "/v1/cluster/nodes/{number}/drain", kMayChangeCluster,
      with<change_node, ChangeCluster::Task::kDrain>, "dry-run", kStrict},
     {"POST", "/v1/cluster/nodes/{number}/resume", kMayChangeCluster,
      with<change_node, ChangeCluster::Task::kResume>, "", kStrict},
+    {"GET HEAD", "/v1/cluster/nodes/{number}", kMayGetStatus, show_node, "", kStrict},
     {"DELETE", "/v1/cluster/nodes/{number}", kMayChangeCluster,
      with<change_node, ChangeCluster::Task::kRemove>, "", kStrict},
     {"POST", "/v1/cluster/replicas", kMayChangeCluster, set_replicas, "count dry-run", kStrict},
@@ -254,7 +257,10 @@ constexpr Route kRoutes[] = {
     {"GET", "/v1/archive/{name}", {"s3:GetObject"}, get_archive,
      "prefix name* as_of", kStrict | kAnyUser},
     {"GET HEAD", "/v1/rights", {"session:Show"}, show_rights,
-     "bucket prefix key", kStrict | kAnyUser},
+     "bucket namespace prefix key", kStrict | kAnyUser},
+    {"GET HEAD", "/v1/lifecycle/preview", {"s3:ListBucket"}, preview_lifecycle_rule,
+     "bucket prefix tags larger_than smaller_than days date noncurrent_days keep after",
+     kStrict | kAnyUser},
     {"GET HEAD", "/v1/session", {"session:Show"}, show_session, "", kStrict | kAnyUser},
     {"POST", "/v1/session", kMaySignIn, create_session, "", kStrict | kSmallBody | kPublic},
     {"DELETE", "/v1/session", {"session:SignOut"}, delete_session, "", kStrict | kAnyUser},

@@ -23,6 +23,8 @@ struct Settings {
   std::string api_url = {};
   std::string s3_url = {};
   uint16_t s3_port = 0;
+  Duration lifecycle_day = 24h;
+  std::vector<std::string> webhooks = {};  // the names that buckets may send events to
 };
 
 }  // namespace drumlin::api

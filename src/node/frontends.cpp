@@ -82,7 +82,7 @@ http::Occupancy::Capacity api_capacity(const Limits& limits, const SharedFiles& 
           .shared_files = files};
 }
 
-api::Settings api_settings(const Frontends::Parts& node) {
+api::Settings api_settings(const Frontends::Parts& node, const s3::Settings& of_s3) {
   const Config& config = node.config;
   return {{config.owner_key(), config.secret_key},
           config.metrics_token,
@@ -93,7 +93,9 @@ api::Settings api_settings(const Frontends::Parts& node) {
           config.cors_origins,
           config.api_url,
           config.s3_url,
-          config.s3_port};
+          config.s3_port,
+          config.lifecycle_day,
+          of_s3.webhooks};
 }
 
 api::AskNode ask_node(const Frontends::Parts& node, Runtime& runtime) {
@@ -200,7 +202,7 @@ struct Frontends::Frontend {
         remote(own, node.router),
         store(reactor == 0 ? static_cast<store::Store&>(node.router) : remote),
         s3(own, observer, store, common.settings, common.s3, free_bytes_check(node, own)),
-        api(own, observer, store, api_settings(node), ask_node(node, own),
+        api(own, observer, store, api_settings(node, common.settings), ask_node(node, own),
             {common.s3->callers, node.audit, std::bind_front(&s3::S3Handler::handle_as, &s3)}),
         minio_admin(own, log, store, common.minio_admin,
                     [ask = ask_node(node, own)] { return ask(api::GetStatus{}); }),

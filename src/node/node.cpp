@@ -203,6 +203,8 @@ void Node::Parts::build_views() {
       self, hooks.version, *data, *registry, *peer_disks, *replicas, *completeness, *monitor});
   build(doctor, *registry, *replicas, *monitor, *status, recent_log, stopping);
   build(history, *replicas);
+  build(recent_events, hooks.version, *registry, *replicas, *monitor);
+  build(details, hooks, *data, *replicas);
   build(shard_logs, *registry, *replicas);
 }
 
@@ -284,7 +286,7 @@ void Node::Parts::start() {
   webhooks->start();
   build(gauges, hooks.version, *data, *registry, *services, *replicas, *router, peers, *peer_server,
         *monitor, [this] { return fronts->s3_requests(); });
-  runtime.spawn("health", [this] { monitor->run(failed); });
+  runtime.spawn("health", [this] { monitor->run(failed, [this] { recent_events->look(); }); });
   runtime.spawn("open roles", [this] { monitor->watch_roles(failed); });
   runtime.spawn("history", [this] { history->run(failed); });
   if (const Status opened = audit ? audit->start() : Status(); !opened.ok()) {
@@ -296,6 +298,8 @@ void Node::Parts::start() {
                                         *doctor,
                                         *gauges,
                                         *history,
+                                        *recent_events,
+                                        *details,
                                         *shard_logs,
                                         {self, *updater, *reports, *replicas, *monitor, costs},
                                         {self, *updater, *reports, *monitor, costs},

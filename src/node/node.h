@@ -14,6 +14,7 @@
 #include "node/config/config.h"
 #include "observe/observer.h"
 #include "replica/observer.h"
+#include "runtime/process_usage.h"
 #include "runtime/runtime.h"
 
 namespace drumlin::kv {
@@ -33,6 +34,8 @@ struct Hooks {
   std::function<Result<std::string>(const std::string& path)> read_file;
   // Opens a file of this machine, for audit.file. May block. Needed only for an absolute path.
   std::function<Result<std::unique_ptr<BlockingFile>>(const std::string& path, OpenMode)> open_file;
+  // May block, and be empty.
+  std::function<ProcessUsage()> process_usage;
   // Called once the node can serve, and then every second until it succeeds. Until then the node
   // does not report ready. Yields. May be empty.
   std::function<Status(observe::Log& log)> prepare;

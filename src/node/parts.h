@@ -69,6 +69,8 @@ struct Node::Parts {
   std::unique_ptr<StatusPage> status;
   std::unique_ptr<health::Doctor> doctor;
   std::unique_ptr<History> history;
+  std::unique_ptr<RecentEvents> recent_events;
+  std::unique_ptr<NodeDetails> details;
   std::unique_ptr<ShardLogs> shard_logs;
   std::unique_ptr<notify::Webhooks> webhooks;
   std::unique_ptr<Gauges> gauges;

@@ -11,6 +11,7 @@
 #include "host/files/mounts.h"
 #include "host/host.h"
 #include "host/operator.h"
+#include "host/process_usage.h"
 #include "node/node.h"
 #include "server/config/local_dir.h"
 #include "server/config/memory_budget.h"
@@ -212,6 +213,7 @@ int run_daemon(const Settings& settings) {
   hooks.version = kVersion;
   hooks.read_file = host::read_file;
   hooks.open_file = host::open_file;
+  hooks.process_usage = host::process_usage;
   node::Node* running = nullptr;
   const auto main = [&](Runtime& runtime, Cancellation& stop) {
     Settings identified = settings;

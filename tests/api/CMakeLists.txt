@@ -1,6 +1,6 @@
 drumlin_test(NAME api_test
   SOURCES admin/buckets_test.cpp handler_test.cpp json_reader_test.cpp openapi_test.cpp admin/users_test.cpp
-          access/reach_report_test.cpp
+          access/reach_report_test.cpp archive_test.cpp
   DEPS api
   LIBS Boost::json)
 drumlin_test(NAME kv_api_test

@@ -16,20 +16,26 @@ import urllib.parse
 import zipfile
 
 from with_api import basic, eventually
-from with_sessions import Answer, WithSessions, send
+from with_sessions import JSON_TYPE, SESSION_COOKIE, Answer, Headers, send
 from with_tenants import User, WithTenants, allow
 from world import needs_large_bodies
 
 MIB = 1 << 20
 
 
-class WithArchives(WithTenants, WithSessions):
+class WithArchives(WithTenants):
+    def root_key(self) -> tuple[str, str]:
+        return self.world.cluster.keys["access_key"], self.world.cluster.keys["secret_key"]
+
+    def ask(self, method: str, target: str, headers: Headers, body: bytes | None = None) -> Answer:
+        return send(method, self.world.nodes[0].api + target, headers, body, self.world.cluster.trust())
+
     def target(self, bucket: str, **query: typing.Any) -> str:
         return f"/v1/archive/{bucket}?{urllib.parse.urlencode(query, doseq=True)}"
 
     def get(self, bucket: str, user: User | None = None, **query: typing.Any) -> Answer:
-        return send("GET", self.world.nodes[0].api + self.target(bucket, **query),
-                    {"Authorization": basic(user.key if user else self.root_key())}, None, self.world.cluster.trust())
+        key = user.key if user else self.root_key()
+        return self.ask("GET", self.target(bucket, **query), {"Authorization": basic(key)})
 
     def contents(self, bucket: str, user: User | None = None, **query: typing.Any) -> dict[str, bytes]:
         answer = self.get(bucket, user, **query)
@@ -79,15 +85,16 @@ class Archives(WithArchives):
     def test_a_link_with_the_cookie_downloads_a_folder(self) -> None:
         files = {"a b+c%.txt": b"text", "empty": b"", "sub/größe.bin": os.urandom(MIB + 1), "12:30.log": b"time"}
         bucket = self.filled({"other": b"", "fü/": b"", "fü/none/": b"", **{f"fü/{k}": v for k, v in files.items()}})
-        cookie = {"Cookie": self.sign_in(self.root_key())["Cookie"]}
-        answer = self.ask(200, "GET", self.target(bucket, prefix="fü/"), cookie)
+        key = json.dumps({"access_key": self.root_key()[0], "secret_key": self.root_key()[1]}).encode()
+        cookie = self.ask("POST", "/v1/session", JSON_TYPE, key).cookies()[SESSION_COOKIE].value
+        answer = self.ask("GET", self.target(bucket, prefix="fü/"), {"Cookie": f"{SESSION_COOKIE}={cookie}"})
         self.assertEqual(answer.headers.get_content_disposition(), "attachment")
         self.assertIn("filename*=UTF-8''f%C3%BC.zip", answer.headers["Content-Disposition"])
         self.assertEqual(self.contents(bucket, prefix="fü/"), {**files, "none/": b""})
         written = self.s3.head_object(Bucket=bucket, Key="fü/empty")["LastModified"]
         self.assertEqual(zipfile.ZipFile(io.BytesIO(answer.body)).getinfo("empty").date_time[:5],
                          written.timetuple()[:5])
-        self.ask(401, "GET", self.target(bucket))
+        self.assertEqual(self.ask("GET", self.target(bucket), {}).status, 401)
         self.assertEqual(self.unzip(answer.body), (0, {f"out/{name}": body for name, body in files.items()}))
 
     def test_names_select_objects_and_folders(self) -> None:

@@ -369,6 +369,7 @@ class OpenApiTest(WorldTest):
         self.expect(200, "putObject", b"", bucket="photos", key="a/b c")
         self.expect(200, "getArchive", bucket="photos", prefix="a/", name=["b c"])
         self.expect(404, "getArchive", bucket="photos", as_of="2000-01-01T00:00:00Z")
+        self.expect(200, "previewLifecycleRule", bucket="photos", days=1, noncurrent_days=1, tags="a=b")
         for query in ({}, {"bucket": "photos", "prefix": "a/"}, {"bucket": "photos", "key": "a/b c"}):
             self.expect(200, "getRights", None, **query)
         for status, name, body in ((200, "putObject", b"\xff"), (200, "getObject", None), (200, "createLink", None),
@@ -402,8 +403,10 @@ class OpenApiTest(WorldTest):
         self.expect(404, "removeDrive", drive="/nowhere", force=True)
 
     def cluster(self) -> None:
-        for name in ("getCluster", "getCopies", "getHistory"):
+        for name in ("getCluster", "getCopies", "getHistory", "listEvents"):
             self.expect(200, name)
+        self.expect(200, "getNode", node=2)
+        self.expect(404, "getNode", node=99)
         self.expect(200, "getShardLog", shard=0, limit=5)
         self.expect(404, "getShardLog", shard=999)
         self.expect(200, "createJoinToken", lifetime=60)

@@ -43,6 +43,14 @@ class Rights(WithTenants):
                                ({"key": "shared/a.txt"}, ["s3:ListBucket"])]:
             self.assertCountEqual(self.rights(user, bucket=bucket, **query)["actions"], actions, query)
 
+    def test_a_namespace(self) -> None:
+        self.expect(201, None, "PUT", "/v1/kv/space")
+        user = self.new_user("reader", allow("kv:ListKeys", "kv:GetValue"),
+                             allow("kv:PutValue", Resource="arn:drumlin:kv:::space/own/*"))
+        self.assertCountEqual(self.rights(user, namespace="space", key="k")["actions"], ["kv:GetValue", "kv:ListKeys"])
+        self.assertIn("kv:PutValue", self.rights(user, namespace="space", key="own/k")["actions"])
+        self.expect(400, user, "GET", "/v1/rights?bucket=~space")
+
     def test_the_policies_of_the_bucket_and_of_the_key_count(self) -> None:
         bucket, guest = self.new_bucket(self.s3), self.new_user("guest")
         arn, principal = f"arn:aws:s3:::{bucket}", {"AWS": "arn:aws:iam:::user/guest"}

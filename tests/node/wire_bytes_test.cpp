@@ -10,6 +10,8 @@
 #include "membership/registry_updater.h"
 #include "membership/reports.h"
 #include "node/admin/history.h"
+#include "node/admin/node_details.h"
+#include "node/admin/recent_events.h"
 #include "node/admin/shard_log.h"
 #include "node/health/node_view.h"
 #include "node/recovery/catalogue_copy.h"
@@ -101,8 +103,8 @@ TEST(WireBytes, NumbersAndTraits) {
       (traits_of<ViewDisks, RetireDisks, GetLostDiskBounds, CountCopies, membership::GetSettings,
                  router::GetOpenTransactions, GetShardsWithoutState, membership::ExchangeRegistry,
                  membership::GetReport, ReadShardLog, GetTraffic, GetCatalogue, RecoveryStep,
-                 membership::Addresses, health::GetView>()),
-      "12 13 14 15 16 17 19 21p 22p 23 24 52 53 54 56p ");
+                 membership::Addresses, health::GetView, DescribeNode, ListEvents, GetLatencies>()),
+      "12 13 14 15 16 17 19 21p 22p 23 24 52 53 54 56p 66 67 68 ");
 }
 
 TEST(WireBytes, OfReplacementsAndRecoveries) {
@@ -159,6 +161,11 @@ TEST(WireBytes, OfMembership) {
 TEST(WireBytes, OfViews) {
   expect_request(ReadShardLog{3, 20}, u32(3, 20));
   expect_answer<GetTraffic>({{{9, {1, 2, 3, 4, 5, 6}}}}, u64(9, 1, 2, 3, 4, 5, 6));
+  expect_answer<GetLatencies>({{{9, {{50, 0}, {100, 7}}}}},
+                              u32(1) + u64(9) + u32(2) + u64(50, 0, 100, 7));
+  expect_request(DescribeNode{}, "");
+  expect_answer<ListEvents>({{{WallTime(Duration(5)), "began", "warning", "why"}}},
+                            u32(1) + u64(5) + text("began") + text("warning") + text("why"));
   expect_request(health::GetView{NodeId(2), true}, u64(2) + u8(1));
   const raft::Membership members{{NodeId(1)}, {}, {}};
   expect_answer<health::GetView>({false,

@@ -4,6 +4,7 @@
 #include <memory>
 #include <utility>
 
+#include "api/kv/call.h"
 #include "auth/reach/offers.h"
 #include "base/search.h"
 #include "shard/buckets/namespaces.h"
@@ -15,7 +16,6 @@ namespace {
 // kNotFound: there is no such bucket, which S3 tells every user as well.
 Result<auth::Offers> offers_of(const AdminCall& call, const std::string& bucket,
                                const auth::OfferQuery& query) {
-  if (shard::is_namespace(bucket)) return Status(Code::kNotFound);
   // The caller learns only its own rights, so the node reads the record for itself.
   const store::Call own{call.deadline(), {auth::Principal::root(), "drumlin:Serve"}};
   DRUMLIN_ASSIGN(auto record, call.services.store.ask(store::GetBucket{bucket}, own));
@@ -34,6 +34,7 @@ Result<Response> show_rights_without_bucket(const AdminCall& call, const auth::O
   }
   boost::json::array buckets;
   for (const std::string& name : auth::buckets_named_for(query)) {
+    if (shard::is_namespace(name)) continue;
     const auto offers = offers_of(call, name, query);
     if (offers.is(Code::kNotFound)) continue;
     DRUMLIN_TRY(offers.status());
@@ -47,21 +48,32 @@ Result<Response> show_rights_without_bucket(const AdminCall& call, const auth::O
 
 Result<Response> show_rights(const AdminCall& call) {
   const auto bucket = call.parameter("bucket");
+  const auto space = call.parameter("namespace");
   const auto prefix = call.parameter("prefix");
   const auto key = call.parameter("key");
-  if ((bucket ? bucket->empty() : prefix || key) || (key && (prefix || key->empty())))
-    return call.bad_request("wanted: nothing, or ?bucket=B, and optionally prefix=P or key=K");
+  const bool valid = bucket  ? !space && !bucket->empty() && !shard::is_namespace(*bucket)
+                     : space ? shard::valid_namespace(*space)
+                             : !prefix && !key;
+  if (!valid || (key && (prefix || key->empty()))) {
+    return call.bad_request(
+        "wanted: nothing, or ?bucket=B or ?namespace=N, and optionally prefix=P or key=K");
+  }
   const auth::OfferQuery query{call.caller.who, call.access.in.context,
                                call.services.settings.root.access_key,
                                key.value_or(prefix.value_or("")), key.has_value()};
-  if (query.path.size() > 1024) return call.bad_request("a prefix or key has at most 1024 bytes");
-  if (!bucket) return show_rights_without_bucket(call, query);
-  const auto offers = offers_of(call, *bucket, query);
-  if (offers.is(Code::kNotFound)) return Status(Code::kNotFound, "there is no such bucket");
+  if (query.path.size() > kMaxKeyBytes)
+    return call.bad_request("a prefix or key has at most 1024 bytes");
+  if (!bucket && !space) return show_rights_without_bucket(call, query);
+  const auto offers = offers_of(call, bucket ? *bucket : shard::bucket_of_namespace(*space), query);
+  if (offers.is(Code::kNotFound))
+    return Status(Code::kNotFound, "there is no such bucket or namespace");
   DRUMLIN_TRY(offers.status());
-  return json_response({{"actions", boost::json::value_from(offers->actions)},
-                        {"actions_below", boost::json::value_from(offers->actions_below)},
-                        {"prefixes", boost::json::value_from(offers->prefixes)}});
+  boost::json::object out{{"actions", boost::json::value_from(offers->actions)},
+                          {"actions_below", boost::json::value_from(offers->actions_below)},
+                          {"prefixes", boost::json::value_from(offers->prefixes)}};
+  if (contains(offers->actions, std::string_view("s3:PutBucketNotification")))
+    out["webhooks"] = boost::json::value_from(call.services.settings.webhooks);
+  return json_response(out);
 }
 
 }  // namespace drumlin::api

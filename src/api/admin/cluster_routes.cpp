@@ -43,6 +43,12 @@ Result<Response> create_token(const AdminCall& call) {
   return ask_for_change(call, CreateToken{seconds});
 }
 
+Result<Response> show_node(const AdminCall& call) {
+  return call.ask_node(
+      GetNode{parse_unsigned(call.names[0]).value()},
+      {{Code::kNotFound, 404, "NotFound"}, {Code::kUnsupported, 501, "NotSupportedYet"}});
+}
+
 Result<Response> set_replicas(const AdminCall& call) {
   const auto count = number_in_query(call, "count");
   if (!count) return call.bad_request("wanted: ?count=1, 3 or 5");

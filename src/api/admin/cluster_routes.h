@@ -7,6 +7,7 @@
 namespace drumlin::api {
 
 Result<Response> create_token(const AdminCall& call);
+Result<Response> show_node(const AdminCall& call);
 Result<Response> change_node(const AdminCall& call, ChangeCluster::Task task);
 Result<Response> set_replicas(const AdminCall& call);
 Result<Response> move_replica(const AdminCall& call);

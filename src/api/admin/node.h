@@ -112,6 +112,13 @@ struct ChangeCoding {
 
 // The traffic of the cluster in the last hour. Yields.
 struct GetHistory {};
+// What has changed in the cluster recently. Yields.
+struct GetEvents {};
+// The version, process and drives of a node. Yields. kNotFound; kUnavailable: it does not answer;
+// kUnsupported: it runs an earlier release.
+struct GetNode {
+  uint64_t node = 0;
+};
 // The replicas of a shard, and the newest entries of its log. kNotFound. Yields.
 struct GetShardLog {
   uint32_t shard = 0;
@@ -124,7 +131,7 @@ using NodeRequest =
     OneOf<GetReady, GetHealth, CanStop, GetMetrics, GetStatus, AcceptLoss, Verify, GetVerified,
           GetSegments, CompactSegments, ReplaceDisks, GetCopies, GetMigrations, Undelivered,
           GetCluster, ChangeCluster, CreateToken, GetHistory, GetShardLog, VerifyAudit, GetDrives,
-          ChangeDrive, GetCoding, ChangeCoding>;
+          ChangeDrive, GetCoding, ChangeCoding, GetEvents, GetNode>;
 using AskNode = std::function<Result<std::string>(NodeRequest)>;
 
 }  // namespace drumlin::api

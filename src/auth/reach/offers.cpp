@@ -44,20 +44,22 @@ class OfferFinder {
                    .of(query.who)) {}
 
   Offers find() const {
+    using enum PolicyTarget;
+    const bool is_namespace = bucket_.bucket.starts_with('~');  // see shard/buckets/namespaces.h
     Offers out;
     const PolicyActions direct = granted(/*at_any_depth=*/false) & ~denied();
     const PolicyActions below = granted(/*at_any_depth=*/true) & ~denied();
     const auto table = policy_actions();
     for (size_t i = 1; i < table.size(); ++i) {
-      const bool on_objects = table[i].target == PolicyTarget::kObject;
-      if (!on_objects && table[i].target != PolicyTarget::kBucket) continue;
+      const bool on_objects = table[i].target == (is_namespace ? kValue : kObject);
+      if (!on_objects && table[i].target != (is_namespace ? kNamespace : kBucket)) continue;
       const Action action = *Action::named(table[i].name);
       const bool allowed = on_objects ? may_on_object(action) : may_on_bucket(action, query_.path);
       if (allowed || (on_objects && direct[i])) out.actions.push_back(action.name());
       if (on_objects && !query_.is_object && (allowed || below[i]))
         out.actions_below.push_back(action.name());
     }
-    if (query_.is_object || may_on_bucket("s3:ListBucket", query_.path)) return out;
+    if (is_namespace || query_.is_object || may_on_bucket("s3:ListBucket", query_.path)) return out;
     for (const std::string& folder : named_folders()) {
       const bool nested = !out.prefixes.empty() && folder.starts_with(out.prefixes.back());
       if (!nested && may_on_bucket("s3:ListBucket", folder)) out.prefixes.push_back(folder);

@@ -31,7 +31,7 @@ struct Offers {
   // that it may list.
   std::vector<std::string> prefixes;
 };
-// REQUIRES: `bucket` has its name, owner and rules.
+// REQUIRES: `bucket` has its name, owner and rules. It may be that of a namespace.
 Offers offers_in(const Resource& bucket, const OfferQuery& query);
 
 // Whether the caller may create buckets, or namespaces, of some name.

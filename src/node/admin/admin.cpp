@@ -6,8 +6,8 @@ namespace drumlin::node {
 
 Result<std::string> Admin::answer(const api::NodeRequest& request) {
   return request.visit([this]<typename Request>(const Request& each) -> Result<std::string> {
-    return handler_of<const Request>(status, doctor, gauges, history, shard_logs, cluster, coding,
-                                     drives, storage, recovery, events)
+    return handler_of<const Request>(status, doctor, gauges, history, recent_events, details,
+                                     shard_logs, cluster, coding, drives, storage, recovery, events)
         .on(each);
   });
 }

@@ -6,6 +6,8 @@
 
 #include "node/admin/costs.h"
 #include "node/admin/history.h"
+#include "node/admin/node_details.h"
+#include "node/admin/recent_events.h"
 #include "node/admin/shard_log.h"
 #include "node/health/doctor.h"
 #include "node/health/gauges.h"
@@ -86,6 +88,8 @@ struct Admin {
   health::Doctor& doctor;
   Gauges& gauges;
   const History& history;
+  const RecentEvents& recent_events;
+  const NodeDetails& details;
   const ShardLogs& shard_logs;
   ClusterAdmin cluster;
   CodingAdmin coding;

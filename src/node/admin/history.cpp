@@ -12,8 +12,6 @@ namespace {
 constexpr Duration kHistoryStep = 10s;
 constexpr Duration kTrafficTimeout = 2s;
 constexpr uint64_t kHistorySteps = 1h / kHistoryStep;
-// These last as long as the client wants, which says nothing about the node's latency.
-constexpr std::array kWaitingOperations{"Changes", "Consumers", "ListenBucketNotification"};
 
 uint64_t step_at(WallTime time) {
   return static_cast<uint64_t>(time.time_since_epoch() / kHistoryStep);
@@ -23,6 +21,7 @@ uint64_t step_at(WallTime time) {
 
 History::History(const Parts& parts) : parts_(parts) {
   parts.nodes.serve<GetTraffic>([this](const GetTraffic&) { return own_; });
+  parts.nodes.serve<GetLatencies>([this](const GetLatencies&) { return latencies_; });
 }
 
 WallTime History::now() const {
@@ -55,6 +54,7 @@ History::Figures History::totals() const {
 // Samples end at multiples of the step in cluster time, so those of all nodes can be added.
 void History::run(Cancellation& stop) {
   Figures before{};
+  LatencyCounts timed_before;
   for (;;) {
     const uint64_t step = step_at(now() + kHistoryStep / 10) + 1;
     const Duration left = kHistoryStep * static_cast<int64_t>(step) - now().time_since_epoch();
@@ -66,7 +66,30 @@ void History::run(Cancellation& stop) {
       sample.growth.at(i) = after.at(i) - std::min(before.at(i), after.at(i));
     before = after;
     if (own_.samples.size() > kHistorySteps) own_.samples.erase(own_.samples.begin());
+    LatencyCounts timed = latencies_so_far(parts_.observer.metrics);
+    for (const auto& [bound, count] : latencies_between(timed_before, timed))
+      latencies_.by_step[step][bound] += count;
+    timed_before = std::move(timed);
+    if (latencies_.by_step.size() > kHistorySteps)
+      latencies_.by_step.erase(latencies_.by_step.begin());
   }
+}
+
+Latencies History::gather_latencies(const std::vector<NodeId>& peers,
+                                    std::vector<uint64_t>& counted) const {
+  auto answers =
+      parts_.nodes.call_all(peers, GetLatencies{}, after(parts_.runtime.clock(), kTrafficTimeout));
+  answers.emplace(parts_.nodes.self(), latencies_);
+  Latencies out;
+  for (const auto& [node, latencies] : answers) {
+    if (!latencies.ok()) continue;
+    counted.push_back(node.value());
+    for (const auto& [step, counts] : latencies->by_step) {
+      for (const auto& [bound, count] : counts)
+        out.by_step[step][bound] += count;
+    }
+  }
+  return out;
 }
 
 std::string History::on(const api::GetHistory& /*request*/) const {
@@ -74,13 +97,17 @@ std::string History::on(const api::GetHistory& /*request*/) const {
                                        after(parts_.runtime.clock(), kTrafficTimeout));
   answers.emplace(parts_.nodes.self(), own_);
   boost::json::array nodes;
+  std::vector<NodeId> peers;
   std::map<uint64_t, Figures> sums;
   for (const auto& [node, traffic] : answers) {
     if (!traffic.ok()) continue;
     nodes.emplace_back(node.value());
+    if (node != parts_.nodes.self()) peers.push_back(node);
     for (const auto& [step, growth] : traffic->samples)
       std::ranges::transform(sums[step], growth, sums[step].begin(), std::plus());
   }
+  std::vector<uint64_t> p99_nodes;
+  Latencies latencies = gather_latencies(peers, p99_nodes);
   boost::json::array samples;
   const uint64_t last = step_at(now());
   for (const auto& [step, sum] : sums) {
@@ -94,11 +121,14 @@ std::string History::on(const api::GetHistory& /*request*/) const {
         {"received_bytes_per_s", rate(sum[TrafficSample::kReceived])},
         {"sent_bytes_per_s", rate(sum[TrafficSample::kSent])},
         {"mean_latency_ms",
-         static_cast<double>(sum[TrafficSample::kMicroseconds]) / 1e3 / requests}});
+         static_cast<double>(sum[TrafficSample::kMicroseconds]) / 1e3 / requests},
+        {"p99_latency_ms", percentile_ms(latencies.by_step[step], 0.99)}});
   }
-  return boost::json::serialize(boost::json::object{{"step_s", kHistoryStep / 1s},
-                                                    {"nodes", std::move(nodes)},
-                                                    {"samples", std::move(samples)}}) +
+  return boost::json::serialize(
+             boost::json::object{{"step_s", kHistoryStep / 1s},
+                                 {"nodes", std::move(nodes)},
+                                 {"p99_nodes", boost::json::value_from(p99_nodes)},
+                                 {"samples", std::move(samples)}}) +
          "\n";
 }
 

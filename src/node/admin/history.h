@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "api/admin/node.h"
+#include "node/admin/latencies.h"
 #include "node/node.h"
 #include "replica/replica_set.h"
 
@@ -51,9 +52,13 @@ class History {
 
   Figures totals() const;
   WallTime now() const;
+  // The sums of this node and those of `peers` that answer, which `counted` receives. Yields.
+  Latencies gather_latencies(const std::vector<NodeId>& peers,
+                             std::vector<uint64_t>& counted) const;
 
   const Parts parts_;
   Traffic own_;
+  Latencies latencies_;
 };
 
 }  // namespace drumlin::node

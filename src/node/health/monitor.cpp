@@ -28,7 +28,7 @@ bool Monitor::is_away(NodeId node) const {
   return !parts_.nodes.connected(node);
 }
 
-void Monitor::run(Cancellation& stop) {
+void Monitor::run(Cancellation& stop, const std::function<void()>& watched) {
   const Clock& clock = parts_.runtime.clock();
   do {
     const bool takes_part =
@@ -40,6 +40,7 @@ void Monitor::run(Cancellation& stop) {
     for (const NodeId peer : parts_.nodes.peers()) {
       if (!is_away(peer)) connected_at_[peer] = clock.now();
     }
+    if (!stop.cancelled()) watched();
   } while (
       parts_.runtime.sleep_for(catalogue_answered_at_ ? kWatchInterval : kImpatientInterval, &stop)
           .ok());

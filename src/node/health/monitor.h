@@ -1,6 +1,7 @@
 // Monitor: gathers the facts of a running node. All calls run on the first reactor.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -41,8 +42,9 @@ class Monitor {
   explicit Monitor(const Parts& parts) : parts_(parts) {}
 
   // Watches what takes time to know, until `stop`, in a fiber of its own: for how long peers are
-  // away, and whether shard 0 has a leader if this node has no replica of it.
-  void run(Cancellation& stop);
+  // away, and whether shard 0 has a leader if this node has no replica of it. Calls `watched`
+  // after each round.
+  void run(Cancellation& stop, const std::function<void()>& watched);
   // Looks for trust policies that earlier releases have accepted, and this one would refuse. In a
   // fiber of its own, until `stop`.
   void watch_roles(Cancellation& stop);
