@@ -12,13 +12,14 @@ from world import ROOT, WorldTest
 
 class WithConsole(WorldTest):
     TLS = False
+    MORE_SETTINGS: typing.ClassVar[dict[str, str]] = {}
     browser: subprocess.Popen[str]
     provider: Provider
 
     @classmethod
     def setUpClass(cls) -> None:
         cls.provider = cls.enterClassContext(Provider())
-        cls.SETTINGS = cls.provider.settings()
+        cls.SETTINGS = cls.provider.settings() | cls.MORE_SETTINGS
         super().setUpClass()
         command = [os.path.join(ROOT, "build", "venv", "js", "node"), "tests/clients/js/console/run.mjs",
                    str(CHROMIUM), cls.world.nodes[0].api]

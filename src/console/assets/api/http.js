@@ -18,6 +18,8 @@ import { parseXml, textOf } from "../lib/xml.js";
 export const UNREACHABLE = "The node does not answer. Check that it runs and can be reached.";
 /** S3's own text for this names no cause. */
 const UNAVAILABLE = "The cluster cannot serve this now. Try again, or check if nodes are down.";
+/** The elements in which S3's errors explain their message. */
+const DETAILS = ["Detail", "Reason", "ArgumentName", "ArgumentValue"];
 
 /** The server has answered 401. */
 export const unauthorized = new Topic();
@@ -51,7 +53,8 @@ export function refusal(status, body) {
       const error = parseXml(body);
       const code = textOf(error, "Code");
       const message = code === "ServiceUnavailable" ? UNAVAILABLE : textOf(error, "Message");
-      return new ApiError(status, code, message || fallback);
+      const details = DETAILS.map((name) => textOf(error, name)).filter(Boolean).join(": ");
+      return new ApiError(status, code, (message || fallback) + (details && ` (${details})`));
     }
     const { error, message } = JSON.parse(body);
     return new ApiError(status, error, message || fallback);

@@ -147,6 +147,8 @@
  * @property {boolean} up
  * @property {string} zone
  * @property {string} peer
+ * @property {string} s3
+ * @property {string} api
  * @property {number} replicas
  * @property {number} slots
  * @property {number} [unusable_drives]
@@ -206,6 +208,7 @@
  * @property {string} path
  * @property {string} id
  * @property {boolean} system
+ * @property {string} problem
  * @property {string} state
  * @property {number} [free_bytes]
  * @property {number} [total_bytes]
@@ -239,9 +242,35 @@
  * @property {number} received_bytes_per_s
  * @property {number} sent_bytes_per_s
  * @property {number} mean_latency_ms
+ * @property {number} p99_latency_ms
  */
 
-/** @typedef {{ step_s: number, nodes: number[], samples: Sample[] }} History */
+/**
+ * @typedef {{ step_s: number, nodes: number[], p99_nodes?: number[], samples: Sample[] }} History
+ */
+
+/**
+ * @typedef {object} NodeDetails
+ * @property {string} version
+ * @property {string} engine
+ * @property {number} uptime_s
+ * @property {number} [cpu_s]
+ * @property {number} [cores]
+ * @property {number} [memory_bytes]
+ * @property {number} [usable_memory_bytes]
+ * @property {Drive[]} drives
+ */
+
+/**
+ * @typedef {object} ClusterEvent
+ * @property {string} time
+ * @property {string} kind
+ * @property {string} severity
+ * @property {string} text
+ * @property {number[]} nodes
+ */
+
+/** @typedef {{ events: ClusterEvent[], missing_nodes: number[] }} EventList */
 
 /**
  * @typedef {object} Replica

@@ -3,8 +3,8 @@
 import { may, session } from "../api/session.js";
 import { card, empty, link, page } from "../ui/elements.js";
 import { capacityPage } from "./cluster/capacity.js";
-import { nodesPage } from "./cluster/nodes.js";
-import { overviewPage } from "./cluster/overview.js";
+import { nodesSection } from "./cluster/nodes.js";
+import { overviewSection } from "./cluster/overview.js";
 import { shardsPage } from "./cluster/shards.js";
 import { bucketsSection } from "./data/buckets.js";
 import { namespacesSection } from "./data/namespaces.js";
@@ -32,8 +32,8 @@ import { usersSection } from "./people/users.js";
 /** @type {Record<string, [string, string, Section["icon"], Section["view"], string?][]>} */
 const GROUPS = {
   "Cluster": [
-    ["overview", "Overview", "pulse", overviewPage, "ViewStatus"],
-    ["nodes", "Nodes", "node", nodesPage, "ViewStatus"],
+    ["overview", "Overview", "pulse", overviewSection, "ViewStatus"],
+    ["nodes", "Nodes", "node", nodesSection, "ViewStatus"],
     ["shards", "Shards", "grid", shardsPage, "ViewStatus"],
     ["capacity", "Capacity", "drive", capacityPage, "ViewStatus"],
   ],

@@ -31,6 +31,20 @@ export function iconButton(name, label, onClick) {
 }
 
 /**
+ * @param {string} label
+ * @param {boolean} on
+ * @param {(() => unknown) | false} onClick false if the user may not change it
+ */
+export const toggle = (label, on, onClick) => h("button.toggle", {
+  type: "button",
+  role: "switch",
+  "aria-label": label,
+  "aria-checked": String(on),
+  disabled: !onClick,
+  onClick: () => onClick && onClick(),
+}, h("i"), on ? "On" : "Off");
+
+/**
  * @param {Child} label
  * @param {string} href
  */

@@ -105,9 +105,17 @@ export function select(label, name, choices, { hint, value, ...attributes } = {}
  * @param {string} label
  * @param {string} name
  * @param {string} [hint]
+ * @param {boolean} [checked] at first
  */
-export const checkbox = (label, name, hint) => h("label.check",
-  h("input", { type: "checkbox", name }), h("span", label, hint && h("small", hint)));
+export const checkbox = (label, name, hint, checked = false) => h("label.check",
+  h("input", { type: "checkbox", name, defaultChecked: checked }),
+  h("span.name", label, hint && h("small", hint)));
+
+/**
+ * @param {string} label
+ * @param {...Child} fields
+ */
+export const fieldGroup = (label, ...fields) => h("fieldset", h("legend", label), fields);
 
 /**
  * A box that narrows a list while the user types.

@@ -1,18 +1,21 @@
 // Shows data from the server, with the states for loading and failure.
 
-import { ApiError } from "../api/http.js";
+import { ApiError, UNREACHABLE } from "../api/http.js";
 import { Component, component, focusHeading, h } from "../lib/dom.js";
-import { messageOf } from "../lib/format.js";
+import { clock, messageOf } from "../lib/format.js";
 import { dataChanged } from "../lib/topic.js";
 import { button, empty, notice } from "./elements.js";
 
 /** @import { Child } from "../lib/dom.js" */
 
+/** A node that hangs, or a broken network, gives no error for minutes. */
+const OVERDUE_MS = 8000;
+
 /**
  * @template T
  * @typedef {object} LoadProps
  * @property {() => Promise<T>} fetch
- * @property {(data: T) => Child} view
+ * @property {(data: T, stale: boolean) => Child} view `stale`: the last refresh has failed
  * @property {number} [every] milliseconds between refreshes while the tab is visible
  * @property {string} [watch] when this changes, the data is fetched again
  * @property {boolean} [quiet] nothing is shown until the data is there
@@ -20,7 +23,7 @@ import { button, empty, notice } from "./elements.js";
 
 /**
  * @template T
- * @extends {Component<LoadProps<T>, { loaded?: { data: T }, error?: unknown }>}
+ * @extends {Component<LoadProps<T>, { loaded?: { data: T, time: number }, error?: unknown }>}
  */
 class Load extends Component {
   /** Counts requests, so that the answer to an outdated one is dropped. */
@@ -47,15 +50,20 @@ class Load extends Component {
   async refresh() {
     const generation = ++this.generation;
     clearTimeout(this.timer);
+    if (this.props.every) {
+      this.timer = setTimeout(
+        () => this.setState({ error: new ApiError(0, "", UNREACHABLE) }), OVERDUE_MS);
+    }
     let next;
     try {
-      next = { loaded: { data: await this.props.fetch() }, error: undefined };
+      next = { loaded: { data: await this.props.fetch(), time: Date.now() }, error: undefined };
     } catch (error) {
       // Live views keep their last data during an outage.
       const outage = error instanceof ApiError && (error.status === 0 || error.status >= 500);
       next = { error, loaded: outage && this.props.every ? this.state.loaded : undefined };
     }
     if (generation !== this.generation) return;
+    clearTimeout(this.timer);
     const focused = document.activeElement;
     this.setState(next, () => {
       if (focused && !focused.isConnected) focusHeading(); // its row has been deleted
@@ -73,13 +81,22 @@ class Load extends Component {
     const { loaded, error } = this.state;
     if (loaded) {
       return h("div.load",
-        error ? notice("warn", `This view is out of date. ${messageOf(error)}`) : null,
-        h("div.load", { key: "data" }, this.props.view(loaded.data)));
+        error ? outdated(loaded.time, error) : null,
+        h("div.load", { key: "data", class: error && "stale" },
+          this.props.view(loaded.data, Boolean(error))));
     }
     if (this.props.quiet) return h("div.load");
     return h("div.load", error ? failure(error, () => this.refresh()) : skeleton());
   }
 }
+
+/**
+ * @param {number} time
+ * @param {unknown} error
+ */
+const outdated = (time, error) => h("div.outdated", { key: "outdated" }, notice("bad",
+  h("strong", `This view is out of date: it shows the state of ${clock(time)}.`),
+  h("p", messageOf(error))));
 
 const skeleton = () => h("div.skeleton", { key: "loading", role: "status" },
   h("span.offscreen", "Loading"), h("i"), h("i"), h("i"));
@@ -100,7 +117,7 @@ function failure(error, retry) {
  * Fetches data and shows it. It is fetched again whenever the user has changed something.
  * @template T
  * @param {() => Promise<T>} fetch
- * @param {(data: T) => Child} view
+ * @param {LoadProps<T>["view"]} view
  * @param {{ every?: number, watch?: string, quiet?: boolean }} [options]
  */
 export const load = (fetch, view, options) => component(Load, { fetch, view, ...options });

@@ -47,15 +47,19 @@ const spaceOf = (drive) => (drive.total_bytes === undefined ? muted("–") : h("
   h("span", `${bytes(drive.free_bytes ?? 0)} free`, muted(` of ${bytes(drive.total_bytes)}`)),
   meter(diskShare(drive), `Used share of ${drive.path}`)));
 
+/** @param {Drive[]} drives */
+export const drivesTable = (drives) => table("Drives", drives, ({ id, path }) => id + path, [
+  ["Path", ({ path, problem }) => [h("span.mono.name", path), problem && h("p.error", problem)],
+    "main"],
+  ["Id", ({ id, system }) => (system ? "System drive" : h("span.mono", id || "–")), "minor"],
+  ["State", stateOf],
+  ["Space", spaceOf, "number"],
+]);
+
 /** @param {DriveList} list */
 const drivesCard = ({ node, drives }) => card(
-  { title: `Drives of node ${node}`, about: "The console of each node shows its own drives." },
-  table("Drives", drives, ({ id, path }) => id + path, [
-    ["Path", ({ path }) => h("span.mono.name", path), "main"],
-    ["Id", ({ id, system }) => (system ? "System drive" : h("span.mono", id || "–")), "minor"],
-    ["State", stateOf],
-    ["Space", spaceOf, "number"],
-  ]));
+  { title: `Drives of node ${node}`, about: "Those of other nodes are on their pages." },
+  drivesTable(drives));
 
 /** @returns {Promise<[Coding & CodingDetails, DriveList | undefined]>} */
 const fetchCapacity = () => Promise.all([get("/v1/coding"), unless(get("/v1/drives"), 409)]);

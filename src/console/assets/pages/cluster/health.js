@@ -2,6 +2,7 @@
 
 import { h } from "../../lib/dom.js";
 import { bytes, capitalize, duration, list, plural } from "../../lib/format.js";
+import { badge, row } from "../../ui/elements.js";
 import { icon } from "../../ui/icons.js";
 
 /** @import { Cluster, ClusterNode, Drive, Shard } from "../../api/types.js" */
@@ -9,7 +10,7 @@ import { icon } from "../../ui/icons.js";
 /** @import { Tone } from "../../ui/elements.js" */
 
 /** @type {Record<string, Tone>} */
-const TONES = { critical: "bad", warning: "warn", notice: "info" };
+export const TONES = { critical: "bad", warning: "warn", notice: "info" };
 
 /** @param {ClusterNode | Drive} disk its used share, or 0 if that is unknown */
 export const diskShare = ({ free_bytes: free = 0, total_bytes: total }) =>
@@ -25,6 +26,18 @@ export const liveVoters = (cluster, { voters }) =>
 /** @param {ClusterNode} node */
 export const isEmpty = ({ replicas, slots }) => replicas === 0 && !slots;
 
+/**
+ * @param {ClusterNode} node
+ * @param {boolean} stale
+ */
+export const nodeState = (node, stale) => row(
+  stale ? badge("Unknown") : badge(node.up ? "Up" : "Down", node.up ? "good" : "bad"),
+  node.state !== "active" && badge(
+    node.state === "draining" && isEmpty(node) ? "Drained" : capitalize(node.state), "warn"));
+
+/** @param {number[]} nodes */
+export const nodeNames = (nodes) => `${nodes.length === 1 ? "Node" : "Nodes"} ${list(nodes)}`;
+
 /** @param {Shard[]} shards only their leaders report their sizes */
 export const sizesKnown = (shards) => shards.every(({ leader }) => leader);
 
@@ -37,13 +50,13 @@ export function movesLeft({ moves_left: moves, bytes_left: left, seconds_left: s
 /**
  * @param {string} text with commands in backticks
  */
-const sentence = (text) => `${capitalize(text)}.`.split("`")
+export const sentence = (text) => `${capitalize(text)}.`.split("`")
   .map((part, index) => (index % 2 === 1 ? h("code", part) : part));
 
 /** @param {HealthCondition} condition */
-function conditionBanner({ id, severity, nodes, cause, effect, next, not_ready: notReady }) {
+export function conditionBanner({ id, severity, nodes, cause, effect, next, not_ready: notReady }) {
   const tone = TONES[severity] ?? "warn";
-  const who = `${nodes.length === 1 ? "Node" : "Nodes"} ${list(nodes)}`;
+  const who = nodeNames(nodes);
   return h("div.health", { key: `${id} ${who} ${cause}`, class: tone }, icon(tone), h("div",
     h("strong", sentence(cause)),
     h("p", `${who}${notReady ? ", not ready" : ""}. Clients notice: ${effect}.`),

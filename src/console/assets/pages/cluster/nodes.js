@@ -7,14 +7,13 @@ import { bytes, capitalize, count, duration, plural } from "../../lib/format.js"
 import { href } from "../../lib/router.js";
 import { copyField } from "../../ui/copy.js";
 import { confirmDialog, formDialog, resultDialog } from "../../ui/dialog.js";
-import {
-  badge, button, link, meter, muted, notice, page, row, stack,
-} from "../../ui/elements.js";
+import { button, link, meter, muted, notice, page, row, stack } from "../../ui/elements.js";
 import { select } from "../../ui/form.js";
 import { load } from "../../ui/load.js";
 import { table } from "../../ui/table.js";
 import { act } from "../../ui/toast.js";
-import { diskShare, isEmpty, movesLeft, sizesKnown } from "./health.js";
+import { diskShare, isEmpty, movesLeft, nodeState, sizesKnown } from "./health.js";
+import { nodePage } from "./node.js";
 import { CLUSTER_POLL_MS, fetchCluster } from "./overview.js";
 import { nodeLabel } from "./shard-map.js";
 
@@ -68,24 +67,21 @@ function nodeActions(node) {
 }
 
 /** @param {ClusterNode} node */
-const stateOf = (node) => row(
-  node.up ? badge("Up", "good") : badge("Down", "bad"),
-  node.state !== "active" && badge(
-    node.state === "draining" && isEmpty(node) ? "Drained" : capitalize(node.state), "warn"));
-
-/** @param {ClusterNode} node */
 const diskOf = (node) => (node.total_bytes === undefined ? muted("–") : h("div.amount",
   h("span", `${bytes(node.free_bytes ?? 0)} free`, muted(` of ${bytes(node.total_bytes)}`)),
   meter(diskShare(node), `Used share of the disk of node ${node.id}`)));
 
-/** @param {Cluster} cluster */
-const nodesView = (cluster) => stack(
+/**
+ * @param {Cluster} cluster
+ * @param {boolean} stale
+ */
+const nodesView = (cluster, stale) => stack(
   cluster.warnings.map((warning) => notice("warn", `${capitalize(warning)}.`)),
   cluster.moves_left > 0
     && notice("info", `${movesLeft(cluster)}. `, link("Show the moves", href(["shards"]))),
   h("section.card", table("Nodes", cluster.nodes, ({ id }) => id, [
-    ["Node", ({ id }) => h("strong", nodeLabel(id))],
-    ["State", stateOf],
+    ["Node", ({ id }) => h("a.item", { href: href(["nodes", id]) }, nodeLabel(id))],
+    ["State", (node) => nodeState(node, stale)],
     ["Zone", ({ zone }) => zone || muted("–"), "minor"],
     ["Peer address", ({ peer }) => h("span.mono", peer), "minor"],
     ["Replicas", ({ replicas }) => count(replicas), "number minor"],
@@ -97,8 +93,11 @@ const nodesView = (cluster) => stack(
     ["Actions", nodeActions, "actions"],
   ])));
 
-export const nodesPage = () => page({
+const nodesPage = () => page({
   title: "Nodes",
   about: "Nodes join and leave while clients continue.",
   actions: may("ManageCluster") && button("Add node", addNode, { icon: "plus", kind: "primary" }),
 }, load(fetchCluster, nodesView, { every: CLUSTER_POLL_MS }));
+
+/** @param {import("../../lib/router.js").Route} route */
+export const nodesSection = ({ path: [id] }) => (id === undefined ? nodesPage() : nodePage(id));

@@ -7,7 +7,8 @@ import { href } from "../../lib/router.js";
 import { lineChart } from "../../ui/chart.js";
 import { card, empty, link, page, stack } from "../../ui/elements.js";
 import { load } from "../../ui/load.js";
-import { healthBanners, sizesKnown } from "./health.js";
+import { eventsPage, recentEventsCard } from "./events.js";
+import { healthBanners, nodeNames, sizesKnown } from "./health.js";
 import { shardMap } from "./shard-map.js";
 
 /** @import { Cluster, Health, History } from "../../api/types.js" */
@@ -36,13 +37,29 @@ const CHARTS = [{
 }, {
   title: "Latency",
   format: milliseconds,
-  series: [{ label: "Mean", field: "mean_latency_ms", color: "color-3" }],
+  series: [
+    { label: "Mean", field: "mean_latency_ms", color: "color-3" },
+    { label: "p99", field: "p99_latency_ms", color: "color-4" },
+  ],
 }];
 
-const charts = () => load(() => get("/v1/history"), (/** @type {History} */ history) => (
-  history.samples.length === 0
-    ? card({}, empty("pulse", "No measurements yet", "The charts begin within half a minute."))
-    : h("div.charts", CHARTS.map((chart) => lineChart(chart, history)))), { every: 10000 });
+/** @param {History} history */
+function chartsView(history) {
+  if (history.samples.length === 0) {
+    return card({},
+      empty("pulse", "No measurements yet", "The charts begin within half a minute."));
+  }
+  const uncounted = history.nodes.filter((node) => !history.p99_nodes?.includes(node));
+  const measured = CHARTS.map((chart) =>
+    ({ ...chart, series: chart.series.filter(({ field }) => field in history.samples[0]) }));
+  return [
+    h("div.charts", { key: "charts" }, measured.map((chart) => lineChart(chart, history))),
+    uncounted.length > 0 && h("p.muted", { key: "uncounted" },
+      `${nodeNames(uncounted)}: not counted in p99, which earlier releases do not measure.`),
+  ];
+}
+
+const charts = () => load(() => get("/v1/history"), chartsView, { every: 10000 });
 
 /** @param {Cluster} cluster */
 function totals({ nodes, shards, copies, coding }) {
@@ -69,10 +86,15 @@ function totals({ nodes, shards, copies, coding }) {
 /** @returns {Promise<[Health, Cluster | undefined]>} */
 const fetchState = () => Promise.all([get("/v1/health"), unless(fetchCluster(), 500, 501, 503)]);
 
-export const overviewPage = () => page({ title: "Overview" },
-  load(fetchState, ([health, cluster]) => stack(
-    healthBanners(health),
-    cluster && totals(cluster),
+const overviewPage = () => page({ title: "Overview" },
+  load(fetchState, ([health, cluster], stale) => stack(
+    !stale && healthBanners(health),
+    !stale && cluster && totals(cluster),
     charts(),
     cluster && card({ title: "Shard leaders", actions: link("Shards and moves", href(["shards"])) },
-      shardMap(cluster, "leader"))), { every: CLUSTER_POLL_MS }));
+      shardMap(cluster, "leader")),
+    recentEventsCard((events) => events.slice(0, 5))), { every: CLUSTER_POLL_MS }));
+
+/** @param {import("../../lib/router.js").Route} route */
+export const overviewSection = ({ path: [part] }) =>
+  (part === "events" ? eventsPage() : overviewPage());

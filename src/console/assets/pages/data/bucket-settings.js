@@ -1,27 +1,31 @@
 // The settings of a bucket.
 
-import { request, unless } from "../../api/http.js";
+import { unless } from "../../api/http.js";
+import { getRights } from "../../api/rights.js";
 import { getVersioning, keyOf, s3, s3Url, setVersioning } from "../../api/s3.js";
 import { h } from "../../lib/dom.js";
-import { date, indented } from "../../lib/format.js";
+import { date } from "../../lib/format.js";
 import { href, navigate } from "../../lib/router.js";
 import { findAll, textOf } from "../../lib/xml.js";
-import { confirmDialog, formDialog } from "../../ui/dialog.js";
-import {
-  badge, body, button, card, codeBlock, columns, muted, row, stack,
-} from "../../ui/elements.js";
-import { textArea } from "../../ui/form.js";
+import { confirmDialog } from "../../ui/dialog.js";
+import { badge, body, button, card, columns, muted, row, stack } from "../../ui/elements.js";
 import { load } from "../../ui/load.js";
 import { PAGE_SIZE, table } from "../../ui/table.js";
 import { act } from "../../ui/toast.js";
-import { savePolicy } from "../people/policy-text.js";
 import { quotaCard } from "../people/quota.js";
-import { lifecycleCard } from "./lifecycle.js";
+import { corsCard } from "../settings/cors.js";
+import { encryptionCard } from "../settings/encryption.js";
+import { lifecycleCard } from "../settings/lifecycle.js";
+import { notificationsCard } from "../settings/notifications.js";
+import { policyCard, publicReadingCard } from "../settings/policy.js";
 import { bucketLockCard } from "./locks.js";
 import { tagsCard } from "./tags.js";
 
-/** @param {string} bucket */
-function versioningCard(bucket) {
+/**
+ * @param {string} bucket
+ * @param {boolean} editable
+ */
+function versioningCard(bucket, editable) {
   return card({ title: "Versioning", about: "Keeps overwritten and deleted objects." },
     load(() => getVersioning(bucket), (status) => {
       const on = status === "Enabled";
@@ -29,49 +33,16 @@ function versioningCard(bucket) {
         on ? "Versioning suspended." : "Versioning turned on.");
       return body(h("div.spread",
         on ? badge("On", "good") : badge(status || "Off"),
-        button(on ? "Suspend" : "Turn on", toggle, { kind: "small", about: "versioning" })));
+        editable
+          && button(on ? "Suspend" : "Turn on", toggle, { kind: "small", about: "versioning" })));
     }));
 }
 
-/** @param {string} bucket */
-function policyCard(bucket) {
-  const url = () => s3Url({ bucket }, { policy: "" });
-  const example = JSON.stringify({
-    Version: "2012-10-17",
-    Statement: [{
-      Effect: "Allow",
-      Principal: { AWS: "arn:aws:iam:::user/NAME" },
-      Action: ["s3:GetObject"],
-      Resource: [`arn:aws:s3:::${bucket}/*`],
-    }],
-  }, null, 2);
-  /** @param {string} value */
-  const edit = (value) => formDialog({
-    title: "Bucket policy",
-    wide: true,
-    fields: textArea("Policy", "text", { value, required: true, rows: 18 }),
-    action: "Save",
-    done: "Policy saved.",
-    run: ({ text }) => savePolicy(url(), text),
-  });
-  const remove = () => confirmDialog({
-    title: "Delete policy",
-    text: "What the policy allows or denies will no longer apply.",
-    done: "Policy deleted.",
-    run: () => request("DELETE", url()),
-  });
-  const fetch = async () => (await unless(request("GET", url()), 404))?.text().then(indented);
-  return card({ title: "Policy", about: "Shares the bucket with other users, or the public." },
-    load(fetch, (text) => body(text === undefined
-      ? h("div.spread", muted("No policy."),
-        button("Add policy", () => edit(example), { kind: "small" }))
-      : [codeBlock(text, "Policy"), row(
-        button("Edit policy", () => edit(text), { kind: "small" }),
-        button("Delete policy", remove, { kind: "small" }))])));
-}
-
-/** @param {string} bucket */
-function uploadsCard(bucket) {
+/**
+ * @param {string} bucket
+ * @param {boolean} editable
+ */
+function uploadsCard(bucket, editable) {
   const fetch = async () => {
     const query = { uploads: "", "max-uploads": PAGE_SIZE, "encoding-type": "url" };
     return findAll(await s3("GET", s3Url({ bucket }, query)), "Upload").map((upload) => ({
@@ -93,7 +64,7 @@ function uploadsCard(bucket) {
       table("Unfinished uploads", uploads, ({ uploadId }) => uploadId, [
         ["Key", ({ key }) => h("span.name", key), "main"],
         ["Started", ({ started }) => date(started), "minor"],
-        ["Actions", (upload) => row(button("Discard", () => discard(upload),
+        ["Actions", (upload) => editable && row(button("Discard", () => discard(upload),
           { kind: "small", about: upload.key })), "actions"],
       ]),
       uploads.length === PAGE_SIZE && body(muted(`Only the first ${PAGE_SIZE} are shown.`)),
@@ -110,11 +81,26 @@ export function bucketSettings(bucket) {
   });
   // Without this, a missing bucket would look like one with nothing set.
   const check = () => unless(s3("GET", s3Url({ bucket }, { location: "" })), 403);
-  return load(check, () => stack(
-    columns(versioningCard(bucket), bucketLockCard(bucket)),
-    columns(quotaCard("bucket", bucket), tagsCard({ bucket })),
-    lifecycleCard(bucket),
-    policyCard(bucket),
-    uploadsCard(bucket),
-    row(button("Delete bucket", remove, { icon: "trash", kind: "danger" }))));
+  const fetch = () => Promise.all([getRights({ bucket }), check()]);
+  return load(fetch, ([rights]) => {
+    const { may, mayBelow, webhooks } = rights;
+    return stack(
+      columns(
+        may("GetBucketPolicy") && publicReadingCard(bucket, rights),
+        may("GetEncryptionConfiguration")
+          && encryptionCard(bucket, may("PutEncryptionConfiguration")),
+        may("GetBucketVersioning") && versioningCard(bucket, may("PutBucketVersioning")),
+        may("GetBucketObjectLockConfiguration")
+          && bucketLockCard(bucket, may("PutBucketObjectLockConfiguration")),
+        quotaCard("bucket", bucket),
+        may("GetBucketTagging") && tagsCard({ bucket }, may("PutBucketTagging"))),
+      may("GetLifecycleConfiguration") && lifecycleCard(bucket, may("PutLifecycleConfiguration")),
+      may("GetBucketCORS") && corsCard(bucket, may("PutBucketCORS")),
+      may("GetBucketNotification")
+        && notificationsCard(bucket, may("PutBucketNotification"), webhooks),
+      may("GetBucketPolicy") && policyCard(bucket, rights),
+      may("ListBucketMultipartUploads") && uploadsCard(bucket, mayBelow("AbortMultipartUpload")),
+      may("DeleteBucket")
+        && row(button("Delete bucket", remove, { icon: "trash", kind: "danger" })));
+  });
 }

@@ -1,5 +1,7 @@
 // The list of buckets, and the routes below it.
 
+import { ApiError, unless } from "../../api/http.js";
+import { getGeneralRights } from "../../api/rights.js";
 import { listBuckets, s3, s3Url, setVersioning } from "../../api/s3.js";
 import { count, date } from "../../lib/format.js";
 import { href, navigate } from "../../lib/router.js";
@@ -30,8 +32,13 @@ function createBucket() {
     action: "Create",
     done: "Bucket created.",
     async run({ name, versioning, lock }) {
-      await s3("PUT", s3Url({ bucket: name }), undefined,
-        lock ? { "x-amz-bucket-object-lock-enabled": "true" } : {});
+      // Without the condition, S3 accepts the name of one's own bucket, and resets its ACL.
+      await s3("PUT", s3Url({ bucket: name }), undefined, {
+        "If-None-Match": "*", "x-amz-bucket-object-lock-enabled": String(Boolean(lock)),
+      }).catch((error) => {
+        const taken = error instanceof ApiError && error.code.startsWith("BucketAlready");
+        throw taken ? new Error("A bucket of this name exists already. Choose another.") : error;
+      });
       if (versioning && !lock) await setVersioning(name, "Enabled");
       return () => navigate(folderHref(name, ""));
     },
@@ -39,18 +46,20 @@ function createBucket() {
 }
 
 async function fetchBuckets() {
-  const [buckets, usage, open] = await Promise.all(
-    [listBuckets(), usageByName("bucket"), fetchPublicBuckets()]);
-  return buckets.map((bucket) =>
-    ({ ...bucket, use: usage.get(bucket.name), isPublic: open?.has(bucket.name) }));
+  const [listed = [], rights, usage, open] = await Promise.all(
+    [unless(listBuckets(), 403), getGeneralRights(), usageByName("bucket"), fetchPublicBuckets()]);
+  const created = new Map(listed.map((bucket) => [bucket.name, bucket.created]));
+  return [...new Set([...created.keys(), ...rights.buckets])].sort().map((name) =>
+    ({ name, created: created.get(name), use: usage.get(name), isPublic: open?.has(name) }));
 }
 
 const bucketsPage = () => page({
   title: "Buckets",
   about: "Objects of any size, served by the S3 API.",
-  actions: button("Create bucket", createBucket, { icon: "plus", kind: "primary" }),
+  actions: load(getGeneralRights, ({ actions }) => actions.includes("s3:CreateBucket")
+    && button("Create bucket", createBucket, { icon: "plus", kind: "primary" }), { quiet: true }),
 }, card({}, load(fetchBuckets, (buckets) => (buckets.length === 0
-  ? empty("bucket", "No buckets yet", "Create a bucket, then drop files into it.")
+  ? empty("bucket", "No buckets yet", "Buckets that you create or may list appear here.")
   : namedTable("Buckets", buckets, [
     ["Name", ({ name, isPublic }) =>
       row(itemLink("bucket", name, folderHref(name, "")), publicBadge(isPublic)), "main"],

@@ -113,8 +113,11 @@ function editDefault(bucket, current) {
   });
 }
 
-/** @param {string} bucket */
-export function bucketLockCard(bucket) {
+/**
+ * @param {string} bucket
+ * @param {boolean} editable
+ */
+export function bucketLockCard(bucket, editable) {
   return card({ title: "Object lock", about: "Protects versions from deletion." },
     load(() => getSetting({ bucket }, "object-lock"), (lock) => {
       const mode = textOf(lock, "Mode").toLowerCase();
@@ -123,7 +126,7 @@ export function bucketLockCard(bucket) {
       return body(h("div.spread",
         row(lock ? badge("On", "good") : badge("Off"),
           lock && (mode ? `Retains for ${period} (${mode})` : "No default retention")),
-        button(lock ? "Edit default" : "Allow locks", () => editDefault(bucket, lock),
+        editable && button(lock ? "Edit default" : "Allow locks", () => editDefault(bucket, lock),
           { kind: "small" })));
     }));
 }

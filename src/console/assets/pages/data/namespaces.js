@@ -1,6 +1,7 @@
 // The list of namespaces, and the routes below it.
 
 import { get, path, request } from "../../api/http.js";
+import { getGeneralRights, getRights } from "../../api/rights.js";
 import { bytes, count, date } from "../../lib/format.js";
 import { href, navigate } from "../../lib/router.js";
 import { confirmDialog, formDialog } from "../../ui/dialog.js";
@@ -19,7 +20,7 @@ import { createValue, valuesCard } from "./values.js";
 /** @import { Namespace } from "../../api/types.js" */
 
 /** @param {(name: string) => void} [afterwards] */
-export function createNamespace(afterwards) {
+function createNamespace(afterwards) {
   formDialog({
     title: "Create namespace",
     fields: [
@@ -40,6 +41,11 @@ export function createNamespace(afterwards) {
   });
 }
 
+/** @param {(name: string) => void} [afterwards] */
+export const createNamespaceButton = (afterwards) => load(getGeneralRights, ({ actions }) =>
+  actions.includes("kv:CreateNamespace") && button("Create namespace",
+    () => createNamespace(afterwards), { icon: "plus", kind: "primary" }), { quiet: true });
+
 /** @param {string | undefined} after */
 async function fetchNamespaces(after) {
   /** @type {{ namespaces: Namespace[], truncated: boolean }} */
@@ -50,9 +56,7 @@ async function fetchNamespaces(after) {
 const namespacesPage = () => page({
   title: "Namespaces",
   about: "Small values with linearizable reads, conditions and transactions.",
-  actions: button("Create namespace",
-    () => createNamespace((name) => navigate(href(["namespaces", name]))),
-    { icon: "plus", kind: "primary" }),
+  actions: createNamespaceButton((name) => navigate(href(["namespaces", name]))),
 }, card({}, paged(fetchNamespaces, ({ namespaces }) => (namespaces.length === 0
   ? empty("braces", "No namespaces yet", "A namespace holds settings, state and locks.")
   : table("Namespaces", namespaces, ({ name }) => name, [
@@ -72,7 +76,9 @@ function settings(name) {
     run: () => request("DELETE", path`/v1/kv/${name}`)
       .then(() => () => navigate(href(["namespaces"]))),
   });
-  return load(() => get(path`/v1/kv/${name}`), (/** @type {Namespace} */ namespace) => stack(
+  /** @type {() => Promise<[Namespace, import("../../api/rights.js").Rights]>} */
+  const fetch = () => Promise.all([get(path`/v1/kv/${name}`), getRights({ namespace: name })]);
+  return load(fetch, ([namespace, { may }]) => stack(
     columns(
       card({ title: "Details" }, body(facts([
         ["Owner", namespace.owner],
@@ -80,7 +86,8 @@ function settings(name) {
         ["Partitions", namespace.partitions],
       ]))),
       quotaCard("namespace", name)),
-    row(button("Delete namespace", remove, { icon: "trash", kind: "danger" }))));
+    may("DeleteNamespace")
+      && row(button("Delete namespace", remove, { icon: "trash", kind: "danger" }))));
 }
 
 /** @param {import("../../lib/router.js").Route} route */
@@ -100,6 +107,8 @@ export function namespacesSection({ path: [name, part] }) {
   }
   if (part === "access") return page(head, tabs(links, "Access"), reachView({ namespace: name }));
   if (part === "settings") return page(head, tabs(links, "Settings"), settings(name));
-  const actions = button("Add value", () => createValue(name), { icon: "plus", kind: "primary" });
+  const actions = load(() => getRights({ namespace: name }), ({ mayBelow }) => mayBelow("PutValue")
+    && button("Add value", () => createValue(name), { icon: "plus", kind: "primary" }),
+  { quiet: true });
   return page({ ...head, actions }, tabs(links, "Values"), valuesCard(name));
 }

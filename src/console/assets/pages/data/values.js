@@ -1,6 +1,7 @@
 // The values of a namespace: list, view, edit and delete.
 
 import { encodeKey, get, path, request } from "../../api/http.js";
+import { getRights } from "../../api/rights.js";
 import { h } from "../../lib/dom.js";
 import { bytes, date, messageOf } from "../../lib/format.js";
 import { confirmDialog, formDialog, resultDialog } from "../../ui/dialog.js";
@@ -79,7 +80,8 @@ const hexDump = (data) => [...new Uint8Array(data.slice(0, DUMPED_BYTES))]
  */
 async function openValue(namespace, key) {
   const url = valueUrl(namespace, key);
-  const response = await request("GET", url);
+  const [response, { may }] = await Promise.all(
+    [request("GET", url), getRights({ namespace, key })]);
   const { headers } = response;
   const data = await response.arrayBuffer();
   const text = decodeText(data);
@@ -88,6 +90,10 @@ async function openValue(namespace, key) {
       h("p", `This value of ${bytes(data.byteLength)} is not text. It begins with these bytes:`),
       codeBlock(hexDump(data), "Bytes"),
       row(h("a.button", { href: url, download: key }, icon("download"), "Download")));
+    return;
+  }
+  if (!may("PutValue")) {
+    resultDialog(key, codeBlock(text, "Value"));
     return;
   }
   const expires = headers.get("x-drumlin-expires");
@@ -107,8 +113,9 @@ async function openValue(namespace, key) {
 /**
  * @param {string} namespace
  * @param {ListedValue[]} keys
+ * @param {boolean} deletable
  */
-function valueTable(namespace, keys) {
+function valueTable(namespace, keys, deletable) {
   /** @param {string} key */
   const open = (key) => openValue(namespace, key).catch((error) => toast("bad", messageOf(error)));
   /** @param {string} key */
@@ -126,8 +133,8 @@ function valueTable(namespace, keys) {
       : h("span.mono.clipped", value.slice(0, 100))), "minor"],
     ["Size", ({ size }) => bytes(size), "number"],
     ["Modified", ({ modified }) => muted(date(modified)), "minor"],
-    ["Actions", ({ key }) => row(iconButton("trash", `Delete ${key}`, () => remove(key))),
-      "actions"],
+    ["Actions", ({ key }) => deletable
+      && row(iconButton("trash", `Delete ${key}`, () => remove(key))), "actions"],
   ]);
 }
 
@@ -140,12 +147,13 @@ export function valuesCard(namespace) {
       const { keys, truncated, next } = await get(path`/v1/kv/${namespace}`, {
         prefix: prefix || undefined, after, limit: PAGE_SIZE, values: true,
       });
-      return { keys, next: truncated ? next : undefined };
+      const { mayBelow } = await getRights({ namespace, prefix });
+      return { keys, deletable: mayBelow("DeleteValue"), next: truncated ? next : undefined };
     };
     return card({},
       h("div.toolbar", searchBox("Key starts with", (text) => update({ prefix: text }))),
-      paged(fetch, ({ keys }) => {
-        if (keys.length > 0) return valueTable(namespace, keys);
+      paged(fetch, ({ keys, deletable }) => {
+        if (keys.length > 0) return valueTable(namespace, keys, deletable);
         return prefix
           ? empty("search", "No key starts with this")
           : empty("key", "No values yet", "A value has up to 1 MiB.");

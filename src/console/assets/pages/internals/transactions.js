@@ -4,12 +4,12 @@ import { get, post } from "../../api/http.js";
 import { may } from "../../api/session.js";
 import { h } from "../../lib/dom.js";
 import { capitalize, count, list } from "../../lib/format.js";
-import { badge, body, button, card, empty, muted, notice, page } from "../../ui/elements.js";
+import { badge, body, card, empty, muted, notice, page } from "../../ui/elements.js";
 import { checkbox, field, form, select, textArea } from "../../ui/form.js";
 import { load } from "../../ui/load.js";
 import { withState } from "../../ui/state.js";
 import { PAGE_SIZE, table } from "../../ui/table.js";
-import { createNamespace } from "../data/namespaces.js";
+import { createNamespaceButton } from "../data/namespaces.js";
 import { timeline } from "./timeline.js";
 
 /** @import { Namespace, OpenTransaction, Outcome, Wait } from "../../api/types.js" */
@@ -89,7 +89,7 @@ export const transactionsPage = () => page({
 load(() => get("/v1/kv", { limit: 1000 }), ({ namespaces }) => (namespaces.length > 0
   ? experiment(namespaces)
   : card({}, empty("braces", "A transaction needs a namespace", "Create one to experiment in.",
-    button("Create namespace", createNamespace, { icon: "plus", kind: "primary" }))))),
+    createNamespaceButton())))),
 may("ViewStatus") && card({
   title: "Open transactions", about: "In the whole cluster.", actions: badge("Live", "good"),
 }, load(() => get("/v1/transactions"), openTransactions, { every: 1000 })));

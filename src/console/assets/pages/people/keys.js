@@ -10,11 +10,12 @@ import { confirmDialog, formDialog, resultDialog } from "../../ui/dialog.js";
 import {
   badge, body, button, card, codeBlock, facts, iconButton, muted, notice, page, row,
 } from "../../ui/elements.js";
-import { field, textArea } from "../../ui/form.js";
+import { field } from "../../ui/form.js";
 import { load } from "../../ui/load.js";
 import { table } from "../../ui/table.js";
 import { act } from "../../ui/toast.js";
-import { policyBlock, reportWarnings, warningNotice } from "./policy-text.js";
+import { withPolicyLine } from "./policy-errors.js";
+import { policyArea, policyBlock, reportWarnings, warningNotice } from "./policy-text.js";
 
 /** @import { AccessKey } from "../../api/types.js" */
 /** @import { Values } from "../../ui/form.js" */
@@ -39,7 +40,7 @@ const keyFields = ({ name, description, expires, policy }) => [
     placeholder: "Never",
     hint: "A duration such as 90d, or a date such as 2030-01-31.",
   }),
-  textArea("Policy", "policy", {
+  policyArea("policy", {
     value: policy,
     rows: 7,
     placeholder: "None",
@@ -67,7 +68,7 @@ const createKey = (url) => formDialog({
   action: "Create",
   async run(values) {
     const json = changes(values, valuesOf());
-    const response = await request("POST", url, { json });
+    const response = await withPolicyLine(request("POST", url, { json }));
     const key = await response.json();
     const warning = response.headers.get("x-drumlin-warning");
     return () => resultDialog("New access key",
@@ -91,7 +92,8 @@ const editKey = (key) => formDialog({
   async run(values) {
     const json = changes(values, valuesOf(key));
     if (Object.keys(json).length === 0) return;
-    reportWarnings(await request("POST", path`/v1/keys/${key.access_key}/update`, { json }));
+    const url = path`/v1/keys/${key.access_key}/update`;
+    reportWarnings(await withPolicyLine(request("POST", url, { json })));
   },
 });
 

@@ -9,11 +9,10 @@ import { formDialog } from "../../ui/dialog.js";
 import {
   body, button, card, codeBlock, empty, facts, itemLink, muted, page, row, stack,
 } from "../../ui/elements.js";
-import { textArea } from "../../ui/form.js";
 import { load } from "../../ui/load.js";
 import { namedTable } from "../../ui/table.js";
 import { deleteButton, fetchPolicies, nameField, nameLinks, qualified } from "./directory.js";
-import { savePolicy, warningBadge, warningNotice } from "./policy-text.js";
+import { policyArea, savePolicy, warningBadge, warningNotice } from "./policy-text.js";
 
 const EXAMPLE = JSON.stringify({
   Version: "2012-10-17",
@@ -25,8 +24,8 @@ const EXAMPLE = JSON.stringify({
 }, null, 2);
 
 /** @param {string} value */
-const policyField = (value) => textArea("Policy", "text", {
-  value, required: true, rows: 18, hint: "AWS's IAM policy language, without Principal.",
+const policyField = (value) => policyArea("text", {
+  value, required: true, hint: "AWS's IAM policy language, without Principal.",
 });
 
 function createPolicy() {

@@ -4,7 +4,17 @@ import { request } from "../../api/http.js";
 import { h } from "../../lib/dom.js";
 import { capitalize, indented } from "../../lib/format.js";
 import { badge, body, card, codeBlock, notice } from "../../ui/elements.js";
+import { textArea } from "../../ui/form.js";
 import { toast } from "../../ui/toast.js";
+import { withPolicyLine } from "./policy-errors.js";
+
+/**
+ * The field in which withPolicyLine() selects a line.
+ * @param {string} name
+ * @param {import("../../ui/form.js").FieldOptions} options
+ */
+export const policyArea = (name, options) =>
+  textArea("Policy", name, { rows: 18, class: "policy", ...options });
 
 /** @param {string[] | undefined} warnings */
 export const warningBadge = (warnings) =>
@@ -41,7 +51,8 @@ export function reportWarnings(response) {
  * @param {string} url
  * @param {string} text
  */
-export const savePolicy = (url, text) => request("PUT", url, { body: text }).then(reportWarnings);
+export const savePolicy = (url, text) =>
+  withPolicyLine(request("PUT", url, { body: text })).then(reportWarnings);
 
 /** @param {import("../../api/types.js").InlinePolicy[]} policies of a user, group or role */
 export const inlinePoliciesCard = (policies) => policies.length > 0 && card({
