@@ -81,6 +81,8 @@ struct FakeNode {
   static Result<std::string> answer(const ChangeCoding& request) {
     return request.scheme + (request.now ? " now" : "");
   }
+  static Result<std::string> answer(const GetEvents& /*request*/) { return std::string("{}"); }
+  static Result<std::string> answer(const GetNode& /*request*/) { return std::string("{}"); }
   static Result<std::string> answer(const GetHistory& /*request*/) { return std::string("{}"); }
   static Result<std::string> answer(const GetShardLog& request) {
     return std::to_string(request.shard) + " " + std::to_string(request.limit);

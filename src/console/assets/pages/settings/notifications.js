@@ -51,7 +51,7 @@ function fields(webhooks, values) {
     h("div.halves",
       select("Webhook", "arn", arns.map((arn) => [arn, webhookOf(arn)])),
       field("Name", "id", { value: values.id, required: true })),
-    fieldGroup("Send when an object is", h("div.halves", [...events].map((event) =>
+    fieldGroup("Events of objects", h("div.halves", [...events].map((event) =>
       checkbox(EVENTS[event] ?? event, event, undefined, event in values)))),
     h("div.halves",
       field("Prefix", "prefix", { value: values.prefix, placeholder: "Any" }),
