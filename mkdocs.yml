@@ -39,6 +39,7 @@ nav:
       - SETUP.md
       - OPERATING.md
       - HEALTH.md
+      - TRACING.md
       - SCALING.md
       - SECRETS.md
       - CAPACITY.md

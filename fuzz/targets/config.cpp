@@ -1,5 +1,7 @@
 // The configuration file: any text is taken or refused with its name in the message, and what was
 // taken can be shown and read again.
+#include <fmt/format.h>
+
 #include <string>
 
 #include "base/check.h"
@@ -9,6 +11,7 @@
 #include "base/text/uri.h"
 #include "fuzz/targets/targets.h"
 #include "server/config/config_file.h"
+#include "tracing/trace.h"
 
 namespace drumlin::fuzz {
 
@@ -42,6 +45,14 @@ void duration_text(std::string_view input) {
   DRUMLIN_CHECK(bare ? ms == bare : ms == parse_duration_ms(input, 1000));
   DRUMLIN_CHECK(parse_duration_ms(input, 0) == (bare ? std::nullopt : ms));
   if (ms) DRUMLIN_CHECK(parse_duration_ms(format_duration_ms(*ms), 0) == ms);
+}
+
+// An accepted header has exactly the ids that were read from it.
+void traceparent(std::string_view input) {
+  const auto parent = tracing::parse_traceparent(input);
+  if (!parent) return;
+  DRUMLIN_CHECK(input.substr(2).starts_with(fmt::format(
+      "-{:016x}{:016x}-{:016x}-", parent->trace_high, parent->trace_low, parent->span)));
 }
 
 // The order of summands does not matter, and a sum is a number in its final form.

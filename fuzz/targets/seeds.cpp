@@ -611,6 +611,7 @@ void sessions(Seeds& seeds) {
   seeds.add("cookies", "twice", "s=a\ns=b");
   seeds.add("duration_text", "units", "7d2h1m1.5s20ms");
   seeds.add("decimal_text", "fraction", "-12.50e3|+0.125");
+  seeds.add("traceparent", "sampled", "00-0123456789abcdef00000000000000ff-00000000000000a1-01");
   seeds.add("duration_text", "bare", "900000");
   seeds.add("audit_lines", "escapes", "\x07\x03key\x05\"\\\n\xff\x01,\"seq\":1");
   std::string lines;

@@ -34,6 +34,7 @@ std::span<const Named> all_targets() {
       {"salvage", salvage},
       {"config_file", config_file},
       {"duration_text", duration_text},
+      {"traceparent", traceparent},
       {"decimal_text", decimal_text},
       {"admin_api", admin_api},
       {"operations_json", operations_json},

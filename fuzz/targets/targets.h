@@ -46,6 +46,7 @@ void superblock_content(std::string_view input);
 void salvage(std::string_view input);
 void config_file(std::string_view input);
 void duration_text(std::string_view input);
+void traceparent(std::string_view input);
 void decimal_text(std::string_view input);
 void admin_api(std::string_view input);
 void operations_json(std::string_view input);

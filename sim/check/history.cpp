@@ -184,6 +184,8 @@ bool History::note_effect(uint32_t shard, LogIndex index, const RaftChecker::App
     if constexpr (requires { payload.operations; }) {
       for (const shard::Operation& op : payload.operations)
         transacted_.insert(name_of(op.bucket, op.key));
+    } else if constexpr (requires { payload.onto; }) {  // AppendWorkload judges these objects
+      transacted_.insert(name_of(payload.bucket, payload.key));
     }
   });
   check_condition(shard, index, *command, *reply);

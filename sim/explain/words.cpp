@@ -90,6 +90,7 @@ constexpr std::array<std::string_view, shard::Payload::kCount> kNames = {
     "record uses of keys",
     "record sign-in",
     "rename",
+    "append",
 };
 static_assert(!kNames.back().empty(), "every kind of command needs a name");
 

@@ -232,7 +232,7 @@ struct PlanNumber {
   std::string_view name;
   uint32_t Plan::*field;
 };
-constexpr std::array<PlanNumber, 71> kPlanNumbers = {
+constexpr std::array<PlanNumber, 72> kPlanNumbers = {
     {{"nodes", &Plan::nodes},
      {"shards", &Plan::shards},
      {"buckets", &Plan::buckets},
@@ -271,6 +271,7 @@ constexpr std::array<PlanNumber, 71> kPlanNumbers = {
      {"serial_steps", &Plan::serial_steps},
      {"reactions", &Plan::reactions},
      {"key_steps", &Plan::key_steps},
+     {"appenders", &Plan::appenders},
      {"listed_milliseconds", &Plan::listed_milliseconds},
      {"encrypted", &Plan::encrypted},
      {"tight", &Plan::tight},
@@ -426,7 +427,7 @@ Result<Plan> Plan::decode(std::string_view text) {
 }
 
 Status Scenario::set(std::string_view key, std::string_view value) {
-  const std::array<std::pair<std::string_view, uint32_t*>, 42> numbers = {
+  const std::array<std::pair<std::string_view, uint32_t*>, 43> numbers = {
       {{"nodes_min", &nodes_min},
        {"nodes_max", &nodes_max},
        {"shards_min", &shards_min},
@@ -467,6 +468,7 @@ Status Scenario::set(std::string_view key, std::string_view value) {
        {"serial_steps", &serial_steps},
        {"reactions", &reactions},
        {"key_steps", &key_steps},
+       {"appenders", &appenders},
        {"buggify", &buggify},
        {"names", &names}}};
   const auto bad = [&](std::string_view why) {

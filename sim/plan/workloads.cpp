@@ -76,6 +76,7 @@ Workloads draw_workloads(uint64_t seed, Theme theme, const Scenario& scenario) {
   out.reactions = scenario.reactions != 0;
   out.serial = scenario.serial_steps != 0 || out.reactions;
   out.keys = scenario.key_steps != 0;
+  out.appends = scenario.appenders != 0;
   out.many_shards = rng.stream("many shards").chance(1, 6);
   out.bank = theme == Theme::kTransactions;
   // These themes are about what the S3 clients write.
@@ -96,6 +97,7 @@ Workloads draw_workloads(uint64_t seed, Theme theme, const Scenario& scenario) {
     out.versions = out.configuration = out.ledger = out.model = out.tenants = out.serial = false;
   out.reactions = out.serial && rng.stream("reactions").chance(1, 4);
   out.keys = scenario.buckets_per_user == 0 && rng.stream("keys").chance(1, 4);
+  out.appends = scenario.buckets_per_user == 0 && rng.stream("appends").chance(1, 4);
   return out;
 }
 
@@ -148,6 +150,8 @@ void add_workloads(Rng rng, const Workloads& workloads, const Scenario& scenario
   }
   if (workloads.keys)
     plan.key_steps = scenario.key_steps != 0 ? scenario.key_steps : draw_log(rng, 8, 16);
+  if (workloads.appends)
+    plan.appenders = scenario.appenders != 0 ? scenario.appenders : draw_log(rng, 2, 4);
 }
 
 void draw_holds(Rng rng, const Workloads& workloads, const Scenario& scenario, Plan& plan) {

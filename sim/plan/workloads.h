@@ -21,11 +21,12 @@ struct Workloads {
   bool serial = false;         // Plan::serial_steps
   bool reactions = false;      // Plan::reactions; only with `serial`
   bool keys = false;           // Plan::key_steps
+  bool appends = false;        // Plan::appenders
   bool many_shards = false;    // enough for a namespace of 16 partitions
 
   bool any() const { return bank || need_buckets(); }
   bool need_buckets() const {
-    return versions || configuration || ledger || model || tenants || serial || keys;
+    return versions || configuration || ledger || model || tenants || serial || keys || appends;
   }
 };
 

@@ -30,6 +30,7 @@
 #include "sim/run/schedules.h"
 #include "sim/workload/admin/iam_workload.h"
 #include "sim/workload/admin/views_workload.h"
+#include "sim/workload/append/append_workload.h"
 #include "sim/workload/bank.h"
 #include "sim/workload/bucket_config.h"
 #include "sim/workload/change_feed.h"
@@ -492,11 +493,12 @@ class OneRun {
   OwnKeysWorkload own_keys_{*world_, plan_, cluster_};
   RoundWorkload rounds_{*world_, plan_, cluster_};
   AuditWorkload audit_{*world_, plan_, cluster_};
+  AppendWorkload appends_{*world_, plan_, cluster_};
   // The order is that of their fibers, so changing it changes the trace of every seed.
   const std::vector<Workload*> workloads_ = {
       &s3_,          &bank_,   &versioning_, &bucket_config_, &expiry_,  &user_policy_,
       &change_feed_, &ledger_, &model_,      &operator_,      &tenants_, &serial_,
-      &iam_,         &views_,  &own_keys_,   &rounds_,        &audit_};
+      &iam_,         &views_,  &own_keys_,   &rounds_,        &audit_,   &appends_};
   Cluster::Nodes present_ = 0;   // in the end phase: the core, or all
   bool survives_alone_ = false;  // the run ends with run_survivor_drill()
   Instant next_look_{};

@@ -184,7 +184,7 @@ S3Answer S3Client::put(const Endpoint& node, const std::string& target, std::str
   head.headers = {{"Host", node.to_string()}};
   if (!part) {
     head.headers.append("Content-Type", "application/x-drumlin");
-    head.headers.append("x-amz-meta-id", id);
+    if (!id.empty()) head.headers.append("x-amz-meta-id", id);
   }
   for (const http::Header& header : more)
     head.headers.append(header.name, header.value);

@@ -10,6 +10,7 @@
 #include "audit/policy_recorder.h"
 #include "auth/access.h"
 #include "auth/authorization.h"
+#include "runtime/spans.h"
 
 namespace drumlin::api {
 namespace {
@@ -102,6 +103,13 @@ void Handler::handle(http::Exchange& exchange) {
   // The S3 handler sends an id of its own.
   if (note.wanted && !match.route->is(Route::kS3))
     exchange.add_header("x-amz-request-id", request_id);
+  if (is_recorded(services_.runtime) && kind_of(request) == http::RequestKind::kOrdinary &&
+      !match.route->is(Route::kPublic | Route::kS3)) {
+    // Named by the route, because collectors group traces by their names.
+    describe_request(services_.runtime,
+                     {fmt::format("{} {}", request.method, cut(match.route->paths, ' ').first),
+                      {{"url.path", std::string(cut(request.target, '?').first)}}});
+  }
   if (!serve(exchange, match, note) && note.wanted)
     record(exchange, *match.route, note, request_id);
 }

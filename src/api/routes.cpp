@@ -168,6 +168,7 @@ constexpr Route kRoutes[] = {
     {"GET HEAD", "/v1/shards/{number}/loss", {"admin:RepairData"}, get_loss, "", kStrict},
     {"GET HEAD", "/v1/shards/{number}/log", kMayGetStatus, get_shard_log, "limit", kStrict},
     {"GET HEAD", "/v1/history", kMayGetStatus, relay<GetHistory>, "", kStrict},
+    {"GET HEAD", "/v1/slow-requests", kMayChangeCluster, relay<GetSlowRequests>, "", kStrict},
     {"GET", "/v1/audit/verify", {"admin:VerifyAudit"}, verify_audit_log, "", kStrict},
     {"GET HEAD", "/v1/cluster", kMayGetStatus, relay<GetCluster>},
     {"GET HEAD", "/v1/cluster/events", kMayGetStatus, relay<GetEvents>, "", kStrict},

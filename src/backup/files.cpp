@@ -59,6 +59,24 @@ Status write_checksummed(Medium& medium, const std::string& name, const std::str
 
 }  // namespace
 
+bool is_extended(const Version& shorter, const Version& longer) {
+  const auto same = [](const shard::ObjectPart& a, const shard::ObjectPart& b) {
+    return a.body == b.body && a.size == b.size;
+  };
+  const std::vector<shard::ObjectPart>& parts = shorter.parts;
+  return !parts.empty() && parts.size() < longer.parts.size() && shorter.object.size > 0 &&
+         shorter.key == longer.key &&
+         shorter.object.attributes.seal == longer.object.attributes.seal &&
+         std::equal(parts.begin(), parts.end(), longer.parts.begin(), same);
+}
+
+size_t chunk_count(const Version& version) {
+  size_t out = 0;
+  for (const shard::ObjectPart& part : version.parts)
+    out += chunk_sizes(part, !version.object.attributes.seal.empty()).size();
+  return out;
+}
+
 std::string pack_file(PackId pack) {
   return FileName{FileName::Kind::kPack, pack.second, pack.first}.text();
 }

@@ -150,6 +150,10 @@ std::string display_name(std::string_view bucket);
 std::string describe_lost(std::string_view bucket, const Version& version);
 // The size of each stored chunk of a part.
 std::vector<uint64_t> chunk_sizes(const shard::ObjectPart& part, bool sealed);
+// Whether `longer` is `shorter` with appended parts.
+bool is_extended(const Version& shorter, const Version& longer);
+// The number of extents that a version with parts has.
+size_t chunk_count(const Version& version);
 
 std::string pack_file(PackId pack);
 PackId pack_id_of(const FileName& pack);

@@ -1,5 +1,7 @@
 #include "backup/partition_writer.h"
 #include <fmt/format.h>
+#include <algorithm>
+#include <span>
 #include "base/hash/digest.h"
 
 namespace drumlin::backup {
@@ -20,14 +22,17 @@ Status PartitionWriter::add(SavedVersion saved) {
   const uint64_t size = saved.version.object.size;
   if (large || small_.size() == kRestoredAtOnce || bytes_ + size > kRestoredBytes)
     DRUMLIN_TRY(flush());
+  const Version former = std::exchange(last_large_, large ? saved.version : Version());
   if (!large) {
     bytes_ += size;
     small_.push_back(std::move(saved));
     return {};
   }
-  Status written = write_large(saved);
+  // This fails in a cluster of an earlier release, or if a client has written the key meanwhile.
+  if (is_extended(former, saved.version) && write_large(saved, &former).ok()) return {};
+  Status written = write_large(saved, nullptr);
   for (int attempt = 1; attempt < kDraftAttempts && written.is(Code::kAborted); ++attempt)
-    written = write_large(saved);
+    written = write_large(saved, nullptr);
   return written;
 }
 
@@ -48,11 +53,18 @@ Status PartitionWriter::flush() {
   return node_.ask(std::move(request)).status();
 }
 
-Status PartitionWriter::write_large(const SavedVersion& saved) {
+Status PartitionWriter::write_large(const SavedVersion& saved, const Version* extended) {
   WriteVersions::Item item{saved.version, {}};
   const bool sealed = !saved.version.object.attributes.seal.empty();
+  item.version.parts.clear();
+  std::span<const shard::ObjectPart> parts = saved.version.parts;
   size_t extent = 0;
-  for (const shard::ObjectPart& part : std::exchange(item.version.parts, {})) {
+  if (extended != nullptr) {
+    item.extends = shard::rank_of(extended->object);
+    parts = parts.subspan(extended->parts.size());
+    extent = std::min(chunk_count(*extended), saved.bytes.size());
+  }
+  for (const shard::ObjectPart& part : parts) {
     DRUMLIN_ASSIGN(shard::LargeBody body, write_part(saved, part, extent));
     item.large.push_back({part.number, part.checksums, std::move(body), sealed ? part.nonce() : 0});
   }

@@ -18,7 +18,8 @@ class PartitionWriter {
   Status flush();
 
  private:
-  Status write_large(const SavedVersion& saved);
+  // `extended`: null, or the present object, whose parts are not written again.
+  Status write_large(const SavedVersion& saved, const Version* extended);
   Result<shard::LargeBody> write_part(const SavedVersion& saved, const shard::ObjectPart& part,
                                       size_t& extent);
 
@@ -27,6 +28,7 @@ class PartitionWriter {
   const Partition to_;
   std::vector<SavedVersion> small_;
   uint64_t bytes_ = 0;
+  Version last_large_;  // empty if another version came after it
 };
 
 }  // namespace drumlin::backup

@@ -44,9 +44,13 @@ struct Version {
   uint64_t serial = 0;     // shard::Event::serial
   std::string batch = {};  // changes that were made together have the same one
   std::string lost = {};   // kObject: why the cluster could not give its bytes; empty: it could
+  // Of an append: `parts` has only the new one, which follows those of the key's version with this
+  // body. Replay joins them.
+  std::optional<shard::BodyId> extends = {};
   void fields(auto& a) {
     a(what, key, object, body, parts, time, serial, batch);
     a.required(128, "lost bodies", lost);
+    a.required(129, "appended parts", extends);
   }
 };
 
@@ -120,9 +124,13 @@ struct ReadLog {
   shard::FeedCursor after;
   uint64_t until = 0;       // Cut::applied
   bool takes_lost = false;  // as in Scan
+  // The backup has all bodies that entries after this one have made, so Version::extends may name
+  // them. Nothing: every change comes with all its parts.
+  std::optional<uint64_t> has_bodies_after = {};
   void fields(auto& a) {
     a(partition, backup, id, after, until);
     a.added(1, takes_lost);
+    a.added(2, has_bodies_after);
   }
 };
 
@@ -214,7 +222,11 @@ struct WriteVersions {
   struct Item {
     Version version;                       // kObject or kMarker
     std::vector<shard::LargePiece> large;  // instead of its parts
-    void fields(auto& a) { a(version, large); }
+    std::optional<uint64_t> extends = {};  // as in shard::Operation
+    void fields(auto& a) {
+      a(version, large);
+      a.required(128, "appended parts", extends);
+    }
   };
   Partition partition;
   std::vector<Item> items;  // those of a key oldest first

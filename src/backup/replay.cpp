@@ -1,9 +1,34 @@
 #include "backup/replay.h"
 #include <algorithm>
+#include <iterator>
+#include <utility>
 
 namespace drumlin::backup {
 
+void Replay::add_earlier_parts(SavedVersion& append) {
+  Version& version = append.version;
+  const std::optional<shard::BodyId> body = std::exchange(version.extends, std::nullopt);
+  const auto first = versions_.lower_bound({version.key, 0});
+  for (auto at = versions_.upper_bound({version.key, UINT64_MAX}); at != first;) {
+    SavedVersion& former = (--at)->second;
+    if (former.version.object.body != body || !former.version.lost.empty()) continue;
+    // A copy for each append would take quadratic time.
+    const bool replaced = former.version.object.id == version.object.id;
+    SavedVersion all = replaced ? std::move(former) : SavedVersion(former);
+    std::vector<shard::ObjectPart>& parts = all.version.parts;
+    if (parts.size() == 1 && parts.front().number == 0) parts.front().number = 1;
+    std::ranges::move(version.parts, std::back_inserter(parts));
+    std::ranges::copy(append.bytes, std::back_inserter(all.bytes));
+    version.parts = std::move(parts);
+    append.bytes = std::move(all.bytes);
+    return;
+  }
+  version.lost = "the backup lacks the version to which it was appended";
+  append.bytes.clear();
+}
+
 void Replay::apply(SavedVersion change) {
+  if (change.version.extends) add_earlier_parts(change);
   const std::pair name{change.version.key, change.version.object.id};
   if (change.version.what == Version::What::kRemoved) {
     versions_.erase(name);

@@ -11,6 +11,7 @@
 namespace drumlin::backup {
 
 // Each change describes one version completely, so it does not matter whether the scan had seen it.
+// An append does not, but is saved as such only if the version that it extends has come before.
 class Replay {
  public:
   void apply(SavedVersion change);
@@ -18,6 +19,8 @@ class Replay {
   std::vector<SavedVersion> take() &&;
 
  private:
+  void add_earlier_parts(SavedVersion& append);
+
   std::map<std::pair<std::string, uint64_t>, SavedVersion> versions_;  // by key and id
 };
 

@@ -1,6 +1,7 @@
 #include "backup/save.h"
 #include <fmt/format.h>
 #include <algorithm>
+#include <iterator>
 #include <map>
 #include <optional>
 #include <span>
@@ -192,10 +193,11 @@ class Saver {
   }
 
   Status scan(const Partition& from, SavedBucket& bucket) {
+    SavedVersion newer;
     for (Scan request{from, {}, 0, /*takes_lost=*/true};;) {
       DRUMLIN_ASSIGN(Scanned page, node_.ask(request));
       if (page.last_key.empty()) return {};
-      DRUMLIN_TRY(store(from, std::move(page.versions), bucket.partitions[from.number]));
+      DRUMLIN_TRY(store(from, std::move(page.versions), bucket.partitions[from.number], &newer));
       request.after_key = page.last_key;
       request.after_rank = page.last_rank;
     }
@@ -203,10 +205,17 @@ class Saver {
 
   Status copy_log(const Partition& from, SavedBucket& bucket) {
     SavedPartition& partition = bucket.partitions[from.number];
+    // An earlier cut has all that existed at the cursor. A scan may have missed what has changed.
+    const uint64_t has_bodies_after = bucket.full ? partition.cursor.index : 0;
     for (;;) {
-      DRUMLIN_ASSIGN(Logged page,
-                     node_.ask(ReadLog{from, name_, bucket.id, partition.cursor,
-                                       cut_.applied[shard_of(from)], /*takes_lost=*/true}));
+      ReadLog request{from,
+                      name_,
+                      bucket.id,
+                      partition.cursor,
+                      cut_.applied[shard_of(from)],
+                      /*takes_lost=*/true};
+      if (partition.lost.empty()) request.has_bodies_after = has_bodies_after;
+      DRUMLIN_ASSIGN(Logged page, node_.ask(request));
       if (page.changes.empty()) return {};
       DRUMLIN_TRY(store(from, std::move(page.changes), partition));
       partition.cursor = page.through;
@@ -292,14 +301,33 @@ class Saver {
     return {};
   }
 
-  Status store(const Partition& from, std::vector<Version> versions, SavedPartition& to) {
+  Status store_version(const Partition& from, SavedVersion& saved, SavedPartition& to) {
+    const Version& version = saved.version;
+    DRUMLIN_ASSIGN(auto lost, store_body(from, saved));
+    // A lost version is tried again later, which needs all its parts.
+    const auto of_key = [&](const LostVersion& each) { return each.version.key == version.key; };
+    if (version.extends && (lost || std::ranges::any_of(to.lost, of_key)))
+      return {Code::kCorrupt, "the cluster has lost a part of " + describe(version)};
+    if (lost) DRUMLIN_TRY(rescue(from, saved));
+    if (version.lost.empty()) lost.reset();
+    track_lost(from, version, std::move(lost), to.lost);
+    return {};
+  }
+
+  // `newer`: for a scan, which lists the newest version first. It keeps the last one with several
+  // parts, whose extents the versions before an append share.
+  Status store(const Partition& from, std::vector<Version> versions, SavedPartition& to,
+               SavedVersion* newer = nullptr) {
     Page page;
     for (Version& each : versions) {
       SavedVersion& saved = page.versions.emplace_back(SavedVersion{std::move(each), {}});
-      DRUMLIN_ASSIGN(auto lost, store_body(from, saved));
-      if (lost) DRUMLIN_TRY(rescue(from, saved));
-      if (saved.version.lost.empty()) lost.reset();
-      track_lost(from, saved.version, std::move(lost), to.lost);
+      const Version& version = saved.version;
+      if (newer != nullptr && is_extended(version, newer->version)) {
+        std::copy_n(newer->bytes.begin(), chunk_count(version), std::back_inserter(saved.bytes));
+        continue;
+      }
+      DRUMLIN_TRY(store_version(from, saved, to));
+      if (newer != nullptr && version.lost.empty() && version.parts.size() > 1) *newer = saved;
     }
     manifest_.records += page.versions.size();
     DRUMLIN_ASSIGN(const Extent extent, packs_.add(page));

@@ -19,6 +19,19 @@ Result<encryption::Ring> read_ring(const LocalNode& self, const Hooks& hooks) {
   return ring;
 }
 
+Result<tracing::Settings> read_tracing(const LocalNode& self, const Hooks& hooks) {
+  const Config& config = self.config;
+  tracing::Settings out{std::nullopt, config.tracing_sample_one_in, config.tracing_slow};
+  if (config.tracing_url.empty()) return out;
+  DRUMLIN_ASSIGN(out.collector,
+                 tracing::Collector::parse(config.tracing_url, config.tracing_headers));
+  if (!out.collector->url.https) return out;
+  auto issuers = tls::trust_issuers(self.runtime, hooks.read_file, config.tracing_ca_file);
+  if (!issuers.ok()) return issuers.status().with_context("tracing.ca_file");
+  out.collector->tls = std::move(*issuers);
+  return out;
+}
+
 }  // namespace
 
 Result<std::shared_ptr<const tls::Context>> read_webhook_issuers(const LocalNode& self,
@@ -42,6 +55,7 @@ Result<ConfiguredFiles> read_configured_files(const LocalNode& self, const Hooks
     out.tls = std::make_unique<TlsIdentity>(self.runtime, self.observer, config, hooks.read_file);
     DRUMLIN_TRY(out.tls->load());
   }
+  DRUMLIN_ASSIGN(out.tracing, read_tracing(self, hooks));
   DRUMLIN_ASSIGN(auto targets, notify::parse_targets(config.webhooks));
   out.webhooks = {std::move(targets),      config.private_networks, nullptr,
                   config.webhook_attempts, config.webhook_retry,    config.region,

@@ -8,6 +8,7 @@
 #include "node/node.h"
 #include "node/tls_identity.h"
 #include "notify/webhooks.h"
+#include "tracing/tracer.h"
 
 namespace drumlin::node {
 
@@ -16,6 +17,7 @@ struct ConfiguredFiles {
   std::unique_ptr<transit::Client> key_server;  // null: none is configured
   std::unique_ptr<TlsIdentity> tls;             // null: plain HTTP
   notify::WebhookSettings webhooks;
+  tracing::Settings tracing;
 };
 
 // Both yield, and use neither the data directory nor the network. Errors name the setting.

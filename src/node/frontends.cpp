@@ -199,6 +199,7 @@ struct Frontends::Frontend {
         check_health(health_check(node, own)),
         log(node.observer.log, own.clock()),
         observer{log, node.observer.metrics, node.observer.sink},
+        recorder(own, node.tracer),
         remote(own, node.router),
         store(reactor == 0 ? static_cast<store::Store&>(node.router) : remote),
         s3(own, observer, store, common.settings, common.s3, free_bytes_check(node, own)),
@@ -220,11 +221,11 @@ struct Frontends::Frontend {
       return minio::answer_health_probe(exchange, check_health);
     if (minio::is_admin_request(exchange.head()) && !s3.names_bucket_in_host(exchange.head()))
       return minio_admin.handle(exchange);
-    s3.handle(exchange);
+    recorder.serve(exchange, [&] { s3.handle(exchange); });
   }
   void serve_api(http::Exchange& exchange) {
     proxies.apply(exchange);
-    api.handle(exchange);
+    recorder.serve(exchange, [&] { api.handle(exchange); });
   }
 
   Runtime& runtime;
@@ -232,6 +233,7 @@ struct Frontends::Frontend {
   const minio::CheckHealth check_health;
   observe::Log log;
   observe::Observer observer;
+  tracing::Recorder recorder;
   router::RemoteStore remote;
   store::Store& store;
   s3::S3Handler s3;

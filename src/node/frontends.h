@@ -24,6 +24,7 @@ class Frontends {
     audit::Log* audit;  // may be null
     std::shared_ptr<identity::RootKeys> root_keys;
     bool durable;  // the kv is not in memory
+    tracing::Tracer& tracer;
   };
   explicit Frontends(const Parts& node);
   // REQUIRES: drain() has returned, or the node's fibers were killed.

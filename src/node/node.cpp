@@ -206,6 +206,10 @@ void Node::Parts::build_views() {
   build(recent_events, hooks.version, *registry, *replicas, *monitor);
   build(details, hooks, *data, *replicas);
   build(shard_logs, *registry, *replicas);
+  tracer = std::make_unique<tracing::Tracer>(
+      runtime, observer, configured.tracing,
+      tracing::Resource{config.id.value(), std::string(hooks.version)});
+  build(slow_requests, *tracer);
 }
 
 // Passes a newer registry to the parts that depend on it.
@@ -289,6 +293,7 @@ void Node::Parts::start() {
   runtime.spawn("health", [this] { monitor->run(failed, [this] { recent_events->look(); }); });
   runtime.spawn("open roles", [this] { monitor->watch_roles(failed); });
   runtime.spawn("history", [this] { history->run(failed); });
+  runtime.spawn("traces", [this] { tracer->run(failed); });
   if (const Status opened = audit ? audit->start() : Status(); !opened.ok()) {
     fatal = opened.with_context("audit.file");
     failed.cancel();
@@ -306,9 +311,10 @@ void Node::Parts::start() {
                                         {self, *data, *replicas, *monitor, costs},
                                         {self, *data, *replicas, *completeness},
                                         {*registry, *reports, *replacement, *recovery},
-                                        {config, *webhooks, audit.get()}});
+                                        {config, *webhooks, audit.get()},
+                                        *slow_requests});
   build(fronts, hooks, listeners, configured, *router, *admin, audit.get(), rotation->root_keys(),
-        data->kv->durable());
+        data->kv->durable(), *tracer);
   fronts->start();
   observer.log.info("node", "serving",
                     {{"s3", Endpoint{config.listen, config.s3_port}.to_string()},

@@ -72,6 +72,8 @@ struct Node::Parts {
   std::unique_ptr<RecentEvents> recent_events;
   std::unique_ptr<NodeDetails> details;
   std::unique_ptr<ShardLogs> shard_logs;
+  std::unique_ptr<tracing::Tracer> tracer;
+  std::unique_ptr<SlowRequests> slow_requests;
   std::unique_ptr<notify::Webhooks> webhooks;
   std::unique_ptr<Gauges> gauges;
   std::unique_ptr<Admin> admin;

@@ -132,10 +132,13 @@ Result<std::string> Group::propose_once(Buffer command, Instant deadline, Blob& 
   count_uncommitted();
   ends_transaction(sent.view()) && !lock_waits_.has_waiters() ? loop_.wake_soon(id_)
                                                               : loop_.wake(id_);
-  auto reply = waiters_.await_applied(at, deadline);
-  if (services_.watch == nullptr || reply.is(Code::kOutcomeUnknown)) return reply;
-  reply.ok() ? services_.watch->acknowledged(id_, at.index, at.term, *reply)
-             : services_.watch->refused(id_, at.index, at.term);
+  shard::LogTimes times;
+  auto reply = waiters_.await_applied(at, deadline, times);
+  if (services_.watch != nullptr && !reply.is(Code::kOutcomeUnknown)) {
+    reply.ok() ? services_.watch->acknowledged(id_, at.index, at.term, *reply)
+               : services_.watch->refused(id_, at.index, at.term);
+  }
+  if (reply.ok()) shard::add_log_times(*reply, times);
   return reply;
 }
 
@@ -273,12 +276,14 @@ void Group::step(raft::Message message) {
   if (message.type == raft::MessageType::kHeartbeat && message.term >= core_->term())
     life_.heard_leader();
   core_->step(std::move(message));
+  waiters_.reached(core_->durable(), core_->commit());
   if (core_->has_output()) loop_.wake(id_);
 }
 
 void Group::appended(uint64_t append, LogIndex last, Term term) {
   if (stopped_) return;
   core_->log_persisted(append);
+  waiters_.reached(core_->durable(), core_->commit());
   // A snapshot may have replaced these entries since.
   const bool of_the_log = last > core_->log().start();
   if (of_the_log && services_.watch != nullptr) services_.watch->durable(id_, last, term);

@@ -1,10 +1,15 @@
 #include "replica/waiters.h"
 
+#include <algorithm>
+#include <utility>
+
 namespace drumlin::replica {
 
 struct Waiters::Proposal {
   explicit Proposal(Runtime& runtime) : done(runtime.scheduler(), runtime.clock()) {}
   WaitQueue done;
+  Instant synced = kNever;
+  Instant committed = kNever;
   bool finished = false;
   Result<std::string> reply = Status(Code::kCancelled);
 
@@ -44,7 +49,9 @@ class Registration {
 
 }  // namespace
 
-Result<std::string> Waiters::await_applied(const raft::Proposed& at, Instant deadline) {
+Result<std::string> Waiters::await_applied(const raft::Proposed& at, Instant deadline,
+                                           shard::LogTimes& times) {
+  const Instant began = runtime_.clock().now();
   Proposal proposal(runtime_);
   const Registration registration(proposals_, Key{at.index, at.term}, &proposal);
   while (!proposal.finished) {
@@ -52,7 +59,27 @@ Result<std::string> Waiters::await_applied(const raft::Proposed& at, Instant dea
       return Status(Code::kOutcomeUnknown, "the command was not applied in time");
     }
   }
+  const Instant now = runtime_.clock().now();
+  const auto since_begin = [&](Instant moment) {
+    return static_cast<uint32_t>(
+        std::min<int64_t>(to_us(std::min(moment, now) - began), UINT32_MAX));
+  };
+  times = {since_begin(proposal.synced), since_begin(proposal.committed), since_begin(now)};
   return std::move(proposal.reply);
+}
+
+void Waiters::reached(LogIndex durable, LogIndex commit) {
+  const auto mark = [this](LogIndex& known, LogIndex reached, Instant Proposal::*moment) {
+    const LogIndex first = std::exchange(known, reached) + 1;
+    if (first > reached || proposals_.empty()) return;
+    const Instant now = runtime_.clock().now();
+    for (auto it = proposals_.lower_bound({first, Term()});
+         it != proposals_.end() && it->first.index <= reached; ++it) {
+      it->second->*moment = now;
+    }
+  };
+  mark(durable_, durable, &Proposal::synced);
+  mark(commit_, commit, &Proposal::committed);
 }
 
 void Waiters::applied(const raft::Entry& entry, const std::string& reply) {

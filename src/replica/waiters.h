@@ -9,6 +9,7 @@
 #include "raft/raft.h"
 #include "replica/services.h"
 #include "replica/transport/wire.h"
+#include "shard/command.h"
 
 namespace drumlin::replica {
 
@@ -18,8 +19,11 @@ class Waiters {
   explicit Waiters(Runtime& runtime) : runtime_(runtime) {}
 
   // Returns the shard's reply to the proposed entry. Yields. kUnavailable: it will never be
-  // applied. kOutcomeUnknown: it may still be applied.
-  Result<std::string> await_applied(const raft::Proposed& at, Instant deadline);
+  // applied. kOutcomeUnknown: it may still be applied. With a reply it sets `times`.
+  Result<std::string> await_applied(const raft::Proposed& at, Instant deadline,
+                                    shard::LogTimes& times);
+  // Notes for those times how far the own log is durable, and how far it is committed.
+  void reached(LogIndex durable, LogIndex commit);
   // An entry was applied. If it has another term than the proposal at its index, the proposal can
   // never be committed.
   void applied(const raft::Entry& entry, const std::string& reply);
@@ -56,6 +60,8 @@ class Waiters {
   std::map<Key, Proposal*> proposals_;  // on the stacks of their callers
   std::map<uint64_t, Read*> reads_;     // on the stacks of their callers
   uint64_t next_read_ = 1;
+  LogIndex durable_;  // these two: as in the last reached()
+  LogIndex commit_;
 };
 
 }  // namespace drumlin::replica

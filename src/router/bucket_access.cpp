@@ -1,11 +1,37 @@
 #include "router/bucket_access.h"
 
+#include <array>
 #include <string>
+#include <utility>
 
 #include "encryption/api/bucket_default.h"
 #include "shard/placement.h"
 
 namespace drumlin::router {
+namespace {
+
+// kDone also for the refusals that are errors.
+store::Written::Outcome outcome_of(const shard::Reply& reply) {
+  using Outcome = store::Written::Outcome;
+  using shard::Detail;
+  constexpr std::array<std::pair<Detail, Outcome>, 7> kOutcomes = {{
+      {Detail::kCondition, Outcome::kConditionFailed},
+      {Detail::kRetained, Outcome::kRetained},
+      {Detail::kKeptVersion, Outcome::kKept},
+      {Detail::kNoUpload, Outcome::kNoUpload},
+      {Detail::kPartChanged, Outcome::kChanged},
+      {Detail::kWrongOffset, Outcome::kWrongOffset},
+      {Detail::kTooManyParts, Outcome::kTooManyParts},
+  }};
+  if (reply.detail == Detail::kCondition && reply.code == Code::kNotFound)
+    return Outcome::kNothingToMatch;
+  for (const auto& [detail, outcome] : kOutcomes) {
+    if (detail == reply.detail) return outcome;
+  }
+  return Outcome::kDone;
+}
+
+}  // namespace
 
 std::optional<uint64_t> version_in(const shard::BucketRecord& bucket, std::optional<uint64_t> id) {
   // In this order, or GCC compares the value of an empty optional, which valgrind reports.
@@ -102,32 +128,16 @@ Result<store::Written> BucketAccess::write_object(const shard::BucketRecord& buc
   command.author = author_in(bucket, call, command.author.means);
   DRUMLIN_ASSIGN(const shard::Reply reply,
                  shards_.write(shard_of(bucket, key), command, call.deadline, site));
-  using Outcome = store::Written::Outcome;
   store::Written written;
   written.version = reply.version;
   written.named = reply.named;
-  if (reply.detail == shard::Detail::kCondition) {
-    written.outcome =
-        reply.code == Code::kNotFound ? Outcome::kNothingToMatch : Outcome::kConditionFailed;
-    return written;
-  }
+  written.outcome = outcome_of(reply);
+  if (written.outcome != store::Written::Outcome::kDone) return written;
   if (reply.detail == shard::Detail::kNoBody) {
     return Status(Code::kUnavailable, "the body was given up before it was used");
   }
-  if (reply.detail == shard::Detail::kRetained) {
-    written.outcome = Outcome::kRetained;
-    return written;
-  }
-  if (reply.detail == shard::Detail::kKeptVersion) {
-    written.outcome = Outcome::kKept;
-    return written;
-  }
-  if (reply.detail == shard::Detail::kNoUpload || reply.detail == shard::Detail::kPartChanged) {
-    const bool gone = reply.detail == shard::Detail::kNoUpload;
-    written.outcome = gone ? Outcome::kNoUpload : Outcome::kChanged;
-    return written;
-  }
   DRUMLIN_TRY(refusal(reply.code, reply.detail, bucket.name));
+  written.etag = reply.message;
   return written;
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "runtime/fan_out.h"
+#include "runtime/spans.h"
 
 namespace drumlin::router {
 namespace {
@@ -29,6 +30,21 @@ bool is_smaller_encoded(const shard::Command& command) {
   for (const shard::Operation& op : operations)
     bodies += op.body.size();
   return bodies < operations.size() * sizeof(shard::Operation);
+}
+
+// The leader reports durations. The rest of the attempt is taken as half before them, half after.
+void add_leader_steps(ScopedSpan& span, const shard::Reply& reply, Instant began, Instant now) {
+  using std::chrono::microseconds;
+  const shard::LogTimes& times = reply.log_times;
+  const microseconds locks(reply.lock_wait_us);
+  const Duration rest = now - began - locks - microseconds(times.applied);
+  const Instant logged = began + std::max(Duration(0), rest / 2) + locks;
+  if (reply.lock_wait_us != 0) span.add_child("wait for locks", logged - locks, logged);
+  if (times == shard::LogTimes()) return;
+  span.add_child("log sync", logged, logged + microseconds(times.synced));
+  span.add_child("replication", logged, logged + microseconds(times.committed));
+  span.add_child("apply", logged + microseconds(std::max(times.synced, times.committed)),
+                 logged + microseconds(times.applied));
 }
 
 }  // namespace
@@ -128,6 +144,8 @@ HedgeDelay& ShardClient::hedge_delay_of(NodeId node, bool write) {
 template <typename T, typename Attempt>
 Result<T> ShardClient::search(uint32_t shard, Instant deadline, bool write, CallSite site,
                               Attempt&& attempt) {
+  ScopedSpan span(runtime_, "route");
+  span.set("drumlin.shard", shard);
   runtime_.may_wait(site);
   Search search(*this, shard);
   bool uncertain = false;
@@ -253,12 +271,18 @@ Result<shard::Reply> ShardClient::write_as(uint32_t shard, const shard::Session&
 Result<shard::Reply> ShardClient::send(uint32_t shard, const std::function<Buffer()>& encode,
                                        Instant deadline, CallSite site) {
   const auto attempt = [&](NodeId node, Instant limit) -> Result<shard::Reply> {
-    const auto answer = propose_at(node, shard, encode(), limit);
+    Buffer command = encode();
+    ScopedSpan span(runtime_, shard::kind_name(command.view()));
+    span.set("drumlin.node", node.value());
+    const Instant began = span.recorded() ? runtime_.clock().now() : Instant();
+    const auto answer = propose_at(node, shard, std::move(command), limit);
+    span.set_result(answer.status());
     // The answer was too large for a frame, but the write was carried out.
     if (answer.is(Code::kTooLarge)) return Status(Code::kOutcomeUnknown, answer.status().message());
     if (!answer.ok()) return answer.status();
     auto reply = shard::decode_reply(*answer);
     if (!reply.ok()) return Status(Code::kOutcomeUnknown, reply.status().message());
+    if (span.recorded()) add_leader_steps(span, *reply, began, runtime_.clock().now());
     // This attempt was refused, but an earlier one may still arrive when the session has room
     // again.
     if (reply->code == Code::kExhausted && reply->detail == shard::Detail::kSession) {
@@ -303,9 +327,14 @@ std::vector<Result<replica::QueryReply>> ShardClient::read_nearby(
 
 Result<replica::QueryReply> ShardClient::read(replica::QueryRequest request, Instant deadline,
                                               CallSite site) {
-  return search<replica::QueryReply>(
-      request.shard, deadline, /*write=*/false, site,
-      [&](NodeId node, Instant limit) { return query_at(node, request, limit); });
+  return search<replica::QueryReply>(request.shard, deadline, /*write=*/false, site,
+                                     [&](NodeId node, Instant limit) {
+                                       ScopedSpan span(runtime_, "read");
+                                       span.set("drumlin.node", node.value());
+                                       auto reply = query_at(node, request, limit);
+                                       span.set_result(reply.status());
+                                       return reply;
+                                     });
 }
 
 Result<std::string> ShardClient::propose_at(NodeId node, uint32_t shard, Buffer command,

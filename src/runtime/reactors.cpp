@@ -1,6 +1,7 @@
 #include "runtime/reactors.h"
 
 #include "base/check.h"
+#include "runtime/spans.h"
 
 namespace drumlin {
 
@@ -17,6 +18,7 @@ void run_on(Runtime& here, Runtime& there, std::string_view name,
   } call{here, there, name, body, here.scheduler().current()};
   there.post([&call] {
     call.there.spawn(call.name, [&call] {
+      span_context(*call.there.scheduler().current()) = span_context(*call.caller);
       call.body();
       call.here.post([&call] { call.here.scheduler().wake(call.caller); });
     });

@@ -16,6 +16,7 @@
 #include <exception>
 
 #include "base/check.h"
+#include "runtime/spans.h"
 #include "runtime/stack.h"
 
 #if defined(__SANITIZE_ADDRESS__)
@@ -153,6 +154,7 @@ class Fiber {
   std::string name_;
   std::function<void()> body_;
   CallSite spawned_at_;
+  SpanContext spans_;
   State state_ = State::kParked;
   bool started_ = false;  // the current body has begun
 
@@ -202,6 +204,10 @@ std::span<char> unused_stack(const Fiber& fiber) {
   return {fiber.stack_bottom(), static_cast<size_t>(std::max(below, kMargin) - kMargin)};
 }
 
+SpanContext& span_context(Fiber& fiber) {
+  return fiber.spans_;
+}
+
 Domain::~Domain() {
   DRUMLIN_CHECK(fibers_.empty(), name_, " still has fibers");
 }
@@ -234,6 +240,7 @@ void Scheduler::spawn(Domain& domain, std::string_view name, std::function<void(
   fiber->name_ = name;
   fiber->body_ = std::move(body);
   fiber->spawned_at_ = site;
+  if (current_ != nullptr && current_->domain_ == &domain) fiber->spans_ = current_->spans_;
   fiber->started_ = false;
   fiber->state_ = Fiber::State::kReady;
   domain.fibers_.push_back(fiber.get());
@@ -275,6 +282,7 @@ void Scheduler::retire(Fiber* fiber) {
   --fibers_;
   fiber->domain_ = nullptr;
   fiber->body_ = nullptr;
+  fiber->spans_ = {};
   std::unique_ptr<Fiber> owned(fiber);
   if (pool_.size() < options_.pooled_stacks) pool_.push_back(std::move(owned));
 }

@@ -7,6 +7,7 @@
 #include "s3/config/acl.h"
 #include "s3/config/encryption.h"
 #include "s3/config/website.h"
+#include "s3/object/append.h"
 #include "s3/protocol/conditions.h"
 #include "s3/protocol/extensions.h"
 #include "s3/protocol/operations.h"
@@ -56,6 +57,7 @@ constexpr std::array kNamedHeaders = {
     NamedHeader{"If-Range", HeaderSet::kIfRange},
     NamedHeader{kIfMatchSize, HeaderSet::kIfMatchSizeOrTime},
     NamedHeader{kIfMatchTime, HeaderSet::kIfMatchSizeOrTime},
+    NamedHeader{kWriteOffsetHeader, HeaderSet::kWriteOffset},
     NamedHeader{kTaggingHeader, HeaderSet::kObjectSettings},
     NamedHeader{kRedirectHeader, HeaderSet::kObjectSettings},
     NamedHeader{"x-amz-object-lock-", HeaderSet::kObjectSettings, true},

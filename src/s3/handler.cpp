@@ -10,6 +10,7 @@
 #include "base/codec.h"
 #include "base/hash/digest.h"
 #include "http/date.h"
+#include "runtime/spans.h"
 #include "s3/access/actions.h"
 #include "s3/body/checksum.h"
 #include "s3/body/posted_form.h"
@@ -642,6 +643,9 @@ void S3Handler::answer(http::Exchange& exchange, const http::RequestHead& asked,
   add_common(head.headers, trace);
   add_cors(asked, trace, head.headers);
   if (asked.method == "HEAD") head.content_length = response.content_length;
+  if (is_recorded(runtime_) && !is_endless(outcome))
+    describe_request(runtime_, summary_of(asked, trace));
+  const ScopedSpan span(runtime_, "send answer");
   const Status sent = send(exchange, std::move(head), response);
   if (!sent.ok() && trace.error.empty()) trace.error = "ClientGone";
   record(exchange, asked, trace);

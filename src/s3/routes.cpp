@@ -156,9 +156,10 @@ constexpr std::array kRoutes = {
           .method = "PUT",
           .scope = Scope::kObject,
           .action = "s3:PutObject",
-          .headers = kNewObject | kETagConditions | kRequestId,
+          .headers = kNewObject | kETagConditions | kRequestId | kWriteOffset,
           .run = put_object,
-          .about = "200 with ETag and checksum; 412"},
+          .about = "200 with ETag and checksum; 412. With `x-amz-write-offset-bytes` it "
+                   "[appends](#append)"},
     Route{.operation = Operation::kPostObject,
           .name = "PostObject",
           .method = "POST",

@@ -18,7 +18,7 @@ enum class Scope : unsigned char { kService, kBucket, kObject };
 
 // Headers that change what a request means. dispatch.cpp has their names, and decides whether an
 // operation that does not accept one rejects or ignores it.
-enum class HeaderSet : uint16_t {
+enum class HeaderSet : uint32_t {
   kIfMatch = 1 << 0,
   kIfNoneMatch = 1 << 1,
   kIfModifiedSince = 1 << 2,
@@ -35,6 +35,7 @@ enum class HeaderSet : uint16_t {
   kChecksumType = 1 << 13,
   kGovernanceBypass = 1 << 14,
   kRequestId = 1 << 15,
+  kWriteOffset = 1 << 16,
 };
 
 constexpr HeaderSet operator|(HeaderSet a, HeaderSet b) {

@@ -59,6 +59,16 @@ bool is_change(const http::RequestHead& request) {
   return request.method != "GET" && request.method != "HEAD" && request.method != "OPTIONS";
 }
 
+RequestSummary summary_of(const http::RequestHead& request, const Trace& trace) {
+  return {trace.operation == Operation::kNone
+              ? "S3"
+              : "S3 " + std::string(operation_name(trace.operation)),
+          {{"aws.request_id", trace.request_id},
+           {"user.name", trace.user},
+           {"error.type", std::string(trace.error)},
+           {"url.path", request.target.substr(0, request.target.find('?'))}}};
+}
+
 void add_to_audit_log(audit::Log& log, const http::RequestHead& request, const Trace& trace,
                       WallTime now) {
   // Some failures of authentication have the status 400.

@@ -8,6 +8,7 @@
 
 #include "audit/log.h"
 #include "http/exchange.h"
+#include "runtime/spans.h"
 #include "s3/protocol/operations.h"
 #include "s3/protocol/request.h"
 
@@ -48,6 +49,9 @@ bool is_change(const http::RequestHead& request);
 void note_headers(const http::Headers& headers, Trace& trace);
 // Notes the policies in a request to STS or IAM.
 void note_policies(const http::RequestHead& request, std::string_view form, Trace& trace);
+
+// For its spans. Without the query, which may hold a signature.
+RequestSummary summary_of(const http::RequestHead& request, const Trace& trace);
 
 // Adds the request to the log, if that wants it.
 void add_to_audit_log(audit::Log& log, const http::RequestHead& request, const Trace& trace,

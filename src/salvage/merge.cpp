@@ -78,10 +78,6 @@ shard::ObjectRecord object_in(const shard::Keys& keys, const std::string& key,
   return {};
 }
 
-LogIndex entry_that_made(const shard::BodyId& body) {
-  return body.kind == shard::BodyKind::kLarge ? shard::begun_at(body.index) : LogIndex(body.index);
-}
-
 // An object has the version of the entry that brought its body, or a higher one.
 VersionBases bases_in(std::span<const RecoveredState> all, const shard::Keys& keys,
                       const ShardLog& log) {
@@ -263,7 +259,7 @@ Result<std::optional<RecoveredState>> read_recovered_state(const OldStores::Stor
     if (row.value) {
       hash += shard::row_hash(row.key, *row.value);
       out.applied =
-          std::max(out.applied, entry_that_made(object_in(keys, row.key, *row.value).body));
+          std::max(out.applied, shard::entry_that_made(object_in(keys, row.key, *row.value).body));
     }
     out.rows.emplace(row.key.substr(kPrefixBytes),
                      RecoveredState::Row{std::move(row.value), row.certain});

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <map>
 #include <set>
 
 #include "salvage/owners.h"
@@ -12,6 +13,7 @@
 #include "shard/feed/rows.h"
 #include "shard/indexes/rows.h"
 #include "shard/large/codec.h"
+#include "shard/large/parts.h"
 #include "shard/objects/versions.h"
 #include "shard/txn/codec.h"
 
@@ -52,61 +54,97 @@ class Reconciler {
   }
 
  private:
-  // The keys of the rows that describe the owner's body. Nothing: one cannot be rebuilt.
-  Result<std::optional<std::vector<std::string>>> descriptions_of(const Owner& owner) {
-    using Keys = std::optional<std::vector<std::string>>;
-    Keys keys(std::in_place);
+  // The rows that describe one body, without those of the body that it extends.
+  struct Description {
+    std::vector<std::string> rows;
+    std::optional<shard::BodyId> previous;
+  };
+
+  // Nothing: a row cannot be rebuilt. `size`: as clients see it.
+  Result<std::optional<Description>> describe(const shard::BodyId& id, uint64_t size, bool sealed) {
+    std::optional<Description> out(std::in_place);
     std::vector<shard::ObjectPart> parts;
-    if (owner.body.kind == shard::BodyKind::kLarge) {
-      parts.push_back({0, owner.body.index, owner.size, 0, {}});
-    } else if (owner.body.kind == shard::BodyKind::kParts) {
-      keys->push_back(keys_.parts_of_object(owner.body));
-      DRUMLIN_ASSIGN(auto list, rows_.get<shard::ObjectParts>(keys->back()));
-      if (!list) return Keys();
+    if (id.kind == shard::BodyKind::kLarge) {
+      parts.push_back({0, id.index, size, 0, {}});
+    } else if (id.kind == shard::BodyKind::kParts) {
+      out->rows.push_back(keys_.parts_of_object(id));
+      DRUMLIN_ASSIGN(auto list, rows_.get<shard::ObjectParts>(out->rows.back()));
+      if (!list) return std::optional<Description>();
       parts = std::move(list->parts);
+      out->previous = list->previous;
     }
     for (const shard::ObjectPart& part : parts) {
       if (part.body == 0) continue;  // it is empty
-      keys->push_back(keys_.large_body(part.body));
+      out->rows.push_back(keys_.large_body(part.body));
       rows_.remove(keys_.draft(part.body));
-      if (rows_.has(keys->back())) continue;
-      const auto body = describe_(part.body, part.size, owner.sealed);
-      if (!body) return Keys();
-      rows_.put(keys->back(), *body);
+      if (rows_.has(out->rows.back())) continue;
+      const auto body = describe_(part.body, part.size, sealed);
+      if (!body) return std::optional<Description>();
+      rows_.put(out->rows.back(), *body);
     }
-    return keys;
+    return out;
   }
 
-  // Each body gets exactly one owner. A second one is an outdated row, or a copy that a replay
-  // made.
+  // The owner's body and those that it extends, up to the first that is `known`. Nothing: the
+  // description of one cannot be rebuilt.
+  using Chain = std::vector<std::pair<shard::BodyId, Description>>;
+  Result<std::optional<Chain>> chain_of(const Owner& owner,
+                                        const std::map<shard::BodyId, uint32_t>& known) {
+    std::optional<Chain> out(std::in_place);
+    uint64_t size = owner.size;
+    for (std::optional<shard::BodyId> id = owner.body; id && !known.contains(*id);) {
+      DRUMLIN_ASSIGN(auto description, describe(*id, size, owner.sealed));
+      if (!description) return std::optional<Chain>();
+      if (description->previous) {
+        DRUMLIN_ASSIGN(const auto list, shard::list_of(rows_.view(), keys_, *id, owner.sealed));
+        for (const shard::ObjectPart& part : list.parts)
+          size -= std::min(size, part.size);
+      }
+      id = out->emplace_back(*id, std::move(*description)).second.previous;
+    }
+    return out;
+  }
+
+  // Each body gets exactly one owner, besides the lists that extend it. A second one is an outdated
+  // row, or a copy that a replay made.
   Status reconcile_bodies() {
     DRUMLIN_ASSIGN(const std::vector<Owner> owners, owners_in(rows_));
     std::set<std::string> used;  // keys of owners and of descriptions
-    std::set<std::pair<uint64_t, uint32_t>> inline_bodies;
+    std::set<shard::BodyId> owned;
+    std::map<shard::BodyId, uint32_t> references;
     for (const Owner& owner : owners) {
-      DRUMLIN_ASSIGN(const auto descriptions, descriptions_of(owner));
+      DRUMLIN_ASSIGN(const auto chain, chain_of(owner, references));
       const bool has_bucket =
           !owner.row.starts_with(keys_.all_objects()) ||
           buckets_.contains(Reader(owner.row.substr(keys_.all_objects().size())).u64_be());
-      if (!descriptions || !has_bucket) {
+      if (!chain || !has_bucket) {
         losses_.objects.push_back(owner.name);
         rows_.remove(owner.row);
         continue;
       }
-      const bool second =
-          owner.body.kind == shard::BodyKind::kInline
-              ? !inline_bodies.emplace(owner.body.index, owner.body.ordinal).second
-              : std::ranges::any_of(*descriptions, [&](auto& key) { return used.contains(key); });
-      if (second) rows_.remove(owner.row);
+      const auto is_used = [&](const auto& link) {
+        return std::ranges::any_of(link.second.rows, [&](auto& key) { return used.contains(key); });
+      };
+      if (owned.contains(owner.body) || std::ranges::any_of(*chain, is_used))
+        rows_.remove(owner.row);
       if (!rows_.has(owner.row)) continue;
       used.insert(owner.row);
-      used.insert(descriptions->begin(), descriptions->end());
+      owned.insert(owner.body);
+      ++references[owner.body];
+      for (const auto& [id, description] : *chain) {
+        used.insert(description.rows.begin(), description.rows.end());
+        if (description.previous) ++references[*description.previous];
+      }
     }
     for (const auto& rows :
          {keys_.large_bodies(), keys_.all_parts_of_objects(), keys_.all_parts()}) {
       rows_.each_raw(rows, [&](const std::string& key, std::string_view /*value*/) {
         if (!used.contains(key)) rows_.remove(key);
       });
+    }
+    rows_.clear(keys_.all_shared());
+    for (const auto& [id, count] : references) {
+      if (count > 1) rows_.put(keys_.shared(id), shard::SharedBody{count});
     }
     return {};
   }

@@ -122,6 +122,7 @@ Status Restorer::restore_bodies(const Merged& state, const ShardLog& log, ShardR
   while (log.entries.contains(last + 1))
     ++last;
   DRUMLIN_TRY(state.exact ? replay(latest, log, last) : replay_leniently(latest, log, last, {}));
+  restored_.clear();
   std::set<std::tuple<shard::BodyKind, uint64_t, uint32_t>> done;
   for (const ShardRows* each : {&std::as_const(latest), &rows}) {
     DRUMLIN_ASSIGN(const std::vector<Owner> owners, owners_in(*each));
@@ -160,9 +161,12 @@ Result<bool> Restorer::restore_body(const ShardRows& rows, const ShardLog& log,
       whole = whole && shard::layout_of(rows.view(), rows.keys, part.body).ok();
       continue;
     }
-    if (finder_.has_own_file(shard, *body)) continue;
-    DRUMLIN_ASSIGN(const bool found, restore_chunks(shard, *body, owner.name));
-    whole = whole && found;
+    // The versions of an appended object share parts.
+    const auto [found, is_new] = restored_.try_emplace(part.body, true);
+    if (is_new && !finder_.has_own_file(shard, *body)) {
+      DRUMLIN_ASSIGN(found->second, restore_chunks(shard, *body, owner.name));
+    }
+    whole = whole && found->second;
   }
   return whole;
 }

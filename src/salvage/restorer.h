@@ -12,6 +12,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -57,6 +58,7 @@ class Restorer {
   Catalogue catalogue_;
   BodyFinder finder_;
   bodies::KvBodyStore bodies_;
+  std::map<uint64_t, bool> restored_;  // large bodies of the current shard: whether they are whole
   bool searched_ = false;
 };
 

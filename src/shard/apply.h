@@ -18,6 +18,7 @@ Result<Reply> apply(Context& c, const Delete& del);
 Result<Reply> apply(Context& c, const PutIf& put);
 Result<Reply> apply(Context& c, const DeleteIf& del);
 Result<Reply> apply(Context& c, const PutLarge& put);
+Result<Reply> apply(Context& c, const Append& append);
 Result<Reply> apply(Context& c, const CompleteUpload& complete);
 Result<Reply> apply(Context& c, const ReplaceMetadata& replace_metadata);
 Result<Reply> apply(Context& c, const SetTags& set);

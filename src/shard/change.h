@@ -39,6 +39,7 @@ struct Change {
   Aspect aspect = Aspect::kAll;
   // The delete marker that was added, or the older version that was described.
   Boxed<ObjectRecord> kept = {};
+  std::optional<BodyId> extended = {};  // `after` has the parts of this body, and one more
 };
 
 }  // namespace drumlin::shard

@@ -3,6 +3,7 @@
 #include <functional>
 #include <map>
 #include <set>
+#include <utility>
 
 #include "base/codec.h"
 #include "shard/buckets/usage.h"
@@ -46,6 +47,7 @@ class Owners {
     };
     DRUMLIN_TRY(each_row<Prepared>(view_, keys_.all_prepared(), prepared));
     DRUMLIN_TRY(uploads());
+    DRUMLIN_TRY(compare_shared());
     DRUMLIN_TRY(each_row<ObjectParts>(view_, keys_.all_parts_of_objects(),
                                       [&](Reader key, const ObjectParts&) -> Status {
                                         const std::string list(key.rest());
@@ -71,15 +73,36 @@ class Owners {
     if (body == owners_.end()) return say("somebody has what is not there: body", number);
     ++body->second;
   }
-  Status add(const BodyId& id) {
-    if (id.kind == BodyKind::kLarge) own(id.index);
-    if (id.kind != BodyKind::kParts) return {};
-    lists_.insert(keys_.parts_of_object(id).substr(keys_.all_parts_of_objects().size()));
-    DRUMLIN_ASSIGN(const auto list,
-                   read_value<ObjectParts>(view_, keys_.parts_of_object(id), "parts of an object"));
-    if (!list) say("an object without its parts:", id.index);
-    for (const ObjectPart& part : list ? list->parts : std::vector<ObjectPart>())
-      own(part.body);
+  Status add(const BodyId& body) {
+    // Only the first owner of a body counts as the owner of its parts.
+    for (std::optional<BodyId> id = body; id && id->kind != BodyKind::kInline;) {
+      if (++references_[keys_.shared(*id)] > 1) return {};
+      if (id->kind == BodyKind::kLarge) {
+        own(id->index);
+        return {};
+      }
+      const std::string row = keys_.parts_of_object(*id);
+      lists_.insert(row.substr(keys_.all_parts_of_objects().size()));
+      DRUMLIN_ASSIGN(const auto list, read_value<ObjectParts>(view_, row, "parts of an object"));
+      if (!list) say("an object without its parts:", id->index);
+      if (!list) return {};
+      for (const ObjectPart& part : list->parts)
+        own(part.body);
+      id = list->previous;
+    }
+    return {};
+  }
+  Status compare_shared() {
+    const std::string prefix = keys_.all_shared();
+    DRUMLIN_TRY(each_row<SharedBody>(view_, prefix, [&](Reader key, const SharedBody& shared) {
+      const std::string body(key.rest());
+      if (std::exchange(references_[prefix + body], 1) != shared.owners || shared.owners < 2)
+        say("the owners are miscounted of body", index_in(body));
+      return Status();
+    }));
+    for (const auto& [row, count] : references_) {
+      if (count > 1) say("several have body", index_in(row.substr(prefix.size())));
+    }
     return {};
   }
   Status uploads() {
@@ -102,6 +125,7 @@ class Owners {
   const Keys& keys_;
   std::map<uint64_t, int> owners_;            // how many each body has
   std::set<std::string, std::less<>> lists_;  // keys of the parts of objects, without their prefix
+  std::map<std::string, uint32_t> references_;  // by Keys::shared()
   std::string wrong_;
 };
 

@@ -26,7 +26,7 @@ constexpr bool is_valid(RowState s) {
   return s >= RowState::kOpen && s <= RowState::kTombstone;
 }
 constexpr bool is_valid(Detail d) {
-  return d <= Detail::kStaged;
+  return d <= Detail::kTooManyParts;
 }
 constexpr bool is_valid(ObjectLock::Mode m) {
   return m <= ObjectLock::Mode::kCompliance;

@@ -47,6 +47,11 @@ void fields(A& a, PutLarge& v) {
   a(v.large);
 }
 template <typename A>
+void fields(A& a, Append& v) {
+  fields(a, static_cast<PutLarge&>(v));
+  a(v.offset, v.onto, v.sealed_as);
+}
+template <typename A>
 void fields(A& a, CompleteUpload& v) {
   fields(a, static_cast<PutIf&>(v));
   a(v.upload, v.parts);
@@ -143,6 +148,7 @@ void fields(A& a, BeginOwnedDelete& v) {
   a(v.name, v.owner);
 }
 constexpr uint8_t kLockWaitField = 3;
+constexpr uint8_t kLogTimesField = 6;
 template <typename A>
 void fields(A& a, Reply& v) {
   a(v.code, v.detail, v.version, v.message, v.bucket);
@@ -151,6 +157,7 @@ void fields(A& a, Reply& v) {
   a.added(kLockWaitField, v.lock_wait_us);
   a.added(4, v.named, kConfiguration);
   a.added(5, v.date, kCommitTimes);
+  a.added(kLogTimesField, v.log_times);
 }
 
 namespace {
@@ -327,7 +334,8 @@ std::string_view kind_name(std::string_view encoded) {
       "ExpireObjects", "LeaseFeed", "AckFeed", "BuildIndex", "DropIndex", "ReleaseHeld",
       "RestoreUsers", "PutRegistry", "CreateTenant", "DeleteTenant", "SetQuota", "PutEntity",
       "DeleteProvider", "ExtendLease", "ResendEvent", "BeginCoding", "FinishCoding", "MoveSlot",
-      "SwitchSlot", "ForgetFragments", "UpdateKey", "RecordKeyUses", "RecordSignIn", "Rename"};
+      "SwitchSlot", "ForgetFragments", "UpdateKey", "RecordKeyUses", "RecordSignIn", "Rename",
+      "Append"};
   // clang-format on
   static_assert(!kNames.back().empty(), "a command has no name");
   DRUMLIN_CHECK_GE(encoded.size(), kFixedBytes);
@@ -398,9 +406,8 @@ std::vector<LargeBody> chunks_in(std::string_view encoded) {
   if (encoded.size() <= kFixedBytes) return {};
   const auto kind = static_cast<uint8_t>(encoded[kKindAt]);
   const bool several = kind == kKindOf<Batch> || kind == kKindOf<Prepare>;
-  if (several ? encoded[kFixedBytes] == 0 : kind != kKindOf<PutLarge> && kind != kKindOf<PutPart>) {
-    return {};
-  }
+  const bool one = kind == kKindOf<PutLarge> || kind == kKindOf<PutPart> || kind == kKindOf<Append>;
+  if (several ? encoded[kFixedBytes] == 0 : !one) return {};
   const auto command = decode_command(encoded);
   if (!command.ok()) return {};
   std::vector<LargeBody> out;
@@ -461,13 +468,29 @@ bool was_locked(std::string_view reply) {
          static_cast<Detail>(reply[2]) == Detail::kLocked;
 }
 
+namespace {
+
 // Added fields come last, in any order.
-void add_lock_wait(std::string& reply, uint64_t microseconds) {
+Writer begin_field(std::string& reply, uint8_t field, uint32_t bytes) {
   Writer out(reply);
   out.u32(0);  // the record: the reply itself
-  out.u8(kLockWaitField);
-  out.u32(sizeof(microseconds));
-  out.u64(microseconds);
+  out.u8(field);
+  out.u32(bytes);
+  return out;
+}
+
+}  // namespace
+
+void add_lock_wait(std::string& reply, uint64_t microseconds) {
+  begin_field(reply, kLockWaitField, sizeof(microseconds)).u64(microseconds);
+}
+
+void add_log_times(std::string& reply, const LogTimes& times) {
+  if (times == LogTimes()) return;  // a default is never encoded
+  Writer out = begin_field(reply, kLogTimesField, 3 * sizeof(uint32_t));
+  out.u32(times.synced);
+  out.u32(times.committed);
+  out.u32(times.applied);
 }
 
 }  // namespace drumlin::shard

@@ -94,6 +94,22 @@ struct PutLarge : PutIf {
   static constexpr Locking kLocks = Locking::kKey;
   LargeBody large;
 };
+// Adds bytes to the end of an object, or creates it. Of `Put::attributes` an existing object takes
+// checksums and lock; `etag` is that of the new bytes. The reply's message is the object's ETag.
+// kWrongOffset, kTooManyParts, kNoBody; kCondition with kNotFound: there is no object at an offset
+// above 0; kPartChanged: the object is not `onto`, or `large` is empty.
+struct Append : PutLarge {
+  static constexpr Locking kLocks = Locking::kKey;
+  static constexpr uint32_t kLevel = kAppends;
+  uint64_t offset = 0;              // the size that the object must have
+  std::optional<BodyId> onto = {};  // its body as the sender has seen it
+  uint64_t sealed_as = 0;           // as in ObjectPart
+
+  // False: `large` has all bytes of the new object, because an inline body cannot be a part.
+  bool extends() const { return offset != 0 && onto && onto->kind != BodyKind::kInline; }
+  uint64_t part_size() const { return large.clear_size(!attributes.seal.empty()); }
+  uint64_t object_size() const { return part_size() + (extends() ? offset : 0); }
+};
 // An object out of parts of an upload, which ends. They are all that is read of `Put::attributes`
 // but etag and checksums: what else an object has was said at the beginning. kNoUpload,
 // kPartChanged.
@@ -323,7 +339,7 @@ using Payload =
           TrimFeed, ExpireObjects, LeaseFeed, AckFeed, BuildIndex, DropIndex, ReleaseHeld,
           RestoreUsers, PutRegistry, CreateTenant, DeleteTenant, SetQuota, PutEntity,
           DeleteProvider, ExtendLease, ResendEvent, BeginCoding, FinishCoding, MoveSlot, SwitchSlot,
-          ForgetFragments, UpdateKey, RecordKeyUses, RecordSignIn, Rename>;
+          ForgetFragments, UpdateKey, RecordKeyUses, RecordSignIn, Rename, Append>;
 
 struct Command {
   WallTime log_time{};
@@ -342,6 +358,15 @@ const PutIf* put_if_of(const Payload& payload);
 const Delete* delete_of(const Payload& payload);
 RequestDigest request_of(const Payload& payload);
 
+// How long a command took at the leader, in microseconds from when it entered the log.
+struct LogTimes {
+  uint32_t synced = 0;     // the leader's own log had it on disk
+  uint32_t committed = 0;  // a majority had it
+  uint32_t applied = 0;
+  bool operator==(const LogTimes&) const = default;
+  void fields(auto& a) { a(synced, committed, applied); }
+};
+
 struct Reply {
   Code code = Code::kOk;
   Detail detail = Detail::kNone;
@@ -355,6 +380,7 @@ struct Reply {
   std::optional<NamedVersion> named = {};
   // Prepare, and kStaged: Prepared::date. With `prepared`: Decided::date.
   WallTime date = {};
+  LogTimes log_times = {};  // all 0 from an earlier release
 };
 Reply refused(Detail why);  // ABORTED
 
@@ -391,7 +417,8 @@ std::string encode(const Reply& reply);
 Result<Reply> decode_reply(std::string_view bytes);
 // kLocked: as if the command had never been in the log.
 bool was_locked(std::string_view encoded_reply);
-// Sets lock_wait_us, which is no part of what the replicas agree on. REQUIRES: it is 0.
+// These set fields that are no part of what the replicas agree on. REQUIRES: the field is not set.
 void add_lock_wait(std::string& encoded_reply, uint64_t microseconds);
+void add_log_times(std::string& encoded_reply, const LogTimes& times);
 
 }  // namespace drumlin::shard

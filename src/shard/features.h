@@ -20,7 +20,7 @@
 namespace drumlin::shard {
 
 // What each level adds, as shown to operators.
-inline constexpr std::array<std::string_view, 20> kFeatures = {
+inline constexpr std::array<std::string_view, 21> kFeatures = {
     "the first release",
     "feature levels",
     "object tags",
@@ -41,6 +41,7 @@ inline constexpr std::array<std::string_view, 20> kFeatures = {
     "a recoverable catalogue, and transactions dated by their commit",
     "keys with policies, and a larger table of users",
     "disabled groups",
+    "appending to objects",
 };
 inline constexpr uint32_t kObjectTags = 2;
 inline constexpr uint32_t kTransactions = 3;
@@ -76,6 +77,7 @@ inline constexpr uint32_t kGroupNames = 18;    // base/text/group_name.h
 inline constexpr uint32_t kMetadataUsage = 18;
 inline constexpr uint32_t kQuotasOfDeleted = 18;
 inline constexpr uint32_t kDisabledGroups = 19;
+inline constexpr uint32_t kAppends = 20;
 inline constexpr uint32_t kNewestLevel = kFeatures.size() - 1;
 
 // Why a node that knows levels up to `known` cannot serve a shard at `level`.

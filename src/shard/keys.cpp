@@ -91,13 +91,20 @@ std::string Keys::index_entries(uint64_t incarnation, uint64_t id) const {
   return out;
 }
 
-std::string Keys::held(uint64_t incarnation, const BodyId& body) const {
-  std::string out = numbered(0x2d, incarnation);
-  Writer writer(out);
+std::string Keys::followed_by(std::string prefix, const BodyId& body) {
+  Writer writer(prefix);
   writer.u64_be(body.index);
   writer.u8(static_cast<uint8_t>(body.kind));
   writer.u32_be(body.ordinal);
-  return out;
+  return prefix;
+}
+
+std::string Keys::held(uint64_t incarnation, const BodyId& body) const {
+  return followed_by(numbered(0x2d, incarnation), body);
+}
+
+std::string Keys::shared(const BodyId& body) const {
+  return followed_by(all_shared(), body);
 }
 
 std::string Keys::expiry(WallTime at, uint64_t incarnation, std::string_view key) const {

@@ -11,6 +11,7 @@
 //     0x09 eras         -                              that have ended (eras.h)
 //     0x0a members      -                              raft::Membership, once it has changed
 //     0x0b stripes      -                              the stripe sets (shard/coding/types.h)
+//     0x0c shared body  index u64be | kind u8 | ordinal u32be     (shard/large/types.h)
 //     0x10 record       bucket name                    catalogue shard only
 //     0x11 row          bucket name                    the partition's copy
 //     0x12 user         id u64be                       catalogue only, as the next three
@@ -83,6 +84,8 @@ class Keys {
   std::string eras() const { return with_class(0x09); }
   std::string members() const { return with_class(0x0a); }
   std::string stripes() const { return with_class(0x0b); }
+  std::string all_shared() const { return with_class(0x0c); }
+  std::string shared(const BodyId& body) const;
   std::string all_retired() const { return with_class(0x2f); }
   std::string retired(uint64_t body) const { return numbered(0x2f, body); }
   std::string retired(uint64_t body, uint64_t attempt) const;
@@ -165,6 +168,7 @@ class Keys {
   std::string with_class(uint8_t c) const;
   std::string numbered(uint8_t c, uint64_t number) const;
   std::string of(uint8_t c, const txn::TransactionId& id) const;
+  static std::string followed_by(std::string prefix, const BodyId& body);
   uint32_t shard_;
   std::string prefix_;
 };

@@ -27,7 +27,7 @@ struct BodyId {
   uint64_t index = 0;
   BodyKind kind = BodyKind::kInline;
   uint32_t ordinal = 0;  // among the bodies of this kind that the entry has made, from 0
-  bool operator==(const BodyId&) const = default;
+  auto operator<=>(const BodyId&) const = default;
 };
 
 enum class Detail : uint8_t {
@@ -58,6 +58,9 @@ enum class Detail : uint8_t {
   // With kAborted: the value of a counter is not in its record. Send it as Addition::known.
   kValueApart = 15,
   kStaged = 16,  // with kUnavailable: see Decide
+  // With kFailedPrecondition: see Append.
+  kWrongOffset = 17,
+  kTooManyParts = 18,
 };
 
 // What a command must not touch while a prepared transaction has locked it. Every command states

@@ -123,6 +123,8 @@ struct Written {
     kChanged,         // the version or part differs from what the caller read
     kKept,            // the bucket keeps the version, or encrypts differently: copy it
     kRetained,        // an object lock forbids it
+    kWrongOffset,     // these two: see Append
+    kTooManyParts,
   };
   Outcome outcome = Outcome::kDone;
   // The version of the write. If it was refused: of the existing object, else of the last delete in
@@ -131,6 +133,7 @@ struct Written {
   std::optional<shard::NamedVersion> named = {};  // if the bucket has versions
   std::string seal = {};  // of a new object that is encrypted: shard::ObjectAttributes::seal
   std::optional<lifecycle::Expiry> expiry = {};  // of the new object
+  std::string etag = {};                         // of the object after an Append
 };
 
 // kNotFound: no such bucket. kAborted: the bucket is being deleted.

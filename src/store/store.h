@@ -35,7 +35,7 @@ using Request =
           GetUsers, ChangeUsers, TakeMemory, GetTime, GetBucketItem,                           //
           Transact, RunBatch, GetObjects, FindTransaction, ListTransactions, ReadChanges,      //
           PullChanges, AckChanges, ListConsumers, FindConsumed, BackupStep, ListIndexes, Remember,
-          ExtendLeases, HandleUndelivered, FindSourceId, GetKeyUses>;
+          ExtendLeases, HandleUndelivered, FindSourceId, GetKeyUses, Append>;
 using Answer = OneOf<Done, GotObject, Written, Listing, shard::BucketRecord, BucketListing,
                      UsageListing, BegunBody, Blob, BegunUpload, PartListing, UploadListing,
                      UserTablePtr, WallTime, BucketItem, Transacted, GotObjects, FoundTransaction,

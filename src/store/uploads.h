@@ -36,7 +36,8 @@ struct BeginBody {
   encryption::EncryptionRequest encryption = {};
   // The object's seal, if other parts have begun. Then only the SSE-C key of `encryption` is used.
   std::optional<std::string> seal = {};
-  uint64_t size = 0;  // if it is known: a body that exceeds a quota is refused before it is sent
+  uint64_t size = 0;     // if it is known: a body that exceeds a quota is refused before it is sent
+  bool appends = false;  // it is for an Append
 };
 
 // Stores a chunk, numbered from 0, on a majority. Several may be in flight. After an error the
@@ -87,6 +88,21 @@ struct PutLarge {
   shard::ObjectAttributes attributes;
   Draft draft;
   WriteTerms terms;
+};
+
+// Adds a finished draft to the end of an object, or creates the object: see shard::Append.
+// kWrongOffset, kTooManyParts, kNothingToMatch; kChanged: the object is not `onto`; kKept: the
+// bucket encrypts new bytes, and the object is not encrypted. kUnsupported: not all nodes support
+// it. Without a draft it only gets the refusal, or the answer to an earlier attempt.
+struct Append {
+  using Answer = Written;
+  std::string bucket;
+  std::string key;
+  shard::ObjectAttributes attributes;
+  std::optional<Draft> draft;
+  WriteTerms terms;
+  uint64_t offset = 0;
+  std::optional<shard::BodyId> onto = {};
 };
 
 // Replaces the object's attributes if it still has that version; else kChanged. kKept.

@@ -14,7 +14,7 @@ ROUTES = {
         "POST /v1/cluster/tokens?lifetime=0", "POST /v1/cluster/nodes/99/drain", "POST /v1/cluster/nodes/99/resume",
         "DELETE /v1/cluster/nodes/99", "POST /v1/cluster/replicas", "POST /v1/cluster/moves",
         "POST /v1/cluster/balance?dry-run", "POST /v1/drives", "DELETE /v1/drives?drive=none", "POST /v1/coding",
-        "GET /v1/health/bundle"],
+        "GET /v1/health/bundle", "GET /v1/slow-requests"],
     "admin:ManageEvents": ["GET /v1/undelivered", "POST /v1/undelivered", "DELETE /v1/undelivered"],
     "admin:ManageOwnKeys": ["DELETE /v1/keys/NONE", "POST /v1/keys/NONE/enable", "POST /v1/keys/NONE/disable"],
     "admin:ManageQuotas": ["PUT /v1/quotas?user=none&bytes=1", "DELETE /v1/quotas?bucket=none"],

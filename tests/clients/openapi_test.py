@@ -403,7 +403,7 @@ class OpenApiTest(WorldTest):
         self.expect(404, "removeDrive", drive="/nowhere", force=True)
 
     def cluster(self) -> None:
-        for name in ("getCluster", "getCopies", "getHistory", "listEvents"):
+        for name in ("getCluster", "getCopies", "getHistory", "listEvents", "listSlowRequests"):
             self.expect(200, name)
         self.expect(200, "getNode", node=2)
         self.expect(404, "getNode", node=99)

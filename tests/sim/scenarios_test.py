@@ -9,7 +9,7 @@ import subprocess
 import sys
 
 # Bodies of several pieces, damaged bytes, disks of another node, followers that need snapshots, dates in the future.
-SCENARIOS = ("kv", "files", "rot", "disks", "snapshots", "clocks", "ledger", "salvage", "model", "holds", "serial",
+SCENARIOS = ("kv", "files", "rot", "disks", "snapshots", "clocks", "ledger", "appends", "salvage", "model", "holds", "serial",
              "capacity", "slots", "oracle", "uneven", "addresses", "displaced", "fill", "reactions", "keys", "drills")
 
 

@@ -44,6 +44,7 @@ FEATURES: dict[str, Callable[[Report], bool]] = {
     "consumers": _checked("consumer"),
     "webhooks": _checked("webhook"),
     "indexes": _checked("index"),
+    "appends": _checked("append"),
     "backups": _checked("backup"),
     "quotas": _checked("under_quota"),
     "verification": _checked("operator"),

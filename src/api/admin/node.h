@@ -124,6 +124,8 @@ struct GetShardLog {
   uint32_t shard = 0;
   uint32_t limit = 0;
 };
+// The latest slow requests of the cluster, with their steps. Yields.
+struct GetSlowRequests {};
 // As audit::Log::verify(), but a broken chain is an answer. Yields.
 struct VerifyAudit {};
 
@@ -131,7 +133,7 @@ using NodeRequest =
     OneOf<GetReady, GetHealth, CanStop, GetMetrics, GetStatus, AcceptLoss, Verify, GetVerified,
           GetSegments, CompactSegments, ReplaceDisks, GetCopies, GetMigrations, Undelivered,
           GetCluster, ChangeCluster, CreateToken, GetHistory, GetShardLog, VerifyAudit, GetDrives,
-          ChangeDrive, GetCoding, ChangeCoding, GetEvents, GetNode>;
+          ChangeDrive, GetCoding, ChangeCoding, GetEvents, GetNode, GetSlowRequests>;
 using AskNode = std::function<Result<std::string>(NodeRequest)>;
 
 }  // namespace drumlin::api

@@ -9,6 +9,7 @@
 #include "node/admin/node_details.h"
 #include "node/admin/recent_events.h"
 #include "node/admin/shard_log.h"
+#include "node/admin/slow_requests.h"
 #include "node/health/doctor.h"
 #include "node/health/gauges.h"
 #include "node/recovery/replacement.h"
@@ -97,6 +98,7 @@ struct Admin {
   StorageAdmin storage;
   RecoveryAdmin recovery;
   EventAdmin events;
+  const SlowRequests& slow_requests;
 };
 
 }  // namespace drumlin::node

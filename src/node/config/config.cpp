@@ -14,6 +14,7 @@
 #include "observe/log.h"
 #include "oidc/provider.h"
 #include "oidc/proxy.h"
+#include "tracing/tracer.h"
 #include "wal/wal.h"
 
 namespace drumlin::node {
@@ -334,6 +335,10 @@ Status Config::validate() {
   if (transit_url.empty() && !transit_token_file.empty()) {
     return bad("encryption.transit_token_file needs encryption.transit_url");
   }
+  if (tracing_url.empty() && !tracing_headers.empty())
+    return bad("tracing.headers needs tracing.url");
+  if (!tracing_url.empty())
+    DRUMLIN_TRY(tracing::Collector::parse(tracing_url, tracing_headers).status());
   if (lifecycle_day < 100ms) return bad("lifecycle.day_ms must be at least 100");
   DRUMLIN_TRY(validate_changes(*this));
   DRUMLIN_TRY(validate_access(*this));

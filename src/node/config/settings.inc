@@ -460,6 +460,18 @@ SETTING("notifications.attempts", uint32_t, webhook_attempts, notify::WebhookSet
 SETTING("notifications.retry_ms", Duration, webhook_retry, notify::WebhookSettings().first_retry,
     "Delay after a message first fails, 10 to 3600000. It doubles, up to 64 times this value.")
 
+SETTING("tracing.url", std::string, tracing_url, {},
+    "The collector that gets [traces](TRACING.md) by OTLP over HTTP, such as "
+    "`http://collector:4318`. Empty: none are sent.")
+SETTING("tracing.headers", std::vector<std::string>, tracing_headers, {},
+    "Headers for the collector, each as `\"Name: value\"`.", {}, kSecret)
+SETTING("tracing.ca_file", std::string, tracing_ca_file, "/etc/ssl/certs/ca-certificates.crt",
+    "PEM file with the certificate issuers for an `https` collector.")
+SETTING("tracing.sample_one_in", uint32_t, tracing_sample_one_in, 1000,
+    "Of the requests without a `traceparent`, one in this many is sent. 0: none.")
+SETTING("tracing.slow_ms", Duration, tracing_slow, 250ms,
+    "From this duration on a request is kept among the [slow requests](TRACING.md#slow-requests).")
+
 SETTING("log.level", std::string, log_level, "info",
     "`\"debug\"`, `\"info\"`, `\"warn\"` or `\"error\"`. `\"debug\"` logs every S3 request.")
 SETTING("log.lines_per_s", uint32_t, log_lines_per_s, 1000,

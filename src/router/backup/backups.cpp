@@ -1,6 +1,7 @@
 #include "router/backup/backups.h"
 #include <fmt/format.h>
 #include "backup/protocol_codec.h"
+#include "base/text/text.h"
 #include "router/ask_shard.h"
 #include "router/backup/cut.h"
 #include "runtime/fan_out.h"
@@ -19,6 +20,15 @@ Status enrol_again(std::string_view why) {
   return {Code::kAborted, std::string(why)};
 }
 
+// What a version adds to an answer. Appended objects may have thousands of tiny parts, and their
+// ETag ends with the number.
+uint64_t weight_of(uint64_t size, std::string_view etag) {
+  constexpr uint64_t kPartBytes = 64;
+  const size_t dash = etag.find('-');
+  if (dash == std::string_view::npos) return size;
+  return size + kPartBytes * parse_unsigned(etag.substr(dash + 1)).value_or(0);
+}
+
 std::string consumer_of(const std::string& backup) {
   return std::string(shard::kBackupConsumer) + backup;
 }
@@ -35,6 +45,7 @@ Result<std::optional<shard::ObjectRecord>> fetch(const BackupCall& c, const back
                                                      version.key, version.object.id, held});
   query.want_body = true;
   query.max_body = version.object.size;
+  if (version.extends) query.range.last = 1;  // the last byte, and so the last part
   auto read = c.shards.read(query, c.call.deadline);
   // If the record can be read without the body, only the body is damaged.
   if (read.is(Code::kCorrupt) && takes_lost) {
@@ -48,6 +59,8 @@ Result<std::optional<shard::ObjectRecord>> fetch(const BackupCall& c, const back
   if (answer.body_left_out && reply.parts.empty()) reply.object.reset();
   version.body = answer.body.view();
   version.parts = std::move(reply.parts);
+  if (version.extends && !version.parts.empty())
+    version.parts.erase(version.parts.begin(), version.parts.end() - 1);
   return std::move(reply.object);
 }
 
@@ -137,7 +150,7 @@ Result<backup::Scanned> serve(const BackupCall& c, const backup::Scan& request) 
   if (page.code != Code::kOk) return enrol_again("the bucket was deleted");
   size_t count = 0;
   for (uint64_t bytes = 0; count < page.items.size() && bytes < kSavedBytes; ++count)
-    bytes += page.items[count].size;
+    bytes += weight_of(page.items[count].size, page.items[count].etag);
   const auto read = [&](size_t i) -> Result<Version> {
     const shard::ListedKey& item = page.items[i];
     Version version{Version::What::kMarker,
@@ -185,7 +198,13 @@ Result<backup::Logged> serve(const BackupCall& c, const backup::ReadLog& request
   for (const auto& item : page->items) {
     if (item.index > request.until || bytes >= kSavedBytes) break;
     add_changes(c.shard_of(from), item, out.changes);
-    if (item.event.what == shard::Event::What::kWritten) bytes += item.event.size;
+    const shard::Event& event = item.event;
+    if (event.extended && request.has_bodies_after &&
+        shard::entry_that_made(*event.extended).value() > *request.has_bodies_after) {
+      out.changes.back().extends = event.extended;
+    } else if (event.what == shard::Event::What::kWritten) {
+      bytes += weight_of(event.size, event.etag);
+    }
     out.through = {item.index, item.event.serial, page->eras.base_at(item.index).value_or(0)};
   }
   const auto read = [&](size_t i) -> Status {

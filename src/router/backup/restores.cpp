@@ -130,7 +130,8 @@ Result<backup::Nothing> serve(const BackupCall& c, const backup::WriteVersions& 
          .large = item.large,
          .modified = object.modified,
          .restored = shard::RestoredVersion{shard::rank_of(object), object.id == 0,
-                                            object.source_id, object.source_date}});
+                                            object.source_id, object.source_date},
+         .extends = item.extends});
     for (const shard::LargePiece& piece : item.large) {
       if (piece.body.size > 0 && !drafts.insert(piece.body.number).second)
         return Status(Code::kInvalidArgument, "a draft is named twice");

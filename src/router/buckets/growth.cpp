@@ -50,6 +50,13 @@ struct Growth {
   std::optional<Write> operator()(const s::PutLarge& put) const {
     return object(put, put.large.clear_size(!put.attributes.seal.empty()));
   }
+  std::optional<Write> operator()(const s::Append& append) const {
+    if (append.large.size == 0) return std::nullopt;  // it cannot succeed
+    // Each version counts with its whole size, although versions share bytes.
+    if (!append.onto || bucket.versioning() != s::Versioning::kNever)
+      return object(append, append.object_size());
+    return Write{&bucket, {append.object_size() - append.offset}};
+  }
   std::optional<Write> operator()(const s::PutPart& put) const {
     return Write{&bucket, {put.body.clear_size(put.encrypted), 0, s::kRecordBytes}};
   }

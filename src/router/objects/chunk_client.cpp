@@ -4,6 +4,7 @@
 #include <optional>
 
 #include "router/objects/coded_chunks.h"
+#include "runtime/spans.h"
 #include "shard/shard.h"
 
 namespace drumlin::router {
@@ -30,6 +31,7 @@ ChunkClient::~ChunkClient() = default;
 
 Status ChunkClient::store(const std::shared_ptr<QuorumWriter::Body>& body, NodeId leader,
                           const replica::StoreChunk& chunk, Instant deadline) {
+  const ScopedSpan span(runtime_, "store chunk");
   const auto send = [this, chunk](NodeId node, Instant until) {
     if (!nodes_.connected(node, rpc::Lane::kBulk))
       return Status(Code::kUnavailable, "no connection");
@@ -41,6 +43,7 @@ Status ChunkClient::store(const std::shared_ptr<QuorumWriter::Body>& body, NodeI
 
 Status ChunkClient::finish(const std::shared_ptr<QuorumWriter::Body>& spread, NodeId leader,
                            uint32_t shard, const shard::LargeBody& body, Instant deadline) {
+  const ScopedSpan span(runtime_, "sync chunks");
   const auto send = [this, shard, body](NodeId node, Instant until) {
     if (node == nodes_.self()) return local_.finish_body(shard, body, until);
     return nodes_.call(node, replica::FinishBody{shard, body}, until);
@@ -61,6 +64,7 @@ Result<Blob> ChunkClient::read_late_copy(const std::vector<NodeId>& replicas,
 
 Result<Blob> ChunkClient::read(NodeId leader, const replica::ReadChunk& wanted, Instant deadline,
                                uint64_t whole) {
+  const ScopedSpan span(runtime_, "read chunk");
   const auto rank = [&](NodeId node) { return node == nodes_.self() ? 0 : node == leader ? 1 : 2; };
   Status why(Code::kUnavailable, "no replica gave the chunk in time");
   // A try that the deadline has cut short takes every holder for absent.

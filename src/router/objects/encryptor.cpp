@@ -102,6 +102,15 @@ bool Encryptor::matches_default(const shard::BucketRecord& bucket, std::string_v
   return has.ok() && has->kind == *usual.kind && has->name == usual.name;
 }
 
+Result<bool> Encryptor::may_extend(const shard::BucketRecord& bucket, std::string_view seal) const {
+  if (seal.empty()) return !default_for(bucket).kind;
+  DRUMLIN_ASSIGN(const encryption::Seal has, encryption::decode(seal));
+  const auto of_bucket = default_of(bucket);
+  if (has.kind == encryption::Kind::kCustomer && of_bucket && of_bucket->blocks_customer_keys)
+    return encryption::customer_keys_blocked();
+  return true;
+}
+
 Result<Encryptor::Sealing> Encryptor::begin(const shard::BucketRecord& bucket,
                                             const encryption::EncryptionRequest& requested,
                                             Instant deadline) {

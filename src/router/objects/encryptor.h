@@ -56,6 +56,9 @@ class Encryptor {
               std::string& seal, Blob& body, Instant deadline);
   // Whether an object with this seal, or without one, is encrypted as the defaults ask.
   bool matches_default(const shard::BucketRecord& bucket, std::string_view seal) const;
+  // Whether bytes may be appended to such an object: not in clear if the defaults encrypt.
+  // kPermissionDenied: the bucket blocks SSE-C.
+  Result<bool> may_extend(const shard::BucketRecord& bucket, std::string_view seal) const;
   // Unwraps the data key.
   Result<std::string> open(const encryption::Seal& seal, std::string_view customer_key,
                            Instant deadline);

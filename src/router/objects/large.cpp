@@ -74,6 +74,10 @@ Result<store::BegunBody> LargeRequests::on(store::BeginBody& request, const Call
     DRUMLIN_TRY(sealing.status());
     draft->data_key = sealing->data_key;
     draft->seal = sealing->seal;
+    // An object keeps its data key in a restore, where the numbers of its bodies come again. No
+    // body's number has the highest bit.
+    if (request.appends && !draft->seal.empty())
+      draft->sealed_as = runtime_.secure_u64() | uint64_t{1} << 63;
     draft->label = request.bucket + "/" + request.key;
     if (request.part != 0) draft->label += fmt::format(".part{:05}", request.part);
     draft->body.number = begun.version;
@@ -93,7 +97,8 @@ Result<Done> LargeRequests::on(store::StoreChunk& request, const Call& call) {
   if (draft->data_key.empty()) {
     crc = request.bytes.crc32c();
   } else {
-    run_cpu(runtime_, request.bytes.size(), [&, key = draft->data_key, number = body.number] {
+    const uint64_t number = draft->sealed_as != 0 ? draft->sealed_as : body.number;
+    run_cpu(runtime_, request.bytes.size(), [&, key = draft->data_key] {
       request.bytes =
           Blob(encryption::encrypt_chunk(key, number, request.number, request.bytes.view()));
       crc = request.bytes.crc32c();
@@ -201,6 +206,39 @@ Result<Written> LargeRequests::on(store::PutLarge& request, const Call& call) {
   const bool done = written.ok() && written->outcome == Written::Outcome::kDone;
   draft->used = done && !request.terms.request;
   if (written.ok()) written->seal = draft->seal;
+  return written;
+}
+
+Result<Written> LargeRequests::on(store::Append& request, const Call& call) {
+  auto draft = std::make_shared<OpenDraft>();
+  if (request.draft) {
+    DRUMLIN_ASSIGN(draft, open_draft(*request.draft));
+  }
+  const auto write = [&](const shard::BucketRecord& record) -> Result<Written> {
+    if (!request.onto) DRUMLIN_TRY(access_.policies().own(record, call, request.attributes));
+    if (request.onto && request.draft) {
+      DRUMLIN_ASSIGN(const bool allowed, encryptor_.may_extend(record, draft->seal));
+      if (!allowed) DRUMLIN_TRY(access_.check_unchanged(record, call.deadline));
+      if (!allowed) return Written{Written::Outcome::kKept};
+    }
+    auto append = write_of<shard::Append>(record, request.key, request.attributes, request.terms);
+    append.large = draft->body;
+    append.attributes.seal = draft->seal;
+    append.offset = request.offset;
+    append.onto = request.onto;
+    append.sealed_as = draft->sealed_as;
+    const auto expiry =
+        expiry_.of_new(record, request.key, append.object_size(), request.attributes, std::nullopt);
+    DRUMLIN_ASSIGN(Written written,
+                   write_with_retry(record, request.key, command_of(std::move(append)), call));
+    if (request.draft) written.expiry = expiry;
+    written.seal = draft->seal;
+    return written;
+  };
+  auto written = access_.with_bucket<Written>(request.bucket, request.key, call, write);
+  // As with PutLarge, the answer may be that to an earlier attempt.
+  draft->used =
+      written.ok() && written->outcome == Written::Outcome::kDone && !request.terms.request;
   return written;
 }
 

@@ -22,7 +22,8 @@ struct OpenDraft {
   std::shared_ptr<QuorumWriter::Body> replication = std::make_shared<QuorumWriter::Body>();
   std::string data_key;  // empty: it is not encrypted
   std::string seal;
-  bool used = false;  // an object or a part owns it
+  uint64_t sealed_as = 0;  // as in shard::ObjectPart
+  bool used = false;       // an object or a part owns it
 };
 
 class LargeRequests {
@@ -51,6 +52,7 @@ class LargeRequests {
   Result<store::Written> on(store::ReplaceMetadata& request, const store::Call& call);
   Result<store::BegunUpload> on(store::BeginUpload& request, const store::Call& call);
   Result<store::Written> on(store::PutPart& request, const store::Call& call);
+  Result<store::Written> on(store::Append& request, const store::Call& call);
   Result<store::Written> on(store::CompleteUpload& request, const store::Call& call);
   Result<store::Written> on(store::AbortUpload& request, const store::Call& call);
   // As store::EndBody. Does not yield.

@@ -7,6 +7,7 @@
 #include "base/hash/digest.h"
 #include "base/rope.h"
 #include "runtime/run_cpu.h"
+#include "runtime/spans.h"
 #include "s3/body/aws_chunked.h"
 
 namespace drumlin::s3 {
@@ -104,6 +105,7 @@ Outcome<Memory> acquire_body_bytes(Context& context, uint64_t size, Instant dead
   if (size == 0) return Memory();
   const size_t bytes = std::min<uint64_t>(size, context.settings.body_bytes_per_user);
   const uint64_t user = context.caller.user();
+  const ScopedSpan span(context.runtime, "reserve memory");
   const auto taken = context.store.ask(store::TakeMemory{user, bytes}, store::for_front(deadline));
   if (!taken.ok()) return from_store(Status(Code::kExhausted));
   return Memory(context.store, user, bytes);
@@ -203,6 +205,7 @@ Outcome<size_t> BodyReader::fill_plain(std::span<char> into) {
 }
 
 Outcome<Blob> BodyReader::next(uint64_t most) {
+  const ScopedSpan span(context_.runtime, "receive body");
   most = std::min(most, left_);
   const BufferPool& buffers = context_.intake.buffers;
   const bool large = most >= Rope::kMinSharedBytes || context_.runtime.buggify("s3.small_bodies");

@@ -146,8 +146,19 @@ Check DraftWriter::finish() {
   return pipe_->status.ok() ? good() : failed();
 }
 
-Outcome<Digests> DraftWriter::take(BodyReader& reader, uint64_t size) {
-  for (uint64_t left = size; left > 0;) {
+Outcome<Digests> DraftWriter::take(BodyReader& reader, uint64_t size, std::string_view before) {
+  uint64_t left = size;
+  while (!before.empty()) {
+    std::string chunk(before.substr(0, chunk_bytes()));
+    before.remove_prefix(chunk.size());
+    if (const uint64_t room = std::min<uint64_t>(left, chunk_bytes() - chunk.size()); room > 0) {
+      DRUMLIN_S3_ASSIGN(const Blob bytes, reader.next(room));
+      left -= bytes.size();
+      chunk += bytes.view();
+    }
+    DRUMLIN_S3_TRY(add(Blob(std::move(chunk))));
+  }
+  while (left > 0) {
     DRUMLIN_S3_ASSIGN(Blob bytes, reader.next(std::min<uint64_t>(left, chunk_bytes())));
     if (bytes.empty()) break;  // less has come than could have
     left -= bytes.size();

@@ -33,8 +33,8 @@ class DraftWriter {
   Check add(Blob chunk);
   // All chunks are where they belong.
   Check finish();
-  // The whole of a request's body: reads, adds, and finishes.
-  Outcome<Digests> take(BodyReader& reader, uint64_t size);
+  // The whole of a request's body, after the bytes `before`: reads, adds, and finishes.
+  Outcome<Digests> take(BodyReader& reader, uint64_t size, std::string_view before = {});
 
   store::Draft draft() const;
   uint32_t chunk_bytes() const { return chunk_bytes_; }

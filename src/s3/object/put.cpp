@@ -5,6 +5,7 @@
 #include "s3/config/encryption.h"
 #include "s3/config/lifecycle.h"
 #include "s3/config/lock.h"
+#include "s3/object/append.h"
 #include "s3/protocol/attributes.h"
 #include "s3/protocol/conditions.h"
 #include "s3/protocol/operations.h"
@@ -68,6 +69,7 @@ struct Putting {
 }  // namespace
 
 Outcome<Response> put_object(Context& context, const Request& request) {
+  if (request.head.headers.has(kWriteOffsetHeader)) return append_object(context, request);
   // All that the headers can tell is judged before the body is read, or even asked for.
   DRUMLIN_S3_ASSIGN(shard::ObjectAttributes attributes, attributes_of(request.head.headers));
   DRUMLIN_S3_ASSIGN(attributes.tags, tags_of(request.head.headers));

@@ -27,11 +27,28 @@ Result<Reply> apply(Context& c, const ReleaseHeld& command) {
   return reply_of(Code::kOk, Detail::kNone, c.index());
 }
 
-Result<std::optional<NewVersion>> restored_as(Context& c, const Operation& op) {
+namespace {
+
+Result<bool> is_restored(const Context& c, const Operation& op) {
   DRUMLIN_CHECK(op.restored.has_value());
-  const RestoredVersion& version = *op.restored;
   DRUMLIN_ASSIGN(const auto there, find_version(c.rows, c.keys, op.incarnation, op.key,
-                                                version.null ? 0 : version.rank));
+                                                op.restored->null ? 0 : op.restored->rank));
+  return there.has_value();
+}
+
+}  // namespace
+
+Result<bool> can_restore_extension(const Context& c, const Operation& op,
+                                   const FoundObject& present) {
+  const bool fits = present && rank_of(*present) == op.extends &&
+                    present->body.kind != BodyKind::kInline &&
+                    present->attributes.seal == op.attributes.seal;
+  return fits ? Result<bool>(true) : is_restored(c, op);
+}
+
+Result<std::optional<NewVersion>> restored_as(Context& c, const Operation& op) {
+  DRUMLIN_ASSIGN(const bool there, is_restored(c, op));
+  const RestoredVersion& version = *op.restored;
   if (there) return std::optional<NewVersion>();
   DRUMLIN_ASSIGN(auto row, c.bucket_row(op.bucket));
   DRUMLIN_CHECK(row.has_value(), "the operation was judged");

@@ -10,5 +10,8 @@ Status retire(Context& c, const ObjectName& name, const ObjectRecord& object);
 
 // How an operation with Operation::restored writes its version. nullopt: the key has it already.
 Result<std::optional<NewVersion>> restored_as(Context& c, const Operation& op);
+// Whether an operation with Operation::extends finds what it extends, or has nothing to do.
+Result<bool> can_restore_extension(const Context& c, const Operation& op,
+                                   const FoundObject& present);
 
 }  // namespace drumlin::shard

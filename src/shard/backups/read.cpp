@@ -46,7 +46,11 @@ Result<std::vector<ReleaseHeld>> held_to_release(const kv::View& view, const Key
         std::any_of(consumers.each.begin(), consumers.each.end(), [&](const Consumer& each) {
           return each.name.starts_with(kBackupConsumer) && each.saved < held.version;
         });
-    if (needed) bytes += std::max(held.size, kMinHeldBytes);
+    if (needed) {
+      // What a later version has too would stay anyway.
+      DRUMLIN_ASSIGN(const auto shared, view.get(keys.shared(held.body)));
+      bytes += std::max(shared ? 0 : held.size, kMinHeldBytes);
+    }
     if (needed && bytes <= max_bytes) return {};
     if (out.empty() || out.back().incarnation != incarnation ||
         out.back().bodies.size() == kMaxReleasedBodies) {

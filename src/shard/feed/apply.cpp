@@ -107,6 +107,7 @@ Status record_events(Context& c) {
     if (row->capture.backed_up && image) {
       event.image = *image;
       event.image->value.clear();  // a backup reads it like any body
+      event.extended = change.extended;
     }
     std::string value = encode_value(event);
     row->feed.bytes += value.size();

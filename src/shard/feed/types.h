@@ -81,6 +81,7 @@ struct Event {
   std::optional<std::string> value = {};
   uint64_t created = 0;
   std::optional<Resent> resent = {};
+  std::optional<BodyId> extended = {};  // with `image`: as Change::extended
   bool operator==(const Event&) const = default;
   void fields(auto& a) {
     a(what, by, key, version, named, etag, size, time, transaction, before);
@@ -93,6 +94,7 @@ struct Event {
     a.added(7, value, kKeyPrimitives);
     a.added(8, created, kKeyPrimitives);
     a.added(9, resent, kKeyPrimitives);
+    a.added(10, extended, kAppends);
   }
 };
 constexpr bool is_valid(Event::What what) {

@@ -6,6 +6,7 @@
 #include "shard/coding/apply.h"
 #include "shard/large/apply.h"
 #include "shard/large/codec.h"
+#include "shard/large/parts.h"
 
 namespace drumlin::shard {
 namespace {
@@ -26,6 +27,32 @@ Status release_large(Context& c, uint64_t number) {
   c.rows.remove(c.keys.large_body(number));
   c.applied.gone.push_back(number);
   return {};
+}
+
+Status release_parts(Context& c, const BodyId& body) {
+  for (std::optional<BodyId> next = body; next;) {
+    const std::string row = c.keys.shared(*next);
+    DRUMLIN_ASSIGN(auto shared, c.read<SharedBody>(row, "shared body"));
+    if (shared) {
+      --shared->owners == 1 ? c.rows.remove(row) : c.write(row, *shared);
+      return {};
+    }
+    DRUMLIN_ASSIGN(const ObjectParts list, list_of(c.rows, c.keys, *next, false));
+    for (const ObjectPart& part : list.parts)
+      DRUMLIN_TRY(release_large(c, part.body));
+    if (next->kind == BodyKind::kParts) c.rows.remove(c.keys.parts_of_object(*next));
+    next = list.previous;
+  }
+  return {};
+}
+
+Result<ObjectParts> list_after(Context& c, const BodyId& body) {
+  DRUMLIN_CHECK(body.kind != BodyKind::kInline);
+  DRUMLIN_ASSIGN(const ObjectParts list, list_of(c.rows, c.keys, body, false));
+  const std::string row = c.keys.shared(body);
+  DRUMLIN_ASSIGN(const auto shared, c.read<SharedBody>(row, "shared body"));
+  c.write(row, SharedBody{(shared ? shared->owners : 1) + 1});
+  return ObjectParts{{}, body, list.count()};
 }
 
 Result<bool> take_draft(Context& c, const LargeBody& body) {

@@ -14,6 +14,10 @@ namespace drumlin::shard {
 Result<bool> take_draft(Context& c, const LargeBody& body);
 // Deletes a body that has lost its owner. 0 is the empty body, which has nothing to delete.
 Status release_large(Context& c, uint64_t number);
+// Takes one owner from a body that is not inline, and deletes what has no owner then.
+Status release_parts(Context& c, const BodyId& body);
+// An empty list that continues `body`, and is one more owner of it. The caller must store it.
+Result<ObjectParts> list_after(Context& c, const BodyId& body);
 // Removes an upload and its parts. `kept`: the bodies that an object has taken over, in the order
 // of the parts.
 Status end_upload(Context& c, const std::string& bucket, uint64_t incarnation, std::string_view key,

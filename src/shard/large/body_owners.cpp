@@ -64,15 +64,18 @@ class Search {
   void found(const BodyName& body, const std::string& owner) {
     if (bodies_.contains(body)) owners_.emplace(body, owner);
   }
-  Status add(const BodyId& id, const std::string& owner) {
-    if (id.kind != BodyKind::kParts) {
-      found({id.index, id.kind == BodyKind::kLarge}, owner);
-      return {};
+  Status add(const BodyId& body, const std::string& owner) {
+    std::optional<BodyId> id = body;
+    while (id && id->kind == BodyKind::kParts) {
+      DRUMLIN_ASSIGN(const auto list, read_value<ObjectParts>(view_, keys_.parts_of_object(*id),
+                                                              "parts of an object"));
+      if (!list) return {};
+      for (const ObjectPart& part : list->parts)
+        found({part.body, true}, owner);
+      id = list->previous;
+      if (id && !extended_.insert(*id).second) return {};
     }
-    DRUMLIN_ASSIGN(const auto list,
-                   read_value<ObjectParts>(view_, keys_.parts_of_object(id), "parts of an object"));
-    for (const ObjectPart& part : list ? list->parts : std::vector<ObjectPart>())
-      found({part.body, true}, owner);
+    if (id) found({id->index, id->kind == BodyKind::kLarge}, owner);
     return {};
   }
 
@@ -81,6 +84,7 @@ class Search {
   const std::set<BodyName>& bodies_;
   std::map<uint64_t, std::string> buckets_;  // by incarnation
   std::map<BodyName, std::string> owners_;
+  std::set<BodyId> extended_;  // versions share them, and the first one is named
 };
 
 }  // namespace

@@ -26,6 +26,12 @@ void fields(A& a, ObjectPart& v) {
 template <typename A>
 void fields(A& a, ObjectParts& v) {
   a(v.parts);
+  a.required(128, "appended parts", v.previous, kAppends);
+  a.added(1, v.earlier, kAppends);
+}
+template <typename A>
+void fields(A& a, SharedBody& v) {
+  a(v.owners);
 }
 template <typename A>
 void fields(A& a, Draft& v) {

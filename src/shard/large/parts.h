@@ -12,8 +12,11 @@
 
 namespace drumlin::shard {
 
-// The parts in order; none for an inline body. `sealed`: the object is encrypted. kCorrupt: the row
-// that describes the body is missing.
+// The body's own parts, without those of ObjectParts::previous; none for an inline body. `sealed`:
+// the object is encrypted. kCorrupt: the row that describes the body is missing.
+Result<ObjectParts> list_of(const kv::View& view, const Keys& keys, const BodyId& id, bool sealed);
+
+// All parts in order. The same otherwise.
 Result<std::vector<ObjectPart>> parts_of(const kv::View& view, const Keys& keys, const BodyId& id,
                                          bool sealed);
 

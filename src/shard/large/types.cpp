@@ -21,6 +21,10 @@ LogIndex begun_at(uint64_t body) {
   return LogIndex(body >> kTermBits);
 }
 
+LogIndex entry_that_made(const BodyId& body) {
+  return body.kind == BodyKind::kLarge ? begun_at(body.index) : LogIndex(body.index);
+}
+
 std::string body_name(uint64_t body) {
   return begun_at(body).to_string() + "." + std::to_string(body & ((1U << kTermBits) - 1));
 }

@@ -12,6 +12,10 @@
 //
 // An upload is an object that comes in parts, each a large body. Its number is the index of its
 // BeginUpload, and from feature level 10 on has the shard's number in the upper bits.
+//
+// An append adds one part: the new list of parts has only that one, and refers to the object's
+// former body for the rest. A kept version or a backup may still own the former body
+// too, so its owners are counted. A body is deleted with its last owner.
 #pragma once
 
 #include <cstdint>
@@ -39,6 +43,7 @@ inline uint64_t index_of_upload(uint64_t upload) {
 // former body may lie there still.
 uint64_t body_number(LogIndex begun, Term term);
 LogIndex begun_at(uint64_t body);
+LogIndex entry_that_made(const BodyId& body);
 std::string body_name(uint64_t body);  // for people: "<index>.<term>"
 
 // Where the fragments of a coded body are (shard/coding/types.h).
@@ -73,7 +78,8 @@ struct ObjectPart {
   uint64_t size = 0;         // that clients see
   uint32_t chunk_bytes = 0;  // as stored
   Pairs checksums;
-  // Of an encrypted part from a backup: the number of the body that its nonces were made of.
+  // Of an encrypted part: the number that its nonces were made of, if that is not `body`. A part
+  // from a backup keeps that of its original, and an appended one has a random number.
   uint64_t sealed_as = 0;
   bool operator==(const ObjectPart&) const = default;
 
@@ -83,6 +89,14 @@ struct ObjectPart {
 // Stored.
 struct ObjectParts {
   std::vector<ObjectPart> parts;
+  std::optional<BodyId> previous = {};  // the body whose parts come before these; never inline
+  uint32_t earlier = 0;                 // how many parts that has
+
+  uint32_t count() const { return earlier + static_cast<uint32_t>(parts.size()); }
+};
+// Only a body with several owners has this row. Lists that refer to it count as owners.
+struct SharedBody {
+  uint32_t owners = 0;
 };
 struct Draft {
   uint64_t node = 0;  // whose client sends it; the draft is abandoned if the node restarts

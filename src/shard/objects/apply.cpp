@@ -11,7 +11,6 @@
 #include "shard/buckets/usage.h"
 #include "shard/large/apply.h"
 #include "shard/large/codec.h"
-#include "shard/large/parts.h"
 #include "shard/objects/expiry.h"
 #include "shard/objects/kept_versions.h"
 #include "shard/objects/object_lock.h"
@@ -68,14 +67,8 @@ Stored store_inline(Context& c, const ObjectName& name, std::string_view bytes) 
 }
 
 Status release(Context& c, const Stored& bytes) {
-  if (bytes.body.kind == BodyKind::kInline) {
-    if (bytes.size > 0) c.applied.bodies.push_back({false, bytes.body, {}, bytes.size, {}});
-    return {};
-  }
-  DRUMLIN_ASSIGN(const auto parts, parts_of(c.rows, c.keys, bytes.body, false));
-  for (const ObjectPart& part : parts)
-    DRUMLIN_TRY(release_large(c, part.body));
-  if (bytes.body.kind == BodyKind::kParts) c.rows.remove(c.keys.parts_of_object(bytes.body));
+  if (bytes.body.kind != BodyKind::kInline) return release_parts(c, bytes.body);
+  if (bytes.size > 0) c.applied.bodies.push_back({false, bytes.body, {}, bytes.size, {}});
   return {};
 }
 

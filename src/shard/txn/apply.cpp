@@ -66,9 +66,11 @@ void keep_expiry(const Context& c, const Operation& op, const Evaluation& judged
   modified = expires - left;
 }
 
-// Whether the fields of counters and ranges are used as types.h says.
+// Whether the fields of restores, counters and ranges are used as types.h says.
 bool is_well_formed(const Context& c, const Operation& op, bool prepares) {
   using Kind = Operation::Kind;
+  if (op.extends && (prepares || !op.restored || op.kind != Kind::kPut || op.large.empty()))
+    return false;
   if (!op.add && !op.range) return true;
   if (c.state.level < kKeyPrimitives || !is_namespace(op.bucket) || !op.large.empty()) return false;
   if (op.add) return op.kind == Kind::kPut && !op.range;
@@ -94,15 +96,23 @@ Result<Evaluation> judge(const Context& c, const Operation& op, std::set<uint64_
     return out;
   }
   if (op.add) evaluate_addition(*op.add, out);
+  if (op.extends) {
+    DRUMLIN_ASSIGN(const bool possible, can_restore_extension(c, op, out.found));
+    if (!possible) out.result = {Code::kFailedPrecondition, Detail::kCondition, out.result.version};
+  }
   DRUMLIN_ASSIGN(const bool has_all, has_drafts(c, op, drafts));
   if (!has_all) out.result = {Code::kAborted, Detail::kNoBody, 0};
   return out;
 }
 
 // Takes over the drafts of the operation. REQUIRES: has_drafts().
-Result<Stored> take_large(Context& c, const Operation& op) {
+Result<Stored> take_large(Context& c, const Operation& op, const FoundObject& present) {
   Stored stored;
   ObjectParts list;
+  if (op.extends) {
+    DRUMLIN_ASSIGN(list, list_after(c, present->body));
+    stored.size = present->size;
+  }
   for (const LargePiece& piece : op.large) {
     const LargeBody& body = piece.body;
     DRUMLIN_ASSIGN(const bool taken, take_draft(c, body));
@@ -112,7 +122,7 @@ Result<Stored> take_large(Context& c, const Operation& op) {
         {piece.number, body.number, size, body.chunk_bytes, piece.checksums, piece.sealed_as});
     stored.size += size;
   }
-  if (op.large.size() == 1 && op.large.front().number == 0 && op.large.front().sealed_as == 0) {
+  if (list.count() == 1 && op.large.front().number == 0 && op.large.front().sealed_as == 0) {
     stored.body = {c.keys.shard(), op.large.front().body.number, BodyKind::kLarge, 0};
   } else {
     stored.body = c.new_list_of_parts();
@@ -128,7 +138,7 @@ Result<Stored> store_body(Context& c, const Operation& op, const Evaluation& jud
   if (op.large.empty()) {
     stored = store_inline(c, ObjectName::of(op), op.add ? judged.result.sum : op.body);
   } else {
-    DRUMLIN_ASSIGN(stored, take_large(c, op));
+    DRUMLIN_ASSIGN(stored, take_large(c, op, judged.found));
   }
   stored.modified = op.modified;
   return stored;

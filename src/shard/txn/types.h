@@ -93,11 +93,14 @@ struct Operation {
   // kDelete locks them against all, and at the commit deletes those that the transaction does not
   // write. The coordinator reads the range under the lock, and so bounds that work.
   std::optional<KeyRange> range = {};
+  // With `restored`: the parts of the present object, which must have this rank, precede `large`.
+  std::optional<uint64_t> extends = {};
   void fields(auto& a) {
     a(kind, bucket, incarnation, epoch, key, when, attributes, body, large, modified);
     a.added(1, restored, kCapture);
     a.required(128, "add", add, kKeyPrimitives);
     a.required(129, "range", range, kKeyPrimitives);
+    a.required(130, "appended parts", extends, kAppends);
   }
 };
 

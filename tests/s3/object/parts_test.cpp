@@ -379,10 +379,11 @@ TEST(Routing, RefusedHeaders) {
   EXPECT_EQ(judged(Operation::kPutObject, {{"x-amz-tagging", "a=b"}}), "ok");
   EXPECT_EQ(judged(Operation::kUploadPart, {{"x-amz-tagging", ""}}), "ok") << "none";
   EXPECT_EQ(judged(Operation::kUploadPart, {{"x-amz-tagging", "a=b"}}), "NotImplemented");
+  EXPECT_EQ(judged(Operation::kUploadPart, {{"x-amz-write-offset-bytes", "1"}}), "NotImplemented");
   EXPECT_EQ(judged(Operation::kListObjects, {{"If-Modified-Since", "1"}}), "ok")
       << "the answer in full will do";
   for (const char* name : {"x-amz-copy-source", "If-Modified-Since", "If-Unmodified-Since",
-                           "If-Range", "x-amz-if-match-size", "x-amz-write-offset-bytes"}) {
+                           "If-Range", "x-amz-if-match-size"}) {
     EXPECT_EQ(judged(Operation::kPutObject, {{name, "1"}}), "NotImplemented") << name;
   }
   for (const char* name : {"x-drumlin-version", "x-drumlin-outcome", "x-amz-mfa",

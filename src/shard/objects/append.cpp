@@ -1,0 +1,83 @@
+// The command Append. How bodies are shared: large/types.h.
+#include <algorithm>
+
+#include "base/hash/digest.h"
+#include "shard/apply.h"
+#include "shard/large/apply.h"
+#include "shard/large/codec.h"
+#include "shard/large/parts.h"
+#include "shard/objects/apply.h"
+#include "shard/objects/kept_versions.h"
+
+namespace drumlin::shard {
+namespace {
+
+Result<Reply> judge_append(const Context& c, const Append& append, const FoundObject& before) {
+  Reply verdict = judge(c, append.when, before);
+  if (verdict.code != Code::kOk) return verdict;
+  if (!before && append.offset != 0)
+    return reply_of(Code::kNotFound, Detail::kCondition, verdict.version);
+  if (before && before->size != append.offset)
+    return reply_of(Code::kFailedPrecondition, Detail::kWrongOffset, verdict.version);
+  // The sender has encrypted, copied and checksummed for the bytes that it has seen.
+  const bool as_seen = before ? append.onto == before->body : !append.onto;
+  if (!as_seen || append.large.size == 0) return refused(Detail::kPartChanged);
+  return verdict;
+}
+
+// As that of an upload in parts, it is no digest of the bytes, and ends with the number of parts.
+std::string etag_after(const std::string& former, const std::string& of_part, uint32_t parts) {
+  return hex(as_view(md5(former + of_part))) + "-" + std::to_string(parts);
+}
+
+ObjectAttributes attributes_after(const Append& append, const FoundObject& before, uint32_t parts) {
+  if (!before) return append.attributes;
+  ObjectAttributes out = before->attributes;
+  out.etag = etag_after(out.etag, append.attributes.etag, parts);
+  out.checksums = append.attributes.checksums;
+  out.lock = append.attributes.lock;  // a lock belongs to one version
+  out.terms.clear();                  // only inline bodies are indexed
+  return out;
+}
+
+}  // namespace
+
+Result<Reply> apply(Context& c, const Append& append) {
+  DRUMLIN_ASSIGN(const Detail why, c.refuse_write(append.bucket, append.incarnation, append.epoch));
+  if (why != Detail::kNone) return refused(why);
+  const ObjectName name = ObjectName::of(append);
+  DRUMLIN_ASSIGN(FoundObject before, read_object(c, name));
+  DRUMLIN_ASSIGN(Reply reply, judge_append(c, append, before));
+  if (reply.code != Code::kOk) return reply;
+
+  uint32_t number = 1;
+  if (append.extends()) {
+    DRUMLIN_ASSIGN(const ObjectParts former, list_of(c.rows, c.keys, before->body, false));
+    if (former.count() >= kMaxParts)
+      return reply_of(Code::kFailedPrecondition, Detail::kTooManyParts, before->version);
+    // An upload may have left out numbers.
+    number += std::max(former.count(), former.parts.empty() ? 0 : former.parts.back().number);
+  }
+  DRUMLIN_ASSIGN(const bool taken, take_draft(c, append.large));
+  if (!taken) return refused(Detail::kNoBody);
+  ObjectParts list;
+  if (append.extends()) {
+    DRUMLIN_ASSIGN(list, list_after(c, before->body));
+  }
+  const LargeBody& body = append.large;
+  list.parts.push_back(
+      {number, body.number, append.part_size(), body.chunk_bytes, {}, append.sealed_as});
+  const Stored stored{append.object_size(), c.new_list_of_parts()};
+  c.write(c.keys.parts_of_object(stored.body), list);
+
+  ObjectAttributes attributes = attributes_after(append, before, list.count());
+  DRUMLIN_ASSIGN(const NewVersion as, new_version(c, append.bucket));
+  reply.version = c.version();
+  reply.named = named_by(as, false);
+  reply.message = attributes.etag;
+  DRUMLIN_TRY(write_object(c, name, std::move(before), std::move(attributes), stored, as));
+  c.applied.changes.back().extended = list.previous;
+  return reply;
+}
+
+}  // namespace drumlin::shard

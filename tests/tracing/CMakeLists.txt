@@ -1,0 +1,1 @@
+drumlin_test(NAME tracing_test DEPS tracing runtime)
