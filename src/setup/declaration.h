@@ -50,6 +50,7 @@ struct User {
 
 struct Group {
   std::optional<Names> policies;
+  std::optional<bool> enabled = {};
 };
 
 // A tenant or a namespace.

@@ -85,6 +85,7 @@ class IdentityPlanner {
       DRUMLIN_TRY(plan_policy(name, policy));
     for (const auto& [name, group] : wanted_.groups) {
       DRUMLIN_ASSIGN(const json::object record, find_or_create("group", name));
+      plan_state("group", name, record, group.enabled);
       DRUMLIN_TRY(plan_attachments("group", name, record, group.policies));
     }
     for (const auto& [name, user] : wanted_.users)
@@ -190,14 +191,19 @@ class IdentityPlanner {
     return change_set(names_in(record, "policies"), wanted, holder, attach);
   }
 
+  void plan_state(const std::string& kind, const std::string& name, const json::object& record,
+                  std::optional<bool> wanted) {
+    const bool enabled = text_in(record, "state") != "disabled";
+    if (wanted.value_or(enabled) == enabled) return;
+    const char* const verb = enabled ? "disable" : "enable";
+    plan_.push_back({enabled ? Stage::kLock : Stage::kUnlock,
+                     fmt::format("{} {} {}", verb, kind, name), "POST",
+                     fmt::format("/v1/{}s/{}/{}", kind, segment(name), verb)});
+  }
+
   Status plan_user(const std::string& name, const User& wanted) {
     DRUMLIN_ASSIGN(const json::object record, find_or_create("user", name));
-    const bool enabled = text_in(record, "state") != "disabled";
-    if (wanted.enabled.value_or(enabled) != enabled) {
-      const std::string verb = enabled ? "disable" : "enable";
-      plan_.push_back({enabled ? Stage::kLock : Stage::kUnlock, verb + " user " + name, "POST",
-                       "/v1/users/" + segment(name) + "/" + verb});
-    }
+    plan_state("user", name, record, wanted.enabled);
     DRUMLIN_TRY(plan_attachments("user", name, record, wanted.policies));
     const auto join = [&](const std::string& group, bool added) -> Status {
       DRUMLIN_ASSIGN(const Effects effects, effects_of_group(group));

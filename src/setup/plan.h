@@ -14,7 +14,7 @@ namespace drumlin::setup {
 // has the default rights in between.
 enum class Stage : uint8_t {
   kCreate,   // creates what is not in use yet
-  kLock,     // disables users and keys, deletes keys, and replaces secrets
+  kLock,     // disables users, groups and keys, deletes keys, and replaces secrets
   kSuspend,  // keys that wait for another policy; skipped unless one of the next six has steps
   kDeny,
   kDenyAndAllow,

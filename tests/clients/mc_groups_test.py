@@ -24,11 +24,12 @@ def mc_of(world: World, directory: pathlib.Path) -> Mc:
     return mc
 
 
-def drumlin(world: World, *arguments: str) -> None:
+def drumlin(world: World, *arguments: str) -> str:
     done = subprocess.run([BINARY, *arguments, "--config", world.nodes[0].config], capture_output=True, text=True,
                           timeout=120, check=False)
     if done.returncode != 0:
         raise AssertionError(done.stderr)
+    return done.stdout
 
 
 def status_of_group(mc: Mc, group: str) -> str:
@@ -125,6 +126,20 @@ class DisabledGroups(WithKeys):
         self.assertEqual(self.as_root(200, "GET", f"/v1/groups/{group}").json()["policies"], ["write"])
         self.catch_up()
         self.assertEqual((status_of_group(self.mc, group), self.rights_of(self.member)), ("disabled", set()))
+
+    def test_a_set_up_and_the_command_line_set_the_state(self) -> None:
+        group, file = self.new_group(), self.directory / "setup.toml"
+        file.write_text(f'[groups.{group}]\npolicies = ["write"]\nenabled = false\n')
+        steps = drumlin(self.world, "admin", "apply", str(file))
+        self.assertLess(steps.index("disable group"), steps.index("attach policy"))
+        self.assertIn(f"{group} (disabled)", drumlin(self.world, "admin", "groups", "list"))
+        drumlin(self.world, "admin", "groups", "enable", group)
+        self.has(self.member, {"read", "write"})
+        drumlin(self.world, "admin", "groups", "disable", group)
+        self.has(self.member, set())
+        file.write_text(f"[groups.{group}]\nenabled = true\n")
+        drumlin(self.world, "admin", "apply", str(file))
+        self.has(self.member, {"read", "write"})
 
     def test_a_backup_has_the_state(self) -> None:
         disabled, enabled = self.new_group("write"), self.new_group("status")

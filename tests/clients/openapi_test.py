@@ -302,6 +302,8 @@ class OpenApiTest(WorldTest):
         self.expect(201, "createUser", {"name": "alice"})
         self.expect(409, "createUser", {"name": "alice"})
         self.expect(201, "createGroup", {"name": "staff"})
+        for name in ("disableGroup", "enableGroup"):
+            self.expect(204, name, **group)
         self.expect(204, "putPolicy", {"Version": "2012-10-17", "Statement": [
             {"Effect": "Allow", "Action": "s3:GetObject", "Resource": "arn:aws:s3:::photos/*"}]}, **policy)
         self.expect(400, "putPolicy", {}, **policy)

@@ -32,6 +32,7 @@ struct GroupMembers {
 json::object group_json(const store::UserTable& table, const shard::GroupRecord& group,
                         GroupMembers& members) {
   return {{"name", shown_group(group.name)},
+          {"state", group.disabled ? "disabled" : "active"},
           {"created", rfc3339(group.created)},
           {"members", std::move(members.added[group.name])},
           {"signed_in_members", std::move(members.signed_in[group.name])},
@@ -62,6 +63,12 @@ Status check_new_group(const AdminCall& request, const std::string& given,
 Result<Response> delete_group(const AdminCall& request) {
   DRUMLIN_ASSIGN(const auto name, TenantScope(request).resolve_group(request.names[0]));
   return change_users(request, "group deleted", name, {shard::DeleteGroup{name}});
+}
+
+Result<Response> set_group_state(const AdminCall& request, shard::UserState state) {
+  DRUMLIN_ASSIGN(const auto name, TenantScope(request).resolve_group(request.names[0]));
+  const char* const what = state == shard::UserState::kActive ? "group enabled" : "group disabled";
+  return change_users(request, what, name, {shard::SetUserState{name, state, /*of_group=*/true}});
 }
 
 Result<Response> change_membership(const AdminCall& request) {

@@ -12,6 +12,7 @@
 //   GET    /v1/groups               with members and policies
 //   POST   /v1/groups               {"name": NAME}: makes one. 201
 //   GET    /v1/groups/NAME          DELETE: 409 while it has members
+//   POST   /v1/groups/NAME/disable  and /enable. 204
 //   PUT    /v1/groups/NAME/members/USER       DELETE: removes the user. 204
 //   PUT    /v1/groups/NAME/policies/POLICY    DELETE: detaches the policy. 204
 //   PUT    /v1/users/NAME/policies/POLICY     the same
@@ -47,6 +48,7 @@ Result<Response> list_groups(const AdminCall& request);
 Result<Response> create_group(const AdminCall& request);
 Result<Response> show_group(const AdminCall& request);
 Result<Response> delete_group(const AdminCall& request);
+Result<Response> set_group_state(const AdminCall& request, shard::UserState state);
 // PUT adds, DELETE removes.
 Result<Response> change_membership(const AdminCall& request);
 // access_check.cpp: whether a user may perform an action.

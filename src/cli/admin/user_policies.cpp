@@ -45,8 +45,9 @@ void print_groups(const json::object& answer) {
       for (const json::value& policy : inlined->as_array())
         policies.emplace_back(text_or_dash(policy.as_object(), "name") + "(inline)");
     }
-    fmt::print("{:<24} {:<24} {}\n", text_or_dash(group, "name"), names_in(group, "policies"),
-               names_in(group, "members"));
+    const char* const mark = text_or_dash(group, "state") == "disabled" ? " (disabled)" : "";
+    fmt::print("{:<24} {:<24} {}\n", text_or_dash(group, "name") + mark,
+               names_in(group, "policies"), names_in(group, "members"));
   }
 }
 
@@ -105,6 +106,9 @@ int run_admin_groups(const Settings& settings, const GroupsCommand& command) {
   if (command.verb == "create") {
     request = {"POST", "/v1/groups", json::serialize(json::object{{"name", command.group}})};
     done = fmt::format("group {} created", command.group);
+  } else if (command.verb == "enable" || command.verb == "disable") {
+    request = {"POST", group + "/" + command.verb};
+    done = fmt::format("group {} {}d", command.group, command.verb);
   } else if (command.verb != "delete") {
     const bool joins = command.verb == "add";
     request = {joins ? "PUT" : "DELETE", group + "/members/" + percent_encode(command.user, false)};

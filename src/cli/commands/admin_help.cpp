@@ -33,6 +33,8 @@ std::vector<AdminTask> admin_tasks() {
         "groups create editors",
         "groups add editors alice",
         "groups list",
+        "groups disable editors",
+        "groups enable editors",
         "groups remove editors alice",
         "groups delete editors",
         "policy put reader reader.json",

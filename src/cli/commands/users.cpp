@@ -112,6 +112,8 @@ void add_groups(CLI::App& admin, Arguments& args, GroupsCommand& own) {
   add("list", "list groups with their policies and members", false);
   add("create", "create a group", false);
   add("delete", "delete a group that has no members", false);
+  add("disable", "suspend what a group allows; what it denies stays denied", false);
+  add("enable", "let a disabled group allow again", false);
   add("add", "add a user to a group", true);
   add("remove", "remove a user from a group", true);
 }

@@ -205,9 +205,10 @@ class SetupReader {
   }
 
   Result<setup::Group> group(const std::string& /*name*/, const toml::table& table) const {
-    DRUMLIN_TRY(only(table, {"policies"}));
+    DRUMLIN_TRY(only(table, {"enabled", "policies"}));
     DRUMLIN_ASSIGN(auto policies, names(table, "policies"));
-    return setup::Group{std::move(policies)};
+    DRUMLIN_ASSIGN(const auto enabled, flag(table, "enabled"));
+    return setup::Group{std::move(policies), enabled};
   }
 
   // No duration, because it would begin anew at each start.
