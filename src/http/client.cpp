@@ -10,6 +10,14 @@
 namespace drumlin::http {
 namespace {
 
+// Keeps the reasons by which callers tell a mistake about TLS from a server that is down.
+Status failed_as(Code code, const Status& cause) {
+  for (const Reason reason : {Reason::kTlsHandshake, Reason::kClosedByServer}) {
+    if (cause.is(reason)) return {code, reason, cause.to_string()};
+  }
+  return {code, cause.to_string()};
+}
+
 constexpr size_t kInlineBody = 4 * 1024;  // less than any connection takes before it is read
 constexpr size_t kBodyBlock = 64 * 1024;
 
@@ -99,7 +107,7 @@ Result<std::shared_ptr<Client::Connection>> Client::connect(Instant deadline) {
   const Instant limit = std::min(deadline, after(runtime_.clock(), limits_.connect_timeout));
   auto stream =
       connect_ ? connect_(endpoint_, limit) : runtime_.network().connect(endpoint_, limit);
-  if (!stream.ok()) return Status(Code::kUnavailable, stream.status().to_string());
+  if (!stream.ok()) return failed_as(Code::kUnavailable, stream.status());
   if (closes != closes_) return Status(Code::kUnavailable, "closed while connecting");
   return std::make_shared<Connection>(runtime_, std::move(*stream), limits_.head_bytes);
 }
@@ -131,8 +139,7 @@ Result<Client::Response> Client::attempt(Attempt& attempt) {
   }
   if (status.is(Code::kTooLarge)) return status;
   attempt.lost = !connection->closed && (status.is(Code::kClosed) || status.is(Code::kIo));
-  return Status(connection->sent > 0 ? Code::kOutcomeUnknown : Code::kUnavailable,
-                status.to_string());
+  return failed_as(connection->sent > 0 ? Code::kOutcomeUnknown : Code::kUnavailable, status);
 }
 
 // One request and its answer. A write that fails is not the end: the server may have answered
