@@ -6,6 +6,8 @@
 #include <array>
 #include <string_view>
 
+#include "shard/consumers/types.h"
+
 namespace drumlin::sim {
 namespace {
 
@@ -47,13 +49,19 @@ bool is_state(const std::string& name) {
   return std::find(kStates.begin(), kStates.end(), name) != kStates.end();
 }
 
+// Changes wait for a backup until its next run, which no node begins.
+bool is_of_backup(const observe::Labels& labels) {
+  const auto consumer = labels.find("consumer");
+  return consumer != labels.end() && consumer->second.starts_with(shard::kBackupConsumer);
+}
+
 }  // namespace
 
 std::string QuiescenceChecker::above(uint64_t node, uint64_t boot,
                                      const observe::Metrics& metrics) {
   std::string why;
-  metrics.read_gauges([&](const std::string& name, const observe::Labels&, double value) {
-    if (is_state(name)) return;
+  metrics.read_gauges([&](const std::string& name, const observe::Labels& labels, double value) {
+    if (is_state(name) || is_of_backup(labels)) return;
     const std::string found = above(node, boot, name, value);
     if (why.empty()) why = found;
   });

@@ -15,22 +15,6 @@ bool is_worth_copying(uint64_t size, uint64_t needed, size_t pack_bytes) {
   return needed < size - size / 5 || size < pack_bytes / 8;
 }
 
-// Returns their sum. The versions of an appended object share extents, which count once.
-uint64_t add_needed_bytes(const Page& state, std::map<PackId, uint64_t>& by_pack) {
-  uint64_t sum = 0;
-  std::string_view key;
-  std::set<std::pair<PackId, uint64_t>> of_key;
-  for (const SavedVersion& saved : state.versions) {
-    if (std::exchange(key, saved.version.key) != saved.version.key) of_key.clear();
-    for (const Extent& extent : saved.bytes) {
-      if (!of_key.emplace(extent.pack_id(), extent.offset).second) continue;
-      by_pack[extent.pack_id()] += extent.size;
-      sum += extent.size;
-    }
-  }
-  return sum;
-}
-
 }  // namespace
 
 Status BaseBuilder::plan(const Cuts& cuts, uint64_t number) {
@@ -46,7 +30,12 @@ Status BaseBuilder::plan(const Cuts& cuts, uint64_t number) {
       manifest.records += state.versions.size();
       manifest.lost += partition.lost.size();
       if (!state.versions.empty()) written_bytes_ += encode_page(state).size();
-      manifest.bytes += add_needed_bytes(state, needed_bytes);
+      for (const SavedVersion& saved : state.versions) {
+        for (const Extent& extent : saved.bytes) {
+          needed_bytes[extent.pack_id()] += extent.size;
+          manifest.bytes += extent.size;
+        }
+      }
     }
   }
   return choose_packs(needed_bytes, std::move(runs));
@@ -141,16 +130,12 @@ Status BaseBuilder::copy_bodies(Page& state, PackWriter& packs) {
   for (auto& [pack, extents] : by_pack) {
     std::ranges::sort(extents,
                       [](const Extent* a, const Extent* b) { return a->offset < b->offset; });
-    std::vector<Extent> old;  // each once, although versions may share it
-    for (const Extent* extent : extents) {
-      if (old.empty() || old.back().offset != extent->offset) old.push_back(*extent);
-    }
+    std::vector<Extent> old;
+    for (const Extent* extent : extents)
+      old.push_back(*extent);
     DRUMLIN_ASSIGN(const auto bodies, read_with_gaps(files_, old));
-    auto next = extents.begin();
     for (size_t i = 0; i < bodies.size(); ++i) {
-      DRUMLIN_ASSIGN(const Extent copy, packs.add(bodies[i]));
-      for (; next != extents.end() && (*next)->offset == old[i].offset; ++next)
-        **next = copy;
+      DRUMLIN_ASSIGN(*extents[i], packs.add(bodies[i]));
     }
   }
   return {};

@@ -1,6 +1,8 @@
 #include "backup/files.h"
 #include <fmt/format.h>
 #include <algorithm>
+#include <iterator>
+#include <utility>
 #include "backup/protocol_codec.h"
 #include "base/hash/digest.h"
 #include "shard/buckets/namespaces.h"
@@ -70,11 +72,32 @@ bool is_extended(const Version& shorter, const Version& longer) {
          std::equal(parts.begin(), parts.end(), longer.parts.begin(), same);
 }
 
-size_t chunk_count(const Version& version) {
-  size_t out = 0;
+void join_parts(SavedVersion former, SavedVersion& append) {
+  Version& version = append.version;
+  DRUMLIN_CHECK(version.extends == former.version.object.body);
+  std::vector<shard::ObjectPart>& parts = former.version.parts;
+  if (parts.size() == 1 && parts.front().number == 0) parts.front().number = 1;
+  std::ranges::move(version.parts, std::back_inserter(parts));
+  std::ranges::copy(append.bytes, std::back_inserter(former.bytes));
+  version.parts = std::move(parts);
+  version.extends = former.version.extends;
+  append.bytes = std::move(former.bytes);
+  if (version.lost.empty()) version.lost = std::move(former.version.lost);
+  if (!version.lost.empty()) append.bytes.clear();
+}
+
+void split_parts(SavedVersion& shorter, SavedVersion& longer) {
+  const Version& version = shorter.version;
+  ptrdiff_t chunks = 0;
   for (const shard::ObjectPart& part : version.parts)
-    out += chunk_sizes(part, !version.object.attributes.seal.empty()).size();
-  return out;
+    chunks += std::ssize(chunk_sizes(part, !version.object.attributes.seal.empty()));
+  DRUMLIN_CHECK_LE(chunks, std::ssize(longer.bytes));
+  shorter.bytes =
+      std::exchange(longer.bytes, std::vector(longer.bytes.begin() + chunks, longer.bytes.end()));
+  shorter.bytes.resize(static_cast<size_t>(chunks));
+  std::vector<shard::ObjectPart>& parts = longer.version.parts;
+  parts = std::vector(parts.begin() + std::ssize(version.parts), parts.end());
+  longer.version.extends = version.object.body;
 }
 
 std::string pack_file(PackId pack) {

@@ -150,10 +150,12 @@ std::string display_name(std::string_view bucket);
 std::string describe_lost(std::string_view bucket, const Version& version);
 // The size of each stored chunk of a part.
 std::vector<uint64_t> chunk_sizes(const shard::ObjectPart& part, bool sealed);
-// Whether `longer` is `shorter` with appended parts.
+// Whether `longer` is `shorter` with appended parts. REQUIRES: both list all their parts.
 bool is_extended(const Version& shorter, const Version& longer);
-// The number of extents that a version with parts has.
-size_t chunk_count(const Version& version);
+// Makes `append` list the parts of `former` too. REQUIRES: it extends that version.
+void join_parts(SavedVersion former, SavedVersion& append);
+// The reverse: moves the first extents of `longer` to `shorter`. REQUIRES: is_extended().
+void split_parts(SavedVersion& shorter, SavedVersion& longer);
 
 std::string pack_file(PackId pack);
 PackId pack_id_of(const FileName& pack);

@@ -1,6 +1,5 @@
 #include "backup/partition_writer.h"
 #include <fmt/format.h>
-#include <algorithm>
 #include <span>
 #include "base/hash/digest.h"
 
@@ -22,17 +21,23 @@ Status PartitionWriter::add(SavedVersion saved) {
   const uint64_t size = saved.version.object.size;
   if (large || small_.size() == kRestoredAtOnce || bytes_ + size > kRestoredBytes)
     DRUMLIN_TRY(flush());
-  const Version former = std::exchange(last_large_, large ? saved.version : Version());
   if (!large) {
     bytes_ += size;
     small_.push_back(std::move(saved));
     return {};
   }
+  Written beginning;
+  if (saved.version.extends) {
+    beginning = {shard::rank_of(last_large_.version.object), last_large_.version.parts.size(),
+                 last_large_.bytes.size()};
+    join_parts(std::move(last_large_), saved);
+  }
+  last_large_ = std::move(saved);
   // This fails in a cluster of an earlier release, or if a client has written the key meanwhile.
-  if (is_extended(former, saved.version) && write_large(saved, &former).ok()) return {};
-  Status written = write_large(saved, nullptr);
+  if (beginning.rank && write_large(last_large_, beginning).ok()) return {};
+  Status written = write_large(last_large_, {});
   for (int attempt = 1; attempt < kDraftAttempts && written.is(Code::kAborted); ++attempt)
-    written = write_large(saved, nullptr);
+    written = write_large(last_large_, {});
   return written;
 }
 
@@ -53,18 +58,12 @@ Status PartitionWriter::flush() {
   return node_.ask(std::move(request)).status();
 }
 
-Status PartitionWriter::write_large(const SavedVersion& saved, const Version* extended) {
-  WriteVersions::Item item{saved.version, {}};
-  const bool sealed = !saved.version.object.attributes.seal.empty();
-  item.version.parts.clear();
-  std::span<const shard::ObjectPart> parts = saved.version.parts;
-  size_t extent = 0;
-  if (extended != nullptr) {
-    item.extends = shard::rank_of(extended->object);
-    parts = parts.subspan(extended->parts.size());
-    extent = std::min(chunk_count(*extended), saved.bytes.size());
-  }
-  for (const shard::ObjectPart& part : parts) {
+Status PartitionWriter::write_large(const SavedVersion& saved, const Written& written) {
+  const Version& version = saved.version;
+  WriteVersions::Item item{{version.what, version.key, version.object}, {}, written.rank};
+  const bool sealed = !version.object.attributes.seal.empty();
+  size_t extent = written.extents;
+  for (const shard::ObjectPart& part : std::span(version.parts).subspan(written.parts)) {
     DRUMLIN_ASSIGN(shard::LargeBody body, write_part(saved, part, extent));
     item.large.push_back({part.number, part.checksums, std::move(body), sealed ? part.nonce() : 0});
   }

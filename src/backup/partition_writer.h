@@ -1,6 +1,7 @@
 // PartitionWriter: writes saved versions into one partition of a bucket. Internal to the room.
 #pragma once
 
+#include <optional>
 #include <vector>
 #include "backup/files.h"
 #include "backup/node.h"
@@ -13,13 +14,18 @@ class PartitionWriter {
   PartitionWriter(Node& node, Medium& medium, Partition to)
       : node_(node), medium_(medium), to_(std::move(to)) {}
 
-  // Add the versions of a key oldest first. Small ones are buffered until flush(). Both yield.
+  // Add versions as Replay::take() has them. Small ones are buffered until flush(). Both yield.
   Status add(SavedVersion saved);
   Status flush();
 
  private:
-  // `extended`: null, or the present object, whose parts are not written again.
-  Status write_large(const SavedVersion& saved, const Version* extended);
+  // The beginning of a version that the present object has already.
+  struct Written {
+    std::optional<uint64_t> rank;  // of that object; nothing: there is no such beginning
+    size_t parts = 0;
+    size_t extents = 0;
+  };
+  Status write_large(const SavedVersion& saved, const Written& written);
   Result<shard::LargeBody> write_part(const SavedVersion& saved, const shard::ObjectPart& part,
                                       size_t& extent);
 
@@ -28,7 +34,7 @@ class PartitionWriter {
   const Partition to_;
   std::vector<SavedVersion> small_;
   uint64_t bytes_ = 0;
-  Version last_large_;  // empty if another version came after it
+  SavedVersion last_large_;  // with all its parts
 };
 
 }  // namespace drumlin::backup

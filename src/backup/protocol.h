@@ -44,8 +44,8 @@ struct Version {
   uint64_t serial = 0;     // shard::Event::serial
   std::string batch = {};  // changes that were made together have the same one
   std::string lost = {};   // kObject: why the cluster could not give its bytes; empty: it could
-  // Of an append: `parts` has only the new one, which follows those of the key's version with this
-  // body. Replay joins them.
+  // After appends: `parts` has only the new ones, which follow those of the key's version with this
+  // body.
   std::optional<shard::BodyId> extends = {};
   void fields(auto& a) {
     a(what, key, object, body, parts, time, serial, batch);
@@ -127,10 +127,12 @@ struct ReadLog {
   // The backup has all bodies that entries after this one have made, so Version::extends may name
   // them. Nothing: every change comes with all its parts.
   std::optional<uint64_t> has_bodies_after = {};
+  std::vector<std::string> except_keys = {};  // ascending
   void fields(auto& a) {
     a(partition, backup, id, after, until);
     a.added(1, takes_lost);
     a.added(2, has_bodies_after);
+    a.added(3, except_keys);
   }
 };
 

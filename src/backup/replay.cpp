@@ -1,42 +1,45 @@
 #include "backup/replay.h"
 #include <algorithm>
-#include <iterator>
 #include <utility>
 
 namespace drumlin::backup {
 
-void Replay::add_earlier_parts(SavedVersion& append) {
-  Version& version = append.version;
-  const std::optional<shard::BodyId> body = std::exchange(version.extends, std::nullopt);
-  const auto first = versions_.lower_bound({version.key, 0});
-  for (auto at = versions_.upper_bound({version.key, UINT64_MAX}); at != first;) {
-    SavedVersion& former = (--at)->second;
-    if (former.version.object.body != body || !former.version.lost.empty()) continue;
-    // A copy for each append would take quadratic time.
-    const bool replaced = former.version.object.id == version.object.id;
-    SavedVersion all = replaced ? std::move(former) : SavedVersion(former);
-    std::vector<shard::ObjectPart>& parts = all.version.parts;
-    if (parts.size() == 1 && parts.front().number == 0) parts.front().number = 1;
-    std::ranges::move(version.parts, std::back_inserter(parts));
-    std::ranges::copy(append.bytes, std::back_inserter(all.bytes));
-    version.parts = std::move(parts);
-    append.bytes = std::move(all.bytes);
-    return;
+void Replay::pass_on_parts(SavedVersion removed) {
+  const std::string key = removed.version.key;
+  const shard::BodyId body = removed.version.object.body;
+  const auto first = extensions_.lower_bound({key, body, 0});
+  const auto end = extensions_.upper_bound({key, body, UINT64_MAX});
+  std::vector<uint64_t> ids;
+  for (auto each = first; each != end; ++each)
+    ids.push_back(std::get<uint64_t>(*each));
+  extensions_.erase(first, end);
+  if (ids.empty()) return;
+  for (const uint64_t id : ids) {
+    if (const auto& next = removed.version.extends) extensions_.emplace(key, *next, id);
+    if (id != ids.back()) join_parts(removed, versions_.at({key, id}));
   }
-  version.lost = "the backup lacks the version to which it was appended";
-  append.bytes.clear();
+  // A copy for each append to a bucket without versions would take quadratic time.
+  join_parts(std::move(removed), versions_.at({key, ids.back()}));
 }
 
 void Replay::apply(SavedVersion change) {
-  if (change.version.extends) add_earlier_parts(change);
-  const std::pair name{change.version.key, change.version.object.id};
-  if (change.version.what == Version::What::kRemoved) {
-    versions_.erase(name);
-  } else if (change.version.what != Version::What::kDescribed) {
-    versions_.insert_or_assign(name, std::move(change));
-  } else if (const auto known = versions_.find(name); known != versions_.end()) {
-    known->second.version.object = std::move(change.version.object);
+  const Version& version = change.version;
+  const std::pair name{version.key, version.object.id};
+  if (version.what == Version::What::kDescribed) {
+    const auto known = versions_.find(name);
+    if (known != versions_.end()) known->second.version.object = version.object;
+    return;
   }
+  auto former = versions_.extract(name);
+  const Version* const was = former ? &former.mapped().version : nullptr;
+  if (was != nullptr && was->extends) extensions_.erase({name.first, *was->extends, name.second});
+  const bool stays = was != nullptr && version.what != Version::What::kRemoved &&
+                     version.lost.empty() && version.object.body == was->object.body;
+  if (version.what != Version::What::kRemoved) {
+    if (version.extends) extensions_.emplace(name.first, *version.extends, name.second);
+    versions_.emplace(name, std::move(change));
+  }
+  if (was != nullptr && !stays) pass_on_parts(std::move(former.mapped()));
 }
 
 std::vector<SavedVersion> Replay::take() && {
@@ -48,6 +51,18 @@ std::vector<SavedVersion> Replay::take() && {
     if (a.version.key != b.version.key) return a.version.key < b.version.key;
     return shard::rank_of(a.version.object) < shard::rank_of(b.version.object);
   });
+  for (size_t i = 0; i < out.size(); ++i) {
+    Version& version = out[i].version;
+    if (!version.extends) continue;
+    const Version* const former = i == 0 ? nullptr : &out[i - 1].version;
+    if (former != nullptr && former->key == version.key && former->object.body == version.extends &&
+        former->lost.empty()) {
+      continue;
+    }
+    version.extends.reset();
+    version.lost = "the backup lacks the version to which it was appended";
+    out[i].bytes.clear();
+  }
   return out;
 }
 

@@ -5,23 +5,28 @@
 #include <map>
 #include <set>
 #include <string>
+#include <tuple>
 #include <vector>
 #include "backup/files.h"
 
 namespace drumlin::backup {
 
 // Each change describes one version completely, so it does not matter whether the scan had seen it.
-// An append does not, but is saved as such only if the version that it extends has come before.
+// But an append may list only its new parts (Version::extends). It gets the others when the version
+// that has them is removed, so that thousands of versions of one object do not each list all parts.
 class Replay {
  public:
   void apply(SavedVersion change);
-  // Ascending by key; the versions of a key oldest first.
+  // Ascending by key; the versions of a key oldest first. One that extends another follows it
+  // directly, and neither is lost.
   std::vector<SavedVersion> take() &&;
 
  private:
-  void add_earlier_parts(SavedVersion& append);
+  void pass_on_parts(SavedVersion removed);
 
   std::map<std::pair<std::string, uint64_t>, SavedVersion> versions_;  // by key and id
+  // For each version with Version::extends: its key, that body, and its id.
+  std::set<std::tuple<std::string, shard::BodyId, uint64_t>> extensions_;
 };
 
 // Selects the changes between two cuts that belong to a point in time: those up to that time, the

@@ -1,7 +1,6 @@
 #include "backup/save.h"
 #include <fmt/format.h>
 #include <algorithm>
-#include <iterator>
 #include <map>
 #include <optional>
 #include <span>
@@ -193,13 +192,29 @@ class Saver {
   }
 
   Status scan(const Partition& from, SavedBucket& bucket) {
-    SavedVersion newer;
+    SavedPartition& partition = bucket.partitions[from.number];
+    // The newest version of a key comes first. One with several parts waits for the next, which
+    // may have some of them.
+    std::optional<SavedVersion> newer;
     for (Scan request{from, {}, 0, /*takes_lost=*/true};;) {
-      DRUMLIN_ASSIGN(Scanned page, node_.ask(request));
-      if (page.last_key.empty()) return {};
-      DRUMLIN_TRY(store(from, std::move(page.versions), bucket.partitions[from.number], &newer));
-      request.after_key = page.last_key;
-      request.after_rank = page.last_rank;
+      DRUMLIN_ASSIGN(Scanned scanned, node_.ask(request));
+      if (scanned.last_key.empty())
+        return newer ? add_page({{std::move(*newer)}}, partition) : Status();
+      Page page;
+      for (Version& each : scanned.versions) {
+        SavedVersion saved{std::move(each), {}};
+        if (newer && is_extended(saved.version, newer->version)) {
+          split_parts(saved, *newer);
+        } else {
+          DRUMLIN_TRY(store_version(from, saved, partition));
+        }
+        if (newer) page.versions.push_back(*std::exchange(newer, std::nullopt));
+        const bool waits = saved.version.lost.empty() && saved.version.parts.size() > 1;
+        waits ? void(newer = std::move(saved)) : page.versions.push_back(std::move(saved));
+      }
+      DRUMLIN_TRY(add_page(page, partition));
+      request.after_key = scanned.last_key;
+      request.after_rank = scanned.last_rank;
     }
   }
 
@@ -214,7 +229,10 @@ class Saver {
                       partition.cursor,
                       cut_.applied[shard_of(from)],
                       /*takes_lost=*/true};
-      if (partition.lost.empty()) request.has_bodies_after = has_bodies_after;
+      request.has_bodies_after = has_bodies_after;
+      for (const LostVersion& lost : partition.lost) {
+        if (!lost.version.parts.empty()) request.except_keys.push_back(lost.version.key);
+      }
       DRUMLIN_ASSIGN(Logged page, node_.ask(request));
       if (page.changes.empty()) return {};
       DRUMLIN_TRY(store(from, std::move(page.changes), partition));
@@ -286,7 +304,10 @@ class Saver {
     const auto& earlier = earlier_[name];
     const std::span of_key(std::ranges::lower_bound(earlier, to.version.key, {}, key_of),
                            std::ranges::upper_bound(earlier, to.version.key, {}, key_of));
-    for (const SavedVersion& old : of_key) {
+    SavedVersion old;
+    for (SavedVersion each : of_key) {
+      if (each.version.extends) join_parts(std::move(old), each);
+      old = std::move(each);
       if (!old.version.lost.empty() || !has_same_bytes(old.version, to.version)) continue;
       for (const Extent& extent : old.bytes) {
         DRUMLIN_ASSIGN(const auto bytes, read_extents(medium_, {extent}));
@@ -305,7 +326,9 @@ class Saver {
     const Version& version = saved.version;
     DRUMLIN_ASSIGN(auto lost, store_body(from, saved));
     // A lost version is tried again later, which needs all its parts.
-    const auto of_key = [&](const LostVersion& each) { return each.version.key == version.key; };
+    const auto of_key = [&](const LostVersion& each) {
+      return each.version.key == version.key && !each.version.parts.empty();
+    };
     if (version.extends && (lost || std::ranges::any_of(to.lost, of_key)))
       return {Code::kCorrupt, "the cluster has lost a part of " + describe(version)};
     if (lost) DRUMLIN_TRY(rescue(from, saved));
@@ -314,21 +337,15 @@ class Saver {
     return {};
   }
 
-  // `newer`: for a scan, which lists the newest version first. It keeps the last one with several
-  // parts, whose extents the versions before an append share.
-  Status store(const Partition& from, std::vector<Version> versions, SavedPartition& to,
-               SavedVersion* newer = nullptr) {
+  Status store(const Partition& from, std::vector<Version> versions, SavedPartition& to) {
     Page page;
-    for (Version& each : versions) {
-      SavedVersion& saved = page.versions.emplace_back(SavedVersion{std::move(each), {}});
-      const Version& version = saved.version;
-      if (newer != nullptr && is_extended(version, newer->version)) {
-        std::copy_n(newer->bytes.begin(), chunk_count(version), std::back_inserter(saved.bytes));
-        continue;
-      }
-      DRUMLIN_TRY(store_version(from, saved, to));
-      if (newer != nullptr && version.lost.empty() && version.parts.size() > 1) *newer = saved;
-    }
+    for (Version& each : versions)
+      DRUMLIN_TRY(
+          store_version(from, page.versions.emplace_back(SavedVersion{std::move(each), {}}), to));
+    return add_page(page, to);
+  }
+
+  Status add_page(const Page& page, SavedPartition& to) {
     manifest_.records += page.versions.size();
     DRUMLIN_ASSIGN(const Extent extent, packs_.add(page));
     to.pages.push_back(extent);

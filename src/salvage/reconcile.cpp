@@ -129,6 +129,8 @@ class Reconciler {
         rows_.remove(owner.row);
       if (!rows_.has(owner.row)) continue;
       used.insert(owner.row);
+      // All empty parts of uploads have this body.
+      if (owner.body.kind == shard::BodyKind::kLarge && owner.body.index == 0) continue;
       owned.insert(owner.body);
       ++references[owner.body];
       for (const auto& [id, description] : *chain) {

@@ -15,7 +15,6 @@ namespace {
 
 namespace json = boost::json;
 
-constexpr size_t kMaxTextBytes = 4096;
 // Of opentelemetry/proto/trace/v1/trace.proto.
 constexpr int kKindInternal = 1;
 constexpr int kKindServer = 2;
@@ -28,7 +27,6 @@ std::optional<uint64_t> parse_lower_hex(std::string_view text) {
 
 // A collector refuses a whole batch for one string that is not UTF-8.
 std::string as_text(std::string_view bytes) {
-  bytes = bytes.substr(0, kMaxTextBytes);
   if (valid_utf8(bytes)) return std::string(bytes);
   std::string out;
   for (const char each : bytes) {

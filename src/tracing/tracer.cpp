@@ -15,6 +15,7 @@ namespace {
 constexpr Duration kExportEvery = 1s;
 constexpr Duration kLongestExportPause = 30s;
 constexpr Duration kExportTimeout = 3s;  // a stop of the node waits for it
+constexpr size_t kMaxKeptText = 512;
 constexpr size_t kSpansPerBatch = 2048;
 constexpr size_t kMaxCollectorAnswer = 64 << 10;
 
@@ -100,8 +101,8 @@ Status Tracer::post(http::Client& client, std::span<const TracePtr> batch) {
           fmt::format("it has answered {}", status)};
 }
 
-// Sends what waits now. False: the collector is down or busy.
-bool Tracer::send_queued(http::Client& client) {
+// Sends what waits now, or after `stop` one batch. False: the collector is down or busy.
+bool Tracer::send_queued(http::Client& client, const Cancellation& stop) {
   for (size_t left = queue_.with([](Queue& queue) { return queue.traces.size(); }); left > 0;) {
     std::vector<TracePtr> batch;
     size_t spans = 0;
@@ -118,7 +119,7 @@ bool Tracer::send_queued(http::Client& client) {
     }
     if (posted.is(Code::kUnavailable)) return false;
     (posted.ok() ? sent_ : dropped_).Increment(static_cast<double>(batch.size()));
-    left -= batch.size();
+    left = stop.cancelled() ? 0 : left - batch.size();
     queue_.with([&](Queue& queue) {
       queue.traces.erase(queue.traces.begin(), queue.traces.begin() + std::ssize(batch));
       queue.spans -= spans;
@@ -142,8 +143,8 @@ void Tracer::run(Cancellation& stop) {
   http::Client client(runtime_, collector.url.endpoint, limits, connect);
   Duration pause = kExportEvery;
   while (runtime_.sleep_for(pause, &stop).ok())
-    pause = send_queued(client) ? kExportEvery : std::min(2 * pause, kLongestExportPause);
-  if (!failing_) send_queued(client);
+    pause = send_queued(client, stop) ? kExportEvery : std::min(2 * pause, kLongestExportPause);
+  if (!failing_) send_queued(client, stop);
 }
 
 // A quiet node has all its requests recorded, also those of a short burst.
@@ -174,12 +175,18 @@ void Recorder::end(const http::Exchange& exchange, const TraceParent& parent) {
   const Instant now = runtime_.clock().now();
   const Duration took = now - exchange.started();
   SpanLog::Content content = context.log->close(now);
+  content.summary.name = content.summary.name.substr(0, kMaxKeptText);
   if (content.summary.name.empty() || (!parent.sampled && took < tracer_.settings().slow)) return;
+  // Any client can send a long path, and the queue counts only spans.
+  for (auto& [name, text] : content.summary.texts) {
+    text.resize(std::min(text.size(), kMaxKeptText));
+    text.shrink_to_fit();
+  }
   // No id may be 0, so they must not wrap around.
   const uint64_t first_span = (rng_.next() >> 1U) + 1;
-  tracer_.add(std::make_shared<const Trace>(
-      Trace{parent, first_span, runtime_.clock().wall() - took, exchange.head().method,
-            exchange.status(), std::move(content)}));
+  tracer_.add(std::make_shared<const Trace>(Trace{
+      parent, first_span, runtime_.clock().wall() - took,
+      exchange.head().method.substr(0, kMaxKeptText), exchange.status(), std::move(content)}));
 }
 
 }  // namespace drumlin::tracing

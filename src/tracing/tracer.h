@@ -44,7 +44,7 @@ class Tracer {
   // `runtime`: the first reactor.
   Tracer(Runtime& runtime, observe::Observer observer, Settings settings, Resource resource);
 
-  // Sends traces until `stop`, and then those that wait. Returns at once without a collector.
+  // Sends traces until `stop`, and then one last batch. Returns at once without a collector.
   void run(Cancellation& stop);
 
   // Any reactor may call these. They do not yield.
@@ -57,7 +57,7 @@ class Tracer {
     std::deque<TracePtr> traces;
     size_t spans = 0;
   };
-  bool send_queued(http::Client& client);
+  bool send_queued(http::Client& client, const Cancellation& stop);
   Status post(http::Client& client, std::span<const TracePtr> batch);
 
   Runtime& runtime_;

@@ -48,6 +48,52 @@ TEST(BackupFiles, EveryFlippedByteIsFound) {
   }
 }
 
+// The version `id` after append number `last`. It lists the parts from `first` on.
+SavedVersion appended(uint64_t id, uint32_t first, uint32_t last) {
+  const auto body = [](uint64_t append) {
+    return shard::BodyId{0, append, shard::BodyKind::kParts};
+  };
+  SavedVersion out{{Version::What::kObject, "log", {{}, last, last, {}, body(last), id}}, {}};
+  if (first > 1) out.version.extends = body(first - 1);
+  for (uint32_t part = first; part <= last; ++part) {
+    out.version.parts.push_back({part, part, 1, 10, {}});
+    out.bytes.push_back({0, 0, part, 1, {}});
+  }
+  return out;
+}
+
+std::vector<std::string> parts_of(Replay replay) {
+  std::vector<std::string> out;
+  for (const SavedVersion& saved : std::move(replay).take()) {
+    std::string& text = out.emplace_back(saved.version.extends ? "+" : "");
+    for (const Extent& extent : saved.bytes)
+      text += std::to_string(extent.offset);
+    if (!saved.version.lost.empty()) text = "lost";
+  }
+  return out;
+}
+
+TEST(ReplayOfAppends, PartsPassToTheNextVersionWhenTheirsIsRemoved) {
+  using Texts = std::vector<std::string>;
+  Replay replay;
+  for (const uint32_t append : {3U, 2U, 1U, 4U})  // a scan has the newest first
+    replay.apply(appended(append, append, append));
+  EXPECT_EQ(parts_of(replay), (Texts{"1", "+2", "+3", "+4"}));
+  replay.apply(appended(2, 1, 2));  // the log has again what the scan has seen
+  EXPECT_EQ(parts_of(replay), (Texts{"1", "12", "+3", "+4"}));
+  for (const uint32_t append : {3U, 2U}) {
+    SavedVersion removal = appended(append, 1, 1);
+    removal.version.what = Version::What::kRemoved;
+    replay.apply(removal);
+  }
+  EXPECT_EQ(parts_of(replay), (Texts{"1", "1234"}));
+  for (const uint32_t append : {5U, 6U})  // versioning is suspended
+    replay.apply(appended(0, append, append));
+  EXPECT_EQ(parts_of(replay), (Texts{"1", "1234", "+56"}));
+  replay.apply(appended(9, 9, 9));
+  EXPECT_EQ(parts_of(replay).back(), "lost") << "it must not be restored without its beginning";
+}
+
 TEST(PointInTime, IncludesWholeTransactionsAndEarlierChangesOfTheirKeys) {
   const auto change = [](const char* key, uint64_t serial, Duration time, const char* batch) {
     return Version{Version::What::kObject, key, {}, {}, {}, WallTime(time), serial, batch};

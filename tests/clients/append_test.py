@@ -132,6 +132,22 @@ class Appends(WithApi):
         self.denied(self.bob.get_object, Key="log")
         self.assertEqual(self.get(), b"private+")
 
+    def test_no_other_user_captures_the_bytes(self) -> None:
+        self.alice.put_bucket_ownership_controls(Bucket=self.name, OwnershipControls={
+            "Rules": [{"ObjectOwnership": "ObjectWriter"}]})
+        self.alice.put_bucket_acl(Bucket=self.name, ACL="public-read-write")
+        self.bob.put_object(Bucket=self.name, Key="planted")
+        self.assert_error("AccessDenied", 403, self.append, 0, b"secret", "planted")
+        self.bob.put_object(Bucket=self.name, Key="planted", Body=b"own", WriteOffsetBytes=0)
+        self.append(0, b"a", ACL="public-read")
+        self.alice.put_public_access_block(Bucket=self.name, PublicAccessBlockConfiguration={"BlockPublicAcls": True})
+        self.assert_error("AccessDenied", 403, self.append, 1, b"secret")
+
+    def test_the_same_headers_may_come_with_each_append(self) -> None:
+        for offset in range(3):
+            self.append(offset, b"x", ACL="bucket-owner-full-control", Tagging="a=b", ContentType="text/plain",
+                        ServerSideEncryption="AES256", StorageClass="STANDARD")
+
     def test_a_retry_gets_the_first_answer(self) -> None:
         def send(offset: int, name: str) -> int:
             return call_api(self.world, "PUT", f"/v1/s3/{self.name}/log", b"abc", self.keys["alice"], offset % 2,

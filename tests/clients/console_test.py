@@ -152,7 +152,7 @@ class ConsoleTest(WithConsole):
         self.play("loadingAndFailure")
 
     def test_whole_navigation_is_accessible_and_fits_a_phone(self) -> None:
-        self.assertEqual(self.play("everySection"), 14)
+        self.assertEqual(self.play("everySection"), 15)
 
     def test_markup_is_text(self) -> None:
         def write(_: str) -> None:

@@ -125,6 +125,7 @@ class Served(WorldTest):
         done = status("--ca", stranger)
         self.assertEqual((done.returncode, done.stdout), (1, ""))
         self.assertIn("certificate verify failed", done.stderr)
+        self.assertIn("TLS is used because of --ca", done.stderr)
         for wrong, reason in ((key, "no PEM certificate"), ("/nowhere", "/nowhere")):
             done = status("--ca", wrong)
             self.assertEqual(done.returncode, 1)

@@ -200,7 +200,8 @@ Result<backup::Logged> serve(const BackupCall& c, const backup::ReadLog& request
     add_changes(c.shard_of(from), item, out.changes);
     const shard::Event& event = item.event;
     if (event.extended && request.has_bodies_after &&
-        shard::entry_that_made(*event.extended).value() > *request.has_bodies_after) {
+        shard::entry_that_made(*event.extended).value() > *request.has_bodies_after &&
+        !std::ranges::binary_search(request.except_keys, event.key)) {
       out.changes.back().extends = event.extended;
     } else if (event.what == shard::Event::What::kWritten) {
       bytes += weight_of(event.size, event.etag);

@@ -55,6 +55,17 @@ Status Policies::takes(const shard::BucketRecord& bucket, std::string_view acl) 
   return {};
 }
 
+Status Policies::may_extend(const shard::BucketRecord& bucket, const store::Call& call,
+                            const shard::ObjectAttributes& object) {
+  const auth::BucketRules* const rules = rules_of(bucket);
+  if (rules != nullptr && rules->ownership == auth::Ownership::kEnforced) return {};
+  const auth::Principal& who = call.access.who;
+  if (object.owner && (who.kind != auth::Principal::Kind::kUser || who.user != *object.owner))
+    return {Code::kPermissionDenied,
+            "the object belongs to another user, who could read the bytes"};
+  return takes(bucket, object.acl);
+}
+
 Status Policies::own(const shard::BucketRecord& bucket, const store::Call& call,
                      shard::ObjectAttributes& attributes) {
   const auth::Principal& who = call.access.who;

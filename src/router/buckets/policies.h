@@ -30,6 +30,11 @@ class Policies {
   Status own(const shard::BucketRecord& bucket, const store::Call& call,
              shard::ObjectAttributes& attributes);
 
+  // Whether the caller's bytes may be appended to an object with this owner and ACL.
+  // kPermissionDenied: they would belong to a third user, or be public although that is blocked.
+  Status may_extend(const shard::BucketRecord& bucket, const store::Call& call,
+                    const shard::ObjectAttributes& object);
+
  private:
   struct Compiled {
     uint64_t incarnation = 0;

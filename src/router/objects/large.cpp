@@ -217,6 +217,9 @@ Result<Written> LargeRequests::on(store::Append& request, const Call& call) {
   const auto write = [&](const shard::BucketRecord& record) -> Result<Written> {
     if (!request.onto) DRUMLIN_TRY(access_.policies().own(record, call, request.attributes));
     if (request.onto && request.draft) {
+      const Status may = access_.policies().may_extend(record, call, request.attributes);
+      if (!may.ok()) DRUMLIN_TRY(access_.check_unchanged(record, call.deadline));
+      DRUMLIN_TRY(may);
       DRUMLIN_ASSIGN(const bool allowed, encryptor_.may_extend(record, draft->seal));
       if (!allowed) DRUMLIN_TRY(access_.check_unchanged(record, call.deadline));
       if (!allowed) return Written{Written::Outcome::kKept};
@@ -232,7 +235,7 @@ Result<Written> LargeRequests::on(store::Append& request, const Call& call) {
     DRUMLIN_ASSIGN(Written written,
                    write_with_retry(record, request.key, command_of(std::move(append)), call));
     if (request.draft) written.expiry = expiry;
-    written.seal = draft->seal;
+    written.seal = request.draft ? draft->seal : request.attributes.seal;
     return written;
   };
   auto written = access_.with_bucket<Written>(request.bucket, request.key, call, write);

@@ -16,6 +16,7 @@ using Kind = Operation::Kind;
 
 constexpr uint64_t kUsualBody = 64 << 10;  // is read together with the object's attributes
 constexpr size_t kChunksUnderWay = 3;
+constexpr size_t kSmallPartsUnderWay = 32;
 constexpr int kReadRounds = 4;  // a source may grow while memory for it is waited for
 
 // An operation that always fails, so that its result reports the current object.
@@ -219,13 +220,7 @@ Status CopySources::take_bytes(Operation& to, store::GotObject& got) {
     }
     to.body = Blob(std::move(bytes));
   } else {
-    for (const shard::ObjectPart& part : got.parts) {
-      store::LargePiece piece{part.number, part.checksums, {}};
-      if (part.size > 0) {
-        DRUMLIN_ASSIGN(piece.draft, copy_body(to, got, part));
-      }
-      to.large.push_back(std::move(piece));
-    }
+    DRUMLIN_TRY(copy_parts(to, got));
   }
   // Values have versions only; S3 clients expect the MD5 of an object's bytes.
   if (value) to.attributes.etag.clear();
@@ -233,14 +228,34 @@ Status CopySources::take_bytes(Operation& to, store::GotObject& got) {
   return {};
 }
 
+// Small parts, of which an appended object may have thousands, are copied side by side.
+Status CopySources::copy_parts(Operation& to, const store::GotObject& got) {
+  std::vector<size_t> with_bytes;
+  for (const shard::ObjectPart& part : got.parts) {
+    if (part.size > 0) with_bytes.push_back(to.large.size());
+    to.large.push_back({part.number, part.checksums, {}});
+  }
+  if (with_bytes.empty()) return {};
+  Status status;
+  const auto copy_part = [&](size_t i) {
+    if (!status.ok()) return;
+    const auto draft = copy_body(to, got, got.parts[with_bytes[i]], /*begins_seal=*/i == 0);
+    if (draft.ok()) to.large[with_bytes[i]].draft = *draft;
+    if (status.ok()) status = draft.status();
+  };
+  copy_part(0);
+  const bool small = got.object.size / with_bytes.size() <= kUsualBody;
+  fan_out(runtime_, "copy parts", with_bytes.size() - 1, small ? kSmallPartsUnderWay : 1,
+          [&](size_t i) { copy_part(i + 1); });
+  return status;
+}
+
 // Copies in chunks of this node's size, several at once.
 Result<store::Draft> CopySources::copy_body(Operation& to, const store::GotObject& got,
-                                            const shard::ObjectPart& part) {
+                                            const shard::ObjectPart& part, bool begins_seal) {
   // All parts of an object are encrypted alike, as the first one that has bytes.
   store::BeginBody begin{to.bucket, to.key, part.number, to.encryption, to.attributes.seal};
-  if (std::ranges::none_of(to.large, [](const auto& piece) { return piece.draft.has_value(); })) {
-    begin.seal.reset();
-  }
+  if (begins_seal) begin.seal.reset();
   DRUMLIN_ASSIGN(const store::BegunBody begun, store_.ask(std::move(begin), call()));
   to.attributes.seal = begun.seal;
   drafts_.push_back(begun.draft);

@@ -66,8 +66,9 @@ class CopySources {
   Result<bool> may_change(const std::string& bucket, const store::GotObject& got);
   Status describe(std::vector<store::Operation>& all, size_t i);
   Status take_bytes(store::Operation& to, store::GotObject& got);
+  Status copy_parts(store::Operation& to, const store::GotObject& got);
   Result<store::Draft> copy_body(store::Operation& to, const store::GotObject& got,
-                                 const shard::ObjectPart& part);
+                                 const shard::ObjectPart& part, bool begins_seal);
 
   Runtime& runtime_;
   store::Store& store_;

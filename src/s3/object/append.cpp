@@ -35,8 +35,11 @@ Check check_metadata(const Request& request, const shard::ObjectAttributes& sent
   }
   const bool other_class = request.head.headers.has(shard::kStorageClassHeader) &&
                            shard::storage_class(sent) != shard::storage_class(kept);
-  if (other_class || (!sent.tags.empty() && sent.tags != kept.tags) ||
-      (!sent.acl.empty() && sent.acl != kept.acl) ||
+  // These two are stored as no ACL, and policies often demand the second.
+  const bool means_none = sent.acl == "private" || sent.acl == "bucket-owner-full-control";
+  const bool other_acl =
+      !sent.acl.empty() && sent.acl != kept.acl && !(means_none && kept.acl.empty());
+  if (other_class || other_acl || (!sent.tags.empty() && sent.tags != kept.tags) ||
       (sent.ttl_ms != 0 && sent.ttl_ms != kept.ttl_ms)) {
     return Error(ErrorCode::kInvalidRequest,
                  "An append cannot change the tags, ACL, storage class or time to live of an "
@@ -90,6 +93,7 @@ class Appender {
     DRUMLIN_S3_TRY(read_headers());
     DRUMLIN_S3_ASSIGN(const store::GotObject got, read_object(0));
     const shard::ObjectRecord& object = got.object;
+    append_.attributes.seal = object.attributes.seal;  // for the answer to a retry
     if (object.size != append_.offset) return refuse();
     if (!got.found) return write(nullptr, {});
     DRUMLIN_S3_TRY(check_metadata(request_, append_.attributes, object.attributes));

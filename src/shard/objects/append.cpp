@@ -26,14 +26,18 @@ Result<Reply> judge_append(const Context& c, const Append& append, const FoundOb
 }
 
 // As that of an upload in parts, it is no digest of the bytes, and ends with the number of parts.
-std::string etag_after(const std::string& former, const std::string& of_part, uint32_t parts) {
-  return hex(as_view(md5(former + of_part))) + "-" + std::to_string(parts);
+// The writer gets it, and may have no right to read. So it must not follow from the former bytes.
+std::string etag_after(const Context& c, const Append& append, uint32_t parts) {
+  const std::string unique = std::to_string(c.version()) + " " +
+                             std::to_string(unix_nanos(c.date())) + " " + append.attributes.etag;
+  return hex(as_view(md5(unique))) + "-" + std::to_string(parts);
 }
 
-ObjectAttributes attributes_after(const Append& append, const FoundObject& before, uint32_t parts) {
+ObjectAttributes attributes_after(const Context& c, const Append& append, const FoundObject& before,
+                                  uint32_t parts) {
   if (!before) return append.attributes;
   ObjectAttributes out = before->attributes;
-  out.etag = etag_after(out.etag, append.attributes.etag, parts);
+  out.etag = etag_after(c, append, parts);
   out.checksums = append.attributes.checksums;
   out.lock = append.attributes.lock;  // a lock belongs to one version
   out.terms.clear();                  // only inline bodies are indexed
@@ -70,7 +74,7 @@ Result<Reply> apply(Context& c, const Append& append) {
   const Stored stored{append.object_size(), c.new_list_of_parts()};
   c.write(c.keys.parts_of_object(stored.body), list);
 
-  ObjectAttributes attributes = attributes_after(append, before, list.count());
+  ObjectAttributes attributes = attributes_after(c, append, before, list.count());
   DRUMLIN_ASSIGN(const NewVersion as, new_version(c, append.bucket));
   reply.version = c.version();
   reply.named = named_by(as, false);

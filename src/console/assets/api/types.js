@@ -48,6 +48,7 @@
 /**
  * @typedef {object} Group
  * @property {string} name
+ * @property {string} state
  * @property {string} created
  * @property {string[]} members
  * @property {string[]} signed_in_members

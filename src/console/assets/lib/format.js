@@ -93,3 +93,12 @@ export const visible = (text) => text.replace(INVISIBLE, (character, index) => {
 /** @param {unknown} error */
 export const messageOf = (error) =>
   capitalize(error instanceof Error ? error.message : String(error));
+
+/**
+ * As the value of a datetime-local input.
+ * @param {string | number} time
+ */
+export function localTime(time) {
+  const parsed = new Date(time);
+  return new Date(parsed.getTime() - parsed.getTimezoneOffset() * 60000).toISOString().slice(0, 19);
+}

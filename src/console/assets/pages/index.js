@@ -6,6 +6,7 @@ import { capacityPage } from "./cluster/capacity.js";
 import { nodesSection } from "./cluster/nodes.js";
 import { overviewSection } from "./cluster/overview.js";
 import { shardsPage } from "./cluster/shards.js";
+import { slowRequestsPage } from "./cluster/slow-requests.js";
 import { bucketsSection } from "./data/buckets.js";
 import { namespacesSection } from "./data/namespaces.js";
 import { logPage } from "./internals/log.js";
@@ -36,6 +37,7 @@ const GROUPS = {
     ["nodes", "Nodes", "node", nodesSection, "ViewStatus"],
     ["shards", "Shards", "grid", shardsPage, "ViewStatus"],
     ["capacity", "Capacity", "drive", capacityPage, "ViewStatus"],
+    ["slow-requests", "Slow requests", "clock", slowRequestsPage, "ManageCluster"],
   ],
   "Data": [
     ["buckets", "Buckets", "bucket", bucketsSection],

@@ -46,6 +46,7 @@ const PATHS = {
   dark: "M10 4a8 8 0 1 0 10 10A8 8 0 0 1 10 4",
   system: "M3 5h18v11H3zM8 20h8M12 16v4",
   good: `${CIRCLE}M8 12l3 3 5-6`,
+  clock: `${CIRCLE}M12 7v5l3 2`,
   info: `${CIRCLE}M12 11v5M12 8h.01`,
   warn: "M12 4l9 16H3zM12 10v4M12 17h.01",
   bad: `${CIRCLE}M12 8v5M12 16h.01`,

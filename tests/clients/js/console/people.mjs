@@ -149,6 +149,10 @@ export async function tenant({ tab }) {
   await tab.perform("Delete user");
   await tab.arrive("Users");
   await tab.go("groups/acme%2Fstaff");
+  await tab.click("Disable group");
+  await tab.see(/This group is disabled/);
+  await tab.click("Enable group");
+  await tab.see("Group enabled.");
   await tab.perform("Delete group");
   await tab.arrive("Groups");
   await tab.go("tenants");

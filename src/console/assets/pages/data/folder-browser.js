@@ -3,7 +3,7 @@
 
 import { readPage } from "../../api/folder-listing.js";
 import { Component, component, controlOf, h } from "../../lib/dom.js";
-import { count, moment, plural } from "../../lib/format.js";
+import { count, localTime, moment, plural } from "../../lib/format.js";
 import { navigate, remember, remembered } from "../../lib/router.js";
 import { dataChanged } from "../../lib/topic.js";
 import { formDialog, resultDialog } from "../../ui/dialog.js";
@@ -28,10 +28,6 @@ const TYPING_MS = 200;
 
 /** @type {Options} */
 const DEFAULTS = { search: { by: "start", text: "" } };
-
-/** @param {number} time as the value of a datetime-local input */
-const localTime = (time) =>
-  new Date(time - new Date(time).getTimezoneOffset() * 60000).toISOString().slice(0, 19);
 
 /** @param {FolderPage} page */
 function coverage({ view: { sort, search }, matches, whole, reached }) {

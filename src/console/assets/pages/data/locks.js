@@ -3,7 +3,7 @@
 import { unless } from "../../api/http.js";
 import { getSetting, putSetting } from "../../api/s3.js";
 import { h } from "../../lib/dom.js";
-import { date, plural } from "../../lib/format.js";
+import { date, localTime, plural } from "../../lib/format.js";
 import { textOf } from "../../lib/xml.js";
 import { formDialog } from "../../ui/dialog.js";
 import { badge, body, button, card, facts, muted, row } from "../../ui/elements.js";
@@ -21,15 +21,6 @@ const modeField = (value) => select("Mode", "mode",
     hint: "Users with a special permission can lift governance. "
       + "Nobody can shorten or lift compliance, not even root.",
   });
-
-/**
- * A time as the value of a datetime-local input.
- * @param {string} time
- */
-function localTime(time) {
-  const parsed = new Date(time);
-  return new Date(parsed.getTime() - parsed.getTimezoneOffset() * 60000).toISOString().slice(0, 19);
-}
 
 /**
  * @param {ObjectTarget} target

@@ -1,14 +1,17 @@
 // The list of groups, and one group with its members and policies.
 
-import { get, path, post } from "../../api/http.js";
+import { get, path, post, request } from "../../api/http.js";
 import { may, session } from "../../api/session.js";
 import { count, date } from "../../lib/format.js";
 import { href, navigate } from "../../lib/router.js";
 import { formDialog } from "../../ui/dialog.js";
-import { button, card, columns, empty, itemLink, page, row, stack } from "../../ui/elements.js";
+import {
+  badge, button, card, columns, empty, itemLink, notice, page, row, stack,
+} from "../../ui/elements.js";
 import { field } from "../../ui/form.js";
 import { load } from "../../ui/load.js";
 import { namedTable } from "../../ui/table.js";
+import { act } from "../../ui/toast.js";
 import { deleteButton, fetchGroups, nameLinks, relationCard } from "./directory.js";
 import { inlinePoliciesCard } from "./policy-text.js";
 
@@ -38,7 +41,8 @@ const groupsPage = () => page({
 }, card({}, load(fetchGroups, (groups) => (groups.length === 0
   ? empty("group", "No groups yet", "Use a group to give a whole team the same rights.")
   : namedTable("Groups", groups, [
-    ["Name", ({ name }) => itemLink("group", name, href(["groups", name])), "main"],
+    ["Name", ({ name, state }) => row(itemLink("group", name, href(["groups", name])),
+      state !== "active" && badge("Disabled", "warn")), "main"],
     ["Members", (group) => count(new Set([...group.members, ...group.signed_in_members]).size),
       "number"],
     ["Policies", ({ policies, inline_policies: inline }) =>
@@ -46,10 +50,20 @@ const groupsPage = () => page({
     ["Created", ({ created }) => date(created), "minor"],
   ])))));
 
+/**
+ * @param {string} name
+ * @param {boolean} active
+ */
+const stateButton = (name, active) => button(`${active ? "Disable" : "Enable"} group`, () => act(
+  () => request("POST", path`/v1/groups/${name}/${active ? "disable" : "enable"}`),
+  `Group ${active ? "disabled" : "enabled"}.`));
+
 /** @param {import("../../api/types.js").Group} group */
 const groupDetails = ({
-  name, members, policies, inline_policies: inline, signed_in_members: signedIn,
+  name, state, members, policies, inline_policies: inline, signed_in_members: signedIn,
 }) => stack(
+  state !== "active"
+    && notice("warn", "This group is disabled. Its policies allow nothing, and still deny."),
   columns(
     relationCard({
       title: "Members", owner: name, kind: "users", names: members, add: "Add member",
@@ -62,7 +76,8 @@ const groupDetails = ({
       url: (policy) => path`/v1/groups/${name}/policies/${policy}`,
     })),
   inlinePoliciesCard(inline),
-  may("ManageUsers") && row(deleteButton("groups", name, "It must have no members.")));
+  may("ManageUsers") && row(stateButton(name, state === "active"),
+    deleteButton("groups", name, "It must have no members.")));
 
 /** @param {import("../../lib/router.js").Route} route */
 export function groupsSection({ path: [name] }) {
