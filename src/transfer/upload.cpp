@@ -158,6 +158,11 @@ Result<Uploaded> send_parts(Client& client, const Upload& what, PartReader& part
 Result<Uploaded> upload(Client& client, const Upload& what, const Body& body) {
   // Without a key the request would concern the bucket.
   if (what.key.empty()) return Status(Code::kInvalidArgument, "a key cannot be empty");
+  if (what.info.attributes.contains("x-amz-meta-snowball-auto-extract")) {
+    return Status(Code::kUnsupported,
+                  "with its metadata snowball-auto-extract it would be unpacked instead of stored: "
+                  "remove that metadata at the source");
+  }
   PartReader parts(body, what.info.size);
   Request request{"PUT", what.bucket, what.key};
   add_attributes(client, what, request);

@@ -83,6 +83,9 @@ struct FakeNode {
   }
   static Result<std::string> answer(const GetEvents& /*request*/) { return std::string("{}"); }
   static Result<std::string> answer(const GetNode& /*request*/) { return std::string("{}"); }
+  static Result<std::string> answer(const GetSlowRequests& /*request*/) {
+    return std::string("{}");
+  }
   static Result<std::string> answer(const GetHistory& /*request*/) { return std::string("{}"); }
   static Result<std::string> answer(const GetShardLog& request) {
     return std::to_string(request.shard) + " " + std::to_string(request.limit);

@@ -120,14 +120,16 @@ class Appends(WithApi):
         self.alice.put_bucket_encryption(Bucket=self.name, ServerSideEncryptionConfiguration={
             "Rules": [{"ApplyServerSideEncryptionByDefault": {"SSEAlgorithm": "AES256"}}]})
         self.assert_error("EncryptionTypeMismatch", 400, self.append, 3, b"x")
-        self.alice.copy_object(Bucket=self.name, Key="log", CopySource=f"{self.name}/log", ServerSideEncryption="AES256")
+        self.alice.copy_object(Bucket=self.name, Key="log", CopySource=f"{self.name}/log",
+                               ServerSideEncryption="AES256")
         self.assertEqual(self.append(3, b"d")["ServerSideEncryption"], "AES256")
         self.assertEqual(self.get(), b"abcd")
 
     def test_permission_to_write_is_enough_and_grants_no_read(self) -> None:
         self.alice.put_object(Bucket=self.name, Key="log", Body=b"private")
         self.alice.put_bucket_policy(Bucket=self.name, Policy=json.dumps({"Version": "2012-10-17", "Statement": [
-            {"Effect": "Allow", "Principal": "*", "Action": "s3:PutObject", "Resource": f"arn:aws:s3:::{self.name}/*"}]}))
+            {"Effect": "Allow", "Principal": "*", "Action": "s3:PutObject",
+             "Resource": f"arn:aws:s3:::{self.name}/*"}]}))
         self.bob.put_object(Bucket=self.name, Key="log", Body=b"+", WriteOffsetBytes=7)
         self.denied(self.bob.get_object, Key="log")
         self.assertEqual(self.get(), b"private+")

@@ -197,6 +197,18 @@ class ConsoleObjects(WithConsole, WithRights):
         self.assertEqual(unzipped(self.archive()), {"gone/b": b"1", "kept/a": b"1", "note": b"3"})
         self.assertEqual(self.contents(bucket), restored | {"gone/b": "1"})
 
+    def test_undelete_while_versioning_is_suspended_spares_a_new_object(self) -> None:
+        bucket = self.new_bucket("suspended", "gone/a", "gone/b", versions=True)
+        self.s3.put_bucket_versioning(Bucket=bucket, VersioningConfiguration={"Status": "Suspended"})
+        for key in ("gone/a", "gone/b"):
+            self.s3.delete_object(Bucket=bucket, Key=key)
+
+        def write_again(_: str) -> None:
+            self.s3.put_object(Bucket=bucket, Key="gone/b", Body=b"new")
+
+        self.play("undeleteWhileSuspended", write_again, bucket=bucket)
+        self.assertEqual(self.contents(bucket), {"gone/a": "gone/a", "gone/b": "new"})
+
     def test_deleted_folders_are_marked_on_every_page(self) -> None:
         folders = [f"{number:03}/" for number in range(150)]
         bucket = self.new_bucket("marks", *(folder + "a" for folder in folders), versions=True)

@@ -268,6 +268,8 @@ class OddArchives(WithArchives):
         self.stores_nothing("InvalidArgument", 400, "true or false", tar, metadata={"snowball-auto-extract": "yes"})
         self.stores_nothing("NotImplemented", 501, "if-match", tar, IfMatch='"0"')
         self.assert_error("NotImplemented", 501, self.s3.create_multipart_upload, **where, Metadata=UNPACK)
+        self.assert_error("NotImplemented", 501, self.s3.copy_object, **where, CopySource=f"{self.name}/stored",
+                          MetadataDirective="REPLACE", Metadata=UNPACK)
         field = {"x-amz-meta-snowball-auto-extract": "true"}
         for version in ("s3", "s3v4"):
             signer = self.world.s3(signature_version=version)

@@ -93,7 +93,8 @@ class Traces(WorldTest):
             spans = self.spans_of(self.send("PUT", target + "?x-id=PutObject", b"body", node=node))
             by_id = {span["spanId"]: span for span in spans}
             root, by_name = spans[0], {span["name"]: span for span in spans}
-            self.assertEqual((root["name"], root["parentSpanId"], root["kind"]), ("S3 PutObject", "00000000000000a1", 2))
+            self.assertEqual((root["name"], root["parentSpanId"], root["kind"]),
+                             ("S3 PutObject", "00000000000000a1", 2))
             self.assertEqual((attributes(root)["url.path"], attributes(root)["http.response.status_code"]),
                              (target.removeprefix("/v1/s3"), "200"))
             for span in spans[1:]:

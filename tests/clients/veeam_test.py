@@ -1,11 +1,13 @@
 """The documents of Veeam's SOSAPI."""
 
+import json
 import shutil
 import subprocess
 import typing
 import unittest
 import xml.etree.ElementTree
 
+import botocore
 from with_tenants import WithTenants, allow, unique
 from world import BINARY, WorldTest
 
@@ -54,6 +56,13 @@ class Documents(WithTenants):
         self.assert_error("304", 304, self.s3.get_object, **where, IfNoneMatch=head["ETag"])
         self.assertEqual(self.s3.list_objects_v2(Bucket=where["Bucket"])["KeyCount"], 0)
 
+    def test_a_stored_object_is_not_hidden(self) -> None:
+        where = {"Bucket": self.new_bucket(self.s3), "Key": SYSTEM}
+        self.s3.put_object(**where, Body=b"mine")
+        self.assertEqual(self.s3.get_object(**where)["Body"].read(), b"mine")
+        self.s3.delete_object(**where)
+        self.assertIn("SystemInfo", document(self.s3, *where.values()))
+
     def test_only_readers_of_an_existing_bucket_get_them(self) -> None:
         bucket = self.new_bucket(self.s3)
         for key in (SYSTEM, CAPACITY):
@@ -61,6 +70,15 @@ class Documents(WithTenants):
             for stranger in (self.new_user(unique("plain")), self.new_user(unique("writer"), "writeonly")):
                 self.assert_error("AccessDenied", 403, self.client(stranger).get_object, Bucket=bucket, Key=key)
             document(self.client(self.new_user(unique("reader"), allow("s3:GetObject"))), bucket, key)
+
+    def test_a_public_bucket_does_not_publish_them(self) -> None:
+        bucket = self.new_bucket(self.s3)
+        self.s3.put_object(Bucket=bucket, Key="public", Body=b"")
+        self.s3.put_bucket_policy(Bucket=bucket, Policy=json.dumps({"Version": "2012-10-17", "Statement": [
+            {"Effect": "Allow", "Principal": "*", "Action": "s3:GetObject", "Resource": f"arn:aws:s3:::{bucket}/*"}]}))
+        anonymous = self.world.s3(signature_version=botocore.UNSIGNED)
+        anonymous.get_object(Bucket=bucket, Key="public")
+        self.assert_error("AccessDenied", 403, anonymous.get_object, Bucket=bucket, Key=CAPACITY)
 
     def test_three_copies_on_one_disk_leave_each_node_that_disk(self) -> None:
         capacity, available, used = figures(self.s3, self.new_bucket(self.s3))

@@ -13,6 +13,7 @@
 #include "node/admin/node_details.h"
 #include "node/admin/recent_events.h"
 #include "node/admin/shard_log.h"
+#include "node/admin/slow_requests.h"
 #include "node/health/node_view.h"
 #include "node/recovery/catalogue_copy.h"
 #include "node/recovery/completeness.h"
@@ -103,8 +104,9 @@ TEST(WireBytes, NumbersAndTraits) {
       (traits_of<ViewDisks, RetireDisks, GetLostDiskBounds, CountCopies, membership::GetSettings,
                  router::GetOpenTransactions, GetShardsWithoutState, membership::ExchangeRegistry,
                  membership::GetReport, ReadShardLog, GetTraffic, GetCatalogue, RecoveryStep,
-                 membership::Addresses, health::GetView, DescribeNode, ListEvents, GetLatencies>()),
-      "12 13 14 15 16 17 19 21p 22p 23 24 52 53 54 56p 66 67 68 ");
+                 membership::Addresses, health::GetView, DescribeNode, ListEvents, GetLatencies,
+                 ListSlowRequests>()),
+      "12 13 14 15 16 17 19 21p 22p 23 24 52 53 54 56p 66 67 68 90 ");
 }
 
 TEST(WireBytes, OfReplacementsAndRecoveries) {

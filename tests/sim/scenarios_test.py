@@ -9,8 +9,9 @@ import subprocess
 import sys
 
 # Bodies of several pieces, damaged bytes, disks of another node, followers that need snapshots, dates in the future.
-SCENARIOS = ("kv", "files", "rot", "disks", "snapshots", "clocks", "ledger", "appends", "salvage", "model", "holds", "serial",
-             "capacity", "slots", "oracle", "uneven", "addresses", "displaced", "fill", "reactions", "keys", "drills")
+SCENARIOS = ("kv", "files", "rot", "disks", "snapshots", "clocks", "ledger", "appends", "salvage", "model", "holds",
+             "serial", "capacity", "slots", "oracle", "uneven", "addresses", "displaced", "fill", "reactions", "keys",
+             "drills")
 
 
 def main(binary, seeds):

@@ -177,6 +177,9 @@ Status parse_metadata(const json::object& metadata, store::Operation& out) {
                    " must be a string without control characters");
     }
     name = lower(name);
+    // A client that copied the object with its metadata would have it unpacked.
+    if (name == "snowball-auto-extract")
+      return wrong("the name " + api::quoted(name) + " in \"metadata\" is reserved: use another");
     if (!names.insert(name).second) {
       return wrong("\"metadata\" has " + api::quoted(name) + " twice: its names have no case");
     }

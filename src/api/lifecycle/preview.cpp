@@ -199,7 +199,7 @@ Result<Response> preview_lifecycle_rule(const AdminCall& call) {
   RulePreview preview(call, *bucket, std::move(rule));
   DRUMLIN_ASSIGN(const auto next, preview.count(call.parameter("after").value_or(""), listing));
   boost::json::object out = preview.counts();
-  out["versioned"] = bucket->versioning() != shard::Versioning::kNever;
+  out["versioned"] = bucket->versioning() == shard::Versioning::kEnabled;
   if (next) out["next"] = *next;
   return json_response(out);
 }

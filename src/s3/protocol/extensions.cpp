@@ -29,6 +29,10 @@ bool begins_upload(Operation operation) {
   return operation == Operation::kCreateUpload;
 }
 
+bool copies_object(Operation operation) {
+  return operation == Operation::kCopyObject;
+}
+
 bool deletes_bucket(Operation operation) {
   return operation == Operation::kDeleteBucket;
 }
@@ -43,6 +47,9 @@ constexpr std::array kExtensions = {
     Extension{kRequestHeader, "x-amz-meta-snowball-auto-extract", kRefused,
               "unpacking an archive that comes in parts",
               "Send it with one PutObject, or use drumlin import", begins_upload},
+    Extension{kRequestHeader, "x-amz-meta-snowball-auto-extract", kRefused,
+              "unpacking a stored archive", "Download it, and send it with one PutObject",
+              copies_object},
     Extension{kRequestHeader, "x-amz-meta-snowball-auto-extract", kObeyed, "unpacking an archive",
               "See [Snowball archives](MOVING.md#snowball-archives)"},
     Extension{kRequestHeader, "x-amz-tagging-directive", kObeyed,

@@ -50,8 +50,8 @@ Status EtagCheck::judge(const std::string& etag) const {
             "the source has sent other bytes at a second read: check it, and the network"};
   }
   report_(display_name(name_.bucket, name_.key) +
-          ": note: its bytes do not give its ETag: it has parts of unequal sizes, or is damaged in "
-          "the source. It was read twice with the same result");
+          ": note: its bytes do not give its ETag: it has parts of unequal sizes, has been "
+          "appended to, or is damaged in the source. It was read twice with the same result");
   return {};
 }
 

@@ -6,6 +6,7 @@ import { deletedObjects, listAsOf } from "./history.js";
 import { startJob } from "./jobs.js";
 import { withRetries } from "./retry.js";
 import { deleteEach, listObjects, listVersions, versionsOf } from "./s3.js";
+import { undeleteEach } from "./undelete.js";
 
 /** @import { Query } from "../lib/router.js" */
 /** @import { Copy } from "./copy.js" */
@@ -103,11 +104,7 @@ export function startUndelete(bucket, items, since) {
     verb: "undeleted",
     pages: deletedObjects(versionsIn(bucket, items), since),
     batch: DELETES_PER_REQUEST,
-    async run(batch, { signal }) {
-      const markers = batch.flatMap((object) => object.markers);
-      const failures = await withRetries(signal, () => deleteEach(bucket, markers));
-      return [...new Map(failures.map(({ key, reason }) => [key, { key, reason }])).values()];
-    },
+    run: (batch, { signal }) => undeleteEach(bucket, batch, signal),
   });
 }
 

@@ -82,7 +82,7 @@ export async function* deletedObjects(pages, since) {
       if (item.kind === "object") {
         const deletion = markers.at(-1);
         if (deletion && Date.parse(deletion.modified) >= since) {
-          found.push({ key: item.key, markers });
+          found.push({ key: item.key, version: item.version, markers });
         }
         markers = [];
       } else if (item.latest || markers.length > 0) markers.push(item);

@@ -56,7 +56,9 @@ export async function writeInParts({ target, size, partBytes, headers, replace, 
       ];
     });
     const condition = writeCondition(replace);
-    await withRetries(signal, () => s3("POST", url, ["CompleteMultipartUpload", parts], condition));
+    const result = await withRetries(signal,
+      () => s3("POST", url, ["CompleteMultipartUpload", parts], condition));
+    if (!textOf(result, "ETag")) throw new Error("The server has not confirmed the object.");
   } catch (error) {
     failure.abort();
     // If this fails too, the bucket's settings list the upload as unfinished.

@@ -182,17 +182,6 @@ export async function versionsOf({ bucket, key }, query) {
   };
 }
 
-/**
- * Removes the delete markers that hide the newest version.
- * @param {ObjectTarget} target
- */
-export async function undelete(target) {
-  const { items } = await versionsOf(target);
-  const markers = items.findIndex((item) => item.kind === "object");
-  if (markers < 0) throw new Error("No version of this object is left.");
-  await deleteObjects(target.bucket, items.slice(0, markers));
-}
-
 /** @param {ObjectTarget} source */
 export const copySource = ({ bucket, key, version }) =>
   `/${bucket}/${encodeKey(key)}${queryString({ versionId: version })}`;

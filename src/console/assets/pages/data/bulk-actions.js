@@ -152,11 +152,14 @@ async function bucketNames() {
 const existingField = () => select("If an object of the new name exists", "existing",
   [["skip", "Keep it, and skip this one"], ["replace", "Replace it"]]);
 
-/** @param {boolean} moves */
-const whatIsKept = (moves) => h("p.muted", "Metadata, tags, encryption and time to live are kept. "
-  + (moves
-    ? "Older versions and locks stay under the old name. An ACL may be lost."
-    : "Older versions, locks and ACLs are not copied."));
+const KEPT = "Metadata, tags, encryption and time to live are kept.";
+const keptByCopy = () => h("p.muted", `${KEPT} Older versions, locks and ACLs are not copied.`);
+
+/** @param {string | undefined} versioning */
+const keptByMove = (versioning) => h("p.muted",
+  `${KEPT} Older versions and locks stay under the old name. An ACL may be lost.`,
+  (versioning ?? "Suspended") === "Suspended"
+    && " While versioning is suspended, an older version without an id is deleted.");
 
 /**
  * @param {Choice} choice
@@ -168,13 +171,14 @@ export async function relocateChosen({ folder, items, started }, action) {
   formDialog({
     title: `${action} ${nameOfAll(items)}`,
     fields: [
-      time && h("p", `As of ${moment(time)}. To restore that state, keep the folder, and replace.`),
+      time && h("p", `As of ${moment(time)}. To get these versions back, keep the folder, and `
+        + "replace. Objects that were added since then stay."),
       select("To bucket", "to", [...new Set([bucket, ...buckets])]),
       field("Into folder", "folder", {
         value: prefix, autofocus: true, hint: "Such as photos/2026. Empty for the top level.",
       }),
       existingField(),
-      whatIsKept(action === "Move"),
+      action === "Move" ? keptByMove(versioning) : keptByCopy(),
     ],
     action,
     run({ to, folder: typed, existing }) {
@@ -209,7 +213,7 @@ export async function renameChosen({ folder: { bucket }, items: [item], started 
         onFocus: (/** @type {{ target: HTMLInputElement }} */ event) => event.target.select(),
       }),
       existingField(),
-      whatIsKept(true),
+      keptByMove(versioning),
     ],
     action: "Rename",
     run({ name, existing }) {

@@ -1,7 +1,8 @@
 // What can be done to an object, both in a folder's table and on the object's page.
 
 import { post } from "../../api/http.js";
-import { deleteObjects, downloadUrl, undelete } from "../../api/s3.js";
+import { deleteObjects, downloadUrl } from "../../api/s3.js";
+import { undelete } from "../../api/undelete.js";
 import { h } from "../../lib/dom.js";
 import { date } from "../../lib/format.js";
 import { copyField } from "../../ui/copy.js";

@@ -53,7 +53,7 @@ function summary(found) {
     later > 0 && ` ${count(later)} more will follow when they are due.`,
     objects > 0 && (found.versioned
       ? " Objects get a delete marker."
-      : " The bucket keeps no versions, so this cannot be undone."));
+      : " Versioning is not enabled, so this cannot be undone."));
 }
 
 /** @extends {Component<{ bucket: string }, { found?: Preview, error?: string, idle?: boolean }>} */
