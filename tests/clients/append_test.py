@@ -75,7 +75,8 @@ class Appends(WithApi):
         self.assertEqual(self.get("copy"), whole + b"!")
 
     def test_every_kind_of_object_takes_appends(self) -> None:
-        for kind, sent in {"plain": {}, "sealed": {"ServerSideEncryption": "AES256"}, "customer": CUSTOMER}.items():
+        kinds: dict[str, typing.Any] = {"plain": {}, "sealed": {"ServerSideEncryption": "AES256"}, "customer": CUSTOMER}
+        for kind, sent in kinds.items():
             key: typing.Any = CUSTOMER if kind == "customer" else {}
             for first in (b"", b"small", LARGE[:1 << 20], LARGE):
                 with self.subTest(kind=kind, size=len(first)):

@@ -29,13 +29,13 @@ set_tests_properties(package_helm PROPERTIES LABELS "package;kubernetes;venv" TI
 add_test(NAME kubernetes_programs COMMAND tools/venv --kubernetes WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
 set_tests_properties(kubernetes_programs PROPERTIES LABELS "kubernetes;kubernetes-upgrade;venv" FIXTURES_SETUP kubernetes
   TIMEOUT 900)
-foreach(name IN ITEMS production upgrade ipv6 memory)
+foreach(name IN ITEMS production chart_upgrade ipv6 memory)
   add_test(NAME kubernetes_${name}
     COMMAND ${PROJECT_SOURCE_DIR}/build/venv/bin/python tests/packaging/kubernetes/${name}_test.py
     WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
   set_tests_properties(kubernetes_${name} PROPERTIES LABELS "kubernetes;venv" FIXTURES_REQUIRED kubernetes TIMEOUT 1200
     SKIP_RETURN_CODE 77 ENVIRONMENT "DRUMLIN_BINARY=$<TARGET_FILE:drumlin>;PYTHONDONTWRITEBYTECODE=1")
 endforeach()
-set_tests_properties(kubernetes_upgrade PROPERTIES LABELS "kubernetes-upgrade;venv")
+set_tests_properties(kubernetes_chart_upgrade PROPERTIES LABELS "kubernetes-upgrade;venv")
 # Each may install helm.
 set_tests_properties(package_helm package_cluster kubernetes_programs PROPERTIES RESOURCE_LOCK helm)

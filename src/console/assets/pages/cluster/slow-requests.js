@@ -3,7 +3,7 @@
 import { get } from "../../api/http.js";
 import { h } from "../../lib/dom.js";
 import { capitalize, list, milliseconds, moment, plural } from "../../lib/format.js";
-import { openDialog } from "../../ui/dialog.js";
+import { resultDialog } from "../../ui/dialog.js";
 import { badge, body, button, card, empty, facts, muted, page } from "../../ui/elements.js";
 import { load } from "../../ui/load.js";
 import { table } from "../../ui/table.js";
@@ -55,12 +55,13 @@ function showSteps(request) {
     class: step.error ? "bad" : `color-${(step.depth - 1) % 4}`,
     style: { left: percent(step.start_us), width: percent(step.duration_us) },
   }));
-  openDialog(`${request.name}: ${took(request.duration_us)}`, h("div.stack",
-    facts([
+  resultDialog(`${request.name}: ${took(request.duration_us)}`,
+    // Otherwise the focus would go to the table, and scroll the title away.
+    h("div", { tabindex: -1, autofocus: true }, facts([
       ["Path", h("span.name", attributes["url.path"] ?? "–")],
       ["User", attributes["user.name"] ?? "–"],
       ["Trace", h("span.mono", request.trace_id)],
-    ]),
+    ])),
     steps.length === 0
       ? muted("It has no recorded steps.")
       : table("Steps", steps, (step) => steps.indexOf(step), [
@@ -68,7 +69,7 @@ function showSteps(request) {
         ["Took", (step) => took(step.duration_us), "number"],
         ["When", bar, "minor"],
       ]),
-    dropped > 0 && muted(`${plural(dropped, "later step")} did not fit.`)), true);
+    dropped > 0 && muted(`${plural(dropped, "later step")} did not fit.`));
 }
 
 /** @param {{ slow_ms: number, nodes: number[], requests: SlowRequest[] }} answer */
@@ -84,7 +85,7 @@ const requestList = ({ slow_ms: slow, nodes, requests }) => [
       ["Took", (request) => took(request.duration_us), "number"],
       ["Steps", (request) => button("Show steps", () => showSteps(request))],
     ]),
-  body(muted(`From the nodes that have answered: ${list(nodes)}.`)),
+  body(muted(`From the nodes that have answered: ${list(nodes.map(String))}.`)),
 ];
 
 export const slowRequestsPage = () => page({
