@@ -54,7 +54,7 @@ export function date(time) {
   return Number.isNaN(parsed.getTime()) ? "–" : dateAndTime.format(parsed);
 }
 
-/** @param {string} time */
+/** @param {string | number} time */
 export const moment = (time) => withSeconds.format(new Date(time));
 
 /** @param {string | number} time */

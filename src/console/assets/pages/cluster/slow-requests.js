@@ -85,7 +85,7 @@ const requestList = ({ slow_ms: slow, nodes, requests }) => [
       ["Took", (request) => took(request.duration_us), "number"],
       ["Steps", (request) => button("Show steps", () => showSteps(request))],
     ]),
-  body(muted(`From the nodes that have answered: ${list(nodes.map(String))}.`)),
+  body(muted(`From the nodes that have answered: ${list(nodes)}.`)),
 ];
 
 export const slowRequestsPage = () => page({
