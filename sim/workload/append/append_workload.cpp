@@ -164,6 +164,16 @@ void AppendWorkload::delete_older_version(Client& client, size_t log) {
   client.expect("append", ask(client, "DELETE", target), {204});
 }
 
+// The final comparison of the replicas then finds any part that has lost its owner.
+void AppendWorkload::delete_all_versions(Client& client, std::string_view bucket, size_t log) {
+  const std::string target = path_of(bucket, log) + "?versionId=";
+  for (const Record& record : logs_.at(log).records()) {
+    if (record.version_id.empty()) continue;
+    client.expect("append", ask(client, "DELETE", target + record.version_id), {204});
+  }
+  client.expect("append", ask(client, "DELETE", target + "null"), {204});
+}
+
 void AppendWorkload::maintain(Client& client) {
   opened_ = open(client);
   if (!opened_) return;
@@ -231,6 +241,7 @@ void AppendWorkload::restore(Client& client) {
     (void)client.runtime.sleep_for(kPause);
   }
   check_all(client, kRestoredAppends);
+  delete_all_versions(client, kRestoredAppends, client.rng.below(logs_.size()));
   while (!backup::withdraw(node, backup::read_name(medium).value()).ok())
     (void)client.runtime.sleep_for(kPause);
 }

@@ -1,6 +1,6 @@
 // AppendWorkload: Plan::appenders clients compete to append to two objects, and retry under their
 // request ids. Another client changes the bucket's versioning, reads and deletes older versions,
-// and makes backups. At the end a backup is pruned and restored.
+// and makes backups. At the end a backup is pruned and restored, and a restored object is deleted.
 //
 // "append": every content is the acknowledged appends, each once and at its offset, and none that
 // was refused. An older version keeps its bytes, although it shares them with deleted ones. The
@@ -41,6 +41,7 @@ class AppendWorkload final : public Workload {
   void maintain(Client& client);
   void set_versioning(Client& client, bool enabled);
   void delete_older_version(Client& client, size_t log);
+  void delete_all_versions(Client& client, std::string_view bucket, size_t log);
   void read(Client& client, std::string_view bucket, size_t log, uint64_t min_size);
   void read_version(Client& client, std::string_view bucket, size_t log, const Record& record);
   void check_all(Client& client, std::string_view bucket);
