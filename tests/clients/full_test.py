@@ -70,6 +70,8 @@ class Full(WorldTest):
                                            Body=b"x")
                 self.assertIn("not enough space", answer["Error"]["Message"])
             self.assert_error("InsufficientStorage", 507, s3.create_bucket, Bucket=f"new-{i}")
+            self.assert_error("InsufficientStorage", 507, s3.put_object, Bucket=bucket, Key="kept", Body=b"x",
+                              WriteOffsetBytes=4000)
             self.assertEqual(s3.get_object(Bucket=bucket, Key="kept")["Body"].read(), b"kept" * 1000)
             run = subprocess.run([BINARY, "admin", "status", "--config", node.config], check=True,
                                  capture_output=True, text=True, timeout=30)

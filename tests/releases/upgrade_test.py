@@ -37,6 +37,7 @@ import growing  # isort: skip
 
 FIRST = "7975b42"
 JOINS = 12  # the feature level
+APPENDS = 20
 old_binary = ""  # set below
 CLIENTS = 6
 PATIENCE_S = 2.0  # with errors
@@ -287,10 +288,21 @@ class Upgrade(unittest.TestCase):
             self.restart(number, BINARY)
             self.let_them_work()
             self.list_what_early_releases_do_not_have()
+            if number < 2 and level_of(old_binary) < APPENDS:
+                self.expect_refused_append()
         newest = level_of(BINARY)
         wait_until(lambda: self.levels() == {newest}, "a shard stays at an earlier feature level")
+        s3 = self.store.client(node=0)
+        s3.put_object(Bucket="load", Key="cold/0", Body=b"y", WriteOffsetBytes=1)
+        self.assertEqual(s3.get_object(Bucket="load", Key="cold/0")["Body"].read(), b"xy")
         self.verify()
         self.assertEqual(wrong_usage(self.store), [])
+
+    def expect_refused_append(self) -> None:
+        s3 = self.store.s3(0, retries=1)
+        with self.assertRaisesRegex(ClientError, "(?i)upgrade|feature level"):
+            s3.put_object(Bucket="load", Key="cold/0", Body=b"y", WriteOffsetBytes=1)
+        self.assertEqual(s3.get_object(Bucket="load", Key="cold/0")["Body"].read(), b"x")
 
     def test_the_cluster_grows_after_its_last_node_is_upgraded(self) -> None:
         self.let_them_work()
