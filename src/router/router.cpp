@@ -48,6 +48,7 @@ Router::Parts::Parts(store::Store& store, Runtime& node_runtime, observe::Observ
       key_uses(runtime, local, shards, stopping) {
   nodes.serve<GetOpenTransactions>(
       [this](const GetOpenTransactions&) { return transactions.open(); });
+  nodes.serve<GetPeers>([&nodes](const GetPeers&) { return PeerList{nodes.peers()}; });
 }
 
 template <typename Request>

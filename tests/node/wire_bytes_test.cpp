@@ -105,8 +105,8 @@ TEST(WireBytes, NumbersAndTraits) {
                  router::GetOpenTransactions, GetShardsWithoutState, membership::ExchangeRegistry,
                  membership::GetReport, ReadShardLog, GetTraffic, GetCatalogue, RecoveryStep,
                  membership::Addresses, health::GetView, DescribeNode, ListEvents, GetLatencies,
-                 ListSlowRequests>()),
-      "12 13 14 15 16 17 19 21p 22p 23 24 52 53 54 56p 66 67 68 90 ");
+                 ListSlowRequests, router::GetPeers>()),
+      "12 13 14 15 16 17 19 21p 22p 23 24 52 53 54 56p 66 67 68 90 91 ");
 }
 
 TEST(WireBytes, OfReplacementsAndRecoveries) {

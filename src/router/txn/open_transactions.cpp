@@ -3,6 +3,7 @@
 #include "router/txn/open_transactions.h"
 
 #include <algorithm>
+#include <set>
 
 #include "router/txn/requests.h"
 #include "router/txn/transactions.h"
@@ -19,6 +20,19 @@ void append(std::vector<T>& to, std::vector<T> more) {
   std::move(more.begin(), more.end(), std::back_inserter(to));
 }
 
+// The members that others know, and that were not asked.
+std::set<NodeId> unknown_members(const rpc::Nodes& nodes, const std::vector<NodeId>& asked,
+                                 Instant until) {
+  std::set<NodeId> out;
+  for (const auto& [node, theirs] : nodes.call_all(asked, GetPeers{}, until)) {
+    if (theirs.ok()) out.insert(theirs->nodes.begin(), theirs->nodes.end());
+  }
+  out.erase(nodes.self());
+  for (const NodeId node : asked)
+    out.erase(node);
+  return out;
+}
+
 }  // namespace
 
 Result<store::OpenTransactions> TransactionRequests::on(store::ListTransactions& /*request*/,
@@ -27,7 +41,8 @@ Result<store::OpenTransactions> TransactionRequests::on(store::ListTransactions&
   DRUMLIN_TRY(auth::authorize(call.access, {}));
   store::OpenTransactions out = transactions_.open();
   const Instant until = std::min(call.deadline, after(runtime_.clock(), kAnswerOfOthers));
-  for (auto& [node, theirs] : nodes_.call_all(nodes_.peers(), GetOpenTransactions{}, until)) {
+  const std::vector<NodeId> asked = nodes_.peers();
+  for (auto& [node, theirs] : nodes_.call_all(asked, GetOpenTransactions{}, until)) {
     if (!theirs.ok()) {
       out.silent.push_back({node.value(), theirs.status().message()});
       continue;
@@ -35,6 +50,8 @@ Result<store::OpenTransactions> TransactionRequests::on(store::ListTransactions&
     append(out.transactions, std::move(theirs->transactions));
     append(out.waits, std::move(theirs->waits));
   }
+  for (const NodeId node : unknown_members(nodes_, asked, until))
+    out.silent.push_back({node.value(), "this node does not know it as a member: ask again"});
   DRUMLIN_TRY(name_buckets(out.waits, call));
   return out;
 }

@@ -32,4 +32,18 @@ struct GetOpenTransactions {
   using Answer = store::OpenTransactions;
 };
 
+struct PeerList {
+  std::vector<NodeId> nodes;
+  void fields(auto& a) { a(nodes); }
+};
+// A node that was away may not know yet who has joined meanwhile.
+struct GetPeers {
+  static constexpr rpc::Kind kKind{.number = 91,
+                                   .lane = rpc::Lane::kBulk,
+                                   .prompt = false,
+                                   .patient = false,
+                                   .versioned = false};
+  using Answer = PeerList;
+};
+
 }  // namespace drumlin::router
