@@ -14,11 +14,12 @@ namespace drumlin::cli {
 namespace {
 
 constexpr Duration kLook = 200ms;
+constexpr uint64_t kLooksPerLine = 50;
 
-// A terminal shows one line that changes. A pipe or a file gets only the last.
-void print_progress(const json::object& report, bool running) {
+// A terminal shows one line that changes. A pipe or a file gets a new line now and then.
+void print_progress(const json::object& report, bool running, uint64_t look) {
   const bool terminal = host::stderr_is_terminal();
-  if (running && !terminal) return;
+  if (running && !terminal && look % kLooksPerLine != 0) return;
   const auto number = [&](const char* name) { return count_in(report, name); };
   std::string line = fmt::format("{} of {} shards", number("shards_done"), number("shards"));
   if (report.at("deep").as_bool()) {
@@ -29,7 +30,7 @@ void print_progress(const json::object& report, bool running) {
     line += fmt::format(", {} large bodies and {} shards are not whole ",
                         number("incomplete_bodies"), number("lost_shards"));
   }
-  fmt::print(stderr, "{}{}{}", terminal ? "\r" : "", line, running ? "" : "\n");
+  fmt::print(stderr, "{}{}{}", terminal ? "\r" : "", line, running && terminal ? "" : "\n");
   std::fflush(stderr);
 }
 
@@ -95,14 +96,14 @@ void print_verified(const json::object& report) {
 int verify(Runtime& runtime, const Settings& settings, const std::string& target, bool as_json) {
   auto answer = ask_api(runtime, settings, "POST", target);
   RestartDetector node;
-  for (;;) {
+  for (uint64_t look = 0;; ++look) {
     if (!answer.ok()) return print_error(answer.status());
     const json::value parsed = json::parse(*answer);
     const json::object& report = parsed.as_object();
     const Status still = node.check(count_in(report, "boot"));
     if (!still.ok()) return print_error(still);
     const bool running = report.at("running").as_bool();
-    if (!as_json) print_progress(report, running);
+    if (!as_json) print_progress(report, running, look);
     if (!running) {
       if (as_json) std::fputs(answer->c_str(), stdout);
       if (!as_json) print_verified(report);
