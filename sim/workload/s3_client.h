@@ -41,7 +41,7 @@ class S3Client {
 
   // All calls yield, for at most kPatience.
   static constexpr Duration kPatience = 8s;
-  // Writes an object, or a part if the target says so; then the id is not used. Nor is an empty one.
+  // Writes an object, or a part if the target names one. `id` is ignored for a part, or if empty.
   S3Answer put(const Endpoint& node, const std::string& target, std::string_view body,
                std::string_view id, Encoding encoding, const http::Headers& more = {});
   // Sends the body's MD5, for the operations that require a digest.
