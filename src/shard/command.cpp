@@ -493,4 +493,11 @@ void add_log_times(std::string& reply, const LogTimes& times) {
   out.u32(times.applied);
 }
 
+Result<std::string> without_times(std::string_view encoded_reply) {
+  DRUMLIN_ASSIGN(Reply reply, decode_reply(encoded_reply));
+  reply.lock_wait_us = 0;
+  reply.log_times = {};
+  return encode(reply);
+}
+
 }  // namespace drumlin::shard

@@ -420,5 +420,7 @@ bool was_locked(std::string_view encoded_reply);
 // These set fields that are no part of what the replicas agree on. REQUIRES: the field is not set.
 void add_lock_wait(std::string& encoded_reply, uint64_t microseconds);
 void add_log_times(std::string& encoded_reply, const LogTimes& times);
+// Removes both again. Errors as decode_reply().
+Result<std::string> without_times(std::string_view encoded_reply);
 
 }  // namespace drumlin::shard

@@ -120,6 +120,15 @@ TEST(Levels, AnEarlierReleaseGetsAnswersThatItCanRead) {
   EXPECT_EQ(reply_for_level(kTransactions, names, encode(buckets)).value(), encode(buckets));
 }
 
+TEST(Levels, TheFirstReleaseGetsRepliesWithoutTheTimesOfTheLeader) {
+  const std::string plain = encode(refused(Detail::kStaleBucket));
+  std::string timed = plain;
+  add_lock_wait(timed, 7);
+  add_log_times(timed, {1, 2, 3});
+  ASSERT_NE(timed, plain);
+  EXPECT_EQ(without_times(timed).value(), plain);
+}
+
 TEST(Changes, SayWhatAnEntryDidToAnObject) {
   Replica r;
   r.open_row();

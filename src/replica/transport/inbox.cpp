@@ -14,10 +14,7 @@ Inbox::Inbox(const Parts& parts)
           "drumlin_raft_appends_dropped_total",
           "Entries of other leaders dropped because our log's queue or our disk was full")) {
   rpc::Nodes& nodes = parts.services.nodes;
-  nodes.serve<ProposeRequest>([this](ProposeRequest& request) {
-    return parts_.requests.propose(request.shard, std::move(request.command),
-                                   deadline(request.timeout));
-  });
+  nodes.serve<ProposeRequest>(std::bind_front(&Inbox::propose, this));
   nodes.serve<QueryRequest>(std::bind_front(&Inbox::query, this));
   nodes.serve<SnapshotPart>(std::bind_front(&Inbox::take_snapshot, this));
   nodes.serve<StoreChunk>([this](const StoreChunk& chunk) { return parts_.chunks.store(chunk); });
@@ -121,6 +118,14 @@ void Inbox::drop_undecodable(NodeId from, const Status& why) {
 Instant Inbox::deadline(Duration asked) const {
   const Services& services = parts_.services;
   return after(services.runtime.clock(), std::min(asked, services.options.request_timeout));
+}
+
+Result<std::string> Inbox::propose(NodeId from, ProposeRequest& request) {
+  auto reply =
+      parts_.requests.propose(request.shard, std::move(request.command), deadline(request.timeout));
+  // The first release takes a reply with an added field for damage, and would repeat the write.
+  if (!reply.ok() || parts_.services.cluster.level_of(from).value_or(0) > 0) return reply;
+  return shard::without_times(*reply);
 }
 
 Result<QueryReply> Inbox::query(NodeId from, QueryRequest& request) {

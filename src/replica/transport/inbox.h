@@ -45,6 +45,7 @@ class Inbox {
   void take_audited(NodeId from, std::string_view payload);
   void keep_required_entries(const Group& group, raft::Message& message) const;
   void drop_undecodable(NodeId from, const Status& why);
+  Result<std::string> propose(NodeId from, ProposeRequest& request);
   Result<QueryReply> query(NodeId from, QueryRequest& request);
   Result<SnapshotReply> take_snapshot(NodeId from, const SnapshotPart& part);
   Result<ConfirmedMembers> committed_members(uint32_t shard) const;
