@@ -51,6 +51,7 @@ std::span<const Named> all_targets() {
       {"minio_export", minio_export},
       {"cookies", cookies},
       {"audit_lines", audit_lines},
+      {"site_link", site_link},
   };
   return kAll;
 }

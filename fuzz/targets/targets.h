@@ -63,6 +63,7 @@ void minio_admin(std::string_view input);
 void minio_export(std::string_view input);
 void cookies(std::string_view input);
 void audit_lines(std::string_view input);
+void site_link(std::string_view input);
 
 // How a decoder refuses bytes that it cannot take.
 inline bool is_verdict(const Status& status) {

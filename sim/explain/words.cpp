@@ -91,6 +91,14 @@ constexpr std::array<std::string_view, shard::Payload::kCount> kNames = {
     "record sign-in",
     "rename",
     "append",
+    "change site",
+    "set role of site",
+    "trim site feed",
+    "begin copy",
+    "keep copy",
+    "stage",
+    "publish",
+    "drop staged rows",
 };
 static_assert(!kNames.back().empty(), "every kind of command needs a name");
 

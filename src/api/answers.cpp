@@ -3,7 +3,9 @@
 #include <boost/json.hpp>
 #include <utility>
 
+#include "base/text/utc.h"
 #include "observe/log.h"
+#include "store/call.h"
 
 namespace drumlin::api {
 namespace {
@@ -11,6 +13,7 @@ namespace {
 constexpr ErrorRule kErrorRules[] = {
     {Code::kInvalidArgument, 400, "InvalidArgument"},
     {Code::kPermissionDenied, 403, "Forbidden"},
+    {Code::kReadOnly, 403, "SiteIsReadOnly"},
     {Code::kNotFound, 404, "NotFound"},
     {Code::kAborted, 409, "ConcurrentChange"},
     {Code::kOutcomeUnknown, 500, "OutcomeUnknown"},
@@ -79,13 +82,21 @@ Status RouteCall::translate(const Status& outcome, std::initializer_list<ErrorRu
   if (outcome.ok() || error.code.status != 0) return outcome;
   const std::string& message = outcome.message();
   for (const ErrorRule& rule : exceptions) {
-    if (outcome.is(rule.when)) return refuse(rule.status, rule.name, message);
+    if (!outcome.is(rule.when)) continue;
+    if (rule.name == "OutcomeUnknown") error.headers.set("x-drumlin-outcome", "unknown");
+    return refuse(rule.status, rule.name, message);
   }
-  if (otherwise.status != 0) return refuse(otherwise.status, otherwise.name, message);
+  if (otherwise.status != 0 && !outcome.is(Code::kReadOnly))
+    return refuse(otherwise.status, otherwise.name, message);
   if (outcome.is(Reason::kOverQuota)) return refuse(403, "QuotaExceeded", message);
   if (outcome.is(Code::kOutcomeUnknown)) error.headers.append("x-drumlin-outcome", "unknown");
   const ErrorCode usual = error_code_of(outcome.code());
   return refuse(usual.status, usual.name, message);
+}
+
+void RouteCall::announce_moment() const {
+  if (error.as_of != WallTime())
+    exchange.add_header(store::kAsOfHeader, rfc3339(std::exchange(error.as_of, {})));
 }
 
 void RouteCall::send(Result<Response> result) const {
@@ -96,6 +107,7 @@ void RouteCall::send(Result<Response> result) const {
       result->head.headers.set(header.name, header.value);
   }
   if (result->sent || exchange.responded()) return;
+  announce_moment();
   const std::string_view body = result->blob.empty() ? result->text : result->blob.view();
   exchange.respond(std::move(result->head), body).ignore();
 }

@@ -47,10 +47,11 @@ struct ErrorRule {
   std::string_view name;
 };
 
-// The parts of an error response that a Status cannot carry.
+// The parts of a response that a Status cannot carry.
 struct ChosenError {
   ErrorCode code;  // status 0: none is chosen
   http::Headers headers;
+  WallTime as_of{};  // see store::Call; for successes, too
 };
 
 // What AdminCall and KvCall have in common. A choice of an error lasts for the whole request, so
@@ -71,6 +72,8 @@ struct RouteCall {
   // A response that has begun is broken off by an error. A failed delivery is not reported: the
   // client is gone. Yields.
   void send(Result<Response> result) const;
+  // At a standby, adds the header with the moment of what was read. For routes that respond themselves.
+  void announce_moment() const;
 };
 
 }  // namespace drumlin::api

@@ -218,6 +218,7 @@ void Handler::record(const http::Exchange& exchange, const Route& route, const R
                      std::string_view request_id) const {
   const http::RequestHead& request = exchange.head();
   const int status = note.status != 0 ? note.status : exchange.status();
+  if (route.is(Route::kOfOtherSite) && status != 403 && !note.important) return;
   // Health checks and the console's files are no reads of anything.
   const bool important =
       note.important || is_change(request) || !note.details.token.created_user.empty();

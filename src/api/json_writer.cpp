@@ -2,8 +2,6 @@
 
 #include <boost/json/serialize.hpp>
 
-#include "api/answers.h"
-
 namespace drumlin::api {
 namespace {
 

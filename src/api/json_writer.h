@@ -8,14 +8,16 @@
 #include <string>
 #include <string_view>
 
-#include "http/exchange.h"
+#include "api/answers.h"
 
 namespace drumlin::api {
 
 // All calls may yield. Names must not need escapes. A failed delivery is not reported.
 class JsonWriter {
  public:
-  JsonWriter(http::Exchange& exchange, int status) : exchange_(exchange), status_(status) {}
+  JsonWriter(const RouteCall& call, int status) : exchange_(call.exchange), status_(status) {
+    call.announce_moment();
+  }
 
   void add(std::string_view name, const boost::json::value& value);
   // Calls `item` with 0 to count - 1, in this order.

@@ -12,6 +12,7 @@
 #include "api/admin/cluster_routes.h"
 #include "api/admin/keys.h"
 #include "api/admin/node_routes.h"
+#include "api/admin/site_routes.h"
 #include "api/admin/tenants.h"
 #include "api/admin/users.h"
 #include "api/answers.h"
@@ -188,6 +189,20 @@ constexpr Route kRoutes[] = {
     {"DELETE", "/v1/drives", kMayChangeCluster, remove_drive, "drive force dry-run", kStrict},
     {"GET HEAD", "/v1/coding", kMayGetStatus, relay<GetCoding>, "", kStrict},
     {"POST", "/v1/coding", kMayChangeCluster, change_coding, "scheme now dry-run", kStrict},
+    {"GET HEAD", "/v1/site", kMayGetStatus, get_site, "", kStrict},
+    {"POST", "/v1/site/follow", kMayChangeCluster, follow_site,
+     "url* own-url* max-lag bytes-per-s plain-http discard-lost", kStrict},
+    {"POST", "/v1/site/switch", kMayChangeCluster,
+     with<change_site, ChangeSite::Task::kSwitch>, "", kStrict},
+    {"POST", "/v1/site/promote", kMayChangeCluster,
+     with<change_site, ChangeSite::Task::kPromote>, "", kStrict},
+    {"POST", "/v1/site/detach", kMayChangeCluster,
+     with<change_site, ChangeSite::Task::kDetach>, "", kStrict},
+    {"POST", "/v1/site/verify", {"admin:RepairData"},
+     with<change_site, ChangeSite::Task::kVerify>, "", kStrict},
+    {"GET HEAD", "/v1/site/lost", kMayChangeCluster, list_lost_changes, "after limit", kStrict},
+    {"POST", "/v1/site/link", kMayGetHealth, answer_other_site, "",
+     kStrict | kOwnBody | kPublic | kMethodFirst | kOfOtherSite},
     {"GET", "/v1/undelivered", {"admin:ManageEvents"},
      with<handle_undelivered, Undelivered::Task::kList>, "bucket after", kStrict},
     {"POST", "/v1/undelivered", {"admin:ManageEvents"},

@@ -51,16 +51,17 @@ struct Route {
     // The two ways to obey x-drumlin-request-id: see request_ids.h.
     kKeepsAnswer = 1U << 5U,
     kBindsId = 1U << 6U,
-    kStream = 1U << 7U,       // the response has no end
-    kPublic = 1U << 8U,       // needs no credentials
-    kMethodFirst = 1U << 9U,  // another method gets 405 even without credentials
-    kNeedsQuery = 1U << 10U,  // matches only a target with a "?"
-    kFallback = 1U << 11U,    // catches unknown paths
-    kAnyUser = 1U << 12U,     // needs credentials, and the function decides what they allow
-    kS3 = 1U << 13U,          // the S3 handler serves it
-    kConsole = 1U << 14U,     // a browser may run the response
-    kOwnKeys = 1U << 15U,     // admin:ManageOwnKeys admits too, and the function decides the rest
-    kNamespace = 1U << 16U,   // errors of the store go through KvCall::translate_for_namespace()
+    kStream = 1U << 7U,        // the response has no end
+    kPublic = 1U << 8U,        // needs no credentials
+    kMethodFirst = 1U << 9U,   // another method gets 405 even without credentials
+    kNeedsQuery = 1U << 10U,   // matches only a target with a "?"
+    kFallback = 1U << 11U,     // catches unknown paths
+    kAnyUser = 1U << 12U,      // needs credentials, and the function decides what they allow
+    kS3 = 1U << 13U,           // the S3 handler serves it
+    kConsole = 1U << 14U,      // a browser may run the response
+    kOwnKeys = 1U << 15U,      // admin:ManageOwnKeys admits too, and the function decides the rest
+    kNamespace = 1U << 16U,    // errors of the store go through KvCall::translate_for_namespace()
+    kOfOtherSite = 1U << 17U,  // comes several times a second, so only refusals are audited
   };
   std::string_view methods;  // separated by spaces; "*": all
   // A pattern, and after it any aliases, separated by spaces. Wildcards:

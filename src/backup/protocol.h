@@ -4,7 +4,7 @@
 //
 //   Enrol        the backup becomes a consumer of a bucket (shard/backups/types.h)
 //   Scan         copies all versions, while clients write
-//   TakeCut      a position in the log of every shard, all of one moment (router/backup/cut.h)
+//   TakeCut      a position in the log of every shard, all of one moment (router/cut)
 //   ReadLog      copies the changes from the enrolment, or the last cut, up to this cut
 //   Confirm      the partitions may forget these changes
 //
@@ -65,12 +65,21 @@ struct Cut {
   std::vector<uint64_t> settled;
   std::vector<shard::BucketRecord> buckets;
   shard::GetUsersReply users;
-  void fields(auto& a) { a(time, applied, settled, buckets, users); }
+  // The shards in which transactions of the cut may finish after it: see ReadLog::cut.
+  std::vector<uint32_t> open = {};
+  void fields(auto& a) {
+    a(time, applied, settled, buckets, users);
+    a.added(1, open);
+  }
 };
 struct TakeCut {
   using Answer = Cut;
   bool only_catalogue = false;  // no positions, and no write is held back
-  void fields(auto& a) { a(only_catalogue); }
+  bool takes_open = false;      // the sender knows Cut::open, and so a short cut will do
+  void fields(auto& a) {
+    a(only_catalogue);
+    a.added(1, takes_open);
+  }
 };
 
 struct Enrolment {
@@ -128,11 +137,15 @@ struct ReadLog {
   // them. Nothing: every change comes with all its parts.
   std::optional<uint64_t> has_bodies_after = {};
   std::vector<std::string> except_keys = {};  // ascending
+  // Cut::applied: asks for the changes after `until` that finish transactions of the cut. The next
+  // cut has them again, so the backup's own cursor does not pass them.
+  std::vector<uint64_t> cut = {};
   void fields(auto& a) {
     a(partition, backup, id, after, until);
     a.added(1, takes_lost);
     a.added(2, has_bodies_after);
     a.added(3, except_keys);
+    a.required(128, "late transactions", cut);
   }
 };
 

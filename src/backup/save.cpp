@@ -112,7 +112,7 @@ class Saver {
     DRUMLIN_TRY(retry_lost());
     for (int round = 0; round < kMaxCuts; ++round) {
       DRUMLIN_TRY(scan_new_buckets());
-      DRUMLIN_ASSIGN(cut_, node_.ask(TakeCut{}));
+      DRUMLIN_ASSIGN(cut_, node_.ask(TakeCut{/*only_catalogue=*/false, /*takes_open=*/true}));
       DRUMLIN_ASSIGN(const bool complete, copy_changes());
       if (complete) return finish();
     }
@@ -222,21 +222,27 @@ class Saver {
     SavedPartition& partition = bucket.partitions[from.number];
     // An earlier cut has all that existed at the cursor. A scan may have missed what has changed.
     const uint64_t has_bodies_after = bucket.full ? partition.cursor.index : 0;
+    std::optional<shard::FeedCursor> late;  // beyond the cut
     for (;;) {
       ReadLog request{from,
                       name_,
                       bucket.id,
-                      partition.cursor,
+                      late.value_or(partition.cursor),
                       cut_.applied[shard_of(from)],
                       /*takes_lost=*/true};
       request.has_bodies_after = has_bodies_after;
       for (const LostVersion& lost : partition.lost) {
         if (!lost.version.parts.empty()) request.except_keys.push_back(lost.version.key);
       }
+      if (late) request.cut = cut_.applied;
       DRUMLIN_ASSIGN(Logged page, node_.ask(request));
-      if (page.changes.empty()) return {};
+      if (page.changes.empty()) {
+        if (late || std::ranges::count(cut_.open, shard_of(from)) == 0) return {};
+        late = partition.cursor;
+        continue;
+      }
       DRUMLIN_TRY(store(from, std::move(page.changes), partition));
-      partition.cursor = page.through;
+      (late ? *late : partition.cursor) = page.through;
     }
   }
 

@@ -46,6 +46,8 @@ std::string_view code_name(Code code) {
       return "exhausted";
     case Code::kRefused:
       return "refused";
+    case Code::kReadOnly:
+      return "read_only";
     case Code::kUnsupported:
       return "unsupported";
   }

@@ -39,6 +39,7 @@ enum class Code : unsigned char {
   kExhausted,           // a bounded resource is in full use; back off
   kRefused,             // the peer refuses to talk to us at all (identity, version, secret)
   kUnsupported,         // a format version or feature that this build does not have
+  kReadOnly,            // nothing was applied: the cluster is a standby, or takes no writes for now
 };
 
 std::string_view code_name(Code code);

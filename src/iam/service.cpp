@@ -113,6 +113,7 @@ struct ErrorRow {
 constexpr ErrorRow kErrors[] = {
     {Code::kInvalidArgument, 400, "ValidationError"},
     {Code::kPermissionDenied, 403, "AccessDenied"},
+    {Code::kReadOnly, 403, "SiteIsReadOnly"},
     {Code::kNotFound, 404, "NoSuchEntity"},
     {Code::kAlreadyExists, 409, "EntityAlreadyExists"},
     {Code::kFailedPrecondition, 409, "DeleteConflict"},

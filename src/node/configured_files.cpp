@@ -41,6 +41,20 @@ Result<std::shared_ptr<const tls::Context>> read_webhook_issuers(const LocalNode
   return context;
 }
 
+site::Settings site_settings(const LocalNode& self, const Hooks& hooks,
+                             const ConfiguredFiles& files) {
+  const Config& config = self.config;
+  const auto read_issuers = [&self, &hooks] {
+    auto issuers = tls::trust_issuers(self.runtime, hooks.read_file, self.config.site_ca_file);
+    return issuers.ok() ? issuers : issuers.status().with_context("site.ca_file");
+  };
+  site::Settings out{
+      {}, files.ring.fingerprint(), read_issuers, config.site_feed_bytes, config.site_cut_interval};
+  for (const auth::Credentials& key : config.root_keys())
+    out.root_secrets.push_back(key.secret_key);
+  return out;
+}
+
 Result<ConfiguredFiles> read_configured_files(const LocalNode& self, const Hooks& hooks) {
   const Config& config = self.config;
   ConfiguredFiles out;

@@ -8,6 +8,7 @@
 #include "node/node.h"
 #include "node/tls_identity.h"
 #include "notify/webhooks.h"
+#include "site/site.h"
 #include "tracing/tracer.h"
 
 namespace drumlin::node {
@@ -24,5 +25,9 @@ struct ConfiguredFiles {
 Result<ConfiguredFiles> read_configured_files(const LocalNode& self, const Hooks& hooks);
 Result<std::shared_ptr<const tls::Context>> read_webhook_issuers(const LocalNode& self,
                                                                  const Hooks& hooks);
+
+// Both references must outlive the result, which reads the issuers only when a link needs them.
+site::Settings site_settings(const LocalNode& self, const Hooks& hooks,
+                             const ConfiguredFiles& files);
 
 }  // namespace drumlin::node

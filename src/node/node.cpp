@@ -40,7 +40,7 @@ replica::Options replica_options(const Config& config) {
   out.draft_patience = config.timers.draft_patience;
   out.leftovers = config.timers.leftovers;
   out.feeds = {config.changes_kept, config.changes_bytes, config.consumer_bytes,
-               config.backup_bytes};
+               config.backup_bytes, config.site_feed_bytes};
   out.scrub = config.timers.scrub;
   out.scrub_bytes_per_s = config.limits.scrub_bytes_per_s;
   out.uncommitted_bytes = config.limits.uncommitted_bytes;
@@ -288,6 +288,9 @@ void Node::Parts::start() {
     runtime.spawn("transit token", [this] { configured.key_server->watch_token(failed); });
   webhooks = std::make_unique<notify::Webhooks>(runtime, observer, *router, configured.webhooks);
   webhooks->start();
+  site = std::make_unique<site::Site>(runtime, observer, router::Origin{config.id, identity.boot},
+                                      *router, *replicas, site_settings(self, hooks, configured));
+  site->start();
   build(gauges, hooks.version, *data, *registry, *services, *replicas, *router, peers, *peer_server,
         *monitor, [this] { return fronts->s3_requests(); });
   runtime.spawn("health", [this] { monitor->run(failed, [this] { recent_events->look(); }); });
@@ -312,7 +315,8 @@ void Node::Parts::start() {
                                         {self, *data, *replicas, *completeness},
                                         {*registry, *reports, *replacement, *recovery},
                                         {config, *webhooks, audit.get()},
-                                        *slow_requests});
+                                        *slow_requests,
+                                        {*site}});
   build(fronts, hooks, listeners, configured, *router, *admin, audit.get(), rotation->root_keys(),
         data->kv->durable(), *tracer);
   fronts->start();
@@ -338,6 +342,7 @@ Status Node::Parts::stop_in_order() {
   stopping = true;
   fronts->stop();
   webhooks->stop();
+  site->stop();
   replicas->hand_over();
   const Instant limit = after(runtime.clock(), config.limits.stop_timeout);
   if (!fronts->settle(limit)) {

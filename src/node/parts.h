@@ -75,6 +75,7 @@ struct Node::Parts {
   std::unique_ptr<tracing::Tracer> tracer;
   std::unique_ptr<SlowRequests> slow_requests;
   std::unique_ptr<notify::Webhooks> webhooks;
+  std::unique_ptr<site::Site> site;
   std::unique_ptr<Gauges> gauges;
   std::unique_ptr<Admin> admin;
   std::unique_ptr<Frontends> fronts;

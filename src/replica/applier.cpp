@@ -190,9 +190,10 @@ Applier::Leftovers Applier::leftovers(const shard::FeedLimits& limits) {
   const auto view = services_.kv.snapshot(kv::Access::kBlocking);
   const shard::Keys now = keys();
   const WallTime date = time().date;
+  const shard::ShardSite role = site();
   const auto find = [&]() -> Result<Leftovers> {
     DRUMLIN_ASSIGN(shard::Leftovers bodies, shard::leftovers(*view, now));
-    DRUMLIN_ASSIGN(auto upkeep, shard::upkeep_of(*view, now, limits, date));
+    DRUMLIN_ASSIGN(auto upkeep, shard::upkeep_of(*view, now, role, limits, date));
     return Leftovers{std::move(bodies), std::move(upkeep)};
   };
   Result<Leftovers> found = services_.runtime.offload([&] { return find(); });

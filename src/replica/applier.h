@@ -40,6 +40,8 @@ class Applier {
   Term applied_term() const { return shard_->applied_term(); }
   const shard::LogTime& time() const { return shard_->time(); }
   uint32_t level() const { return shard_->level(); }
+  const shard::ShardSite& site() const { return shard_->site(); }
+  shard::ShardPosition position() const { return shard_->position(); }
   LogIndex last_event() const { return shard_->last_event(); }
   WallTime next_expiry() const { return shard_->next_expiry(); }
   bool locked() const { return !jobs_.reactor_may_change(); }  // a job uses the state

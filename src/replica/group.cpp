@@ -63,6 +63,10 @@ Group::Group(Services& services, Loop& loop, GroupId id, std::unique_ptr<raft::R
                [this](shard::Payload command) { return propose_own(std::move(command)); }),
       migrator_(services, id, *core_, *applier_, applied_,
                 [this](shard::Payload command) { return propose_own(std::move(command)); }),
+      cuts_(static_cast<uint32_t>(id.value()), *core_, *applier_, pause_, applied_,
+            [this](Instant deadline) {
+              return stopped_ ? not_leader({}) : read_barrier({}, deadline).status();
+            }),
       life_(*this) {}
 
 Group::~Group() = default;
@@ -75,7 +79,7 @@ LedShard Group::led_shard() {
 Result<std::string> Group::propose(Buffer command, Instant deadline) {
   std::optional<LockWaitQueue::Ticket> ticket;
   bool after_expiry = false;
-  if (!lock_waits_.free() || pause_.active()) {
+  if (!lock_waits_.free() || pause_.draining()) {
     auto [claims, waits] = shard::claims_of_command(command.view());
     // Transactions whose locks overlap would keep a key from expiring, so they take turns.
     after_expiry = expirer_.is_due(kExpiryPatience);
@@ -83,7 +87,7 @@ Result<std::string> Group::propose(Buffer command, Instant deadline) {
       claim.exclusive = claim.exclusive || after_expiry;
     // A Prepare that cannot wait must not overtake a queued command, which would starve. Nor may it
     // wait for the end of a backup's pause, because the backup waits for staged transactions.
-    if (!waits && (after_expiry || pause_.active() || lock_waits_.is_awaited(claims)))
+    if (!waits && (after_expiry || pause_.draining() || lock_waits_.is_awaited(claims)))
       return Status(Code::kAborted, "the transaction would have to wait");
     if (waits && lock_waits_.blocks(claims) &&
         !is_resent_prepare(command.view(), applier_->transactions()))
@@ -95,7 +99,7 @@ Result<std::string> Group::propose(Buffer command, Instant deadline) {
       DRUMLIN_TRY(ticket->wait(deadline));
     }
     if (after_expiry && !stopped_ && core_->role() == raft::Role::kLeader) expirer_.tick();
-    if (pause_.active() && !shard::is_kind<shard::Finish>(command.view())) pause_.wait(deadline);
+    if (pause_.active()) pause_.wait(shard::is_kind<shard::Finish>(command.view()), deadline);
     Blob sent;
     auto reply = propose_once(std::move(command), deadline, sent);
     if (!reply.ok() || !shard::was_locked(*reply)) {
@@ -508,6 +512,7 @@ void Group::count_changes() {
 void Group::finish_apply(const raft::Entry& entry, const std::string& reply) {
   core_->applied(entry.index);
   migrator_.applied(entry.index);
+  cuts_.on_applied(entry.index);
   count_changes();
   tell_bodies(entry);
   waiters_.applied(entry, reply);
@@ -527,6 +532,7 @@ void Group::stop() {
   migrator_.stop();
   waiters_.stop();
   pause_.set(Duration(0));
+  pause_.hold_all(Duration(0));
   lock_waits_.interrupt();
   applied_.notify_all();
 }

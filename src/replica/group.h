@@ -22,6 +22,7 @@
 
 #include "raft/raft.h"
 #include "replica/applier.h"
+#include "replica/cut/cut_participant.h"
 #include "replica/disk/migrator.h"
 #include "replica/group_log.h"
 #include "replica/leader_duties.h"
@@ -53,6 +54,7 @@ class Group {
   Snapshots& snapshots() { return snapshots_; }
   Auditor& auditor() { return auditor_; }
   Migrator& migrator() { return migrator_; }
+  CutParticipant& cuts() { return cuts_; }
 
   // Leader only. Waits for transactions that have locked what the command changes, adds the log
   // time, appends the command, and yields until it is applied here.
@@ -67,7 +69,7 @@ class Group {
   // The number of calls that wait for an entry or the confirmation of a read.
   size_t waiting() const { return waiters_.size(); }
 
-  // Whether a change of leader now would restart a snapshot, or a backup's attempt at a cut.
+  // Whether a change of leader now would restart a snapshot, or an attempt at a cut.
   bool would_lose_work() const { return snapshots_.sending() || pause_.active(); }
   // Whether no leader has been known since the start, or for longer than an election takes.
   bool is_down() const {
@@ -144,6 +146,7 @@ class Group {
   observe::Counter& objects_deleted_;
   Auditor auditor_;
   Migrator migrator_;
+  CutParticipant cuts_;
   LifeCycle life_;
   LevelRaiser level_raiser_{led_shard()};
   Mover mover_{led_shard()};

@@ -38,7 +38,7 @@ void LevelRaiser::tick() {
 void Mover::tick() {
   const ShardPlacement& placement = shard_.services.cluster.placement_of(shard_.id);
   if (!placement.target || *placement.target == shard_.core.members()) return;
-  // A backup's pause would be in vain if the leader changed.
+  // The pause of a cut would be in vain if the leader changed.
   if (shard_.applier.level() < shard::kMembership || shard_.pause.active()) return;
   MoveFacts facts{shard_.core.members(), *placement.target, placement.copies,
                   shard_.loop.has_all_bodies(shard_.id)};
@@ -66,7 +66,7 @@ void Mover::tick() {
 
 bool Expirer::is_due(Duration late_by) const {
   const WallTime due = shard_.applier.next_expiry();
-  return due != WallTime::max() &&
+  return due != WallTime::max() && shard::takes_writes(shard_.applier.site().role) &&
          due <= std::max(log_time(shard_.services, shard_.loop, shard_.id),
                          shard_.applier.time().instant) -
                     late_by;

@@ -41,6 +41,8 @@ class LocalReplicas {
   }
   // The feature level of this node's replica of the shard. REQUIRES: holds(shard).
   virtual uint32_t shard_level(uint32_t shard) const = 0;
+  // Its role. REQUIRES: holds(shard).
+  virtual shard::ShardSite site(uint32_t /*shard*/) const { return {}; }
   // The highest feature level that a node serves; nullopt: it has not said so yet.
   virtual std::optional<uint32_t> level_of(NodeId node) const = 0;
   // As ClusterTime::now(). Any reactor may call it, with its own clock.

@@ -64,6 +64,7 @@ struct QueryReply {
   unsatisfiable @3 :Bool;      # the range begins past the end of the object
   bodyLeftOut @4 :Bool;        # it is longer than maxBody
   confirmed @5 :UInt64;        # not 0: no answer, but the sender's replica is current at this entry
+  ofStandby @6 :Bool;          # the shard belongs to a standby site
 }
 
 struct Row {

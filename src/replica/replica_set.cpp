@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "replica/coding/coder.h"
+#include "replica/cut/cut_requests.h"
 #include "replica/disk/open_groups.h"
 #include "replica/leadership_log.h"
 #include "replica/repair/missing_copies.h"
@@ -51,6 +52,7 @@ ReplicaSet::ReplicaSet(Services& services, Voters voters, Outbox::Peers peers)
   services.nodes.listen([this](NodeId from, uint8_t kind, Buffer payload) {
     if (!stopping_.cancelled()) inbox_.on_message(from, kind, std::move(payload));
   });
+  serve_cut_requests(services, groups_);
   services.nodes.serve<AskCopies>([this](const AskCopies& request) -> Result<CopyAnswers> {
     if (!admitted()) return Status(Code::kUnavailable, "this node does not take part yet");
     return proof_.answer(request);

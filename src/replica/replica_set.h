@@ -28,6 +28,7 @@
 //   members/eviction.h          a replica that has moved to another node
 //   copies/strays.h             its copies of large bodies, which go only with proof
 //   leader_balancer.h           which node leads a shard
+//   cut_participant.h           where the log ended at one instant, for backups and a standby
 //   cluster_time.h              what time it is
 #pragma once
 
@@ -114,6 +115,9 @@ class ReplicaSet : public LocalReplicas, private Loop {
   LogIndex applied(uint32_t shard) const override;
   uint32_t shard_level(uint32_t shard) const override {
     return groups_.at(GroupId(shard))->applier().level();
+  }
+  shard::ShardSite site(uint32_t shard) const override {
+    return groups_.at(GroupId(shard))->applier().site();
   }
   std::optional<uint32_t> level_of(NodeId node) const override {
     if (node == services_.options.self) return services_.options.known_level;

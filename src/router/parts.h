@@ -11,6 +11,7 @@
 #include "router/changes/feeds.h"
 #include "router/changes/handlers.h"
 #include "router/changes/indexes.h"
+#include "router/cut/short_cut.h"
 #include "router/feature_levels.h"
 #include "router/frontends.h"
 #include "router/objects/encryptor.h"
@@ -19,6 +20,7 @@
 #include "router/objects/listing.h"
 #include "router/objects/requests.h"
 #include "router/router.h"
+#include "router/site_gate.h"
 #include "router/txn/requests.h"
 #include "router/txn/transactions.h"
 
@@ -29,7 +31,7 @@ struct Router::Parts {
         const placement::ShardTable& table, replica::LocalReplicas& replicas, rpc::Nodes& nodes,
         const Settings& settings);
 
-  // Passes the request to its handler.
+  // Passes the request through the site's gate to its handler.
   template <typename Request>
   Result<typename Request::Answer> on(Request& request, const store::Call& call);
 
@@ -39,6 +41,8 @@ struct Router::Parts {
   replica::LocalReplicas& local;
   const FeatureLevels levels;
   ShardClient shards;
+  ShortCuts cuts;
+  SiteGate site;
   Transactions transactions;
   ChunkClient chunks;
   Buckets buckets;

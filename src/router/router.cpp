@@ -3,6 +3,7 @@
 #include "base/handler_of.h"
 #include "placement/planner.h"
 #include "router/parts.h"
+#include "router/site_use.h"
 #include "router/txn/open_transactions.h"
 
 namespace drumlin::router {
@@ -22,6 +23,13 @@ Router::Parts::Parts(store::Store& store, Runtime& node_runtime, observe::Observ
       local(replicas),
       levels(local, nodes),
       shards(runtime, observer, origin, table.replicas, local, nodes),
+      cuts(runtime, observer.metrics, nodes, local, shards.shards()),
+      site(runtime, shards, local,
+           [this] {
+             buckets.forget_all();
+             indexes.forget_built();
+             encryptor.forget_own_key();
+           }),
       transactions(runtime, observer, origin, shards, local, levels),
       chunks(runtime, observer.metrics, table.replicas, local, nodes),
       buckets(runtime, observer, shards, settings),
@@ -43,7 +51,7 @@ Router::Parts::Parts(store::Store& store, Runtime& node_runtime, observe::Observ
                            large_requests, encryptor, levels),
       change_requests(access, buckets, levels, feeds, consumers, indexes),
       backup_requests{runtime,   origin,    shards, chunks, buckets,
-                      consumers, encryptor, levels, store},
+                      consumers, encryptor, levels, store,  cuts},
       frontend_requests(runtime, local, levels, buckets, users, body_bytes),
       key_uses(runtime, local, shards, stopping) {
   nodes.serve<GetOpenTransactions>(
@@ -53,10 +61,32 @@ Router::Parts::Parts(store::Store& store, Runtime& node_runtime, observe::Observ
 
 template <typename Request>
 Result<typename Request::Answer> Router::Parts::on(Request& request, const store::Call& call) {
-  return handler_of<Request, const store::Call>(
-             object_requests, large_requests, list_requests, bucket_requests, transaction_requests,
-             change_requests, backup_requests, frontend_requests, key_uses)
-      .on(request, call);
+  auto& handler = handler_of<Request, const store::Call>(
+      object_requests, large_requests, list_requests, bucket_requests, transaction_requests,
+      change_requests, backup_requests, frontend_requests, key_uses);
+  const SiteUse use = site_use_of(request);
+  // Deliveries rest where no acknowledgement can be stored.
+  if constexpr (std::is_same_v<Request, store::FindConsumed>) {
+    if (!shard::takes_writes(site.known().record.role)) return store::BucketListing();
+  }
+  if (use == SiteUse::kAny) return handler.on(request, call);
+  SiteGate::Passage passage(site, use, call);
+  const auto attempt = [&] {
+    if constexpr (kMayOnlyRead<Request>) {
+      if (passage.may_repeat()) {
+        Request copy = attempt_of(request);
+        return handler.on(copy, call);
+      }
+    }
+    return handler.on(request, call);
+  };
+  for (;;) {
+    DRUMLIN_TRY(passage.begin());
+    Result<typename Request::Answer> answer = attempt();
+    const Status verdict = passage.end(answer.status());
+    if (verdict.ok()) return answer;
+    if (!verdict.is(Code::kWouldBlock)) return verdict;
+  }
 }
 
 Router::Router(Runtime& runtime, observe::Observer observer, Origin origin,
@@ -82,6 +112,7 @@ void Router::tell(const store::Notice& notice) {
 }
 
 void Router::start() {
+  parts_->runtime.spawn("site role", [this] { parts_->site.run(parts_->stopping); });
   parts_->runtime.spawn("bucket sweep", [this] { sweep_loop(); });
   parts_->runtime.spawn("lifecycle", [this] { parts_->expiry.run(parts_->stopping); });
   parts_->runtime.spawn("consumers and indexes", [this] { maintenance_loop(); });
@@ -102,13 +133,25 @@ ShardClient& Router::shards() {
   return parts_->shards;
 }
 
+ChunkClient& Router::chunks() {
+  return parts_->chunks;
+}
+
+ShortCuts& Router::cuts() {
+  return parts_->cuts;
+}
+
+SiteGate& Router::site() {
+  return parts_->site;
+}
+
 void Router::sweep_loop() {
   Parts& p = *parts_;
   const auto pause = [&] {
     return p.runtime.buggify("router.early_sweep", kSweepEvery, 10ms, 500ms);
   };
   while (p.runtime.sleep_for(pause(), &p.stopping).ok()) {
-    if (p.local.leader(0) != p.origin.node) continue;
+    if (p.local.leader(0) != p.origin.node || !shard::takes_writes(p.local.site(0).role)) continue;
     const Status swept = p.buckets.sweep(after(p.runtime.clock(), kSweepEvery));
     if (!swept.ok()) {
       p.observer.log.debug("bucket", "sweep will be tried again", {{"why", swept.to_string()}});
@@ -120,7 +163,9 @@ void Router::maintenance_loop() {
   Parts& p = *parts_;
   while (p.runtime.sleep_for(kMaintenanceEvery, &p.stopping).ok()) {
     const Instant deadline = after(p.runtime.clock(), kMaintenanceEvery);
+    const bool follows = p.site.known().record.follows();
     p.change_requests.maintain(p.local.leader(0) == p.origin.node, deadline);
+    if (follows || p.site.known().record.follows()) p.indexes.forget_built();
   }
 }
 

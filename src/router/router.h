@@ -25,7 +25,10 @@ class Nodes;
 
 namespace drumlin::router {
 
+class ChunkClient;
 class ShardClient;
+class ShortCuts;
+class SiteGate;
 
 class Router : public store::Store {
  public:
@@ -41,6 +44,9 @@ class Router : public store::Store {
   void stop();
   // For the node's own requests to shards.
   ShardClient& shards();
+  ChunkClient& chunks();
+  ShortCuts& cuts();
+  SiteGate& site();
   // As replica::Services::on_news.
   void on_news(uint32_t shard);
 

@@ -290,7 +290,11 @@ Result<shard::Reply> ShardClient::send(uint32_t shard, const std::function<Buffe
     }
     return reply;
   };
-  return search<shard::Reply>(shard, deadline, /*write=*/true, site, attempt);
+  Result<shard::Reply> reply = search<shard::Reply>(shard, deadline, /*write=*/true, site, attempt);
+  // The session has this reply for all attempts, so an earlier one cannot be applied any more.
+  if (reply.ok() && reply->code == Code::kReadOnly)
+    return Status(Code::kReadOnly, "this site takes no writes");
+  return reply;
 }
 
 std::vector<Result<replica::QueryReply>> ShardClient::read_nearby(
@@ -333,6 +337,7 @@ Result<replica::QueryReply> ShardClient::read(replica::QueryRequest request, Ins
                                        span.set("drumlin.node", node.value());
                                        auto reply = query_at(node, request, limit);
                                        span.set_result(reply.status());
+                                       if (reply.ok() && reply->of_standby) ++standby_answers_;
                                        return reply;
                                      });
 }

@@ -54,7 +54,7 @@ class ShardClient {
   }
 
   // Fills in the session. Yields. Returns the shard's own answer, including refusals, or
-  // kOutcomeUnknown, or kUnavailable, kExhausted or kNoSpace: not applied, and never will be.
+  // kOutcomeUnknown, or kUnavailable, kExhausted, kNoSpace or kReadOnly: not applied, and never will be.
   Result<shard::Reply> write(uint32_t shard, shard::Command& command, Instant deadline,
                              CallSite site = CallSite::here());
   Result<shard::Reply> write(uint32_t shard, shard::Command&& command, Instant deadline,
@@ -78,6 +78,9 @@ class ShardClient {
   std::vector<Result<replica::QueryReply>> read_nearby(const std::vector<uint32_t>& shards,
                                                        const std::string& query, Instant deadline,
                                                        CallSite site = CallSite::here());
+
+  // How many answers to queries have come from shards of a standby.
+  uint64_t standby_answers() const { return standby_answers_; }
 
   // Ends retries, so that calls return soon.
   void stop() { stopping_.cancel(); }
@@ -115,6 +118,7 @@ class ShardClient {
   std::vector<std::shared_ptr<SequenceTicket::Numbers>> numbers_;  // by shard
   std::map<std::pair<NodeId, bool>, HedgeDelay>
       hedge_delays_;  // true: for writes, which wait for a disk
+  uint64_t standby_answers_ = 0;
   Rng jitter_;
   Cancellation stopping_;
   observe::Counter& retries_;

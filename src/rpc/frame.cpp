@@ -133,7 +133,7 @@ Result<ReceivedFrame> FrameStream::read(const BufferPool& buffers, size_t least_
   frame.type = static_cast<FrameType>(type);
   frame.kind = static_cast<uint8_t>(header[9]);
   const auto code = load_le<uint16_t>(header + 10);
-  if (code > static_cast<uint16_t>(Code::kUnsupported)) return Status(Code::kCorrupt, "frame code");
+  if (code > static_cast<uint16_t>(Code::kReadOnly)) return Status(Code::kCorrupt, "frame code");
   frame.code = static_cast<Code>(code);
   frame.call = load_le<uint64_t>(header + 12);
   ++frames_in_turn_;

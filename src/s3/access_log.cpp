@@ -307,8 +307,8 @@ class AccessLog::Writer : public std::enable_shared_from_this<Writer> {
                                          {}},
                         call_for(destination.owner))
                    .status();
-      const bool final =
-          status.ok() || status.is(Code::kNotFound) || status.is(Code::kPermissionDenied);
+      const bool final = status.ok() || status.is(Code::kNotFound) ||
+                         status.is(Code::kPermissionDenied) || status.is(Code::kReadOnly);
       if (final) break;
     }
     bytes_ -= buffer.lines.size();

@@ -9,6 +9,7 @@
 #include "audit/policy_recorder.h"
 #include "base/codec.h"
 #include "base/hash/digest.h"
+#include "base/text/utc.h"
 #include "http/date.h"
 #include "runtime/spans.h"
 #include "s3/access/actions.h"
@@ -440,6 +441,7 @@ Outcome<Response> S3Handler::perform(auth::Principal who, Operation operation,
   audit::PolicyRecorder recorder(store_, trace.details);
   store::Store& store = trace.action == "s3:PutBucketPolicy" ? recorder : store_;
   Context context{runtime_, store, settings_, caller, shared_->intake, authenticator_};
+  context.as_of = &trace.as_of;
   runtime_.scheduler().join_cohort();
   Outcome<Response> outcome = carry_out(operation, context, repeatable, trace);
   const bool unavailable = !outcome.ok() && outcome.error().code == ErrorCode::kServiceUnavailable;
@@ -641,6 +643,7 @@ void S3Handler::answer(http::Exchange& exchange, const http::RequestHead& asked,
   head.status = response.status;
   head.headers = std::move(response.headers);
   add_common(head.headers, trace);
+  if (trace.as_of != WallTime()) head.headers.append(store::kAsOfHeader, rfc3339(trace.as_of));
   add_cors(asked, trace, head.headers);
   if (asked.method == "HEAD") head.content_length = response.content_length;
   if (is_recorded(runtime_) && !is_endless(outcome))

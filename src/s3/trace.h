@@ -23,6 +23,7 @@ struct Trace {
   std::string_view tls_version;  // empty: plain HTTP
   std::optional<bool> forwarded_tls;
   bool on_api_port = false;
+  WallTime as_of{};  // see store::Call
   std::string user;  // once it is known
   std::string access_key;
   auth::Principal::Kind kind = auth::Principal::Kind::kNobody;

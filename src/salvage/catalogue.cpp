@@ -15,6 +15,13 @@
 namespace drumlin::salvage {
 namespace {
 
+// Whether the log will still create the bucket. A standby's buckets are numbered by another log.
+bool is_later(const shard::State& state, uint64_t incarnation) {
+  if (state.site.role == shard::SiteRole::kStandby) return false;
+  return incarnation > (state.site.has_changed_hands() ? state.site.below_next(state.version())
+                                                       : state.applied.value());
+}
+
 constexpr uint32_t kPartitionsOfBucket = 16;
 
 Status rebuild_user_indexes(ShardRows& rows) {
@@ -114,11 +121,7 @@ shard::BucketRecord Catalogue::record_of(const std::string& bucket,
 Status Catalogue::add_records(ShardRows& rows, std::vector<std::string>& notes) const {
   for (const auto& [name, partitions] : partitions_) {
     const shard::BucketRow& row = partitions.row;
-    // A later bucket will still be created by the log.
-    if (row.state == shard::RowState::kTombstone ||
-        LogIndex(row.incarnation) > rows.state.applied) {
-      continue;
-    }
+    if (row.state == shard::RowState::kTombstone || is_later(rows.state, row.incarnation)) continue;
     DRUMLIN_ASSIGN(auto record, rows.get<shard::BucketRecord>(rows.keys.record(name)));
     if (!record || record->incarnation < row.incarnation) {
       record = record_of(name, partitions);

@@ -6,6 +6,7 @@
 
 #include "shard/large/codec.h"
 #include "shard/objects/versions.h"
+#include "shard/site/items.h"
 #include "shard/txn/codec.h"
 
 namespace drumlin::salvage {
@@ -42,6 +43,7 @@ class OwnerList {
           }
           return Status();
         }));
+    DRUMLIN_TRY(add_staged());
     DRUMLIN_TRY(rows_.each<shard::Upload>(keys_.all_uploads(),
                                           [&](const std::string&, Reader rest, const auto& upload) {
                                             return add_parts(NumberedKey(rest), upload);
@@ -60,6 +62,28 @@ class OwnerList {
            const Object& object) {
     owners_.push_back({row, name_of(incarnation, key) + what, key, object.body, object.body_bytes(),
                        !object.attributes.seal.empty(), object.attributes.etag});
+  }
+  Status add_staged() {
+    const std::string name = "an object of the primary that is not published yet";
+    DRUMLIN_TRY(rows_.each<shard::StagedItem>(
+        keys_.all_staged(), [&](const std::string& row, Reader rest, const auto& item) -> Status {
+          DRUMLIN_ASSIGN(const auto owned, shard::body_of_staged(rest.rest(), item));
+          if (!owned) return {};
+          owners_.push_back({row,
+                             name,
+                             {},
+                             owned->body,
+                             owned->body_bytes(),
+                             !owned->attributes.seal.empty(),
+                             owned->attributes.etag});
+          return {};
+        }));
+    return rows_.each<shard::CopiedPart>(
+        keys_.all_copied(), [&](const std::string& row, Reader, const shard::CopiedPart& copy) {
+          const shard::BodyId body{keys_.shard(), copy.body, shard::BodyKind::kLarge, 0};
+          owners_.push_back({row, name, {}, body, copy.size, false, {}});
+          return Status();
+        });
   }
   Status add_parts(const NumberedKey& at, const shard::Upload& upload) {
     return rows_.each<shard::Part>(

@@ -49,6 +49,8 @@ class Reconciler {
     DRUMLIN_TRY(rows_.each<shard::BucketRow>(keys_.row(""), reconcile_row));
     // No lost delete can be later than this.
     rows_.state.last_delete = rows_.state.version();
+    rows_.state.site.forget_progress(rows_.state.applied.value());
+    rows_.state.site.feed.salvaged = keeps_feed(rows_.state.site.role);
     rows_.state.rows = rows_.hash();
     return {};
   }

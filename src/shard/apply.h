@@ -98,6 +98,15 @@ Result<Reply> apply(Context& c, const ReleaseHeld& command);
 Result<Reply> apply(Context& c, const RestoreUsers& restore);
 Result<Reply> apply(Context& c, const PutRegistry& put);
 
+Result<Reply> apply(Context& c, const ChangeSite& change);
+Result<Reply> apply(Context& c, const SetSite& set);
+Result<Reply> apply(Context& c, const TrimSiteFeed& trim);
+Result<Reply> apply(Context& c, const BeginCopy& begin);
+Result<Reply> apply(Context& c, const KeepCopy& keep);
+Result<Reply> apply(Context& c, const Stage& stage);
+Result<Reply> apply(Context& c, const Publish& publish);
+Result<Reply> apply(Context& c, const DropStaged& drop);
+
 template <int N>
 Result<Reply> apply(Context& /*c*/, const Retired<N>& /*retired*/) {
   DRUMLIN_UNREACHABLE("decode_command() refuses retired kinds");

@@ -40,6 +40,7 @@ struct Change {
   // The delete marker that was added, or the older version that was described.
   Boxed<ObjectRecord> kept = {};
   std::optional<BodyId> extended = {};  // `after` has the parts of this body, and one more
+  std::optional<WallTime> time = {};    // at a standby: when the primary made it
 };
 
 }  // namespace drumlin::shard

@@ -12,6 +12,7 @@
 #include "shard/large/codec.h"
 #include "shard/objects/versions.h"
 #include "shard/read_value.h"
+#include "shard/site/items.h"
 #include "shard/txn/codec.h"
 
 namespace drumlin::shard {
@@ -47,6 +48,7 @@ class Owners {
     };
     DRUMLIN_TRY(each_row<Prepared>(view_, keys_.all_prepared(), prepared));
     DRUMLIN_TRY(uploads());
+    DRUMLIN_TRY(staged());
     DRUMLIN_TRY(compare_shared());
     DRUMLIN_TRY(each_row<ObjectParts>(view_, keys_.all_parts_of_objects(),
                                       [&](Reader key, const ObjectParts&) -> Status {
@@ -104,6 +106,17 @@ class Owners {
       if (count > 1) say("several have body", index_in(row.substr(prefix.size())));
     }
     return {};
+  }
+  Status staged() {
+    DRUMLIN_TRY(each_row<StagedItem>(
+        view_, keys_.all_staged(), [&](Reader row, const StagedItem& item) -> Status {
+          DRUMLIN_ASSIGN(const auto owned, body_of_staged(row.rest(), item));
+          return owned ? add(owned->body) : Status();
+        }));
+    return each_row<CopiedPart>(view_, keys_.all_copied(), [&](auto, const CopiedPart& copy) {
+      own(copy.body);
+      return Status();
+    });
   }
   Status uploads() {
     std::set<uint64_t> open;

@@ -335,7 +335,8 @@ std::string_view kind_name(std::string_view encoded) {
       "RestoreUsers", "PutRegistry", "CreateTenant", "DeleteTenant", "SetQuota", "PutEntity",
       "DeleteProvider", "ExtendLease", "ResendEvent", "BeginCoding", "FinishCoding", "MoveSlot",
       "SwitchSlot", "ForgetFragments", "UpdateKey", "RecordKeyUses", "RecordSignIn", "Rename",
-      "Append"};
+      "Append", "ChangeSite", "SetSite", "TrimSiteFeed", "BeginCopy", "KeepCopy", "Stage", "Publish",
+      "DropStaged"};
   // clang-format on
   static_assert(!kNames.back().empty(), "a command has no name");
   DRUMLIN_CHECK_GE(encoded.size(), kFixedBytes);
@@ -366,6 +367,13 @@ bool takes_space(std::string_view encoded) {
   if (kind == kKindOf<SetTags>) {
     const auto command = decode_command(encoded);
     return !command.ok() || !get<SetTags>(command->payload).tags.empty();
+  }
+  if (kind == kKindOf<Stage>) {
+    const auto command = decode_command(encoded);
+    return !command.ok() ||
+           std::ranges::any_of(get<Stage>(command->payload).items, [](const SiteItem& item) {
+             return item.body == SiteItem::Body::kAttached;
+           });
   }
   if (kind != kKindOf<Batch> && kind != kKindOf<Prepare>) return kGrows[kind];
   const auto command = decode_command(encoded);
@@ -399,6 +407,8 @@ size_t kind_of(std::string_view encoded) {
 bool needs_sync(std::string_view encoded) {
   if (encoded.size() <= kKindAt) return false;
   const auto kind = static_cast<uint8_t>(encoded[kKindAt]);
+  // The other site acts on these at once, and would not learn that they were lost.
+  if (kind >= kKindOf<ChangeSite> && kind <= kKindOf<DropStaged>) return true;
   return kind >= kKindOf<BeginCoding> && kind <= kKindOf<ForgetFragments>;
 }
 
@@ -406,7 +416,8 @@ std::vector<LargeBody> chunks_in(std::string_view encoded) {
   if (encoded.size() <= kFixedBytes) return {};
   const auto kind = static_cast<uint8_t>(encoded[kKindAt]);
   const bool several = kind == kKindOf<Batch> || kind == kKindOf<Prepare>;
-  const bool one = kind == kKindOf<PutLarge> || kind == kKindOf<PutPart> || kind == kKindOf<Append>;
+  const bool one = kind == kKindOf<PutLarge> || kind == kKindOf<PutPart> ||
+                   kind == kKindOf<Append> || kind == kKindOf<KeepCopy>;
   if (several ? encoded[kFixedBytes] == 0 : !one) return {};
   const auto command = decode_command(encoded);
   if (!command.ok()) return {};

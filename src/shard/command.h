@@ -27,6 +27,7 @@
 #include "shard/indexes/types.h"
 #include "shard/large/types.h"
 #include "shard/registry/types.h"
+#include "shard/site/types.h"
 #include "shard/txn/types.h"
 #include "shard/types.h"
 #include "shard/users/types.h"
@@ -339,7 +340,8 @@ using Payload =
           TrimFeed, ExpireObjects, LeaseFeed, AckFeed, BuildIndex, DropIndex, ReleaseHeld,
           RestoreUsers, PutRegistry, CreateTenant, DeleteTenant, SetQuota, PutEntity,
           DeleteProvider, ExtendLease, ResendEvent, BeginCoding, FinishCoding, MoveSlot, SwitchSlot,
-          ForgetFragments, UpdateKey, RecordKeyUses, RecordSignIn, Rename, Append>;
+          ForgetFragments, UpdateKey, RecordKeyUses, RecordSignIn, Rename, Append, ChangeSite,
+          SetSite, TrimSiteFeed, BeginCopy, KeepCopy, Stage, Publish, DropStaged>;
 
 struct Command {
   WallTime log_time{};

@@ -1,6 +1,9 @@
 #include "shard/context.h"
 
+#include <tuple>
+
 #include "base/check.h"
+#include "base/search.h"
 #include "shard/invariants/entry.h"
 
 namespace drumlin::shard {
@@ -17,13 +20,22 @@ Result<std::optional<BucketRow>> Context::bucket_row(const std::string& bucket) 
 }
 
 void Context::write_bucket_row(const std::string& bucket, const BucketRow& row) {
-  const std::string key = keys.row(bucket);
-  const BucketRow* const stored = buckets_.find(bucket);
-  const BucketRow* const pending = buckets_.find_pending(bucket);
-  if (pending != nullptr || stored != nullptr) {
-    check_bucket_row(pending != nullptr ? *pending : *stored, row);
+  const BucketRow* before = buckets_.find_pending(bucket);
+  if (before == nullptr) before = buckets_.find(bucket);
+  if (before != nullptr) check_bucket_row(*before, row);
+  const auto shape = [](const BucketRow& of) {
+    return std::tuple(of.incarnation, of.epoch, of.state, of.rank_offset);
+  };
+  if (keeps_feed(state.site.role) && (before == nullptr || shape(*before) != shape(row)) &&
+      !contains(applied.reshaped, bucket)) {
+    applied.reshaped.push_back(bucket);
   }
-  if (stored != nullptr) {
+  replace_bucket_row(bucket, row);
+}
+
+void Context::replace_bucket_row(const std::string& bucket, const BucketRow& row) {
+  const std::string key = keys.row(bucket);
+  if (const BucketRow* const stored = buckets_.find(bucket)) {
     rows.replace(key, encode_value(*stored), encode_value(row));
   } else {
     write(key, row);

@@ -39,7 +39,8 @@ struct Applied {
   std::vector<uint64_t> gone;   // numbers of large bodies that no object or part has any more
   std::vector<uint64_t> coded;  // those whose whole copies were replaced by fragments
   std::vector<Change> changes;
-  bool has_events = false;  // of feeds (shard/feed/apply.h)
+  std::vector<std::string> reshaped;  // buckets whose BucketItem (site/items.h) may have changed
+  bool has_events = false;            // of feeds (shard/feed/apply.h)
   // The earliest expiry that the entry has set, and the earliest of the whole shard if the entry
   // has looked it up.
   WallTime first_expiry = WallTime::max();
@@ -77,6 +78,8 @@ class Context {
 
   Result<std::optional<BucketRow>> bucket_row(const std::string& bucket) const;
   void write_bucket_row(const std::string& bucket, const BucketRow& row);
+  // Without the checks of invariants/entry.h: a standby skips states, and may leave a lost history.
+  void replace_bucket_row(const std::string& bucket, const BucketRow& row);
   // kNone if the bucket row admits a write whose sender knows (incarnation, epoch).
   Result<Detail> refuse_write(const std::string& bucket, uint64_t incarnation,
                               uint64_t epoch) const;

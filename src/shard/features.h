@@ -20,7 +20,7 @@
 namespace drumlin::shard {
 
 // What each level adds, as shown to operators.
-inline constexpr std::array<std::string_view, 21> kFeatures = {
+inline constexpr std::array<std::string_view, 22> kFeatures = {
     "the first release",
     "feature levels",
     "object tags",
@@ -42,6 +42,7 @@ inline constexpr std::array<std::string_view, 21> kFeatures = {
     "keys with policies, and a larger table of users",
     "disabled groups",
     "appending to objects",
+    "a second site",
 };
 inline constexpr uint32_t kObjectTags = 2;
 inline constexpr uint32_t kTransactions = 3;
@@ -78,6 +79,7 @@ inline constexpr uint32_t kMetadataUsage = 18;
 inline constexpr uint32_t kQuotasOfDeleted = 18;
 inline constexpr uint32_t kDisabledGroups = 19;
 inline constexpr uint32_t kAppends = 20;
+inline constexpr uint32_t kSites = 21;
 inline constexpr uint32_t kNewestLevel = kFeatures.size() - 1;
 
 // Why a node that knows levels up to `known` cannot serve a shard at `level`.

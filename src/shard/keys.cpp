@@ -99,6 +99,12 @@ std::string Keys::followed_by(std::string prefix, const BodyId& body) {
   return prefix;
 }
 
+std::string Keys::copied(uint64_t source, uint64_t digest) const {
+  std::string out = copied(source);
+  Writer(out).u64_be(digest);
+  return out;
+}
+
 std::string Keys::held(uint64_t incarnation, const BodyId& body) const {
   return followed_by(numbered(0x2d, incarnation), body);
 }

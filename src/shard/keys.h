@@ -12,6 +12,9 @@
 //     0x0a members      -                              raft::Membership, once it has changed
 //     0x0b stripes      -                              the stripe sets (shard/coding/types.h)
 //     0x0c shared body  index u64be | kind u8 | ordinal u32be     (shard/large/types.h)
+//     0x0d site feed    index u64be                    for a standby (shard/site/feed.h)
+//     0x0e staged       generation u64be | item's name                 at a standby (shard/site/items.h)
+//     0x0f copied       primary's body u64be | digest u64be            the same
 //     0x10 record       bucket name                    catalogue shard only
 //     0x11 row          bucket name                    the partition's copy
 //     0x12 user         id u64be                       catalogue only, as the next three
@@ -27,6 +30,7 @@
 //     0x1c journal      slot u64be                     catalogue shard only, as the next two
 //     0x1d table bytes  tenant                         what it takes of the table of users
 //     0x1e key use      access key                     when it was last used
+//     0x1f site         SiteRow u8 [| index u64be]     catalogue shard only (shard/site/record.h)
 //     0x20 object       incarnation u64be | key
 //     0x21 draft        number u64be                   of a large body (shard/large/types.h)
 //     0x22 large body   number u64be
@@ -159,6 +163,16 @@ class Keys {
   std::string index_entries(uint64_t incarnation, uint64_t id) const;
   std::string all_held() const { return with_class(0x2d); }
   std::string held(uint64_t incarnation, const BodyId& body) const;
+  std::string all_null_versions() const { return with_class(0x27); }
+  std::string all_site_feed() const { return with_class(0x0d); }
+  std::string site_feed(uint64_t index) const { return numbered(0x0d, index); }
+  std::string all_staged() const { return with_class(0x0e); }
+  std::string staged(uint64_t generation) const { return numbered(0x0e, generation); }
+  std::string all_copied() const { return with_class(0x0f); }
+  std::string copied(uint64_t source) const { return numbered(0x0f, source); }
+  std::string copied(uint64_t source, uint64_t digest) const;
+  enum class SiteRow : uint8_t { kRecord, kMoment, kReport, kContact, kCut, kKeptCuts };
+  std::string site(SiteRow row) const { return with_class(0x1f).append(1, static_cast<char>(row)); }
   const std::string& all() const { return prefix_; }
 
   // The first key after all that begin with `prefix`; empty if there is none.

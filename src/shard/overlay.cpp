@@ -124,6 +124,14 @@ void Overlay::insert(std::string_view key, std::string value) {
   changed.value = std::move(value);
 }
 
+std::vector<std::pair<std::string_view, const std::string*>> Overlay::changes() const {
+  std::vector<std::pair<std::string_view, const std::string*>> out;
+  for (const auto& [key, row] : rows_) {
+    if (row.changed) out.emplace_back(key, row.value ? &*row.value : nullptr);
+  }
+  return out;
+}
+
 Result<uint64_t> Overlay::hash_below(std::string_view key) const {
   DRUMLIN_ASSIGN(const auto value, below_.get(key));
   return value ? row_hash(key, *value) : 0;

@@ -9,6 +9,8 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
+#include <vector>
 
 #include "base/status.h"
 #include "kv/api/kv.h"
@@ -32,6 +34,10 @@ class Overlay final : public kv::View {
   void remove(std::string_view key, std::string_view before);
   // As put() for a row that does not exist below.
   void insert(std::string_view key, std::string value);
+
+  // The changed rows in the order of their keys; null: removed. Valid until the next change.
+  std::vector<std::pair<std::string_view, const std::string*>> changes() const;
+  const kv::View& below() const { return below_; }
 
   // Moves all changes into `batch`, in the order of their keys; the overlay is empty then. Returns
   // what they add to the sum of the hashes of all rows (state_hash.h). REQUIRES: no cursor is open.

@@ -178,7 +178,8 @@ struct GetOutcomeReply {
 
 using Query = OneOf<GetObject, ListPartition, GetBucket, ListBuckets, GetUsers, ListUploads,
                     ListParts, GetUsage, GetObjects, GetOutcome, ReadFeed, ReadConsumers,
-                    GetIndexes, GetPosition, GetRegistry, GetKeyUses>;
+                    GetIndexes, GetPosition, GetRegistry, GetKeyUses, GetSite, GetShardSite,
+                    ReadSiteFeed, CompareItems, FetchBody, ListLost, ListItems, FindCopies>;
 
 std::string encode_query(const Query& query);
 Result<Query> decode_query(std::string_view bytes);

@@ -46,6 +46,14 @@ Result<std::string> answer(const Source& from, const ReadConsumers& read);
 Result<std::string> answer(const Source& from, const GetIndexes& get);
 Result<std::string> answer(const Source& from, const GetPosition& get);
 Result<std::string> answer(const Source& from, const GetRegistry& get);
+Result<std::string> answer(const Source& from, const GetSite& get);
+Result<std::string> answer(const Source& from, const GetShardSite& get);
+Result<std::string> answer(const Source& from, const ReadSiteFeed& read);
+Result<std::string> answer(const Source& from, const CompareItems& compare);
+Result<std::string> answer(const Source& from, const FetchBody& fetch);
+Result<std::string> answer(const Source& from, const ListLost& list);
+Result<std::string> answer(const Source& from, const ListItems& list);
+Result<std::string> answer(const Source& from, const FindCopies& find);
 
 // Whether a reader that knows (incarnation, epoch) may read: kNone, kRowClosed, or kStaleBucket,
 // which forbids it. A row with an older epoch than the reader's has the same objects. A closed row

@@ -12,6 +12,8 @@
 #include "shard/indexes/apply.h"
 #include "shard/invariants/entry.h"
 #include "shard/read.h"
+#include "shard/site/feed.h"
+#include "shard/site/roles.h"
 #include "shard/state_hash.h"
 #include "shard/time/era_rows.h"
 
@@ -109,11 +111,14 @@ Result<Applied> Shard::apply(const kv::View& view, kv::Batch& batch, LogIndex in
       const bool corrects = holds_alternative<CorrectTime>(command.payload);
       corrects ? staged_.time.correct(command.log_time) : staged_.time.pass(command.log_time);
       check_time(state_.time, staged_.time, corrects);
+      uint64_t base = state_.era.base;
       if (has_eras && term != state_.dated) {
         staged_.dated = term;
-        DRUMLIN_TRY(change_base(view, batch,
-                                base_by_clock(state_.era.base, index.value(), command.log_time)));
+        base = base_by_clock(base, index.value(), command.log_time);
       }
+      if (has_eras && state_.site.floor > index.value() + base)
+        base = state_.site.floor - index.value();
+      DRUMLIN_TRY(change_base(view, batch, base));
       Overlay rows(view);
       Context context(keys_, staged_, rows, buckets_, locks_, out, probes_);
       context.author = command.author;
@@ -151,6 +156,8 @@ Result<std::string> Shard::perform(Context& c, kv::Batch& batch, const Command& 
   state.rows += outcomes_.purge(state.time.instant, keys_, batch);
   const RequestDigest request = request_of(command.payload);
   if (auto known = outcomes_.answered(request, state.time.instant)) return std::move(*known);
+  if (!role_admits(state.site, command.payload))
+    return encode(Reply{.code = Code::kReadOnly, .message = {}, .bucket = {}});
   const bool obeys = obeys_locks(command.payload, state.level);
   if (!locks_.free() && obeys && locks_.refuse(claims_of(command.payload))) {
     const auto* const prepare = get_if<Prepare>(&command.payload);
@@ -164,6 +171,7 @@ Result<std::string> Shard::perform(Context& c, kv::Batch& batch, const Command& 
   DRUMLIN_TRY(count_changes(c));
   DRUMLIN_TRY(record_events(c));
   DRUMLIN_TRY(index_changes(c));
+  DRUMLIN_TRY(record_for_site(c));
   DRUMLIN_ASSIGN(const uint64_t added, c.rows.flush(batch));
   state.rows += added;
   std::string encoded = encode(reply);
@@ -193,6 +201,15 @@ Result<std::string> Shard::query(const kv::View& view, std::string_view bytes,
   BucketRows& buckets = cache == Cache::kUse ? buckets_ : own;
   const Source from{view, keys_, state_, buckets, locks_, outcomes_, max_listed_bytes, bodies};
   return query.visit([&](const auto& q) { return answer(from, q); });
+}
+
+ShardPosition Shard::position() const {
+  return {{state_.applied.value(), state_.era.base},
+          locks_.settled(state_.site.below_next(state_.version())),
+          !locks_.free(),
+          state_.site.revision,
+          state_.site.feed,
+          state_.site.copy.shown};
 }
 
 uint64_t Shard::state_hash() const {

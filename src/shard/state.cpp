@@ -1,6 +1,7 @@
 #include "shard/state.h"
 
 #include "base/codec.h"
+#include "base/format/archive.h"
 
 namespace drumlin::shard {
 namespace {
@@ -11,10 +12,12 @@ constexpr uint8_t kOneTime = 5;   // the first release
 constexpr uint8_t kTwoTimes = 6;  // date and instant differ
 constexpr uint8_t kLevel = 7;     // both times, and a feature level above 0
 constexpr uint8_t kEra = 8;       // and an era, from feature level 11 on
+constexpr uint8_t kSite = 9;      // and a role, once the cluster has had a second site
 
 constexpr uint8_t kInstalledVersion = 1;
 
 uint8_t version_for(const State& state) {
+  if (state.site.revision != 0) return kSite;
   if (state.era.base != 0 || state.dated != Term()) return kEra;
   if (state.level > 0) return kLevel;
   return state.time.instant == state.time.date ? kOneTime : kTwoTimes;
@@ -39,6 +42,7 @@ std::string encode(const State& state) {
     writer.u64(state.era.base);
     writer.u64(state.dated.value());
   }
+  if (version >= kSite) writer.bytes(encode_value(state.site));
   return out;
 }
 
@@ -57,11 +61,13 @@ Result<State> decode_state(std::string_view bytes) {
     state.era = {reader.u64(), reader.u64()};
     state.dated = Term(reader.u64());
   }
-  const bool known = version >= kOneTime && version <= kEra;
+  if (version == kSite) DRUMLIN_TRY(decode_into(reader.bytes(), "role of a shard", state.site));
+  const bool known = version >= kOneTime && version <= kSite;
   if (!known && version > 0 && version < 16) {  // any other byte is damage
     return Status(Code::kUnsupported, "the data have layout " + std::to_string(version) +
                                           ", and this release of drumlin reads layouts " +
-                                          std::to_string(kOneTime) + " to " + std::to_string(kEra));
+                                          std::to_string(kOneTime) + " to " +
+                                          std::to_string(kSite));
   }
   if (!reader.done() || !known || (version >= kLevel) != (state.level > 0)) {
     return Status(Code::kCorrupt, "malformed meta record");

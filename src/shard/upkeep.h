@@ -11,6 +11,7 @@ namespace drumlin::shard {
 // Commands that remove old events, held bodies and entries of deleted indexes. Propose each until
 // its reply is not kCut. Blocks for the disk. kCorrupt, kIo.
 Result<std::vector<Payload>> upkeep_of(const kv::View& view, const Keys& keys,
-                                       const FeedLimits& limits, WallTime now);
+                                       const ShardSite& site, const FeedLimits& limits,
+                                       WallTime now);
 
 }  // namespace drumlin::shard

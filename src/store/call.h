@@ -14,6 +14,8 @@ namespace drumlin::store {
 struct Call {
   Instant deadline;
   auth::Access access;
+  // A standby stores here which moment of its primary the answer shows. May be null.
+  WallTime* as_of = nullptr;
 
   // Pass the record that the operation then uses: a deleted bucket may have been recreated by
   // another user. `rules`: those of the record; nullptr: it has none.
@@ -22,6 +24,8 @@ struct Call {
     return auth::authorize(access, {bucket.name, bucket.owner, key, rules, object});
   }
 };
+
+inline constexpr std::string_view kAsOfHeader = "x-drumlin-as-of";
 
 struct Done {};
 

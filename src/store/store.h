@@ -7,7 +7,8 @@
 // Requests yield, take a deadline, and are linearizable: they see every request that was answered
 // before they began. Common errors: kUnavailable (nothing done, retry), kOutcomeUnknown (a write
 // may or may not have been done), kExhausted (slow down), kNoSpace (nothing done: the leader's disk
-// is full), kInvalidArgument, kPermissionDenied (auth::authorize() says why).
+// is full), kReadOnly (nothing done: this is a standby), kInvalidArgument, kPermissionDenied
+// (auth::authorize() says why).
 #pragma once
 
 #include <type_traits>

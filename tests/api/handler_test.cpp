@@ -82,6 +82,15 @@ struct FakeNode {
     return request.scheme + (request.now ? " now" : "");
   }
   static Result<std::string> answer(const GetEvents& /*request*/) { return std::string("{}"); }
+  static Result<std::string> answer(const GetSite& /*request*/) { return std::string("{}"); }
+  static Result<std::string> answer(const FollowSite& /*request*/) { return std::string("{}"); }
+  static Result<std::string> answer(const ChangeSite& /*request*/) { return std::string("{}"); }
+  static Result<std::string> answer(const ListLostChanges& /*request*/) {
+    return std::string("{}");
+  }
+  static Result<std::string> answer(const AnswerOtherSite& /*request*/) {
+    return std::string("{}");
+  }
   static Result<std::string> answer(const GetNode& /*request*/) { return std::string("{}"); }
   static Result<std::string> answer(const GetSlowRequests& /*request*/) {
     return std::string("{}");

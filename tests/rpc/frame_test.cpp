@@ -166,7 +166,7 @@ TEST(Frames, LimitsOfTheHeader) {
         read_all_frames(forged(2, static_cast<uint8_t>(type), 0, "hi"), "").end.is(Code::kCorrupt));
   }
   // 0x100 would be kOk if it were cut to a byte.
-  for (const int code : {0x100, 0xff, static_cast<int>(Code::kUnsupported) + 1}) {
+  for (const int code : {0x100, 0xff, static_cast<int>(Code::kReadOnly) + 1}) {
     EXPECT_TRUE(read_all_frames(forged(2, 3, static_cast<uint16_t>(code), "hi"), "")
                     .end.is(Code::kCorrupt));
   }
@@ -202,7 +202,7 @@ TEST(Frames, AnyFramesRoundTrip) {
           frame.type = static_cast<FrameType>(*rc::gen::inRange(1, 4));
           frame.kind = *rc::gen::arbitrary<uint8_t>();
           frame.code =
-              static_cast<Code>(*rc::gen::inRange(0, static_cast<int>(Code::kUnsupported) + 1));
+              static_cast<Code>(*rc::gen::inRange(0, static_cast<int>(Code::kReadOnly) + 1));
           frame.call = *rc::gen::arbitrary<uint64_t>();
           frame.payload = *rc::gen::arbitrary<std::string>();
           sent.push_back(std::move(frame));

@@ -133,7 +133,8 @@ void Cluster::reload(uint32_t shard) {
 
 void Cluster::upkeep(uint32_t shard, const shard::FeedLimits& limits) {
   const shard::Shard& state = log(shard).state();
-  auto removals = shard::upkeep_of(log(shard).rows(), state.keys(), limits, state.time().date);
+  auto removals =
+      shard::upkeep_of(log(shard).rows(), state.keys(), state.site(), limits, state.time().date);
   for (shard::Payload& removal : removals.value())
     propose_own(shard, std::move(removal));
 }

@@ -197,8 +197,7 @@ Result<QueryReply> Node::serve_command(const CallPtr& call, Instant deadline) {
   }
   for (;;) {
     if (ticket) DRUMLIN_TRY(ticket->wait(deadline));
-    if (own.pause.active() && !shard::is_kind<shard::Finish>(call->command))
-      own.pause.wait(deadline);
+    own.pause.wait(shard::is_kind<shard::Finish>(call->command), deadline);
     QueryReply out;
     DRUMLIN_ASSIGN(out.reply, append(call, deadline));
     if (!shard::was_locked(out.reply)) return out;

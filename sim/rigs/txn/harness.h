@@ -121,7 +121,7 @@ class TxnHarness {
     SerialOrder::Op op = 0;
     std::vector<txn::TransactionId> writers;  // that it waits for
   };
-  // Two rounds over the positions of all shards, as in router/backup/cut.h.
+  // Two rounds over the positions of all shards, as in router/cut/long_cut.h.
   struct Cut {
     size_t asked = 0;
     bool moved = false;                     // a shard has applied an entry between its two answers

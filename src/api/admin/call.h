@@ -48,7 +48,7 @@ struct AdminCall : RouteCall {
   // With the permission of the route. Yields.
   template <typename T>
   Result<typename T::Answer> ask(T request) const {
-    return services.store.ask(std::move(request), {deadline(), access});
+    return services.store.ask(std::move(request), {deadline(), access, &error.as_of});
   }
   // The node's answer as the response. Failures are 503, but for `exceptions`. May yield.
   Result<Response> ask_node(NodeRequest request, std::initializer_list<ErrorRule> exceptions = {},

@@ -129,11 +129,35 @@ struct GetSlowRequests {};
 // As audit::Log::verify(), but a broken chain is an answer. Yields.
 struct VerifyAudit {};
 
+// A second site: see site/site.h. All yield.
+struct GetSite {};
+struct FollowSite {
+  std::vector<std::string> primary;
+  std::vector<std::string> own;
+  std::optional<uint64_t> max_lag_ms;
+  std::optional<uint64_t> bytes_per_s;
+  bool plain_http = false;
+  bool discard_lost = false;
+};
+struct ChangeSite {
+  enum class Task : uint8_t { kSwitch, kPromote, kDetach, kVerify };
+  Task task = Task::kSwitch;
+};
+struct ListLostChanges {
+  std::string after;
+  uint32_t limit = 0;
+};
+// The answer is the binary response, a line feed, and the name of a change of roles, if any.
+struct AnswerOtherSite {
+  std::string request;
+};
+
 using NodeRequest =
     OneOf<GetReady, GetHealth, CanStop, GetMetrics, GetStatus, AcceptLoss, Verify, GetVerified,
           GetSegments, CompactSegments, ReplaceDisks, GetCopies, GetMigrations, Undelivered,
           GetCluster, ChangeCluster, CreateToken, GetHistory, GetShardLog, VerifyAudit, GetDrives,
-          ChangeDrive, GetCoding, ChangeCoding, GetEvents, GetNode, GetSlowRequests>;
+          ChangeDrive, GetCoding, ChangeCoding, GetEvents, GetNode, GetSlowRequests, GetSite,
+          FollowSite, ChangeSite, ListLostChanges, AnswerOtherSite>;
 using AskNode = std::function<Result<std::string>(NodeRequest)>;
 
 }  // namespace drumlin::api

@@ -54,7 +54,8 @@ struct KvCall : RouteCall {
   std::string_view path() const { return cut(exchange.head().target, '?').first; }
   store::Call as(auth::Action action, std::vector<auth::Action> also = {}) const {
     return {after(runtime.clock(), settings.request_timeout),
-            {who, action, std::move(also), {{}, context}}};
+            {who, action, std::move(also), {{}, context}},
+            &error.as_of};
   }
   // With the permission of the route for that bucket or namespace.
   store::Call on(std::string_view subject) const {

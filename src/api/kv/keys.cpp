@@ -142,6 +142,7 @@ Result<Response> answer_lines(const KvCall& call, Range range) {
   uint64_t left = range.limit.value_or(UINT64_MAX);
   auto page = next_page(call, range);
   DRUMLIN_TRY(page.status());
+  call.announce_moment();
   if (!call.exchange.begin_chunked(head_of(200, "application/jsonl")).ok()) return already_sent();
   json::object last;
   for (;;) {

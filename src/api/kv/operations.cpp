@@ -284,7 +284,7 @@ Status run_batch(const KvCall& call, const Operations& parsed, OperationResults&
   DRUMLIN_ASSIGN(results, write_slices(call, parsed.others, request));
   size_t next_read = 0;
   size_t next_write = 0;
-  JsonWriter out(call.exchange, 200);
+  JsonWriter out(call, 200);
   out.add_list("results", parsed.is_read.size(), [&](size_t i) {
     return parsed.is_read[i] ? reads.at(next_read++) : object_of(results[next_write++]);
   });
@@ -448,7 +448,7 @@ class TransactionRun {
     if (committed && call_.note.wanted) results_ = done.results;
     const Refusal why = committed ? Refusal{{}, {}} : why_refused(parsed_, done);
     const int refused = why.detail == shard::Detail::kNotANumber ? 409 : 412;
-    JsonWriter out(call_.exchange, committed ? 200 : refused);
+    JsonWriter out(call_, committed ? 200 : refused);
     out.add("committed", committed);
     add_results(out, "conditions", parsed_.conditions, done,
                 [&](size_t i) { return object_of(done.results[i]); });
@@ -555,7 +555,7 @@ Result<Response> find_transaction(const KvCall& call) {
   }
   if (found->state == State::kPending) return json_response({{"state", "pending"}});
   const store::Transacted& done = found->transacted;
-  JsonWriter out(call.exchange, 200);
+  JsonWriter out(call, 200);
   out.add("state", done.outcome == Code::kOk ? "committed" : "aborted");
   out.add_list("results", done.results.size(),
                [&](size_t i) { return object_of(done.results[i]); });

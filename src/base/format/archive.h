@@ -53,7 +53,7 @@ inline constexpr uint8_t kFirstRequired = 128;  // numbers of added fields that 
 
 // Whether a byte is an enumerator. Each enumeration in a value has one in its namespace.
 constexpr bool is_valid(Code c) {
-  return c <= Code::kUnsupported;
+  return c <= Code::kReadOnly;
 }
 
 template <typename A, typename T>
@@ -253,6 +253,7 @@ class AddedFields {
     if (v) visit(*v);
   }
   void visit(WallTime& /*v*/) {}
+  void visit(Duration& /*v*/) {}
   void visit(std::string& /*v*/) {}
   void visit(std::string_view& /*v*/) {}
   template <typename T>

@@ -9,6 +9,7 @@
 
 #include "cli/admin/capacity.h"
 #include "cli/admin/cluster.h"
+#include "cli/admin/site.h"
 #include "cli/api_call.h"
 #include "cli/health/doctor.h"
 
@@ -91,6 +92,8 @@ void print_status(const json::object& status) {
     fmt::print("room for large bodies: {:.1f} GiB\n", gib("body_room_bytes"));
   if (const json::value* const clock = status.if_contains("clock"))
     print_clocks(clock->as_object());
+  if (const json::value* const site = status.if_contains("site"))
+    fmt::print("\n{}", site_in_words(site->as_object()));
   fmt::print("{}\n{}", capacity_in_status(status), health_in_status(status));
 }
 

@@ -69,6 +69,7 @@ CLI::Option* add_remote_flags(CLI::App& command, const char* name, const char* h
 void add_admin_commands(CLI::App& admin, Arguments& args);
 void add_cluster_commands(CLI::App& admin, Arguments& args);
 void add_capacity_commands(CLI::App& admin, Arguments& args);
+void add_site_commands(CLI::App& admin, Arguments& args);
 void add_user_commands(CLI::App& admin, Arguments& args);
 void add_tenant_commands(CLI::App& admin, Arguments& args);
 void add_kv_commands(CLI::App& app, Arguments& args);

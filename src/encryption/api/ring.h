@@ -27,6 +27,8 @@ class Ring {
     keys_.push_back({std::move(name), std::move(key)});
   }
 
+  void remove_last() { keys_.pop_back(); }
+
   // Equal for rings with the same keys in the same order. It does not reveal them.
   std::string fingerprint() const;
 

@@ -36,6 +36,7 @@ AdminError error_of(const Status& failed) {
     case Code::kFailedPrecondition:
       return {409, "XMinioAdminConflict"};
     case Code::kPermissionDenied:
+    case Code::kReadOnly:
       return {403, "AccessDenied"};
     case Code::kUnsupported:
       return {501, "NotImplemented"};

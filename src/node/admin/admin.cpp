@@ -8,7 +8,7 @@ Result<std::string> Admin::answer(const api::NodeRequest& request) {
   return request.visit([this]<typename Request>(const Request& each) -> Result<std::string> {
     return handler_of<const Request>(status, doctor, gauges, history, recent_events, details,
                                      shard_logs, cluster, coding, drives, storage, recovery, events,
-                                     slow_requests)
+                                     slow_requests, sites)
         .on(each);
   });
 }

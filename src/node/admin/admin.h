@@ -13,6 +13,7 @@
 #include "node/health/doctor.h"
 #include "node/health/gauges.h"
 #include "node/recovery/replacement.h"
+#include "site/site.h"
 
 namespace drumlin::node {
 
@@ -80,6 +81,16 @@ struct EventAdmin {
   audit::Log* audit;  // may be null
 };
 
+struct SiteAdmin {
+  Result<std::string> on(const api::GetSite& request) const;
+  Result<std::string> on(const api::FollowSite& request) const;
+  Result<std::string> on(const api::ChangeSite& request) const;
+  Result<std::string> on(const api::ListLostChanges& request) const;
+  Result<std::string> on(const api::AnswerOtherSite& request) const;
+
+  site::Site& site;
+};
+
 // NOLINTNEXTLINE(cppcoreguidelines-pro-type-member-init): an aggregate of references
 struct Admin {
   // On the first reactor. May yield.
@@ -99,6 +110,7 @@ struct Admin {
   RecoveryAdmin recovery;
   EventAdmin events;
   const SlowRequests& slow_requests;
+  SiteAdmin sites;
 };
 
 }  // namespace drumlin::node

@@ -147,6 +147,8 @@ std::string StatusPage::on(const api::GetStatus& /*request*/) const {
         {"moves_left", left.moves}, {"bytes_left", left.bytes}, {"seconds_left", left.seconds}};
   }
   add_capacity(*this, out);
+  if (const shard::SiteView& view = monitor.site(); !view.record.key.empty())
+    out["site"] = site::to_json(view, replicas.cluster_time(runtime.clock()));
   out["known_feature_level"] = config.feature_level;
   return json::serialize(out) + "\n";
 }

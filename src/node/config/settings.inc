@@ -445,7 +445,15 @@ SETTING("changes.consumer_bytes", uint64_t, consumer_bytes, replica::Options().f
     "namespace its value of up to 2 KiB.")
 SETTING("changes.backup_bytes", uint64_t, backup_bytes, replica::Options().feeds.held_bytes,
     "Space in each partition for objects that were overwritten or deleted before a "
-    "[backup](BACKUP.md) copied them.")
+    "[backup](BACKUP.md) or a [standby](SITES.md) copied them.")
+
+SETTING("site.ca_file", std::string, site_ca_file, "/etc/ssl/certs/ca-certificates.crt",
+    "PEM file with the certificate issuers for the [other site](SITES.md).")
+SETTING("site.feed_bytes", uint64_t, site_feed_bytes, replica::Options().feeds.site_bytes,
+    "Space in each shard for changes that the standby lacks. A change takes about 300 bytes, its "
+    "key and its metadata. The same on all nodes.")
+SETTING("site.cut_ms", Duration, site_cut_interval, 1s,
+    "Time between two moments that a standby takes from its primary, 50 to 60000.")
 
 SETTING("notifications.webhooks", std::vector<std::string>, webhooks, {},
     "The [webhooks](CHANGES.md#webhooks) that buckets may notify, each as `\"NAME URL "

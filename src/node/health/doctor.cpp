@@ -9,6 +9,7 @@
 #include "node/health/rules.h"
 #include "node/health/verdicts.h"
 #include "node/recovery/replacement.h"
+#include "site/figures.h"
 
 namespace drumlin::node::health {
 namespace {
@@ -131,9 +132,11 @@ Result<std::string> Doctor::on(const api::GetHealth& request) {
     if (checked && details) node["details"] = boost::json::parse(view->second.details, error);
     nodes.emplace_back(std::move(node));
   }
-  const boost::json::object out{{"healthy", is_healthy(conditions)},
-                                {"conditions", to_json(conditions)},
-                                {"nodes", std::move(nodes)}};
+  boost::json::object out{{"healthy", is_healthy(conditions)},
+                          {"conditions", to_json(conditions)},
+                          {"nodes", std::move(nodes)}};
+  if (const shard::SiteView& view = parts_.monitor.site(); !view.record.key.empty())
+    out["site"] = site::to_json(view, parts_.replicas.cluster_time(parts_.runtime.clock()));
   return boost::json::serialize(out) + "\n";
 }
 

@@ -16,6 +16,7 @@
 #include "raft/membership.h"
 #include "replica/coding/report.h"
 #include "replica/disk/space.h"
+#include "site/figures.h"
 
 namespace drumlin::node::health {
 
@@ -95,6 +96,11 @@ struct Facts {
   std::optional<Duration> certificate_left;  // negative: it has expired
   bool key_server_token_expires = false;
   std::vector<std::string> open_roles;  // as iam::open_roles()
+
+  // A second site, as of about a second ago.
+  site::Figures site;
+  std::string site_peer;  // its first URL
+  std::string site_problem;
 };
 
 }  // namespace drumlin::node::health

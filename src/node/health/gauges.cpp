@@ -192,7 +192,29 @@ std::string Gauges::on(const api::GetMetrics& /*request*/) {
   return parts_.observer.metrics.render();
 }
 
+// A figure that is not known has no sample, so that it does not read as 0.
+void Gauges::measure_site() {
+  const site::Figures site =
+      site::figures_of(parts_.monitor.site(), parts_.replicas.cluster_time(parts_.runtime.clock()));
+  const auto show = [this](const char* name, const char* help, const auto& value) {
+    parts_.observer.metrics.remove_gauges(name);
+    if (value) parts_.observer.metrics.gauge(name, help).Set(static_cast<double>(*value));
+  };
+  for (const char* role : {"primary", "standby", "fenced"}) {
+    set_gauge(parts_, "drumlin_site_role",
+              "1 for the role of this cluster, if it has a second site.", site.role == role ? 1 : 0,
+              {{"role", role}});
+  }
+  show("drumlin_site_lag_seconds", "Age of the moment that the standby shows.",
+       site.lag ? std::optional(to_seconds(*site.lag)) : std::nullopt);
+  show("drumlin_site_waiting_bytes", "Bytes that the primary has written since that moment.",
+       site.paired ? site.waiting_bytes : std::nullopt);
+  show("drumlin_site_feed_room_bytes", "Room left in the fullest shard's feed for the standby.",
+       site.feed_room);
+}
+
 void Gauges::measure() {
+  measure_site();
   measure_health();
   measure_peers();
   measure_moves();

@@ -37,6 +37,7 @@ class Gauges {
   void measure_health();
   void measure_peers();
   void measure_moves();
+  void measure_site();
 
   const Parts parts_;
   UsageGauges usage_{parts_, parts_.router};

@@ -6,6 +6,7 @@
 #include "iam/roles.h"
 #include "node/admin/capacity.h"
 #include "node/health/rules.h"
+#include "router/site_gate.h"
 
 namespace drumlin::node::health {
 namespace {
@@ -89,7 +90,12 @@ void Monitor::become_ready() {
   }
   while (parts_.hooks.prepare) {
     const Status prepared = parts_.hooks.prepare(parts_.observer.log);
-    if (prepared.ok()) {
+    const shard::SiteRole role = site().record.role;
+    const bool of_other_site =
+        role == shard::SiteRole::kStandby || role == shard::SiteRole::kFenced;
+    if (!prepared.ok() && of_other_site)
+      parts_.observer.log.info("setup", "the set-up is not applied: this site takes no writes");
+    if (prepared.ok() || of_other_site) {
       parts_.hooks.prepare = nullptr;
       break;
     }
@@ -221,7 +227,15 @@ Facts Monitor::facts() const {
   add_peers(out);
   add_storage(out);
   add_services(out);
+  const shard::SiteView& view = site();
+  out.site = site::figures_of(view, parts_.replicas.cluster_time(parts_.runtime.clock()));
+  if (!view.record.peer.empty()) out.site_peer = view.record.peer.front();
+  out.site_problem = view.report.problem;
   return out;
+}
+
+const shard::SiteView& Monitor::site() const {
+  return parts_.router.site().known();
 }
 
 Conditions Monitor::conditions() const {

@@ -15,6 +15,7 @@
 #include "node/recovery/catalogue_copy.h"
 #include "node/recovery/completeness.h"
 #include "node/secrets/rotation.h"
+#include "router/router.h"
 
 namespace drumlin::node::health {
 
@@ -33,7 +34,7 @@ class Monitor {
     const membership::Agreement& agreement;
     const replica::Services& services;
     replica::ReplicaSet& replicas;
-    store::Store& router;
+    router::Router& router;
     const CatalogueCopy& catalogue_copy;
     const Completeness& completeness;
     const Rotation& rotation;
@@ -55,6 +56,7 @@ class Monitor {
   // These do not yield.
   Facts facts() const;
   Conditions conditions() const;
+  const shard::SiteView& site() const;
   // The replicas that answer and have all but the newest entries. Empty: this node does not lead
   // the shard, or has only just been elected.
   placement::Nodes complete_replicas(const replica::Group& group) const;

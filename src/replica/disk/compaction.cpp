@@ -175,7 +175,10 @@ void Compaction::cut(const std::map<GroupId, LogIndex>& kept_by_kv,
   };
   compact(kept, shrinks);
   // A follower that is catching up must not lose its entries because of one that is far behind.
-  if (pressed && !shrinks) compact(std::max(kept, services_.options.wal_max_bytes / 2), true);
+  if (pressed && !shrinks) {
+    services_.runtime.probe("replica.log_over_limit");
+    compact(std::max(kept, services_.options.wal_max_bytes / 2), true);
+  }
   for (const GroupId id : to_drop)
     groups_.at(id)->compact(kept_by_kv.at(id), /*pressed=*/true);
   // Writes the marks of all groups each time, because earlier marks lie in files that may be

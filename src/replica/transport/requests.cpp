@@ -58,7 +58,9 @@ Result<std::string> Requests::propose(uint32_t shard, Buffer command, Instant de
 Result<QueryReply> Requests::query(const QueryRequest& request, Instant deadline) {
   Group* const group = find(request.shard);
   if (group == nullptr || !admitted_) return not_leader({});
-  return group->query(request, deadline);
+  Result<QueryReply> reply = group->query(request, deadline);
+  if (reply.ok()) reply->of_standby = group->applier().site().role == shard::SiteRole::kStandby;
+  return reply;
 }
 
 Status Requests::finish_body(uint32_t shard, const shard::LargeBody& body, Instant deadline) {

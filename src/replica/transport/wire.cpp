@@ -247,6 +247,7 @@ Rope encode(const QueryReply& reply) {
   root.setUnsatisfiable(reply.unsatisfiable);
   root.setBodyLeftOut(reply.body_left_out);
   root.setConfirmed(reply.confirmed.value());
+  root.setOfStandby(reply.of_standby);
   return std::move(builder).finish();
 }
 
@@ -259,6 +260,7 @@ Result<QueryReply> QueryReply::decode(const Blob& frame) {
     out.unsatisfiable = root.getUnsatisfiable();
     out.body_left_out = root.getBodyLeftOut();
     out.confirmed = LogIndex(root.getConfirmed());
+    out.of_standby = root.getOfStandby();
     return Status();
   }));
   return out;

@@ -96,6 +96,7 @@ struct QueryReply {
   bool unsatisfiable = false;  // the range begins past the end of the object
   bool body_left_out = false;  // it is longer than max_body
   LogIndex confirmed = {};     // not 0: instead of an answer; see QueryRequest::applied
+  bool of_standby = false;     // the shard had that role: see router/site_gate.h
   // The key of an inline body that was left out. Not encoded: it is valid only on this node.
   std::optional<bodies::BodyKey> body_here = {};
   static Result<QueryReply> decode(const Blob& frame);

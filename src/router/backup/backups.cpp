@@ -3,7 +3,8 @@
 #include "backup/protocol_codec.h"
 #include "base/text/text.h"
 #include "router/ask_shard.h"
-#include "router/backup/cut.h"
+#include "router/cut/long_cut.h"
+#include "router/cut/short_cut.h"
 #include "runtime/fan_out.h"
 #include "shard/users/whole_table.h"
 
@@ -15,6 +16,7 @@ using backup::Version;
 constexpr uint32_t kSavedAtOnce = 500;      // versions in an answer
 constexpr uint64_t kSavedBytes = 4u << 20;  // of their bodies, not counting the last
 constexpr size_t kFetchedAtOnce = 16;
+constexpr Duration kOpenTransactionPoll = 20ms;
 
 Status enrol_again(std::string_view why) {
   return {Code::kAborted, std::string(why)};
@@ -85,6 +87,31 @@ void add_changes(uint32_t shard, const shard::ReadFeedReply::Item& item,
   out.push_back(std::move(change));
 }
 
+// Buckets and users are those of the cut if they are the same before and after it: their epochs and
+// the table's version only rise. kAborted: they kept changing.
+Status take_short_cut(const BackupCall& c, const std::function<Status()>& read_catalogue,
+                      backup::Cut& out) {
+  constexpr int kAttempts = 3;
+  const auto catalogue = [&out] {
+    return std::pair(encode_value(backup::Cut{{}, {}, {}, out.buckets, {}}), out.users.version);
+  };
+  DRUMLIN_TRY(read_catalogue());
+  for (int attempt = 0; attempt < kAttempts; ++attempt) {
+    const auto before = catalogue();
+    DRUMLIN_ASSIGN(const shard::Cut cut, c.cuts.take(c.call.deadline));
+    DRUMLIN_TRY(read_catalogue());
+    if (catalogue() != before) continue;
+    for (const shard::Cut::Shard& each : cut.shards) {
+      if (each.open) out.open.push_back(static_cast<uint32_t>(out.applied.size()));
+      out.applied.push_back(each.at.index);
+      out.settled.push_back(each.settled);
+    }
+    c.runtime.probe("backup.short_cut");
+    return {};
+  }
+  return Status(Code::kAborted);
+}
+
 Result<backup::Cut> serve(const BackupCall& c, const backup::TakeCut& request) {
   backup::Cut out;
   const auto read_catalogue = [&]() -> Status {
@@ -100,6 +127,12 @@ Result<backup::Cut> serve(const BackupCall& c, const backup::TakeCut& request) {
   if (request.only_catalogue) {
     DRUMLIN_TRY(read_catalogue());
     return out;
+  }
+  if (request.takes_open && c.levels.all_serve(shard::kSites) &&
+      !c.runtime.buggify("backup.long_cut")) {
+    const Status taken = take_short_cut(c, read_catalogue, out);
+    if (taken.ok()) return out;
+    if (!taken.is(Code::kAborted)) return taken;
   }
   DRUMLIN_ASSIGN(const auto positions,
                  take_cut(c.runtime, c.shards, read_catalogue, c.call.deadline));
@@ -178,25 +211,58 @@ Result<backup::Scanned> serve(const BackupCall& c, const backup::Scan& request) 
   return out;
 }
 
-Result<backup::Logged> serve(const BackupCall& c, const backup::ReadLog& request) {
+Result<shard::ReadConsumersReply> read_events(const BackupCall& c, const backup::ReadLog& request,
+                                              const shard::FeedCursor& after) {
   const backup::Partition& from = request.partition;
   const uint32_t limit = c.runtime.buggify("router.small_backup_pages", kSavedAtOnce, 1U, 3U);
-  const auto page = c.consumers.read({from.bucket, from.incarnation, UINT64_MAX,
-                                      consumer_of(request.backup), limit, request.after},
-                                     from.number, c.call.deadline);
+  auto page = c.consumers.read(
+      {from.bucket, from.incarnation, UINT64_MAX, consumer_of(request.backup), limit, after},
+      from.number, c.call.deadline);
   if (page.is(Code::kFailedPrecondition) ||
       (page.ok() && page->consumers.front().consumer.id != request.id)) {
     return enrol_again("the cluster has stopped keeping changes for this backup");
   }
   DRUMLIN_TRY(page.status());
-  const auto base = page->eras.base_at(request.after.index);
-  if (request.after.base != 0 && base != request.after.base)
+  if (after.base != 0 && page->eras.base_at(after.index) != after.base)
     return enrol_again("the cluster may have gone back to a state before the last cut");
   if (page->missed > 0) return enrol_again("its changes have exceeded changes.consumer_bytes");
+  return page;
+}
+
+// The next events after the cut that belong to it. None: there are no more.
+Result<shard::ReadConsumersReply> read_late_events(const BackupCall& c,
+                                                   const backup::ReadLog& request) {
+  const backup::Partition& from = request.partition;
+  const shard::ReadFeed ask_open{from.bucket, from.incarnation, 0, 0, {}};
+  for (;;) {
+    DRUMLIN_ASSIGN(const auto bytes,
+                   ask_shard(c.shards, c.shard_of(from), ask_open, c.call.deadline));
+    DRUMLIN_ASSIGN(const auto feed, shard::decode_read_feed_reply(bytes));
+    if (!shard::has_open_prepare(feed.open, request.until)) break;
+    DRUMLIN_TRY(c.runtime.sleep_for(kOpenTransactionPoll));
+  }
+  for (shard::FeedCursor after = request.after;;) {
+    DRUMLIN_ASSIGN(auto page, read_events(c, request, after));
+    const bool ended =
+        page.items.empty() || !shard::has_open_prepare(page.items.back().event.open, request.until);
+    std::erase_if(page.items, [&](const auto& item) {
+      return !shard::is_late_part_of(request.cut, item.event.prepared);
+    });
+    if (!page.items.empty()) c.runtime.probe("backup.late_transaction");
+    if (ended || !page.items.empty()) return page;
+    after = page.through;
+  }
+}
+
+Result<backup::Logged> serve(const BackupCall& c, const backup::ReadLog& request) {
+  const backup::Partition& from = request.partition;
+  const bool late = !request.cut.empty();
+  const auto page = late ? read_late_events(c, request) : read_events(c, request, request.after);
+  DRUMLIN_TRY(page.status());
   backup::Logged out{{}, request.after};
   uint64_t bytes = 0;
   for (const auto& item : page->items) {
-    if (item.index > request.until || bytes >= kSavedBytes) break;
+    if ((item.index > request.until && !late) || bytes >= kSavedBytes) break;
     add_changes(c.shard_of(from), item, out.changes);
     const shard::Event& event = item.event;
     if (event.extended && request.has_bodies_after &&

@@ -14,6 +14,7 @@ class Consumers;
 class Encryptor;
 class FeatureLevels;
 class ShardClient;
+class ShortCuts;
 
 struct BackupRequests {
   Result<Blob> on(store::BackupStep& request, const store::Call& call) const;
@@ -27,6 +28,7 @@ struct BackupRequests {
   Encryptor& encryptor;
   const FeatureLevels& levels;
   store::Store& store;
+  ShortCuts& cuts;
 };
 
 }  // namespace drumlin::router

@@ -53,7 +53,8 @@ Status not_empty(std::string_view name) {
 // told that nothing was done.
 Status begun_change(const Status& ended) {
   const bool claims_nothing = ended.is(Code::kUnavailable) || ended.is(Code::kExhausted) ||
-                              ended.is(Code::kTimeout) || ended.is(Code::kNoSpace);
+                              ended.is(Code::kTimeout) || ended.is(Code::kNoSpace) ||
+                              ended.is(Code::kReadOnly);
   return claims_nothing ? Status(Code::kOutcomeUnknown, ended.message()) : ended;
 }
 
@@ -139,6 +140,10 @@ void Buckets::forget(std::string_view name) {
   known_.with([name](auto& known) {
     if (const auto found = known.find(name); found != known.end()) known.erase(found);
   });
+}
+
+void Buckets::forget_all() {
+  known_.with([](auto& known) { known.clear(); });
 }
 
 std::shared_ptr<const BucketRecord> Buckets::cached(std::string_view name) const {

@@ -68,6 +68,9 @@ class Buckets {
   // The cached record, or null. Any reactor may call it.
   std::shared_ptr<const shard::BucketRecord> cached(std::string_view name) const;
 
+  // For a cluster whose buckets are replaced by those of another site.
+  void forget_all();
+
   // Advances every unfinished change by one step. For the node that leads the catalogue.
   Status sweep(Instant deadline);
 

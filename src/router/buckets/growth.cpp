@@ -31,7 +31,10 @@ constexpr bool kAddsNothing =
     kIsAnyOf<T, s::Audit, s::CorrectTime, s::RaiseLevel, s::BeginCount, s::EndCount, s::TrimFeed,
              s::LeaseFeed, s::AckFeed, s::ExtendLease, s::ResendEvent, s::BuildIndex, s::DropIndex,
              s::ReleaseHeld, s::PutRegistry, s::BeginCoding, s::FinishCoding, s::MoveSlot,
-             s::SwitchSlot, s::ForgetFragments, s::Retired<2>, s::Retired<14>>;
+             s::SwitchSlot, s::ForgetFragments, s::Retired<2>, s::Retired<14>> ||
+    // The primary has obeyed the quotas.
+    kIsAnyOf<T, s::ChangeSite, s::SetSite, s::TrimSiteFeed, s::BeginCopy, s::KeepCopy, s::Stage,
+             s::Publish, s::DropStaged>;
 
 struct Growth {
   using Write = Quotas::Write;

@@ -50,7 +50,7 @@ void Indexes::build(const shard::BucketRecord& bucket) {
   const auto built = built_.find(bucket.incarnation);
   if (built != built_.end() && built->second >= bucket.epoch) return;
   if (!wanted_.insert_or_assign(bucket.incarnation, bucket.epoch).second) return;
-  runtime_.spawn("index builder", [this, bucket] {
+  runtime_.spawn("index builder", [this, bucket, forgettings = forgettings_] {
     Status done;
     uint64_t epoch = 0;
     while (done.ok() && epoch != wanted_.at(bucket.incarnation)) {
@@ -60,7 +60,7 @@ void Indexes::build(const shard::BucketRecord& bucket) {
     wanted_.erase(bucket.incarnation);
     if (built_.size() >= kMaxBuilt) built_.clear();
     if (done.ok()) {
-      built_[bucket.incarnation] = epoch;
+      if (forgettings == forgettings_) built_[bucket.incarnation] = epoch;
     } else if (!done.is(Code::kAborted)) {
       observer_.log.info("index", "building will be continued later",
                          {{"bucket", bucket.name}, {"why", done.to_string()}});

@@ -30,6 +30,13 @@ class Indexes {
   void build(const shard::BucketRecord& bucket);
   void stop() { stopping_.cancel(); }
 
+  // For a standby, whose partitions may get an index after its bucket's record has shown it. It
+  // also covers the builders that run.
+  void forget_built() {
+    built_.clear();
+    ++forgettings_;
+  }
+
  private:
   Result<shard::IndexList> of_shard(const shard::BucketRecord& bucket, uint32_t shard,
                                     Instant deadline);
@@ -44,6 +51,7 @@ class Indexes {
   // By the bucket's incarnation:
   std::map<uint64_t, uint64_t> wanted_;  // while a fiber builds: the latest epoch
   std::map<uint64_t, uint64_t> built_;   // the epoch whose indexes are ready
+  uint64_t forgettings_ = 0;
   Cancellation stopping_;
 };
 

@@ -55,6 +55,10 @@ Status Encryptor::load(Instant deadline) {
   return {};
 }
 
+void Encryptor::forget_own_key() {
+  if (std::exchange(loaded_, false)) ring_.remove_last();
+}
+
 Result<std::string> Encryptor::wrapping_key(const encryption::Seal& seal,
                                             std::string_view customer_key) const {
   if (seal.kind == encryption::Kind::kCustomer) return std::string(customer_key);

@@ -65,6 +65,9 @@ class Encryptor {
   // Replaces the encrypted body in `out` by the requested range of its plain text.
   Status decrypt(const store::GetObject& request, Instant deadline, store::GotObject& out);
 
+  // The other site may have made another own key.
+  void forget_own_key();
+
  private:
   // The encryption of objects whose request specifies none.
   encryption::EncryptionRequest default_for(const shard::BucketRecord& bucket) const;

@@ -112,7 +112,7 @@ Status Expiry::walk_all(Cancellation& stop) {
   for (const shard::BucketRecord& bucket : buckets) {
     for (uint32_t i = 0; i < bucket.partitions; ++i) {
       const uint32_t shard = shard::shard_of_partition(bucket.name, i, shards_.shards());
-      if (local_.leader(shard) != self_) continue;
+      if (local_.leader(shard) != self_ || !shard::takes_writes(local_.site(shard).role)) continue;
       // If the bucket changes meanwhile, the rest is left to the next round.
       const Status done = walk(bucket, shard, stop);
       if (!done.ok() && !done.is(Code::kAborted)) return done;

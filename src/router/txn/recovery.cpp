@@ -95,6 +95,8 @@ std::optional<Sends> TransactionRecovery::ask(txn::Resolver& resolver, const Sen
     const auto reply =
         shards_.write_as(step.shard, {id.node, id.boot, open.number_in(step.shard), 0},
                          command_of(shard::Fence()), until);
+    // A site that has stopped taking writes has refused the Prepare.
+    if (reply.is(Code::kReadOnly)) return resolver.fenced(Fenced::kNeverPrepared);
     if (!reply.ok()) return std::nullopt;
     const bool kept_out = reply->code != Code::kOk && reply->detail != shard::Detail::kSession;
     return resolver.fenced(kept_out ? Fenced::kNeverPrepared : Fenced::kUnclear);

@@ -160,6 +160,7 @@ constexpr std::array kTable = {
               "Check your key and signing method."},
     ErrorInfo{kSlowDown, "SlowDown", 503, "Please reduce your request rate."},
     ErrorInfo{kQuotaExceeded, "QuotaExceeded", 403, "The write would exceed a quota."},
+    ErrorInfo{kSiteIsReadOnly, "SiteIsReadOnly", 403, "This cluster takes no writes."},
     ErrorInfo{kTooManyBuckets, "TooManyBuckets", 400,
               "You have attempted to create more buckets than allowed"},
     ErrorInfo{kTooManyParts, "TooManyParts", 400,
@@ -246,6 +247,8 @@ Error meaning_of(const Status& status) {
       return {kNotImplemented,
               "Not all nodes of this cluster run a release that can do this, or their setting "
               "cluster.features holds it back. Upgrade all nodes first."};
+    case Code::kReadOnly:
+      return {kSiteIsReadOnly, status.message()};
     case Code::kNoSpace:
       if (status.is(Reason::kOverQuota)) return {kQuotaExceeded, status.message()};
       return kInsufficientStorage;

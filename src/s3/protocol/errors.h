@@ -92,6 +92,7 @@ enum class ErrorCode : unsigned char {
   kSignatureDoesNotMatch,
   kSlowDown,
   kQuotaExceeded,
+  kSiteIsReadOnly,
   kTooManyBuckets,
   kTooManyParts,
   kUnresolvableGrantByEmailAddress,

@@ -84,12 +84,13 @@ struct Context {
   const Intake& intake;
   identity::Authenticator& authenticator;
   bool frugal = false;  // it has memory for two chunks of a large body only: see acquire_chunks()
+  WallTime* as_of = nullptr;  // as in store::Call
 
   Context as(const Caller& other) const {
-    return {runtime, store, settings, other, intake, authenticator, frugal};
+    return {runtime, store, settings, other, intake, authenticator, frugal, as_of};
   }
   Instant deadline() const { return after(runtime.clock(), settings.request_timeout); }
-  store::Call call() const { return {deadline(), caller.access}; }
+  store::Call call() const { return {deadline(), caller.access, as_of}; }
   // The store, on the caller's behalf. Yields.
   template <typename T>
   Result<typename T::Answer> ask(T request, CallSite site = CallSite::here()) const {

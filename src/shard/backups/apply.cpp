@@ -1,6 +1,7 @@
 #include "shard/backups/apply.h"
 #include "shard/apply.h"
 #include "shard/objects/versions.h"
+#include "shard/site/feed.h"
 #include "shard/users/apply.h"
 
 namespace drumlin::shard {
@@ -8,7 +9,10 @@ namespace drumlin::shard {
 Status retire(Context& c, const ObjectName& name, const ObjectRecord& object) {
   DRUMLIN_ASSIGN(const auto row, c.bucket_row(name.bucket));
   const bool needed = row && row->capture.backed_up && object.version > row->capture.saved;
-  if (!needed || object.size == 0) return release(c, {object.body_bytes(), object.body});
+  // The site feed has a small value in its own row.
+  const bool for_standby = standby_needs(c.state.site, object) && object.body_bytes() > 0;
+  if ((!needed && !for_standby) || object.size == 0)
+    return release(c, {object.body_bytes(), object.body});
   ObjectRecord held = object;
   held.attributes = {};
   held.attributes.seal = object.attributes.seal;  // the size of its chunks depends on it

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include "shard/feed/rows.h"
 #include "shard/read_value.h"
+#include "shard/site/feed.h"
 #include "shard/txn/codec.h"
 
 namespace drumlin::shard {
@@ -17,11 +18,10 @@ constexpr uint64_t kMinHeldBytes = 4096;
 Result<std::string> answer(const Source& from, const GetPosition& /*get*/) {
   LogPosition out;
   out.applied = from.state.applied.value();
-  out.settled = from.state.version();
+  out.settled = from.locks.settled(from.state.version());
   for (const Locks::Open& open : from.locks.open()) {
     (open.decided ? out.decided : out.prepared).push_back(open.id);
     if (from.locks.staged_at(open.id)) out.decided.push_back(open.id);
-    if (!open.decided) out.settled = std::min(out.settled, open.version - 1);
   }
   return encode_value(out);
 }
@@ -30,8 +30,14 @@ Result<LogPosition> decode_log_position(std::string_view bytes) {
   return decode_value<LogPosition>(bytes, "position of a log");
 }
 
+bool backup_needs(const ConsumerList& consumers, const ObjectRecord& object) {
+  return std::ranges::any_of(consumers.each, [&](const Consumer& each) {
+    return each.name.starts_with(kBackupConsumer) && each.saved < object.version;
+  });
+}
+
 Result<std::vector<ReleaseHeld>> held_to_release(const kv::View& view, const Keys& keys,
-                                                 uint64_t max_bytes) {
+                                                 const ShardSite& site, uint64_t max_bytes) {
   std::vector<ReleaseHeld> out;
   uint64_t incarnation = 0;
   ConsumerList consumers;
@@ -42,10 +48,7 @@ Result<std::vector<ReleaseHeld>> held_to_release(const kv::View& view, const Key
       bytes = 0;
       DRUMLIN_ASSIGN(consumers, read_consumers(view, keys, incarnation));
     }
-    const bool needed =
-        std::any_of(consumers.each.begin(), consumers.each.end(), [&](const Consumer& each) {
-          return each.name.starts_with(kBackupConsumer) && each.saved < held.version;
-        });
+    const bool needed = backup_needs(consumers, held) || standby_needs(site, held);
     if (needed) {
       // What a later version has too would stay anyway.
       DRUMLIN_ASSIGN(const auto shared, view.get(keys.shared(held.body)));

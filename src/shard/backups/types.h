@@ -25,7 +25,7 @@ struct ReleaseHeld {
   void fields(auto& a) { a(incarnation, bodies); }
 };
 
-// Query: where the log of the shard is, for a consistent cut (router/backup/cut.h).
+// Query: where the log of the shard is, for a consistent cut (router/cut/long_cut.h).
 struct GetPosition {
   // How long the leader delays new commands, except Finish. 0 ends a pause.
   std::optional<uint32_t> pause_ms;

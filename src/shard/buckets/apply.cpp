@@ -24,6 +24,11 @@ Reply with(Code code, std::optional<BucketRecord> bucket = std::nullopt) {
   return reply;
 }
 
+// The other site may have used any smaller number, and nodes cache buckets by these numbers.
+uint64_t first_unused(const Context& c) {
+  return c.state.site.has_changed_hands() ? c.version() : 0;
+}
+
 bool same_incarnation(const std::optional<BucketRecord>& record, uint64_t incarnation) {
   return record && record->incarnation == incarnation;
 }
@@ -91,7 +96,7 @@ Result<Reply> apply(Context& c, const CreateBucket& create) {
   write_count(c, create.owner, {count.buckets + 1});
   BucketRecord made;
   made.name = create.name;
-  made.incarnation = c.index();
+  made.incarnation = std::max(c.index(), first_unused(c));
   made.partitions = create.partitions;
   made.epoch = 1;
   made.state = BucketState::kCreating;
@@ -144,15 +149,16 @@ Result<Reply> apply(Context& c, const DecideDelete& decide) {
       add_bucket_change(c, Change::What::kBucketDeleted, *found);
     } else {
       found->state = BucketState::kReopening;
-      found->epoch += 1;
+      found->epoch = std::max(found->epoch + 1, first_unused(c));
     }
     write_record(c, *found);
     return with(Code::kOk, found);
   }
   // If another driver has decided this same attempt, its decision stands.
   const bool removing = found->state == BucketState::kRemoving && found->epoch == decide.epoch;
-  const bool reopening =
-      found->state == BucketState::kReopening && found->epoch == decide.epoch + 1;
+  const bool is_next =
+      first_unused(c) == 0 ? found->epoch == decide.epoch + 1 : found->epoch > decide.epoch;
+  const bool reopening = found->state == BucketState::kReopening && is_next;
   return with(removing || reopening ? Code::kOk : Code::kAborted, found);
 }
 
@@ -180,7 +186,7 @@ Result<Reply> apply(Context& c, const Configure& configure) {
     reply.message = "a bucket has at most 64 consumers and 20 indexes: delete one first";
     return reply;
   }
-  found->epoch += 1;
+  found->epoch = std::max(found->epoch + 1, first_unused(c));
   found->state = BucketState::kReopening;
   write_record(c, *found);
   return with(Code::kOk, found);

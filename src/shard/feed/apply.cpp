@@ -81,7 +81,7 @@ Status record_events(Context& c) {
     event.key = change.key;
     event.version = change.version;
     event.named = change.named;
-    event.time = c.date();
+    event.time = change.time.value_or(c.date());
     event.transaction = c.transaction;
     if (c.state.level >= kCapture) {
       event.prepared = c.participants;

@@ -9,6 +9,7 @@
 #include "shard/consumers/types.h"
 #include "shard/feed/types.h"
 #include "shard/keys.h"
+#include "shard/site/state.h"
 
 namespace drumlin::shard {
 
@@ -23,9 +24,12 @@ bool is_trimmed(const Event& oldest, const BucketRow& row, const ConsumerList& c
 Result<std::vector<TrimFeed>> feeds_to_trim(const kv::View& view, const Keys& keys,
                                             const FeedLimits& limits, WallTime now);
 
-// For the leader: releases the held bodies that no backup needs, and those beyond `max_bytes` in a
-// partition.
+// Whether one of the consumers is a backup that has not copied the body of this version.
+bool backup_needs(const ConsumerList& consumers, const ObjectRecord& object);
+
+// For the leader: releases the held bodies that no backup or standby needs, and those beyond
+// `max_bytes` in a partition.
 Result<std::vector<ReleaseHeld>> held_to_release(const kv::View& view, const Keys& keys,
-                                                 uint64_t max_bytes);
+                                                 const ShardSite& site, uint64_t max_bytes);
 
 }  // namespace drumlin::shard

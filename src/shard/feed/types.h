@@ -125,6 +125,7 @@ struct FeedLimits {
   uint64_t bytes = 64u << 20;
   uint64_t consumer_bytes = 1u << 30;  // while a consumer has not acknowledged them
   uint64_t held_bytes = 4ull << 30;    // of bodies held for backups (backups/types.h)
+  uint64_t site_bytes = 256U << 20U;   // of a shard's site feed (site/feed.h)
 };
 
 // Query: the events of entries after `after`, in order. An entry's events are never split between

@@ -74,7 +74,12 @@ struct Index {
   uint64_t id = 0;  // unique in the partition
   bool ready = false;
   std::string built_to = {};  // until then: objects up to this key are in the index
-  void fields(auto& a) { a(spec, id, ready, built_to); }
+  uint64_t origin = 0;        // its id at the site that has declared it; 0: that is this one
+  uint64_t first_id() const { return origin == 0 ? id : origin; }
+  void fields(auto& a) {
+    a(spec, id, ready, built_to);
+    a.added(1, origin);
+  }
 };
 struct IndexList {
   std::vector<Index> each;

@@ -72,7 +72,7 @@ class RowOwners {
       default:
         break;
     }
-    if (of_class >= 0x10 && of_class <= 0x1e) {
+    if (of_class >= 0x10 && of_class <= 0x1f) {
       return keys_.shard() == 0 ? in_catalogue(of_class, key, row.value()) : false;
     }
     return in_bucket(of_class, key, row.value());

@@ -55,6 +55,14 @@ Result<ObjectParts> list_after(Context& c, const BodyId& body) {
   return ObjectParts{{}, body, list.count()};
 }
 
+uint64_t begin_draft(Context& c, uint64_t node, uint64_t boot) {
+  const uint64_t number = body_number(c.state.applied, c.state.applied_term);
+  // Replicas tell by begun_at() whether chunks without a row can be deleted.
+  DRUMLIN_CHECK_EQ(begun_at(number), c.state.applied);
+  c.write(c.keys.draft(number), (Draft{node, boot, c.date()}));
+  return number;
+}
+
 Result<bool> take_draft(Context& c, const LargeBody& body) {
   DRUMLIN_CHECK(body.sound());  // its row could not be decoded otherwise
   if (body.size == 0) return true;
@@ -69,10 +77,7 @@ Result<bool> take_draft(Context& c, const LargeBody& body) {
 Result<Reply> apply(Context& c, const BeginBody& begin) {
   DRUMLIN_ASSIGN(const Detail why, c.refuse_write(begin.bucket, begin.incarnation, begin.epoch));
   if (why != Detail::kNone) return refused(why);
-  const uint64_t number = body_number(c.state.applied, c.state.applied_term);
-  // Replicas tell by begun_at() whether chunks without a row can be deleted.
-  DRUMLIN_CHECK_EQ(begun_at(number), c.state.applied);
-  c.write(c.keys.draft(number), (Draft{begin.node, begin.boot, c.date()}));
+  const uint64_t number = begin_draft(c, begin.node, begin.boot);
   return answer_of(Code::kOk, Detail::kNone, number);
 }
 

@@ -10,6 +10,8 @@
 
 namespace drumlin::shard {
 
+// Returns its number.
+uint64_t begin_draft(Context& c, uint64_t node, uint64_t boot);
 // Turns the draft into a body that the caller's object or part owns. False: there is no such draft.
 Result<bool> take_draft(Context& c, const LargeBody& body);
 // Deletes a body that has lost its owner. 0 is the empty body, which has nothing to delete.

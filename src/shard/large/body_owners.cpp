@@ -5,6 +5,7 @@
 #include "shard/large/codec.h"
 #include "shard/objects/versions.h"
 #include "shard/read_value.h"
+#include "shard/site/items.h"
 
 namespace drumlin::shard {
 namespace {
@@ -37,6 +38,12 @@ class Search {
         each_row<ObjectRecord>(view_, keys_.all_held(), [&](Reader key, const ObjectRecord& held) {
           return add(held.body,
                      bucket_of(key.u64_be()) + ", a deleted object that waits for a backup");
+        }));
+    DRUMLIN_TRY(each_row<StagedItem>(
+        view_, keys_.all_staged(), [&](Reader row, const StagedItem& item) -> Status {
+          DRUMLIN_ASSIGN(const auto owned, body_of_staged(row.rest(), item));
+          return owned ? add(owned->body, "an object of the primary that is not published yet")
+                       : Status();
         }));
     std::map<uint64_t, std::string> uploads;
     DRUMLIN_TRY(

@@ -33,6 +33,12 @@ Status add_kept(Context& c, const ObjectName& name, const KeptVersion& kept) {
   return count_kept(c, name, kept, 1);
 }
 
+void remember_source(Context& c, const ObjectName& name, const ObjectRecord& object) {
+  std::string id;
+  Writer(id).u64(object.id);
+  c.rows.put(c.keys.source_id(name.incarnation, name.key, object.source_id), std::move(id));
+}
+
 void forget_source(Context& c, const ObjectName& name, const ObjectRecord& object) {
   if (object.source_id.empty()) return;
   c.rows.remove(c.keys.source_id(name.incarnation, name.key, object.source_id));
@@ -87,9 +93,7 @@ void note_source(Context& c, const ObjectName& name, const NewVersion& as, Objec
   if (as.source_id.empty()) return;
   DRUMLIN_CHECK(object.id != 0, "a null version has no other id");
   object.source_id = as.source_id;
-  std::string id;
-  Writer(id).u64(object.id);
-  c.rows.put(c.keys.source_id(name.incarnation, name.key, as.source_id), std::move(id));
+  remember_source(c, name, object);
 }
 
 Result<ObjectRecord> add_marker(Context& c, const ObjectName& name, uint64_t id,
@@ -154,6 +158,32 @@ Result<std::optional<NamedVersion>> remove_version(Context& c, const ObjectName&
   track_expiry(c, name, before ? &*before : nullptr, after ? &*after : nullptr);
   add_change(std::move(before), std::move(after));
   return std::optional(removed);
+}
+
+Status replace_version(Context& c, const ObjectName& name, const std::optional<FoundVersion>& old,
+                       const KeptVersion* version, bool present) {
+  const std::string row = c.keys.object(name.incarnation, name.key);
+  if (old) {
+    const ObjectRecord& object = old->version.object;
+    c.rows.remove(old->rank ? row_of(c, name, *old->rank) : row);
+    if (old->rank) DRUMLIN_TRY(count_kept(c, name, old->version, -1));
+    if (old->rank && object.id == 0) c.rows.remove(c.keys.null_version(name.incarnation, name.key));
+    if (!object.source_id.empty()) {
+      // A later version, which is published first, may have taken the source's id over.
+      DRUMLIN_ASSIGN(const auto owner,
+                     find_source_id(c.rows, c.keys, name.incarnation, name.key, object.source_id));
+      if (owner == object.id) forget_source(c, name, object);
+    }
+    if (!old->version.marker && (version == nullptr || version->object.body != object.body))
+      DRUMLIN_TRY(release(c, {object.body_bytes(), object.body}));
+  }
+  if (version == nullptr) return {};
+  if (!version->object.source_id.empty()) remember_source(c, name, version->object);
+  if (!present) return add_kept(c, name, *version);
+  DRUMLIN_ASSIGN(const FoundObject other, read_object(c, name));
+  if (other) DRUMLIN_TRY(add_kept(c, name, {*other}));
+  c.write(row, version->object);
+  return {};
 }
 
 Result<bool> has_rank(const Context& c, const ObjectName& name, uint64_t rank) {

@@ -27,6 +27,11 @@ Result<ObjectRecord> add_marker(Context& c, const ObjectName& name, uint64_t id,
 // it is a delete marker. nullopt: there is no such version.
 Result<std::optional<NamedVersion>> remove_version(Context& c, const ObjectName& name, uint64_t id);
 
+// For a standby: replaces the version `old` by one with the same id. Either may be absent. Another
+// present object becomes a noncurrent version. Makes no Change.
+Status replace_version(Context& c, const ObjectName& name, const std::optional<FoundVersion>& old,
+                       const KeptVersion* version, bool present);
+
 // Whether the key has a version or a marker of that rank.
 Result<bool> has_rank(const Context& c, const ObjectName& name, uint64_t rank);
 

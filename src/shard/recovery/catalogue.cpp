@@ -114,9 +114,11 @@ void update_record(BucketRecord& record, const RowsOfBucket& rows, Differences& 
 }  // namespace
 
 std::vector<std::string> user_row_prefixes(const Keys& keys) {
-  return {keys.users(),      keys.user_name(""), keys.access_key(""),
-          keys.users_meta(), keys.policies(),    keys.groups(),
-          keys.tenants(),    keys.entities(),    keys.table_bytes("")};
+  return {keys.users(),         keys.user_name(""),
+          keys.access_key(""),  keys.users_meta(),
+          keys.policies(),      keys.groups(),
+          keys.tenants(),       keys.entities(),
+          keys.table_bytes(""), keys.site(Keys::SiteRow::kRecord)};
 }
 
 Result<std::vector<UserRecord>> Catalogue::users() const {

@@ -38,7 +38,8 @@ struct Catalogue {
     a.added(1, own_key);
   }
 };
-// The prefixes of the rows in Catalogue::user_rows.
+// The prefixes of the rows in Catalogue::user_rows. One is the site's role: a standby must stay
+// one.
 std::vector<std::string> user_row_prefixes(const Keys& keys);
 // Block for the disk. kCorrupt, kIo.
 Result<Catalogue> read_catalogue(const kv::View& view, const Keys& keys);

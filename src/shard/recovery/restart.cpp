@@ -6,6 +6,7 @@
 #include "shard/buckets/usage.h"
 #include "shard/large/codec.h"
 #include "shard/recovery/own_key.h"
+#include "shard/site/roles.h"
 #include "shard/time/era_rows.h"
 
 namespace drumlin::shard {
@@ -90,7 +91,11 @@ Status restart_shard(const kv::View& view, const Keys& keys, const Restart& rest
   Context c(keys, state, rows, buckets, locks, effects, nullptr);
   const RaiseLevel raise{kCatalogueRecovery, std::string(kFeatures[kCatalogueRecovery])};
   DRUMLIN_TRY(apply(c, raise).status());
-  if (restart.catalogue) DRUMLIN_TRY(replace_catalogue(c, view, *restart.catalogue));
+  if (restart.catalogue) {
+    DRUMLIN_TRY(replace_catalogue(c, view, *restart.catalogue));
+    DRUMLIN_TRY(follow_site_record(c));
+  }
+  state.site.forget_progress(restart.index);
   for (const BucketRecord& bucket : restart.buckets) {
     DRUMLIN_TRY(restore_row(c, bucket));
     if (bucket.name == kOwnKeyBucket && !restart.own_key.empty())

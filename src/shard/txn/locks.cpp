@@ -196,6 +196,12 @@ uint64_t Locks::oldest() const {
   return out;
 }
 
+uint64_t Locks::settled(uint64_t version) const {
+  for (const auto& [id, entry] : prepared_)
+    version = std::min(version, entry.version - 1);
+  return version;
+}
+
 std::vector<txn::TransactionId> Locks::holders_of(const Claim& claim) const {
   std::vector<txn::TransactionId> out;
   for (const auto& [id, entry] : prepared_) {

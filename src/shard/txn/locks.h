@@ -47,8 +47,12 @@ class Locks {
   bool decided(const txn::TransactionId& id) const { return decided_.contains(id); }
   // The entry that prepared the transaction, if it is staged and has not ended.
   std::optional<uint64_t> staged_at(const txn::TransactionId& id) const;
+  bool has_writers() const { return refuse(Claim{"", false, true}); }
   // The entry that prepared the oldest transaction that has not ended; 0: there is none.
   uint64_t oldest() const;
+
+  // No transaction that has not ended writes this version or an earlier one. At most `version`.
+  uint64_t settled(uint64_t version) const;
 
   // An unfinished transaction, for recovery after its coordinator has failed.
   struct Open {

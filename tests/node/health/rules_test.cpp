@@ -154,8 +154,52 @@ std::vector<RuleCase> cases_of_states() {
   };
 }
 
+std::vector<RuleCase> cases_of_sites() {
+  using enum Outcome;
+  using shard::SiteRole;
+  using Site = shard::SiteView&;
+  static constexpr WallTime kNow{std::chrono::hours(1)};
+  // Changes a site whose standby is one second behind.
+  const auto site = [](SiteRole role, void (*change)(Site)) {
+    return [=](WellNode& n) {
+      shard::SiteView view;
+      view.record.role = role;
+      view.record.key = "key";
+      view.moment.time = view.moment.local = kNow - 1s;
+      view.report.feed = {.time = kNow, .limit = 100};
+      change(view);
+      n.facts.site = site::figures_of(view, kNow);
+      n.facts.site_problem = view.report.problem;
+    };
+  };
+  return {
+      {"", kHealthy, site(SiteRole::kPrimary, [](Site) {})},
+      {"", kHealthy, site(SiteRole::kStandby, [](Site s) { s.report.problem = "brief"; })},
+      {"site_writes_stopped", kReady,
+       site(SiteRole::kPrimary, [](Site s) { s.record.max_lag = 1ms; })},
+      {"site_fenced", kReady, site(SiteRole::kFenced, [](Site) {})},
+      {"site_not_fenced", kReady,
+       site(SiteRole::kAlone, [](Site s) { s.record.step = shard::SiteStep::kFencing; })},
+      {"site_lagging", kReady, site(SiteRole::kStandby, [](Site s) { s.moment.local -= 60s; })},
+      {"site_stuck site_filling", kReady,
+       site(SiteRole::kStandby, [](Site s) { s.moment = {}, s.report.problem = "why"; })},
+      {"site_feed_full", kReady,
+       site(SiteRole::kPrimary, [](Site s) { s.report.feed.fullest = 80; })},
+      {"site_feed_full", kReady,
+       site(SiteRole::kPrimary, [](Site s) { s.report.feed.overflowed = true; })},
+      {"site_no_way_back", kReady,
+       site(SiteRole::kPrimary, [](Site s) { s.report.problem = "why"; })},
+      {"site_keys_differ", kReady,
+       site(SiteRole::kStandby, [](Site s) { s.report.other_keys = true; })},
+      {"site_filling", kHealthy, site(SiteRole::kPrimary, [](Site s) { s.moment = {}; })},
+      {"site_changing_roles", kHealthy,
+       site(SiteRole::kFrozen, [](Site s) { s.record.step = shard::SiteStep::kSwitching; })},
+  };
+}
+
 std::vector<RuleCase> rule_cases() {
   std::vector<RuleCase> out = cases_of_states();
+  std::ranges::move(cases_of_sites(), std::back_inserter(out));
   out.push_back(
       {"roles_open_to_all", Outcome::kReady, [](WellNode& n) { n.facts.open_roles = {"deploy"}; }});
   out.push_back({"access_settings_differ", Outcome::kReady,

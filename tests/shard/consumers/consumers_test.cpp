@@ -54,7 +54,7 @@ struct ConsumersTest : ::testing::Test {
   // The number of bodies that were deleted.
   size_t upkeep(const FeedLimits& limits = {}) {
     size_t bodies = 0;
-    const auto commands = upkeep_of(r.kv, r.shard.keys(), limits, now);
+    const auto commands = upkeep_of(r.kv, r.shard.keys(), r.shard.site(), limits, now);
     for (const Payload& each : commands.value()) {
       r.run(each, {}, now);
       bodies += r.applied.bodies.size();

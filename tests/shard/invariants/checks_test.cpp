@@ -35,7 +35,7 @@ struct ChecksTest : testing::Test {
     ASSERT_EQ(run(ReopenRow{settings}).code, Code::kOk);
   }
   void clean_up() {
-    const auto commands = upkeep_of(r.kv, keys, {}, at(0) + 1h);
+    const auto commands = upkeep_of(r.kv, keys, r.shard.site(), {}, at(0) + 1h);
     for (const Payload& each : commands.value())
       run(each);
   }

@@ -229,7 +229,23 @@
  */
 
 /**
+ * @typedef {object} Site
+ * @property {string} role
+ * @property {string} [step]
+ * @property {boolean} paired
+ * @property {string[]} peer
+ * @property {string} [as_of]
+ * @property {number} [lag_s]
+ * @property {number} [waiting_bytes]
+ * @property {number} [waiting_changes]
+ * @property {number} [feed_room_bytes]
+ * @property {number} feed_limit_bytes
+ * @property {boolean} feed_overflowed
+ */
+
+/**
  * @typedef {object} Health
+ * @property {Site} [site]
  * @property {boolean} healthy
  * @property {HealthCondition[]} conditions
  * @property {{ id: number }[]} nodes

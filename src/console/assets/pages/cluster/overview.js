@@ -10,6 +10,7 @@ import { load } from "../../ui/load.js";
 import { eventsPage, recentEventsCard } from "./events.js";
 import { healthBanners, nodeNames, sizesKnown } from "./health.js";
 import { shardMap } from "./shard-map.js";
+import { siteTotals, total } from "./site.js";
 
 /** @import { Cluster, Health, History } from "../../api/types.js" */
 
@@ -63,8 +64,6 @@ const charts = () => load(() => get("/v1/history"), chartsView, { every: 10000 }
 
 /** @param {Cluster} cluster */
 function totals({ nodes, shards, copies, coding }) {
-  /** @type {(label: string, value: string, note: string) => ReturnType<typeof h>} */
-  const total = (label, value, note) => h("div", h("dt", label), h("dd", h("strong", value), note));
   /** @param {(number | undefined)[]} values */
   const sum = (values) => values.reduce((/** @type {number} */ all, one) => all + (one ?? 0), 0);
   const zones = [...new Set(nodes.map(({ zone }) => zone).filter(Boolean))];
@@ -90,6 +89,7 @@ const overviewPage = () => page({ title: "Overview" },
   load(fetchState, ([health, cluster], stale) => stack(
     !stale && healthBanners(health),
     !stale && cluster && totals(cluster),
+    !stale && health.site && siteTotals(health.site),
     charts(),
     cluster && card({ title: "Shard leaders", actions: link("Shards and moves", href(["shards"])) },
       shardMap(cluster, "leader")),

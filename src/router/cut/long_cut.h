@@ -1,5 +1,7 @@
-// A consistent cut: a position in the log of every shard, such that the cluster was in that state
-// at one moment, and no transaction was partly applied.
+// The long cut: a position in the log of every shard, such that the cluster was in that state at
+// one moment, and no transaction was partly applied. It may pause writes for seconds, so backups
+// use it only where the short cut (short_cut.h) cannot serve: with nodes or programs of earlier
+// releases, and while buckets or users change all the time.
 //
 // All shards are asked for their positions twice. If no position has changed, they all held at any
 // moment between the two rounds (the "double collect" of Afek et al., Atomic Snapshots of Shared

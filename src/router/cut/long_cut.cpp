@@ -1,4 +1,4 @@
-#include "router/backup/cut.h"
+#include "router/cut/long_cut.h"
 #include <algorithm>
 #include <set>
 #include "router/ask_shard.h"

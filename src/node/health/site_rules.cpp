@@ -1,0 +1,116 @@
+// The conditions of a second site. All nodes report them in the same words, so they name no figure
+// that changes by the second; `drumlin admin site status` has those.
+#include <fmt/format.h>
+
+#include "base/text/duration.h"
+#include "node/health/rules.h"
+
+namespace drumlin::node::health {
+namespace {
+
+constexpr Duration kUnusualLag = 60s;
+constexpr const char* kSeeSiteStatus =
+    "`drumlin admin site status` at the standby shows its progress and what stops it";
+
+bool is_standby(const Facts& facts) {
+  return facts.site.role == "standby";
+}
+
+void site_writes_stopped(const Facts& facts, Findings& out) {
+  if (!facts.site.stops_writes || is_standby(facts)) return;
+  out.push_back({"the standby is further behind than --max-lag allows", "writes get 503",
+                 "bring the standby back, or give it up with `drumlin admin site detach`"});
+}
+
+void site_fenced(const Facts& facts, Findings& out) {
+  if (facts.site.role != "fenced") return;
+  out.push_back({"the standby was promoted, and this cluster is fenced",
+                 "writes are refused, and reads lack what the new primary has written",
+                 fmt::format("send clients to the new primary, run `drumlin admin site lost`, and "
+                             "then `drumlin admin site follow {}`",
+                             facts.site_peer)});
+}
+
+void site_not_fenced(const Facts& facts, Findings& out) {
+  if (facts.site.step != "fencing") return;
+  out.push_back({"the former primary has not heard of the promotion",
+                 "if it runs, it takes writes that this cluster never gets",
+                 "keep clients away from it until this cluster reaches it. If it is gone for good, "
+                 "run `drumlin admin site detach`"});
+}
+
+void site_lagging(const Facts& facts, Findings& out) {
+  if (facts.site.lag <= kUnusualLag) return;
+  out.push_back({"the standby is more than " + format_duration_ms(to_ms(kUnusualLag)) + " behind",
+                 "reads of the standby are outdated, and a promotion would lose more",
+                 kSeeSiteStatus});
+}
+
+void site_problem(const Facts& facts, Findings& out) {
+  // A lasting one shows as lag, once there is a moment to lag behind.
+  if (!is_standby(facts) || facts.site_problem.empty() || facts.site.lag) return;
+  out.push_back({"the standby cannot get its first copy", "it serves no reads", kSeeSiteStatus});
+}
+
+void site_feed_full(const Facts& facts, Findings& out) {
+  const site::Figures& site = facts.site;
+  if (site.overflowed) {
+    out.push_back({"the primary has dropped changes that the standby lacks",
+                   "the standby stays at its moment until it has compared all records",
+                   "bring the standby back; if that happens often, raise site.feed_bytes"});
+  } else if (site.feed_room && *site.feed_room < site.feed_limit / 4) {
+    out.push_back({"the primary's feed for the standby is more than three quarters full",
+                   "none yet; when it is full, the standby must compare all records",
+                   kSeeSiteStatus});
+  }
+}
+
+void site_no_way_back(const Facts& facts, Findings& out) {
+  if (is_standby(facts) || !facts.site.paired || facts.site_problem.empty()) return;
+  out.push_back({"the standby follows, but this primary cannot reach it",
+                 "a switch would be refused",
+                 "`drumlin admin site status` here shows the cause and the remedy"});
+}
+
+void site_keys_differ(const Facts& facts, Findings& out) {
+  if (!facts.site.other_keys) return;
+  out.push_back({"the primary has other encryption keys",
+                 "the standby cannot read objects that are encrypted with a key that it lacks",
+                 "give all nodes of both sites the same encryption.key_file, and restart them"});
+}
+
+void site_filling(const Facts& facts, Findings& out) {
+  if (!facts.site.paired || facts.site.lag) return;
+  out.push_back({"the standby has no complete copy yet",
+                 "it serves no reads, and cannot be promoted", kSeeSiteStatus});
+}
+
+void site_changing_roles(const Facts& facts, Findings& out) {
+  if (facts.site.step.empty() || facts.site.step == "fencing") return;
+  out.push_back(
+      {fmt::format("the role of this site is changing: {}", facts.site.step),
+       "writes may get 503 for some seconds",
+       "wait; if a switch does not end because the other site is gone, run `drumlin admin "
+       "site promote` at the standby"});
+}
+
+constexpr Rule kSiteRules[] = {
+    {"site_writes_stopped", Severity::kCritical, site_writes_stopped},
+    {"site_fenced", Severity::kCritical, site_fenced},
+    {"site_not_fenced", Severity::kWarning, site_not_fenced},
+    {"site_lagging", Severity::kWarning, site_lagging},
+    {"site_stuck", Severity::kWarning, site_problem},
+    {"site_feed_full", Severity::kWarning, site_feed_full},
+    {"site_no_way_back", Severity::kWarning, site_no_way_back},
+    {"site_keys_differ", Severity::kWarning, site_keys_differ},
+    {"site_filling", Severity::kNotice, site_filling},
+    {"site_changing_roles", Severity::kNotice, site_changing_roles},
+};
+
+}  // namespace
+
+std::span<const Rule> site_rules() {
+  return kSiteRules;
+}
+
+}  // namespace drumlin::node::health

@@ -1,0 +1,186 @@
+#include "router/site_gate.h"
+
+#include <utility>
+
+#include "base/format/archive.h"
+#include "router/ask_shard.h"
+
+namespace drumlin::router {
+namespace {
+
+using shard::SiteRole;
+
+constexpr Duration kSiteLookEvery = 1s;
+constexpr Duration kSiteQueryTime = 3s;
+constexpr Duration kPublicationPoll = 4ms;
+
+}  // namespace
+
+std::string addresses_of_peer(const shard::SiteRecord& record) {
+  std::string out;
+  for (const std::string& url : record.peer)
+    out += (out.empty() ? "" : " or ") + url;
+  return out;
+}
+
+SiteGate::SiteGate(Runtime& runtime, ShardClient& shards, const replica::LocalReplicas& local,
+                   std::function<void()> on_new_contents)
+    : runtime_(runtime),
+      shards_(shards),
+      local_(local),
+      on_new_contents_(std::move(on_new_contents)),
+      on_end_(runtime.scheduler(), runtime.clock()) {}
+
+// A node without replicas cannot know, and asks if its cluster is new enough.
+bool SiteGate::has_site() const {
+  bool holds_any = false;
+  for (uint32_t shard = 0; shard < shards_.shards(); ++shard) {
+    if (!local_.holds(shard)) continue;
+    if (local_.site(shard).revision != 0) return true;
+    holds_any = true;
+  }
+  return known_.record.revision != 0 || shards_.standby_answers() != 0 ||
+         (!holds_any && local_.level_of(shards_.leader(0)) >= shard::kSites);
+}
+
+void SiteGate::run(Cancellation& stop) {
+  do {
+    if (!has_site()) continue;
+    unread_ = answered_ == 0;
+    read(after(runtime_.clock(), kSiteQueryTime)).status().ignore();
+  } while (runtime_.sleep_for(kSiteLookEvery, &stop).ok());
+}
+
+void SiteGate::query(Instant deadline) {
+  const uint64_t number = ++begun_;
+  const uint64_t standby_answers = shards_.standby_answers();
+  const auto ask = [&]() -> Result<shard::SiteView> {
+    DRUMLIN_ASSIGN(const std::string bytes, ask_shard(shards_, 0, shard::GetSite{}, deadline));
+    return decode_value<shard::SiteView>(bytes, "role of the site");
+  };
+  Result<shard::SiteView> view = ask();
+  failure_ = view.status();
+  if (view.is(Code::kUnsupported)) unread_ = false;  // an earlier release has no second site
+  if (view.ok()) {
+    const auto contents = [](const shard::SiteView& of) {
+      return std::pair(of.record.fill, of.moment.exists() || of.record.role != SiteRole::kStandby);
+    };
+    const bool changed = contents(*view) != contents(known_);
+    known_ = std::move(*view);
+    standby_answers_ = standby_answers;
+    answered_ = number;
+    unread_ = false;
+    if (changed) on_new_contents_();
+  }
+  ended_ = number;
+  on_end_.notify_all();
+}
+
+// A query in progress may have begun before the caller's last step.
+Result<shard::SiteView> SiteGate::read(Instant deadline) {
+  const uint64_t needed = begun_ + 1;
+  while (answered_ < needed) {
+    if (begun_ == ended_) {
+      query(deadline);
+      if (answered_ >= needed) break;
+      return failure_.is(Code::kUnsupported) ? failure_
+                                             : Status(Code::kUnavailable, failure_.message());
+    } else if (on_end_.wait(deadline) != Wake::kNotified) {
+      return Status(Code::kUnavailable, "shard 0 did not tell the role of this site in time");
+    }
+  }
+  return known_;
+}
+
+bool SiteGate::in_doubt() const {
+  return unread_ || known_.record.follows() || shards_.standby_answers() != standby_answers_;
+}
+
+Status SiteGate::refusal(SiteUse use) const {
+  const shard::SiteRecord& record = known_.record;
+  if (record.role == SiteRole::kStandby) {
+    return {Code::kReadOnly,
+            std::string("this cluster is a standby, and ") +
+                (use == SiteUse::kWrite ? "takes no writes" : "serves no changes or backups") +
+                ": use its primary, whose API is at " + addresses_of_peer(record)};
+  }
+  if (use != SiteUse::kWrite) return {};
+  if (record.role == SiteRole::kFenced) {
+    return {Code::kReadOnly,
+            "this cluster takes no writes, because its standby was promoted: use the new primary, "
+            "whose API is at " +
+                addresses_of_peer(record)};
+  }
+  if (record.role == SiteRole::kFrozen)
+    return {Code::kUnavailable, "the sites are changing their roles: try again in a few seconds"};
+  const bool too_late = record.role == SiteRole::kPrimary && record.max_lag != Duration(0) &&
+                        known_.moment.exists() &&
+                        local_.cluster_time(runtime_.clock()) - known_.moment.time > record.max_lag;
+  if (!too_late) return {};
+  return {Code::kUnavailable,
+          "the standby is further behind than --max-lag allows: repair it, or run `drumlin admin "
+          "site detach` here"};
+}
+
+Status SiteGate::Passage::begin() {
+  if (use_ == SiteUse::kRead) return begin_read();
+  if (!gate_.unread_ && gate_.refusal(use_).ok()) return {};
+  const Status read = gate_.read(call_.deadline).status();  // the role may have changed just now
+  if (!read.is(Code::kUnsupported)) DRUMLIN_TRY(read);
+  return gate_.refusal(use_);
+}
+
+Status SiteGate::Passage::begin_read() {
+  moment_.reset();
+  while (gate_.in_doubt()) {
+    const auto read = gate_.read(call_.deadline);
+    if (read.is(Code::kUnsupported)) break;
+    DRUMLIN_ASSIGN(const shard::SiteView site, read);
+    if (!site.record.follows()) break;
+    if (!site.moment.exists()) {
+      return {Code::kUnavailable,
+              "this standby has no complete copy of its primary yet: see `drumlin admin site "
+              "status`"};
+    }
+    if (!site.moment.publishing) {
+      moment_ = site.moment;
+      return {};
+    }
+    gate_.runtime_.probe("site.read_waited");
+    if (after(gate_.runtime_.clock(), kPublicationPoll) >= call_.deadline)
+      return {Code::kUnavailable, "the standby is applying many changes of its primary"};
+    DRUMLIN_TRY(gate_.runtime_.sleep_for(kPublicationPoll));
+  }
+  standby_answers_ = gate_.shards_.standby_answers();
+  return {};
+}
+
+Status SiteGate::Passage::end(const Status& result) {
+  if (result.is(Code::kReadOnly)) {
+    DRUMLIN_TRY(gate_.read(call_.deadline).status());
+    DRUMLIN_TRY(gate_.refusal(SiteUse::kWrite));
+    return {Code::kUnavailable, "the sites have just changed their roles: try again"};
+  }
+  if (use_ == SiteUse::kWrite && result.ok() && gate_.known_.record.max_lag != Duration(0) &&
+      gate_.known_.record.role == SiteRole::kPrimary) {
+    // The standby may have been promoted while the write took its time.
+    const Status late = begin();
+    return late.ok() || gate_.known_.record.role != SiteRole::kPrimary
+               ? Status()
+               : Status(Code::kOutcomeUnknown, late.message());
+  }
+  if (use_ != SiteUse::kRead) return {};
+  if (!moment_) {
+    if (gate_.shards_.standby_answers() == standby_answers_) return {};
+    return {Code::kUnavailable, "the role of this site is changing: try again"};
+  }
+  DRUMLIN_ASSIGN(const shard::SiteView site, gate_.read(call_.deadline));
+  if (site.moment.serial != moment_->serial || !site.record.follows()) {
+    gate_.runtime_.probe("site.read_repeated");
+    return Status(Code::kWouldBlock);
+  }
+  if (call_.as_of != nullptr) *call_.as_of = moment_->time;
+  return {};
+}
+
+}  // namespace drumlin::router

@@ -1,0 +1,126 @@
+// The names and values of items (types.h).
+//
+//   a version        0x20 | incarnation u64be | key | 0x00 | ~id u64be    VersionItem
+//   a bucket's row   0x11 | bucket name                                   BucketItem
+//   the catalogue    the row's key from its class on                      the row's value
+//   consumers        0x2a | incarnation u64be                             AcksItem; only in feeds
+//
+// A version has one name whether it is the present object or not. Items are published in the order
+// of their names: users before buckets' contents, and a bucket's row before its versions.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "kv/api/kv.h"
+#include "shard/indexes/types.h"
+#include "shard/objects/versions.h"
+#include "shard/site/types.h"
+
+namespace drumlin::shard {
+
+enum class ItemKind : uint8_t { kMalformed, kVersion, kBucketRow, kBucketRecord, kUsers, kAcks };
+ItemKind kind_of_item(std::string_view name);
+// The item of a row of the catalogue, a bucket or consumers.
+inline std::string item_of_row(std::string_view key) {
+  return std::string(key.substr(Keys::kPrefixBytes));
+}
+
+struct VersionName {
+  uint64_t incarnation = 0;
+  std::string key;
+  uint64_t id = 0;
+
+  // REQUIRES: the name is of kind kVersion.
+  static VersionName parse(std::string_view name);
+  std::string text() const;
+};
+
+struct VersionItem {
+  KeptVersion kept;
+  bool present = false;
+
+  static VersionItem of(FoundVersion found) {
+    return {std::move(found.version), !found.rank.has_value()};
+  }
+  // kCorrupt: it cannot be the version with that id.
+  static Result<VersionItem> decode(std::string_view value, uint64_t id);
+  // Whether bytes are stored apart from the record.
+  bool has_body() const { return !kept.marker && kept.object.body_bytes() > 0; }
+  void fields(auto& a) { a(kept, present); }
+};
+// Equal for two records of a version that have the same bytes, at either site. It changes with the
+// version's date.
+uint64_t content_of(const ObjectRecord& object);
+
+// A tombstone is no item. Backups are left out: each belongs to one cluster.
+struct BucketItem {
+  uint64_t incarnation = 0;
+  uint64_t epoch = 0;
+  RowState state = RowState::kOpen;
+  Versioning versioning = Versioning::kNever;
+  Retention retention;
+  WallTime feed_until{};
+  uint64_t rank_offset = 0;
+  std::vector<std::string> consumers;
+  std::vector<std::pair<IndexSpec, uint64_t>> indexes;  // with Index::first_id()
+  void fields(auto& a) {
+    a(incarnation, epoch, state, versioning, retention, feed_until, rank_offset, consumers,
+      indexes);
+  }
+};
+
+// For each consumer a time: it has acknowledged all events before that.
+struct AcksItem {
+  std::vector<std::pair<std::string, WallTime>> each;
+  void fields(auto& a) { a(each); }
+};
+
+// Stored: an item that waits for its cut.
+struct StagedItem {
+  std::optional<std::string> value;  // a version names its body at this site
+  bool owns_body = false;            // else the published version with that name does
+  WallTime time{};
+  bool differs = false;  // see Stage::verifies
+  void fields(auto& a) { a(value, owns_body, time, differs); }
+};
+// Stored: see KeepCopy.
+struct CopiedPart {
+  uint64_t body = 0;
+  uint64_t size = 0;
+  void fields(auto& a) { a(body, size); }
+};
+// The record of the body that a staged row owns, if any. `row`: its key after the class.
+Result<std::optional<ObjectRecord>> body_of_staged(std::string_view row, const StagedItem& staged);
+
+// The value that clients can see.
+Result<std::optional<std::string>> read_item(const kv::View& view, const Keys& keys,
+                                             std::string_view name);
+// Equal at both sites for equal items.
+Result<uint64_t> hash_of_item(std::string_view name, std::string_view value);
+// At most `limit` items in (after, until], with the staged rows of `generation` on top. An empty
+// `until` is no bound.
+Result<ItemList> list_items(const kv::View& view, const Keys& keys,
+                            std::optional<uint64_t> generation, std::string_view after,
+                            std::string_view until, size_t limit);
+
+// The names of a shard's buckets. It reads all their rows at the first question.
+class BucketNames {
+ public:
+  BucketNames(const kv::View& view, const Keys& keys) : view_(view), keys_(keys) {}
+  // Empty: no row has that incarnation.
+  Result<std::string> of(uint64_t incarnation);
+
+ private:
+  const kv::View& view_;
+  const Keys& keys_;
+  std::optional<std::map<uint64_t, std::string>> names_;
+};
+
+// For operators. `bucket`: of a version.
+std::string describe_item(std::string_view name, std::string_view bucket);
+
+}  // namespace drumlin::shard

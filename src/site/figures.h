@@ -1,0 +1,34 @@
+// What status, health rules and metrics say about the sites. Pure.
+#pragma once
+
+#include <boost/json/fwd.hpp>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "shard/site/record.h"
+
+namespace drumlin::site {
+
+struct Figures {
+  // "none", "primary", "standby" or "fenced". A site keeps its name until a switch is complete.
+  std::string_view role = "none";
+  std::string_view step;  // "enrolling", "switching", "promoting", "detaching", "fencing"; or empty
+  bool paired = false;    // it is a standby, or has one
+  std::optional<Duration> lag;  // of the standby; nullopt: it has no complete copy
+  // As the primary has measured them; nullopt: it has not, or the standby has no cut to compare.
+  std::optional<uint64_t> waiting_bytes;
+  std::optional<uint64_t> waiting_changes;
+  std::optional<uint64_t> feed_room;  // bytes that the fullest shard can still record
+  uint64_t feed_limit = 0;
+  bool overflowed = false;
+  bool other_keys = false;    // known only at the standby
+  bool stops_writes = false;  // the lag exceeds `max_lag`
+};
+Figures figures_of(const shard::SiteView& site, WallTime now);
+
+// As GET /v1/site answers.
+boost::json::object to_json(const shard::SiteView& site, WallTime now);
+
+}  // namespace drumlin::site

@@ -1,0 +1,103 @@
+// Site: keeps a standby cluster at one past moment of its primary, and changes their roles.
+//
+// The standby pulls. The leader of its shard 0 repeats this cycle (standby.h):
+//
+//   cut       the primary says where all its logs ended at one instant (router/cut/short_cut.h)
+//   stage     each shard gets the changes up to there, as rows that no client sees (shard_copier.h)
+//   publish   shard 0 records the cut, and then all shards apply their rows; reads wait meanwhile
+//             (router/site_gate.h)
+//
+// A shard for which the primary's feed does not reach back far enough is compared first. That one
+// procedure serves the first fill, an overflowed feed, fail-back and `site verify`.
+//
+//   alone --follow--> standby --promote--> alone, and calls the former primary until it is fenced
+//   primary --switch--> frozen --> standby         standby --switch--> frozen --> primary
+//   primary --> fenced --follow--> standby
+//
+// Invariants:
+//   - A cut has whole transactions, and each write that was answered before one of its own began.
+//   - Reads of a standby show published cuts, and never go back. A promoted site equals one cut.
+//   - The primary drops a change only when it is published, or reports the gap.
+//   - The reported lag is never too low.
+//   - An epoch has one site that takes writes.
+//   - A switch loses no write. After a promotion each write survives, or is listed by lost().
+//   - No version names two contents, across sites.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "observe/observer.h"
+#include "router/origin.h"
+#include "runtime/runtime.h"
+
+namespace drumlin::replica {
+class LocalReplicas;
+}
+namespace drumlin::router {
+class Router;
+}
+namespace drumlin::tls {
+class Context;
+}
+
+namespace drumlin::site {
+
+struct Settings {
+  std::vector<std::string> root_secrets;  // the current one first; the other site must have one
+  std::string ring;                       // encryption::Ring::fingerprint()
+  // Reads the issuers of the other site's certificate. Yields.
+  std::function<Result<std::shared_ptr<const tls::Context>>()> read_issuers;
+  uint64_t feed_bytes = 0;  // as shard::FeedLimits::site_bytes
+  Duration cut_interval = 1s;
+};
+
+struct Follow {
+  std::vector<std::string> primary;  // URLs of its API
+  std::vector<std::string> own;      // the same of this cluster, as the primary can reach it
+  // Without a value a standby keeps what it has.
+  std::optional<Duration> max_lag = {};
+  std::optional<uint64_t> bytes_per_s = {};
+  bool plain_http = false;    // allows URLs without TLS
+  bool discard_lost = false;  // gives up what only this cluster has
+};
+
+struct Context;
+
+class Site {
+ public:
+  // All references must outlive it.
+  Site(Runtime& runtime, observe::Observer observer, router::Origin origin, router::Router& router,
+       const replica::LocalReplicas& local, Settings settings);
+  ~Site();
+  Site(const Site&) = delete;
+  Site& operator=(const Site&) = delete;
+
+  void start();
+  void stop();
+
+  // Answers a request of the other site (protocol.h). Yields. kPermissionDenied: it is not signed
+  // with the pair's key. Other failures are in the answer. A line follows that, for the audit log:
+  // the name of the request if it changes a role, else nothing.
+  Result<std::string> answer_peer(std::string_view request);
+
+  // The commands of operators. They yield, and answer with JSON. kFailedPrecondition: not in this
+  // role; kInvalidArgument; kUnavailable. A change that has begun goes on without its caller.
+  Result<std::string> status();
+  Result<std::string> follow(const Follow& request);
+  Result<std::string> switch_roles();
+  Result<std::string> promote();
+  Result<std::string> detach();
+  Result<std::string> verify();  // only starts it; status() has the result
+  // A page of what only this fenced site has. `after`: "next" of the page before.
+  Result<std::string> lost(const std::string& after, uint32_t limit);
+
+ private:
+  const std::unique_ptr<Context> context_;
+};
+
+}  // namespace drumlin::site

@@ -1,0 +1,140 @@
+// One shard of a primary, and the same shard of its standby (shard/site/types.h).
+#include <gtest/gtest.h>
+
+#include "shard/site/items.h"
+#include "shard/txn/codec.h"
+#include "tests/shard/replica.h"
+
+namespace drumlin::shard::test {
+namespace {
+
+constexpr uint64_t kFirstEpoch = 1;
+constexpr uint64_t kRevision = 10;
+
+class TwoSites : public testing::Test {
+ protected:
+  void SetUp() override {
+    for (Replica* const each : {&primary_, &standby_})
+      each->run(RaiseLevel{kNewestLevel, "newest"});
+    primary_.run(SetSite{kRevision, SiteRole::kPrimary, kFirstEpoch, 0});
+    standby_.run(SetSite{kRevision, SiteRole::kStandby, kFirstEpoch, 1});
+    began_ = end_of_log();
+    primary_.open_row();
+  }
+
+  LogMark end_of_log() const { return primary_.shard.position().at; }
+  SitePage read_feed(LogMark after, LogMark until, SiteReader reader = {kFirstEpoch, {}}) const {
+    const Query query = ReadSiteFeed{reader, after.index, until, {}, UINT64_MAX};
+    return decode_value<SitePage>(primary_.shard.query(primary_.kv, encode_query(query)).value(),
+                                  "")
+        .value();
+  }
+  Reply stage(LogMark until, uint64_t revision = kRevision) {
+    return standby_.run(Stage{revision,
+                              read_feed(began_, until).items,
+                              {},
+                              {{}, until, until},
+                              false,
+                              standby_.shard.site().copy.steps});
+  }
+  void publish(uint32_t rows = 100) {
+    while (standby_.run(Publish{kRevision, {}, false, rows}).detail == Detail::kCut) {
+    }
+  }
+  static auto items_of(const Replica& replica) {
+    return list_items(replica.kv, replica.shard.keys(), std::nullopt, {}, {}, 100)->hashes;
+  }
+
+  Replica primary_;
+  Replica standby_;
+  LogMark began_;
+};
+
+TEST_F(TwoSites, StagedItemsAreHiddenUntilTheyArePublished) {
+  primary_.run(put("a", ""));
+  EXPECT_EQ(stage(end_of_log()).version, 2U);
+  EXPECT_TRUE(items_of(standby_).empty());
+  publish(1);
+  EXPECT_EQ(items_of(standby_), items_of(primary_));
+  EXPECT_EQ(standby_.get("a").object->version, primary_.get("a").object->version);
+}
+
+TEST_F(TwoSites, TheFeedEndsExactlyAtTheCut) {
+  primary_.run(put("a", ""));
+  const LogMark cut = end_of_log();
+  const auto wanted = items_of(primary_);
+  primary_.run(del("a"));
+  stage(cut);
+  publish();
+  EXPECT_EQ(items_of(standby_), wanted);
+}
+
+TEST_F(TwoSites, StagingWhatIsPublishedChangesNothing) {
+  primary_.run(put("a", ""));
+  primary_.run(put("b", ""));
+  primary_.run(del("a"));
+  stage(end_of_log());
+  publish();
+  stage(end_of_log());
+  EXPECT_EQ(standby_.shard.site().copy.staged, 0U);
+}
+
+TEST_F(TwoSites, ADeposedDriverIsRefused) {
+  standby_.run(SetSite{kRevision + 1, SiteRole::kStandby, kFirstEpoch, 1});
+  EXPECT_EQ(stage(end_of_log()).code, Code::kAborted);
+  EXPECT_EQ(standby_.run(SetSite{kRevision, SiteRole::kAlone, kFirstEpoch, 1}).code,
+            Code::kAborted);
+}
+
+TEST_F(TwoSites, AShardThatHasGoneBackRefusesItsDriver) {
+  stage(end_of_log());
+  EXPECT_EQ(standby_.shard.site().copy.shown, 0U);
+  publish();
+  EXPECT_EQ(standby_.shard.site().copy.shown, end_of_log().index);
+  EXPECT_EQ(standby_.run(Stage{kRevision, {}, {}, {}, false, /*step=*/2}).code, Code::kAborted);
+}
+
+TEST_F(TwoSites, ShardsRefuseWritesByThemselves) {
+  uint64_t revision = kRevision;
+  for (const SiteRole role : {SiteRole::kFrozen, SiteRole::kFenced, SiteRole::kStandby}) {
+    primary_.run(SetSite{++revision, role, kFirstEpoch, 0});
+    EXPECT_EQ(primary_.run(put("a", "")).code, Code::kReadOnly);
+    EXPECT_EQ(primary_.run(del("a")).code, Code::kReadOnly);
+  }
+}
+
+TEST_F(TwoSites, ThePrimarySaysWhatItCannotServe) {
+  primary_.run(put("a", ""));
+  const LogMark end = end_of_log();
+  EXPECT_EQ(read_feed(began_, end, {kFirstEpoch + 1, {}}).state, SitePage::State::kNotPrimary);
+  EXPECT_EQ(read_feed(began_, end, {kFirstEpoch, {end.index + 1, end.base}}).state,
+            SitePage::State::kOtherHistory);
+  primary_.run(TrimSiteFeed{0, 0, /*max_bytes=*/1});
+  EXPECT_EQ(read_feed(began_, end).state, SitePage::State::kGap);
+  EXPECT_EQ(read_feed(end, end).state, SitePage::State::kOk);
+}
+
+TEST_F(TwoSites, AFullStandbyStagesDeletions) {
+  const auto grows = [](std::vector<SiteItem> items) {
+    return takes_space(encode(command_of(Stage{kRevision, std::move(items), {}, {}})));
+  };
+  EXPECT_FALSE(grows({{"deleted", std::nullopt}}));
+  EXPECT_TRUE(grows({{.name = "written", .value = "v", .body = SiteItem::Body::kAttached}}));
+}
+
+// Its last cut before a switch is taken before any entry has such a version.
+TEST_F(TwoSites, ANewPrimaryCountsAboveAllCopiedVersions) {
+  primary_.term = Term(2);
+  primary_.run(put("a", ""), {}, at(1'000'000'000'000));
+  const uint64_t copied = primary_.get("a").object->version;
+  stage(end_of_log());
+  publish();
+  standby_.run(SetSite{kRevision + 1, SiteRole::kPrimary, kFirstEpoch + 1, 1});
+  const uint64_t settled = standby_.shard.position().settled;
+  EXPECT_GE(settled, copied);
+  standby_.run(put("a", ""));
+  EXPECT_GT(standby_.get("a").object->version, settled);
+}
+
+}  // namespace
+}  // namespace drumlin::shard::test
