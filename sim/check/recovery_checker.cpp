@@ -24,6 +24,9 @@ constexpr std::string_view kBurstProbe = "sim.burst";
 // A process keeps the tiny limit of requests that a buggify point has given it.
 constexpr std::string_view kPeerRefusal = "rpc.request_refused";
 
+// A log of a few KiB reaches its limit while a follower is only a moment behind.
+constexpr std::string_view kLogOverLimit = "replica.log_over_limit";
+
 uint64_t count(World& world, std::string_view probe) {
   const auto found = world.chaos().probes().find(probe);
   return found == world.chaos().probes().end() ? 0 : found->second;
@@ -31,9 +34,10 @@ uint64_t count(World& world, std::string_view probe) {
 
 std::vector<uint64_t> count_recoveries(World& world) {
   std::vector<uint64_t> out;
-  out.reserve(kRecoveryProbes.size() + 1);
+  out.reserve(kRecoveryProbes.size() + 2);
   for (const std::string_view probe : kRecoveryProbes)
     out.push_back(count(world, probe));
+  out.push_back(count(world, kLogOverLimit));
   out.push_back(count(world, kPeerRefusal));
   return out;
 }
@@ -55,6 +59,9 @@ void RecoveryChecker::judge() const {
       now.back() != before_.back() && count(world_, "buggify.rpc.few_peer_requests") > 0;
   for (size_t i = 0; i < kRecoveryProbes.size(); ++i) {
     if (now[i] == before_[i]) continue;
+    if (kRecoveryProbes.at(i) == "raft.snapshot_wanted" &&
+        now[kRecoveryProbes.size()] != before_[kRecoveryProbes.size()])
+      continue;
     if (kRecoveryProbes.at(i) == "router.chunk_sent_again" && crowded) continue;
     if (kRecoveryProbes.at(i) == "chunks.leftover_ended" && count(world_, kInterruption) > 0)
       continue;

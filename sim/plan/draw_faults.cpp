@@ -293,7 +293,7 @@ class FaultDrawer {
         put(at, kind, log(200, 50'000), away);
         break;
       case FaultKind::kCorrupt:
-        put(at, kind, log(500, 100'000), away);
+        put(at, kind, log(5000, 100'000), away);
         break;
       case FaultKind::kPartialIo:
         put(at, kind, log(128, 1024), away);
