@@ -37,7 +37,7 @@ drumlin_room(
 
 # A whole cluster with its clients, faults and checkers.
 drumlin_room(
-  NAME sim/run FOLDERS check cluster faults oracle run workload
+  NAME sim/run FOLDERS check cluster faults oracle run sites workload
   DEPS api audit backup base coding drives feed runtime observe raft wal kv/rocksdb bodies/kv bodies/log shard replica salvage placement
        http auth membership node node/config rpc sim/runtime sim/rocksdb sim/plan sim/rigs sim/rigs/bodies sim/rigs/raft sim/rigs/semaphore
        sim/rigs/shards sim/rigs/txn sim/rigs/wal
@@ -51,7 +51,7 @@ foreach(file IN ITEMS page.html style.css words.js data.js logs.js causes.js dia
 endforeach()
 # The comment that begins a header and describes the commands of a rig.
 foreach(file IN ITEMS raft=rigs/raft/commands.h log=rigs/wal/rig.h bodies=rigs/bodies/commands.h permits=rigs/semaphore/rig.h
-        transactions=rigs/txn/rig.h routers=rigs/shards/rig.h)
+        transactions=rigs/txn/rig.h routers=rigs/shards/rig.h sites=sites/rig.h)
   string(REPLACE "=" ";" file "${file}")
   list(GET file 0 rig)
   list(GET file 1 file)

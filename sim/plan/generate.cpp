@@ -293,10 +293,20 @@ void draw_write_once(Rng rng, Plan& plan) {
   plan.write_once_percent = rng.chance(3, 4) ? 0 : static_cast<uint32_t>(rng.log_uniform(1, 90));
 }
 
+// Two clusters cost about as much as two other runs.
+uint32_t draw_site_schedules(Rng rng, const Scenario& scenario) {
+  if (scenario.site_schedules != Scenario::kDrawn) return scenario.site_schedules;
+  return scenario == Scenario() && rng.chance(1, 5) ? 1 : 0;
+}
+
 }  // namespace
 
 Plan generate(uint64_t seed, const Scenario& given) {
   const Rng root(seed);
+  Plan plan;
+  plan.seed = seed;
+  plan.site_schedules = draw_site_schedules(root.stream("sites"), given);
+  if (given.ops == 0 && plan.site_schedules > 0) return plan;
   Scenario asked = given;
   const bool has_oracle = choose_oracle(root.stream("has oracle"), asked);
   if (!has_oracle) choose_reactions(root.stream("has reactions"), asked);
@@ -305,8 +315,6 @@ Plan generate(uint64_t seed, const Scenario& given) {
   const Scenario scenario =
       with_focus(root.stream("aims"), with_theme(theme, with_workloads(workloads, theme, asked)));
   Rng rng = root.stream("plan");
-  Plan plan;
-  plan.seed = seed;
   plan.nodes = draw_nodes(rng, scenario);
   plan.shards = draw_shards(root.stream("shards"), scenario);
   plan.clients = scenario.clients;

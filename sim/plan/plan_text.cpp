@@ -232,7 +232,7 @@ struct PlanNumber {
   std::string_view name;
   uint32_t Plan::*field;
 };
-constexpr std::array<PlanNumber, 72> kPlanNumbers = {
+constexpr std::array<PlanNumber, 73> kPlanNumbers = {
     {{"nodes", &Plan::nodes},
      {"shards", &Plan::shards},
      {"buckets", &Plan::buckets},
@@ -304,12 +304,13 @@ constexpr std::array<PlanNumber, 72> kPlanNumbers = {
      {"coding_age_ms", &Plan::coding_age_ms},
      {"fragment_check_ms", &Plan::fragment_check_ms},
      {"coding_kib", &Plan::coding_kib},
-     {"schedules", &Plan::schedules}}};
+     {"schedules", &Plan::schedules},
+     {"site_schedules", &Plan::site_schedules}}};
 
 // Parts of a node that play schedules alone.
 bool is_rig(std::string_view word) {
-  constexpr std::array<std::string_view, 6> kRigs = {"raft",   "permits",      "log",
-                                                     "bodies", "transactions", "routers"};
+  constexpr std::array<std::string_view, 7> kRigs = {"raft",         "permits", "log",  "bodies",
+                                                     "transactions", "routers", "sites"};
   return std::find(kRigs.begin(), kRigs.end(), word) != kRigs.end();
 }
 
@@ -427,7 +428,7 @@ Result<Plan> Plan::decode(std::string_view text) {
 }
 
 Status Scenario::set(std::string_view key, std::string_view value) {
-  const std::array<std::pair<std::string_view, uint32_t*>, 43> numbers = {
+  const std::array<std::pair<std::string_view, uint32_t*>, 44> numbers = {
       {{"nodes_min", &nodes_min},
        {"nodes_max", &nodes_max},
        {"shards_min", &shards_min},
@@ -462,6 +463,7 @@ Status Scenario::set(std::string_view key, std::string_view value) {
        {"bucket_churn", &bucket_churn},
        {"bursts", &bursts},
        {"schedules", &schedules},
+       {"site_schedules", &site_schedules},
        {"ledger_steps", &ledger_steps},
        {"model_steps", &model_steps},
        {"tenant_steps", &tenant_steps},
@@ -522,6 +524,7 @@ Status Scenario::check() const {
                   clients <= 200 && duration_ms >= 1 && max_body_bytes < (8u << 20) &&
                   budget <= 1 && bursts <= 1 && (buggify <= 100 || buggify == kDrawn) &&
                   (oracle <= 100 || oracle == kDrawn) && schedules <= 1'000'000 &&
+                  (site_schedules <= 1000 || site_schedules == kDrawn) &&
                   (names <= 1 || names == kDrawn) && puts != 0 && users <= 16 &&
                   reactors <= kMaxReactors && inline_bytes < (8u << 20) &&
                   (chunk_bytes == 0 || (chunk_bytes >= 1024 && chunk_bytes <= (2u << 20))) &&

@@ -533,17 +533,16 @@ std::string_view name_of(RunOutcome outcome) {
 }  // namespace
 
 Report run(const Plan& plan, const RunOptions& options, std::vector<Trace::Entry>* trace_out) {
-  std::map<std::string, uint64_t> checks;
-  std::optional<Report> failure = play_schedules(plan, options, checks);
-  if (failure) return std::move(*failure);
-  if (plan.ops.empty() && (plan.schedules > 0 || !plan.schedule.empty())) {
-    Report report = no_report(plan.seed, RunOutcome::kPass, "", "");
-    report.evaluations = std::move(checks);
-    return report;
-  }
+  Report played = play_schedules(plan, options);
+  const bool has_schedules = plan.schedules + plan.site_schedules > 0 || !plan.schedule.empty();
+  if (played.outcome != RunOutcome::kPass || (plan.ops.empty() && has_schedules)) return played;
   OneRun one(plan, options);
   Report report = one.go();
-  report.evaluations.merge(checks);
+  report.evaluations.merge(played.evaluations);
+  // The other probes of the two sites would claim that this plan's features have met them.
+  std::erase_if(played.probes,
+                [](const auto& each) { return each.first.find("site") == std::string::npos; });
+  report.probes.merge(played.probes);
   if (trace_out != nullptr) *trace_out = one.trace().recorded();
   return report;
 }

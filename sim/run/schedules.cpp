@@ -12,6 +12,7 @@
 #include "sim/rigs/shards/rig.h"
 #include "sim/rigs/txn/rig.h"
 #include "sim/rigs/wal/rig.h"
+#include "sim/sites/rig.h"
 
 namespace drumlin::sim {
 namespace {
@@ -30,75 +31,110 @@ const std::array<Use, 6> kUses = {{
     {&kRoutersRig, "routers", 2},
 }};
 
-Report report_of(const Plan& plan, const Use& use, const Schedule& schedule) {
-  uint64_t checks = 0;
-  const std::optional<Failure> failure = use.rig->play(schedule, checks, {});
-  DRUMLIN_CHECK(failure);
-  const std::string where = failure->command < schedule.size()
-                                ? fmt::format("after \"{}\"", schedule[failure->command])
+Report report_of(const Plan& plan, std::string_view rig, std::string_view subject,
+                 const Schedule& schedule, const Failure& failure) {
+  const std::string where = failure.command < schedule.size()
+                                ? fmt::format("after \"{}\"", schedule[failure.command])
                                 : "when all faults had ended";
   Report out =
       no_report(plan.seed, RunOutcome::kFail,
-                fmt::format("{}/{}", failure->progress ? "liveness" : "safety", use.subject),
-                fmt::format("{} (in a schedule of {}, {})", failure->what, schedule.size(), where));
-  out.rig = use.rig->name;
+                fmt::format("{}/{}", failure.progress ? "liveness" : "safety", subject),
+                fmt::format("{} (in a schedule of {}, {})", failure.what, schedule.size(), where));
+  out.rig = rig;
   out.schedule = schedule;
   return out;
 }
 
-// With an observer, Raft cores are watched directly; other rigs report their events.
-std::optional<Failure> play(const Use& use, const Plan& plan, const RunOptions& options,
-                            uint64_t& checks) {
-  RunObserver* const run_observer = options.run_observer;
+Report report_of(const Plan& plan, const Use& use, const Schedule& schedule) {
+  uint64_t checks = 0;
+  const std::optional<Failure> failure = use.rig->play(schedule, checks, {});
+  DRUMLIN_CHECK(failure);
+  return report_of(plan, use.rig->name, use.subject, schedule, *failure);
+}
+
+ScheduleListener listener_of(const RunOptions& options) {
   ScheduleListener listener;
   if (options.log) {
     listener.command = [&](std::string_view line) {
       options.log(observe::Level::kInfo, "> " + std::string(line));
     };
     listener.event = [&](std::string_view line) { options.log(observe::Level::kInfo, line); };
-  } else if (run_observer != nullptr) {
-    listener.command = [=](std::string_view line) { run_observer->on_command(line); };
-    if (use.rig == &raft::sim::kRig) {
-      raft::sim::Totals totals;
-      const auto begins = [=](raft::sim::Cluster& cores) { run_observer->on_raft_cluster(cores); };
-      return raft::sim::play(plan.schedule, totals, {listener, begins});
-    }
-    listener.event = [=](std::string_view line) { run_observer->on_event(line); };
+  } else if (RunObserver* const observer = options.run_observer) {
+    listener.command = [=](std::string_view line) { observer->on_command(line); };
+    listener.event = [=](std::string_view line) { observer->on_event(line); };
   }
-  return use.rig->play(plan.schedule, checks, listener);
+  return listener;
 }
 
-std::optional<Report> play_own(const Plan& plan, const RunOptions& options,
-                               std::map<std::string, uint64_t>& checks) {
+// With an observer, Raft cores are watched directly; other rigs report their events.
+std::optional<Failure> play(const Use& use, const Plan& plan, const RunOptions& options,
+                            uint64_t& checks) {
+  RunObserver* const observer = options.run_observer;
+  ScheduleListener listener = listener_of(options);
+  if (options.log || observer == nullptr || use.rig != &raft::sim::kRig)
+    return use.rig->play(plan.schedule, checks, listener);
+  listener.event = {};
+  raft::sim::Totals totals;
+  const auto begins = [=](raft::sim::Cluster& cores) { observer->on_raft_cluster(cores); };
+  return raft::sim::play(plan.schedule, totals, {listener, begins});
+}
+
+// A failing schedule is not shrunk, as each attempt would take a second. `shown`: the run is only
+// this, so that its log is wanted.
+std::optional<Report> play_with_sites(const Plan& plan, const Schedule& schedule,
+                                      const RunOptions& options, bool shown, Report& totals) {
+  const SitesRun run = play_sites(schedule, shown ? listener_of(options) : ScheduleListener(),
+                                  shown ? options.log : observe::LogSink(), options.meter);
+  totals.evaluations[std::string(kSitesRig)] += run.checks;
+  totals.trace_hash ^= run.trace_hash;
+  totals.events += run.events;
+  for (const auto& [name, count] : run.probes)
+    totals.probes[name] += count;
+  if (!run.failure) return std::nullopt;
+  return report_of(plan, kSitesRig, kSitesRig, schedule, *run.failure);
+}
+
+std::optional<Report> play_own(const Plan& plan, const RunOptions& options, Report& totals) {
+  if (plan.rig == kSitesRig) return play_with_sites(plan, plan.schedule, options, true, totals);
   const auto use = std::find_if(kUses.begin(), kUses.end(),
                                 [&](const Use& one) { return one.rig->name == plan.rig; });
   DRUMLIN_CHECK(use != kUses.end());
-  try {
-    if (!play(*use, plan, options, checks[std::string(use->subject)])) return std::nullopt;
-  } catch (const std::invalid_argument& error) {
-    return no_report(plan.seed, RunOutcome::kInconclusive, "not a schedule", error.what());
-  }
-  if (options.run_observer != nullptr) options.run_observer->on_violation();
+  if (!play(*use, plan, options, totals.evaluations[std::string(use->subject)]))
+    return std::nullopt;
   return report_of(plan, *use, plan.schedule);
+}
+
+std::optional<Report> play_drawn(const Plan& plan, const RunOptions& options, Report& totals) {
+  const Rng root = Rng(plan.seed).stream("schedules");
+  for (const Use& use : kUses) {
+    uint64_t& count = totals.evaluations[std::string(use.subject)];
+    const Player player = player_of(*use.rig);
+    for (uint32_t i = 0; i < plan.schedules / use.every; ++i) {
+      const Schedule schedule = use.rig->draw(root.stream(use.rig->name).stream(std::to_string(i)));
+      if (player(schedule, count)) return report_of(plan, use, shrink(*use.rig, schedule));
+    }
+  }
+  const bool shown = plan.ops.empty() && options.run_observer == nullptr;
+  for (uint32_t i = 0; i < plan.site_schedules; ++i) {
+    const Schedule schedule = draw_sites_schedule(root.stream(kSitesRig).stream(std::to_string(i)));
+    if (auto failure = play_with_sites(plan, schedule, options, shown, totals)) return failure;
+  }
+  return std::nullopt;
 }
 
 }  // namespace
 
-std::optional<Report> play_schedules(const Plan& plan, const RunOptions& options,
-                                     std::map<std::string, uint64_t>& checks) {
-  if (!plan.schedule.empty()) {
-    if (auto report = play_own(plan, options, checks)) return report;
+Report play_schedules(const Plan& plan, const RunOptions& options) {
+  Report totals = no_report(plan.seed, RunOutcome::kPass, "", "");
+  std::optional<Report> failure;
+  try {
+    if (!plan.schedule.empty()) failure = play_own(plan, options, totals);
+  } catch (const std::invalid_argument& error) {
+    return no_report(plan.seed, RunOutcome::kInconclusive, "not a schedule", error.what());
   }
-  for (const Use& use : kUses) {
-    const Rng root = Rng(plan.seed).stream("schedules").stream(use.rig->name);
-    uint64_t& count = checks[std::string(use.subject)];
-    const Player player = player_of(*use.rig);
-    for (uint32_t i = 0; i < plan.schedules / use.every; ++i) {
-      const Schedule schedule = use.rig->draw(root.stream(std::to_string(i)));
-      if (player(schedule, count)) return report_of(plan, use, shrink(*use.rig, schedule));
-    }
-  }
-  return std::nullopt;
+  if (failure && options.run_observer != nullptr) options.run_observer->on_violation();
+  if (!failure) failure = play_drawn(plan, options, totals);
+  return failure.value_or(std::move(totals));
 }
 
 }  // namespace drumlin::sim

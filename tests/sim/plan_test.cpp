@@ -96,6 +96,7 @@ TEST(Plan, OneReplicaAtMostIsMadeToDifferAndNothingElseDependsOnIt) {
     const size_t struck = std::erase_if(
         plan.faults, [](const Fault& fault) { return fault.kind == FaultKind::kDiverge; });
     EXPECT_LE(struck, plan.nodes < 3 ? 0u : 1u) << "seed " << seed;
+    without.site_schedules = plan.site_schedules;  // only the default mix draws them
     EXPECT_EQ(plan, generate(seed, without)) << "seed " << seed;
   }
 }

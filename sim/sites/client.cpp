@@ -1,0 +1,75 @@
+#include "sim/sites/client.h"
+
+#include <fmt/format.h>
+
+#include <boost/json.hpp>
+#include <utility>
+
+#include "auth/basic.h"
+#include "base/text/utc.h"
+#include "sim/workload/api_client.h"
+
+namespace drumlin::sim {
+namespace {
+
+constexpr Duration kSiteAnswerTime = 30s;  // a change of roles takes up to 20 s
+constexpr Duration kDataAnswerTime = 6s;
+constexpr size_t kMaxSiteAnswerBytes = size_t{16} << 20U;
+
+}  // namespace
+
+std::optional<WallTime> SiteClient::Answer::as_of() const {
+  return parse_rfc3339(headers.get("x-drumlin-as-of"));
+}
+
+boost::json::object SiteClient::Answer::json() const {
+  return boost::json::parse(body).as_object();
+}
+
+void SiteClient::spawn(SitePair& pair, const std::string& name,
+                       std::function<void(SiteClient&)> work) {
+  Runtime& runtime = pair.world().client_runtime(name);
+  runtime.spawn("client", [&pair, &runtime, name, work = std::move(work)] {
+    SiteClient client(pair, runtime, pair.world().stream(name));
+    work(client);
+  });
+}
+
+SiteClient::Answer SiteClient::ask(uint32_t site, std::string_view method,
+                                   const std::string& target, std::string_view body,
+                                   const http::Headers& headers) {
+  const Endpoint node = pair_.api({site, static_cast<uint32_t>(rng.between(1, pair_.nodes(site)))});
+  auto& connection = connections_[node];
+  if (connection == nullptr) {
+    connection = std::make_unique<http::Client>(runtime_, node,
+                                                http::ClientLimits{.connect_timeout = 200ms});
+  }
+  http::RequestHead head;
+  head.method = method;
+  head.target = target;
+  head.headers = headers;
+  head.headers.append("Authorization", auth::make_basic(ApiClient::root_keys()));
+  const Duration time = target.starts_with("/v1/site/") ? kSiteAnswerTime : kDataAnswerTime;
+  auto response =
+      connection->request(head, body, after(runtime_.clock(), time), kMaxSiteAnswerBytes);
+  if (!response.ok()) return {};
+  if (response->head.status == 500 && !response->head.headers.has("x-drumlin-outcome")) {
+    pair_.verdict().safety("internal_error", fmt::format("{} {} at {} was answered with {}", method,
+                                                         target, node.host, response->body));
+  }
+  return {response->head.status, std::move(response->body), std::move(response->head.headers)};
+}
+
+SiteClient::Answer SiteClient::insist(uint32_t site, std::string_view method,
+                                      const std::string& target, std::string_view body) {
+  for (;; pause(200ms)) {
+    Answer answer = ask(site, method, target, body);
+    if (answer.is_definite()) return answer;
+  }
+}
+
+void SiteClient::pause(Duration longest) {
+  runtime_.sleep_for(rng.duration_between(1ms, longest)).ignore();
+}
+
+}  // namespace drumlin::sim
