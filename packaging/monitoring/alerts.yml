@@ -73,6 +73,38 @@ groups:
             Uploads are faster than the conversion, and are not slowed down. Raise limits.coding_bytes_per_s, or provide
             space for whole copies. See docs/CAPACITY.md#conversion.
 
+      - alert: DrumlinStandbyLags
+        # Set this to the time whose writes you can afford to lose.
+        expr: max by (job) (drumlin_site_lag_seconds) > 300
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "the standby of {{ $labels.job }} is {{ $value | humanizeDuration }} behind"
+          description: >-
+            A promotion would lose the writes of this time. "drumlin admin site status" at the standby shows what stops it.
+            See docs/SITES.md#watch-it.
+
+      - alert: DrumlinStandbyFallsBehind
+        expr: >-
+          max by (job) (drumlin_site_waiting_bytes) > 1e9
+          and max by (job) (drumlin_site_waiting_bytes) > 1.1 * max by (job) (drumlin_site_waiting_bytes offset 15m)
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value | humanize1024 }}B wait for the standby of {{ $labels.job }}, and they grow"
+          description: >-
+            Clients write faster than the link, the standby or its --bytes-per-s allow. See docs/SITES.md#watch-it.
+
+      - alert: DrumlinSiteFeedFills
+        expr: min by (job) (predict_linear(drumlin_site_feed_room_bytes[30m], 2 * 3600)) < 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "the feed for the standby of {{ $labels.job }} will be full within two hours"
+          description: >-
+            Then the standby must compare all records before it goes on. Bring it back, or raise site.feed_bytes.
+            See docs/SITES.md#when-the-standby-is-away.
+
       - alert: DrumlinDiskFills
         # Time until the reserve is reached, at the pace of the last six hours.
         expr: >-

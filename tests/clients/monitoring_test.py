@@ -118,6 +118,8 @@ class Monitoring(WorldTest):
         samples: Samples = {}
         for name, labels in self.samples(self.world.nodes[0]):
             samples.setdefault(name, []).append(dict(labels))
+        # Only a cluster with a standby has these, and sites_test.py reads them there.
+        samples.update({f"drumlin_site_{name}": [{}] for name in ("lag_seconds", "waiting_bytes", "feed_room_bytes")})
         questions = rules() + board()
         self.assertGreater(len(questions), 20)
         self.assertEqual(findings(questions, samples), [])
@@ -164,6 +166,11 @@ class Monitoring(WorldTest):
                  case({condition("warning"): "0+0x200 1+0x40"}, "DrumlinWarning"),
                  case({condition("warning"): "0+0x235 1+0x5"}),
                  case({condition("notice"): "1+0x240"}),
+                 case({"site_lag_seconds": "1+0x220 60+60x20"}, "DrumlinStandbyLags"),
+                 case({"site_waiting_bytes": "0+0x180 2000000000+200000000x60"}, "DrumlinStandbyFallsBehind"),
+                 case({"site_feed_room_bytes": "1000+0x180 1000-10x60"}, "DrumlinSiteFeedFills"),
+                 case({"site_lag_seconds": "2+0x240", "site_waiting_bytes": "2000000000+0x240",
+                       "site_feed_room_bytes": "1000+0x240"}),
                  case(stalled, "DrumlinMovesStalled"),
                  case({**stalled, "moves_left": "9+0x120 8+0x120"}),
                  case({**stalled, "moves_left": "0+0x240"}),

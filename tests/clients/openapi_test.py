@@ -15,10 +15,11 @@ from with_api import basic, eventually
 from with_sessions import send
 from world import WorldTest
 
-# The success of these needs a lost disk, a fourth node, a provider or the program `drumlin backup`. A stream has no
-# end: test_stream() reads its beginning.
+# The success of these needs a lost disk, a fourth node, a provider, a second site or the program `drumlin backup`. A
+# stream has no end: test_stream() reads its beginning.
 SUCCEED_ELSEWHERE = {"acceptLoss", "getLoss", "replaceDisks", "getReplacementCost", "drainNode", "removeNode",
-                     "moveReplica", "beginSignIn",
+                     "moveReplica", "beginSignIn", "followSite", "switchSites", "promoteSite", "verifySite",
+                     "listLostChanges", "answerOtherSite",
                      "runBackupStep", "watchChanges"}
 
 Json = dict[str, typing.Any]
@@ -405,8 +406,11 @@ class OpenApiTest(WorldTest):
         self.expect(404, "removeDrive", drive="/nowhere", force=True)
 
     def cluster(self) -> None:
-        for name in ("getCluster", "getCopies", "getHistory", "listEvents", "listSlowRequests"):
+        for name in ("getCluster", "getCopies", "getHistory", "listEvents", "listSlowRequests", "getSite",
+                     "detachSite"):
             self.expect(200, name)
+        for name in ("switchSites", "promoteSite", "verifySite", "listLostChanges"):
+            self.expect(409, name)
         self.expect(200, "getNode", node=2)
         self.expect(404, "getNode", node=99)
         self.expect(200, "getShardLog", shard=0, limit=5)

@@ -1,4 +1,4 @@
-"""Runs the terminal transcripts of README.md and docs/TUTORIAL.md, and compares the output with the page.
+"""Runs the terminal transcripts of README.md, docs/TUTORIAL.md and docs/SITES.md, and compares their output.
 
 A transcript is an indented block of "$ command" lines, each followed by its output. "..." stands for any text within a
 line, or alone for any lines. A command whose output ends with a line that says "ready" runs in the first terminal,
@@ -40,7 +40,7 @@ class Step:
 
     @property
     def only_looks(self) -> bool:
-        return self.command.startswith(("drumlin admin cluster", "drumlin admin doctor"))
+        return self.command.startswith(("drumlin admin cluster", "drumlin admin doctor", "east admin site status"))
 
     @property
     def exit_codes(self) -> tuple[int, ...]:
@@ -137,7 +137,7 @@ class Terminals:
 
 
 class Transcripts(unittest.TestCase):
-    def follow(self, path: str) -> str:
+    def follow(self, path: str, installed: bool = False) -> str:
         """Returns all that the commands have printed."""
         port = cluster.free_port(NODES)
         page = re.sub(r"(127\.0\.0\.1:|--port )(90[0-2]\d)\b",
@@ -145,11 +145,12 @@ class Transcripts(unittest.TestCase):
                       pathlib.Path(ROOT, path).read_text(encoding="utf-8"))
         steps = steps_of(page)
         self.assertGreater(len(steps), 1)
-        self.assertTrue(steps[0].starts_nodes)
         directory = tempfile.TemporaryDirectory(prefix="drumlin-tutorial-")
         self.addCleanup(directory.cleanup)
         terminals = Terminals(pathlib.Path(directory.name), port)
         self.addCleanup(terminals.close)
+        if installed:
+            terminals.run("export PATH=$PWD/build/release/bin:$PATH")
         printed = ""
         for step in steps:
             if step.starts_nodes:
@@ -173,6 +174,9 @@ class Transcripts(unittest.TestCase):
     def test_tutorial(self) -> None:
         run, replay = re.findall(r'"trace_hash":"(\w+)"', self.follow("docs/TUTORIAL.md"))[:2]
         self.assertEqual(run, replay)
+
+    def test_drill_with_two_sites(self) -> None:
+        self.follow("docs/SITES.md", installed=True)
 
     def test_other_output_is_noticed(self) -> None:
         (step,) = steps_of("Text\n\n    $ a \\\n      b\n    cut 1  ...\n    ...\n    end\n\n    no transcript\n")

@@ -72,3 +72,13 @@ export async function internals({ tab }) {
   const votes = await tab.row("Prepare").locator("td:first-child").allInnerTexts();
   assert.ok(votes.includes(entry), `entry ${entry} is not among ${votes}`);
 }
+
+/** @param {Stage} stage */
+export async function secondSite({ tab, ask }) {
+  await tab.go("overview");
+  await tab.see(/This site\s*Primary\s*standby: http:\/\/127\.0\.0\.1/);
+  await tab.see(/Lag\s*\d\.\d s\s*as of/);
+  await ask("write");
+  await tab.see(/Waiting\s*3(\.0+)? MiB/);
+  await tab.see(/Room in the feed\s*256 MiB/);
+}

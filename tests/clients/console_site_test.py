@@ -1,0 +1,30 @@
+"""The console's overview at a primary whose standby is away."""
+
+import sys
+import unittest
+
+from browser_test import CHROMIUM
+from with_console import WithConsole
+from with_sites import two_sites
+from world import World
+
+
+class ConsoleSite(WithConsole):
+    def test_overview_shows_lag_waiting_bytes_and_room(self) -> None:
+        standby = World()
+        two_sites.share_keys(self.world.cluster, standby.cluster)
+        with standby, two_sites.Sites(self.world.cluster, standby.cluster) as sites:
+            sites.follow(standby.cluster).check_returncode()
+
+            def write_while_away(_step: str) -> None:
+                sites.link.cut()
+                self.s3.put_object(Bucket=self.bucket(), Key="k", Body=bytes(3 << 20))
+
+            self.play("secondSite", write_while_away)
+
+
+if __name__ == "__main__":
+    if CHROMIUM is None:
+        print("skipped: there is no Chromium")
+        sys.exit(77)
+    unittest.main()
