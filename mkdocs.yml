@@ -46,6 +46,7 @@ nav:
       - TROUBLESHOOTING.md
       - AUDIT.md
       - BACKUP.md
+      - SITES.md
       - COMPATIBILITY.md
       - DATA.md
   - Reference:
