@@ -139,12 +139,13 @@ void ChainClients::read_accounts(SiteClient& client, uint32_t site) {
   for (uint32_t account = 0; account < kSiteAccounts; ++account)
     reads.push_back(json::object{{"key", fmt::format("a{}", account)}});
   const bool had_data = roles_.has_data.at(site);
-  const bool lists = client.rng.chance(1, 3);
+  const bool lists = client.rng.chance(1, 2);
   const SiteClient::Answer answer =
-      lists ? client.ask(site, "GET", "/v1/kv/bank?values=true&consistent=true")
+      lists ? client.ask(site, "GET", "/v1/kv/bank?values=true")
             : client.ask(site, "POST", "/v1/transactions",
                          json::serialize(json::object{{"namespace", "bank"}, {"reads", reads}}));
-  if (!shows_data(answer, site, had_data)) return;
+  // Only at a standby is a plain list of one moment.
+  if (!shows_data(answer, site, had_data) || (lists && !answer.as_of())) return;
   int64_t sum = 0;
   const json::object found = answer.json();
   for (const json::value& account : found.at(lists ? "keys" : "reads").as_array()) {

@@ -25,7 +25,7 @@ class SitesDrawer {
 
   Schedule draw() {
     begin();
-    run(1500);
+    run(3000);
     pair_sites();
     static constexpr std::array kEpisodes = {&SitesDrawer::faults,    &SitesDrawer::outage,
                                              &SitesDrawer::exchange,  &SitesDrawer::disaster,
@@ -55,7 +55,8 @@ class SitesDrawer {
     if (rng_.chance(1, 3)) add("feed", rng_.log_uniform(8192, 65'536));
     if (rng_.chance(3, 4)) add("buggify", rng_.between(5, 60));
     if (rng_.chance(1, 6)) add("max_lag", 5000);
-    if (rng_.chance(1, 8)) add("budget", rng_.log_uniform(300'000, 3'000'000));
+    // A small budget also makes comparisons take many pages.
+    if (rng_.chance(1, 3)) add("budget", rng_.log_uniform(200'000, 800'000));
     if (rng_.chance(1, 4)) line += " encrypted";
     if (rng_.chance(1, 6)) line += " rocksdb";
     out_.push_back(std::move(line));
@@ -65,11 +66,13 @@ class SitesDrawer {
       out_.push_back(fmt::format("skew {} {}{}", site, error, rng_.chance(1, 2) ? " behind" : ""));
     }
     if (rng_.chance(1, 3)) {
-      const std::string_view part = rng_.chance(1, 2)   ? "site"
-                                    : rng_.chance(1, 2) ? "router"
-                                                        : "replica";
+      const std::string_view part = rng_.chance(1, 2)   ? "site/"
+                                    : rng_.chance(1, 2) ? "router/"
+                                                        : "replica/";
       const uint64_t every = rng_.log_uniform(500, 5000);
       out_.push_back(fmt::format("hold {} {} {}", part, every, rng_.log_uniform(20, 1500)));
+    } else if (rng_.chance(1, 3)) {
+      out_.emplace_back("hold router/site_gate 20 150");
     }
   }
 

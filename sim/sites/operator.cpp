@@ -114,7 +114,9 @@ void SiteOperator::change_roles(SiteClient& client, std::string_view task) {
   begin_tenure(site);
   roles_.read_only_since.at(site) = kNever;
   ++changing_.at(site);
-  client.ask(site, "POST", fmt::format("/v1/site/{}", task));
+  // A node that starts again gets it at once, before it has completed what it was doing.
+  while (client.ask(site, "POST", fmt::format("/v1/site/{}", task)).status == 0)
+    client.pause(20ms);
   // The change goes on without its request.
   for (;; client.pause(200ms)) {
     const auto view = status(client, site);

@@ -281,15 +281,16 @@ class SitesHarness {
   }
 
   bool hold(Words& words) {
-    for (const char* part : {"site", "router", "replica"}) {
+    for (const char* part : {"site/", "router/", "replica/", "router/site_gate"}) {
       if (!words.flag(part)) continue;
       const Duration every = milliseconds_of(words.next());
-      const uint32_t percent = std::string_view(part) == "site" ? 50 : 15;
+      const uint32_t percent = std::string_view(part) == "site/"       ? 50
+                               : std::string_view(part).ends_with('/') ? 15
+                                                                       : 100;
       world_->holds().end();
-      world_->holds().begin(
-          {{std::string(part) + "/", percent, static_cast<uint32_t>(world_->seed()), every,
-            milliseconds_of(words.next())}},
-          [](const Holds::Hold& /*hold*/) {});
+      world_->holds().begin({{part, percent, static_cast<uint32_t>(world_->seed()), every,
+                              milliseconds_of(words.next())}},
+                            [](const Holds::Hold& /*hold*/) {});
       return true;
     }
     return false;

@@ -24,7 +24,7 @@
 //   link down|one_way|silent|reset|slow MS         between the sites
 //   depose SITE NODE MS       pauses the node and hides its successors, as a cut begins
 //   skew SITE MS [behind]     the clocks of the site are wrong from now on
-//   hold PART EVERY LONGEST   single fibers wait; PART: site, router or replica
+//   hold PART EVERY LONGEST   single fibers wait; PART: site/, router/, replica/, router/site_gate
 //   aim PROBE SKIP MS FAULT [hasty]   when a node reaches the probe, such as site.staged, after
 //                             SKIP times. FAULT: kill, power, pause, isolate or down (the link)
 #pragma once
