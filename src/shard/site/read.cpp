@@ -177,8 +177,8 @@ Status add_feed_row(PageBuilder& out, SiteFeedRow& row) {
 }
 
 // The version before, if the item is an append to it. Otherwise each would bring all earlier parts.
-Result<std::optional<SiteItem::Base>> extended_by(const Source& from, const SiteItem& item) {
-  const std::optional<SiteItem::Base> none;
+Result<std::optional<AppendBase>> extended_by(const Source& from, const SiteItem& item) {
+  const std::optional<AppendBase> none;
   if (!item.value || kind_of_item(item.name) != ItemKind::kVersion) return none;
   const VersionName name = VersionName::parse(item.name);
   DRUMLIN_ASSIGN(const VersionItem version, VersionItem::decode(*item.value, name.id));
@@ -193,7 +193,7 @@ Result<std::optional<SiteItem::Base>> extended_by(const Source& from, const Site
   DRUMLIN_ASSIGN(const auto base,
                  find_version(from.view, from.keys, name.incarnation, name.key, id));
   if (!base || base->version.object.body != *list->previous) return none;
-  return std::optional(SiteItem::Base{id, content_of(base->version.object)});
+  return std::optional(AppendBase{id, content_of(base->version.object)});
 }
 
 // Without the feed, deletions and changes of the catalogue have left no trace.

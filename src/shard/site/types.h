@@ -31,13 +31,14 @@ struct SourcePart {
 };
 uint64_t digest_of(const LargeBody& body);
 
+// The version whose parts come before those of an object that was appended to.
+struct AppendBase {
+  uint64_t id = 0;
+  uint64_t content = 0;  // content_of() it
+  void fields(auto& a) { a(id, content); }
+};
+
 struct SiteItem {
-  // The version whose parts come before those of an object that was appended to.
-  struct Base {
-    uint64_t id = 0;
-    uint64_t content = 0;  // content_of() it
-    void fields(auto& a) { a(id, content); }
-  };
   enum class Body : uint8_t {
     kLeftOut = 0,
     kAttached = 1,  // in `bytes` or `parts`
@@ -49,7 +50,7 @@ struct SiteItem {
   // The next three are of versions in the feed.
   bool fresh = false;   // its entry has made the body
   uint64_t former = 0;  // otherwise: content_of() the version before that entry
-  std::optional<Base> extends = {};
+  std::optional<AppendBase> extends = {};
   // Queries add the rest.
   std::string bucket = {};
   Body body = Body::kLeftOut;
