@@ -86,7 +86,7 @@ class OddNode(unittest.TestCase):
         self.world.cluster.wait_ready()
         three = self.world.nodes[2]
         for old, new, says in ((r"\[node\]\n", '[node]\nregion = "eu-north-1"\n', "node.region.*nodes 1, 2"),
-                               ('secret_key = ".', 'secret_key = "x', "auth.secret_key.*nodes 1, 2")):
+                               ('secret_key = "', 'secret_key = "x', "auth.secret_key.*nodes 1, 2")):
             self.edit(three, old, new)
             self.restart(three)
             self.wait_until_it_says(three, says)

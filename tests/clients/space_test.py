@@ -203,7 +203,9 @@ class ThreeNodes(WithSmallDisks):
         nodes = self.start_on(SMALL, SMALL + 100, 4 * SMALL)
         keys = self.fill(OBJECT)
         self.assertGreater(len(keys) * OBJECT, SMALL * MIB)
-        self.assertEqual([self.state(node) for node in nodes], ["full", "refusing writes", "ok"])
+        # A full node reclaims its log, and then takes entries until it is full again.
+        self.assertIn(self.state(nodes[0]), ("full", "refusing writes"))
+        self.assertEqual([self.state(node) for node in nodes[1:]], ["refusing writes", "ok"])
         self.delete(keys)
         self.await_free(SMALL * 0.5, nodes[0].data, nodes[1].data)
         self.await_state("ok", *nodes)
