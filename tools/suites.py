@@ -59,6 +59,7 @@ class Outcome:
     name: str
     seconds: float
     passed: bool
+    output: str = ""
 
 
 @dataclasses.dataclass
@@ -167,7 +168,8 @@ def ctest(run: Run, preset: str, tests: Sequence[Test]) -> None:
     names = "|".join(re.escape(test.name) for test in tests)
     # Two slots a processor: tests that compute take two of them, those that mostly wait take one.
     subprocess.run(["ctest", "--test-dir", f"build/{preset}", "-j", str(2 * run.jobs), "--output-on-failure",
-                    "--no-tests=error", "--output-junit", str(report), "-R", f"^({names})$"],
+                    "--no-tests=error", "--output-junit", str(report), "--test-output-size-failed", "1000000",
+                    "--test-output-truncation", "head", "-R", f"^({names})$"],
                    cwd=ROOT, check=False, env={**SANITIZERS, **os.environ})
     if not report.exists():
         raise Failure("ctest did not run, see above")
@@ -182,7 +184,8 @@ def ctest(run: Run, preset: str, tests: Sequence[Test]) -> None:
         if why is not None and why.get("message", "").startswith("SKIP_RETURN_CODE"):
             run.notes.append(f"SKIPPED: {test.name}{suffix}, its output says why")
             continue
-        run.outcomes.append(Outcome(test.name + suffix, float(case.get("time") or 0), case.get("status") == "run"))
+        run.outcomes.append(Outcome(test.name + suffix, float(case.get("time") or 0), case.get("status") == "run",
+                                    case.findtext("system-out") or ""))
 
 
 def step(run: Run, name: str, words: Sequence[str]) -> None:
@@ -403,6 +406,11 @@ def show_list() -> int:
 
 def summary(run: Run) -> int:
     failed = [outcome for outcome in run.outcomes if not outcome.passed]
+    # A service that keeps only the end of a long log must still show why.
+    for outcome in failed:
+        if outcome.output:
+            print(f"\nThe end of {outcome.name}:")
+            print("\n".join(line[:300] for line in outcome.output.splitlines()[-LINES_OF_A_FAILURE:]))
     print(f"\nSlowest of {len(run.outcomes)} tests:")
     for outcome in sorted(run.outcomes, key=lambda outcome: -outcome.seconds)[:SLOWEST]:
         print(f"{outcome.seconds:8.1f} s  {outcome.name}")
@@ -433,3 +441,4 @@ def main(arguments: Sequence[str]) -> int:
 
 if __name__ == "__main__":
     sys.exit(main(sys.argv[1:]))
+LINES_OF_A_FAILURE = 70
