@@ -111,12 +111,14 @@ SiteOperator::Pairing SiteOperator::pair_sites(SiteClient& client) {
 
 void SiteOperator::change_roles(SiteClient& client, std::string_view task) {
   const uint32_t site = other_site(roles_.primary);
-  begin_tenure(site);
   roles_.read_only_since.at(site) = kNever;
   ++changing_.at(site);
-  // A node that starts again gets it at once, before it has completed what it was doing.
-  while (client.ask(site, "POST", fmt::format("/v1/site/{}", task)).status == 0)
-    client.pause(20ms);
+  // A node that starts again gets it at once, before it has completed what it was doing. Each try
+  // is a new command: the site may have followed the other one since the last.
+  for (;; client.pause(20ms)) {
+    begin_tenure(site);
+    if (client.ask(site, "POST", fmt::format("/v1/site/{}", task)).status != 0) break;
+  }
   // The change goes on without its request.
   for (;; client.pause(200ms)) {
     const auto view = status(client, site);
