@@ -131,6 +131,8 @@ Status SiteGate::Passage::begin() {
 }
 
 Status SiteGate::Passage::begin_read() {
+  // The requests within an attempt that is repeated have stored its moment.
+  if (moment_ && call_.as_of != nullptr) *call_.as_of = {};
   moment_.reset();
   while (gate_.in_doubt()) {
     const auto read = gate_.read(call_.deadline);
@@ -171,7 +173,9 @@ Status SiteGate::Passage::end(const Status& result) {
   }
   if (use_ != SiteUse::kRead) return {};
   if (!moment_) {
-    if (gate_.shards_.standby_answers() == standby_answers_) return {};
+    // An answer that names a moment must show nothing later.
+    const bool names_moment = call_.as_of != nullptr && *call_.as_of != WallTime();
+    if (gate_.shards_.standby_answers() == standby_answers_ && !names_moment) return {};
     return {Code::kUnavailable, "the role of this site is changing: try again"};
   }
   DRUMLIN_ASSIGN(const shard::SiteView site, gate_.read(call_.deadline));
