@@ -12,6 +12,7 @@
 #include "api/admin/cluster_routes.h"
 #include "api/admin/keys.h"
 #include "api/admin/node_routes.h"
+#include "api/admin/remotes.h"
 #include "api/admin/site_routes.h"
 #include "api/admin/tenants.h"
 #include "api/admin/users.h"
@@ -60,6 +61,7 @@ constexpr Permission kMayGetHealth{"drumlin:GetHealth"};
 constexpr Permission kMayGetStatus{"admin:ViewStatus"};
 constexpr Permission kMayChangeCluster{"admin:ManageCluster"};
 constexpr Permission kMayManageTenants{auth::kManageTenants};
+constexpr Permission kMayChangeRemotes{store::kManageRemotes};
 constexpr Permission kMaySignIn{"session:SignIn"};
 constexpr Permission kMayListUsers{"admin:ViewUsers"};
 constexpr Permission kMayChangeUsers{"admin:ManageUsers"};
@@ -203,6 +205,18 @@ constexpr Route kRoutes[] = {
     {"GET HEAD", "/v1/site/lost", kMayChangeCluster, list_lost_changes, "after limit", kStrict},
     {"POST", "/v1/site/link", kMayGetHealth, answer_other_site, "",
      kStrict | kOwnBody | kPublic | kMethodFirst | kOfOtherSite},
+    {"GET HEAD", "/v1/remotes", kMayGetStatus, list_remotes, "", kStrict},
+    {"GET HEAD", "/v1/remotes/{name}", kMayGetStatus, show_remote, "", kStrict},
+    {"PUT", "/v1/remotes/{name}", kMayChangeRemotes, put_remote, "only-new no-check dry-run",
+     kStrict | kSmallBody | kKeepsAnswer},
+    {"DELETE", "/v1/remotes/{name}", kMayChangeRemotes,
+     with<change_remote, store::ChangeRemote::Task::kRemove>, "", kStrict | kKeepsAnswer},
+    {"POST", "/v1/remotes/{name}/pause", kMayChangeRemotes,
+     with<change_remote, store::ChangeRemote::Task::kPause>, "", kStrict | kKeepsAnswer},
+    {"POST", "/v1/remotes/{name}/resume", kMayChangeRemotes,
+     with<change_remote, store::ChangeRemote::Task::kResume>, "", kStrict | kKeepsAnswer},
+    {"POST", "/v1/remotes/{name}/check", kMayChangeRemotes,
+     with<change_remote, store::ChangeRemote::Task::kCheck>, "", kStrict | kKeepsAnswer},
     {"GET", "/v1/undelivered", {"admin:ManageEvents"},
      with<handle_undelivered, Undelivered::Task::kList>, "bucket after", kStrict},
     {"POST", "/v1/undelivered", {"admin:ManageEvents"},

@@ -10,6 +10,7 @@
 #include "runtime/fan_out.h"
 #include "shard/buckets/namespaces.h"
 #include "shard/placement.h"
+#include "shard/remote.h"
 
 namespace drumlin::backup {
 namespace {
@@ -182,7 +183,7 @@ class Restorer {
   Status plan_moment() {
     for (const SavedBucket& saved : next_->buckets) {
       const shard::BucketRecord& record = saved.record;
-      if (whole() && record.name != kOwnKeys && cut_.find(record.name) == nullptr &&
+      if (whole() && !shard::is_internal(record.name) && cut_.find(record.name) == nullptr &&
           record.created <= out_.time) {
         report(fmt::format("{} is left out: the backup has it only from cut {} on",
                            display_name(record.name), next_->number));
@@ -284,7 +285,7 @@ class Restorer {
         object.attributes.owner.reset();
         object.attributes.acl.clear();
       }
-      if (plan.source != kOwnKeys) {
+      if (!shard::is_internal(plan.source)) {
         ++out_.versions;
         out_.bytes += object.size;
         if (options_.copied_bytes != nullptr) *options_.copied_bytes = out_.bytes;
@@ -332,7 +333,9 @@ class Restorer {
       const Status done = failed.ok() ? write_partition(plan, i, to) : Status();
       if (failed.ok()) failed = done;
     });
-    if (!failed.ok() || plan.source == kOwnKeys) return failed;
+    if (failed.ok() && plan.source == shard::kRemotesBucket)
+      report("the remotes are restored, and paused: `drumlin admin remote list` shows them");
+    if (!failed.ok() || shard::is_internal(plan.source)) return failed;
     for (const auto& [item, value] : plan.record.configuration) {
       if (restores(item)) DRUMLIN_TRY(node_.ask(SetItem{to.name, item, value}).status());
     }

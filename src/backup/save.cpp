@@ -10,6 +10,7 @@
 #include "runtime/fan_out.h"
 #include "shard/buckets/namespaces.h"
 #include "shard/placement.h"
+#include "shard/remote.h"
 
 namespace drumlin::backup {
 namespace {
@@ -123,7 +124,8 @@ class Saver {
 
  private:
   bool wanted(const std::string& bucket) const {
-    if (shard::is_internal(bucket)) return bucket == kOwnKeys;
+    if (shard::is_internal(bucket))
+      return bucket == kOwnKeys || (bucket == shard::kRemotesBucket && manifest_.only.empty());
     return manifest_.only.empty() || std::ranges::count(manifest_.only, bucket) > 0;
   }
 

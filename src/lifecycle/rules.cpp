@@ -9,6 +9,7 @@ namespace drumlin::lifecycle {
 namespace {
 
 constexpr uint8_t kFormat = 1;
+constexpr uint8_t kFormatWithTransitions = 2;
 constexpr uint32_t kMaxRules = 1000;
 constexpr uint32_t kMaxTags = 1000;
 
@@ -65,6 +66,29 @@ Rule take_rule(Reader& reader) {
   return out;
 }
 
+void put_transitions(Writer& writer, const Rule& rule) {
+  writer.u32(static_cast<uint32_t>(rule.transitions.size()));
+  for (const Transition& each : rule.transitions) {
+    writer.bytes(each.tier);
+    writer.u32(each.days);
+    put(writer,
+        each.date ? std::optional(static_cast<uint64_t>(unix_nanos(*each.date))) : std::nullopt);
+    writer.u8(each.noncurrent ? 1 : 0);
+    writer.u32(each.keeps);
+  }
+}
+
+void take_transitions(Reader& reader, Rule& rule) {
+  for (uint32_t left = reader.u32(); left > 0 && reader.ok(); --left) {
+    Transition& each = rule.transitions.emplace_back();
+    each.tier = reader.bytes();
+    each.days = reader.u32();
+    if (const auto date = take<int64_t>(reader)) each.date = WallTime(Duration(*date));
+    each.noncurrent = reader.u8() == 1;
+    each.keeps = reader.u32();
+  }
+}
+
 }  // namespace
 
 bool Filter::fits(std::string_view key, uint64_t size) const {
@@ -80,23 +104,30 @@ bool Filter::fits(const Tags& of_object) const {
 std::string encode(const Rules& rules, std::string_view document) {
   std::string out;
   Writer writer(out);
-  writer.u8(kFormat);
+  const bool moves =
+      std::ranges::any_of(rules, [](const Rule& rule) { return !rule.transitions.empty(); });
+  writer.u8(moves ? kFormatWithTransitions : kFormat);
   writer.u32(static_cast<uint32_t>(rules.size()));
-  for (const Rule& rule : rules)
+  for (const Rule& rule : rules) {
     put(writer, rule);
+    if (moves) put_transitions(writer, rule);
+  }
   writer.raw(document);
   return out;
 }
 
 Result<StoredRules> decode(std::string_view bytes) {
   Reader reader(bytes);
-  if (reader.u8() != kFormat) {
+  const uint8_t format = reader.u8();
+  if (format != kFormat && format != kFormatWithTransitions) {
     return Status(Code::kUnsupported, "lifecycle rules of a later release");
   }
   StoredRules out;
   const uint32_t rules = reader.u32();
-  for (uint32_t i = 0; i < std::min(rules, kMaxRules) && reader.ok(); ++i)
+  for (uint32_t i = 0; i < std::min(rules, kMaxRules) && reader.ok(); ++i) {
     out.rules.push_back(take_rule(reader));
+    if (format == kFormatWithTransitions) take_transitions(reader, out.rules.back());
+  }
   if (!reader.ok() || rules > kMaxRules) {
     return Status(Code::kCorrupt, "malformed lifecycle rules");
   }
@@ -120,6 +151,29 @@ std::optional<Expiry> expiry(const Rules& rules, std::string_view key, uint64_t 
     if (!rule.filter.tags.empty() && (tags == nullptr || !rule.filter.fits(*tags))) continue;
     const WallTime at = rule.date ? *rule.date : due(modified, *rule.days, day);
     if (at < (out ? out->at : kNeverDue)) out = Expiry{at, rule.id};
+  }
+  return out;
+}
+
+std::string_view due_tier(const Rules& rules, const Version& version, const Tags* tags,
+                          WallTime now, Duration day) {
+  std::string_view out;
+  WallTime latest = WallTime::min();
+  for (const Rule& rule : rules) {
+    const Filter& filter = rule.filter;
+    if (!rule.enabled || rule.transitions.empty() || !filter.fits(version.key, version.size) ||
+        (!filter.larger_than && version.size < kMinTransitionBytes) ||
+        (tags != nullptr && !filter.fits(*tags))) {
+      continue;
+    }
+    for (const Transition& each : rule.transitions) {
+      if (each.noncurrent ? version.place <= each.keeps : version.place != 0) continue;
+      const WallTime at =
+          each.date.value_or(each.days == 0 ? version.since : due(version.since, each.days, day));
+      if (at > now || at <= latest) continue;
+      latest = at;
+      out = each.tier;
+    }
   }
   return out;
 }

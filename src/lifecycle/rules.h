@@ -1,4 +1,4 @@
-// Lifecycle rules of buckets: which objects, versions and uploads are to be deleted, and when.
+// Lifecycle rules of buckets: which objects, versions and uploads are to be deleted or moved, and when.
 // https://docs.aws.amazon.com/AmazonS3/latest/userguide/object-lifecycle-mgmt.html
 //
 // As in S3, days are counted from the object's date and rounded up to the next midnight UTC. The
@@ -30,6 +30,15 @@ struct Filter {
   bool fits(const Tags& of_object) const;
 };
 
+// A move to a tier.
+struct Transition {
+  std::string tier;
+  uint32_t days = 0;             // 0 without a date: at once
+  std::optional<WallTime> date;  // only for the current version
+  bool noncurrent = false;       // counted from when the version became noncurrent
+  uint32_t keeps = 0;            // so many of the newest noncurrent versions stay
+};
+
 struct Rule {
   std::string id;
   bool enabled = false;
@@ -42,6 +51,7 @@ struct Rule {
   std::optional<uint32_t> noncurrent_days;
   uint32_t keeps = 0;
   std::optional<uint32_t> upload_days;  // for incomplete multipart uploads
+  std::vector<Transition> transitions;
 };
 using Rules = std::vector<Rule>;
 
@@ -69,5 +79,19 @@ struct Expiry {
 };
 std::optional<Expiry> expiry(const Rules& rules, std::string_view key, uint64_t size,
                              WallTime modified, const Tags* tags, Duration day);
+
+// As at Amazon, smaller objects are moved only by a rule that has a minimum of its own.
+inline constexpr uint64_t kMinTransitionBytes = 128 << 10;
+
+struct Version {
+  std::string_view key;
+  uint64_t size = 0;
+  WallTime since{};    // its date, or when it became noncurrent
+  uint32_t place = 0;  // 0: it is the current version; 1: the newest noncurrent one
+};
+// The tier of the transition that became due last. Empty: none is due. If `tags` is null, rules
+// count as if their tags matched.
+std::string_view due_tier(const Rules& rules, const Version& version, const Tags* tags,
+                          WallTime now, Duration day);
 
 }  // namespace drumlin::lifecycle

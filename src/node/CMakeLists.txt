@@ -4,7 +4,7 @@ drumlin_room(
   LIBS fmt::fmt)
 drumlin_room(
   NAME node COLD EXCEPT config/*
-  DEPS base runtime observe raft wal bodies/separated bodies/file bodies/keys bodies/kv bodies/log drives kv/memory kv/rocksdb rpc shard notify
+  DEPS base runtime observe raft wal bodies/separated bodies/file bodies/keys bodies/kv bodies/log drives kv/memory kv/rocksdb rpc shard notify remote
        replica salvage placement router http tls encryption/api encryption/transit s3 api oidc identity iam audit store minio membership node/config
        tracing site
   LIBS fmt::fmt Boost::json)

@@ -55,9 +55,9 @@ Result<std::unique_ptr<audit::Log>> make_audit_log(const LocalNode& self, const 
       DRUMLIN_ASSIGN(issuers, read_webhook_issuers(self, hooks));
     }
     // Only the operator sends to this address, so it may be a private one.
+    notify::DialSettings dial{{"0.0.0.0/0", "::/0"}, [issuers] { return issuers; }};
     webhook = std::make_unique<notify::Sender>(self.runtime, self.observer.metrics, target,
-                                               std::move(issuers),
-                                               std::vector<std::string>{"0.0.0.0/0", "::/0"});
+                                               std::move(dial));
   }
   audit::Log::Options options{config.id.value(), {}, config.audit_reads, config.audit_required};
   if (config.audit_file.starts_with('/')) {

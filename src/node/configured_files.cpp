@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/hash/digest.h"
 #include "tls/outgoing.h"
 
 namespace drumlin::node {
@@ -29,6 +30,30 @@ Result<tracing::Settings> read_tracing(const LocalNode& self, const Hooks& hooks
   auto issuers = tls::trust_issuers(self.runtime, hooks.read_file, config.tracing_ca_file);
   if (!issuers.ok()) return issuers.status().with_context("tracing.ca_file");
   out.collector->tls = std::move(*issuers);
+  return out;
+}
+
+// The issuers are read when they are first needed, since a remote can be added at any time.
+Result<remote::Settings> read_remote_settings(const LocalNode& self, const Hooks& hooks) {
+  const Config& config = self.config;
+  remote::Settings out;
+  DRUMLIN_ASSIGN(out.webhooks, notify::parse_targets(config.webhooks));
+  using Issuers = std::shared_ptr<const tls::Context>;
+  const auto issuers = [&self, &hooks, kept = std::make_shared<Issuers>()]() -> Result<Issuers> {
+    if (!*kept) {
+      DRUMLIN_ASSIGN(*kept, read_webhook_issuers(self, hooks));
+    }
+    return *kept;
+  };
+  if (std::ranges::any_of(out.webhooks, &notify::Target::https)) DRUMLIN_TRY(issuers().status());
+  out.dial = {config.private_networks, issuers};
+  out.attempts = config.webhook_attempts;
+  out.first_retry = config.webhook_retry;
+  out.region = config.region;
+  out.root_access_key = config.owner_key();
+  out.day = config.lifecycle_day;
+  out.delete_delay = config.tier_delete_delay;
+  out.cluster_id = [&config] { return hex(config.cluster_id()); };
   return out;
 }
 
@@ -70,13 +95,7 @@ Result<ConfiguredFiles> read_configured_files(const LocalNode& self, const Hooks
     DRUMLIN_TRY(out.tls->load());
   }
   DRUMLIN_ASSIGN(out.tracing, read_tracing(self, hooks));
-  DRUMLIN_ASSIGN(auto targets, notify::parse_targets(config.webhooks));
-  out.webhooks = {std::move(targets),      config.private_networks, nullptr,
-                  config.webhook_attempts, config.webhook_retry,    config.region,
-                  config.owner_key()};
-  if (std::ranges::any_of(out.webhooks.targets, &notify::Target::https)) {
-    DRUMLIN_ASSIGN(out.webhooks.tls, read_webhook_issuers(self, hooks));
-  }
+  DRUMLIN_ASSIGN(out.remotes, read_remote_settings(self, hooks));
   return out;
 }
 

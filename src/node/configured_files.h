@@ -7,7 +7,7 @@
 #include "encryption/transit/client.h"
 #include "node/node.h"
 #include "node/tls_identity.h"
-#include "notify/webhooks.h"
+#include "remote/settings.h"
 #include "site/site.h"
 #include "tracing/tracer.h"
 
@@ -17,7 +17,7 @@ struct ConfiguredFiles {
   encryption::Ring ring;
   std::unique_ptr<transit::Client> key_server;  // null: none is configured
   std::unique_ptr<TlsIdentity> tls;             // null: plain HTTP
-  notify::WebhookSettings webhooks;
+  remote::Settings remotes;
   tracing::Settings tracing;
 };
 

@@ -38,7 +38,7 @@ s3::Settings s3_settings(const Frontends::Parts& node) {
   if (!config.s3_url.empty()) out.own_host = config.s3_url.substr(config.s3_url.rfind('/') + 1);
   out.domains = config.domains;
   out.website_domains = config.website_domains;
-  for (const notify::Target& target : node.configured.webhooks.targets)
+  for (const notify::Target& target : node.configured.remotes.webhooks)
     out.webhooks.push_back(target.name);
   out.body_bytes_per_user = config.limits.user_body_bytes();
   out.max_requests = config.limits.max_requests;

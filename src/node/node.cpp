@@ -7,6 +7,7 @@
 #include "node/parts.h"
 #include "node/recovery/commit_file.h"
 #include "node/rpc_options.h"
+#include "remote/remotes.h"
 
 namespace drumlin::node {
 namespace {
@@ -180,6 +181,9 @@ void Node::Parts::build_replicas(const InitialDisk& found, replica::Voters voter
   router = std::make_unique<router::Router>(
       runtime, observer, router::Origin{config.id, identity.boot}, registry->table(), *replicas,
       nodes, router_settings(config, configured));
+  remotes =
+      std::make_unique<remote::Remotes>(runtime, observer, router::Origin{config.id, identity.boot},
+                                        *router, *replicas, configured.remotes);
   set_peers();
 }
 
@@ -198,7 +202,7 @@ void Node::Parts::build_membership() {
 
 void Node::Parts::build_views() {
   build(monitor, hooks, configured, *data, *registry, *peer_disks, *agreement, *services, *replicas,
-        *router, *catalogue_copy, *completeness, *rotation, audit.get());
+        *router, *catalogue_copy, *completeness, *rotation, *remotes, audit.get());
   status = std::make_unique<StatusPage>(StatusPage{
       self, hooks.version, *data, *registry, *peer_disks, *replicas, *completeness, *monitor});
   build(doctor, *registry, *replicas, *monitor, *status, recent_log, stopping);
@@ -286,8 +290,7 @@ void Node::Parts::start() {
   rotation->start();
   if (configured.key_server)
     runtime.spawn("transit token", [this] { configured.key_server->watch_token(failed); });
-  webhooks = std::make_unique<notify::Webhooks>(runtime, observer, *router, configured.webhooks);
-  webhooks->start();
+  remotes->start();
   site = std::make_unique<site::Site>(runtime, observer, router::Origin{config.id, identity.boot},
                                       *router, *replicas, site_settings(self, hooks, configured));
   site->start();
@@ -314,7 +317,7 @@ void Node::Parts::start() {
                                         {self, *data, *replicas, *monitor, costs},
                                         {self, *data, *replicas, *completeness},
                                         {*registry, *reports, *replacement, *recovery},
-                                        {config, *webhooks, audit.get()},
+                                        {config, *remotes, audit.get()},
                                         *slow_requests,
                                         {*site}});
   build(fronts, hooks, listeners, configured, *router, *admin, audit.get(), rotation->root_keys(),
@@ -341,7 +344,6 @@ Status Node::Parts::stop_in_order() {
   observer.log.info("node", "stopping");
   stopping = true;
   fronts->stop();
-  webhooks->stop();
   site->stop();
   replicas->hand_over();
   const Instant limit = after(runtime.clock(), config.limits.stop_timeout);
@@ -349,6 +351,7 @@ Status Node::Parts::stop_in_order() {
     observer.log.warn("node", "requests were cut off",
                       {{"after_ms", to_ms(config.limits.stop_timeout)}});
   }
+  remotes->stop();  // not earlier, since requests may read from a tier
   // Ends requests that wait for a majority, which may have stopped before this node.
   router->stop();
   peer_server->stop();

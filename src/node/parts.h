@@ -14,6 +14,7 @@
 #include "node/frontends.h"
 #include "node/peer_set.h"
 #include "node/secrets/rotation.h"
+#include "remote/remotes.h"
 #include "router/router.h"
 
 namespace drumlin::node {
@@ -53,6 +54,7 @@ struct Node::Parts {
   std::unique_ptr<replica::ReplicaSet> replicas;
   std::unique_ptr<rpc::Server> peer_server;
   std::unique_ptr<router::Router> router;
+  std::unique_ptr<remote::Remotes> remotes;
 
   std::unique_ptr<membership::RegistryUpdater> updater;
   std::unique_ptr<membership::AddressBook> address_book;
@@ -74,7 +76,6 @@ struct Node::Parts {
   std::unique_ptr<ShardLogs> shard_logs;
   std::unique_ptr<tracing::Tracer> tracer;
   std::unique_ptr<SlowRequests> slow_requests;
-  std::unique_ptr<notify::Webhooks> webhooks;
   std::unique_ptr<site::Site> site;
   std::unique_ptr<Gauges> gauges;
   std::unique_ptr<Admin> admin;

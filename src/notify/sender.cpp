@@ -2,7 +2,6 @@
 #include <fmt/format.h>
 #include <algorithm>
 #include "base/hash/digest.h"
-#include "tls/stream.h"
 
 namespace drumlin::notify {
 namespace {
@@ -15,12 +14,10 @@ bool is_outage(int status) {
 
 }  // namespace
 
-Sender::Sender(Runtime& runtime, observe::Metrics& metrics, Target target,
-               std::shared_ptr<const tls::Context> tls, std::vector<std::string> networks)
+Sender::Sender(Runtime& runtime, observe::Metrics& metrics, Target target, DialSettings dial)
     : runtime_(runtime),
       target_(std::move(target)),
-      tls_(std::move(tls)),
-      networks_(std::move(networks)),
+      dialer_(runtime, std::move(dial)),
       delivered_(metrics.counter("drumlin_webhook_delivered_total",
                                  "Messages that a webhook has accepted from this node",
                                  {{"webhook", target_.name}})),
@@ -28,34 +25,12 @@ Sender::Sender(Runtime& runtime, observe::Metrics& metrics, Target target,
                               "Failed attempts of this node to send a message to a webhook",
                               {{"webhook", target_.name}})) {}
 
-// Connects to exactly the address that was checked: a second lookup could return another.
-Result<std::unique_ptr<Stream>> Sender::connect(Instant deadline) {
-  const Endpoint& to = target_.endpoint;
-  DRUMLIN_ASSIGN(auto addresses, runtime_.network().resolve(to.host, deadline, &stopping_));
-  Status failed(
-      Code::kUnavailable,
-      fmt::format("{} has the private address {}: list it in notifications.private_networks",
-                  to.host, addresses.front()));
-  if (host_kind(to.host) == HostKind::kName) {
-    std::erase_if(addresses,
-                  [&](const std::string& each) { return !may_connect(each, networks_); });
-  }
-  for (size_t i = 0; i < addresses.size(); ++i) {
-    const Instant now = runtime_.clock().now();
-    const Duration share = (deadline - now) / static_cast<int64_t>(addresses.size() - i);
-    auto stream = runtime_.network().connect({addresses[i], to.port}, now + share);
-    if (stream.ok() && !target_.https) return stream;
-    if (stream.ok())
-      return tls::client_stream(runtime_, tls_, to.host, std::move(*stream), {deadline, {}, {}});
-    failed = stream.status();
-  }
-  return failed;
-}
-
 Result<http::Client::Response> Sender::post(const http::RequestHead& head, std::string_view body) {
   auto connection = std::ranges::find(connections_, false, &Connection::busy);
   if (connection == connections_.end()) {
-    const auto how = [this](const Endpoint& /*to*/, Instant deadline) { return connect(deadline); };
+    const auto how = [this](const Endpoint& to, Instant deadline) {
+      return dialer_.connect(to, target_.https, deadline);
+    };
     http::ClientLimits limits;
     limits.head_is_enough = true;  // only the status counts
     connection = connections_.insert(
@@ -64,10 +39,11 @@ Result<http::Client::Response> Sender::post(const http::RequestHead& head, std::
   http::Client& client = *connection->client;
   connection->busy = true;
   const bool reused = client.connected();
-  const Instant deadline = after(runtime_.clock(), kTimeout);
+  const Instant deadline = after(runtime_.clock(), kPublishTime);
   auto response = client.request(head, body, deadline, kMaxAnswerBytes);
   // The receiver may have closed the idle connection.
-  if (!response.ok() && reused && runtime_.clock().now() < deadline && !stopping_.cancelled()) {
+  if (!response.ok() && reused && runtime_.clock().now() < deadline &&
+      !dialer_.stopping().cancelled()) {
     response = client.request(head, body, deadline, kMaxAnswerBytes);
   }
   connection->busy = false;
@@ -75,7 +51,7 @@ Result<http::Client::Response> Sender::post(const http::RequestHead& head, std::
 }
 
 Status Sender::send(std::string_view id, std::string_view body) {
-  if (stopping_.cancelled()) return {Code::kUnavailable, "the node stops"};
+  if (dialer_.stopping().cancelled()) return {Code::kUnavailable, "the node stops"};
   const std::string seconds = std::to_string(unix_nanos(runtime_.clock().wall()) / 1'000'000'000);
   http::RequestHead head;
   head.method = "POST";
@@ -101,8 +77,13 @@ Status Sender::send(std::string_view id, std::string_view body) {
                       status / 100 == 3 ? ", and redirects are not followed" : "")};
 }
 
+Published Sender::publish(std::span<const Message> messages) {
+  const Status sent = send(messages.front().id, messages.front().body);
+  return {sent.ok() ? 1U : 0U, sent};
+}
+
 void Sender::stop() {
-  stopping_.cancel();
+  dialer_.stop();
   for (Connection& connection : connections_)
     connection.client->close();
 }

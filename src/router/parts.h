@@ -14,6 +14,7 @@
 #include "router/cut/short_cut.h"
 #include "router/feature_levels.h"
 #include "router/frontends.h"
+#include "router/objects/body_reader.h"
 #include "router/objects/encryptor.h"
 #include "router/objects/expiry.h"
 #include "router/objects/large.h"
@@ -45,6 +46,8 @@ struct Router::Parts {
   SiteGate site;
   Transactions transactions;
   ChunkClient chunks;
+  RemoteRequests remote_requests;  // a handler
+  BodyReader bodies;
   Buckets buckets;
   Users users;
   Quotas quotas;

@@ -32,6 +32,7 @@ Router::Parts::Parts(store::Store& store, Runtime& node_runtime, observe::Observ
            }),
       transactions(runtime, observer, origin, shards, local, levels),
       chunks(runtime, observer.metrics, table.replicas, local, nodes),
+      bodies(runtime, shards, chunks, remote_requests),
       buckets(runtime, observer, shards, settings),
       users(runtime, observer, shards, settings.users),
       quotas(runtime, observer, shards, buckets, users),
@@ -42,15 +43,15 @@ Router::Parts::Parts(store::Store& store, Runtime& node_runtime, observe::Observ
       indexes(runtime, observer, shards),
       body_bytes(settings.body_bytes, settings.body_bytes_per_user),
       access(runtime, shards, buckets, quotas),
-      object_requests(access, shards, encryptor, expiry),
-      large_requests(runtime, origin, access, shards, chunks, local, encryptor, expiry,
+      object_requests(access, shards, encryptor, expiry, remote_requests),
+      large_requests(runtime, origin, access, shards, chunks, bodies, local, encryptor, expiry,
                      settings.chunk_bytes, stopping),
       list_requests(runtime, store, access, shards, expiry, levels),
       bucket_requests(runtime, access, shards, buckets),
       transaction_requests(runtime, store, access, shards, nodes, buckets, transactions,
                            large_requests, encryptor, levels),
       change_requests(access, buckets, levels, feeds, consumers, indexes),
-      backup_requests{runtime,   origin,    shards, chunks, buckets,
+      backup_requests{runtime,   origin,    shards, chunks, bodies, buckets,
                       consumers, encryptor, levels, store,  cuts},
       frontend_requests(runtime, local, levels, buckets, users, body_bytes),
       key_uses(runtime, local, shards, stopping) {
@@ -63,7 +64,7 @@ template <typename Request>
 Result<typename Request::Answer> Router::Parts::on(Request& request, const store::Call& call) {
   auto& handler = handler_of<Request, const store::Call>(
       object_requests, large_requests, list_requests, bucket_requests, transaction_requests,
-      change_requests, backup_requests, frontend_requests, key_uses);
+      change_requests, backup_requests, frontend_requests, key_uses, remote_requests);
   const SiteUse use = site_use_of(request);
   // Deliveries rest where no acknowledgement can be stored.
   if constexpr (std::is_same_v<Request, store::FindConsumed>) {
@@ -135,6 +136,18 @@ ShardClient& Router::shards() {
 
 ChunkClient& Router::chunks() {
   return parts_->chunks;
+}
+
+BodyReader& Router::bodies() {
+  return parts_->bodies;
+}
+
+Status Router::require_level(uint32_t level) const {
+  return parts_->levels.require(level);
+}
+
+void Router::attach(RemoteService& remotes) {
+  parts_->remote_requests.attach(remotes);
 }
 
 ShortCuts& Router::cuts() {

@@ -25,7 +25,9 @@ class Nodes;
 
 namespace drumlin::router {
 
+class BodyReader;
 class ChunkClient;
+class RemoteService;
 class ShardClient;
 class ShortCuts;
 class SiteGate;
@@ -45,8 +47,13 @@ class Router : public store::Store {
   // For the node's own requests to shards.
   ShardClient& shards();
   ChunkClient& chunks();
+  BodyReader& bodies();
   ShortCuts& cuts();
   SiteGate& site();
+  // As FeatureLevels::require().
+  Status require_level(uint32_t level) const;
+  // `remotes` must outlive the router's fibers.
+  void attach(RemoteService& remotes);
   // As replica::Services::on_news.
   void on_news(uint32_t shard);
 

@@ -34,6 +34,8 @@ SiteUse site_use_of(const T& request) {
                                           &store::RangeOperation::kind) == 0;
     }
     return reads ? SiteUse::kRead : SiteUse::kWrite;
+  } else if constexpr (std::is_same_v<T, store::ChangeRemote>) {
+    return SiteUse::kAny;  // its own write passes the gate, and must not keep it open meanwhile
   } else if constexpr (kIsAmong<T, store::ReadChanges, store::BackupStep>) {
     return SiteUse::kNoStandby;
   } else if constexpr (kIsAmong<T, store::GetUsers, store::TakeMemory, store::GetTime,
@@ -41,7 +43,8 @@ SiteUse site_use_of(const T& request) {
                                 store::ReadBody, store::ReadCached, store::StoreChunk,
                                 store::FinishBody, store::AbortUpload, store::Remember,
                                 store::FindTransaction, store::ListTransactions,
-                                store::FindConsumed>) {
+                                store::FindConsumed, store::ListRemotes,
+                                store::ListUsableRemotes>) {
     return SiteUse::kAny;
   } else {
     return SiteUse::kWrite;

@@ -50,8 +50,8 @@ constexpr std::array<std::string_view, 31> kOrdinary = {"bucket-region",
                                                         "x-id",
                                                         ""};
 
-// All of Amazon's subresources of buckets and objects.
-constexpr std::array<std::string_view, 43> kSubresources = {"abac",
+// All of Amazon's subresources of buckets and objects, and MinIO's for replication.
+constexpr std::array<std::string_view, 46> kSubresources = {"abac",
                                                             "accelerate",
                                                             "acl",
                                                             "analytics",
@@ -81,6 +81,9 @@ constexpr std::array<std::string_view, 43> kSubresources = {"abac",
                                                             "publicAccessBlock",
                                                             "renameObject",
                                                             "replication",
+                                                            "replication-metrics",
+                                                            "replication-reset",
+                                                            "replication-reset-status",
                                                             "requestPayment",
                                                             "restore",
                                                             "retention",
@@ -124,7 +127,8 @@ Check check_version_id(std::string_view method, const Target& target) {
   const bool of_tags =
       method == "PUT" && (target.query.has("tagging") || target.query.has("retention") ||
                           target.query.has("legal-hold") || target.query.has("acl"));
-  if (method != "GET" && method != "HEAD" && method != "DELETE" && !of_tags) {
+  const bool restores = method == "POST" && target.query.has("restore");
+  if (method != "GET" && method != "HEAD" && method != "DELETE" && !of_tags && !restores) {
     return invalid_argument("This operation does not accept a version-id.", "versionId", *version);
   }
   if (version->empty()) {

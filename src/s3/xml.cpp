@@ -28,4 +28,14 @@ Outcome<XmlElement> read_xml(std::string_view body, std::string_view root) {
   return malformed_xml(error.message);
 }
 
+void copy_children(const XmlElement& from, const XmlNode& to) {
+  for (const XmlElement& child : from.children) {
+    if (child.children.empty()) {
+      to.text(child.name, child.text);
+    } else {
+      to.item(child.name, [&](const XmlNode& node) { copy_children(child, node); });
+    }
+  }
+}
+
 }  // namespace drumlin::s3

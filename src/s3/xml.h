@@ -21,4 +21,7 @@ void listed_time(const XmlNode& node, std::string_view name, WallTime time, bool
 // kMalformedXml: Amazon's message, followed by `why`.
 Error malformed_xml(std::string_view why);
 
+// Writes what was read, with the changes that were made to it.
+void copy_children(const XmlElement& from, const XmlNode& to);
+
 }  // namespace drumlin::s3

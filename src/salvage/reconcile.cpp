@@ -15,6 +15,7 @@
 #include "shard/large/codec.h"
 #include "shard/large/parts.h"
 #include "shard/objects/versions.h"
+#include "shard/tiers/rows.h"
 #include "shard/txn/codec.h"
 
 namespace drumlin::salvage {
@@ -36,6 +37,7 @@ class Reconciler {
     DRUMLIN_TRY(reconcile_versions());
     DRUMLIN_TRY(reconcile_bodies());
     DRUMLIN_TRY(reconcile_stripes());
+    DRUMLIN_TRY(reconcile_tiers());
     DRUMLIN_TRY(rebuild_source_ids());
     DRUMLIN_TRY(reconcile_era());
     DRUMLIN_TRY(rows_.remove_outdated_replies());
@@ -77,14 +79,53 @@ class Reconciler {
     }
     for (const shard::ObjectPart& part : parts) {
       if (part.body == 0) continue;  // it is empty
-      out->rows.push_back(keys_.large_body(part.body));
       rows_.remove(keys_.draft(part.body));
+      DRUMLIN_ASSIGN(const bool relocated, describe_relocated(part.body, *out));
+      if (relocated) continue;
+      out->rows.push_back(keys_.large_body(part.body));
       if (rows_.has(out->rows.back())) continue;
       const auto body = describe_(part.body, part.size, sealed);
       if (!body) return std::optional<Description>();
       rows_.put(out->rows.back(), *body);
     }
     return out;
+  }
+
+  // False: the body has no relocation.
+  Result<bool> describe_relocated(uint64_t number, Description& out) {
+    DRUMLIN_ASSIGN(const auto row, rows_.get<shard::Relocation>(keys_.relocation(number)));
+    if (!row) return false;
+    out.rows.push_back(keys_.relocation(number));
+    if (row->local == 0) return true;
+    out.rows.push_back(keys_.large_body(row->local));
+    rows_.remove(keys_.draft(row->local));
+    shard::LargeBody local = row->body;
+    local.number = row->local;
+    if (!rows_.has(out.rows.back())) rows_.put(out.rows.back(), local);
+    return true;
+  }
+
+  // The remote objects of lost rows stay on their tiers: in doubt nothing is deleted.
+  Status reconcile_tiers() {
+    using Row = shard::Keys::RemoteRow;
+    std::set<std::string> live;
+    DRUMLIN_TRY(rows_.each<shard::Relocation>(keys_.remote(Row::kRelocation),
+                                              [&](const std::string&, Reader, const auto& row) {
+                                                if (row.stored) live.insert(row.stored->name);
+                                                if (row.attempt) live.insert(row.attempt->name);
+                                                return Status();
+                                              }));
+    DRUMLIN_TRY(rows_.each<shard::RetiredObject>(
+        keys_.remote(Row::kRetired), [&](const std::string& key, Reader, const auto& retired) {
+          if (live.contains(retired.object.name)) rows_.remove(key);
+          return Status();
+        }));
+    rows_.clear(keys_.remote(Row::kDueMove));
+    rows_.clear(keys_.remote(Row::kTierUsage));
+    DRUMLIN_ASSIGN(auto derived, shard::derive_tier_rows(rows_.view(), keys_));
+    for (auto& [key, value] : derived)
+      rows_.set(key, std::move(value));
+    return {};
   }
 
   // The owner's body and those that it extends, up to the first that is `known`. Nothing: the
@@ -140,8 +181,8 @@ class Reconciler {
         if (description.previous) ++references[*description.previous];
       }
     }
-    for (const auto& rows :
-         {keys_.large_bodies(), keys_.all_parts_of_objects(), keys_.all_parts()}) {
+    for (const auto& rows : {keys_.large_bodies(), keys_.all_parts_of_objects(), keys_.all_parts(),
+                             keys_.remote(shard::Keys::RemoteRow::kRelocation)}) {
       rows_.each_raw(rows, [&](const std::string& key, std::string_view /*value*/) {
         if (!used.contains(key)) rows_.remove(key);
       });

@@ -108,8 +108,10 @@ class Replay {
     const shard::Keys& keys = rows_.keys;
     kv::Batch kept;
     for (const kv::Batch::Change& change : batch.changes()) {
-      const bool describes_body = change.key.starts_with(keys.large_bodies()) ||
-                                  change.key.starts_with(keys.all_parts_of_objects());
+      const bool describes_body =
+          change.key.starts_with(keys.large_bodies()) ||
+          change.key.starts_with(keys.all_parts_of_objects()) ||
+          change.key.starts_with(keys.remote(shard::Keys::RemoteRow::kRelocation));
       if (change.key == keys.meta()) {
         DRUMLIN_ASSIGN(rows_.state, shard::decode_state(change.value->joined()));
       } else if (change.value || !lenient_ || !describes_body) {

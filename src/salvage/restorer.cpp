@@ -12,6 +12,7 @@
 #include "shard/large/codec.h"
 #include "shard/large/parts.h"
 #include "shard/placement.h"
+#include "shard/tiers/types.h"
 
 namespace drumlin::salvage {
 namespace {
@@ -154,15 +155,17 @@ Result<bool> Restorer::restore_body(const ShardRows& rows, const ShardLog& log,
   bool whole = true;
   DRUMLIN_ASSIGN(const auto parts, shard::parts_of(rows.view(), rows.keys, owner.body, false));
   for (const shard::ObjectPart& part : parts) {
-    DRUMLIN_ASSIGN(const auto body, rows.get<shard::LargeBody>(rows.keys.large_body(part.body)));
-    if (!body) continue;  // an empty part
+    DRUMLIN_ASSIGN(const auto moved, rows.get<shard::Relocation>(rows.keys.relocation(part.body)));
+    const uint64_t local = moved ? moved->local : part.body;
+    DRUMLIN_ASSIGN(const auto body, rows.get<shard::LargeBody>(rows.keys.large_body(local)));
+    if (!body) continue;  // an empty part, or one that only a tier has
     // Its bytes are with the holders of its fragments: only the row that names these can be lost.
     if (body->coded()) {
-      whole = whole && shard::layout_of(rows.view(), rows.keys, part.body).ok();
+      whole = whole && shard::layout_of(rows.view(), rows.keys, local).ok();
       continue;
     }
     // The versions of an appended object share parts.
-    const auto [found, is_new] = restored_.try_emplace(part.body, true);
+    const auto [found, is_new] = restored_.try_emplace(local, true);
     if (is_new && !finder_.has_own_file(shard, *body)) {
       DRUMLIN_ASSIGN(found->second, restore_chunks(shard, *body, owner.name));
     }

@@ -231,6 +231,7 @@ int main(int argc, char** argv) {
   add_cluster_commands(admin, args);
   add_capacity_commands(admin, args);
   add_site_commands(admin, args);
+  add_remote_commands(admin, args);
   add_user_commands(admin, args);
   add_tenant_commands(admin, args);
   add_kv_commands(app, args);

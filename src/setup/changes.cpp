@@ -135,10 +135,27 @@ Result<bool> keeps_details(client::ApiClient& api) {
   return Changes(api, options).keeps_details();
 }
 
-// Identities come first, because a bucket's policy may name users.
+// Without a check, because a remote that is down must not keep a node from becoming ready. Only the
+// node can compare the secret.
+Status apply_remotes(Changes& changes, const Declaration& wanted) {
+  for (const auto& [name, settings] : wanted.remotes) {
+    const std::string target = "/v1/remotes/" + segment(name) + "?no-check";
+    DRUMLIN_ASSIGN(const auto answer, changes.read(target + "&dry-run", "PUT", settings));
+    if (!answer) return {Code::kUnavailable, "the node runs a release without remotes"};
+    DRUMLIN_ASSIGN(const auto tried, client::parse_json_object(*answer));
+    const std::string outcome = text_in(tried, "outcome");
+    if (outcome == "unchanged") continue;
+    const char* const verb = outcome == "created" ? "create" : "change";
+    DRUMLIN_TRY(changes.make(fmt::format("{} remote {}", verb, name), "PUT", target, settings));
+  }
+  return {};
+}
+
+// Buckets come last, because their settings may name users and remotes.
 Status apply(client::ApiClient& api, const Declaration& wanted, const ApplyOptions& options) {
   Changes changes(api, options);
   DRUMLIN_TRY(apply_identities(changes, wanted));
+  DRUMLIN_TRY(apply_remotes(changes, wanted));
   return apply_buckets(changes, wanted);
 }
 

@@ -50,6 +50,7 @@ boost::json::array items_in(const boost::json::object& object, std::string_view 
 bool same_json(std::string_view a, std::string_view b);
 
 Status apply_identities(Changes& changes, const Declaration& wanted);
+Status apply_remotes(Changes& changes, const Declaration& wanted);
 Status apply_buckets(Changes& changes, const Declaration& wanted);
 
 }  // namespace drumlin::setup

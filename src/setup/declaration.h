@@ -63,12 +63,13 @@ struct Declaration {
   std::map<std::string, Policy> policies;
   std::map<std::string, Group> groups;
   std::map<std::string, User> users;
+  std::map<std::string, std::string> remotes;  // the JSON of PUT /v1/remotes/NAME
   std::map<std::string, Bucket> buckets;
   std::map<std::string, QuotaHolder> namespaces;
 
   bool empty() const {
     return tenants.empty() && policies.empty() && groups.empty() && users.empty() &&
-           buckets.empty() && namespaces.empty();
+           remotes.empty() && buckets.empty() && namespaces.empty();
   }
 };
 

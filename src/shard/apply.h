@@ -107,6 +107,17 @@ Result<Reply> apply(Context& c, const Stage& stage);
 Result<Reply> apply(Context& c, const Publish& publish);
 Result<Reply> apply(Context& c, const DropStaged& drop);
 
+Result<Reply> apply(Context& c, const NoteCopy& note);
+Result<Reply> apply(Context& c, const ForgetRemovals& forget);
+
+Result<Reply> apply(Context& c, const SetLabel& set);
+Result<Reply> apply(Context& c, const BeginMove& begin);
+Result<Reply> apply(Context& c, const FinishMove& finish);
+Result<Reply> apply(Context& c, const BeginLocalCopy& begin);
+Result<Reply> apply(Context& c, const KeepLocalCopy& keep);
+Result<Reply> apply(Context& c, const NoteTierError& note);
+Result<Reply> apply(Context& c, const ForgetRetired& forget);
+
 template <int N>
 Result<Reply> apply(Context& /*c*/, const Retired<N>& /*retired*/) {
   DRUMLIN_UNREACHABLE("decode_command() refuses retired kinds");

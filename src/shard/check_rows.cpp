@@ -13,6 +13,7 @@
 #include "shard/objects/versions.h"
 #include "shard/read_value.h"
 #include "shard/site/items.h"
+#include "shard/tiers/rows.h"
 #include "shard/txn/codec.h"
 
 namespace drumlin::shard {
@@ -28,6 +29,7 @@ class Owners {
                                       owners_[body.number] = 0;
                                       return {};
                                     }));
+    DRUMLIN_TRY(relocations());
     DRUMLIN_TRY(each_row<Draft>(view_, keys_.drafts(), [&](Reader key, const Draft&) -> Status {
       const uint64_t number = key.u64_be();
       if (owners_.contains(number)) say("a draft is somebody's already: body", number);
@@ -93,6 +95,18 @@ class Owners {
       id = list->previous;
     }
     return {};
+  }
+  // A relocation takes the place of its body, and owns the local copy.
+  Status relocations() {
+    return each_row<Relocation>(view_, keys_.remote(Keys::RemoteRow::kRelocation),
+                                [&](Reader, const Relocation& row) {
+                                  const uint64_t number = row.body.number;
+                                  if (owners_.contains(number) != (row.local == number))
+                                    say("a relocation contradicts body", number);
+                                  if (row.local != number) own(row.local);
+                                  owners_[number] = 0;
+                                  return Status();
+                                });
   }
   Status compare_shared() {
     const std::string prefix = keys_.all_shared();
@@ -179,6 +193,9 @@ Result<std::string> check_rows(const kv::View& view, const Keys& keys) {
   }
   if (wrong.empty()) {
     DRUMLIN_ASSIGN(wrong, check_indexes(view, keys));
+  }
+  if (wrong.empty()) {
+    DRUMLIN_ASSIGN(wrong, check_tiers(view, keys));
   }
   if (wrong.empty()) {
     DRUMLIN_ASSIGN(const Stripes counted, count_stripes(view, keys));

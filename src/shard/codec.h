@@ -32,7 +32,7 @@ constexpr bool is_valid(ObjectLock::Mode m) {
   return m <= ObjectLock::Mode::kCompliance;
 }
 constexpr bool is_valid(Author::Means m) {
-  return m <= Author::Means::kExpiry;
+  return m <= Author::Means::kReplica;
 }
 constexpr bool is_valid(Versioning v) {
   return v <= Versioning::kSuspended;
@@ -78,6 +78,8 @@ void fields(A& a, ObjectRecord& v) {
   a.added(5, v.source_date, kImports);
   a.added(6, v.created, kKeyPrimitives);
   a.added(7, v.value, kKeyPrimitives);
+  a.added(8, v.receipts, kRemotes);
+  a.added(9, v.label, kRemotes);
 }
 template <typename A>
 void fields(A& a, KeyRange& v) {
@@ -102,6 +104,7 @@ struct ObjectRecordView {
   bool source_date = false;
   uint64_t created = 0;
   std::string_view value;
+  TierLabel label;
 
   // Reuses the memory of the lists.
   Status read(std::string_view record) {
@@ -109,6 +112,7 @@ struct ObjectRecordView {
     source_date = false;
     created = 0;
     value = {};
+    label.tier.clear();
     return decode_into(record, "object record", *this);
   }
 };
@@ -123,6 +127,7 @@ void fields(A& a, ObjectRecordView& v) {
   a.added(5, v.source_date, kImports);
   a.added(6, v.created, kKeyPrimitives);
   a.added(7, v.value, kKeyPrimitives);
+  a.added(9, v.label, kRemotes);
 }
 template <typename A>
 void fields(A& a, NamedVersion& v) {
@@ -176,6 +181,7 @@ void fields(A& a, FeedState& v) {
 template <typename A>
 void fields(A& a, CaptureState& v) {
   a(v.consumed, v.count, v.backed_up, v.saved);
+  a.added(1, v.destinations, kRemotes);
 }
 template <typename A>
 void fields(A& a, BucketRow& v) {

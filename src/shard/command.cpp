@@ -101,6 +101,10 @@ void fields(A& a, Row& v) {
   a.added(2, v.feed_until, kChangeFeeds);
   a.added(3, v.consumers, kCapture);
   a.added(4, v.indexes, kCapture);
+  // Only for its level: earlier releases would give new versions no receipts.
+  bool replicates = std::ranges::any_of(
+      v.consumers, [](const std::string& name) { return name.starts_with(kReplicationConsumer); });
+  a.added(5, replicates, kRemotes);
 }
 template <typename A>
 void fields(A& a, SetLock& v) {
@@ -336,7 +340,8 @@ std::string_view kind_name(std::string_view encoded) {
       "DeleteProvider", "ExtendLease", "ResendEvent", "BeginCoding", "FinishCoding", "MoveSlot",
       "SwitchSlot", "ForgetFragments", "UpdateKey", "RecordKeyUses", "RecordSignIn", "Rename",
       "Append", "ChangeSite", "SetSite", "TrimSiteFeed", "BeginCopy", "KeepCopy", "Stage", "Publish",
-      "DropStaged"};
+      "DropStaged", "NoteCopy", "ForgetRemovals", "SetLabel", "BeginMove", "FinishMove",
+      "BeginLocalCopy", "KeepLocalCopy", "NoteTierError", "ForgetRetired"};
   // clang-format on
   static_assert(!kNames.back().empty(), "a command has no name");
   DRUMLIN_CHECK_GE(encoded.size(), kFixedBytes);
@@ -409,6 +414,8 @@ bool needs_sync(std::string_view encoded) {
   const auto kind = static_cast<uint8_t>(encoded[kKindAt]);
   // The other site acts on these at once, and would not learn that they were lost.
   if (kind >= kKindOf<ChangeSite> && kind <= kKindOf<DropStaged>) return true;
+  // A remote object that no row names would never be deleted, and neither would a retired one.
+  if (kind == kKindOf<BeginMove> || kind == kKindOf<FinishMove>) return true;
   return kind >= kKindOf<BeginCoding> && kind <= kKindOf<ForgetFragments>;
 }
 
@@ -417,7 +424,8 @@ std::vector<LargeBody> chunks_in(std::string_view encoded) {
   const auto kind = static_cast<uint8_t>(encoded[kKindAt]);
   const bool several = kind == kKindOf<Batch> || kind == kKindOf<Prepare>;
   const bool one = kind == kKindOf<PutLarge> || kind == kKindOf<PutPart> ||
-                   kind == kKindOf<Append> || kind == kKindOf<KeepCopy>;
+                   kind == kKindOf<Append> || kind == kKindOf<KeepCopy> ||
+                   kind == kKindOf<KeepLocalCopy>;
   if (several ? encoded[kFixedBytes] == 0 : !one) return {};
   const auto command = decode_command(encoded);
   if (!command.ok()) return {};

@@ -27,7 +27,9 @@
 #include "shard/indexes/types.h"
 #include "shard/large/types.h"
 #include "shard/registry/types.h"
+#include "shard/replication/types.h"
 #include "shard/site/types.h"
+#include "shard/tiers/types.h"
 #include "shard/txn/types.h"
 #include "shard/types.h"
 #include "shard/users/types.h"
@@ -341,7 +343,9 @@ using Payload =
           RestoreUsers, PutRegistry, CreateTenant, DeleteTenant, SetQuota, PutEntity,
           DeleteProvider, ExtendLease, ResendEvent, BeginCoding, FinishCoding, MoveSlot, SwitchSlot,
           ForgetFragments, UpdateKey, RecordKeyUses, RecordSignIn, Rename, Append, ChangeSite,
-          SetSite, TrimSiteFeed, BeginCopy, KeepCopy, Stage, Publish, DropStaged>;
+          SetSite, TrimSiteFeed, BeginCopy, KeepCopy, Stage, Publish, DropStaged, NoteCopy,
+          ForgetRemovals, SetLabel, BeginMove, FinishMove, BeginLocalCopy, KeepLocalCopy,
+          NoteTierError, ForgetRetired>;
 
 struct Command {
   WallTime log_time{};

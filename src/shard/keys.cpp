@@ -1,5 +1,7 @@
 #include "shard/keys.h"
 
+#include <algorithm>
+
 #include "base/codec.h"
 
 namespace drumlin::shard {
@@ -144,6 +146,37 @@ std::string Keys::parts(uint64_t upload) const {
 std::string Keys::part(uint64_t upload, uint32_t number) const {
   std::string out = parts(upload);
   Writer(out).u32_be(number);
+  return out;
+}
+
+std::string Keys::removals(uint64_t incarnation, std::string_view remote_name) const {
+  std::string out = remote(RemoteRow::kRemoval);
+  Writer(out).u64_be(incarnation);
+  return out.append(remote_name).append(1, '\0');
+}
+
+std::string Keys::removal(uint64_t incarnation, std::string_view remote_name, std::string_view key,
+                          uint64_t id) const {
+  std::string out = removals_of(incarnation, remote_name, key);
+  Writer(out).u64_be(id);
+  return out;
+}
+
+std::string Keys::relocation(uint64_t body) const {
+  std::string out = remote(RemoteRow::kRelocation);
+  Writer(out).u64_be(body);
+  return out;
+}
+
+std::string Keys::of_tier(RemoteRow row, std::string_view tier, WallTime time) const {
+  std::string out = of_tier(row, tier);
+  Writer(out).u64_be(static_cast<uint64_t>(std::max<int64_t>(0, unix_nanos(time))));
+  return out;
+}
+
+std::string Keys::due_move(std::string_view tier, WallTime time, uint64_t body) const {
+  std::string out = of_tier(RemoteRow::kDueMove, tier, time);
+  Writer(out).u64_be(body);
   return out;
 }
 

@@ -2,6 +2,7 @@
 //
 //   shard u16be | generation u32be | class u8 | rest
 //     0x01 meta         -                              applied index, log time, last delete, hash
+//     0x02 remote       RemoteRow u8 | the rest        see replication/types.h and tiers/types.h
 //     0x03 reply        node u64be | slot u32be        what the session was told, and its progress
 //     0x04 outcome      index u64be                    what a client's own request id was told
 //     0x05 level        -                              name of the feature level, above level 0
@@ -173,6 +174,24 @@ class Keys {
   std::string copied(uint64_t source, uint64_t digest) const;
   enum class SiteRow : uint8_t { kRecord, kMoment, kReport, kContact, kCut, kKeptCuts };
   std::string site(SiteRow row) const { return with_class(0x1f).append(1, static_cast<char>(row)); }
+  enum class RemoteRow : uint8_t { kRemoval, kRelocation, kDueMove, kRetired, kTierUsage };
+  std::string remote(RemoteRow row) const {
+    return with_class(0x02).append(1, static_cast<char>(row));
+  }
+  std::string removals(uint64_t incarnation, std::string_view remote_name) const;
+  std::string removals_of(uint64_t incarnation, std::string_view remote_name,
+                          std::string_view key) const {
+    return removals(incarnation, remote_name).append(key).append(1, '\0');
+  }
+  std::string removal(uint64_t incarnation, std::string_view remote_name, std::string_view key,
+                      uint64_t id) const;
+  std::string relocation(uint64_t body) const;
+  // The rows of one tier, in the order of their times.
+  std::string of_tier(RemoteRow row, std::string_view tier) const {
+    return remote(row).append(tier).append(1, '\0');
+  }
+  std::string of_tier(RemoteRow row, std::string_view tier, WallTime time) const;
+  std::string due_move(std::string_view tier, WallTime time, uint64_t body) const;
   const std::string& all() const { return prefix_; }
 
   // The first key after all that begin with `prefix`; empty if there is none.

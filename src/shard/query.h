@@ -13,6 +13,8 @@
 #include "base/status.h"
 #include "shard/command.h"
 #include "shard/feed/types.h"
+#include "shard/replication/types.h"
+#include "shard/tiers/types.h"
 #include "shard/types.h"
 
 namespace drumlin::shard {
@@ -179,7 +181,8 @@ struct GetOutcomeReply {
 using Query = OneOf<GetObject, ListPartition, GetBucket, ListBuckets, GetUsers, ListUploads,
                     ListParts, GetUsage, GetObjects, GetOutcome, ReadFeed, ReadConsumers,
                     GetIndexes, GetPosition, GetRegistry, GetKeyUses, GetSite, GetShardSite,
-                    ReadSiteFeed, CompareItems, FetchBody, ListLost, ListItems, FindCopies>;
+                    ReadSiteFeed, CompareItems, FetchBody, ListLost, ListItems, FindCopies,
+                    ReadVersions, ScanKeys, ReadTierWork, ReadRelocations, IsLocal>;
 
 std::string encode_query(const Query& query);
 Result<Query> decode_query(std::string_view bytes);

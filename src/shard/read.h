@@ -54,6 +54,11 @@ Result<std::string> answer(const Source& from, const FetchBody& fetch);
 Result<std::string> answer(const Source& from, const ListLost& list);
 Result<std::string> answer(const Source& from, const ListItems& list);
 Result<std::string> answer(const Source& from, const FindCopies& find);
+Result<std::string> answer(const Source& from, const ReadVersions& read);
+Result<std::string> answer(const Source& from, const ScanKeys& scan);
+Result<std::string> answer(const Source& from, const ReadTierWork& read);
+Result<std::string> answer(const Source& from, const ReadRelocations& read);
+Result<std::string> answer(const Source& from, const IsLocal& ask);
 
 // Whether a reader that knows (incarnation, epoch) may read: kNone, kRowClosed, or kStaleBucket,
 // which forbids it. A row with an older epoch than the reader's has the same objects. A closed row

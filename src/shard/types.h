@@ -121,6 +121,38 @@ std::string_view storage_class(const Attributes& attributes) {
   return {};
 }
 
+// This header marks a copy that bucket replication has made. Such a version is never passed on.
+inline constexpr std::string_view kReplicationStatusHeader = "x-amz-replication-status";
+// With this one, Drumlin's replication asks for that mark. Other servers ignore it.
+inline constexpr std::string_view kReplicaHeader = "x-drumlin-replica";
+bool is_replica(const ObjectAttributes& attributes);
+// For the attributes of a new version that are taken from another.
+void forget_replica(ObjectAttributes& attributes);
+
+// What one destination of bucket replication has of a version (replication/types.h). A new version
+// gets an empty receipt for each destination of its bucket.
+struct CopyReceipt {
+  std::string remote;
+  uint64_t target = 0;  // Remote::id: a name can be used again
+  std::vector<std::string> ids =
+      {};             // of its copies there, the newest last; "": it has no versions
+  uint32_t tags = 0;  // these two: digests of what the newest copy has
+  uint32_t lock = 0;
+  bool buried = false;  // an older version was copied after it
+  bool failed = false;
+  bool skipped = false;  // a delete marker of a lifecycle rule, or of the destination
+  bool operator==(const CopyReceipt&) const = default;
+  void fields(auto& a) { a(remote, target, ids, tags, lock, buried, failed, skipped); }
+};
+
+// Where the bytes of a version belong (tiers/types.h).
+struct TierLabel {
+  std::string tier;           // empty: in this cluster
+  WallTime restored_until{};  // the cluster keeps a copy until then
+  bool operator==(const TierLabel&) const = default;
+  void fields(auto& a) { a(tier, restored_until); }
+};
+
 // An object of the present. version = that of the entry that wrote it (eras.h); modified = its
 // date (log_time.h).
 struct ObjectRecord {
@@ -141,11 +173,20 @@ struct ObjectRecord {
   // A small value of a namespace. Then `body` is only a name, and no body is stored under it.
   // Answers to queries leave it out.
   std::string value = {};
+  // These two change without a new `version`, and without an event.
+  std::vector<CopyReceipt> receipts = {};
+  TierLabel label = {};
   bool operator==(const ObjectRecord&) const = default;
 
   bool has_value() const { return value.size() == size; }
   uint64_t body_bytes() const { return size - value.size(); }  // that are stored under `body`
 };
+
+// As clients see it. Empty: STANDARD.
+template <typename Record>
+std::string_view storage_class_of(const Record& object) {
+  return object.label.tier.empty() ? storage_class(object.attributes) : object.label.tier;
+}
 
 inline constexpr size_t kMaxValueInRecord = 2 << 10;
 
@@ -304,10 +345,11 @@ struct Author {
   enum class Means : uint8_t {
     kRequest = 0,
     kCopy = 1,
-    kForm = 2,    // a browser's
-    kUpload = 3,  // that has come in parts
-    kRule = 4,    // a lifecycle rule of the bucket
-    kExpiry = 5,  // its time to live was over
+    kForm = 2,     // a browser's
+    kUpload = 3,   // that has come in parts
+    kRule = 4,     // a lifecycle rule of the bucket
+    kExpiry = 5,   // its time to live was over
+    kReplica = 6,  // a delete by the bucket replication of another cluster
   };
   std::string user;  // its name; empty: not known
   Means means = Means::kRequest;
@@ -331,6 +373,7 @@ struct CaptureState {
   uint64_t count = 0;      // Event::serial of the latest event
   bool backed_up = false;  // one of the consumers is a backup (shard/backups/types.h)
   uint64_t saved = 0;      // the lowest Consumer::saved of the backups
+  std::vector<std::string> destinations = {};  // the remotes of bucket replication
   bool operator==(const CaptureState&) const = default;
 };
 

@@ -1,6 +1,7 @@
 #include "shard/upkeep.h"
 #include "shard/feed/rows.h"
 #include "shard/indexes/rows.h"
+#include "shard/replication/apply.h"
 #include "shard/site/feed.h"
 
 namespace drumlin::shard {
@@ -18,6 +19,8 @@ Result<std::vector<Payload>> upkeep_of(const kv::View& view, const Keys& keys,
     out.emplace_back(each);
   for (const DropIndex& each : indexes)
     out.emplace_back(each);
+  DRUMLIN_ASSIGN(const auto removals, removals_to_forget(view, keys));
+  if (takes_writes(site.role)) out.insert(out.end(), removals.begin(), removals.end());
   if (const auto trim = site_feed_to_trim(site, limits.site_bytes)) out.emplace_back(*trim);
   // A switch leaves the parts that were copied ahead for unfinished uploads.
   if (site.revision != 0 && takes_writes(site.role) &&

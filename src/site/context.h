@@ -10,6 +10,7 @@
 
 #include "router/ask_shard.h"
 #include "router/cut/short_cut.h"
+#include "router/objects/body_reader.h"
 #include "router/objects/chunk_client.h"
 #include "router/site_gate.h"
 #include "shard/txn/codec.h"
@@ -29,6 +30,7 @@ struct Context {
   const router::Origin origin;
   router::ShardClient& shards;
   router::ChunkClient& chunks;
+  router::BodyReader& bodies;
   router::ShortCuts& cuts;
   router::SiteGate& gate;
   const replica::LocalReplicas& local;

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "router/objects/body_reader.h"
 #include "site/link.h"
 
 namespace drumlin::site {
@@ -200,8 +201,7 @@ class PeerService {
       DRUMLIN_TRY(check_is_primary(site.record, request.epoch));
     }
     const replica::ReadChunk wanted{{request.shard, request.body, request.number}, 0, request.size};
-    DRUMLIN_ASSIGN(const Blob bytes,
-                   c_.chunks.read(c_.shards.leader(request.shard), wanted, c_.deadline()));
+    DRUMLIN_ASSIGN(const Blob bytes, c_.bodies.read(wanted, c_.deadline()));
     return std::string(bytes.view());
   }
 

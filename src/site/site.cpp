@@ -99,7 +99,8 @@ Site::Site(Runtime& runtime, observe::Observer observer, router::Origin origin,
            router::Router& router, const replica::LocalReplicas& local, Settings settings)
     // NOLINTNEXTLINE(modernize-make-unique): an aggregate that cannot be moved
     : context_(new Context{runtime, observer, origin, router.shards(), router.chunks(),
-                           router.cuts(), router.site(), local, std::move(settings)}) {}
+                           router.bodies(), router.cuts(), router.site(), local,
+                           std::move(settings)}) {}
 
 Site::~Site() = default;
 

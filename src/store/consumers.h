@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 #include "feed/window.h"
@@ -17,9 +18,10 @@ struct Receipt {
   uint64_t id = 0;  // of the consumer
   uint64_t lease = 0;
   shard::FeedCursor through;
-  Duration hold{};         // as shard::AckFeed::hold_ms
-  std::string error = {};  // as shard::AckFeed::error
-  bool unused = false;     // as shard::AckFeed::unused
+  Duration hold{};                       // as shard::AckFeed::hold_ms
+  std::string error = {};                // as shard::AckFeed::error
+  bool unused = false;                   // as shard::AckFeed::unused
+  std::optional<shard::Scan> scan = {};  // of a destination of bucket replication
 };
 
 // The next changes of a partition, which is leased to the caller.
@@ -45,6 +47,8 @@ struct PullChanges {
   Duration lease = 30s;
   Duration wait{};
   bool led_here = false;  // only partitions that this node leads
+  // If set, partitions whose Scan is due are leased too. For shard::scan_reason().
+  std::optional<uint64_t> scan_salt = {};
 };
 
 struct LeaseOutcome {
@@ -98,6 +102,15 @@ struct ConsumerState {
   Duration age{};          // of the oldest of them
   uint32_t leased = 0;     // partitions
   std::string error = {};  // of a partition whose next change has failed
+
+  // Of a destination of bucket replication: see shard::Scan.
+  uint32_t scanning = 0;   // partitions
+  uint32_t resyncing = 0;  // partitions that have not completed the last request
+  WallTime scan_ended{};
+  uint64_t failed = 0;
+  std::string failure = {};
+  uint64_t copied = 0;
+  uint64_t copied_bytes = 0;
 };
 struct ConsumerListing {
   shard::BucketRecord bucket;

@@ -13,6 +13,7 @@
 #include "lifecycle/rules.h"
 #include "shard/large/types.h"
 #include "shard/query.h"
+#include "shard/replication/rules.h"
 #include "shard/types.h"
 #include "store/call.h"
 
@@ -173,6 +174,11 @@ struct GotObject {
   bool locked = false;
   std::string data_key = {};  // of an encrypted object with `parts`, for ReadBody
   std::optional<lifecycle::Expiry> expiry = {};  // of the current object, if a rule applies
+  shard::CopyStatus replication = shard::CopyStatus::kUncovered;
+  // Of a version in a tier.
+  enum class LocalCopy : uint8_t { kNone, kComing, kThere };
+  LocalCopy restored = LocalCopy::kNone;
+  bool needs_restore = false;  // clients may not read its bytes now
 };
 // kNotFound: no such bucket; a missing object is OK with found = false. kFailedPrecondition: the
 // object is encrypted, and the node's key ring lacks the key. At most max_body bytes of the body

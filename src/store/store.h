@@ -21,6 +21,7 @@
 #include "store/front.h"
 #include "store/objects.h"
 #include "store/open_transactions.h"
+#include "store/remotes.h"
 #include "store/transactions.h"
 #include "store/uploads.h"
 #include "store/users.h"
@@ -36,12 +37,14 @@ using Request =
           GetUsers, ChangeUsers, TakeMemory, GetTime, GetBucketItem,                           //
           Transact, RunBatch, GetObjects, FindTransaction, ListTransactions, ReadChanges,      //
           PullChanges, AckChanges, ListConsumers, FindConsumed, BackupStep, ListIndexes, Remember,
-          ExtendLeases, HandleUndelivered, FindSourceId, GetKeyUses, Append>;
-using Answer = OneOf<Done, GotObject, Written, Listing, shard::BucketRecord, BucketListing,
-                     UsageListing, BegunBody, Blob, BegunUpload, PartListing, UploadListing,
-                     UserTablePtr, WallTime, BucketItem, Transacted, GotObjects, FoundTransaction,
-                     OpenTransactions, Changes, Deliveries, ConsumerListing, LeaseOutcome,
-                     UndeliveredChanges, shard::IndexList, shard::GetKeyUsesReply>;
+          ExtendLeases, HandleUndelivered, FindSourceId, GetKeyUses, Append, ListRemotes,
+          ListUsableRemotes, ChangeRemote, RestoreObject>;
+using Answer =
+    OneOf<Done, GotObject, Written, Listing, shard::BucketRecord, BucketListing, UsageListing,
+          BegunBody, Blob, BegunUpload, PartListing, UploadListing, UserTablePtr, WallTime,
+          BucketItem, Transacted, GotObjects, FoundTransaction, OpenTransactions, Changes,
+          Deliveries, ConsumerListing, LeaseOutcome, UndeliveredChanges, shard::IndexList,
+          shard::GetKeyUsesReply, RemoteListing, RemoteChange, Restoration>;
 
 // Notices have no answer, and do not yield.
 using Notice = OneOf<EndBody, ReturnMemory, KeyUsed>;

@@ -41,7 +41,10 @@ Attributes attributes_of(const http::Headers& headers, WallTime now) {
     const std::string name = lower(header.name);
     if (!is_attribute(name) || name == kTags) continue;
     if (name == kLegalHold && header.value != "ON") continue;
-    if (name == "x-amz-storage-class" && header.value == "STANDARD") continue;
+    // The name of a tier means nothing to another server.
+    if (name == "x-amz-storage-class" &&
+        (header.value == "STANDARD" || headers.has("x-drumlin-tier")))
+      continue;
     const auto [at, added] = out.emplace(name, header.value);
     if (!added) at->second.append(",").append(header.value);
   }

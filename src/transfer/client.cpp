@@ -19,7 +19,7 @@ namespace drumlin::transfer {
 namespace {
 
 constexpr size_t kMaxResponseBytes = 32 << 20;
-constexpr Duration kRequestTimeout = 120s;
+constexpr Duration kCompletionTime = 120s;   // at least, for CompleteMultipartUpload
 constexpr size_t kMinUploadRate = 64 << 10;  // bytes per second
 constexpr Duration kMaxPause = 6s;
 
@@ -142,9 +142,12 @@ Result<std::unique_ptr<Stream>> connect_stream(Runtime& runtime, const Endpoint&
 }  // namespace
 
 client::ApiClient::Connect connector(Runtime& runtime, const Remote& remote) {
-  const auto connect = [&runtime, context = remote.tls](const Endpoint& to, Instant deadline) {
-    return connect_stream(runtime, to, context, deadline);
-  };
+  http::Client::Connect connect = remote.connect;
+  if (!connect) {
+    connect = [&runtime, context = remote.tls](const Endpoint& to, Instant deadline) {
+      return connect_stream(runtime, to, context, deadline);
+    };
+  }
   return
       [&runtime, endpoint = remote.endpoint, connect]() -> Result<std::unique_ptr<http::Client>> {
         return std::make_unique<http::Client>(runtime, endpoint, http::ClientLimits{}, connect);
@@ -183,12 +186,12 @@ Client::Client(Runtime& runtime, Remote remote)
 
 std::string Client::host() const {
   const std::string text = remote_.endpoint.to_string();
-  const bool default_port = remote_.endpoint.port == (remote_.tls ? 443 : 80);
+  const bool default_port = remote_.endpoint.port == (remote_.is_https() ? 443 : 80);
   return default_port ? text.substr(0, text.rfind(':')) : text;
 }
 
 std::string Client::url() const {
-  return fmt::format("{}://{}", remote_.tls ? "https" : "http", host());
+  return fmt::format("{}://{}", remote_.is_https() ? "https" : "http", host());
 }
 
 void Client::add_request_id(http::Headers& headers) {
@@ -222,8 +225,10 @@ http::RequestHead Client::signed_head(const Request& request, std::string_view b
 }
 
 Result<Response> Client::attempt(const Request& request, std::string_view body_sha256) {
-  const Duration timeout =
-      kRequestTimeout + std::chrono::seconds(request.body.size() / kMinUploadRate);
+  Duration timeout = remote_.timeout + std::chrono::seconds(request.body.size() / kMinUploadRate);
+  if (request.method == "POST") timeout = std::max(timeout, kCompletionTime);
+  if (request.deadline != kNever)
+    timeout = std::min(timeout, request.deadline - runtime_.clock().now());
   DRUMLIN_ASSIGN(auto sent, api_.send(signed_head(request, body_sha256), request.body, timeout,
                                       kMaxResponseBytes));
   return std::move(sent.response);
@@ -234,6 +239,7 @@ Result<Response> Client::send(const Request& request, std::string* error_code) {
   compute(runtime_, request.body.size(), [&] { body_sha256 = hex(sha256(request.body)); });
   Backoff backoff(kMaxPause);
   for (int attempts = 1;; ++attempts) {
+    if (request.guard) DRUMLIN_TRY(request.guard());
     const std::string region = remote_.region;
     auto response = attempt(request, body_sha256);
     Status failure;
@@ -261,6 +267,7 @@ Result<Response> Client::send(const Request& request, std::string* error_code) {
     }
     if (attempts >= remote_.attempts || (!api_.has_answered() && attempts >= 3)) return failure;
     const Duration pause = backoff.next();
+    if (after(runtime_.clock(), pause) >= request.deadline) return failure;
     DRUMLIN_TRY(runtime_.sleep_for(jitter_.duration_between(pause / 2, pause)));
   }
 }

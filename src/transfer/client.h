@@ -15,6 +15,7 @@
 //   kUnavailable  no usable answer in the last attempt; a write may have been applied
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -38,6 +39,12 @@ struct Remote {
   // a wrong address fails quickly.
   int attempts = 12;
   std::string if_unreachable;  // a likely cause, for the message if it has never answered
+  Duration timeout = 120s;     // of an attempt, plus a second for each 64 KiB that it sends
+  // If set, it makes the connections, and `connects_with_tls` replaces `tls`.
+  http::Client::Connect connect;
+  bool connects_with_tls = false;
+
+  bool is_https() const { return connect ? connects_with_tls : tls != nullptr; }
 
   // For client::ApiClient. Empty for S3, whose requests are signed instead.
   std::string basic_credentials() const;
@@ -60,6 +67,8 @@ struct Request {
   std::string query = {};   // encoded, without '?': see add_parameter()
   http::Headers headers = {};
   std::string_view body = {};
+  Instant deadline = kNever;           // of all attempts
+  std::function<Status()> guard = {};  // called before each attempt; an error ends the request
 };
 using Response = http::Client::Response;
 

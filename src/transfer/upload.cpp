@@ -57,7 +57,10 @@ class PartReader {
 };
 
 // 0: one request.
-uint64_t part_size(const ObjectInfo& info) {
+uint64_t part_size(const Upload& what) {
+  const ObjectInfo& info = what.info;
+  if (what.exact_part_bytes != 0)
+    return info.size > what.exact_part_bytes ? what.exact_part_bytes : 0;
   const uint64_t min = info.size / kMaxParts + 1;
   const uint64_t wanted = info.part_bytes;
   if (wanted <= kMaxPart && (wanted == info.size || wanted >= std::max(kMinPart, min))) {
@@ -138,7 +141,7 @@ Result<Uploaded> send_parts(Client& client, const Upload& what, PartReader& part
   std::string digests;
   size_t count = 0;
   while (!parts.done()) {
-    DRUMLIN_ASSIGN(const std::string part, parts.next(part_size(what.info)));
+    DRUMLIN_ASSIGN(const std::string part, parts.next(part_size(what)));
     const std::string digest = md5_of(client, part);
     const std::string number = std::to_string(++count);
     Request request{"PUT", what.bucket, what.key, query + "&partNumber=" + number, {}, part};
@@ -155,6 +158,10 @@ Result<Uploaded> send_parts(Client& client, const Upload& what, PartReader& part
 
 }  // namespace
 
+uint64_t bytes_in_memory(const Upload& what) {
+  return part_size(what) == 0 ? what.info.size : part_size(what);
+}
+
 Result<Uploaded> upload(Client& client, const Upload& what, const Body& body) {
   // Without a key the request would concern the bucket.
   if (what.key.empty()) return Status(Code::kInvalidArgument, "a key cannot be empty");
@@ -166,7 +173,7 @@ Result<Uploaded> upload(Client& client, const Upload& what, const Body& body) {
   PartReader parts(body, what.info.size);
   Request request{"PUT", what.bucket, what.key};
   add_attributes(client, what, request);
-  if (part_size(what.info) == 0) {
+  if (part_size(what) == 0) {
     DRUMLIN_ASSIGN(const std::string bytes, parts.next(what.info.size));
     const std::string digest = md5_of(client, bytes);
     request.body = bytes;

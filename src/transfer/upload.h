@@ -28,7 +28,11 @@ struct Upload {
   uint64_t ttl_ms = 0;
   // If set, it sends the request that makes the object visible, in place of Client::send().
   std::function<Result<Response>(const Request& request)> send_commit = {};
+  uint64_t exact_part_bytes = 0;  // if not 0, it replaces the choice of a part's size
 };
+
+// How much of the object upload() holds at a time.
+uint64_t bytes_in_memory(const Upload& what);
 
 struct Uploaded {
   std::string etag;

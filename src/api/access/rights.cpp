@@ -71,8 +71,14 @@ Result<Response> show_rights(const AdminCall& call) {
   boost::json::object out{{"actions", boost::json::value_from(offers->actions)},
                           {"actions_below", boost::json::value_from(offers->actions_below)},
                           {"prefixes", boost::json::value_from(offers->prefixes)}};
-  if (contains(offers->actions, std::string_view("s3:PutBucketNotification")))
-    out["webhooks"] = boost::json::value_from(call.services.settings.webhooks);
+  if (bucket && contains(offers->actions, std::string_view("s3:PutBucketNotification"))) {
+    std::vector<std::string> receivers = call.services.settings.webhooks;
+    DRUMLIN_ASSIGN(const auto usable, call.ask(store::ListUsableRemotes{*bucket}));
+    for (const store::RemoteState& each : usable.each) {
+      if (each.remote.is_broker()) receivers.push_back(each.remote.name);
+    }
+    out["webhooks"] = boost::json::value_from(receivers);
+  }
   return json_response(out);
 }
 

@@ -58,7 +58,7 @@ struct GetCopies {};
 
 // The migrations of this node's data that are pending, or that an upgrade would start. Yields.
 struct GetMigrations {};
-// Messages that webhooks have refused: see notify::Webhooks::undelivered().
+// Messages that webhooks have refused: see remote::Remotes::undelivered().
 struct Undelivered {
   enum class Task : uint8_t { kList, kResend, kDiscard };
   Task task = Task::kList;

@@ -39,6 +39,8 @@ std::string_view means_name(ChangedBy means) {
       return "lifecycle";
     case ChangedBy::kExpiry:
       return "expiry";
+    case ChangedBy::kReplica:
+      return "replication";
   }
   return "request";
 }

@@ -21,6 +21,7 @@ constexpr std::array kPolicyActions = {
     PolicyActionRow{"admin:ManageEvents", ActsOn::kCluster},
     PolicyActionRow{"admin:ManageOwnKeys", ActsOn::kTenant},
     PolicyActionRow{"admin:ManageQuotas", ActsOn::kTenant},
+    PolicyActionRow{"admin:ManageRemotes", ActsOn::kCluster},
     PolicyActionRow{"admin:ManageTenants", ActsOn::kCluster},
     PolicyActionRow{"admin:ManageUsers", ActsOn::kTenant},
     PolicyActionRow{"admin:RepairData", ActsOn::kCluster},

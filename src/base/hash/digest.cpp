@@ -122,15 +122,29 @@ Sha256Digest hmac_sha256(std::string_view key, std::string_view bytes) {
   return out;
 }
 
-std::string hmac_sha1(std::string_view key, std::string_view bytes) {
-  std::string out(20, '\0');
+std::string hmac(Hasher::Kind kind, std::string_view key, std::string_view bytes) {
+  std::string out(static_cast<size_t>(EVP_MD_get_size(fetched(kind))), '\0');
   unsigned int size = 0;
-  const void* const done =
-      HMAC(fetched(Hasher::Kind::kSha1), key.data(), static_cast<int>(key.size()),
-           reinterpret_cast<const unsigned char*>(bytes.data()), bytes.size(),
-           reinterpret_cast<unsigned char*>(out.data()), &size);
+  const void* const done = HMAC(fetched(kind), key.data(), static_cast<int>(key.size()),
+                                reinterpret_cast<const unsigned char*>(bytes.data()), bytes.size(),
+                                reinterpret_cast<unsigned char*>(out.data()), &size);
   DRUMLIN_CHECK(done != nullptr);
   DRUMLIN_CHECK_EQ(size, out.size());
+  return out;
+}
+
+std::string hmac_sha1(std::string_view key, std::string_view bytes) {
+  return hmac(Hasher::Kind::kSha1, key, bytes);
+}
+
+std::string pbkdf2(Hasher::Kind kind, std::string_view password, std::string_view salt,
+                   int rounds) {
+  std::string out(static_cast<size_t>(EVP_MD_get_size(fetched(kind))), '\0');
+  DRUMLIN_CHECK(PKCS5_PBKDF2_HMAC(password.data(), static_cast<int>(password.size()),
+                                  reinterpret_cast<const unsigned char*>(salt.data()),
+                                  static_cast<int>(salt.size()), rounds, fetched(kind),
+                                  static_cast<int>(out.size()),
+                                  reinterpret_cast<unsigned char*>(out.data())) == 1);
   return out;
 }
 

@@ -47,6 +47,9 @@ class Hasher {
   struct Impl;
   std::unique_ptr<Impl> impl_;
 };
+// Both return as many raw bytes as the hash has.
+std::string hmac(Hasher::Kind kind, std::string_view key, std::string_view bytes);
+std::string pbkdf2(Hasher::Kind kind, std::string_view password, std::string_view salt, int rounds);
 
 // The same for the xxHash family, with seed 0. Digests are big-endian, their canonical form.
 class XxHasher {

@@ -9,6 +9,7 @@
 
 #include "cli/admin/capacity.h"
 #include "cli/admin/cluster.h"
+#include "cli/admin/remote_commands.h"
 #include "cli/admin/site.h"
 #include "cli/api_call.h"
 #include "cli/health/doctor.h"
@@ -94,6 +95,8 @@ void print_status(const json::object& status) {
     print_clocks(clock->as_object());
   if (const json::value* const site = status.if_contains("site"))
     fmt::print("\n{}", site_in_words(site->as_object()));
+  if (status.contains("remotes"))
+    fmt::print("\n{}", remotes_in_words(optional_list(status, "remotes")));
   fmt::print("{}\n{}", capacity_in_status(status), health_in_status(status));
 }
 

@@ -70,6 +70,7 @@ void add_admin_commands(CLI::App& admin, Arguments& args);
 void add_cluster_commands(CLI::App& admin, Arguments& args);
 void add_capacity_commands(CLI::App& admin, Arguments& args);
 void add_site_commands(CLI::App& admin, Arguments& args);
+void add_remote_commands(CLI::App& admin, Arguments& args);
 void add_user_commands(CLI::App& admin, Arguments& args);
 void add_tenant_commands(CLI::App& admin, Arguments& args);
 void add_kv_commands(CLI::App& app, Arguments& args);

@@ -50,7 +50,7 @@ void print_cut(const backup::Manifest& cut) {
   size_t buckets = 0;
   size_t full = 0;
   for (const backup::SavedBucket& bucket : cut.buckets) {
-    if (bucket.record.name == backup::kOwnKeys) continue;
+    if (shard::is_internal(bucket.record.name)) continue;
     ++buckets;
     if (bucket.full) ++full;
   }

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "cli/admin/cluster.h"
+#include "cli/admin/remote_commands.h"
 #include "cli/admin/site.h"
 #include "cli/api_call.h"
 #include "host/operator.h"
@@ -99,6 +100,8 @@ int run_admin_doctor(const Settings& settings, const std::string& bundle, bool j
       if (!conditions.ok()) return print_error(conditions.status());
       if (const json::value* const site = health.as_object().if_contains("site"))
         fmt::print("{}\n", site_in_words(site->as_object()));
+      if (const json::array& remotes = optional_list(health, "remotes"); !remotes.empty())
+        fmt::print("{}\n", remotes_in_words(remotes));
       fmt::print("{}", conditions_text(*conditions, /*name_nodes=*/true));
       fmt::print("{}\n", healthy ? fmt::format("The cluster is healthy: {} checked.",
                                                node::health::counted(nodes.size(), "node", "nodes"))

@@ -29,6 +29,7 @@ struct AdminCall {
   const AdminShared& shared;
   const GetNodeStatus& node_status;
   auth::Access access = {{}, "admin:ViewUsers"};
+  std::string name_in_path = {};
   Parameters parameters = {};
   std::string body = {};           // decrypted
   store::UserTablePtr table = {};  // as it was before this request's changes

@@ -10,6 +10,7 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/hash/aead.h"
+#include "base/hash/digest.h"
 
 namespace drumlin::minio {
 namespace {
@@ -39,12 +40,6 @@ bool run_argon2(std::string secret, std::string salt, std::string& key) {
   context.threads = 1;  // with more, the library would start threads outside the runtime
   context.version = ARGON2_VERSION_13;
   return argon2_ctx(&context, Argon2_id) == ARGON2_OK;
-}
-
-bool run_pbkdf2(std::string_view secret, std::string salt, std::string& key) {
-  return PKCS5_PBKDF2_HMAC(secret.data(), static_cast<int>(secret.size()), octets(salt),
-                           static_cast<int>(salt.size()), kPbkdf2Rounds, EVP_sha256(),
-                           static_cast<int>(key.size()), octets(key)) == 1;
 }
 
 // Encrypts or decrypts the fragments of one body, in order.
@@ -132,10 +127,11 @@ Result<KeyParameters> key_parameters_of(std::string_view body) {
 
 Result<BodyKey> derive_body_key(std::string_view secret_key, KeyParameters parameters) {
   std::string key(kAeadKeyBytes, '\0');
-  const bool derived = parameters.algorithm == BodyAlgorithm::kPbkdf2AesGcm
-                           ? run_pbkdf2(secret_key, parameters.salt, key)
-                           : run_argon2(std::string(secret_key), parameters.salt, key);
-  if (!derived) return Status(Code::kExhausted, "the node lacks memory to derive a key: try again");
+  if (parameters.algorithm == BodyAlgorithm::kPbkdf2AesGcm) {
+    key = pbkdf2(Hasher::Kind::kSha256, secret_key, parameters.salt, kPbkdf2Rounds);
+  } else if (!run_argon2(std::string(secret_key), parameters.salt, key)) {
+    return Status(Code::kExhausted, "the node lacks memory to derive a key: try again");
+  }
   return BodyKey{std::move(parameters), std::move(key)};
 }
 

@@ -144,6 +144,7 @@ Result<std::string> AdminHandler::serve(http::Exchange& exchange, const AdminRou
   if (request.method != "GET" && shared_.audit != nullptr && shared_.audit->failing())
     return Status(Code::kUnavailable, std::string(audit::Log::kRefusal));
   DRUMLIN_ASSIGN(call.parameters, read_parameters(request, *route));
+  call.name_in_path = admin_command_of(request.target).substr(route->command.size());
   access.action = route->action;
   access.in.context = identity::policy_context(
       exchange, access.who, {authenticator_.root().first_access_key(), shared_.region, shared_.tls},

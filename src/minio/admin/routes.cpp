@@ -20,6 +20,22 @@ constexpr AdminRoute kAdminRoutes[] = {
     {"PUT", "set-bucket-quota", "admin:ManageQuotas", set_bucket_quota, "bucket", kWithoutUsers},
     {"GET", "get-bucket-quota", "admin:ViewUsage", show_bucket_quota, "bucket", kWithoutUsers},
 
+    {"PUT", "set-remote-target", store::kManageRemotes, set_remote_target,
+     "bucket update creds sync proxy bandwidth healthcheck path",
+     kEncryptedRequest | kWithoutUsers},
+    {"GET", "list-remote-targets", "admin:ViewStatus", list_remote_targets, "bucket type",
+     kWithoutUsers},
+    {"DELETE", "remove-remote-target", store::kManageRemotes, remove_remote_target, "bucket arn",
+     kNoContent | kWithoutUsers},
+    {"PUT", "tier", store::kManageRemotes, add_tier, "force",
+     kEncryptedRequest | kNoContent | kWithoutUsers},
+    {"GET", "tier", "admin:ViewStatus", list_tiers, "", kWithoutUsers},
+    {"POST", "tier/", store::kManageRemotes, edit_tier, "",
+     kEncryptedRequest | kNoContent | kWithoutUsers},
+    {"GET", "tier/", store::kManageRemotes, check_tier, "", kNoContent | kWithoutUsers},
+    {"DELETE", "tier/", store::kManageRemotes, remove_tier, "", kNoContent | kWithoutUsers},
+    {"GET", "tier-stats", "admin:ViewStatus", show_tier_usage, "", kWithoutUsers},
+
     {"PUT", "add-user", kManageUsers, add_user, "accessKey", kEncryptedRequest},
     {"DELETE", "remove-user", kManageUsers, remove_user, "accessKey"},
     {"GET", "list-users", kViewUsers, list_users, "", kEncryptedResponse},
@@ -76,15 +92,17 @@ constexpr Alternative kAlternatives[] = {
     {"kms", "configure encryption keys as in docs/S3.md"},
     {"config get-config set-config del-config help-config list-config clear-config restore-config",
      "change the node's configuration; `drumlin server --explain-settings` lists the settings"},
-    {"site-replication set-remote-target list-remote-targets replication",
-     "copy between clusters with `drumlin import --from-s3 URL --follow`"},
+    {"site-replication", "keep a standby with `drumlin admin site follow`"},
+    {"replication", "use `drumlin admin remote list`"},
 };
 
 }  // namespace
 
 const AdminRoute* find_admin_route(std::string_view method, std::string_view command) {
   for (const AdminRoute& route : kAdminRoutes) {
-    if (route.method == method && route.command == command) return &route;
+    const bool fits = route.command.ends_with('/') ? command.starts_with(route.command)
+                                                   : command == route.command;
+    if (route.method == method && fits) return &route;
   }
   return nullptr;
 }

@@ -20,7 +20,7 @@ struct AdminRoute {
     kOwnKeys = 16,      // admin:ManageOwnKeys admits too, and the function decides the rest
   };
   std::string_view method;
-  std::string_view command;
+  std::string_view command;  // if it ends with "/", AdminCall::name_in_path follows
   auth::Action action;
   AdminFunction* function;
   std::string_view parameters = {};  // separated by spaces; with "..." it may be repeated
@@ -43,6 +43,19 @@ Result<std::string> control_service(AdminCall& call);
 // quotas.cpp
 Result<std::string> set_bucket_quota(AdminCall& call);
 Result<std::string> show_bucket_quota(AdminCall& call);
+
+// remotes.cpp
+Result<std::string> set_remote_target(AdminCall& call);
+Result<std::string> list_remote_targets(AdminCall& call);
+Result<std::string> remove_remote_target(AdminCall& call);
+
+// tiers.cpp
+Result<std::string> add_tier(AdminCall& call);
+Result<std::string> list_tiers(AdminCall& call);
+Result<std::string> edit_tier(AdminCall& call);
+Result<std::string> check_tier(AdminCall& call);
+Result<std::string> remove_tier(AdminCall& call);
+Result<std::string> show_tier_usage(AdminCall& call);
 
 // users.cpp
 Result<std::string> add_user(AdminCall& call);

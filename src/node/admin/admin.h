@@ -13,6 +13,7 @@
 #include "node/health/doctor.h"
 #include "node/health/gauges.h"
 #include "node/recovery/replacement.h"
+#include "remote/remotes.h"
 #include "site/site.h"
 
 namespace drumlin::node {
@@ -77,7 +78,7 @@ struct EventAdmin {
   Result<std::string> on(const api::VerifyAudit& request) const;
 
   const Config& config;
-  notify::Webhooks& webhooks;
+  remote::Remotes& remotes;
   audit::Log* audit;  // may be null
 };
 

@@ -2,15 +2,16 @@
 #include <boost/json.hpp>
 
 #include "node/admin/admin.h"
+#include "remote/remotes.h"
 
 namespace drumlin::node {
 
 Result<std::string> EventAdmin::on(const api::Undelivered& request) const {
-  using Task = notify::Webhooks::Task;
+  using Task = remote::Remotes::Task;
   Task task = Task::kList;
   if (request.task == api::Undelivered::Task::kResend) task = Task::kResend;
   if (request.task == api::Undelivered::Task::kDiscard) task = Task::kDiscard;
-  DRUMLIN_ASSIGN(const auto page, webhooks.undelivered(task, request.bucket, request.after));
+  DRUMLIN_ASSIGN(const auto page, remotes.undelivered(task, request.bucket, request.after));
   return boost::json::serialize(page) + "\n";
 }
 

@@ -2,6 +2,7 @@
 
 #include <boost/json.hpp>
 
+#include "api/admin/remotes.h"
 #include "base/hash/digest.h"
 #include "node/admin/capacity.h"
 
@@ -149,6 +150,7 @@ std::string StatusPage::on(const api::GetStatus& /*request*/) const {
   add_capacity(*this, out);
   if (const shard::SiteView& view = monitor.site(); !view.record.key.empty())
     out["site"] = site::to_json(view, replicas.cluster_time(runtime.clock()));
+  if (!monitor.remotes().each.empty()) out["remotes"] = api::remotes_json(monitor.remotes());
   out["known_feature_level"] = config.feature_level;
   return json::serialize(out) + "\n";
 }

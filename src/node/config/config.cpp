@@ -214,6 +214,7 @@ Status validate_changes(const Config& config) {
   if (config.site_feed_bytes == 0) return bad("site.feed_bytes must not be 0");
   if (config.site_cut_interval < 50ms || config.site_cut_interval > 60s)
     return bad("site.cut_ms must be from 50 to 60000");
+  if (config.tier_delete_delay < 1s) return bad("tiers.delete_delay_ms must be at least 1000");
   if (config.webhook_attempts == 0) return bad("notifications.attempts must be at least 1");
   if (config.webhook_retry < 10ms || config.webhook_retry > 1h)
     return bad("notifications.retry_ms must be from 10 to 3600000");

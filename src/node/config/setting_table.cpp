@@ -4,7 +4,7 @@
 
 #include "http/exchange.h"
 #include "kv/rocksdb/rocksdb.h"
-#include "notify/webhooks.h"
+#include "remote/settings.h"
 #include "replica/services.h"
 #include "router/settings.h"
 #include "rpc/frame.h"

@@ -460,13 +460,19 @@ SETTING("notifications.webhooks", std::vector<std::string>, webhooks, {},
     "[secret=SECRET] [token=TOKEN]\"`. The same on all nodes.",
     {}, kSecret)
 SETTING("notifications.private_networks", std::vector<std::string>, private_networks, {},
-    "Private networks that webhook host names may resolve to, such as `[\"10.0.0.0/8\"]`.")
+    "Private networks that the host names of webhooks and [remotes](REMOTES.md) may resolve to, "
+    "and that Kafka may advertise, such as `[\"10.0.0.0/8\"]`.")
 SETTING("notifications.ca_file", std::string, webhook_ca_file, "/etc/ssl/certs/ca-certificates.crt",
-    "PEM file with the certificate issuers for `https` webhooks.")
-SETTING("notifications.attempts", uint32_t, webhook_attempts, notify::WebhookSettings().attempts,
-    "Attempts after which a message that its webhook refuses is set aside. At least 1.")
-SETTING("notifications.retry_ms", Duration, webhook_retry, notify::WebhookSettings().first_retry,
-    "Delay after a message first fails, 10 to 3600000. It doubles, up to 64 times this value.")
+    "PEM file with the certificate issuers for webhooks and remotes with TLS.")
+SETTING("notifications.attempts", uint32_t, webhook_attempts, remote::Settings().attempts,
+    "Attempts after which a message that its webhook or broker refuses is set aside. At least 1.")
+SETTING("notifications.retry_ms", Duration, webhook_retry, remote::Settings().first_retry,
+    "Delay after a webhook or remote first fails, 10 to 3600000. It doubles, up to 64 times this "
+    "value.")
+
+SETTING("tiers.delete_delay_ms", Duration, tier_delete_delay, remote::Settings().delete_delay,
+    "Time for which a [tier](TIERS.md#deleting) keeps an object after its version was deleted. At "
+    "least 1000.")
 
 SETTING("tracing.url", std::string, tracing_url, {},
     "The collector that gets [traces](TRACING.md) by OTLP over HTTP, such as "

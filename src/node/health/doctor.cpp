@@ -5,6 +5,7 @@
 
 #include <boost/json.hpp>
 
+#include "api/admin/remotes.h"
 #include "membership/survey.h"
 #include "node/health/rules.h"
 #include "node/health/verdicts.h"
@@ -135,6 +136,8 @@ Result<std::string> Doctor::on(const api::GetHealth& request) {
   boost::json::object out{{"healthy", is_healthy(conditions)},
                           {"conditions", to_json(conditions)},
                           {"nodes", std::move(nodes)}};
+  if (const store::RemoteListing& remotes = parts_.monitor.remotes(); !remotes.each.empty())
+    out["remotes"] = api::remotes_json(remotes);
   if (const shard::SiteView& view = parts_.monitor.site(); !view.record.key.empty())
     out["site"] = site::to_json(view, parts_.replicas.cluster_time(parts_.runtime.clock()));
   return boost::json::serialize(out) + "\n";

@@ -17,6 +17,7 @@
 #include "replica/coding/report.h"
 #include "replica/disk/space.h"
 #include "site/figures.h"
+#include "store/remotes.h"
 
 namespace drumlin::node::health {
 
@@ -101,6 +102,8 @@ struct Facts {
   site::Figures site;
   std::string site_peer;  // its first URL
   std::string site_problem;
+
+  std::vector<store::RemoteState> remotes;  // as of some seconds ago
 };
 
 }  // namespace drumlin::node::health

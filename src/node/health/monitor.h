@@ -15,6 +15,7 @@
 #include "node/recovery/catalogue_copy.h"
 #include "node/recovery/completeness.h"
 #include "node/secrets/rotation.h"
+#include "remote/remotes.h"
 #include "router/router.h"
 
 namespace drumlin::node::health {
@@ -38,6 +39,7 @@ class Monitor {
     const CatalogueCopy& catalogue_copy;
     const Completeness& completeness;
     const Rotation& rotation;
+    const remote::Remotes& remotes;
     const audit::Log* audit;  // may be null
   };
   explicit Monitor(const Parts& parts) : parts_(parts) {}
@@ -57,6 +59,7 @@ class Monitor {
   Facts facts() const;
   Conditions conditions() const;
   const shard::SiteView& site() const;
+  const store::RemoteListing& remotes() const { return parts_.remotes.known(); }
   // The replicas that answer and have all but the newest entries. Empty: this node does not lead
   // the shard, or has only just been elected.
   placement::Nodes complete_replicas(const replica::Group& group) const;

@@ -6,8 +6,8 @@ namespace drumlin::node::health {
 
 std::vector<Rule> all_rules() {
   std::vector<Rule> out;
-  for (const std::span<const Rule> rules :
-       {service_rules(), cluster_rules(), storage_rules(), secret_rules(), site_rules()})
+  for (const std::span<const Rule> rules : {service_rules(), cluster_rules(), storage_rules(),
+                                            secret_rules(), site_rules(), remote_rules()})
     out.insert(out.end(), rules.begin(), rules.end());
   return out;
 }

@@ -3,7 +3,7 @@
 // To add a condition:
 //   1. add what it needs to Facts, and fill that in Monitor::facts();
 //   2. write a function that adds its findings, and a row for it, in the file of its subject:
-//      service_rules.cpp, cluster_rules.cpp, storage_rules.cpp, secret_rules.cpp or site_rules.cpp;
+//      service_rules.cpp, cluster_rules.cpp, storage_rules.cpp, or another *_rules.cpp;
 //   3. add a case to tests/node/health/rules_test.cpp, and a row to docs/HEALTH.md.
 #pragma once
 
@@ -29,6 +29,7 @@ std::span<const Rule> cluster_rules();  // nodes, copies and moves
 std::span<const Rule> storage_rules();  // disks, drives, damage and coded bodies
 std::span<const Rule> secret_rules();   // changes of secrets
 std::span<const Rule> site_rules();     // a standby and its primary
+std::span<const Rule> remote_rules();   // brokers, bucket replication and tiers
 // In this order, which decides what a node that is not ready names first.
 std::vector<Rule> all_rules();
 

@@ -5,6 +5,7 @@
 #include "router/ask_shard.h"
 #include "router/cut/long_cut.h"
 #include "router/cut/short_cut.h"
+#include "router/objects/body_reader.h"
 #include "runtime/fan_out.h"
 #include "shard/users/whole_table.h"
 
@@ -292,7 +293,7 @@ Result<backup::Logged> serve(const BackupCall& c, const backup::ReadLog& request
 Result<backup::Chunk> serve(const BackupCall& c, const backup::ReadChunk& request) {
   const uint32_t shard = c.shard_of(request.partition);
   const replica::ReadChunk wanted{{shard, request.body, request.number}, 0, request.size};
-  DRUMLIN_ASSIGN(const Blob bytes, c.chunks.read(c.shards.leader(shard), wanted, c.call.deadline));
+  DRUMLIN_ASSIGN(const Blob bytes, c.bodies.read(wanted, c.call.deadline));
   if (bytes.size() != request.size) return Status(Code::kCorrupt, "a chunk is too short");
   return backup::Chunk{std::string(bytes.view())};
 }

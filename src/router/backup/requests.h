@@ -9,6 +9,7 @@
 namespace drumlin::router {
 
 class Buckets;
+class BodyReader;
 class ChunkClient;
 class Consumers;
 class Encryptor;
@@ -23,6 +24,7 @@ struct BackupRequests {
   Origin origin;
   ShardClient& shards;
   ChunkClient& chunks;
+  BodyReader& bodies;
   Buckets& buckets;
   Consumers& consumers;
   Encryptor& encryptor;

@@ -31,6 +31,21 @@ Status check_keys(const BackupCall& c, const backup::WriteVersions& request) {
   return {};
 }
 
+// Paused, because a restore for a test must not write to the destinations of the saved cluster. A
+// remote of this cluster stays as it is.
+Result<backup::Nothing> restore_remotes(const BackupCall& c, const backup::WriteVersions& request) {
+  for (const auto& item : request.items) {
+    DRUMLIN_ASSIGN(shard::Remote remote, shard::decode_remote(item.version.body));
+    if (remote.removed) continue;
+    remote.paused = true;
+    store::PutObject put{request.partition.bucket, item.version.key, {}, Blob(encode(remote)), {}};
+    put.terms.when.absent = true;
+    const store::Call own{c.call.deadline, {auth::Principal::root(), "drumlin:Serve"}};
+    DRUMLIN_TRY(c.store.ask(std::move(put), own).status());
+  }
+  return backup::Nothing{};
+}
+
 }  // namespace
 
 Result<backup::Nothing> serve(const BackupCall& c, const backup::WriteUsers& request) {
@@ -111,6 +126,7 @@ Result<backup::Nothing> serve(const BackupCall& c, const backup::FinishDraft& re
 }
 
 Result<backup::Nothing> serve(const BackupCall& c, const backup::WriteVersions& request) {
+  if (request.partition.bucket == shard::kRemotesBucket) return restore_remotes(c, request);
   DRUMLIN_TRY(check_keys(c, request));
   const backup::Partition& in = request.partition;
   shard::Batch batch;

@@ -4,6 +4,7 @@
 #include "router/ask_shard.h"
 #include "runtime/fan_out.h"
 #include "shard/placement.h"
+#include "shard/replication/rules.h"
 
 namespace drumlin::router {
 namespace {
@@ -33,7 +34,20 @@ shard::AckFeed ack_of(const shard::BucketRecord& bucket, const std::string& cons
           static_cast<uint32_t>(to_ms(receipt.hold)),
           receipt.error,
           0,
-          receipt.unused};
+          receipt.unused,
+          receipt.scan};
+}
+
+void add_scan(const shard::BucketRecord& bucket, const shard::Scan& scan,
+              store::ConsumerState& state) {
+  const std::string remote = state.name.substr(shard::kReplicationConsumer.size());
+  if (scan.after || scan.reason == 0) ++state.scanning;
+  if (scan.resync != bucket.setting(std::string(shard::kResyncItem) + remote)) ++state.resyncing;
+  state.scan_ended = std::max(state.scan_ended, scan.ended);
+  state.failed += scan.failed;
+  if (state.failure.empty()) state.failure = scan.failure;
+  state.copied += scan.copied;
+  state.copied_bytes += scan.copied_bytes;
 }
 
 Result<store::LeaseOutcome> outcome_of(const std::vector<Result<shard::Reply>>& replies) {
@@ -154,6 +168,8 @@ Result<std::vector<Consumers::Share>> Consumers::choose(const shard::BucketRecor
   const WallTime now = local_.cluster_time(runtime_.clock());
   std::vector<Share> out;
   const auto group = shard::GroupSettings::parse(bucket.setting(request.consumer));
+  const uint64_t reason =
+      request.scan_salt ? shard::scan_reason(bucket, request.consumer, *request.scan_salt) : 0;
   Status failed;
   for (size_t i = 0; i < replies.size(); ++i) {
     if (replies[i].is(Code::kAborted)) return replies[i].status();
@@ -174,6 +190,8 @@ Result<std::vector<Consumers::Share>> Consumers::choose(const shard::BucketRecor
       share.terms = shard::LeaseTerms{bucket.name, group, 0,
                                       progress.consumer.attempts.next(group.max_attempts)};
     }
+    if (request.scan_salt && progress.consumer.scan.is_due(reason, now))
+      share.limit = std::max(share.limit, 1U);
     const bool is_free = progress.free_at <= now || outwaited ||
                          (share.is_for(shard::LeaseFor::kSetAside) && progress.consumer.lease == 0);
     if (share.limit > 0 && is_free) out.push_back(std::move(share));
@@ -222,6 +240,7 @@ Result<store::Delivery> Consumers::take(const shard::BucketRecord& bucket,
                       page.missed,
                       consumer.failures,
                       consumer.attempts};
+  if (request.scan_salt) out.receipt.scan = consumer.scan;
   for (shard::ReadFeedReply::Item& item : page.items) {
     if (item.event.resent) item.event.time = item.event.resent->time;
     out.changes.push_back(
@@ -282,7 +301,9 @@ Result<store::Deliveries> Consumers::pull(const shard::BucketRecord& bucket,
     const auto has = [&](shard::LeaseFor purpose) {
       return std::ranges::any_of(shares, [&](const Share& each) { return each.is_for(purpose); });
     };
-    if (changes < request.limit && !has(shard::LeaseFor::kRetry))
+    const bool is_behind = changes >= request.limit ||
+                           std::ranges::count(shares, shard::kMaxEvents, &Share::limit) > 0;
+    if (!is_behind && !has(shard::LeaseFor::kRetry))
       resting_[name] = after(runtime_.clock(), out.each.empty() ? kRest / 4 : kRest);
     if (!out.each.empty()) return out;
     DRUMLIN_TRY(failed);
@@ -340,6 +361,8 @@ Result<store::ConsumerListing> Consumers::list(const shard::BucketRecord& bucket
       if (progress.oldest != WallTime()) state.age = std::max(state.age, now - progress.oldest);
       if (progress.consumer.lease != 0 && progress.free_at > now) ++state.leased;
       if (state.error.empty()) state.error = progress.consumer.error;
+      if (state.name.starts_with(shard::kReplicationConsumer))
+        add_scan(bucket, progress.consumer.scan, state);
     }
   }
   store::ConsumerListing out{bucket, {}};

@@ -58,6 +58,8 @@ Result<store::Changes> ChangeRequests::read_changes(const shard::BucketRecord& b
 
 Result<shard::BucketRecord> ChangeRequests::on(store::Configure& request, const store::Call& call) {
   if (request.item == shard::kQuotaItem) DRUMLIN_TRY(levels_.require(shard::kTenants));
+  if (request.item == shard::kReplicationItem && !request.value.empty())
+    DRUMLIN_TRY(levels_.require(shard::kRemotes));
   if (!is_declaration(request)) return buckets_.configure(request, call);
   DRUMLIN_ASSIGN(const auto before, access_.lookup_for(request.bucket, {}, call, /*fresh=*/true));
   const bool limits_attempts = request.item.starts_with(shard::kGroupConsumer) &&

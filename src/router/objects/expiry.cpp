@@ -3,8 +3,11 @@
 #include <algorithm>
 #include <utility>
 
+#include "router/ask_shard.h"
+#include "shard/codec.h"
 #include "shard/objects/object_lock.h"
 #include "shard/placement.h"
+#include "shard/replication/rules.h"
 
 namespace drumlin::router {
 namespace {
@@ -31,6 +34,7 @@ struct Expiry::Walk {
   std::vector<shard::Operation> deletes;
   uint64_t latest_rank = 0;  // of the latest version of this key
   bool has_older = false;    // the page has an older version of this key
+  bool is_inline = false;    // this version's body, after tags_of()
 };
 
 Expiry::Expiry(Runtime& runtime, observe::Observer observer, NodeId self, ShardClient& shards,
@@ -172,7 +176,7 @@ Status Expiry::visit(Walk& walk, const shard::ListedKey& item) {
   if (!latest) return visit_noncurrent(walk, item, replaced);
   if (item.of && item.of->marker) return visit_marker(walk, item);
   DRUMLIN_ASSIGN(const bool due, is_due(walk, item));
-  return due ? remove(walk, item, std::nullopt, false) : Status();
+  return due ? remove(walk, item, std::nullopt, false) : move_if_due(walk, item, item.modified);
 }
 
 // A delete marker without older versions is removed, at once or when an object would expire.
@@ -202,11 +206,56 @@ Status Expiry::visit_noncurrent(Walk& walk, const shard::ListedKey& item, WallTi
       DRUMLIN_ASSIGN(const lifecycle::Tags* const tags, tags_of(walk, item));
       if (tags == nullptr || !rule.filter.fits(*tags)) continue;
       // A refused delete would be logged in every walk, for as long as the lock lasts.
-      if (!shard::may_delete(walk.attributes.lock, walk.now, /*bypasses=*/false)) return {};
+      if (!shard::may_delete(walk.attributes.lock, walk.now, /*bypasses=*/false)) break;
     }
     return remove(walk, item, item.of->id, false);
   }
-  return {};
+  return item.of->marker ? Status() : move_if_due(walk, item, replaced);
+}
+
+Status Expiry::move_if_due(Walk& walk, const shard::ListedKey& item, WallTime since) {
+  const lifecycle::Version version{item.key, item.size, since, walk.old};
+  const auto tier_by = [&](const lifecycle::Tags* tags) {
+    const std::string_view tier = lifecycle::due_tier(walk.rules, version, tags, walk.now, day_);
+    return tier == item.storage_class ? std::string_view() : tier;
+  };
+  const bool may_be_due =
+      !lifecycle::due_tier(walk.rules, version, nullptr, walk.now, day_).empty();
+  const bool asks_for_tags = std::ranges::any_of(walk.rules, [](const lifecycle::Rule& rule) {
+    return !rule.transitions.empty() && !rule.filter.tags.empty();
+  });
+  if (!may_be_due || (!asks_for_tags && tier_by(nullptr).empty()) ||
+      local_.shard_level(walk.shard) < shard::kRemotes) {
+    return {};
+  }
+  DRUMLIN_ASSIGN(const lifecycle::Tags* const tags, tags_of(walk, item));
+  if (tags == nullptr || walk.is_inline || tier_by(tags).empty()) return {};
+  DRUMLIN_ASSIGN(const bool waits, awaits_replication(walk, item));
+  if (waits) return {};
+  const shard::BucketRecord& bucket = walk.bucket;
+  const shard::SetLabel set{bucket.name,
+                            bucket.incarnation,
+                            bucket.epoch,
+                            std::string(item.key),
+                            item.of ? item.of->id : 0,
+                            item.version,
+                            std::string(tier_by(tags))};
+  return write(walk, command_of(set)).status();
+}
+
+Result<bool> Expiry::awaits_replication(const Walk& walk, const shard::ListedKey& item) {
+  DRUMLIN_ASSIGN(const auto rules, shard::Replication::of(walk.bucket));
+  if (rules.rules.empty() || !item.of) return false;
+  const shard::ReadVersions read{walk.bucket.incarnation, std::string(item.key), item.of->rank, 1};
+  DRUMLIN_ASSIGN(const auto bytes,
+                 ask_shard(shards_, walk.shard, read, after(runtime_.clock(), kForOneStep)));
+  DRUMLIN_ASSIGN(const auto found, decode_value<shard::KeyVersions>(bytes, "versions"));
+  if (found.versions.empty()) return false;
+  const shard::VersionRecord& version = found.versions.front();
+  if (rules.state_of(item.key, version.object, version.marker) <= shard::CopyStatus::kCompleted)
+    return false;
+  runtime_.probe("replication.lifecycle_waits");
+  return true;
 }
 
 Result<bool> Expiry::is_due(Walk& walk, const shard::ListedKey& item) {
@@ -235,11 +284,14 @@ Result<const lifecycle::Tags*> Expiry::tags_of(Walk& walk, const shard::ListedKe
   DRUMLIN_ASSIGN(const auto found, shard::object_in_reply(answer.reply));
   if (!found || found->version != item.version) return nullptr;
   walk.attributes = found->attributes;
+  walk.is_inline = found->body.kind == shard::BodyKind::kInline;
   return &walk.attributes.tags;
 }
 
 Status Expiry::remove(Walk& walk, const shard::ListedKey& item, std::optional<uint64_t> id,
                       bool lonely) {
+  DRUMLIN_ASSIGN(const bool waits, awaits_replication(walk, item));
+  if (waits) return {};
   const shard::BucketRecord& bucket = walk.bucket;
   shard::Precondition as_seen;
   as_seen.versions = {item.version};

@@ -1,4 +1,5 @@
-// Expiry: applies the lifecycle rules of buckets (lifecycle/rules.h).
+// Expiry: applies the lifecycle rules of buckets (lifecycle/rules.h). A transition only changes the
+// label of a version (shard/tiers/types.h). A version that awaits replication is left alone.
 //
 // Every node walks the partitions that it leads, one at a time, and pauses between pages so that
 // writers are not slowed down. Each delete is conditional on the version that was listed, so it
@@ -38,6 +39,10 @@ class Expiry {
   std::optional<lifecycle::Expiry> of_upload(const shard::BucketRecord& bucket,
                                              std::string_view key, WallTime begun);
 
+  WallTime now() const { return local_.cluster_time(runtime_.clock()); }
+  // The midnight after so many days.
+  WallTime in_days(uint32_t days) const { return lifecycle::due(now(), days, day_); }
+
  private:
   struct Walk;  // over one partition
   const lifecycle::Rules& rules_of(const shard::BucketRecord& bucket);
@@ -46,6 +51,8 @@ class Expiry {
   Status visit(Walk& walk, const shard::ListedKey& item);
   Status visit_marker(Walk& walk, const shard::ListedKey& item);
   Status visit_noncurrent(Walk& walk, const shard::ListedKey& item, WallTime replaced);
+  Status move_if_due(Walk& walk, const shard::ListedKey& item, WallTime since);
+  Result<bool> awaits_replication(const Walk& walk, const shard::ListedKey& item);
   Result<bool> is_due(Walk& walk, const shard::ListedKey& item);
   Result<const lifecycle::Tags*> tags_of(Walk& walk, const shard::ListedKey& item);
   Status remove(Walk& walk, const shard::ListedKey& item, std::optional<uint64_t> id, bool lonely);

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "base/hash/digest.h"
+#include "router/objects/body_reader.h"
 #include "router/objects/encryptor.h"
 #include "router/objects/expiry.h"
 #include "runtime/run_cpu.h"
@@ -149,8 +150,7 @@ Result<Blob> LargeRequests::read_sealed(const store::ReadBody& request, const Ca
   const uint64_t size = std::min(plain, part.size - number * plain);
   const replica::ReadChunk wanted{
       {request.shard, part.body, number}, 0, size + shard::kSealTagBytes};
-  DRUMLIN_ASSIGN(const Blob bytes,
-                 chunks_.read(shards_.leader(request.shard), wanted, call.deadline, request.count));
+  DRUMLIN_ASSIGN(const Blob bytes, bodies_.read(wanted, call.deadline, request.count));
   std::optional<std::string> opened;
   run_cpu(runtime_, bytes.size(), [&] {
     opened = encryption::decrypt_chunk(request.data_key, part.nonce(), number, bytes.view());
@@ -167,8 +167,7 @@ Result<Blob> LargeRequests::on(store::ReadBody& request, const Call& call) {
   const auto [chunk, first, count] =
       store::in_first_chunk(request.shard, part, request.first, request.count);
   const replica::ReadChunk wanted{{chunk.shard, chunk.index, chunk.n}, first, count};
-  DRUMLIN_ASSIGN(Blob bytes,
-                 chunks_.read(shards_.leader(request.shard), wanted, call.deadline, request.count));
+  DRUMLIN_ASSIGN(Blob bytes, bodies_.read(wanted, call.deadline, request.count));
   if (bytes.size() != wanted.count) return Status(Code::kCorrupt, "a chunk is too short");
   return bytes;
 }

@@ -12,6 +12,7 @@
 
 namespace drumlin::router {
 
+class BodyReader;
 class Encryptor;
 class Expiry;
 
@@ -30,13 +31,14 @@ class LargeRequests {
  public:
   // All references must outlive it.
   LargeRequests(Runtime& runtime, Origin origin, BucketAccess& access, ShardClient& shards,
-                ChunkClient& chunks, replica::LocalReplicas& local, Encryptor& encryptor,
-                Expiry& expiry, uint32_t chunk_bytes, Cancellation& stopping)
+                ChunkClient& chunks, BodyReader& bodies, replica::LocalReplicas& local,
+                Encryptor& encryptor, Expiry& expiry, uint32_t chunk_bytes, Cancellation& stopping)
       : runtime_(runtime),
         origin_(origin),
         access_(access),
         shards_(shards),
         chunks_(chunks),
+        bodies_(bodies),
         local_(local),
         encryptor_(encryptor),
         expiry_(expiry),
@@ -73,6 +75,7 @@ class LargeRequests {
   BucketAccess& access_;
   ShardClient& shards_;
   ChunkClient& chunks_;
+  BodyReader& bodies_;
   replica::LocalReplicas& local_;
   Encryptor& encryptor_;
   Expiry& expiry_;

@@ -1,8 +1,11 @@
 #include "router/objects/requests.h"
 
+#include "router/ask_shard.h"
 #include "router/changes/indexes.h"
 #include "router/objects/encryptor.h"
 #include "router/objects/expiry.h"
+#include "router/remote_service.h"
+#include "shard/large/codec.h"
 #include "shard/query.h"
 
 namespace drumlin::router {
@@ -94,10 +97,53 @@ Result<GotObject> ObjectRequests::on(store::GetObject& request, const Call& call
     out.marked = reply.marked;
     if (sealed) DRUMLIN_TRY(encryptor_.decrypt(request, call.deadline, out));
     if (out.found && !request.id) out.expiry = expiry_.of(record, request.key, out.object);
+    if (out.found) DRUMLIN_TRY(add_remote_state(record, request.key, call.deadline, out));
     return out;
   };
   return access_.with_bucket<GotObject>(request.bucket, request.key, call, get,
                                         ObjectCheck::kDeferred);
+}
+
+Status ObjectRequests::add_remote_state(const shard::BucketRecord& bucket, const std::string& key,
+                                        Instant deadline, GotObject& got) {
+  if (!bucket.setting(shard::kReplicationItem).empty()) {
+    if (const auto rules = shard::Replication::of(bucket); rules.ok())
+      got.replication = rules->state_of(key, got.object, /*marker=*/false);
+  }
+  const shard::TierLabel& label = got.object.label;
+  if (label.tier.empty()) return {};
+  if (label.restored_until > expiry_.now()) {
+    DRUMLIN_ASSIGN(const auto bytes,
+                   ask_shard(shards_, got.shard, shard::IsLocal{got.object.body}, deadline));
+    DRUMLIN_ASSIGN(const auto reply, decode_value<shard::IsLocalReply>(bytes, "state of a body"));
+    got.restored = reply.local ? GotObject::LocalCopy::kThere : GotObject::LocalCopy::kComing;
+  }
+  got.needs_restore = got.restored != GotObject::LocalCopy::kThere &&
+                      remotes_.service() != nullptr &&
+                      remotes_.service()->requires_restore(label.tier);
+  return {};
+}
+
+Result<store::Restoration> ObjectRequests::on(store::RestoreObject& request, const Call& call) {
+  using store::Restoration;
+  const auto restore = [&](const shard::BucketRecord& record) -> Result<Restoration> {
+    store::GetObject get{record.name, request.key, false, {}, 0, request.id};
+    DRUMLIN_ASSIGN(const GotObject got, on(get, call));
+    if (!got.found) return Restoration::kNoObject;
+    if (got.object.label.tier.empty()) return Restoration::kNotInTier;
+    if (got.restored == GotObject::LocalCopy::kComing) return Restoration::kInProgress;
+    const shard::SetLabel set{
+        record.name,   record.incarnation, record.epoch, request.key,
+        got.object.id, got.object.version, {},           expiry_.in_days(request.days)};
+    DRUMLIN_ASSIGN(const Written written,
+                   access_.write_object(record, request.key, command_of(set), call));
+    if (written.outcome != Written::Outcome::kDone)
+      return Status(Code::kUnavailable, "the object was changed meanwhile");
+    return got.restored == GotObject::LocalCopy::kThere ? Restoration::kExtended
+                                                        : Restoration::kBegun;
+  };
+  return access_.with_bucket<Restoration>(request.bucket, request.key, call, restore,
+                                          ObjectCheck::kDeferred);
 }
 
 Result<GotObject> ObjectRequests::on(store::FindSourceId& request, const Call& call) {
@@ -137,6 +183,11 @@ Result<Written> ObjectRequests::on(store::DeleteObject& request, const Call& cal
                                  request.bypasses};
       with_terms.source = request.terms.source;
       command.payload = std::move(with_terms);
+    }
+    // Only replication looks at it, and earlier releases do not know it.
+    if (request.terms.means == shard::Author::Means::kReplica &&
+        !record.setting(shard::kReplicationItem).empty()) {
+      command.author.means = request.terms.means;
     }
     return access_.write_object(record, request.key, std::move(command), call);
   });

@@ -2,17 +2,24 @@
 #pragma once
 
 #include "router/bucket_access.h"
+#include "store/remotes.h"
 
 namespace drumlin::router {
 
 class Encryptor;
 class Expiry;
+class RemoteRequests;
 
 class ObjectRequests {
  public:
   // All references must outlive it.
-  ObjectRequests(BucketAccess& access, ShardClient& shards, Encryptor& encryptor, Expiry& expiry)
-      : access_(access), shards_(shards), encryptor_(encryptor), expiry_(expiry) {}
+  ObjectRequests(BucketAccess& access, ShardClient& shards, Encryptor& encryptor, Expiry& expiry,
+                 const RemoteRequests& remotes)
+      : access_(access),
+        shards_(shards),
+        encryptor_(encryptor),
+        expiry_(expiry),
+        remotes_(remotes) {}
 
   Result<store::Written> on(store::PutObject& request, const store::Call& call);
   Result<store::GotObject> on(store::GetObject& request, const store::Call& call);
@@ -21,8 +28,11 @@ class ObjectRequests {
   Result<store::Written> on(store::SetTags& request, const store::Call& call);
   Result<store::Written> on(store::SetLock& request, const store::Call& call);
   Result<store::Written> on(store::SetAcl& request, const store::Call& call);
+  Result<store::Restoration> on(store::RestoreObject& request, const store::Call& call);
 
  private:
+  Status add_remote_state(const shard::BucketRecord& bucket, const std::string& key,
+                          Instant deadline, store::GotObject& got);
   Status may_change(const shard::BucketRecord& bucket, const std::string& key,
                     std::optional<uint64_t> id, const store::Call& call);
 
@@ -30,6 +40,7 @@ class ObjectRequests {
   ShardClient& shards_;
   Encryptor& encryptor_;
   Expiry& expiry_;
+  const RemoteRequests& remotes_;
 };
 
 }  // namespace drumlin::router

@@ -45,6 +45,7 @@ void take_attributes(Operation& to, const shard::ObjectAttributes& from, bool co
   if (to.replaces_metadata) out.user = std::move(to.attributes.user);
   out.lock = {};  // a lock belongs to a version, not to its copies
   out.seal.clear();
+  shard::forget_replica(out);
   if (copies) {
     out.ttl_ms = to.attributes.ttl_ms;
     out.owner.reset();

@@ -79,6 +79,10 @@ auth::Access access_for(auth::Principal who, Operation operation, const Target& 
   if (writes && has_acl(headers)) out.also.push_back("s3:PutObjectAcl");
   if (writes && headers.has(kModeHeader)) out.also.push_back("s3:PutObjectRetention");
   if (writes && headers.has(kHoldHeader)) out.also.push_back("s3:PutObjectLegalHold");
+  if (headers.has(shard::kReplicaHeader)) {
+    out.also.push_back(operation == Operation::kDeleteObject ? auth::Action("s3:ReplicateDelete")
+                                                             : auth::Action("s3:ReplicateObject"));
+  }
   // A date can be evidence, so only those who could also restore a backup may choose it.
   if (headers.has(kSourceDateHeader) || headers.has(kSourceIdHeader))
     out.also.push_back("admin:Backup");

@@ -45,7 +45,10 @@ Outcome<Response> delete_configuration(Context& context, const Request& request)
   const auto done = context.ask(store::Configure{name, item, {}});
   if (!done.ok()) return bucket_error(done.status(), name);
   Response response;
-  response.status = 204;
+  // minio-go takes nothing else for a success here.
+  const bool wants_200 = item == shard::kReplicationItem &&
+                         request.head.headers.get("User-Agent").starts_with("MinIO ");
+  response.status = wants_200 ? 200 : 204;
   return response;
 }
 
@@ -61,9 +64,14 @@ Outcome<Response> put_configuration(Context& context, const Request& request) {
                                           : setting.read_for(context, request, body.bytes));
   const auto done = context.ask(
       store::Configure{request.target.bucket, std::string(setting.name), std::move(kept)});
+  if (done.is(Code::kFailedPrecondition) && setting.name == shard::kReplicationItem) {
+    return Error(ErrorCode::kInvalidRequest,
+                 "Versioning must be 'Enabled' on the bucket to apply a replication configuration");
+  }
   if (done.is(Code::kFailedPrecondition)) {
     return Error(ErrorCode::kInvalidBucketState,
-                 "Object Lock needs versioning, and neither can be taken back.");
+                 "Object Lock needs versioning, and neither can be taken back. Replication needs "
+                 "versioning too.");
   }
   if (!done.ok()) return bucket_error(done.status(), request.target.bucket);
   Response response;

@@ -9,6 +9,7 @@
 #include "base/search.h"
 #include "base/text/text.h"
 #include "http/date.h"
+#include "s3/config/remotes.h"
 #include "s3/protocol/tags.h"
 #include "s3/protocol/uri.h"
 #include "s3/xml.h"
@@ -122,7 +123,41 @@ Check read_noncurrent(const XmlElement& element, Rule& rule) {
   return rule.noncurrent_days ? good() : malformed_xml("NoncurrentDays is missing.");
 }
 
-Outcome<Rule> read_rule(const XmlElement& element) {
+Check read_transition(const XmlElement& element, const std::vector<shard::Remote>& usable,
+                      Rule& rule) {
+  lifecycle::Transition& out = rule.transitions.emplace_back();
+  out.tier = element.get("StorageClass");
+  const shard::Remote* const tier = find_named(usable, out.tier);
+  if (tier == nullptr || tier->kind != shard::Remote::Kind::kTier) {
+    return Error(ErrorCode::kNotImplemented,
+                 "A transition needs the name of a tier that you may use as its StorageClass. An "
+                 "administrator adds one with `drumlin admin tier add`.");
+  }
+  out.noncurrent = element.name != "Transition";
+  size_t times = 0;
+  for (const XmlElement& field : element.children) {
+    if (field.name == "NewerNoncurrentVersions") {
+      DRUMLIN_S3_ASSIGN(out.keeps, number_in<uint32_t>(field, 0));
+    } else if (field.name == "Date") {
+      DRUMLIN_S3_ASSIGN(out.date, date_in(field.text));
+      ++times;
+    } else if (field.name != "StorageClass") {
+      DRUMLIN_S3_ASSIGN(out.days, number_in<uint32_t>(field, 0));
+      ++times;
+    }
+  }
+  // SDKs leave out a number of days that is 0.
+  return times > 1 ? malformed_xml("A Transition has either Days or Date.") : good();
+}
+
+bool has_transitions(const XmlElement& root) {
+  return std::ranges::any_of(root.children, [](const XmlElement& rule) {
+    return std::ranges::any_of(
+        rule.children, [](const XmlElement& each) { return each.name.ends_with("Transition"); });
+  });
+}
+
+Outcome<Rule> read_rule(const XmlElement& element, const std::vector<shard::Remote>& usable) {
   Rule out;
   bool acts = false;
   for (const XmlElement& field : element.children) {
@@ -149,7 +184,8 @@ Outcome<Rule> read_rule(const XmlElement& element) {
       DRUMLIN_S3_ASSIGN(out.upload_days, number_in<uint32_t>(*days, 1));
       acts = true;
     } else {
-      return not_implemented("A transition to another storage class (" + field.name + ")");
+      DRUMLIN_S3_TRY(read_transition(field, usable, out));
+      acts = true;
     }
   }
   // Exactly one of the two: a rule for all objects must say so explicitly.
@@ -174,17 +210,6 @@ Outcome<Rule> read_rule(const XmlElement& element) {
   return out;
 }
 
-// The same again, with the ids that were missing.
-void copy_children(const XmlElement& from, const XmlNode& to) {
-  for (const XmlElement& child : from.children) {
-    if (child.children.empty()) {
-      to.text(child.name, child.text);
-    } else {
-      to.item(child.name, [&](const XmlNode& node) { copy_children(child, node); });
-    }
-  }
-}
-
 std::string id_for(const XmlElement& rule, size_t position) {
   std::string text = std::to_string(position);
   for (const XmlElement& child : rule.children)
@@ -194,7 +219,7 @@ std::string id_for(const XmlElement& rule, size_t position) {
 
 }  // namespace
 
-Outcome<std::string> read_lifecycle(const Context& /*context*/, const Request& request,
+Outcome<std::string> read_lifecycle(const Context& context, const Request& request,
                                     std::string_view document) {
   const std::string_view min = request.head.headers.get(kMinHeader);
   if (!min.empty() && min != kMinOfAll && min != kMinVaries) {
@@ -203,6 +228,10 @@ Outcome<std::string> read_lifecycle(const Context& /*context*/, const Request& r
   }
   DRUMLIN_S3_ASSIGN(XmlElement root, read_xml(document, "LifecycleConfiguration"));
   if (root.children.empty()) return malformed_xml("There is no Rule.");
+  std::vector<shard::Remote> usable;
+  if (has_transitions(root)) {
+    DRUMLIN_S3_ASSIGN(usable, usable_remotes(context, request));
+  }
   lifecycle::Rules rules;
   std::set<std::string> ids;
   for (XmlElement& element : root.children) {
@@ -211,7 +240,7 @@ Outcome<std::string> read_lifecycle(const Context& /*context*/, const Request& r
       std::erase_if(element.children, [](const XmlElement& each) { return each.name == "ID"; });
       element.children.insert(element.children.begin(), {"ID", id_for(element, rules.size()), {}});
     }
-    DRUMLIN_S3_ASSIGN(Rule rule, read_rule(element));
+    DRUMLIN_S3_ASSIGN(Rule rule, read_rule(element, usable));
     if (!ids.insert(rule.id).second) {
       return Error(ErrorCode::kInvalidArgument,
                    "Rule ID must be unique. Found same ID for more than one rule");

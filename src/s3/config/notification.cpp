@@ -6,6 +6,7 @@
 #include "base/text/text.h"
 #include "base/text/uri.h"
 #include "notify/rules.h"
+#include "s3/config/remotes.h"
 #include "s3/protocol/operations.h"
 #include "s3/xml.h"
 
@@ -58,19 +59,26 @@ Outcome<notify::Rule> read_notification_rule(const XmlElement& element) {
 
 }  // namespace
 
-Outcome<std::string> read_notification(const Context& context, const Request& /*request*/,
+Outcome<std::string> read_notification(const Context& context, const Request& request,
                                        std::string_view document) {
   DRUMLIN_S3_ASSIGN(const XmlElement root, read_xml(document, "NotificationConfiguration"));
   if (root.children.size() > kMaxNotifications)
     return Error(ErrorCode::kInvalidArgument, "A bucket has at most 100 notification rules");
-  const std::vector<std::string>& known = context.settings.webhooks;
+  std::vector<std::string> known = context.settings.webhooks;
   std::vector<notify::Rule> rules;
   std::set<std::string> ids;
   for (const XmlElement& element : root.children) {
     DRUMLIN_S3_ASSIGN(notify::Rule rule, read_notification_rule(element));
     if (!contains(known, rule.webhook())) {
+      DRUMLIN_S3_ASSIGN(const auto usable, usable_remotes(context, request));
+      for (const shard::Remote& remote : usable) {
+        if (remote.is_broker()) known.push_back(remote.name);
+      }
+    }
+    if (!contains(known, rule.webhook())) {
       return invalid_argument(
-          "The destination must be a webhook of the setting notifications.webhooks, as "
+          "The destination must be a webhook of the setting notifications.webhooks, or a broker "
+          "of `drumlin admin remote add` that you may use, as "
           "arn:aws:sqs:::NAME or arn:minio:sqs::NAME:webhook",
           rule.kind, rule.arn);
     }

@@ -12,6 +12,7 @@
 #include "s3/config/logging.h"
 #include "s3/config/notification.h"
 #include "s3/config/public_access.h"
+#include "s3/config/replication.h"
 #include "s3/config/website.h"
 #include "s3/protocol/extensions.h"
 #include "s3/protocol/operations.h"
@@ -188,11 +189,15 @@ constexpr std::array kSettings = {
                   .unset_error = ErrorCode::kNoSuchPublicAccessBlockConfiguration,
                   .read = read_public_access,
                   .show = show_public_access},
-    BucketSetting{.name = "replication",
+    BucketSetting{.name = shard::kReplicationItem,
                   .log_name = "REPLICATION",
                   .get = "s3:GetReplicationConfiguration",
+                  .put = "s3:PutReplicationConfiguration",
                   .remove = "s3:PutReplicationConfiguration",
-                  .unset_error = ErrorCode::kReplicationConfigurationNotFound},
+                  .unset_error = ErrorCode::kReplicationConfigurationNotFound,
+                  .max_bytes = 128 << 10,
+                  .read_for = read_replication,
+                  .show = show_replication},
     BucketSetting{.name = "requestPayment",
                   .log_name = "REQUESTPAYMENT",
                   .get = "s3:GetBucketRequestPayment",

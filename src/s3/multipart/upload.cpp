@@ -11,6 +11,7 @@
 #include "s3/config/encryption.h"
 #include "s3/config/lifecycle.h"
 #include "s3/config/lock.h"
+#include "s3/config/replication.h"
 #include "s3/protocol/attributes.h"
 #include "s3/protocol/operations.h"
 #include "s3/protocol/tags.h"
@@ -115,6 +116,7 @@ std::string checksum_of(const shard::Pairs& checksums, ChecksumKind kind) {
 
 Outcome<Response> create_upload(Context& context, const Request& request) {
   DRUMLIN_S3_ASSIGN(shard::ObjectAttributes attributes, attributes_of(request.head.headers));
+  DRUMLIN_S3_TRY(mark_replica(context, request, attributes));
   DRUMLIN_S3_ASSIGN(attributes.tags, tags_of(request.head.headers));
   DRUMLIN_S3_ASSIGN(attributes.lock, lock_of(context, request));
   DRUMLIN_S3_ASSIGN(attributes.acl, acl_of_new_object(context, request));

@@ -106,7 +106,7 @@ Outcome<Response> get_object_attributes(Context& context, const Request& request
   }
   if (wanted.has("ObjectParts")) add_parts(root, *got, wanted);
   if (wanted.has("StorageClass")) {
-    root.text("StorageClass", shown_storage_class(storage_class(attributes)));
+    root.text("StorageClass", shown_storage_class(storage_class_of(got->object)));
   }
   if (wanted.has("ObjectSize")) root.number("ObjectSize", got->object.size);
   Response response;

@@ -12,6 +12,7 @@
 #include "s3/config/lock.h"
 #include "s3/config/website.h"
 #include "s3/multipart/upload.h"
+#include "s3/object/tiers.h"
 #include "s3/protocol/attributes.h"
 #include "s3/protocol/conditions.h"
 #include "s3/protocol/operations.h"
@@ -108,6 +109,7 @@ Outcome<Source> open(Context& context, const Request& request, const Target& tar
     if (!got.ok()) return bucket_error(got.status(), target.bucket);
     if (!got->found) return no_source(target, *got);
     DRUMLIN_S3_TRY(check_key(*got, key));
+    DRUMLIN_S3_TRY(check_restored(*got));
     DRUMLIN_S3_TRY(check_conditions(request.head.headers, kSourceHeader, got->object));
     out.got = std::move(*got);
     if (!out.got.body_left_out) return out;
@@ -243,6 +245,7 @@ Outcome<shard::ObjectAttributes> attributes_for(const Request& request, bool ont
                    "location or encryption attributes.");
     }
     shard::ObjectAttributes out = of_source;
+    shard::forget_replica(out);
     DRUMLIN_S3_TRY(set_storage_class(headers, out));
     DRUMLIN_S3_TRY(set_redirect(headers, out));
     DRUMLIN_S3_ASSIGN(out.ttl_ms, ttl_of(headers));

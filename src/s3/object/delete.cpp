@@ -12,6 +12,7 @@ Outcome<Response> delete_object(Context& context, const Request& request) {
   DRUMLIN_S3_ASSIGN(terms.when, delete_condition(request.head.headers));
   DRUMLIN_S3_ASSIGN(const auto version, version_asked(context, request.target));
   DRUMLIN_S3_ASSIGN(terms.source, source_version_of(context, request));
+  if (request.head.headers.has(shard::kReplicaHeader)) terms.means = shard::Author::Means::kReplica;
   const std::string named(request.target.query.get("versionId"));
   terms.request =
       request_digest(request, key, terms.when, named + source_version_text(request.head.headers));

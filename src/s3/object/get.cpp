@@ -15,6 +15,7 @@
 #include "s3/config/lock.h"
 #include "s3/multipart/upload.h"
 #include "s3/object/parts.h"
+#include "s3/object/tiers.h"
 #include "s3/protocol/attributes.h"
 #include "s3/protocol/conditions.h"
 #include "s3/protocol/operations.h"
@@ -310,6 +311,7 @@ Outcome<Response> answer(Context& context, const Request& request, bool with_bod
   }
   store::GotObject& got = fetched.got;
   if (auto early = early_answer(request, got)) return std::move(*early);
+  if (with_body) DRUMLIN_S3_TRY(check_restored(got));
   Response response;
   response.headers.append("Accept-Ranges", "bytes");
   DRUMLIN_S3_ASSIGN(const Span span, choose(request, asked, got, response));
@@ -319,6 +321,9 @@ Outcome<Response> answer(Context& context, const Request& request, bool with_bod
   DRUMLIN_S3_TRY(add_lock(context, request.target, got.object.attributes.lock, response.headers));
   add_encryption(got.object.attributes.seal, response.headers);
   add_expiry(got.expiry, response.headers);
+  add_tier(got, response.headers);
+  if (got.replication != shard::CopyStatus::kUncovered)
+    response.headers.append(shard::kReplicationStatusHeader, status_text(got.replication));
   if (got.object.expires != WallTime()) {
     response.headers.append(kExpiresHeader, rfc3339(got.object.expires));
   }

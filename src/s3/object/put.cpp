@@ -5,6 +5,7 @@
 #include "s3/config/encryption.h"
 #include "s3/config/lifecycle.h"
 #include "s3/config/lock.h"
+#include "s3/config/replication.h"
 #include "s3/object/append.h"
 #include "s3/protocol/attributes.h"
 #include "s3/protocol/conditions.h"
@@ -72,6 +73,7 @@ Outcome<Response> put_object(Context& context, const Request& request) {
   if (request.head.headers.has(kWriteOffsetHeader)) return append_object(context, request);
   // All that the headers can tell is judged before the body is read, or even asked for.
   DRUMLIN_S3_ASSIGN(shard::ObjectAttributes attributes, attributes_of(request.head.headers));
+  DRUMLIN_S3_TRY(mark_replica(context, request, attributes));
   DRUMLIN_S3_ASSIGN(attributes.tags, tags_of(request.head.headers));
   DRUMLIN_S3_ASSIGN(attributes.lock, lock_of(context, request));
   DRUMLIN_S3_ASSIGN(attributes.acl, acl_of_new_object(context, request));

@@ -58,6 +58,8 @@ constexpr std::array kTable = {
     ErrorInfo{kInvalidDigest, "InvalidDigest", 400, "The Content-MD5 you specified was invalid."},
     ErrorInfo{kInvalidLocationConstraint, "InvalidLocationConstraint", 400,
               "The specified location-constraint is not valid"},
+    ErrorInfo{kInvalidObjectState, "InvalidObjectState", 403,
+              "The operation is not valid for the object's storage class"},
     ErrorInfo{kInvalidPart, "InvalidPart", 400,
               "One or more of the specified parts could not be found.  The part may not have been "
               "uploaded, or the specified entity tag may not match the part's entity tag."},
@@ -150,6 +152,8 @@ constexpr std::array kTable = {
     ErrorInfo{kRequestTimeout, "RequestTimeout", 400,
               "Your socket connection to the server was not read from or written to within the "
               "timeout period. Idle connections will be closed."},
+    ErrorInfo{kRestoreAlreadyInProgress, "RestoreAlreadyInProgress", 409,
+              "Object restore is already in progress"},
     ErrorInfo{kServerSideEncryptionConfigurationNotFound,
               "ServerSideEncryptionConfigurationNotFoundError", 404,
               "The server side encryption configuration was not found"},

@@ -40,6 +40,10 @@ enum class Operation : unsigned char {
   kPutObjectRetention,
   kGetObjectLegalHold,
   kPutObjectLegalHold,
+  kRestoreObject,
+  kGetReplicationMetrics,  // these three are MinIO's
+  kResetReplication,
+  kGetReplicationReset,
   kRenameObject,
   kCopyObject,
   kCreateUpload,
@@ -104,6 +108,11 @@ Outcome<Response> get_object_legal_hold(Context& context, const Request& request
 Outcome<Response> put_object_legal_hold(Context& context, const Request& request);
 Outcome<Response> delete_objects(Context& context,
                                  const Request& request);  // s3/object/delete_many.cpp
+Outcome<Response> restore_object(Context& context, const Request& request);  // s3/object/tiers.cpp
+// s3/vendor/replication_state.cpp
+Outcome<Response> get_replication_metrics(Context& context, const Request& request);
+Outcome<Response> reset_replication(Context& context, const Request& request);
+Outcome<Response> get_replication_reset(Context& context, const Request& request);
 Outcome<Response> rename_object(Context& context, const Request& request);  // rename.cpp
 Outcome<Response> copy_object(Context& context, const Request& request);    // copy.cpp
 Outcome<Response> upload_part_copy(Context& context, const Request& request);

@@ -64,8 +64,9 @@ XmlShape lifecycle() {
                        {"Expiration", "Days Date ExpiredObjectDeleteMarker"},
                        {"NoncurrentVersionExpiration", "NoncurrentDays NewerNoncurrentVersions"},
                        {"AbortIncompleteMultipartUpload", "DaysAfterInitiation"},
-                       lenient("Transition"),
-                       lenient("NoncurrentVersionTransition")},
+                       {"Transition", "Days Date StorageClass"},
+                       {"NoncurrentVersionTransition",
+                        "NoncurrentDays NewerNoncurrentVersions StorageClass"}},
           .max_elements = 40'000};
 }
 
@@ -99,6 +100,41 @@ XmlShape object_lock() {
            lenient("DefaultEventHold")}};
 }
 
+// DeleteReplication is MinIO's.
+XmlShape replication() {
+  return {.contents = {{"ReplicationConfiguration", "Role", "Rule", 1001},
+                       {"Rule",
+                        "ID Priority Prefix Filter Status SourceSelectionCriteria Destination "
+                        "ExistingObjectReplication DeleteMarkerReplication DeleteReplication"},
+                       {"Filter", "Prefix Tag And"},
+                       {"And", "Prefix", "Tag"},
+                       kTag,
+                       {"SourceSelectionCriteria", "SseKmsEncryptedObjects ReplicaModifications"},
+                       {"SseKmsEncryptedObjects", "Status"},
+                       {"ReplicaModifications", "Status"},
+                       {"ExistingObjectReplication", "Status"},
+                       {"DeleteMarkerReplication", "Status"},
+                       {"DeleteReplication", "Status"},
+                       {"Destination",
+                        "Bucket Account StorageClass AccessControlTranslation "
+                        "EncryptionConfiguration ReplicationTime Metrics"},
+                       lenient("AccessControlTranslation"),
+                       {"EncryptionConfiguration", "ReplicaKmsKeyID"},
+                       {"ReplicationTime", "Status Time"},
+                       {"Time", "Minutes"},
+                       {"Metrics", "Status EventThreshold"},
+                       {"EventThreshold", "Minutes"}},
+          .max_elements = 20'000};
+}
+
+XmlShape restore_request() {
+  return {{{"RestoreRequest",
+            "Days GlacierJobParameters Type Tier Description SelectParameters OutputLocation"},
+           {"GlacierJobParameters", "Tier"},
+           lenient("SelectParameters"),
+           lenient("OutputLocation")}};
+}
+
 XmlShape website() {
   return {
       {{"WebsiteConfiguration", "IndexDocument ErrorDocument RedirectAllRequestsTo RoutingRules"},
@@ -124,6 +160,8 @@ const std::vector<XmlShape>& xml_shapes() {
       logging(),
       notification(),
       object_lock(),
+      replication(),
+      restore_request(),
       website(),
       {{lenient("CreateBucketConfiguration", "LocationConstraint Tags"),
         {"Tags", "", "Tag"},

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <array>
+#include <boost/json.hpp>
 #include <sstream>
 
 #include "auth/policy/policy.h"
@@ -36,6 +37,7 @@ constexpr std::array kDocumentKinds = {
     DocumentKind{"notification", "notification", "NotificationConfiguration"},
     DocumentKind{"ownership", "ownershipControls", "OwnershipControls"},
     DocumentKind{"public_access_block", "publicAccessBlock", "PublicAccessBlockConfiguration"},
+    DocumentKind{"replication", "replication", "ReplicationConfiguration"},
     DocumentKind{"website", "website", "WebsiteConfiguration"}};
 
 class SetupReader {
@@ -43,11 +45,13 @@ class SetupReader {
   explicit SetupReader(std::string path) : path_(std::move(path)) {}
 
   Status read(const toml::table& root, setup::Declaration& out) {
-    DRUMLIN_TRY(only(root, {"buckets", "groups", "namespaces", "policies", "tenants", "users"}));
+    DRUMLIN_TRY(
+        only(root, {"buckets", "groups", "namespaces", "policies", "remotes", "tenants", "users"}));
     DRUMLIN_TRY(each(root, "tenants", out.tenants, &SetupReader::holder));
     DRUMLIN_TRY(each(root, "policies", out.policies, &SetupReader::user_policy));
     DRUMLIN_TRY(each(root, "groups", out.groups, &SetupReader::group));
     DRUMLIN_TRY(each(root, "users", out.users, &SetupReader::user));
+    DRUMLIN_TRY(each(root, "remotes", out.remotes, &SetupReader::remote));
     DRUMLIN_TRY(each(root, "buckets", out.buckets, &SetupReader::bucket));
     return each(root, "namespaces", out.namespaces, &SetupReader::holder);
   }
@@ -275,6 +279,36 @@ class SetupReader {
     for (const toml::node& key : *keys->as_array())
       DRUMLIN_TRY(add_key(key, *out.keys));
     return out;
+  }
+
+  // The node checks the values.
+  Result<std::string> remote(const std::string& /*name*/, const toml::table& table) const {
+    DRUMLIN_TRY(
+        only(table, {"kind", "urls", "user", "user_env", "user_file", "secret", "secret_env",
+                     "secret_file", "tenants", "bucket", "prefix", "region", "bytes_per_s",
+                     "storage_class", "restore_required", "topic", "sasl", "plain"}));
+    if (!table.contains("kind") || !table.contains("urls"))
+      return wrong(table, "a remote needs kind and urls");
+    boost::json::object out;
+    for (const char* const name : {"kind", "user", "secret", "bucket", "prefix", "region",
+                                   "storage_class", "topic", "sasl"}) {
+      DRUMLIN_ASSIGN(const auto value, sourced_text(table, name));
+      if (value) out[name] = *value;
+    }
+    for (const char* const name : {"urls", "tenants"}) {
+      DRUMLIN_ASSIGN(const auto list, names(table, name));
+      if (list) out[name] = boost::json::value_from(*list);
+    }
+    for (const char* const name : {"restore_required", "plain"}) {
+      DRUMLIN_ASSIGN(const auto value, flag(table, name));
+      if (value) out[name] = *value;
+    }
+    if (const toml::node* const rate = table.get("bytes_per_s")) {
+      const auto bytes = parse_bytes(scalar_text(*rate).value_or(""));
+      if (!bytes) return wrong(*rate, "bytes_per_s is a number, or a size such as \"50MiB\"");
+      out["bytes_per_s"] = *bytes;
+    }
+    return boost::json::serialize(out);
   }
 
   Maybe<std::string> bucket_policy(const std::string& name, const toml::table& table) const {

@@ -177,7 +177,14 @@ Result<Reply> apply(Context& c, const Configure& configure) {
                                                      : false);
   const bool lacks =
       configure.item == kObjectLockItem && found->versioning() != Versioning::kEnabled;
-  if (loses || lacks) return with(Code::kFailedPrecondition, found);
+  // Replication tells versions apart by their ids.
+  const bool replicates = !found->setting(kReplicationItem).empty();
+  const bool unversioned =
+      configure.item == kReplicationItem
+          ? !configure.value.empty() && found->versioning() != Versioning::kEnabled
+          : replicates && configure.item == kVersioningItem &&
+                configure.value != kVersioningEnabled;
+  if (loses || lacks || unversioned) return with(Code::kFailedPrecondition, found);
   std::erase_if(found->configuration,
                 [&](const auto& item) { return item.first == configure.item; });
   if (!configure.value.empty()) found->configuration.emplace_back(configure.item, configure.value);

@@ -15,6 +15,8 @@ namespace {
 CaptureState capture_of(const ConsumerList& list, uint64_t count) {
   CaptureState out{!list.each.empty(), count, false, 0};
   for (const Consumer& each : list.each) {
+    if (each.name.starts_with(kReplicationConsumer))
+      out.destinations.push_back(each.name.substr(kReplicationConsumer.size()));
     if (!each.name.starts_with(kBackupConsumer)) continue;
     out.saved = out.backed_up ? std::min(out.saved, each.saved) : each.saved;
     out.backed_up = true;
@@ -172,6 +174,9 @@ Result<Reply> apply(Context& c, const AckFeed& ack) {
   if (!leased_here || ack.through.serial > row->capture.count || ack.through.index > c.index()) {
     return reply_of(Code::kInvalidArgument, Detail::kNone, c.index());
   }
+  if (ack.scan && ack.lease != consumer->lease)
+    return reply_of(Code::kFailedPrecondition, Detail::kNone, c.index());
+  if (ack.scan) consumer->scan = *ack.scan;
   const bool late = c.state.level >= kKeyPrimitives && is_late(*consumer, ack);
   const uint64_t acked = consumer->acked.serial;
   if (ack.through.serial > consumer->acked.serial) {

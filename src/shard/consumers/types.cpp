@@ -8,21 +8,29 @@
 
 namespace drumlin::shard {
 
+namespace {
+
+// What the consumers begin with that the item lists. Empty: it is no such list.
+std::string_view prefix_of_listed(std::string_view item) {
+  if (item == kNotificationItem) return kWebhookConsumer;
+  return item == kReplicationItem ? kReplicationConsumer : std::string_view();
+}
+
+}  // namespace
+
 bool declares_consumers(std::string_view item) {
-  return item == kNotificationItem || item.starts_with(kGroupConsumer) ||
+  return !prefix_of_listed(item).empty() || item.starts_with(kGroupConsumer) ||
          item.starts_with(kBackupConsumer);
 }
 
 std::vector<std::string> consumers_of(const BucketRecord& bucket) {
   std::vector<std::string> out;
   for (const auto& [item, value] : bucket.configuration) {
-    if (item != kNotificationItem && declares_consumers(item)) out.push_back(item);
+    if (prefix_of_listed(item).empty() && declares_consumers(item)) out.push_back(item);
   }
-  std::string_view webhooks = cut(bucket.setting(kNotificationItem), '\n').first;
-  while (!webhooks.empty()) {
-    const auto [name, rest] = cut(webhooks, ' ');
-    out.push_back(std::string(kWebhookConsumer).append(name));
-    webhooks = rest;
+  for (const std::string_view item : {kNotificationItem, kReplicationItem}) {
+    for (std::string_view names = cut(bucket.setting(item), '\n').first; !names.empty();)
+      out.push_back(std::string(prefix_of_listed(item)).append(take_until(names, ' ')));
   }
   return out;
 }

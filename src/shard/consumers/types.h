@@ -1,6 +1,6 @@
 // Consumers: readers of a bucket's feed (shard/feed/types.h) whose cursors the partitions store.
 //
-// Consumer groups, webhooks and backups are all consumers. The bucket's configuration declares
+// Consumer groups, webhooks, backups and the destinations of bucket replication are all consumers. The bucket's configuration declares
 // them, so a consumer exists in all partitions or in none. A partition keeps each event until all
 // of its consumers have acknowledged it, up to FeedLimits::consumer_bytes.
 //
@@ -28,6 +28,9 @@ inline constexpr std::string_view kBackupConsumer = "backup:";
 // declares the consumer kWebhookConsumer + name.
 inline constexpr std::string_view kNotificationItem = "notification";
 inline constexpr std::string_view kWebhookConsumer = "webhook:";
+// The same for remotes (replication/rules.h).
+inline constexpr std::string_view kReplicationItem = "replication";
+inline constexpr std::string_view kReplicationConsumer = "replication:";
 inline constexpr size_t kMaxConsumers = 64;  // of a bucket, and as many backups
 
 bool declares_consumers(std::string_view item);
@@ -59,6 +62,28 @@ struct FeedCursor {
   }
 };
 
+// For a consumer that can do without events: it looks at every key of the partition when its rules
+// change, after a gap in the events, and some time after a failure.
+struct Scan {
+  uint64_t reason = 0;                    // a digest of the rules of the last scan; 0: none began
+  std::optional<std::string> after = {};  // while it runs: the last key that is done
+  WallTime again{};                       // when the next one is due; zero: for no reason so far
+  WallTime ended{};
+  std::string resync = {};  // the last request to check all copies that was completed
+  uint64_t failed = 0;      // versions, since the last scan began
+  std::string failure = {};
+  uint64_t copied = 0;  // these two: since the consumer was declared
+  uint64_t copied_bytes = 0;
+  bool operator==(const Scan&) const = default;
+
+  bool is_due(uint64_t present_reason, WallTime now) const {
+    return after || reason != present_reason || (again != WallTime() && again <= now);
+  }
+  void fields(auto& a) {
+    a(reason, after, again, ended, resync, failed, failure, copied, copied_bytes);
+  }
+};
+
 // Stored.
 struct Consumer {
   std::string name;
@@ -71,9 +96,11 @@ struct Consumer {
   std::string error = {};   // of the last failure
   uint64_t saved = 0;       // a backup has the bodies up to this ObjectRecord::version
   Attempts attempts = {};   // of a group
+  Scan scan = {};
   void fields(auto& a) {
     a(name, id, acked, lease, leased_until, turn, failures, error, saved);
     a.added(1, attempts, kKeyPrimitives);
+    a.added(2, scan, kRemotes);
   }
 };
 struct ConsumerList {
@@ -157,9 +184,13 @@ struct AckFeed {
   std::string error = {};  // why the event after `through` has failed
   uint64_t saved = 0;      // as Consumer::saved
   bool unused = false;     // no worker has got the events, so the lease was no attempt
+  // Replaces Consumer::scan. With it a late acknowledgement has no effect, because the cursor must
+  // not pass a gap without the scan that makes up for it.
+  std::optional<Scan> scan = {};
   void fields(auto& a) {
     a(bucket, incarnation, consumer, id, lease, through, hold_ms, error, saved);
     a.added(1, unused, kKeyPrimitives);
+    a.required(128, "scan", scan, kRemotes);
   }
 };
 

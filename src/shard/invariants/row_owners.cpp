@@ -55,6 +55,7 @@ class RowOwners {
       case 0x07:
       case 0x21:  // dropped by the leader
       case 0x0c:  // see check_rows.h
+      case 0x02:
       case 0x22:
       case 0x23:
       case 0x25:

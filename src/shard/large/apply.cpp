@@ -7,6 +7,7 @@
 #include "shard/large/apply.h"
 #include "shard/large/codec.h"
 #include "shard/large/parts.h"
+#include "shard/tiers/apply.h"
 
 namespace drumlin::shard {
 namespace {
@@ -22,6 +23,11 @@ Reply answer_of(Code code, Detail detail, uint64_t version) {
 }  // namespace
 
 Status release_large(Context& c, uint64_t number) {
+  DRUMLIN_ASSIGN(const uint64_t local, end_relocation(c, number));
+  return release_chunks(c, local);
+}
+
+Status release_chunks(Context& c, uint64_t number) {
   if (number == 0) return {};
   DRUMLIN_TRY(retire_if_coded(c, number));
   c.rows.remove(c.keys.large_body(number));
@@ -48,6 +54,7 @@ Status release_parts(Context& c, const BodyId& body) {
 
 Result<ObjectParts> list_after(Context& c, const BodyId& body) {
   DRUMLIN_CHECK(body.kind != BodyKind::kInline);
+  DRUMLIN_TRY(recall(c, body));
   DRUMLIN_ASSIGN(const ObjectParts list, list_of(c.rows, c.keys, body, false));
   const std::string row = c.keys.shared(body);
   DRUMLIN_ASSIGN(const auto shared, c.read<SharedBody>(row, "shared body"));

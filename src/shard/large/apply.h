@@ -16,6 +16,8 @@ uint64_t begin_draft(Context& c, uint64_t node, uint64_t boot);
 Result<bool> take_draft(Context& c, const LargeBody& body);
 // Deletes a body that has lost its owner. 0 is the empty body, which has nothing to delete.
 Status release_large(Context& c, uint64_t number);
+// The same for only the bytes that the cluster has under this number (tiers/types.h).
+Status release_chunks(Context& c, uint64_t number);
 // Takes one owner from a body that is not inline, and deletes what has no owner then.
 Status release_parts(Context& c, const BodyId& body);
 // An empty list that continues `body`, and is one more owner of it. The caller must store it.

@@ -6,6 +6,7 @@
 #include "shard/objects/versions.h"
 #include "shard/read_value.h"
 #include "shard/site/items.h"
+#include "shard/tiers/types.h"
 
 namespace drumlin::shard {
 namespace {
@@ -60,6 +61,11 @@ class Search {
           found({part.body, true}, uploads[key.u64_be()]);
           return {};
         }));
+    DRUMLIN_TRY(each_row<Relocation>(view_, keys_.remote(Keys::RemoteRow::kRelocation),
+                                     [&](Reader, const Relocation& row) {
+                                       found({row.local, true}, row.owner);
+                                       return Status();
+                                     }));
     return std::move(owners_);
   }
 

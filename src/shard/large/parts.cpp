@@ -5,14 +5,14 @@
 #include "shard/large/codec.h"
 #include "shard/query.h"
 #include "shard/read_value.h"
+#include "shard/tiers/rows.h"
 
 namespace drumlin::shard {
 
 Result<ObjectParts> list_of(const kv::View& view, const Keys& keys, const BodyId& id, bool sealed) {
   if (id.kind == BodyKind::kInline) return ObjectParts();
   if (id.kind == BodyKind::kLarge) {
-    DRUMLIN_ASSIGN(const auto body,
-                   read_value<LargeBody>(view, keys.large_body(id.index), "large body"));
+    DRUMLIN_ASSIGN(const auto body, describe_body(view, keys, id.index));
     if (!body) return Status(Code::kCorrupt, "an object without its large body");
     return ObjectParts{{{0, body->number, body->clear_size(sealed), body->chunk_bytes, {}}}};
   }

@@ -41,6 +41,7 @@ ObjectAttributes attributes_after(const Context& c, const Append& append, const 
   out.checksums = append.attributes.checksums;
   out.lock = append.attributes.lock;  // a lock belongs to one version
   out.terms.clear();                  // only inline bodies are indexed
+  if (c.state.level >= kRemotes) forget_replica(out);
   return out;
 }
 

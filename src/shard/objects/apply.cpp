@@ -14,6 +14,8 @@
 #include "shard/objects/expiry.h"
 #include "shard/objects/kept_versions.h"
 #include "shard/objects/object_lock.h"
+#include "shard/replication/apply.h"
+#include "shard/tiers/apply.h"
 
 namespace drumlin::shard {
 namespace {
@@ -154,6 +156,7 @@ Status write_object(Context& c, const ObjectName& name, Found before, ObjectAttr
   note_source(c, name, as, record);
   record.modified = stored.modified.value_or(c.date());
   record.expires = expiry_of(c, record.attributes, stored.modified);
+  if (row) await_copies(c, *row, record, /*marker=*/false);
   c.write(c.keys.object(name.incarnation, name.key), record);
   track_expiry(c, name, change.before.get(), &record);
   return {};
@@ -356,6 +359,9 @@ Result<Reply> apply(Context& c, const ReplaceMetadata& replace_metadata) {
     record.source_date = false;
     record.expires = expiry_of(c, record.attributes);
     record.version = c.version();
+    // As at Amazon, a copy of an object onto itself is how it leaves a tier.
+    if (std::exchange(record.label, {}) != TierLabel())
+      DRUMLIN_TRY(follow_label(c, ObjectName::of(replace_metadata), record));
     update_metadata(c, ObjectName::of(replace_metadata), std::move(*before), std::move(record),
                     named_by(as, false), Change::Aspect::kAll);
     Reply reply = done(c.version());

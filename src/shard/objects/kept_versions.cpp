@@ -4,6 +4,8 @@
 #include "shard/buckets/metadata_size.h"
 #include "shard/buckets/usage.h"
 #include "shard/objects/expiry.h"
+#include "shard/replication/apply.h"
+#include "shard/tiers/apply.h"
 
 namespace drumlin::shard {
 namespace {
@@ -107,6 +109,8 @@ Result<ObjectRecord> add_marker(Context& c, const ObjectName& name, uint64_t id,
   if (id == 0) marker.object.rank = as.rank;
   marker.object.modified = as.marked.value_or(c.date());
   note_source(c, name, as, marker.object);
+  DRUMLIN_ASSIGN(const auto row, c.bucket_row(name.bucket));
+  if (row) await_copies(c, *row, marker.object, /*marker=*/true);
   DRUMLIN_TRY(add_kept(c, name, marker));
   return marker.object;
 }
@@ -116,6 +120,7 @@ Result<std::optional<NamedVersion>> remove_version(Context& c, const ObjectName&
   DRUMLIN_ASSIGN(auto found, find_version(c.rows, c.keys, name.incarnation, name.key, id));
   if (!found) return std::optional<NamedVersion>();
   const NamedVersion removed = NamedVersion::of(found->version.object, found->version.marker);
+  DRUMLIN_TRY(note_removal(c, name, found->version));
   const auto add_change = [&](FoundObject was, FoundObject is) {
     c.applied.changes.push_back({.what = Change::What::kVersionDeleted,
                                  .bucket = name.bucket,
@@ -178,12 +183,23 @@ Status replace_version(Context& c, const ObjectName& name, const std::optional<F
       DRUMLIN_TRY(release(c, {object.body_bytes(), object.body}));
   }
   if (version == nullptr) return {};
+  const bool same_body = old && old->version.object.body == version->object.body;
+  if (version->object.label != (same_body ? old->version.object.label : TierLabel()))
+    DRUMLIN_TRY(follow_label(c, name, version->object));
   if (!version->object.source_id.empty()) remember_source(c, name, version->object);
   if (!present) return add_kept(c, name, *version);
   DRUMLIN_ASSIGN(const FoundObject other, read_object(c, name));
   if (other) DRUMLIN_TRY(add_kept(c, name, {*other}));
   c.write(row, version->object);
   return {};
+}
+
+void rewrite_version(Context& c, const ObjectName& name, const FoundVersion& found) {
+  if (found.rank) {
+    c.write(row_of(c, name, *found.rank), found.version);
+  } else {
+    c.write(c.keys.object(name.incarnation, name.key), found.version.object);
+  }
 }
 
 Result<bool> has_rank(const Context& c, const ObjectName& name, uint64_t rank) {

@@ -32,6 +32,9 @@ Result<std::optional<NamedVersion>> remove_version(Context& c, const ObjectName&
 Status replace_version(Context& c, const ObjectName& name, const std::optional<FoundVersion>& old,
                        const KeptVersion* version, bool present);
 
+// Stores a version whose receipts or label have changed. Makes no Change.
+void rewrite_version(Context& c, const ObjectName& name, const FoundVersion& found);
+
 // Whether the key has a version or a marker of that rank.
 Result<bool> has_rank(const Context& c, const ObjectName& name, uint64_t rank);
 

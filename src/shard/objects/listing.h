@@ -27,7 +27,7 @@ ListedKey listed(std::string_view key, const Record& object, Arena& texts) {
   item.source_date = object.source_date;
   item.created = object.created;
   item.etag = texts.copy(object.attributes.etag);
-  item.storage_class = texts.copy(storage_class(object.attributes));
+  item.storage_class = texts.copy(storage_class_of(object));
   item.owner = object.attributes.owner;
   if (!object.attributes.checksums.empty()) {
     const auto& [name, value] = object.attributes.checksums.front();

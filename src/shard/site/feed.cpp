@@ -69,7 +69,8 @@ class FeedRecorder {
     } else if (value != nullptr && kind_of_item(name) == ItemKind::kAcks) {
       return add_acks(key, *value);
     } else if (kind_of_item(name) == ItemKind::kUsers ||
-               kind_of_item(name) == ItemKind::kBucketRecord) {
+               kind_of_item(name) == ItemKind::kBucketRecord ||
+               kind_of_item(name) == ItemKind::kRemoval) {
       add_item(std::string(name), value == nullptr ? std::nullopt : std::optional(*value));
     }
     return {};
@@ -104,7 +105,9 @@ class FeedRecorder {
     const bool same_body = before && before->kept.object.body == object.body;
     // Only the terms of an index have changed, which the standby finds by itself.
     if (same_body && before->present == after->present &&
-        before->kept.object.version == object.version) {
+        before->kept.object.version == object.version &&
+        before->kept.object.label == object.label &&
+        before->kept.object.receipts == object.receipts) {
       return {};
     }
     SiteItem& item = add_item(name, encode_value(*after));

@@ -12,6 +12,7 @@ namespace drumlin::shard {
 namespace {
 
 // Classes of rows: see keys.h.
+constexpr std::string_view kRemovalRows("\x02\x00", 2);
 constexpr char kRecordClass = 0x10;
 constexpr char kBucketRowClass = 0x11;
 constexpr char kFirstUsersClass = 0x12;
@@ -55,6 +56,8 @@ class ItemLister {
       : view_(view), keys_(keys), after_(after), last_(until), limit_(limit) {}
 
   Status add_published() {
+    DRUMLIN_TRY(walk(keys_.all(), std::max(after_, std::string(kRemovalRows)),
+                     Keys::after_prefix(kRemovalRows), &ItemLister::of_row));
     DRUMLIN_TRY(walk(keys_.all(), std::max(after_, std::string(1, kRecordClass)),
                      std::string(1, kLastUsersClass + 1), &ItemLister::of_row));
     if (after_ >= std::string(1, kObjectClass + 1)) return {};
@@ -175,6 +178,7 @@ uint64_t digest_of(const LargeBody& body) {
 ItemKind kind_of_item(std::string_view name) {
   if (name.empty()) return ItemKind::kMalformed;
   const char of_class = name.front();
+  if (name.starts_with(kRemovalRows)) return ItemKind::kRemoval;
   if (of_class == kRecordClass) return ItemKind::kBucketRecord;
   if (of_class == kBucketRowClass) return ItemKind::kBucketRow;
   if (of_class >= kFirstUsersClass && of_class <= kLastUsersClass && of_class != kRegistryClass)
@@ -287,6 +291,8 @@ std::string describe_item(std::string_view name, std::string_view bucket) {
       return shown(name.substr(1));
     case ItemKind::kUsers:
       return "users, keys or policies";
+    case ItemKind::kRemoval:
+      return "a delete that waits for bucket replication";
     case ItemKind::kAcks:
       return "the progress of consumers";
     case ItemKind::kMalformed:

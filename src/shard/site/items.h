@@ -3,6 +3,7 @@
 //   a version        0x20 | incarnation u64be | key | 0x00 | ~id u64be    VersionItem
 //   a bucket's row   0x11 | bucket name                                   BucketItem
 //   the catalogue    the row's key from its class on                      the row's value
+//   a removal        the same (replication/types.h)
 //   consumers        0x2a | incarnation u64be                             AcksItem; only in feeds
 //
 // A version has one name whether it is the present object or not. Items are published in the order
@@ -22,7 +23,15 @@
 
 namespace drumlin::shard {
 
-enum class ItemKind : uint8_t { kMalformed, kVersion, kBucketRow, kBucketRecord, kUsers, kAcks };
+enum class ItemKind : uint8_t {
+  kMalformed,
+  kVersion,
+  kBucketRow,
+  kBucketRecord,
+  kUsers,
+  kAcks,
+  kRemoval
+};
 ItemKind kind_of_item(std::string_view name);
 // The item of a row of the catalogue, a bucket or consumers.
 inline std::string item_of_row(std::string_view key) {

@@ -10,6 +10,7 @@
 #include "shard/read_value.h"
 #include "shard/site/feed.h"
 #include "shard/site/items.h"
+#include "shard/tiers/rows.h"
 #include "shard/time/era_rows.h"
 #include "shard/txn/codec.h"
 
@@ -120,7 +121,7 @@ class PageBuilder {
     return eras.base_at(index);
   }
   Result<std::optional<LargeBody>> large_body(uint64_t number) const {
-    return read_value<LargeBody>(from_.view, from_.keys.large_body(number), "large body");
+    return describe_body(from_.view, from_.keys, number);
   }
   Result<std::vector<SourcePart>> parts_in(const ObjectRecord& object, bool only_own) const {
     const bool sealed = !object.attributes.seal.empty();

@@ -28,7 +28,8 @@ constexpr bool kChangesNoItem =
     // Each site's own upkeep.
     kIsOneOf<T, Audit, CorrectTime, RaiseLevel, BeginCount, EndCount, TrimFeed, DropIndex,
              ReleaseHeld, PutRegistry, DropBody, AbortUpload, BeginCoding, FinishCoding, MoveSlot,
-             SwitchSlot, ForgetFragments> ||
+             SwitchSlot, ForgetFragments, BeginMove, FinishMove, BeginLocalCopy, KeepLocalCopy,
+             NoteTierError, ForgetRetired> ||
     // They end transactions that were admitted.
     kIsOneOf<T, Decide, Finish, Forget, Fence> ||
     // They check the role themselves.
@@ -99,6 +100,7 @@ Status end_backups(Context& c) {
   DRUMLIN_TRY(each_row<BucketRow>(c.rows, c.keys.row(""), note));
   for (const std::string& bucket : buckets) {
     DRUMLIN_ASSIGN(auto row, c.bucket_row(bucket));
+    DRUMLIN_CHECK(row.has_value());
     DRUMLIN_ASSIGN(const ConsumerList consumers, read_consumers(c.rows, c.keys, row->incarnation));
     std::vector<std::string> others;
     for (const Consumer& each : consumers.each) {

@@ -101,6 +101,8 @@ bool is_well_formed(const Context& c, const SiteItem& item) {
     case ItemKind::kBucketRecord:
       return c.keys.shard() == 0 &&
              (!item.value || decode_value<BucketRecord>(*item.value, "bucket record").ok());
+    case ItemKind::kRemoval:
+      return !item.value || decode_value<Removal>(*item.value, "removal").ok();
     case ItemKind::kUsers:
       return c.keys.shard() == 0;
     case ItemKind::kMalformed:

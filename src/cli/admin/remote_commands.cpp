@@ -1,0 +1,168 @@
+#include "cli/admin/remote_commands.h"
+
+#include <fmt/format.h>
+
+#include <boost/json.hpp>
+#include <cstdio>
+
+#include "base/text/text.h"
+#include "base/text/uri.h"
+#include "cli/api_call.h"
+#include "cli/shell/units.h"
+#include "host/host.h"
+#include "server/config/numbers.h"
+
+namespace drumlin::cli {
+namespace {
+
+std::string path_of_remote(const std::string& name) {
+  return "/v1/remotes/" + percent_encode(name, false);
+}
+
+Status wrong_flags(std::string message) {
+  return {Code::kInvalidArgument, std::move(message)};
+}
+
+// The path of an address is its bucket and prefix, or its topic.
+Status take_urls(const RemoteCommand& command, json::object& out) {
+  json::array urls;
+  for (const std::string& url : command.urls) {
+    const size_t mark = url.find("://");
+    if (mark == std::string::npos)
+      return wrong_flags("an address begins with https://, http://, kafka:// or nats://");
+    const std::string scheme = lower(url.substr(0, mark));
+    const auto [host, path] = cut(std::string_view(url).substr(mark + 3), '/');
+    urls.emplace_back(fmt::format("{}://{}", scheme, host));
+    const bool is_broker = !scheme.starts_with("http");
+    if (is_broker && command.of_tier) return wrong_flags("a tier is on an S3 server");
+    if (!out.contains("kind"))
+      out["kind"] = is_broker ? cut(scheme, '+').first : (command.of_tier ? "tier" : "bucket");
+    if (path.empty()) continue;
+    const auto [bucket, prefix] = cut(path, '/');
+    out[is_broker ? "topic" : "bucket"] = is_broker ? path : bucket;
+    if (!is_broker && !prefix.empty()) out["prefix"] = prefix;
+  }
+  if (!urls.empty()) out["urls"] = std::move(urls);
+  return {};
+}
+
+Status take_flags(const RemoteCommand& command, json::object& out) {
+  DRUMLIN_TRY(take_urls(command, out));
+  for (const auto& [name, text] : command.texts) {
+    if (text) out[name] = *text;
+  }
+  if (optional_text(out, "secret") == "-") {
+    std::string line;
+    for (int c = std::getchar(); c != EOF && c != '\n' && c != '\r'; c = std::getchar())
+      line += static_cast<char>(c);
+    out["secret"] = line;
+  }
+  if (command.tenants) {
+    std::vector<std::string> tenants = *command.tenants;
+    std::erase(tenants, "");
+    out["tenants"] = json::value_from(tenants);
+  }
+  if (command.restore_required) out["restore_required"] = *command.restore_required;
+  if (command.plain) out["plain"] = *command.plain;
+  if (!command.bytes_per_s) return {};
+  const auto bytes = server::parse_bytes(*command.bytes_per_s);
+  if (!bytes) return wrong_flags("--bytes-per-s is a size, such as 50MiB; 0: no limit");
+  out["bytes_per_s"] = *bytes;
+  return {};
+}
+
+// Flags are visible to the other users of the machine.
+void take_keys_from_environment(json::object& out) {
+  const std::string_view kind = optional_text(out, "kind");
+  if ((kind != "bucket" && kind != "tier") || out.contains("user") || out.contains("secret"))
+    return;
+  auto environment = host::environment();
+  out["user"] = environment["AWS_ACCESS_KEY_ID"];
+  out["secret"] = environment["AWS_SECRET_ACCESS_KEY"];
+}
+
+std::string place_of(const json::object& settings) {
+  std::vector<std::string> urls = json::value_to<std::vector<std::string>>(settings.at("urls"));
+  std::string out = join(urls, ",");
+  for (const char* const part : {"bucket", "prefix", "topic"}) {
+    if (settings.contains(part)) out += "/" + text_in(settings, part);
+  }
+  return out;
+}
+
+}  // namespace
+
+int run_admin_remote_put(const Settings& settings, const RemoteCommand& command, bool adds) {
+  return run_steps([&](Runtime& runtime) -> Status {
+    const std::string path = path_of_remote(command.name);
+    json::object wanted;
+    if (!adds) {
+      DRUMLIN_ASSIGN(const json::object now, ask_json(runtime, settings, "GET", path));
+      if (!now.contains("settings")) return wrong_flags("the remote does not exist: add it");
+      wanted = now.at("settings").as_object();
+    }
+    DRUMLIN_TRY(take_flags(command, wanted));
+    if (adds) take_keys_from_environment(wanted);
+    const std::string target =
+        fmt::format("{}?only-new={}&no-check={}", path, adds, command.no_check);
+    DRUMLIN_ASSIGN(const json::object done,
+                   ask_json(runtime, settings, "PUT", target, json::serialize(wanted)));
+    fmt::print("{} {} {}\n", command.of_tier ? "tier" : "remote", command.name,
+               text_in(done, "outcome"));
+    return {};
+  });
+}
+
+int run_admin_remote_change(const Settings& settings, const std::string& name,
+                            const std::string& task) {
+  const std::string path = path_of_remote(name);
+  if (task == "remove") return ask_and_confirm(settings, {"DELETE", path}, name + " removed");
+  return ask_and_confirm(settings, {"POST", path + "/" + task},
+                         name + (task == "check" ? " works" : " " + task + "d"));
+}
+
+std::string remotes_in_words(const json::array& remotes) {
+  constexpr std::string_view kRow = "{:<20} {:<7} {:<8} {:>9} {:>7}  {}\n";
+  std::string out = fmt::format(kRow, "remote", "kind", "state", "backlog", "failed", "address");
+  for (const json::value& each : remotes) {
+    const json::object& remote = each.as_object();
+    const json::value* const settings = remote.if_contains("settings");
+    out +=
+        fmt::format(kRow, text_in(remote, "name"), settings ? text_in(*settings, "kind") : "-",
+                    text_in(remote, "state"), count_in(remote, "backlog"),
+                    count_in(remote, "failed"), settings ? place_of(settings->as_object()) : "-");
+    if (const json::value* const tier = remote.if_contains("tier")) {
+      out += fmt::format("  stores {} in {}; {} wait to be moved; {} to be deleted\n",
+                         format_bytes(count_in(*tier, "bytes")),
+                         with_noun(count_in(*tier, "bodies"), "object"),
+                         format_bytes(count_in(*tier, "backlog_bytes")),
+                         with_noun(count_in(*tier, "to_delete"), "object"));
+    }
+    for (const json::value& sender : optional_list(remote, "buckets")) {
+      if (optional_flag(sender, "scanning"))
+        out += fmt::format("  all keys of {} are being looked at\n", text_in(sender, "bucket"));
+    }
+    if (remote.contains("error")) {
+      out += fmt::format("  error: {}\n  next: {}\n", name_for_terminal(text_in(remote, "error")),
+                         text_in(remote, "remedy"));
+    }
+  }
+  return out;
+}
+
+int run_admin_remote_list(const Settings& settings, bool only_tiers, bool json) {
+  return run_steps([&](Runtime& runtime) -> Status {
+    DRUMLIN_ASSIGN(json::object all, ask_json(runtime, settings, "GET", "/v1/remotes"));
+    json::array shown;
+    for (const json::value& each : all.at("remotes").as_array()) {
+      if (!only_tiers || each.as_object().contains("tier")) shown.push_back(each);
+    }
+    all["remotes"] = shown;
+    fmt::print("{}", json ? json::serialize(all) + "\n" : remotes_in_words(shown));
+    if (!json && !optional_flag(all, "complete"))
+      fmt::print("some shards do not answer, so these figures are lower bounds\n");
+    return {};
+  });
+}
+
+}  // namespace drumlin::cli

@@ -1,0 +1,4 @@
+drumlin_room(
+  NAME remote COLD
+  DEPS base runtime observe auth http shard store replica router notify transfer xml
+  LIBS fmt::fmt Boost::json)

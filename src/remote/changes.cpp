@@ -1,0 +1,202 @@
+#include "remote/changes.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "base/hash/digest.h"
+#include "base/text/text.h"
+#include "remote/survey.h"
+#include "xml/element.h"
+
+namespace drumlin::remote {
+namespace {
+
+using Kind = shard::Remote::Kind;
+using Task = store::ChangeRemote::Task;
+using ChangeOutcome = store::RemoteChange::Outcome;
+
+constexpr Duration kCheckTime = 8s;
+
+Status cannot(std::string message) {
+  return {Code::kFailedPrecondition, std::move(message)};
+}
+
+// Does all that the mover will do.
+Status check_tier(Context& c, const shard::Remote& tier, S3Server& server, Instant deadline) {
+  const auto send = [&](transfer::Request request) {
+    request.deadline = deadline;
+    return server.client().send(request);
+  };
+  const std::string name = fmt::format("{}{}/check-{:016x}", tier.prefix, c.settings.cluster_id(),
+                                       c.runtime.secure_u64());
+  transfer::Request put = server.request("PUT", name);
+  put.body = name;
+  if (!tier.storage_class.empty()) put.headers.set(shard::kStorageClassHeader, tier.storage_class);
+  DRUMLIN_ASSIGN(const transfer::Response stored, send(put));
+  const std::string_view version = stored.head.headers.get("x-amz-version-id");
+  const auto read = send(server.request("GET", name));
+  const Status deleted = send(server.request("DELETE", name, version)).status();
+  if (!version.empty() && version != "null")
+    return cannot(
+        "its bucket keeps versions, so a deletion would free nothing: use another bucket");
+  if (!read.ok()) return read.status().with_context("an object cannot be read at once");
+  if (read->body != name) return cannot("it returns other bytes than it was given");
+  DRUMLIN_TRY(deleted);
+  transfer::Request uploads = server.request("GET", {}, {}, "uploads=");
+  transfer::add_parameter(uploads.query, "prefix", name);
+  return send(uploads).status().with_context("uploads cannot be listed");
+}
+
+Status try_remote(Context& c, const shard::Remote& remote) {
+  const EntryPtr entry = Entry::of(c, remote, 1);
+  const Instant deadline = after(c.runtime.clock(), kCheckTime);
+  Status tried = entry->publisher ? entry->publisher->check() : entry->server->probe(deadline);
+  if (tried.ok() && remote.kind == Kind::kTier)
+    tried = check_tier(c, remote, *entry->server, deadline);
+  if (tried.ok()) return {};
+  return cannot(fmt::format("{} does not work: {}", remote.name, tried.message()));
+}
+
+// `version`: of the record that it replaces; 0: there is none.
+Status store_record(Context& c, const shard::Remote& remote, std::optional<uint64_t> version) {
+  const std::string bucket(shard::kRemotesBucket);
+  store::PutObject put{bucket, key_of(remote), {}, Blob(encode(remote)), {}};
+  put.terms.when.absent = version == 0U;
+  if (version.value_or(0) != 0) put.terms.when.versions = {*version};
+  auto stored = c.ask(put);
+  if (stored.is(Code::kNotFound)) {
+    const Status created = c.ask(store::CreateBucket{bucket, 1}).status();
+    if (!created.is(Code::kAlreadyExists)) DRUMLIN_TRY(created);
+    stored = c.ask(put);
+  }
+  DRUMLIN_TRY(stored.status());
+  if (stored->outcome == store::Written::Outcome::kDone) return {};
+  return {Code::kAborted, "the remote was changed meanwhile: try again"};
+}
+
+Status check_unused(Context& c, const TierReader& reader, const shard::Remote& remote) {
+  store::ListBuckets list;
+  for (bool more = true; more;) {
+    DRUMLIN_ASSIGN(const auto page, c.ask(list));
+    for (const shard::BucketRecord& bucket : page.buckets) {
+      list.after = bucket.name;
+      if (remotes_named_by(bucket).contains(remote.name))
+        return cannot(
+            fmt::format("the rules of the bucket {} name it: change them first", bucket.name));
+    }
+    more = page.truncated;
+  }
+  if (remote.kind != Kind::kTier) return {};
+  const store::RemoteListing states = survey(c, reader);
+  if (!states.complete) return {Code::kUnavailable, "not all shards say what the tier stores"};
+  for (const store::RemoteState& state : states.each) {
+    const uint64_t bodies = std::max(state.usage.bodies, state.usage.waiting);
+    if (state.remote.name != remote.name || bodies == 0) continue;
+    return cannot(
+        fmt::format("{} objects or parts belong there: delete them, or move them to "
+                    "another tier",
+                    bodies));
+  }
+  return {};
+}
+
+Status remove_remote(Context& c, const Entry& old) {
+  if (old.record.kind == Kind::kTier) {
+    shard::Remote kept = old.record;
+    kept.removed = true;
+    kept.paused = false;
+    DRUMLIN_TRY(store_record(c, kept, std::nullopt));
+  }
+  store::DeleteObject del{std::string(shard::kRemotesBucket), old.record.name, {}};
+  del.terms.when.versions = {old.version};
+  DRUMLIN_ASSIGN(const auto deleted, c.ask(std::move(del)));
+  if (deleted.outcome == store::Written::Outcome::kDone) return {};
+  return {Code::kAborted, "the remote was changed meanwhile: try again"};
+}
+
+// Completes the wanted record.
+Status settle_record(Context& c, shard::Remote& remote, const shard::Remote* old) {
+  for (char& letter : remote.sasl)
+    letter = letter >= 'a' && letter <= 'z' ? static_cast<char>(letter - 'a' + 'A') : letter;
+  if (!remote.prefix.empty() && !remote.prefix.ends_with('/')) remote.prefix += '/';
+  remote.removed = false;
+  remote.paused = old != nullptr && old->paused;
+  if (old == nullptr) {
+    if (c.directory.is_webhook(remote.name))
+      return {Code::kAlreadyExists, "a webhook of notifications.webhooks has that name"};
+    if (c.directory.remotes().size() >= kMaxRemotes)
+      return cannot("a cluster has at most 1000 remotes");
+    const std::string place = fmt::format("{}/{}/{}", remote.name, remote.bucket, remote.prefix);
+    remote.id = (remote.kind == Kind::kTier ? xxh3(place) : c.runtime.secure_u64()) | 1U;
+    return {};
+  }
+  if (remote.kind != old->kind || remote.bucket != old->bucket || remote.prefix != old->prefix)
+    return cannot("the kind, bucket and prefix of a remote cannot change: add another remote");
+  remote.id = old->id;
+  if (remote.source_bucket.empty()) remote.source_bucket = old->source_bucket;
+  if (!remote.secret.empty() || old->secret.empty()) return {};
+  // Or else the right to manage remotes would reveal their secrets.
+  if (remote.user == old->user && remote.urls == old->urls && remote.sasl == old->sasl) {
+    remote.secret = old->secret;
+  } else if (!remote.user.empty() || old->user.empty()) {
+    return {Code::kInvalidArgument,
+            "with another address, user or mechanism, give the secret again"};
+  }
+  return {};
+}
+
+bool connects_alike(const shard::Remote& one, const shard::Remote& other) {
+  const auto fields = [](const shard::Remote& it) {
+    return std::tie(it.urls, it.user, it.secret, it.region, it.storage_class, it.topic, it.sasl);
+  };
+  return fields(one) == fields(other);
+}
+
+Result<ChangeOutcome> put_remote(Context& c, store::ChangeRemote& request, const EntryPtr& old) {
+  shard::Remote& remote = request.remote;
+  if (old && request.task == Task::kCreate)
+    return Status(Code::kAlreadyExists, fmt::format("the remote {} exists", remote.name));
+  DRUMLIN_TRY(settle_record(c, remote, old ? &old->record : nullptr));
+  DRUMLIN_TRY(check_remote(remote));
+  if (old && remote == old->record) return ChangeOutcome::kUnchanged;
+  DRUMLIN_TRY(c.router.require_level(shard::kRemotes));
+  if (request.checks && !(old && connects_alike(remote, old->record)))
+    DRUMLIN_TRY(try_remote(c, remote));
+  if (!request.dry_run) DRUMLIN_TRY(store_record(c, remote, old ? old->version : 0));
+  return old ? ChangeOutcome::kChanged : ChangeOutcome::kCreated;
+}
+
+Result<ChangeOutcome> act_on(Context& c, const TierReader& reader, store::ChangeRemote& request,
+                             const Entry& old) {
+  request.remote = old.record;
+  if (request.task == Task::kCheck) {
+    DRUMLIN_TRY(try_remote(c, old.record));
+    return ChangeOutcome::kUnchanged;
+  }
+  if (request.task == Task::kRemove) DRUMLIN_TRY(check_unused(c, reader, old.record));
+  // Also without a change it is stored: its new version starts a scan.
+  request.remote.paused = request.task == Task::kPause;
+  if (!request.dry_run) {
+    DRUMLIN_TRY(request.task == Task::kRemove ? remove_remote(c, old)
+                                              : store_record(c, request.remote, old.version));
+  }
+  return ChangeOutcome::kChanged;
+}
+
+}  // namespace
+
+Result<store::RemoteChange> change_remote(Context& c, const TierReader& reader,
+                                          store::ChangeRemote request) {
+  DRUMLIN_TRY(c.directory.refresh());
+  const EntryPtr old = c.directory.find(request.remote.name);
+  const bool puts = request.task == Task::kCreate || request.task == Task::kPut;
+  if (!old && !puts) return Status(Code::kNotFound, "there is no remote of that name");
+  DRUMLIN_ASSIGN(const ChangeOutcome outcome,
+                 puts ? put_remote(c, request, old) : act_on(c, reader, request, *old));
+  c.directory.refresh().ignore();
+  request.remote.secret.clear();
+  return store::RemoteChange{outcome, std::move(request.remote)};
+}
+
+}  // namespace drumlin::remote

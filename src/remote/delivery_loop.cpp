@@ -1,0 +1,129 @@
+#include "remote/delivery_loop.h"
+
+#include <algorithm>
+
+namespace drumlin::remote {
+namespace {
+
+constexpr Duration kDiscoverEvery = 1s;
+constexpr Duration kPullWait = 1s;
+constexpr Duration kRoundTime = 3s;
+// A last message ends within it, also at a feature level that cannot extend leases.
+constexpr Duration kLease = kPullWait + kRoundTime + notify::kPublishTime + 1s;
+constexpr Duration kAmpleLease = kLease / 3;
+constexpr Duration kExtendEvery = kLease / 4;
+constexpr uint32_t kMaxDoublings = 6;
+
+// A pull begins small and grows while deliveries succeed, so a receiver that hangs holds few changes
+// of each bucket.
+constexpr size_t kSmallestPull = 64;
+constexpr size_t kLargestPull = 8192;
+constexpr size_t kMaxChangesInFlight = 32'768;  // to one receiver
+
+store::AckChanges ack_of(const Work& work, store::Receipt receipt) {
+  return {work.bucket->name, work.consumer, work.bucket->incarnation, {std::move(receipt)}};
+}
+
+void keep_lease(Work& work, Cancellation& ended) {
+  Context& c = work.c;
+  while (c.runtime.sleep_for(kExtendEvery, &ended).ok()) {
+    const Instant end = after(c.runtime.clock(), kLease);
+    const auto kept = c.ask(store::ExtendLeases{ack_of(work, work.delivery.receipt), kLease});
+    if (kept.ok()) work.lease_end = kept->lost ? Instant() : end;
+  }
+}
+
+store::Receipt receipt_of(const Work& work, const Progress& progress) {
+  const store::Delivery& delivery = work.delivery;
+  store::Receipt out = delivery.receipt;
+  out.scan = progress.scan;
+  if (progress.done < delivery.changes.size()) {
+    const feed::Change& next = delivery.changes[progress.done];
+    out.through = {next.index, next.event->serial - 1};
+  }
+  if (progress.failure.ok() || work.to->replaced.cancelled()) return out;
+  const uint32_t failures = progress.done > 0 ? 0 : delivery.failures;
+  out.error = progress.failure.message().empty() ? progress.failure.to_string()
+                                                 : std::string(progress.failure.message());
+  out.hold = work.c.settings.first_retry * (1U << std::min(failures, kMaxDoublings));
+  if (work.to->version != 0) work.c.count_error(work.to->record.name);
+  return out;
+}
+
+}  // namespace
+
+Status Work::check_lease() const {
+  if (!to->replaced.cancelled() && after(c.runtime.clock(), kAmpleLease) < lease_end) return {};
+  return {Code::kUnavailable, "the node has lost its lease of the partition"};
+}
+
+bool Work::has_time() const {
+  return c.runtime.clock().now() < round_end && check_lease().ok();
+}
+
+void DeliveryLoop::run() {
+  while (c_.runtime.sleep_for(kDiscoverEvery, &c_.stopping).ok()) {
+    if (!c_.directory.has_receivers()) continue;
+    const auto found = c_.ask(store::FindConsumed{});
+    if (!found.ok()) continue;
+    wanted_.clear();
+    for (const shard::BucketRecord& bucket : found->buckets) {
+      for (const std::string& consumer : shard::consumers_of(bucket)) {
+        const EntryPtr to = c_.directory.receiver_of(consumer);
+        if (!to || to->record.paused) continue;
+        const Route route(bucket.name, consumer);
+        wanted_.insert(route);
+        if (!served_.insert(route).second) continue;
+        c_.runtime.spawn("deliveries", [this, route] {
+          serve(route);
+          served_.erase(route);
+        });
+      }
+    }
+  }
+}
+
+// Returns after any failure of the store: run() starts it again.
+void DeliveryLoop::serve(const Route& route) {
+  const auto& [bucket, consumer] = route;
+  const EntryPtr to = c_.directory.receiver_of(consumer);
+  if (!to || to->record.paused) return;
+  const auto limit = std::make_shared<size_t>(kSmallestPull);
+  while (!to->replaced.cancelled() && wanted_.contains(route)) {
+    if (to->changes_in_flight >= kMaxChangesInFlight) {
+      c_.runtime.sleep_for(kPullWait / 10, &to->replaced).ignore();
+      continue;
+    }
+    store::PullChanges pull{bucket, consumer, *limit, kLease, kPullWait, true};
+    if (to->server) pull.scan_salt = to->version;
+    const Instant lease_end = after(c_.runtime.clock(), kLease);
+    auto pulled = c_.router.ask(std::move(pull), c_.call(kPullWait));
+    if (!pulled.ok()) return;
+    const auto record = std::make_shared<const shard::BucketRecord>(std::move(pulled->bucket));
+    for (store::Delivery& delivery : pulled->each) {
+      const size_t count = delivery.changes.size();
+      to->changes_in_flight += count;
+      const auto work =
+          std::make_shared<Work>(Work{c_, record, consumer, to, std::move(delivery),
+                                      after(c_.runtime.clock(), kRoundTime), lease_end});
+      c_.runtime.spawn("delivery", [this, work, count, limit] {
+        const Progress progress = deliver(work);
+        work->to->changes_in_flight -= count;
+        *limit =
+            progress.failure.ok() ? std::min(*limit + progress.done, kLargestPull) : kSmallestPull;
+      });
+    }
+  }
+}
+
+Progress DeliveryLoop::deliver(const std::shared_ptr<Work>& work) {
+  const auto ended = std::make_shared<Cancellation>();
+  c_.runtime.spawn("delivery lease", [work, ended] { keep_lease(*work, *ended); });
+  Progress progress = work->to->server ? replicate(*work) : send_events(*work);
+  ended->cancel();
+  // If this fails, the changes are delivered again when the lease has expired.
+  c_.ask(ack_of(*work, receipt_of(*work, progress))).status().ignore();
+  return progress;
+}
+
+}  // namespace drumlin::remote

@@ -1,0 +1,203 @@
+#include "remote/destination.h"
+
+#include <algorithm>
+
+#include "base/hash/digest.h"
+#include "base/text/text.h"
+#include "base/text/uri.h"
+#include "base/text/utc.h"
+#include "transfer/listing.h"
+#include "transfer/text.h"
+#include "xml/element.h"
+
+namespace drumlin::remote {
+namespace {
+
+using Mode = shard::ObjectLock::Mode;
+
+std::string id_in(const transfer::Response& answer) {
+  const std::string_view id = answer.head.headers.get("x-amz-version-id");
+  return id == transfer::kNullVersion ? "" : std::string(id);
+}
+
+std::string tags_of(const shard::ObjectAttributes& attributes) {
+  shard::Pairs tags = attributes.tags;
+  std::ranges::sort(tags);
+  std::vector<std::string> pairs;
+  for (const auto& [name, value] : tags)
+    pairs.push_back(percent_encode(name, false) + "=" + percent_encode(value, false));
+  return join(pairs, "&");
+}
+
+// A server refuses a retention that has ended.
+transfer::Attributes lock_of(const shard::ObjectLock& lock, WallTime now) {
+  transfer::Attributes out;
+  if (lock.hold) out[transfer::kLegalHold] = "ON";
+  if (lock.mode == Mode::kNone || lock.until <= now) return out;
+  out[transfer::kLockMode] = lock.mode == Mode::kGovernance ? "GOVERNANCE" : "COMPLIANCE";
+  out[transfer::kLockDate] = rfc3339(lock.until);
+  return out;
+}
+
+transfer::Attributes attributes_for(const Destination::Version& version, WallTime now) {
+  const shard::ObjectAttributes& from = version.record.object.attributes;
+  transfer::Attributes out = lock_of(from.lock, now);
+  for (const auto& [name, value] : from.headers) {
+    if (name != shard::kStorageClassHeader) out[lower(name)] = value;
+  }
+  for (const auto& [name, value] : from.user)
+    out["x-amz-meta-" + name] = value;
+  if (!from.tags.empty()) out[transfer::kTags] = tags_of(from);
+  if (!version.rule.storage_class.empty())
+    out[std::string(shard::kStorageClassHeader)] = version.rule.storage_class;
+  if (!from.seal.empty()) {
+    out[transfer::kEncryption] = version.rule.kms_key.empty() ? "AES256" : "aws:kms";
+    if (!version.rule.kms_key.empty()) out[transfer::kKmsKeyId] = version.rule.kms_key;
+  }
+  out[std::string(shard::kReplicaHeader)] = "true";
+  return out;
+}
+
+// With parts of the same size the copy has the same ETag.
+uint64_t part_bytes_of(const store::GotObject& got) {
+  const bool came_in_parts = got.object.attributes.etag.find('-') != std::string::npos;
+  return came_in_parts && !got.parts.empty() ? got.parts.front().size : 0;
+}
+
+transfer::Body body_of(Work& work, const store::GotObject& got) {
+  return [&work, &got, part = size_t{0}, offset = uint64_t{0}]() mutable -> Result<std::string> {
+    DRUMLIN_TRY(work.check_lease());
+    Blob bytes;
+    if (got.parts.empty() && offset == 0) bytes = got.body;
+    for (; part < got.parts.size() && offset == got.parts[part].size; ++part)
+      offset = 0;
+    if (part < got.parts.size()) {
+      const shard::ObjectPart& from = got.parts[part];
+      DRUMLIN_ASSIGN(bytes, work.c.ask(store::ReadBody{got.shard, from, offset, from.size - offset,
+                                                       got.data_key}));
+    }
+    offset += bytes.size();
+    DRUMLIN_TRY(work.c.pace(*work.to, bytes.size()));
+    return std::string(bytes.view());
+  };
+}
+
+}  // namespace
+
+Result<transfer::Response> Destination::change(transfer::Request request) {
+  request.guard = [this] { return work_.check_lease(); };
+  return server_.client().send(request);
+}
+
+Status Destination::upload(const Version& version, const store::GotObject& got, std::string& id) {
+  transfer::Upload what{work_.to->record.bucket, version.key, {}};
+  what.info.size = got.object.size;
+  what.info.part_bytes = part_bytes_of(got);
+  what.info.attributes = attributes_for(version, work_.c.now());
+  what.send_commit = [this](const transfer::Request& request) { return change(request); };
+  const auto send = [&]() -> Status {
+    DRUMLIN_ASSIGN(const auto copy, transfer::upload(server_.client(), what, body_of(work_, got)));
+    id = copy.version == transfer::kNullVersion ? "" : copy.version;
+    return {};
+  };
+  return got.parts.empty() ? send() : server_.with_memory(transfer::bytes_in_memory(what), send);
+}
+
+Result<std::optional<std::string>> Destination::put(const Version& version) {
+  const shard::ObjectRecord& object = version.record.object;
+  std::optional<std::string> out;
+  if (version.record.marker) {
+    DRUMLIN_ASSIGN(out, hide(version.key));
+    return out;
+  }
+  const bool is_inline = object.body.kind == shard::BodyKind::kInline;
+  const auto read_and_send = [&]() -> Status {
+    DRUMLIN_ASSIGN(const store::GotObject got,
+                   work_.c.ask(store::GetObject{
+                       work_.bucket->name, version.key, true, {}, object.size, object.id}));
+    if (!got.found || got.object.body != object.body) return {};
+    if (got.locked) return {Code::kUnsupported, "only its owner has its key (SSE-C)"};
+    return upload(version, got, out.emplace());
+  };
+  // An inline body comes with the record, and is copied once.
+  DRUMLIN_TRY(is_inline ? server_.with_memory(2 * object.size, read_and_send) : read_and_send());
+  return out;
+}
+
+Status Destination::put_setting(const Version& version, const std::string& id,
+                                const std::string& name, const std::string& document,
+                                bool bypasses) {
+  transfer::Request request = server_.request("PUT", version.key, id, name + "=");
+  request.body = document;
+  request.headers.set("Content-MD5", base64_encode(as_view(md5(document))));
+  if (bypasses) request.headers.set("x-amz-bypass-governance-retention", "true");
+  return change(std::move(request)).status();
+}
+
+// HEAD of a delete marker is answered with 405.
+Result<bool> Destination::has_marker(const std::string& key, const std::string& id) {
+  const auto head = server_.client().send(server_.request("HEAD", key, id));
+  if (head.ok()) return false;
+  if (head.is(Code::kNotFound)) return id.empty();
+  if (head.is(Code::kUnsupported)) return true;
+  return head.status();
+}
+
+Result<bool> Destination::update(const Version& version, const std::string& id) {
+  using transfer::value_of;
+  if (version.record.marker) return has_marker(version.key, id);
+  const shard::ObjectRecord& object = version.record.object;
+  const auto found = transfer::stat_object(
+      server_.client(), {work_.to->record.bucket, version.key, id}, transfer::Tags::kAlwaysAsk);
+  if (found.is(Code::kNotFound) || (found.ok() && found->size != object.size)) return false;
+  DRUMLIN_TRY(found.status());
+  const transfer::Attributes& has = found->attributes;
+  if (const std::string tags = tags_of(object.attributes); tags != value_of(has, transfer::kTags))
+    DRUMLIN_TRY(put_setting(version, id, "tagging", transfer::tagging_document(tags)));
+  const transfer::Attributes lock = lock_of(object.attributes.lock, work_.c.now());
+  if (lock.contains(transfer::kLegalHold) != has.contains(transfer::kLegalHold)) {
+    const std::string status = xml_text("Status", object.attributes.lock.hold ? "ON" : "OFF");
+    DRUMLIN_TRY(put_setting(version, id, "legal-hold", xml_element("LegalHold", status)));
+  }
+  // Without a retention here, the destination's own default stays.
+  const std::string mode = value_of(lock, transfer::kLockMode);
+  const auto until = transfer::parse_time(value_of(lock, transfer::kLockDate));
+  const auto has_until = transfer::parse_time(value_of(has, transfer::kLockDate));
+  if (mode.empty() || (mode == value_of(has, transfer::kLockMode) && until == has_until))
+    return true;
+  const std::string retention =
+      xml_text("Mode", mode) + xml_text("RetainUntilDate", value_of(lock, transfer::kLockDate));
+  DRUMLIN_TRY(put_setting(version, id, "retention", xml_element("Retention", retention),
+                          /*bypasses=*/has_until > until));
+  return true;
+}
+
+Status Destination::remove(const std::string& key, const std::vector<std::string>& ids) {
+  for (const std::string& id : ids) {
+    if (id.empty()) continue;
+    transfer::Request request = server_.request("DELETE", key, id);
+    request.headers.set(shard::kReplicaHeader, "true");
+    std::string code;
+    request.guard = [this] { return work_.check_lease(); };
+    const Status deleted = server_.client().send(request, &code).status();
+    if (code != "NoSuchVersion" && code != "NoSuchKey") DRUMLIN_TRY(deleted);
+  }
+  return {};
+}
+
+Result<std::string> Destination::hide(const std::string& key) {
+  transfer::Request request = server_.request("DELETE", key);
+  request.headers.set(shard::kReplicaHeader, "true");
+  server_.client().add_request_id(request.headers);
+  DRUMLIN_ASSIGN(const transfer::Response answer, change(std::move(request)));
+  return id_in(answer);
+}
+
+Result<std::optional<Destination::Current>> Destination::current(const std::string& key) {
+  const auto head = server_.client().send(server_.request("HEAD", key));
+  if (head.is(Code::kNotFound)) return std::optional<Current>();
+  DRUMLIN_TRY(head.status());
+  return std::optional(Current{id_in(*head), transfer::bare_etag(head->head.headers.get("ETag"))});
+}
+
+}  // namespace drumlin::remote

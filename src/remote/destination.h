@@ -1,0 +1,53 @@
+// Destination: the requests of bucket replication to an S3 server. Internal to the room.
+//
+// Ids are those of the server, and empty if it keeps no versions. All calls yield, and have the
+// errors of transfer::Client. None changes anything without ample lease.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "remote/delivery_loop.h"
+#include "shard/replication/rules.h"
+#include "shard/replication/types.h"
+#include "transfer/upload.h"
+
+namespace drumlin::remote {
+
+class Destination {
+ public:
+  struct Version {
+    const std::string& key;
+    const shard::VersionRecord& record;
+    const shard::ReplicationRule& rule;
+  };
+  struct Current {
+    std::string id;
+    std::string etag;
+  };
+
+  explicit Destination(Work& work) : work_(work), server_(*work.to->server) {}
+
+  // Copies an object or a delete marker. Nothing: the version is gone here.
+  Result<std::optional<std::string>> put(const Version& version);
+  // Gives a copy the tags and the lock of the version. False: there is no such copy.
+  Result<bool> update(const Version& version, const std::string& id);
+  // Deletes copies permanently.
+  Status remove(const std::string& key, const std::vector<std::string>& ids);
+  // Deletes the key, which adds a delete marker if the server keeps versions.
+  Result<std::string> hide(const std::string& key);
+  Result<std::optional<Current>> current(const std::string& key);
+
+ private:
+  Result<transfer::Response> change(transfer::Request request);
+  Status put_setting(const Version& version, const std::string& id, const std::string& name,
+                     const std::string& document, bool bypasses = false);
+  Status upload(const Version& version, const store::GotObject& got, std::string& id);
+  Result<bool> has_marker(const std::string& key, const std::string& id);
+
+  Work& work_;
+  S3Server& server_;
+};
+
+}  // namespace drumlin::remote

@@ -1,0 +1,223 @@
+#include "remote/key_copier.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "base/search.h"
+#include "shard/placement.h"
+
+namespace drumlin::remote {
+namespace {
+
+using shard::CopyReceipt;
+using shard::CopyStatus;
+
+constexpr uint32_t kVersionsAtOnce = 100;
+constexpr size_t kMaxCopiesOfVersion = 16;  // that a receipt lists
+
+// The receipt of that very remote, or an empty one.
+CopyReceipt receipt_of(const shard::ObjectRecord& version, const shard::Remote& remote) {
+  const CopyReceipt* const found = shard::receipt_for(version, remote.name);
+  return found != nullptr && found->target == remote.id ? *found
+                                                        : CopyReceipt{remote.name, remote.id};
+}
+
+}  // namespace
+
+KeyCopier::KeyCopier(Work& work, const shard::Replication& rules, shard::Scan& scan)
+    : work_(work),
+      rules_(rules),
+      scan_(scan),
+      remote_(work.to->record.name),
+      shard_(shard::shard_of_partition(work.bucket->name, work.delivery.receipt.partition,
+                                       work.c.router.shards().shards())),
+      destination_(work) {}
+
+Result<shard::KeyVersions> KeyCopier::read(const std::string& key, uint64_t from_rank,
+                                           bool since_copy) const {
+  const uint32_t limit = work_.c.runtime.buggify("remote.few_versions", kVersionsAtOnce, 1U, 2U);
+  return work_.c.read<shard::KeyVersions>(
+      shard_,
+      shard::ReadVersions{work_.bucket->incarnation, key, from_rank, limit, remote_, since_copy});
+}
+
+Status KeyCopier::run(Task task) {
+  const auto has_copy = [&](const shard::VersionRecord& version) {
+    return !receipt_of(version.object, work_.to->record).ids.empty();
+  };
+  for (bool first = true;; first = false) {
+    DRUMLIN_TRY(work_.check_lease());
+    DRUMLIN_ASSIGN(const shard::KeyVersions page, read(task.key, task.from_rank, first));
+    bool buried = false;
+    for (auto each = page.versions.begin(); each != page.versions.end() && !buried; ++each) {
+      const bool is_covered_over =
+          page.more || std::any_of(each + 1, page.versions.end(), has_copy);
+      DRUMLIN_ASSIGN(buried, visit(task, *each, is_covered_over));
+      task.from_rank = shard::rank_of(each->object) + 1;
+    }
+    if (buried) task.through_rank = UINT64_MAX;
+    if (page.more && task.from_rank - 1 > task.through_rank) return {};
+    if (buried || page.more) continue;
+    if (page.removals.empty()) return task.care == Care::kAll ? check_top(task.key) : Status();
+    const uint64_t failed = scan_.failed;
+    DRUMLIN_TRY(repeat_removals(task.key, page.removals));
+    // A removal that has failed stays, and would come again.
+    if (scan_.failed != failed) return {};
+  }
+}
+
+Result<bool> KeyCopier::insist(const std::string& key, const std::function<Status()>& step) {
+  const auto gives_up = [&](const Status& failure) {
+    return is_refusal(failure) ||
+           (failure.is(Code::kIo) && work_.delivery.failures >= work_.c.settings.attempts);
+  };
+  Status done = step();
+  if (gives_up(done)) {
+    // With wrong keys, or without its bucket, the destination refuses everything.
+    DRUMLIN_TRY(work_.to->server->probe());
+    done = step();
+  }
+  if (done.ok()) return true;
+  if (!gives_up(done)) return done;
+  work_.c.runtime.probe("replication.failed");
+  work_.c.count_error(remote_);
+  work_.c.observer.log.warn(
+      "replication", "a version has failed, and will be tried again later",
+      {{"bucket", work_.bucket->name}, {"key", key}, {"remote", remote_}, {"why", done.message()}});
+  ++scan_.failed;
+  scan_.failure = fmt::format("{:.200}: {}", observe::json_safe(key), done.message());
+  return false;
+}
+
+Result<bool> KeyCopier::note(const Destination::Version& version, const CopyReceipt& receipt,
+                             bool on_top) const {
+  const shard::ObjectRecord& object = version.record.object;
+  DRUMLIN_ASSIGN(
+      const shard::Reply reply,
+      work_.c.write(shard_,
+                    shard::NoteCopy{work_.bucket->name, work_.bucket->incarnation, version.key,
+                                    object.id, shard::rank_of(object), receipt, on_top}));
+  if (reply.code != Code::kOk && reply.code != Code::kNotFound)
+    return Status(Code::kUnavailable, "the receipt of a copy could not be stored");
+  return reply.detail == shard::Detail::kCut;
+}
+
+Result<bool> KeyCopier::copy(const Destination::Version& version, CopyReceipt receipt) {
+  std::optional<std::string> id;
+  DRUMLIN_ASSIGN(const bool done, insist(version.key, [&]() -> Status {
+                   DRUMLIN_ASSIGN(id, destination_.put(version));
+                   return {};
+                 }));
+  if (done && !id) return false;
+  receipt.failed = !done;
+  receipt.buried = !done && !receipt.ids.empty();
+  if (done) {
+    std::erase(receipt.ids, *id);
+    receipt.ids.push_back(*id);
+    if (receipt.ids.size() > kMaxCopiesOfVersion) receipt.ids.erase(receipt.ids.begin());
+    shard::note_tags_and_lock(receipt, version.record.object);
+    ++scan_.copied;
+    scan_.copied_bytes += version.record.object.size;
+    work_.c.count_sent(remote_, 1, version.record.object.size);
+    work_.c.runtime.probe("replication.copied");
+  }
+  return note(version, receipt, done);
+}
+
+Result<bool> KeyCopier::visit(const Task& task, const shard::VersionRecord& record,
+                              bool is_covered_over) {
+  const shard::ReplicationRule* const rule =
+      rules_.rule_for(remote_, task.key, record.object, record.marker);
+  if (rule == nullptr) return false;
+  const CopyStatus status = shard::state_under(*rule, record.object);
+  if (status == CopyStatus::kCompleted && task.care != Care::kAll) return false;
+  if (status == CopyStatus::kFailed && task.care == Care::kNew) return false;
+  const Destination::Version version{task.key, record, *rule};
+  CopyReceipt receipt = receipt_of(record.object, work_.to->record);
+  if (receipt.ids.empty() || receipt.buried) return copy(version, std::move(receipt));
+  // A destination without versions has only the latest copy.
+  const bool is_overwritten = receipt.ids.back().empty() && is_covered_over;
+  bool is_there = true;
+  DRUMLIN_ASSIGN(const bool done, insist(task.key, [&]() -> Status {
+                   if (is_overwritten) return {};
+                   DRUMLIN_ASSIGN(is_there, destination_.update(version, receipt.ids.back()));
+                   return {};
+                 }));
+  if (!is_there) return copy(version, std::move(receipt));
+  if (done && status == CopyStatus::kCompleted) return false;
+  receipt.failed = !done;
+  if (done) shard::note_tags_and_lock(receipt, record.object);
+  return note(version, receipt, false);
+}
+
+Status KeyCopier::repeat_removals(const std::string& key,
+                                  const std::vector<shard::Removal>& removals) {
+  shard::ForgetRemovals forget{work_.bucket->incarnation, remote_, key};
+  const shard::ReplicationRule* repeated = nullptr;
+  bool had_copy = false;
+  for (const shard::Removal& removal : removals) {
+    const auto* const rule = rules_.rule_for(remote_, key, removal.object, removal.marker);
+    if (rule != nullptr && rule->deletes) {
+      const CopyReceipt receipt = receipt_of(removal.object, work_.to->record);
+      DRUMLIN_ASSIGN(const bool done,
+                     insist(key, [&] { return destination_.remove(key, receipt.ids); }));
+      if (!done) continue;
+      repeated = rule;
+      had_copy = had_copy || !receipt.ids.empty();
+    }
+    forget.ids.push_back(removal.object.id);
+  }
+  if (repeated != nullptr) {
+    DRUMLIN_ASSIGN(const bool done,
+                   insist(key, [&] { return restore_top(key, *repeated, had_copy); }));
+    if (!done) return {};
+  }
+  return forget.ids.empty() ? Status() : work_.c.write(shard_, std::move(forget)).status();
+}
+
+// A former primary may have copied versions that this site never got.
+Status KeyCopier::check_top(const std::string& key) {
+  const shard::ReplicationRule* const rule = find_or_null(rules_.rules, [&](const auto& each) {
+    return each.enabled && each.remote == remote_ && key.starts_with(each.prefix);
+  });
+  if (rule == nullptr) return {};
+  return insist(key, [&] { return restore_top(key, *rule, false); }).status();
+}
+
+// After a removal the destination may still show the version: it keeps no versions, or it has a
+// second copy, whose answer was lost. Such a copy cannot be told from another writer's object, so it
+// is covered, and not deleted.
+Status KeyCopier::restore_top(const std::string& key, const shard::ReplicationRule& rule,
+                              bool had_copy) {
+  std::optional<shard::VersionRecord> top;
+  bool has_versions = false;
+  for (uint64_t rank = UINT64_MAX, more = 1; more != 0;) {
+    DRUMLIN_ASSIGN(shard::KeyVersions page, read(key, rank, rank == UINT64_MAX));
+    for (shard::VersionRecord& each : page.versions) {
+      rank = shard::rank_of(each.object) + 1;
+      has_versions = true;
+      const bool has_copy = !receipt_of(each.object, work_.to->record).ids.empty();
+      if (has_copy || shard::is_replica(each.object.attributes)) top = std::move(each);
+    }
+    more = page.more ? 1 : 0;
+  }
+  // The destination may be where that version came from.
+  if (top && shard::is_replica(top->object.attributes)) return {};
+  DRUMLIN_ASSIGN(const std::optional<Destination::Current> shown, destination_.current(key));
+  if (!top) {
+    const bool hides = shown && (shown->id.empty() ? had_copy : rule.markers && !has_versions);
+    return hides ? destination_.hide(key).status() : Status();
+  }
+  CopyReceipt receipt = receipt_of(top->object, work_.to->record);
+  const bool matches = top->marker
+                           ? !shown
+                           : shown && ((!shown->id.empty() && contains(receipt.ids, shown->id)) ||
+                                       shown->etag == top->object.attributes.etag);
+  if (matches) return {};
+  work_.c.runtime.probe("replication.top_restored");
+  const auto* const own_rule = rules_.rule_for(remote_, key, top->object, top->marker);
+  return copy({key, *top, own_rule != nullptr ? *own_rule : rule}, std::move(receipt)).status();
+}
+
+}  // namespace drumlin::remote

@@ -1,0 +1,62 @@
+// KeyCopier: makes one key at the destination of bucket replication match its versions here.
+// Internal to the room.
+//
+// It copies the oldest version first, and stores each receipt before it sends the next version. A
+// lost answer can thus leave a second copy of a version, but not a wrong order.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "remote/delivery_loop.h"
+#include "remote/destination.h"
+#include "shard/replication/rules.h"
+#include "shard/replication/types.h"
+
+namespace drumlin::remote {
+
+class KeyCopier {
+ public:
+  enum class Care : uint8_t {
+    kNew,     // leaves failed versions alone
+    kFailed,  // tries them again
+    kAll,     // also asks the destination for each copy
+  };
+  struct Task {
+    std::string key;
+    Care care = Care::kNew;
+    uint64_t from_rank = 0;
+    uint64_t through_rank = UINT64_MAX;  // later versions have later events
+  };
+
+  // It counts in `scan`. References must outlive it.
+  KeyCopier(Work& work, const shard::Replication& rules, shard::Scan& scan);
+
+  // OK also if versions were marked as failed. Several fibers may run it for different keys. Yields.
+  Status run(Task task);
+  uint32_t shard() const { return shard_; }
+
+ private:
+  Result<shard::KeyVersions> read(const std::string& key, uint64_t from_rank,
+                                  bool since_copy) const;
+  // Returns whether later versions must be copied again.
+  Result<bool> visit(const Task& task, const shard::VersionRecord& version, bool is_covered_over);
+  Result<bool> copy(const Destination::Version& version, shard::CopyReceipt receipt);
+  Result<bool> note(const Destination::Version& version, const shard::CopyReceipt& receipt,
+                    bool on_top) const;
+  Status repeat_removals(const std::string& key, const std::vector<shard::Removal>& removals);
+  Status check_top(const std::string& key);
+  Status restore_top(const std::string& key, const shard::ReplicationRule& rule, bool had_copy);
+  // Returns whether the step was done. If it was refused again and again, it counts as failed.
+  Result<bool> insist(const std::string& key, const std::function<Status()>& step);
+
+  Work& work_;
+  const shard::Replication& rules_;
+  shard::Scan& scan_;
+  const std::string& remote_;
+  const uint32_t shard_;
+  Destination destination_;
+};
+
+}  // namespace drumlin::remote

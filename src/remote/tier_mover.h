@@ -1,0 +1,43 @@
+// TierMover: works off the queues of tiers (shard/tiers/types.h) in the shards that this node
+// leads. It also deletes retired objects, and checks once a day that the stored ones exist. Each
+// tier has its own fiber, so one that hangs delays no other. Internal to the room.
+#pragma once
+
+#include <cstdint>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "remote/context.h"
+
+namespace drumlin::remote {
+
+class TierMover {
+ public:
+  explicit TierMover(Context& c) : c_(c) {}
+  // Until the node stops.
+  void run();
+
+ private:
+  // What a pass over the shards has found.
+  struct Pass {
+    bool has_worked = false;
+    Status outage = {};
+  };
+  struct Scrub {
+    uint32_t shard = 0;
+    uint64_t body = 0;  // the next
+    Instant due{};
+  };
+  bool is_active(const std::string& tier) const;
+  void serve(const std::string& tier);
+  Status work_on(const std::string& tier, uint32_t shard, Pass& pass);
+  Status note_failure(const std::string& tier, uint32_t shard, const shard::Relocation& row,
+                      const Status& failure);
+  Status scrub(const std::string& tier, Scrub& at);
+
+  Context& c_;
+  std::set<std::string> served_;
+};
+
+}  // namespace drumlin::remote

@@ -1,0 +1,174 @@
+#include "remote/tier_steps.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "base/hash/digest.h"
+#include "remote/tier_reader.h"
+#include "router/objects/body_reader.h"
+#include "transfer/upload.h"
+#include "xml/element.h"
+
+namespace drumlin::remote {
+namespace {
+
+constexpr uint64_t kPartBytes = 16U << 20U;
+constexpr uint64_t kVerifiedAtOnce = 8U << 20U;
+
+Status no_such_tier() {
+  return {Code::kUnavailable,
+          "the tier has no record: add it again, with its name, bucket and prefix"};
+}
+
+Result<Blob> read_chunk(Context& c, uint32_t shard, const shard::LargeBody& body, uint32_t number) {
+  const uint64_t left = body.size - (uint64_t{number} * body.chunk_bytes);
+  const replica::ReadChunk wanted{
+      {shard, body.number, number}, 0, std::min<uint64_t>(left, body.chunk_bytes)};
+  DRUMLIN_ASSIGN(Blob bytes, c.router.bodies().read(wanted, c.deadline(), left));
+  if (bytes.crc32c() == body.crcs.at(number)) return bytes;
+  return Status(Code::kCorrupt, "a chunk does not match its checksum");
+}
+
+// Reads the object back from chunk `first` on, and compares its size.
+Status verify(S3Server& server, const std::string& name, const shard::LargeBody& body,
+              uint32_t first) {
+  const auto chunks = static_cast<uint32_t>(body.crcs.size());
+  const auto step =
+      static_cast<uint32_t>(std::max<uint64_t>(kVerifiedAtOnce / body.chunk_bytes, 1));
+  for (; first < chunks; first += step)
+    DRUMLIN_TRY(fetch_chunks(server, name, body, first, std::min(first + step, chunks)).status());
+  const auto head = server.client().send(server.request("HEAD", name));
+  // Without a document, a missing bucket looks the same.
+  if (head.is(Code::kNotFound)) DRUMLIN_TRY(fetch_chunks(server, name, body, 0, 1).status());
+  DRUMLIN_TRY(head.status());
+  if (head->head.headers.get("Content-Length") == std::to_string(body.size)) return {};
+  return {Code::kCorrupt, fmt::format("the object {} of the tier has another size", name)};
+}
+
+uint32_t last_chunk(const shard::LargeBody& body) {
+  return static_cast<uint32_t>(body.crcs.size() - 1);
+}
+
+Status finish_move(Context& c, uint32_t shard, const shard::Relocation& row,
+                   const shard::TierObject& object) {
+  return c.write(shard, shard::FinishMove{{}, row.body.number, object}).status();
+}
+
+Status upload_body(Context& c, uint32_t shard, const shard::Relocation& row, Entry& tier) {
+  const shard::Remote& record = tier.record;
+  const shard::TierObject object{
+      record.name, record.id,
+      fmt::format("{}{}/{}/{}-{:016x}", record.prefix, c.settings.cluster_id(), shard,
+                  shard::body_name(row.body.number), c.runtime.secure_u64())};
+  transfer::Upload what{record.bucket, object.name, {}};
+  what.info.size = row.body.size;
+  what.exact_part_bytes =
+      c.runtime.buggify("tier.small_parts", kPartBytes, row.body.size / 4 + 1, row.body.size);
+  if (!record.storage_class.empty())
+    what.info.attributes[std::string(shard::kStorageClassHeader)] = record.storage_class;
+  std::string expected_etag;
+  what.before_commit = [&](const std::string& etag) {
+    expected_etag = etag;
+    return Status();
+  };
+  uint32_t next = 0;
+  const transfer::Body body = [&]() -> Result<std::string> {
+    if (next == row.body.crcs.size()) return std::string();
+    DRUMLIN_ASSIGN(const Blob chunk, read_chunk(c, shard, row.body, next++));
+    DRUMLIN_TRY(c.pace(tier, chunk.size()));
+    return std::string(chunk.view());
+  };
+  return tier.server->with_memory(transfer::bytes_in_memory(what), [&]() -> Status {
+    DRUMLIN_ASSIGN(const auto begun, c.write(shard, shard::BeginMove{{}, row.body.number, object}));
+    if (begun.code != Code::kOk) return {};
+    c.runtime.probe("tier.move_begun");
+    DRUMLIN_ASSIGN(const auto stored, transfer::upload(tier.server->client(), what, body));
+    // An equal ETag shows that the server has hashed the same bytes. With some encryption it differs.
+    const uint32_t unproved = stored.etag == expected_etag ? last_chunk(row.body) : 0;
+    DRUMLIN_TRY(verify(*tier.server, object.name, row.body, unproved));
+    c.runtime.probe("tier.uploaded");
+    c.count_sent(record.name, 1, row.body.size);
+    return finish_move(c, shard, row, object);
+  });
+}
+
+Status fill_local_copy(Context& c, uint32_t shard, const shard::Relocation& row, uint64_t number) {
+  shard::LargeBody copy = row.body;
+  copy.number = number;
+  router::ChunkClient& chunks = c.router.chunks();
+  const auto spread = std::make_shared<router::QuorumWriter::Body>();
+  const auto leader = [&] { return c.router.shards().leader(shard); };
+  for (uint32_t i = 0; i < copy.crcs.size(); ++i) {
+    DRUMLIN_ASSIGN(const Blob bytes, read_chunk(c, shard, row.body, i));
+    DRUMLIN_TRY(chunks.store(spread, leader(),
+                             {{shard, number, i}, copy.crcs[i], bytes, row.owner, copy.chunk_bytes},
+                             c.deadline()));
+  }
+  DRUMLIN_TRY(chunks.finish(spread, leader(), shard, copy, c.deadline()));
+  DRUMLIN_ASSIGN(const auto kept, c.write(shard, shard::KeepLocalCopy{{}, row.body.number, copy}));
+  return kept.code == Code::kOk ? Status() : Status(Code::kAborted);
+}
+
+Status fetch_body(Context& c, uint32_t shard, const shard::Relocation& row) {
+  DRUMLIN_ASSIGN(const auto begun,
+                 c.write(shard, shard::BeginLocalCopy{{}, c.origin.node.value(), c.origin.boot}));
+  if (begun.code != Code::kOk) return {Code::kUnavailable, "the shard takes no local copy now"};
+  const Status filled = fill_local_copy(c, shard, row, begun.version);
+  if (filled.ok()) c.runtime.probe("tier.restored");
+  // If this fails, the leader drops the draft later.
+  if (!filled.ok()) c.write(shard, shard::DropBody{begun.version}).status().ignore();
+  return filled.is(Code::kAborted) ? Status() : filled;
+}
+
+Status abort_uploads(S3Server& server, const std::string& name) {
+  transfer::Request list = server.request("GET", {}, {}, "uploads=");
+  transfer::add_parameter(list.query, "prefix", name);
+  DRUMLIN_ASSIGN(const transfer::Response answer, server.client().send(list));
+  DRUMLIN_ASSIGN(const XmlElement uploads, parse_xml(answer.body, "ListMultipartUploadsResult"));
+  for (const XmlElement& each : uploads.children) {
+    if (each.name != "Upload" || each.get("Key") != name || each.get("UploadId").empty()) continue;
+    DRUMLIN_TRY(transfer::abort_upload(server.client(), {list.bucket, name}, each.get("UploadId")));
+  }
+  return {};
+}
+
+}  // namespace
+
+Status move_body(Context& c, uint32_t shard, const shard::Relocation& row) {
+  if (row.step == shard::MoveStep::kFetch) return fetch_body(c, shard, row);
+  const bool uploads = row.step == shard::MoveStep::kUpload;
+  const EntryPtr tier = uploads ? c.directory.find(row.wanted.tier)
+                                : c.directory.tier_of(row.stored.value_or(shard::TierObject()));
+  if (!tier || tier->record.kind != shard::Remote::Kind::kTier) return no_such_tier();
+  if (tier->record.paused) return {};
+  if (uploads) return upload_body(c, shard, row, *tier);
+  DRUMLIN_TRY(verify(*tier->server, row.stored->name, row.body, last_chunk(row.body)));
+  return finish_move(c, shard, row, *row.stored);
+}
+
+Status check_stored(Context& c, const shard::Relocation& row) {
+  const EntryPtr tier = c.directory.tier_of(*row.stored);
+  if (!tier) return no_such_tier();
+  // A body that has failed is read whole, since its size may be right.
+  const auto first = row.failures > 0 ? 0 : static_cast<uint32_t>(row.body.crcs.size());
+  return verify(*tier->server, row.stored->name, row.body, first);
+}
+
+Result<bool> delete_retired(Context& c, const shard::RetiredObject& retired) {
+  const EntryPtr tier = c.directory.tier_of(retired.object);
+  if (!tier) return no_such_tier();
+  if (tier->record.paused) return false;
+  S3Server& server = *tier->server;
+  if (retired.unfinished) DRUMLIN_TRY(abort_uploads(server, retired.object.name));
+  std::string code;
+  const Status deleted =
+      server.client().send(server.request("DELETE", retired.object.name), &code).status();
+  // The operator may delete the bucket of a tier that was removed.
+  const bool is_gone = code == "NoSuchKey" || (code == "NoSuchBucket" && tier->record.removed);
+  if (!is_gone) DRUMLIN_TRY(deleted);
+  c.runtime.probe("tier.object_deleted");
+  return true;
+}
+
+}  // namespace drumlin::remote

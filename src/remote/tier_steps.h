@@ -1,0 +1,22 @@
+// The steps of the mover (tier_mover.h), each for one body or object. Internal to the room.
+//
+// All yield, and may be repeated or interrupted anywhere: shard/tiers/types.h has the invariants.
+// kCorrupt concerns only this body.
+#pragma once
+
+#include <cstdint>
+
+#include "remote/context.h"
+
+namespace drumlin::remote {
+
+// Takes the row's next step. OK also if the row has changed meanwhile, or its tier is paused.
+Status move_body(Context& c, uint32_t shard, const shard::Relocation& row);
+
+// Whether the tier still has the body's object. REQUIRES: it is stored.
+Status check_stored(Context& c, const shard::Relocation& row);
+
+// Deletes the object, and its uploads. False: its tier is paused.
+Result<bool> delete_retired(Context& c, const shard::RetiredObject& retired);
+
+}  // namespace drumlin::remote

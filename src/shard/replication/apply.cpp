@@ -1,0 +1,139 @@
+#include "shard/replication/apply.h"
+
+#include <algorithm>
+
+#include "base/search.h"
+#include "base/text/uri.h"
+#include "shard/apply.h"
+#include "shard/feed/rows.h"
+#include "shard/objects/kept_versions.h"
+#include "shard/replication/rules.h"
+
+namespace drumlin::shard {
+namespace {
+
+constexpr size_t kMaxForgottenRemovals = 500;
+
+// As at Amazon, what lifecycle rules delete stays at the destination.
+bool is_passed_on(const Author& author) {
+  return author.means != Author::Means::kRule && author.means != Author::Means::kReplica;
+}
+
+Result<bool> is_destination(const kv::View& view, const Keys& keys, uint64_t incarnation,
+                            std::string_view remote) {
+  DRUMLIN_ASSIGN(const ConsumerList consumers, read_consumers(view, keys, incarnation));
+  return find_named(consumers.each, std::string(kReplicationConsumer).append(remote)) != nullptr;
+}
+
+void replace_receipt(ObjectRecord& version, const CopyReceipt& receipt) {
+  const auto found = std::ranges::find(version.receipts, receipt.remote, &CopyReceipt::remote);
+  if (found == version.receipts.end()) {
+    version.receipts.push_back(receipt);
+  } else {
+    *found = receipt;
+  }
+}
+
+// A destination puts each new copy on top, so the later versions must be copied again. Returns
+// whether there were any.
+Result<bool> bury_later_copies(Context& c, const NoteCopy& note) {
+  const ObjectName name = ObjectName::of(note);
+  std::vector<FoundVersion> later;
+  DRUMLIN_ASSIGN(FoundObject present, read_object(c, name));
+  if (present && rank_of(*present) > note.rank) later.push_back({{std::move(*present)}, {}});
+  {
+    const auto cursor = c.rows.cursor(c.keys.versions_of(note.incarnation, note.key),
+                                      c.keys.version(note.incarnation, note.key, note.rank));
+    for (; cursor->valid(); cursor->next()) {
+      DRUMLIN_ASSIGN(KeptVersion kept, decode_value<KeptVersion>(cursor->value(), "version"));
+      const CopyReceipt* const receipt = receipt_for(kept.object, note.receipt.remote);
+      if (receipt == nullptr || receipt->ids.empty() || receipt->buried) continue;
+      const uint64_t rank = ~Reader(cursor->key().substr(cursor->key().size() - 8)).u64_be();
+      later.push_back({std::move(kept), rank});
+    }
+    DRUMLIN_TRY(cursor->status());
+  }
+  bool any = false;
+  for (FoundVersion& found : later) {
+    for (CopyReceipt& receipt : found.version.object.receipts) {
+      if (receipt.remote != note.receipt.remote || receipt.ids.empty() || receipt.buried) continue;
+      any = receipt.buried = true;
+      rewrite_version(c, name, found);
+    }
+  }
+  return any;
+}
+
+}  // namespace
+
+void await_copies(const Context& c, const BucketRow& row, ObjectRecord& version, bool marker) {
+  if (row.capture.destinations.empty() || is_replica(version.attributes)) return;
+  for (const std::string& remote : row.capture.destinations)
+    version.receipts.push_back({.remote = remote, .skipped = marker && !is_passed_on(c.author)});
+}
+
+Status note_removal(Context& c, const ObjectName& name, const KeptVersion& version) {
+  DRUMLIN_ASSIGN(const auto row, c.bucket_row(name.bucket));
+  if (!row || !is_passed_on(c.author) || is_replica(version.object.attributes)) return {};
+  for (const std::string& remote : row->capture.destinations) {
+    Removal removal{{}, version.marker};
+    removal.object.id = version.object.id;
+    removal.object.attributes.tags = version.object.attributes.tags;
+    if (const CopyReceipt* const receipt = receipt_for(version.object, remote))
+      removal.object.receipts = {*receipt};
+    c.write(c.keys.removal(name.incarnation, remote, name.key, version.object.id), removal);
+  }
+  return {};
+}
+
+Result<Reply> apply(Context& c, const NoteCopy& note) {
+  DRUMLIN_ASSIGN(auto found, find_version(c.rows, c.keys, note.incarnation, note.key, note.id));
+  if (found && rank_of(found->version.object) == note.rank) {
+    replace_receipt(found->version.object, note.receipt);
+    rewrite_version(c, ObjectName::of(note), *found);
+  } else {
+    const std::string row =
+        c.keys.removal(note.incarnation, note.receipt.remote, note.key, note.id);
+    DRUMLIN_ASSIGN(auto removal, c.read<Removal>(row, "removal"));
+    if (!removal) return reply_of(Code::kNotFound, Detail::kNone, c.index());
+    probe(c.probes, "replication.deleted_during_copy");
+    replace_receipt(removal->object, note.receipt);
+    c.write(row, *removal);
+  }
+  DRUMLIN_ASSIGN(const bool buried, note.on_top ? bury_later_copies(c, note) : Result<bool>(false));
+  return reply_of(Code::kOk, buried ? Detail::kCut : Detail::kNone, c.index());
+}
+
+Result<Reply> apply(Context& c, const ForgetRemovals& forget) {
+  for (const uint64_t id : forget.ids)
+    c.rows.remove(c.keys.removal(forget.incarnation, forget.remote, forget.key, id));
+  Reply reply = reply_of(Code::kOk, Detail::kNone, c.index());
+  DRUMLIN_ASSIGN(const bool needed,
+                 is_destination(c.rows, c.keys, forget.incarnation, forget.remote));
+  if (needed || !forget.key.empty()) return reply;
+  const std::string rows = c.keys.removals(forget.incarnation, forget.remote);
+  const auto cursor = c.rows.cursor(rows, Keys::after_prefix(rows));
+  for (size_t n = 0; cursor->valid() && n < kMaxForgottenRemovals; cursor->next(), ++n)
+    c.rows.remove(cursor->key());
+  DRUMLIN_TRY(cursor->status());
+  if (cursor->valid()) reply.detail = Detail::kCut;
+  return reply;
+}
+
+Result<std::vector<ForgetRemovals>> removals_to_forget(const kv::View& view, const Keys& keys) {
+  std::vector<ForgetRemovals> out;
+  const std::string rows = keys.remote(Keys::RemoteRow::kRemoval);
+  const auto cursor = view.cursor(rows, Keys::after_prefix(rows));
+  while (cursor->valid()) {
+    Reader key(cursor->key().substr(rows.size()));
+    const uint64_t incarnation = key.u64_be();
+    const std::string remote(cut(key.rest(), '\0').first);
+    DRUMLIN_ASSIGN(const bool needed, is_destination(view, keys, incarnation, remote));
+    if (!needed) out.push_back({incarnation, remote});
+    cursor->seek(Keys::after_prefix(keys.removals(incarnation, remote)));
+  }
+  DRUMLIN_TRY(cursor->status());
+  return out;
+}
+
+}  // namespace drumlin::shard

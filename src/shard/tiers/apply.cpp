@@ -1,0 +1,255 @@
+#include "shard/tiers/apply.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "shard/apply.h"
+#include "shard/large/apply.h"
+#include "shard/large/codec.h"
+#include "shard/large/parts.h"
+#include "shard/large/rows.h"
+#include "shard/objects/kept_versions.h"
+#include "shard/tiers/rows.h"
+
+namespace drumlin::shard {
+namespace {
+
+// Changes rows of tiers, and keeps the queues and the usage in step with them.
+class TierRows {
+ public:
+  // Runs `change(rows)`, which returns a Status.
+  template <typename Change>
+  static Status edit(Context& c, const Change& change) {
+    DRUMLIN_ASSIGN(TierUsages usages, read_tier_usages(c.rows, c.keys));
+    TierRows rows(c, usages);
+    DRUMLIN_TRY(change(rows));
+    std::erase_if(usages.each, [](const TierUsage& each) { return each.is_empty(); });
+    const std::string key = c.keys.remote(Keys::RemoteRow::kTierUsage);
+    usages.each.empty() ? c.rows.remove(key) : c.write(key, usages);
+    return {};
+  }
+
+  // Removes the row of a body. The caller passes it to put() or to end().
+  Result<std::optional<Relocation>> take(uint64_t body) {
+    DRUMLIN_ASSIGN(auto row, read_relocation(c_.rows, c_.keys, body));
+    if (!row) return row;
+    c_.rows.remove(c_.keys.relocation(body));
+    if (row->step != MoveStep::kNone)
+      c_.rows.remove(c_.keys.due_move(row->queue(), row->due, body));
+    count_relocation(usages_, *row, -1);
+    return row;
+  }
+
+  Status put(Relocation row) {
+    if (row.attempt && row.attempt->tier != row.wanted.tier) DRUMLIN_TRY(retire(row.attempt, true));
+    if (row.wanted.tier.empty() && row.local != 0) DRUMLIN_TRY(retire(row.stored, false));
+    DRUMLIN_CHECK(row.local != 0 || row.stored, "a body without bytes");
+    if (row.wanted.tier.empty() && row.local == row.body.number) return {};
+    row.step = row.step_at(c_.date());
+    row.due = std::max(c_.date(), row.not_before);
+    if (row.step == MoveStep::kNone && !row.wanted.tier.empty() && row.local != 0) {
+      row.step = MoveStep::kReleaseLocal;
+      row.due = row.wanted.restored_until;
+    }
+    if (row.step != MoveStep::kNone)
+      c_.rows.put(c_.keys.due_move(row.queue(), row.due, row.body.number), {});
+    count_relocation(usages_, row, 1);
+    c_.write(c_.keys.relocation(row.body.number), row);
+    return {};
+  }
+
+  Status end(Relocation& row) {
+    DRUMLIN_TRY(retire(row.attempt, true));
+    return retire(row.stored, false);
+  }
+
+  // Leaves `object` empty.
+  Status retire(std::optional<TierObject>& object, bool unfinished) {
+    if (!object) return {};
+    const RetiredObject retired{*std::exchange(object, std::nullopt), c_.date(), unfinished};
+    DRUMLIN_ASSIGN(const auto same, c_.rows.get(key_of(c_.keys, retired)));
+    if (!same) ++usage(retired.object.tier).retired;
+    c_.write(key_of(c_.keys, retired), retired);
+    return {};
+  }
+
+  TierUsage& usage(const std::string& tier) { return usage_of(usages_, tier); }
+
+ private:
+  TierRows(Context& c, TierUsages& usages) : c_(c), usages_(usages) {}
+
+  Context& c_;
+  TierUsages& usages_;
+};
+
+void forget_failures(Relocation& row) {
+  row.failures = 0;
+  row.not_before = {};
+}
+
+Status set_wanted(Context& c, TierRows& rows, uint64_t number, const std::string& owner,
+                  const TierLabel& label) {
+  DRUMLIN_ASSIGN(auto row, rows.take(number));
+  if (!row && label.tier.empty()) return {};
+  if (!row) {
+    DRUMLIN_ASSIGN(auto body, read_large_body(c.rows, c.keys, number));
+    if (!body || body->size == 0) return {};  // lost in a salvage
+    body->coding = {};
+    row = Relocation{std::move(*body), owner, {}, number};
+  }
+  row->wanted = label;
+  forget_failures(*row);
+  return rows.put(std::move(*row));
+}
+
+Status set_wanted(Context& c, const BodyId& body, const std::string& owner,
+                  const TierLabel& label) {
+  return TierRows::edit(c, [&](TierRows& rows) -> Status {
+    for (std::optional<BodyId> next = body; next;) {
+      DRUMLIN_ASSIGN(const auto shared, c.rows.get(c.keys.shared(*next)));
+      if (shared && !label.tier.empty()) break;
+      DRUMLIN_ASSIGN(const ObjectParts list, list_of(c.rows, c.keys, *next, false));
+      for (const ObjectPart& part : list.parts) {
+        if (part.body != 0) DRUMLIN_TRY(set_wanted(c, rows, part.body, owner, label));
+      }
+      next = list.previous;
+    }
+    return {};
+  });
+}
+
+// Runs `change(rows, row)` on the relocation of a body, and stores it. It returns a Result<bool>:
+// whether the command applies. Without such a relocation the command does not.
+template <typename Change>
+Result<Reply> change_relocation(Context& c, uint64_t body, const Change& change) {
+  bool applies = false;
+  DRUMLIN_TRY(TierRows::edit(c, [&](TierRows& rows) -> Status {
+    DRUMLIN_ASSIGN(auto row, rows.take(body));
+    if (!row) return {};
+    DRUMLIN_ASSIGN(applies, change(rows, *row));
+    return rows.put(std::move(*row));
+  }));
+  return applies ? reply_of(Code::kOk, Detail::kNone, c.index()) : refused(Detail::kNone);
+}
+
+}  // namespace
+
+Status follow_label(Context& c, const ObjectName& name, const ObjectRecord& version) {
+  return set_wanted(c, version.body, name.bucket + "/" + name.key, version.label);
+}
+
+// All parts get their label at once, and the last ones first, so one part tells for all.
+Status recall(Context& c, const BodyId& body) {
+  if (c.state.level < kRemotes) return {};
+  DRUMLIN_ASSIGN(const ObjectParts list, list_of(c.rows, c.keys, body, false));
+  const auto part = std::ranges::find_if(list.parts, [](const auto& it) { return it.body != 0; });
+  if (part == list.parts.end()) return {};
+  DRUMLIN_ASSIGN(const auto row, read_relocation(c.rows, c.keys, part->body));
+  return row && !row->wanted.tier.empty() ? set_wanted(c, body, {}, {}) : Status();
+}
+
+Result<uint64_t> end_relocation(Context& c, uint64_t body) {
+  if (c.state.level < kRemotes) return body;
+  DRUMLIN_ASSIGN(const auto found, read_relocation(c.rows, c.keys, body));
+  if (!found) return body;
+  DRUMLIN_TRY(TierRows::edit(c, [&](TierRows& rows) -> Status {
+    DRUMLIN_ASSIGN(auto row, rows.take(body));
+    return row ? rows.end(*row) : Status();
+  }));
+  return found->local;
+}
+
+Result<Reply> apply(Context& c, const SetLabel& set) {
+  DRUMLIN_ASSIGN(const Detail why, c.refuse_write(set.bucket, set.incarnation, set.epoch));
+  if (why != Detail::kNone) return refused(why);
+  DRUMLIN_ASSIGN(auto found, find_version(c.rows, c.keys, set.incarnation, set.key, set.id));
+  if (!found || found->version.marker) return reply_of(Code::kNotFound, Detail::kCondition, 0);
+  ObjectRecord& version = found->version.object;
+  if (version.version != set.version) return refused(Detail::kPartChanged);
+  if (version.body.kind == BodyKind::kInline || (set.tier.empty() && version.label.tier.empty()))
+    return reply_of(Code::kFailedPrecondition, Detail::kCondition, version.version);
+  if (set.tier.empty()) {
+    version.label.restored_until = set.restored_until;
+  } else {
+    version.label.tier = set.tier;
+  }
+  rewrite_version(c, ObjectName::of(set), *found);
+  DRUMLIN_TRY(follow_label(c, ObjectName::of(set), version));
+  return reply_of(Code::kOk, Detail::kNone, version.version);
+}
+
+Result<Reply> apply(Context& c, const BeginMove& begin) {
+  return change_relocation(c, begin.body, [&](TierRows& rows, Relocation& row) -> Result<bool> {
+    const bool is_there = row.stored && row.stored->tier == row.wanted.tier;
+    if (row.wanted.tier != begin.object.tier || is_there || row.attempt == begin.object)
+      return false;
+    DRUMLIN_TRY(rows.retire(row.attempt, true));
+    row.attempt = begin.object;
+    return true;
+  });
+}
+
+Result<Reply> apply(Context& c, const FinishMove& finish) {
+  const auto switch_over = [&](TierRows& rows, Relocation& row) -> Result<bool> {
+    if (row.attempt == finish.object) {
+      DRUMLIN_TRY(rows.retire(row.stored, false));
+      row.stored = std::exchange(row.attempt, std::nullopt);
+    }
+    if (row.stored != finish.object) return false;
+    forget_failures(row);
+    if (row.step_at(c.date()) == MoveStep::kReleaseLocal)
+      DRUMLIN_TRY(release_chunks(c, std::exchange(row.local, 0)));
+    return true;
+  };
+  DRUMLIN_ASSIGN(const Reply reply, change_relocation(c, finish.body, switch_over));
+  if (reply.code == Code::kOk) return reply;
+  // It was retired before, but the tier may have deleted it before the upload ended.
+  probe(c.probes, "tier.move_overtaken");
+  std::optional<TierObject> late = finish.object;
+  DRUMLIN_TRY(TierRows::edit(c, [&](TierRows& rows) { return rows.retire(late, false); }));
+  return reply;
+}
+
+Result<Reply> apply(Context& c, const BeginLocalCopy& begin) {
+  return reply_of(Code::kOk, Detail::kNone, begin_draft(c, begin.node, begin.boot));
+}
+
+Result<Reply> apply(Context& c, const KeepLocalCopy& keep) {
+  return change_relocation(c, keep.body, [&](TierRows& /*rows*/, Relocation& row) -> Result<bool> {
+    LargeBody expected = row.body;
+    expected.number = keep.large.number;
+    if (row.local != 0 || keep.large != expected) return false;
+    DRUMLIN_ASSIGN(const bool taken, take_draft(c, keep.large));
+    if (!taken) return false;
+    row.local = keep.large.number;
+    forget_failures(row);
+    return true;
+  });
+}
+
+Result<Reply> apply(Context& c, const NoteTierError& note) {
+  DRUMLIN_TRY(TierRows::edit(c, [&](TierRows& rows) -> Status {
+    rows.usage(note.tier).error = note.error;
+    DRUMLIN_ASSIGN(auto row, rows.take(note.body));
+    if (!row) return {};
+    ++row->failures;
+    row->not_before = c.date() + std::clamp<Duration>(note.delay, {}, 24h);
+    return rows.put(std::move(*row));
+  }));
+  return reply_of(Code::kOk, Detail::kNone, c.index());
+}
+
+Result<Reply> apply(Context& c, const ForgetRetired& forget) {
+  DRUMLIN_TRY(TierRows::edit(c, [&](TierRows& rows) -> Status {
+    for (const RetiredObject& retired : forget.objects) {
+      DRUMLIN_ASSIGN(const auto there, c.rows.get(key_of(c.keys, retired)));
+      if (!there) continue;
+      c.rows.remove(key_of(c.keys, retired));
+      --rows.usage(retired.object.tier).retired;
+    }
+    return {};
+  }));
+  return reply_of(Code::kOk, Detail::kNone, c.index());
+}
+
+}  // namespace drumlin::shard

@@ -1,0 +1,70 @@
+// The queries about tiers (types.h).
+#include "shard/read.h"
+
+#include <algorithm>
+
+#include "shard/large/codec.h"
+#include "shard/large/parts.h"
+#include "shard/read_value.h"
+#include "shard/tiers/rows.h"
+
+namespace drumlin::shard {
+namespace {
+
+constexpr uint32_t kMaxTierRows = 64;  // of an answer; a row has 4 bytes for each chunk
+
+}  // namespace
+
+Result<std::string> answer(const Source& from, const ReadTierWork& read) {
+  using Row = Keys::RemoteRow;
+  const Keys& keys = from.keys;
+  TierWork out;
+  DRUMLIN_ASSIGN(out.usage, read_tier_usages(from.view, keys));
+  if (read.tier.empty() || out.usage.each.empty()) return encode_value(out);
+  const size_t limit = std::min(read.limit, kMaxTierRows);
+  // Work that an entry has queued is due at once, even if the asker's clock is behind.
+  const WallTime now = std::max(read.now, from.state.time.date);
+  const auto queue = from.view.cursor(keys.of_tier(Row::kDueMove, read.tier),
+                                      keys.of_tier(Row::kDueMove, read.tier, now + Duration(1)));
+  for (; queue->valid() && out.due.size() < limit; queue->next()) {
+    const uint64_t body = Reader(queue->key().substr(queue->key().size() - 8)).u64_be();
+    DRUMLIN_ASSIGN(auto row, read_relocation(from.view, keys, body));
+    if (row) out.due.push_back(std::move(*row));
+  }
+  DRUMLIN_TRY(queue->status());
+  const auto old = from.view.cursor(keys.of_tier(Row::kRetired, read.tier),
+                                    keys.of_tier(Row::kRetired, read.tier, read.now - read.delay));
+  for (; old->valid() && out.retired.size() < limit; old->next()) {
+    DRUMLIN_ASSIGN(out.retired.emplace_back(),
+                   decode_value<RetiredObject>(old->value(), "retired object"));
+  }
+  DRUMLIN_TRY(old->status());
+  return encode_value(out);
+}
+
+Result<std::string> answer(const Source& from, const ReadRelocations& read) {
+  Relocations out;
+  if (read.first > read.last) return encode_value(out);
+  const auto cursor =
+      from.view.cursor(from.keys.relocation(read.first), from.keys.relocation(read.last) + '\0');
+  for (; cursor->valid() && out.each.size() < std::min(read.limit, kMaxTierRows); cursor->next()) {
+    DRUMLIN_ASSIGN(out.each.emplace_back(),
+                   decode_value<Relocation>(cursor->value(), "relocation"));
+  }
+  DRUMLIN_TRY(cursor->status());
+  return encode_value(out);
+}
+
+Result<std::string> answer(const Source& from, const IsLocal& ask) {
+  const auto parts = parts_of(from.view, from.keys, ask.body, false);
+  // The object was deleted since the asker has read it.
+  if (parts.is(Code::kCorrupt)) return encode_value(IsLocalReply{false});
+  DRUMLIN_TRY(parts.status());
+  for (const ObjectPart& part : *parts) {
+    DRUMLIN_ASSIGN(const auto row, read_relocation(from.view, from.keys, part.body));
+    if (row && row->local == 0) return encode_value(IsLocalReply{false});
+  }
+  return encode_value(IsLocalReply{true});
+}
+
+}  // namespace drumlin::shard
