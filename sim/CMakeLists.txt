@@ -39,7 +39,7 @@ drumlin_room(
 drumlin_room(
   NAME sim/run FOLDERS check cluster faults oracle run sites workload
   DEPS api audit backup base coding drives feed runtime observe raft wal kv/rocksdb bodies/kv bodies/log shard replica salvage placement
-       http auth membership node node/config rpc sim/runtime sim/rocksdb sim/plan sim/rigs sim/rigs/bodies sim/rigs/raft sim/rigs/semaphore
+       http auth membership node node/config rpc transfer xml sim/runtime sim/rocksdb sim/plan sim/rigs sim/rigs/bodies sim/rigs/raft sim/rigs/semaphore
        sim/rigs/shards sim/rigs/txn sim/rigs/wal
   LIBS fmt::fmt Boost::json)
 

@@ -99,6 +99,15 @@ constexpr std::array<std::string_view, shard::Payload::kCount> kNames = {
     "stage",
     "publish",
     "drop staged rows",
+    "note copy",
+    "forget removals",
+    "set label",
+    "begin move",
+    "finish move",
+    "begin local copy",
+    "keep local copy",
+    "note error of tier",
+    "forget retired objects",
 };
 static_assert(!kNames.back().empty(), "every kind of command needs a name");
 

@@ -294,9 +294,9 @@ void draw_write_once(Rng rng, Plan& plan) {
 }
 
 // Two clusters cost about as much as two other runs.
-uint32_t draw_site_schedules(Rng rng, const Scenario& scenario) {
-  if (scenario.site_schedules != Scenario::kDrawn) return scenario.site_schedules;
-  return scenario == Scenario() && rng.chance(1, 5) ? 1 : 0;
+uint32_t draw_site_schedules(Rng rng, const Scenario& scenario, uint32_t asked, uint32_t one_in) {
+  if (asked != Scenario::kDrawn) return asked;
+  return scenario == Scenario() && rng.chance(1, one_in) ? 1 : 0;
 }
 
 }  // namespace
@@ -305,8 +305,10 @@ Plan generate(uint64_t seed, const Scenario& given) {
   const Rng root(seed);
   Plan plan;
   plan.seed = seed;
-  plan.site_schedules = draw_site_schedules(root.stream("sites"), given);
-  if (given.ops == 0 && plan.site_schedules > 0) return plan;
+  plan.site_schedules = draw_site_schedules(root.stream("sites"), given, given.site_schedules, 5);
+  plan.remote_schedules =
+      draw_site_schedules(root.stream("remotes"), given, given.remote_schedules, 6);
+  if (given.ops == 0 && plan.site_schedules + plan.remote_schedules > 0) return plan;
   Scenario asked = given;
   const bool has_oracle = choose_oracle(root.stream("has oracle"), asked);
   if (!has_oracle) choose_reactions(root.stream("has reactions"), asked);

@@ -377,7 +377,8 @@ struct Plan {
   // Schedules of single parts, played first (sim/rigs/rig.h): this many drawn from the seed for
   // Raft cores, and fewer for other parts, and the one with these commands for this part.
   uint32_t schedules = 0;
-  uint32_t site_schedules = 0;  // the same for two whole clusters (sim/sites/rig.h)
+  uint32_t site_schedules = 0;    // the same for two whole clusters (sim/sites/rig.h)
+  uint32_t remote_schedules = 0;  // the same, with remotes
   std::string rig;
   std::vector<std::string> schedule;
   bool operator==(const Plan&) const = default;
@@ -448,17 +449,18 @@ struct Scenario {
            conditional = kDrawn, bucket_churn = kDrawn;
   uint32_t schedules = 40;           // as in Plan
   uint32_t site_schedules = kDrawn;  // the same; kDrawn: in some plans of the default mix
-  uint32_t ledger_steps = 0;         // in every plan; 0: in some
-  uint32_t model_steps = 0;          // the same
-  uint32_t tenant_steps = 0;         // the same
-  uint32_t serial_steps = 0;         // the same
-  uint32_t reactions = 0;            // the same
-  uint32_t key_steps = 0;            // the same
-  uint32_t appenders = 0;            // the same
-  uint32_t bursts = 0;               // 1: all clients work at once, and then pause together
-  uint32_t buggify = kDrawn;         // percent of active points
-  uint32_t names = kDrawn;           // as in Plan
-  uint32_t oracle = kDrawn;          // percentage of the suitable plans that have an oracle
+  uint32_t remote_schedules = kDrawn;
+  uint32_t ledger_steps = 0;  // in every plan; 0: in some
+  uint32_t model_steps = 0;   // the same
+  uint32_t tenant_steps = 0;  // the same
+  uint32_t serial_steps = 0;  // the same
+  uint32_t reactions = 0;     // the same
+  uint32_t key_steps = 0;     // the same
+  uint32_t appenders = 0;     // the same
+  uint32_t bursts = 0;        // 1: all clients work at once, and then pause together
+  uint32_t buggify = kDrawn;  // percent of active points
+  uint32_t names = kDrawn;    // as in Plan
+  uint32_t oracle = kDrawn;   // percentage of the suitable plans that have an oracle
   std::string faults =
       "crash,power,power_all,stop,upgrade,pause,slow_cpu,clock,read_error,write_error,sync_error,"
       "full,"

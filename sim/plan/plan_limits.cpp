@@ -167,12 +167,13 @@ Status check_limits(const Plan& plan) {
       plan.reserve_kib <= (1u << 20) && plan.compression < kCompressions &&
       (plan.kv == KvEngine::kMemory || plan.reserve_kib >= 2 * plan.kv_buffer_kib) &&
       plan.buggify <= 100 && plan.schedules <= 1'000'000 && plan.site_schedules <= 1000 &&
-      plan.client_skew_s <= 600 && plan.odd_keys <= 1 && plan.oracle <= 1 &&
-      plan.final_repair <= 1 - plan.oracle && plan.lost_objects <= 10 * plan.oracle &&
-      plan.lost_disks <= 16 * plan.oracle && plan.old_disk <= plan.oracle && plan.budget <= 1 &&
-      plan.tight <= 1 && plan.reactors >= 1 && plan.reactors <= kMaxReactors &&
-      plan.slow_clients <= plan.clients && plan.transfers <= 10'000 && plan.revisions <= 10'000 &&
-      plan.curator_steps <= 500 && plan.comeback <= 1 && plan.damaged_bits <= 100 &&
+      plan.remote_schedules <= 1000 && plan.client_skew_s <= 600 && plan.odd_keys <= 1 &&
+      plan.oracle <= 1 && plan.final_repair <= 1 - plan.oracle &&
+      plan.lost_objects <= 10 * plan.oracle && plan.lost_disks <= 16 * plan.oracle &&
+      plan.old_disk <= plan.oracle && plan.budget <= 1 && plan.tight <= 1 && plan.reactors >= 1 &&
+      plan.reactors <= kMaxReactors && plan.slow_clients <= plan.clients &&
+      plan.transfers <= 10'000 && plan.revisions <= 10'000 && plan.curator_steps <= 500 &&
+      plan.comeback <= 1 && plan.damaged_bits <= 100 &&
       (plan.survivor == 0 || (plan.survivor <= plan.nodes && plan.nodes <= 3)) && plan.names <= 1 &&
       plan.users <= 16 && plan.ledger_steps <= 500 && plan.model_steps <= 10'000 &&
       plan.operator_steps <= 10'000 && plan.tenant_steps <= 10'000 && plan.serial_steps <= 10'000 &&

@@ -115,8 +115,9 @@ std::optional<Report> play_drawn(const Plan& plan, const RunOptions& options, Re
     }
   }
   const bool shown = plan.ops.empty() && options.run_observer == nullptr;
-  for (uint32_t i = 0; i < plan.site_schedules; ++i) {
-    const Schedule schedule = draw_sites_schedule(root.stream(kSitesRig).stream(std::to_string(i)));
+  for (uint32_t i = 0; i < plan.site_schedules + plan.remote_schedules; ++i) {
+    const Schedule schedule = draw_sites_schedule(root.stream(kSitesRig).stream(std::to_string(i)),
+                                                  i >= plan.site_schedules);
     if (auto failure = play_with_sites(plan, schedule, options, shown, totals)) return failure;
   }
   return std::nullopt;

@@ -54,6 +54,7 @@ class SiteClient {
                 std::string_view body = {});
   // For a random time up to `longest`.
   void pause(Duration longest);
+  Runtime& runtime() const { return runtime_; }
 
   Rng rng;
 

@@ -18,14 +18,18 @@ constexpr std::array<std::string_view, 5> kCycleProbes = {"site.staged", "site.c
 constexpr std::array<std::string_view, 5> kSwitchProbes = {
     "site.frozen", "site.yielding", "site.yielded", "site.switched", "site.rows_published"};
 constexpr std::array<std::string_view, 2> kPromotionProbes = {"site.promoted", "site.fenced"};
+constexpr std::array<std::string_view, 7> kRemoteProbes = {
+    "tier.move_begun", "tier.move_begun",    "tier.uploaded",     "tier.object_deleted",
+    "tier.restored",   "replication.copied", "replication.copied"};
 
 class SitesDrawer {
  public:
-  explicit SitesDrawer(Rng rng) : rng_(rng) {}
+  SitesDrawer(Rng rng, bool with_remotes) : rng_(rng), with_remotes_(with_remotes) {}
 
   Schedule draw() {
     begin();
     run(3000);
+    if (with_remotes_) return draw_for_remotes();
     pair_sites();
     static constexpr std::array kEpisodes = {&SitesDrawer::faults,    &SitesDrawer::outage,
                                              &SitesDrawer::exchange,  &SitesDrawer::disaster,
@@ -40,6 +44,28 @@ class SitesDrawer {
   }
 
  private:
+  // Most have no change of roles, after which less is promised.
+  Schedule draw_for_remotes() {
+    const bool has_standby = rng_.chance(1, 3);
+    if (has_standby) task("follow");
+    for (uint64_t left = rng_.between(3, 7); left > 0; --left) {
+      if (rng_.chance(3, 4)) remote_fault();
+      if (rng_.chance(1, 3)) aim(kRemoteProbes, /*promotes=*/false);
+      if (rng_.chance(1, 3)) fault();
+      run(3000);
+      if (rng_.chance(1, 15)) reshape();
+      if (has_standby && rng_.chance(1, 5)) rng_.chance(1, 2) ? exchange() : disaster();
+    }
+    return std::move(out_);
+  }
+
+  void remote_fault() {
+    static constexpr std::array<std::string_view, 7> kOfRemotes = {
+        "down", "hang", "lossy", "lossy", "lossy", "refuses", "garbles"};
+    const std::string_view kind = rng_.pick(kOfRemotes);
+    out_.push_back(fmt::format("remote {} {}", kind, rng_.between(500, 9000)));
+  }
+
   void begin() {
     static constexpr std::array<std::array<int, 2>, 6> kSizes = {
         {{1, 1}, {3, 1}, {3, 1}, {1, 3}, {3, 3}, {4, 2}}};
@@ -59,6 +85,7 @@ class SitesDrawer {
     if (rng_.chance(1, 3)) add("budget", rng_.log_uniform(200'000, 800'000));
     if (rng_.chance(1, 4)) line += " encrypted";
     if (rng_.chance(1, 6)) line += " rocksdb";
+    if (with_remotes_) line += rng_.chance(1, 3) ? " remotes gaps" : " remotes";
     out_.push_back(std::move(line));
     if (rng_.chance(1, 8)) {
       const uint64_t site = rng_.below(2);
@@ -66,7 +93,7 @@ class SitesDrawer {
       out_.push_back(fmt::format("skew {} {}{}", site, error, rng_.chance(1, 2) ? " behind" : ""));
     }
     if (rng_.chance(1, 3)) {
-      const std::string_view part = rng_.chance(1, 2)   ? "site/"
+      const std::string_view part = rng_.chance(1, 2)   ? (with_remotes_ ? "remote/" : "site/")
                                     : rng_.chance(1, 2) ? "router/"
                                                         : "replica/";
       const uint64_t every = rng_.log_uniform(500, 5000);
@@ -94,7 +121,7 @@ class SitesDrawer {
     const uint64_t length = rng_.between(400, 3000);
     if (rng_.chance(1, 3))
       return out_.push_back(fmt::format("link {} {}", rng_.pick(kOfLink), length));
-    const uint64_t site = rng_.below(2);
+    const uint64_t site = with_remotes_ && rng_.chance(1, 2) ? 0 : rng_.below(2);
     const uint64_t node = rng_.below(7);
     out_.push_back(fmt::format("{} {} {} {}", rng_.pick(kOfNodes), site, node, length));
   }
@@ -103,7 +130,10 @@ class SitesDrawer {
     static constexpr std::array<std::string_view, 6> kFaults = {"kill",  "power",   "power",
                                                                 "pause", "isolate", "down"};
     const std::string_view probe = rng_.pick(probes);
-    const uint64_t skip = probes.data() == kCycleProbes.data() ? rng_.below(8) : 0;
+    const uint64_t skip =
+        probes.data() == kCycleProbes.data() || probes.data() == kRemoteProbes.data()
+            ? rng_.below(8)
+            : 0;
     const uint64_t length = rng_.between(100, longest);
     out_.push_back(fmt::format("aim {} {} {} {}{}", probe, skip, length, rng_.pick(kFaults),
                                promotes ? " hasty" : ""));
@@ -183,14 +213,15 @@ class SitesDrawer {
   }
 
   Rng rng_;
+  const bool with_remotes_;
   Schedule out_;
   std::array<int, 2> nodes_{};
 };
 
 }  // namespace
 
-Schedule draw_sites_schedule(Rng rng) {
-  return SitesDrawer(rng).draw();
+Schedule draw_sites_schedule(Rng rng, bool with_remotes) {
+  return SitesDrawer(rng, with_remotes).draw();
 }
 
 }  // namespace drumlin::sim

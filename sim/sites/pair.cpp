@@ -63,6 +63,9 @@ node::Config config_at(const PairOptions& options, SitePair::Place place) {
   config.log_lines_per_s = 0;
   config.site_cut_interval = options.cut_interval;
   config.site_feed_bytes = options.feed_bytes;
+  if (options.drops_changes) config.consumer_bytes = 1024;
+  config.webhook_retry = 50ms;
+  config.tier_delete_delay = 8s;  // longer than a read, or than a request is late
   config.enrolls_itself = true;
   const uint32_t founders = options.founders.at(place.site);
   config.joins = place.node > founders;
@@ -230,6 +233,24 @@ void SitePair::heal() {
     for (const auto& each : site) {
       each->down_until = {};
       boot(*each);
+    }
+  }
+}
+
+void SitePair::each_replica(std::string_view host,
+                            const std::function<void(const kv::View&, const shard::Keys&)>& visit) {
+  for (const auto& site : sites_) {
+    for (const auto& each : site) {
+      if ((!host.empty() && each->config.listen != host) || each->node == nullptr) continue;
+      const node::Node::Parts& parts = each->node->parts();
+      if (parts.fronts == nullptr) continue;
+      each->machine.look([&] {
+        const auto view = parts.data->kv->snapshot(kv::Access::kBlocking);
+        for (uint32_t shard = 0; shard < options_.shards; ++shard) {
+          if (parts.replicas->holds(shard))
+            visit(*view, parts.replicas->group(shard)->applier().keys());
+        }
+      });
     }
   }
 }

@@ -3,11 +3,14 @@
 
 #include <array>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
 
+#include "kv/api/kv.h"
 #include "node/node.h"
+#include "shard/keys.h"
 #include "sim/check/verdict.h"
 #include "sim/runtime/world.h"
 
@@ -27,7 +30,8 @@ struct PairOptions {
   uint64_t feed_bytes = 0;
   uint32_t inline_bytes = 0;
   bool encrypted = false;
-  bool rocksdb = false;  // at site 1, whose engine is its own
+  bool rocksdb = false;        // at site 1, whose engine is its own
+  bool drops_changes = false;  // consumers miss what they do not take at once
 };
 
 class SitePair {
@@ -64,6 +68,9 @@ class SitePair {
 
   // Why the nodes are not at rest: something is staged, held, or without an owner. Empty: they are.
   std::string untidy();
+  // Shows the rows of each replica of the running node at this address; empty: of all nodes.
+  void each_replica(std::string_view host,
+                    const std::function<void(const kv::View&, const shard::Keys&)>& visit);
 
  private:
   struct Member {

@@ -12,6 +12,7 @@
 #include "sim/sites/chains.h"
 #include "sim/sites/churn.h"
 #include "sim/sites/operator.h"
+#include "sim/sites/remotes/workload.h"
 
 namespace drumlin::sim {
 namespace {
@@ -28,6 +29,9 @@ constexpr std::array<std::string_view, 5> kNodeFaults = {"kill", "power", "stop"
                                                          "isolate"};
 constexpr std::array<std::string_view, 5> kLinkFaults = {"down", "one_way", "silent", "reset",
                                                          "slow"};
+
+constexpr std::array<std::string_view, 5> kRemoteFaults = {"down", "hang", "lossy", "refuses",
+                                                           "garbles"};
 
 Duration milliseconds_of(uint64_t number) {
   return std::chrono::milliseconds(std::min<uint64_t>(number, 3'600'000));
@@ -61,6 +65,8 @@ struct Setting {
     pair.inline_bytes = in_range(words.number("inline", 2048), 256, 1U << 16U);
     pair.encrypted = words.flag("encrypted");
     pair.rocksdb = words.flag("rocksdb");
+    pair.drops_changes = words.flag("gaps");
+    remotes = words.flag("remotes");
     buggify = in_range(words.number("buggify", 0), 0, 100);
     link = {milliseconds_of(words.number("max_lag", 0)), words.number("budget", 0)};
     words.end();
@@ -69,6 +75,7 @@ struct Setting {
   SiteOperator::Options link;
   uint64_t seed = 0;
   uint32_t buggify = 0;
+  bool remotes = false;
 };
 
 class SitesHarness {
@@ -79,6 +86,7 @@ class SitesHarness {
         world_(std::make_unique<World>(setting.seed, world_options(meter))),
         pair_(*world_, verdict_, setting.pair, log),
         operator_(pair_, roles_, history_, setting.link) {
+    if (setting.remotes) remotes_.emplace(pair_, roles_);
     world_->chaos().set_percent(setting.buggify);
     world_->chaos().listen(std::bind_front(&SitesHarness::reached, this));
   }
@@ -152,6 +160,7 @@ class SitesHarness {
     });
     perform("site 0 does not start", ChainClients::prepare);
     add_client("monitor", 300ms, [this](SiteClient& client) { operator_.look(client); });
+    if (remotes_) return start_remotes();
     for (uint32_t chain = 0; chain < kChains; ++chain) {
       writers_.at(chain) = {chain, chain % 2 == 0, 0, {}, {}};
       add_client(fmt::format("writer {}", chain), 200ms,
@@ -168,6 +177,19 @@ class SitesHarness {
     }
     add_client("churn", 150ms,
                [this](SiteClient& client) { change_something(client, roles_.primary); });
+  }
+
+  // With one chain, whose object is moved to the tier.
+  void start_remotes() {
+    perform("the remotes cannot be set up", std::bind_front(&RemoteWorkload::prepare, &*remotes_));
+    add_client("writer", 400ms, [this](SiteClient& client) { chains_.write(client, writers_[0]); });
+    for (const uint32_t site : {0U, 1U}) {
+      add_client(fmt::format("remote writer {}", site), 300ms,
+                 [this](SiteClient& client) { remotes_->change(client); });
+      add_client(fmt::format("reader {}", site), 300ms, [this, site](SiteClient& client) {
+        client.rng.chance(1, 4) ? chains_.read(client, site) : remotes_->read(client, site);
+      });
+    }
   }
 
   void execute(const std::string& line) {
@@ -195,6 +217,7 @@ class SitesHarness {
           client.pause(100ms);
       });
     } else if (name == "switch" || name == "promote") {
+      if (remotes_) remotes_->note_change_of_roles();
       tasks_.emplace_back(
           [this, name](SiteClient& client) { operator_.change_roles(client, name); });
     } else if (name == "verify") {
@@ -224,6 +247,7 @@ class SitesHarness {
   }
 
   void promote_at_once() {
+    if (remotes_) remotes_->note_change_of_roles();
     ++working_;
     SiteClient::spawn(pair_, fmt::format("hasty operator {}", ++hasty_),
                       [this](SiteClient& client) {
@@ -253,6 +277,10 @@ class SitesHarness {
       const auto kind = flag_among<LinkFault>(words, kLinkFaults);
       if (!kind) return false;
       pair_.strike(*kind, milliseconds_of(words.next()));
+    } else if (name == "remote") {
+      const auto kind = flag_among<RemoteServers::Fault>(words, kRemoteFaults);
+      if (!kind || !remotes_) return false;
+      remotes_->servers().strike(*kind, milliseconds_of(words.next()));
     } else if (name == "depose") {
       const SitePair::Place place = place_in(words);
       depose(place.site, std::max(place.node, 1U), milliseconds_of(words.next()));
@@ -281,7 +309,7 @@ class SitesHarness {
   }
 
   bool hold(Words& words) {
-    for (const char* part : {"site/", "router/", "replica/", "router/site_gate"}) {
+    for (const char* part : {"site/", "remote/", "router/", "replica/", "router/site_gate"}) {
       if (!words.flag(part)) continue;
       const Duration every = milliseconds_of(words.next());
       const uint32_t percent = std::string_view(part) == "site/"       ? 50
@@ -297,7 +325,7 @@ class SitesHarness {
   }
 
   bool aim(Words& words, std::string_view line) {
-    const size_t begin = std::min(line.find("site."), line.size());
+    const size_t begin = std::min(line.find(' '), line.size() - 1) + 1;
     const std::string probe(line.substr(begin, line.find(' ', begin) - begin));
     if (!words.flag(probe)) return false;
     const uint64_t skip = words.next();
@@ -325,6 +353,7 @@ class SitesHarness {
   void settle(bool last) {
     aims_.clear();
     pair_.heal();
+    if (remotes_) remotes_->servers().heal();
     resting_ = true;
     require([this] { return working_ == 0 && tasks_.empty(); }, "requests do not end");
     perform("the sites are not paired", [this](SiteClient& client) {
@@ -334,6 +363,8 @@ class SitesHarness {
         client.pause(200ms);
       operator_.await_standby(client);
     });
+    if (remotes_)
+      perform("the remotes do not catch up", std::bind_front(&RemoteWorkload::judge, &*remotes_));
     perform("the sites cannot be compared", [this, last](SiteClient& client) {
       chains_.judge_losses(client);
       if (last) stop_changes(client, roles_.primary);
@@ -365,7 +396,11 @@ class SitesHarness {
 
   void await_rest() {
     const Instant end = world_->now() + kTidyLimit;
-    for (std::string why; !(why = pair_.untidy()).empty() && !verdict_.violated();) {
+    const auto untidy = [this] {
+      const std::string why = remotes_ ? remotes_->untidy() : "";
+      return why.empty() ? pair_.untidy() : why;
+    };
+    for (std::string why; !(why = untidy()).empty() && !verdict_.violated();) {
       if (world_->now() >= end) return verdict_.liveness("tidy", why);
       world_->run_for(1s);
     }
@@ -379,7 +414,8 @@ class SitesHarness {
   ChainHistory history_{pair_, roles_};
   ChainClients chains_{pair_, roles_, history_};
   SiteOperator operator_;
-  std::array<ChainClients::Writer, kChains> writers_;
+  std::optional<RemoteWorkload> remotes_;
+  std::array<ChainClients::Writer, kChains> writers_{};
   std::deque<Task> tasks_;  // the first is in progress
   std::vector<Aim> aims_;
   std::set<std::pair<uint32_t, std::string>> drained_;

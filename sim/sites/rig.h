@@ -3,7 +3,8 @@
 //
 //   sites NODES NODES SHARDS  must be first: the founders of both sites. It takes seed=N, cut=MS,
 //                             link=MS (one way), feed=BYTES, inline=BYTES, buggify=PERCENT,
-//                             max_lag=MS, budget=BYTES, and the flags encrypted and rocksdb
+//                             max_lag=MS, budget=BYTES, and the flags encrypted, rocksdb, remotes
+//                             (remotes/workload.h) and gaps (consumers miss changes)
 //   run MS                    time passes. Clients work all the time (chains.h, churn.h)
 //   settle                    faults end, and the operator pairs the sites; then they must be equal
 //
@@ -22,6 +23,7 @@
 //
 //   kill|power|stop|pause|isolate SITE NODE MS     NODE 0: all; isolate: from its own site only
 //   link down|one_way|silent|reset|slow MS         between the sites
+//   remote down|hang|lossy|refuses|garbles MS      see remotes/servers.h
 //   depose SITE NODE MS       pauses the node and hides its successors, as a cut begins
 //   skew SITE MS [behind]     the clocks of the site are wrong from now on
 //   hold PART EVERY LONGEST   single fibers wait; PART: site/, router/, replica/, router/site_gate
@@ -43,7 +45,7 @@ struct Meter;
 
 inline constexpr std::string_view kSitesRig = "sites";
 
-Schedule draw_sites_schedule(Rng rng);
+Schedule draw_sites_schedule(Rng rng, bool with_remotes);
 
 struct SitesRun {
   std::optional<Failure> failure;

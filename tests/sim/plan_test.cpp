@@ -97,6 +97,7 @@ TEST(Plan, OneReplicaAtMostIsMadeToDifferAndNothingElseDependsOnIt) {
         plan.faults, [](const Fault& fault) { return fault.kind == FaultKind::kDiverge; });
     EXPECT_LE(struck, plan.nodes < 3 ? 0u : 1u) << "seed " << seed;
     without.site_schedules = plan.site_schedules;  // only the default mix draws them
+    without.remote_schedules = plan.remote_schedules;
     EXPECT_EQ(plan, generate(seed, without)) << "seed " << seed;
   }
 }

@@ -1,0 +1,134 @@
+#include "sim/sites/remotes/mock_s3.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "base/hash/digest.h"
+#include "base/search.h"
+#include "base/text/text.h"
+#include "base/text/uri.h"
+#include "transfer/attributes.h"
+#include "xml/element.h"
+
+namespace drumlin::sim {
+namespace {
+
+std::string version_line(const MockS3::Version& version) {
+  return version.id.empty() ? "" : fmt::format("x-amz-version-id: {}\r\n", version.id);
+}
+
+MockS3::Reply read_version(const MockS3::Request& request, const MockS3::Version& version) {
+  MockS3::Reply out{200, version.bytes,
+                    fmt::format("ETag: \"{}\"\r\n{}", version.etag, version_line(version))};
+  if (!request.headers.has("Range")) return out;
+  const auto [first, last] = cut(cut(request.headers.get("Range"), '=').second, '-');
+  const uint64_t begin = parse_unsigned(first).value();
+  if (begin >= out.body.size()) return MockS3::Reply::error(416, "InvalidRange");
+  out.body = out.body.substr(begin, parse_unsigned(last).value() + 1 - begin);
+  out.status = 206;
+  return out;
+}
+
+}  // namespace
+
+MockS3::Request MockS3::Request::of(const http::RequestHead& head, std::string body) {
+  const auto [path, query] = cut(head.target, '?');
+  const auto [bucket, key] = cut(path.substr(1), '/');
+  const Parameters parameters = parse_query(query).value();
+  return {head.method,
+          std::string(bucket),
+          percent_decode(key, false).value(),
+          {parameters.begin(), parameters.end()},
+          head.headers,
+          std::move(body)};
+}
+
+MockS3::Reply MockS3::Reply::error(int status, std::string_view code) {
+  return {status, xml_element("Error", xml_text("Code", code))};
+}
+
+MockS3::Reply MockS3::list(const Request& request) const {
+  if (!request.query.contains("uploads")) return {200, xml_element("ListBucketResult", "")};
+  std::string found;
+  for (const auto& [id, upload] : uploads_) {
+    if (upload.key.starts_with(request.query.at("prefix")))
+      found += xml_element("Upload", xml_text("Key", upload.key) + xml_text("UploadId", id));
+  }
+  return {200, xml_element("ListMultipartUploadsResult", found)};
+}
+
+MockS3::Reply MockS3::add(Bucket& bucket, const std::string& key, Version version) {
+  if (&bucket == &copies) {
+    version.id = fmt::format("v{}", ++names_);
+    ever_copied.insert(version.bytes);
+  } else {
+    bucket.erase(key);
+  }
+  bucket[key].push_back(version);
+  return {200, "", fmt::format("ETag: \"{}\"\r\n{}", version.etag, version_line(version))};
+}
+
+MockS3::Reply MockS3::remove(Bucket& bucket, const Request& request) {
+  const auto id = request.query.find("versionId");
+  if (id == request.query.end() && &bucket == &copies)
+    return {204, "", add(bucket, request.key, {}).headers};
+  std::erase_if(bucket[request.key], [&](const Version& each) {
+    return id == request.query.end() || each.id == id->second;
+  });
+  if (bucket[request.key].empty()) bucket.erase(request.key);
+  return {204};
+}
+
+MockS3::Reply MockS3::change_upload(Bucket& bucket, const Request& request) {
+  const auto found = uploads_.find(request.query.at("uploadId"));
+  if (found == uploads_.end()) return Reply::error(404, "NoSuchUpload");
+  if (request.method == "PUT") {
+    found->second.parts[parse_unsigned(request.query.at("partNumber")).value()] = request.body;
+    return {200, "", "ETag: \"part\"\r\n"};
+  }
+  const Upload upload = std::move(uploads_.extract(found).mapped());
+  if (request.method == "DELETE") return {204};
+  Version whole{{}, {}, {}, upload.tags};
+  std::string digests;
+  for (const auto& [number, bytes] : upload.parts) {
+    whole.bytes += bytes;
+    digests += as_view(md5(bytes));
+  }
+  whole.etag = fmt::format("{}-{}", hex(md5(digests)), upload.parts.size());
+  Reply out = add(bucket, upload.key, whole);
+  out.body = xml_element("CompleteMultipartUploadResult", xml_text("ETag", whole.etag));
+  return out;
+}
+
+MockS3::Reply MockS3::apply(const Request& request) {
+  Bucket& bucket = request.bucket == kCopiesBucket ? copies : tier;
+  const std::string tags(request.headers.get(transfer::kTags));
+  if (request.key.empty()) return list(request);
+  if (request.query.contains("uploadId")) return change_upload(bucket, request);
+  if (request.method == "DELETE") return remove(bucket, request);
+  if (request.method == "POST") {
+    const std::string id = fmt::format("u{}", ++names_);
+    uploads_[id] = {request.key, tags};
+    return {200, xml_element("InitiateMultipartUploadResult", xml_text("UploadId", id))};
+  }
+  const bool of_tags = request.query.contains("tagging");
+  if (request.method == "PUT" && !of_tags)
+    return add(bucket, request.key, {{}, request.body, hex(md5(request.body)), tags});
+  const auto history = bucket.find(request.key);
+  if (history == bucket.end()) return Reply::error(404, "NoSuchKey");
+  const auto id = request.query.find("versionId");
+  const bool by_id = id != request.query.end();
+  Version* const version =
+      by_id ? find_or_null(history->second, [&](const auto& each) { return each.id == id->second; })
+            : &history->second.back();
+  if (version == nullptr) return Reply::error(404, "NoSuchVersion");
+  if (version->etag.empty())
+    return by_id ? Reply::error(405, "MethodNotAllowed") : Reply::error(404, "NoSuchKey");
+  if (!of_tags) return read_version(request, *version);
+  if (request.method == "GET") return {200, transfer::tagging_document(version->tags)};
+  version->tags = transfer::parse_tagging(request.body).value();
+  return {};
+}
+
+}  // namespace drumlin::sim

@@ -1,0 +1,67 @@
+// MockS3: a model of an S3 server, with the requests that replication and tiers send. It checks no
+// signature. The bucket kCopiesBucket keeps versions, and kTierBucket does not.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "http/message.h"
+
+namespace drumlin::sim {
+
+inline constexpr std::string_view kCopiesBucket = "copies";
+inline constexpr std::string_view kTierBucket = "tier";
+
+class MockS3 {
+ public:
+  struct Request {
+    std::string method;
+    std::string bucket;
+    std::string key;
+    std::map<std::string, std::string> query;
+    http::Headers headers;
+    std::string body;
+
+    static Request of(const http::RequestHead& head, std::string body);
+  };
+  struct Reply {
+    int status = 200;
+    std::string body = {};
+    std::string headers = {};  // whole lines
+
+    static Reply error(int status, std::string_view code);
+  };
+  struct Version {
+    std::string id;  // empty without versions
+    std::string bytes;
+    std::string etag;  // empty: a delete marker
+    std::string tags = {};
+  };
+  using Bucket = std::map<std::string, std::vector<Version>>;  // the oldest first; none is empty
+
+  Reply apply(const Request& request);
+
+  Bucket copies;
+  Bucket tier;
+  std::set<std::string> ever_copied;  // the bytes of all versions that `copies` has had
+  size_t open_uploads() const { return uploads_.size(); }
+
+ private:
+  struct Upload {
+    std::string key;
+    std::string tags;
+    std::map<uint64_t, std::string> parts = {};
+  };
+  Reply list(const Request& request) const;
+  Reply change_upload(Bucket& bucket, const Request& request);
+  Reply add(Bucket& bucket, const std::string& key, Version version);
+  Reply remove(Bucket& bucket, const Request& request);
+
+  std::map<std::string, Upload> uploads_;
+  uint64_t names_ = 0;
+};
+
+}  // namespace drumlin::sim

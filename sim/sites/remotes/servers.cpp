@@ -1,0 +1,84 @@
+#include "sim/sites/remotes/servers.h"
+
+#include <fmt/format.h>
+
+#include "sim/workload/drills/read_request.h"
+
+namespace drumlin::sim {
+namespace {
+
+// A request that is later than a third of a lease may reorder a key, as the manual says.
+constexpr Duration kLatestRequest = 2s;
+
+}  // namespace
+
+RemoteServers::RemoteServers(World& world)
+    : world_(world), runtime_(world.client_runtime("remotes")), rng_(world.stream("remotes")) {
+  listen(kS3Port, std::bind_front(&RemoteServers::serve_s3, this));
+  listen(kKafkaPort, [this](Stream& stream) { return serve_kafka(stream, 0); });
+  listen(kKafkaPort + 1, [this](Stream& stream) { return serve_kafka(stream, 1); });
+  listen(kNatsPort, std::bind_front(&RemoteServers::serve_nats, this));
+}
+
+void RemoteServers::listen(uint16_t port, const std::function<Status(Stream&)>& serve) {
+  const std::shared_ptr<Listener> listener =
+      runtime_.network().listen({std::string(kHost), port}).value();
+  runtime_.spawn("remote server", [this, listener, serve] {
+    for (auto accepted = listener->accept(); accepted.ok(); accepted = listener->accept()) {
+      runtime_.spawn("remote connection",
+                     [serve, stream = std::shared_ptr<Stream>(std::move(*accepted))] {
+                       serve(*stream).ignore();
+                     });
+    }
+  });
+}
+
+void RemoteServers::strike(Fault fault, Duration length) {
+  until_.at(static_cast<size_t>(fault)) = world_.now() + length;
+  if (fault != Fault::kRefuses) return;
+  for (uint32_t& leader : kafka_leaders_)
+    leader = static_cast<uint32_t>(rng_.below(2));
+}
+
+Status RemoteServers::before_request() {
+  if (has(Fault::kDown)) return Status(Code::kClosed);
+  if (strikes(Fault::kLossy, 6))
+    return runtime_.sleep_for(rng_.duration_between(1ms, kLatestRequest));
+  if (!has(Fault::kHang)) return {};
+  while (has(Fault::kHang))
+    DRUMLIN_TRY(runtime_.sleep_for(200ms));
+  return Status(Code::kClosed);
+}
+
+MockS3::Reply RemoteServers::answer_s3(MockS3::Request request) {
+  const bool writes = request.method == "PUT" || request.method == "DELETE";
+  if (strikes(Fault::kLossy, 6)) return MockS3::Reply::error(503, "SlowDown");
+  if (writes && has(Fault::kRefuses) && !request.key.empty() && request.key.back() % 2 == 0)
+    return MockS3::Reply::error(403, "AccessDenied");
+  if (request.bucket == kTierBucket && !request.body.empty() && request.method == "PUT" &&
+      strikes(Fault::kGarbles, 2)) {
+    ++request.body.front();
+  }
+  const MockS3::Reply reply = s3.apply(request);
+  return strikes(Fault::kLossy, 10) ? MockS3::Reply::error(500, "InternalError") : reply;
+}
+
+Status RemoteServers::serve_s3(Stream& stream) {
+  for (http::MessageReader reader(stream, 8U << 10U);;) {
+    http::RequestHead head;
+    DRUMLIN_ASSIGN(std::string body, read_request(reader, head));
+    auto request = MockS3::Request::of(head, std::move(body));
+    if (request.method == "DELETE" && request.bucket == kTierBucket && request.query.empty())
+      on_tier_delete(stream.peer(), request.key);
+    DRUMLIN_TRY(before_request());
+    const MockS3::Reply reply = answer_s3(std::move(request));
+    if (strikes(Fault::kLossy, 6)) return {};
+    const std::string length =
+        reply.status == 204 ? "" : fmt::format("Content-Length: {}\r\n", reply.body.size());
+    DRUMLIN_TRY(
+        stream.write_all(fmt::format("HTTP/1.1 {} \r\n{}{}\r\n{}", reply.status, length,
+                                     reply.headers, head.method == "HEAD" ? "" : reply.body)));
+  }
+}
+
+}  // namespace drumlin::sim

@@ -1,0 +1,68 @@
+// RemoteServers: models of an S3 server, of two brokers of Kafka and of a NATS server, on one host.
+// No fault of theirs destroys what they have accepted.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "sim/runtime/world.h"
+#include "sim/sites/remotes/mock_s3.h"
+
+namespace drumlin::sim {
+
+class RemoteServers {
+ public:
+  static constexpr std::string_view kHost = "10.0.1.1";
+  static constexpr uint16_t kS3Port = 80;
+  static constexpr uint16_t kKafkaPort = 9092;  // and the next
+  static constexpr uint16_t kNatsPort = 4222;
+
+  enum class Fault : uint8_t {
+    kDown,     // closes connections
+    kHang,     // answers nothing
+    kLossy,    // throttles, fails, loses answers, and applies requests late
+    kRefuses,  // some writes for good, and moves the leaders of Kafka
+    kGarbles,  // stores other bytes in the tier
+  };
+  struct Broker {
+    std::vector<std::string> messages;
+  };
+
+  // REQUIRES: the world has no client yet. The world must be destroyed first.
+  explicit RemoteServers(World& world);
+
+  void strike(Fault fault, Duration length);
+  void heal() { until_ = {}; }
+
+  MockS3 s3;
+  Broker kafka;
+  Broker nats;
+  // Called when the request to delete an object of the tier arrives.
+  std::function<void(const Endpoint& from, const std::string& name)> on_tier_delete;
+
+ private:
+  bool has(Fault fault) const { return world_.now() < until_.at(static_cast<size_t>(fault)); }
+  bool strikes(Fault fault, uint32_t one_in) { return has(fault) && rng_.chance(1, one_in); }
+  void listen(uint16_t port, const std::function<Status(Stream&)>& serve);
+  // Fails if the connection is to be closed. Yields.
+  Status before_request();
+  Status serve_s3(Stream& stream);
+  MockS3::Reply answer_s3(MockS3::Request request);
+  // mock_brokers.cpp
+  Status serve_kafka(Stream& stream, uint32_t broker);
+  std::string kafka_metadata() const;
+  std::string kafka_produce(std::string_view request, uint32_t broker);
+  Status serve_nats(Stream& stream);
+  std::string nats_publish(std::string_view reply, std::string payload);
+
+  World& world_;
+  Runtime& runtime_;
+  Rng rng_;
+  std::array<Instant, 5> until_{};
+  std::array<uint32_t, 3> kafka_leaders_ = {0, 1, 0};  // of each partition
+};
+
+}  // namespace drumlin::sim

@@ -1,0 +1,311 @@
+#include "sim/sites/remotes/workload.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <boost/json.hpp>
+
+#include "base/search.h"
+#include "base/text/text.h"
+#include "shard/large/codec.h"
+#include "shard/read_value.h"
+#include "shard/tiers/types.h"
+#include "transfer/attributes.h"
+#include "xml/element.h"
+
+namespace drumlin::sim {
+namespace {
+
+constexpr uint32_t kRemoteKeys = 5;
+constexpr char kMirrored[] = "/v1/s3/mirrored";
+
+// Some have several chunks, and some are too small to be moved.
+std::string remote_content(uint64_t number) {
+  std::string out;
+  for (const uint64_t size = Rng(number).log_uniform(200, 20'000); out.size() < size;)
+    out += fmt::format("<{}>", number);
+  return out;
+}
+
+// An object is one content, or several after appends.
+bool is_whole(std::string_view bytes) {
+  while (!bytes.empty()) {
+    const auto number = parse_unsigned(bytes.substr(1, bytes.find('>') - 1));
+    if (!number || !bytes.starts_with(remote_content(*number))) return false;
+    bytes.remove_prefix(remote_content(*number).size());
+  }
+  return true;
+}
+
+std::string moving_rule(std::string_view actions) {
+  return fmt::format(
+      "<LifecycleConfiguration><Rule><Status>Enabled</Status><Filter><ObjectSizeGreaterThan>1"
+      "</ObjectSizeGreaterThan></Filter>{}</Rule></LifecycleConfiguration>",
+      actions);
+}
+
+std::vector<XmlElement> versions_in(const SiteClient::Answer& listing) {
+  std::vector<XmlElement> out = parse_xml(listing.body).value().children;
+  std::erase_if(out, [](const XmlElement& each) { return each.get("VersionId").empty(); });
+  return out;
+}
+
+std::string target_of_version(const XmlElement& version) {
+  return fmt::format("{}/{}?versionId={}", kMirrored, version.get("Key"), version.get("VersionId"));
+}
+
+void each_relocation(const kv::View& view, const shard::Keys& keys,
+                     const std::function<void(const shard::Relocation&)>& visit) {
+  DRUMLIN_CHECK_OK(
+      shard::each_row<shard::Relocation>(view, keys.remote(shard::Keys::RemoteRow::kRelocation),
+                                         [&](Reader /*key*/, const shard::Relocation& row) {
+                                           visit(row);
+                                           return Status();
+                                         }));
+}
+
+}  // namespace
+
+RemoteWorkload::RemoteWorkload(SitePair& pair, const SiteRoles& roles)
+    : pair_(pair), roles_(roles), servers_(pair.world()) {
+  servers_.on_tier_delete = std::bind_front(&RemoteWorkload::judge_delete, this);
+}
+
+void RemoteWorkload::prepare(SiteClient& client) {
+  const auto put_until_ok = [&](const std::string& target, const std::string& body) {
+    while (!client.insist(0, "PUT", target, body).ok())
+      client.pause(300ms);
+  };
+  const auto add = [&](std::string_view name, std::string_view kind, std::string_view scheme,
+                       std::string_view more) {
+    put_until_ok(fmt::format("/v1/remotes/{}", name),
+                 fmt::format(R"({{"kind":"{}","urls":["{}://{}"],{}}})", kind, scheme,
+                             RemoteServers::kHost, more));
+  };
+  add("COLD", "tier", "http", R"("bucket":"tier","user":"u","secret":"s")");
+  add("far", "bucket", "http", R"("bucket":"copies","user":"u","secret":"s")");
+  add("kafka", "kafka", "kafka", R"("topic":"events")");
+  add("nats", "nats", "nats", R"("topic":"events")");
+  const std::string mirrored = kMirrored;
+  for (const std::string& bucket : {mirrored, std::string("/v1/s3/cold")})
+    client.insist(0, "PUT", bucket);
+  const auto on = [](std::string_view name) {
+    return xml_element(name, xml_text("Status", "Enabled"));
+  };
+  put_until_ok(mirrored + "?versioning", on("VersioningConfiguration"));
+  put_until_ok(
+      mirrored + "?replication",
+      fmt::format("<ReplicationConfiguration><Rule><Status>Enabled</Status>{}{}<Destination>"
+                  "<Bucket>arn:aws:s3:::far</Bucket></Destination></Rule>"
+                  "</ReplicationConfiguration>",
+                  on("DeleteReplication"), on("ExistingObjectReplication")));
+  std::string queues;
+  for (const std::string broker : {"kafka", "nats"}) {
+    queues += xml_element("QueueConfiguration", xml_text("Queue", "arn:aws:sqs:::" + broker) +
+                                                    xml_text("Event", "s3:ObjectCreated:*"));
+  }
+  put_until_ok(mirrored + "?notification", xml_element("NotificationConfiguration", queues));
+  const std::string to_tier = xml_text("StorageClass", "COLD");
+  put_until_ok(
+      mirrored + "?lifecycle",
+      moving_rule(xml_element("NoncurrentVersionTransition", to_tier) +
+                  xml_element("NoncurrentVersionExpiration", xml_text("NoncurrentDays", "1"))));
+  for (const char* const bucket : {"/v1/s3/cold", "/v1/s3/plain"})
+    put_until_ok(fmt::format("{}?lifecycle", bucket),
+                 moving_rule(xml_element("Transition", to_tier)));
+}
+
+void RemoteWorkload::put(SiteClient& client, const std::string& bucket, const std::string& key) {
+  const std::string bytes = remote_content(++writes_);
+  const auto answer = client.ask(roles_.primary, "PUT", bucket + "/" + key, bytes);
+  if (answer.ok() && bucket == kMirrored)
+    acknowledged_[answer.header("x-amz-version-id")] = {key, bytes};
+}
+
+void RemoteWorkload::change(SiteClient& client) {
+  const uint32_t site = roles_.primary;
+  const bool is_cold = client.rng.chance(1, 3);
+  const std::string bucket = is_cold ? "/v1/s3/cold" : kMirrored;
+  const std::string key =
+      fmt::format("k{}", client.rng.below(is_cold ? 2 * kRemoteKeys : kRemoteKeys));
+  const std::string target = bucket + "/" + key;
+  const uint64_t kind = client.rng.below(10);
+  if (kind < (is_cold ? 4 : 5)) return put(client, bucket, key);
+  if (kind == 5) {
+    client.ask(site, "DELETE", target);
+  } else if (kind == 6) {
+    const auto head = client.ask(site, "HEAD", target);
+    if (!head.ok() || head.header("Content-Length").size() > 4) return;
+    client.ask(site, "PUT", target, remote_content(++writes_),
+               {{"x-amz-write-offset-bytes", head.header("Content-Length")}});
+  } else if (is_cold) {
+    client.ask(site, "POST", target + "?restore",
+               "<RestoreRequest><Days>1</Days></RestoreRequest>");
+  } else if (const auto listing = client.ask(site, "GET", bucket + "?versions&prefix=" + key);
+             listing.ok() && !versions_in(listing).empty()) {
+    const std::vector<XmlElement> versions = versions_in(listing);
+    const XmlElement& version =
+        client.rng.chance(1, 2) ? versions.front() : client.rng.pick(versions);
+    if (kind == 7) {
+      client.ask(site, "PUT", target_of_version(version) + "&tagging",
+                 fmt::format("<Tagging><TagSet><Tag><Key>n</Key><Value>{}</Value></Tag></TagSet>"
+                             "</Tagging>",
+                             ++writes_));
+      return;
+    }
+    deleted_.insert(version.get("VersionId"));
+    client.ask(site, "DELETE", target_of_version(version));
+  }
+}
+
+void RemoteWorkload::read(SiteClient& client, uint32_t site) {
+  const std::string target =
+      client.rng.chance(1, 2) ? fmt::format("{}/k{}", kMirrored, client.rng.below(kRemoteKeys))
+                              : fmt::format("/v1/s3/cold/k{}", client.rng.below(2 * kRemoteKeys));
+  const auto answer = client.ask(site, "GET", target);
+  if (!answer.ok()) return;
+  pair_.verdict().evaluated("remotes");
+  if (!is_whole(answer.body)) pair_.verdict().safety("tier", target + " has other bytes");
+  if (answer.header("x-amz-replication-status") == "COMPLETED" &&
+      !servers_.s3.ever_copied.contains(answer.body)) {
+    pair_.verdict().safety("replication", target + " is COMPLETED, but was never copied");
+  }
+}
+
+// The node has just read that the object is retired.
+void RemoteWorkload::judge_delete(const Endpoint& from, const std::string& name) {
+  pair_.verdict().evaluated("remotes");
+  pair_.each_replica(from.host, [&](const kv::View& view, const shard::Keys& keys) {
+    each_relocation(view, keys, [&](const shard::Relocation& row) {
+      if (row.stored && row.stored->name == name)
+        pair_.verdict().safety("tier",
+                               fmt::format("{} is deleted, which {} needs", name, row.owner));
+    });
+  });
+}
+
+void RemoteWorkload::await_deliveries(SiteClient& client) const {
+  const auto is_done = [](const boost::json::value& each) {
+    const boost::json::object& remote = each.as_object();
+    const boost::json::value* const senders = remote.if_contains("buckets");
+    return senders == nullptr || (remote.at("backlog") == 0 && remote.at("state") == "ok" &&
+                                  std::ranges::none_of(senders->as_array(), [](const auto& it) {
+                                    return it.at("scanning") == true;
+                                  }));
+  };
+  // A scan that a gap has asked for begins with the next delivery.
+  for (int in_a_row = 0; in_a_row < 2; client.runtime().sleep_for(1500ms).ignore()) {
+    const boost::json::object all = client.insist(roles_.primary, "GET", "/v1/remotes").json();
+    const bool done =
+        all.at("complete") == true && std::ranges::all_of(all.at("remotes").as_array(), is_done);
+    in_a_row = done ? in_a_row + 1 : 0;
+  }
+}
+
+void RemoteWorkload::judge_copies(SiteClient& client) {
+  const auto wrong = [&](const XmlElement& version, std::string_view what) {
+    pair_.verdict().safety("replication", fmt::format("{} {}", target_of_version(version), what));
+  };
+  for (uint32_t number = 0; number < kRemoteKeys; ++number) {
+    const std::string key = fmt::format("k{}", number);
+    const auto listing =
+        client.insist(roles_.primary, "GET", fmt::format("{}?versions&prefix={}", kMirrored, key));
+    const auto found = servers_.s3.copies.find(key);
+    const auto copies =
+        found == servers_.s3.copies.end() ? MockS3::Bucket::mapped_type() : found->second;
+    auto copy = copies.rbegin();
+    const std::vector<XmlElement> versions = versions_in(listing);
+    pair_.verdict().evaluated("remotes");
+    const bool is_deleted = versions.empty() || versions.front().name == "DeleteMarker";
+    if (is_deleted && copy != copies.rend() && !copy->etag.empty() && !roles_have_changed_)
+      pair_.verdict().safety("replication", key + " is deleted, but its copy is not");
+    for (const XmlElement& version : versions) {
+      if (version.name != "Version") continue;
+      const auto got = client.insist(roles_.primary, "GET", target_of_version(version));
+      const auto tags =
+          client.insist(roles_.primary, "GET", target_of_version(version) + "&tagging");
+      if (!got.ok() || !tags.ok()) continue;  // it has expired
+      if (got.header("x-amz-replication-status") != "COMPLETED")
+        return wrong(version, "is not COMPLETED");
+      const std::string wanted_tags = transfer::parse_tagging(tags.body).value();
+      const bool is_current = &version == &versions.front();
+      if (is_current && (copy == copies.rend() || copy->bytes != got.body))
+        return wrong(version, "is not the current version at the destination");
+      copy = std::find_if(copy, copies.rend(), [&](const MockS3::Version& each) {
+        return each.bytes == got.body && each.tags == wanted_tags;
+      });
+      if (copy == copies.rend()) return wrong(version, "has no copy with its tags in its place");
+    }
+  }
+  for (const auto& [id, write] : acknowledged_) {
+    if (!roles_have_changed_ && !deleted_.contains(id) &&
+        !servers_.s3.ever_copied.contains(write.bytes))
+      pair_.verdict().safety("replication",
+                             fmt::format("{} of {} was never copied", id, write.key));
+  }
+}
+
+void RemoteWorkload::judge_events(std::string_view name,
+                                  const RemoteServers::Broker& broker) const {
+  std::set<std::string> seen;
+  std::map<std::string, std::string> last;  // sequencer, by key
+  for (const std::string& message : broker.messages) {
+    const boost::json::value object =
+        boost::json::parse(message).at_pointer("/Records/0/s3/object");
+    const auto text = [&](std::string_view field) {
+      return std::string(object.at(field).as_string());
+    };
+    if (!seen.insert(text("versionId")).second) continue;
+    pair_.verdict().evaluated("remotes");
+    // After a gap, a message that was late can be the first of its change.
+    if (std::exchange(last[text("key")], text("sequencer")) > text("sequencer") &&
+        !pair_.options().drops_changes)
+      pair_.verdict().safety("events", fmt::format("{} has {} out of order", name, text("key")));
+  }
+  for (const auto& [id, write] : acknowledged_) {
+    if (!seen.contains(id) && !pair_.options().drops_changes)
+      pair_.verdict().safety("events", fmt::format("{} lacks {} of {}", name, id, write.key));
+  }
+}
+
+void RemoteWorkload::judge(SiteClient& client) {
+  // As the manual advises: the old primary may have changed copies that the new one counts on.
+  if (roles_have_changed_) {
+    while (
+        !client.insist(roles_.primary, "PUT", fmt::format("{}?replication-reset", kMirrored)).ok())
+      client.pause(300ms);
+    while (
+        !client.insist(roles_.primary, "GET", fmt::format("{}?replication-reset-status", kMirrored))
+             .says("Completed")) {
+      client.pause(500ms);
+    }
+  }
+  await_deliveries(client);
+  judge_copies(client);
+  if (roles_have_changed_) return;
+  judge_events("Kafka", servers_.kafka);
+  judge_events("NATS", servers_.nats);
+}
+
+std::string RemoteWorkload::untidy() {
+  std::string why;
+  std::set<std::string> named;
+  const MockS3::Bucket& tier = servers_.s3.tier;
+  pair_.each_replica({}, [&](const kv::View& view, const shard::Keys& keys) {
+    each_relocation(view, keys, [&](const shard::Relocation& row) {
+      if (row.step != shard::MoveStep::kNone) why = row.owner + " is still to be moved";
+      if (!row.stored) return;
+      named.insert(row.stored->name);
+      const auto object = tier.find(row.stored->name);
+      if (object == tier.end() || object->second.back().bytes.size() != row.body.size)
+        why = "the tier lacks " + row.owner;
+    });
+  });
+  for (const auto& [name, versions] : tier) {
+    if (why.empty() && !named.contains(name))
+      why = "the tier has an object that nothing names: " + name;
+  }
+  return why.empty() && servers_.s3.open_uploads() > 0 ? "the tier has an unfinished upload" : why;
+}
+
+}  // namespace drumlin::sim

@@ -1,0 +1,58 @@
+// RemoteWorkload: clients of buckets whose rules use all kinds of remotes, and the judge of what
+// the remotes have.
+//
+// The bucket "mirrored" keeps versions. It is replicated, sends its events to both brokers, and its
+// versions are moved to the tier and expire. The bucket "cold" has no versions, and only moves.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "sim/sites/client.h"
+#include "sim/sites/remotes/servers.h"
+
+namespace drumlin::sim {
+
+class RemoteWorkload {
+ public:
+  // Both must outlive it. REQUIRES: as RemoteServers.
+  RemoteWorkload(SitePair& pair, const SiteRoles& roles);
+
+  RemoteServers& servers() { return servers_; }
+  // A promotion or a switch was tried. Changes may be lost, and their events.
+  void note_change_of_roles() { roles_have_changed_ = true; }
+
+  // These yield.
+  void prepare(SiteClient& client);
+  void change(SiteClient& client);
+  void read(SiteClient& client, uint32_t site);
+  // REQUIRES: no client works, and faults have ended.
+  void judge(SiteClient& client);
+
+  // Why the tier is not at rest: it has too much or too little. Empty: it is.
+  std::string untidy();
+
+ private:
+  struct Write {
+    std::string key;
+    std::string bytes;
+  };
+  void put(SiteClient& client, const std::string& bucket, const std::string& key);
+  void await_deliveries(SiteClient& client) const;
+  void judge_copies(SiteClient& client);
+  void judge_events(std::string_view name, const RemoteServers::Broker& broker) const;
+  void judge_delete(const Endpoint& from, const std::string& name);
+
+  SitePair& pair_;
+  const SiteRoles& roles_;
+  RemoteServers servers_;
+  uint64_t writes_ = 0;
+  std::map<std::string, Write> acknowledged_;  // in "mirrored", by version id
+  std::set<std::string> deleted_;              // version ids that a client has tried to delete
+  bool roles_have_changed_ = false;
+};
+
+}  // namespace drumlin::sim
