@@ -1,0 +1,339 @@
+"""Bucket replication to a real MinIO, and to a second Drumlin.
+
+https://docs.aws.amazon.com/AmazonS3/latest/userguide/replication.html
+"""
+
+import concurrent.futures
+import contextlib
+import datetime
+import io
+import json
+import os
+import pathlib
+import random
+import subprocess
+import time
+import unittest
+
+import boto3.s3.transfer
+import botocore.exceptions
+
+from with_api import Json, call_api
+from with_minio import MC, MINIO, ROOT_PASSWORD, ROOT_USER, Mc, Minio, clean_environment, skip_without
+from with_remotes import FULL_SIZE, MIB, Client, WithRemotes, keys_in, read, versioned_bucket, wait_for
+from world import World
+
+
+def rule(remote: str, prefix: str = "", **more: object) -> Json:
+    return {"Status": "Enabled", "Filter": {"Prefix": prefix}, "DeleteMarkerReplication": {"Status": "Enabled"},
+            "Destination": {"Bucket": f"arn:aws:s3:::{remote}"}, **more}
+
+
+def history(s3: Client, bucket: str, key: str) -> list[bytes]:
+    """The oldest first, without delete markers."""
+    versions = s3.list_object_versions(Bucket=bucket, Prefix=key).get("Versions", [])
+    return [read(s3, bucket, key, VersionId=each["VersionId"]) for each in versions[::-1] if each["Key"] == key]
+
+
+class WithReplication(WithRemotes):
+    def replicate(self, *rules: Json, bucket: str = "source", s3: Client = None) -> None:
+        (s3 or self.s3).put_bucket_replication(Bucket=bucket, ReplicationConfiguration={
+            "Role": "arn:aws:iam::123456789012:role/unused", "Rules": list(rules)})
+
+    def put(self, key: str, body: bytes = b"", **more: object) -> str:
+        return self.s3.put_object(Bucket="source", Key=key, Body=body, **more)["VersionId"]
+
+    def status(self, key: str, **more: object) -> str | None:
+        return self.s3.head_object(Bucket="source", Key=key, **more).get("ReplicationStatus")
+
+
+class ToDrumlin(WithReplication):
+    def pair(self, settings: dict[str, str] | None = None, **bucket: object) -> None:
+        self.start(settings=settings)
+        self.other = self.start()
+        self.theirs = self.other.s3()
+        versioned_bucket(self.s3, "source", **bucket)
+        versioned_bucket(self.theirs, "copies", **bucket)
+        self.add("remote", "far", self.other, "copies")
+
+    def test_filters_markers_and_existing_objects(self) -> None:
+        self.pair()
+        self.put("logs/old")
+        self.put("docs/old", b"1")
+        tagged = {"And": {"Prefix": "tagged/", "Tags": [{"Key": "copy", "Value": "yes"}]}}
+        rules = [rule("far", "docs/", ID="docs", Priority=1, ExistingObjectReplication={"Status": "Enabled"}),
+                 rule("copies", "logs/", ID="logs", Priority=2, DeleteMarkerReplication={"Status": "Disabled"}),
+                 rule("far", ID="tags", Priority=3, Filter=tagged)]
+        self.replicate(*rules)
+        self.assertEqual(self.s3.get_bucket_replication(Bucket="source")["ReplicationConfiguration"]["Rules"], rules)
+        self.put("docs/old", b"2", Metadata={"note": "n"}, ContentType="text/plain", ServerSideEncryption="AES256")
+        for key in ("docs/gone", "logs/stays", "other", "tagged/no", "tagged/later", "docs/a+b ü%20?#"):
+            self.put(key)
+        self.put("tagged/yes", Tagging="copy=yes&more=a%20b")
+        for key in ("docs/gone", "logs/stays"):
+            self.s3.delete_object(Bucket="source", Key=key)
+        self.s3.put_object_tagging(Bucket="source", Key="tagged/later", Tagging={"TagSet": tagged["And"]["Tags"]})
+        self.await_delivery("far")
+        self.assertEqual(keys_in(self.theirs, "copies"),
+                         ["docs/a+b ü%20?#", "docs/old", "logs/stays", "tagged/later", "tagged/yes"])
+        self.assertEqual(history(self.theirs, "copies", "docs/old"), [b"1", b"2"])
+        head = self.theirs.head_object(Bucket="copies", Key="docs/old")
+        self.assertEqual([head[name] for name in ("ReplicationStatus", "Metadata", "ContentType", "ServerSideEncryption")],
+                         ["REPLICA", {"note": "n"}, "text/plain", "AES256"])
+        self.assertEqual([self.status(key) for key in ("docs/old", "logs/old", "other")], ["COMPLETED", None, None])
+        self.assertEqual(len(self.theirs.get_object_tagging(Bucket="copies", Key="tagged/yes")["TagSet"]), 2)
+        self.s3.delete_bucket_replication(Bucket="source")
+        self.assertIsNone(self.status("docs/old"))
+        self.drumlin("admin", "remote", "remove", "far")
+
+    def test_tags_and_locks_follow_without_a_new_version(self) -> None:
+        self.pair(ObjectLockEnabledForBucket=True)
+        self.replicate(rule("far"))
+        until = datetime.datetime(2099, 1, 1, tzinfo=datetime.UTC)
+        first = self.put("k", b"1", ObjectLockMode="GOVERNANCE", ObjectLockRetainUntilDate=until)
+        self.put("k", b"2")
+        self.await_delivery("far")
+        old = {"Bucket": "source", "Key": "k", "VersionId": first}
+        self.drumlin("admin", "remote", "pause", "far")
+        self.s3.put_object_tagging(**old, Tagging={"TagSet": [{"Key": "a", "Value": "b"}]})
+        self.s3.put_object_legal_hold(**old, LegalHold={"Status": "ON"})
+        self.s3.put_object_retention(**old, Retention={"Mode": "GOVERNANCE", "RetainUntilDate": until.replace(2098)},
+                                     BypassGovernanceRetention=True)
+        self.assertEqual((self.status("k", VersionId=first), self.status("k")), ("PENDING", "COMPLETED"))
+        self.drumlin("admin", "remote", "resume", "far")
+        self.await_delivery("far")
+        _, copy = self.theirs.list_object_versions(Bucket="copies")["Versions"]
+        head = self.theirs.head_object(Bucket="copies", Key="k", VersionId=copy["VersionId"])
+        self.assertEqual((head["ObjectLockLegalHoldStatus"], head["ObjectLockRetainUntilDate"].year, head["TagCount"]),
+                         ("ON", 2098, 1))
+
+    def test_two_directions_make_no_loop(self) -> None:
+        self.pair()
+        self.replicate(rule("far"))
+        keys = self.world.cluster.keys
+        self.drumlin("admin", "remote", "add", "back", self.world.nodes[0].s3 + "/source",
+                     f"--access-key={keys['access_key']}", f"--secret-key={keys['secret_key']}", world=self.other)
+        self.replicate(rule("back"), bucket="copies", s3=self.theirs)
+        self.put("here")
+        self.theirs.put_object(Bucket="copies", Key="there")
+        wait_for("the other's object comes", lambda: keys_in(self.s3, "source") == ["here", "there"])
+        self.s3.delete_object(Bucket="source", Key="here")
+        # These are new objects, and no replicas.
+        self.s3.copy_object(Bucket="source", Key="copy", CopySource="source/there")
+        self.s3.put_object(Bucket="source", Key="there", Body=b"more", WriteOffsetBytes=0)
+        for _ in range(2):
+            self.await_delivery("far")
+            wait_for("both rest", lambda: self.remote("back", self.other)["backlog"] == 0)
+        self.assertEqual((self.status("copy"), self.status("there")), ("COMPLETED", "COMPLETED"))
+        for s3, bucket in ((self.s3, "source"), (self.theirs, "copies")):
+            listed = s3.list_object_versions(Bucket=bucket)
+            self.assertEqual((len(listed["Versions"]), len(listed["DeleteMarkers"])), (4, 1))
+
+    def test_a_refused_version_fails_alone_and_keeps_its_place(self) -> None:
+        self.pair({"lifecycle.day_ms": "3600000"})
+        self.theirs.put_bucket_policy(Bucket="copies", Policy=json.dumps({"Version": "2012-10-17", "Statement": [
+            {"Effect": "Deny", "Principal": "*", "Action": "s3:PutObject", "Resource": "arn:aws:s3:::copies/*",
+             "Condition": {"StringEquals": {"s3:RequestObjectTag/secret": "yes"}}}]}))
+        self.replicate(rule("far"))
+        first = self.put("k", b"1", Tagging="secret=yes")
+        self.put("k", b"2")
+        self.await_delivery("far")
+        self.assertEqual((self.status("k", VersionId=first), self.status("k")), ("FAILED", "COMPLETED"))
+        self.assertRegex(self.drumlin("admin", "remote", "list"), "source/k: .* 403 AccessDenied")
+        self.theirs.delete_bucket_policy(Bucket="copies")
+        self.drumlin("admin", "remote", "resume", "far")
+        wait_for("it is sent again", lambda: history(self.theirs, "copies", "k") == [b"2", b"1", b"2"])
+        wait_for("the error is gone", lambda: self.remote("far")["state"] == "ok")
+
+    def test_a_full_destination_fails_nothing_and_lifecycle_waits(self) -> None:
+        self.pair({"lifecycle.day_ms": "500"})
+        self.drumlin("admin", "quota", "set", "--bucket", "copies", "--bytes", "1", world=self.other)
+        self.replicate(rule("far"))
+        self.s3.put_bucket_lifecycle_configuration(Bucket="source", LifecycleConfiguration={"Rules": [
+            {"Status": "Enabled", "Filter": {}, "Expiration": {"Days": 1},
+             "NoncurrentVersionExpiration": {"NoncurrentDays": 1}}]})
+        self.put("k", b"first")
+        self.put("k", b"second")
+        wait_for("status names the cause", lambda: "QuotaExceeded" in self.remote("far").get("error", ""))
+        time.sleep(3)  # six days
+        self.assertEqual((self.status("k"), history(self.s3, "source", "k")), ("PENDING", [b"first", b"second"]))
+        self.drumlin("admin", "quota", "remove", "--bucket", "copies", world=self.other)
+        wait_for("both expire", lambda: not self.s3.list_object_versions(Bucket="source").get("Versions"))
+        self.await_delivery("far")
+        self.assertEqual((keys_in(self.theirs, "copies"), history(self.theirs, "copies", "k")),
+                         (["k"], [b"first", b"second"]))
+
+    def test_refusals_and_rights(self) -> None:
+        self.pair()
+        self.s3.create_bucket(Bucket="plain")
+        self.refused("InvalidRequest", lambda: self.replicate(rule("far"), bucket="plain"))
+        self.refused("InvalidArgument", lambda: self.replicate(rule("unknown")))
+        self.refused("InvalidRequest", lambda: self.replicate(rule("far", Priority=1), rule("far", "a", Priority=1)))
+        timed = {"Bucket": "arn:aws:s3:::far", "ReplicationTime": {"Status": "Enabled", "Time": {"Minutes": 15}}}
+        self.refused("NotImplemented", lambda: self.replicate(rule("far", Destination=timed)))
+        self.replicate(rule("far"))
+        self.refused("InvalidBucketState", self.s3.put_bucket_versioning, Bucket="source",
+                     VersioningConfiguration={"Status": "Suspended"})
+        self.drumlin("admin", "tenants", "create", "acme")
+        alice, bob = self.user("acme/alice"), self.user("bob")
+        for s3, bucket in ((alice, "alices"), (bob, "bobs")):
+            versioned_bucket(s3, bucket)
+        self.refused("InvalidArgument", lambda: self.replicate(rule("far"), bucket="alices", s3=alice))
+        self.drumlin("admin", "remote", "set", "far", "--tenant", "acme")
+        self.replicate(rule("far"), bucket="alices", s3=alice)
+        self.refused("InvalidArgument", lambda: self.replicate(rule("far"), bucket="bobs", s3=bob))
+        self.assertIn("give the secret again", self.drumlin("admin", "remote", "set", "far", "http://127.0.0.1:1", code=1))
+        self.assertIn("cannot change", self.drumlin("admin", "remote", "set", "far", "--bucket", "other", code=1))
+        self.assertIn("NoSuchBucket", self.add("remote", "typo", self.other, "copys", code=1))
+        self.assertIn("exists", self.add("remote", "far", self.other, "copies", code=1))
+
+    def test_the_declared_setup(self) -> None:
+        self.pair()
+        keys = self.other.cluster.keys
+        file = pathlib.Path(self.world.directory, "setup.toml")
+        file.write_text(f"""
+[remotes.declared]
+kind = "bucket"
+urls = ["{self.other.nodes[0].s3}"]
+bucket = "copies"
+user = "{keys['access_key']}"
+secret = "{keys['secret_key']}"
+bytes_per_s = "10MiB"
+[buckets.source]
+versioning = true
+replication.Rule = [{{ Status = "Enabled", Destination.Bucket = "arn:aws:s3:::declared" }}]
+""")
+        self.assertIn("create remote declared", self.drumlin("admin", "apply", str(file)))
+        self.assertNotRegex(self.drumlin("admin", "apply", str(file)), "remote|replication")
+        self.put("k")
+        self.await_delivery("declared")
+        self.assertEqual(keys_in(self.theirs, "copies"), ["k"])
+
+
+class ToMinio(WithReplication):
+    def setUp(self) -> None:
+        self.minio = self.enterContext(Minio())
+        self.theirs = self.minio.s3()
+        versioned_bucket(self.theirs, "copies")
+
+    def mc(self) -> Mc:
+        keys = self.world.cluster.keys
+        self.minio.mc.alias("d", self.world.nodes[0].s3, keys["access_key"], keys["secret_key"])
+        return self.minio.mc
+
+    def test_mc_replicate(self) -> None:
+        self.start()
+        versioned_bucket(self.s3, "source")
+        self.put("old", b"1")
+        mc, far = self.mc(), f"http://{ROOT_USER}:{ROOT_PASSWORD}@127.0.0.1:{self.minio.port}/copies"
+        self.assertIn("--sync", mc.run("replicate", "add", "d/source", "--remote-bucket", far, "--sync").stderr)
+        mc.json("replicate", "add", "d/source", "--remote-bucket", far, "--id", "all", "--priority", "1")
+        [listed] = mc.json("replicate", "ls", "d/source")
+        arn = listed["rule"]["Destination"]["Bucket"]
+        name = arn.split(":")[4]
+        self.assertIn(f"127.0.0.1:{self.minio.port}/copies", mc.run("replicate", "ls", "d/source").stdout)
+        second = self.put("old", b"2")
+        self.put("lost", b"3")
+        self.await_delivery(name)
+        self.s3.delete_object(Bucket="source", Key="old", VersionId=second)
+        self.await_delivery(name)
+        self.assertEqual(history(self.theirs, "copies", "old"), [b"1"])
+        self.assertEqual(mc.json("replicate", "status", "d/source")[0]["replicationstats"]["currStats"]["replicationCount"], 3)
+        self.assertIn("3 objects", mc.run("replicate", "status", "d/source").stdout)
+
+        mc.json("rm", "--force", "--versions", "s/copies/lost")
+        mc.json("replicate", "resync", "start", "d/source", "--remote-bucket", arn)
+        wait_for("the resync ends", lambda: "Completed" in mc.run("replicate", "resync", "status", "d/source").stdout)
+        self.assertEqual([history(self.theirs, "copies", key) for key in ("old", "lost")], [[b"1"], [b"3"]])
+
+        mc.json("replicate", "update", "d/source", "--id", "all", "--remote-bucket", far, "--bandwidth", "8M")
+        self.assertEqual(self.remote(name)["settings"]["bytes_per_s"], 8_000_000)
+        mc.json("replicate", "update", "d/source", "--id", "all", "--state", "disable")
+        self.assertIsNone(self.status("old"))
+        mc.json("replicate", "rm", "d/source", "--all", "--force")
+        self.refused("ReplicationConfigurationNotFoundError", self.s3.get_bucket_replication, Bucket="source")
+
+    def test_a_destination_without_versions_shows_the_current_one(self) -> None:
+        self.start()
+        versioned_bucket(self.s3, "source")
+        self.theirs.create_bucket(Bucket="plain")
+        far = f"http://{ROOT_USER}:{ROOT_PASSWORD}@127.0.0.1:{self.minio.port}/plain"
+        self.mc().json("replicate", "add", "d/source", "--remote-bucket", far)
+        name = json.loads(call_api(self.world, "GET", "/v1/remotes")[1])["remotes"][0]["name"]
+        versions = [self.put("k", b"1"), self.put("k", b"2"), self.s3.delete_object(Bucket="source", Key="k")["VersionId"]]
+        for expected in (None, b"2", b"1", None):
+            self.await_delivery(name)
+            self.assertEqual(read(self.theirs, "plain", "k") if keys_in(self.theirs, "plain") else None, expected)
+            if versions:
+                self.s3.delete_object(Bucket="source", Key="k", VersionId=versions.pop())
+
+    def change_keys(self, writer: int, count: int) -> None:
+        chance, s3 = random.Random(writer), self.world.s3(retries=10)
+        for _ in range(count):
+            key = f"folder {writer}/{chance.randrange(count // 3)}"
+            with contextlib.suppress(botocore.exceptions.ClientError):  # then it may or may not have happened
+                if chance.random() < 0.15:
+                    s3.delete_object(Bucket="source", Key=key)
+                else:
+                    s3.put_object(Bucket="source", Key=key, Body=chance.randbytes(chance.choice([0, 100, 100, 20_000])))
+
+    def rclone_check(self, url: str, user: str, secret: str) -> None:
+        def place(url: str, user: str, secret: str, bucket: str) -> str:
+            return f":s3,provider=Other,endpoint='{url}',access_key_id={user},secret_access_key='{secret}':{bucket}"
+
+        keys = self.world.cluster.keys
+        ours = place(self.world.nodes[0].s3, keys["access_key"], keys["secret_key"], "source")
+        done = subprocess.run(["rclone", "check", "--download", "--config", "/dev/null", ours,
+                               place(url, user, secret, "copies")], env=clean_environment(), capture_output=True,
+                              text=True, timeout=300, check=False)
+        self.assertEqual(done.returncode, 0, done.stderr[-3000:])
+        self.assertIn(" 0 differences found", done.stderr)
+
+    def test_two_destinations_under_kills_and_after_a_long_outage(self) -> None:
+        self.start(3, {"changes.consumer_bytes": "4096", "timers.leftovers_ms": "300"})
+        other: World = self.start()
+        versioned_bucket(self.s3, "source")
+        versioned_bucket(other.s3(), "copies")
+        self.add("remote", "minio", self.minio, "copies")
+        self.add("remote", "drumlin", other, "copies")
+        self.replicate(rule("minio"), rule("drumlin"))
+        count = 2000 if FULL_SIZE else 200
+
+        def change() -> None:
+            with concurrent.futures.ThreadPoolExecutor(4) as pool:
+                list(pool.map(lambda writer: self.change_keys(writer + random.randrange(2) * 4, count), range(4)))
+
+        def kill_minio() -> None:
+            assert self.minio.process is not None
+            self.minio.process.kill()
+            self.minio.process.wait()
+            self.minio.start()
+
+        nodes = self.world.nodes
+        self.s3.upload_fileobj(io.BytesIO(os.urandom(21 * MIB)), "source", "in parts",
+                               Config=boto3.s3.transfer.TransferConfig(multipart_chunksize=8 * MIB))
+        self.under_faults(change, lambda: self.kill_and_start(nodes[1]), kill_minio,
+                          lambda: self.kill_and_start(nodes[2]), lambda: self.kill_and_start(other.nodes[0]))
+        self.minio.stop()
+        other.nodes[0].kill()
+        change()
+        self.put("last")
+        self.assertEqual(self.status("last"), "PENDING")
+        time.sleep(3)  # for the leaders to drop the changes
+        self.minio.start()
+        other.nodes[0].start()
+        for name in ("minio", "drumlin"):
+            self.await_delivery(name, 300)
+        self.rclone_check(self.minio.url, ROOT_USER, ROOT_PASSWORD)
+        self.rclone_check(other.nodes[0].s3, other.cluster.keys["access_key"], other.cluster.keys["secret_key"])
+        pages = self.s3.get_paginator("list_object_versions").paginate(Bucket="source")
+        self.assertEqual({self.status(each["Key"], VersionId=each["VersionId"])
+                          for page in pages for each in page.get("Versions", [])}, {"COMPLETED"})
+        self.assertEqual(self.theirs.head_object(Bucket="copies", Key="in parts")["ETag"],
+                         self.s3.head_object(Bucket="source", Key="in parts")["ETag"])
+        self.assertTrue(any("changes were dropped" in pathlib.Path(node.log).read_text(encoding="utf-8") for node in nodes))
+
+
+if __name__ == "__main__":
+    skip_without(MC, MINIO)
+    unittest.main()
