@@ -63,6 +63,8 @@ async function describeSource({ source, signal }) {
  */
 function settingsOf(source) {
   const settings = pick(source, NOT_INHERITED);
+  // The class of a moved object is the name of its tier, to which only rules can move the copy.
+  if (source.has("x-drumlin-tier")) delete settings["x-amz-storage-class"];
   const timeIn = (/** @type {string} */ name) => Date.parse(source.get(name) ?? "");
   const left = timeIn("x-drumlin-expires") - timeIn("date");
   // An older version may be past its end, and is copied to get it back.

@@ -13,7 +13,7 @@ import { get, unless } from "./http.js";
  * @property {string[]} prefixes empty if the user may list the folder. Otherwise the topmost
  *   folders inside it that the user may list, as whole prefixes such as "home/alice/". A page goes
  *   straight to a single one, and shows several as folders.
- * @property {string[]} webhooks where the user may have the bucket send its events
+ * @property {string[]} webhooks and brokers, to which the user may have the bucket send its events
  */
 
 /**

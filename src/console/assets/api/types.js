@@ -244,6 +244,22 @@
  */
 
 /**
+ * @typedef {object} Remote
+ * @property {string} name
+ * @property {string} state
+ * @property {{ kind: string }} [settings]
+ * @property {number} backlog
+ * @property {number} backlog_s
+ * @property {number} failed
+ * @property {string} [error]
+ * @property {string} [remedy]
+ * @property {{ scanning: boolean }[]} [buckets]
+ * @property {{ bodies: number, bytes: number, backlog_bytes: number }} [tier]
+ */
+
+/** @typedef {{ remotes: Remote[], complete: boolean }} RemoteList */
+
+/**
  * @typedef {object} Health
  * @property {Site} [site]
  * @property {boolean} healthy

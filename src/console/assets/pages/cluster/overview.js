@@ -9,6 +9,7 @@ import { card, empty, link, page, stack } from "../../ui/elements.js";
 import { load } from "../../ui/load.js";
 import { eventsPage, recentEventsCard } from "./events.js";
 import { healthBanners, nodeNames, sizesKnown } from "./health.js";
+import { remotesCard } from "./remotes.js";
 import { shardMap } from "./shard-map.js";
 import { siteTotals, total } from "./site.js";
 
@@ -90,6 +91,7 @@ const overviewPage = () => page({ title: "Overview" },
     !stale && healthBanners(health),
     !stale && cluster && totals(cluster),
     !stale && health.site && siteTotals(health.site),
+    remotesCard(),
     charts(),
     cluster && card({ title: "Shard leaders", actions: link("Shards and moves", href(["shards"])) },
       shardMap(cluster, "leader")),

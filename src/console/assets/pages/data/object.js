@@ -4,7 +4,7 @@ import { request, unless } from "../../api/http.js";
 import { getRights } from "../../api/rights.js";
 import { restoreVersion, s3Url, versionsOf } from "../../api/s3.js";
 import { h } from "../../lib/dom.js";
-import { bytes, count, date, moment } from "../../lib/format.js";
+import { bytes, capitalize, count, date, moment } from "../../lib/format.js";
 import { navigate } from "../../lib/router.js";
 import {
   badge, body, button, card, empty, facts, iconButton, link, muted, notice, page, row, stack,
@@ -42,6 +42,8 @@ function detailsCard({ key }, headers) {
     ["ETag", headers.get("etag")?.replaceAll('"', "")],
     ["Version", headers.get("x-amz-version-id")],
     ["Encryption", headers.get("x-amz-server-side-encryption")],
+    ["Tier", headers.get("x-drumlin-tier")],
+    ["Replication", capitalize(headers.get("x-amz-replication-status")?.toLowerCase() ?? "")],
     ["Expires", headers.get("x-drumlin-expires")
       ?? headers.get("x-amz-expiration")?.match(/expiry-date="([^"]*)"/)?.[1]],
   ];

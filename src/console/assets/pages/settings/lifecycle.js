@@ -28,50 +28,81 @@ function scopeOf(rule) {
 }
 
 /**
- * The day in UTC on which objects expire, or "". It may be given in seconds since 1970.
+ * Transitions have fields of the same names as these two, so each is read in its own element.
  * @param {Element | undefined} rule
  */
-function dayOf(rule) {
-  const text = textOf(rule, "Date");
+const expirationsOf = (rule) => ({
+  current: findAll(rule, "Expiration")[0],
+  older: findAll(rule, "NoncurrentVersionExpiration")[0],
+});
+
+/** @param {Element | undefined} rule */
+const transitionsOf = (rule) =>
+  [...findAll(rule, "Transition"), ...findAll(rule, "NoncurrentVersionTransition")];
+
+/**
+ * The day in UTC of an expiration or transition, or "". It may be given in seconds since 1970.
+ * @param {Element | undefined} action
+ */
+function dayOf(action) {
+  const text = textOf(action, "Date");
   if (/^\d+$/.test(text)) return new Date(1000 * Number(text)).toISOString().slice(0, 10);
   const hasZone = /T.*[Z+-]/.test(text);
   return hasZone ? new Date(text).toISOString().slice(0, 10) : text.slice(0, 10);
 }
 
+/**
+ * What an expiration or transition applies to, and when. SDKs leave out days that are 0.
+ * @param {Element} action
+ */
+function dueOf(action) {
+  const days = plural(Number(textOf(action, "Days") || textOf(action, "NoncurrentDays")), "day");
+  if (!action.localName.startsWith("Noncurrent")) {
+    return dayOf(action) ? `objects from ${dayOf(action)}` : `objects after ${days}`;
+  }
+  const kept = Number(textOf(action, "NewerNoncurrentVersions"));
+  return `older versions${kept ? ` beyond the newest ${kept}` : ""} after ${days}`;
+}
+
 /** @param {Element} rule */
 function effectOf(rule) {
-  /** @type {(what: string, name: string) => string} */
-  const after = (what, name) =>
-    textOf(rule, name) && `${what} after ${plural(Number(textOf(rule, name)), "day")}`;
-  const kept = textOf(rule, "NewerNoncurrentVersions");
+  const { current, older } = expirationsOf(rule);
+  const uploads = textOf(rule, "DaysAfterInitiation");
   const parts = [
-    after("objects", "Days"),
-    textOf(rule, "Date") && `objects from ${dayOf(rule)}`,
-    after(kept ? `older versions beyond the newest ${kept}` : "older versions", "NoncurrentDays"),
+    (textOf(current, "Days") || dayOf(current)) && dueOf(current),
+    older && dueOf(older),
     textOf(rule, "ExpiredObjectDeleteMarker") === "true" ? "lone delete markers" : "",
-    after("unfinished uploads", "DaysAfterInitiation"),
+    uploads && `unfinished uploads after ${plural(Number(uploads), "day")}`,
   ];
   return capitalize(list(parts.filter(Boolean)) || "nothing");
 }
+
+/** @param {Element | undefined} rule */
+const movesOf = (rule) =>
+  list(transitionsOf(rule).map((move) => `${dueOf(move)} to ${textOf(move, "StorageClass")}`));
 
 /**
  * @param {Element | undefined} rule
  * @returns {Values}
  */
-const read = (rule) => ({
-  id: textOf(rule, "ID"),
-  prefix: textOf(rule, "Prefix"),
-  larger_than: textOf(rule, "ObjectSizeGreaterThan"),
-  smaller_than: textOf(rule, "ObjectSizeLessThan"),
-  days: textOf(rule, "Days"),
-  date: dayOf(rule),
-  noncurrent_days: textOf(rule, "NoncurrentDays"),
-  keep: textOf(rule, "NewerNoncurrentVersions"),
-  uploads: textOf(rule, "DaysAfterInitiation"),
-  markers: textOf(rule, "ExpiredObjectDeleteMarker").toLowerCase() === "true" ? "on" : "",
-  ...Object.fromEntries(findAll(rule, "Tag").flatMap((tag, index) =>
-    [[`tag${index}`, textOf(tag, "Key")], [`value${index}`, textOf(tag, "Value")]])),
-});
+function read(rule) {
+  const { current, older } = expirationsOf(rule);
+  return {
+    id: textOf(rule, "ID"),
+    prefix: textOf(rule, "Prefix"),
+    larger_than: textOf(rule, "ObjectSizeGreaterThan"),
+    smaller_than: textOf(rule, "ObjectSizeLessThan"),
+    days: textOf(current, "Days"),
+    date: dayOf(current),
+    noncurrent_days: textOf(older, "NoncurrentDays"),
+    keep: textOf(older, "NewerNoncurrentVersions"),
+    uploads: textOf(rule, "DaysAfterInitiation"),
+    markers: textOf(rule, "ExpiredObjectDeleteMarker").toLowerCase() === "true" ? "on" : "",
+    moves: movesOf(rule),
+    ...Object.fromEntries(findAll(rule, "Tag").flatMap((tag, index) =>
+      [[`tag${index}`, textOf(tag, "Key")], [`value${index}`, textOf(tag, "Value")]])),
+  };
+}
 
 /**
  * @param {string} bucket
@@ -94,6 +125,7 @@ function fields(bucket, values) {
           of(field, `Tag ${index + 1}`, `tag${index}`),
           of(field, `Value of tag ${index + 1}`, `value${index}`),
         ]))),
+    values.moves && h("p.muted", `This rule also moves ${values.moves}. Saving keeps that.`),
     fieldGroup("What to delete", h("div.halves",
       of(numberField, "Days until objects are deleted", "days"),
       of(field, "Or from this date on (UTC)", "date", { type: "date" }),
@@ -106,15 +138,20 @@ function fields(bucket, values) {
   ];
 }
 
-/** @param {Values} values */
-function check({ days, date, markers, noncurrent_days: older, keep, uploads }) {
+/**
+ * @param {Values} values
+ * @param {boolean} moves whether the rule has transitions
+ */
+function check({ days, date, markers, noncurrent_days: older, keep, uploads }, moves) {
   const expirations = [days, date, markers].filter(Boolean).length;
   if (expirations > 1) {
     throw new Error("Choose only one of days for objects, a date, and lone delete markers. "
       + "The first two also remove such markers.");
   }
   if (keep && !older) throw new Error("Give the days after which the other versions are deleted.");
-  if (expirations === 0 && !older && !uploads) throw new Error("Choose something to delete.");
+  if (expirations === 0 && !older && !uploads && !moves) {
+    throw new Error("Choose something to delete.");
+  }
 }
 
 /**
@@ -123,7 +160,7 @@ function check({ days, date, markers, noncurrent_days: older, keep, uploads }) {
  * @returns {Tree}
  */
 function write(values, rule) {
-  check(values);
+  check(values, transitionsOf(rule).length > 0);
   /** @type {(pairs: [string, string | undefined][]) => Tree[]} */
   const given = (pairs) => pairs.filter(([, text]) => text);
   /** @param {Tree[]} children */
@@ -178,13 +215,14 @@ export function lifecycleCard(bucket, editable) {
   "Rule saved.");
   return rulesCard(setting, {
     title: "Lifecycle",
-    about: "Deletes objects by age.",
+    about: "Deletes objects by age, or moves them to a tier.",
     none: "No rules. Objects stay until they are deleted.",
     editable,
     columns: [
       ["Rule", (rule) => row(textOf(rule, "ID"), !isEnabled(rule) && badge("Disabled"))],
       ["Applies to", (rule) => h("span.name", scopeOf(rule)), "wrap"],
       ["Deletes", effectOf, "wrap"],
+      ["Moves", (rule) => capitalize(movesOf(rule) || "nothing"), "wrap"],
     ],
     action: (rule) => button(isEnabled(rule) ? "Disable" : "Enable", () => toggle(rule),
       { kind: "small", about: `rule ${textOf(rule, "ID")}` }),

@@ -1,4 +1,4 @@
-// The rules by which a bucket sends its events to webhooks.
+// The rules by which a bucket sends its events to webhooks and brokers.
 
 import { h } from "../../lib/dom.js";
 import { capitalize, list } from "../../lib/format.js";
@@ -49,7 +49,7 @@ function fields(webhooks, values) {
   const events = new Set([...Object.keys(EVENTS), ...eventsIn(values)]);
   return [
     h("div.halves",
-      select("Webhook", "arn", arns.map((arn) => [arn, webhookOf(arn)])),
+      select("Webhook or broker", "arn", arns.map((arn) => [arn, webhookOf(arn)])),
       field("Name", "id", { value: values.id, required: true })),
     fieldGroup("Events of objects", h("div.halves", [...events].map((event) =>
       checkbox(EVENTS[event] ?? event, event, undefined, event in values)))),
@@ -97,16 +97,17 @@ export const notificationsCard = (bucket, editable, webhooks) => rulesCard({
   write,
 }, {
   title: "Events",
-  about: "Tells a webhook about changes of objects.",
+  about: "Tells a webhook, Kafka or NATS about changes of objects.",
   none: editable && webhooks.length === 0
     ? ["No rules. An operator must first name a webhook in the setting ",
-      h("code", "notifications.webhooks"), "."]
+      h("code", "notifications.webhooks"), ", or add a broker with ",
+      h("code", "drumlin admin remote add"), "."]
     : "No rules.",
   editable,
   addable: editable && webhooks.length > 0,
   columns: [
     ["Rule", (rule) => h("span.name", textOf(rule, "Id")), "wrap"],
-    ["Webhook", (rule) => webhookOf(read(rule).arn)],
+    ["Sent to", (rule) => webhookOf(read(rule).arn)],
     ["Events", (rule) => eventsIn(read(rule)).map((event) => EVENTS[event] ?? event).join(", "),
       "wrap minor"],
     ["Applies to", scopeOf, "wrap minor"],
