@@ -105,6 +105,38 @@ groups:
             Then the standby must compare all records before it goes on. Bring it back, or raise site.feed_bytes.
             See docs/SITES.md#when-the-standby-is-away.
 
+      - alert: DrumlinRemoteFails
+        # Failed versions and bodies are an error too, but have the next alert.
+        expr: max by (job, remote) (drumlin_remote_error) > 0 unless max by (job, remote) (drumlin_remote_failed) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "the remote {{ $labels.remote }} of {{ $labels.job }} fails"
+          description: >-
+            Its events, copies or bodies wait, and reads from a tier may get 503. "drumlin admin remote list" shows the
+            error and its remedy. See docs/REMOTES.md#commands.
+
+      - alert: DrumlinRemoteLacksObjects
+        expr: max by (job, remote) (drumlin_remote_failed) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} versions or bodies have failed at the remote {{ $labels.remote }} of {{ $labels.job }}"
+          description: >-
+            A destination refuses versions, or a tier has lost bodies. "drumlin admin remote list" shows the cause.
+            See docs/REPLICATION.md#status and docs/TIERS.md#reading.
+
+      - alert: DrumlinRemoteLags
+        # Set this to the delay that you can afford. It also fires for a remote that is paused.
+        expr: max by (job, remote) (drumlin_remote_backlog_seconds) > 3600
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "the remote {{ $labels.remote }} of {{ $labels.job }} is {{ $value | humanizeDuration }} behind"
+          description: >-
+            It is paused, down, or slower than the writes. A broker misses the oldest events once they exceed
+            changes.consumer_bytes. See docs/REMOTES.md#commands.
+
       - alert: DrumlinDiskFills
         # Time until the reserve is reached, at the pace of the last six hours.
         expr: >-
