@@ -31,6 +31,9 @@ nav:
       - TENANTS.md
       - KEY_VALUE.md
       - CHANGES.md
+      - REMOTES.md
+      - REPLICATION.md
+      - TIERS.md
   - Operate:
       - PRODUCTION.md
       - INSTALLING.md
