@@ -29,14 +29,14 @@ drumlin_batches(batches fuzz_decoders
   ../src/server/config/toml_text.cpp
   ../tests/tls/certificates.cpp ../tests/wal/fake_disk.cpp ../tests/wal/machine.cpp
   targets/transfer.cpp targets/capture.cpp targets/minio_admin.cpp targets/minio_export.cpp targets/sessions.cpp
-  targets/snowball.cpp targets/site.cpp)
+  targets/snowball.cpp targets/site.cpp targets/remotes.cpp targets/tiers.cpp)
 add_library(fuzz_decoders STATIC ${batches})
 target_compile_options(fuzz_decoders PRIVATE ${DRUMLIN_COLD_FLAGS})
 drumlin_use_precompiled(fuzz_decoders drumlin_headers)
 target_link_libraries(fuzz_decoders PUBLIC
   drumlin_flags drumlin_base drumlin_runtime drumlin_observe drumlin_auth drumlin_http drumlin_s3
   drumlin_rpc drumlin_kv_rocksdb drumlin_bodies_log drumlin_replica drumlin_router drumlin_shard drumlin_wal drumlin_api drumlin_tls drumlin_tracing
-  drumlin_drives drumlin_placement drumlin_tar drumlin_transfer drumlin_backup drumlin_notify drumlin_oidc drumlin_audit drumlin_identity drumlin_minio drumlin_site
+  drumlin_drives drumlin_placement drumlin_tar drumlin_transfer drumlin_backup drumlin_notify drumlin_oidc drumlin_audit drumlin_identity drumlin_minio drumlin_site drumlin_lifecycle
   Boost::json CapnProto::capnp CapnProto::kj OpenSSL::SSL OpenSSL::Crypto fmt::fmt
   tomlplusplus::tomlplusplus)
 

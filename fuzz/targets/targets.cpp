@@ -52,6 +52,11 @@ std::span<const Named> all_targets() {
       {"cookies", cookies},
       {"audit_lines", audit_lines},
       {"site_link", site_link},
+      {"kafka_answers", kafka_answers},
+      {"scram_challenge", scram_challenge},
+      {"nats_stream", nats_stream},
+      {"remote_records", remote_records},
+      {"tier_moves", tier_moves},
   };
   return kAll;
 }

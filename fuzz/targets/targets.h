@@ -64,6 +64,11 @@ void minio_export(std::string_view input);
 void cookies(std::string_view input);
 void audit_lines(std::string_view input);
 void site_link(std::string_view input);
+void kafka_answers(std::string_view input);
+void scram_challenge(std::string_view input);
+void nats_stream(std::string_view input);
+void remote_records(std::string_view input);
+void tier_moves(std::string_view input);
 
 // How a decoder refuses bytes that it cannot take.
 inline bool is_verdict(const Status& status) {

@@ -2,6 +2,9 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
+#include <tuple>
+
 #include "base/rng.h"
 
 namespace drumlin::lifecycle {
@@ -100,6 +103,77 @@ TEST(Lifecycle, RulesComeBackAsTheyWere) {
     for (size_t end = 0; end + 11 < bytes.size(); ++end)
       EXPECT_FALSE(decode(bytes.substr(0, end)).ok()) << end;
   }
+}
+
+Rule moving(std::vector<Transition> transitions) {
+  Rule out;
+  out.enabled = true;
+  out.transitions = std::move(transitions);
+  return out;
+}
+
+constexpr Version kLargeObject{"k", kMinTransitionBytes, WallTime(15h)};
+
+TEST(Transitions, TheOneThatBecameDueLastDecides) {
+  const Rules rules = {moving({{"ICE", 3, {}}, {"WARM", 0, {}}}),
+                       moving({{"COLD", 1, {}}, {"DATED", 0, at(72h)}})};
+  const std::pair<Duration, std::string_view> cases[] = {
+      {15h - 1ns, ""}, {15h, "WARM"},        {48h - 1ns, "WARM"}, {48h, "COLD"},
+      {72h, "DATED"},  {96h - 1ns, "DATED"}, {96h, "ICE"}};
+  for (const auto& [now, tier] : cases)
+    EXPECT_EQ(due_tier(rules, kLargeObject, nullptr, at(now), kDay), tier) << now.count();
+}
+
+TEST(Transitions, NoncurrentOnesSpareTheCurrentAndTheKeptVersions) {
+  const Rules rules = {moving({{"OLD", 1, {}, true, 2}, {"CURRENT", 1, {}}})};
+  const std::string_view by_place[] = {"CURRENT", "", "", "OLD"};
+  for (Version version = kLargeObject; version.place < 4; ++version.place)
+    EXPECT_EQ(due_tier(rules, version, nullptr, at(48h), kDay), by_place[version.place]);
+}
+
+TEST(Transitions, SmallObjectsMoveOnlyByARuleWithItsOwnMinimum) {
+  Rules rules = {moving({{"COLD", 0, {}}})};
+  const Version small{"k", kMinTransitionBytes - 1};
+  EXPECT_EQ(due_tier(rules, small, nullptr, at(48h), kDay), "");
+  rules[0].filter.larger_than = 0;
+  EXPECT_EQ(due_tier(rules, small, nullptr, at(48h), kDay), "COLD");
+}
+
+TEST(Transitions, NeedAnEnabledRuleWhoseFilterFits) {
+  Rules rules = {moving({{"COLD", 0, {}}})};
+  const auto tier = [&](const Tags* tags) {
+    return due_tier(rules, kLargeObject, tags, at(48h), kDay);
+  };
+  const Tags none;
+  rules[0].filter.tags = {{"a", "b"}};
+  EXPECT_EQ(tier(&none), "");
+  EXPECT_EQ(tier(&rules[0].filter.tags), "COLD");
+  EXPECT_EQ(tier(nullptr), "COLD");
+  rules[0].enabled = false;
+  EXPECT_EQ(tier(nullptr), "");
+  rules[0].enabled = true;
+  rules[0].filter.prefix = "other";
+  EXPECT_EQ(tier(nullptr), "");
+}
+
+// Earlier releases read only format 1.
+TEST(Transitions, AreStoredInFormatTwoWhichOtherRulesDoNotUse) {
+  Rules rules = {after_days("r", "p", 1)};
+  EXPECT_EQ(encode(rules, "").front(), 1);
+  rules.push_back(moving({{"COLD", 0, at(48h)}, {"ICE", 3, {}, true, 2}}));
+  const std::string bytes = encode(rules, "<d/>");
+  EXPECT_EQ(bytes.front(), 2);
+  const StoredRules kept = decode(bytes).value();
+  EXPECT_EQ(kept.document, "<d/>");
+  EXPECT_EQ(kept.rules.at(0).days, 1U);
+  const auto fields = [](const Transition& it) {
+    return std::tuple(it.tier, it.days, it.date, it.noncurrent, it.keeps);
+  };
+  EXPECT_TRUE(
+      std::ranges::equal(kept.rules.at(1).transitions, rules[1].transitions, {}, fields, fields));
+  for (size_t end = 0; end + kept.document.size() < bytes.size(); ++end)
+    EXPECT_FALSE(decode(bytes.substr(0, end)).ok()) << end;
+  EXPECT_TRUE(decode('\3' + bytes.substr(1)).is(Code::kUnsupported));
 }
 
 }  // namespace

@@ -197,9 +197,34 @@ std::vector<RuleCase> cases_of_sites() {
   };
 }
 
+std::vector<RuleCase> cases_of_remotes() {
+  using enum Outcome;
+  using enum shard::Remote::Kind;
+  using R = store::RemoteState&;
+  const auto remote = [](shard::Remote::Kind kind, void (*change)(R)) {
+    return [=](WellNode& n) {
+      store::RemoteState state{.remote = {.name = "far", .kind = kind}, .remedy = "start it"};
+      change(state);
+      n.facts.remotes = {state};
+    };
+  };
+  return {
+      {"", kHealthy, remote(kBucket, [](R r) { r.age = 5min; })},
+      {"remote_lagging", kReady, remote(kBucket, [](R r) { r.age = 5min + 1s; })},
+      {"remote_failing", kReady, remote(kKafka, [](R r) { r.error = "down", r.age = 1h; })},
+      {"remote_failing", kReady, remote(kTier, [](R r) { r.error = "down"; })},
+      {"remote_failing", kReady, remote(kBucket, [](R r) { r.error = "403", r.failed = 1; })},
+      {"tier_body_failed", kReady, remote(kTier, [](R r) { r.error = "404", r.failed = 1; })},
+      {"remote_paused", kHealthy, remote(kNats, [](R r) { r.remote.paused = true, r.age = 1h; })},
+      {"remote_paused", kHealthy,
+       remote(kNats, [](R r) { r.remote.paused = true, r.error = "down"; })},
+  };
+}
+
 std::vector<RuleCase> rule_cases() {
   std::vector<RuleCase> out = cases_of_states();
   std::ranges::move(cases_of_sites(), std::back_inserter(out));
+  std::ranges::move(cases_of_remotes(), std::back_inserter(out));
   out.push_back(
       {"roles_open_to_all", Outcome::kReady, [](WellNode& n) { n.facts.open_roles = {"deploy"}; }});
   out.push_back({"access_settings_differ", Outcome::kReady,

@@ -44,10 +44,10 @@ TEST_F(ExtensionsTest, HarmlessHeadersChangeNothing) {
 }
 
 TEST_F(ExtensionsTest, ParametersDoNotLeadToAnotherOperation) {
-  for (const auto& [target, name] : std::vector<std::array<std::string, 2>>{
-           {"/bucket?replication-metrics=2", "replication-metrics"},
-           {"/bucket?qos-metrics", "qos-metrics"},
-           {"/bucket/k?lambdaArn=arn", "lambdaArn"}}) {
+  for (const auto& [target, name] :
+       std::vector<std::array<std::string, 2>>{{"/bucket?replication-check", "replication-check"},
+                                               {"/bucket?qos-metrics", "qos-metrics"},
+                                               {"/bucket/k?lambdaArn=arn", "lambdaArn"}}) {
     expect_refused(call("GET", target), "501 NotImplemented", name);
   }
   EXPECT_EQ(brief(call("GET", "/bucket?list-type=2&unsorted=true")), "200");

@@ -1,0 +1,1 @@
+drumlin_test(NAME remote_test DEPS remote)
