@@ -10,7 +10,7 @@
 #include "runtime/fan_out.h"
 #include "shard/buckets/namespaces.h"
 #include "shard/placement.h"
-#include "shard/remote.h"
+#include "shard/remotes/remote.h"
 
 namespace drumlin::backup {
 namespace {

@@ -1,5 +1,5 @@
-// Lifecycle rules of buckets: which objects, versions and uploads are to be deleted or moved, and when.
-// https://docs.aws.amazon.com/AmazonS3/latest/userguide/object-lifecycle-mgmt.html
+// Lifecycle rules of buckets: which objects, versions and uploads are to be deleted or moved, and
+// when. https://docs.aws.amazon.com/AmazonS3/latest/userguide/object-lifecycle-mgmt.html
 //
 // As in S3, days are counted from the object's date and rounded up to the next midnight UTC. The
 // caller gives the length of a day, so that tests can use short ones. Pure.

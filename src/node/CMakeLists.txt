@@ -1,6 +1,6 @@
 drumlin_room(
   NAME node/config COLD
-  DEPS base runtime observe auth bodies/log http identity kv/rocksdb notify oidc replica router rpc s3 shard tracing wal
+  DEPS base runtime observe auth bodies/log http identity kv/rocksdb notify oidc remote replica router rpc s3 shard tracing wal
   LIBS fmt::fmt)
 drumlin_room(
   NAME node COLD EXCEPT config/*

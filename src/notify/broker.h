@@ -10,7 +10,7 @@
 #include "notify/dialer.h"
 #include "notify/publisher.h"
 #include "runtime/sync.h"
-#include "shard/remote.h"
+#include "shard/remotes/remote.h"
 
 namespace drumlin::notify {
 

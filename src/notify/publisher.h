@@ -1,4 +1,5 @@
-// Publisher: sends event messages to one webhook or broker. Any number of fibers may use it at once.
+// Publisher: sends event messages to one webhook or broker. Any number of fibers may use it at
+// once.
 #pragma once
 
 #include <cstddef>

@@ -7,6 +7,7 @@
 #include "base/hash/digest.h"
 #include "base/text/text.h"
 #include "remote/survey.h"
+#include "remote/tier_steps.h"
 #include "xml/element.h"
 
 namespace drumlin::remote {
@@ -48,12 +49,28 @@ Status check_tier(Context& c, const shard::Remote& tier, S3Server& server, Insta
   return send(uploads).status().with_context("uploads cannot be listed");
 }
 
+// Another server would pass the other checks, and then no address would have all bodies.
+Status check_has_bodies(Context& c, const shard::Remote& tier, S3Server& server, Instant deadline) {
+  for (uint32_t shard = 0; shard < c.router.shards().shards(); ++shard) {
+    const auto rows =
+        c.read<shard::Relocations>(shard, shard::ReadRelocations{0, UINT64_MAX, 64}, deadline);
+    if (!rows.ok()) return rows.status();
+    for (const shard::Relocation& row : rows->each) {
+      if (row.stored && row.stored->id == tier.id && row.failures == 0)
+        return check_stored(server, row).with_context("it lacks what was moved to this tier");
+    }
+  }
+  return {};
+}
+
 Status try_remote(Context& c, const shard::Remote& remote) {
   const EntryPtr entry = Entry::of(c, remote, 1);
   const Instant deadline = after(c.runtime.clock(), kCheckTime);
   Status tried = entry->publisher ? entry->publisher->check() : entry->server->probe(deadline);
   if (tried.ok() && remote.kind == Kind::kTier)
     tried = check_tier(c, remote, *entry->server, deadline);
+  if (tried.ok() && remote.kind == Kind::kTier)
+    tried = check_has_bodies(c, remote, *entry->server, deadline);
   if (tried.ok()) return {};
   return cannot(fmt::format("{} does not work: {}", remote.name, tried.message()));
 }

@@ -14,8 +14,8 @@ constexpr Duration kAmpleLease = kLease / 3;
 constexpr Duration kExtendEvery = kLease / 4;
 constexpr uint32_t kMaxDoublings = 6;
 
-// A pull begins small and grows while deliveries succeed, so a receiver that hangs holds few changes
-// of each bucket.
+// A pull begins small and grows while deliveries succeed, so a receiver that hangs holds few
+// changes of each bucket.
 constexpr size_t kSmallestPull = 64;
 constexpr size_t kLargestPull = 8192;
 constexpr size_t kMaxChangesInFlight = 32'768;  // to one receiver

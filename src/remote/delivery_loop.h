@@ -2,9 +2,9 @@
 // replication. Internal to the room.
 //
 // Each receiver of a bucket is a consumer (shard/consumers/types.h), and each node serves the
-// partitions that it leads: it leases the next changes, passes them to a sink, and acknowledges what
-// the sink has done. So each partition has one delivery at a time, and a slow one delays no other.
-// After a failure the partition backs off exponentially.
+// partitions that it leads: it leases the next changes, passes them to a sink, and acknowledges
+// what the sink has done. So each partition has one delivery at a time, and a slow one delays no
+// other. After a failure the partition backs off exponentially.
 #pragma once
 
 #include <memory>

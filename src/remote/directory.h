@@ -11,7 +11,7 @@
 #include "notify/publisher.h"
 #include "remote/s3_server.h"
 #include "replica/transport/rate_limiter.h"
-#include "shard/remote.h"
+#include "shard/remotes/remote.h"
 #include "shard/tiers/types.h"
 
 namespace drumlin::remote {

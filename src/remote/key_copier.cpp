@@ -46,6 +46,7 @@ Status KeyCopier::run(Task task) {
   const auto has_copy = [&](const shard::VersionRecord& version) {
     return !receipt_of(version.object, work_.to->record).ids.empty();
   };
+  bool checks_top = task.care == Care::kAll;
   for (bool first = true;; first = false) {
     DRUMLIN_TRY(work_.check_lease());
     DRUMLIN_ASSIGN(const shard::KeyVersions page, read(task.key, task.from_rank, first));
@@ -53,13 +54,16 @@ Status KeyCopier::run(Task task) {
     for (auto each = page.versions.begin(); each != page.versions.end() && !buried; ++each) {
       const bool is_covered_over =
           page.more || std::any_of(each + 1, page.versions.end(), has_copy);
+      const uint64_t failed = scan_.failed;
       DRUMLIN_ASSIGN(buried, visit(task, *each, is_covered_over));
+      // A copy that has failed may be there all the same, above later ones.
+      checks_top = checks_top || (is_covered_over && scan_.failed != failed);
       task.from_rank = shard::rank_of(each->object) + 1;
     }
-    if (buried) task.through_rank = UINT64_MAX;
+    if (buried || checks_top) task.through_rank = UINT64_MAX;
     if (page.more && task.from_rank - 1 > task.through_rank) return {};
     if (buried || page.more) continue;
-    if (page.removals.empty()) return task.care == Care::kAll ? check_top(task.key) : Status();
+    if (page.removals.empty()) return checks_top ? check_top(task.key) : Status();
     const uint64_t failed = scan_.failed;
     DRUMLIN_TRY(repeat_removals(task.key, page.removals));
     // A removal that has failed stays, and would come again.
@@ -131,8 +135,10 @@ Result<bool> KeyCopier::visit(const Task& task, const shard::VersionRecord& reco
       rules_.rule_for(remote_, task.key, record.object, record.marker);
   if (rule == nullptr) return false;
   const CopyStatus status = shard::state_under(*rule, record.object);
-  if (status == CopyStatus::kCompleted && task.care != Care::kAll) return false;
-  if (status == CopyStatus::kFailed && task.care == Care::kNew) return false;
+  const bool doubts = task.care == Care::kAll || contains(task.changed, record.object.id);
+  if (status == CopyStatus::kCompleted && !doubts) return false;
+  // If the count is 0, a crash has lost it, and no scan would try the version again.
+  if (status == CopyStatus::kFailed && task.care == Care::kNew && scan_.failed > 0) return false;
   const Destination::Version version{task.key, record, *rule};
   CopyReceipt receipt = receipt_of(record.object, work_.to->record);
   if (receipt.ids.empty() || receipt.buried) return copy(version, std::move(receipt));
@@ -186,8 +192,8 @@ Status KeyCopier::check_top(const std::string& key) {
 }
 
 // After a removal the destination may still show the version: it keeps no versions, or it has a
-// second copy, whose answer was lost. Such a copy cannot be told from another writer's object, so it
-// is covered, and not deleted.
+// second copy, whose answer was lost. Such a copy cannot be told from another writer's object, so
+// it is covered, and not deleted.
 Status KeyCopier::restore_top(const std::string& key, const shard::ReplicationRule& rule,
                               bool had_copy) {
   std::optional<shard::VersionRecord> top;

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "remote/delivery_loop.h"
 #include "remote/destination.h"
@@ -28,12 +29,16 @@ class KeyCopier {
     Care care = Care::kNew;
     uint64_t from_rank = 0;
     uint64_t through_rank = UINT64_MAX;  // later versions have later events
+    // Versions whose tags or lock have changed. If these have changed back, their receipts fit,
+    // although the destination may have the state in between.
+    std::vector<uint64_t> changed = {};
   };
 
   // It counts in `scan`. References must outlive it.
   KeyCopier(Work& work, const shard::Replication& rules, shard::Scan& scan);
 
-  // OK also if versions were marked as failed. Several fibers may run it for different keys. Yields.
+  // OK also if versions were marked as failed. Several fibers may run it for different keys.
+  // Yields.
   Status run(Task task);
   uint32_t shard() const { return shard_; }
 

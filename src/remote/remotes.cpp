@@ -23,8 +23,8 @@ constexpr Duration kIdleSurveyEvery = 5min;
 struct Remotes::Parts {
   Context c;
   DeliveryLoop deliveries{c};
-  TierMover mover{c};
   TierReader reader{c};
+  TierMover mover{c, reader};
   store::RemoteListing known = {};
 };
 

@@ -65,9 +65,7 @@ bool is_refusal(const Status& failure) {
   constexpr std::array kRefusals = {
       Code::kPermissionDenied, Code::kNotFound, Code::kInvalidArgument,    Code::kUnsupported,
       Code::kAlreadyExists,    Code::kTooLarge, Code::kFailedPrecondition, Code::kCorrupt};
-  // Servers answer that with 400 or 403.
-  const bool is_full = failure.message().find("QuotaExceeded: ") != std::string::npos;
-  return contains(kRefusals, failure.code()) && !is_full;
+  return contains(kRefusals, failure.code()) && !failure.is(Reason::kOverQuota);
 }
 
 }  // namespace drumlin::remote

@@ -7,7 +7,7 @@
 
 #include "notify/dialer.h"
 #include "runtime/sync.h"
-#include "shard/remote.h"
+#include "shard/remotes/remote.h"
 #include "transfer/client.h"
 
 namespace drumlin::remote {

@@ -18,6 +18,7 @@ constexpr size_t kMovesAtOnce = 4;  // in a shard
 constexpr uint32_t kMovesPerPass = 16;
 constexpr uint32_t kScrubbedPerPass = 64;
 constexpr uint32_t kMaxDelayDoublings = 12;
+constexpr uint32_t kFailuresOfAnOutage = 4;  // in a row. They end the pass
 
 }  // namespace
 
@@ -48,19 +49,19 @@ void TierMover::serve(const std::string& tier) {
   const Duration idle_pause = std::clamp<Duration>(c_.settings.day / 10, 500ms, 10s);
   Backoff backoff(64 * c_.settings.first_retry, c_.settings.first_retry);
   Scrub scrubbed;
-  while (is_active(tier)) {
+  // Each pass begins with another shard, so that failures in one do not starve the later ones.
+  for (size_t first = 0; is_active(tier); ++first) {
     const std::vector<uint32_t> shards = c_.led_shards();
     Pass pass;
     // A shard that does not answer is left to the next pass.
     fan_out(c_.runtime, "tier shard", shards.size(), kMovedShardsAtOnce,
-            [&](size_t i) { work_on(tier, shards[i], pass).ignore(); });
-    if (pass.outage.ok()) scrub(tier, scrubbed).ignore();
+            [&](size_t i) { work_on(tier, shards[(first + i) % shards.size()], pass).ignore(); });
+    scrub(tier, scrubbed).ignore();
     Duration pause = pass.has_worked ? Duration(0) : idle_pause;
-    if (pass.outage.ok() || pass.has_worked) backoff.reset();
-    if (!pass.outage.ok()) {
-      c_.count_error(tier);
+    if (pass.failure.ok() || pass.has_worked) backoff.reset();
+    if (!pass.failure.ok()) {
       c_.observer.log.warn("tier", "moving will be tried again",
-                           {{"tier", tier}, {"why", pass.outage.message()}});
+                           {{"tier", tier}, {"why", pass.failure.message()}});
       pause = backoff.next();
     }
     if (!c_.runtime.sleep_for(pause, &c_.stopping).ok() || c_.stopping.cancelled()) return;
@@ -70,61 +71,73 @@ void TierMover::serve(const std::string& tier) {
 // The body goes to the back of the queue, so that it delays no other.
 Status TierMover::note_failure(const std::string& tier, uint32_t shard,
                                const shard::Relocation& row, const Status& failure) {
-  c_.count_error(tier);
-  c_.observer.log.error("tier", "a body has failed",
-                        {{"tier", tier}, {"of", row.owner}, {"why", failure.message()}});
+  const bool damaged = failure.is(Code::kCorrupt);
   const Duration delay =
       c_.settings.first_retry * (1U << std::min(row.failures, kMaxDelayDoublings));
-  return c_
-      .write(shard, shard::NoteTierError{{},
-                                         tier,
-                                         fmt::format("{}: {}", row.owner, failure.message()),
-                                         row.body.number,
-                                         delay})
-      .status();
+  shard::NoteTierError note{{}, tier, failure.message(), row.body.number, delay, damaged};
+  if (damaged) {
+    note.error = fmt::format("{}: {}", row.owner, failure.message());
+    c_.observer.log.error("tier", "a body has failed",
+                          {{"tier", tier}, {"of", row.owner}, {"why", failure.message()}});
+  }
+  return c_.write(shard, std::move(note)).status();
 }
 
 Status TierMover::work_on(const std::string& tier, uint32_t shard, Pass& pass) {
-  if (c_.local.shard_level(shard) < shard::kRemotes) return {};
-  DRUMLIN_ASSIGN(
-      const auto work,
-      c_.read<shard::TierWork>(
-          shard, shard::ReadTierWork{tier, c_.now(), c_.settings.delete_delay, kMovesPerPass}));
-  const size_t steps = work.due.size() + work.retired.size();
-  shard::ForgetRetired deleted;
-  bool has_failure = false;
-  const auto step = [&](size_t i) -> Status {
-    if (i >= work.due.size()) {
-      const shard::RetiredObject& retired = work.retired[i - work.due.size()];
-      DRUMLIN_ASSIGN(const bool done, delete_retired(c_, retired));
-      if (done) deleted.objects.push_back(retired);
-      return {};
-    }
-    const Status moved = move_body(c_, shard, work.due[i]);
-    pass.has_worked = pass.has_worked || moved.ok();
-    // The object was deleted during the move, or the tier has lost an upload in parts.
-    if (moved.is(Code::kNotFound) && work.due[i].attempt == std::nullopt) return {};
-    if (!moved.is(Code::kCorrupt) && !moved.is(Code::kTooLarge)) return moved;
-    has_failure = true;
-    return note_failure(tier, shard, work.due[i], moved);
+  const auto goes_on = [&] {
+    return pass.failures_in_a_row < kFailuresOfAnOutage && !c_.stopping.cancelled();
   };
-  fan_out(c_.runtime, "tier move", steps, kMovesAtOnce, [&](size_t i) {
-    if (!pass.outage.ok() || c_.stopping.cancelled()) return;
-    const Status done = step(i);
-    if (!done.ok() && pass.outage.ok()) pass.outage = done;
-  });
-  if (!deleted.objects.empty()) {
-    DRUMLIN_TRY(c_.write(shard, std::move(deleted)).status());
-    pass.has_worked = true;
-  }
-  const shard::TierUsage* const usage = find_named(work.usage.each, tier);
-  const std::string error(steps > 0 ? pass.outage.message() : "");
-  // The error of a body stays for as long as a body fails.
-  if (usage == nullptr || usage->error == error || c_.stopping.cancelled() ||
-      (error.empty() && (has_failure || usage->failing > 0))) {
+  if (!goes_on() || c_.local.leader(shard) != c_.origin.node ||
+      c_.local.shard_level(shard) < shard::kRemotes) {
     return {};
   }
+  const shard::ReadTierWork query{tier, c_.now(), c_.settings.delete_delay, kMovesPerPass};
+  DRUMLIN_ASSIGN(const auto work, c_.read<shard::TierWork>(shard, query));
+  const size_t moves = work.due.size();
+  shard::ForgetRetired deleted;
+  size_t succeeded = 0;
+  Status failed;
+  fan_out(c_.runtime, "tier move", moves + work.retired.size(), kMovesAtOnce, [&](size_t i) {
+    if (!goes_on()) return;
+    const Result<bool> done =
+        i < moves ? move_body(c_, shard, work.due[i]) : delete_retired(c_, work.retired[i - moves]);
+    if (done.ok() && *done) {
+      ++succeeded;
+      pass.failures_in_a_row = 0;
+      if (i >= moves) deleted.objects.push_back(work.retired[i - moves]);
+    }
+    if (done.ok() || c_.stopping.cancelled()) return;
+    c_.count_error(tier);
+    ++pass.failures_in_a_row;
+    pass.failure = failed = done.status();
+    if (i < moves) note_failure(tier, shard, work.due[i], done.status()).ignore();
+  });
+  if (!deleted.objects.empty()) DRUMLIN_TRY(c_.write(shard, std::move(deleted)).status());
+  pass.has_worked = pass.has_worked || succeeded > 0;
+  const shard::TierUsage* const usage = find_named(work.usage.each, tier);
+  // The error of a damaged body stays for as long as there is one.
+  if (usage == nullptr || usage->failing > 0 || failed.is(Code::kCorrupt)) return {};
+  const bool has_ended = succeeded > 0 || (usage->waiting == 0 && work.retired.empty());
+  const std::string error = failed.message();
+  if (usage->error == error || (failed.ok() && !has_ended)) return {};
   return c_.write(shard, shard::NoteTierError{{}, tier, error}).status();
+}
+
+// Fails if the tier does not answer.
+Status TierMover::scrub_body(const std::string& tier, uint32_t shard,
+                             const shard::Relocation& row) {
+  const EntryPtr entry = c_.directory.tier_of(*row.stored);
+  if (!entry || entry->record.paused) return {};
+  const Status found = check_stored(*entry->server, row);
+  reader_.note_outcome(tier, found);
+  if (found.is(Code::kCorrupt)) {
+    c_.runtime.probe("tier.loss_found");
+    return note_failure(tier, shard, row, found);
+  }
+  if (!found.ok()) return is_refusal(found) ? Status() : found;
+  // The operator has brought the object back.
+  const shard::FinishMove again{{}, row.body.number, *row.stored};
+  return row.failures > 0 ? c_.write(shard, again).status() : Status();
 }
 
 Status TierMover::scrub(const std::string& tier, Scrub& at) {
@@ -134,22 +147,11 @@ Status TierMover::scrub(const std::string& tier, Scrub& at) {
         c_.local.shard_level(at.shard) < shard::kRemotes) {
       continue;
     }
-    DRUMLIN_ASSIGN(const auto rows,
-                   c_.read<shard::Relocations>(
-                       at.shard, shard::ReadRelocations{at.body, UINT64_MAX, kScrubbedPerPass}));
+    const shard::ReadRelocations query{at.body, UINT64_MAX, kScrubbedPerPass};
+    DRUMLIN_ASSIGN(const auto rows, c_.read<shard::Relocations>(at.shard, query));
     for (const shard::Relocation& row : rows.each) {
-      if (row.stored && row.stored->tier == tier && row.step == shard::MoveStep::kNone) {
-        const Status found = check_stored(c_, row);
-        if (found.is(Code::kCorrupt)) {
-          c_.runtime.probe("tier.loss_found");
-          DRUMLIN_TRY(note_failure(tier, at.shard, row, found));
-        } else {
-          DRUMLIN_TRY(found);
-          // The operator has brought the object back.
-          const shard::FinishMove again{{}, row.body.number, *row.stored};
-          if (row.failures > 0) DRUMLIN_TRY(c_.write(at.shard, again).status());
-        }
-      }
+      if (row.stored && row.stored->tier == tier && row.step == shard::MoveStep::kNone)
+        DRUMLIN_TRY(scrub_body(tier, at.shard, row));
       at.body = row.body.number + 1;
     }
     if (rows.each.size() == kScrubbedPerPass) return {};

@@ -9,12 +9,13 @@
 #include <vector>
 
 #include "remote/context.h"
+#include "remote/tier_reader.h"
 
 namespace drumlin::remote {
 
 class TierMover {
  public:
-  explicit TierMover(Context& c) : c_(c) {}
+  TierMover(Context& c, TierReader& reader) : c_(c), reader_(reader) {}
   // Until the node stops.
   void run();
 
@@ -22,7 +23,8 @@ class TierMover {
   // What a pass over the shards has found.
   struct Pass {
     bool has_worked = false;
-    Status outage = {};
+    Status failure = {};  // the last one
+    uint32_t failures_in_a_row = 0;
   };
   struct Scrub {
     uint32_t shard = 0;
@@ -34,9 +36,11 @@ class TierMover {
   Status work_on(const std::string& tier, uint32_t shard, Pass& pass);
   Status note_failure(const std::string& tier, uint32_t shard, const shard::Relocation& row,
                       const Status& failure);
+  Status scrub_body(const std::string& tier, uint32_t shard, const shard::Relocation& row);
   Status scrub(const std::string& tier, Scrub& at);
 
   Context& c_;
+  TierReader& reader_;
   std::set<std::string> served_;
 };
 

@@ -52,23 +52,19 @@ Result<Blob> TierReader::read(const shard::Relocation& row,
   ++health.waiting;
   Result<Blob> bytes = take_or_fetch(row, read);
   --health.waiting;
-  if (bytes.ok() || bytes.is(Code::kCorrupt)) {
-    health.silent_since = c_.runtime.clock().now();
-    health.failure = {};
-  }
+  note_outcome(tier, bytes.status());
   if (bytes.ok()) return bytes;
   c_.count_error(tier);
   c_.observer.log.warn("tier", "a body cannot be read",
                        {{"tier", tier}, {"of", row.owner}, {"why", bytes.status().message()}});
   // Clients must not learn addresses and names of the operator's.
-  if (!bytes.is(Code::kCorrupt)) {
-    health.failure = bytes.status();
-    health.failed_at = c_.runtime.clock().now();
+  if (!bytes.is(Code::kCorrupt))
     return Status(Code::kUnavailable, fmt::format("the tier {} cannot be read now", tier));
-  }
   if (row.failures == 0) {
     const std::string error = fmt::format("{}: {}", row.owner, bytes.status().message());
-    c_.write(read.shard, shard::NoteTierError{{}, tier, error, row.body.number}).status().ignore();
+    c_.write(read.shard, shard::NoteTierError{{}, tier, error, row.body.number, {}, true})
+        .status()
+        .ignore();
   }
   return Status(Code::kCorrupt, fmt::format("the tier {} has lost the object's bytes", tier));
 }
@@ -125,6 +121,13 @@ void TierReader::keep(Chunk chunk, Blob bytes) {
     ahead_.erase(ahead_order_.front().first);
     ahead_bytes_ -= ahead_order_.front().second;
   }
+}
+
+void TierReader::note_outcome(const std::string& tier, const Status& outcome) {
+  Health& health = health_[tier];
+  const bool has_answered = outcome.ok() || outcome.is(Code::kCorrupt);
+  health.failure = has_answered ? Status() : outcome;
+  (has_answered ? health.silent_since : health.failed_at) = c_.runtime.clock().now();
 }
 
 std::string TierReader::error_of(const std::string& tier) const {

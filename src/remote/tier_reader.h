@@ -27,6 +27,8 @@ class TierReader {
 
   // As router::RemoteService::read_from_tier().
   Result<Blob> read(const shard::Relocation& row, const router::RemoteService::ChunkRead& read);
+  // Of a read by the caller.
+  void note_outcome(const std::string& tier, const Status& outcome);
   // Of the last read from the tier, if that has failed recently.
   std::string error_of(const std::string& tier) const;
 

@@ -50,6 +50,18 @@ uint32_t last_chunk(const shard::LargeBody& body) {
   return static_cast<uint32_t>(body.crcs.size() - 1);
 }
 
+Status abort_uploads(S3Server& server, const std::string& name) {
+  transfer::Request list = server.request("GET", {}, {}, "uploads=");
+  transfer::add_parameter(list.query, "prefix", name);
+  DRUMLIN_ASSIGN(const transfer::Response answer, server.client().send(list));
+  DRUMLIN_ASSIGN(const XmlElement uploads, parse_xml(answer.body, "ListMultipartUploadsResult"));
+  for (const XmlElement& each : uploads.children) {
+    if (each.name != "Upload" || each.get("Key") != name || each.get("UploadId").empty()) continue;
+    DRUMLIN_TRY(transfer::abort_upload(server.client(), {list.bucket, name}, each.get("UploadId")));
+  }
+  return {};
+}
+
 Status finish_move(Context& c, uint32_t shard, const shard::Relocation& row,
                    const shard::TierObject& object) {
   return c.write(shard, shard::FinishMove{{}, row.body.number, object}).status();
@@ -84,13 +96,26 @@ Status upload_body(Context& c, uint32_t shard, const shard::Relocation& row, Ent
     if (begun.code != Code::kOk) return {};
     c.runtime.probe("tier.move_begun");
     DRUMLIN_ASSIGN(const auto stored, transfer::upload(tier.server->client(), what, body));
-    // An equal ETag shows that the server has hashed the same bytes. With some encryption it differs.
+    // An equal ETag shows that the server has hashed the same bytes. With some encryption it
+    // differs.
     const uint32_t unproved = stored.etag == expected_etag ? last_chunk(row.body) : 0;
     DRUMLIN_TRY(verify(*tier.server, object.name, row.body, unproved));
+    // The request that begins an upload in parts is repeated if its answer is lost.
+    if (what.exact_part_bytes < row.body.size)
+      DRUMLIN_TRY(abort_uploads(*tier.server, object.name));
     c.runtime.probe("tier.uploaded");
     c.count_sent(record.name, 1, row.body.size);
     return finish_move(c, shard, row, object);
   });
+}
+
+// No read has used the tier's object since the restore, so all of it is checked.
+Status release_local(Context& c, uint32_t shard, const shard::Relocation& row, Entry& tier) {
+  const Status intact = verify(*tier.server, row.stored->name, row.body, 0);
+  if (intact.is(Code::kCorrupt) && row.failures > 0 && !tier.record.removed)
+    return upload_body(c, shard, row, tier);
+  DRUMLIN_TRY(intact);
+  return finish_move(c, shard, row, *row.stored);
 }
 
 Status fill_local_copy(Context& c, uint32_t shard, const shard::Relocation& row, uint64_t number) {
@@ -121,38 +146,24 @@ Status fetch_body(Context& c, uint32_t shard, const shard::Relocation& row) {
   return filled.is(Code::kAborted) ? Status() : filled;
 }
 
-Status abort_uploads(S3Server& server, const std::string& name) {
-  transfer::Request list = server.request("GET", {}, {}, "uploads=");
-  transfer::add_parameter(list.query, "prefix", name);
-  DRUMLIN_ASSIGN(const transfer::Response answer, server.client().send(list));
-  DRUMLIN_ASSIGN(const XmlElement uploads, parse_xml(answer.body, "ListMultipartUploadsResult"));
-  for (const XmlElement& each : uploads.children) {
-    if (each.name != "Upload" || each.get("Key") != name || each.get("UploadId").empty()) continue;
-    DRUMLIN_TRY(transfer::abort_upload(server.client(), {list.bucket, name}, each.get("UploadId")));
-  }
-  return {};
-}
-
 }  // namespace
 
-Status move_body(Context& c, uint32_t shard, const shard::Relocation& row) {
-  if (row.step == shard::MoveStep::kFetch) return fetch_body(c, shard, row);
-  const bool uploads = row.step == shard::MoveStep::kUpload;
-  const EntryPtr tier = uploads ? c.directory.find(row.wanted.tier)
-                                : c.directory.tier_of(row.stored.value_or(shard::TierObject()));
+Result<bool> move_body(Context& c, uint32_t shard, const shard::Relocation& row) {
+  const EntryPtr tier = row.step == shard::MoveStep::kUpload
+                            ? c.directory.find(row.wanted.tier)
+                            : c.directory.tier_of(row.stored.value_or(shard::TierObject()));
   if (!tier || tier->record.kind != shard::Remote::Kind::kTier) return no_such_tier();
-  if (tier->record.paused) return {};
-  if (uploads) return upload_body(c, shard, row, *tier);
-  DRUMLIN_TRY(verify(*tier->server, row.stored->name, row.body, last_chunk(row.body)));
-  return finish_move(c, shard, row, *row.stored);
+  if (tier->record.paused) return false;
+  if (row.step == shard::MoveStep::kFetch) DRUMLIN_TRY(fetch_body(c, shard, row));
+  if (row.step == shard::MoveStep::kUpload) DRUMLIN_TRY(upload_body(c, shard, row, *tier));
+  if (row.step == shard::MoveStep::kReleaseLocal) DRUMLIN_TRY(release_local(c, shard, row, *tier));
+  return true;
 }
 
-Status check_stored(Context& c, const shard::Relocation& row) {
-  const EntryPtr tier = c.directory.tier_of(*row.stored);
-  if (!tier) return no_such_tier();
+Status check_stored(S3Server& server, const shard::Relocation& row) {
   // A body that has failed is read whole, since its size may be right.
   const auto first = row.failures > 0 ? 0 : static_cast<uint32_t>(row.body.crcs.size());
-  return verify(*tier->server, row.stored->name, row.body, first);
+  return verify(server, row.stored->name, row.body, first);
 }
 
 Result<bool> delete_retired(Context& c, const shard::RetiredObject& retired) {

@@ -10,11 +10,11 @@
 
 namespace drumlin::remote {
 
-// Takes the row's next step. OK also if the row has changed meanwhile, or its tier is paused.
-Status move_body(Context& c, uint32_t shard, const shard::Relocation& row);
+// Takes the row's next step. OK also if the row has changed meanwhile. False: its tier is paused.
+Result<bool> move_body(Context& c, uint32_t shard, const shard::Relocation& row);
 
 // Whether the tier still has the body's object. REQUIRES: it is stored.
-Status check_stored(Context& c, const shard::Relocation& row);
+Status check_stored(S3Server& server, const shard::Relocation& row);
 
 // Deletes the object, and its uploads. False: its tier is paused.
 Result<bool> delete_retired(Context& c, const shard::RetiredObject& retired);

@@ -1,4 +1,4 @@
-// Requests about remotes (shard/remote.h). No answer has a secret.
+// Requests about remotes (shard/remotes/remote.h). No answer has a secret.
 #pragma once
 
 #include <cstdint>
@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "shard/remote.h"
+#include "shard/remotes/remote.h"
 #include "shard/tiers/types.h"
 #include "store/consumers.h"
 

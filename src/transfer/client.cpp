@@ -103,7 +103,10 @@ Status refusal(const std::string& url, const Request& request, const Response& r
   Code code = code_of(status);
   std::string reason = response.body.substr(0, 300);
   if (reason.empty()) reason = http::reason_phrase(status);
+  Reason kind = Reason::kNone;
   if (const auto error = parse_xml(response.body, "Error"); error.ok()) {
+    // Servers answer that with 400 or 403.
+    if (error->get("Code").ends_with("QuotaExceeded")) kind = Reason::kOverQuota;
     reason = fmt::format("{}: {}", error->get("Code"), error->get("Message"));
     if (error->get("Code") == "RequestTimeout" ||
         is_transient_conflict(request, error->get("Code")))
@@ -112,7 +115,7 @@ Status refusal(const std::string& url, const Request& request, const Response& r
              document && !document->message.empty()) {
     reason = fmt::format("{}: {}", http::reason_phrase(status), document->message);
   }
-  return {code, fmt::format("{} answers {} {}", url, status, printable(reason))};
+  return {code, kind, fmt::format("{} answers {} {}", url, status, printable(reason))};
 }
 
 std::string s3_error_code(const Response& response) {

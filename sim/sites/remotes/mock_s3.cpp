@@ -48,6 +48,11 @@ MockS3::Reply MockS3::Reply::error(int status, std::string_view code) {
   return {status, xml_element("Error", xml_text("Code", code))};
 }
 
+bool MockS3::has_uploads(std::string_view bucket) const {
+  return std::ranges::any_of(uploads_,
+                             [&](const auto& each) { return each.second.bucket == bucket; });
+}
+
 MockS3::Reply MockS3::list(const Request& request) const {
   if (!request.query.contains("uploads")) return {200, xml_element("ListBucketResult", "")};
   std::string found;
@@ -109,7 +114,7 @@ MockS3::Reply MockS3::apply(const Request& request) {
   if (request.method == "DELETE") return remove(bucket, request);
   if (request.method == "POST") {
     const std::string id = fmt::format("u{}", ++names_);
-    uploads_[id] = {request.key, tags};
+    uploads_[id] = {request.bucket, request.key, tags};
     return {200, xml_element("InitiateMultipartUploadResult", xml_text("UploadId", id))};
   }
   const bool of_tags = request.query.contains("tagging");

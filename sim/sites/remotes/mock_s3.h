@@ -47,10 +47,11 @@ class MockS3 {
   Bucket copies;
   Bucket tier;
   std::set<std::string> ever_copied;  // the bytes of all versions that `copies` has had
-  size_t open_uploads() const { return uploads_.size(); }
+  bool has_uploads(std::string_view bucket) const;
 
  private:
   struct Upload {
+    std::string bucket;
     std::string key;
     std::string tags;
     std::map<uint64_t, std::string> parts = {};

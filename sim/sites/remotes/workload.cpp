@@ -305,7 +305,8 @@ std::string RemoteWorkload::untidy() {
     if (why.empty() && !named.contains(name))
       why = "the tier has an object that nothing names: " + name;
   }
-  return why.empty() && servers_.s3.open_uploads() > 0 ? "the tier has an unfinished upload" : why;
+  return why.empty() && servers_.s3.has_uploads(kTierBucket) ? "the tier has an unfinished upload"
+                                                             : why;
 }
 
 }  // namespace drumlin::sim

@@ -9,7 +9,7 @@
 
 #include "cli/admin/capacity.h"
 #include "cli/admin/cluster.h"
-#include "cli/admin/remote_commands.h"
+#include "cli/admin/remotes/remote_commands.h"
 #include "cli/admin/site.h"
 #include "cli/api_call.h"
 #include "cli/health/doctor.h"

@@ -1,5 +1,5 @@
 // The flags of `drumlin admin remote` and `drumlin admin tier`.
-#include "cli/admin/remote_commands.h"
+#include "cli/admin/remotes/remote_commands.h"
 #include "cli/commands/commands.h"
 
 namespace drumlin::cli {

@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 
 #include "cli/admin/cluster.h"
-#include "cli/admin/remote_commands.h"
+#include "cli/admin/remotes/remote_commands.h"
 #include "cli/admin/site.h"
 #include "cli/api_call.h"
 #include "host/operator.h"

@@ -90,8 +90,8 @@ std::string connect_line(const std::string& user, const std::string& secret) {
   return fmt::format("CONNECT {}\r\n", json::serialize(options));
 }
 
-// The id includes the content: a promoted standby, or a restored cluster, counts its changes on from
-// an earlier one, and JetStream drops a message whose id it has seen.
+// The id includes the content: a promoted standby, or a restored cluster, counts its changes on
+// from an earlier one, and JetStream drops a message whose id it has seen.
 size_t append_publication(std::string& out, std::string_view subject, std::string_view reply,
                           const Message& message) {
   const std::string headers =

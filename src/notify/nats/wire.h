@@ -19,8 +19,8 @@ struct Operation {
   std::string subject = {};
   std::string headers = {};
 };
-// Removes the first operation from `input`. Nothing: it is incomplete. kCorrupt, also if it is larger
-// than any answer to a publisher.
+// Removes the first operation from `input`. Nothing: it is incomplete. kCorrupt, also if it is
+// larger than any answer to a publisher.
 Result<std::optional<Operation>> take_operation(std::string_view& input);
 
 struct ServerInfo {

@@ -1,8 +1,9 @@
 // Consumers: readers of a bucket's feed (shard/feed/types.h) whose cursors the partitions store.
 //
-// Consumer groups, webhooks, backups and the destinations of bucket replication are all consumers. The bucket's configuration declares
-// them, so a consumer exists in all partitions or in none. A partition keeps each event until all
-// of its consumers have acknowledged it, up to FeedLimits::consumer_bytes.
+// Consumer groups, webhooks, backups and the destinations of bucket replication are all consumers.
+// The bucket's configuration declares them, so a consumer exists in all partitions or in none. A
+// partition keeps each event until all of its consumers have acknowledged it, up to
+// FeedLimits::consumer_bytes.
 //
 //   LeaseFeed --> ReadConsumers --> the worker processes the events --> AckFeed
 //

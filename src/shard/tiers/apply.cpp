@@ -180,7 +180,8 @@ Result<Reply> apply(Context& c, const SetLabel& set) {
 
 Result<Reply> apply(Context& c, const BeginMove& begin) {
   return change_relocation(c, begin.body, [&](TierRows& rows, Relocation& row) -> Result<bool> {
-    const bool is_there = row.stored && row.stored->tier == row.wanted.tier;
+    const bool is_there =
+        row.stored && row.stored->tier == row.wanted.tier && (row.local == 0 || row.failures == 0);
     if (row.wanted.tier != begin.object.tier || is_there || row.attempt == begin.object)
       return false;
     DRUMLIN_TRY(rows.retire(row.attempt, true));
@@ -232,7 +233,7 @@ Result<Reply> apply(Context& c, const NoteTierError& note) {
     rows.usage(note.tier).error = note.error;
     DRUMLIN_ASSIGN(auto row, rows.take(note.body));
     if (!row) return {};
-    ++row->failures;
+    if (note.damaged) ++row->failures;
     row->not_before = c.date() + std::clamp<Duration>(note.delay, {}, 24h);
     return rows.put(std::move(*row));
   }));

@@ -92,8 +92,8 @@ struct TierUsages {
   void fields(auto& a) { a(each); }
 };
 
-// Changes the label of a version. kNotFound; kPartChanged: it is not `version`; kFailedPrecondition:
-// its body is inline, or it has no tier to restore from.
+// Changes the label of a version. kNotFound; kPartChanged: it is not `version`;
+// kFailedPrecondition: its body is inline, or it has no tier to restore from.
 struct SetLabel {
   static constexpr bool kGrows = false;
   static constexpr Locking kLocks = Locking::kKey;
@@ -115,7 +115,8 @@ struct MoverCommand {
   static constexpr uint32_t kLevel = kRemotes;
 };
 
-// Retires an earlier attempt. kAborted: the body needs no such upload.
+// Retires an earlier attempt. kAborted: the body needs no such upload. One that is stored needs it
+// if it has failed, and still has a local copy.
 struct BeginMove : MoverCommand {
   static constexpr Locking kLocks = Locking::kNone;
   uint64_t body = 0;
@@ -153,7 +154,8 @@ struct NoteTierError : MoverCommand {
   std::string error;
   uint64_t body = 0;
   Duration delay{};
-  void fields(auto& a) { a(tier, error, body, delay); }
+  bool damaged = false;  // it counts in Relocation::failures
+  void fields(auto& a) { a(tier, error, body, delay, damaged); }
 };
 // The tier has deleted them.
 struct ForgetRetired : MoverCommand {

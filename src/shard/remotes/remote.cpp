@@ -1,4 +1,4 @@
-#include "shard/remote.h"
+#include "shard/remotes/remote.h"
 
 #include <array>
 

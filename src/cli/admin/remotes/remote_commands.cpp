@@ -1,4 +1,4 @@
-#include "cli/admin/remote_commands.h"
+#include "cli/admin/remotes/remote_commands.h"
 
 #include <fmt/format.h>
 

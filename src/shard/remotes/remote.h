@@ -28,7 +28,7 @@ struct Remote {
   std::string user = {};                  // or access key. Empty with a secret: that is a token
   std::string secret = {};                // never in an answer
   std::vector<std::string> tenants = {};  // whose users may name it, besides administrators
-  bool paused = false;                    // nothing is sent or deleted; a tier is still read
+  bool paused = false;  // nothing is sent, restored or deleted; clients still read a tier
   bool removed = false;
 
   // Of S3 servers.
