@@ -55,7 +55,7 @@ endif()
 
 add_executable(fuzz_corpus targets/corpus_main.cpp targets/targets.cpp)
 target_link_libraries(fuzz_corpus PRIVATE fuzz_decoders)
-add_executable(fuzz_seeds targets/seeds.cpp)
+add_executable(fuzz_seeds targets/seeds.cpp targets/remote_seeds.cpp)
 target_link_libraries(fuzz_seeds PRIVATE fuzz_decoders)
 add_test(NAME fuzz_corpus COMMAND fuzz_corpus ${CMAKE_CURRENT_SOURCE_DIR}/corpus)
 set_tests_properties(fuzz_corpus PROPERTIES LABELS "core;fuzz_corpus" TIMEOUT 120 PROCESSORS 2)

@@ -130,10 +130,7 @@ Status TierMover::scrub_body(const std::string& tier, uint32_t shard,
   if (!entry || entry->record.paused) return {};
   const Status found = check_stored(*entry->server, row);
   reader_.note_outcome(tier, found);
-  if (found.is(Code::kCorrupt)) {
-    c_.runtime.probe("tier.loss_found");
-    return note_failure(tier, shard, row, found);
-  }
+  if (found.is(Code::kCorrupt)) return note_failure(tier, shard, row, found);
   if (!found.ok()) return is_refusal(found) ? Status() : found;
   // The operator has brought the object back.
   const shard::FinishMove again{{}, row.body.number, *row.stored};

@@ -28,6 +28,8 @@ clients_test(tiers tiers Objects)
 clients_test(tiers_bad_days tiers BadDays)
 set_tests_properties(clients_replication clients_replication_minio clients_tiers clients_tiers_bad_days
   PROPERTIES SKIP_RETURN_CODE 77)
+clients_test(console_remotes console_remotes)
+set_tests_properties(clients_console_remotes PROPERTIES SKIP_RETURN_CODE 77)
 clients_test(console_site console_site)
 set_tests_properties(clients_console_site PROPERTIES SKIP_RETURN_CODE 77)
 clients_test(tracing tracing)

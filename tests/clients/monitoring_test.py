@@ -120,6 +120,9 @@ class Monitoring(WorldTest):
             samples.setdefault(name, []).append(dict(labels))
         # Only a cluster with a standby has these, and sites_test.py reads them there.
         samples.update({f"drumlin_site_{name}": [{}] for name in ("lag_seconds", "waiting_bytes", "feed_room_bytes")})
+        # The same for a cluster with remotes.
+        samples.update({f"drumlin_{name}": [{"remote": "some"}]
+                        for name in ("remote_error", "remote_failed", "remote_backlog_seconds", "tier_bytes")})
         questions = rules() + board()
         self.assertGreater(len(questions), 20)
         self.assertEqual(findings(questions, samples), [])
@@ -171,6 +174,10 @@ class Monitoring(WorldTest):
                  case({"site_feed_room_bytes": "1000+0x180 1000-10x60"}, "DrumlinSiteFeedFills"),
                  case({"site_lag_seconds": "2+0x240", "site_waiting_bytes": "2000000000+0x240",
                        "site_feed_room_bytes": "1000+0x240"}),
+                 case({"remote_error": "0+0x200 1+0x40", "remote_failed": "0+0x240"}, "DrumlinRemoteFails"),
+                 case({"remote_error": "1+0x240", "remote_failed": "2+0x240"}, "DrumlinRemoteLacksObjects"),
+                 case({"remote_backlog_seconds": "0+0x160 0+60x80"}, "DrumlinRemoteLags"),
+                 case({"remote_error": "0+0x235 1+0x5", "remote_backlog_seconds": "20+0x240"}),
                  case(stalled, "DrumlinMovesStalled"),
                  case({**stalled, "moves_left": "9+0x120 8+0x120"}),
                  case({**stalled, "moves_left": "0+0x240"}),

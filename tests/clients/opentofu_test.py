@@ -1,4 +1,4 @@
-"""OpenTofu's aws_iam_* resources against one node: apply, a plan without changes, a change, destroy.
+"""OpenTofu's resources for IAM and replication against one node: apply, a plan without changes, a change, destroy.
 
 The provider is too large for tools/venv. Without it the test is skipped:
 
@@ -15,6 +15,7 @@ import subprocess
 import tempfile
 import unittest
 
+from with_api import call_api, eventually
 from world import REGION, ROOT, WorldTest, new_client
 
 PREFIX = os.environ.pop("DRUMLIN_OPENTOFU", os.path.join(ROOT, "build", "venv", "opentofu"))
@@ -27,7 +28,6 @@ PROVIDERS = [path for path in glob.glob(os.path.join(PREFIX, "**", "terraform-pr
 class OpenTofu(WorldTest):
     def setUp(self) -> None:
         self.directory = self.enterContext(tempfile.TemporaryDirectory(prefix="drumlin-opentofu-"))
-        shutil.copy(os.path.join(ROOT, "tests", "clients", "opentofu", "iam.tf"), self.directory)
         # With this override, OpenTofu needs no `init` and asks no registry.
         with open(os.path.join(self.directory, "tofurc"), "w", encoding="utf-8") as file:
             file.write(f'provider_installation {{\n  dev_overrides {{\n'
@@ -41,7 +41,26 @@ class OpenTofu(WorldTest):
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
         return done.stdout
 
+    def use(self, name: str) -> None:
+        for file in ("provider.tf", name):
+            shutil.copy(os.path.join(ROOT, "tests", "clients", "opentofu", file), self.directory)
+
+    def test_replication(self) -> None:
+        self.use("replication.tf")
+        keys = self.world.cluster.keys
+        remote = {"kind": "bucket", "urls": [self.world.nodes[0].s3], "bucket": "copies", "user": keys["access_key"],
+                  "secret": keys["secret_key"]}
+        self.assertEqual(call_api(self.world, "PUT", "/v1/remotes/far?no-check", json.dumps(remote).encode())[0], 200)
+        self.assertIn("4 added", self.tofu("apply", "-auto-approve", second=False))
+        self.tofu("plan", "-detailed-exitcode", second=False)
+        self.assertIn("1 changed", self.tofu("apply", "-auto-approve"))
+        self.tofu("plan", "-detailed-exitcode")
+        self.s3.put_object(Bucket="source", Key="docs/k")
+        eventually(lambda: self.s3.list_objects_v2(Bucket="copies")["KeyCount"] == 1)
+        self.assertIn("4 destroyed", self.tofu("destroy", "-auto-approve"))
+
     def test_apply_change_and_destroy(self) -> None:
+        self.use("iam.tf")
         self.assertIn("15 added", self.tofu("apply", "-auto-approve", second=False))
         self.tofu("plan", "-detailed-exitcode", second=False)
         self.assertIn("0 added, 10 changed, 0 destroyed", self.tofu("apply", "-auto-approve"))

@@ -78,8 +78,8 @@ class ToDrumlin(WithReplication):
                          ["docs/a+b ü%20?#", "docs/old", "logs/stays", "tagged/later", "tagged/yes"])
         self.assertEqual(history(self.theirs, "copies", "docs/old"), [b"1", b"2"])
         head = self.theirs.head_object(Bucket="copies", Key="docs/old")
-        self.assertEqual([head[name] for name in ("ReplicationStatus", "Metadata", "ContentType", "ServerSideEncryption")],
-                         ["REPLICA", {"note": "n"}, "text/plain", "AES256"])
+        names = ("ReplicationStatus", "Metadata", "ContentType", "ServerSideEncryption")
+        self.assertEqual([head[name] for name in names], ["REPLICA", {"note": "n"}, "text/plain", "AES256"])
         self.assertEqual([self.status(key) for key in ("docs/old", "logs/old", "other")], ["COMPLETED", None, None])
         self.assertEqual(len(self.theirs.get_object_tagging(Bucket="copies", Key="tagged/yes")["TagSet"]), 2)
         self.s3.delete_bucket_replication(Bucket="source")
@@ -182,7 +182,7 @@ class ToDrumlin(WithReplication):
         self.drumlin("admin", "remote", "set", "far", "--tenant", "acme")
         self.replicate(rule("far"), bucket="alices", s3=alice)
         self.refused("InvalidArgument", lambda: self.replicate(rule("far"), bucket="bobs", s3=bob))
-        self.assertIn("give the secret again", self.drumlin("admin", "remote", "set", "far", "http://127.0.0.1:1", code=1))
+        self.assertIn("secret again", self.drumlin("admin", "remote", "set", "far", "http://127.0.0.1:1", code=1))
         self.assertIn("cannot change", self.drumlin("admin", "remote", "set", "far", "--bucket", "other", code=1))
         self.assertIn("NoSuchBucket", self.add("remote", "typo", self.other, "copys", code=1))
         self.assertIn("exists", self.add("remote", "far", self.other, "copies", code=1))
@@ -238,7 +238,8 @@ class ToMinio(WithReplication):
         self.s3.delete_object(Bucket="source", Key="old", VersionId=second)
         self.await_delivery(name)
         self.assertEqual(history(self.theirs, "copies", "old"), [b"1"])
-        self.assertEqual(mc.json("replicate", "status", "d/source")[0]["replicationstats"]["currStats"]["replicationCount"], 3)
+        [status] = mc.json("replicate", "status", "d/source")
+        self.assertEqual(status["replicationstats"]["currStats"]["replicationCount"], 3)
         self.assertIn("3 objects", mc.run("replicate", "status", "d/source").stdout)
 
         mc.json("rm", "--force", "--versions", "s/copies/lost")
@@ -260,7 +261,8 @@ class ToMinio(WithReplication):
         far = f"http://{ROOT_USER}:{ROOT_PASSWORD}@127.0.0.1:{self.minio.port}/plain"
         self.mc().json("replicate", "add", "d/source", "--remote-bucket", far)
         name = json.loads(call_api(self.world, "GET", "/v1/remotes")[1])["remotes"][0]["name"]
-        versions = [self.put("k", b"1"), self.put("k", b"2"), self.s3.delete_object(Bucket="source", Key="k")["VersionId"]]
+        versions = [self.put("k", b"1"), self.put("k", b"2")]
+        versions.append(self.s3.delete_object(Bucket="source", Key="k")["VersionId"])
         for expected in (None, b"2", b"1", None):
             self.await_delivery(name)
             self.assertEqual(read(self.theirs, "plain", "k") if keys_in(self.theirs, "plain") else None, expected)
@@ -331,7 +333,7 @@ class ToMinio(WithReplication):
                           for page in pages for each in page.get("Versions", [])}, {"COMPLETED"})
         self.assertEqual(self.theirs.head_object(Bucket="copies", Key="in parts")["ETag"],
                          self.s3.head_object(Bucket="source", Key="in parts")["ETag"])
-        self.assertTrue(any("changes were dropped" in pathlib.Path(node.log).read_text(encoding="utf-8") for node in nodes))
+        self.assertTrue(any(b"changes were dropped" in pathlib.Path(node.log).read_bytes() for node in nodes))
 
 
 if __name__ == "__main__":

@@ -112,8 +112,8 @@ class Objects(WithTiers):
         self.start_with_tier()
         self.add("tier", "COLDER", self.minio, "cold/deep")
         versioned_bucket(self.s3, "kept", ObjectLockEnabledForBucket=True)
-        ids = [self.s3.put_object(Bucket="kept", Key="k", Body=content(number), ObjectLockLegalHoldStatus="ON")["VersionId"]
-               for number in range(3)]
+        held = {"Bucket": "kept", "Key": "k", "ObjectLockLegalHoldStatus": "ON"}
+        ids = [self.s3.put_object(**held, Body=content(number))["VersionId"] for number in range(3)]
 
         def classes() -> list[str]:
             return [each["StorageClass"] for each in self.s3.list_object_versions(Bucket="kept")["Versions"]]
@@ -138,7 +138,8 @@ class Objects(WithTiers):
         name = {"Bucket": "data", "Key": "k"}
         self.refused("InvalidObjectState", self.s3.get_object, **name)
         self.refused("InvalidObjectState", self.s3.copy_object, Bucket="data", Key="copy", CopySource="data/k")
-        self.refused("InvalidObjectState", self.s3.restore_object, Bucket="data", Key="small", RestoreRequest={"Days": 1})
+        self.refused("InvalidObjectState", self.s3.restore_object, Bucket="data", Key="small",
+                     RestoreRequest={"Days": 1})
         self.refused("NoSuchKey", self.s3.restore_object, Bucket="data", Key="none", RestoreRequest={"Days": 1})
 
         def restore(days: int) -> int:
@@ -196,7 +197,7 @@ class BadDays(WithTiers):
         self.move("k")
         [name] = keys_in(self.theirs, "cold")
         self.theirs.delete_object(Bucket="cold", Key=name)
-        wait_for("the scrub finds it", lambda: "data/k" in self.conditions().get("tier_body_failed", {}).get("cause", ""))
+        wait_for("it is found", lambda: "data/k" in self.conditions().get("tier_body_failed", {}).get("cause", ""))
         once = self.world.s3(retries=1)
         self.refused("InternalError", once.get_object, Bucket="data", Key="k")
         self.theirs.put_object(Bucket="cold", Key=name, Body=content(1))
@@ -204,6 +205,27 @@ class BadDays(WithTiers):
         self.theirs.put_object(Bucket="cold", Key=name, Body=content(0))
         self.assertTrue(read(self.s3, "data", "k") == content(0))
         wait_for("the alert ends", lambda: self.remote("COLD")["state"] == "ok")
+
+    def test_a_restored_copy_replaces_a_damaged_object(self) -> None:
+        self.start_with_tier()
+        self.move("k")
+        self.s3.restore_object(Bucket="data", Key="k", RestoreRequest={"Days": 1000})
+        wait_for("it is restored", lambda: "expiry-date" in self.s3.head_object(Bucket="data", Key="k")["Restore"])
+        [name] = keys_in(self.theirs, "cold")
+        self.theirs.put_object(Bucket="cold", Key=name, Body=b"x" + content(0)[1:])
+        self.s3.restore_object(Bucket="data", Key="k", RestoreRequest={"Days": 1})
+        wait_for("the copy goes", lambda: used_mib(self.world) <= 2)
+        self.assertTrue(read(self.s3, "data", "k") == content(0))
+
+    def test_another_server_is_refused_as_its_address(self) -> None:
+        self.start_with_tier()
+        self.move("k")
+        other = self.start()
+        other.s3().create_bucket(Bucket="cold")
+        keys = other.cluster.keys
+        self.assertIn("lacks what was moved", self.drumlin(
+            "admin", "tier", "set", "COLD", other.nodes[0].s3, f"--access-key={keys['access_key']}",
+            f"--secret-key={keys['secret_key']}", code=1))
 
     def test_readers_of_a_tier_that_hangs_stop_no_write(self) -> None:
         self.start_with_tier(settings={"limits.request_timeout_ms": "3000"})

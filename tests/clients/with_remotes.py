@@ -267,4 +267,5 @@ listener.name.secure.scram-sha-512.sasl.jaas.config={module}.scram.ScramLoginMod
 
     def records(self, topic: str) -> list[Json]:
         """In the order of each partition."""
-        return [json.loads(line) for line in self.kcat("-C", "-e", "-J", "-X", "check.crcs=true", "-t", topic).splitlines()]
+        lines = self.kcat("-C", "-e", "-J", "-X", "check.crcs=true", "-t", topic).splitlines()
+        return [json.loads(line) for line in lines]

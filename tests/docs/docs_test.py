@@ -24,7 +24,8 @@ ROOT_FILES = ("README.md", "CONTRIBUTING.md", "CHANGELOG.md", "LICENSE", "CMakeL
 GUIDES = tuple(f"docs/{name}.md" for name in (
     "OPERATING", "CONFIGURING", "SETTINGS", "API", "METRICS", "DATA", "INSTALLING", "S3", "KEY_VALUE", "USERS",
     "TENANTS", "LIMITS", "COMPATIBILITY", "MOVING", "TROUBLESHOOTING", "SCALING", "CHANGES", "BACKUP",
-    "SSO", "AUDIT", "CAPACITY", "HEALTH", "KEYS", "PRODUCTION", "SITES"))
+    "SSO", "AUDIT", "CAPACITY", "HEALTH", "KEYS", "PRODUCTION", "SITES", "REMOTES", "REPLICATION", "TIERS",
+    "SETUP"))
 MUTANTS = "scenarios/mutants/README.md"
 FENCE = re.compile(r"^(?:    |```)")
 LINK = re.compile(r"\[[^\]]*\]\(([^)\s]+)\)")
