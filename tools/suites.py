@@ -26,6 +26,7 @@ ROOT = pathlib.Path(__file__).resolve().parent.parent
 BUILD = ROOT / "build"
 BEGAN = time.monotonic() - int(os.environ.pop("SECONDS_FOR_PACKAGES", "0"))  # see tools/test
 SLOWEST = 10
+LINES_OF_A_FAILURE = 70
 
 # A failed sanitizer check ends the process at once, so that ctest sees it.
 SANITIZERS = {
