@@ -161,9 +161,9 @@ class BadInput(WorldTest):
         self.assert_error("404", 404, self.s3.head_object, Bucket="target", Key="changed")
 
     def test_operations_nobody_knows(self):
-        for method, path, statuses in (("PUT", "/target?accelerate", b"501"), ("PUT", "/target?replication", b"501"),
+        for method, path, statuses in (("PUT", "/target?accelerate", b"501"), ("PUT", "/target?inventory", b"501"),
                                        ("GET", "/target?moraine", b"(400|501)"), ("BREW", "/target", b"(400|405|501)"),
-                                       ("POST", "/target/k?restore=", b"501"), ("PATCH", "/target/k", b"(405|501)")):
+                                       ("POST", "/target/k?select=", b"501"), ("PATCH", "/target/k", b"(405|501)")):
             with self.subTest(path=path, method=method):
                 answer = self.request(method, path, self.world.signed(method, path))
                 self.assertRegex(answer[:12], rb"HTTP/1\.1 " + statuses)

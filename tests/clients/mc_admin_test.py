@@ -296,7 +296,7 @@ class McAdmin(WithMc):
                                ("--debug admin trace d", "audit.file"),
                                ("--debug admin cluster iam export d", "drumlin backup"),
                                ("admin kms key status d", "docs/S3.md"),
-                               ("ilm tier ls d", "drumlin admin --help")):
+                               ("batch list d", "drumlin admin --help")):
             with self.subTest(command):
                 done = self.mc.run(*command.split())
                 self.assertNotEqual(done.returncode, 0)

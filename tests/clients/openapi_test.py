@@ -15,11 +15,11 @@ from with_api import basic, eventually
 from with_sessions import send
 from world import WorldTest
 
-# The success of these needs a lost disk, a fourth node, a provider, a second site or the program `drumlin backup`. A
-# stream has no end: test_stream() reads its beginning.
+# The success of these needs a lost disk, a fourth node, a provider, a second site, another server or the program
+# `drumlin backup`. A stream has no end: test_stream() reads its beginning.
 SUCCEED_ELSEWHERE = {"acceptLoss", "getLoss", "replaceDisks", "getReplacementCost", "drainNode", "removeNode",
                      "moveReplica", "beginSignIn", "followSite", "switchSites", "promoteSite", "verifySite",
-                     "listLostChanges", "answerOtherSite",
+                     "listLostChanges", "answerOtherSite", "checkRemote",
                      "runBackupStep", "watchChanges"}
 
 Json = dict[str, typing.Any]
@@ -175,10 +175,22 @@ class OpenApiTest(WorldTest):
         self.expect(201, "createNamespace", namespace="things", partitions=4)
         self.s3.create_bucket(Bucket="photos")
         for area in (self.values, self.lists, self.transactions, self.search, self.changes, self.users, self.tenants,
-                     self.browsers, self.node, self.cluster, self.namespaces):
+                     self.browsers, self.remotes, self.node, self.cluster, self.namespaces):
             with self.subTest(area.__name__):
                 area()
         self.assertEqual(self.api.operations.keys() - self.api.succeeded, SUCCEED_ELSEWHERE)
+
+    def remotes(self) -> None:
+        tier = {"kind": "tier", "urls": ["http://127.0.0.1:1"], "bucket": "cold", "user": "u", "secret": "s"}
+        self.expect(400, "putRemote", tier, remote="COLD")
+        self.expect(200, "putRemote", tier, remote="COLD", no_check=True)
+        self.expect(409, "putRemote", tier, remote="COLD", only_new=True)
+        broker = {"kind": "nats", "urls": ["nats://127.0.0.1:1"], "topic": "s", "plain": True, "tenants": ["*"]}
+        self.expect(200, "putRemote", broker, remote="events", no_check=True)
+        for operation, status in (("listRemotes", 200), ("getRemote", 200), ("checkRemote", 400), ("pauseRemote", 200),
+                                  ("resumeRemote", 200), ("removeRemote", 200), ("getRemote", 404)):
+            for name in ("COLD", "events"):
+                self.expect(status, operation, **({} if operation == "listRemotes" else {"remote": name}))
 
     def values(self) -> None:
         one = {"namespace": "things", "key": "a key/ü"}
