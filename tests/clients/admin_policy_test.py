@@ -18,6 +18,8 @@ ROUTES = {
     "admin:ManageEvents": ["GET /v1/undelivered", "POST /v1/undelivered", "DELETE /v1/undelivered"],
     "admin:ManageOwnKeys": ["DELETE /v1/keys/NONE", "POST /v1/keys/NONE/enable", "POST /v1/keys/NONE/disable"],
     "admin:ManageQuotas": ["PUT /v1/quotas?user=none&bytes=1", "DELETE /v1/quotas?bucket=none"],
+    "admin:ManageRemotes": ["PUT /v1/remotes/x", "DELETE /v1/remotes/x", "POST /v1/remotes/x/pause",
+                            "POST /v1/remotes/x/resume", "POST /v1/remotes/x/check"],
     "admin:ManageTenants": ["GET /v1/tenants", "POST /v1/tenants", "DELETE /v1/tenants/none"],
     "admin:ManageUsers": [
         "POST /v1/users", "DELETE /v1/users/none", "POST /v1/users/none/keys", "POST /v1/users/none/enable",

@@ -18,6 +18,7 @@ import urllib.parse
 from browser_test import CHROMIUM
 from with_api import call_api
 from with_console import WithConsole
+from with_files import await_coding
 from world import BINARY, cluster, needs_large_bodies
 
 from growing import admin  # isort: skip
@@ -140,8 +141,10 @@ class ConsoleTest(WithConsole):
         self.s3.put_object(Bucket="coded", Key="large", Body=bytes(4 << 20))
         admin(node, "drive", "add", drive)
         self.addCleanup(admin, node, "coding", "off", "--now")
-        self.addCleanup(admin, node, "drive", "remove", drive)
+        # Without --force it is refused while fragments are at risk, and the later tests need a healthy cluster.
+        self.addCleanup(admin, node, "drive", "remove", drive, "--force")
         admin(node, "coding", "4+2", "--now")
+        await_coding(self.world, coded_bodies=1)
         self.play("capacity", lambda _: os.remove(os.path.join(drive, "drumlin-drive")), drive=MARKUP)
 
     def test_a_transaction_and_its_entry_in_the_log(self) -> None:

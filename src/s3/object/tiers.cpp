@@ -4,6 +4,7 @@
 
 #include "base/search.h"
 #include "base/text/text.h"
+#include "http/date.h"
 #include "s3/body/body.h"
 #include "s3/object/get.h"
 #include "s3/protocol/version_id.h"
