@@ -165,6 +165,7 @@ class BadDays(WithHealth):
     def test_all_nodes_say_that_shard_0_is_down(self) -> None:
         self.start(World(6, FEW_SHARDS))
         self.await_healthy(self.world.nodes[0])
+        wait_until("shard 0 has grown to five voters", lambda: len(self.voters()[0]) == 5)
         voters = sorted(self.voters()[0])
         lost = [self.world.nodes[each - 1] for each in voters[:len(voters) // 2 + 1]]
         left = [node for node in self.world.nodes if node not in lost]
