@@ -25,14 +25,15 @@ OBJECT = 300_000
 
 
 class OneNode(WithSmallDisks):
-    def fill_kill_and_delete(self, mib: int, size: int, settings: dict[str, str] | None = None) -> None:
+    def fill_kill_and_delete(self, mib: int, size: int, settings: dict[str, str] | None = None,
+                             returns: float = 0.5) -> None:
         [node] = self.start_on(mib, settings=settings)
         self.put(size)
         keys = self.fill(size)
         self.assertGreater(len(keys) * size, mib * MIB * 0.6)
         self.kill_and_start(node)
         self.delete(keys)
-        self.await_free(mib * 0.5, node.data)
+        self.await_free(mib * returns, node.data)
         self.await_writes(size)
         self.read_all()
         self.done()
@@ -63,7 +64,8 @@ class OneNode(WithSmallDisks):
         self.fill_kill_and_delete(SMALL, OBJECT, {"storage.kv": "file"})
 
     def test_with_bodies_in_rocksdb(self) -> None:
-        self.fill_kill_and_delete(SMALL, OBJECT, {"storage.kv": "rocksdb"})
+        # Compactions are forced only until twice the reserve is free. RocksDB decides about the rest.
+        self.fill_kill_and_delete(SMALL, OBJECT, {"storage.kv": "rocksdb"}, returns=0.2)
 
     def test_with_values_in_their_records(self) -> None:
         [node] = self.start_on(SMALL)
