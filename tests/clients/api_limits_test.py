@@ -131,8 +131,8 @@ class Memory(unittest.TestCase):
         for writes, extra in (
             (values(31, MIB), 0),
             (values(3000, 0), 0),
-            (values(OPERATIONS, 0), OPERATIONS * 2048),
-            (values(OPERATIONS, 0, content_type="t" * 1000), OPERATIONS * (2048 + 8 * 1000)),
+            (values(OPERATIONS, 0), OPERATIONS * 2304),
+            (values(OPERATIONS, 0, content_type="t" * 1000), OPERATIONS * (2304 + 8 * 1000)),
         ):
             self.check_alone("/v1/transactions", {"namespace": "one", "writes": writes}, extra)
 

@@ -20,9 +20,11 @@ namespace {
 
 struct Evaluation {
   OperationResult result;
-  FoundObject found;
+  Boxed<ObjectRecord> found;  // a transaction has thousands of these, and most find nothing
   NewVersion as = {};
   bool ok() const { return result.code == Code::kOk; }
+  FoundObject copy_found() const { return found ? FoundObject(*found) : FoundObject(); }
+  FoundObject take_found() { return found ? FoundObject(std::move(*found)) : FoundObject(); }
 };
 
 // `named`: the drafts that earlier operations will take. Adds those of `op`.
@@ -97,7 +99,7 @@ Result<Evaluation> judge(const Context& c, const Operation& op, std::set<uint64_
   }
   if (op.add) evaluate_addition(*op.add, out);
   if (op.extends) {
-    DRUMLIN_ASSIGN(const bool possible, can_restore_extension(c, op, out.found));
+    DRUMLIN_ASSIGN(const bool possible, can_restore_extension(c, op, out.copy_found()));
     if (!possible) out.result = {Code::kFailedPrecondition, Detail::kCondition, out.result.version};
   }
   DRUMLIN_ASSIGN(const bool has_all, has_drafts(c, op, drafts));
@@ -138,7 +140,7 @@ Result<Stored> store_body(Context& c, const Operation& op, const Evaluation& jud
   if (op.large.empty()) {
     stored = store_inline(c, ObjectName::of(op), op.add ? judged.result.sum : op.body);
   } else {
-    DRUMLIN_ASSIGN(stored, take_large(c, op, judged.found));
+    DRUMLIN_ASSIGN(stored, take_large(c, op, judged.copy_found()));
   }
   stored.modified = op.modified;
   return stored;
@@ -170,7 +172,7 @@ Status execute(Context& c, const Operation& op, Evaluation& judged) {
   judged.result.version = c.version();
   judged.result.named = named_by(judged.as, op.kind == Operation::Kind::kDelete);
   if (op.kind == Operation::Kind::kDelete) {
-    return remove_object(c, ObjectName::of(op), std::move(judged.found), judged.as);
+    return remove_object(c, ObjectName::of(op), judged.take_found(), judged.as);
   }
   if (op.kind == Operation::Kind::kDescribe) {
     DRUMLIN_CHECK(judged.found, "judge() demands the object");
@@ -180,7 +182,7 @@ Status execute(Context& c, const Operation& op, Evaluation& judged) {
   DRUMLIN_ASSIGN(Stored stored, store_body(c, op, judged));
   ObjectAttributes attributes = op.attributes;
   keep_expiry(c, op, judged, attributes, stored.modified);
-  return write_object(c, ObjectName::of(op), std::move(judged.found), std::move(attributes), stored,
+  return write_object(c, ObjectName::of(op), judged.take_found(), std::move(attributes), stored,
                       judged.as);
 }
 
@@ -374,6 +376,7 @@ Result<Reply> apply(Context& c, const Batch& batch) {
                  evaluate_all(c, batch.operations, /*prepares=*/false));
   if (std::all_of(judged.begin(), judged.end(), [](const Evaluation& each) { return each.ok(); })) {
     std::map<uint64_t, int> writes;  // by bucket
+    c.applied.changes.reserve(judged.size());
     for (size_t i = 0; i < judged.size(); ++i) {
       const Operation& op = batch.operations[i];
       DRUMLIN_TRY(execute(c, op, judged[i]));
