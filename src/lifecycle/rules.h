@@ -36,7 +36,7 @@ struct Transition {
   uint32_t days = 0;             // 0 without a date: at once
   std::optional<WallTime> date;  // only for the current version
   bool noncurrent = false;       // counted from when the version became noncurrent
-  uint32_t keeps = 0;            // so many of the newest noncurrent versions stay
+  uint32_t keeps = 0;            // number of newest noncurrent versions that stay
 };
 
 struct Rule {

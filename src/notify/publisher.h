@@ -20,7 +20,7 @@ struct Message {
 };
 
 struct Published {
-  size_t count = 0;  // so many of the first messages were accepted
+  size_t count = 0;  // number of accepted messages, from the first
   // Of the next one. kRefused: it concerns this message. Any other error concerns the receiver.
   Status failure = {};
 };

@@ -75,7 +75,7 @@ Status try_remote(Context& c, const shard::Remote& remote) {
   return cannot(fmt::format("{} does not work: {}", remote.name, tried.message()));
 }
 
-// `version`: of the record that it replaces; 0: there is none.
+// `version`: the version that the stored record must have; 0 if no record may exist.
 Status store_record(Context& c, const shard::Remote& remote, std::optional<uint64_t> version) {
   const std::string bucket(shard::kRemotesBucket);
   store::PutObject put{bucket, key_of(remote), {}, Blob(encode(remote)), {}};

@@ -33,7 +33,7 @@ struct Work {
 };
 
 struct Progress {
-  size_t done = 0;  // so many of the first changes
+  size_t done = 0;  // number of delivered changes, from the first
   Status failure = {};
   std::optional<shard::Scan> scan = {};
 };

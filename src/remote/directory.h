@@ -52,7 +52,7 @@ class Directory {
   const Entries& remotes() const { return remotes_; }  // by key_of()
   bool is_webhook(std::string_view name) const { return webhooks_.contains(name); }
   bool has_receivers() const;
-  // These return null if there is none.
+  // The lookups return null if no remote matches.
   EntryPtr find(std::string_view name) const;
   EntryPtr receiver_of(std::string_view consumer) const;
   EntryPtr tier_of(const shard::TierObject& object) const;  // also a removed one

@@ -51,7 +51,7 @@ Progress follow_changes(Work& work, KeyCopier& copier) {
 void begin_scan_if_due(const Work& work, shard::Scan& scan) {
   const uint64_t reason = shard::scan_reason(*work.bucket, work.consumer, work.to->version);
   const WallTime now = work.c.now();
-  // A scan in progress goes on first, or else repeated gaps would keep it from its last keys.
+  // Finish a running scan first: if each gap restarted the scan, it might never end.
   if (work.delivery.missed > 0) {
     work.c.runtime.probe("replication.gap");
     work.c.observer.log.info("replication", "changes were dropped, so all keys are looked at",

@@ -40,7 +40,7 @@ class Expiry {
                                              std::string_view key, WallTime begun);
 
   WallTime now() const { return local_.cluster_time(runtime_.clock()); }
-  // The midnight after so many days.
+  // The first midnight after `days` days from now.
   WallTime in_days(uint32_t days) const { return lifecycle::due(now(), days, day_); }
 
  private:
