@@ -87,6 +87,14 @@ bool is_late(const Consumer& consumer, const AckFeed& ack) {
 
 }  // namespace
 
+void advance_cursor(Consumer& consumer, const FeedCursor& through) {
+  if (through.serial <= consumer.acked.serial) return;
+  consumer.acked = through;
+  consumer.failures = 0;
+  consumer.error.clear();
+  consumer.attempts.forget_through(through.serial);
+}
+
 Status declare_consumers(Context& c, BucketRow& row, const std::vector<std::string>& names) {
   if (names.empty() && !row.capture.consumed) return {};
   DRUMLIN_ASSIGN(ConsumerList before, read_consumers(c.rows, c.keys, row.incarnation));
@@ -179,12 +187,7 @@ Result<Reply> apply(Context& c, const AckFeed& ack) {
   if (ack.scan) consumer->scan = *ack.scan;
   const bool late = c.state.level >= kKeyPrimitives && is_late(*consumer, ack);
   const uint64_t acked = consumer->acked.serial;
-  if (ack.through.serial > consumer->acked.serial) {
-    consumer->acked = ack.through;
-    consumer->failures = 0;
-    consumer->error.clear();
-    consumer->attempts.forget_through(ack.through.serial);
-  }
+  advance_cursor(*consumer, ack.through);
   consumer->saved = std::max(consumer->saved, ack.saved);
   if (ack.lease != 0 && ack.lease == consumer->lease) {
     consumer->lease = 0;

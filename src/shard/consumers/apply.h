@@ -11,4 +11,7 @@ namespace drumlin::shard {
 // writes the row.
 Status declare_consumers(Context& c, BucketRow& row, const std::vector<std::string>& names);
 
+// Also forgets the failures of the events that it passes. The cursor never moves back.
+void advance_cursor(Consumer& consumer, const FeedCursor& through);
+
 }  // namespace drumlin::shard

@@ -220,13 +220,14 @@ class Publisher {
     if (list.each.empty()) return {};
     for (const auto& [name, before] : acks.each) {
       if (Consumer* const consumer = find_named(list.each, name))
-        DRUMLIN_TRY(acknowledge(incarnation, before, consumer->acked));
+        DRUMLIN_TRY(acknowledge(incarnation, before, *consumer));
     }
     c_.write(c_.keys.consumers(incarnation), list);
     return {};
   }
 
-  Status acknowledge(uint64_t incarnation, WallTime before, FeedCursor& acked) const {
+  Status acknowledge(uint64_t incarnation, WallTime before, Consumer& consumer) const {
+    const FeedCursor& acked = consumer.acked;
     const std::string rows = c_.keys.events(incarnation);
     const auto cursor =
         c_.rows.cursor(c_.keys.event(incarnation, acked.index, 0), Keys::after_prefix(rows));
@@ -234,7 +235,7 @@ class Publisher {
       DRUMLIN_ASSIGN(const Event event, decode_value<Event>(cursor->value(), "event"));
       if (event.serial <= acked.serial) continue;
       if (event.time >= before) break;
-      acked = {Reader(cursor->key().substr(rows.size())).u64_be(), event.serial};
+      advance_cursor(consumer, {Reader(cursor->key().substr(rows.size())).u64_be(), event.serial});
     }
     return cursor->status();
   }
