@@ -126,7 +126,9 @@ void RaftChecker::recovered(NodeId node, GroupId group, const raft::HardState& s
   for (auto it = replica.stable.lower_bound(log.start()); it != replica.stable.end(); ++it) {
     const auto& [index, term] = *it;
     if (index > log.last_index() || log.term_at(index) != term) {
-      if (damaged_.contains(node) && replica.only_in_state.contains(index)) continue;
+      const bool never_stored =
+          replica.only_in_state.contains(index) || replica.skipped_by_leaving.contains(index);
+      if (damaged_.contains(node) && never_stored) continue;
       replica.lost[index] = term;
       // Only a disk that was replaced, or was damaged and says so, may lack synced entries.
       if (!same_disk || (damage.mark != 0 && damaged_.contains(node))) continue;
@@ -136,6 +138,7 @@ void RaftChecker::recovered(NodeId node, GroupId group, const raft::HardState& s
     }
   }
   replica.only_in_state.clear();
+  std::erase_if(replica.skipped_by_leaving, [&](LogIndex index) { return index > log.start(); });
   replica.forgetful = damage.mark != 0 && damage.known_index == LogIndex();
   replica.votes_by_loss = damage.mark != 0 && !replica.forgetful;
   replica.ends_before_loss.reset();

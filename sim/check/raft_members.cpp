@@ -143,6 +143,11 @@ void RaftChecker::left(NodeId node, GroupId id, LogIndex index, Term term, bool 
     verdict_.safety("members", place(node, id, index) + ": leaves, although it has later entries");
   }
   replica.log = {group.committed.begin(), std::next(proof)};
+  for (const auto& [at, its_term] : replica.log) {
+    const auto stored = replica.stable.find(at);
+    if (stored == replica.stable.end() || stored->second != its_term)
+      replica.skipped_by_leaving.insert(at);
+  }
   replica.stable.clear();  // after a crash either log may come back
 }
 
