@@ -541,8 +541,12 @@ Report run(const Plan& plan, const RunOptions& options, std::vector<Trace::Entry
   Report report = one.go();
   report.evaluations.merge(played.evaluations);
   // The other probes of the two sites would claim that this plan's features have met them.
-  std::erase_if(played.probes,
-                [](const auto& each) { return each.first.find("site") == std::string::npos; });
+  std::erase_if(played.probes, [](const auto& each) {
+    constexpr std::array<std::string_view, 5> kOwn = {"site", "tier.", "replication.", "remote.",
+                                                      "sim.host_"};
+    return std::ranges::none_of(
+        kOwn, [&](auto part) { return each.first.find(part) != std::string::npos; });
+  });
   report.probes.merge(played.probes);
   if (trace_out != nullptr) *trace_out = one.trace().recorded();
   return report;
