@@ -63,6 +63,7 @@ struct Wal::State {
         progress(runtime.scheduler(), runtime.clock()),
         room(runtime.scheduler(), runtime.clock()),
         batches_total(observer.metrics.counter("drumlin_wal_batches_total", "Batches written")),
+        records_total(observer.metrics.counter("drumlin_wal_records_total", "Records in these batches")),
         bytes_total(
             observer.metrics.counter("drumlin_wal_bytes_total", "Bytes of batches written")),
         retained(observer.metrics.gauge("drumlin_wal_retained_bytes",
@@ -114,6 +115,7 @@ struct Wal::State {
   WaitQueue progress;  // wait_durable() and close() wait here
   WaitQueue room;      // the writer waits here while the disk is full
   observe::Counter& batches_total;
+  observe::Counter& records_total;
   observe::Counter& bytes_total;
   observe::Gauge& retained;
   observe::Histogram& sync_seconds;
@@ -406,6 +408,7 @@ void Wal::State::write(const std::vector<const Record*>& records) {
   }
   if ((changes_members || lsn <= sync_before_counting) && !synced_at_once) sync();
   batches_total.Increment();
+  records_total.Increment(static_cast<double>(records.size()));
   bytes_total.Increment(static_cast<double>(plan.length));
   retained.Set(static_cast<double>(files.bytes()));
   last_sync = synced_at_once ? runtime.clock().now() - start : Duration();

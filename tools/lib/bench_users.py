@@ -18,7 +18,7 @@ import cluster
 
 Json = dict[str, Any]
 Key = tuple[str, str]
-Request = tuple[str, str, Json | None]
+Request = tuple[str, str, Json | str | None]
 
 CONNECTIONS = 32
 USERS_PER_TENANT = 50
@@ -34,8 +34,8 @@ class Api:
         pair = ":".join(key or (world.keys["access_key"], world.keys["secret_key"]))
         self._headers = {"Authorization": "Basic " + base64.b64encode(pair.encode()).decode()}
 
-    def send(self, method: str, target: str, body: Json | None = None) -> tuple[int, bytes]:
-        self._connection.request(method, target, None if body is None else json.dumps(body), self._headers)
+    def send(self, method: str, target: str, body: Json | str | None = None) -> tuple[int, bytes]:
+        self._connection.request(method, target, json.dumps(body) if isinstance(body, dict) else body, self._headers)
         answer = self._connection.getresponse()
         return answer.status, answer.read()
 

@@ -20,6 +20,7 @@ Outbox::Outbox(Services& services, Peers peers)
                                                        "Raft messages handed to the network")),
       frames_sent_(services.observer.metrics.counter("drumlin_raft_frames_sent_total",
                                                      "Frames that carried Raft messages")),
+      entries_sent_(services.observer.metrics.counter("drumlin_raft_entries_sent_total", "Log entries in these messages")),
       frames_dropped_(services.observer.metrics.counter(
           "drumlin_raft_frames_dropped_total",
           "Frames dropped because a peer was not connected or its queue was full")) {}
@@ -66,6 +67,10 @@ void Outbox::flush() {
 }
 
 void Outbox::send_bulk(NodeId to, Posted& posted) {
+  size_t entries = 0;
+  for (const GroupMessage& each : posted.bulk)
+    entries += each.message.entries.size();
+  entries_sent_.Increment(static_cast<double>(entries));
   send_batches(to, rpc::Lane::kBulk, kRaftBulk, posted.bulk);
   posted.bulk_bytes = 0;
 }

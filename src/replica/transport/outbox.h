@@ -62,6 +62,7 @@ class Outbox {
   std::optional<DelayedFrame> late_;
   observe::Counter& messages_sent_;
   observe::Counter& frames_sent_;
+  observe::Counter& entries_sent_;
   observe::Counter& frames_dropped_;
 };
 
