@@ -67,9 +67,11 @@ struct Cut {
   shard::GetUsersReply users;
   // The shards in which transactions of the cut may finish after it: see ReadLog::cut.
   std::vector<uint32_t> open = {};
+  uint32_t shards = 0;  // of the cluster, with TakeCut::only_catalogue
   void fields(auto& a) {
     a(time, applied, settled, buckets, users);
     a.added(1, open);
+    a.added(2, shards);
   }
 };
 struct TakeCut {

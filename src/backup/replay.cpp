@@ -66,6 +66,15 @@ std::vector<SavedVersion> Replay::take() && {
   return out;
 }
 
+std::optional<std::string> Replay::drop_last_key() {
+  std::string last = versions_.rbegin()->first.first;
+  if (last == versions_.begin()->first.first) return std::nullopt;
+  versions_.erase(versions_.lower_bound({last, 0}), versions_.end());
+  while (!extensions_.empty() && std::get<std::string>(*extensions_.rbegin()) == last)
+    extensions_.erase(std::prev(extensions_.end()));
+  return last;
+}
+
 bool PointInTime::includes(const std::string& bucket, const Version& change) const {
   if (change.time <= time_ || batches_.contains(change.batch)) return true;
   const auto last = last_.find({bucket, change.key});

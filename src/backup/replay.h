@@ -20,6 +20,9 @@ class Replay {
   // Ascending by key; the versions of a key oldest first. One that extends another follows it
   // directly, and neither is lost.
   std::vector<SavedVersion> take() &&;
+  size_t size() const { return versions_.size(); }
+  // Forgets the last key, and returns it. Nothing: it is the only one. REQUIRES: size() > 0.
+  std::optional<std::string> drop_last_key();
 
  private:
   void pass_on_parts(SavedVersion removed);

@@ -4,7 +4,9 @@
 #include "backup/header.h"
 #include "backup/hold.h"
 #include "backup/partition_writer.h"
+#include "backup/range_replay.h"
 #include "backup/replay.h"
+#include "base/search.h"
 #include "base/text/utc.h"
 #include "observe/log.h"
 #include "runtime/fan_out.h"
@@ -79,6 +81,7 @@ class Restorer {
     DRUMLIN_TRY(choose_cut(backup));
     DRUMLIN_ASSIGN(const Cut target, node_.ask(TakeCut{/*only_catalogue=*/true}));
     DRUMLIN_TRY(plan_buckets(target));
+    DRUMLIN_TRY(check_partitions(target));
     DRUMLIN_TRY(collect_pages());
     if (next_) DRUMLIN_TRY(plan_moment());
     // A conflicting bucket stops the restore before any user or object is written.
@@ -97,6 +100,11 @@ class Restorer {
 
  private:
   bool whole() const { return options_.only.empty(); }
+  // A namespace may have few partitions on purpose, so it must be named.
+  bool gets_partitions(const std::string& source) const {
+    return options_.partitions != 0 && !shard::is_internal(source) &&
+           !(whole() && shard::is_namespace(source));
+  }
   void report(const std::string& line) const {
     if (options_.report) options_.report(line);
   }
@@ -146,9 +154,30 @@ class Restorer {
       const std::string& source = saved.record.name;
       if (source == kOwnKeys || (!whole() && !options_.only.contains(source))) continue;
       BucketPlan& plan = plans_.emplace_back(BucketPlan{source, saved.record, {}});
+      if (gets_partitions(source)) plan.record.partitions = options_.partitions;
       if (whole()) continue;
       plan.record.name = options_.only.at(source);
       plan.record.owner = owner_among(target.users, cut_.users, saved.record.owner);
+    }
+    return {};
+  }
+
+  Status check_partitions(const Cut& target) const {
+    // Earlier releases do not say how many shards they have.
+    if (options_.partitions > target.shards) {
+      return {Code::kInvalidArgument,
+              target.shards == 0
+                  ? "--partitions needs a node of this release: upgrade the cluster first"
+                  : fmt::format("--partitions can be at most {}, the cluster's number of shards",
+                                target.shards)};
+    }
+    for (const BucketPlan& plan : plans_) {
+      if (!gets_partitions(plan.source)) continue;
+      const shard::BucketRecord* const there = find_named(target.buckets, plan.record.name);
+      if (there == nullptr || there->partitions == options_.partitions) continue;
+      return {Code::kFailedPrecondition,
+              fmt::format("{} exists with {} partitions: restore it under another name",
+                          display_name(there->name), there->partitions)};
     }
     return {};
   }
@@ -226,20 +255,23 @@ class Restorer {
     return {};
   }
 
-  Result<std::vector<SavedVersion>> versions_of(const BucketPlan& plan, size_t partition) {
+  Status each_range(const BucketPlan& plan, size_t partition, const RangeReplay::Visit& visit) {
     std::vector<Extent> pages(plan.pages[partition].rbegin(), plan.pages[partition].rend());
     const size_t of_cut = pages.size();
     if (plan.next != nullptr)
       std::ranges::copy(plan.next->partitions.at(partition).pages, std::back_inserter(pages));
-    Replay replay;
-    for (size_t i = 0; i < pages.size(); ++i) {
+    const auto read = [&](size_t i) -> Result<Page> {
       DRUMLIN_ASSIGN(Page page, read_page(medium_, pages[i]));
-      for (SavedVersion& change : page.versions) {
-        if (i < of_cut || moment_.includes(plan.source, change.version))
-          replay.apply(std::move(change));
-      }
-    }
-    return std::move(replay).take();
+      std::erase_if(page.versions, [&](const SavedVersion& change) {
+        return i >= of_cut && !moment_.includes(plan.source, change.version);
+      });
+      return page;
+    };
+    return RangeReplay{pages.size(), read, options_.versions_at_once}.run(
+        [&](std::vector<SavedVersion> versions) {
+          leave_out_lost(plan, versions);
+          return visit(std::move(versions));
+        });
   }
 
   // A delete marker takes the place of a key's latest version, or clients would get an older one.
@@ -267,10 +299,9 @@ class Restorer {
     versions = std::move(out);
   }
 
-  Status write_partition(const BucketPlan& plan, size_t partition, const shard::BucketRecord& to) {
-    DRUMLIN_ASSIGN(auto versions, versions_of(plan, partition));
-    leave_out_lost(plan, versions);
-    std::map<uint32_t, PartitionWriter> writers;  // the bucket may have fewer partitions now
+  Status write_range(const BucketPlan& plan, const shard::BucketRecord& to,
+                     std::vector<SavedVersion> versions) {
+    std::map<uint32_t, PartitionWriter> writers;  // the bucket may have other partitions now
     for (size_t i = 0; i < versions.size(); ++i) {
       const std::string& key = versions[i].version.key;
       shard::ObjectRecord& object = versions[i].version.object;
@@ -313,8 +344,7 @@ class Restorer {
   // So that a restore that is repeated still says what it lacks.
   Status count_lost(const BucketPlan& plan) {
     for (size_t i = 0; cut_.lost + (next_ ? next_->lost : 0) > 0 && i < plan.pages.size(); ++i) {
-      DRUMLIN_ASSIGN(auto versions, versions_of(plan, i));
-      leave_out_lost(plan, versions);
+      DRUMLIN_TRY(each_range(plan, i, [](const auto& /*versions*/) { return Status(); }));
     }
     return {};
   }
@@ -328,9 +358,12 @@ class Restorer {
       report(display_name(to.name) + " was restored before, and is left as it is");
       return count_lost(plan);
     }
+    const auto write = [&](std::vector<SavedVersion> versions) {
+      return write_range(plan, to, std::move(versions));
+    };
     Status failed;
     fan_out(node_.runtime(), "restore", plan.pages.size(), options_.parallel, [&](size_t i) {
-      const Status done = failed.ok() ? write_partition(plan, i, to) : Status();
+      const Status done = failed.ok() ? each_range(plan, i, write) : Status();
       if (failed.ok()) failed = done;
     });
     if (failed.ok() && plan.source == shard::kRemotesBucket)

@@ -1,7 +1,7 @@
 // Writes a cut of a backup, or a moment between two cuts, into a cluster of any shape.
 //
 // It never overwrites: a bucket must not exist, or be empty. The same call continues a restore that
-// was interrupted. Memory holds the list of versions of `parallel` partitions.
+// was interrupted. Memory holds a range of keys of `parallel` partitions: see range_replay.h.
 //
 // A restore blocks prunes (hold.h). If a prune runs anyway, the restore continues from the new
 // base, unless its own cut was removed.
@@ -25,6 +25,8 @@ struct RestoreOptions {
   Report report = {};
   uint64_t* copied_bytes = nullptr;  // kept up to date, for a display of progress
   std::string key = {};              // see OpenBackup
+  uint32_t partitions = 0;  // of buckets, and of namespaces in `only`; 0: as saved
+  size_t versions_at_once = 2000;  // as RangeReplay::min_versions
 };
 struct Restored {
   uint64_t cut = 0;  // the last one that was restored completely

@@ -233,7 +233,7 @@ void AppendWorkload::restore(Client& client) {
   }
   backup::Node node = node_for(client);
   const backup::RestoreOptions options{
-      .only = {{std::string(kAppendBucket), std::string(kRestoredAppends)}}};
+      .only = {{std::string(kAppendBucket), std::string(kRestoredAppends)}}, .versions_at_once = 1};
   for (;;) {
     const Status restored = backup::restore(node, medium, options).status();
     if (restored.ok()) break;

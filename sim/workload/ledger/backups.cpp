@@ -113,6 +113,7 @@ void LedgerWorkload::restore(Client& client) {
   size_t cut = rng.below(cuts_.size());
   backup::RestoreOptions options{
       cut + 1, {}, {{kLedger, "restored"}, {std::string("~") + kLedger, "~restored"}}};
+  options.versions_at_once = 1 + cut;
   if (cut + 1 < cuts_.size() && cuts_[cut + 1].continues &&
       cuts_[cut + 1].steps > cuts_[cut].steps) {
     // When a transaction's client gets its answer, some shards have not yet applied it.

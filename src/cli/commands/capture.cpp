@@ -96,6 +96,11 @@ CommandAction declare_restore(CLI::App& command) {
           ->type_name("N")
           ->check(CLI::Range(1, 99999999).description(""));
   command
+      .add_option("--partitions", own->partitions,
+                  "spread each bucket, and each namespace of --kv, over this many shards")
+      ->type_name("N")
+      ->check(CLI::Range(1, 65536).description(""));
+  command
       .add_option("--at", own->at, "restore a point in time between the first cut and the latest")
       ->type_name("TIME")
       ->excludes(cut);

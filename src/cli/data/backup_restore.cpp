@@ -170,6 +170,7 @@ Result<WallTime> moment_in(std::string text) {
 
 Result<backup::RestoreOptions> restore_options(const RestoreCommand& command) {
   backup::RestoreOptions out{command.cut, {}, {}, command.parallel, print_notice};
+  out.partitions = command.partitions;
   if (!command.at.empty()) {
     DRUMLIN_ASSIGN(out.at, moment_in(command.at));
   }

@@ -35,6 +35,7 @@ int run_backup(const Settings& settings, const BackupCommand& command);
 struct RestoreCommand : BackupPlace {
   uint64_t cut = 0;
   std::string at;
+  uint32_t partitions = 0;
 };
 int run_restore(const Settings& settings, const RestoreCommand& command);
 

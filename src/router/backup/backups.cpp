@@ -127,6 +127,7 @@ Result<backup::Cut> serve(const BackupCall& c, const backup::TakeCut& request) {
   };
   if (request.only_catalogue) {
     DRUMLIN_TRY(read_catalogue());
+    out.shards = c.shards.shards();
     return out;
   }
   if (request.takes_open && c.levels.all_serve(shard::kSites) &&
