@@ -52,12 +52,17 @@ void Controller::round() {
   for (const auto& [leader, shard] : leaders) {
     if (shard != nullptr) seen_.sizes[shard->number] = shard->bytes;
   }
-  const std::map<NodeId, placement::NodeRecord> before = parts_.registry.get().nodes;
-  const auto edit = [this](placement::Registry& registry) {
-    for (const auto& [id, heard] : heard_)
-      seen_.silences[id] = parts_.runtime.clock().now() - heard;
-    registry = next_registry(registry, seen_,
-                             {parts_.config.dead_after, expected_bytes_per_s(parts_.config)});
+  for (const auto& [id, heard] : heard_)
+    seen_.silences[id] = parts_.runtime.clock().now() - heard;
+  const placement::Registry basis = parts_.registry.get();
+  const std::map<NodeId, placement::NodeRecord>& before = basis.nodes;
+  const ControllerOptions options{parts_.config.dead_after, expected_bytes_per_s(parts_.config)};
+  // A plan for a hundred nodes takes too long for the reactor.
+  const placement::Registry planned =
+      parts_.runtime.offload([&] { return next_registry(basis, seen_, options); });
+  // After another change, the next round plans again.
+  const auto edit = [&](placement::Registry& registry) {
+    if (registry.version == basis.version) registry = planned;
     return Status();
   };
   const Status done = parts_.registry.change(edit, after(parts_.runtime.clock(), kRoundTimeout));

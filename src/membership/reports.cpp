@@ -32,8 +32,10 @@ NodeReport Reports::own() {
   for (const auto& [id, group] : parts_.replicas.groups()) {
     Size& size = sizes_[static_cast<uint32_t>(id.value())];
     if (!leads(*group) || clock.now() < size.valid_until) continue;
+    const LogIndex applied = group->applied();
+    if (applied != LogIndex() && applied == size.applied) continue;
     const auto bytes = group->applier().object_bytes();
-    size = {bytes.value_or(size.bytes), after(clock, kSizeLifetime)};
+    size = {bytes.value_or(size.bytes), after(clock, kSizeLifetime), bytes ? applied : LogIndex()};
   }
   // No wait from here on, so that the members are those of this version.
   const replica::Space& space = parts_.replicas.space();

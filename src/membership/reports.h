@@ -28,6 +28,7 @@ class Reports {
   struct Size {
     uint64_t bytes = 0;
     Instant valid_until{};
+    LogIndex applied = {};  // before it was measured
   };
 
   const Parts parts_;
