@@ -298,6 +298,7 @@ void Node::Parts::start() {
         *monitor, [this] { return fronts->s3_requests(); });
   runtime.spawn("health", [this] { monitor->run(failed, [this] { recent_events->look(); }); });
   runtime.spawn("open roles", [this] { monitor->watch_roles(failed); });
+  runtime.spawn("narrow buckets", [this] { monitor->watch_buckets(failed); });
   runtime.spawn("history", [this] { history->run(failed); });
   runtime.spawn("traces", [this] { tracer->run(failed); });
   if (const Status opened = audit ? audit->start() : Status(); !opened.ok()) {

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "router/site_gate.h"
+
 namespace drumlin::remote {
 namespace {
 
@@ -12,6 +14,7 @@ constexpr Duration kRoundTime = 3s;
 constexpr Duration kLease = kPullWait + kRoundTime + notify::kPublishTime + 1s;
 constexpr Duration kAmpleLease = kLease / 3;
 constexpr Duration kExtendEvery = kLease / 4;
+constexpr Duration kIdleAfter = 2s;
 constexpr uint32_t kMaxDoublings = 6;
 
 // A pull begins small and grows while deliveries succeed, so a receiver that hangs holds few
@@ -19,6 +22,11 @@ constexpr uint32_t kMaxDoublings = 6;
 constexpr size_t kSmallestPull = 64;
 constexpr size_t kLargestPull = 8192;
 constexpr size_t kMaxChangesInFlight = 32'768;  // to one receiver
+
+// A scan becomes due without any change, so no backlog would show it.
+bool has_scans(const router::Backlogs::Name& route) {
+  return route.second.starts_with(shard::kReplicationConsumer);
+}
 
 store::AckChanges ack_of(const Work& work, store::Receipt receipt) {
   return {work.bucket->name, work.consumer, work.bucket->incarnation, {std::move(receipt)}};
@@ -63,33 +71,49 @@ bool Work::has_time() const {
 
 void DeliveryLoop::run() {
   while (c_.runtime.sleep_for(kDiscoverEvery, &c_.stopping).ok()) {
-    if (!c_.directory.has_receivers()) continue;
-    const auto found = c_.ask(store::FindConsumed{});
-    if (!found.ok()) continue;
-    wanted_.clear();
-    for (const shard::BucketRecord& bucket : found->buckets) {
-      for (const std::string& consumer : shard::consumers_of(bucket)) {
-        const EntryPtr to = c_.directory.receiver_of(consumer);
-        if (!to || to->record.paused) continue;
-        const Route route(bucket.name, consumer);
-        wanted_.insert(route);
-        if (!served_.insert(route).second) continue;
-        c_.runtime.spawn("deliveries", [this, route] {
-          serve(route);
-          served_.erase(route);
-        });
-      }
+    // Deliveries rest where no acknowledgement can be stored.
+    if (c_.directory.has_receivers() && shard::takes_writes(c_.router.site().known().record.role)) {
+      discover().ignore();
+    } else {
+      declared_.reset();
     }
   }
 }
 
+Status DeliveryLoop::discover() {
+  router::Backlogs& backlogs = c_.router.backlogs();
+  DRUMLIN_ASSIGN(declared_, backlogs.declared(c_.deadline()));
+  if (c_.runtime.buggify("remote.no_waiting_routes")) max_waiting_ = 0;
+  bool has_others = false;
+  for (const Route& route : declared_->consumers) {
+    if (has_scans(route) || served_.size() < max_waiting_) {
+      start(route);
+    } else {
+      has_others = true;
+    }
+  }
+  if (!has_others) return {};
+  const auto behind = backlogs.behind(*declared_, router::Backlogs::Scope::kLedHere, c_.deadline());
+  for (const Route& route : behind.consumers)
+    start(route);
+  return {};
+}
+
+void DeliveryLoop::start(const Route& route) {
+  const EntryPtr to = c_.directory.receiver_of(route.second);
+  if (!to || to->record.paused || !served_.insert(route).second) return;
+  c_.runtime.spawn("deliveries", [this, route, to] {
+    serve(route, to);
+    served_.erase(route);
+  });
+}
+
 // Returns after any failure of the store: run() starts it again.
-void DeliveryLoop::serve(const Route& route) {
+void DeliveryLoop::serve(const Route& route, const EntryPtr& to) {
   const auto& [bucket, consumer] = route;
-  const EntryPtr to = c_.directory.receiver_of(consumer);
-  if (!to || to->record.paused) return;
+  Instant worked = c_.runtime.clock().now();
   const auto limit = std::make_shared<size_t>(kSmallestPull);
-  while (!to->replaced.cancelled() && wanted_.contains(route)) {
+  while (!to->replaced.cancelled() && declared_ && declared_->consumers.contains(route)) {
     if (to->changes_in_flight >= kMaxChangesInFlight) {
       c_.runtime.sleep_for(kPullWait / 10, &to->replaced).ignore();
       continue;
@@ -99,6 +123,9 @@ void DeliveryLoop::serve(const Route& route) {
     const Instant lease_end = after(c_.runtime.clock(), kLease);
     auto pulled = c_.router.ask(std::move(pull), c_.call(kPullWait));
     if (!pulled.ok()) return;
+    if (!pulled->each.empty()) worked = c_.runtime.clock().now();
+    const bool is_idle = !has_scans(route) && c_.runtime.clock().now() - worked > kIdleAfter;
+    if (is_idle && served_.size() > max_waiting_) return;
     const auto record = std::make_shared<const shard::BucketRecord>(std::move(pulled->bucket));
     for (store::Delivery& delivery : pulled->each) {
       const size_t count = delivery.changes.size();

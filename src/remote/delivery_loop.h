@@ -5,6 +5,9 @@
 // partitions that it leads: it leases the next changes, passes them to a sink, and acknowledges
 // what the sink has done. So each partition has one delivery at a time, and a slow one delays no
 // other. After a failure the partition backs off exponentially.
+//
+// A few consumers wait in their partitions, and get each change at once. That costs a read per
+// partition and second, so any others are served only after a backlog was found, within a second.
 #pragma once
 
 #include <memory>
@@ -13,6 +16,7 @@
 #include <utility>
 
 #include "remote/context.h"
+#include "router/changes/backlogs.h"
 
 namespace drumlin::remote {
 
@@ -49,12 +53,15 @@ class DeliveryLoop {
   void run();
 
  private:
-  using Route = std::pair<std::string, std::string>;  // bucket and consumer
-  void serve(const Route& route);
+  using Route = router::Backlogs::Name;
+  Status discover();
+  void start(const Route& route);
+  void serve(const Route& route, const EntryPtr& to);
   Progress deliver(const std::shared_ptr<Work>& work);
 
   Context& c_;
-  std::set<Route> wanted_;
+  std::shared_ptr<const router::Backlogs::Declared> declared_;  // null: deliveries rest
+  size_t max_waiting_ = 16;
   std::set<Route> served_;  // while a fiber runs
 };
 

@@ -8,6 +8,7 @@
 #include "base/search.h"
 #include "base/text/uri.h"
 #include "lifecycle/rules.h"
+#include "router/changes/backlogs.h"
 #include "runtime/fan_out.h"
 
 namespace drumlin::remote {
@@ -41,9 +42,21 @@ Status add_senders(Context& c, store::RemoteListing& out) {
   std::erase_if(buckets, [&](const shard::BucketRecord& bucket) {
     return std::ranges::none_of(shard::consumers_of(bucket), is_remote);
   });
-  auto listings = results_of(
-      c.runtime, "remote survey", buckets.size(), kSurveyedAtOnce,
-      [&](size_t i) { return c.router.ask(store::ListConsumers{buckets[i].name}, call); });
+  router::Backlogs::Behind behind{{}, false};
+  if (buckets.size() > kSurveyedAtOnce) {
+    router::Backlogs& backlogs = c.router.backlogs();
+    DRUMLIN_ASSIGN(const auto declared, backlogs.declared(call.deadline));
+    behind = backlogs.behind(*declared, router::Backlogs::Scope::kCluster, call.deadline);
+  }
+  const auto list = [&](size_t i) -> Result<store::ConsumerListing> {
+    if (behind.may_include(buckets[i].name) || !buckets[i].setting(shard::kReplicationItem).empty())
+      return c.router.ask(store::ListConsumers{buckets[i].name}, call);
+    store::ConsumerListing idle{std::move(buckets[i]), {}};
+    for (std::string& name : shard::consumers_of(idle.bucket))
+      idle.each.push_back({std::move(name)});
+    return idle;
+  };
+  auto listings = results_of(c.runtime, "remote survey", buckets.size(), kSurveyedAtOnce, list);
   for (auto& listing : listings) {
     out.complete = out.complete && (listing.ok() || listing.is(Code::kNotFound));
     if (!listing.ok()) continue;
@@ -108,8 +121,7 @@ void add_error(RemoteState& state, const TierReader& reader) {
   } else if (!state.error.empty()) {
     state.remedy = fmt::format(
         "start its server, or correct it with `drumlin admin {1} set {0}`, and try it with "
-        "`drumlin "
-        "admin {1} check {0}`; what waits is sent afterwards",
+        "`drumlin admin {1} check {0}`; what waits is sent afterwards",
         name, is_tier ? "tier" : "remote");
   }
   for (const RemoteState::Sender& sender : state.senders) {

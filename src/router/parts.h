@@ -54,6 +54,7 @@ struct Router::Parts {
   Encryptor encryptor;
   Expiry expiry;
   Feeds feeds;
+  Backlogs backlogs;
   Consumers consumers;
   Indexes indexes;
   BodyBudget body_bytes;

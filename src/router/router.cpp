@@ -39,7 +39,8 @@ Router::Parts::Parts(store::Store& store, Runtime& node_runtime, observe::Observ
       encryptor(runtime, store, settings.ring, settings.key_server, settings.encrypts, levels),
       expiry(runtime, observer, origin.node, shards, local, buckets, settings.lifecycle_day),
       feeds(runtime, origin.node, shards, local, buckets, settings.feed_age),
-      consumers(runtime, observer, origin.node, shards, local, store),
+      backlogs(runtime, origin.node, shards, local, buckets),
+      consumers(runtime, observer, origin.node, shards, local, store, backlogs),
       indexes(runtime, observer, shards),
       body_bytes(settings.body_bytes, settings.body_bytes_per_user),
       access(runtime, shards, buckets, quotas),
@@ -132,6 +133,14 @@ void Router::stop() {
 
 ShardClient& Router::shards() {
   return parts_->shards;
+}
+
+Buckets& Router::buckets() {
+  return parts_->buckets;
+}
+
+Backlogs& Router::backlogs() {
+  return parts_->backlogs;
 }
 
 ChunkClient& Router::chunks() {

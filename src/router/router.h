@@ -25,7 +25,9 @@ class Nodes;
 
 namespace drumlin::router {
 
+class Backlogs;
 class BodyReader;
+class Buckets;
 class ChunkClient;
 class RemoteService;
 class ShardClient;
@@ -46,6 +48,8 @@ class Router : public store::Store {
   void stop();
   // For the node's own requests to shards.
   ShardClient& shards();
+  Buckets& buckets();
+  Backlogs& backlogs();
   ChunkClient& chunks();
   BodyReader& bodies();
   ShortCuts& cuts();

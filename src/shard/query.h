@@ -126,6 +126,15 @@ struct ListBucketsReply {
   std::string next;   // with `more`: the last name that was looked at
 };
 
+// While the answer stays the same, so do all bucket records. It may also change without them.
+struct GetRecordsStamp {
+  void fields(auto& /*a*/) {}
+};
+struct RecordsStamp {
+  uint64_t value = 0;
+  void fields(auto& a) { a(value); }
+};
+
 // What this shard holds of the buckets in [first, last], by name: at most kMaxListedBuckets, then
 // `more`. Releases before feature level 1 do not know this query.
 struct GetUsage {
@@ -182,7 +191,7 @@ using Query = OneOf<GetObject, ListPartition, GetBucket, ListBuckets, GetUsers, 
                     ListParts, GetUsage, GetObjects, GetOutcome, ReadFeed, ReadConsumers,
                     GetIndexes, GetPosition, GetRegistry, GetKeyUses, GetSite, GetShardSite,
                     ReadSiteFeed, CompareItems, FetchBody, ListLost, ListItems, FindCopies,
-                    ReadVersions, ScanKeys, ReadTierWork, ReadRelocations, IsLocal>;
+                    ReadVersions, ScanKeys, ReadTierWork, ReadRelocations, IsLocal, GetRecordsStamp, ListBacklogs>;
 
 std::string encode_query(const Query& query);
 Result<Query> decode_query(std::string_view bytes);

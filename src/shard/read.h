@@ -28,6 +28,7 @@ struct Source {
   const Outcomes& outcomes;
   size_t max_listed_bytes = kMaxListedBytes;
   QueryBodies* bodies = nullptr;
+  uint64_t records_stamp = 0;
 };
 
 Result<std::string> answer(const Source& from, const GetObject& get);
@@ -59,6 +60,8 @@ Result<std::string> answer(const Source& from, const ScanKeys& scan);
 Result<std::string> answer(const Source& from, const ReadTierWork& read);
 Result<std::string> answer(const Source& from, const ReadRelocations& read);
 Result<std::string> answer(const Source& from, const IsLocal& ask);
+Result<std::string> answer(const Source& from, const GetRecordsStamp& get);
+Result<std::string> answer(const Source& from, const ListBacklogs& list);
 
 // Whether a reader that knows (incarnation, epoch) may read: kNone, kRowClosed, or kStaleBucket,
 // which forbids it. A row with an older epoch than the reader's has the same objects. A closed row

@@ -11,6 +11,7 @@
 #include "shard/feed/apply.h"
 #include "shard/indexes/apply.h"
 #include "shard/invariants/entry.h"
+#include "shard/placement.h"
 #include "shard/read.h"
 #include "shard/site/feed.h"
 #include "shard/site/roles.h"
@@ -27,6 +28,12 @@ Result<uint64_t> rows_added_by(const kv::Batch& batch, const kv::View& view) {
     value ? rows.put(key, value->joined()) : rows.remove(key);
   kv::Batch again;
   return rows.flush(again);
+}
+
+bool changes_rows(const kv::Batch& batch, const std::string& prefix) {
+  return std::ranges::any_of(batch.changes(), [&](const kv::Batch::Change& change) {
+    return change.key.starts_with(prefix);
+  });
 }
 
 // Whether a retry of the client gets the same reply, under the id that the client gave the request.
@@ -65,6 +72,7 @@ Status Shard::load_meta(const kv::View& view) {
 Status Shard::load(const kv::View& view) {
   DRUMLIN_TRY(load_meta(view));
   last_event_ = state_.applied;
+  records_stamp_ = state_hash();
   next_expiry_ = WallTime::max();
   const std::string expiries = keys_.expiries();
   const auto first = view.cursor(expiries, Keys::after_prefix(expiries));
@@ -136,6 +144,7 @@ Result<Applied> Shard::apply(const kv::View& view, kv::Batch& batch, LogIndex in
   batch.put(keys_.meta(), encode(staged_));
   staged_event_ = out.has_events ? index : last_event_;
   staged_expiry_ = std::min(out.remaining_expiry.value_or(next_expiry_), out.first_expiry);
+  staged_records_ = keys_.shard() == kCatalogueShard && changes_rows(batch, keys_.records());
   can_commit_ = true;
   return out;
 }
@@ -188,6 +197,7 @@ bool Shard::commit_applied() {
   state_ = staged_;
   last_event_ = staged_event_;
   next_expiry_ = staged_expiry_;
+  if (staged_records_) records_stamp_ = state_hash();
   sessions_.commit();
   buckets_.commit();
   outcomes_.commit();
@@ -199,7 +209,7 @@ Result<std::string> Shard::query(const kv::View& view, std::string_view bytes,
   DRUMLIN_ASSIGN(const Query query, decode_query(bytes));
   BucketRows own;
   BucketRows& buckets = cache == Cache::kUse ? buckets_ : own;
-  const Source from{view, keys_, state_, buckets, locks_, outcomes_, max_listed_bytes, bodies};
+  const Source from{view, keys_, state_, buckets, locks_, outcomes_, max_listed_bytes, bodies, records_stamp_};
   return query.visit([&](const auto& q) { return answer(from, q); });
 }
 

@@ -115,10 +115,11 @@ class Shard {
   // Reads everything that the shard holds.
   Result<Digest> digest(const kv::View& view) const;
   // Loads another Shard from `view` and names the first difference to this one; empty if there is
-  // none. Every member must be equal, except these three:
+  // none. Every member must be equal, except these four:
   //   cached bucket rows  any subset of the stored ones
   //   next_expiry()       at most the first stored expiry
   //   last_event()        at least the index of each stored event, and at most applied()
+  //   stamp of records    the state_hash() of any state since the last change of a bucket record
   // For checkers and tests. Errors as load(). REQUIRES: no apply() since the last commit or load.
   Result<std::string> compare_with_rows(const kv::View& view) const;
 
@@ -137,6 +138,8 @@ class Shard {
   LogIndex staged_event_;
   WallTime next_expiry_ = WallTime::max();
   WallTime staged_expiry_{};
+  uint64_t records_stamp_ = 0;
+  bool staged_records_ = false;  // the staged entry changes a bucket record
   Sessions sessions_;
   mutable BucketRows buckets_;  // a query fills the cache, too
   Outcomes outcomes_;

@@ -98,6 +98,13 @@ struct UsageListing {
   bool counted = true;
   bool counts_retained = true;  // the same for what the buckets retain
 };
+// A bucket that uses only a part of a grown cluster.
+struct NarrowBucket {
+  std::string name;
+  uint32_t partitions = 0;
+  uint32_t wanted = 0;
+};
+
 // ListBuckets, with what each bucket holds. kUnsupported: not all nodes run a release that counts.
 struct ListUsage {
   using Answer = UsageListing;

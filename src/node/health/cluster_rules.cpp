@@ -169,6 +169,17 @@ void two_zones(const Facts& facts, Findings& out) {
                  "add a node in a third zone"});
 }
 
+void bucket_narrow(const Facts& facts, Findings& out) {
+  for (const store::NarrowBucket& bucket : facts.narrow_buckets) {
+    out.push_back({fmt::format("bucket {} has {} partitions, and a new one would get {}",
+                               bucket.name, bucket.partitions, bucket.wanted),
+                   "its requests and bytes are spread unevenly over the nodes",
+                   fmt::format("to widen it, back it up, and run `drumlin restore BACKUP --bucket "
+                               "{}=NEW --partitions {}`",
+                               bucket.name, bucket.wanted)});
+  }
+}
+
 void moving(const Facts& facts, Findings& out) {
   const placement::Backlog& left = facts.registry->backlog;
   if (left.moves == 0) return;
@@ -221,6 +232,7 @@ constexpr Rule kClusterRules[] = {
     {"upgrade_pending", Severity::kNotice, upgrade_pending},
     {"few_copies", Severity::kNotice, few_copies},
     {"two_zones", Severity::kNotice, two_zones},
+    {"bucket_narrow", Severity::kNotice, bucket_narrow},
 };
 
 }  // namespace

@@ -17,6 +17,7 @@
 #include "replica/coding/report.h"
 #include "replica/disk/space.h"
 #include "site/figures.h"
+#include "store/objects.h"
 #include "store/remotes.h"
 
 namespace drumlin::node::health {
@@ -97,6 +98,7 @@ struct Facts {
   std::optional<Duration> certificate_left;  // negative: it has expired
   bool key_server_token_expires = false;
   std::vector<std::string> open_roles;  // as iam::open_roles()
+  std::vector<store::NarrowBucket> narrow_buckets;  // as of a minute ago
 
   // A second site, as of about a second ago.
   site::Figures site;

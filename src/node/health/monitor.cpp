@@ -6,6 +6,7 @@
 #include "iam/roles.h"
 #include "node/admin/capacity.h"
 #include "node/health/rules.h"
+#include "router/buckets/buckets.h"
 #include "router/site_gate.h"
 
 namespace drumlin::node::health {
@@ -59,6 +60,15 @@ void Monitor::watch_roles(Cancellation& stop) {
     if (!table.ok() || (*table)->version() == version) continue;
     version = (*table)->version();
     open_roles_ = iam::open_roles(**table);
+  }
+}
+
+void Monitor::watch_buckets(Cancellation& stop) {
+  constexpr Duration kTimeout = 10s;
+  for (Duration pause = kTimeout; parts_.runtime.sleep_for(pause, &stop).ok();) {
+    auto found = parts_.router.buckets().find_narrow(after(parts_.runtime.clock(), kTimeout));
+    pause = found.ok() ? Duration(1min) : kTimeout;
+    if (found.ok()) narrow_buckets_ = std::move(*found);
   }
 }
 
@@ -197,6 +207,7 @@ void Monitor::add_storage(Facts& out) const {
 
 void Monitor::add_services(Facts& out) const {
   out.open_roles = open_roles_;
+  out.narrow_buckets = narrow_buckets_;
   if (parts_.audit != nullptr) {
     out.audit_error = parts_.audit->write_error();
     out.audit_refuses = parts_.audit->failing();

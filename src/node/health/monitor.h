@@ -51,6 +51,8 @@ class Monitor {
   // Looks for trust policies that earlier releases have accepted, and this one would refuse. In a
   // fiber of its own, until `stop`.
   void watch_roles(Cancellation& stop);
+  // The same for buckets with too few partitions.
+  void watch_buckets(Cancellation& stop);
   // Runs Hooks::prepare once the node can serve, and then Hooks::ready, unless the node stops. In a
   // fiber of its own.
   void become_ready();
@@ -79,6 +81,7 @@ class Monitor {
   bool catalogue_answers_ = false;
   std::string setup_error_;
   std::vector<std::string> open_roles_;
+  std::vector<store::NarrowBucket> narrow_buckets_;
 };
 
 }  // namespace drumlin::node::health

@@ -1,8 +1,12 @@
 #include "router/buckets/buckets.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
+#include "base/format/archive.h"
+#include "router/ask_shard.h"
+#include "router/buckets/usage.h"
 #include "runtime/fan_out.h"
 #include "shard/buckets/namespaces.h"
 #include "shard/placement.h"
@@ -26,11 +30,6 @@ uint32_t partitions_for(size_t nodes) {
 // How often a driver may find that another one has changed the record meanwhile.
 constexpr int kRounds = 8;
 constexpr Duration kSweepTimePerBucket = 1s;
-
-bool visible(BucketState state) {
-  return state == BucketState::kActive || state == BucketState::kDeleting ||
-         state == BucketState::kReopening;
-}
 
 Status status_of(const Reply& reply) {
   return reply.code == Code::kOk ? Status() : Status(reply.code, reply.message);
@@ -63,6 +62,11 @@ Status no_such_bucket(std::string_view name) {
 }
 
 }  // namespace
+
+bool visible(BucketState state) {
+  return state == BucketState::kActive || state == BucketState::kDeleting ||
+         state == BucketState::kReopening;
+}
 
 bool is_declaration(const store::Configure& request) {
   return !request.value.empty() &&
@@ -218,20 +222,60 @@ Result<store::BucketListing> Buckets::list(const store::ListBuckets& request, co
   }
 }
 
-Result<std::vector<BucketRecord>> Buckets::find(
-    const std::function<bool(const BucketRecord&)>& wanted, Instant deadline) {
-  std::vector<BucketRecord> out;
-  shard::ListBuckets query;
-  for (;;) {
-    query.limit = shard::kMaxListedBuckets;
+// A change between two pages leaves a mixed list, but its stamp is then never answered again.
+Result<Buckets::Records> Buckets::all(Instant deadline) {
+  const auto answer = ask_shard(shards_, kCatalogue, shard::GetRecordsStamp{}, deadline);
+  std::optional<uint64_t> stamp;  // earlier releases have none
+  if (!answer.is(Code::kUnsupported)) {
+    DRUMLIN_TRY(answer.status());
+    DRUMLIN_ASSIGN(const auto decoded, decode_value<shard::RecordsStamp>(*answer, "stamp"));
+    stamp = decoded.value;
+    if (stamp == all_stamp_) return all_;
+  }
+  std::vector<BucketRecord> records;
+  for (shard::ListBuckets query;;) {
     DRUMLIN_ASSIGN(auto reply, page(query, deadline));
-    for (BucketRecord& bucket : reply.records) {
-      if (!visible(bucket.state) || !wanted(bucket)) continue;
-      out.push_back(std::move(bucket));
-    }
-    if (!reply.more) return out;
+    std::ranges::move(reply.records, std::back_inserter(records));
+    if (!reply.more) break;
     query.after = std::move(reply.next);
   }
+  all_ = std::make_shared<const std::vector<BucketRecord>>(std::move(records));
+  all_stamp_ = stamp;
+  return all_;
+}
+
+Result<std::vector<BucketRecord>> Buckets::find(
+    const std::function<bool(const BucketRecord&)>& wanted, Instant deadline) {
+  DRUMLIN_ASSIGN(const Records records, all(deadline));
+  std::vector<BucketRecord> out;
+  for (const BucketRecord& bucket : *records) {
+    if (visible(bucket.state) && wanted(bucket)) out.push_back(bucket);
+  }
+  return out;
+}
+
+Result<std::vector<store::NarrowBucket>> Buckets::find_narrow(Instant deadline) {
+  std::vector<store::NarrowBucket> out;
+  uint32_t wanted = std::min(partitions_for(shards_.nodes()), shards_.shards());
+  if (settings_.bucket_partitions != 0) wanted = std::min(wanted, settings_.bucket_partitions);
+  if (wanted <= partitions_for(1)) return out;
+  // The creator of a namespace may have chosen few partitions, for fast ranges.
+  const auto is_bucket = [](const BucketRecord& each) { return !shard::is_namespace(each.name); };
+  const auto is_narrow = [wanted](const BucketRecord& each) { return each.partitions < wanted; };
+  DRUMLIN_ASSIGN(auto buckets, find(is_bucket, deadline));
+  if (std::ranges::none_of(buckets, is_narrow)) return out;
+  DRUMLIN_ASSIGN(const auto usage, measure_usage(runtime_, shards_, std::move(buckets), deadline));
+  uint64_t objects = 0;
+  uint64_t bytes = 0;
+  for (const store::BucketUsage& each : usage.buckets) {
+    objects += each.objects;
+    bytes += each.bytes;
+  }
+  for (const store::BucketUsage& each : usage.buckets) {
+    if (is_narrow(each.bucket) && (each.objects > objects / 10 || each.bytes > bytes / 10))
+      out.push_back({each.bucket.name, each.bucket.partitions, wanted});
+  }
+  return out;
 }
 
 Status Buckets::create(std::string_view name, const Call& call, uint32_t partitions) {
@@ -474,40 +518,36 @@ Status Buckets::roll_forward(const BucketRecord& bucket, Instant deadline) {
 }
 
 // A change whose request is still in progress ends by itself in a moment, and is left out.
-Result<shard::ListBucketsReply> Buckets::settled_page(const shard::ListBuckets& query,
-                                                      Instant deadline) {
+Result<std::vector<BucketRecord>> Buckets::half_done(Instant deadline) {
   constexpr Duration kUsualChange = 250ms;
-  DRUMLIN_ASSIGN(const auto first, page(query, deadline));
-  const auto is_active = [](const BucketRecord& each) {
-    return each.state == BucketState::kActive;
-  };
-  if (std::ranges::all_of(first.records, is_active)) return first;
+  DRUMLIN_ASSIGN(const Records first, all(deadline));
+  std::set<std::pair<std::string_view, uint64_t>> changing;  // names and epochs
+  for (const BucketRecord& bucket : *first) {
+    if (bucket.state != BucketState::kActive) changing.emplace(bucket.name, bucket.epoch);
+  }
+  std::vector<BucketRecord> out;
+  if (changing.empty()) return out;
   DRUMLIN_TRY(runtime_.sleep_for(kUsualChange));
-  DRUMLIN_ASSIGN(auto second, page(query, deadline));
-  std::erase_if(second.records, [&](const BucketRecord& bucket) {
-    const auto before = std::ranges::find(first.records, bucket.name, &BucketRecord::name);
-    return before == first.records.end() || is_active(*before) || before->epoch != bucket.epoch;
-  });
-  return second;
+  DRUMLIN_ASSIGN(const Records second, all(deadline));
+  for (const BucketRecord& bucket : *second) {
+    if (bucket.state != BucketState::kActive && changing.contains({bucket.name, bucket.epoch}))
+      out.push_back(bucket);
+  }
+  return out;
 }
 
 Status Buckets::sweep(Instant deadline) {
   Status first_failure;
-  shard::ListBuckets query;
-  for (;;) {
-    DRUMLIN_ASSIGN(const auto reply, settled_page(query, deadline));
-    for (const BucketRecord& bucket : reply.records) {
-      if (bucket.state == BucketState::kActive) continue;
-      observer_.log.info("bucket", "rolling a half-done change forward", {{"bucket", bucket.name}});
-      // A stuck bucket must not delay the following ones.
-      const Instant limit = std::min(deadline, after(runtime_.clock(), kSweepTimePerBucket));
-      const Status moved = roll_forward(bucket, limit);
-      if (bucket.state == BucketState::kReopening) runtime_.probe("bucket.rolled_forward");
-      if (!moved.ok() && first_failure.ok()) first_failure = moved;
-    }
-    if (!reply.more) return first_failure;
-    query.after = reply.next;
+  DRUMLIN_ASSIGN(const auto buckets, half_done(deadline));
+  for (const BucketRecord& bucket : buckets) {
+    observer_.log.info("bucket", "rolling a half-done change forward", {{"bucket", bucket.name}});
+    // A stuck bucket must not delay the following ones.
+    const Instant limit = std::min(deadline, after(runtime_.clock(), kSweepTimePerBucket));
+    const Status moved = roll_forward(bucket, limit);
+    if (bucket.state == BucketState::kReopening) runtime_.probe("bucket.rolled_forward");
+    if (!moved.ok() && first_failure.ok()) first_failure = moved;
   }
+  return first_failure;
 }
 
 }  // namespace drumlin::router

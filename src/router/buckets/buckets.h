@@ -34,6 +34,9 @@ namespace drumlin::router {
 // Whether the request declares consumers or an index.
 bool is_declaration(const store::Configure& request);
 
+// Whether a bucket in this state exists for clients.
+bool visible(shard::BucketState state);
+
 class Buckets {
  public:
   Buckets(Runtime& runtime, observe::Observer observer, ShardClient& shards, Settings settings = {})
@@ -56,9 +59,17 @@ class Buckets {
   // Who may use a bucket.
   Policies& policies() { return policies_; }
 
-  // All buckets and namespaces that are `wanted`, internal ones included. Yields.
+  // The records of all buckets and namespaces by name, in any state, internal ones included. They
+  // are read again only if one has changed; until then the pointer stays the same. Yields.
+  using Records = std::shared_ptr<const std::vector<shard::BucketRecord>>;
+  Result<Records> all(Instant deadline);
+  // Those of them that exist for clients, and are `wanted`. Yields.
   Result<std::vector<shard::BucketRecord>> find(
       const std::function<bool(const shard::BucketRecord&)>& wanted, Instant deadline);
+
+  // The buckets that have a tenth of all objects or bytes, and fewer partitions than a new bucket
+  // would get now that the cluster has grown. Yields.
+  Result<std::vector<store::NarrowBucket>> find_narrow(Instant deadline);
 
   // Returns the bucket record for object requests, from the cache if possible. It may be outdated;
   // then the partition answers "stale", and the caller repeats the lookup with fresh = true.
@@ -78,7 +89,7 @@ class Buckets {
   using Step = std::function<Result<shard::Reply>(uint32_t shard)>;
   Result<shard::BucketRecord> record(std::string_view name, Instant deadline);
   Result<shard::ListBucketsReply> page(shard::ListBuckets query, Instant deadline);
-  Result<shard::ListBucketsReply> settled_page(const shard::ListBuckets& query, Instant deadline);
+  Result<std::vector<shard::BucketRecord>> half_done(Instant deadline);
   Result<shard::Reply> catalogue(shard::Command command, Instant deadline);
   Result<shard::Reply> take_step(uint32_t shard, shard::Command command, Instant deadline);
   void repeat_late(uint32_t shard, const shard::Command& command);
@@ -100,6 +111,8 @@ class Buckets {
   ShardClient& shards_;
   Settings settings_;
   Guarded<std::map<std::string, std::shared_ptr<const shard::BucketRecord>, std::less<>>> known_;
+  Records all_;
+  std::optional<uint64_t> all_stamp_;  // as shard::RecordsStamp, from before `all_` was read
   Policies policies_;
   // Simulation only: a step that comes again with the first one after `due`.
   struct Late {

@@ -69,12 +69,13 @@ Result<store::LeaseOutcome> outcome_of(const std::vector<Result<shard::Reply>>& 
 }  // namespace
 
 Consumers::Consumers(Runtime& runtime, observe::Observer observer, NodeId self, ShardClient& shards,
-                     replica::LocalReplicas& local, store::Store& store)
+                     replica::LocalReplicas& local, store::Store& store, Backlogs& backlogs)
     : runtime_(runtime),
       observer_(observer),
       self_(self),
       shards_(shards),
       local_(local),
+      backlogs_(backlogs),
       dead_letters_(runtime, observer, shards, store),
       turns_(runtime.random().stream("consumers")),
       news_(shards.shards()),
@@ -371,26 +372,41 @@ Result<store::ConsumerListing> Consumers::list(const shard::BucketRecord& bucket
   return out;
 }
 
-void Consumers::measure(const std::vector<shard::BucketRecord>& buckets, Instant deadline) {
-  std::vector<store::ConsumerListing> all;
-  for (const shard::BucketRecord& bucket : buckets) {
-    if (shard::consumers_of(bucket).empty()) continue;
+void Consumers::remove_gauges() {
+  observer_.metrics.remove_gauges(kLagGauge);
+  observer_.metrics.remove_gauges(kAgeGauge);
+  at_rest_.reset();
+}
+
+void Consumers::measure(Instant deadline) {
+  const auto declared = backlogs_.declared(deadline);
+  if (!declared.ok()) return remove_gauges();
+  const auto behind = backlogs_.behind(**declared, Backlogs::Scope::kCluster, deadline);
+  const bool rests = behind.complete && behind.consumers.empty();
+  if (rests && at_rest_ == *declared) return;
+  std::vector<store::ConsumerListing> listed;
+  for (const shard::BucketRecord& bucket : *(*declared)->records) {
+    if (!behind.may_include(bucket.name) || shard::consumers_of(bucket).empty()) continue;
     auto listing = list(bucket, deadline);
-    if (listing.ok()) all.push_back(std::move(*listing));
+    if (listing.ok()) listed.push_back(std::move(*listing));
   }
-  observe::Metrics& metrics = observer_.metrics;
-  metrics.remove_gauges(kLagGauge);
-  metrics.remove_gauges(kAgeGauge);
-  for (const store::ConsumerListing& listing : all) {
-    for (const store::ConsumerState& each : listing.each) {
-      const observe::Labels labels{{"bucket", listing.bucket.name}, {"consumer", each.name}};
-      metrics.gauge(kLagGauge, "Changes that a consumer has not acknowledged", labels)
-          .Set(static_cast<double>(each.lag));
-      metrics
-          .gauge(kAgeGauge, "Age of the oldest change that a consumer has not acknowledged", labels)
-          .Set(to_seconds(each.age));
-    }
+  remove_gauges();
+  const auto set = [&](const std::string& bucket, const store::ConsumerState& state) {
+    const observe::Labels labels{{"bucket", bucket}, {"consumer", state.name}};
+    observer_.metrics.gauge(kLagGauge, "Changes that a consumer has not acknowledged", labels)
+        .Set(static_cast<double>(state.lag));
+    observer_.metrics
+        .gauge(kAgeGauge, "Age of the oldest change that a consumer has not acknowledged", labels)
+        .Set(to_seconds(state.age));
+  };
+  for (const auto& [bucket, name] : (*declared)->consumers) {
+    if (!behind.may_include(bucket)) set(bucket, {name});
   }
+  for (const store::ConsumerListing& listing : listed) {
+    for (const store::ConsumerState& each : listing.each)
+      set(listing.bucket.name, each);
+  }
+  if (rests) at_rest_ = *declared;
 }
 
 }  // namespace drumlin::router

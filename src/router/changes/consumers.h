@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 #include "replica/local_replicas.h"
+#include "router/changes/backlogs.h"
 #include "router/changes/dead_letters.h"
 #include "router/shard_client.h"
 #include "store/consumers.h"
@@ -20,7 +21,7 @@ class Consumers {
  public:
   // References outlive it.
   Consumers(Runtime& runtime, observe::Observer observer, NodeId self, ShardClient& shards,
-            replica::LocalReplicas& local, store::Store& store);
+            replica::LocalReplicas& local, store::Store& store, Backlogs& backlogs);
 
   // All of these yield. kAborted: the record is outdated. kUnavailable: also if a partition has not
   // reached the feature level.
@@ -35,8 +36,9 @@ class Consumers {
   Result<shard::ReadConsumersReply> read(const shard::ReadConsumers& query, uint32_t partition,
                                          Instant deadline);
 
-  // Sets the gauges of the lag to those of these buckets. Yields.
-  void measure(const std::vector<shard::BucketRecord>& buckets, Instant deadline);
+  // Sets the gauges of the lag of all consumers in the cluster. Yields.
+  void measure(Instant deadline);
+  void remove_gauges();
 
   DeadLetters& dead_letters() { return dead_letters_; }
 
@@ -70,6 +72,8 @@ class Consumers {
   const NodeId self_;
   ShardClient& shards_;
   replica::LocalReplicas& local_;
+  Backlogs& backlogs_;
+  std::shared_ptr<const Backlogs::Declared> at_rest_;  // the gauges say 0 for all of these
   DeadLetters dead_letters_;
   Rng turns_;
   std::vector<uint64_t> news_;  // count of notifications, by shard

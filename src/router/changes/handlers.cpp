@@ -150,19 +150,14 @@ Result<shard::IndexList> ChangeRequests::on(store::ListIndexes& request, const s
 }
 
 void ChangeRequests::maintain(bool leads_catalogue, Instant deadline) {
-  const auto declares = [](const shard::BucketRecord& bucket) {
-    return has_consumers(bucket) || !shard::indexes_of(bucket).empty();
-  };
-  std::vector<shard::BucketRecord> buckets;
-  if (leads_catalogue) {
-    auto found = buckets_.find(declares, deadline);
-    if (found.ok()) buckets = std::move(*found);
+  if (!leads_catalogue) return consumers_.remove_gauges();
+  if (const auto records = buckets_.all(deadline); records.ok()) {
+    for (const shard::BucketRecord& bucket : **records) {
+      // In any other state some partitions may not know the latest index yet.
+      if (bucket.state == shard::BucketState::kActive) indexes_.build(bucket);
+    }
   }
-  for (const shard::BucketRecord& bucket : buckets) {
-    // In any other state some partitions may not know the latest index yet.
-    if (bucket.state == shard::BucketState::kActive) indexes_.build(bucket);
-  }
-  consumers_.measure(buckets, deadline);
+  consumers_.measure(deadline);
 }
 
 }  // namespace drumlin::router

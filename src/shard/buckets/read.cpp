@@ -40,6 +40,10 @@ Result<std::string> answer(const Source& from, const ListBuckets& list) {
   return encode(reply);
 }
 
+Result<std::string> answer(const Source& from, const GetRecordsStamp& /*get*/) {
+  return encode_value(RecordsStamp{from.records_stamp});
+}
+
 Result<std::string> answer(const Source& from, const GetUsage& get) {
   GetUsageReply reply;
   reply.counted = true;

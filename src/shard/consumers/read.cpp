@@ -76,4 +76,27 @@ Result<std::string> answer(const Source& from, const ReadConsumers& read) {
   return encode_value(reply);
 }
 
+Result<std::string> answer(const Source& from, const ListBacklogs& list) {
+  BacklogPage page{from.state.applied.value()};
+  if (page.applied == list.known) return encode_value(page);
+  const std::string rows = from.keys.row("");
+  const auto cursor = from.view.cursor(rows + list.after + '\0', Keys::after_prefix(rows));
+  size_t bytes = 0;
+  for (size_t seen = 1; cursor->valid() && page.next.empty(); cursor->next(), ++seen) {
+    const std::string_view bucket = cursor->key().substr(rows.size());
+    DRUMLIN_ASSIGN(const BucketRow row, decode_value<BucketRow>(cursor->value(), "bucket row"));
+    if (row.capture.consumed && row.capture.count > 0) {
+      DRUMLIN_ASSIGN(const ConsumerList all, read_consumers(from.view, from.keys, row.incarnation));
+      for (const Consumer& consumer : all.each) {
+        if (consumer.acked.serial == row.capture.count) continue;
+        page.consumers.emplace_back(bucket, consumer.name);
+        bytes += bucket.size() + consumer.name.size();
+      }
+    }
+    if (seen == kMaxListedBuckets || bytes >= from.max_listed_bytes) page.next = bucket;
+  }
+  DRUMLIN_TRY(cursor->status());
+  return encode_value(page);
+}
+
 }  // namespace drumlin::shard

@@ -234,6 +234,19 @@ struct ReadConsumersReply {
   }
 };
 
+// Query: a page of the consumers that have not acknowledged all events in this shard.
+struct ListBacklogs {
+  std::string after = {};  // a bucket
+  uint64_t known = 0;      // if this is still the applied index, nothing is listed
+  void fields(auto& a) { a(after, known); }
+};
+struct BacklogPage {
+  uint64_t applied = 0;
+  Pairs consumers = {};   // bucket and name
+  std::string next = {};  // `after` of the next page; empty: this is the last
+  void fields(auto& a) { a(applied, consumers, next); }
+};
+
 Result<ReadConsumersReply> decode_read_consumers_reply(std::string_view bytes);
 // For an event that is set aside. kCorrupt, kUnsupported.
 std::string encode_event(const Event& event);

@@ -55,6 +55,8 @@ Result<std::string> Shard::compare_with_rows(const kv::View& view) const {
   loaded.staged_ = staged_;
   loaded.staged_event_ = staged_event_;
   loaded.staged_expiry_ = staged_expiry_;
+  loaded.staged_records_ = staged_records_;
+  loaded.records_stamp_ = records_stamp_;
   // This also covers members that are added later.
   if (*this == loaded) return std::string();
   if (sessions_ != loaded.sessions_) return std::string("the sessions differ from their rows");

@@ -1,6 +1,7 @@
 // Cursors and leases of consumers, and what a partition keeps for them.
 #include <gtest/gtest.h>
 
+#include "base/format/archive.h"
 #include "shard/check_rows.h"
 #include "shard/upkeep.h"
 #include "tests/shard/replica.h"
@@ -158,6 +159,22 @@ TEST(Attempts, GrowWithEachDeliveryInBoundedSpace) {
     EXPECT_EQ(attempts.of(last), 1u);
   }
   EXPECT_EQ(attempts.ranges.size(), Attempts::kMaxRanges);
+}
+
+TEST_F(ConsumersTest, AShardListsThoseThatAreBehind) {
+  const auto list = [this](const ListBacklogs& query) {
+    return decode_value<BacklogPage>(ask(query), "page").value();
+  };
+  declare({"fast", "slow"});
+  EXPECT_EQ(list({}).consumers, Pairs());
+  write("k");
+  ack("fast", read("fast").through);
+  const BacklogPage page = list({});
+  EXPECT_EQ(page.consumers, (Pairs{{"b", "slow"}}));
+  EXPECT_EQ(list({"b"}).consumers, Pairs());
+  EXPECT_EQ(list({{}, page.applied}).consumers, Pairs());
+  write("k");
+  EXPECT_EQ(list({{}, page.applied}).consumers.size(), 2U);
 }
 
 TEST_F(ConsumersTest, CanBeDeletedOnAFullDisk) {
