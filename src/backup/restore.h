@@ -25,8 +25,8 @@ struct RestoreOptions {
   Report report = {};
   uint64_t* copied_bytes = nullptr;  // kept up to date, for a display of progress
   std::string key = {};              // see OpenBackup
-  uint32_t partitions = 0;  // of buckets, and of namespaces in `only`; 0: as saved
-  size_t versions_at_once = 2000;  // as RangeReplay::min_versions
+  uint32_t partitions = 0;           // of buckets, and of namespaces in `only`; 0: as saved
+  size_t versions_at_once = 2000;    // as RangeReplay::min_versions
 };
 struct Restored {
   uint64_t cut = 0;  // the last one that was restored completely

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "base/hash/digest.h"
+#include "base/search.h"
 #include "base/text/text.h"
 #include "remote/survey.h"
 #include "remote/tier_steps.h"
@@ -52,13 +53,34 @@ Status check_tier(Context& c, const shard::Remote& tier, S3Server& server, Insta
 // Another server would pass the other checks, and then no address would have all bodies.
 Status check_has_bodies(Context& c, const shard::Remote& tier, S3Server& server, Instant deadline) {
   for (uint32_t shard = 0; shard < c.router.shards().shards(); ++shard) {
-    const auto rows =
-        c.read<shard::Relocations>(shard, shard::ReadRelocations{0, UINT64_MAX, 64}, deadline);
-    if (!rows.ok()) return rows.status();
-    for (const shard::Relocation& row : rows->each) {
-      if (row.stored && row.stored->id == tier.id && row.failures == 0)
-        return check_stored(server, row).with_context("it lacks what was moved to this tier");
+    const auto work = c.read<shard::TierWork>(shard, shard::ReadTierWork{}, deadline);
+    DRUMLIN_TRY(work.status());
+    const shard::TierUsage* const usage = find_named(work->usage.each, tier.name);
+    // The rows of other tiers lie in between.
+    for (shard::ReadRelocations query{0, UINT64_MAX, 64}; usage != nullptr && usage->bodies > 0;) {
+      DRUMLIN_ASSIGN(const auto rows, c.read<shard::Relocations>(shard, query, deadline));
+      if (rows.each.empty()) break;
+      for (const shard::Relocation& row : rows.each) {
+        if (row.stored && row.stored->id == tier.id && row.failures == 0)
+          return check_stored(server, row).with_context("it lacks what was moved to this tier");
+      }
+      query.first = rows.each.back().body.number + 1;
     }
+  }
+  return {};
+}
+
+// A tier with the name, bucket and prefix of a removed one takes over its pending deletions.
+Status check_predecessor(Context& c, const TierReader& reader, const shard::Remote& tier) {
+  const EntryPtr removed = c.directory.tier_of({tier.name, tier.id, {}});
+  if (!removed || removed->record.urls == tier.urls) return {};
+  const store::RemoteListing states = survey(c, reader);
+  if (!states.complete) return {Code::kUnavailable, "not all shards say what the tier stores"};
+  for (const store::RemoteState& state : states.each) {
+    if (state.remote.name != tier.name || state.usage.retired == 0) continue;
+    return cannot(
+        "a removed tier of this name, bucket and prefix still has objects to delete at another "
+        "address: choose another prefix, or give --no-check if that server has moved here");
   }
   return {};
 }
@@ -163,6 +185,21 @@ Status settle_record(Context& c, shard::Remote& remote, const shard::Remote* old
   return {};
 }
 
+// Users choose the keys of their copies, and could overwrite the only copy of a moved body. Another
+// name of the same server is not recognised.
+Status check_apart(const Context& c, const shard::Remote& remote) {
+  for (const auto& [key, entry] : c.directory.remotes()) {
+    const shard::Remote& other = entry->record;
+    if (other.kind == remote.kind || other.is_broker() || other.removed ||
+        other.urls != remote.urls || other.bucket != remote.bucket)
+      continue;
+    return cannot(fmt::format(
+        "{} uses that bucket, and a tier cannot share one with replication: choose another bucket",
+        other.name));
+  }
+  return {};
+}
+
 bool connects_alike(const shard::Remote& one, const shard::Remote& other) {
   const auto fields = [](const shard::Remote& it) {
     return std::tie(it.urls, it.user, it.secret, it.region, it.storage_class, it.topic, it.sasl);
@@ -170,7 +207,8 @@ bool connects_alike(const shard::Remote& one, const shard::Remote& other) {
   return fields(one) == fields(other);
 }
 
-Result<ChangeOutcome> put_remote(Context& c, store::ChangeRemote& request, const EntryPtr& old) {
+Result<ChangeOutcome> put_remote(Context& c, const TierReader& reader, store::ChangeRemote& request,
+                                 const EntryPtr& old) {
   shard::Remote& remote = request.remote;
   if (old && request.task == Task::kCreate)
     return Status(Code::kAlreadyExists, fmt::format("the remote {} exists", remote.name));
@@ -178,6 +216,8 @@ Result<ChangeOutcome> put_remote(Context& c, store::ChangeRemote& request, const
   DRUMLIN_TRY(check_remote(remote));
   if (old && remote == old->record) return ChangeOutcome::kUnchanged;
   DRUMLIN_TRY(c.router.require_level(shard::kRemotes));
+  DRUMLIN_TRY(check_apart(c, remote));
+  if (request.checks && !old) DRUMLIN_TRY(check_predecessor(c, reader, remote));
   if (request.checks && !(old && connects_alike(remote, old->record)))
     DRUMLIN_TRY(try_remote(c, remote));
   if (!request.dry_run) DRUMLIN_TRY(store_record(c, remote, old ? old->version : 0));
@@ -210,7 +250,7 @@ Result<store::RemoteChange> change_remote(Context& c, const TierReader& reader,
   const bool puts = request.task == Task::kCreate || request.task == Task::kPut;
   if (!old && !puts) return Status(Code::kNotFound, "there is no remote of that name");
   DRUMLIN_ASSIGN(const ChangeOutcome outcome,
-                 puts ? put_remote(c, request, old) : act_on(c, reader, request, *old));
+                 puts ? put_remote(c, reader, request, old) : act_on(c, reader, request, *old));
   c.directory.refresh().ignore();
   request.remote.secret.clear();
   return store::RemoteChange{outcome, std::move(request.remote)};

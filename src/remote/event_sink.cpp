@@ -68,10 +68,9 @@ class Messages {
         return each.webhook() == work_.to->record.name && each.matches(*change.event);
       });
       if (rule == rules_.end()) continue;
-      batch_.push_back(
-          {store::change_id(*work_.bucket, delivery.receipt.partition, change.event->serial),
-           source_.bucket + "/" + change.event->key,
-           boost::json::serialize(message_of(*rule, source_, change))});
+      batch_.push_back({store::change_id(*work_.bucket, delivery, change.event->serial),
+                        source_.bucket + "/" + change.event->key,
+                        boost::json::serialize(message_of(*rule, source_, change))});
       places_.push_back(read_);
       bytes += batch_.back().key.size() + batch_.back().body.size();
     }

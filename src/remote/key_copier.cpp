@@ -198,12 +198,14 @@ Status KeyCopier::restore_top(const std::string& key, const shard::ReplicationRu
                               bool had_copy) {
   std::optional<shard::VersionRecord> top;
   bool has_versions = false;
+  bool is_deleted = false;  // by a marker above `top` that was not copied
   for (uint64_t rank = UINT64_MAX, more = 1; more != 0;) {
     DRUMLIN_ASSIGN(shard::KeyVersions page, read(key, rank, rank == UINT64_MAX));
     for (shard::VersionRecord& each : page.versions) {
       rank = shard::rank_of(each.object) + 1;
       has_versions = true;
       const bool has_copy = !receipt_of(each.object, work_.to->record).ids.empty();
+      is_deleted = each.marker && !has_copy;
       if (has_copy || shard::is_replica(each.object.attributes)) top = std::move(each);
     }
     more = page.more ? 1 : 0;
@@ -215,6 +217,8 @@ Status KeyCopier::restore_top(const std::string& key, const shard::ReplicationRu
     const bool hides = shown && (shown->id.empty() ? had_copy : rule.markers && !has_versions);
     return hides ? destination_.hide(key).status() : Status();
   }
+  // The marker came from the destination, or lifecycle rules have made one on each side.
+  if (is_deleted && !shown) return {};
   CopyReceipt receipt = receipt_of(top->object, work_.to->record);
   const bool matches = top->marker
                            ? !shown

@@ -49,7 +49,8 @@ Progress follow_changes(Work& work, KeyCopier& copier) {
 }
 
 void begin_scan_if_due(const Work& work, shard::Scan& scan) {
-  const uint64_t reason = shard::scan_reason(*work.bucket, work.consumer, work.to->version);
+  const uint64_t reason =
+      shard::scan_reason(*work.bucket, work.consumer, work.to->version + work.delivery.site_epoch);
   const WallTime now = work.c.now();
   // Finish a running scan first: if each gap restarted the scan, it might never end.
   if (work.delivery.missed > 0) {

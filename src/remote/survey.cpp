@@ -121,7 +121,8 @@ void add_error(RemoteState& state, const TierReader& reader) {
   } else if (!state.error.empty()) {
     state.remedy = fmt::format(
         "start its server, or correct it with `drumlin admin {1} set {0}`, and try it with "
-        "`drumlin admin {1} check {0}`; what waits is sent afterwards",
+        "`drumlin admin {1} check {0}`; what waits is sent at the next attempt, in about a minute "
+        "at most",
         name, is_tier ? "tier" : "remote");
   }
   for (const RemoteState::Sender& sender : state.senders) {

@@ -18,7 +18,8 @@ constexpr size_t kMovesAtOnce = 4;  // in a shard
 constexpr uint32_t kMovesPerPass = 16;
 constexpr uint32_t kScrubbedPerPass = 64;
 constexpr uint32_t kMaxDelayDoublings = 12;
-constexpr uint32_t kFailuresOfAnOutage = 4;  // in a row. They end the pass
+constexpr uint32_t kFailuresOfAnOutage = 4;  // in a row. No more are tried in that pass
+constexpr Duration kScrubAfterRefusal = 1min;
 
 }  // namespace
 
@@ -84,11 +85,11 @@ Status TierMover::note_failure(const std::string& tier, uint32_t shard,
 }
 
 Status TierMover::work_on(const std::string& tier, uint32_t shard, Pass& pass) {
-  const auto goes_on = [&] {
-    return pass.failures_in_a_row < kFailuresOfAnOutage && !c_.stopping.cancelled();
+  const auto goes_on = [&](uint32_t failures) {
+    return failures < kFailuresOfAnOutage && !c_.stopping.cancelled();
   };
-  if (!goes_on() || c_.local.leader(shard) != c_.origin.node ||
-      c_.local.shard_level(shard) < shard::kRemotes) {
+  if (!goes_on(std::min(pass.failed_moves, pass.failed_deletions)) ||
+      c_.local.leader(shard) != c_.origin.node || c_.local.shard_level(shard) < shard::kRemotes) {
     return {};
   }
   const shard::ReadTierWork query{tier, c_.now(), c_.settings.delete_delay, kMovesPerPass};
@@ -98,17 +99,18 @@ Status TierMover::work_on(const std::string& tier, uint32_t shard, Pass& pass) {
   size_t succeeded = 0;
   Status failed;
   fan_out(c_.runtime, "tier move", moves + work.retired.size(), kMovesAtOnce, [&](size_t i) {
-    if (!goes_on()) return;
+    uint32_t& failures = i < moves ? pass.failed_moves : pass.failed_deletions;
+    if (!goes_on(failures)) return;
     const Result<bool> done =
         i < moves ? move_body(c_, shard, work.due[i]) : delete_retired(c_, work.retired[i - moves]);
     if (done.ok() && *done) {
       ++succeeded;
-      pass.failures_in_a_row = 0;
+      failures = 0;
       if (i >= moves) deleted.objects.push_back(work.retired[i - moves]);
     }
     if (done.ok() || c_.stopping.cancelled()) return;
     c_.count_error(tier);
-    ++pass.failures_in_a_row;
+    ++failures;
     pass.failure = failed = done.status();
     if (i < moves) note_failure(tier, shard, work.due[i], done.status()).ignore();
   });
@@ -153,7 +155,11 @@ Status TierMover::scrub(const std::string& tier, Scrub& at) {
     }
     if (rows.each.size() == kScrubbedPerPass) return {};
   }
-  at = {0, 0, after(c_.runtime.clock(), c_.settings.day)};
+  // Status shows only a recent error, and a tier whose keys were revoked must not seem healthy.
+  const Duration rest = reader_.error_of(tier).empty()
+                            ? c_.settings.day
+                            : std::min(c_.settings.day, kScrubAfterRefusal);
+  at = {0, 0, after(c_.runtime.clock(), rest)};
   return {};
 }
 

@@ -24,7 +24,9 @@ class TierMover {
   struct Pass {
     bool has_worked = false;
     Status failure = {};  // the last one
-    uint32_t failures_in_a_row = 0;
+    // In a row. They count apart, because a full tier refuses moves until it gets the deletions.
+    uint32_t failed_moves = 0;
+    uint32_t failed_deletions = 0;
   };
   struct Scrub {
     uint32_t shard = 0;

@@ -50,10 +50,10 @@ uint32_t last_chunk(const shard::LargeBody& body) {
   return static_cast<uint32_t>(body.crcs.size() - 1);
 }
 
-Status abort_uploads(S3Server& server, const std::string& name) {
+Status abort_uploads(S3Server& server, const std::string& name, std::string* code = nullptr) {
   transfer::Request list = server.request("GET", {}, {}, "uploads=");
   transfer::add_parameter(list.query, "prefix", name);
-  DRUMLIN_ASSIGN(const transfer::Response answer, server.client().send(list));
+  DRUMLIN_ASSIGN(const transfer::Response answer, server.client().send(list, code));
   DRUMLIN_ASSIGN(const XmlElement uploads, parse_xml(answer.body, "ListMultipartUploadsResult"));
   for (const XmlElement& each : uploads.children) {
     if (each.name != "Upload" || each.get("Key") != name || each.get("UploadId").empty()) continue;
@@ -171,10 +171,11 @@ Result<bool> delete_retired(Context& c, const shard::RetiredObject& retired) {
   if (!tier) return no_such_tier();
   if (tier->record.paused) return false;
   S3Server& server = *tier->server;
-  if (retired.unfinished) DRUMLIN_TRY(abort_uploads(server, retired.object.name));
   std::string code;
-  const Status deleted =
-      server.client().send(server.request("DELETE", retired.object.name), &code).status();
+  Status deleted =
+      retired.unfinished ? abort_uploads(server, retired.object.name, &code) : Status();
+  if (deleted.ok())
+    deleted = server.client().send(server.request("DELETE", retired.object.name), &code).status();
   // The operator may delete the bucket of a tier that was removed.
   const bool is_gone = code == "NoSuchKey" || (code == "NoSuchBucket" && tier->record.removed);
   if (!is_gone) DRUMLIN_TRY(deleted);

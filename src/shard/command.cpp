@@ -8,6 +8,7 @@
 #include "shard/codec.h"
 #include "shard/features.h"
 #include "shard/large/codec.h"
+#include "shard/remotes/remote.h"
 #include "shard/txn/codec.h"
 #include "shard/users/codec.h"
 
@@ -368,6 +369,11 @@ bool takes_space(std::string_view encoded) {
   if (kind == kKindOf<Configure>) {
     const auto command = decode_command(encoded);
     return !command.ok() || !can_make_room(get<Configure>(command->payload));
+  }
+  // Resuming or repairing a tier frees the disks. Only administrators write there.
+  if (kind == kKindOf<PutIf>) {
+    const auto command = decode_command(encoded);
+    return !command.ok() || get<PutIf>(command->payload).bucket != kRemotesBucket;
   }
   if (kind == kKindOf<SetTags>) {
     const auto command = decode_command(encoded);

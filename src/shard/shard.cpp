@@ -209,7 +209,8 @@ Result<std::string> Shard::query(const kv::View& view, std::string_view bytes,
   DRUMLIN_ASSIGN(const Query query, decode_query(bytes));
   BucketRows own;
   BucketRows& buckets = cache == Cache::kUse ? buckets_ : own;
-  const Source from{view, keys_, state_, buckets, locks_, outcomes_, max_listed_bytes, bodies, records_stamp_};
+  const Source from{view,   keys_,         state_, buckets, locks_, outcomes_, max_listed_bytes,
+                    bodies, records_stamp_};
   return query.visit([&](const auto& q) { return answer(from, q); });
 }
 

@@ -123,8 +123,9 @@ std::string_view storage_class(const Attributes& attributes) {
 
 // This header marks a copy that bucket replication has made. Such a version is never passed on.
 inline constexpr std::string_view kReplicationStatusHeader = "x-amz-replication-status";
-// With this one, Drumlin's replication asks for that mark. Other servers ignore it.
-inline constexpr std::string_view kReplicaHeader = "x-drumlin-replica";
+// With this one, Drumlin's replication asks for that mark. Other servers ignore it. Signatures
+// must cover such a name, so the holder of a presigned URL cannot exempt a write from replication.
+inline constexpr std::string_view kReplicaHeader = "x-amz-drumlin-replica";
 bool is_replica(const ObjectAttributes& attributes);
 // For the attributes of a new version that are taken from another.
 void forget_replica(ObjectAttributes& attributes);

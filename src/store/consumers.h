@@ -32,6 +32,7 @@ struct Delivery {
   uint32_t failures = 0;  // of the first change
   // Of a group, including this delivery. Empty below feature level kKeyPrimitives.
   shard::Attempts attempts = {};
+  uint64_t site_epoch = 0;  // as shard::ReadConsumersReply's
 };
 struct Deliveries {
   shard::BucketRecord bucket;

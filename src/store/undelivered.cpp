@@ -15,8 +15,9 @@ std::string change_id_prefix(const shard::BucketRecord& bucket) {
   return fmt::format("{:x}-{:x}-", unix_nanos(bucket.created), bucket.incarnation);
 }
 
-std::string change_id(const shard::BucketRecord& bucket, uint32_t partition, uint64_t serial) {
-  return fmt::format("{}{:02x}-{:012x}", change_id_prefix(bucket), partition, serial);
+std::string change_id(const shard::BucketRecord& bucket, const Delivery& of, uint64_t serial) {
+  return fmt::format("{}{:02x}-{:012x}{}", change_id_prefix(bucket), of.receipt.partition, serial,
+                     of.site_epoch == 0 ? "" : fmt::format("-{:x}", of.site_epoch));
 }
 
 Status keep_undelivered(Store& store, const std::string& key, std::string entry, const Call& call) {

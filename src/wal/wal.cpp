@@ -63,7 +63,8 @@ struct Wal::State {
         progress(runtime.scheduler(), runtime.clock()),
         room(runtime.scheduler(), runtime.clock()),
         batches_total(observer.metrics.counter("drumlin_wal_batches_total", "Batches written")),
-        records_total(observer.metrics.counter("drumlin_wal_records_total", "Records in these batches")),
+        records_total(
+            observer.metrics.counter("drumlin_wal_records_total", "Records in these batches")),
         bytes_total(
             observer.metrics.counter("drumlin_wal_bytes_total", "Bytes of batches written")),
         retained(observer.metrics.gauge("drumlin_wal_retained_bytes",

@@ -14,6 +14,8 @@ import random
 import subprocess
 import time
 import unittest
+import urllib.error
+import urllib.request
 
 import boto3.s3.transfer
 import botocore.exceptions
@@ -129,6 +131,43 @@ class ToDrumlin(WithReplication):
             listed = s3.list_object_versions(Bucket=bucket)
             self.assertEqual((len(listed["Versions"]), len(listed["DeleteMarkers"])), (4, 1))
 
+        # A resync must not bring back what the other side has deleted.
+        self.theirs.delete_object(Bucket="copies", Key="copy")
+        wait_for("its marker comes", lambda: keys_in(self.s3, "source") == ["there"])
+        self.assertEqual(call_api(self.world, "PUT", "/v1/s3/source?replication-reset")[0], 200)
+        wait_for("the resync ends",
+                 lambda: b"Completed" in call_api(self.world, "GET", "/v1/s3/source?replication-reset-status")[1])
+        self.assertEqual(keys_in(self.theirs, "copies"), ["there"])
+
+    def test_the_holder_of_a_presigned_url_cannot_mark_a_replica(self) -> None:
+        self.pair()
+        self.replicate(rule("far"))
+        url = self.s3.generate_presigned_url("put_object", {"Bucket": "source", "Key": "k"})
+        with self.assertRaises(urllib.error.HTTPError) as caught:
+            urllib.request.urlopen(urllib.request.Request(url, None, {"x-amz-drumlin-replica": "true"}, method="PUT"))
+        self.assertEqual(caught.exception.code, 403)
+        urllib.request.urlopen(urllib.request.Request(url, None, {"x-drumlin-replica": "true"}, method="PUT")).close()
+        self.await_delivery("far")
+        self.assertEqual(self.status("k"), "COMPLETED")
+
+    def test_what_failed_at_the_other_site_is_copied_after_a_switch_back(self) -> None:
+        standby, follow = self.start_two_sites()
+        other = self.start()
+        versioned_bucket(self.s3, "source")
+        versioned_bucket(other.s3(), "copies")
+        self.add("remote", "far", other, "copies")
+        self.replicate(rule("far"))
+        self.await_delivery("far")
+        follow()
+        self.drumlin("admin", "site", "switch", world=standby)
+        other.s3().put_bucket_policy(Bucket="copies", Policy=json.dumps({"Version": "2012-10-17", "Statement": [
+            {"Effect": "Deny", "Principal": "*", "Action": "s3:PutObject", "Resource": "arn:aws:s3:::copies/*"}]}))
+        standby.s3().put_object(Bucket="source", Key="k")
+        wait_for("it fails", lambda: self.remote("far", standby).get("failed"))
+        other.s3().delete_bucket_policy(Bucket="copies")
+        self.drumlin("admin", "site", "switch")
+        wait_for("it is copied", lambda: self.status("k") == "COMPLETED")
+
     def test_a_refused_version_fails_alone_and_keeps_its_place(self) -> None:
         self.pair({"lifecycle.day_ms": "3600000"})
         self.theirs.put_bucket_policy(Bucket="copies", Policy=json.dumps({"Version": "2012-10-17", "Statement": [
@@ -171,6 +210,8 @@ class ToDrumlin(WithReplication):
         self.refused("InvalidRequest", lambda: self.replicate(rule("far", Priority=1), rule("far", "a", Priority=1)))
         timed = {"Bucket": "arn:aws:s3:::far", "ReplicationTime": {"Status": "Enabled", "Time": {"Minutes": 15}}}
         self.refused("NotImplemented", lambda: self.replicate(rule("far", Destination=timed)))
+        sent_back = {"ReplicaModifications": {"Status": "Enabled"}}
+        self.refused("NotImplemented", lambda: self.replicate(rule("far", SourceSelectionCriteria=sent_back)))
         self.replicate(rule("far"))
         self.refused("InvalidBucketState", self.s3.put_bucket_versioning, Bucket="source",
                      VersioningConfiguration={"Status": "Suspended"})
@@ -185,6 +226,9 @@ class ToDrumlin(WithReplication):
         self.assertIn("secret again", self.drumlin("admin", "remote", "set", "far", "http://127.0.0.1:1", code=1))
         self.assertIn("cannot change", self.drumlin("admin", "remote", "set", "far", "--bucket", "other", code=1))
         self.assertIn("NoSuchBucket", self.add("remote", "typo", self.other, "copys", code=1))
+        self.assertIn("cannot share", self.add("tier", "COLD", self.other, "copies/cold", "--no-check", code=1))
+        self.assertIn("is no tier", self.drumlin("admin", "tier", "pause", "far", code=1))
+        self.assertIn("no write was tried", self.drumlin("admin", "remote", "check", "far"))
         self.assertIn("exists", self.add("remote", "far", self.other, "copies", code=1))
 
     def test_the_declared_setup(self) -> None:

@@ -20,7 +20,6 @@ import boto3.s3.transfer
 from with_api import Json, call_api
 from with_minio import MC, MINIO, ROOT_PASSWORD, ROOT_USER, Minio, skip_without
 from with_remotes import FULL_SIZE, MIB, Client, WithRemotes, keys_in, read, versioned_bucket, wait_for
-from with_sites import two_sites
 from world import World
 
 SETTINGS = {"lifecycle.day_ms": "2000", "tiers.delete_delay_ms": "2000", "timers.reader_patience_ms": "500",
@@ -218,7 +217,14 @@ class BadDays(WithTiers):
         self.assertTrue(read(self.s3, "data", "k") == content(0))
 
     def test_another_server_is_refused_as_its_address(self) -> None:
-        self.start_with_tier()
+        self.start_with_tier(settings={"cluster.shards": "1", "storage.inline_bytes": "65536"})
+        # More than a page of another tier's rows come first.
+        self.add("tier", "FIRST", self.minio, "cold/first")
+        self.s3.create_bucket(Bucket="older")
+        for number in range(70):
+            self.s3.put_object(Bucket="older", Key=str(number), Body=content(number, 140_000))
+        self.set_rules(move_to("FIRST"), bucket="older")
+        self.await_stored(70, "FIRST")
         self.move("k")
         other = self.start()
         other.s3().create_bucket(Bucket="cold")
@@ -226,6 +232,32 @@ class BadDays(WithTiers):
         self.assertIn("lacks what was moved", self.drumlin(
             "admin", "tier", "set", "COLD", other.nodes[0].s3, f"--access-key={keys['access_key']}",
             f"--secret-key={keys['secret_key']}", code=1))
+
+    def test_a_removed_tier_keeps_its_address_until_its_objects_are_deleted(self) -> None:
+        self.start_with_tier(settings={"tiers.delete_delay_ms": "3600000"})
+        self.move("k")
+        self.s3.delete_object(Bucket="data", Key="k")
+        self.s3.delete_bucket(Bucket="data")
+        self.await_stored(0)
+        self.drumlin("admin", "tier", "remove", "COLD")
+        other = self.start()
+        other.s3().create_bucket(Bucket="cold")
+        self.assertIn("another prefix", self.add("tier", "COLD", other, "cold/of us", code=1))
+        self.add("tier", "COLD", other, "cold/new")
+
+    def test_deletions_free_a_full_tier_for_which_moves_wait(self) -> None:
+        self.start(settings=SETTINGS | {"cluster.shards": "1", "storage.inline_bytes": "65536"})
+        other = self.start()
+        other.s3().create_bucket(Bucket="cold")
+        self.add("tier", "COLD", other, "cold")
+        self.s3.create_bucket(Bucket="data")
+        self.move("large")
+        self.drumlin("admin", "quota", "set", "--bucket", "cold", "--bytes", str(3 * MIB), world=other)
+        for number in range(20):
+            self.s3.put_object(Bucket="data", Key=str(number), Body=content(number, 140_000))
+        wait_for("all wait", lambda: self.remote("COLD").get("backlog") == 20)
+        self.s3.delete_object(Bucket="data", Key="large")
+        self.await_stored(20)
 
     def test_readers_of_a_tier_that_hangs_stop_no_write(self) -> None:
         self.start_with_tier(settings={"limits.request_timeout_ms": "3000"})
@@ -246,16 +278,11 @@ class BadDays(WithTiers):
         self.await_stored(21)
 
     def test_a_standby_has_its_own_objects_in_the_tier(self) -> None:
-        both = SETTINGS | {"cluster.shards": "8", "site.cut_ms": "200"}
-        self.world, standby = World(1, both, False), World(1, both, False)
-        two_sites.share_keys(self.world.cluster, standby.cluster)
-        self.s3 = self.enterContext(self.world).s3()
-        self.enterContext(standby)
-        sites = self.enterContext(two_sites.Sites(self.world.cluster, standby.cluster))
+        standby, follow = self.start_two_sites(SETTINGS)
         self.add("tier", "COLD", self.minio, "cold")
         self.s3.create_bucket(Bucket="data")
         self.move("k", "deleted")
-        self.assertEqual(sites.follow(standby.cluster).returncode, 0)
+        follow()
         self.await_stored(2, world=standby)
         self.assertEqual(len(keys_in(self.theirs, "cold")), 4)
         self.s3.delete_object(Bucket="data", Key="deleted")

@@ -18,6 +18,7 @@ import urllib.parse
 
 from aws_lambda_powertools.utilities.parser.models import S3Model
 from with_api import Json, WithApi, eventually
+from with_remotes import WithRemotes, wait_for
 from world import cluster
 
 KEY = b"a key for signatures of messages"
@@ -86,6 +87,20 @@ class Webhooks(WithApi):
         """Once no change is left; without repetitions."""
         eventually(lambda: self.api(200, "GET", "/v1/consumers", bucket=self.name)[0]["consumers"][0]["lag"] == 0)
         return list(dict.fromkeys(each["what"] for each in self.posts()))
+
+    def test_more_buckets_than_wait_in_their_partitions(self) -> None:
+        names = [f"{self.name}-{number}" for number in range(24)]
+        for name in names:
+            self.name = name
+            self.alice.create_bucket(Bucket=name)
+            self.addCleanup(self.alice.put_bucket_notification_configuration, Bucket=name, NotificationConfiguration={})
+            self.notify()
+        for size in (1, 2):
+            for name in names:
+                self.alice.put_object(Bucket=name, Key="k", Body=b"x" * size)
+            for name in names:
+                self.name = name
+                self.assertEqual(self.delivered(), [("k", 1), ("k", 2)][:size])
 
     def test_filters_message_and_signature(self) -> None:
         rule = self.notify(Filter={"Key": {"FilterRules": [{"Name": "prefix", "Value": "a b/"},
@@ -180,6 +195,30 @@ class Webhooks(WithApi):
         self.put("k")
         eventually(lambda: "notifications.private_networks" in self.admin("consumers"))
         self.assertEqual(self.posts(), [])
+
+
+class TwoSites(WithRemotes):
+    def test_a_new_primary_does_not_repeat_the_ids_of_the_former(self) -> None:
+        server = self.enterContext(http.server.ThreadingHTTPServer(("127.0.0.1", 0), Receiver))
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        self.addCleanup(server.shutdown)
+        standby, follow = self.start_two_sites({"notifications.webhooks": f"a http://127.0.0.1:{server.server_port}"})
+        self.s3.create_bucket(Bucket="switched")
+        self.s3.put_bucket_notification_configuration(Bucket="switched", NotificationConfiguration={
+            "QueueConfigurations": [{"QueueArn": "arn:aws:sqs:::a", "Events": ["s3:ObjectCreated:*"]}]})
+
+        def id_of_write(s3: typing.Any, size: int) -> str:
+            def ids() -> list[str]:
+                return [each["headers"]["webhook-id"] for each in Receiver.posts if each["what"] == ("sites", size)]
+
+            s3.put_object(Bucket="switched", Key="sites", Body=b"x" * size)
+            wait_for("it is sent", ids)
+            return ids()[0]
+
+        first = id_of_write(self.s3, 1)
+        follow()
+        self.drumlin("admin", "site", "switch", world=standby)
+        self.assertNotEqual(id_of_write(standby.s3(), 2), first)
 
 
 if __name__ == "__main__":

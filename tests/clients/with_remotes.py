@@ -17,6 +17,7 @@ import botocore.exceptions
 
 from with_api import Json, call_api
 from with_minio import ROOT_PASSWORD, ROOT_USER, Server
+from with_sites import two_sites
 from world import BINARY, ROOT, World, cluster
 
 NATS = os.path.join(ROOT, "build", "venv", "nats", "usr", "sbin", "nats-server")
@@ -60,6 +61,16 @@ class WithRemotes(unittest.TestCase):
         if not hasattr(self, "world"):
             self.world, self.s3 = world, world.s3(retries=8)
         return world
+
+    def start_two_sites(self, settings: dict[str, str] | None = None) -> tuple[World, typing.Callable[[], None]]:
+        """Returns the second cluster, and a function that makes it the standby of self.world."""
+        both = {"cluster.shards": "8", "site.cut_ms": "200", "notifications.retry_ms": "50", **(settings or {})}
+        self.world, standby = World(1, both, False), World(1, both, False)
+        two_sites.share_keys(self.world.cluster, standby.cluster)
+        self.s3 = self.enterContext(self.world).s3()
+        self.enterContext(standby)
+        sites = self.enterContext(two_sites.Sites(self.world.cluster, standby.cluster))
+        return standby, lambda: self.assertEqual(sites.follow(standby.cluster).returncode, 0)
 
     def drumlin(self, *arguments: str, world: World | None = None, code: int = 0) -> str:
         done = subprocess.run([BINARY, *arguments, "--config", (world or self.world).nodes[0].config],

@@ -379,6 +379,9 @@ TEST(TakesSpace, WhatAddsForGoodAndNothingElse) {
   };
   EXPECT_TRUE(takes(Put()));
   EXPECT_TRUE(takes(PutIf()));
+  PutIf of_tier;
+  of_tier.bucket = "~.remotes";
+  EXPECT_FALSE(takes(of_tier));
   EXPECT_TRUE(takes(CreateBucket()));
   EXPECT_TRUE(takes(CreateUser()));
   EXPECT_TRUE(takes(CreateKey()));

@@ -68,8 +68,8 @@ void add_remote_group(CLI::App& group, Arguments& args, bool of_tier) {
         std::pair("pause", "stop sending to it"),
         std::pair("resume", "send again, and retry the versions that have failed"),
         std::pair("remove", "remove one that nothing uses")}) {
-    add(task, help, [&own, verb = task](const Settings& s) {
-      return run_admin_remote_change(s, own.name, verb);
+    add(task, help, [&own, of_tier, verb = task](const Settings& s) {
+      return run_admin_remote_change(s, own.name, verb, of_tier);
     });
   }
 }

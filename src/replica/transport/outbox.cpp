@@ -20,7 +20,8 @@ Outbox::Outbox(Services& services, Peers peers)
                                                        "Raft messages handed to the network")),
       frames_sent_(services.observer.metrics.counter("drumlin_raft_frames_sent_total",
                                                      "Frames that carried Raft messages")),
-      entries_sent_(services.observer.metrics.counter("drumlin_raft_entries_sent_total", "Log entries in these messages")),
+      entries_sent_(services.observer.metrics.counter("drumlin_raft_entries_sent_total",
+                                                      "Log entries in these messages")),
       frames_dropped_(services.observer.metrics.counter(
           "drumlin_raft_frames_dropped_total",
           "Frames dropped because a peer was not connected or its queue was full")) {}

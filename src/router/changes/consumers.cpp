@@ -169,8 +169,6 @@ Result<std::vector<Consumers::Share>> Consumers::choose(const shard::BucketRecor
   const WallTime now = local_.cluster_time(runtime_.clock());
   std::vector<Share> out;
   const auto group = shard::GroupSettings::parse(bucket.setting(request.consumer));
-  const uint64_t reason =
-      request.scan_salt ? shard::scan_reason(bucket, request.consumer, *request.scan_salt) : 0;
   Status failed;
   for (size_t i = 0; i < replies.size(); ++i) {
     if (replies[i].is(Code::kAborted)) return replies[i].status();
@@ -191,8 +189,11 @@ Result<std::vector<Consumers::Share>> Consumers::choose(const shard::BucketRecor
       share.terms = shard::LeaseTerms{bucket.name, group, 0,
                                       progress.consumer.attempts.next(group.max_attempts)};
     }
-    if (request.scan_salt && progress.consumer.scan.is_due(reason, now))
-      share.limit = std::max(share.limit, 1U);
+    if (request.scan_salt) {
+      const uint64_t reason =
+          shard::scan_reason(bucket, request.consumer, *request.scan_salt + replies[i]->site_epoch);
+      if (progress.consumer.scan.is_due(reason, now)) share.limit = std::max(share.limit, 1U);
+    }
     const bool is_free = progress.free_at <= now || outwaited ||
                          (share.is_for(shard::LeaseFor::kSetAside) && progress.consumer.lease == 0);
     if (share.limit > 0 && is_free) out.push_back(std::move(share));
@@ -240,7 +241,8 @@ Result<store::Delivery> Consumers::take(const shard::BucketRecord& bucket,
                       {share.partition, consumer.id, leased.version, page.through},
                       page.missed,
                       consumer.failures,
-                      consumer.attempts};
+                      consumer.attempts,
+                      page.site_epoch};
   if (request.scan_salt) out.receipt.scan = consumer.scan;
   for (shard::ReadFeedReply::Item& item : page.items) {
     if (item.event.resent) item.event.time = item.event.resent->time;
@@ -260,7 +262,7 @@ Result<store::Delivery> Consumers::set_aside(const shard::BucketRecord& bucket,
   const auto group = shard::GroupSettings::parse(bucket.setting(consumer.name));
   for (const feed::Change& change : delivery.changes) {
     if (!group.wants(*change.event)) continue;
-    DRUMLIN_TRY(dead_letters_.add(bucket, receipt.partition, consumer, *change.event, deadline));
+    DRUMLIN_TRY(dead_letters_.add(bucket, delivery, consumer, *change.event, deadline));
   }
   delivery.changes.clear();
   // A worker must learn of missed changes, so it gets the receipt.

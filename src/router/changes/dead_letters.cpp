@@ -58,9 +58,9 @@ DeadLetters::DeadLetters(Runtime& runtime, observe::Observer observer, ShardClie
           "drumlin_consumer_undelivered_total",
           "Changes that this node has set aside because a group's workers failed at them")) {}
 
-Status DeadLetters::add(const shard::BucketRecord& bucket, uint32_t partition,
+Status DeadLetters::add(const shard::BucketRecord& bucket, const store::Delivery& delivery,
                         const shard::Consumer& group, shard::Event event, Instant deadline) {
-  const std::string id = store::change_id(bucket, partition, event.serial);
+  const std::string id = store::change_id(bucket, delivery, event.serial);
   const std::string name = group.name.substr(shard::kGroupConsumer.size());
   event.image.reset();
   event.prepared.clear();

@@ -17,8 +17,8 @@ class DeadLetters {
               store::Store& store);
 
   // Idempotent. Yields.
-  Status add(const shard::BucketRecord& bucket, uint32_t partition, const shard::Consumer& group,
-             shard::Event event, Instant deadline);
+  Status add(const shard::BucketRecord& bucket, const store::Delivery& delivery,
+             const shard::Consumer& group, shard::Event event, Instant deadline);
   // The caller has checked access to the bucket. Yields.
   Result<store::UndeliveredChanges> handle(const shard::BucketRecord& bucket,
                                            const store::HandleUndelivered& request,

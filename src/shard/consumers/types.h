@@ -227,10 +227,14 @@ struct ReadConsumersReply {
   FeedCursor through;            // after the missed events and the items
   Eras eras = {};                // from the cursor on, if events were asked for
   bool counts_attempts = false;  // the shard's feature level allows LeaseTerms
+  // ShardSite::epoch once the sites have changed roles, else 0. Each site has its own serial
+  // numbers and scans.
+  uint64_t site_epoch = 0;
   void fields(auto& a) {
     a(code, consumers, missed, items, through);
     a.added(1, eras.each, kVersionsAfterRestore);
     a.added(2, counts_attempts, kKeyPrimitives);
+    a.added(3, site_epoch, kSites);
   }
 };
 

@@ -66,7 +66,8 @@ const CopyReceipt* receipt_for(const ObjectRecord& version, std::string_view rem
 // Sets the digests to those of the version.
 void note_tags_and_lock(CopyReceipt& receipt, const ObjectRecord& version);
 
-// For Scan::reason; never 0. `salt`: changes with the remote's address and keys.
+// For Scan::reason; never 0. `salt`: rises with a change of the remote, and of the sites' roles,
+// because the other site may have acknowledged changes whose copies it left to a scan.
 uint64_t scan_reason(const BucketRecord& bucket, std::string_view consumer, uint64_t salt);
 
 }  // namespace drumlin::shard

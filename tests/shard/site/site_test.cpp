@@ -79,6 +79,35 @@ TEST_F(TwoSites, StagingWhatIsPublishedChangesNothing) {
   EXPECT_EQ(standby_.shard.site().copy.staged, 0U);
 }
 
+TEST_F(TwoSites, ThePrimarysAcknowledgementEndsAnErrorOfTheStandby) {
+  uint64_t revision = kRevision;
+  const auto copy = [&] {
+    stage(end_of_log(), revision);
+    standby_.run(Publish{revision, {}, false, 100});
+    began_ = end_of_log();
+  };
+  const auto read = [](const Replica& site) {
+    const Query query = ReadConsumers{"b", kIncarnation, 2, "g", 100};
+    return decode_read_consumers_reply(site.shard.query(site.kv, encode_query(query)).value())
+        .value();
+  };
+  primary_.run(ReopenRow{{"b", kIncarnation, 2, false, Versioning::kNever, {}, {}, {"g"}}});
+  copy();
+  primary_.run(put("k", "", kIncarnation, 2));
+  copy();
+  const Consumer failed = read(standby_).consumers.at(0).consumer;
+  standby_.run(SetSite{++revision, SiteRole::kAlone, kFirstEpoch, 0});
+  const uint64_t lease = standby_.run(LeaseFeed{kIncarnation, "g", 1000}).version;
+  standby_.run(AckFeed{"b", kIncarnation, "g", failed.id, lease, failed.acked, 0, "refused"});
+  standby_.run(SetSite{++revision, SiteRole::kStandby, kFirstEpoch, 1});
+  ASSERT_EQ(read(standby_).consumers.at(0).consumer.error, "refused");
+  primary_.run(AckFeed{"b", kIncarnation, "g", failed.id, 0, read(primary_).through}, {},
+               primary_.shard.time().date + 1h);
+  copy();
+  EXPECT_EQ(read(standby_).consumers.at(0).lag, 0U);
+  EXPECT_EQ(read(standby_).consumers.at(0).consumer.error, "");
+}
+
 TEST_F(TwoSites, ADeposedDriverIsRefused) {
   standby_.run(SetSite{kRevision + 1, SiteRole::kStandby, kFirstEpoch, 1});
   EXPECT_EQ(stage(end_of_log()).code, Code::kAborted);

@@ -23,6 +23,14 @@ Status wrong_flags(std::string message) {
   return {Code::kInvalidArgument, std::move(message)};
 }
 
+Result<json::object> get_remote(Runtime& runtime, const Settings& settings, const std::string& name,
+                                bool of_tier) {
+  DRUMLIN_ASSIGN(json::object out, ask_json(runtime, settings, "GET", path_of_remote(name)));
+  if (of_tier && !out.contains("tier"))
+    return wrong_flags(name + " is no tier: use `drumlin admin remote`");
+  return out;
+}
+
 // The path of an address is its bucket and prefix, or its topic.
 Status take_urls(const RemoteCommand& command, json::object& out) {
   json::array urls;
@@ -97,7 +105,8 @@ int run_admin_remote_put(const Settings& settings, const RemoteCommand& command,
     const std::string path = path_of_remote(command.name);
     json::object wanted;
     if (!adds) {
-      DRUMLIN_ASSIGN(const json::object now, ask_json(runtime, settings, "GET", path));
+      DRUMLIN_ASSIGN(const json::object now,
+                     get_remote(runtime, settings, command.name, command.of_tier));
       if (!now.contains("settings")) return wrong_flags("the remote does not exist: add it");
       wanted = now.at("settings").as_object();
     }
@@ -114,11 +123,24 @@ int run_admin_remote_put(const Settings& settings, const RemoteCommand& command,
 }
 
 int run_admin_remote_change(const Settings& settings, const std::string& name,
-                            const std::string& task) {
-  const std::string path = path_of_remote(name);
-  if (task == "remove") return ask_and_confirm(settings, {"DELETE", path}, name + " removed");
-  return ask_and_confirm(settings, {"POST", path + "/" + task},
-                         name + (task == "check" ? " works" : " " + task + "d"));
+                            const std::string& task, bool of_tier) {
+  return run_steps([&](Runtime& runtime) -> Status {
+    const std::string path = path_of_remote(name);
+    DRUMLIN_ASSIGN(const json::object now, get_remote(runtime, settings, name, of_tier));
+    const bool removes = task == "remove";
+    DRUMLIN_TRY(
+        ask_json(runtime, settings, removes ? "DELETE" : "POST", removes ? path : path + "/" + task)
+            .status());
+    if (task != "check") {
+      fmt::print("{} {}d\n", name, task);
+      return {};
+    }
+    fmt::print("{} {}\n", name,
+               now.contains("tier") ? "works" : "answers and accepts the keys; no write was tried");
+    if (now.contains("error"))
+      fmt::print("  last error: {}\n", name_for_terminal(text_in(now, "error")));
+    return {};
+  });
 }
 
 std::string remotes_in_words(const json::array& remotes) {
@@ -131,6 +153,8 @@ std::string remotes_in_words(const json::array& remotes) {
         fmt::format(kRow, text_in(remote, "name"), settings ? text_in(*settings, "kind") : "-",
                     text_in(remote, "state"), count_in(remote, "backlog"),
                     count_in(remote, "failed"), settings ? place_of(settings->as_object()) : "-");
+    if (const uint64_t limit = settings ? optional_count(*settings, "bytes_per_s") : 0)
+      out += fmt::format("  limited to {} per second\n", format_bytes(limit));
     if (const json::value* const tier = remote.if_contains("tier")) {
       out += fmt::format("  stores {} in {}; {} wait to be moved; {} to be deleted\n",
                          format_bytes(count_in(*tier, "bytes")),

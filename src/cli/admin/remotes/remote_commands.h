@@ -28,7 +28,7 @@ struct RemoteCommand {
 int run_admin_remote_put(const Settings& settings, const RemoteCommand& command, bool adds);
 // `task`: "remove", "pause", "resume" or "check".
 int run_admin_remote_change(const Settings& settings, const std::string& name,
-                            const std::string& task);
+                            const std::string& task, bool of_tier);
 int run_admin_remote_list(const Settings& settings, bool only_tiers, bool json);
 
 // The table of `remote list`, for the list of GET /v1/remotes.
