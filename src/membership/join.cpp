@@ -75,6 +75,7 @@ struct JoinRequest {
     a(level, applicant.wanted_id, address.peer_port, address.s3_port, address.api_port,
       address.host);
     a(applicant.zone, dialed, engine, ring, secret, access_key, secret_key, region);
+    if (a.more(!applicant.host.empty())) a(applicant.host);
   }
 };
 
@@ -116,7 +117,7 @@ void set_deadlines(Stream& stream, Instant deadline) {
 JoinRequest join_request_of(const LocalNode& self, const std::string& ring,
                             const Endpoint& member) {
   const Config& config = self.config;
-  return {{address_of(self.given.self()), config.zone, config.id},
+  return {{address_of(self.given.self()), config.zone, config.id, 0, config.host},
           config.feature_level,
           member.host,
           config.kv_engine,
@@ -195,7 +196,8 @@ uint32_t level_in_use(const JoinHost& parts) {
     for (const Member& member : parts.config.members)
       level = std::min(level, parts.replicas.level_of(member.id).value_or(level));
   }
-  return std::max<uint32_t>(level, shard::kMembership);
+  return std::max<uint32_t>(level,
+                            parts.registry.get().has_hosts() ? shard::kHosts : shard::kMembership);
 }
 
 Status check_settings(const JoinHost& parts, const JoinRequest& request) {
@@ -249,6 +251,11 @@ Result<NodeId> enter(const JoinHost& parts, placement::Registry& registry,
   if (own != registry.nodes.end() && node::is_wildcard(parts.given.self().peer.host)) {
     std::string& host = own->second.address.host;
     if (node::is_wildcard(host) || node::is_loopback(host)) host = request.dialed;
+  }
+  if (!applicant.host.empty()) {
+    DRUMLIN_TRY(parts.registry.check_hosts());
+    // A single node has not recorded its host yet, and would get a second copy beside its own.
+    if (own != registry.nodes.end()) own->second.host = parts.config.host;
   }
   DRUMLIN_TRY(check_reachable(registry, applicant.address));
   const WallTime now = parts.replicas.clocks()->now().time;

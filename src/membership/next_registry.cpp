@@ -12,15 +12,25 @@ using NodeState = placement::NodeRecord::State;
 // A node that restarts keeps what it has received, so a move waits this long for it.
 constexpr Duration kMoveTimeout = 5min;
 
-// So many silent nodes suggest a network failure, after which all that was copied would be in vain.
+// Many silent hosts suggest a network failure, after which all that was copied would be in vain.
 bool needs_an_operator(const placement::Registry& registry, const placement::Nodes& silent) {
-  std::map<std::string, std::pair<size_t, size_t>> zones;  // nodes, and silent ones
+  placement::Nodes all;
+  placement::Nodes answering;
   for (const auto& [id, node] : registry.nodes) {
-    ++zones[node.zone].first;
-    zones[node.zone].second += silent.count(id);
+    all.insert(id);
+    if (node.state == NodeState::kActive && !silent.contains(id)) answering.insert(id);
   }
-  return 3 * silent.size() > registry.nodes.size() ||
-         std::ranges::any_of(zones, [](const auto& zone) {
+  const placement::Nodes hosts = registry.one_per_host(all);
+  size_t silent_hosts = 0;
+  std::map<std::string, std::pair<size_t, size_t>> zones;  // hosts, and silent ones
+  for (const NodeId id : hosts) {
+    auto& zone = zones[registry.nodes.at(id).zone];
+    ++zone.first;
+    if (registry.on_host_of(id, silent) == 0 || registry.on_host_of(id, answering) > 0) continue;
+    ++zone.second;
+    ++silent_hosts;
+  }
+  return 3 * silent_hosts > hosts.size() || std::ranges::any_of(zones, [](const auto& zone) {
            return zone.second.first > 1 && zone.second.first == zone.second.second;
          });
 }

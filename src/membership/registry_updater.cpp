@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "placement/changes.h"
 #include "router/ask_shard.h"
 
 namespace drumlin::membership {
@@ -60,6 +61,10 @@ Status RegistryUpdater::check_upgraded(uint32_t needed) const {
     }
   }
   return {};
+}
+
+Status RegistryUpdater::check_hosts() const {
+  return get().has_hosts() ? Status() : check_upgraded(shard::kHosts);
 }
 
 Status RegistryUpdater::write(uint64_t expected, Registry next, Instant deadline) {
@@ -164,15 +169,20 @@ void RegistryUpdater::correct_own_record(Registry& registry) const {
   if (node::is_wildcard(address.host)) address.host = own->second.address.host;
   own->second.address = std::move(address);
   own->second.zone = parts_.config.zone;
+  if (own->second.host == parts_.config.host || !check_hosts().ok()) return;
+  std::string former = std::exchange(own->second.host, parts_.config.host);
+  if (!placement::check_room(registry).ok()) own->second.host = std::move(former);
 }
 
-// Only the registry can give shard 0 more voters than its founders.
-void RegistryUpdater::enroll_if_large() {
+// Only the registry can give shard 0 more voters than its founders, or separate the replicas of
+// founders that share a host.
+void RegistryUpdater::enroll_if_needed() {
   const Config& config = parts_.config;
-  if (!config.enrolls_itself || config.members.size() < Registry::kCatalogueVoters ||
-      parts_.replicas.leader(0) != config.id || !check_upgraded(shard::kCatalogueRecovery).ok()) {
-    return;
-  }
+  const bool is_large =
+      config.enrolls_itself && config.members.size() >= Registry::kCatalogueVoters &&
+      parts_.replicas.leader(0) == config.id && check_upgraded(shard::kCatalogueRecovery).ok();
+  const bool has_host = !config.host.empty() && config.members.size() > 1 && check_hosts().ok();
+  if (!is_large && !has_host) return;
   const Edit nothing = [](Registry& /*registry*/) { return Status(); };
   change(nothing, after(parts_.runtime.clock(), kOwnRecordTimeout)).ignore();
 }
@@ -180,7 +190,7 @@ void RegistryUpdater::enroll_if_large() {
 void RegistryUpdater::run(Cancellation& stop) {
   NodeId last;
   while (parts_.runtime.sleep_for(kExchangeInterval, &stop).ok()) {
-    if (get().version == 0) enroll_if_large();
+    if (get().version == 0) enroll_if_needed();
     if (get().version == 0) continue;
     std::vector<NodeId> behind;
     for (const NodeId peer : parts_.nodes.peers()) {

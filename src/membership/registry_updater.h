@@ -61,12 +61,14 @@ class RegistryUpdater {
 
   // Whether all nodes serve that feature level; else kFailedPrecondition, or kUnavailable.
   Status check_upgraded(uint32_t needed) const;
+  // The same for a registry that names hosts.
+  Status check_hosts() const;
 
   // Afterwards both nodes have the newer copy. kUnsupported: the peer has an older release.
   Status exchange(NodeId peer);
 
-  // Exchanges copies, and keeps this node's address and zone up to date, until `stop`. Creates the
-  // registry of five or more founders. In a fiber of its own.
+  // Exchanges copies, and keeps this node's record up to date, until `stop`. Creates
+  // the registry of five or more founders, or of those with hosts. In a fiber of its own.
   void run(Cancellation& stop);
 
  private:
@@ -74,7 +76,7 @@ class RegistryUpdater {
   Status try_change(const Edit& edit, Instant deadline);
   Status write(uint64_t expected, placement::Registry next, Instant deadline);
   void spread(placement::Registry next);
-  void enroll_if_large();
+  void enroll_if_needed();
   Result<uint64_t> call(NodeId peer, std::string registry);
   Result<ExchangeRegistry> answer(const ExchangeRegistry& request);
   void correct_own_record(placement::Registry& registry) const;

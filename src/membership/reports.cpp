@@ -42,6 +42,7 @@ NodeReport Reports::own() {
   NodeReport out;
   out.incarnation = parts_.identity.incarnation;
   out.version = parts_.registry.get().version;
+  out.boot_id = parts_.runtime.boot_id();
   busy_ <<= 1;
   busy_[0] = parts_.replicas.waiting() > 0;
   out.busy = busy_.count() > 1;

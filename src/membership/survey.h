@@ -36,12 +36,14 @@ struct NodeReport {
   uint64_t lost_bodies = 0;       // as replica::Repair::bodies_given_up()
   uint64_t awaited_bodies = 0;    // as replica::Repair::bodies_awaited()
   bool looks_for_bodies = false;  // so these two numbers may be too low
+  std::string boot_id = {};       // of its machine
 
   void fields(auto& a) {
     a(incarnation, version, capacity, free, full, replicas, hears, led, busy);
     if (a.more()) a(coding);
     if (a.more()) a(unusable_drives);
     if (a.more()) a(stray_shards, lost_bodies, awaited_bodies, looks_for_bodies);
+    if (a.more(!boot_id.empty())) a(boot_id);
   }
 };
 struct GetReport {

@@ -20,14 +20,23 @@ Result<Listeners> bind_to(const LocalNode& self, const std::string& address) {
         fmt::format("cluster.secret is needed: node.listen = {} is {}, not a loopback address",
                     config.listen, address));
   }
-  const auto listen = [&](const char* setting, uint16_t port) -> Result<std::unique_ptr<Listener>> {
-    auto listener = self.runtime.network().listen({address, port});
+  const auto listen = [&](const char* setting, uint16_t port,
+                          bool shared = false) -> Result<std::unique_ptr<Listener>> {
+    Network& network = self.runtime.network();
+    auto listener =
+        shared ? network.listen_shared({address, port}) : network.listen({address, port});
     if (listener.ok()) return listener;
     return listener.status().with_context(
         fmt::format("{} = {} on {}", setting, port, config.listen));
   };
   Listeners out;
-  DRUMLIN_ASSIGN(out.s3, listen("ports.s3", config.s3_port));
+  DRUMLIN_ASSIGN(out.s3, listen("ports.s3", config.s3_port, config.shares_s3_port));
+  // That has only proven that the port can be used.
+  if (config.shares_s3_port) {
+    auto shared = std::make_unique<SharedPort>(self.runtime, out.s3->local());
+    out.shared_s3 = shared.get();
+    out.s3 = std::move(shared);
+  }
   DRUMLIN_ASSIGN(out.api, listen("ports.api", config.api_port));
   DRUMLIN_ASSIGN(out.peer, listen("ports.peer", config.peer_port));
   return out;

@@ -4,6 +4,7 @@
 #include <memory>
 
 #include "node/node.h"
+#include "node/shared_port.h"
 
 namespace drumlin::node {
 
@@ -11,6 +12,7 @@ struct Listeners {
   std::unique_ptr<Listener> s3;
   std::unique_ptr<Listener> api;
   std::unique_ptr<Listener> peer;
+  SharedPort* shared_s3 = nullptr;  // `s3`, with ports.shared
 };
 
 // Resolves node.listen, and binds all ports to one of its addresses. Yields.

@@ -255,6 +255,11 @@ void Node::Parts::set_peers() {
                                        member.peer, peer_options_of(config, frame_buffers));
   });
   replicas->set_peers(peers.by_id());
+  replica::ClusterTime::Hosts hosts;
+  for (const auto& [id, node] : registry->get().nodes) {
+    if (!node.host.empty()) hosts[id] = node.host;
+  }
+  replicas->set_hosts(std::move(hosts));
   nodes.set_peers({peers.by_id().begin(), peers.by_id().end()});
   peer_disks->forget_removed();
 }
@@ -296,7 +301,13 @@ void Node::Parts::start() {
   site->start();
   build(gauges, hooks.version, *data, *registry, *services, *replicas, *router, peers, *peer_server,
         *monitor, [this] { return fronts->s3_requests(); });
-  runtime.spawn("health", [this] { monitor->run(failed, [this] { recent_events->look(); }); });
+  runtime.spawn("health", [this] {
+    monitor->run(failed, [this] {
+      recent_events->look();
+      if (listeners.shared_s3)
+        listeners.shared_s3->set_open(health::why_not_ready(monitor->conditions()).empty());
+    });
+  });
   runtime.spawn("open roles", [this] { monitor->watch_roles(failed); });
   runtime.spawn("narrow buckets", [this] { monitor->watch_buckets(failed); });
   runtime.spawn("history", [this] { history->run(failed); });

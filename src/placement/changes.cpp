@@ -22,18 +22,6 @@ void begin_to_balance(Registry& registry) {
     registry.balance = Registry::Balance::kOn;
 }
 
-Status check_room(const Registry& registry) {
-  constexpr size_t kFixedBytesOfNode = 27;
-  size_t bytes = 0;
-  for (const auto& [id, node] : registry.nodes)
-    bytes += kFixedBytesOfNode + node.address.host.size() + node.zone.size();
-  if (registry.nodes.size() <= Registry::kMaxNodes && bytes <= kMaxBytesOfNodes) return {};
-  return refusal(
-      fmt::format("a cluster has at most {} nodes, and {} bytes for their addresses and "
-                  "zones: remove a node, or use shorter host names",
-                  Registry::kMaxNodes, kMaxBytesOfNodes));
-}
-
 Status claim_token(Registry& registry, uint64_t token, NodeId node, WallTime now) {
   if (token == 0) return {};
   const auto found = registry.tokens.find(token);
@@ -46,6 +34,18 @@ Status claim_token(Registry& registry, uint64_t token, NodeId node, WallTime now
 }
 
 }  // namespace
+
+Status check_room(const Registry& registry) {
+  const size_t fixed_bytes = registry.has_hosts() ? 31 : 27;  // of each node
+  size_t bytes = 0;
+  for (const auto& [id, node] : registry.nodes)
+    bytes += fixed_bytes + node.address.host.size() + node.zone.size() + node.host.size();
+  if (registry.nodes.size() <= Registry::kMaxNodes && bytes <= kMaxBytesOfNodes) return {};
+  return refusal(
+      fmt::format("a cluster has at most {} nodes, and {} bytes for their addresses, hosts and "
+                  "zones: remove a node, or use shorter host names",
+                  Registry::kMaxNodes, kMaxBytesOfNodes));
+}
 
 Result<NodeRecord*> find_node(Registry& registry, NodeId node) {
   const auto found = registry.nodes.find(node);
@@ -76,6 +76,7 @@ Result<NodeId> join(Registry& registry, const Applicant& applicant, WallTime now
   if (former != NodeId() && registry.nodes.at(former).state == State::kJoining &&
       (wanted == NodeId() || wanted == former)) {
     DRUMLIN_TRY(claim_token(registry, applicant.token, former, now));
+    registry.nodes.at(former).host = applicant.host;
     return former;
   }
   const NodeId id = wanted == NodeId() ? registry.last_id + 1 : wanted;
@@ -88,7 +89,7 @@ Result<NodeId> join(Registry& registry, const Applicant& applicant, WallTime now
   DRUMLIN_TRY(claim_token(registry, applicant.token, id, now));
   if (former != NodeId()) registry.nodes.at(former).state = State::kDraining;
   registry.last_id = id;
-  registry.nodes[id] = {State::kJoining, applicant.address, applicant.zone, 0};
+  registry.nodes[id] = {State::kJoining, applicant.address, applicant.zone, 0, applicant.host};
   DRUMLIN_TRY(check_room(registry));
   return id;
 }
@@ -111,21 +112,24 @@ Status drain(Registry& registry, NodeId node) {
   if (record->state == State::kJoining)
     return refusal(fmt::format("node {} has not finished its join: remove it", node.value()));
   record->state = State::kDraining;
-  const size_t left = registry.active().size();
+  // If its host stays, the drain makes nothing worse where the hosts are too few already.
+  const bool host_stays = registry.on_host_of(node, registry.active()) > 0;
+  const size_t left = host_stays ? registry.active().size() : registry.active_hosts();
+  const char* const unit = host_stays ? "nodes" : registry.hosts_word();
   if (left == 0) return refusal("no other node could take the data: join one first");
   if (left < registry.copies()) {
     return refusal(
-        fmt::format("{} copies need {} nodes, and {} would be left: join a node first, "
+        fmt::format("{} copies need {} {}, and {} would be left: join a node first, "
                     "or keep fewer copies with `drumlin admin replicas {}`",
-                    registry.copies(), registry.copies(), left, left < 3 ? 1 : 3));
+                    registry.copies(), registry.copies(), unit, left, left < 3 ? 1 : 3));
   }
   if (const coding::Scheme scheme = registry.coding.scheme;
       scheme.data != 0 && left < nodes_needed(scheme)) {
     return refusal(
-        fmt::format("erasure coding {} needs {} nodes, and {} would be left: join a node first, or "
+        fmt::format("erasure coding {} needs {} {}, and {} would be left: join a node first, or "
                     "choose another "
                     "scheme with `drumlin admin coding`",
-                    scheme.name(), nodes_needed(scheme), left));
+                    scheme.name(), nodes_needed(scheme), unit, left));
   }
   begin_to_balance(registry);
   return {};
@@ -140,12 +144,12 @@ Status resume(Registry& registry, NodeId node) {
 Status set_factor(Registry& registry, uint64_t factor) {
   if (factor != 1 && factor != 3 && factor != 5)
     return {Code::kInvalidArgument, "the number of replicas must be 1, 3 or 5"};
-  const size_t nodes = registry.active().size();
+  const size_t nodes = registry.active_hosts();
   if (factor > registry.factor && factor > nodes) {
     return refusal(
-        fmt::format("{0} copies need {0} active nodes, and the cluster has {1}: join "
+        fmt::format("{0} copies need {0} active {2}, and the cluster has {1}: join "
                     "more nodes first",
-                    factor, nodes));
+                    factor, nodes, registry.hosts_word()));
   }
   registry.factor = static_cast<uint32_t>(factor);
   begin_to_balance(registry);
@@ -176,6 +180,11 @@ Status move_replica(Registry& registry, uint64_t shard, NodeId from, NodeId to) 
   Nodes& role = next.voters.contains(from) ? next.voters : next.learners;
   role.erase(from);
   role.insert(to);
+  if (registry.on_host_of(to, next.all()) > 1) {
+    return refusal(
+        fmt::format("host \"{}\" has a replica of shard {} already: choose a node of another host",
+                    destination->host, shard));
+  }
   const auto in_zone = [&](const Nodes& voters) {
     return static_cast<size_t>(std::ranges::count_if(
         voters, [&](NodeId id) { return registry.nodes.at(id).zone == destination->zone; }));
@@ -197,12 +206,12 @@ Status set_coding(Registry& registry, coding::Scheme scheme) {
   if (std::ranges::count(kOffered, scheme) == 0)
     return {Code::kInvalidArgument, "the scheme must be 4+2, 8+3 or off"};
   if (scheme == registry.coding.scheme) return {};
-  const size_t nodes = registry.active().size();
+  const size_t nodes = registry.active_hosts();
   if (scheme.data != 0 && nodes < nodes_needed(scheme)) {
     return refusal(
-        fmt::format("{} needs {} active nodes to survive the loss of one, and the cluster has {}: "
+        fmt::format("{} needs {} active {} to survive the loss of one, and the cluster has {}: "
                     "join more nodes first",
-                    scheme.name(), nodes_needed(scheme), nodes));
+                    scheme.name(), nodes_needed(scheme), registry.hosts_word(), nodes));
   }
   registry.coding.scheme = scheme;
   ++registry.coding.changes;

@@ -12,6 +12,8 @@
 
 namespace drumlin::placement {
 
+// Whether the nodes and their names fit the superblock.
+Status check_room(const Registry& registry);
 Result<NodeRecord*> find_node(Registry& registry, NodeId node);
 // The newest node with this host and peer port. 0: none.
 NodeId node_at(const Registry& registry, const NodeAddress& address);
@@ -23,6 +25,7 @@ struct Applicant {
   std::string zone;
   NodeId wanted_id;    // 0: the next one
   uint64_t token = 0;  // 0: it has proven the cluster's secret
+  std::string host = {};
 };
 // Returns the node's id. A former node at the same address is drained, but stays a member: it
 // may return elsewhere, with data that is needed. See removal.h.

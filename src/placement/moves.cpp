@@ -64,7 +64,7 @@ class MovePlanner {
   };
 
   size_t wanted_copies(uint32_t shard) const {
-    const size_t usual = std::min<size_t>(active_.size(), registry_.factor);
+    const size_t usual = std::min<size_t>(hosts_, registry_.factor);
     const size_t max = shard == 0 ? registry_.catalogue_copies() : usual;
     if (max < Registry::kCatalogueVoters) return usual;
     return load_.mixed_releases
@@ -170,14 +170,18 @@ class MovePlanner {
     return registry_.nodes.at(id).state == NodeRecord::State::kActive;
   }
 
-  std::optional<NodeId> best_addition(uint32_t shard, const std::vector<NodeId>& chosen) const {
+  // `neighbours`: how many of `chosen` may be on its host.
+  std::optional<NodeId> best_addition(uint32_t shard, const std::vector<NodeId>& chosen,
+                                      size_t neighbours) const {
     const ShardRecord& record = registry_.shards[shard];
     const auto cost = [&](NodeId id) {
-      return std::tuple(in_zone_of(id, chosen), !record.voters.contains(id), burden(id, shard));
+      return std::tuple(in_zone_of(id, chosen), !record.voters.contains(id),
+                        !record.target.voters.contains(id), burden(id, shard));
     };
     std::optional<NodeId> best;
     for (const NodeId id : active_) {
       if (std::ranges::count(chosen, id) > 0) continue;
+      if (registry_.on_host_of(id, chosen) > neighbours) continue;
       if (!record.voters.contains(id) && !can_take(id, shard)) continue;
       if (!best || cost(id) < cost(*best)) best = id;
     }
@@ -197,30 +201,39 @@ class MovePlanner {
     return out;
   }
 
+  // A voter that has no successor stays; one that answers rather than one that does not. If it
+  // shares its host, so may a successor.
+  void keep_voters(uint32_t shard, size_t min, std::vector<NodeId>& chosen) const {
+    while (chosen.size() < min) {
+      const NodeId voter = std::ranges::min(registry_.shards[shard].voters, {}, [&](NodeId id) {
+        return std::tuple(std::ranges::count(chosen, id), registry_.on_host_of(id, chosen),
+                          !nodes_.at(id).load.up, !is_active(id));
+      });
+      const size_t neighbours = registry_.on_host_of(voter, chosen);
+      chosen.push_back(is_active(voter) ? voter
+                                        : best_addition(shard, chosen, neighbours).value_or(voter));
+    }
+  }
+
   void restore_copies(uint32_t shard) {
     const ShardRecord& record = registry_.shards[shard];
     const size_t min = std::min<size_t>(record.voters.size(), registry_.factor);
     const size_t wanted = std::max(wanted_copies(shard), min);
     std::vector<NodeId> chosen = staying(shard);
-    while (chosen.size() > wanted) {
+    const auto shares_host = [&](NodeId id) { return registry_.on_host_of(id, chosen) > 1; };
+    while (chosen.size() > wanted || std::ranges::any_of(chosen, shares_host)) {
       const NodeId worst = std::ranges::max(chosen, {}, [&](NodeId id) {
-        return std::tuple(!nodes_.at(id).load.up, !record.voters.contains(id),
+        return std::tuple(shares_host(id), !nodes_.at(id).load.up, !record.voters.contains(id),
                           in_zone_of(id, chosen), burden(id, shard));
       });
       std::erase(chosen, worst);
     }
     while (chosen.size() < wanted) {
-      const auto next = best_addition(shard, chosen);
+      const auto next = best_addition(shard, chosen, 0);
       if (!next) break;
       chosen.push_back(*next);
     }
-    // A voter that has no successor stays; one that answers rather than one that does not.
-    for (const bool up : {true, false}) {
-      for (const NodeId id : record.voters) {
-        const bool fits = nodes_.at(id).load.up == up && std::ranges::count(chosen, id) == 0;
-        if (fits && chosen.size() < min) chosen.push_back(id);
-      }
-    }
+    keep_voters(shard, min, chosen);
     // An even number of voters survives no more failures than one voter fewer.
     const bool all_vote = chosen.size() % 2 == 1 || chosen.size() <= min;
     const auto learners = all_vote ? chosen.end() : chosen.end() - 1;
@@ -242,6 +255,7 @@ class MovePlanner {
       return std::nullopt;
     Nodes others = targets_[shard].all();
     others.erase(from);
+    if (registry_.on_host_of(to, others) > 0) return std::nullopt;
     return static_cast<int>(in_zone_of(to, others)) - static_cast<int>(in_zone_of(from, others));
   }
 
@@ -345,6 +359,7 @@ class MovePlanner {
 
   const Registry& registry_;
   const Load& load_;
+  const size_t hosts_ = registry_.active_hosts();
   std::map<NodeId, Node> nodes_;
   std::vector<NodeId> active_;
   std::vector<Replicas> targets_;

@@ -3,6 +3,8 @@
 // In order of priority:
 //   1. Each shard gets its number of copies, on active nodes: dead and draining ones are emptied.
 //      Shard 0 may get more than the others: see Registry::catalogue_copies().
+//      No host gets a second replica. One that has two, as its nodes were labelled later, keeps
+//      them until another host can take one.
 //   2. The replicas of a shard are spread over the zones.
 //   3. Each node gets its share of the bytes. Shares are equal, except that none fills a disk more
 //      than 5 points above the cluster's average.

@@ -10,6 +10,8 @@ namespace {
 constexpr uint8_t kRegistryFormat = 1;
 // With a CodingChoice at its end. Earlier releases, which could not read coded bodies, refuse it.
 constexpr uint8_t kRegistryFormatWithCoding = 2;
+// With the nodes' hosts after that. Earlier releases, which would ignore them, refuse it.
+constexpr uint8_t kRegistryFormatWithHosts = 3;
 constexpr uint8_t kMoving = 1;
 constexpr uint8_t kPinned = 2;
 
@@ -64,6 +66,12 @@ ShardRecord take_shard(Reader& in) {
   out.voters = out.moving ? take_nodes(in) : out.target.voters;
   out.holders = out.moving ? take_nodes(in) : out.target.all();
   return out;
+}
+
+// The lowest that can hold it.
+uint8_t format_of(const Registry& registry) {
+  if (registry.has_hosts()) return kRegistryFormatWithHosts;
+  return registry.coding.changes == 0 ? kRegistryFormat : kRegistryFormatWithCoding;
 }
 
 bool is_consistent(const Registry& registry) {
@@ -125,11 +133,26 @@ Nodes Registry::active() const {
   return out;
 }
 
+bool Registry::has_hosts() const {
+  return std::ranges::any_of(nodes, [](const auto& each) { return !each.second.host.empty(); });
+}
+
+Nodes Registry::one_per_host(const Nodes& among) const {
+  Nodes out;
+  std::set<std::string_view> seen;
+  for (const NodeId id : among) {
+    const std::string& host = nodes.at(id).host;
+    if (host.empty() || seen.insert(host).second) out.insert(id);
+  }
+  return out;
+}
+
 size_t Registry::copies() const {
-  auto out = static_cast<size_t>(std::ranges::count_if(nodes, [](const auto& each) {
-    const NodeRecord::State state = each.second.state;
-    return state == NodeRecord::State::kActive || state == NodeRecord::State::kDead;
-  }));
+  Nodes counted = active();
+  for (const auto& [id, node] : nodes) {
+    if (node.state == NodeRecord::State::kDead) counted.insert(id);
+  }
+  size_t out = one_per_host(counted).size();
   for (const ShardRecord& shard : shards)
     out = std::max(out, shard.voters.size());
   return std::min<size_t>(out, factor);
@@ -137,7 +160,7 @@ size_t Registry::copies() const {
 
 size_t Registry::catalogue_copies() const {
   std::map<std::string, size_t> zones;
-  for (const NodeId id : active())
+  for (const NodeId id : one_per_host(active()))
     ++zones[nodes.at(id).zone];
   // With fewer than three zones no placement survives the loss of each.
   const size_t max_in_zone = zones.size() < 3 ? kCatalogueVoters : kCatalogueVoters / 2;
@@ -166,7 +189,8 @@ ShardTable Registry::voters() const {
 std::string Registry::encode() const {
   std::string bytes;
   Writer out(bytes);
-  out.u8(coding.changes == 0 ? kRegistryFormat : kRegistryFormatWithCoding);
+  const uint8_t format = format_of(*this);
+  out.u8(format);
   out.u64(version);
   out.raw(as_view(cluster_id));
   out.u32(static_cast<uint32_t>(last_id.value()));
@@ -189,18 +213,21 @@ std::string Registry::encode() const {
     out.i64(unix_nanos(token.expires));
     out.u32(static_cast<uint32_t>(token.used_by.value()));
   }
-  if (coding.changes == 0) return bytes;
+  if (format < kRegistryFormatWithCoding) return bytes;
   out.u64(coding.changes);
   out.u8(coding.scheme.data);
   out.u8(coding.scheme.parity);
   out.u64(coding.hurried);
+  if (format < kRegistryFormatWithHosts) return bytes;
+  for (const auto& [id, node] : nodes)
+    out.bytes(node.host);
   return bytes;
 }
 
 Result<Registry> Registry::decode(std::string_view bytes) {
   Reader in(bytes);
   const uint8_t format = in.u8();
-  if (in.ok() && format != kRegistryFormat && format != kRegistryFormatWithCoding)
+  if (in.ok() && (format < kRegistryFormat || format > kRegistryFormatWithHosts))
     return Status(Code::kUnsupported, "the registry has format " + std::to_string(format));
   Registry out;
   out.version = in.u64();
@@ -219,11 +246,12 @@ Result<Registry> Registry::decode(std::string_view bytes) {
     const uint64_t id = in.u64();
     out.tokens[id] = {WallTime(Duration(in.i64())), NodeId(in.u32())};
   }
-  if (format == kRegistryFormatWithCoding) {
-    out.coding = {in.u64(), {in.u8(), in.u8()}, in.u64()};
-    if (out.coding.changes == 0) return Status(Code::kCorrupt, "malformed registry");
+  if (format >= kRegistryFormatWithCoding) out.coding = {in.u64(), {in.u8(), in.u8()}, in.u64()};
+  for (auto& [id, node] : out.nodes) {
+    if (format >= kRegistryFormatWithHosts) node.host = in.bytes();
   }
-  if (!in.done() || !is_consistent(out)) return Status(Code::kCorrupt, "malformed registry");
+  if (!in.done() || format != format_of(out) || !is_consistent(out))
+    return Status(Code::kCorrupt, "malformed registry");
   return out;
 }
 

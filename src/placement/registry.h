@@ -5,6 +5,7 @@
 // time, but never a wrong answer.
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <cstdint>
 #include <map>
@@ -41,6 +42,7 @@ struct NodeRecord {
   NodeAddress address;
   std::string zone;
   uint64_t incarnation = 0;  // of the disk with which it joined; 0 for founders
+  std::string host = {};     // node.host: the machine that it shares. Empty: it has its own
   bool operator==(const NodeRecord&) const = default;
 };
 std::string_view name_of(NodeRecord::State state);
@@ -96,7 +98,7 @@ struct Registry {
   std::array<unsigned char, 16> cluster_id{};
   std::map<NodeId, NodeRecord> nodes;
   NodeId last_id;       // ids are never reused: a lower one that is not in `nodes` was removed
-  uint32_t factor = 3;  // the number of copies, once there are enough nodes
+  uint32_t factor = 3;  // the number of copies, once there are enough hosts
   Balance balance = Balance::kUntilFirstChange;
   std::vector<ShardRecord> shards;
   std::map<uint64_t, Token> tokens;  // by their public half
@@ -108,11 +110,25 @@ struct Registry {
   static Registry of_founders(std::map<NodeId, NodeRecord> founders, const ShardTable& table);
 
   Nodes active() const;
+  bool has_hosts() const;
+  // How many of `others` run on the host of `node`. All must be in `nodes`.
+  template <typename Range>
+  size_t on_host_of(NodeId node, const Range& others) const {
+    const std::string& host = nodes.at(node).host;
+    return static_cast<size_t>(std::ranges::count_if(others, [&](NodeId other) {
+      return other == node || (!host.empty() && nodes.at(other).host == host);
+    }));
+  }
+  // The first of these nodes on each of their hosts.
+  Nodes one_per_host(const Nodes& among) const;
+  size_t active_hosts() const { return one_per_host(active()).size(); }
+  // For messages about what these count.
+  const char* hosts_word() const { return has_hosts() ? "hosts" : "nodes"; }
   bool was_removed(NodeId node) const { return node <= last_id && !nodes.contains(node); }
   // The number of copies that each shard should have now. It does not fall when nodes die.
   size_t copies() const;
   // The number that shard 0 should get, as every request needs it: five where there are five active
-  // nodes, unless the operator wants one copy, or the loss of one zone would then stop it.
+  // hosts, unless the operator wants one copy, or the loss of one zone would then stop it.
   size_t catalogue_copies() const;
   // As copies(), but for shard 0 at least those of its target.
   size_t copies_of(uint32_t shard) const;

@@ -2,7 +2,7 @@
 // each leader plans for its own shard.
 //
 // Slots are spread evenly over the active nodes, and first over the zones if there are enough to
-// survive the loss of one. No node gets more slots than the scheme has parity. Among equal nodes a
+// survive the loss of one. No host gets more slots than the scheme has parity. Among equal nodes a
 // hash of shard and node decides, so a join moves only the new node's share.
 #pragma once
 
@@ -15,16 +15,16 @@
 
 namespace drumlin::placement {
 
-// The fewest nodes, or zones, of which one may be lost. REQUIRES: the scheme has parity.
+// The fewest hosts, or zones, of which one may be lost. REQUIRES: the scheme has parity.
 size_t nodes_needed(coding::Scheme scheme);
 
 // The node for each slot. `current`: the present ones, which keep their slots if they stay; empty
 // for a new set. A scheme with one data cell follows the shard's replicas. Empty: there are too few
-// active nodes, or not as many replicas as such a scheme has slots.
+// active hosts, or not as many replicas as such a scheme has slots.
 std::vector<NodeId> plan_slots(const Registry& registry, uint32_t shard, coding::Scheme scheme,
                                const std::vector<NodeId>& current);
 
-// What the bodies of every shard survive once they are placed so. REQUIRES: enough active nodes.
+// What the bodies of every shard survive once they are placed so. REQUIRES: enough active hosts.
 struct Tolerance {
   size_t nodes = 0;  // how many may be lost, whichever they are
   size_t zones = 0;

@@ -43,12 +43,22 @@ ClusterTime::Readings ClusterTime::read() const {
 
 ClusterTime::Median ClusterTime::median(const Readings& readings) const {
   std::vector<WallTime> times;
-  for (const auto& [node, reading] : readings)
-    times.push_back(at_zero(reading.time));
+  std::set<std::string_view> counted;
+  const auto is_first_of_host = [&](NodeId node) {
+    const auto host = hosts_.find(node);
+    return host == hosts_.end() || counted.insert(host->second).second;
+  };
+  for (const auto& [node, reading] : readings) {
+    if (is_first_of_host(node)) times.push_back(at_zero(reading.time));
+  }
+  size_t silent = 0;
+  for (const auto& [node, clock] : peers_) {
+    if (!readings.contains(node) && is_first_of_host(node)) ++silent;
+  }
   std::sort(times.begin(), times.end());
   const WallTime low = times[(times.size() - 1) / 2];
   const WallTime high = times[times.size() / 2];
-  const bool majority = 2 * times.size() > peers_.size() + 1;
+  const bool majority = times.size() > silent;
   Median out{low, high, high - low, times.size(), majority, runtime_.clock().now()};
   if (agreed_) {
     out.earliest = out.latest = majority ? out.nearest(*agreed_) : *agreed_;

@@ -12,6 +12,7 @@
 #include <map>
 #include <optional>
 #include <set>
+#include <string>
 #include <vector>
 
 #include "base/guarded.h"
@@ -30,6 +31,9 @@ class ClusterTime {
   using Peers = std::map<NodeId, const rpc::PeerClock*>;
   ClusterTime(Runtime& runtime, observe::Observer observer, NodeId self, Peers peers);
   void set_peers(Peers peers);
+  // The nodes of one host have one clock, which counts once. A node without a host has its own.
+  using Hosts = std::map<NodeId, std::string>;
+  void set_hosts(Hosts hosts) { hosts_ = std::move(hosts); }
 
   struct Now {
     WallTime time{};
@@ -84,6 +88,7 @@ class ClusterTime {
   observe::Observer observer_;
   const NodeId self_;
   Peers peers_;
+  Hosts hosts_;
   Guarded<std::optional<Median>> median_;  // at the last look
   std::optional<WallTime> agreed_;         // the last median that was sure
   std::set<NodeId> wrong_;                 // nodes whose clocks were logged as wrong

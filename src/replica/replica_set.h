@@ -99,6 +99,7 @@ class ReplicaSet : public LocalReplicas, private Loop {
   void admit();
   // Former peers must still outlive it. Does not yield.
   void set_peers(const Outbox::Peers& peers);
+  void set_hosts(ClusterTime::Hosts hosts) { clocks_.set_hosts(std::move(hosts)); }
   // Before an orderly stop: as LeaderBalancer::hand_over_all(). Yields.
   void hand_over() { balancer_.hand_over_all(); }
   // Fails all waiting calls and ends the fibers. Does not yield.

@@ -94,6 +94,10 @@ class Network {
   // On a numeric address; for a name see resolve(). Does not yield. kAlreadyExists if the address is in
   // use, kInvalidArgument if it is none of this machine.
   virtual Result<std::unique_ptr<Listener>> listen(const Endpoint& endpoint) = 0;
+  // The same beside other processes that call this. Each gets a share of the connections.
+  virtual Result<std::unique_ptr<Listener>> listen_shared(const Endpoint& endpoint) {
+    return listen(endpoint);
+  }
   // A name is resolved first, and each of its addresses tried. kUnavailable if refused or unreachable,
   // kTimeout, kNotFound as resolve().
   virtual Result<std::unique_ptr<Stream>> connect(const Endpoint& endpoint, Instant deadline) = 0;

@@ -39,7 +39,8 @@ size_t usual_reactors(const node::Config& config) {
   });
   // A node that joins over loopback has at least one neighbour.
   const bool joins_here = config.joins && node::is_loopback(Endpoint::parse(config.join)->host);
-  const auto sharing = std::max<size_t>(static_cast<size_t>(here), joins_here ? 2 : 1);
+  const auto sharing =
+      std::max<size_t>({static_cast<size_t>(here), joins_here ? 2U : 1U, config.host_nodes});
   return std::clamp(host::usable_cores() / sharing, size_t{1}, kMost);
 }
 
@@ -106,7 +107,7 @@ Status fit_to_machine(const Settings& settings, node::Config& config) {
   const std::string memory = fit_into_memory(host::memory_limit().value_or(UINT64_MAX), config);
   if (!memory.empty()) std::fprintf(stderr, "drumlin: %s\n", memory.c_str());
   if (!settings.given.contains("storage.kv_cache_bytes"))
-    grow_kv_cache(host::usable_memory().value_or(0), config);
+    grow_kv_cache(host::usable_memory().value_or(0) / config.host_nodes, config);
   DRUMLIN_TRY(check_mounted(settings.data_dir));
   return check_drives_mounted(settings);
 }

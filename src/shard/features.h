@@ -20,7 +20,7 @@
 namespace drumlin::shard {
 
 // What each level adds, as shown to operators.
-inline constexpr std::array<std::string_view, 23> kFeatures = {
+inline constexpr std::array<std::string_view, 24> kFeatures = {
     "the first release",
     "feature levels",
     "object tags",
@@ -44,6 +44,7 @@ inline constexpr std::array<std::string_view, 23> kFeatures = {
     "appending to objects",
     "a second site",
     "remotes, bucket replication and tiers",
+    "several nodes on a host",
 };
 inline constexpr uint32_t kObjectTags = 2;
 inline constexpr uint32_t kTransactions = 3;
@@ -82,6 +83,7 @@ inline constexpr uint32_t kDisabledGroups = 19;
 inline constexpr uint32_t kAppends = 20;
 inline constexpr uint32_t kSites = 21;
 inline constexpr uint32_t kRemotes = 22;
+inline constexpr uint32_t kHosts = 23;
 inline constexpr uint32_t kNewestLevel = kFeatures.size() - 1;
 
 // Why a node that knows levels up to `known` cannot serve a shard at `level`.

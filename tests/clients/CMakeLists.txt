@@ -14,6 +14,8 @@ foreach(name IN ITEMS boto3 awscli bad_input conditional startup help names fail
   clients_test(${name} ${name})
 endforeach()
 clients_test(queues queues)
+clients_test(hosts hosts)
+clients_test(widening widening)
 clients_test(append append Appends)
 clients_test(append_under_kills append UnderKills)
 clients_test(sites sites Copy Refusals)

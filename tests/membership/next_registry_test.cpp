@@ -70,6 +70,18 @@ TEST(NextRegistry, DeclaresNodesDeadOnlyIfFewAreSilentForLong) {
   }
 }
 
+TEST(NextRegistry, CountsSilentHostsAndNotTheirNodes) {
+  Registry before = cluster_in("abcdef");
+  std::map<NodeId, Duration> silences;
+  for (const uint64_t id : {1U, 2U, 3U}) {
+    before.nodes.at(NodeId(id)).host = "large";
+    silences[NodeId(id)] = 11min;
+  }
+  EXPECT_EQ(next_registry(before, observe(before, silences), kTenMinutes).active().size(), 3U);
+  silences = {{NodeId(4), 11min}, {NodeId(5), 11min}};
+  EXPECT_EQ(next_registry(before, observe(before, silences), kTenMinutes).active().size(), 6U);
+}
+
 TEST(NextRegistry, ANodeThatAnswersBecomesActiveUnlessItIsDrained) {
   for (const auto& [state, expected] :
        {std::pair(State::kJoining, State::kActive), std::pair(State::kDead, State::kActive),

@@ -24,7 +24,7 @@ SYSTEMCTL = """#!/bin/sh
 program=no
 if [ -e /usr/bin/drumlin ]; then program=yes; fi
 echo "$* program=$program" >> /systemctl.log
-case "$*" in *is-enabled*) echo enabled ;; esac
+case "$*" in *is-enabled*) echo enabled ;; list-units*) echo "drumlin@a.service loaded active" ;; esac
 """
 
 
@@ -130,9 +130,9 @@ class Debian(unittest.TestCase):
         self.dpkg("--install", "/drumlin.deb")
         self.assertEqual(asked(), ["daemon-reload yes"])  # neither enabled nor started
         self.dpkg("--install", "/drumlin.deb")
-        self.assertEqual(asked(), ["daemon-reload yes", "restart yes"])
+        self.assertEqual(asked(), ["daemon-reload yes", "restart yes", "restart yes"])  # also drumlin@a
         self.dpkg("--remove", "drumlin")
-        self.assertEqual(asked(), ["stop yes", "daemon-reload no"])
+        self.assertEqual(asked(), ["stop yes", "stop yes", "daemon-reload no"])
 
     def test_reload_takes_a_new_certificate(self) -> None:
         self.dpkg("--install", "/drumlin.deb")

@@ -22,7 +22,8 @@ VALIDATOR = ("kubernetes-validate==1.37.0", "importlib_resources==7.1.0", "packa
 VALIDATOR_PREFIX = machine.ROOT / "build" / VALIDATOR[0].replace("==", "-")
 KUBERNETES_VERSIONS = ("1.27", "1.37")  # the oldest that Chart.yaml allows, and the newest
 SINGLE = ("founders=1", "replicas=1")
-ALL_VALUES = ("replicas=7", "founders=5", "zones=true", "existingSecret=mine", "image.repository=store/drumlin",
+ALL_VALUES = ("replicas=7", "founders=5", "zones=true", "hosts=true",
+              "existingSecret=mine", "image.repository=store/drumlin",
               "image.tag=next", "image.pullSecrets={login}", "storage.size=1Ti", "storage.className=fast",
               "resources.limits.memory=2Gi", r"settings.node\.region=north")
 PRODUCTION = ("tls.secretName=certificate", "drives.count=2,drives.size=4Ti,drives.className=large", "ipv6=true",
@@ -200,6 +201,7 @@ class Chart(unittest.TestCase):
                 (r"settings.tls\.key=/key", "set tls.secretName instead"),
                 (r"settings.auth\.secret_key=mine", "set existingSecret"),
                 (r"settings.node\.zone=a,zones=true", "already set by zones=true"),
+                (r"settings.node\.host=a", "set hosts=true instead"),
                 (r"settings.setup\.file=/a,setup.toml=b", "setup.file is already set"),
                 (r"settings.auth\.metrics_token=a,serviceMonitor.enabled=true", "remove auth.metrics_token"),
                 ("resources.requests.memory=512m", "/resources/requests/memory"), ("storage.size=1TB", "/storage/size"),

@@ -87,6 +87,10 @@ serviceAccount:
 # zone from its pod's label topology.kubernetes.io/zone, which Kubernetes sets since 1.35.
 zones: false
 
+# Whether pods on one machine count as one host, which gets no two replicas of a shard. Turn it on if there are more pods
+# than machines. The machines' names must have at most 63 bytes.
+hosts: false
+
 # Fields of the pods, in Kubernetes' own form. `affinity` replaces the chart's, which prefers a machine for each pod.
 nodeSelector: {}
 tolerations: []

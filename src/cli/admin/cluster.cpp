@@ -57,6 +57,13 @@ void print_nodes(const json::value& cluster) {
                up ? format_bytes(count_in(node, "free_bytes")) : "-", text_in(node, "peer"),
                text_in(node, "zone"));
   }
+  std::map<std::string, std::vector<uint64_t>> hosts;
+  for (const json::value& node : cluster.at("nodes").as_array()) {
+    if (node.as_object().contains("host") && !text_in(node, "host").empty())
+      hosts[text_in(node, "host")].push_back(count_in(node, "id"));
+  }
+  for (const auto& [host, nodes] : hosts)
+    fmt::print("Nodes on host {}: {}.\n", host, fmt::join(nodes, ", "));
   if (optional_count(cluster, "catalogue_copies") > count_in(cluster, "copies")) {
     fmt::print("Copies of shard 0, the catalogue: {}.\n", count_in(cluster, "catalogue_copies"));
   }

@@ -323,7 +323,7 @@ Status await_connected(Socket& socket, Instant deadline) {
   }
 }
 
-Result<std::shared_ptr<Socket>> listening(Reactor& reactor, const Endpoint& endpoint) {
+Result<std::shared_ptr<Socket>> listening(Reactor& reactor, const Endpoint& endpoint, bool shared) {
   DRUMLIN_ASSIGN(const SocketAddress address, to_address(endpoint));
   DRUMLIN_ASSIGN(std::shared_ptr<Socket> socket, new_socket(reactor, address));
   const int on = 1;
@@ -331,6 +331,7 @@ Result<std::shared_ptr<Socket>> listening(Reactor& reactor, const Endpoint& endp
   if (const int off = 0; address.family() == AF_INET6)
     (void)::setsockopt(socket->fd(), IPPROTO_IPV6, IPV6_V6ONLY, &off, sizeof off);
   if (::setsockopt(socket->fd(), SOL_SOCKET, SO_REUSEADDR, &on, sizeof on) != 0 ||
+      (shared && ::setsockopt(socket->fd(), SOL_SOCKET, SO_REUSEPORT, &on, sizeof on) != 0) ||
       ::bind(socket->fd(), address.raw(), address.length) != 0 ||
       ::listen(socket->fd(), kBacklog) != 0) {
     return listen_error(errno);
@@ -358,15 +359,24 @@ Result<std::shared_ptr<Socket>> connected(Reactor& reactor, const Endpoint& endp
   return socket;
 }
 
+Result<std::unique_ptr<Listener>> make_listener(Reactor& reactor, const Endpoint& endpoint,
+                                                bool shared) {
+  auto socket = listening(reactor, endpoint, shared);
+  // Where the kernel or a sandbox has no IPv6, all addresses are those of IPv4.
+  if (endpoint.host == "::" && (socket.is(Code::kUnavailable) || socket.is(Code::kInvalidArgument)))
+    socket = listening(reactor, {"0.0.0.0", endpoint.port}, shared);
+  if (!socket.ok()) return socket.status().with_context("listen on " + endpoint.to_string());
+  return std::unique_ptr<Listener>(std::make_unique<SocketListener>(std::move(*socket)));
+}
+
 }  // namespace
 
 Result<std::unique_ptr<Listener>> Sockets::listen(const Endpoint& endpoint) {
-  auto socket = listening(reactor_, endpoint);
-  // Where the kernel or a sandbox has no IPv6, all addresses are those of IPv4.
-  if (endpoint.host == "::" && (socket.is(Code::kUnavailable) || socket.is(Code::kInvalidArgument)))
-    socket = listening(reactor_, {"0.0.0.0", endpoint.port});
-  if (!socket.ok()) return socket.status().with_context("listen on " + endpoint.to_string());
-  return std::unique_ptr<Listener>(std::make_unique<SocketListener>(std::move(*socket)));
+  return make_listener(reactor_, endpoint, /*shared=*/false);
+}
+
+Result<std::unique_ptr<Listener>> Sockets::listen_shared(const Endpoint& endpoint) {
+  return make_listener(reactor_, endpoint, /*shared=*/true);
 }
 
 Result<std::unique_ptr<Stream>> Sockets::adopt(std::unique_ptr<Stream> stream) {

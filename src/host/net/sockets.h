@@ -15,6 +15,7 @@ class Sockets final : public Network {
   Sockets(Reactor& reactor, Resolver& resolver) : reactor_(reactor), resolver_(resolver) {}
   // kPermissionDenied too, for a port that this user may not have.
   Result<std::unique_ptr<Listener>> listen(const Endpoint& endpoint) override;
+  Result<std::unique_ptr<Listener>> listen_shared(const Endpoint& endpoint) override;
   // kExhausted too, when out of descriptors.
   Result<std::unique_ptr<Stream>> connect(const Endpoint& endpoint, Instant deadline) override;
   Result<std::unique_ptr<Stream>> adopt(std::unique_ptr<Stream> stream) override;

@@ -99,6 +99,7 @@ class ClusterPage {
                             {"state", name_of(node.state)},
                             {"up", up},
                             {"zone", node.zone},
+                            {"host", node.host},
                             {"peer", member.peer.to_string()},
                             {"s3", member.s3.to_string()},
                             {"api", member.api.to_string()},
@@ -137,6 +138,32 @@ class ClusterPage {
       if (!placed && !planned && load_.shards[number].led) ++stuck;
     }
     return stuck;
+  }
+
+  // A cluster on loopback is meant to share one machine.
+  void warn_of_machines(boost::json::array& out) const {
+    std::map<std::string, NodeId> first_of_machine;
+    std::map<std::string, NodeId> first_of_host;
+    for (const auto& [id, report] : survey_.nodes) {
+      if (report.boot_id.empty() || !registry_.nodes.contains(id) ||
+          is_loopback(registry_.nodes.at(id).address.host)) {
+        continue;
+      }
+      const NodeId first = first_of_machine.try_emplace(report.boot_id, id).first->second;
+      const std::string& host = registry_.nodes.at(id).host;
+      const NodeId namesake = first_of_host.try_emplace(host, id).first->second;
+      if (!host.empty() && survey_.nodes.at(namesake).boot_id != report.boot_id) {
+        out.emplace_back(
+            fmt::format("nodes {} and {} have the same node.host, but run on two machines: unless "
+                        "these fail together, give each its own",
+                        namesake.value(), id.value()));
+      }
+      if (registry_.on_host_of(id, placement::Nodes{first}) > 0) continue;
+      out.emplace_back(fmt::format(
+          "nodes {} and {} run on one machine, and may hold the same data: give both the same "
+          "node.host",
+          first.value(), id.value()));
+    }
   }
 
   void warn_of_waits(boost::json::array& out) const {
@@ -184,6 +211,7 @@ class ClusterPage {
           fmt::format("node {} does not use {} of its drives: run `drumlin admin drive list` there",
                       id.value(), report.unusable_drives));
     }
+    warn_of_machines(out);
     warn_of_waits(out);
     for (const std::string& warning : coding_warnings(parts_.monitor, survey_))
       out.emplace_back(warning);

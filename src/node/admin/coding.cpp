@@ -30,6 +30,10 @@ void note_tolerance(const placement::Registry& cluster, placement::Tolerance tol
       "On these {} nodes, coded bodies survive the loss of any {}{}.", nodes,
       nodes_text(tolerance.nodes),
       tolerance.zones == 0 ? "" : fmt::format(", or of any {} of the zones", tolerance.zones)));
+  if (cluster.active_hosts() < nodes) {
+    notes.emplace_back(
+        "They survive the loss of any one host, but may have no redundancy while it is down.");
+  }
   if (tolerance.nodes > 1) return;
   const bool bare = (scheme.slots() + nodes - 1) / nodes >= scheme.parity;
   notes.emplace_back(bare ? "While a node is down, they have no redundancy: a damaged sector or a "
@@ -73,14 +77,14 @@ void describe_scheme(const placement::Registry& cluster, boost::json::object& ou
   notes.emplace_back(fmt::format("A byte of a large body costs {} once it is coded, and {} before.",
                                  cost, cluster.copies()));
   placement::Tolerance tolerance;
-  if (cluster.active().size() >= placement::nodes_needed(scheme)) {
+  if (cluster.active_hosts() >= placement::nodes_needed(scheme)) {
     tolerance = placement::tolerance_of(cluster, scheme);
     out["survives_nodes"] = tolerance.nodes;
     out["survives_zones"] = tolerance.zones;
     note_tolerance(cluster, tolerance, notes);
   } else {
-    notes.emplace_back(fmt::format("Nothing is coded until {} nodes are active.",
-                                   placement::nodes_needed(scheme)));
+    notes.emplace_back(fmt::format("Nothing is coded until {} {} are active.",
+                                   placement::nodes_needed(scheme), cluster.hosts_word()));
   }
   note_metadata(cluster.copies(), tolerance.nodes, notes);
   out["notes"] = std::move(notes);

@@ -53,6 +53,13 @@ Status validate_hosts(const Config& config) {
 Status validate_joining(const Config& config) {
   constexpr size_t kMaxZoneBytes = 63;
   if (config.zone.size() > kMaxZoneBytes) return bad("node.zone must have at most 63 bytes");
+  if (config.host.size() > kMaxZoneBytes) return bad("node.host must have at most 63 bytes");
+  if (config.host.empty() && (config.host_nodes > 1 || config.shares_s3_port))
+    return bad(
+        "node.host_nodes and ports.shared need node.host: give all nodes of the machine the same "
+        "name");
+  if (!config.host.empty() && config.kv_engine == "memory")
+    return bad("node.host needs replicas that can move: remove it, or storage.kv = \"memory\"");
   const std::string& host = config.advertise;
   if (!host.empty() && (host_kind(host) == HostKind::kNeither || is_wildcard(host))) {
     return bad("node.advertise: \"" + host + "\" is no address or host name that others can reach");
@@ -361,8 +368,8 @@ Member Config::self() const {
   for (const Member& m : members) {
     if (m.id == id && advertise.empty()) return m;
   }
-  const std::string& host = advertise.empty() ? listen : advertise;
-  return {id, {host, peer_port}, {host, s3_port}, {host, api_port}};
+  const std::string& address = advertise.empty() ? listen : advertise;
+  return {id, {address, peer_port}, {address, s3_port}, {address, api_port}};
 }
 
 rpc::ClusterId Config::cluster_id() const {

@@ -30,6 +30,12 @@ SETTING("node.advertise", std::string, advertise, {},
 SETTING("node.zone", std::string, zone, {},
     "The node's [zone](SCALING.md#zones), such as a rack; at most 63 bytes. The replicas of a shard "
     "are spread over the zones.")
+SETTING("node.host", std::string, host, {},
+    "A name for the machine, if it runs [several nodes](SCALING.md#several-nodes-on-a-machine); at "
+    "most 63 bytes. No host gets two replicas of a shard.")
+SETTING("node.host_nodes", uint32_t, host_nodes, 1,
+    "How many nodes run on `node.host`. The default reactors and cache are divided by it.",
+    {1, 128})
 SETTING("node.region", std::string, region, s3::Settings().region,
     "Region that S3 signatures must name. The same on all nodes.")
 
@@ -39,6 +45,8 @@ SETTING("ports.api", uint16_t, api_port, 9001,
     "Port for health checks, metrics and the [admin API](API.md).")
 SETTING("ports.peer", uint16_t, peer_port, 9002,
     "Port for the other nodes.")
+SETTING("ports.shared", bool, shares_s3_port, false,
+    "Whether the nodes of `node.host` listen on the same `ports.s3`, each only while it is ready.")
 
 SETTING("server.domains", std::vector<std::string>, domains, {},
     "Domains for [virtual-hosted requests](S3.md#host-names): with `[\"s3.example.com\"]`, the "

@@ -28,8 +28,8 @@ std::string next_for_lost_node(const Facts& facts, NodeId node) {
   const placement::Registry& registry = *facts.registry;
   if (registry.nodes.at(node).state == NodeState::kJoining)
     return fmt::format("`drumlin admin remove {}`", node.value());
-  const auto others = std::ranges::count_if(
-      registry.active(), [&](NodeId each) { return !facts.away.contains(each); });
+  placement::Nodes others = registry.active();
+  std::erase_if(others, [&](NodeId each) { return facts.away.contains(each); });
   const bool has_majorities =
       std::ranges::all_of(registry.shards, [&](const placement::ShardRecord& shard) {
         const auto absent = std::ranges::count_if(
@@ -39,7 +39,8 @@ std::string next_for_lost_node(const Facts& facts, NodeId node) {
   const coding::Scheme scheme = registry.coding.scheme;
   const size_t needed =
       std::max(registry.copies(), scheme.data == 0 ? 0 : placement::nodes_needed(scheme));
-  if (has_majorities && static_cast<size_t>(others) >= needed && can_change_without(registry, node))
+  if (has_majorities && registry.one_per_host(others).size() >= needed &&
+      can_change_without(registry, node))
     return fmt::format("`drumlin admin drain {0}`, and then `drumlin admin remove {0}`",
                        node.value());
   const std::string replace = fmt::format("`drumlin admin replace {}`", node.value());
@@ -149,15 +150,46 @@ void clock_wrong(const Facts& facts, Findings& out) {
   }
 }
 
+void host_shared(const Facts& facts, Findings& out) {
+  const placement::Registry& registry = *facts.registry;
+  const auto own = registry.nodes.find(facts.self);
+  if (registry.nodes.size() > 1 && own != registry.nodes.end() && own->second.host != facts.host) {
+    out.push_back({"the cluster has not recorded this node's node.host yet",
+                   "none, but one machine may have several copies of a shard",
+                   "start all nodes, with this release and without cluster.features. If that is "
+                   "so, choose a shorter name"});
+  }
+  if (!registry.has_hosts()) return;
+  const auto shards = std::ranges::count_if(registry.shards, [&](const auto& shard) {
+    return registry.one_per_host(shard.voters).size() < shard.voters.size();
+  });
+  if (shards > 0) {
+    out.push_back({counted(static_cast<uint64_t>(shards), "shard has", "shards have") +
+                       " several copies on one host",
+                   "none, but the loss of that host may stop or lose these shards",
+                   registry.active_hosts() >= registry.copies()
+                       ? "keep all nodes running while the copies move"
+                       : "join a node on another host"});
+  }
+  const coding::Scheme scheme = registry.coding.scheme;
+  if (scheme.data == 0 || registry.active_hosts() >= placement::nodes_needed(scheme)) return;
+  out.push_back(
+      {fmt::format("erasure coding {} needs {} active hosts, and there are {}", scheme.name(),
+                   placement::nodes_needed(scheme), registry.active_hosts()),
+       "none, but the loss of a host may lose coded objects",
+       "start or join a node on another host, or run `drumlin admin coding off`"});
+}
+
 void few_copies(const Facts& facts, Findings& out) {
   const size_t copies = facts.registry->copies();
   if (copies >= 3) return;
   out.push_back({copies == 1 ? "each shard has one copy: the loss of a disk loses data"
                              : "each shard has two copies, of which one votes",
                  "requests fail while a node is stopped",
-                 facts.registry->active().size() >= 3
+                 facts.registry->active_hosts() >= 3
                      ? "for redundancy, run `drumlin admin replicas 3`"
-                     : "for redundancy, grow to three nodes with `drumlin admin token`"});
+                     : fmt::format("for redundancy, grow to three {} with `drumlin admin token`",
+                                   facts.registry->hosts_word())});
 }
 
 void two_zones(const Facts& facts, Findings& out) {
@@ -227,6 +259,7 @@ constexpr Rule kClusterRules[] = {
     {"copies_not_counted", Severity::kWarning, copies_not_counted},
     {"moves_stuck", Severity::kWarning, moves_stuck},
     {"clock_wrong", Severity::kWarning, clock_wrong},
+    {"host_shared", Severity::kWarning, host_shared},
     {"moving", Severity::kNotice, moving},
     {"node_drained", Severity::kNotice, node_drained},
     {"upgrade_pending", Severity::kNotice, upgrade_pending},

@@ -45,6 +45,7 @@ struct DriveFacts {
 
 struct Facts {
   NodeId self;
+  std::string host;  // node.host
   // Never null when the facts are judged. That of a running node changes at any wait.
   const placement::Registry* registry = nullptr;
   std::map<uint32_t, ReplicaFacts> replicas;  // by shard

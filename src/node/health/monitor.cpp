@@ -224,6 +224,7 @@ void Monitor::add_services(Facts& out) const {
 Facts Monitor::facts() const {
   Facts out;
   out.self = parts_.config.id;
+  out.host = parts_.config.host;
   out.registry = &parts_.registry.get();
   out.disk_admitted = parts_.peer_disks.admitted();
   if (!out.disk_admitted) {

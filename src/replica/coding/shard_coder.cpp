@@ -198,7 +198,9 @@ Result<shard::StripeSet> ShardCoder::set_for(coding::Scheme scheme,
   shard::StripeSet set = found == context_.stripes.sets.end() ? shard::StripeSet() : *found;
   const std::vector<NodeId> planned =
       context_.parts.services.cluster.plan_slots(context_.shard(), scheme, nodes_of(set));
-  if (planned.empty()) {
+  // An existing set can have a plan although its hosts are too few for new bodies.
+  if (planned.empty() ||
+      context_.parts.services.cluster.plan_slots(context_.shard(), scheme, {}).empty()) {
     return Status(Code::kFailedPrecondition,
                   fmt::format("the cluster has too few active nodes for {}", scheme.name()));
   }

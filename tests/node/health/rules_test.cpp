@@ -106,6 +106,20 @@ std::vector<RuleCase> cases_of_states() {
       {"upgrade_pending", kHealthy, [](N n) { n.facts.replicas[1].below_level = true; }},
       {"few_copies", kHealthy, [](N n) { n.registry.factor = 1; }},
       {"two_zones", kHealthy, [](N n) { n.registry.nodes[NodeId(1)].zone = "a"; }},
+      {"host_shared", kReady, [](N n) { n.facts.host = "unrecorded"; }},
+      {"host_shared", kReady,
+       [](N n) { n.registry.nodes[NodeId(2)].host = n.registry.nodes[NodeId(3)].host = "a"; }},
+      {"bucket_narrow", kHealthy,
+       [](N n) {
+         n.facts.narrow_buckets.push_back({"b", 16, 64});
+       }},
+  };
+}
+
+std::vector<RuleCase> cases_of_storage() {
+  using enum Outcome;
+  using N = WellNode&;
+  return {
       {"disk_full", kReady, [](N n) { n.facts.space = replica::Space::Level::kShort; }},
       {"disk_nearly_full", kReady,
        [](N n) {
@@ -223,6 +237,7 @@ std::vector<RuleCase> cases_of_remotes() {
 
 std::vector<RuleCase> rule_cases() {
   std::vector<RuleCase> out = cases_of_states();
+  std::ranges::move(cases_of_storage(), std::back_inserter(out));
   std::ranges::move(cases_of_sites(), std::back_inserter(out));
   std::ranges::move(cases_of_remotes(), std::back_inserter(out));
   out.push_back(

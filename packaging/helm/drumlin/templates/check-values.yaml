@@ -21,6 +21,8 @@
 {{- fail (printf "settings: %s comes from a secret: remove it, and set existingSecret to use your own" $name) }}
 {{- else if hasKey $mounted $name }}
 {{- fail (printf "settings: %s is already set by the value drives, keyFiles or setup: remove one of them" $name) }}
+{{- else if eq $name "node.host" }}
+{{- fail "settings: node.host would be the same for all pods: set hosts=true instead" }}
 {{- else if and (eq $name "node.zone") $.Values.zones }}
 {{- fail "settings: node.zone is already set by zones=true: remove one of them" }}
 {{- else if and (eq $name "auth.metrics_token") ($.Values.serviceMonitor).enabled }}

@@ -100,6 +100,12 @@ spec:
             # A pod keeps its name, but not its IP address.
             - name: DRUMLIN_NODE_ADVERTISE
               value: $(POD_NAME).{{ .Release.Name }}-nodes
+            {{- if .Values.hosts }}
+            - name: DRUMLIN_NODE_HOST
+              valueFrom:
+                fieldRef:
+                  fieldPath: spec.nodeName
+            {{- end }}
             {{- if .Values.zones }}
             - name: DRUMLIN_NODE_ZONE
               valueFrom:
