@@ -256,7 +256,7 @@ PARTS = {
                  suites("tsan", labelled("host"), "of threads")),
     "builds": Part(800, "the same seeds as clang and a debug build make them, and under valgrind",
                    steps("reproduce", "tools/reproduce", "--builds", "release,clang", "--seeds", "1..3")),
-    "scenarios": Part(650, "60 seeds of each scenario; 100 nodes",
+    "scenarios": Part(750, "60 seeds of each scenario; 100 nodes",
                       suites("release", labelled("scenarios"), "of scenarios")),
     "asan-front": Part(820, "what clients talk to, with AddressSanitizer and UBSan",
                        core_of("asan", "api", "auth", "http", "node", "observe", "s3", "server", "tls", "bench",
@@ -442,4 +442,3 @@ def main(arguments: Sequence[str]) -> int:
 
 if __name__ == "__main__":
     sys.exit(main(sys.argv[1:]))
-LINES_OF_A_FAILURE = 70

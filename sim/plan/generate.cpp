@@ -308,7 +308,8 @@ Plan generate(uint64_t seed, const Scenario& given) {
   plan.site_schedules = draw_site_schedules(root.stream("sites"), given, given.site_schedules, 5);
   plan.remote_schedules =
       draw_site_schedules(root.stream("remotes"), given, given.remote_schedules, 6);
-  if (given.ops == 0 && plan.site_schedules + plan.remote_schedules > 0) return plan;
+  plan.host_schedules = draw_site_schedules(root.stream("hosts"), given, given.host_schedules, 8);
+  if (given.ops == 0 && plan.cluster_schedules() > 0) return plan;
   Scenario asked = given;
   const bool has_oracle = choose_oracle(root.stream("has oracle"), asked);
   if (!has_oracle) choose_reactions(root.stream("has reactions"), asked);

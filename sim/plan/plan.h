@@ -379,9 +379,12 @@ struct Plan {
   uint32_t schedules = 0;
   uint32_t site_schedules = 0;    // the same for two whole clusters (sim/sites/rig.h)
   uint32_t remote_schedules = 0;  // the same, with remotes
+  uint32_t host_schedules = 0;    // the same for one cluster whose nodes share hosts
   std::string rig;
   std::vector<std::string> schedule;
   bool operator==(const Plan&) const = default;
+
+  uint32_t cluster_schedules() const { return site_schedules + remote_schedules + host_schedules; }
 
   // Buckets that come and go, numbered after the permanent ones. If the number per owner is
   // limited, there are more than an owner may have.
@@ -450,6 +453,7 @@ struct Scenario {
   uint32_t schedules = 40;           // as in Plan
   uint32_t site_schedules = kDrawn;  // the same; kDrawn: in some plans of the default mix
   uint32_t remote_schedules = kDrawn;
+  uint32_t host_schedules = kDrawn;
   uint32_t ledger_steps = 0;  // in every plan; 0: in some
   uint32_t model_steps = 0;   // the same
   uint32_t tenant_steps = 0;  // the same

@@ -167,8 +167,8 @@ Status check_limits(const Plan& plan) {
       plan.reserve_kib <= (1u << 20) && plan.compression < kCompressions &&
       (plan.kv == KvEngine::kMemory || plan.reserve_kib >= 2 * plan.kv_buffer_kib) &&
       plan.buggify <= 100 && plan.schedules <= 1'000'000 && plan.site_schedules <= 1000 &&
-      plan.remote_schedules <= 1000 && plan.client_skew_s <= 600 && plan.odd_keys <= 1 &&
-      plan.oracle <= 1 && plan.final_repair <= 1 - plan.oracle &&
+      plan.remote_schedules <= 1000 && plan.host_schedules <= 1000 && plan.client_skew_s <= 600 &&
+      plan.odd_keys <= 1 && plan.oracle <= 1 && plan.final_repair <= 1 - plan.oracle &&
       plan.lost_objects <= 10 * plan.oracle && plan.lost_disks <= 16 * plan.oracle &&
       plan.old_disk <= plan.oracle && plan.budget <= 1 && plan.tight <= 1 && plan.reactors >= 1 &&
       plan.reactors <= kMaxReactors && plan.slow_clients <= plan.clients &&

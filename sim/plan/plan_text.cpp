@@ -232,7 +232,7 @@ struct PlanNumber {
   std::string_view name;
   uint32_t Plan::*field;
 };
-constexpr std::array<PlanNumber, 74> kPlanNumbers = {
+constexpr std::array<PlanNumber, 75> kPlanNumbers = {
     {{"nodes", &Plan::nodes},
      {"shards", &Plan::shards},
      {"buckets", &Plan::buckets},
@@ -306,7 +306,8 @@ constexpr std::array<PlanNumber, 74> kPlanNumbers = {
      {"coding_kib", &Plan::coding_kib},
      {"schedules", &Plan::schedules},
      {"site_schedules", &Plan::site_schedules},
-     {"remote_schedules", &Plan::remote_schedules}}};
+     {"remote_schedules", &Plan::remote_schedules},
+     {"host_schedules", &Plan::host_schedules}}};
 
 // Parts of a node that play schedules alone.
 bool is_rig(std::string_view word) {
@@ -429,7 +430,7 @@ Result<Plan> Plan::decode(std::string_view text) {
 }
 
 Status Scenario::set(std::string_view key, std::string_view value) {
-  const std::array<std::pair<std::string_view, uint32_t*>, 45> numbers = {
+  const std::array<std::pair<std::string_view, uint32_t*>, 46> numbers = {
       {{"nodes_min", &nodes_min},
        {"nodes_max", &nodes_max},
        {"shards_min", &shards_min},
@@ -466,6 +467,7 @@ Status Scenario::set(std::string_view key, std::string_view value) {
        {"schedules", &schedules},
        {"site_schedules", &site_schedules},
        {"remote_schedules", &remote_schedules},
+       {"host_schedules", &host_schedules},
        {"ledger_steps", &ledger_steps},
        {"model_steps", &model_steps},
        {"tenant_steps", &tenant_steps},
@@ -527,7 +529,8 @@ Status Scenario::check() const {
       duration_ms >= 1 && max_body_bytes < (8u << 20) && budget <= 1 && bursts <= 1 &&
       (buggify <= 100 || buggify == kDrawn) && (oracle <= 100 || oracle == kDrawn) &&
       schedules <= 1'000'000 && (site_schedules <= 1000 || site_schedules == kDrawn) &&
-      (remote_schedules <= 1000 || remote_schedules == kDrawn) && (names <= 1 || names == kDrawn) &&
+      (remote_schedules <= 1000 || remote_schedules == kDrawn) &&
+      (host_schedules <= 1000 || host_schedules == kDrawn) && (names <= 1 || names == kDrawn) &&
       puts != 0 && users <= 16 && reactors <= kMaxReactors && inline_bytes < (8u << 20) &&
       (chunk_bytes == 0 || (chunk_bytes >= 1024 && chunk_bytes <= (2u << 20))) &&
       (buckets_per_user == 0 || buckets_per_user >= Plan().buckets);

@@ -535,7 +535,7 @@ std::string_view name_of(RunOutcome outcome) {
 Report run(const Plan& plan, const RunOptions& options, std::vector<Trace::Entry>* trace_out) {
   Report played = play_schedules(plan, options);
   const bool has_schedules =
-      plan.schedules + plan.site_schedules + plan.remote_schedules > 0 || !plan.schedule.empty();
+      plan.schedules + plan.cluster_schedules() > 0 || !plan.schedule.empty();
   if (played.outcome != RunOutcome::kPass || (plan.ops.empty() && has_schedules)) return played;
   OneRun one(plan, options);
   Report report = one.go();

@@ -12,6 +12,7 @@
 #include "sim/rigs/shards/rig.h"
 #include "sim/rigs/txn/rig.h"
 #include "sim/rigs/wal/rig.h"
+#include "sim/sites/hosts/rig.h"
 #include "sim/sites/rig.h"
 
 namespace drumlin::sim {
@@ -83,8 +84,9 @@ std::optional<Failure> play(const Use& use, const Plan& plan, const RunOptions& 
 // this, so that its log is wanted.
 std::optional<Report> play_with_sites(const Plan& plan, const Schedule& schedule,
                                       const RunOptions& options, bool shown, Report& totals) {
-  const SitesRun run = play_sites(schedule, shown ? listener_of(options) : ScheduleListener(),
-                                  shown ? options.log : observe::LogSink(), options.meter);
+  const auto play_clusters = schedule.front().starts_with(kHostsCommand) ? play_hosts : play_sites;
+  const SitesRun run = play_clusters(schedule, shown ? listener_of(options) : ScheduleListener(),
+                                     shown ? options.log : observe::LogSink(), options.meter);
   totals.evaluations[std::string(kSitesRig)] += run.checks;
   totals.trace_hash ^= run.trace_hash;
   totals.events += run.events;
@@ -115,9 +117,11 @@ std::optional<Report> play_drawn(const Plan& plan, const RunOptions& options, Re
     }
   }
   const bool shown = plan.ops.empty() && options.run_observer == nullptr;
-  for (uint32_t i = 0; i < plan.site_schedules + plan.remote_schedules; ++i) {
-    const Schedule schedule = draw_sites_schedule(root.stream(kSitesRig).stream(std::to_string(i)),
-                                                  i >= plan.site_schedules);
+  for (uint32_t i = 0; i < plan.cluster_schedules(); ++i) {
+    const Rng rng = root.stream(kSitesRig).stream(std::to_string(i));
+    const Schedule schedule = i < plan.site_schedules + plan.remote_schedules
+                                  ? draw_sites_schedule(rng, i >= plan.site_schedules)
+                                  : draw_hosts_schedule(rng);
     if (auto failure = play_with_sites(plan, schedule, options, shown, totals)) return failure;
   }
   return std::nullopt;

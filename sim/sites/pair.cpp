@@ -67,6 +67,10 @@ node::Config config_at(const PairOptions& options, SitePair::Place place) {
   config.webhook_retry = 50ms;
   config.tier_delete_delay = 8s;  // longer than a read, or than a request is late
   config.enrolls_itself = true;
+  if (!options.hosts.empty()) {
+    config.host = options.hosts.substr(place.node - 1, 1);
+    config.dead_after = 2s;
+  }
   const uint32_t founders = options.founders.at(place.site);
   config.joins = place.node > founders;
   if (config.joins)
@@ -96,6 +100,11 @@ SitePair::SitePair(World& world, Verdict& verdict, const PairOptions& options, o
 
 Endpoint SitePair::api(Place place) const {
   return {member(place).config.listen, kApiPort};
+}
+
+node::Node* SitePair::serving(Place place) const {
+  node::Node* const node = member(place).node;
+  return node != nullptr && node->parts().fronts != nullptr ? node : nullptr;
 }
 
 SitePair::Place SitePair::place_of(uint32_t machine) {

@@ -32,6 +32,7 @@ struct PairOptions {
   bool encrypted = false;
   bool rocksdb = false;        // at site 1, whose engine is its own
   bool drops_changes = false;  // consumers miss what they do not take at once
+  std::string hosts = {};      // of site 0: a letter for each node; empty: none
 };
 
 class SitePair {
@@ -51,6 +52,9 @@ class SitePair {
   const PairOptions& options() const { return options_; }
   uint32_t nodes(uint32_t site) const { return static_cast<uint32_t>(sites_.at(site).size()); }
   Endpoint api(Place place) const;
+  Machine& machine(Place place) const { return member(place).machine; }
+  // Null unless it serves.
+  node::Node* serving(Place place) const;
   // Of the machine with this number.
   static Place place_of(uint32_t machine);
 

@@ -11,6 +11,7 @@
 #include "sim/rigs/wal/words.h"
 #include "sim/sites/chains.h"
 #include "sim/sites/churn.h"
+#include "sim/sites/harness.h"
 #include "sim/sites/operator.h"
 #include "sim/sites/remotes/workload.h"
 
@@ -32,16 +33,6 @@ constexpr std::array<std::string_view, 5> kLinkFaults = {"down", "one_way", "sil
 
 constexpr std::array<std::string_view, 5> kRemoteFaults = {"down", "hang", "lossy", "refuses",
                                                            "garbles"};
-
-Duration milliseconds_of(uint64_t number) {
-  return std::chrono::milliseconds(std::min<uint64_t>(number, 3'600'000));
-}
-
-uint32_t in_range(uint64_t number, uint32_t low, uint32_t high) {
-  if (number < low || number > high)
-    throw std::invalid_argument(fmt::format("{} is not between {} and {}", number, low, high));
-  return static_cast<uint32_t>(number);
-}
 
 template <typename Fault>
 std::optional<Fault> flag_among(Words& words, const std::array<std::string_view, 5>& names) {
@@ -83,7 +74,7 @@ class SitesHarness {
   SitesHarness(const Setting& setting, const ScheduleListener& listener,
                const observe::LogSink& log, Meter* meter)
       : listener_(listener),
-        world_(std::make_unique<World>(setting.seed, world_options(meter))),
+        world_(make_world(setting.seed, meter)),
         pair_(*world_, verdict_, setting.pair, log),
         operator_(pair_, roles_, history_, setting.link) {
     if (setting.remotes) remotes_.emplace(pair_, roles_);
@@ -103,14 +94,7 @@ class SitesHarness {
       execute(schedule[command]);
     }
     if (!verdict_.violated()) settle(/*last=*/true);
-    SitesRun out{{}, 0, world_->trace().hash(), world_->events(), world_->chaos().probes()};
-    for (const auto& [checker, count] : verdict_.evaluations())
-      out.checks += count;
-    if (verdict_.violated()) {
-      out.failure = {verdict_.kind() == Class::kLiveness, command,
-                     verdict_.checker() + ": " + verdict_.what()};
-    }
-    return out;
+    return run_of(*world_, verdict_, command);
   }
 
  private:
@@ -120,12 +104,6 @@ class SitesHarness {
     uint64_t skip = 0;
     std::function<void(SitePair::Place)> strike;
   };
-
-  static World::Options world_options(Meter* meter) {
-    World::Options out;
-    out.meter = meter;
-    return out;
-  }
 
   bool until(const std::function<bool()>& done, Duration limit) {
     return world_->run_until([&] { return verdict_.violated() || done(); }, world_->now() + limit);

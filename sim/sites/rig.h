@@ -29,6 +29,8 @@
 //   hold PART EVERY LONGEST   single fibers wait; PART: site/, router/, replica/, router/site_gate
 //   aim PROBE SKIP MS FAULT [hasty]   when a node reaches the probe, such as site.staged, after
 //                             SKIP times. FAULT: kill, power, pause, isolate or down (the link)
+//
+// A schedule that begins with `hosts` has one cluster, and the commands of hosts/rig.h.
 #pragma once
 
 #include <cstdint>

@@ -98,6 +98,7 @@ TEST(Plan, OneReplicaAtMostIsMadeToDifferAndNothingElseDependsOnIt) {
     EXPECT_LE(struck, plan.nodes < 3 ? 0u : 1u) << "seed " << seed;
     without.site_schedules = plan.site_schedules;  // only the default mix draws them
     without.remote_schedules = plan.remote_schedules;
+    without.host_schedules = plan.host_schedules;
     EXPECT_EQ(plan, generate(seed, without)) << "seed " << seed;
   }
 }
