@@ -61,6 +61,8 @@ store::Receipt receipt_of(const Work& work, const Progress& progress) {
 }  // namespace
 
 Status Work::check_lease() const {
+  if (!shard::takes_writes(c.router.site().known().record.role))
+    return {Code::kUnavailable, "this site takes no writes"};
   if (!to->replaced.cancelled() && after(c.runtime.clock(), kAmpleLease) < lease_end) return {};
   return {Code::kUnavailable, "the node has lost its lease of the partition"};
 }
@@ -73,11 +75,18 @@ void DeliveryLoop::run() {
   while (c_.runtime.sleep_for(kDiscoverEvery, &c_.stopping).ok()) {
     // Deliveries rest where no acknowledgement can be stored.
     if (c_.directory.has_receivers() && shard::takes_writes(c_.router.site().known().record.role)) {
+      note_epoch(c_.router.site().known().record.epoch);
       discover().ignore();
     } else {
       declared_.reset();
     }
   }
+}
+
+void DeliveryLoop::note_epoch(uint64_t site_epoch) {
+  if (site_epoch <= site_epoch_) return;
+  site_epoch_ = site_epoch;
+  former_leases_end_ = after(c_.runtime.clock(), kLease);
 }
 
 Status DeliveryLoop::discover() {
@@ -146,6 +155,11 @@ void DeliveryLoop::serve(const Route& route, const EntryPtr& to) {
 Progress DeliveryLoop::deliver(const std::shared_ptr<Work>& work) {
   const auto ended = std::make_shared<Cancellation>();
   c_.runtime.spawn("delivery lease", [work, ended] { keep_lease(*work, *ended); });
+  // Leases do not pass between sites, and a late copy of the former primary would end up on top.
+  if (work->to->server && work->delivery.site_epoch != 0) {
+    note_epoch(work->delivery.site_epoch);
+    c_.runtime.sleep_until(former_leases_end_, &work->to->replaced).ignore();
+  }
   Progress progress = work->to->server ? replicate(*work) : send_events(*work);
   ended->cancel();
   // If this fails, the changes are delivered again when the lease has expired.

@@ -54,6 +54,7 @@ class DeliveryLoop {
 
  private:
   using Route = router::Backlogs::Name;
+  void note_epoch(uint64_t site_epoch);
   Status discover();
   void start(const Route& route);
   void serve(const Route& route, const EntryPtr& to);
@@ -63,6 +64,8 @@ class DeliveryLoop {
   std::shared_ptr<const router::Backlogs::Declared> declared_;  // null: deliveries rest
   size_t max_waiting_ = 16;
   std::set<Route> served_;  // while a fiber runs
+  uint64_t site_epoch_ = 0;
+  Instant former_leases_end_{};  // those of the primary before that epoch
 };
 
 }  // namespace drumlin::remote
