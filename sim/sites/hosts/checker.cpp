@@ -32,6 +32,9 @@ void HostChecker::look() {
   for (uint32_t number = 1; number <= pair_.nodes(0); ++number) {
     node::Node* const node = pair_.serving({0, number});
     if (node == nullptr) continue;
+    if (node->parts().registry->get().copies() >
+        std::max<size_t>(hosts().size(), pair_.options().founders[0]))
+      pair_.verdict().safety("hosts", "the cluster counts on more copies than it has hosts");
     for (const auto& [id, group] : node->parts().replicas->groups()) {
       const raft::Raft& core = group->core();
       Seen& seen = seen_[id.value()];
