@@ -124,6 +124,9 @@ void RemoteWorkload::put(SiteClient& client, const std::string& bucket, const st
 
 void RemoteWorkload::change(SiteClient& client) {
   const uint32_t site = roles_.primary;
+  // No later event names such a key, so after a gap only a scan finds it.
+  if (pair_.options().drops_changes && client.rng.chance(1, 4))
+    return put(client, kMirrored, fmt::format("once{}", writes_));
   const bool is_cold = client.rng.chance(1, 3);
   const std::string bucket = is_cold ? "/v1/s3/cold" : kMirrored;
   const std::string key =
