@@ -274,8 +274,13 @@ class OneRun {
   void lose_the_majority(Cluster::Nodes nodes) {
     const auto equal = [&] { return cluster_.same_terms() && cluster_.unconverged(nodes).empty(); };
     if (!owed("converge", equal, nodes) || stuck()) return;
-    faults_.cut_power(nodes);
-    world_->run_for(100ms);
+    // A restart that was still due must not read a disk that is about to be lost.
+    for (bool any_runs = true; std::exchange(any_runs, false);) {
+      faults_.cut_power(nodes);
+      world_->run_for(100ms);
+      for (uint32_t node = 1; node <= cluster_.nodes(); ++node)
+        any_runs = any_runs || (Cluster::holds(nodes, node) && cluster_.machine(node).running());
+    }
     cluster_.lose_all_but(plan_.survivor);
     Rng dies = world_->stream("survivor");
     for (uint64_t times = dies.below(3); times > 0; --times) {
