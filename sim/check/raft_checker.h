@@ -146,8 +146,8 @@ class RaftChecker {
     // Came with a snapshot since the last start. They were committed without this replica, so it
     // may lose them with a damaged kv, before its log has the snapshot's mark.
     std::set<LogIndex> only_in_state;
-    // Committed without this replica before it left. Only the record of its leaving stands for them,
-    // so damage to that record brings back the former log, as a crash before the record would.
+    // Committed without this replica before it left. Only the record of its leaving stands for
+    // them, so damage to that record brings back the former log, as a crash before it would.
     std::set<LogIndex> skipped_by_leaving;
     // It does not know the last entry that it lost: its vote counts only together with all others.
     bool forgetful = false;
