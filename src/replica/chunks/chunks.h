@@ -98,6 +98,14 @@ class Chunks {
   void used(uint32_t shard, uint64_t body);
   // Discards what is known of the body's chunks: the disk is read instead.
   void forget(uint32_t shard, uint64_t body) { arriving_.erase({shard, body}); }
+  // The same, but last_came() stays: a draft is not kept alive by reports of its damage.
+  void distrust(uint32_t shard, uint64_t body) {
+    const auto known = arriving_.find({shard, body});
+    if (known == arriving_.end()) return;
+    known->second.crcs.clear();
+    known->second.durable = false;
+    ++known->second.writes;
+  }
   void forget_old();  // yields
   // Files may have been lost with a drive.
   void drives_changed();

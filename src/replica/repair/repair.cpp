@@ -328,7 +328,7 @@ bool Repair::is_damaged(const drives::FileId& id) const {
 
 // A damaged file counts as one piece: its first.
 void Repair::copy_damaged(uint32_t shard, uint64_t body) {
-  chunks_.forget(shard, body);
+  chunks_.distrust(shard, body);
   damaged_files_.push_back(bodies::PieceKey{key_of_chunk({shard, body, 0}), 0}.encode());
 }
 

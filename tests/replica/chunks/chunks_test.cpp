@@ -183,6 +183,19 @@ TEST_F(ChunksTest, AreDurableBeforeAnEntryNamesThem) {
   EXPECT_TRUE(census().lacking.empty());
 }
 
+TEST_F(ChunksTest, AReportOfDamageDoesNotKeepADraftAlive) {
+  open({NodeId(1)});
+  lead();
+  const shard::LargeBody body = body_of(begin(), {chunks[0]});
+  ASSERT_TRUE(store(body.number, 0, chunks[0]).ok());
+  world.run([&] { EXPECT_TRUE(set->finish_body(0, body, kNever).ok()); });
+  const Instant written = set->chunk_store().last_came(0, body.number);
+  world.run([&] { world.sleep_for(5s).ignore(); });
+  set->repair().copy_damaged(0, body.number);
+  EXPECT_FALSE(set->chunk_store().here(0, body));
+  EXPECT_EQ(set->chunk_store().last_came(0, body.number), written);
+}
+
 TEST_F(ChunksTest, WhatLacksChunksIsNotProposed) {
   open({NodeId(1)});
   lead();
