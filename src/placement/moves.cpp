@@ -17,6 +17,8 @@ constexpr double kShareTolerance = 0.05;
 constexpr double kMinToleranceBytes = 1 << 20;
 // Smaller parts of the tolerance count as nothing, so that they can even out the counts.
 constexpr double kNegligible = 1.0 / 256;
+// Shards that miss the ideal size of a move by less than this part of it are equally good.
+constexpr double kSizeSlack = 0.25;
 
 class MovePlanner {
  public:
@@ -24,6 +26,7 @@ class MovePlanner {
     for (const auto& [id, record] : registry.nodes) {
       const auto reported = load.nodes.find(id);
       nodes_[id].load = reported == load.nodes.end() ? NodeLoad() : reported->second;
+      nodes_[id].shared.resize(registry.nodes.rbegin()->first.value() + 1);
       if (record.state == NodeRecord::State::kActive) active_.push_back(id);
     }
     set_shares();
@@ -57,9 +60,10 @@ class MovePlanner {
   struct Node {
     NodeLoad load;
     std::set<uint32_t> shards;
-    double share = 0;     // of the bytes
-    double bytes = 0;     // of `shards`
-    double incoming = 0;  // the part of `bytes` that is not on its disk yet
+    std::vector<int> shared;  // by id: how many of `shards` that node has too
+    double share = 0;         // of the bytes
+    double bytes = 0;         // of `shards`
+    double incoming = 0;      // the part of `bytes` that is not on its disk yet
     double excess() const { return bytes - share; }
   };
 
@@ -112,8 +116,11 @@ class MovePlanner {
   // Adds the shard's target to the nodes' totals, or with -1 takes it out.
   void account(uint32_t shard, double sign) {
     const ShardRecord& record = registry_.shards[shard];
-    for (const NodeId id : targets_[shard].all()) {
+    const Nodes all = targets_[shard].all();
+    for (const NodeId id : all) {
       Node& node = nodes_.at(id);
+      for (const NodeId other : all)
+        node.shared[other.value()] += static_cast<int>(sign);
       node.bytes += sign * size_of(shard);
       const bool there = record.moving ? record.voters.contains(id) : record.holders.contains(id);
       if (!there) node.incoming += sign * size_of(shard);
@@ -160,6 +167,19 @@ class MovePlanner {
         others, [&](NodeId other) { return registry_.nodes.at(other).zone == zone; }));
   }
 
+  // How the number of pairs of nodes that share a shard would change.
+  int pairs_change(uint32_t shard, NodeId from, NodeId to) const {
+    const Node& source = nodes_.at(from);
+    const Node& sink = nodes_.at(to);
+    int change = 0;
+    for (const NodeId other : targets_[shard].voters) {
+      if (other == from) continue;
+      if (sink.shared[other.value()] == 0) ++change;
+      if (source.shared[other.value()] == 1) --change;
+    }
+    return change;
+  }
+
   // How much the node has already, in the measure that matters for this shard.
   std::pair<double, size_t> burden(NodeId id, uint32_t shard) const {
     const Node& node = nodes_.at(id);
@@ -175,8 +195,10 @@ class MovePlanner {
                                       size_t neighbours) const {
     const ShardRecord& record = registry_.shards[shard];
     const auto cost = [&](NodeId id) {
+      const auto new_peers = std::ranges::count_if(
+          chosen, [&](NodeId other) { return nodes_.at(id).shared[other.value()] == 0; });
       return std::tuple(in_zone_of(id, chosen), !record.voters.contains(id),
-                        !record.target.voters.contains(id), burden(id, shard));
+                        !record.target.voters.contains(id), burden(id, shard), new_peers);
     };
     std::optional<NodeId> best;
     for (const NodeId id : active_) {
@@ -287,13 +309,19 @@ class MovePlanner {
   template <typename Predicate>
   bool move_one(NodeId from, NodeId to, double ideal, const Predicate& allowed) {
     std::optional<uint32_t> best;
-    const auto distance = [&](uint32_t shard) { return std::abs(size_of(shard) - ideal); };
+    std::tuple<double, int, double> best_cost;
     for (const uint32_t shard : nodes_.at(from).shards) {
-      if ((best && distance(shard) >= distance(*best)) || !allowed(size_of(shard))) continue;
+      const double distance = std::abs(size_of(shard) - ideal);
+      const double beyond = std::max(distance - (kSizeSlack * std::abs(ideal)), 0.0);
+      if ((best && beyond > std::get<0>(best_cost)) || !allowed(size_of(shard))) continue;
+      const std::tuple cost(beyond, pairs_change(shard, from, to), distance);
+      if (best && cost >= best_cost) continue;
       // No replica moves twice in one plan, or back.
       const Nodes& holders = registry_.shards[shard].holders;
       if (!holders.contains(from) || holders.contains(to)) continue;
-      if (zone_change(shard, from, to).value_or(1) <= 0) best = shard;
+      if (zone_change(shard, from, to).value_or(1) > 0) continue;
+      best = shard;
+      best_cost = cost;
     }
     if (best) replace(*best, from, to, Reason::kBalance);
     return best.has_value();

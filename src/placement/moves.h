@@ -10,6 +10,9 @@
 //      than 5 points above the cluster's average.
 //   4. Each node gets the same number of replicas, unless that undoes 3.
 //
+// Among moves that serve about equally, those win after which fewer pairs of nodes share a shard.
+// Two dead nodes then stop a shard less often, and frames to each peer are fuller.
+//
 // Every step of 2 to 4 lowers a cost and raises none before it, so plans end. A whole plan is made
 // first, in which no replica moves twice. The steps on each node begin in their order.
 #pragma once

@@ -105,6 +105,23 @@ TEST(Moves, EachJoinMovesLittleMoreThanTheNewNodesShare) {
   }
 }
 
+TEST(Moves, AGrownClusterHasFewPairsOfNodesThatShareAShard) {
+  MovingCluster cluster(3, 64);
+  for (int nodes = 4; nodes <= 24; ++nodes) {
+    cluster.add_node();
+    cluster.settle();
+  }
+  std::set<std::pair<NodeId, NodeId>> pairs;
+  for (const ShardRecord& shard : cluster.registry.shards) {
+    for (const NodeId a : shard.voters) {
+      for (const NodeId b : shard.voters)
+        pairs.emplace(a, b);
+    }
+  }
+  // Of 276 pairs, a random placement has about 140.
+  EXPECT_LE((pairs.size() - 24) / 2, 105U);
+}
+
 TEST(Moves, OneLargeBucketIsSpreadByItsBytes) {
   MovingCluster cluster(3);
   for (size_t shard = 40; shard < 56; ++shard)
