@@ -6,6 +6,8 @@ namespace {
 constexpr Duration kBusyRound = 200ms;
 constexpr Duration kIdleRound = 1s;
 constexpr Duration kRoundTimeout = 5s;
+// Between two steps of weighing slots, so that the former holders have freed their fragments.
+constexpr int kFragmentChecksPerStep = 3;
 
 }  // namespace
 
@@ -45,9 +47,21 @@ void Controller::note_signs_of_life(const Survey& survey) {
   }
 }
 
+void Controller::note_slots() {
+  if (seen_.weighs_slots) seen_.slots_settled = true;
+  if (seen_.survey.coding().moving_slots > 0 || parts_.registry.get().backlog.moves > 0)
+    seen_.slots_settled = false;
+  const Instant now = parts_.runtime.clock().now();
+  // Earlier releases cannot read a registry with declined slots.
+  seen_.weighs_slots = now >= weigh_slots_at_ && parts_.registry.check_hosts().ok();
+  if (seen_.weighs_slots)
+    weigh_slots_at_ = now + kFragmentChecksPerStep * parts_.config.timers.fragment_check;
+}
+
 void Controller::round() {
   seen_.survey = parts_.reports.survey();
   note_signs_of_life(seen_.survey);
+  note_slots();
   const auto leaders = seen_.survey.leaders(parts_.registry.get().shards.size());
   for (const auto& [leader, shard] : leaders) {
     if (shard != nullptr) seen_.sizes[shard->number] = shard->bytes;
@@ -58,8 +72,14 @@ void Controller::round() {
   const std::map<NodeId, placement::NodeRecord>& before = basis.nodes;
   const ControllerOptions options{parts_.config.dead_after, expected_bytes_per_s(parts_.config)};
   // A plan for a hundred nodes takes too long for the reactor.
-  const placement::Registry planned =
+  placement::Registry planned =
       parts_.runtime.offload([&] { return next_registry(basis, seen_, options); });
+  // Simulated disks rarely differ enough.
+  for (auto& [id, node] : planned.nodes) {
+    if (!seen_.weighs_slots || planned.coding.scheme.data < 2) break;
+    node.declined_slots = parts_.runtime.buggify("membership.slots_declined", node.declined_slots,
+                                                 uint8_t{0}, placement::NodeRecord::kAllSlots);
+  }
   // After another change, the next round plans again.
   const auto edit = [&](placement::Registry& registry) {
     if (registry.version == basis.version) registry = planned;
@@ -73,7 +93,13 @@ void Controller::round() {
       parts_.observer.log.warn("membership", "a node was removed", {{"peer", id}});
   }
   for (const auto& [id, node] : parts_.registry.get().nodes) {
-    if (!before.contains(id) || before.at(id).state == node.state) continue;
+    if (!before.contains(id)) continue;
+    if (before.at(id).declined_slots != node.declined_slots) {
+      parts_.observer.log.info(
+          "membership", "a node's share of the slots follows its free space",
+          {{"peer", id}, {"declined_sixteenths", uint64_t{node.declined_slots}}});
+    }
+    if (before.at(id).state == node.state) continue;
     const bool dead = node.state == placement::NodeRecord::State::kDead;
     if (dead) parts_.runtime.probe("membership.node_dead");
     parts_.observer.log.write(dead ? observe::Level::kWarn : observe::Level::kInfo, "membership",

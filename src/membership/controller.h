@@ -27,11 +27,13 @@ class Controller {
  private:
   void round();
   void note_signs_of_life(const Survey& survey);
+  void note_slots();
 
   const Parts parts_;
   // Both are of this node's present time as leader.
   std::map<NodeId, Instant> heard_;
   Observations seen_;
+  Instant weigh_slots_at_{};
 };
 
 // The rate at which moves are expected to proceed.

@@ -196,8 +196,8 @@ uint32_t level_in_use(const JoinHost& parts) {
     for (const Member& member : parts.config.members)
       level = std::min(level, parts.replicas.level_of(member.id).value_or(level));
   }
-  return std::max<uint32_t>(level,
-                            parts.registry.get().has_hosts() ? shard::kHosts : shard::kMembership);
+  return std::max<uint32_t>(
+      level, parts.registry.get().needs_level_of_hosts() ? shard::kHosts : shard::kMembership);
 }
 
 Status check_settings(const JoinHost& parts, const JoinRequest& request) {

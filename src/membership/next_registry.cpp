@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "placement/changes.h"
+#include "placement/slots.h"
 
 namespace drumlin::membership {
 namespace {
@@ -90,6 +91,7 @@ placement::Registry next_registry(const placement::Registry& registry, const Obs
   update_shards(next, seen.survey);
   placement::remove_displaced(next, seen.survey.holdings(next));
   const placement::Load load = load_of(next, seen);
+  if (seen.weighs_slots) placement::weigh_slots(next, load, seen.slots_settled);
   const std::vector<placement::Move> moves = placement::plan_moves(next, load);
   const placement::Backlog backlog = placement::backlog_of(next, load, moves, options.bytes_per_s);
   placement::begin_moves(next, load, moves);

@@ -12,6 +12,10 @@ struct Observations {
   Survey survey;                        // of this round
   std::map<NodeId, Duration> silences;  // since any node has heard from them; absent: none
   std::map<uint32_t, uint64_t> sizes;   // of shards, as their leaders have last reported
+  // Whether placement::weigh_slots() takes a step in this round, and whether no slot has moved
+  // since the last.
+  bool weighs_slots = false;
+  bool slots_settled = false;
 };
 
 struct ControllerOptions {
@@ -20,7 +24,7 @@ struct ControllerOptions {
 };
 
 // Confirms joins, declares nodes dead or alive, records the members that leaders report, removes
-// displaced nodes that nothing needs, and begins moves. It keeps the version.
+// displaced nodes that nothing needs, weighs slots, and begins moves. It keeps the version.
 placement::Registry next_registry(const placement::Registry& registry, const Observations& seen,
                                   const ControllerOptions& options);
 

@@ -64,7 +64,7 @@ Status RegistryUpdater::check_upgraded(uint32_t needed) const {
 }
 
 Status RegistryUpdater::check_hosts() const {
-  return get().has_hosts() ? Status() : check_upgraded(shard::kHosts);
+  return get().needs_level_of_hosts() ? Status() : check_upgraded(shard::kHosts);
 }
 
 Status RegistryUpdater::write(uint64_t expected, Registry next, Instant deadline) {

@@ -36,7 +36,7 @@ Status claim_token(Registry& registry, uint64_t token, NodeId node, WallTime now
 }  // namespace
 
 Status check_room(const Registry& registry) {
-  const size_t fixed_bytes = registry.has_hosts() ? 31 : 27;  // of each node
+  const size_t fixed_bytes = registry.needs_level_of_hosts() ? 32 : 27;  // of each node
   size_t bytes = 0;
   for (const auto& [id, node] : registry.nodes)
     bytes += fixed_bytes + node.address.host.size() + node.zone.size() + node.host.size();
@@ -148,7 +148,7 @@ Status set_factor(Registry& registry, uint64_t factor) {
   if (factor > registry.factor && factor > nodes) {
     return refusal(
         fmt::format("{0} copies need {0} active {2}, and the cluster has {1}: join "
-                    "more nodes first",
+                    "more {2} first",
                     factor, nodes, registry.hosts_word()));
   }
   registry.factor = static_cast<uint32_t>(factor);
@@ -208,10 +208,10 @@ Status set_coding(Registry& registry, coding::Scheme scheme) {
   if (scheme == registry.coding.scheme) return {};
   const size_t nodes = registry.active_hosts();
   if (scheme.data != 0 && nodes < nodes_needed(scheme)) {
-    return refusal(
-        fmt::format("{} needs {} active {} to survive the loss of one, and the cluster has {}: "
-                    "join more nodes first",
-                    scheme.name(), nodes_needed(scheme), registry.hosts_word(), nodes));
+    return refusal(fmt::format(
+        "{} needs {} active {} to survive the loss of one, and the cluster has {}: "
+        "join more {} first",
+        scheme.name(), nodes_needed(scheme), registry.hosts_word(), nodes, registry.hosts_word()));
   }
   registry.coding.scheme = scheme;
   ++registry.coding.changes;

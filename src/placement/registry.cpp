@@ -12,6 +12,8 @@ constexpr uint8_t kRegistryFormat = 1;
 constexpr uint8_t kRegistryFormatWithCoding = 2;
 // With the nodes' hosts after that. Earlier releases, which would ignore them, refuse it.
 constexpr uint8_t kRegistryFormatWithHosts = 3;
+// With the nodes' declined slots after that.
+constexpr uint8_t kRegistryFormatWithSlots = 4;
 constexpr uint8_t kMoving = 1;
 constexpr uint8_t kPinned = 2;
 
@@ -70,6 +72,8 @@ ShardRecord take_shard(Reader& in) {
 
 // The lowest that can hold it.
 uint8_t format_of(const Registry& registry) {
+  const auto declines = [](const auto& each) { return each.second.declined_slots > 0; };
+  if (std::ranges::any_of(registry.nodes, declines)) return kRegistryFormatWithSlots;
   if (registry.has_hosts()) return kRegistryFormatWithHosts;
   return registry.coding.changes == 0 ? kRegistryFormat : kRegistryFormatWithCoding;
 }
@@ -77,7 +81,8 @@ uint8_t format_of(const Registry& registry) {
 bool is_consistent(const Registry& registry) {
   const auto valid_node = [&](const auto& each) {
     return each.first != NodeId() && each.first <= registry.last_id &&
-           each.second.state <= NodeRecord::State::kDead;
+           each.second.state <= NodeRecord::State::kDead &&
+           each.second.declined_slots <= NodeRecord::kAllSlots;
   };
   const auto valid_shard = [&](const ShardRecord& shard) {
     const Nodes all = shard.target.all();
@@ -131,6 +136,10 @@ Nodes Registry::active() const {
     if (node.state == NodeRecord::State::kActive) out.insert(id);
   }
   return out;
+}
+
+bool Registry::needs_level_of_hosts() const {
+  return format_of(*this) >= kRegistryFormatWithHosts;
 }
 
 bool Registry::has_hosts() const {
@@ -221,13 +230,16 @@ std::string Registry::encode() const {
   if (format < kRegistryFormatWithHosts) return bytes;
   for (const auto& [id, node] : nodes)
     out.bytes(node.host);
+  if (format < kRegistryFormatWithSlots) return bytes;
+  for (const auto& [id, node] : nodes)
+    out.u8(node.declined_slots);
   return bytes;
 }
 
 Result<Registry> Registry::decode(std::string_view bytes) {
   Reader in(bytes);
   const uint8_t format = in.u8();
-  if (in.ok() && (format < kRegistryFormat || format > kRegistryFormatWithHosts))
+  if (in.ok() && (format < kRegistryFormat || format > kRegistryFormatWithSlots))
     return Status(Code::kUnsupported, "the registry has format " + std::to_string(format));
   Registry out;
   out.version = in.u64();
@@ -249,6 +261,9 @@ Result<Registry> Registry::decode(std::string_view bytes) {
   if (format >= kRegistryFormatWithCoding) out.coding = {in.u64(), {in.u8(), in.u8()}, in.u64()};
   for (auto& [id, node] : out.nodes) {
     if (format >= kRegistryFormatWithHosts) node.host = in.bytes();
+  }
+  for (auto& [id, node] : out.nodes) {
+    if (format >= kRegistryFormatWithSlots) node.declined_slots = in.u8();
   }
   if (!in.done() || format != format_of(out) || !is_consistent(out))
     return Status(Code::kCorrupt, "malformed registry");

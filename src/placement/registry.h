@@ -43,6 +43,9 @@ struct NodeRecord {
   std::string zone;
   uint64_t incarnation = 0;  // of the disk with which it joined; 0 for founders
   std::string host = {};     // node.host: the machine that it shares. Empty: it has its own
+  // In so many sixteenths of the shards it is the last choice for a slot: see slots.h.
+  static constexpr uint8_t kAllSlots = 16;
+  uint8_t declined_slots = 0;
   bool operator==(const NodeRecord&) const = default;
 };
 std::string_view name_of(NodeRecord::State state);
@@ -111,6 +114,8 @@ struct Registry {
 
   Nodes active() const;
   bool has_hosts() const;
+  // Whether only nodes that serve the feature level of hosts can decode it.
+  bool needs_level_of_hosts() const;
   // How many of `others` run on the host of `node`. All must be in `nodes`.
   template <typename Range>
   size_t on_host_of(NodeId node, const Range& others) const {

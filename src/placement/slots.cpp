@@ -7,9 +7,14 @@
 
 #include "base/codec.h"
 #include "base/hash/digest.h"
+#include "placement/changes.h"
 
 namespace drumlin::placement {
 namespace {
+
+constexpr double kFillToDecline = 0.7;
+constexpr double kFillToAccept = 0.5;
+constexpr double kFillMargin = 0.1;
 
 uint64_t slot_rank(uint32_t shard, NodeId node) {
   std::string key = "slot";
@@ -45,9 +50,11 @@ std::vector<NodeId> choose_holders(const Registry& registry, uint32_t shard, cod
     const size_t zone = in_zone[registry.nodes.at(node).zone];
     const bool keeps = registry.balance == Registry::Balance::kOff &&
                        static_cast<size_t>(std::ranges::count(current, node)) > own;
+    const uint64_t rank = slot_rank(shard, node);
+    const bool declines = rank % NodeRecord::kAllSlots < registry.nodes.at(node).declined_slots;
     return std::tuple(own >= scheme.parity, host >= scheme.parity,
-                      zones_first && zone >= scheme.parity, host, own, zone, !keeps,
-                      slot_rank(shard, node));
+                      zones_first && zone >= scheme.parity, host, own, zone, !keeps, declines,
+                      rank);
   };
   while (out.size() < scheme.slots()) {
     const NodeId best = *std::ranges::min_element(active, {}, cost);
@@ -56,6 +63,23 @@ std::vector<NodeId> choose_holders(const Registry& registry, uint32_t shard, cod
     out.push_back(best);
   }
   return out;
+}
+
+// The most that the node's slots take if it declines so many. Empty shards count one byte.
+double slot_bytes(Registry registry, const Load& load, NodeId node, int declined) {
+  const coding::Scheme scheme = registry.coding.scheme;
+  registry.nodes.at(node).declined_slots = static_cast<uint8_t>(declined);
+  double out = 0;
+  for (uint32_t shard = 0; shard < registry.shards.size(); ++shard) {
+    const auto slots = std::ranges::count(choose_holders(registry, shard, scheme, {}), node);
+    out += static_cast<double>(slots) *
+           std::max(1.0, static_cast<double>(load.shards.at(shard).bytes) / scheme.data);
+  }
+  return out;
+}
+
+double fill_of(const NodeLoad& node) {
+  return 1 - (static_cast<double>(node.free) / static_cast<double>(node.capacity));
 }
 
 // How many of the groups may be lost, whichever they are.
@@ -107,6 +131,38 @@ std::vector<NodeId> plan_slots(const Registry& registry, uint32_t shard, coding:
     if (node == NodeId()) node = *next++;
   }
   return out;
+}
+
+void weigh_slots(Registry& registry, const Load& load, bool settled) {
+  if (registry.balance == Registry::Balance::kOff || registry.coding.scheme.data < 2) return;
+  const Nodes active = registry.active();
+  double used = 0;
+  double capacity = 0;
+  for (const NodeId id : active) {
+    const auto node = load.nodes.find(id);
+    if (node == load.nodes.end() || !node->second.up || node->second.capacity == 0) return;
+    used += fill_of(node->second) * static_cast<double>(node->second.capacity);
+    capacity += static_cast<double>(node->second.capacity);
+  }
+  for (const NodeId id : active) {
+    const NodeLoad& node = load.nodes.at(id);
+    const double fill = fill_of(node);
+    const double too_full = std::max(kFillToDecline, (used / capacity) + kFillMargin);
+    uint8_t& declined = registry.nodes.at(id).declined_slots;
+    const auto planned = [&](int if_declined) {
+      return slot_bytes(registry, load, id, if_declined) / static_cast<double>(node.capacity);
+    };
+    if (fill > too_full) {
+      if (!settled && (!node.unusable || planned(declined) <= kFillToAccept)) continue;
+      // Not if its slots have nowhere to go: the next node to join would get all of them at once.
+      if (planned(NodeRecord::kAllSlots) < planned(declined)) ++declined;
+      if (declined == 1 && !check_room(registry).ok()) declined = 0;
+    } else if (settled && declined > 0 &&
+               fill < std::min(kFillToAccept, (used / capacity) - kFillMargin)) {
+      // A large slot must not go back and forth.
+      if (fill + planned(declined - 1) - planned(declined) < too_full) --declined;
+    }
+  }
 }
 
 Tolerance tolerance_of(const Registry& registry, coding::Scheme scheme) {

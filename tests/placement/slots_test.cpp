@@ -57,6 +57,77 @@ TEST(Slots, AJoinMovesOnlyTheShareOfTheNewNode) {
   EXPECT_NEAR(static_cast<double>(moved), kShardsWithSlots * 6.0 / 9, 25);
 }
 
+// Each slot takes one byte. Node 1 has `capacity`, and the others 500.
+Load load_of_slots(const Registry& registry, uint64_t capacity) {
+  Load load;
+  load.shards.resize(kShardsWithSlots);
+  for (const auto& [id, node] : registry.nodes)
+    load.nodes[id] = {true, false, 500, 500};
+  load.nodes[NodeId(1)] = {true, false, capacity, capacity};
+  for (uint32_t shard = 0; shard < kShardsWithSlots; ++shard) {
+    for (const NodeId node : plan_slots(registry, shard, kFourAndTwo, {}))
+      load.nodes[node].free -= std::min<uint64_t>(load.nodes[node].free, 1);
+  }
+  return load;
+}
+
+Registry weighed(Registry registry, uint64_t capacity) {
+  registry.coding = {1, kFourAndTwo, 0};
+  for (int step = 0; step < 20; ++step)
+    weigh_slots(registry, load_of_slots(registry, capacity), /*settled=*/true);
+  return registry;
+}
+
+TEST(Slots, ASmallNodeDeclinesSlotsUntilItHasRoomAndAcceptsThemWithMoreDrives) {
+  const Registry before = cluster_in_zones("aaaaaaaa");
+  const Registry small = weighed(before, 200);
+  EXPECT_NEAR(static_cast<double>(load_of_slots(small, 200).nodes.at(NodeId(1)).free), 70, 10);
+  EXPECT_EQ(tolerance_of(small, kFourAndTwo).nodes, 2U);
+  EXPECT_EQ(weighed(small, 200), small);
+  EXPECT_EQ(Registry::decode(small.encode()).value(), small);
+  for (uint32_t shard = 0; shard < kShardsWithSlots; ++shard) {
+    const std::vector<NodeId> old = plan_slots(before, shard, kFourAndTwo, {});
+    const std::vector<NodeId> next = plan_slots(small, shard, kFourAndTwo, old);
+    for (size_t slot = 0; slot < old.size(); ++slot)
+      EXPECT_TRUE(next[slot] == old[slot] || old[slot] == NodeId(1));
+  }
+  EXPECT_EQ(weighed(small, 1500).nodes, before.nodes);
+}
+
+TEST(Slots, SlotsThatWouldFillTheNodeAgainDoNotReturn) {
+  Registry registry = weighed(cluster_in_zones("aaaaaaaa"), 200);
+  const Registry before = registry;
+  Load load = load_of_slots(registry, 1500);
+  for (ShardLoad& shard : load.shards)
+    shard.bytes = 4000;
+  weigh_slots(registry, load, /*settled=*/true);
+  EXPECT_EQ(registry, before);
+}
+
+TEST(Slots, SpaceNeverCostsTolerance) {
+  for (const char* zones : {"aaaaaa", "aabbbccc"})
+    EXPECT_EQ(weighed(cluster_in_zones(zones), 200).nodes, cluster_in_zones(zones).nodes);
+}
+
+TEST(Slots, WeighingWaitsForMovesAndAbsentNodes) {
+  Registry registry = weighed(cluster_in_zones("aaaaaaaa"), 500);
+  Load load = load_of_slots(registry, 200);
+  const auto declined = [&](bool settled) {
+    Registry next = registry;
+    weigh_slots(next, load, settled);
+    return next.nodes.at(NodeId(1)).declined_slots;
+  };
+  EXPECT_EQ(declined(true), 1);
+  EXPECT_EQ(declined(false), 0);
+  load.nodes[NodeId(1)].unusable = true;  // a move to it would never end
+  EXPECT_EQ(declined(false), 1);
+  registry.balance = Registry::Balance::kOff;
+  EXPECT_EQ(declined(true), 0);
+  registry.balance = Registry::Balance::kOn;
+  load.nodes.erase(NodeId(2));
+  EXPECT_EQ(declined(true), 0);
+}
+
 TEST(Slots, WithoutBalancingOnlyTheSlotsOfADrainedNodeMove) {
   Registry after = cluster_in_zones("aaaaaaaaa");
   ASSERT_TRUE(drain(after, NodeId(1)).ok());
