@@ -65,6 +65,7 @@ Result<Response> list_buckets(const AdminCall& request) {
                                    {"owner", owner_name(**users, owner)},
                                    {"owner_id", auth::canonical_user_id(owner, root_key)},
                                    {"created", rfc3339(each.bucket.created)},
+                                   {"partitions", each.bucket.partitions},
                                    {"objects", each.objects},
                                    {"bytes", each.bytes},
                                    {"public", open.contains(each.bucket.name)}});

@@ -45,7 +45,7 @@ void note_tolerance(const placement::Registry& cluster, placement::Tolerance tol
 }
 
 // A coded body is found through its shard, so it is only as safe as that.
-void note_metadata(size_t copies, size_t survived_nodes, boost::json::array& notes) {
+void note_metadata(size_t copies, bool five_would_help, boost::json::array& notes) {
   if (copies == 1) {
     notes.emplace_back(
         "Metadata and small bodies have one copy: the loss of a node loses its shards with all "
@@ -57,7 +57,7 @@ void note_metadata(size_t copies, size_t survived_nodes, boost::json::array& not
       "Metadata and small bodies keep {} copies: with {} down, some shards stop, and none of their "
       "objects can be read.{}",
       copies, nodes_text(majority_lost),
-      copies < 5 && survived_nodes >= 2
+      copies < 5 && five_would_help
           ? " With `drumlin admin replicas 5`, all serve without any two nodes."
           : ""));
 }
@@ -86,7 +86,7 @@ void describe_scheme(const placement::Registry& cluster, boost::json::object& ou
     notes.emplace_back(fmt::format("Nothing is coded until {} {} are active.",
                                    placement::nodes_needed(scheme), cluster.hosts_word()));
   }
-  note_metadata(cluster.copies(), tolerance.nodes, notes);
+  note_metadata(cluster.copies(), tolerance.nodes >= 2 && cluster.active_hosts() >= 5, notes);
   out["notes"] = std::move(notes);
 }
 

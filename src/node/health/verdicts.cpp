@@ -120,8 +120,9 @@ StopVerdict judge_stop(const placement::Registry& registry, const NodeViews& vie
     }
   }
   if (too_few_voters > 0) {
-    out.obstacles.push_back(counted(too_few_voters, "shard has", "shards have") +
-                            " no majority without it: that takes three nodes and three copies");
+    out.obstacles.push_back(
+        counted(too_few_voters, "shard has", "shards have") +
+        " no majority without it: that takes three nodes and three copies, on different hosts");
   }
   if (endangered > 0) {
     std::string why;

@@ -147,6 +147,7 @@
  * @property {"joining" | "active" | "draining" | "dead"} state
  * @property {boolean} up
  * @property {string} zone
+ * @property {string} [host] Empty: the node has a machine of its own.
  * @property {string} peer
  * @property {string} s3
  * @property {string} api

@@ -82,7 +82,8 @@ const nodesView = (cluster, stale) => stack(
   h("section.card", table("Nodes", cluster.nodes, ({ id }) => id, [
     ["Node", ({ id }) => h("a.item", { href: href(["nodes", id]) }, nodeLabel(id))],
     ["State", (node) => nodeState(node, stale)],
-    ["Zone", ({ zone }) => zone || muted("–"), "minor"],
+    [cluster.nodes.some(({ host }) => host) ? "Zone, host" : "Zone",
+      ({ zone, host }) => [zone, host].filter(Boolean).join(", ") || muted("–"), "minor"],
     ["Peer address", ({ peer }) => h("span.mono", peer), "minor"],
     ["Replicas", ({ replicas }) => count(replicas), "number minor"],
     ["Slots", ({ slots }) => (cluster.coding ? count(slots) : muted("–")), "number minor"],
