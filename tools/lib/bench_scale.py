@@ -7,6 +7,7 @@ import concurrent.futures
 import contextlib
 import os
 import pathlib
+import statistics
 import subprocess
 import time
 from collections.abc import Callable, Iterator
@@ -54,7 +55,9 @@ def project(world: Any, load: Callable[[], Json], metrics: Callable[[Any], dict[
         return parts / wholes if parts and wholes else None
 
     busiest = max(used, key=used.__getitem__)
-    return {**result, "projected": result["answers"] / used[busiest], "busiest": f"{busiest[2]} of node {busiest[0]}",
+    # `used` includes the client's start and end, which its own count of the CPU time leaves out.
+    seconds = result["server_cpu_us_per_op"] / 1e6 * used[busiest] / sum(used.values())
+    return {**result, "projected": 1 / seconds, "busiest": f"{busiest[2]} of node {busiest[0]}",
             "records_per_sync": ratio("wal_records", "wal_batches"),
             "entries_per_frame": ratio("raft_entries_sent", "raft_frames_sent")}
 
@@ -63,6 +66,16 @@ def row(result: Json) -> str:
     sync, frame = (f"{result[key]:.1f}" if result[key] else "-" for key in ("records_per_sync", "entries_per_frame"))
     return (f"{result['nodes']:5} {result['op']:4} {result['per_second']:8.0f} {result['projected']:10.0f} "
             f"{result['server_cpu_us_per_op']:7.0f} {sync:>13} {frame:>14}  {result['busiest']}")
+
+
+def medians(results: list[Json]) -> Iterator[str]:
+    turns: dict[tuple[int, str, str], list[Json]] = collections.defaultdict(list)
+    for result in results:
+        turns[result["nodes"], result["op"], result["server"]].append(result)
+    for (nodes, op, server), each in sorted(turns.items()):
+        projected, cpu = (statistics.median(turn[key] for turn in each)
+                          for key in ("projected", "server_cpu_us_per_op"))
+        yield f"median of {len(each)}: {nodes} nodes, {op}, {server}: projected {projected:.0f}, CPU {cpu:.0f} us"
 
 
 def create_buckets(world: Any, count: int) -> None:
