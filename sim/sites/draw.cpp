@@ -75,6 +75,7 @@ class SitesDrawer {
       line += fmt::format(" {}={}", name, value);
     };
     add("seed", rng_.below(UINT32_MAX));
+    add("reactors", rng_.stream("reactors").between(1, 4));
     add("cut", rng_.log_uniform(100, 700));
     add("link", rng_.log_uniform(1, 50));
     add("inline", rng_.log_uniform(256, 8192));

@@ -23,8 +23,9 @@ inline uint32_t in_range(uint64_t number, uint32_t low, uint32_t high) {
   return static_cast<uint32_t>(number);
 }
 
-inline std::unique_ptr<World> make_world(uint64_t seed, Meter* meter) {
+inline std::unique_ptr<World> make_world(uint64_t seed, uint64_t reactors, Meter* meter) {
   World::Options options;
+  options.reactors = in_range(reactors, 1, 8);
   options.meter = meter;
   return std::make_unique<World>(seed, options);
 }

@@ -50,6 +50,7 @@ struct Setting {
       founders = in_range(words.next(), 1, kMaxNodesOfSite);
     pair.shards = in_range(words.next(), 1, 256);
     seed = words.number("seed", 1);
+    reactors = words.number("reactors", 1);
     pair.cut_interval = milliseconds_of(in_range(words.number("cut", 1000), 100, 10'000));
     pair.link_latency = milliseconds_of(words.number("link", 1));
     pair.feed_bytes = in_range(words.number("feed", 1U << 24U), 4096, UINT32_MAX);
@@ -65,6 +66,7 @@ struct Setting {
   PairOptions pair;
   SiteOperator::Options link;
   uint64_t seed = 0;
+  uint64_t reactors = 1;
   uint32_t buggify = 0;
   bool remotes = false;
 };
@@ -74,7 +76,7 @@ class SitesHarness {
   SitesHarness(const Setting& setting, const ScheduleListener& listener,
                const observe::LogSink& log, Meter* meter)
       : listener_(listener),
-        world_(make_world(setting.seed, meter)),
+        world_(make_world(setting.seed, setting.reactors, meter)),
         pair_(*world_, verdict_, setting.pair, log),
         operator_(pair_, roles_, history_, setting.link) {
     if (setting.remotes) remotes_.emplace(pair_, roles_);

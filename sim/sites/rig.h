@@ -3,8 +3,9 @@
 //
 //   sites NODES NODES SHARDS  must be first: the founders of both sites. It takes seed=N, cut=MS,
 //                             link=MS (one way), feed=BYTES, inline=BYTES, buggify=PERCENT,
-//                             max_lag=MS, budget=BYTES, and the flags encrypted, rocksdb, remotes
-//                             (remotes/workload.h) and gaps (consumers miss changes)
+//                             max_lag=MS, budget=BYTES, reactors=N, and the flags encrypted,
+//                             rocksdb, remotes (remotes/workload.h) and gaps (consumers miss
+//                             changes)
 //   run MS                    time passes. Clients work all the time (chains.h, churn.h)
 //   settle                    faults end, and the operator pairs the sites; then they must be equal
 //

@@ -14,7 +14,8 @@ namespace drumlin::sim {
 namespace {
 
 constexpr Duration kHostsSettleLimit = 90s;
-constexpr std::array<std::string_view, 4> kHostFaults = {"power", "pause", "isolate", "stall"};
+constexpr std::array<std::string_view, 5> kHostFaults = {"power", "pause", "isolate", "stall",
+                                                         "full"};
 
 PairOptions hosts_options(Words& words) {
   PairOptions out;
@@ -29,7 +30,7 @@ PairOptions hosts_options(Words& words) {
 class HostsHarness {
  public:
   HostsHarness(Words& first, const observe::LogSink& log, Meter* meter)
-      : world_(make_world(first.number("seed", 1), meter)),
+      : world_(make_world(first.number("seed", 1), first.number("reactors", 1), meter)),
         pair_(*world_, verdict_, hosts_options(first), log) {}
   // Unwinds all fibers while the objects that they use still exist.
   ~HostsHarness() { world_.reset(); }
@@ -151,11 +152,19 @@ class HostsHarness {
       if (fault == "power") pair_.strike(SitePair::NodeFault::kPower, {0, node}, length);
       if (fault == "pause") pair_.strike(SitePair::NodeFault::kSuspend, {0, node}, length);
       if (fault == "stall") pair_.machine({0, node}).disk().stall_until(world_->now() + length);
+      if (fault == "full") fill(pair_.machine({0, node}), length);
       for (uint32_t other = 1; fault == "isolate" && other <= pair_.nodes(0); ++other) {
         if (!contains(nodes, other)) pair_.separate({0, node}, other, length);
       }
     }
     faults_end_ = std::max(faults_end_, world_->now() + length);
+  }
+
+  // Leaves less than the reserve, with which a node must refuse writes and go on.
+  void fill(Machine& machine, Duration length) {
+    machine.disk().limit_free(3U << 20U);
+    world_->at(world_->now() + length,
+               [&machine] { machine.disk().limit_free(SimDisk::kNoLimit); });
   }
 
   void settle() {
@@ -230,8 +239,9 @@ Schedule draw_hosts_schedule(Rng rng) {
   const uint32_t layout = rng.pick(kLayouts);
   const uint64_t shards = rng.between(2, 6);
   const uint64_t buggify = rng.chance(1, 2) ? rng.between(5, 40) : 0;
-  Schedule out{fmt::format("{} {} {} {} seed={} buggify={}", kHostsCommand, founders, shards,
-                           layout, rng.below(UINT32_MAX), buggify)};
+  const uint64_t reactors = rng.between(1, 4);
+  Schedule out{fmt::format("{} {} {} {} seed={} buggify={} reactors={}", kHostsCommand, founders,
+                           shards, layout, rng.below(UINT32_MAX), buggify, reactors)};
   const auto step = [&](std::string command) {
     out.push_back(std::move(command));
     out.push_back(fmt::format("run {}", rng.between(200, 1200)));
