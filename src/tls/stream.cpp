@@ -16,18 +16,24 @@ namespace {
 
 constexpr size_t kRecordBytes = 16 * 1024;  // the most that one record carries
 constexpr size_t kOutBytes = 64 * 1024;     // encrypted ahead of the stream below
-constexpr size_t kFillBytes = 64 * 1024;    // read at once
-constexpr size_t kKeptBytes = 4 * 1024;     // of an empty buffer; more is given back
-constexpr Duration kEndTime = 2s;           // for a last word: close_notify, an alert
+constexpr size_t kMinFillBytes = 4 * 1024;  // read at once; it doubles whenever that much has come
+constexpr size_t kMaxFillBytes = 128 * 1024;
+constexpr Duration kEndTime = 2s;  // for a last word: close_notify, an alert
 
 Status closed_by_us() {
   return {Code::kCancelled, "closed"};
 }
 
+// Clearing an empty queue costs as much as encrypting a small record.
+void clear_errors() {
+  if (ERR_peek_error() != 0) ERR_clear_error();
+}
+
 // Ciphertext between OpenSSL and the stream below: `in` has come from there, `out` goes there.
 struct Wire {
   std::string in;
-  size_t in_begin = 0;
+  size_t in_begin = 0;  // OpenSSL has not had [in_begin, in_end) yet
+  size_t in_end = 0;
   std::string out;
 };
 
@@ -38,7 +44,7 @@ Wire& wire_of(BIO* bio) {
 int wire_read(BIO* bio, char* into, int size) {
   BIO_clear_retry_flags(bio);
   Wire& wire = wire_of(bio);
-  const size_t n = std::min(wire.in.size() - wire.in_begin, static_cast<size_t>(size));
+  const size_t n = std::min(wire.in_end - wire.in_begin, static_cast<size_t>(size));
   if (n == 0) {
     BIO_set_retry_read(bio);
     return -1;
@@ -126,7 +132,7 @@ class Permit {
 //
 // One fiber reads and one writes. Either may be suspended in the stream below while the other calls
 // OpenSSL, which is one state for both directions: so nothing that OpenSSL reaches is in use below.
-// It reaches `wire_`; reads below go to memory of their own, writes come from `sending_`.
+// It reaches `wire_`; reads below go past its `in_end`, writes come from `sending_`.
 class Connection : public std::enable_shared_from_this<Connection> {
  public:
   Connection(Runtime& runtime, std::shared_ptr<const Context> context,
@@ -147,6 +153,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
   void use_key(std::string key) {
     shared_key_ = std::move(key);
     SSL_set_app_data(ssl_.get(), &shared_key_);
+    // Nodes have few connections, which are never idle.
+    SSL_clear_mode(ssl_.get(), SSL_MODE_RELEASE_BUFFERS);
     // No certificate is trusted, so a server cannot present one instead of proving the key.
     if (SSL_is_server(ssl_.get()) == 0) SSL_set_verify(ssl_.get(), SSL_VERIFY_PEER, nullptr);
   }
@@ -177,7 +185,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   void report();
   Want decrypt(std::span<char> into, size_t& got);
   size_t encrypt(std::span<const std::string_view> pieces);
-  Status fill(Way way, std::span<char> lent);
+  Status fill(Way way);
   Status flush(Way way);
   Status send(Way way);
   Status wait(Way way);
@@ -221,7 +229,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
 // Runs `call` on ssl_ and empties the error queue: no suspension in between.
 template <typename Call>
 Outcome Connection::attempt(Call call) {
-  ERR_clear_error();
+  clear_errors();
   Outcome out;
   out.n = call(ssl_.get());
   if (out.n > 0) {
@@ -238,7 +246,7 @@ Outcome Connection::attempt(Call call) {
     default:
       out.why = take_errors();
   }
-  ERR_clear_error();
+  clear_errors();
   return out;
 }
 
@@ -272,24 +280,23 @@ Status Connection::wait(Way way) {
 
 // -- The stream below.
 
-// Reads once, by way of `lent` if that is of any size. REQUIRES: OpenSSL has had all that came.
-Status Connection::fill(Way way, std::span<char> lent) {
-  DRUMLIN_CHECK_EQ(wire_.in_begin, wire_.in.size());
-  std::array<char, 4096> own;
-  const std::span<char> into =
-      lent.size() > own.size() ? lent.first(std::min(lent.size(), kFillBytes)) : std::span(own);
-  wire_.in_begin = 0;
-  wire_.in.clear();
-  if (wire_.in.capacity() > kKeptBytes) wire_.in = {};
+// Reads once. REQUIRES: OpenSSL has had all that came.
+Status Connection::fill(Way way) {
+  DRUMLIN_CHECK_EQ(wire_.in_begin, wire_.in_end);
+  if (wire_.in_end == wire_.in.size())
+    wire_.in.resize(std::clamp(2 * wire_.in.size(), kMinFillBytes, kMaxFillBytes));
+  wire_.in_begin = wire_.in_end = 0;
   reading_for_ = way;
   refresh_deadlines();
-  DRUMLIN_ASSIGN(const size_t n, below_->read_some(into));
-  if (closed_) return closed_by_us();
-  if (n == 0) {
-    cut_ = true;
-  } else {
-    wire_.in.assign(into.data(), n);
+  const Result<size_t> read = below_->read_some(wire_.in);
+  // The connection is idle, as thousands may be.
+  for (std::string* buffer : {&wire_.in, &wire_.out, &sending_}) {
+    if (read.is(Code::kTimeout) && !unsent()) std::string().swap(*buffer);
   }
+  DRUMLIN_TRY(read.status());
+  if (closed_) return closed_by_us();
+  wire_.in_end = *read;
+  if (*read == 0) cut_ = true;
   return {};
 }
 
@@ -318,7 +325,6 @@ Status Connection::send(Way way) {
     sent_ += n;
     if (sent_ < sending_.size()) continue;
     sending_.clear();
-    if (sending_.capacity() > kKeptBytes) sending_ = {};
   }
   return {};
 }
@@ -368,7 +374,7 @@ Status Connection::shake_hands(Way way) {
     DRUMLIN_TRY(flush(way));
     if (outcome.want == Want::kNothing) return {};
     if (cut_) return {Code::kRefused, "the connection ended"};
-    DRUMLIN_TRY(fill(way, {}));
+    DRUMLIN_TRY(fill(way));
   }
 }
 
@@ -378,7 +384,7 @@ Outcome Connection::attempt_handshake() {
 
 // One step; nobody else touches OpenSSL or wire_ before the handshake is over.
 Status Connection::step(Way way, Outcome& outcome) {
-  const bool something_came = wire_.in.size() > wire_.in_begin;
+  const bool something_came = wire_.in_end > wire_.in_begin;
   if (options_.offloads == nullptr || !context_->heavy() || !something_came) {
     outcome = attempt_handshake();
     return {};
@@ -409,6 +415,8 @@ Want Connection::decrypt(std::span<char> into, size_t& got) {
   for (;;) {
     const auto left = static_cast<int>(std::min<size_t>(into.size() - got, INT_MAX));
     if (left == 0) return Want::kNothing;
+    const bool has_input = wire_.in_begin < wire_.in_end || SSL_has_pending(ssl_.get()) == 1;
+    if (!has_input && SSL_get_shutdown(ssl_.get()) == 0) return Want::kInput;
     const Outcome outcome =
         attempt([&](SSL* ssl) { return SSL_read(ssl, into.data() + got, left); });
     if (outcome.want == Want::kFailed) failure_ = Status(Code::kClosed, "TLS: " + outcome.why);
@@ -434,7 +442,7 @@ Result<size_t> Connection::read(std::span<char> into) {
     if (want != Want::kInput) continue;
     if (unsent() && !flushing_) DRUMLIN_TRY(flush(Way::kRead));
     if (cut_) return Status(Code::kClosed, "the connection ended without a close_notify");
-    DRUMLIN_TRY(fill(Way::kRead, into));
+    DRUMLIN_TRY(fill(Way::kRead));
   }
 }
 
