@@ -134,12 +134,14 @@ Status Exchange::send_with_head(std::string_view bytes, const std::optional<File
   return send(pieces);
 }
 
-Status Exchange::respond(ResponseHead head, std::string_view body) {
+Status Exchange::respond(ResponseHead head, std::string_view body,
+                         std::optional<FileOrigin> origin) {
   std::string reviewed;
   if (review_) {
     reviewed = body;
     std::exchange(review_, nullptr)(head.status, reviewed);
     body = reviewed;
+    origin.reset();
   }
   const bool to_head = head_.method == "HEAD";
   const uint64_t length = to_head ? head.content_length.value_or(body.size()) : body.size();
@@ -148,7 +150,7 @@ Status Exchange::respond(ResponseHead head, std::string_view body) {
   if (meter_ && !body.empty()) meter_(body.size());
   if (body.size() <= kMaxCohortBodyBytes) scheduler_.join_cohort();
   seal(true);
-  DRUMLIN_TRY(send_with_head(body, std::nullopt));
+  DRUMLIN_TRY(send_with_head(body, origin));
   body_sent_ = body.size();
   phase_ = Phase::kFinished;
   return {};

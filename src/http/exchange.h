@@ -94,7 +94,8 @@ class Exchange {
   // Adds Content-Length, Connection and Date (unless given). kFailedPrecondition if responded().
   // In the answer to HEAD Content-Length is head.content_length if set, else the size of `body`.
   // An error of any call below is final for the response; the connection will be closed.
-  Status respond(ResponseHead head, std::string_view body);
+  // `origin`: as for write().
+  Status respond(ResponseHead head, std::string_view body, std::optional<FileOrigin> origin = {});
   Status begin(ResponseHead head, uint64_t content_length);
   Status begin_chunked(ResponseHead head);
   // kInvalidArgument beyond content_length. The bytes are sent from `origin`, if that is still

@@ -588,7 +588,8 @@ void S3Handler::handle_as(http::Exchange& exchange, std::string target, auth::Pr
 // A body that breaks off in the middle ends its connection: the client got less than it was
 // promised.
 Status S3Handler::send(http::Exchange& exchange, http::ResponseHead head, Response& response) {
-  if (response.stream == nullptr) return exchange.respond(std::move(head), response.body());
+  if (response.stream == nullptr)
+    return exchange.respond(std::move(head), response.body(), response.blob.origin());
   if (!response.content_length) return send_endless(exchange, head, *response.stream);
   uint64_t left = *response.content_length;
   DRUMLIN_TRY(exchange.begin(std::move(head), left));

@@ -60,10 +60,31 @@ Result<uint64_t> check(const BodyKey& id, uint64_t piece, std::string_view value
   return size;
 }
 
+// Finds out whether the bytes of all pieces follow each other in one file, as those in the log do.
+class FileExtent {
+ public:
+  void add(const kv::Copied& piece) {
+    if (bytes_ == 0) first_ = piece.origin;
+    contiguous_ = contiguous_ && piece.file_bytes + KvBodyStore::kHeaderBytes == piece.size &&
+                  piece.origin.offset == first_.offset + bytes_ &&
+                  piece.origin.file.lock() == first_.file.lock();
+    bytes_ += piece.file_bytes;
+  }
+  // `bytes` begin at `offset` in the first piece.
+  Blob with_origin(const Blob& bytes, uint64_t offset) const {
+    return contiguous_ ? bytes.with_origin({first_.file, first_.offset + offset}) : bytes;
+  }
+
+ private:
+  FileOrigin first_;
+  uint64_t bytes_ = 0;
+  bool contiguous_ = true;
+};
+
 // Reads the piece at the cursor so that its bytes follow those of the piece before. `room` begins with
 // the last of those: the header is read over them, and they are put back. Returns the body's size.
 Result<uint64_t> read_behind(const kv::Cursor& cursor, const BodyKey& id, uint64_t piece,
-                             std::span<char> room) {
+                             std::span<char> room, FileExtent& extent) {
   if (!cursor.valid()) DRUMLIN_TRY(cursor.status());
   if (!cursor.valid() || cursor.key() != key_of(id, piece)) {
     return Status(Code::kNotFound, name(id, piece) + " is missing");
@@ -77,6 +98,7 @@ Result<uint64_t> read_behind(const kv::Cursor& cursor, const BodyKey& id, uint64
   DRUMLIN_TRY(copied.status());
   DRUMLIN_ASSIGN(const uint64_t size, check(id, piece, {room.data(), copied->size}, copied->crc));
   std::copy(covered.begin(), covered.end(), room.begin());
+  extent.add(*copied);
   return size;
 }
 
@@ -140,7 +162,9 @@ Result<Blob> KvBodyStore::read_pieces(const BodyKey& id, uint64_t first, uint64_
   const uint64_t most = (last + 1) * kPiece - begin;
   const bool guessed = end - first >= kMinGuessedBytes && most <= kMaxGuessedBytes;
   Buffer buffer = buffers_.take(kHeaderBytes + (guessed ? most : kPiece));
-  DRUMLIN_ASSIGN(const uint64_t size, read_behind(*cursor, id, first / kPiece, buffer.bytes()));
+  FileExtent extent;
+  DRUMLIN_ASSIGN(const uint64_t size,
+                 read_behind(*cursor, id, first / kPiece, buffer.bytes(), extent));
   if (first >= size) return Blob();
   end = std::min(end, size);
   if (!guessed) {
@@ -151,7 +175,8 @@ Result<Blob> KvBodyStore::read_pieces(const BodyKey& id, uint64_t first, uint64_
   }
   for (uint64_t at = begin + kPiece; at < end; at += kPiece) {
     cursor->next();
-    const auto of = read_behind(*cursor, id, at / kPiece, buffer.bytes().subspan(at - begin));
+    const auto of =
+        read_behind(*cursor, id, at / kPiece, buffer.bytes().subspan(at - begin), extent);
     if (of.is(Code::kNotFound)) return Status(Code::kCorrupt, of.status().message());
     DRUMLIN_TRY(of.status());
     if (*of != size) {
@@ -159,7 +184,8 @@ Result<Blob> KvBodyStore::read_pieces(const BodyKey& id, uint64_t first, uint64_
     }
   }
   const Blob all = std::move(buffer).into_blob();
-  return all.share(all.view().substr(kHeaderBytes + first - begin, end - first));
+  return extent.with_origin(all.share(all.view().substr(kHeaderBytes + first - begin, end - first)),
+                            first - begin);
 }
 
 Result<Blob> KvBodyStore::read(const BodyKey& id, uint64_t first, uint64_t count,

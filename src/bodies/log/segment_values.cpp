@@ -36,8 +36,7 @@ class SegmentReader final : public Values::Reader {
     if (place.codec != Codec::kNone || place.stored_bytes() > into.size()) {
       return Reader::read_into(key, row, access, into);
     }
-    DRUMLIN_TRY(segments_.read_into(*files_, place, access, into.first(place.stored_bytes())));
-    return kv::Copied{place.stored_bytes(), place.crc};
+    return segments_.read_into(*files_, place, access, into.first(place.stored_bytes()));
   }
 
  private:

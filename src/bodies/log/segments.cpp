@@ -266,14 +266,14 @@ Status Segments::sync() {
 Result<std::string> Segments::read(const Files& files, const Place& place,
                                    kv::Access access) const {
   std::string bytes(place.stored_bytes(), '\0');
-  DRUMLIN_TRY(read_into(files, place, access, bytes));
+  DRUMLIN_TRY(read_into(files, place, access, bytes).status());
   return bytes;
 }
 
-Status Segments::read_into(const Files& files, const Place& place, kv::Access access,
-                           std::span<char> into) const {
+Result<kv::Copied> Segments::read_into(const Files& files, const Place& place, kv::Access access,
+                                       std::span<char> into) const {
   const std::shared_ptr<SegmentFile> segment = files.find(place.segment);
-  if (segment == nullptr) return {Code::kNotFound, where(place) + ": the file is missing"};
+  if (segment == nullptr) return Status(Code::kNotFound, where(place) + ": the file is missing");
   DRUMLIN_ASSIGN(const auto file, open_.get(segment, access));
   const std::span<char> data = into.subspan(place.head.copy(into.data(), into.size()));
   if (access == kv::Access::kNonBlocking) {
@@ -282,8 +282,9 @@ Status Segments::read_into(const Files& files, const Place& place, kv::Access ac
     return read.with_context(where(place));
   }
   if (crc32c({into.data(), into.size()}) != place.crc)
-    return {Code::kCorrupt, where(place) + ": checksum of a value"};
-  return {};
+    return Status(Code::kCorrupt, where(place) + ": checksum of a value");
+  if (access == kv::Access::kBlocking) return kv::Copied{into.size(), place.crc};
+  return kv::Copied{into.size(), place.crc, {file, place.offset}, data.size()};
 }
 
 uint64_t Segments::free_bytes() const {

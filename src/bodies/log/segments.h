@@ -82,8 +82,8 @@ class Segments {
   // kCorrupt: the bytes do not match the checksum, or cannot be read.
   Result<std::string> read(const Files& files, const Place& place, kv::Access access) const;
   // The same. REQUIRES: `into` has Place::stored_bytes().
-  Status read_into(const Files& files, const Place& place, kv::Access access,
-                   std::span<char> into) const;
+  Result<kv::Copied> read_into(const Files& files, const Place& place, kv::Access access,
+                               std::span<char> into) const;
 
   // Bytes that existed at the start, and all that were appended since. Never decreases.
   uint64_t written() const { return written_; }

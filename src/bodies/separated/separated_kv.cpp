@@ -249,16 +249,17 @@ Status SeparatedKv::write_now(const kv::Batch& batch, Access access) {
   if (std::ranges::none_of(batch.changes(), is_piece)) return below_->write(batch, access);
   // Later changes of a key win. The engine must not store a value that never gets a row.
   std::map<std::string_view, size_t> last;
-  for (size_t i = 0; i < batch.changes().size(); ++i)
-    last[batch.changes()[i].key] = i;
+  for (size_t i = 0; i < batch.changes().size(); ++i) {
+    if (is_piece(batch.changes()[i])) last[batch.changes()[i].key] = i;
+  }
   std::vector<Values::Value> apart;
   std::map<size_t, std::string> adopted;  // rows, by the number of the change
   std::vector<Values::Lost> lost;
   for (size_t i = 0; i < batch.changes().size(); ++i) {
     const kv::Batch::Change& change = batch.changes()[i];
-    if (last[change.key] != i) continue;
+    if (!is_piece(change) || last[change.key] != i) continue;
     if (!is_separated(change)) {
-      if (options_.keys(change.key)) lost.push_back({change.key, !change.value});
+      lost.push_back({change.key, !change.value});
     } else if (auto row = access == Access::kBlocking ? row_to_adopt(change) : std::nullopt) {
       adopted.emplace(i, std::move(*row));
     } else {
@@ -270,10 +271,11 @@ Status SeparatedKv::write_now(const kv::Batch& batch, Access access) {
   std::vector<std::string> rows;
   if (!apart.empty()) DRUMLIN_TRY(values_->append(apart, *below_, access, rows));
   kv::Batch below;
+  below.reserve(batch.changes().size());
   auto row = rows.begin();
   for (size_t i = 0; i < batch.changes().size(); ++i) {
     const kv::Batch::Change& change = batch.changes()[i];
-    if (last[change.key] != i) continue;
+    if (is_piece(change) && last[change.key] != i) continue;
     if (is_separated(change)) {
       below.put(change.key, std::move(adopted.contains(i) ? adopted[i] : *row++));
     } else {

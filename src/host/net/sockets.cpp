@@ -207,7 +207,9 @@ class SocketStream final : public Stream {
     if (sent == head.size())
       sent += sent_by(::sendfile(socket.fd(), source->descriptor(), &position, count));
     socket.did(sent);
-    socket.give_others_a_turn();
+    // With a head this may be the whole answer, whose buffer the next request should reuse. The
+    // socket's next call yields instead.
+    if (head.empty()) socket.give_others_a_turn();
     return sent;
   }
 

@@ -34,6 +34,9 @@ enum class Access : unsigned char { kNonBlocking, kBlocking };
 struct Copied {
   size_t size = 0;
   uint32_t crc = 0;  // crc32c() of the value
+  // If the page cache has given its last `file_bytes`: where they begin.
+  FileOrigin origin = {};
+  size_t file_bytes = 0;
 };
 inline Result<Copied> copy(std::string_view value, std::span<char> into) {
   if (value.size() > into.size()) return Status(Code::kTooLarge, "a value is longer than expected");
