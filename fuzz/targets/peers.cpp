@@ -29,10 +29,10 @@ struct Read {
 
 Read read_all(std::string_view bytes, std::string_view steps, const std::string& key) {
   FrameStream stream(std::make_unique<MemoryStream>(bytes, steps), "", key, rpc::kProtocolMax);
-  const BufferPool buffers;
+  stream.set_buffers({}, [](size_t size) { return size >= 10; });
   Read out;
   for (;;) {
-    Result<rpc::ReceivedFrame> frame = stream.read(buffers, /*least_body_bytes=*/10);
+    Result<rpc::ReceivedFrame> frame = stream.read();
     if (!frame.ok()) {
       out.end = frame.code();
       return out;

@@ -25,10 +25,12 @@ struct FirstReactor {
   explicit FirstReactor(const Host::Options& options)
       : first(most_fibers() - fibers_of_others(options)),
         files(first, "drumlin-file", options.file_threads),
-        jobs(first, "drumlin-job", options.job_threads + kJobsOfAFront * (options.reactors - 1)) {}
+        jobs(first, "drumlin-job", options.job_threads + kJobsOfAFront * (options.reactors - 1)),
+        worker(first, "drumlin-worker", 1) {}
   Reactor first;
   Pool files;
   Pool jobs;
+  Pool worker;
 };
 
 }  // namespace
@@ -47,6 +49,7 @@ class Host::Impl final : private FirstReactor, public ReactorRuntime {
     }
     DRUMLIN_TRY(files.start());
     DRUMLIN_TRY(jobs.start());
+    DRUMLIN_TRY(worker.start());
     for (size_t i = 1; i < options.reactors; ++i) {
       const size_t fibers = fibers_of_others(options) / (options.reactors - 1);
       threads_.push_back(std::make_unique<ReactorThread>(fibers, jobs, options.look_up_name));
@@ -68,6 +71,7 @@ class Host::Impl final : private FirstReactor, public ReactorRuntime {
       first.turn();
     // Jobs refer to the stacks of the fibers that wait for them: first the ones, then the others.
     jobs.stop();
+    worker.stop();
     files.stop();
     if (disk_) disk_->stop_drives();
     for (const auto& thread : threads_)
@@ -84,6 +88,7 @@ class Host::Impl final : private FirstReactor, public ReactorRuntime {
     return *disk_;
   }
   std::span<Runtime* const> other_reactors() override { return others_; }
+  void run_on_worker(std::function<void()> job) override { worker.run(first, std::move(job)); }
 
  private:
   std::optional<PosixDisk> disk_;

@@ -107,10 +107,9 @@ void Reactor::post(std::function<void()> task) {
   if (waits) DRUMLIN_CHECK_EQ(::eventfd_write(bell_.get(), 1), 0);
 }
 
-void Reactor::ready(uint32_t /*events*/) {
-  eventfd_t count = 0;
-  (void)::eventfd_read(bell_.get(), &count);
-}
+// The bell needs no read: each write is a new edge, and its counter of 64 bits never fills. libuv
+// relies on that too (its pull request 4400).
+void Reactor::ready(uint32_t /*events*/) {}
 
 bool Reactor::may_wait() {
   const ThreadLock lock(mutex_);

@@ -132,11 +132,13 @@ size_t Dispatcher::open_connections() const {
 }
 
 void Dispatcher::dispatch(std::unique_ptr<Stream> stream) {
+  const bool spares_first = inboxes_.size() >= 4 && open_connections() > 0;
   size_t min_load = SIZE_MAX;
   std::shared_ptr<Inbox> chosen;
   for (const auto& inbox : inboxes_) {
     const size_t open = inbox->open.get();
     const size_t load = &inbox->runtime == &runtime_ ? open * inboxes_.size() : open;
+    if (&inbox->runtime == &runtime_ && spares_first) continue;
     if (load >= min_load) continue;
     min_load = load;
     chosen = inbox;

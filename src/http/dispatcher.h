@@ -3,7 +3,8 @@
 //
 // A connection goes to the reactor with the fewest connections. The first reactor also runs the
 // shards, so each of its connections counts as many times as there are reactors. It wins a tie, so
-// that a single client is served without calls between threads.
+// that a single client is served without calls between threads. From four reactors on, it gets a
+// connection only while no other is open.
 #pragma once
 
 #include <cstddef>

@@ -100,10 +100,8 @@ api::Settings api_settings(const Frontends::Parts& node, const s3::Settings& of_
 
 api::AskNode ask_node(const Frontends::Parts& node, Runtime& runtime) {
   return [&node, &runtime](api::NodeRequest request) {
-    std::optional<Result<std::string>> answer;
-    run_on(runtime, node.runtime, "frontend request",
-           [&] { answer.emplace(node.admin.answer(request)); });
-    return std::move(*answer);
+    return call_on(runtime, node.runtime, "frontend request",
+                   [&] { return node.admin.answer(request); });
   };
 }
 

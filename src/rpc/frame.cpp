@@ -103,7 +103,7 @@ Status FrameStream::read_exact(std::span<char> into) {
   return {};
 }
 
-Result<ReceivedFrame> FrameStream::read(const BufferPool& buffers, size_t least_body_bytes) {
+Result<ReceivedFrame> FrameStream::read(const BufferPool& buffers) {
   char header[kFrameHeaderBytes];
   DRUMLIN_TRY(read_exact(header));
   const auto size = load_le<uint32_t>(header + 4);
@@ -116,7 +116,7 @@ Result<ReceivedFrame> FrameStream::read(const BufferPool& buffers, size_t least_
     return Status(Code::kCorrupt, "frame header checksum");
   }
   ReceivedFrame frame;
-  frame.payload = size >= least_body_bytes ? buffers.take_for_body(size) : buffers.take(size);
+  frame.payload = is_body_ && is_body_(size) ? buffers.take_for_body(size) : buffers.take(size);
   DRUMLIN_TRY(read_exact(frame.payload.bytes()));
   if (receiving_.checksums_payload()) checksum = crc32c(frame.payload.view(), checksum);
   if (checksum != load_le<uint32_t>(header + 24)) return Status(Code::kCorrupt, "frame checksum");

@@ -19,6 +19,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <span>
@@ -71,12 +72,12 @@ using ReceivedFrame = FrameOf<Buffer>;
 class Frames {
  public:
   virtual ~Frames() = default;
-  // Sends all frames in one gather write. Yields.
-  virtual Status write(std::span<const Frame> frames, Instant deadline) = 0;
+  // Sends all frames in one gather write, and may take their payloads. A failure may show only in a
+  // later call. Yields.
+  virtual Status write(std::span<Frame> frames, Instant deadline) = 0;
   // kCorrupt if checksum, MAC or length are wrong; kTimeout if the peer was silent for too long.
-  // Then close the connection. A payload of at least `least_body_bytes` is taken for a body that
-  // will be stored (BufferPool::take_for_body()). Yields.
-  virtual Result<ReceivedFrame> read(const BufferPool& buffers, size_t least_body_bytes) = 0;
+  // Then close the connection. Yields.
+  virtual Result<ReceivedFrame> read() = 0;
   // Frames that were read ahead come without waiting, so the reader must let other fibers run. It
   // yields when this returns true, and not after each frame: requests that arrive together then
   // share a turn of the replicas, a sync, and the write of their replies.
@@ -93,12 +94,18 @@ class FrameStream final : public Frames {
               std::string_view receive_key, uint16_t protocol);
 
   Status write(std::span<const Frame> frames);
-  Status write(std::span<const Frame> frames, Instant deadline) override {
+  Status write(std::span<Frame> frames, Instant deadline) override {
     stream_->set_write_deadline(deadline);
     return write(frames);
   }
-  Result<ReceivedFrame> read(const BufferPool& buffers, size_t least_body_bytes) override;
-  Result<ReceivedFrame> read(const BufferPool& buffers) { return read(buffers, SIZE_MAX); }
+  Result<ReceivedFrame> read() override { return read(buffers_); }
+  Result<ReceivedFrame> read(const BufferPool& buffers);
+  // `is_body`: whether a payload of that size is taken for a body that will be stored
+  // (BufferPool::take_for_body()).
+  void set_buffers(BufferPool buffers, std::function<bool(size_t)> is_body) {
+    buffers_ = std::move(buffers);
+    is_body_ = std::move(is_body);
+  }
   // From now on a read that gets no byte for this long fails with kTimeout; then close the
   // connection.
   void set_patience(const Clock& clock, Duration patience) {
@@ -128,6 +135,8 @@ class FrameStream final : public Frames {
   Status read_exact(std::span<char> into);
   Result<size_t> read_some(std::span<char> into);
   std::unique_ptr<Stream> stream_;
+  BufferPool buffers_;
+  std::function<bool(size_t)> is_body_;
   const Clock* clock_ = nullptr;
   Duration patience_{};
   std::vector<char> buffer_;  // bytes read ahead: [begin_, end_)

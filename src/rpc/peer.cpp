@@ -309,7 +309,7 @@ Status Peer::run_connection(LaneState& state, Lane lane) {
   // Shared, because the connection must outlive both of its fibers.
   const std::shared_ptr<Frames> frames =
       frames_for(runtime_, self_, session, std::move(stream),
-                 {false, options_.patience[static_cast<size_t>(lane)]});
+                 {false, options_.patience[static_cast<size_t>(lane)], options_.buffers});
   takes_chunk_lane_ = session.takes_chunk_lane;
   state.broken = false;
   state.heard = state.stated_at = runtime_.clock().now();
@@ -431,7 +431,7 @@ void Peer::close_doubted_lanes() {
 
 void Peer::read_replies(LaneState& state, Frames& frames) {
   for (;;) {
-    auto frame = frames.read(options_.buffers, SIZE_MAX);
+    auto frame = frames.read();
     if (frame.is(Code::kTimeout)) runtime_.probe("rpc.silent_connection");
     if (!frame.ok() || !admission_.current(state.who)) return;
     state.heard = runtime_.clock().now();

@@ -217,7 +217,8 @@ void Server::serve(std::unique_ptr<Stream> stream) {
   stream->set_read_deadline(kNever);
   stream->set_write_deadline(kNever);
   arrival.let_go();
-  auto frames = frames_for(runtime_, self_, *session, std::move(stream), {.accepting = true});
+  auto frames = frames_for(runtime_, self_, *session, std::move(stream),
+                           {.accepting = true, .buffers = options_.buffers});
   converse(std::make_shared<Connection>(runtime_, std::move(frames), *session));
 }
 
@@ -248,9 +249,7 @@ void Server::converse(const std::shared_ptr<Connection>& connection) {
 
 void Server::read_frames(const std::shared_ptr<Connection>& connection) {
   while (!connection->gone.cancelled() && !stopping_) {
-    auto frame = connection->frames->read(
-        options_.buffers,
-        runtime_.buggify("rpc.small_bodies", Rope::kMinSharedBytes, size_t{1}, size_t{4096}));
+    auto frame = connection->frames->read();
     if (!frame.ok()) {
       if (frame.is(Code::kCorrupt)) {
         observer_.log.error("rpc", "bad frame, closing",

@@ -1,8 +1,9 @@
 // The frames of a connection whose handshake has ended.
 //
-// Copying, encrypting and checking the bytes of chunks would soon fill the first reactor, which
+// Copying, encrypting and checking the bytes of frames would soon fill the first reactor, which
 // also runs the shards. So a connection of the chunk lane moves to another reactor, if the node has
-// one. The first reactor then only hands over whole frames.
+// one, and the other lanes do if it has_spare_cores(). The first reactor then only exchanges
+// batches of whole frames.
 #pragma once
 
 #include <memory>
@@ -16,6 +17,7 @@ namespace drumlin::rpc {
 struct FramesOptions {
   bool accepting = false;
   Duration patience{};  // as FrameStream::set_patience(); 0: unlimited
+  BufferPool buffers = {};
 };
 
 // For the fibers of `runtime`, the first reactor. `self` must outlive the node's reactors. If

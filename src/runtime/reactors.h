@@ -5,6 +5,7 @@
 #include <functional>
 #include <list>
 #include <memory>
+#include <optional>
 #include <string_view>
 
 #include "base/guarded.h"
@@ -17,6 +18,21 @@ namespace drumlin {
 // this is a plain call.
 void run_on(Runtime& here, Runtime& there, std::string_view name,
             const std::function<void()>& body);
+
+// The same for a body with a result.
+template <typename Body>
+auto call_on(Runtime& here, Runtime& there, std::string_view name, const Body& body) {
+  if (&here == &there) return body();
+  std::optional<decltype(body())> result;
+  run_on(here, there, name, [&] { result.emplace(body()); });
+  return std::move(result).value();
+}
+
+// Whether work should leave the first reactor although changing threads takes more CPU time in
+// all. With two cores, the second is as busy as the first.
+inline bool has_spare_cores(Runtime& first) {
+  return first.other_reactors().size() >= 2;
+}
 
 // A Semaphore (runtime/sync.h) for the fibers of all reactors of a node. Permits are granted in
 // order of arrival.

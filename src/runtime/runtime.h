@@ -64,6 +64,10 @@ class Runtime {
     }
   }
 
+  // As offload(), on a thread that runs only such jobs, one at a time. They must not block, and so
+  // never wait behind a slow disk. Only for the first reactor.
+  virtual void run_on_worker(std::function<void()> job) { run_job(std::move(job)); }
+
   // The node's other reactors, if this is its first. Each has its own thread, scheduler, clock and
   // streams, and no disk. A fiber may use only the runtime of its own reactor, except for post().
   // See runtime/reactors.h.

@@ -11,6 +11,7 @@
 #include <thread>
 #include <vector>
 
+#include "runtime/reactor_queue.h"
 #include "tests/host/fixture.h"
 
 namespace drumlin::host::test {
@@ -79,6 +80,27 @@ TEST(HostReactors, CallsAndJobsOfAllReactorsAreAnswered) {
       });
       EXPECT_EQ(calls, 3 * 4000u);
     }
+  });
+}
+
+// A small queue makes both sides wait all the time: a lost wake-up would hang.
+TEST(HostReactors, AQueuePassesAllItemsInOrder) {
+  on_three_reactors([](Runtime& first) {
+    Runtime& other = *first.other_reactors()[0];
+    const auto queue = std::make_shared<ReactorQueue<size_t>>(other, first, 8);
+    other.post([&other, queue] {
+      other.spawn("producer", [queue] {
+        for (size_t i = 0; i < 20'000; ++i)
+          EXPECT_TRUE(queue->push(i, i % 5).ok());
+        queue->close({Code::kClosed, "done"});
+      });
+    });
+    size_t next = 0;
+    for (std::vector<size_t> items; queue->pop_all(items).ok();) {
+      for (const size_t item : items)
+        ASSERT_EQ(item, next++);
+    }
+    EXPECT_EQ(next, 20'000U);
   });
 }
 

@@ -56,7 +56,8 @@ Read read_all_frames(const std::string& bytes, const std::string& key, size_t ma
     if (!bytes.empty()) Pipes::feed(*pipes.there, bytes);
     pipes.near->shutdown_write();
     for (;;) {
-      auto frame = stream.read(BufferPool(), /*least_body_bytes=*/10);
+      stream.set_buffers({}, [](size_t size) { return size >= 10; });
+      auto frame = stream.read();
       out.end = frame.status();
       if (!frame.ok()) return;
       out.frames.push_back({frame->type, frame->kind, frame->code, frame->call,

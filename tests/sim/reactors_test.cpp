@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "http/dispatcher.h"
+#include "runtime/reactor_queue.h"
 #include "tests/sim/harness.h"
 
 namespace drumlin::sim::test {
@@ -118,6 +119,29 @@ TEST_F(SimReactors, ACrashEndsTheFibersOfAllReactors) {
   });
   EXPECT_EQ(lines, Lines{});
   EXPECT_EQ(permits.in_use(), 8u);
+}
+
+TEST_F(SimReactors, AFullQueueHoldsItsProducerUntilItIsEmptiedOrClosed) {
+  run_on(world, machine, [this](Runtime& first) {
+    const auto queue = std::make_shared<ReactorQueue<int>>(reactor(first, 1), first, 10);
+    start(first, 1, [this, queue](Runtime&) {
+      Status pushed;
+      for (int i = 0; i < 100 && pushed.ok(); ++i)
+        pushed = queue->push(i, 4);
+      lines.emplace_back(pushed.message());
+    });
+    std::vector<int> items;
+    ASSERT_TRUE(queue->pop_all(items).ok());
+    EXPECT_EQ(items, (std::vector{0, 1, 2}));
+    first.sleep_for(1s).ignore();
+    queue->close({Code::kClosed, "first"});
+    queue->close({Code::kCancelled, "second"});
+    first.sleep_for(1s).ignore();
+    EXPECT_EQ(lines, Lines{"first"});
+    ASSERT_TRUE(queue->pop_all(items).ok());
+    EXPECT_EQ(items, (std::vector{3, 4, 5}));
+    EXPECT_TRUE(queue->pop_all(items).is(Code::kClosed));
+  });
 }
 
 class SimDispatcher : public SimReactors {
