@@ -53,6 +53,12 @@ shard::Author author_in(const shard::BucketRecord& bucket, const store::Call& ca
   return {call.access.who.name, means, call.access.who.address};
 }
 
+Result<shard::BucketRecord> BucketAccess::lookup(std::string_view bucket, bool fresh,
+                                                 Instant deadline) {
+  if (const auto cached = fresh ? nullptr : buckets_.cached(bucket)) return *cached;
+  return ask_router([&] { return buckets_.lookup(bucket, fresh, deadline); });
+}
+
 Result<shard::BucketRecord> BucketAccess::lookup_for(std::string_view bucket, std::string_view key,
                                                      const store::Call& call, bool fresh,
                                                      ObjectCheck object_check) {
@@ -61,12 +67,12 @@ Result<shard::BucketRecord> BucketAccess::lookup_for(std::string_view bucket, st
     Status may = policies().may_use(now, key, call);
     return may.is(Code::kFailedPrecondition) ? Status() : may;
   };
-  DRUMLIN_ASSIGN(shard::BucketRecord record, buckets_.lookup(bucket, fresh, call.deadline));
+  DRUMLIN_ASSIGN(shard::BucketRecord record, lookup(bucket, fresh, call.deadline));
   Status may = check(record);
   if (!fresh && may.is(Code::kPermissionDenied)) {
     // The cached record may be of a deleted bucket, and the caller may own the new one of that
     // name. Or the bucket has a new policy.
-    DRUMLIN_ASSIGN(record, buckets_.lookup(bucket, /*fresh=*/true, call.deadline));
+    DRUMLIN_ASSIGN(record, lookup(bucket, /*fresh=*/true, call.deadline));
     may = check(record);
   }
   DRUMLIN_TRY(may);
@@ -98,7 +104,7 @@ Result<shard::BucketRecord> BucketAccess::newer(const shard::BucketRecord& used,
 }
 
 Status BucketAccess::check_unchanged(const shard::BucketRecord& bucket, Instant deadline) {
-  DRUMLIN_ASSIGN(const auto now, buckets_.lookup(bucket.name, /*fresh=*/true, deadline));
+  DRUMLIN_ASSIGN(const auto now, lookup(bucket.name, /*fresh=*/true, deadline));
   const bool same = now.incarnation == bucket.incarnation && now.epoch == bucket.epoch;
   return same ? Status() : Status(Code::kAborted, "the bucket has changed");
 }
@@ -118,16 +124,21 @@ Result<Quotas::Reservation> BucketAccess::reserve(const Quotas::Write& write, In
 Result<store::Written> BucketAccess::write_object(const shard::BucketRecord& bucket,
                                                   std::string_view key, shard::Command& command,
                                                   const store::Call& call, CallSite site) {
-  Quotas::Reservation room;
-  if (const auto growth = Quotas::write_of(bucket, command.payload)) {
-    DRUMLIN_ASSIGN(const bool covered, quotas_.cover(bucket, call.deadline));
-    if (covered) {
-      DRUMLIN_ASSIGN(room, reserve(*growth, call.deadline));
-    }
-  }
   command.author = author_in(bucket, call, command.author.means);
-  DRUMLIN_ASSIGN(const shard::Reply reply,
-                 shards_.write(shard_of(bucket, key), command, call.deadline, site));
+  const auto growth = Quotas::write_of(bucket, command.payload);
+  const uint32_t shard = shard_of(bucket, key);
+  const auto write = [&]() -> Result<shard::Reply> {
+    Quotas::Reservation room;
+    if (growth) {
+      DRUMLIN_ASSIGN(const bool covered, quotas_.cover(bucket, call.deadline));
+      if (covered) {
+        BucketAccess there(router_, shards_, buckets_, quotas_);
+        DRUMLIN_ASSIGN(room, there.reserve(*growth, call.deadline));
+      }
+    }
+    return shards_.write(shard, command, call.deadline, site);
+  };
+  DRUMLIN_ASSIGN(const shard::Reply reply, ask_router(write));
   store::Written written;
   written.version = reply.version;
   written.named = reply.named;

@@ -1,5 +1,8 @@
 // BucketAccess: what all requests about a bucket have in common. It finds the bucket's record,
 // checks the caller's permissions, and retries a request whose cached record was stale.
+//
+// Each frontend has one too. All else of the router belongs to the first reactor, and is used
+// through on_router().
 #pragma once
 
 #include <cstdint>
@@ -10,6 +13,7 @@
 #include "router/buckets/quotas.h"
 #include "router/function_ref.h"
 #include "router/shard_client.h"
+#include "runtime/reactors.h"
 #include "store/objects.h"
 
 namespace drumlin::router {
@@ -24,7 +28,34 @@ class BucketAccess {
  public:
   // All references must outlive it.
   BucketAccess(Runtime& runtime, ShardClient& shards, Buckets& buckets, Quotas& quotas)
-      : runtime_(runtime), shards_(shards), buckets_(buckets), quotas_(quotas) {}
+      : runtime_(runtime),
+        router_(runtime),
+        shards_(shards),
+        buckets_(buckets),
+        quotas_(quotas),
+        policies_(buckets.policies()) {}
+  // For another reactor, which must not call quotas() or reserve().
+  BucketAccess(Runtime& runtime, Policies& policies, const BucketAccess& first)
+      : runtime_(runtime),
+        router_(first.router_),
+        shards_(first.shards_),
+        buckets_(first.buckets_),
+        quotas_(first.quotas_),
+        policies_(policies) {}
+
+  // Returns step(), which runs on the router's reactor.
+  template <typename Step>
+  auto on_router(const Step& step) {
+    return call_on(runtime_, router_, "front request", step);
+  }
+  // The same for a step that may wait for long. kExhausted: that reactor has no fibers to spare.
+  template <typename Step>
+  auto ask_router(const Step& step) {
+    return on_router([&]() -> decltype(step()) {
+      if (&runtime_ == &router_ || !router_.scheduler().crowded()) return step();
+      return Status(Code::kExhausted, "the node has too many connections and requests");
+    });
+  }
 
   // Runs `use` with the bucket's record, and again with a fresh one whenever a partition reports
   // ours as stale. `call` must have access to the bucket, and to the key if there is one.
@@ -40,7 +71,7 @@ class BucketAccess {
   // Checks access without reading the object: if the answer depends on it, access is denied.
   Status may_use_now(const shard::BucketRecord& bucket, std::string_view key,
                      const store::Call& call);
-  Policies& policies() { return buckets_.policies(); }
+  Policies& policies() { return policies_; }
   Quotas& quotas() { return quotas_; }
   // Quotas::reserve() for one write. kAborted: it was refused by an outdated record of the bucket.
   Result<Quotas::Reservation> reserve(const Quotas::Write& write, Instant deadline);
@@ -62,15 +93,18 @@ class BucketAccess {
   }
 
  private:
+  Result<shard::BucketRecord> lookup(std::string_view bucket, bool fresh, Instant deadline);
   // kAborted: there is no newer record.
   Result<shard::BucketRecord> newer(const shard::BucketRecord& used, std::string_view key,
                                     const store::Call& call, ObjectCheck object_check);
   static bool may_be_stale(const Status& failure);
 
   Runtime& runtime_;
+  Runtime& router_;
   ShardClient& shards_;
   Buckets& buckets_;
   Quotas& quotas_;
+  Policies& policies_;
 };
 
 template <typename T>

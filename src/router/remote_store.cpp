@@ -4,11 +4,40 @@
 #include <utility>
 
 #include "router/parts.h"
-#include "runtime/reactors.h"
 
 namespace drumlin::router {
 
+RemoteStore::RemoteStore(Runtime& runtime, Router& router)
+    : runtime_(runtime),
+      router_(router),
+      parts_(*router.parts_),
+      access_(runtime, policies_, parts_.access),
+      objects_(access_, parts_.shards, parts_.encryptor, parts_.expiry, parts_.remote_requests) {}
+
+template <typename Request>
+Result<store::Answer> RemoteStore::route_here(store::Request& request, const store::Call& call) {
+  const std::optional<uint64_t> stamp = parts_.site.open_stamp();
+  if (!stamp || (call.as_of != nullptr && *call.as_of != WallTime()))
+    return ask_router(request, call);
+  runtime_.probe("router.routed_by_frontend");
+  Result<typename Request::Answer> answer = objects_.on(get<Request>(request), call);
+  if (parts_.site.open_stamp() != stamp || answer.is(Code::kReadOnly)) {
+    if (std::is_same_v<Request, store::GetObject>) return ask_router(request, call);
+    DRUMLIN_TRY(access_.on_router([&] {
+      return SiteGate::Passage(parts_.site, SiteUse::kWrite, call).end(answer.status());
+    }));
+  }
+  DRUMLIN_TRY(answer.status());
+  return store::Answer(std::move(*answer));
+}
+
 Result<store::Answer> RemoteStore::answer_to(store::Request request, const store::Call& call) {
+  if (holds_alternative<store::GetObject>(request))
+    return route_here<store::GetObject>(request, call);
+  if (holds_alternative<store::PutObject>(request))
+    return route_here<store::PutObject>(request, call);
+  if (holds_alternative<store::DeleteObject>(request))
+    return route_here<store::DeleteObject>(request, call);
   if (const auto* memory = get_if<store::TakeMemory>(&request)) {
     DRUMLIN_TRY(parts_.body_bytes.take(runtime_, memory->user, memory->bytes, call.deadline));
     return store::Answer(store::Done{});
@@ -44,16 +73,7 @@ bool RemoteStore::allowed_by_cache(const store::CheckBucket& check, const store:
 }
 
 Result<store::Answer> RemoteStore::ask_router(store::Request& request, const store::Call& call) {
-  std::optional<Result<store::Answer>> answer;
-  const auto ask = [&] {
-    if (parts_.runtime.scheduler().crowded()) {
-      answer.emplace(Status(Code::kExhausted, "the node has too many connections and requests"));
-    } else {
-      answer.emplace(router_.answer_to(std::move(request), call));
-    }
-  };
-  run_on(runtime_, parts_.runtime, "front request", std::ref(ask));
-  return std::move(*answer);
+  return access_.ask_router([&] { return router_.answer_to(std::move(request), call); });
 }
 
 void RemoteStore::tell(const store::Notice& notice) {

@@ -1,5 +1,6 @@
-// RemoteStore: the router, for a front on another reactor. Each request runs in a fiber of the
-// router's reactor, while the front's fiber waits.
+// RemoteStore: the router, for a front on another reactor. Most requests run in a fiber of the
+// router's reactor, while the front's fiber waits. The GET, PUT and DELETE of an object run on the
+// front's reactor, and only their query or command goes there.
 //
 // A call between threads costs more than the smallest requests, so some are answered without one:
 // memory for bodies, the time, and what the router would answer from its caches of users and
@@ -8,6 +9,7 @@
 #pragma once
 
 #include "router/buckets/policies.h"
+#include "router/objects/requests.h"
 #include "router/router.h"
 
 namespace drumlin::router {
@@ -15,8 +17,7 @@ namespace drumlin::router {
 class RemoteStore final : public store::Store {
  public:
   // `runtime`: of the front. Both outlive it.
-  RemoteStore(Runtime& runtime, Router& router)
-      : runtime_(runtime), router_(router), parts_(*router.parts_) {}
+  RemoteStore(Runtime& runtime, Router& router);
 
   void tell(const store::Notice& notice) override;
 
@@ -25,12 +26,16 @@ class RemoteStore final : public store::Store {
 
  private:
   bool allowed_by_cache(const store::CheckBucket& check, const store::Call& call);
+  template <typename Request>
+  Result<store::Answer> route_here(store::Request& request, const store::Call& call);
   Result<store::Answer> ask_router(store::Request& request, const store::Call& call);
 
   Runtime& runtime_;
   Router& router_;
   Router::Parts& parts_;
   Policies policies_;  // compiled for this reactor
+  BucketAccess access_;
+  ObjectRequests objects_;
 };
 
 }  // namespace drumlin::router

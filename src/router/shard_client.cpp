@@ -337,7 +337,8 @@ Result<replica::QueryReply> ShardClient::read(replica::QueryRequest request, Ins
                                        span.set("drumlin.node", node.value());
                                        auto reply = query_at(node, request, limit);
                                        span.set_result(reply.status());
-                                       if (reply.ok() && reply->of_standby) ++standby_answers_;
+                                       if (reply.ok() && reply->of_standby)
+                                         standby_answers_.with([](uint64_t& n) { ++n; });
                                        return reply;
                                      });
 }

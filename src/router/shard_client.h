@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/guarded.h"
 #include "observe/observer.h"
 #include "replica/local_replicas.h"
 #include "router/hedge_delay.h"
@@ -79,14 +80,15 @@ class ShardClient {
                                                        const std::string& query, Instant deadline,
                                                        CallSite site = CallSite::here());
 
-  // How many answers to queries have come from shards of a standby.
-  uint64_t standby_answers() const { return standby_answers_; }
+  // How many answers to queries have come from shards of a standby. Any reactor may call it.
+  uint64_t standby_answers() const { return standby_answers_.get(); }
 
   // Ends retries, so that calls return soon.
   void stop() { stopping_.cancel(); }
   // The node that answered last; 0: none yet.
   NodeId leader(uint32_t shard) const { return leaders_[shard]; }
-  uint32_t shards() const { return static_cast<uint32_t>(replicas_of_.size()); }
+  // Any reactor may call it.
+  uint32_t shards() const { return static_cast<uint32_t>(leaders_.size()); }
   size_t nodes() const { return nodes_.size(); }
   const std::vector<NodeId>& replicas_of(uint32_t shard) const { return replicas_of_[shard]; }
   // Whether this node has a connection to the other one, as far as it knows. Of itself: whether `boot` is
@@ -118,7 +120,7 @@ class ShardClient {
   std::vector<std::shared_ptr<SequenceTicket::Numbers>> numbers_;  // by shard
   std::map<std::pair<NodeId, bool>, HedgeDelay>
       hedge_delays_;  // true: for writes, which wait for a disk
-  uint64_t standby_answers_ = 0;
+  Guarded<uint64_t> standby_answers_;
   Rng jitter_;
   Cancellation stopping_;
   observe::Counter& retries_;

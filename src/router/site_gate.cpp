@@ -47,6 +47,7 @@ void SiteGate::run(Cancellation& stop) {
   do {
     if (!has_site()) continue;
     unread_ = answered_ == 0;
+    publish();
     read(after(runtime_.clock(), kSiteQueryTime)).status().ignore();
   } while (runtime_.sleep_for(kSiteLookEvery, &stop).ok());
 }
@@ -72,8 +73,20 @@ void SiteGate::query(Instant deadline) {
     unread_ = false;
     if (changed) on_new_contents_();
   }
+  publish();
   ended_ = number;
   on_end_.notify_all();
+}
+
+void SiteGate::publish() {
+  const bool open = !unread_ && !known_.record.follows() && known_.record.max_lag == Duration(0) &&
+                    refusal(SiteUse::kWrite).ok();
+  open_at_.set(open ? standby_answers_ : UINT64_MAX);
+}
+
+std::optional<uint64_t> SiteGate::open_stamp() const {
+  const uint64_t answers = shards_.standby_answers();
+  return answers == open_at_.get() ? std::optional(answers) : std::nullopt;
 }
 
 // A query in progress may have begun before the caller's last step.

@@ -9,6 +9,7 @@
 #pragma once
 
 #include <functional>
+#include <optional>
 
 #include "router/shard_client.h"
 #include "shard/site/record.h"
@@ -39,6 +40,11 @@ class SiteGate {
   // kUnsupported: the leader of shard 0 runs an earlier release.
   Result<shard::SiteView> read(Instant deadline);
 
+  // Nothing if a request must take a Passage. Else it may run, and a Passage would have changed
+  // nothing if the value is the same afterwards, and the result is not kReadOnly. Any reactor may
+  // call it.
+  std::optional<uint64_t> open_stamp() const;
+
   // One request.
   class Passage {
    public:
@@ -64,6 +70,7 @@ class SiteGate {
  private:
   bool in_doubt() const;
   bool has_site() const;
+  void publish();
   void query(Instant deadline);
   Status refusal(SiteUse use) const;
 
@@ -76,7 +83,8 @@ class SiteGate {
   uint64_t standby_answers_ = 0;  // ShardClient's count before the query of `known_`
   uint64_t begun_ = 0;            // queries
   uint64_t ended_ = 0;
-  uint64_t answered_ = 0;  // the latest that has succeeded
+  uint64_t answered_ = 0;      // the latest that has succeeded
+  Guarded<uint64_t> open_at_;  // `standby_answers_`, or the maximum: see open_stamp()
   Status failure_;
   WaitQueue on_end_;
 };

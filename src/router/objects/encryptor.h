@@ -54,6 +54,11 @@ class Encryptor {
   // Encrypts the body of a single-part object, unless it already has a seal.
   Status seal(const shard::BucketRecord& bucket, const encryption::EncryptionRequest& requested,
               std::string& seal, Blob& body, Instant deadline);
+  // False: seal() would do nothing. Any reactor may call it.
+  bool may_seal(const shard::BucketRecord& bucket,
+                const encryption::EncryptionRequest& requested) const {
+    return requested.kind || default_for(bucket).kind;
+  }
   // Whether an object with this seal, or without one, is encrypted as the defaults ask.
   bool matches_default(const shard::BucketRecord& bucket, std::string_view seal) const;
   // Whether bytes may be appended to such an object: not in clear if the defaults encrypt.

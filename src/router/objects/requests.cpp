@@ -45,7 +45,11 @@ Result<Written> ObjectRequests::on(store::PutObject& request, const Call& call) 
     // An earlier attempt may have followed an outdated default of the bucket.
     seal = given_seal;
     command.body = request.body;
-    DRUMLIN_TRY(encryptor_.seal(record, request.encryption, seal, command.body, call.deadline));
+    if (encryptor_.may_seal(record, request.encryption)) {
+      DRUMLIN_TRY(access_.on_router([&] {
+        return encryptor_.seal(record, request.encryption, seal, command.body, call.deadline);
+      }));
+    }
     put->body = command.body.view();
     put->attributes.terms = terms_in(shard::indexes_of(record), put->body);
     put->bucket = record.name;
@@ -54,8 +58,11 @@ Result<Written> ObjectRequests::on(store::PutObject& request, const Call& call) 
     command.author.means = means;
     DRUMLIN_ASSIGN(Written written, access_.write_object(record, put->key, command, call));
     written.seal = seal;
-    written.expiry = expiry_.of_new(record, put->key, request.body.size(), put->attributes,
-                                    request.terms.source.modified);
+    if (record.setting(shard::kLifecycleItem).empty()) return written;
+    written.expiry = access_.on_router([&] {
+      return expiry_.of_new(record, put->key, request.body.size(), put->attributes,
+                            request.terms.source.modified);
+    });
     return written;
   };
   return access_.with_bucket<Written>(request.bucket, put->key, call, write);
@@ -74,7 +81,8 @@ Result<GotObject> ObjectRequests::on(store::GetObject& request, const Call& call
     GotObject out;
     out.shard = query.shard;
     out.bucket_owner = record.owner;
-    DRUMLIN_ASSIGN(replica::QueryReply answer, shards_.read(std::move(query), call.deadline));
+    const auto read = [&] { return shards_.read(std::move(query), call.deadline); };
+    DRUMLIN_ASSIGN(replica::QueryReply answer, access_.ask_router(read));
     DRUMLIN_ASSIGN(auto&& reply, shard::decode_get_object_reply(answer.reply));
     DRUMLIN_TRY(refusal(reply.code, reply.detail, request.bucket));
     if (reply.detail == shard::Detail::kRowClosed)
@@ -95,21 +103,31 @@ Result<GotObject> ObjectRequests::on(store::GetObject& request, const Call& call
     out.parts = std::move(reply.parts);
     out.named = reply.named;
     out.marked = reply.marked;
-    if (sealed) DRUMLIN_TRY(encryptor_.decrypt(request, call.deadline, out));
-    if (out.found && !request.id) out.expiry = expiry_.of(record, request.key, out.object);
-    if (out.found) DRUMLIN_TRY(add_remote_state(record, request.key, call.deadline, out));
+    if (out.found) DRUMLIN_TRY(add_details(record, request, call.deadline, out));
     return out;
   };
   return access_.with_bucket<GotObject>(request.bucket, request.key, call, get,
                                         ObjectCheck::kDeferred);
 }
 
-Status ObjectRequests::add_remote_state(const shard::BucketRecord& bucket, const std::string& key,
-                                        Instant deadline, GotObject& got) {
+Status ObjectRequests::add_details(const shard::BucketRecord& bucket,
+                                   const store::GetObject& request, Instant deadline,
+                                   GotObject& got) {
   if (!bucket.setting(shard::kReplicationItem).empty()) {
     if (const auto rules = shard::Replication::of(bucket); rules.ok())
-      got.replication = rules->state_of(key, got.object, /*marker=*/false);
+      got.replication = rules->state_of(request.key, got.object, /*marker=*/false);
   }
+  const bool sealed = !got.object.attributes.seal.empty();
+  const bool may_expire = !request.id && !bucket.setting(shard::kLifecycleItem).empty();
+  if (!sealed && !may_expire && got.object.label.tier.empty()) return {};
+  return access_.on_router([&]() -> Status {
+    if (sealed) DRUMLIN_TRY(encryptor_.decrypt(request, deadline, got));
+    if (may_expire) got.expiry = expiry_.of(bucket, request.key, got.object);
+    return add_tier_state(deadline, got);
+  });
+}
+
+Status ObjectRequests::add_tier_state(Instant deadline, GotObject& got) {
   const shard::TierLabel& label = got.object.label;
   if (label.tier.empty()) return {};
   if (label.restored_until > expiry_.now()) {

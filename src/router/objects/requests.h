@@ -1,4 +1,6 @@
 // ObjectRequests: handles the requests about a single object whose body fits one message.
+//
+// PutObject, GetObject and DeleteObject may run on any reactor, with its BucketAccess.
 #pragma once
 
 #include "router/bucket_access.h"
@@ -31,8 +33,9 @@ class ObjectRequests {
   Result<store::Restoration> on(store::RestoreObject& request, const store::Call& call);
 
  private:
-  Status add_remote_state(const shard::BucketRecord& bucket, const std::string& key,
-                          Instant deadline, store::GotObject& got);
+  Status add_details(const shard::BucketRecord& bucket, const store::GetObject& request,
+                     Instant deadline, store::GotObject& got);
+  Status add_tier_state(Instant deadline, store::GotObject& got);
   Status may_change(const shard::BucketRecord& bucket, const std::string& key,
                     std::optional<uint64_t> id, const store::Call& call);
 
