@@ -108,10 +108,10 @@ Status Applier::try_apply(const raft::Entry& entry, std::string& reply) {
   // The store would refuse to write so much on the reactor, but only after the batch was made.
   if (entry.data.size() > kMaxBytesOnReactor) return {Code::kWouldBlock, "a large entry"};
   const Status status = apply_on(ReadLimitedView(services_.kv), kv::Access::kNonBlocking, entry,
-                                 batch_for(entry), reply);
+                                 batch_for(entry), reply, effects_);
   if (status.is(Code::kWouldBlock)) return status;
   DRUMLIN_TRY(or_broken(status));
-  unlocked_ = shard_->commit_applied();
+  effects_.unlocked = shard_->commit_applied();
   return {};
 }
 
@@ -122,12 +122,49 @@ Status Applier::apply(const raft::Entry& entry, std::string& reply) {
   kv::Batch batch = batch_for(entry);
   services_.runtime.offload([&] {
     const auto view = services_.kv.snapshot(kv::Access::kBlocking);
-    status = apply_on(*view, kv::Access::kBlocking, entry, std::move(batch), reply);
+    status = apply_on(*view, kv::Access::kBlocking, entry, std::move(batch), reply, effects_);
   });
   DRUMLIN_TRY(or_broken(status));
   // On the reactor and not in the job, because other fibers read applied() meanwhile.
-  unlocked_ = shard_->commit_applied();
+  effects_.unlocked = shard_->commit_applied();
   return {};
+}
+
+bool Applier::fits_run(const raft::Entry& entry) {
+  const std::string_view command = entry.command();
+  return !command.empty() && command.size() <= kMaxBytesOnReactor &&
+         (shard::is_kind<shard::Put>(command) || shard::is_kind<shard::PutIf>(command) ||
+          shard::is_kind<shard::Delete>(command) || shard::is_kind<shard::DeleteIf>(command));
+}
+
+std::optional<Applier::Run> Applier::begin_run(std::vector<Run::Step> steps) {
+  std::optional<ShardJobs::Permit> permit = jobs_.try_to_change();
+  if (!permit) return std::nullopt;
+  for (Run::Step& step : steps)
+    step.batch = batch_for(step.entry);
+  before_run_ = Counters{applied(),  applied_term(), time(),        level(),     site(),
+                         position(), last_event(),   next_expiry(), state_hash()};
+  return Run{std::move(*permit), std::move(steps)};
+}
+
+void Applier::apply_run(Run& run) {
+  auto step = run.steps.begin();
+  for (; step != run.steps.end(); ++step) {
+    run.failure = services_.runtime.buggify("kv.write_would_block")
+                      ? Status(Code::kWouldBlock, "buggify")
+                      : apply_on(ReadLimitedView(services_.kv), kv::Access::kNonBlocking,
+                                 step->entry, std::move(step->batch), step->reply, step->effects);
+    if (!run.failure.ok()) break;
+    const bool unlocked = shard_->commit_applied();
+    DRUMLIN_CHECK(!unlocked);
+  }
+  run.steps.erase(step, run.steps.end());
+}
+
+Status Applier::end_run(Run& run) {
+  const ShardJobs::Permit ending = std::move(run.permit);
+  before_run_.reset();
+  return run.failure.is(Code::kWouldBlock) ? run.failure : or_broken(run.failure);
 }
 
 // An empty batch that knows where the log has the entry's bodies. On the reactor, which owns the log.
@@ -143,7 +180,7 @@ kv::Batch Applier::batch_for(const raft::Entry& entry) {
 
 // Everything except shard_->commit_applied().
 Status Applier::apply_on(const kv::View& view, kv::Access access, const raft::Entry& entry,
-                         kv::Batch batch, std::string& reply) {
+                         kv::Batch batch, std::string& reply, Effects& effects) {
   const std::string_view command = entry.command();
   if (entry.kind == raft::EntryKind::kMembership)
     batch.put(keys().members(), std::string(entry.data.view()));
@@ -166,10 +203,7 @@ Status Applier::apply_on(const kv::View& view, kv::Access access, const raft::En
   applied.changes.clear();  // the write can reuse their memory
   DRUMLIN_TRY(services_.kv.write(batch, access));
   reply = std::move(applied.reply);
-  gone_ = std::move(applied.gone);
-  coded_ = std::move(applied.coded);
-  objects_written_ = written;
-  objects_deleted_ = deleted;
+  effects = {std::move(applied.gone), std::move(applied.coded), written, deleted};
   // Reported before the reply: after a crash the kv may hold this entry although no client got one.
   if (services_.watch != nullptr) {
     services_.watch->applied(group_, entry.index, entry.term, command, reply);

@@ -8,6 +8,7 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -36,19 +37,23 @@ class Applier {
   // kCorrupt, kIo.
   static Result<RecoveredLogs::Base> base(kv::Kv& kv, uint32_t shard);
 
-  LogIndex applied() const { return shard_->applied(); }
-  Term applied_term() const { return shard_->applied_term(); }
-  const shard::LogTime& time() const { return shard_->time(); }
-  uint32_t level() const { return shard_->level(); }
-  const shard::ShardSite& site() const { return shard_->site(); }
-  shard::ShardPosition position() const { return shard_->position(); }
-  LogIndex last_event() const { return shard_->last_event(); }
-  WallTime next_expiry() const { return shard_->next_expiry(); }
+  LogIndex applied() const { return before_run_ ? before_run_->applied : shard_->applied(); }
+  Term applied_term() const { return before_run_ ? before_run_->term : shard_->applied_term(); }
+  shard::LogTime time() const { return before_run_ ? before_run_->time : shard_->time(); }
+  uint32_t level() const { return before_run_ ? before_run_->level : shard_->level(); }
+  shard::ShardSite site() const { return before_run_ ? before_run_->site : shard_->site(); }
+  shard::ShardPosition position() const {
+    return before_run_ ? before_run_->position : shard_->position();
+  }
+  LogIndex last_event() const {
+    return before_run_ ? before_run_->last_event : shard_->last_event();
+  }
+  WallTime next_expiry() const {
+    return before_run_ ? before_run_->next_expiry : shard_->next_expiry();
+  }
   bool locked() const { return !jobs_.reactor_may_change(); }  // a job uses the state
   // The transactions in the shard. The reference is good until a call of this yields.
   const shard::Locks& transactions() const { return shard_->locks(); }
-  // The last applied entry has ended one, and unlocked its keys.
-  bool unlocked() const { return unlocked_; }
 
   // Applies the entry after applied(). Never yields. kWouldBlock: nothing has changed, use apply().
   // REQUIRES: !locked(). Errors as apply().
@@ -59,13 +64,39 @@ class Applier {
   // one.
   Status apply(const raft::Entry& entry, std::string& reply);
 
-  // Large bodies that lost their last owner by the last applied entry.
-  const std::vector<uint64_t>& gone() const { return gone_; }
-  // Those whose copies it replaced by fragments.
-  const std::vector<uint64_t>& coded() const { return coded_; }
-  // Objects that the last applied entry wrote, and deleted.
-  size_t objects_written() const { return objects_written_; }
-  size_t objects_deleted() const { return objects_deleted_; }
+  // What an entry has done besides its reply.
+  struct Effects {
+    std::vector<uint64_t> gone;   // large bodies that lost their last owner
+    std::vector<uint64_t> coded;  // those whose copies it replaced by fragments
+    size_t objects_written = 0;
+    size_t objects_deleted = 0;
+    bool unlocked = false;  // it has ended a transaction, and unlocked its keys
+  };
+  // Of the last try_apply() or apply().
+  const Effects& effects() const { return effects_; }
+
+  // Consecutive entries that another thread applies. The reactor sees all of them at end_run().
+  struct Run {
+    struct Step {
+      raft::Entry entry;
+      kv::Batch batch = {};
+      std::string reply = {};
+      Effects effects = {};
+    };
+    ShardJobs::Permit permit;
+    std::vector<Step> steps;  // apply_run() drops those that it has not applied
+    Status failure = {};      // of the first of those
+  };
+  // Only writes of one object may be in a run: the reactor reads transactions() meanwhile, and
+  // other entries need the state that directly follows them.
+  static bool fits_run(const raft::Entry& entry);
+  // Nothing: a job uses the state, or waits for it. Does not yield.
+  std::optional<Run> begin_run(std::vector<Run::Step> steps);
+  // On any thread. Does not block for the disk.
+  void apply_run(Run& run);
+  // Returns the failure, as try_apply() would. Does not yield.
+  Status end_run(Run& run);
+
   // The keys under which the kv has the state.
   const shard::Keys& keys() const { return shard_->keys(); }
   // As shard::Shard's. Yields, and halts the node if the kv fails.
@@ -120,7 +151,7 @@ class Applier {
   std::optional<uint64_t> object_bytes();
 
   // As shard::Shard's.
-  uint64_t state_hash() const { return shard_->state_hash(); }
+  uint64_t state_hash() const { return before_run_ ? before_run_->hash : shard_->state_hash(); }
   // For checkers. The reference is valid until a call of this yields.
   const shard::Shard& state_machine() const { return *shard_; }
   // Digest of the whole state. Blocks for the disk; for checkers and tests. REQUIRES: !locked().
@@ -132,7 +163,7 @@ class Applier {
   Applier(Services& services, uint32_t shard)
       : services_(services), group_(shard), number_(shard), jobs_(services.runtime) {}
   Status apply_on(const kv::View& view, kv::Access access, const raft::Entry& entry,
-                  kv::Batch batch, std::string& reply);
+                  kv::Batch batch, std::string& reply, Effects& effects);
   kv::Batch batch_for(const raft::Entry& entry);
   Result<QueryReply> query_on(const kv::View& view, const QueryRequest& request,
                               shard::Shard::Cache cache) const;
@@ -159,11 +190,20 @@ class Applier {
   std::optional<raft::Membership> loaded_members_;
   bool found_rows_ = false;
   std::unique_ptr<shard::Shard> shard_;
-  std::vector<uint64_t> gone_;
-  std::vector<uint64_t> coded_;
-  size_t objects_written_ = 0;
-  size_t objects_deleted_ = 0;
-  bool unlocked_ = false;
+  // What the reactor reads instead of `shard_` while a run changes that.
+  struct Counters {
+    LogIndex applied;
+    Term term;
+    shard::LogTime time;
+    uint32_t level;
+    shard::ShardSite site;
+    shard::ShardPosition position;
+    LogIndex last_event;
+    WallTime next_expiry;
+    uint64_t hash;
+  };
+  std::optional<Counters> before_run_;
+  Effects effects_;
   ShardJobs jobs_;
 };
 

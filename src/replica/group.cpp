@@ -15,6 +15,7 @@ namespace {
 // The most entries that one group applies in a turn before other groups run. With more, requests
 // that span many shards would all end together, and the other reactors would idle until then.
 constexpr size_t kEntriesPerTurn = 16;
+constexpr size_t kEntriesPerRun = 64;
 constexpr size_t kBytesPerTurn = 4u << 20;
 // An expiry that is this late has probably met a lock.
 constexpr Duration kExpiryPatience = 200ms;
@@ -448,8 +449,41 @@ void Group::apply_committed() {
       return;
     }
     bytes += entry->data.size();
-    finish_apply(*entry, reply);
+    finish_apply(*entry, reply, applier_->effects());
   }
+}
+
+uint64_t Group::entries_to_apply() const {
+  return stopped_ || applying_slowly_ || may_apply() < applied() ? 0 : may_apply() - applied();
+}
+
+std::optional<Applier::Run> Group::begin_run() {
+  const size_t most = std::min<uint64_t>(entries_to_apply(), kEntriesPerRun);
+  std::vector<Applier::Run::Step> steps;
+  steps.reserve(most);
+  for (size_t bytes = 0; steps.size() < most && bytes < kBytesPerTurn;) {
+    const LogIndex index = applied() + steps.size() + 1;
+    const auto entry = core_->log().cached(index);
+    if (!entry || !Applier::fits_run(*entry)) break;
+    bytes += entry->data.size();
+    steps.push_back({*entry});
+    if (cuts_.wants_position_after(index)) break;
+  }
+  if (steps.empty()) return std::nullopt;
+  std::optional<Applier::Run> run = applier_->begin_run(std::move(steps));
+  applying_slowly_ = run.has_value();
+  return run;
+}
+
+void Group::end_run(Applier::Run& run) {
+  const Status ended = applier_->end_run(run);
+  applying_slowly_ = false;
+  if (run.steps.size() > 1) services_.runtime.probe("replica.several_entries_in_a_run");
+  for (const Applier::Run::Step& step : run.steps)
+    finish_apply(step.entry, step.reply, step.effects);
+  if (ended.is(Code::kCorrupt)) stand_still(ended);
+  if (ended.is(Code::kWouldBlock)) apply_committed();  // another run would fail there again
+  if (has_work()) loop_.wake(id_);
 }
 
 // The next entries to apply, from the core's memory or from disk. Empty if a snapshot has replaced
@@ -479,7 +513,7 @@ void Group::apply_slowly() {
     Status done(Code::kWouldBlock);
     if (!applier_->locked()) done = applier_->try_apply(entry, reply);
     if (done.is(Code::kWouldBlock)) done = applier_->apply(entry, reply);
-    if (done.ok()) finish_apply(entry, reply);
+    if (done.ok()) finish_apply(entry, reply, applier_->effects());
     if (done.is(Code::kCorrupt)) {
       stand_still(done);
       break;
@@ -490,33 +524,34 @@ void Group::apply_slowly() {
 }
 
 // Chunks are checked again if the kv may have been rebuilt since the gate let the entry in.
-void Group::tell_bodies(const raft::Entry& entry) {
+void Group::tell_bodies(const raft::Entry& entry, const Applier::Effects& effects) {
   ChunkTracker* const bodies = loop_.bodies();
   if (bodies == nullptr) return;
   const auto shard = static_cast<uint32_t>(id_.value());
   for (const shard::LargeBody& body : shard::chunks_in(entry.command()))
     bodies->used(shard, body, entry.index <= recovered_);
-  if (!applier_->gone().empty()) bodies->gone(shard, applier_->gone());
-  if (applier_->coded().empty()) return;
+  if (!effects.gone.empty()) bodies->gone(shard, effects.gone);
+  if (effects.coded.empty()) return;
   const Duration age = services_.runtime.clock().wall() - applier_->time().date;
-  bodies->coded(shard, applier_->coded(), entry.index <= recovered_ || age > kFreshCoding);
+  bodies->coded(shard, effects.coded, entry.index <= recovered_ || age > kFreshCoding);
 }
 
 // Only the leader counts changes, so that each counts once in the cluster.
-void Group::count_changes() {
+void Group::count_changes(const Applier::Effects& effects) {
   if (core_->role() != raft::Role::kLeader) return;
-  objects_written_.Increment(static_cast<double>(applier_->objects_written()));
-  objects_deleted_.Increment(static_cast<double>(applier_->objects_deleted()));
+  objects_written_.Increment(static_cast<double>(effects.objects_written));
+  objects_deleted_.Increment(static_cast<double>(effects.objects_deleted));
 }
 
-void Group::finish_apply(const raft::Entry& entry, const std::string& reply) {
+void Group::finish_apply(const raft::Entry& entry, const std::string& reply,
+                         const Applier::Effects& effects) {
   core_->applied(entry.index);
   migrator_.applied(entry.index);
   cuts_.on_applied(entry.index);
-  count_changes();
-  tell_bodies(entry);
+  count_changes(effects);
+  tell_bodies(entry, effects);
   waiters_.applied(entry, reply);
-  if (applier_->unlocked()) lock_waits_.unlocked();
+  if (effects.unlocked) lock_waits_.unlocked();
   if (!to_tell_.empty() && applier_->last_event() == entry.index) tell_of_events();
   applied_.notify_all();
   if (const auto question = shard::audit_in(entry.command())) {

@@ -2,7 +2,7 @@
 //
 //   propose() -> Raft core -> WAL, other replicas -> committed, durable here -> applied -> answer
 //
-// A group acts only in its turn (driver.h), and every call runs on the reactor.
+// A group acts only in its turn (turns/driver.h), and every call runs on the reactor.
 //
 // A node has a Group for every shard of the cluster, from its start to its stop. So replicas come
 // and go (members/life_cycle.h) while references to groups stay valid.
@@ -96,8 +96,14 @@ class Group {
     take_output(out);
     apply_committed();
   }
-  // The same without applying entries. A whole turn must follow.
+  // Its two halves.
   void take_output(std::vector<raft::Message>& out);
+  void apply_committed();
+  // How many entries a turn could apply.
+  uint64_t entries_to_apply() const;
+  // Instead of applying entries in a turn: see ApplyWorker. Nothing: the next entry needs a turn.
+  std::optional<Applier::Run> begin_run();
+  void end_run(Applier::Run& run);
   // Whether a turn would do anything. Then one must be scheduled.
   bool has_work() const;
   // The log may be truncated up to `index`, which is durable in the kv: see Raft::compact().
@@ -123,12 +129,12 @@ class Group {
   void snapshot_installed(LogIndex index, Term term);
   void stand_still(const Status& why);
   LogIndex may_apply() const;
-  void apply_committed();
   void apply_slowly();
   std::vector<raft::Entry> next_entries();
-  void count_changes();
-  void finish_apply(const raft::Entry& entry, const std::string& reply);
-  void tell_bodies(const raft::Entry& entry);
+  void count_changes(const Applier::Effects& effects);
+  void finish_apply(const raft::Entry& entry, const std::string& reply,
+                    const Applier::Effects& effects);
+  void tell_bodies(const raft::Entry& entry, const Applier::Effects& effects);
 
   Services& services_;
   Loop& loop_;
@@ -153,8 +159,8 @@ class Group {
   DateCorrector date_corrector_{led_shard()};
   Expirer expirer_{led_shard()};
   size_t counted_uncommitted_ = 0;  // this group's part of Services::uncommitted_bytes
-  bool applying_slowly_ = false;
-  std::set<NodeId> to_tell_;  // of the next event of a feed: see shard::ReadFeed::tell
+  bool applying_slowly_ = false;    // in a job, or in a run
+  std::set<NodeId> to_tell_;        // of the next event of a feed: see shard::ReadFeed::tell
   uint32_t leaderless_ticks_ = services_.options.election_ticks_min;  // in a row, up to that limit
   bool was_leader_ = false;
   Instant lost_leadership_ = kNever;

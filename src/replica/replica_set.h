@@ -5,7 +5,7 @@
 //   requests.h     whether this node takes a command: does it lead, has it room and all chunks?
 //   group.h        one shard's replica: a proposal goes through its Raft core ...
 //   group_log.h    ... into the WAL of this node,
-//   driver.h       ... turn by turn,
+//   turns/         ... turn by turn,
 //   outbox.h       ... to the other replicas, where
 //   gate.h         ... an entry waits for the chunks that it names;
 //   applier.h      once committed it changes the shard's state in the kv, and has its answer
@@ -49,7 +49,6 @@
 #include "replica/disk/disk_health.h"
 #include "replica/disk/recovery.h"
 #include "replica/disk/space.h"
-#include "replica/driver.h"
 #include "replica/group.h"
 #include "replica/leader_balancer.h"
 #include "replica/local_replicas.h"
@@ -61,6 +60,7 @@
 #include "replica/transport/inbox.h"
 #include "replica/transport/outbox.h"
 #include "replica/transport/requests.h"
+#include "replica/turns/driver.h"
 #include "rpc/peer.h"
 
 namespace drumlin::replica {

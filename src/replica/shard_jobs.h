@@ -7,6 +7,7 @@
 #pragma once
 
 #include <cstddef>
+#include <optional>
 #include <utility>
 
 #include "runtime/runtime.h"
@@ -51,6 +52,10 @@ class ShardJobs {
   Permit to_change() {
     DRUMLIN_CHECK(permits_.acquire(kMaxReading).ok());
     return {*this, kMaxReading};
+  }
+  std::optional<Permit> try_to_change() {
+    if (!permits_.try_acquire(kMaxReading)) return std::nullopt;
+    return Permit(*this, kMaxReading);
   }
 
   bool reactor_may_read() const { return changing_ == 0; }

@@ -172,6 +172,72 @@ class ChunksBetweenNodes(unittest.TestCase):
                 list(pool.map(work, range(len(clients)), [world.s3(2, retries=8, timeout=60) for _ in clients]))
 
 
+class SmallRequestsBetweenNodes(unittest.TestCase):
+    """Frontends route, other reactors carry the frames, and the worker thread applies."""
+
+    BUCKETS = ("plain", "sealed", "expiring")
+
+    def create_buckets(self, world: World) -> None:
+        s3 = world.s3(retries=8, timeout=60)
+        for name in self.BUCKETS:
+            s3.create_bucket(Bucket=name)
+        s3.put_bucket_encryption(Bucket="sealed", ServerSideEncryptionConfiguration={
+            "Rules": [{"ApplyServerSideEncryptionByDefault": {"SSEAlgorithm": "AES256"}}]})
+        s3.put_bucket_lifecycle_configuration(Bucket="expiring", LifecycleConfiguration={
+            "Rules": [{"ID": "all", "Status": "Enabled", "Filter": {}, "Expiration": {"Days": 9}}]})
+        s3.put_bucket_versioning(Bucket="expiring", VersioningConfiguration={"Status": "Enabled"})
+        self.assertLess(call_api(world, "PUT", f"/v1/quotas?bucket=expiring&bytes={100 * MIB}", b"")[0], 300)
+
+    def work(self, number: int, client: typing.Any) -> None:
+        draws = random.Random(number)
+        where = {"Bucket": self.BUCKETS[number % 3], "Key": f"{number}/key"}
+        for turn in range(12):
+            body = draws.randbytes(draws.choice([10, 4096, 70_000]))
+            written = client.put_object(**where, Body=body)
+            read = client.get_object(**where)
+            self.assertTrue(read["Body"].read() == body)
+            for answer in (written, read):
+                self.assertEqual("Expiration" in answer, where["Bucket"] == "expiring")
+                self.assertEqual("ServerSideEncryption" in answer, where["Bucket"] == "sealed")
+            if turn % 4 == 3:
+                client.delete_object(**where)
+                self.assertEqual(client.list_objects_v2(Bucket=where["Bucket"], Prefix=where["Key"])["KeyCount"], 0)
+
+    def test_clients_read_what_they_wrote_while_a_node_stops_and_returns(self) -> None:
+        settings = {"node.reactors": str(REACTORS), "cluster.shards": "16", "timers.audit_ms": "1000"}
+        with World(3, settings, tls=False) as world, concurrent.futures.ThreadPoolExecutor(18) as pool:
+            self.create_buckets(world)
+            clients = [world.s3(1 + number % 2, retries=8, timeout=60) for number in range(18)]
+            list(pool.map(self.work, range(18), clients))
+            requests = pool.map(self.work, range(18), clients)
+            world.nodes[0].signal(signal.SIGTERM)
+            world.nodes[0].wait_dead(30)
+            self.assertIn('"stopped"', world.nodes[0].log_tail())
+            list(requests)
+            world.nodes[0].start()
+            world.cluster.wait_ready()
+            list(pool.map(self.work, range(18), clients))
+            self.assertGreater(metric(world, "drumlin_worker_entries_total")[0], 0)
+            for node in world.nodes:
+                self.assertTrue(node.pid(), node.log_tail())
+
+
+class BodiesInTheLog(unittest.TestCase):
+    def test_ranges_are_sent_from_the_right_place_of_the_file(self) -> None:
+        with World(tls=False) as world:
+            s3 = world.s3()
+            s3.create_bucket(Bucket="log")
+            bodies = [random.Random(number).randbytes(MIB - number) for number in range(12)]
+            for number, body in enumerate(bodies):
+                s3.put_object(Bucket="log", Key=str(number), Body=body)
+            # The first ones are copied to a segment, where their pieces do not follow each other.
+            self.assertTrue(0 < metric(world, "drumlin_segment_in_log_bytes_total")[0] < 11 * MIB)
+            for number, body in enumerate(bodies):
+                for first, last in ((0, MIB), (0, MIB), (5, 700_000), (65_536, 400_000), (200_001, MIB)):
+                    read = s3.get_object(Bucket="log", Key=str(number), Range=f"bytes={first}-{last}")
+                    self.assertTrue(read["Body"].read() == body[first:last + 1], (number, first))
+
+
 class StartAndStop(unittest.TestCase):
     def test_a_new_certificate_is_used_on_every_reactor(self) -> None:
         with World(settings={"node.reactors": str(REACTORS)}, tls=True) as world, contextlib.ExitStack() as stack:

@@ -1,5 +1,6 @@
 """A bucket that is too narrow for its grown cluster is named in status, and a restore widens it."""
 
+import json
 import os
 import unittest
 
@@ -33,6 +34,9 @@ class Widening(WithRemotes):
         self.assertIn("at most 32", restore("wide", 64, 1))
         self.assertIn("exists with 16 partitions", restore("empty", 32, 1))
         restore("wide", 32, 0)
+        buckets = json.loads(self.drumlin("admin", "buckets", "--json"))["buckets"]
+        self.assertEqual({each["name"]: each["partitions"] for each in buckets},
+                         {"empty": 16, "narrow": 16, "wide": 32})
         self.assertIn("exists with 32 partitions", restore("wide", 16, 1))
         self.assertEqual(self.versions("wide"), self.versions("narrow"))
         self.s3.put_object(Bucket="wide", Key="k1", Body=b"newer")

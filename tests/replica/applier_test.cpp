@@ -125,6 +125,33 @@ TEST_F(ApplierTest, AnObjectOfManyPartsIsAJobsWork) {
   EXPECT_EQ(shard::decode_reply(reply)->code, Code::kOk);
 }
 
+TEST_F(ApplierTest, TheReactorSeesARunOnlyAtItsEnd) {
+  apply(open_row());
+  const uint64_t hash = applier->state_hash();
+  Applier::Run run = applier->begin_run({{put(2, "k", "a")}, {put(3, "k", "b")}}).value();
+  EXPECT_FALSE(applier->begin_run({{put(2, "k", "a")}}));
+  applier->apply_run(run);
+  EXPECT_TRUE(applier->locked());
+  EXPECT_EQ(applier->applied(), LogIndex(1));
+  EXPECT_EQ(applier->state_hash(), hash);
+  ASSERT_TRUE(applier->end_run(run).ok());
+  EXPECT_EQ(applier->applied(), LogIndex(3));
+  EXPECT_EQ(shard::decode_reply(run.steps.at(0).reply)->version, 2U);
+  EXPECT_EQ(run.steps.at(1).effects.objects_written, 1U);
+  EXPECT_EQ(body(get("k")), "b");
+}
+
+TEST_F(ApplierTest, ARunEndsAtAnEntryThatWouldBlock) {
+  apply(open_row());
+  storage.kv.blocked = true;
+  Applier::Run run = applier->begin_run({{put(2, "k", "a")}, {put(3, "k", "b")}}).value();
+  applier->apply_run(run);
+  EXPECT_TRUE(applier->end_run(run).is(Code::kWouldBlock));
+  EXPECT_TRUE(run.steps.empty());
+  EXPECT_EQ(applier->applied(), LogIndex(1));
+  EXPECT_FALSE(applier->locked());
+}
+
 TEST_F(ApplierTest, NoopMovesTheIndex) {
   apply(noop(1));
   EXPECT_EQ(applier->applied(), LogIndex(1));

@@ -63,7 +63,8 @@ def project(world: Any, load: Callable[[], Json], metrics: Callable[[Any], dict[
 
 
 def row(result: Json) -> str:
-    sync, frame = (f"{result[key]:.1f}" if result[key] else "-" for key in ("records_per_sync", "entries_per_frame"))
+    sync, frame = (f"{result[key]:.1f}" if result[key] and result["op"] == "put" else "-"
+                   for key in ("records_per_sync", "entries_per_frame"))
     return (f"{result['nodes']:5} {result['op']:4} {result['per_second']:8.0f} {result['projected']:10.0f} "
             f"{result['server_cpu_us_per_op']:7.0f} {sync:>13} {frame:>14}  {result['busiest']}")
 

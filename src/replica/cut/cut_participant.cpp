@@ -1,5 +1,7 @@
 #include "replica/cut/cut_participant.h"
 
+#include <algorithm>
+
 #include "replica/transport/wire.h"
 
 namespace drumlin::replica {
@@ -31,7 +33,14 @@ bool CutParticipant::resume(const LogEnd& end) {
 
 void CutParticipant::on_applied(LogIndex index) {
   const auto wanted = positions_.find({applier_.applied_term(), index});
-  if (wanted != positions_.end()) wanted->second = applier_.position();
+  if (wanted == positions_.end()) return;
+  DRUMLIN_CHECK_EQ(applier_.applied(), index);
+  wanted->second = applier_.position();
+}
+
+bool CutParticipant::wants_position_after(LogIndex index) const {
+  return std::ranges::any_of(positions_,
+                             [index](const auto& each) { return each.first.second == index; });
 }
 
 Result<shard::ShardPosition> CutParticipant::confirm(const LogEnd& end, Instant deadline) {

@@ -80,6 +80,8 @@ class CutParticipant {
   Result<shard::ShardPosition> confirm(const LogEnd& end, Instant deadline);
 
   void on_applied(LogIndex index);
+  // Then no later entry may be applied before on_applied() of this one.
+  bool wants_position_after(LogIndex index) const;
 
  private:
   std::optional<LogEnd> log_end() const;

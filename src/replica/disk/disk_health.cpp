@@ -50,7 +50,9 @@ void DiskHealth::watch_writes() {
 // The store can stall while the log does not. A leader then commits entries, but answers nothing.
 void DiskHealth::watch_applies() {
   for (const auto& [id, group] : groups_) {
-    if (!group->applier().locked() || group->applied() >= group->core().commit()) {
+    // It may also wait for the worker's round, which other shards hold up.
+    if (group->life().vacant() || group->applied() >= group->core().commit() ||
+        (!group->applier().locked() && group->entries_to_apply() == 0)) {
       jobs_.erase(id);
       continue;
     }

@@ -1,4 +1,4 @@
-#include "replica/driver.h"
+#include "replica/turns/driver.h"
 
 #include <utility>
 
@@ -15,6 +15,7 @@ constexpr Duration kSoon = 1ms;
 Driver::Driver(Services& services, Outbox& outbox)
     : services_(services),
       outbox_(outbox),
+      worker_(services, [this](Group& group) { wake(group); }),
       work_(services.runtime.scheduler(), services.runtime.clock()) {}
 
 void Driver::wake(Group& group) {
@@ -88,9 +89,10 @@ void Driver::finish_turn(std::vector<raft::Message>& messages) {
     deferred_until_ = after(services_.runtime.clock(), kDeferredFor);
   }
   for (Group* group : turn_) {
-    group->pump(messages);
+    group->take_output(messages);
     outbox_.post(group->id(), messages);
   }
+  worker_.apply(turn_);
   outbox_.flush();
   turn_.clear();
 }

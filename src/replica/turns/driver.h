@@ -14,6 +14,7 @@
 
 #include "replica/group.h"
 #include "replica/transport/outbox.h"
+#include "replica/turns/apply_worker.h"
 
 namespace drumlin::replica {
 
@@ -30,7 +31,7 @@ class Driver {
   // Whether a turn is scheduled or in progress.
   bool has_turn(GroupId group) const {
     return (group.value() < is_woken_.size() && is_woken_[group.value()]) ||
-           deferred_.contains(group) || soon_.contains(group) ||
+           deferred_.contains(group) || soon_.contains(group) || worker_.will_wake(group) ||
            std::ranges::any_of(turn_, [&](const Group* each) { return each->id() == group; });
   }
   // `append` of the group is in the WAL at `lsn`; calls Group::appended() once it is durable. Does
@@ -57,6 +58,7 @@ class Driver {
 
   Services& services_;
   Outbox& outbox_;
+  ApplyWorker worker_;
   std::vector<Group*> woken_;
   std::vector<bool> is_woken_;          // by GroupId
   std::vector<Group*> turn_;            // in progress
