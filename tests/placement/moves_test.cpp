@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "base/rng.h"
+#include "placement/removal.h"
 #include "tests/placement/moving_cluster.h"
 
 namespace drumlin::placement {
