@@ -43,8 +43,8 @@ struct NodeRecord {
   std::string zone;
   uint64_t incarnation = 0;  // of the disk with which it joined; 0 for founders
   std::string host = {};     // node.host: the machine that it shares. Empty: it has its own
-  // In so many sixteenths of the shards it is the last choice for a slot: see slots.h.
   static constexpr uint8_t kAllSlots = 16;
+  // The share of shards, in sixteenths, for whose slots this node is the last choice (slots.h).
   uint8_t declined_slots = 0;
   bool operator==(const NodeRecord&) const = default;
 };

@@ -65,7 +65,7 @@ std::vector<NodeId> choose_holders(const Registry& registry, uint32_t shard, cod
   return out;
 }
 
-// The most that the node's slots take if it declines so many. Empty shards count one byte.
+// Estimates the size of the node's slots with `declined` sixteenths. An empty slot counts one byte.
 double slot_bytes(Registry registry, const Load& load, NodeId node, int declined) {
   const coding::Scheme scheme = registry.coding.scheme;
   registry.nodes.at(node).declined_slots = static_cast<uint8_t>(declined);

@@ -1,5 +1,5 @@
-// ApplyWorker: applies the writes of a busy turn on the worker thread, while the reactor goes on
-// with Raft and the log.
+// ApplyWorker: applies batches of committed writes on the worker thread, while the first reactor
+// runs Raft and the log.
 //
 // There is one round at a time, with one Applier::Run for each of its groups. The kv takes one
 // writer, so no group applies entries on the reactor meanwhile. Queries wait only for a run of
