@@ -110,6 +110,16 @@ struct ReplicaSetTest : ::testing::Test {
   std::vector<raft::Message> sent;
 };
 
+TEST_F(ReplicaSetTest, AnEmptyAppendTravelsBehindTheEntriesThatItAsksAbout) {
+  open(1, {NodeId(1), NodeId(2)});
+  Outbox outbox(*services, {});
+  std::vector<raft::Message> messages = {append_of_one(10),
+                                         from_leader(raft::MessageType::kAppend)};
+  outbox.post(GroupId(0), messages);
+  outbox.flush();
+  EXPECT_EQ(world.observer().metrics.total("drumlin_raft_frames_sent_total"), 1);
+}
+
 TEST_F(ReplicaSetTest, EntriesOfOthersAreDroppedWhileTheLogsQueueIsFull) {
   open(2, {NodeId(1), NodeId(2)});
   receive(0, append_of_one(kQueueBytes));

@@ -11,6 +11,12 @@ namespace {
 // frame, and the follower can keep the frame instead of a copy (Blob::share()).
 constexpr size_t kBulkFrameBytes = 256u << 10;
 
+// An empty append asks whether the entries before it have arrived. If it overtook them, the
+// follower would reject it, and the leader would send them again over a link that is busy already.
+bool takes_bulk_lane(const raft::Message& message) {
+  return message.type == raft::MessageType::kAppend;
+}
+
 }  // namespace
 
 Outbox::Outbox(Services& services, Peers peers)
@@ -31,7 +37,7 @@ void Outbox::post(GroupId group, std::vector<raft::Message>& messages) {
   const auto send_after = [&](Duration delay, raft::Message message) {
     const auto send = [this, delay, group, late = std::move(message)] {
       (void)services_.runtime.sleep_for(delay, nullptr, CallSite{});
-      const bool bulk = !late.entries.empty();
+      const bool bulk = takes_bulk_lane(late);
       std::vector<GroupMessage> batch = {{group, late}};
       send_batches(late.to, bulk ? rpc::Lane::kBulk : rpc::Lane::kControl,
                    bulk ? kRaftBulk : kRaftControl, batch);
@@ -48,7 +54,7 @@ void Outbox::post(GroupId group, std::vector<raft::Message>& messages) {
       continue;
     }
     Posted& posted = posted_[to];
-    if (message.entries.empty()) {
+    if (!takes_bulk_lane(message)) {
       posted.control.push_back(GroupMessage{group, std::move(message)});
       continue;
     }
