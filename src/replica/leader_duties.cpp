@@ -24,6 +24,7 @@ WallTime log_time(const Services& services, const Loop& loop, GroupId id) {
 
 void LevelRaiser::tick() {
   uint32_t common = shard_.services.options.known_level;
+  if (common <= shard_.applier.level()) return;
   for (const auto& [node, progress] : shard_.core.progress())
     common = std::min(common, shard_.services.cluster.level_of(node).value_or(0));
   const bool proposed = raised_in_ == shard_.core.term() && raised_to_ >= common;
