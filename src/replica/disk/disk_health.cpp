@@ -15,6 +15,9 @@ constexpr uint32_t kTakeOverTimeouts = 4;
 // An entry may wait for the store for this many election timeouts. Shorter stalls are common under
 // load.
 constexpr uint32_t kStoreStallTimeouts = 2;
+// A large write gets more time. Otherwise a busy disk loses its shards again and again, and the
+// repeated requests make it busier.
+constexpr size_t kSlowestBytesPerTick = 512u << 10;
 
 // A transfer, and no step down: if the stores of all replicas stall, the leader is to stay.
 void offer_leadership(Group& group) {
@@ -38,7 +41,10 @@ void DiskHealth::watch_writes() {
   write_ticks_ = write && write == write_seen_ ? write_ticks_ + 1 : 0;
   write_seen_ = write;
   const uint32_t limit = services_.options.disk_stall_ticks;
-  const bool stalled = limit != 0 && write_ticks_ >= limit;
+  // The queue grows during a stall, which must not end the stall.
+  const size_t bytes =
+      stalled_ ? 0 : std::min(services_.wal.queued_bytes(), wal::Wal::Options().max_batch_bytes);
+  const bool stalled = limit != 0 && write_ticks_ >= limit + bytes / kSlowestBytesPerTick;
   if (stalled == stalled_) return;
   stalled_ = stalled;
   services_.observer.log.warn("raft",
