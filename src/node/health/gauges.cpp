@@ -6,6 +6,7 @@
 
 #include "node/admin/capacity.h"
 #include "node/health/rules.h"
+#include "runtime/reactors.h"
 
 namespace drumlin::node {
 namespace {
@@ -92,6 +93,16 @@ void measure_first_reactor(const Gauges::Parts& parts) {
       parts.observer.metrics.counter("drumlin_first_reactor_cpu_seconds_total",
                                      "CPU time of the thread that runs the shards of this node.");
   seconds.Increment(to_seconds(parts.runtime.cpu_time()) - seconds.Value());
+}
+
+// Yields.
+void measure_fibers(const Gauges::Parts& parts) {
+  size_t fibers = parts.runtime.domain().fibers();
+  for (Runtime* const other : parts.runtime.other_reactors()) {
+    fibers += call_on(parts.runtime, *other, "count fibers",
+                      [other] { return other->domain().fibers(); });
+  }
+  set_gauge(parts, "drumlin_fibers", "Fibers on all reactors of this node.", fibers);
 }
 
 void measure_coding(const Gauges::Parts& parts) {
@@ -188,6 +199,7 @@ void Gauges::measure_health() {
 
 std::string Gauges::on(const api::GetMetrics& /*request*/) {
   usage_.refresh();
+  measure_fibers(parts_);
   measure();
   return parts_.observer.metrics.render();
 }
