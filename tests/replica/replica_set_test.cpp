@@ -120,6 +120,31 @@ TEST_F(ReplicaSetTest, AnEmptyAppendTravelsBehindTheEntriesThatItAsksAbout) {
   EXPECT_EQ(world.observer().metrics.total("drumlin_raft_frames_sent_total"), 1);
 }
 
+TEST_F(ReplicaSetTest, ALargeWriteGetsMoreTimeBeforeItCountsAsAStall) {
+  open(2, {NodeId(1), NodeId(2)});
+  Groups none;
+  Outbox outbox(*services, {});
+  Space space(*services);
+  Compaction compaction(*services, none, space);
+  const auto ticks_until_stall = [&](uint32_t shard, size_t bytes) {
+    DiskHealth health(*services, none, outbox, space, compaction);
+    receive(shard, append_of_one(bytes));
+    pump();
+    uint32_t ticks = 0;
+    const auto yield = storage->disk().yield;
+    storage->disk().yield = [&] {
+      for (; storage->wal().writing_since() && !health.log_is_stalled() && ticks < 100; ++ticks)
+        health.tick();
+      yield();
+    };
+    settle();
+    storage->disk().yield = yield;
+    return ticks;
+  };
+  EXPECT_EQ(ticks_until_stall(0, 10), 5u);
+  EXPECT_EQ(ticks_until_stall(1, 4u << 20), 13u);
+}
+
 TEST_F(ReplicaSetTest, EntriesOfOthersAreDroppedWhileTheLogsQueueIsFull) {
   open(2, {NodeId(1), NodeId(2)});
   receive(0, append_of_one(kQueueBytes));

@@ -33,6 +33,7 @@ class DiskHealth {
 
   // Called with each tick of the Raft timers.
   void tick();
+  bool log_is_stalled() const { return stalled_; }
   void space_changed(Space::Level level);
   // A kDiskFull of `node`.
   void hear(NodeId node, std::string_view payload);
