@@ -117,6 +117,8 @@ RULES = {
         "Runtime::halt, or a DRUMLIN_CHECK"),
 }
 COMPILED = {rule: re.compile(pattern) for rule, (pattern, _) in RULES.items()}
+# Few files break any rule. One pass that stops only at the starts of names finds those.
+ANY_RULE = re.compile(r"(?<!\w)(?=[\w:])(?:" + "|".join(pattern for pattern, _ in RULES.values()) + ")")
 FORMAT_POINTER = re.compile(r'"[^"\n]*(?:%p|\{:p\})')
 
 UNORDERED = re.compile(r"\b(?:std::|boost::)?unordered_(?:flat_|node_)?(?:multi)?(?:map|set)\s*<|\bflat_hash_\w+\s*<")
@@ -139,6 +141,8 @@ def header_findings(masked):
 
 
 def pattern_findings(masked):
+    if not ANY_RULE.search(masked):
+        return
     for rule, pattern in COMPILED.items():
         for match in pattern.finditer(masked):
             yield cxx.line_of(masked, match.start()), rule, " ".join(match.group(0).split())

@@ -92,6 +92,8 @@ sim_test(corpus ${simulator} corpus verify)
 sim_test(stall ${Python3_EXECUTABLE} tests/sim/stall_test.py ${simulator})
 sim_test(scenarios ${Python3_EXECUTABLE} tests/sim/scenarios_test.py ${simulator} 5)
 sim_test(determinism ${simulator} check-determinism --seeds 1..4)
+# These run one simulator at a time.
+set_tests_properties(sim_cli sim_explain sim_stall PROPERTIES PROCESSORS 2)
 
 # The long forms are parts of tools/test --all, which continuous integration runs in turn.
 function(sim_part part name)

@@ -8,8 +8,8 @@ Text is matched, as in determinism.py; the text given has its comments and strin
 
 import re
 
-_DRAW = re.compile(r"((?:\w+(?:\.|->|\(\)|::))*\w*(?:rng|random|ids)\w*(?:\(\))?)(?:\.|->)"
-                   r"(?:next|below|between|chance|log_uniform|duration_between|pick)\s*\(", re.IGNORECASE)
+_METHOD = r"(?:\.|->)(?:next|below|between|chance|log_uniform|duration_between|pick)\s*\("
+_DRAW = re.compile(r"\b((?:\w+(?:\.|->|\(\)|::))*\w*(?:rng|random|ids)\w*(?:\(\))?)" + _METHOD, re.IGNORECASE)
 _ORDERED = re.compile(r"[;?]|(?<!:):(?!:)|&&|\|\||<<|>>|(?<![=!<>])=(?!=)|\b(?:else|return|do)\b")
 _UNORDERED = re.compile(r"[-+*/%^&|<>]|[=!]=")
 _STATEMENT = re.compile(r"\b(?:if|while|for|switch|constexpr)\s*$")
@@ -73,6 +73,8 @@ def _closing(text, at):
 
 def findings(text):
     """(offset of the second draw, the two draws as text) of each pair without an order."""
+    if not re.search(_METHOD, text, re.IGNORECASE):
+        return
     openers = _openers(text)
     draws = [(m.start(), _closing(text, m.end() - 1), m.group(1)) for m in _DRAW.finditer(text)]
     for (first, first_end, source), (second, second_end, other) in zip(draws, draws[1:]):
