@@ -37,7 +37,7 @@ SANITIZERS = {
 # What tests without a program of their own name run. The micro benchmarks are only compiled, with the usual tests, so
 # that a change that breaks them is noticed.
 BINARIES = {"clients": ["drumlin", "drumlin-bench"], "round": ["benchmarks"], "sim": ["drumlin-sim"],
-            "drumlin-sim": ["drumlin-sim"], "package": ["drumlin"], "upgrade": ["drumlin"],
+            "drumlin-sim": ["drumlin-sim"], "package": ["drumlin"], "upgrade": ["drumlin"], "soak": ["drumlin"],
             "upgrade-latest": ["drumlin"], "kubernetes": ["drumlin"], "kubernetes-upgrade": ["drumlin"]}
 
 
@@ -239,6 +239,7 @@ class Part:
     seconds: int  # after the usual tests, on two cores without a compiler cache
     what: str
     run: Callable[[Run], None]
+    in_turn: bool = True  # False: too long for continuous integration
 
 
 # In the order in which continuous integration takes them in turn: long and short ones mixed. With a prime number of
@@ -279,7 +280,13 @@ PARTS = {
     "tsan-node": Part(480, "a node with four reactors under ThreadSanitizer",
                       suites("tsan", labelled("reactors"), "of reactors")),
     "lint": Part(450, "clang-tidy over all that is newer than its first commit", steps("lint", "tools/lint")),
+    "soak": Part(3800, "an hour of checked load on real nodes, under partitions and kills",
+                 suites("release", labelled("soak"), "a soak"), in_turn=False),
 }
+
+
+def parts_in_turn() -> list[str]:
+    return [name for name, part in PARTS.items() if part.in_turn]
 
 
 def run_part(run: Run, name: str) -> None:
@@ -306,7 +313,7 @@ OVERRUN = 1.25  # of a part's seconds, which grow with each new test
 def next_part(done: Sequence[str], commit_count: int, slowness: float, seconds_left: float) -> str | None:
     """Each commit count has its own first part, which gets all the time that is left. The others follow in order,
     if they would fit even with an overrun."""
-    names = list(PARTS)
+    names = parts_in_turn()
     first = commit_count % len(names)
     for name in names[first:] + names[:first]:
         overrun = 1.0 if name == names[first] else OVERRUN
@@ -323,7 +330,7 @@ def take_turn(run: Run, limit: int) -> None:
     while name := next_part(done, commits(), slowness, limit - elapsed()):
         run_part(run, name)
         done.append(name)
-    left = [name for name in PARTS if name not in done]
+    left = [name for name in parts_in_turn() if name not in done]
     run.notes.append(f"parts in this turn: {', '.join(done) or 'none, the machine is too slow'}")
     run.notes.append(f"parts for other turns: {', '.join(left)} (tools/test --part NAME)")
 

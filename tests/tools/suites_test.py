@@ -46,14 +46,14 @@ class Turn(unittest.TestCase):
 
     def test_each_part_comes_first_once_also_on_a_slower_machine(self) -> None:
         for slowness in (0.5, 1.0, 1.3):
-            firsts = [self.turn(1000 + commits, slowness)[0][0] for commits in range(len(suites.PARTS))]
-            self.assertCountEqual(firsts, suites.PARTS, slowness)
+            firsts = [self.turn(1000 + commits, slowness)[0][0] for commits in range(len(suites.parts_in_turn()))]
+            self.assertCountEqual(firsts, suites.parts_in_turn(), slowness)
 
     def test_every_part_has_its_turn_if_commits_come_in_groups(self) -> None:
-        count = len(suites.PARTS)
+        count = len(suites.parts_in_turn())
         for group in range(1, count):
             ran = {name for push in range(count) for name in self.turn(push * group, 1.3)[0]}
-            self.assertEqual(ran, set(suites.PARTS), group)
+            self.assertEqual(ran, set(suites.parts_in_turn()), group)
 
     def test_a_run_ends_within_55_minutes_although_parts_take_longer(self) -> None:
         for commits in range(len(suites.PARTS)):
