@@ -279,7 +279,8 @@ Status authorize(const Principal& who, Action action, const Resource& on, const 
     return needs_no_policy(who, action) ? Status() : denied(who, action, on, "it is not root");
   }
   if (action.name().starts_with(kAdminPrefix)) return may_administer(who, action, on, in);
-  if (on.bucket.starts_with(kInternalNamespaces) && !who.is_root()) {
+  // They hold secrets, so no policy opens them, not even that of a session of root.
+  if (on.bucket.starts_with(kInternalNamespaces) && (!who.is_root() || who.rights)) {
     return denied(who, action, on, "the cluster uses this namespace itself");
   }
   if (!on.owner) {

@@ -9,6 +9,7 @@ import urllib.request
 import websockets.exceptions
 import websockets.sync.client
 from with_api import Json, WithApi, basic, call_api, eventually
+from world import REGION, new_client
 
 
 class Groups(WithApi):
@@ -151,6 +152,21 @@ class OneNode(WithApi):
         for method, target in (("DELETE", "/cluster"), ("PUT", "/cluster"), ("PATCH", "/cluster?ttl=1"),
                                ("DELETE", "?prefix=")):
             self.assertEqual(call_api(self.world, method, "/v1/kv/.keys" + target)[0], 403, "not even root")
+
+    def test_a_narrowed_session_of_root_reads_no_secrets_of_the_cluster(self) -> None:
+        self.alice.put_object(Bucket=self.name, Key="k", Body=b"x", ServerSideEncryption="AES256")
+        keys = self.world.cluster.keys
+        sts = new_client("sts", endpoint_url=self.world.nodes[0].s3, region_name=REGION, verify=self.world.cluster.ca,
+                         aws_access_key_id=keys["access_key"], aws_secret_access_key=keys["secret_key"])
+        policy = json.dumps({"Statement": [{"Effect": "Allow", "Action": "kv:GetValue", "Resource": "*"}]})
+        job = sts.assume_role(RoleArn="arn:aws:iam::000000000000:role/any", RoleSessionName="job",
+                              Policy=policy)["Credentials"]
+        call_api(self.world, "PUT", "/v1/kv/for-jobs")
+        call_api(self.world, "PUT", "/v1/kv/for-jobs/k", b"v")
+        for target, status in (("/v1/kv/for-jobs/k", 200), ("/v1/kv/.keys/cluster", 403)):
+            self.assertEqual(call_api(self.world, "GET", target)[0], 200)
+            self.assertEqual(call_api(self.world, "GET", target, None, (job["AccessKeyId"], job["SecretAccessKey"]), 0,
+                                      **{"x-amz-security-token": job["SessionToken"]})[0], status, target)
 
     def test_other_users_and_other_origins_are_refused(self) -> None:
         for arguments in ({"user": "bob"}, {"Origin": "https://elsewhere.example"}):
