@@ -231,6 +231,18 @@ class ToDrumlin(WithReplication):
         self.assertIn("no write was tried", self.drumlin("admin", "remote", "check", "far"))
         self.assertIn("exists", self.add("remote", "far", self.other, "copies", code=1))
 
+    def test_a_new_tenant_inherits_no_remote_by_its_name(self) -> None:
+        self.pair()
+        self.drumlin("admin", "tenants", "create", "acme")
+        self.drumlin("admin", "remote", "set", "far", "--tenant", "acme")
+        self.assertIn("remote far", self.drumlin("admin", "tenants", "delete", "acme", code=1))
+        self.drumlin("admin", "remote", "set", "far", "--tenant", "default")
+        self.drumlin("admin", "tenants", "delete", "acme")
+        self.drumlin("admin", "tenants", "create", "acme")
+        alice = self.user("acme/alice")
+        versioned_bucket(alice, "alices")
+        self.refused("InvalidArgument", lambda: self.replicate(rule("far"), bucket="alices", s3=alice))
+
     def test_the_declared_setup(self) -> None:
         self.pair()
         keys = self.other.cluster.keys

@@ -7,6 +7,7 @@
 #include "api/admin/tenant_scope.h"
 #include "api/admin/users_json.h"
 #include "api/answers.h"
+#include "base/search.h"
 #include "base/text/text.h"
 #include "base/text/utc.h"
 #include "shard/buckets/kept_quotas.h"
@@ -175,7 +176,19 @@ Result<Response> create_tenant(const AdminCall& call) {
 }
 
 Result<Response> delete_tenant(const AdminCall& call) {
-  return change_users(call, "tenant deleted", call.names[0], {shard::DeleteTenant{call.names[0]}});
+  const std::string& name = call.names[0];
+  // Remotes know a tenant only by its name, so the next tenant of that name would get them.
+  DRUMLIN_ASSIGN(const auto remotes, call.ask(store::ListRemotes{}));
+  for (const store::RemoteState& each : remotes.each) {
+    if (!contains(each.remote.tenants, name)) continue;
+    DRUMLIN_ASSIGN(const auto table, call.users_now());
+    if (table->tenant(name) == nullptr) break;
+    return call.refuse(409, "InUse",
+                       "the remote " + each.remote.name +
+                           " is open to this tenant: remove it, or change its tenants first, with "
+                           "`drumlin admin remote set --tenant`");
+  }
+  return change_users(call, "tenant deleted", name, {shard::DeleteTenant{name}});
 }
 
 Result<Response> change_quota(const AdminCall& call) {
