@@ -231,6 +231,33 @@ class ToDrumlin(WithReplication):
         self.assertIn("no write was tried", self.drumlin("admin", "remote", "check", "far"))
         self.assertIn("exists", self.add("remote", "far", self.other, "copies", code=1))
 
+    def test_a_rule_needs_the_right_to_read_what_it_copies(self) -> None:
+        self.pair()
+        self.drumlin("admin", "remote", "set", "far", "--tenant", "default")
+        bob = self.user("bob")
+
+        def reads(effect: str, keys: str, **more: object) -> Json:
+            return {"Effect": effect, "Principal": {"AWS": "arn:aws:iam:::user/bob"},
+                    "Action": ["s3:GetObject", "s3:GetObjectVersion"], "Resource": f"arn:aws:s3:::source/{keys}",
+                    **more}
+
+        def replicate_with(statements: list[Json]) -> None:
+            sets = reads("Allow", "", Action="s3:PutReplicationConfiguration", Resource="arn:aws:s3:::source")
+            self.s3.put_bucket_policy(Bucket="source", Policy=json.dumps({"Statement": [sets, *statements]}))
+            self.replicate(rule("far", "docs/"), s3=bob)
+
+        everything = reads("Allow", "*")
+        tagged = {"StringEquals": {"s3:ExistingObjectTag/kind": "a"}}
+        elsewhere = {"IpAddress": {"aws:SourceIp": "192.0.2.0/24"}}
+        replicate_with([reads("Allow", "docs/*")])
+        replicate_with([everything, reads("Deny", "logs/*"), reads("Deny", "*", Condition=elsewhere)])
+        for statements in ([], [reads("Allow", "docs/a*")], [reads("Allow", "*", Action="s3:GetObject")],
+                           [reads("Allow", "*", Condition=tagged)], [reads("Allow", "*", Condition=elsewhere)],
+                           [everything, reads("Deny", "*.key")], [everything, reads("Deny", "*", Condition=tagged)]):
+            with self.subTest(statements):
+                self.refused("AccessDenied", replicate_with, statements=statements)
+        bob.delete_bucket_replication(Bucket="source")
+
     def test_a_new_tenant_inherits_no_remote_by_its_name(self) -> None:
         self.pair()
         self.drumlin("admin", "tenants", "create", "acme")

@@ -18,7 +18,13 @@ std::string name_of_variable(const PolicyKeyName& name) {
 }  // namespace
 
 KeyPattern KeyPattern::all() {
+  return starting_with({});
+}
+
+KeyPattern KeyPattern::starting_with(std::string_view prefix) {
   KeyPattern out;
+  for (const char c : prefix)
+    out.units_.push_back(static_cast<unsigned char>(c));
   out.units_.push_back(kStar);
   return out;
 }

@@ -16,6 +16,7 @@ namespace drumlin::auth {
 class KeyPattern {
  public:
   static KeyPattern all();
+  static KeyPattern starting_with(std::string_view prefix);
   // Fills in the variables whose keys are known. Any other variable stands for any text. Returns
   // nullopt if a known key has no value.
   static std::optional<KeyPattern> of(const PolicyPattern& pattern, const PolicyContext& context,

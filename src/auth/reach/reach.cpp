@@ -209,6 +209,24 @@ struct BucketReach::Rules {
   bool exempt = false;  // by NotPrincipal, from a denial that other users get
 };
 
+bool Reach::has_all_objects(Action action, std::string_view prefix, Ownership ownership) const {
+  const ReachScope wanted{actions_named({action.name()}), KeyPattern::starting_with(prefix)};
+  const auto overlaps = [&](const ReachScope& each) { return scopes_overlap(each, wanted); };
+  const auto covers = [&](const ReachScope& each) {
+    return !each.conditional && overlaps(each) && has_keys_of(each, wanted);
+  };
+  const auto gives = [&](const ReachRule& grant) {
+    const bool of_all_writers = ownership != Ownership::kWriter ||
+                                grant.source == ReachSource::kRoot ||
+                                grant.source == ReachSource::kBucketPolicy;
+    return of_all_writers && std::ranges::any_of(grant.scopes, covers);
+  };
+  const auto takes = [&](const ReachRule& denial) {
+    return std::ranges::any_of(denial.scopes, overlaps);
+  };
+  return !approximate && std::ranges::any_of(grants, gives) && std::ranges::none_of(denials, takes);
+}
+
 BucketReach::BucketReach(std::string bucket, uint64_t owner, const BucketRules& rules,
                          std::string root_access_key)
     : bucket_(std::move(bucket)),
@@ -227,6 +245,10 @@ BucketReach::BucketReach(std::string bucket, uint64_t owner, const BucketRules& 
 
 Reach BucketReach::of(const Principal& who) {
   return analyse(who, Identity::kKnown);
+}
+
+Reach BucketReach::of_request(const Access& access) && {
+  return analyse(access.who, Identity::kKnown, access.in.context.get());
 }
 
 Reach BucketReach::of_stranger(const Principal& who) {
@@ -475,11 +497,13 @@ void BucketReach::apply_denials(const std::vector<ReachRule>& denials, Reach& re
 }
 
 // Follows authorize().
-Reach BucketReach::analyse(const Principal& who, Identity identity) {
+Reach BucketReach::analyse(const Principal& who, Identity identity, const PolicyContext* request) {
   work_limit_ = work_ + kMaxWorkOfCaller;
   approximate_ = false;
-  Subject subject{who, identity, PolicyContext(policy_caller(who, root_access_key_)),
-                  keys_of_bucket()};
+  Subject subject{
+      who, identity,
+      request != nullptr ? *request : PolicyContext(policy_caller(who, root_access_key_)),
+      keys_of_bucket()};
   subject.context.add(PolicyKey::kResourceAccount, account_of_user(owner_));
   if (who.kind == Principal::Kind::kUser && identity != Identity::kAnyHolder &&
       tenant_of_user(who.user) != tenant_of_user(owner_)) {
@@ -488,6 +512,8 @@ Reach BucketReach::analyse(const Principal& who, Identity identity) {
   if (identity == Identity::kKnown) subject.known |= keys_of_caller();
   // That of a role has the name of the session.
   if (is_role_name(who.name)) subject.known &= ~set_of({PolicyKey::kUserId});
+  if (request != nullptr)
+    subject.known = ~set_of({PolicyKey::kExistingObjectTag, PolicyKey::kVersionId});
 
   Rules rules;
   if (who.rights) {
@@ -504,7 +530,8 @@ Reach BucketReach::analyse(const Principal& who, Identity identity) {
   }
   const bool has_all = !is_governed && !rules.allows.empty();
   add_bucket_policy(subject, rules);
-  if (has_all) rules.allows.resize(1);  // further grants would add nothing
+  // Further grants would add nothing but the objects of other writers, which reports leave out.
+  if (has_all && request == nullptr) rules.allows.resize(1);
   if (!has_all && !is_holder) add_acl(who, rules);
 
   Reach out;

@@ -52,6 +52,10 @@ struct Reach {
   std::vector<ReachRule> limits;   // the statements of limits that let the grants pass
   bool personal = false;           // it may exceed BucketReach::of_any_user()
   bool approximate = false;        // the policies were too large to be compared in full
+
+  // Whether one grant allows the action on every key with this prefix, and no denial takes any of
+  // them. False in doubt. `ownership` is the bucket's.
+  bool has_all_objects(Action action, std::string_view prefix, Ownership ownership) const;
 };
 
 // Remembers what is the same for all callers, so such a statement is analysed once.
@@ -62,6 +66,9 @@ class BucketReach {
               std::string root_access_key);
 
   Reach of(const Principal& who);
+  // Also decides the conditions on this request, so that only those on objects stay open. It
+  // consumes this object, because what it remembers does not hold for other requests.
+  Reach of_request(const Access& access) &&;
   // A user of another tenant, without anything that would show its name or its policies.
   Reach of_stranger(const Principal& who);
   // A user of any tenant whom the bucket does not name.
@@ -83,7 +90,7 @@ class BucketReach {
     Analysed statements;
   };
 
-  Reach analyse(const Principal& who, Identity identity);
+  Reach analyse(const Principal& who, Identity identity, const PolicyContext* request = nullptr);
   Scopes whole(const PolicyActions& actions) const;
   PolicyActions allowed_by_acl(const Principal& who) const;
   void add_resources(const PolicyStatement& statement, const Subject& subject, Scopes& out);

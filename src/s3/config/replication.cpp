@@ -5,6 +5,7 @@
 #include <set>
 #include <utility>
 
+#include "auth/reach/reach.h"
 #include "base/hash/digest.h"
 #include "base/search.h"
 #include "base/text/text.h"
@@ -12,6 +13,7 @@
 #include "s3/protocol/attributes.h"
 #include "s3/xml.h"
 #include "shard/replication/rules.h"
+#include "store/access_settings.h"
 
 namespace drumlin::s3 {
 namespace {
@@ -124,6 +126,27 @@ Outcome<ReplicationRule> read_replication_rule(const XmlElement& element,
   return out;
 }
 
+// The cluster reads the objects with its own rights, so the writer of the rules is judged instead.
+Check may_read_replicated(const Context& context, const std::string& name,
+                          const std::vector<ReplicationRule>& rules) {
+  const auto bucket = context.ask(store::GetBucket{name});
+  if (!bucket.ok()) return bucket_error(bucket.status(), name);
+  const store::AccessSettings settings(*bucket);
+  const auth::Reach reach =
+      auth::BucketReach(name, bucket->owner, settings.rules(), context.settings.access_key)
+          .of_request(context.call().access);
+  for (const ReplicationRule& rule : rules) {
+    for (const auth::Action action :
+         {auth::Action("s3:GetObject"), auth::Action("s3:GetObjectVersion")}) {
+      if (reach.has_all_objects(action, rule.prefix, settings.rules().ownership)) continue;
+      return Error(ErrorCode::kAccessDenied,
+                   fmt::format("A replication rule needs {} on all objects with its prefix \"{}\"",
+                               action.name(), rule.prefix));
+    }
+  }
+  return good();
+}
+
 }  // namespace
 
 Outcome<std::string> read_replication(const Context& context, const Request& request,
@@ -153,6 +176,7 @@ Outcome<std::string> read_replication(const Context& context, const Request& req
   if (out.rules.empty()) return malformed_xml("There is no Rule.");
   if (remotes.size() > kMaxDestinations)
     return Error(ErrorCode::kInvalidRequest, "A bucket has at most 8 destinations");
+  DRUMLIN_S3_TRY(may_read_replicated(context, request.target.bucket, out.rules));
   XmlDocument kept("ReplicationConfiguration", kNamespace);
   copy_children(root, kept.root());
   out.document = kept.to_string();
