@@ -1,5 +1,6 @@
 """RenameObject and DeleteObjects in one transaction, as boto3 sends them, over three nodes."""
 
+import concurrent.futures
 import hashlib
 import os
 import threading
@@ -92,6 +93,25 @@ class RenameTest(WorldTest):
                                               DestinationIfUnmodifiedSince="2020-01-01")
         self.assertEqual(self.listed(bucket), ["b"])
         self.refused(404, s3.rename_object, Bucket=bucket, Key="b", RenameSource="a", ClientToken="another")
+
+    def test_a_retry_after_the_source_was_written_again(self) -> None:
+        s3, bucket = self.world.s3(), self.bucket()
+        tag = s3.put_object(Bucket=bucket, Key="log", Body=b"old")["ETag"]
+        for _ in range(2):
+            s3.rename_object(Bucket=bucket, Key="log.1", RenameSource="log", ClientToken="same", SourceIfMatch=tag)
+            s3.put_object(Bucket=bucket, Key="log", Body=b"new")
+        self.assertEqual(s3.get_object(Bucket=bucket, Key="log.1")["Body"].read(), b"old")
+
+    def test_conditions_hold_for_a_source_that_appears(self) -> None:
+        s3, bucket = self.world.s3(), self.bucket()
+        s3.put_object(Bucket=bucket, Key="taken", Body=b"kept")
+        with concurrent.futures.ThreadPoolExecutor(1) as pool:
+            for key in map(str, range(100)):
+                put = pool.submit(s3.put_object, Bucket=bucket, Key=key, Body=b"")
+                with self.assertRaises(botocore.exceptions.ClientError):
+                    s3.rename_object(Bucket=bucket, Key="taken", RenameSource=key, DestinationIfNoneMatch="*")
+                put.result()
+        self.assertEqual(s3.get_object(Bucket=bucket, Key="taken")["Body"].read(), b"kept")
 
     def test_listings_see_each_object_once(self) -> None:
         bucket, names = self.bucket(), [f"object {i}" for i in range(4)]

@@ -14,6 +14,7 @@ namespace {
 constexpr std::string_view kSource = "x-amz-rename-source";
 constexpr std::string_view kToken = "x-amz-client-token";
 constexpr size_t kMaxTokenBytes = 64;
+constexpr uint64_t kImpossibleVersion = UINT64_MAX;
 constexpr int kRenameAttempts = 4;  // both objects may change after their conditions are checked
 
 // "/bucket/key" and "bucket/key" as in the source of a copy, and "key", which most clients send.
@@ -76,23 +77,34 @@ struct Renaming {
     return when;
   }
 
+  // Checks what the transaction cannot, and returns the conditions that are left to it.
+  Outcome<shard::Precondition> check(const store::GotObject& before) {
+    if (!before.found) return no_source();
+    DRUMLIN_S3_TRY(check_conditions(request.head.headers, kSource, before.object));
+    return destination();
+  }
+
+  // A refusal that the first attempt of this very rename may have caused.
+  bool may_be_retry(const Error& refusal) const {
+    return name && (refusal.code == ErrorCode::kNoSuchKey ||
+                    refusal.code == ErrorCode::kPreconditionFailed);
+  }
+
   // Returns nullopt if an object has changed since its conditions were checked.
   Outcome<std::optional<Response>> attempt() {
     const Target& target = request.target;
     const auto before = context.ask(store::GetObject{target.bucket, source});
     if (!before.ok()) return bucket_error(before.status(), target.bucket);
-    if (!before->found && !name) return no_source();
+    const auto when = check(*before);
+    if (!when.ok() && !may_be_retry(when.error())) return when.error();
     store::Operation put;
-    // If the source is missing, this may be the retry of a completed rename. Then the first
-    // response counts, not the current result of the conditions.
-    if (before->found) {
-      DRUMLIN_S3_TRY(check_conditions(request.head.headers, kSource, before->object));
-      DRUMLIN_S3_ASSIGN(put.when, destination());
-    }
     put.kind = store::Operation::Kind::kPut;
     put.bucket = target.bucket;
     put.key = target.key;
-    put.from = {target.bucket, source, before->found ? before->version : 0, /*moves=*/true};
+    if (when.ok()) put.when = *when;
+    // After a refusal the transaction only fetches the first response, and must move nothing.
+    put.from = {target.bucket, source, when.ok() ? before->version : kImpossibleVersion,
+                /*moves=*/true};
     const auto done = context.ask(store::Transact{{put}, name});
     if (!done.ok()) return bucket_error(done.status(), target.bucket);
     if (done->outcome == Code::kOk) {
@@ -101,6 +113,7 @@ struct Renaming {
       add_new_version(done->results.front().named, response.headers);
       return std::optional(std::move(response));
     }
+    if (!when.ok()) return when.error();
     const auto now = context.ask(store::GetObject{target.bucket, source});
     if (!now.ok()) return bucket_error(now.status(), target.bucket);
     if (!now->found) return no_source();
