@@ -277,6 +277,18 @@ class Parts(WorldTest):
 
 
 class Copies(WorldTest):
+    def test_a_copy_onto_itself_undoes_no_write(self) -> None:
+        name = {"Bucket": self.bucket(), "Key": "k"}
+        with concurrent.futures.ThreadPoolExecutor(1) as pool:
+            for size in (MIB // 2, 8 * MIB) * 5:
+                self.s3.put_object(**name, Body=bytes(size))
+                copy = pool.submit(self.s3.copy_object, **name, CopySource=name, ServerSideEncryption="AES256")
+                self.s3.head_object(**name)  # gives the copy time to begin
+                self.s3.put_object(**name, Body=b"new")
+                if error := copy.exception():
+                    self.assertIn("OperationAborted", str(error))
+                self.assertEqual(self.s3.head_object(**name)["ContentLength"], 3)
+
     def test_copies(self):
         here = self.bucket()
         there = here + "-source"

@@ -283,6 +283,7 @@ struct Copying {
   store::WriteTerms terms;
   std::shared_ptr<Digesting> digesting;
   encryption::EncryptionRequest encryption;
+  bool onto_itself = false;
 
   // `in_place`: the bytes stay where they are, unless the bucket wants them written again.
   Outcome<Result<store::Written>> write(bool in_place) {
@@ -301,11 +302,18 @@ struct Copying {
   }
 
  private:
+  // The old bytes must not replace what was written to their key since they were read.
+  store::WriteTerms terms_for_bytes() const {
+    store::WriteTerms out = terms;
+    if (onto_itself) out.when.versions = {source.got.object.version};
+    return out;
+  }
+
   Outcome<Result<store::Written>> whole() {
     const Target& target = request.target;
     DRUMLIN_S3_TRY(digest());
     return context.ask(store::PutObject{target.bucket, target.key, attributes,
-                                        std::move(source.got.body), terms, encryption});
+                                        std::move(source.got.body), terms_for_bytes(), encryption});
   }
 
   Outcome<Result<store::Written>> in_chunks() {
@@ -319,7 +327,7 @@ struct Copying {
     DRUMLIN_S3_TRY(pour(context, source, Span{0, size}, writer.get(), digesting));
     describe();
     return context.ask(store::PutLarge{request.target.bucket, request.target.key, attributes,
-                                       writer->draft(), terms});
+                                       writer->draft(), terms_for_bytes()});
   }
 
   void describe() {
@@ -395,13 +403,14 @@ Outcome<Response> copy_object(Context& context, const Request& request) {
     encryption.has_bucket_key = has_bucket_key;
     encryption.after_default = true;
   }
-  Copying copying{writing,          request,   std::move(source),    std::move(attributes),
-                  std::move(terms), digesting, std::move(encryption)};
+  Copying copying{writing,          request,   std::move(source),     std::move(attributes),
+                  std::move(terms), digesting, std::move(encryption), same};
   DRUMLIN_S3_ASSIGN(const auto written, copying.write(in_place));
   if (!written.ok()) return bucket_error(written.status(), target.bucket);
   const store::Written& done = *written;
   if (done.outcome == store::Written::Outcome::kChanged) return ErrorCode::kOperationAborted;
   if (done.outcome != store::Written::Outcome::kDone) {
+    if (!copying.terms.when.any()) return ErrorCode::kOperationAborted;  // by terms_for_bytes()
     return refused(done, target.key, condition_name(copying.terms.when));
   }
   // Its time is the log's.
