@@ -319,6 +319,16 @@ class PolicyOnOneNode(WithUsers):
 class PolicyOnThreeNodes(PolicyOnOneNode):
     NODES = 3
 
+    @needs_large_bodies
+    def test_no_node_aborts_by_a_deleted_policy(self) -> None:
+        for node in range(self.NODES):
+            upload = self.alice.create_multipart_upload(Bucket=self.name, Key="k")["UploadId"]
+            self.put(self.statement("s3:*", self.arn("*"), "bob"))
+            bob = self.client("bob", node)
+            self.read(bob, "public/x")
+            self.alice.delete_bucket_policy(Bucket=self.name)
+            self.denied(bob.abort_multipart_upload, Key="k", UploadId=upload)
+
     def test_a_first_policy_surprises_no_node(self) -> None:
         nodes = [self.client("alice", node, tries=1) for node in range(self.NODES)]
         for call, more in (("get_object", {}), ("put_object", {"Body": b"y"}), ("get_bucket_policy_status", None)):
