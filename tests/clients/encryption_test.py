@@ -15,6 +15,7 @@ import shutil
 import tempfile
 import typing
 import unittest
+import urllib.error
 import urllib.request
 
 from with_users import WithUsers
@@ -56,6 +57,22 @@ class EncryptionOnOneNode(WithUsers):
             self.assertEqual(part["ContentRange"], f"bytes {first}-{last}/{len(body)}")
         listed = {item["Key"]: item["Size"] for item in self.s3.list_objects_v2(**self.at)["Contents"]}
         self.assertEqual(listed[key], len(body))
+
+    @needs_large_bodies
+    def test_a_clear_body_does_not_reach_the_next_bucket_of_its_name(self) -> None:
+        body, path = bytes(32 * MIB), f"/{self.name}/k"
+
+        def pieces() -> typing.Iterator[bytes]:
+            yield body[:-1]  # more than sockets hold, so the node has begun to store it
+            self.s3.delete_bucket(**self.at)
+            self.s3.create_bucket(**self.at)
+            self.s3.put_bucket_encryption(**self.at, ServerSideEncryptionConfiguration={
+                "Rules": [{"ApplyServerSideEncryptionByDefault": {"SSEAlgorithm": "AES256"}}]})
+            yield body[-1:]
+
+        headers = {**self.world.signed("PUT", path, body), "Content-Length": str(len(body))}
+        with self.assertRaisesRegex(urllib.error.HTTPError, "404"):
+            self.world.open(urllib.request.Request(self.world.nodes[0].s3 + path, pieces(), headers, method="PUT"))
 
     def test_each_kind_and_size(self) -> None:
         named = {"ServerSideEncryption": "aws:kms", "SSEKMSKeyId": "payroll"}

@@ -34,6 +34,13 @@ auto retry_while_full(Runtime& runtime, Cancellation& stop, Instant deadline, co
   }
 }
 
+// A new bucket of the same name may have another encryption, no object lock, or the key in another
+// shard, where the draft's number means another body.
+Status check_same_bucket(const OpenDraft& draft, const shard::BucketRecord& bucket) {
+  if (bucket.incarnation <= draft.incarnation) return {};  // the partition refuses an older one
+  return {Code::kNotFound, "bucket \"" + bucket.name + "\" was deleted during the upload"};
+}
+
 template <typename T>
 T write_of(const shard::BucketRecord& bucket, const std::string& key,
            const shard::ObjectAttributes& attributes, const store::WriteTerms& terms) {
@@ -81,6 +88,7 @@ Result<store::BegunBody> LargeRequests::on(store::BeginBody& request, const Call
       draft->sealed_as = runtime_.secure_u64() | uint64_t{1} << 63;
     draft->label = request.bucket + "/" + request.key;
     if (request.part != 0) draft->label += fmt::format(".part{:05}", request.part);
+    draft->incarnation = record.incarnation;
     draft->body.number = begun.version;
     draft->body.chunk_bytes = chunk_bytes_;
     const store::Draft name{access_.shard_of(record, request.key), begun.version};
@@ -187,6 +195,7 @@ Result<Written> LargeRequests::write_with_retry(const shard::BucketRecord& bucke
 Result<Written> LargeRequests::on(store::PutLarge& request, const Call& call) {
   DRUMLIN_ASSIGN(const auto draft, open_draft(request.draft));
   const auto put = [&](const shard::BucketRecord& record) -> Result<Written> {
+    DRUMLIN_TRY(check_same_bucket(*draft, record));
     DRUMLIN_TRY(access_.policies().own(record, call, request.attributes));
     auto large = write_of<shard::PutLarge>(record, request.key, request.attributes, request.terms);
     large.large = draft->body;
@@ -214,6 +223,7 @@ Result<Written> LargeRequests::on(store::Append& request, const Call& call) {
     DRUMLIN_ASSIGN(draft, open_draft(*request.draft));
   }
   const auto write = [&](const shard::BucketRecord& record) -> Result<Written> {
+    if (request.draft) DRUMLIN_TRY(check_same_bucket(*draft, record));
     if (!request.onto) DRUMLIN_TRY(access_.policies().own(record, call, request.attributes));
     if (request.onto && request.draft) {
       const Status may = access_.policies().may_extend(record, call, request.attributes);
@@ -278,7 +288,8 @@ Result<store::BegunUpload> LargeRequests::on(store::BeginUpload& request, const 
 Result<Written> LargeRequests::on(store::PutPart& request, const Call& call) {
   DRUMLIN_ASSIGN(const auto draft, open_draft(request.draft));
   const bool empty = draft->body.size == 0;
-  const auto put = [&](const shard::BucketRecord& record) {
+  const auto put = [&](const shard::BucketRecord& record) -> Result<Written> {
+    DRUMLIN_TRY(check_same_bucket(*draft, record));
     return write_with_retry(
         record, request.key,
         command_of(shard::PutPart{record.name, record.incarnation, record.epoch, request.key,

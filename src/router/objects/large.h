@@ -18,7 +18,8 @@ class Expiry;
 
 // State of a draft that a front writes. Shared with the calls in progress for it.
 struct OpenDraft {
-  std::string label;  // see kv::Batch
+  std::string label;         // see kv::Batch
+  uint64_t incarnation = 0;  // of the bucket in which it was begun
   shard::LargeBody body;
   std::shared_ptr<QuorumWriter::Body> replication = std::make_shared<QuorumWriter::Body>();
   std::string data_key;  // empty: it is not encrypted
