@@ -1,11 +1,14 @@
 """Objects and keys with a time to live, through every request that gives them one."""
 
+import datetime
+import json
 import subprocess
 import time
 import typing
 import unittest
 
 import botocore.exceptions
+from with_api import call_api
 from world import BINARY, WorldTest
 
 TTL = "x-drumlin-ttl"
@@ -45,6 +48,21 @@ class TimeToLive(WorldTest):
         time.sleep(1)
         listed = [each["Key"] for each in self.s3.list_objects_v2(Bucket=bucket)["Contents"]]
         self.assertEqual(listed, ["freed", "stays"])
+
+    def test_a_rename_after_new_metadata_keeps_the_expiry(self) -> None:
+        bucket = self.bucket()
+
+        def end(key: str) -> float:
+            headers = self.s3.head_object(Bucket=bucket, Key=key)["ResponseMetadata"]["HTTPHeaders"]
+            return datetime.datetime.fromisoformat(headers["x-drumlin-expires"]).timestamp()
+
+        self.with_ttl(3600).put_object(Bucket=bucket, Key="a", Body=b"x")
+        before = end("a")
+        time.sleep(0.1)
+        change = json.dumps({"writes": [{"bucket": bucket, "key": "a", "metadata": {"a": "b"}}]}).encode()
+        self.assertEqual(call_api(self.world, "POST", "/v1/transactions", change)[0], 200)
+        self.s3.rename_object(Bucket=bucket, Key="b", RenameSource="a")
+        self.assertAlmostEqual(end("b"), before, delta=0.003)
 
     def test_a_copy_onto_itself_changes_or_removes_it(self) -> None:
         bucket, client = self.bucket(), self.with_ttl(2)

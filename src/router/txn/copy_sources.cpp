@@ -54,6 +54,14 @@ void take_attributes(Operation& to, const shard::ObjectAttributes& from, bool co
   to.attributes = std::move(out);
 }
 
+// A shard counts the time to live from the date. The source's own is of no use for that, because a
+// change of metadata moves its date, but not its expiry.
+void set_date(Operation& to, WallTime date, WallTime expires) {
+  to.modified = date;
+  if (to.attributes.ttl_ms == 0) return;
+  to.attributes.ttl_ms = static_cast<uint64_t>(std::max<int64_t>(1, to_ms(expires - date)));
+}
+
 }  // namespace
 
 void CopySources::forget() {
@@ -131,7 +139,7 @@ Status CopySources::copy(std::vector<Operation>& all, size_t i) {
     all[i].encryption.after_default = !from.moves;
   }
   take_attributes(all[i], got.object.attributes, !from.moves);
-  if (from.moves) all[i].modified = got.object.modified;
+  if (from.moves) set_date(all[i], got.object.modified, got.object.expires);
   // The object's ACL was checked only against the rules of the source bucket.
   all[i].from_other_bucket = from.moves && from.bucket != all[i].bucket;
   if (all[i].from_other_bucket) all[i].attributes.acl.clear();
@@ -187,10 +195,8 @@ Status CopySources::describe(std::vector<Operation>& all, size_t i) {
     DRUMLIN_TRY(copy(all, i));
     DRUMLIN_ASSIGN(const WallTime now, store_.ask(store::GetTime{}, store::for_front(deadline())));
     if (!all[i].modified) return {};  // the object has gone meanwhile
-    all[i].modified = now;
-    if (uint64_t& ttl_ms = all[i].attributes.ttl_ms; ttl_ms != 0) {
-      ttl_ms = static_cast<uint64_t>(std::max<int64_t>(1, to_ms(got.object.expires - now)));
-    }
+    // Not by `got`: copy() may have read a newer object.
+    set_date(all[i], now, *all[i].modified + std::chrono::milliseconds(all[i].attributes.ttl_ms));
     return {};
   }
   take_attributes(op, got.object.attributes, false);
