@@ -113,6 +113,17 @@ class RenameTest(WorldTest):
                 put.result()
         self.assertEqual(s3.get_object(Bucket=bucket, Key="taken")["Body"].read(), b"kept")
 
+    def test_a_changed_source_fails_no_condition_of_the_target(self) -> None:
+        s3, bucket = self.world.s3(), self.bucket()
+        with concurrent.futures.ThreadPoolExecutor(1) as pool:
+            for key in map(str, range(50)):
+                s3.put_object(Bucket=bucket, Key="source", Body=b"old")
+                rename = pool.submit(s3.rename_object, Bucket=bucket, Key=key, RenameSource="source",
+                                     DestinationIfNoneMatch="*")
+                s3.put_object(Bucket=bucket, Key="source", Body=b"new")
+                if error := rename.exception():
+                    self.assertIn("OperationAborted", str(error))
+
     def test_listings_see_each_object_once(self) -> None:
         bucket, names = self.bucket(), [f"object {i}" for i in range(4)]
         for name in names:

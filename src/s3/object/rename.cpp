@@ -117,7 +117,12 @@ struct Renaming {
     const auto now = context.ask(store::GetObject{target.bucket, source});
     if (!now.ok()) return bucket_error(now.status(), target.bucket);
     if (!now->found) return no_source();
-    if (now->version != before->version && !name) return std::optional<Response>();
+    if (now->version != before->version) {
+      if (!name) return std::optional<Response>();
+      // The refusal is stored under the name, so another attempt would only get it again.
+      DRUMLIN_S3_TRY(check_conditions(request.head.headers, kSource, now->object));
+      return ErrorCode::kOperationAborted;
+    }
     if (!put.when.any()) return ErrorCode::kOperationAborted;
     const auto outcome = done->outcome == Code::kNotFound
                              ? store::Written::Outcome::kNothingToMatch
