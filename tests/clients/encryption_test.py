@@ -6,6 +6,7 @@ https://docs.aws.amazon.com/AmazonS3/latest/userguide/ServerSideEncryptionCustom
 """
 
 import base64
+import concurrent.futures
 import contextlib
 import hashlib
 import json
@@ -18,6 +19,7 @@ import unittest
 import urllib.error
 import urllib.request
 
+from with_api import call_api
 from with_users import WithUsers
 from world import needs_large_bodies
 
@@ -73,6 +75,25 @@ class EncryptionOnOneNode(WithUsers):
         headers = {**self.world.signed("PUT", path, body), "Content-Length": str(len(body))}
         with self.assertRaisesRegex(urllib.error.HTTPError, "404"):
             self.world.open(urllib.request.Request(self.world.nodes[0].s3 + path, pieces(), headers, method="PUT"))
+
+    @needs_large_bodies
+    def test_a_clear_copy_does_not_reach_the_next_bucket_of_its_name(self) -> None:
+        self.s3.put_object(**self.at, Key="k", Body=bytes(64 * MIB))
+        target = self.name + "-target"
+        self.s3.create_bucket(Bucket=target)
+        copy = json.dumps({"writes": [{"bucket": target, "key": "k", "copy_from": {"bucket": self.name, "key": "k"}}]})
+        with concurrent.futures.ThreadPoolExecutor(1) as pool:
+            copied = pool.submit(call_api, self.world, "POST", "/v1/transactions", copy.encode())
+            self.s3.head_object(**self.at, Key="k")  # gives the copy time to begin
+            try:
+                self.s3.delete_bucket(Bucket=target)
+            except self.s3.exceptions.ClientError:
+                return  # the copy was first
+            self.s3.create_bucket(Bucket=target)
+            self.s3.put_bucket_encryption(Bucket=target, ServerSideEncryptionConfiguration={
+                "Rules": [{"ApplyServerSideEncryptionByDefault": {"SSEAlgorithm": "AES256"}}]})
+        if copied.result()[0] == 200:
+            self.assertIn("ServerSideEncryption", self.s3.head_object(Bucket=target, Key="k"))
 
     def test_each_kind_and_size(self) -> None:
         named = {"ServerSideEncryption": "aws:kms", "SSEKMSKeyId": "payroll"}

@@ -68,7 +68,7 @@ Result<TransactionRequests::Parts> TransactionRequests::parts_of(
     if (!fresh && may.is(Code::kPermissionDenied)) return parts_of(operations, call, true, purpose);
     DRUMLIN_TRY(may);
     const uint32_t shard = access_.shard_of(record->second, asked.key);
-    DRUMLIN_ASSIGN(auto large, large_of(asked, shard));
+    DRUMLIN_ASSIGN(auto large, large_of(asked, record->second));
     Part& part = out.by_shard[shard];
     const bool versions = purpose == Purpose::kRepeatableBatch
                               ? !shard::is_namespace(asked.bucket)
@@ -150,8 +150,8 @@ Result<shard::Addition> TransactionRequests::addition_of(const store::Operation&
 }
 
 // The drafts of an operation, as its shard knows them.
-Result<std::vector<shard::LargePiece>> TransactionRequests::large_of(const store::Operation& op,
-                                                                     uint32_t shard) const {
+Result<std::vector<shard::LargePiece>> TransactionRequests::large_of(
+    const store::Operation& op, const shard::BucketRecord& bucket) const {
   std::vector<shard::LargePiece> out;
   for (const store::LargePiece& piece : op.large) {
     shard::LargePiece& each =
@@ -159,7 +159,8 @@ Result<std::vector<shard::LargePiece>> TransactionRequests::large_of(const store
     if (!piece.draft) continue;
     DRUMLIN_ASSIGN(const auto draft, large_.open_draft(*piece.draft));
     // The bucket has been deleted and recreated since the draft was begun.
-    if (piece.draft->shard != shard) return Status(Code::kUnavailable, "the body was given up");
+    if (draft->incarnation != bucket.incarnation)
+      return Status(Code::kUnavailable, "the body was given up");
     each.body = draft->body;
   }
   return out;

@@ -69,7 +69,8 @@ class TransactionRequests {
                     bool fresh, Parts& parts);
   Result<shard::Addition> addition_of(const store::Operation& op, const store::Call& call,
                                       bool with_value);
-  Result<std::vector<shard::LargePiece>> large_of(const store::Operation& op, uint32_t shard) const;
+  Result<std::vector<shard::LargePiece>> large_of(const store::Operation& op,
+                                                  const shard::BucketRecord& bucket) const;
   Status encrypt_all(std::vector<store::Operation>& all, const store::Call& call);
 
   struct Results;
