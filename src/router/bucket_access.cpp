@@ -47,6 +47,16 @@ Status refusal(Code code, shard::Detail detail, std::string_view bucket) {
   return {code, "bucket \"" + std::string(bucket) + "\": refused by its partition"};
 }
 
+Result<shard::GetOutcomeReply> stored_outcome(ShardClient& shards, uint32_t shard,
+                                              const shard::RequestDigest& request,
+                                              Instant deadline) {
+  replica::QueryRequest query;
+  query.shard = shard;
+  query.query = shard::encode_query(shard::GetOutcome{request});
+  DRUMLIN_ASSIGN(const replica::QueryReply answer, shards.read(std::move(query), deadline));
+  return shard::decode_get_outcome_reply(answer.reply);
+}
+
 shard::Author author_in(const shard::BucketRecord& bucket, const store::Call& call,
                         shard::Author::Means means) {
   if (!shard::may_record(bucket)) return {};
@@ -133,7 +143,15 @@ Result<store::Written> BucketAccess::write_object(const shard::BucketRecord& buc
       DRUMLIN_ASSIGN(const bool covered, quotas_.cover(bucket, call.deadline));
       if (covered) {
         BucketAccess there(router_, shards_, buckets_, quotas_);
-        DRUMLIN_ASSIGN(room, there.reserve(*growth, call.deadline));
+        auto reserved = there.reserve(*growth, call.deadline);
+        const shard::RequestDigest request = shard::request_of(command.payload);
+        // An earlier attempt of this write may have used up the room.
+        if (request && reserved.status().is(Reason::kOverQuota)) {
+          DRUMLIN_ASSIGN(const auto first, stored_outcome(shards_, shard, request, call.deadline));
+          if (first.state == shard::GetOutcomeReply::State::kAnswered)
+            return shard::decode_reply(first.reply);
+        }
+        DRUMLIN_ASSIGN(room, std::move(reserved));
       }
     }
     return shards_.write(shard, command, call.deadline, site);

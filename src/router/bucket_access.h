@@ -14,6 +14,7 @@
 #include "router/function_ref.h"
 #include "router/shard_client.h"
 #include "runtime/reactors.h"
+#include "shard/query.h"
 #include "store/objects.h"
 
 namespace drumlin::router {
@@ -126,6 +127,11 @@ Result<T> BucketAccess::with_bucket(std::string_view bucket, std::string_view ke
 // The version to request from a partition. In a bucket that never had versioning, the "null"
 // version is the current object, which releases without versions can also serve.
 std::optional<uint64_t> version_in(const shard::BucketRecord& bucket, std::optional<uint64_t> id);
+
+// What the shard has stored under a client's id for a request.
+Result<shard::GetOutcomeReply> stored_outcome(ShardClient& shards, uint32_t shard,
+                                              const shard::RequestDigest& request,
+                                              Instant deadline);
 
 // The author for the bucket's change feed. Empty if the bucket records no changes.
 shard::Author author_in(const shard::BucketRecord& bucket, const store::Call& call,

@@ -69,6 +69,27 @@ class Storage(WithQuotas):
         self.drumlin(None, "admin", "quota", "remove", "--bucket", self.name)
         self.put("c", 1000)
 
+    @needs_large_bodies
+    def test_a_retry_needs_no_room(self) -> None:
+        self.mine.put_bucket_versioning(Bucket=self.name, VersioningConfiguration={"Status": "Enabled"})
+        same = {"x-drumlin-request-id": "same"}
+        self.mine.meta.events.register("before-call.s3.PutObject", lambda params, **_: params["headers"].update(same))
+        for size in (1, 3 * MIB):
+            with self.subTest(size):
+                self.limit("bucket", self.name, bytes=self.used()[0] + size)
+                self.assertEqual(self.put("k", size)["VersionId"], self.put("k", size)["VersionId"])
+                self.full(self.put, "other", size)
+
+        def post(path: str, field: str, request_id: str) -> int:
+            body = json.dumps({field: [{"bucket": self.name, "key": key, "value": "x"} for key in "abc"]}).encode()
+            return call_api(self.world, "POST", path, body, None, 0, **{"x-drumlin-request-id": request_id})[0]
+
+        for path, field in (("/v1/batch", "operations"), ("/v1/transactions", "writes")):
+            with self.subTest(path):
+                self.limit("bucket", self.name, bytes=self.used()[0] + 3)
+                self.assertEqual([post(path, field, field + each) for each in "112"], [200, 200, 403])
+        self.assertEqual(self.used(), (3 * MIB + 7, 8))
+
     def test_a_user_pays_for_its_buckets_and_namespaces_whoever_writes(self) -> None:
         self.limit("user", self.user.name, objects=3)
         space = "/v1/kv/" + unique("space")

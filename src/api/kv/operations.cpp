@@ -246,7 +246,7 @@ Result<std::vector<shard::OperationResult>> write_slices(const KvCall& call,
   size_t indexed_bytes = 0;
   const bool sliced = end_of_slice(all, 0) < all.size();
   for (size_t first = 0; sliced && first < all.size();) {
-    store::RunBatch check{slice_of(all, first), {}, /*only_check=*/true};
+    store::RunBatch check{slice_of(all, first), request, /*only_check=*/true};
     first += check.operations.size();
     DRUMLIN_ASSIGN(const store::Transacted checked, call.ask(std::move(check)));
     indexed_bytes += checked.indexed_bytes;

@@ -50,18 +50,28 @@ std::vector<shard::Operation> take_entry(Part& part, size_t first, size_t end) {
   return {std::make_move_iterator(entry.begin()), std::make_move_iterator(entry.end())};
 }
 
-// The reply has the results of all entries.
+// The reply to an earlier attempt of an entry, or else `refusal`.
+Result<shard::Reply> first_reply(ShardClient& shards, uint32_t shard, shard::RequestDigest name,
+                                 const Status& refusal, Instant deadline) {
+  DRUMLIN_ASSIGN(const auto first, stored_outcome(shards, shard, name, deadline));
+  if (first.state != shard::GetOutcomeReply::State::kAnswered) return refusal;
+  return shard::decode_reply(first.reply);
+}
+
+// The reply has the results of all entries. Over a quota, it only collects stored replies.
 Result<shard::Reply> write_batch(ShardClient& shards, uint32_t shard, Part& part,
-                                 shard::RequestDigest request, int round, Instant deadline) {
+                                 shard::RequestDigest request, int round, const Status& over_quota,
+                                 Instant deadline) {
   part.entry_ends.push_back(part.operations.size());
   shard::Reply all;
   for (const size_t end : part.entry_ends) {
     const size_t first = all.results.size();
     const auto places = std::span(part.places).first(end).subspan(all.results.size());
-    shard::Command command = command_of(
-        shard::Batch{take_entry(part, first, end), false, entry_name(request, round, places)});
+    const shard::RequestDigest name = entry_name(request, round, places);
+    shard::Command command = command_of(shard::Batch{take_entry(part, first, end), false, name});
     command.author = part.author;
-    auto reply = shards.write(shard, command, deadline);
+    auto reply = over_quota.ok() ? shards.write(shard, command, deadline)
+                                 : first_reply(shards, shard, name, over_quota, deadline);
     if (!reply.ok() && first > 0) return partly_done(reply.status());
     DRUMLIN_TRY(reply.status());
     if (first == 0) all.results = std::move(reply->results);
@@ -81,9 +91,9 @@ Result<store::Transacted> TransactionRequests::on(store::RunBatch& request,
                   "a batch does not copy, move or describe objects: use a transaction");
   }
   store::Transacted out;
+  const Purpose purpose = request.request ? Purpose::kRepeatableBatch : Purpose::kBatch;
   if (request.only_check) {
-    DRUMLIN_ASSIGN(const Parts parts,
-                   parts_of(request.operations, call, /*fresh=*/false, Purpose::kBatch));
+    DRUMLIN_ASSIGN(const Parts parts, parts_of(request.operations, call, /*fresh=*/false, purpose));
     out.indexed_bytes = parts.indexed_bytes;
     return out;
   }
@@ -99,10 +109,8 @@ Result<store::Transacted> TransactionRequests::on(store::RunBatch& request,
     for (size_t i = 0; i < rest.size() && (may_encrypt || round > 0); ++i)
       copies.push_back(request.operations[rest[i]]);
     DRUMLIN_TRY(encrypt_all(copies, call));
-    DRUMLIN_ASSIGN(Parts parts,
-                   parts_of(copies.empty() ? request.operations : copies, call,
-                            /*fresh=*/round > 0,
-                            request.request ? Purpose::kRepeatableBatch : Purpose::kBatch));
+    DRUMLIN_ASSIGN(Parts parts, parts_of(copies.empty() ? request.operations : copies, call,
+                                         /*fresh=*/round > 0, purpose));
     std::vector<std::pair<uint32_t, Part>> each(std::make_move_iterator(parts.by_shard.begin()),
                                                 std::make_move_iterator(parts.by_shard.end()));
     std::vector<Result<shard::Reply>> replies(each.size(), Status(Code::kCancelled));
@@ -110,7 +118,8 @@ Result<store::Transacted> TransactionRequests::on(store::RunBatch& request,
       auto& [shard, part] = each[i];
       for (size_t& place : part.places)
         place = rest[place];
-      replies[i] = write_batch(shards_, shard, part, request.request, round, call.deadline);
+      replies[i] = write_batch(shards_, shard, part, request.request, round, parts.over_quota,
+                               call.deadline);
     });
     DRUMLIN_TRY(failure_of_batch(replies));
     rest.clear();

@@ -111,6 +111,10 @@ Result<TransactionRequests::Parts> TransactionRequests::parts_of(
   // The cached record may be from before the quota was raised.
   if (!fresh && room.status().is(Reason::kOverQuota))
     return parts_of(operations, call, true, purpose);
+  if (purpose == Purpose::kRepeatableBatch && room.status().is(Reason::kOverQuota)) {
+    out.over_quota = room.status();
+    return out;
+  }
   DRUMLIN_ASSIGN(out.room, std::move(room));
   return out;
 }

@@ -33,6 +33,7 @@ struct TransactionRequests::Parts {
   std::map<uint32_t, Part> by_shard;
   size_t indexed_bytes = 0;
   Quotas::Reservation room;
+  Status over_quota;  // only for kRepeatableBatch, whose retry needs no room
 };
 
 // Whether the shard has refused the operation because the bucket's record is outdated.

@@ -16,11 +16,7 @@ uint32_t TransactionRequests::anchor_of(const shard::RequestDigest& name) const 
 
 Result<shard::GetOutcomeReply> TransactionRequests::outcome_under(const shard::RequestDigest& name,
                                                                   Instant deadline) {
-  replica::QueryRequest query;
-  query.shard = anchor_of(name);
-  query.query = shard::encode_query(shard::GetOutcome{name});
-  DRUMLIN_ASSIGN(const replica::QueryReply answer, shards_.read(std::move(query), deadline));
-  return shard::decode_get_outcome_reply(answer.reply);
+  return stored_outcome(shards_, anchor_of(name), name, deadline);
 }
 
 // The shard stores the text as the answer to a refused transaction, so no new command is needed.

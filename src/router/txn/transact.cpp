@@ -76,7 +76,18 @@ Result<std::optional<store::Transacted>> TransactionRequests::transact_with(
     const store::Transact& request, const std::shared_ptr<Explanation>& explanation,
     const store::Call& call) {
   for (int round = 0; round < kFreshRecords; ++round) {
-    DRUMLIN_ASSIGN(Parts parts, parts_of(all, call, /*fresh=*/round > 0, Purpose::kTransaction));
+    auto admitted = parts_of(all, call, /*fresh=*/round > 0, Purpose::kTransaction);
+    // An earlier attempt of this transaction may have used up the room.
+    if (request.name && admitted.status().is(Reason::kOverQuota)) {
+      using State = store::FoundTransaction::State;
+      store::FindTransaction find{request.name};
+      DRUMLIN_ASSIGN(auto found, on(find, call));
+      auto& [state, first] = found;
+      if (state == State::kEnded) return std::optional(std::move(first));
+      if (state == State::kPending)
+        return Status(Code::kOutcomeUnknown, "an earlier attempt is still in progress");
+    }
+    DRUMLIN_ASSIGN(Parts parts, std::move(admitted));
     DRUMLIN_TRY(add_ranges(request.ranges, call, /*fresh=*/round > 0, parts));
     DRUMLIN_ASSIGN(auto results,
                    transact(std::move(parts), all, request, source_checks, explanation, call));
