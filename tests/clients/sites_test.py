@@ -480,6 +480,31 @@ class BadDays(WithSites):
         self.follow(self.second, "--discard-lost")
         self.assertEqual(keys_at(self.second), {"other"})
 
+    def test_a_primary_from_an_old_directory_lists_its_later_writes_as_lost(self) -> None:
+        self.start()
+        self.api(self.first, 201, "PUT", "/v1/kv/keys?partitions=1")
+        self.follow(self.second)
+        data = self.first.nodes[0].data
+        self.first.cluster.stop()
+        shutil.copytree(data, data + ".old")
+        self.first.cluster.start()
+        for _ in range(200):  # so that the standby's moment is beyond the end of the old log
+            self.api(self.first, 204, "PUT", "/v1/kv/keys/later", b"v")
+        self.catch_up(self.second)
+        self.first.cluster.stop()
+        shutil.rmtree(data)
+        os.rename(data + ".old", data)
+        self.first.cluster.start()
+        self.api(self.first, 204, "PUT", "/v1/kv/keys/only-here", b"v")
+        self.site(self.second, "promote")
+        eventually(lambda: self.status(self.first).get("role") == "fenced")
+        lost = two_sites.command(self.first.cluster, "lost")
+        self.assertIn("only-here", lost.stdout)
+        self.refused(lost, "the list is incomplete")
+        self.refused(self.sites.follow(self.first.cluster), "--discard-lost")
+        self.follow(self.first, "--discard-lost")
+        self.assertEqual(keys_at(self.first), {"later"})
+
     def test_a_standby_from_an_old_directory_catches_up(self) -> None:
         self.start()
         self.api(self.first, 201, "PUT", "/v1/kv/keys")

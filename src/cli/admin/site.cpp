@@ -269,8 +269,8 @@ int run_admin_site_lost(const Settings& settings, bool as_json) {
     }
     if (complete) return {};
     return {Code::kFailedPrecondition,
-            "the list is incomplete: a feed has overflowed, so it lacks deletions, and changes of "
-            "buckets and users"};
+            "the list is incomplete: a feed has overflowed, or this site has gone back to an "
+            "earlier state. So it lacks deletions, and changes of buckets and users"};
   });
 }
 

@@ -312,11 +312,13 @@ Result<std::string> answer(const Source& from, const FetchBody& fetch) {
 Result<std::string> answer(const Source& from, const ListLost& list) {
   PageBuilder out(from, kMaxSitePageBytes);
   SitePage& page = out.page;
+  // A shard that has gone back in time has written other entries under the indexes of the cut.
+  DRUMLIN_ASSIGN(const bool has_cut, out.has_entry(list.kept.at));
   if (from.state.site.role != SiteRole::kFenced) {
     page.state = SitePage::State::kNotPrimary;
   } else if (from.locks.has_writers()) {
     page.more = page.waiting = true;
-  } else if (std::max(list.after, list.kept.at.index) < from.state.site.feed.since) {
+  } else if (!has_cut || std::max(list.after, list.kept.at.index) < from.state.site.feed.since) {
     DRUMLIN_TRY(list_later_versions(from, list, out));
   } else {
     const uint64_t after = std::max(list.after, list.kept.at.index);

@@ -131,7 +131,8 @@ struct FetchBody {
 };
 
 // At a fenced site: the changes that do not belong to the cut, without bodies. If the feed has a
-// gap, the state is kGap, and the items are the versions that are later than the cut.
+// gap, or the cut is of another history, the state is kGap, and the items are the versions that are
+// later than the cut.
 struct ListLost {
   Cut::Shard kept;
   std::vector<uint64_t> cut;
