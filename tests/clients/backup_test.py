@@ -254,6 +254,16 @@ class Backups(WithApi):
         self.drumlin("restore", *only)
         self.assertEqual(self.alice.get_object(Bucket=self.name + "-copy", Key="k")["Body"].read(), b"the only body")
 
+    def test_missing_cuts_do_not_make_an_old_one_the_latest(self) -> None:
+        for number in range(1, 6):
+            self.put("k", str(number).encode())
+            self.drumlin("backup", "--bucket", self.name)
+        for cut in sorted(pathlib.Path(self.place, "cuts").iterdir())[1:4]:
+            cut.unlink()
+        only = ("--bucket", f"{self.name}={self.name}-copy")
+        self.assertIn("cuts/00000004 of the backup is missing", self.drumlin("restore", *only, code=1))
+        self.drumlin("restore", *only, "--cut", "1")
+
     def test_groups_leave_room_for_a_backup(self) -> None:
         for number in range(65):
             self.api(204 if number < 64 else 409, "PUT", f"/v1/consumers/g{number}", bucket=self.name)
