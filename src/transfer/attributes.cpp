@@ -76,6 +76,11 @@ std::string metadata_fingerprint(const Attributes& attributes) {
 }
 
 bool is_kept_alike(const Attributes& original, const Attributes& copy) {
+  // The target's clock starts a copy's time to live, and may be as far off as signatures allow.
+  constexpr Duration kClockTolerance = 15min;
+  const auto wanted = parse_time(value_of(original, kExpiry));
+  const auto stored = parse_time(value_of(copy, kExpiry));
+  if (wanted && stored && *stored < *wanted - kClockTolerance) return false;
   return (copy.contains(kEncryption) || !original.contains(kEncryption)) &&
          copy.contains(kExpiry) == original.contains(kExpiry);
 }

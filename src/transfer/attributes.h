@@ -35,7 +35,8 @@ Attributes without_lock(Attributes attributes);
 // count, because they also depend on the bucket and on the time.
 std::string metadata_fingerprint(const Attributes& attributes);
 
-// False if the copy is in clear and the original is not, or if only one of them has a time to live.
+// False if the copy is in clear and the original is not, if only one of them has a time to live, or
+// if the copy expires much earlier.
 bool is_kept_alike(const Attributes& original, const Attributes& copy);
 
 // Between the value of kTags and a Tagging document.

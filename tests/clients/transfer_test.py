@@ -197,6 +197,17 @@ class Archives(TransferTest):
         self.at_source("import", "--into", "timed", "--kv", stdin=rows.replace(b"ttl", b"expires"), code=1,
                        says='"expires" is not known here: remove it, or use one of key, value, value_base64, ttl')
 
+    def test_an_object_that_expires_earlier_is_not_unchanged(self) -> None:
+        row = b'{"key": "k", "value": "v", "ttl": "1h"}'
+        for run in (self.at_source, self.at_target):
+            run("import", "--into", "renewed", stdin=row)
+        self.at_source("import", "--into", "renewed", "--overwrite", stdin=row.replace(b"1h", b"9h"), says="1 written")
+        self.move("renewed", code=1, says="time to live")
+        archive = self.at_source("export", "renewed")
+        self.at_target("import", stdin=archive, code=1, says="--overwrite")
+        self.at_target("import", "--overwrite", stdin=archive, says="1 written")
+        self.at_target("import", "--overwrite", stdin=archive, says="1 unchanged")
+
     def test_namespaces(self) -> None:
         self.at_source("export", "--kv", "settings", code=1, says='there is no namespace "settings"')
         self.at_source("kv", "create", "settings", "--partitions", "1")

@@ -151,9 +151,10 @@ class Importer {
   }
 
   // Compares all but the content. A plain file has no content type, so any type matches.
-  static bool is_alike(const Entry& entry, ObjectInfo present) {
+  bool is_alike(const Entry& entry, ObjectInfo present) const {
     Attributes wanted = without_lock(entry.info.attributes);
-    if (entry.ttl_ms != 0) wanted.try_emplace(kExpiry);
+    // A row's own time to live counts from its import, so any end matches.
+    if (entry.ttl_ms != 0 && !archive_.label()) wanted[kExpiry].clear();
     if (!entry.guessed_type.empty()) present.attributes.erase("content-type");
     return present.size == entry.info.size && is_kept_alike(wanted, present.attributes) &&
            metadata_fingerprint(without_lock(present.attributes)) == metadata_fingerprint(wanted);
@@ -193,7 +194,7 @@ class Importer {
       // The body can be read only once, so it is compared on its way to the server.
       what.replaces = present->etag;
       what.before_commit = [&](const std::string& etag) {
-        equal = alike && etag == present->etag;
+        equal = alike && etag == present->etag && what.ttl_ms == 0;
         return equal ? Status(Code::kCancelled) : Status();
       };
       Status written = write(client, what, body);
