@@ -374,6 +374,17 @@ class FromS3(TransferTest):
         self.move(bucket, "--delete", "--overwrite", says="2 other keys")
         self.assertEqual([self.content(bucket, key) for key in ours], [b"source", b"target"] * 2)
 
+    def test_a_bucket_that_the_source_has_deleted_is_named(self) -> None:
+        source = self.enterContext(World(settings=self.SETTINGS, tls=False))
+        self.enterContext(unittest.mock.patch.object(self, "world", source))
+        s3, command = source.s3(), ("import", "--from-s3", source.nodes[0].s3, "--delete")
+        s3.create_bucket(Bucket="gone")
+        s3.put_object(Bucket="gone", Key="k", Body=b"v")
+        self.at_target(*command)
+        s3.delete_object(Bucket="gone", Key="k")
+        s3.delete_bucket(Bucket="gone")
+        self.at_target(*command, says='not copied: the deletion of the bucket "gone"')
+
     def test_a_null_version_that_changes_stays_null(self) -> None:
         bucket = self.bucket()
         versioning(self.s3, bucket, "Suspended")

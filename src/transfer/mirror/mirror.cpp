@@ -7,6 +7,7 @@
 #include <map>
 #include <set>
 
+#include "base/text/text.h"
 #include "transfer/mirror/bucket_mirror.h"
 #include "transfer/mirror/hints.h"
 #include "transfer/mirror/key_mirror.h"
@@ -37,6 +38,7 @@ class Mirror : private MirrorContext {
       names.push_back(name);
     std::ranges::move(list_not_copied(source, names, options.has_users),
                       std::back_inserter(counts.not_copied));
+    list_deleted_buckets();
     list_differences();
     if (!*settled) {
       return {Code::kFailedPrecondition,
@@ -59,6 +61,25 @@ class Mirror : private MirrorContext {
   uint64_t changes() const { return counts.copied + counts.updated + counts.removed; }
   bool following() const {
     return options.follow_until != nullptr && !options.follow_until->cancelled();
+  }
+
+  // No pass visits a bucket that the source has deleted, so the journal keeps the names.
+  Status remember_buckets(const std::vector<std::string>& names) {
+    const std::string known = journal.get("buckets");
+    std::set<std::string> all(names.begin(), names.end());
+    deleted_buckets_.clear();
+    for (const std::string_view name : split(known, '/')) {
+      if (!name.empty() && all.emplace(name).second) deleted_buckets_.emplace_back(name);
+    }
+    return journal.set("buckets", fmt::format("{}", fmt::join(all, "/")));
+  }
+
+  void list_deleted_buckets() {
+    for (const std::string& name : deleted_buckets_) {
+      if (target.send({"GET", name, "", "max-keys=1"}).is(Code::kNotFound)) continue;
+      counts.not_copied.push_back(
+          fmt::format("the deletion of the bucket {} and its objects", display_name(name, "")));
+    }
   }
 
   void list_differences() {
@@ -129,6 +150,7 @@ class Mirror : private MirrorContext {
     std::vector<Selection> selections = options.buckets;
     if (selections.empty()) {
       DRUMLIN_ASSIGN(const std::vector<std::string> names, list_buckets(source));
+      DRUMLIN_TRY(remember_buckets(names));
       DRUMLIN_ASSIGN(selections, parse_selections(names));
     }
     counts.pass = {};
@@ -237,6 +259,7 @@ class Mirror : private MirrorContext {
   Runtime& runtime_;
   Hints hints_;
   std::map<std::string, Bucket> buckets_;  // of the latest pass
+  std::vector<std::string> deleted_buckets_;
   std::set<std::string> reported_;
   std::vector<std::string> differences_;  // of the latest pass
   uint64_t comparisons_ = 0;

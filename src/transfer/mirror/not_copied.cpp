@@ -72,7 +72,7 @@ Status add_quotas(Client& source, const std::vector<std::string>& buckets,
     if (quota.is(Code::kNotFound)) continue;
     DRUMLIN_TRY(quota.status());
     if (const uint64_t bytes = quota_in(*quota); bytes > 0) {
-      out.push_back(fmt::format("the quota of {}, {} bytes: Drumlin has no quotas of bytes",
+      out.push_back(fmt::format("the quota of {}, {} bytes: set it with drumlin admin quota",
                                 display_name(bucket, ""), bytes));
     }
   }
