@@ -6,6 +6,7 @@ import hashlib
 import json
 import pathlib
 import random
+import re
 import shutil
 import subprocess
 import tempfile
@@ -153,6 +154,34 @@ class Backups(WithApi):
             self.drumlin("restore", "--at", at, "--bucket", f"{self.name}={self.name}-{number}", *remote)
             self.assertEqual(content(self.world, f"{self.name}-{number}", False), then)
         self.assertIn("the backup covers", self.drumlin("restore", "--at", "2001-01-01T00:00Z", *remote, code=1))
+
+    def test_the_time_of_a_cut_has_all_acknowledged_writes(self) -> None:
+        acknowledged: dict[str, float] = {}
+
+        def write(prefix: str, backup: concurrent.futures.Future[str]) -> None:
+            for number in range(1000):
+                if backup.done():
+                    return
+                self.put(f"{prefix}-{number}")
+                acknowledged[f"{prefix}-{number}"] = time.time()
+
+        root = self.world.s3()
+        tags = [{"Key": str(number), "Value": "v" * 250} for number in range(40)]
+        for number in range(150):  # so that reading the catalogue after the cut takes longer than a write
+            root.create_bucket(Bucket=f"filler-{number}")
+            self.addCleanup(root.delete_bucket, Bucket=f"filler-{number}")
+            root.put_bucket_tagging(Bucket=f"filler-{number}", Tagging={"TagSet": tags})
+        self.drumlin("backup", "--bucket", self.name)
+        for turn in range(6):
+            with concurrent.futures.ThreadPoolExecutor(5) as pool:
+                backup = pool.submit(self.drumlin, "backup", "--bucket", self.name)
+                list(pool.map(write, [f"{turn}-{each}" for each in range(4)], [backup] * 4))
+            at = re.findall(r"\d{4}-\S+Z", backup.result())[-1]
+            self.drumlin("restore", "--at", at, "--bucket", f"{self.name}={self.name}-{turn}")
+            pages = self.alice.get_paginator("list_objects_v2").paginate(Bucket=f"{self.name}-{turn}")
+            end = datetime.datetime.fromisoformat(at).timestamp()
+            wanted = {key for key, when in acknowledged.items() if when < end}
+            self.assertEqual(wanted - set(pages.search("Contents[].Key")), set())
 
     def test_a_moment_has_the_lock_that_was_enabled_after_the_cut(self) -> None:
         self.put("k")

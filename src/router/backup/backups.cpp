@@ -102,6 +102,7 @@ Status take_short_cut(const BackupCall& c, const std::function<Status()>& read_c
     DRUMLIN_ASSIGN(const shard::Cut cut, c.cuts.take(c.call.deadline));
     DRUMLIN_TRY(read_catalogue());
     if (catalogue() != before) continue;
+    out.time = cut.time;
     for (const shard::Cut::Shard& each : cut.shards) {
       if (each.open) out.open.push_back(static_cast<uint32_t>(out.applied.size()));
       out.applied.push_back(each.at.index);

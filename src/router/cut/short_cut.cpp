@@ -65,7 +65,6 @@ Result<shard::Cut> ShortCuts::take(Instant deadline, Cancellation* stop) {
 // kTimeout: a longer pause may help.
 Result<shard::Cut> ShortCuts::attempt(Instant deadline) {
   shard::Cut out;
-  out.time = local_.cluster_time(runtime_.clock());
   // A new leader knows nothing of the pause, so a cut must be consistent without it.
   const Duration pause = runtime_.buggify("router.cut_without_pause") ? Duration(0) : pause_;
   // A node that does not answer may lead nothing, so the second round must still find the pauses.
@@ -77,6 +76,8 @@ Result<shard::Cut> ShortCuts::attempt(Instant deadline) {
     all_answered = all_answered && ends.ok();
     if (ends.ok()) reported.emplace(node, std::move(*ends));
   }
+  // Only between the rounds does the cut have all earlier writes and no later ones.
+  out.time = local_.cluster_time(runtime_.clock());
   const auto newest = newest_ends(reported);
   const std::vector<std::pair<NodeId, std::vector<replica::LogEnd>>> leaders(newest.begin(),
                                                                              newest.end());

@@ -34,7 +34,7 @@ struct Cut {
     uint64_t newest = 0;  // as in SiteFeedState
     void fields(auto& a) { a(at, settled, open, newest); }
   };
-  WallTime time{};  // by the cluster's clocks, at or before the instant
+  WallTime time{};  // of the instant, by the cluster's clocks
   std::vector<Shard> shards;
   uint64_t written = 0;  // these two: the sums of SiteFeedState's
   uint64_t changes = 0;
