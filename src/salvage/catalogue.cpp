@@ -6,7 +6,6 @@
 #include <bit>
 
 #include "base/tenant.h"
-#include "salvage/merge.h"
 #include "shard/apply.h"
 #include "shard/buckets/namespaces.h"
 #include "shard/placement.h"
@@ -81,6 +80,8 @@ Status Catalogue::add_partitions(const OldStores::Store& store) {
     return std::tuple(row.incarnation, row.epoch, row.state == shard::RowState::kTombstone);
   };
   for (const auto& [number, generations] : store.generations) {
+    DRUMLIN_ASSIGN(auto state, read_recovered_state(store, number));
+    if (state) gaps_.emplace(number, std::move(state->gaps));
     for (const uint32_t generation : generations) {
       const std::string prefix = shard::Keys(number, generation).row("");
       const auto note = [&, shard = number](const kv::DamagedStore::Row& stored) {
@@ -101,14 +102,33 @@ Status Catalogue::add_partitions(const OldStores::Store& store) {
   return {};
 }
 
-// A namespace has 1, 4, 16, 64 or 256 partitions.
+bool Catalogue::may_have_lost_row(const std::string& bucket, uint32_t partition) const {
+  const std::string key = shard::Keys(0, 0).row(bucket).substr(shard::Keys::kPrefixBytes);
+  const auto [first, last] =
+      gaps_.equal_range(shard::shard_of_partition(bucket, partition, shards_));
+  return std::all_of(first, last, [&](const auto& store) {
+    return std::ranges::any_of(store.second, [&](const Gap& gap) { return gap.contains(key); });
+  });
+}
+
+// A restore can choose any number. A usual one (1, 4, 16, 64 or 256) is more likely only if the
+// rows of all further partitions may be lost.
+uint32_t Catalogue::likely_partitions(const std::string& bucket, uint32_t seen) const {
+  uint32_t usual = shard::is_namespace(bucket) ? 1 : kPartitionsOfBucket;
+  while (usual < seen)
+    usual *= 4;
+  usual = std::min(usual, shards_);
+  for (uint32_t partition = seen; partition < usual; ++partition) {
+    if (!may_have_lost_row(bucket, partition)) return seen;
+  }
+  return usual;
+}
+
 shard::BucketRecord Catalogue::record_of(const std::string& bucket,
                                          const Partitions& partitions) const {
   const shard::BucketRow& row = partitions.row;
-  uint32_t count = shard::is_namespace(bucket) ? 1 : kPartitionsOfBucket;
-  while (count <= partitions.highest)
-    count *= 4;
-  shard::BucketRecord record{bucket, row.incarnation, std::min(count, shards_), row.epoch,
+  const uint32_t count = likely_partitions(bucket, partitions.highest + 1);
+  shard::BucketRecord record{bucket, row.incarnation, count, row.epoch,
                              shard::BucketState::kActive};
   if (row.versioning != shard::Versioning::kNever) {
     const bool enabled = row.versioning == shard::Versioning::kEnabled;

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "salvage/merge.h"
 #include "salvage/old_stores.h"
 #include "salvage/shard_rows.h"
 #include "shard/types.h"
@@ -33,11 +34,14 @@ class Catalogue {
     uint32_t highest = 0;  // number of a partition that has a row
   };
   uint32_t partition_in(const std::string& bucket, uint32_t shard) const;
+  bool may_have_lost_row(const std::string& bucket, uint32_t partition) const;
+  uint32_t likely_partitions(const std::string& bucket, uint32_t seen) const;
   shard::BucketRecord record_of(const std::string& bucket, const Partitions& partitions) const;
   Status add_records(ShardRows& rows, std::vector<std::string>& notes) const;
 
   const uint32_t shards_;
   std::map<std::string, Partitions> partitions_;
+  std::multimap<uint32_t, std::vector<Gap>> gaps_;  // by shard, of each store that has it
   std::map<std::string, shard::BucketRecord> records_;
   bool complete_ = false;
 };

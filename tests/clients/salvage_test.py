@@ -6,6 +6,7 @@ import json
 import os
 import signal
 import subprocess
+import tempfile
 import time
 import typing
 import unittest
@@ -231,6 +232,25 @@ class SingleNode(Drill):
         self.world.cluster.start()
         self.assertEqual(admin(node, "compact", "--waste", "1").returncode, 0)
         self.assertEqual(self.unreadable(), [key for key in missing if key != "small-020"])
+
+    def test_a_bucket_without_its_record_keeps_an_unusual_number_of_partitions(self) -> None:
+        self.world = self.enterContext(World(1, SHORT_LOG | {"cluster.shards": "16"}))
+        self.objects = SMALL
+        node, s3 = self.world.nodes[0], self.world.s3()
+        place = self.enterContext(tempfile.TemporaryDirectory())
+        s3.create_bucket(Bucket="other")
+        for words in (["backup", place], ["restore", place, "--bucket", "other=drill", "--partitions", "3"]):
+            subprocess.run([BINARY, *words, "--config", node.config], check=True, capture_output=True)
+        mark = hashlib.md5(body_of("record", 1)).hexdigest()  # by which flip_row_of() finds the record
+        s3.put_bucket_tagging(Bucket="drill", Tagging={"TagSet": [{"Key": "mark", "Value": mark}]})
+        for key, size in SMALL.items():
+            for bucket in ("drill", "other"):
+                s3.put_object(Bucket=bucket, Key=key, Body=body_of(key, size))
+        self.stop()
+        flip_row_of(node, "record", 1)
+        self.assertIn("bucket drill: its settings are lost", self.salvage(node).stdout)
+        self.world.cluster.start()
+        self.assertEqual(self.unreadable(), [])
 
     def lose_all_rows(self, engine: str) -> Node:
         self.fill(1, {"cluster.shards": "2", "storage.kv": engine}, LARGE | {"small": 2000})
