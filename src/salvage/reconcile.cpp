@@ -52,7 +52,8 @@ class Reconciler {
     // No lost delete can be later than this.
     rows_.state.last_delete = rows_.state.version();
     rows_.state.site.forget_progress(rows_.state.applied.value());
-    rows_.state.site.feed.salvaged = keeps_feed(rows_.state.site.role);
+    // A standby that was detached may follow again, and still has its copy.
+    rows_.state.site.feed.salvaged = rows_.state.site.role != shard::SiteRole::kStandby;
     rows_.state.rows = rows_.hash();
     return {};
   }

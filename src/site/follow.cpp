@@ -152,6 +152,7 @@ class Follower {
                 "admin site lost`, copy what you need, and repeat this command with "
                 "--discard-lost"};
       }
+      kept_ = site_.cut;
     }
     return enrol(/*has_data=*/true, /*refills=*/true);
   }
@@ -171,7 +172,7 @@ class Follower {
         refills ? Duration(0) : figures_of(site_, c_.now()).lag.value_or(Duration(0));
     auto answer = Link(c_, record)
                       .ask(Enrol{dry_run, has_data, refills, record.epoch, c_.shards.shards(),
-                                 site_.level, c_.settings.ring, own_, record.max_lag, lag});
+                                 site_.level, c_.settings.ring, own_, record.max_lag, lag, kept_});
     if (answer.ok()) return answer;
     if (answer.is(Code::kUnavailable)) {
       return Status(Code::kUnavailable, answer.status().message() +
@@ -217,6 +218,7 @@ class Follower {
   std::vector<std::string> primary_;
   std::vector<std::string> own_;
   shard::SiteView site_;
+  std::optional<shard::Cut> kept_;  // as Enrol::kept
 };
 
 }  // namespace

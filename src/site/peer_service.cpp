@@ -45,6 +45,7 @@ class PeerService {
   Result<Enrolled> on(const Enrol& request) const {
     DRUMLIN_ASSIGN(shard::SiteView site, c_.read_site());
     DRUMLIN_TRY(check_enrolment(site, request));
+    if (request.kept) DRUMLIN_TRY(check_still_has(*request.kept));
     shard::SiteRecord record = site.record;
     Enrolled out{std::max<uint64_t>(record.epoch, 1), {}};
     if (record.role == SiteRole::kAlone) out.kept = site.cut;
@@ -208,6 +209,21 @@ class PeerService {
  private:
   Status check_shard(uint32_t shard) const {
     return shard < c_.shards.shards() ? Status() : Status(Code::kInvalidArgument, "no such shard");
+  }
+
+  // The shards are asked, because shard 0 does not know what they have lost since the promotion.
+  Status check_still_has(const shard::Cut& kept) const {
+    if (kept.shards.size() != c_.shards.shards())
+      return {Code::kInvalidArgument, "a cut of another number of shards"};
+    return c_.each_shard([&](uint32_t number) -> Status {
+      DRUMLIN_ASSIGN(const auto view, c_.ask<shard::ShardSiteView>(number, shard::GetShardSite{}));
+      if (view.site.copy.shown >= kept.shards[number].newest) return {};
+      return cannot(fmt::format(
+          "its shard {} may have lost data since the promotion, and this cluster may have the last "
+          "copies. `drumlin admin site lost` does not list them. Copy what you need, and repeat "
+          "this command with --discard-lost",
+          number));
+    });
   }
 
   Status check_enrolment(const shard::SiteView& site, const Enrol& request) const {

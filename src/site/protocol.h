@@ -43,8 +43,10 @@ struct Enrol {
   std::vector<std::string> own;  // as Follow's; none: as before
   Duration max_lag{};
   Duration lag{};  // of the moment that the sender keeps
+  // Of a former primary that gives up nothing: the cut that the receiver must still have.
+  std::optional<shard::Cut> kept = {};
   void fields(auto& a) {
-    a(dry_run, has_data, refills, epoch, shards, level, ring, own, max_lag, lag);
+    a(dry_run, has_data, refills, epoch, shards, level, ring, own, max_lag, lag, kept);
   }
 };
 

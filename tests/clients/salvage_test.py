@@ -4,6 +4,7 @@ import glob
 import hashlib
 import json
 import os
+import shutil
 import signal
 import subprocess
 import tempfile
@@ -15,7 +16,8 @@ from collections.abc import Callable
 import botocore.exceptions
 
 from imported_versions_test import IDS, send
-from with_api import call_api
+from with_api import call_api, eventually
+from with_sites import WithSites
 from world import BINARY, World
 
 Node = typing.Any  # tools/cluster.py has no annotations
@@ -305,6 +307,71 @@ class SingleNode(Drill):
         self.assertIn("1 entries of the log are lost", self.salvage(node).stdout)
         self.world.cluster.start()
         self.assertEqual(self.unreadable(), ["small-005"])
+
+
+class Sites(WithSites):
+    """A site that has lost data must not make the other one delete the last copies."""
+
+    def test_a_site_that_is_promoted_again_from_an_old_directory_takes_nothing(self) -> None:
+        self.start()
+        self.api(self.first, 201, "PUT", "/v1/kv/keys?partitions=1")
+        self.follow(self.second)
+        data = self.second.nodes[0].data
+        self.second.cluster.stop()
+        shutil.copytree(data, data + ".old")
+        self.second.cluster.start()
+        self.api(self.first, 204, "PUT", "/v1/kv/keys/later", b"v")
+        self.promote_without_loss()
+        self.second.cluster.stop()
+        shutil.rmtree(data)
+        os.rename(data + ".old", data)
+        self.second.cluster.start()
+        self.site(self.second, "promote")
+        self.refused(self.sites.follow(self.first.cluster), "may have the last copies")
+        self.api(self.first, 200, "GET", "/v1/kv/keys/later")
+
+    def promote_without_loss(self) -> None:
+        self.catch_up(self.second)
+        self.site(self.second, "promote")
+        eventually(lambda: self.status(self.first).get("role") == "fenced")
+
+    def start_with_short_logs(self) -> None:
+        self.start(settings=SHORT_LOG)
+        s3 = self.first.s3()
+        s3.create_bucket(Bucket="drill")
+        self.follow(self.second)
+        for key, size in SMALL.items():
+            s3.put_object(Bucket="drill", Key=key, Body=body_of(key, size))
+        self.catch_up(self.second)
+
+    def salvage_with_losses(self, world: World) -> None:
+        world.cluster.stop()
+        flip_row_of(world.nodes[0], "small-010", 2000)
+        self.drumlin(world, "admin", "salvage")
+        world.cluster.start()
+        self.assert_s3_error("NoSuchKey", world.s3().get_object, Bucket="drill", Key="small-010")
+
+    def test_a_primary_that_is_salvaged_while_detached_takes_nothing(self) -> None:
+        self.start_with_short_logs()
+        self.site(self.first, "detach")
+        self.salvage_with_losses(self.first)
+        self.follow(self.second, "--no-wait")
+        eventually(lambda: "gone back to an earlier state" in self.status(self.second).get("problem", ""))
+        self.second.s3().head_object(Bucket="drill", Key="small-010")
+        self.follow(self.second, "--discard-lost")
+
+    def test_a_promoted_site_that_is_salvaged_takes_nothing(self) -> None:
+        self.start_with_short_logs()
+        self.promote_without_loss()
+        self.salvage_with_losses(self.second)
+        self.refused(self.sites.follow(self.first.cluster), "may have the last copies")
+        self.first.s3().head_object(Bucket="drill", Key="small-010")
+        self.follow(self.first, "--discard-lost")
+
+    def test_a_sound_promoted_site_is_followed_without_discarding(self) -> None:
+        self.start_with_short_logs()
+        self.promote_without_loss()
+        self.follow(self.first)
 
 
 if __name__ == "__main__":

@@ -93,9 +93,9 @@ struct ShardSite {
   // After rows were lost, or changed without an entry. A lower revision stops the standby's driver.
   void forget_progress(uint64_t applied) {
     if (keeps_feed(role)) feed.since = feed.newest = applied;
+    copy.shown = 0;  // after a promotion it is the proof that a fail-back asks for
     if (role != SiteRole::kStandby) return;
     copy.progress = {""};
-    copy.shown = 0;
     revision = 1;
   }
   // No object has a higher version, and the next entry has. `version`: that of the last entry.
