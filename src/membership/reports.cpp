@@ -34,7 +34,7 @@ NodeReport Reports::own() {
     if (!leads(*group) || clock.now() < size.valid_until) continue;
     const LogIndex applied = group->applied();
     if (applied != LogIndex() && applied == size.applied) continue;
-    const auto bytes = group->applier().object_bytes();
+    const auto bytes = group->applier().count_bytes();
     size = {bytes.value_or(size.bytes), after(clock, kSizeLifetime), bytes ? applied : LogIndex()};
   }
   // No wait from here on, so that the members are those of this version.
@@ -65,8 +65,10 @@ NodeReport Reports::own() {
     const auto number = static_cast<uint32_t>(id.value());
     if (!group->life().vacant()) ++out.replicas;
     // Without a size the shard would be planned as an empty one.
-    if (leads(*group) && sizes_[number].valid_until != Instant())
-      out.led.push_back(report_of(number, group->core(), sizes_[number].bytes));
+    if (!leads(*group) || sizes_[number].valid_until == Instant()) continue;
+    const replica::Applier::Bytes& bytes = sizes_[number].bytes;
+    out.led.push_back(report_of(number, group->core(), bytes.objects));
+    if (bytes.local != bytes.objects) out.local_bytes[number] = bytes.local;
   }
   return out;
 }

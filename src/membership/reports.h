@@ -26,7 +26,7 @@ class Reports {
 
  private:
   struct Size {
-    uint64_t bytes = 0;
+    replica::Applier::Bytes bytes;
     Instant valid_until{};
     LogIndex applied = {};  // before it was measured
   };

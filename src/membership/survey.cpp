@@ -24,7 +24,8 @@ placement::Load Survey::load(size_t shards) const {
     out.busy = out.busy || report.busy;
   }
   for (const auto& [node, shard] : leaders(shards))
-    out.shards.push_back({shard != nullptr, shard == nullptr ? 0 : shard->bytes});
+    out.shards.push_back(
+        {shard != nullptr, shard == nullptr ? 0 : nodes.at(node).local_bytes_of(*shard)});
   return out;
 }
 

@@ -18,7 +18,7 @@ struct NodeReport {
     Term term;
     placement::Replicas members;  // in a joint state, the old voters count as the voters
     bool settled = false;         // they are committed, and all learners are filled
-    uint64_t bytes = 0;
+    uint64_t bytes = 0;           // of its present objects
     void fields(auto& a) { a(number, term, members.voters, members.learners, settled, bytes); }
   };
   uint64_t incarnation = 0;
@@ -37,13 +37,21 @@ struct NodeReport {
   uint64_t awaited_bodies = 0;    // as replica::Repair::bodies_awaited()
   bool looks_for_bodies = false;  // so these two numbers may be too low
   std::string boot_id = {};       // of its machine
+  // By shard: replica::Applier::Bytes::local, where it differs from Shard::bytes.
+  std::map<uint32_t, uint64_t> local_bytes = {};
+
+  uint64_t local_bytes_of(const Shard& shard) const {
+    const auto found = local_bytes.find(shard.number);
+    return found == local_bytes.end() ? shard.bytes : found->second;
+  }
 
   void fields(auto& a) {
     a(incarnation, version, capacity, free, full, replicas, hears, led, busy);
     if (a.more()) a(coding);
     if (a.more()) a(unusable_drives);
     if (a.more()) a(stray_shards, lost_bodies, awaited_bodies, looks_for_bodies);
-    if (a.more(!boot_id.empty())) a(boot_id);
+    if (a.more(!boot_id.empty() || !local_bytes.empty())) a(boot_id);
+    if (a.more(!local_bytes.empty())) a(local_bytes);
   }
 };
 struct GetReport {

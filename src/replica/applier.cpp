@@ -7,6 +7,7 @@
 #include "shard/query.h"
 #include "shard/read_value.h"
 #include "shard/recovery/restart.h"
+#include "shard/tiers/rows.h"
 #include "shard/upkeep.h"
 
 namespace drumlin::replica {
@@ -236,15 +237,21 @@ Applier::Leftovers Applier::leftovers(const shard::FeedLimits& limits) {
   return {};
 }
 
-std::optional<uint64_t> Applier::object_bytes() {
+std::optional<Applier::Bytes> Applier::count_bytes() {
   const auto view = services_.kv.snapshot(kv::Access::kBlocking);
-  uint64_t bytes = 0;
-  Status read;
-  services_.runtime.offload([&, rows = keys().row("")] {
-    read = shard::each_row<shard::BucketRow>(*view, rows, [&](auto, const shard::BucketRow& row) {
-      if (!row.usage.partial) bytes += row.usage.bytes;
-      return Status();
-    });
+  Bytes bytes;
+  const auto add = [&bytes](auto /*bucket*/, const shard::BucketRow& row) {
+    if (!row.usage.partial) bytes.objects += row.usage.bytes;
+    if (!row.retained.partial) bytes.local += row.retained.bytes;
+    return Status();
+  };
+  const Status read = services_.runtime.offload([&, now = keys()]() -> Status {
+    DRUMLIN_TRY(shard::each_row<shard::BucketRow>(*view, now.row(""), add));
+    bytes.local += bytes.objects;
+    DRUMLIN_ASSIGN(const shard::TierUsages tiers, shard::read_tier_usages(*view, now));
+    for (const shard::TierUsage& tier : tiers.each)
+      bytes.local -= std::min(bytes.local, tier.bytes);
+    return {};
   });
   return read.ok() ? std::optional(bytes) : std::nullopt;
 }

@@ -147,8 +147,12 @@ class Applier {
   const std::optional<raft::Membership>& loaded_members() const { return loaded_members_; }
   // Whether the kv had any row or chunk of the shard when it was opened.
   bool found_rows() const { return found_rows_; }
-  // The sum of the sizes of all objects. Yields; nothing if the kv cannot be read.
-  std::optional<uint64_t> object_bytes();
+  struct Bytes {
+    uint64_t objects = 0;  // the sum of the sizes of all present objects
+    uint64_t local = 0;    // with older versions and unfinished uploads, without what tiers store
+  };
+  // Yields; nothing if the kv cannot be read.
+  std::optional<Bytes> count_bytes();
 
   // As shard::Shard's.
   uint64_t state_hash() const { return before_run_ ? before_run_->hash : shard_->state_hash(); }

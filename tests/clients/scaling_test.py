@@ -246,6 +246,18 @@ class Commands(unittest.TestCase):
         self.assertEqual([node["replicas"] for node in await_rest(first, 4)["nodes"]], [12] * 4)
         self.check_objects(fourth)
 
+    def test_plans_count_older_versions_and_unfinished_uploads(self) -> None:
+        node = self.start(3, {"cluster.shards": "4"})
+        admin(node, "replicas", 1)
+        self.s3.put_bucket_versioning(Bucket="kept", VersioningConfiguration={"Status": "Enabled"})
+        upload = self.s3.create_multipart_upload(Bucket="kept", Key="k")["UploadId"]
+        self.s3.upload_part(Bucket="kept", Key="k", UploadId=upload, PartNumber=1, Body=bytes(20_000))
+        for size in (1000, 100):
+            self.s3.put_object(Bucket="kept", Key="k", Body=bytes(size))
+        wait_until("the objects are counted", lambda: sum(each["bytes"] for each in view(node)["shards"]) == 130)
+        plan = json.loads(admin(node, "replicas", 3, "--dry-run", "--json").stdout)
+        self.assertEqual(plan["bytes_left"], 2 * 21_130)
+
     def test_a_dead_node_is_emptied_and_stays_out_after_its_removal(self) -> None:
         first = self.start(3, {"cluster.dead_after_ms": "2000"})
         join(self.world.cluster, first)

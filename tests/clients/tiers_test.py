@@ -74,6 +74,18 @@ class WithTiers(WithRemotes):
 
 
 class Objects(WithTiers):
+    def test_moved_objects_need_no_room_on_a_new_replica(self) -> None:
+        self.start_with_tier(nodes=3, settings={"cluster.shards": "1"})
+        self.drumlin("admin", "replicas", "1")
+        self.move("moved")
+        self.s3.put_object(Bucket="data", Key="small", Body=bytes(1000))
+
+        def plan() -> Json:
+            return dict(json.loads(self.drumlin("admin", "replicas", "3", "--dry-run", "--json")))
+
+        wait_for("both are counted", lambda: plan()["shards"][0]["bytes"] >= len(content(0)) + 1000)
+        self.assertLess(plan()["bytes_left"], MIB)
+
     def test_moved_objects_read_as_before(self) -> None:
         self.start_with_tier()
         large = content(1, 19 * MIB)

@@ -50,7 +50,7 @@ class ClusterPage {
                                               {"leader", leaders_[number].first.value()},
                                               {"voters", ids_json(shard.voters)},
                                               {"holders", ids_json(shard.holders)},
-                                              {"bytes", load_.shards[number].bytes}});
+                                              {"bytes", object_bytes(number)}});
     }
     boost::json::array planned;
     for (const placement::Move& move : planned_) {
@@ -73,6 +73,11 @@ class ClusterPage {
   }
 
  private:
+  uint64_t object_bytes(uint32_t number) const {
+    const membership::NodeReport::Shard* const shard = leaders_[number].second;
+    return shard == nullptr ? 0 : shard->bytes;
+  }
+
   boost::json::object move_json(uint32_t number, const placement::Replicas& target) const {
     const placement::ShardRecord& shard = registry_.shards[number];
     return {{"shard", number},
@@ -86,7 +91,7 @@ class ClusterPage {
     uint64_t bytes = 0;
     size_t leads = 0;
     for (uint32_t number = 0; number < registry_.shards.size(); ++number) {
-      if (registry_.shards[number].holders.contains(member.id)) bytes += load_.shards[number].bytes;
+      if (registry_.shards[number].holders.contains(member.id)) bytes += object_bytes(number);
       if (leaders_[number].first == member.id) ++leads;
     }
     const auto report = survey_.nodes.find(member.id);
