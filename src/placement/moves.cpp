@@ -190,6 +190,15 @@ class MovePlanner {
     return registry_.nodes.at(id).state == NodeRecord::State::kActive;
   }
 
+  // When a shard loses voters, those that do not answer go first, even if the others share hosts.
+  bool is_dispensable(uint32_t shard, NodeId id) const {
+    const auto is_up = [this](NodeId each) { return nodes_.at(each).load.up; };
+    const Nodes& voters = registry_.shards[shard].voters;
+    return !is_up(id) && voters.contains(id) &&
+           static_cast<size_t>(std::ranges::count_if(voters, is_up)) >=
+               std::max<size_t>(wanted_copies(shard), registry_.factor);
+  }
+
   // `neighbours`: how many of `chosen` may be on its host.
   std::optional<NodeId> best_addition(uint32_t shard, const std::vector<NodeId>& chosen,
                                       size_t neighbours) const {
@@ -202,7 +211,7 @@ class MovePlanner {
     };
     std::optional<NodeId> best;
     for (const NodeId id : active_) {
-      if (std::ranges::count(chosen, id) > 0) continue;
+      if (std::ranges::count(chosen, id) > 0 || is_dispensable(shard, id)) continue;
       if (registry_.on_host_of(id, chosen) > neighbours) continue;
       if (!record.voters.contains(id) && !can_take(id, shard)) continue;
       if (!best || cost(id) < cost(*best)) best = id;
@@ -217,7 +226,8 @@ class MovePlanner {
     for (const Nodes* role : {&record.target.voters, &record.target.learners}) {
       std::ranges::copy_if(*role, std::back_inserter(out), [&](NodeId id) {
         const bool filling = record.moving && !record.voters.contains(id);
-        return is_active(id) && !(filling && nodes_.at(id).load.unusable);
+        return is_active(id) && !is_dispensable(shard, id) &&
+               !(filling && nodes_.at(id).load.unusable);
       });
     }
     return out;
@@ -228,8 +238,8 @@ class MovePlanner {
   void keep_voters(uint32_t shard, size_t min, std::vector<NodeId>& chosen) const {
     while (chosen.size() < min) {
       const NodeId voter = std::ranges::min(registry_.shards[shard].voters, {}, [&](NodeId id) {
-        return std::tuple(std::ranges::count(chosen, id), registry_.on_host_of(id, chosen),
-                          !nodes_.at(id).load.up, !is_active(id));
+        return std::tuple(std::ranges::count(chosen, id), is_dispensable(shard, id),
+                          registry_.on_host_of(id, chosen), !nodes_.at(id).load.up, !is_active(id));
       });
       const size_t neighbours = registry_.on_host_of(voter, chosen);
       chosen.push_back(is_active(voter) ? voter

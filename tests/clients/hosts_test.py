@@ -63,6 +63,26 @@ class Hosts(unittest.TestCase):
         wait_until("the copies are apart", lambda: hosts_of_shards(first) == {"abc"})
         self.assertNotIn("host_shared", conditions(world))
 
+    def test_fewer_copies_keep_the_voters_that_answer(self) -> None:
+        world = self.enterContext(World(4, {"cluster.shards": "2"}, tls=False))
+        first = world.nodes[0]
+        last = join(world.cluster, first)
+        await_rest(first, 5)
+        admin(first, "replicas", 5)
+        for node in world.nodes[:4]:
+            node.kill()
+        world.cluster.settings["node.host"] = "a"
+        for node in world.nodes[:4]:
+            node.write_config()
+            node.start()
+        world.cluster.wait_ready()
+        wait_until("the hosts are recorded", lambda: hosts_of_shards(first) == {"aaaa"})
+        last.kill()
+        wait_until("all shards are led", lambda: all(shard["leader"] for shard in view(first)["shards"]))
+        admin(first, "replicas", 3, "--no-wait")
+        self.assertEqual([move for move in view(first)["planned"] + view(first)["moving"] if last.id in move["to"]], [])
+        wait_until("three live copies are left", lambda: hosts_of_shards(first) == {"aaa"})
+
     def test_a_host_is_not_recorded_below_its_feature_level(self) -> None:
         world = self.enterContext(World(3, {"cluster.shards": "8", "node.host": "a", "cluster.features": "16"}, False))
         admin(world.nodes[0], "balance")

@@ -77,6 +77,23 @@ TEST(Hosts, CopiesAndSlotsFromBeforeTheLabelsStillHealOnTooFewHosts) {
   EXPECT_TRUE(plan_slots(cluster.registry, 1, {4, 2}, {}).empty());
 }
 
+TEST(Hosts, FewerCopiesKeepTheVotersThatAnswer) {
+  for (const auto state : {NodeRecord::State::kActive, NodeRecord::State::kDead}) {
+    MovingCluster cluster = on_hosts(5, "adebc");
+    ASSERT_TRUE(set_factor(cluster.registry, 5).ok());
+    cluster.settle();
+    for (const uint64_t id : {2U, 3U})
+      cluster.registry.nodes.at(NodeId(id)).host = "a";
+    for (const uint64_t id : {4U, 5U}) {
+      cluster.registry.nodes.at(NodeId(id)).state = state;
+      cluster.load.nodes.at(NodeId(id)).up = false;
+    }
+    ASSERT_TRUE(set_factor(cluster.registry, 3).ok());
+    cluster.settle();
+    expect_hosts(cluster, "aaa");
+  }
+}
+
 TEST(Hosts, CommandsCountHosts) {
   const auto cluster = [](std::string_view layout) { return on_hosts(1, layout).registry; };
   Registry registry = cluster("aaabb");
