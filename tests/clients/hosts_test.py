@@ -83,6 +83,21 @@ class Hosts(unittest.TestCase):
         self.assertEqual([move for move in view(first)["planned"] + view(first)["moving"] if last.id in move["to"]], [])
         wait_until("three live copies are left", lambda: hosts_of_shards(first) == {"aaa"})
 
+    def test_doctor_names_a_host_that_is_down_as_a_whole(self) -> None:
+        world = self.enterContext(World(1, {"cluster.shards": "2", "node.host": "a"}, tls=False))
+        first = world.nodes[0]
+        others = [join(world.cluster, first, {"node.host": "b"}) for _ in range(2)]
+        await_rest(first, 3)
+
+        def report_without(node: typing.Any) -> str:
+            node.kill()
+            missed = f"node {node.id} cannot be reached"
+            wait_until(missed, lambda: missed in admin(first, "doctor", check=False).stdout)
+            return str(admin(first, "doctor", check=False).stdout)
+
+        self.assertNotIn('host "b"', report_without(others[0]))
+        self.assertIn('no node of host "b" answers', report_without(others[1]))
+
     def test_a_host_is_not_recorded_below_its_feature_level(self) -> None:
         world = self.enterContext(World(3, {"cluster.shards": "8", "node.host": "a", "cluster.features": "16"}, False))
         admin(world.nodes[0], "balance")

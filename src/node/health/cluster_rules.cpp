@@ -51,13 +51,24 @@ std::string next_for_lost_node(const Facts& facts, NodeId node) {
       replace, nodes_text(facts.away), nodes_arguments(facts.away));
 }
 
+// Empty unless all nodes of its host are away.
+std::string absent_host_text(const Facts& facts, NodeId node) {
+  const std::string& host = facts.registry->nodes.at(node).host;
+  const auto answers = [&](const auto& each) {
+    return each.second.host == host && !facts.away.contains(each.first);
+  };
+  if (host.empty() || std::ranges::any_of(facts.registry->nodes, answers)) return {};
+  return fmt::format("; no node of host \"{}\" answers", host);
+}
+
 void node_unreachable(const Facts& facts, Findings& out) {
   if (!facts.disk_admitted) return;  // the first start is a condition of its own
   for (const NodeId node : facts.away) {
     if (!facts.registry->nodes.contains(node)) continue;
     const bool dead = facts.registry->nodes.at(node).state == NodeState::kDead;
-    out.push_back({fmt::format("node {} cannot be reached{}", node.value(),
-                               dead ? ", and has been silent so long that it is emptied" : ""),
+    out.push_back({fmt::format("node {} cannot be reached{}{}", node.value(),
+                               dead ? ", and has been silent so long that it is emptied" : "",
+                               absent_host_text(facts, node)),
                    "none while its shards have a majority, but its copies do not count",
                    "start it, or open its peer port. Only if its disk is lost for good: " +
                        next_for_lost_node(facts, node)});
