@@ -166,14 +166,19 @@ void weigh_slots(Registry& registry, const Load& load, bool settled) {
 }
 
 Tolerance tolerance_of(const Registry& registry, coding::Scheme scheme) {
-  Tolerance out{scheme.parity, scheme.parity};
+  Tolerance out{scheme.parity, scheme.parity, scheme.parity};
   for (uint32_t shard = 0; shard < registry.shards.size(); ++shard) {
     std::map<NodeId, size_t> on_node;
     std::map<std::string, size_t> in_zone;
-    for (const NodeId node : plan_slots(registry, shard, scheme, {})) {
+    const std::vector<NodeId> holders = plan_slots(registry, shard, scheme, {});
+    for (const NodeId node : holders) {
       ++on_node[node];
       ++in_zone[registry.nodes.at(node).zone];
     }
+    std::map<NodeId, size_t> on_host;
+    for (const NodeId node : registry.one_per_host({holders.begin(), holders.end()}))
+      on_host[node] = registry.on_host_of(node, holders);
+    out.hosts = std::min(out.hosts, survivable(on_host, scheme.parity));
     out.nodes = std::min(out.nodes, survivable(on_node, scheme.parity));
     out.zones = std::min(out.zones, survivable(in_zone, scheme.parity));
   }

@@ -38,6 +38,7 @@ void weigh_slots(Registry& registry, const Load& load, bool settled);
 struct Tolerance {
   size_t nodes = 0;  // how many may be lost, whichever they are
   size_t zones = 0;
+  size_t hosts = 0;
 };
 Tolerance tolerance_of(const Registry& registry, coding::Scheme scheme);
 

@@ -98,6 +98,14 @@ class Hosts(unittest.TestCase):
         self.assertNotIn('host "b"', report_without(others[0]))
         self.assertIn('no node of host "b" answers', report_without(others[1]))
 
+    def test_the_cost_of_coding_counts_hosts(self) -> None:
+        world = self.enterContext(World(1, {"cluster.shards": "2", "node.host": "a"}, tls=False))
+        first = world.nodes[0]
+        for host in "bcabc":
+            join(world.cluster, first, {"node.host": host})
+        await_rest(first, 6)
+        self.assertIn("the loss of 1 host, instead of 2", admin(first, "coding", "4+2", "--dry-run").stdout)
+
     def test_a_host_is_not_recorded_below_its_feature_level(self) -> None:
         world = self.enterContext(World(3, {"cluster.shards": "8", "node.host": "a", "cluster.features": "16"}, False))
         admin(world.nodes[0], "balance")

@@ -55,16 +55,16 @@ TEST(Removal, NeedsProofThatNothingOnTheNodeIsNeeded) {
 }
 
 TEST(Survival, FallsWithCopiesNodesAndCoding) {
-  EXPECT_EQ(survival_of(MovingCluster(1).registry), (Survival{0, 0, 0}));
+  EXPECT_EQ(survival_of(MovingCluster(1).registry), (Survival{0, 0, 0, 0}));
   MovingCluster cluster(6, 16, 3);
   Registry& registry = cluster.registry;
-  EXPECT_EQ(survival_of(registry), (Survival{1, 2, 2}));
+  EXPECT_EQ(survival_of(registry), (Survival{1, 2, 2, 2}));
   ASSERT_TRUE(set_coding(registry, {4, 2}).ok());
-  EXPECT_EQ(survival_of(registry), (Survival{1, 2, 1}));
+  EXPECT_EQ(survival_of(registry), (Survival{1, 2, 1, 2}));
   ASSERT_TRUE(drain(registry, NodeId(6)).ok());
-  EXPECT_EQ(survival_of(registry), (Survival{1, 1, 1}));
+  EXPECT_EQ(survival_of(registry), (Survival{1, 1, 1, 1}));
   ASSERT_TRUE(set_factor(registry, 1).ok());
-  EXPECT_EQ(survival_of(registry), (Survival{0, 0, 0}));
+  EXPECT_EQ(survival_of(registry), (Survival{0, 0, 0, 0}));
 }
 
 }  // namespace

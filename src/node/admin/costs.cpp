@@ -86,7 +86,7 @@ std::vector<std::string> Costs::of_change(const placement::Registry& before,
                               failures_of(next, noun), former));
   };
   if (then.nodes >= now.nodes && then.nodes_of_bodies >= now.nodes_of_bodies &&
-      then.zones_of_bodies >= now.zones_of_bodies) {
+      then.zones_of_bodies >= now.zones_of_bodies && then.hosts_of_bodies >= now.hosts_of_bodies) {
     return out;
   }
   const std::string objects = stored_objects(*this);
@@ -94,6 +94,7 @@ std::vector<std::string> Costs::of_change(const placement::Registry& before,
   if (!out.empty()) return out;
   const std::string bodies = "Of " + objects + ", the bytes of the large ones";
   note(bodies, now.nodes_of_bodies, then.nodes_of_bodies, "node");
+  if (before.has_hosts()) note(bodies, now.hosts_of_bodies, then.hosts_of_bodies, "host");
   note(bodies, now.zones_of_bodies, then.zones_of_bodies, "zone");
   return out;
 }
