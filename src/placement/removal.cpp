@@ -38,7 +38,7 @@ std::string why_node_stays(const Registry& registry, const Holdings& holdings, N
   }
   if (holdings.uncounted_shards > 0) {
     return fmt::format(
-        "{} shards have not said where their fragments are: try again when all have a leader",
+        "{} shards have not said where their fragments are: each needs a leader, and time to count",
         holdings.uncounted_shards);
   }
   // A node that has never answered has never stored anything.
@@ -47,8 +47,8 @@ std::string why_node_stays(const Registry& registry, const Holdings& holdings, N
   if (holdings.lost_bodies == 0 && holdings.unchecked_shards == 0) return {};
   if (holdings.lost_bodies == 0) {
     return fmt::format(
-        "{} shards have not said whether they lack bodies that node {} may have: try "
-        "again when all have a leader",
+        "{} shards have not said whether they lack bodies that node {} may have: each "
+        "needs a leader, and time to check",
         holdings.unchecked_shards, id);
   }
   return fmt::format(

@@ -159,7 +159,7 @@ class Retention(WithApi):
             self.assertIn("give its key", self.drumlin(*command, code=1))
             self.assertIn("another key", self.drumlin(*command, *self.key_file("other"), code=1))
         self.assertEqual(self.stored(), good)
-        self.assertIn("1 buckets have stopped", self.drumlin("backup", "--stop"))
+        self.assertIn("1 bucket has stopped", self.drumlin("backup", "--stop"))
 
 
 if __name__ == "__main__":

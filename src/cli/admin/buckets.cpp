@@ -4,6 +4,7 @@
 
 #include <cstdio>
 
+#include "base/text/text.h"
 #include "base/text/uri.h"
 #include "cli/api_call.h"
 #include "cli/shell/units.h"
@@ -44,8 +45,8 @@ void print(const json::object& all) {
     objects += count;
     bytes += size;
   }
-  fmt::print("{} buckets, {} objects, {}\n", all.at("buckets").as_array().size(), objects,
-             format_bytes(bytes));
+  fmt::print("{}, {}, {}\n", with_noun(all.at("buckets").as_array().size(), "bucket"),
+             with_noun(objects, "object"), format_bytes(bytes));
   if (!all.at("counted").as_bool()) {
     fmt::print("objects of before the last upgrade are still being counted\n");
   }

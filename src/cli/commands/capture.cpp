@@ -99,7 +99,7 @@ CommandAction declare_restore(CLI::App& command) {
       .add_option("--partitions", own->partitions,
                   "spread each bucket, and each namespace of --kv, over this many shards")
       ->type_name("N")
-      ->check(CLI::Range(1, 65536).description(""));
+      ->check(CLI::Range(1, 256).description(""));
   command
       .add_option("--at", own->at, "restore a point in time between the first cut and the latest")
       ->type_name("TIME")

@@ -10,6 +10,7 @@
 #include "backup/prune.h"
 #include "backup/restore.h"
 #include "backup/save.h"
+#include "base/text/text.h"
 #include "base/text/uri.h"
 #include "base/text/utc.h"
 #include "cli/data/backup_media.h"
@@ -54,8 +55,9 @@ void print_cut(const backup::Manifest& cut) {
     ++buckets;
     if (bucket.full) ++full;
   }
-  fmt::print("cut {}  {}  {} buckets, {} copied in full  {} versions and changes  {}{}\n",
-             cut.number, rfc3339(cut.time), buckets, full, cut.records, format_bytes(cut.bytes),
+  fmt::print("cut {}  {}  {}, {} copied in full  {} versions and changes  {}{}\n", cut.number,
+             rfc3339(cut.time), with_noun(buckets, "bucket"), full, cut.records,
+             format_bytes(cut.bytes),
              cut.lost == 0 ? "" : fmt::format("  LACKS {} versions", cut.lost));
   std::fflush(stdout);
 }
@@ -130,7 +132,8 @@ Status stop_backup(backup::Node& node, backup::Medium& medium, const std::string
   if (!name.is(Code::kNotFound)) DRUMLIN_TRY(name.status());
   DRUMLIN_ASSIGN(const size_t buckets, backup::withdraw(node, name.ok() ? *name : place));
   if (buckets == 0) DRUMLIN_TRY(name.status());
-  fmt::print("{} buckets have stopped keeping changes for this backup\n", buckets);
+  fmt::print("{} {} stopped keeping changes for this backup\n", with_noun(buckets, "bucket"),
+             buckets == 1 ? "has" : "have");
   return {};
 }
 
@@ -226,9 +229,9 @@ int run_restore(const Settings& settings, const RestoreCommand& command) {
     DRUMLIN_ASSIGN(backup::Node node, backup_node(runtime, settings));
     DRUMLIN_ASSIGN(const backup::Restored done, backup::restore(node, *medium, options));
     bytes = 0;
-    fmt::print("restored as of {} ({}cut {}): {} buckets, {} versions, {}\n", rfc3339(done.time),
-               options.at ? "after " : "", done.cut, done.buckets, done.versions,
-               format_bytes(done.bytes));
+    fmt::print("restored as of {} ({}cut {}): {}, {}, {}\n", rfc3339(done.time),
+               options.at ? "after " : "", done.cut, with_noun(done.buckets, "bucket"),
+               with_noun(done.versions, "version"), format_bytes(done.bytes));
     lost = done.lost;
     if (lost > 0)
       print_notice(
