@@ -65,7 +65,7 @@ void Controller::round() {
   const auto leaders = seen_.survey.leaders(parts_.registry.get().shards.size());
   for (const auto& [leader, shard] : leaders) {
     if (shard != nullptr)
-      seen_.sizes[shard->number] = seen_.survey.nodes.at(leader).local_bytes_of(*shard);
+      seen_.sizes[shard->number] = seen_.survey.nodes.at(leader).load_of(*shard);
   }
   for (const auto& [id, heard] : heard_)
     seen_.silences[id] = parts_.runtime.clock().now() - heard;

@@ -74,8 +74,10 @@ void update_shards(placement::Registry& registry, const Survey& survey) {
 placement::Load load_of(const placement::Registry& registry, const Observations& seen) {
   placement::Load load = seen.survey.load(registry.shards.size());
   // A shard that is between two leaders has not become empty.
-  for (const auto& [number, bytes] : seen.sizes)
-    load.shards.at(number).bytes = bytes;
+  for (const auto& [number, last] : seen.sizes) {
+    load.shards.at(number).bytes = last.bytes;
+    load.shards.at(number).striped_bytes = last.striped_bytes;
+  }
   for (const auto& [id, node] : registry.nodes) {
     if (silence_of(seen, id) > kMoveTimeout) load.nodes[id].unusable = true;
   }

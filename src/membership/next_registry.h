@@ -11,7 +11,7 @@ namespace drumlin::membership {
 struct Observations {
   Survey survey;                        // of this round
   std::map<NodeId, Duration> silences;  // since any node has heard from them; absent: none
-  std::map<uint32_t, uint64_t> sizes;   // of shards, as their leaders have last reported
+  std::map<uint32_t, placement::ShardLoad> sizes;  // as the leaders have last reported
   // Whether placement::weigh_slots() takes a step in this round, and whether no slot has moved
   // since the last.
   bool weighs_slots = false;

@@ -68,7 +68,8 @@ NodeReport Reports::own() {
     if (!leads(*group) || sizes_[number].valid_until == Instant()) continue;
     const replica::Applier::Bytes& bytes = sizes_[number].bytes;
     out.led.push_back(report_of(number, group->core(), bytes.objects));
-    if (bytes.local != bytes.objects) out.local_bytes[number] = bytes.local;
+    if (bytes.local != bytes.objects || bytes.striped != 0)
+      out.sizes[number] = {bytes.local - bytes.striped, bytes.striped};
   }
   return out;
 }

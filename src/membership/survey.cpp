@@ -24,8 +24,8 @@ placement::Load Survey::load(size_t shards) const {
     out.busy = out.busy || report.busy;
   }
   for (const auto& [node, shard] : leaders(shards))
-    out.shards.push_back(
-        {shard != nullptr, shard == nullptr ? 0 : nodes.at(node).local_bytes_of(*shard)});
+    out.shards.push_back(shard == nullptr ? placement::ShardLoad()
+                                          : nodes.at(node).load_of(*shard));
   return out;
 }
 

@@ -37,12 +37,17 @@ struct NodeReport {
   uint64_t awaited_bodies = 0;    // as replica::Repair::bodies_awaited()
   bool looks_for_bodies = false;  // so these two numbers may be too low
   std::string boot_id = {};       // of its machine
-  // By shard: replica::Applier::Bytes::local, where it differs from Shard::bytes.
-  std::map<uint32_t, uint64_t> local_bytes = {};
+  struct Size {
+    uint64_t of_replica = 0;
+    uint64_t striped = 0;
+    void fields(auto& a) { a(of_replica, striped); }
+  };
+  std::map<uint32_t, Size> sizes = {};  // by shard; absent: each replica stores Shard::bytes
 
-  uint64_t local_bytes_of(const Shard& shard) const {
-    const auto found = local_bytes.find(shard.number);
-    return found == local_bytes.end() ? shard.bytes : found->second;
+  placement::ShardLoad load_of(const Shard& shard) const {
+    const auto found = sizes.find(shard.number);
+    if (found == sizes.end()) return {true, shard.bytes};
+    return {true, found->second.of_replica, found->second.striped};
   }
 
   void fields(auto& a) {
@@ -50,8 +55,8 @@ struct NodeReport {
     if (a.more()) a(coding);
     if (a.more()) a(unusable_drives);
     if (a.more()) a(stray_shards, lost_bodies, awaited_bodies, looks_for_bodies);
-    if (a.more(!boot_id.empty() || !local_bytes.empty())) a(boot_id);
-    if (a.more(!local_bytes.empty())) a(local_bytes);
+    if (a.more(!boot_id.empty() || !sizes.empty())) a(boot_id);
+    if (a.more(!sizes.empty())) a(sizes);
   }
 };
 struct GetReport {

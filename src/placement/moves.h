@@ -33,8 +33,9 @@ struct NodeLoad {
   uint64_t free = 0;
 };
 struct ShardLoad {
-  bool led = false;  // without a leader a shard cannot change
-  uint64_t bytes = 0;
+  bool led = false;            // without a leader a shard cannot change
+  uint64_t bytes = 0;          // that each replica stores
+  uint64_t striped_bytes = 0;  // of further bodies, which are coded and move with their slots
 };
 struct Load {
   std::map<NodeId, NodeLoad> nodes;  // a missing one is not up

@@ -72,8 +72,9 @@ double slot_bytes(Registry registry, const Load& load, NodeId node, int declined
   double out = 0;
   for (uint32_t shard = 0; shard < registry.shards.size(); ++shard) {
     const auto slots = std::ranges::count(choose_holders(registry, shard, scheme, {}), node);
-    out += static_cast<double>(slots) *
-           std::max(1.0, static_cast<double>(load.shards.at(shard).bytes) / scheme.data);
+    // What the replicas store may still be coded.
+    const uint64_t bytes = load.shards.at(shard).bytes + load.shards.at(shard).striped_bytes;
+    out += static_cast<double>(slots) * std::max(1.0, static_cast<double>(bytes) / scheme.data);
   }
   return out;
 }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "shard/coding/rows.h"
 #include "shard/large/parts.h"
 #include "shard/large/rows.h"
 #include "shard/query.h"
@@ -251,6 +252,12 @@ std::optional<Applier::Bytes> Applier::count_bytes() {
     DRUMLIN_ASSIGN(const shard::TierUsages tiers, shard::read_tier_usages(*view, now));
     for (const shard::TierUsage& tier : tiers.each)
       bytes.local -= std::min(bytes.local, tier.bytes);
+    DRUMLIN_ASSIGN(const shard::Stripes stripes, shard::read_stripes(*view, now));
+    for (const shard::StripeSet& set : stripes.sets) {
+      // With one data fragment, each replica has a whole copy.
+      if (set.scheme.data > 1) bytes.striped += set.bytes;
+    }
+    bytes.striped = std::min(bytes.striped, bytes.local);
     return {};
   });
   return read.ok() ? std::optional(bytes) : std::nullopt;

@@ -150,6 +150,7 @@ class Applier {
   struct Bytes {
     uint64_t objects = 0;  // the sum of the sizes of all present objects
     uint64_t local = 0;    // with older versions and unfinished uploads, without what tiers store
+    uint64_t striped = 0;  // the part of `local` whose fragments do not follow the replicas
   };
   // Yields; nothing if the kv cannot be read.
   std::optional<Bytes> count_bytes();

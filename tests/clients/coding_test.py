@@ -48,6 +48,21 @@ class Cost(WithCoding):
                     for path in pathlib.Path(node.data).glob("segments/*")]
         return sum(path.stat().st_blocks * 512 for path in self.files() + segments)
 
+    def test_a_new_replica_needs_room_only_for_whole_copies(self) -> None:
+        self.start(World(3, QUICK))
+        first = self.world.nodes[0]
+        admin(first, "replicas", 1)
+        self.put(4 * MIB, 1000)
+
+        def bytes_to_copy() -> int:
+            return int(json.loads(admin(first, "replicas", 3, "--dry-run", "--json").stdout)["bytes_left"])
+
+        wait_until("the copy is counted", lambda: bytes_to_copy() > 8 * MIB)
+        self.convert("4+2")
+        wait_until("the coded body is left out", lambda: 0 < bytes_to_copy() < MIB)
+        admin(first, "coding", "off", "--now")
+        wait_until("the copy is counted again", lambda: bytes_to_copy() > 8 * MIB)
+
     def test_large_objects_cost_half_and_free_their_fragments(self) -> None:
         self.start(World(6, QUICK))
         first = self.world.nodes[0]

@@ -96,7 +96,7 @@ TEST(NextRegistry, ANodeThatAnswersBecomesActiveUnlessItIsDrained) {
 TEST(NextRegistry, AClusterAtRestIsNotWritten) {
   const Registry before = cluster_in("abc");
   Observations seen = observe(before);
-  seen.sizes[0] = 12345;
+  seen.sizes[0].bytes = 12345;
   EXPECT_EQ(next_registry(before, seen, kTenMinutes), before);
 }
 

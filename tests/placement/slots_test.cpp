@@ -99,7 +99,7 @@ TEST(Slots, SlotsThatWouldFillTheNodeAgainDoNotReturn) {
   const Registry before = registry;
   Load load = load_of_slots(registry, 1500);
   for (ShardLoad& shard : load.shards)
-    shard.bytes = 4000;
+    shard.striped_bytes = 4000;
   weigh_slots(registry, load, /*settled=*/true);
   EXPECT_EQ(registry, before);
 }
