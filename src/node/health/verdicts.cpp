@@ -41,7 +41,7 @@ std::string_view why_no_help(const NodeViews& views, const LedShard& shard, Node
   return {};
 }
 
-void check_fragments(const placement::Registry& registry, const NodeViews& views,
+void check_fragments(const placement::Registry& registry, const NodeViews& views, NodeId asked,
                      StopVerdict& out) {
   if (registry.coding.changes == 0) return;
   uint64_t shards = 0;
@@ -49,6 +49,10 @@ void check_fragments(const placement::Registry& registry, const NodeViews& views
   for (const auto& [node, view] : views) {
     shards += view.coding_shards;
     bodies += view.unreadable_without;
+    // The leaders count its fragments until its connections close.
+    if (view.stopping && node != asked)
+      out.obstacles.push_back(
+          fmt::format("node {} is stopping, and may have fragments", node.value()));
   }
   if (bodies > 0) {
     out.obstacles.push_back(counted(bodies, "coded body", "coded bodies") +
@@ -137,7 +141,7 @@ StopVerdict judge_stop(const placement::Registry& registry, const NodeViews& vie
     out.obstacles.push_back(fmt::format(
         "no leader has reported on {} of its shards: they are down, or elect one", unled));
   }
-  check_fragments(registry, views, out);
+  check_fragments(registry, views, node, out);
   return out;
 }
 
