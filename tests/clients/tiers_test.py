@@ -203,6 +203,16 @@ class Objects(WithTiers):
 
 
 class BadDays(WithTiers):
+    def test_a_restart_does_not_hide_a_lost_object_from_the_doctor(self) -> None:
+        self.start_with_tier(settings={"cluster.shards": "1"})
+        self.move("k")
+        [name] = keys_in(self.theirs, "cold")
+        self.theirs.delete_object(Bucket="cold", Key=name)
+        wait_for("it is found", lambda: "tier_body_failed" in self.conditions())
+        self.world.nodes[0].kill()
+        self.world.cluster.start()
+        wait_for("it is named again", lambda: "tier_body_failed" in self.drumlin("admin", "doctor", code=1))
+
     def test_a_lost_object_is_an_error_until_it_is_back(self) -> None:
         self.start_with_tier()
         self.move("k")

@@ -18,6 +18,20 @@ namespace {
 constexpr Duration kViewTimeout = 2s;
 constexpr Duration kProbePause = 200ms;
 
+Conditions check_remotes(const Monitor& monitor) {
+  const bool complete = monitor.complete_remotes();
+  const Facts facts = monitor.facts();
+  Conditions out = judge(facts, "tier_");
+  merge(out, judge(facts, "remote_"));
+  if (complete) return out;
+  out.push_back({{"some shards have not reported on remotes and tiers", "not known",
+                  "ask again; `drumlin admin remote list` shows what is known"},
+                 "remotes_not_checked",
+                 Severity::kWarning,
+                 {facts.self}});
+  return out;
+}
+
 }  // namespace
 
 Doctor::Doctor(const Parts& parts)
@@ -122,7 +136,9 @@ Result<std::string> Doctor::on(const api::GetReady& request) {
 Result<std::string> Doctor::on(const api::GetHealth& request) {
   const bool details = request.bundle;
   const NodeViews views = gather({NodeId(), details});
-  const Conditions conditions = cluster_conditions(parts_.registry.get(), views);
+  Conditions conditions = cluster_conditions(parts_.registry.get(), views);
+  // Otherwise the verdict is settled, and a survey might wait for shards that are down.
+  if (is_healthy(conditions)) merge(conditions, check_remotes(parts_.monitor));
   boost::json::array nodes;
   for (const auto& [id, record] : parts_.registry.get().nodes) {
     const auto view = views.find(id);

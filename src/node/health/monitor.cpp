@@ -72,6 +72,18 @@ void Monitor::watch_buckets(Cancellation& stop) {
   }
 }
 
+bool Monitor::complete_remotes() const {
+  // A standby refuses questions about its change feeds.
+  if (site().record.follows() || (remotes().complete && !remotes().each.empty())) return true;
+  const store::Call call{after(parts_.runtime.clock(), parts_.config.limits.request_timeout),
+                         {auth::Principal::root(), store::kManageRemotes}};
+  const auto records = parts_.router.ask(store::ListRemotes{}, call);
+  if (!records.ok()) return false;
+  if (records->each.empty() && remotes().each.empty()) return true;
+  const auto states = parts_.router.ask(store::ListRemotes{/*with_state=*/true}, call);
+  return states.ok() && states->complete;
+}
+
 // Only a leader answers GetMembers.
 bool Monitor::ask_catalogue() {
   const placement::Nodes holders = parts_.replicas.holders(0);

@@ -57,6 +57,10 @@ class Monitor {
   // fiber of its own.
   void become_ready();
 
+  // Brings remotes() up to date if its last survey is missing or incomplete. Returns whether it
+  // then covers all that this site sends. Yields.
+  bool complete_remotes() const;
+
   // These do not yield.
   Facts facts() const;
   Conditions conditions() const;
