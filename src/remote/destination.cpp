@@ -163,12 +163,12 @@ Result<bool> Destination::update(const Version& version, const std::string& id) 
   const std::string mode = value_of(lock, transfer::kLockMode);
   const auto until = transfer::parse_time(value_of(lock, transfer::kLockDate));
   const auto has_until = transfer::parse_time(value_of(has, transfer::kLockDate));
-  if (mode.empty() || (mode == value_of(has, transfer::kLockMode) && until == has_until))
-    return true;
+  const bool same_mode = mode == value_of(has, transfer::kLockMode);
+  if (mode.empty() || (same_mode && until == has_until)) return true;
+  const bool bypasses = has_until > until || (!same_mode && has_until > work_.c.now());
   const std::string retention =
       xml_text("Mode", mode) + xml_text("RetainUntilDate", value_of(lock, transfer::kLockDate));
-  DRUMLIN_TRY(put_setting(version, id, "retention", xml_element("Retention", retention),
-                          /*bypasses=*/has_until > until));
+  DRUMLIN_TRY(put_setting(version, id, "retention", xml_element("Retention", retention), bypasses));
   return true;
 }
 

@@ -109,6 +109,18 @@ class ToDrumlin(WithReplication):
         self.assertEqual((head["ObjectLockLegalHoldStatus"], head["ObjectLockRetainUntilDate"].year, head["TagCount"]),
                          ("ON", 2098, 1))
 
+    def test_governance_becomes_compliance_at_the_destination(self) -> None:
+        self.pair(ObjectLockEnabledForBucket=True)
+        self.replicate(rule("far"))
+        until = datetime.datetime(2099, 1, 1, tzinfo=datetime.UTC)
+        self.put("k", ObjectLockMode="GOVERNANCE", ObjectLockRetainUntilDate=until)
+        self.await_delivery("far")
+        self.s3.put_object_retention(Bucket="source", Key="k", BypassGovernanceRetention=True,
+                                     Retention={"Mode": "COMPLIANCE", "RetainUntilDate": until})
+        self.await_delivery("far")
+        self.assertEqual((self.status("k"), self.theirs.head_object(Bucket="copies", Key="k")["ObjectLockMode"]),
+                         ("COMPLETED", "COMPLIANCE"))
+
     def test_two_directions_make_no_loop(self) -> None:
         self.pair()
         self.replicate(rule("far"))
