@@ -143,7 +143,7 @@ Result<bool> Destination::has_marker(const std::string& key, const std::string& 
   return head.status();
 }
 
-Result<bool> Destination::update(const Version& version, const std::string& id) {
+Result<bool> Destination::update(const Version& version, const std::string& id, bool lock_changed) {
   using transfer::value_of;
   if (version.record.marker) return has_marker(version.key, id);
   const shard::ObjectRecord& object = version.record.object;
@@ -155,8 +155,10 @@ Result<bool> Destination::update(const Version& version, const std::string& id) 
   if (const std::string tags = tags_of(object.attributes); tags != value_of(has, transfer::kTags))
     DRUMLIN_TRY(put_setting(version, id, "tagging", transfer::tagging_document(tags)));
   const transfer::Attributes lock = lock_of(object.attributes.lock, work_.c.now());
-  if (lock.contains(transfer::kLegalHold) != has.contains(transfer::kLegalHold)) {
-    const std::string status = xml_text("Status", object.attributes.lock.hold ? "ON" : "OFF");
+  const bool holds = object.attributes.lock.hold;
+  const bool may_release = lock_changed && object.attributes.lock.hold_was_set;
+  if (holds != has.contains(transfer::kLegalHold) && (holds || may_release)) {
+    const std::string status = xml_text("Status", holds ? "ON" : "OFF");
     DRUMLIN_TRY(put_setting(version, id, "legal-hold", xml_element("LegalHold", status)));
   }
   // Without a retention here, the destination's own default stays.
@@ -165,6 +167,7 @@ Result<bool> Destination::update(const Version& version, const std::string& id) 
   const auto has_until = transfer::parse_time(value_of(has, transfer::kLockDate));
   const bool same_mode = mode == value_of(has, transfer::kLockMode);
   if (mode.empty() || (same_mode && until == has_until)) return true;
+  if (!lock_changed && has_until >= until) return true;
   const bool bypasses = has_until > until || (!same_mode && has_until > work_.c.now());
   const std::string retention =
       xml_text("Mode", mode) + xml_text("RetainUntilDate", value_of(lock, transfer::kLockDate));

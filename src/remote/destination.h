@@ -32,7 +32,8 @@ class Destination {
   // Copies an object or a delete marker. Nothing: the version is gone here.
   Result<std::optional<std::string>> put(const Version& version);
   // Gives a copy the tags and the lock of the version. False: there is no such copy.
-  Result<bool> update(const Version& version, const std::string& id);
+  // Unless the lock has changed here, a stronger one is the destination's own, and stays.
+  Result<bool> update(const Version& version, const std::string& id, bool lock_changed);
   // Deletes copies permanently.
   Status remove(const std::string& key, const std::vector<std::string>& ids);
   // Deletes the key, which adds a delete marker if the server keeps versions.

@@ -144,10 +144,15 @@ Result<bool> KeyCopier::visit(const Task& task, const shard::VersionRecord& reco
   if (receipt.ids.empty() || receipt.buried) return copy(version, std::move(receipt));
   // A destination without versions has only the latest copy.
   const bool is_overwritten = receipt.ids.back().empty() && is_covered_over;
+  CopyReceipt wanted;
+  shard::note_tags_and_lock(wanted, record.object);
+  const bool lock_changed =
+      wanted.lock != receipt.lock || contains(task.relocked, record.object.id);
   bool is_there = true;
   DRUMLIN_ASSIGN(const bool done, insist(task.key, [&]() -> Status {
                    if (is_overwritten) return {};
-                   DRUMLIN_ASSIGN(is_there, destination_.update(version, receipt.ids.back()));
+                   DRUMLIN_ASSIGN(is_there,
+                                  destination_.update(version, receipt.ids.back(), lock_changed));
                    return {};
                  }));
   if (!is_there) return copy(version, std::move(receipt));

@@ -32,6 +32,7 @@ class KeyCopier {
     // Versions whose tags or lock have changed. If these have changed back, their receipts fit,
     // although the destination may have the state in between.
     std::vector<uint64_t> changed = {};
+    std::vector<uint64_t> relocked = {};  // those of them whose lock has changed
   };
 
   // It counts in `scan`. References must outlive it.

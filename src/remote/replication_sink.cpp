@@ -41,6 +41,7 @@ Progress follow_changes(Work& work, KeyCopier& copier) {
     task.from_rank = std::min(task.from_rank, event.named ? event.named->id : 0);
     if (event.what == shard::Event::What::kTagged || event.what == shard::Event::What::kLockSet)
       task.changed.push_back(event.named ? event.named->id : 0);
+    if (event.what == shard::Event::What::kLockSet) task.relocked.push_back(task.changed.back());
     task.through_rank = std::max(task.through_rank, event.version);
   }
   Progress out = look_at(work, copier, tasks);

@@ -58,6 +58,11 @@ class ToDrumlin(WithReplication):
         versioned_bucket(self.theirs, "copies", **bucket)
         self.add("remote", "far", self.other, "copies")
 
+    def resync(self) -> None:
+        self.assertEqual(call_api(self.world, "PUT", "/v1/s3/source?replication-reset")[0], 200)
+        wait_for("the resync ends",
+                 lambda: b"Completed" in call_api(self.world, "GET", "/v1/s3/source?replication-reset-status")[1])
+
     def test_filters_markers_and_existing_objects(self) -> None:
         self.pair()
         self.put("logs/old")
@@ -121,6 +126,31 @@ class ToDrumlin(WithReplication):
         self.assertEqual((self.status("k"), self.theirs.head_object(Bucket="copies", Key="k")["ObjectLockMode"]),
                          ("COMPLETED", "COMPLIANCE"))
 
+    def test_tags_and_a_resync_leave_the_destinations_own_lock(self) -> None:
+        self.pair(ObjectLockEnabledForBucket=True)
+        self.replicate(rule("far"))
+        until = datetime.datetime(2090, 1, 1, tzinfo=datetime.UTC)
+        self.put("k", ObjectLockMode="GOVERNANCE", ObjectLockRetainUntilDate=until)
+        self.await_delivery("far")
+        ours, copy = {"Bucket": "source", "Key": "k"}, {"Bucket": "copies", "Key": "k"}
+
+        def their_lock() -> tuple[str, int]:
+            self.await_delivery("far")
+            head = self.theirs.head_object(**copy)
+            return head["ObjectLockLegalHoldStatus"], head["ObjectLockRetainUntilDate"].year
+
+        longer = {"Mode": "GOVERNANCE", "RetainUntilDate": until.replace(2099)}
+        self.theirs.put_object_legal_hold(**copy, LegalHold={"Status": "ON"})
+        self.theirs.put_object_retention(**copy, Retention=longer)
+        self.s3.put_object_tagging(**ours, Tagging={"TagSet": [{"Key": "a", "Value": "b"}]})
+        self.assertEqual(their_lock(), ("ON", 2099))
+        self.resync()
+        self.assertEqual(their_lock(), ("ON", 2099))
+        self.s3.put_object_retention(**ours, Retention=longer)
+        self.assertEqual(their_lock(), ("ON", 2099))
+        self.s3.put_object_legal_hold(**ours, LegalHold={"Status": "OFF"})
+        self.assertEqual(their_lock(), ("OFF", 2099))
+
     def test_two_directions_make_no_loop(self) -> None:
         self.pair()
         self.replicate(rule("far"))
@@ -146,9 +176,7 @@ class ToDrumlin(WithReplication):
         # A resync must not bring back what the other side has deleted.
         self.theirs.delete_object(Bucket="copies", Key="copy")
         wait_for("its marker comes", lambda: keys_in(self.s3, "source") == ["there"])
-        self.assertEqual(call_api(self.world, "PUT", "/v1/s3/source?replication-reset")[0], 200)
-        wait_for("the resync ends",
-                 lambda: b"Completed" in call_api(self.world, "GET", "/v1/s3/source?replication-reset-status")[1])
+        self.resync()
         self.assertEqual(keys_in(self.theirs, "copies"), ["there"])
 
     def test_the_holder_of_a_presigned_url_cannot_mark_a_replica(self) -> None:
