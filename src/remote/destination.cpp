@@ -200,7 +200,13 @@ Result<std::optional<Destination::Current>> Destination::current(const std::stri
   const auto head = server_.client().send(server_.request("HEAD", key));
   if (head.is(Code::kNotFound)) return std::optional<Current>();
   DRUMLIN_TRY(head.status());
-  return std::optional(Current{id_in(*head), transfer::bare_etag(head->head.headers.get("ETag"))});
+  const http::Headers& headers = head->head.headers;
+  // Only a Drumlin marks our copies as replicas. Other servers may pass them on as their own.
+  const std::string_view status = headers.get(shard::kReplicationStatusHeader);
+  const bool is_original =
+      headers.has("x-drumlin-version") && !status.empty() && status != "REPLICA";
+  return std::optional(
+      Current{id_in(*head), transfer::bare_etag(headers.get("ETag")), is_original});
 }
 
 }  // namespace drumlin::remote

@@ -25,6 +25,7 @@ class Destination {
   struct Current {
     std::string id;
     std::string etag;
+    bool is_original = false;  // it is known to be no copy, and the destination replicates it
   };
 
   explicit Destination(Work& work) : work_(work), server_(*work.to->server) {}

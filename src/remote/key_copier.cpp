@@ -218,6 +218,8 @@ Status KeyCopier::restore_top(const std::string& key, const shard::ReplicationRu
   // The destination may be where that version came from.
   if (top && shard::is_replica(top->object.attributes)) return {};
   DRUMLIN_ASSIGN(const std::optional<Destination::Current> shown, destination_.current(key));
+  // It may be on its way here. If it were covered, each side would end up with the other's version.
+  if (shown && shown->is_original) return {};
   if (!top) {
     const bool hides = shown && (shown->id.empty() ? had_copy : rule.markers && !has_versions);
     return hides ? destination_.hide(key).status() : Status();

@@ -58,6 +58,14 @@ class ToDrumlin(WithReplication):
         versioned_bucket(self.theirs, "copies", **bucket)
         self.add("remote", "far", self.other, "copies")
 
+    def pair_in_two_directions(self) -> None:
+        self.pair()
+        self.replicate(rule("far"))
+        keys = self.world.cluster.keys
+        self.drumlin("admin", "remote", "add", "back", self.world.nodes[0].s3 + "/source",
+                     f"--access-key={keys['access_key']}", f"--secret-key={keys['secret_key']}", world=self.other)
+        self.replicate(rule("back"), bucket="copies", s3=self.theirs)
+
     def resync(self) -> None:
         self.assertEqual(call_api(self.world, "PUT", "/v1/s3/source?replication-reset")[0], 200)
         wait_for("the resync ends",
@@ -151,13 +159,19 @@ class ToDrumlin(WithReplication):
         self.s3.put_object_legal_hold(**ours, LegalHold={"Status": "OFF"})
         self.assertEqual(their_lock(), ("OFF", 2099))
 
+    def test_a_write_that_the_other_side_has_yet_to_send_is_not_covered(self) -> None:
+        self.pair_in_two_directions()
+        self.drumlin("admin", "remote", "pause", "back", world=self.other)
+        self.put("k", b"old")
+        self.await_delivery("far")
+        self.theirs.put_object(Bucket="copies", Key="k", Body=b"new")
+        self.resync()
+        self.drumlin("admin", "remote", "resume", "back", world=self.other)
+        wait_for("it comes", lambda: read(self.s3, "source", "k") == b"new")
+        self.assertEqual(history(self.theirs, "copies", "k"), [b"old", b"new"])
+
     def test_two_directions_make_no_loop(self) -> None:
-        self.pair()
-        self.replicate(rule("far"))
-        keys = self.world.cluster.keys
-        self.drumlin("admin", "remote", "add", "back", self.world.nodes[0].s3 + "/source",
-                     f"--access-key={keys['access_key']}", f"--secret-key={keys['secret_key']}", world=self.other)
-        self.replicate(rule("back"), bucket="copies", s3=self.theirs)
+        self.pair_in_two_directions()
         self.put("here")
         self.theirs.put_object(Bucket="copies", Key="there")
         wait_for("the other's object comes", lambda: keys_in(self.s3, "source") == ["here", "there"])
