@@ -74,6 +74,7 @@ inline constexpr uint32_t kBodyFiles = 16;
 inline constexpr uint32_t kErasureCoding = 16;
 inline constexpr uint32_t kCatalogueRecovery = 17;
 inline constexpr uint32_t kCommitTimes = 17;
+inline constexpr uint32_t kReplacementTimes = 17;
 inline constexpr uint32_t kKeyDetails = 18;
 inline constexpr uint32_t kUsersJournal = 18;  // and limits in bytes instead of records
 inline constexpr uint32_t kGroupNames = 18;    // base/text/group_name.h

@@ -85,6 +85,31 @@ class LifecycleOnOneNode(WithUsers):
         self.assertEqual(self.versions().count(("version", "replaced")), 2)
         self.until(1, lambda: self.versions().count(("version", "replaced")))
 
+    def test_a_rename_onto_a_deleted_key_does_not_age_its_versions(self) -> None:
+        self.s3.put_bucket_versioning(**self.at, VersioningConfiguration={"Status": "Enabled"})
+        self.put("old", "witness", "witness")
+        time.sleep(7 * DAY)
+        self.put("deleted")
+        self.s3.delete_object(**self.at, Key="deleted")
+        self.s3.rename_object(**self.at, Key="deleted", RenameSource="old")
+        self.rules({"NoncurrentVersionExpiration": {"NoncurrentDays": 6}})
+        self.until(1, lambda: self.versions().count(("version", "witness")))
+        time.sleep(2 * DAY)  # one walk could remove the marker, and the next the version below it
+        self.assertEqual([kind for kind, key in self.versions() if key == "deleted"], ["marker", "version", "version"])
+
+    def test_tags_do_not_age_a_version_that_a_rename_replaced(self) -> None:
+        self.s3.put_bucket_versioning(**self.at, VersioningConfiguration={"Status": "Enabled"})
+        version = self.s3.put_object(**self.at, Key="tagged")["VersionId"]
+        self.put("old", "witness", "witness")
+        time.sleep(7 * DAY)
+        self.s3.rename_object(**self.at, Key="tagged", RenameSource="old")
+        self.s3.put_object_tagging(**self.at, Key="tagged", VersionId=version,
+                                   Tagging={"TagSet": [{"Key": "a", "Value": "b"}]})
+        self.rules({"NoncurrentVersionExpiration": {"NoncurrentDays": 6}})
+        self.until(1, lambda: self.versions().count(("version", "witness")))
+        time.sleep(DAY)
+        self.assertEqual(self.versions().count(("version", "tagged")), 2)
+
     def test_a_thousand_rules(self) -> None:
         self.rules(*({"Filter": {"Prefix": f"customers/{number:04}/exports/"}, "Expiration": {"Days": 3000}}
                      for number in range(1000)))

@@ -111,7 +111,9 @@ class RulePreview {
     const bool latest = !item.of || item.of->latest;
     older_ = latest ? 0 : older_ + 1;
     // Versions are listed newest first, so the previous item has replaced this one.
-    const WallTime replaced = std::max(std::exchange(modified_, item.modified), item.replaced);
+    // After a rename, its date can be the earlier one.
+    const WallTime replaced =
+        std::max({std::exchange(modified_, item.modified), item.replaced, item.modified});
     if (item.of && item.of->marker) return {};
     const auto due = latest ? expiry_of_current(item) : expiry_of_older(item, replaced);
     if (!due) return {};

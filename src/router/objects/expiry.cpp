@@ -172,7 +172,9 @@ Status Expiry::visit(Walk& walk, const shard::ListedKey& item) {
     walk.latest_rank = item.of ? item.of->rank : 0;
   }
   // Versions are listed newest first, so the previous item has replaced this one.
-  const WallTime replaced = std::max(std::exchange(walk.modified, item.modified), item.replaced);
+  // After a rename, its date can be the earlier one.
+  const WallTime replaced =
+      std::max({std::exchange(walk.modified, item.modified), item.replaced, item.modified});
   if (!latest) return visit_noncurrent(walk, item, replaced);
   if (item.of && item.of->marker) return visit_marker(walk, item);
   DRUMLIN_ASSIGN(const bool due, is_due(walk, item));

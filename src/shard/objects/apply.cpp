@@ -397,7 +397,9 @@ Result<Reply> edit_object(Context& c, const Set& set, Change::Aspect aspect, Edi
   if (versioning != Versioning::kNever) reply.named = NamedVersion::of(record, false);
   if (found->rank) {
     keep_rank(c, record, *found->rank);
-    c.write(c.keys.version(set.incarnation, set.key, *found->rank), KeptVersion{record, false});
+    KeptVersion kept{record, false};
+    if (c.state.level >= kReplacementTimes) kept.replaced = found->version.replaced;
+    c.write(c.keys.version(set.incarnation, set.key, *found->rank), kept);
     const uint64_t growth = metadata_size(set.key, record.attributes) -
                             metadata_size(set.key, found->version.object.attributes);
     DRUMLIN_TRY(count_retained(c, set.bucket, set.incarnation, 0, 0, static_cast<int64_t>(growth)));

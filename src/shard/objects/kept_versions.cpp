@@ -84,7 +84,9 @@ Result<uint64_t> displace_present(Context& c, const ObjectName& name, const Foun
     DRUMLIN_TRY(retire(c, name, *before));
     forget_source(c, name, *before);
   } else {
-    const bool dated = backdated && c.state.level >= kSafeExpiry;
+    // The successor may be deleted, and the next one may be a renamed object with an old date.
+    const bool dated = (backdated && c.state.level >= kSafeExpiry) ||
+                       (!as.source_date && c.state.level >= kReplacementTimes);
     DRUMLIN_TRY(add_kept(c, name, {*before, false, dated ? c.date() : WallTime()}));
   }
   return id;

@@ -28,7 +28,7 @@ namespace drumlin::shard {
 struct KeptVersion {
   ObjectRecord object;
   bool marker = false;
-  // When an object with an earlier date replaced this one, as in a rename. Otherwise zero.
+  // When it was replaced. Zero: at the date of its successor.
   WallTime replaced{};
   void fields(auto& a) {
     a(object, marker);
