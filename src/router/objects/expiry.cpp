@@ -1,5 +1,7 @@
 #include "router/objects/expiry.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <utility>
 
@@ -101,8 +103,9 @@ void Expiry::run(Cancellation& stop) {
   const Duration interval = std::clamp<Duration>(day_ / 10, kShortestInterval, kUsualInterval);
   while (runtime_.sleep_for(interval, &stop).ok()) {
     const Status done = walk_all(stop);
-    if (done.ok() || done.is(Code::kCancelled)) continue;
-    observer_.log.debug("lifecycle", "will go on at the next round", {{"why", done.to_string()}});
+    if (done.ok() || stop.cancelled()) continue;
+    observer_.log.warn("lifecycle", "some rules are left to the next round",
+                       {{"why", done.to_string()}});
   }
 }
 
@@ -113,16 +116,19 @@ Status Expiry::walk_all(Cancellation& stop) {
   };
   DRUMLIN_ASSIGN(const auto buckets,
                  buckets_.find(has_rules, after(runtime_.clock(), kForOneStep)));
+  Status first_failure;
   for (const shard::BucketRecord& bucket : buckets) {
     for (uint32_t i = 0; i < bucket.partitions; ++i) {
       const uint32_t shard = shard::shard_of_partition(bucket.name, i, shards_.shards());
       if (local_.leader(shard) != self_ || !shard::takes_writes(local_.site(shard).role)) continue;
       // If the bucket changes meanwhile, the rest is left to the next round.
       const Status done = walk(bucket, shard, stop);
-      if (!done.ok() && !done.is(Code::kAborted)) return done;
+      if (stop.cancelled()) return done;
+      if (first_failure.ok() && !done.ok() && !done.is(Code::kAborted))
+        first_failure = done.with_context(fmt::format("bucket {}, shard {}", bucket.name, shard));
     }
   }
-  return {};
+  return first_failure;
 }
 
 Status Expiry::walk(const shard::BucketRecord& bucket, uint32_t shard, Cancellation& stop) {
