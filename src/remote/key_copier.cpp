@@ -46,7 +46,7 @@ Status KeyCopier::run(Task task) {
   const auto has_copy = [&](const shard::VersionRecord& version) {
     return !receipt_of(version.object, work_.to->record).ids.empty();
   };
-  bool checks_top = task.care == Care::kAll;
+  bool may_be_misordered = false;
   for (bool first = true;; first = false) {
     DRUMLIN_TRY(work_.check_lease());
     DRUMLIN_ASSIGN(const shard::KeyVersions page, read(task.key, task.from_rank, first));
@@ -55,15 +55,18 @@ Status KeyCopier::run(Task task) {
       const bool is_covered_over =
           page.more || std::any_of(each + 1, page.versions.end(), has_copy);
       const uint64_t failed = scan_.failed;
-      DRUMLIN_ASSIGN(buried, visit(task, *each, is_covered_over));
+      const bool is_latest = !page.more && each + 1 == page.versions.end();
+      DRUMLIN_ASSIGN(buried, visit(task, *each, is_covered_over, is_latest));
       // A copy that has failed may be there all the same, above later ones.
-      checks_top = checks_top || (is_covered_over && scan_.failed != failed);
+      may_be_misordered = may_be_misordered || (is_covered_over && scan_.failed != failed);
       task.from_rank = shard::rank_of(each->object) + 1;
     }
+    const bool checks_top = may_be_misordered || task.care == Care::kAll;
     if (buried || checks_top) task.through_rank = UINT64_MAX;
     if (page.more && task.from_rank - 1 > task.through_rank) return {};
     if (buried || page.more) continue;
-    if (page.removals.empty()) return checks_top ? check_top(task.key) : Status();
+    if (page.removals.empty())
+      return checks_top ? check_top(task.key, !may_be_misordered) : Status();
     const uint64_t failed = scan_.failed;
     DRUMLIN_TRY(repeat_removals(task.key, page.removals));
     // A removal that has failed stays, and would come again.
@@ -130,7 +133,7 @@ Result<bool> KeyCopier::copy(const Destination::Version& version, CopyReceipt re
 }
 
 Result<bool> KeyCopier::visit(const Task& task, const shard::VersionRecord& record,
-                              bool is_covered_over) {
+                              bool is_covered_over, bool is_latest) {
   const shard::ReplicationRule* const rule =
       rules_.rule_for(remote_, task.key, record.object, record.marker);
   if (rule == nullptr) return false;
@@ -153,6 +156,10 @@ Result<bool> KeyCopier::visit(const Task& task, const shard::VersionRecord& reco
                    if (is_overwritten) return {};
                    DRUMLIN_ASSIGN(is_there,
                                   destination_.update(version, receipt.ids.back(), lock_changed));
+                   if (is_there || is_latest || !receipt.ids.back().empty()) return {};
+                   // It may have the only copy of a later version, which has expired here.
+                   DRUMLIN_ASSIGN(const auto shown, destination_.current(task.key));
+                   is_there = shown.has_value();
                    return {};
                  }));
   if (!is_there) return copy(version, std::move(receipt));
@@ -188,21 +195,22 @@ Status KeyCopier::repeat_removals(const std::string& key,
 }
 
 // A former primary may have copied versions that this site never got.
-Status KeyCopier::check_top(const std::string& key) {
+Status KeyCopier::check_top(const std::string& key, bool only_current) {
   const shard::ReplicationRule* const rule = find_or_null(rules_.rules, [&](const auto& each) {
     return each.enabled && each.remote == remote_ && key.starts_with(each.prefix);
   });
   if (rule == nullptr) return {};
-  return insist(key, [&] { return restore_top(key, *rule, false); }).status();
+  return insist(key, [&] { return restore_top(key, *rule, false, only_current); }).status();
 }
 
 // After a removal the destination may still show the version: it keeps no versions, or it has a
 // second copy, whose answer was lost. Such a copy cannot be told from another writer's object, so
 // it is covered, and not deleted.
 Status KeyCopier::restore_top(const std::string& key, const shard::ReplicationRule& rule,
-                              bool had_copy) {
+                              bool had_copy, bool only_current) {
   std::optional<shard::VersionRecord> top;
   bool has_versions = false;
+  bool top_is_current = false;
   bool is_deleted = false;  // by a marker above `top` that was not copied
   for (uint64_t rank = UINT64_MAX, more = 1; more != 0;) {
     DRUMLIN_ASSIGN(shard::KeyVersions page, read(key, rank, rank == UINT64_MAX));
@@ -211,7 +219,8 @@ Status KeyCopier::restore_top(const std::string& key, const shard::ReplicationRu
       has_versions = true;
       const bool has_copy = !receipt_of(each.object, work_.to->record).ids.empty();
       is_deleted = each.marker && !has_copy;
-      if (has_copy || shard::is_replica(each.object.attributes)) top = std::move(each);
+      top_is_current = has_copy || shard::is_replica(each.object.attributes);
+      if (top_is_current) top = std::move(each);
     }
     more = page.more ? 1 : 0;
   }
@@ -226,6 +235,8 @@ Status KeyCopier::restore_top(const std::string& key, const shard::ReplicationRu
   }
   // The marker came from the destination, or lifecycle rules have made one on each side.
   if (is_deleted && !shown) return {};
+  // The destination may show a later version, which has expired here.
+  if (shown && only_current && !top_is_current) return {};
   CopyReceipt receipt = receipt_of(top->object, work_.to->record);
   const bool matches = top->marker
                            ? !shown

@@ -47,13 +47,16 @@ class KeyCopier {
   Result<shard::KeyVersions> read(const std::string& key, uint64_t from_rank,
                                   bool since_copy) const;
   // Returns whether later versions must be copied again.
-  Result<bool> visit(const Task& task, const shard::VersionRecord& version, bool is_covered_over);
+  Result<bool> visit(const Task& task, const shard::VersionRecord& version, bool is_covered_over,
+                     bool is_latest);
   Result<bool> copy(const Destination::Version& version, shard::CopyReceipt receipt);
   Result<bool> note(const Destination::Version& version, const shard::CopyReceipt& receipt,
                     bool on_top) const;
   Status repeat_removals(const std::string& key, const std::vector<shard::Removal>& removals);
-  Status check_top(const std::string& key);
-  Status restore_top(const std::string& key, const shard::ReplicationRule& rule, bool had_copy);
+  Status check_top(const std::string& key, bool only_current);
+  // `only_current`: a noncurrent version must not cover what the destination shows.
+  Status restore_top(const std::string& key, const shard::ReplicationRule& rule, bool had_copy,
+                     bool only_current = false);
   // Returns whether the step was done. If it was refused again and again, it counts as failed.
   Result<bool> insist(const std::string& key, const std::function<Status()>& step);
 

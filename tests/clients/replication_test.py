@@ -68,8 +68,12 @@ class ToDrumlin(WithReplication):
 
     def resync(self) -> None:
         self.assertEqual(call_api(self.world, "PUT", "/v1/s3/source?replication-reset")[0], 200)
-        wait_for("the resync ends",
-                 lambda: b"Completed" in call_api(self.world, "GET", "/v1/s3/source?replication-reset-status")[1])
+
+        def has_ended() -> bool:
+            status = call_api(self.world, "GET", "/v1/s3/source?replication-reset-status")[1]
+            return 0 < status.count(b"Completed") == status.count(b"arn:")
+
+        wait_for("the resync ends at all destinations", has_ended)
 
     def test_filters_markers_and_existing_objects(self) -> None:
         self.pair()
@@ -255,6 +259,20 @@ class ToDrumlin(WithReplication):
         self.await_delivery("far")
         self.assertEqual((keys_in(self.theirs, "copies"), history(self.theirs, "copies", "k")),
                          (["k"], [b"first", b"second"]))
+
+    def test_a_resync_does_not_cover_a_version_that_has_expired_here(self) -> None:
+        self.pair({"lifecycle.day_ms": "500"})
+        self.theirs.create_bucket(Bucket="plain")
+        self.add("remote", "flat", self.other, "plain")
+        self.replicate(rule("far", Priority=1), rule("flat", Priority=2))
+        self.put("k", b"old")
+        self.put("k", b"newer", Tagging="keep=no")
+        self.s3.put_bucket_lifecycle_configuration(Bucket="source", LifecycleConfiguration={"Rules": [
+            {"Status": "Enabled", "Filter": {"Tag": {"Key": "keep", "Value": "no"}}, "Expiration": {"Days": 1},
+             "NoncurrentVersionExpiration": {"NoncurrentDays": 1}}]})
+        wait_for("it expires", lambda: len(self.s3.list_object_versions(Bucket="source")["Versions"]) == 1)
+        self.resync()
+        self.assertEqual([read(self.theirs, bucket, "k") for bucket in ("copies", "plain")], [b"newer", b"newer"])
 
     def test_refusals_and_rights(self) -> None:
         self.pair()
