@@ -63,7 +63,10 @@ Status abort_uploads(S3Server& server, const std::string& name, std::string* cod
 }
 
 Status finish_move(Context& c, uint32_t shard, const shard::Relocation& row,
-                   const shard::TierObject& object) {
+                   const shard::TierObject& object, const Entry& tier) {
+  // Another node may have changed the address, and reads would not find the object there.
+  DRUMLIN_TRY(c.directory.refresh());
+  if (tier.replaced.cancelled()) return {Code::kUnavailable, "the tier was changed during a move"};
   return c.write(shard, shard::FinishMove{{}, row.body.number, object}).status();
 }
 
@@ -105,7 +108,7 @@ Status upload_body(Context& c, uint32_t shard, const shard::Relocation& row, Ent
       DRUMLIN_TRY(abort_uploads(*tier.server, object.name));
     c.runtime.probe("tier.uploaded");
     c.count_sent(record.name, 1, row.body.size);
-    return finish_move(c, shard, row, object);
+    return finish_move(c, shard, row, object, tier);
   });
 }
 
@@ -115,7 +118,7 @@ Status release_local(Context& c, uint32_t shard, const shard::Relocation& row, E
   if (intact.is(Code::kCorrupt) && row.failures > 0 && !tier.record.removed)
     return upload_body(c, shard, row, tier);
   DRUMLIN_TRY(intact);
-  return finish_move(c, shard, row, *row.stored);
+  return finish_move(c, shard, row, *row.stored, tier);
 }
 
 Status fill_local_copy(Context& c, uint32_t shard, const shard::Relocation& row, uint64_t number) {

@@ -255,6 +255,26 @@ class BadDays(WithTiers):
             "admin", "tier", "set", "COLD", other.nodes[0].s3, f"--access-key={keys['access_key']}",
             f"--secret-key={keys['secret_key']}", code=1))
 
+    def test_no_node_moves_to_the_former_address(self) -> None:
+        other = self.enterContext(Minio())
+        other.s3().create_bucket(Bucket="cold")
+        self.start_with_tier(nodes=3, settings={"lifecycle.day_ms": "100", "storage.inline_bytes": "65536"})
+        self.set_rules(move_to("COLD"))
+        # Several times, since a node may happen to read the new address at once.
+        for turn, server in enumerate([other, self.minio] * 3):
+            theirs = server.s3()
+            before = set(keys_in(theirs, "cold"))
+            time.sleep(turn / 3)
+            self.drumlin("admin", "tier", "set", "COLD", server.url, f"--access-key={ROOT_USER}",
+                         f"--secret-key={ROOT_PASSWORD}", "--no-check")
+            for number in range(6):
+                self.s3.put_object(Bucket="data", Key=f"{turn}/{number}", Body=content(number, 140_000))
+            self.await_stored(6)
+            self.assertGreaterEqual(len(set(keys_in(theirs, "cold")) - before), 6)
+            for key in keys_in(self.s3, "data"):
+                self.s3.delete_object(Bucket="data", Key=key)
+            self.await_stored(0)
+
     def test_a_removed_tier_keeps_its_address_until_its_objects_are_deleted(self) -> None:
         self.start_with_tier(settings={"tiers.delete_delay_ms": "3600000"})
         self.move("k")
