@@ -5,6 +5,7 @@ import os
 import pathlib
 import shutil
 import subprocess
+import time
 import typing
 import unittest
 
@@ -195,6 +196,22 @@ class Clients(WithCoding):
         done = subprocess.run([BINARY, *words, "--config", self.world.nodes[1].config],
                               capture_output=True, text=True, timeout=120, check=False)
         self.assertEqual(done.returncode, 0, done.stderr)
+
+    def test_a_download_outlasts_the_deletion_of_a_partly_coded_object(self) -> None:
+        self.start(World(3, QUICK | {"timers.reader_patience_ms": "4000"}))
+        parts = [self.chance.randbytes(64 * MIB), b"too small to be coded"]
+        self.s3.complete_multipart_upload(**self.upload_parts("mixed", parts))
+        self.convert("4+2")
+        wait_until("only the last part has copies", lambda: len(self.files()) == 6 + 3)
+        download = self.s3.get_object(Bucket=self.BUCKET, Key="mixed")["Body"]
+        self.s3.delete_object(Bucket=self.BUCKET, Key="mixed")
+        pieces = []
+        for _ in range(130):
+            pieces.append(download.read(MIB // 2))
+            time.sleep(0.1)
+        self.assertTrue(b"".join(pieces) + download.read() == b"".join(parts))
+        self.await_fragments(0)
+        self.done()
 
     def test_ranges_parts_encryption_versions_and_backups(self) -> None:
         self.start(World(6, QUICK | SMALL_CHUNKS))

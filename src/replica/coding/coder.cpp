@@ -242,6 +242,8 @@ Result<GotLayout> Coder::on(const GetLayout& request) {
   if (!found) return Status(Code::kNotFound, "the body has no fragments");
   const auto& coder = shards_[group->id()].coder;
   if (coder != nullptr) coder->note_reader(request.body, found->body.coding.attempt);
+  // Later parts of the object may be whole copies.
+  chunks_.note_reader(request.shard, request.body, services_.runtime.clock().now());
   const auto valid_ms = static_cast<uint64_t>(to_ms(services_.options.reader_patience / 4));
   const bool doubtful = coder != nullptr && coder->is_unreadable(*found);
   const auto is_down = [this](NodeId node) {
