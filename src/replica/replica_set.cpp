@@ -36,7 +36,7 @@ ReplicaSet::ReplicaSet(Services& services, Voters voters, Outbox::Peers peers)
       balancer_(services, groups_, outbox_),
       chunks_(services, groups_, space_),
       repair_(services, static_cast<Loop&>(*this), groups_, space_, chunks_),
-      upkeep_(services, groups_, space_, chunks_, repair_),
+      upkeep_(services, groups_, space_, health_, chunks_, repair_),
       gate_(services, chunks_, repair_),
       proof_(services, groups_, chunks_, repair_, upkeep_),
       strays_(services, groups_, chunks_, proof_),

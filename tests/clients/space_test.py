@@ -16,7 +16,7 @@ from with_api import call_api
 from with_files import KIB, MIB, ask, body_files
 from with_grown import InstalledNode, WithGrown, section
 from with_small_disks import SETTINGS, WithSmallDisks, free_mib, leave_free, main, mount
-from world import World, cluster
+from world import BINARY, World, cluster
 
 from growing import admin, await_rest, join, view, wait_until  # isort: skip
 
@@ -197,6 +197,62 @@ class ThreeNodes(WithSmallDisks):
         self.delete(["huge"])
         self.await_free(100, nodes[2].data)
         self.await_state("ok", nodes[2])
+        self.read_all(2)
+        self.done()
+
+    def start_with_one_shard(self) -> list[cluster.Node]:
+        return self.start_on(SMALL, SMALL, SMALL, settings={
+            "cluster.shards": "1", "timers.leftovers_ms": "500", "lifecycle.day_ms": "2000"})
+
+    def put_on_all(self) -> None:
+        self.put(*[10 * MIB] * 4)
+        wait_until("all have the bodies", lambda: len(body_files(*(each.data for each in self.world.nodes))) == 12)
+
+    def leave_behind(self, node: cluster.Node) -> None:
+        leave_free(node.data, 8)
+        self.await_state("full", node)
+        self.await_writes(100)  # it drops this entry, and so all that follow
+
+    def back_up(self) -> None:
+        subprocess.run([BINARY, "backup", os.path.join(self.world.directory, "backup"), "--config",
+                        self.world.nodes[0].config], check=True, capture_output=True, timeout=120)
+
+    def test_a_backup_holds_nothing_while_most_replicas_lack_room(self) -> None:
+        nodes = self.start_with_one_shard()
+        self.back_up()
+        self.put_on_all()
+        for node in nodes[1:]:
+            leave_free(node.data, 14)
+        self.await_state("refusing writes", *nodes[1:])
+        wait_until("node 1 leads", lambda: view(nodes[0])["nodes"][0]["leaders"] > 0)
+        self.delete(list(self.objects))
+        self.await_free(40, nodes[1].data, nodes[2].data)
+        self.await_writes(100)
+        self.done()
+
+    def test_a_full_follower_learns_that_a_backup_has_released_bodies(self) -> None:
+        nodes = self.start_with_one_shard()
+        self.back_up()
+        self.put_on_all()
+        self.delete(list(self.objects))
+        self.leave_behind(nodes[2])
+        self.back_up()
+        wait_until("node 1 has no bodies", lambda: not body_files(nodes[0].data))
+        self.await_free(40, nodes[2].data)
+        self.done()
+
+    def test_a_full_follower_learns_that_bodies_have_moved_to_a_tier(self) -> None:
+        cold = self.enterContext(World(1, SETTINGS, tls=False))
+        cold.s3().create_bucket(Bucket="cold")
+        nodes = self.start_with_one_shard()
+        admin(nodes[0], "tier", "add", "COLD", f"{cold.nodes[0].s3}/cold",
+              f"--access-key={cold.cluster.keys['access_key']}", f"--secret-key={cold.cluster.keys['secret_key']}")
+        self.put_on_all()
+        self.leave_behind(nodes[2])
+        self.s3.put_bucket_lifecycle_configuration(Bucket=self.BUCKET, LifecycleConfiguration={"Rules": [
+            {"Status": "Enabled", "Filter": {}, "Transitions": [{"Days": 0, "StorageClass": "COLD"}]}]})
+        wait_until("node 1 has no bodies", lambda: not body_files(nodes[0].data))
+        self.await_free(40, nodes[2].data)
         self.read_all(2)
         self.done()
 

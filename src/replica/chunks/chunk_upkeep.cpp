@@ -19,10 +19,11 @@ constexpr int kRemovalRounds = 12;
 }  // namespace
 
 ChunkUpkeep::ChunkUpkeep(Services& services, const Groups& groups, const Space& space,
-                         Chunks& chunks, Repair& repair)
+                         const DiskHealth& health, Chunks& chunks, Repair& repair)
     : services_(services),
       groups_(groups),
       space_(space),
+      health_(health),
       chunks_(chunks),
       repair_(repair),
       wanted_(services.runtime.scheduler(), services.runtime.clock()) {
@@ -316,7 +317,9 @@ void ChunkUpkeep::end_leftovers(Cancellation& stop) {
       const auto shard = static_cast<uint32_t>(id.value());
       shard::FeedLimits limits = services_.options.feeds;
       // Deletes must free a full disk, even if the next backup then has to copy everything again.
+      // A full node hands its shards over, so the leader may be the only replica with room.
       if (space_.level() != Space::Level::kPlenty ||
+          !health_.majority_has_room_for_bodies(*group) ||
           (services_.files != nullptr && services_.files->drives().is_full())) {
         limits.held_bytes = 0;
       }

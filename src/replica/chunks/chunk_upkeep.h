@@ -20,6 +20,7 @@
 #include "base/text/text.h"
 #include "replica/chunks/chunk_tracker.h"
 #include "replica/chunks/chunks.h"
+#include "replica/disk/disk_health.h"
 #include "replica/disk/space.h"
 #include "replica/group.h"
 #include "replica/repair/repair.h"
@@ -30,8 +31,8 @@ namespace drumlin::replica {
 class ChunkUpkeep final : public ChunkTracker {
  public:
   // All arguments must outlive it.
-  ChunkUpkeep(Services& services, const Groups& groups, const Space& space, Chunks& chunks,
-              Repair& repair);
+  ChunkUpkeep(Services& services, const Groups& groups, const Space& space,
+              const DiskHealth& health, Chunks& chunks, Repair& repair);
 
   // Runs until `stop`, in its own fiber. Starts by reconciling all shards.
   void run(Cancellation& stop);
@@ -95,6 +96,7 @@ class ChunkUpkeep final : public ChunkTracker {
   Services& services_;
   const Groups& groups_;
   const Space& space_;
+  const DiskHealth& health_;
   Chunks& chunks_;
   Repair& repair_;
   std::deque<PendingRemoval> removals_;  // by time

@@ -7,6 +7,7 @@
 #include "replica/transport/wire.h"
 #include "shard/coding/rows.h"
 #include "shard/read_value.h"
+#include "shard/tiers/rows.h"
 
 namespace drumlin::replica {
 namespace {
@@ -64,6 +65,18 @@ Result<ShardSize> CatchUp::size_of(Group& group) {
   };
   const auto read = [&](const kv::View& view, const shard::Keys& keys) -> Status {
     DRUMLIN_TRY(shard::each_row<shard::BucketRow>(view, keys.row(""), add));
+    const auto add_held = [&](Reader /*key*/, const shard::ObjectRecord& held) -> Status {
+      // The version that extends a shared body has counted its bytes.
+      DRUMLIN_ASSIGN(const auto shared, view.get(keys.shared(held.body)));
+      const uint64_t bytes = shared ? 0 : held.size;
+      size.capped += std::min(bytes, kMaxCountedOfABody) + kRowBytesOfAnObject;
+      size.copied += bytes;
+      return {};
+    };
+    DRUMLIN_TRY(shard::each_row<shard::ObjectRecord>(view, keys.all_held(), add_held));
+    DRUMLIN_ASSIGN(const shard::TierUsages tiers, shard::read_tier_usages(view, keys));
+    for (const shard::TierUsage& tier : tiers.each)
+      size.copied -= std::min(size.copied, tier.bytes);
     DRUMLIN_ASSIGN(const shard::Stripes stripes, shard::read_stripes(view, keys));
     for (const shard::StripeSet& set : stripes.sets)
       size.copied -= std::min(size.copied, set.bytes);

@@ -168,6 +168,11 @@ bool DiskHealth::majority_has_room(const Group& group) const {
   });
 }
 
+bool DiskHealth::majority_has_room_for_bodies(const Group& group) const {
+  const auto has_room = [this](NodeId node) { return shortage_of(node) == Shortage::kNone; };
+  return majority_has_room(group) && group.core().members().has_quorum(has_room);
+}
+
 void DiskHealth::report_full() {
   reported_full_ = services_.runtime.clock().now();
   outbox_.tell_all(kDiskFull, std::string(1, static_cast<char>(shortage_)));

@@ -43,6 +43,8 @@ class DiskHealth {
   // False if replicas lack the room to commit more writes. A leader refuses them then, whatever its
   // own room: they would fill those disks, and stand in the way of deletes.
   bool majority_has_room(const Group& group) const;
+  // The same for large bodies, which also need room on the data drives.
+  bool majority_has_room_for_bodies(const Group& group) const;
 
  private:
   // From better to worse. The numbers are sent.
