@@ -300,13 +300,26 @@ void ChunkUpkeep::remove_due(const Cancellation& stop) {
   removals_.insert(removals_.end(), failed.begin(), failed.end());
 }
 
-// Whether the client has stopped writing the draft.
-bool ChunkUpkeep::abandoned(uint32_t shard, const shard::Leftovers::OpenDraft& open) {
-  if (services_.cluster.newest_boot(NodeId(open.draft.node)) > open.draft.boot) {
-    return true;
+// The drafts that their clients have stopped writing. A restore or a rename uses the drafts of all
+// parts of an object at its end. So an idle draft stays as long as one that its node began soon
+// after it.
+std::vector<uint64_t> ChunkUpkeep::abandoned(uint32_t shard, const shard::Leftovers& left) {
+  const Duration patience = services_.options.draft_patience;
+  std::vector<uint64_t> out;
+  std::map<uint64_t, WallTime> next_begun;  // by node, of the drafts that stay
+  for (auto open = left.drafts.rbegin(); open != left.drafts.rend(); ++open) {
+    const shard::Draft& draft = open->draft;
+    const auto next = next_begun.find(draft.node);
+    const bool followed = next != next_begun.end() && next->second - draft.begun <= patience;
+    const Instant last = chunks_.last_came(shard, open->number);
+    const bool idle = services_.runtime.clock().now() - last > patience;
+    if (services_.cluster.newest_boot(NodeId(draft.node)) > draft.boot || (idle && !followed)) {
+      out.push_back(open->number);
+    } else {
+      next_begun[draft.node] = draft.begun;
+    }
   }
-  const Instant last = chunks_.last_came(shard, open.number);
-  return services_.runtime.clock().now() - last > services_.options.draft_patience;
+  return out;
 }
 
 void ChunkUpkeep::end_leftovers(Cancellation& stop) {
@@ -325,9 +338,8 @@ void ChunkUpkeep::end_leftovers(Cancellation& stop) {
       }
       const Applier::Leftovers left = group->applier().leftovers(limits);
       std::vector<shard::Payload> ends;
-      for (const auto& open : left.drafts) {
-        if (abandoned(shard, open)) ends.emplace_back(shard::DropBody{open.number});
-      }
+      for (const uint64_t draft : abandoned(shard, left))
+        ends.emplace_back(shard::DropBody{draft});
       ends.insert(ends.end(), left.uploads.begin(), left.uploads.end());
       for (shard::Payload& end : ends) {
         services_.runtime.probe("chunks.leftover_ended");

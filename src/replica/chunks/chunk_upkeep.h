@@ -91,7 +91,7 @@ class ChunkUpkeep final : public ChunkTracker {
   void remove_due(const Cancellation& stop);
   void end_leftovers(Cancellation& stop);
   void trim(Group& group, const shard::Payload& removal, Cancellation& stop);
-  bool abandoned(uint32_t shard, const shard::Leftovers::OpenDraft& open);
+  std::vector<uint64_t> abandoned(uint32_t shard, const shard::Leftovers& left);
 
   Services& services_;
   const Groups& groups_;
