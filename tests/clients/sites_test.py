@@ -505,6 +505,32 @@ class BadDays(WithSites):
         self.follow(self.first, "--discard-lost")
         self.assertEqual(keys_at(self.first), {"later"})
 
+    def test_a_discarded_policy_grants_nothing(self) -> None:
+        def set_policy(effect: str) -> None:
+            self.first.s3().put_bucket_policy(Bucket="data", Policy=json.dumps({"Statement": [
+                {"Effect": effect, "Principal": "*", "Action": "s3:GetObject", "Resource": "arn:aws:s3:::data/*"}]}))
+
+        self.start()
+        self.first.s3().create_bucket(Bucket="data")
+        self.first.s3().put_object(Bucket="data", Key="k")
+        self.follow(self.second)
+        data = self.first.nodes[0].data
+        self.first.cluster.stop()
+        shutil.copytree(data, data + ".old")
+        self.first.cluster.start()
+        set_policy("Allow")
+        self.catch_up(self.second)
+        standby = self.second.s3()
+        standby.head_object(Bucket="data", Key="k")
+        self.first.cluster.stop()
+        shutil.rmtree(data)
+        os.rename(data + ".old", data)
+        self.first.cluster.start()
+        set_policy("Deny")  # uses the bucket's epoch again
+        eventually(lambda: "gone back to an earlier state" in self.status(self.second).get("problem", ""))
+        self.follow(self.second, "--discard-lost")
+        self.assert_s3_error("AccessDenied", standby.get_object, Bucket="data", Key="k")
+
     def test_a_standby_from_an_old_directory_catches_up(self) -> None:
         self.start()
         self.api(self.first, 201, "PUT", "/v1/kv/keys")

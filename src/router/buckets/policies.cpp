@@ -1,5 +1,7 @@
 #include "router/buckets/policies.h"
 
+#include <algorithm>
+
 #include "store/objects.h"
 
 namespace drumlin::router {
@@ -17,20 +19,19 @@ const auth::BucketRules* Policies::rules_of(const shard::BucketRecord& bucket) {
   const std::string_view ownership = bucket.setting(shard::kOwnershipItem);
   const std::string_view block = bucket.setting(shard::kPublicAccessItem);
   if (policy.empty() && acl.empty() && ownership.empty() && block.empty()) return nullptr;
+  const std::array texts = {policy, acl, ownership, block, bucket.setting(shard::kVersioningItem)};
   const auto known = by_bucket_.find(bucket.name);
-  if (known != by_bucket_.end() && known->second.incarnation == bucket.incarnation &&
-      known->second.epoch == bucket.epoch) {
+  if (known != by_bucket_.end() && std::ranges::equal(known->second.texts, texts)) {
     return &known->second.settings->rules();
   }
-  const size_t bytes = policy.size() + acl.size();
+  const size_t bytes = bucket.name.size() + policy.size() + acl.size();
   if (bytes_ + bytes > kRememberedBytes) {
     by_bucket_.clear();
     bytes_ = 0;
   }
   bytes_ += bytes;
   Compiled& now = by_bucket_[bucket.name];
-  now.incarnation = bucket.incarnation;
-  now.epoch = bucket.epoch;
+  std::ranges::copy(texts, now.texts.begin());
   return &now.settings.emplace(bucket).rules();
 }
 

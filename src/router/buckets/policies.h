@@ -2,8 +2,8 @@
 // once per record, not for each request.
 #pragma once
 
+#include <array>
 #include <cstddef>
-#include <cstdint>
 #include <functional>
 #include <map>
 #include <optional>
@@ -37,8 +37,9 @@ class Policies {
 
  private:
   struct Compiled {
-    uint64_t incarnation = 0;
-    uint64_t epoch = 0;  // grows with each change of a setting
+    // The settings themselves identify it. A standby sees the same epoch with other settings after
+    // its primary has gone back to an earlier state.
+    std::array<std::string, 5> texts;
     std::optional<store::AccessSettings> settings;
   };
   // Null: the bucket has no such settings.
