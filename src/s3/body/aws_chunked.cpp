@@ -45,7 +45,14 @@ void AwsChunkedDecoder::take_data(std::string_view& bytes, std::span<char>& out)
 
 Check AwsChunkedDecoder::feed(std::string_view& bytes, std::span<char>& out) {
   while (!bytes.empty()) {
-    if (state_ == State::kDone) return broken("it goes on after its end.");
+    if (state_ == State::kDone) {
+      // minio-go sends the empty line before a trailer's signature even without a signature.
+      const bool is_line_end = bytes.front() == '\r' || bytes.front() == '\n';
+      if (!form_.with_trailer || !is_line_end || ++trailer_bytes_ > kMaxTrailerBytes)
+        return broken("it goes on after its end.");
+      bytes.remove_prefix(1);
+      continue;
+    }
     if (state_ == State::kData) {
       if (out.empty()) break;
       take_data(bytes, out);

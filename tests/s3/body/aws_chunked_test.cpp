@@ -168,6 +168,8 @@ TEST(AwsChunked, Trailers) {
   EXPECT_EQ(with(good_line + "\r\n\r\n"), "x");
   EXPECT_EQ(with(good_line + "\n\r\n"), "x");
   EXPECT_EQ(with("X-Amz-Checksum-CRC32:  y/Q5Jg== \r\n\r\n"), "x");
+  EXPECT_EQ(with("x-amz-checksum-crc32:y/Q5Jg==\n\r\n\r\n"), "x") << "as minio-go sends it";
+  EXPECT_NE(with("x-amz-checksum-crc32:y/Q5Jg==\n\r\n\r\nmore"), "x");
   EXPECT_EQ(with("\r\n"), "MalformedTrailerError");
   EXPECT_EQ(with(good_line + "\r\n" + good_line + "\r\n\r\n"), "MalformedTrailerError");
   EXPECT_EQ(with(good_line + "\r\nx-amz-meta-a:b\r\n\r\n"), "MalformedTrailerError");
