@@ -69,9 +69,9 @@ boost::json::object cluster_coding_json(const placement::Registry& registry,
                                         const membership::Survey& survey) {
   const replica::CodingReport report = survey.coding();
   uint64_t bytes = 0;
-  for (const auto& [leader, shard] : survey.leaders(registry.shards.size()))
-    bytes += shard == nullptr ? 0 : shard->bytes;
-  // The sizes of shards are some seconds old, and leave out older versions and open uploads.
+  for (const placement::ShardLoad& shard : survey.load(registry.shards.size()).shards)
+    bytes += shard.bytes + shard.striped_bytes;
+  // The sizes of shards are some seconds old.
   bytes = std::max(bytes, report.coded_bytes + report.copied_bytes);
   boost::json::object out =
       coding_counts_json(registry, report, bytes,
