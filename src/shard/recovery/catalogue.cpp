@@ -4,6 +4,7 @@
 #include <map>
 
 #include "base/hash/digest.h"
+#include "shard/buckets/namespaces.h"
 #include "shard/coding/rows.h"
 #include "shard/large/codec.h"
 #include "shard/placement.h"
@@ -48,7 +49,8 @@ uint32_t likely_partitions(const std::string& bucket, uint32_t min,
   uint32_t max = min;
   while (max < count && !shards[shard_of_partition(bucket, max, count)])
     ++max;
-  for (const uint32_t usual : {16U, 64U, 256U, count}) {
+  // Only namespaces are created with fewer than 16.
+  for (const uint32_t usual : {16U, 64U, 256U, count, is_namespace(bucket) && min > 1 ? 4 : min}) {
     if (min <= usual && usual <= max) return usual;
   }
   return min;
