@@ -33,7 +33,8 @@ constexpr std::string_view kSameActions =
     "ListBucketMultipartUploads ListBucketVersions ListMultipartUploadParts "
     "ListenBucketNotification PutBucketNotification PutBucketObjectLockConfiguration "
     "PutBucketPolicy PutBucketTagging PutBucketVersioning PutEncryptionConfiguration "
-    "PutLifecycleConfiguration PutObject PutObjectLegalHold PutObjectRetention PutObjectTagging";
+    "PutLifecycleConfiguration PutObject PutObjectLegalHold PutObjectRetention PutObjectTagging "
+    "PutReplicationConfiguration ReplicateDelete ReplicateObject RestoreObject";
 
 // Requests that MinIO authorizes by another action.
 struct Implied {

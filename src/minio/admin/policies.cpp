@@ -182,8 +182,7 @@ bool is_only_drumlins(const json::string& name) {
   // MinIO has these, but they allow nothing alone, or belong to features that Drumlin lacks.
   constexpr std::string_view kWithoutEffect =
       "s3:DeleteObjectVersion s3:DeleteObjectVersionTagging s3:GetObjectVersionForReplication "
-      "s3:GetObjectVersionTagging s3:PutObjectVersionTagging s3:PutReplicationConfiguration "
-      "s3:ReplicateDelete s3:ReplicateObject s3:ReplicateTags s3:RestoreObject";
+      "s3:GetObjectVersionTagging s3:PutObjectVersionTagging s3:ReplicateTags";
   if (lower(name).starts_with("kv:")) return true;
   const auto action = auth::Action::named(name);
   return action && std::ranges::count(split(kWithoutEffect, ' '), action->name()) == 0 &&
