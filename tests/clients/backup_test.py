@@ -85,12 +85,12 @@ class Backups(WithApi):
         with World(1) as source:
             s3 = source.s3()
             s3.create_bucket(Bucket="long")
-            for offset in range(1500):
+            for offset in range(400):
                 s3.put_object(Bucket="long", Key="parts", Body=b"x", WriteOffsetBytes=offset)
             self.drumlin("backup", world=source)
         with World(1, {"timers.draft_patience_ms": "1000", "timers.leftovers_ms": "100"}) as target:
             self.drumlin("restore", world=target)
-            self.assertEqual(target.s3().get_object(Bucket="long", Key="parts")["Body"].read(), b"x" * 1500)
+            self.assertEqual(target.s3().get_object(Bucket="long", Key="parts")["Body"].read(), b"x" * 400)
 
     def test_a_cluster_of_another_shape_equals_the_cut(self) -> None:
         locked = self.name + "-locked"

@@ -9,6 +9,7 @@
 namespace drumlin::replica {
 namespace {
 
+constexpr int kPatiencesOfAnObject = 24;  // how long its first draft waits for its last
 constexpr Duration kUpkeepPause = 60s;
 constexpr Duration kMovePause = 1s;
 constexpr Duration kUpkeepProposalTimeout = 5s;
@@ -302,13 +303,16 @@ void ChunkUpkeep::remove_due(const Cancellation& stop) {
 
 // The drafts that their clients have stopped writing. A restore or a rename uses the drafts of all
 // parts of an object at its end. So an idle draft stays as long as one that its node began soon
-// after it.
+// after it. This has a limit, or a client that keeps failing would keep all its drafts for ever.
 std::vector<uint64_t> ChunkUpkeep::abandoned(uint32_t shard, const shard::Leftovers& left) {
   const Duration patience = services_.options.draft_patience;
   std::vector<uint64_t> out;
   std::map<uint64_t, WallTime> next_begun;  // by node, of the drafts that stay
+  std::map<uint64_t, WallTime> newest_begun;
   for (auto open = left.drafts.rbegin(); open != left.drafts.rend(); ++open) {
     const shard::Draft& draft = open->draft;
+    const WallTime newest = newest_begun.try_emplace(draft.node, draft.begun).first->second;
+    if ((newest - draft.begun) / kPatiencesOfAnObject > patience) next_begun.erase(draft.node);
     const auto next = next_begun.find(draft.node);
     const bool followed = next != next_begun.end() && next->second - draft.begun <= patience;
     const Instant last = chunks_.last_came(shard, open->number);

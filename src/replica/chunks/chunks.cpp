@@ -231,7 +231,8 @@ void Chunks::used(uint32_t shard, uint64_t body) {
 // For a body without any chunk, the first call counts as the arrival of one.
 Instant Chunks::last_came(uint32_t shard, uint64_t body) {
   const auto [known, fresh] = arriving_.try_emplace({shard, body});
-  if (fresh) known->second.last = services_.runtime.clock().now();
+  known->second.seen_open = services_.runtime.clock().now();
+  if (fresh) known->second.last = known->second.seen_open;
   return known->second.last;
 }
 
@@ -258,7 +259,7 @@ void Chunks::forget_old() {
     });
   });
   std::erase_if(arriving_, [&](const auto& arriving) {
-    return now - arriving.second.last >
+    return now - std::max(arriving.second.last, arriving.second.seen_open) >
            (arriving.second.used ? kForgetPause : 2 * services_.options.draft_patience);
   });
   if (services_.files == nullptr) return;

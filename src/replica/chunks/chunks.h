@@ -122,6 +122,7 @@ class Chunks {
     uint64_t writes = 0;
     bool durable = false;  // all chunks are here, and durable
     Instant last{};        // when its last chunk came
+    Instant seen_open{};   // by last_came(): a forgotten draft would seem active again
     bool used = false;     // an applied entry gave it an owner
   };
   bool occupies(uint32_t shard) const;
