@@ -410,7 +410,7 @@ TIMER("timers.reader_patience_ms", Duration, reader_patience, replica::Options()
     "disk space is low.")
 TIMER("timers.draft_patience_ms", Duration, draft_patience, replica::Options().draft_patience,
     "A large upload that receives no data for this long is removed; at once if the receiving "
-    "node has restarted.")
+    "node has restarted. Later uploads through that node can extend this up to 24 times.")
 TIMER("timers.leftovers_ms", Duration, leftovers, replica::Options().leftovers,
     "Time between searches for such uploads and chunks.")
 TIMER("timers.coding_age_ms", Duration, coding_age, replica::Options().coding_age,
