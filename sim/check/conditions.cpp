@@ -135,6 +135,8 @@ void History::check_condition(uint32_t shard, LogIndex index, const shard::Comma
   const bool holds = met_by(put != nullptr ? put->when : del->when, met, put != nullptr);
   // Dates are only checked by sim/check/linearizability.
   if (holds && met && del != nullptr && del->when.modified) return;
+  // A copy onto itself demands the version that it has read. RaceWorkload judges these.
+  if (holds && put != nullptr && !put->when.versions.empty()) return;
   if (holds != (reply.code == Code::kOk)) {
     verdict_.safety("condition",
                     fmt::format("shard {}, index {}: a conditional write of {} met {} and {}",

@@ -28,7 +28,7 @@ constexpr std::array<std::string_view, 5> kBudgetedFamilies = {"theme", "survivo
 bool has_only_s3_clients(const Plan& plan) {
   return plan.transfers + plan.revisions + plan.curator_steps + plan.ledger_steps +
              plan.model_steps + plan.tenant_steps + plan.serial_steps + plan.key_steps +
-             plan.appenders + plan.operator_steps ==
+             plan.appenders + plan.races + plan.operator_steps ==
          0;
 }
 

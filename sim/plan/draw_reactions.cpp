@@ -52,7 +52,7 @@ uint32_t add_delay(Rng& rng, const Scenario& scenario, Plan& plan, Fault fault) 
 void choose_reactions(Rng rng, Scenario& scenario) {
   const bool other_workloads = scenario.ledger_steps + scenario.model_steps +
                                    scenario.tenant_steps + scenario.serial_steps +
-                                   scenario.key_steps + scenario.appenders >
+                                   scenario.key_steps + scenario.appenders + scenario.races >
                                0;
   if (!wants(scenario, "slow_link") || !wants(scenario, "theme") || other_workloads) return;
   if (scenario.budget == 0 || scenario.ops == 0 || scenario.fault_every_ms == 0 ||

@@ -12,7 +12,8 @@ constexpr uint32_t kLevelBeforeUsersJournal = 17;
 
 bool needs_release_010(const Plan& plan) {
   const uint32_t steps = plan.curator_steps + plan.ledger_steps + plan.model_steps +
-                         plan.tenant_steps + plan.reactions + plan.key_steps + plan.appenders;
+                         plan.tenant_steps + plan.reactions + plan.key_steps + plan.appenders +
+                         plan.races;
   return steps > 0 || plan.encrypted != 0 || plan.oracle != 0 || plan.has(FaultKind::kRecreate);
 }
 

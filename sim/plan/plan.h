@@ -353,6 +353,7 @@ struct Plan {
   uint32_t reactions = 0;            // see sim/workload/serial/reactions.h
   uint32_t key_steps = 0;            // see sim/workload/own_keys/own_keys.h
   uint32_t appenders = 0;            // see sim/workload/append/append_workload.h
+  uint32_t races = 0;                // see sim/workload/races.h
   uint32_t listed_milliseconds = 0;  // 1: as the nodes' setting
   uint32_t joiners = 0;              // the last nodes are no founders, but join in their order
   uint32_t zones = 0;                // node n is in zone n mod this; 0: there are none
@@ -461,6 +462,7 @@ struct Scenario {
   uint32_t reactions = 0;     // the same
   uint32_t key_steps = 0;     // the same
   uint32_t appenders = 0;     // the same
+  uint32_t races = 0;         // the same
   uint32_t bursts = 0;        // 1: all clients work at once, and then pause together
   uint32_t buggify = kDrawn;  // percent of active points
   uint32_t names = kDrawn;    // as in Plan

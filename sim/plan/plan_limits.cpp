@@ -178,7 +178,7 @@ Status check_limits(const Plan& plan) {
       plan.users <= 16 && plan.ledger_steps <= 500 && plan.model_steps <= 10'000 &&
       plan.operator_steps <= 10'000 && plan.tenant_steps <= 10'000 && plan.serial_steps <= 10'000 &&
       plan.reactions <= 10'000 && plan.key_steps <= 10'000 && plan.appenders <= 32 &&
-      plan.listed_milliseconds <= 1 && plan.core < (1u << plan.nodes) &&
+      plan.races <= 500 && plan.listed_milliseconds <= 1 && plan.core < (1u << plan.nodes) &&
       plan.old_nodes < (1u << plan.nodes) && plan.joiners < plan.nodes && plan.peer_tls <= 1 &&
       plan.drives <= kMaxDrives && (plan.drives == 0 || plan.kv != KvEngine::kMemory) &&
       plan.coding_age_ms >= 1 && plan.fragment_check_ms >= 1 &&

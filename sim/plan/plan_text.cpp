@@ -232,7 +232,7 @@ struct PlanNumber {
   std::string_view name;
   uint32_t Plan::*field;
 };
-constexpr std::array<PlanNumber, 75> kPlanNumbers = {
+constexpr std::array<PlanNumber, 76> kPlanNumbers = {
     {{"nodes", &Plan::nodes},
      {"shards", &Plan::shards},
      {"buckets", &Plan::buckets},
@@ -272,6 +272,7 @@ constexpr std::array<PlanNumber, 75> kPlanNumbers = {
      {"reactions", &Plan::reactions},
      {"key_steps", &Plan::key_steps},
      {"appenders", &Plan::appenders},
+     {"races", &Plan::races},
      {"listed_milliseconds", &Plan::listed_milliseconds},
      {"encrypted", &Plan::encrypted},
      {"tight", &Plan::tight},
@@ -430,7 +431,7 @@ Result<Plan> Plan::decode(std::string_view text) {
 }
 
 Status Scenario::set(std::string_view key, std::string_view value) {
-  const std::array<std::pair<std::string_view, uint32_t*>, 46> numbers = {
+  const std::array<std::pair<std::string_view, uint32_t*>, 47> numbers = {
       {{"nodes_min", &nodes_min},
        {"nodes_max", &nodes_max},
        {"shards_min", &shards_min},
@@ -475,6 +476,7 @@ Status Scenario::set(std::string_view key, std::string_view value) {
        {"reactions", &reactions},
        {"key_steps", &key_steps},
        {"appenders", &appenders},
+       {"races", &races},
        {"buggify", &buggify},
        {"names", &names}}};
   const auto bad = [&](std::string_view why) {

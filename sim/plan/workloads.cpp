@@ -77,6 +77,7 @@ Workloads draw_workloads(uint64_t seed, Theme theme, const Scenario& scenario) {
   out.serial = scenario.serial_steps != 0 || out.reactions;
   out.keys = scenario.key_steps != 0;
   out.appends = scenario.appenders != 0;
+  out.races = scenario.races != 0;
   out.many_shards = rng.stream("many shards").chance(1, 6);
   out.bank = theme == Theme::kTransactions;
   // These themes are about what the S3 clients write.
@@ -98,6 +99,7 @@ Workloads draw_workloads(uint64_t seed, Theme theme, const Scenario& scenario) {
   out.reactions = out.serial && rng.stream("reactions").chance(1, 4);
   out.keys = scenario.buckets_per_user == 0 && rng.stream("keys").chance(1, 4);
   out.appends = scenario.buckets_per_user == 0 && rng.stream("appends").chance(1, 4);
+  out.races = out.need_buckets() && rng.stream("races").chance(1, 4);
   return out;
 }
 
@@ -152,6 +154,7 @@ void add_workloads(Rng rng, const Workloads& workloads, const Scenario& scenario
     plan.key_steps = scenario.key_steps != 0 ? scenario.key_steps : draw_log(rng, 8, 16);
   if (workloads.appends)
     plan.appenders = scenario.appenders != 0 ? scenario.appenders : draw_log(rng, 2, 4);
+  if (workloads.races) plan.races = scenario.races != 0 ? scenario.races : draw_log(rng, 10, 25);
 }
 
 void draw_holds(Rng rng, const Workloads& workloads, const Scenario& scenario, Plan& plan) {

@@ -22,11 +22,13 @@ struct Workloads {
   bool reactions = false;      // Plan::reactions; only with `serial`
   bool keys = false;           // Plan::key_steps
   bool appends = false;        // Plan::appenders
+  bool races = false;          // Plan::races
   bool many_shards = false;    // enough for a namespace of 16 partitions
 
   bool any() const { return bank || need_buckets(); }
   bool need_buckets() const {
-    return versions || configuration || ledger || model || tenants || serial || keys || appends;
+    return versions || configuration || ledger || model || tenants || serial || keys || appends ||
+           races;
   }
 };
 

@@ -41,6 +41,7 @@
 #include "sim/workload/model/model_workload.h"
 #include "sim/workload/operator.h"
 #include "sim/workload/own_keys/own_keys.h"
+#include "sim/workload/races.h"
 #include "sim/workload/rounds/round_workload.h"
 #include "sim/workload/serial/serial_workload.h"
 #include "sim/workload/tenants/tenant_workload.h"
@@ -499,11 +500,12 @@ class OneRun {
   RoundWorkload rounds_{*world_, plan_, cluster_};
   AuditWorkload audit_{*world_, plan_, cluster_};
   AppendWorkload appends_{*world_, plan_, cluster_};
+  RaceWorkload races_{*world_, plan_, cluster_};
   // The order is that of their fibers, so changing it changes the trace of every seed.
   const std::vector<Workload*> workloads_ = {
-      &s3_,          &bank_,   &versioning_, &bucket_config_, &expiry_,  &user_policy_,
-      &change_feed_, &ledger_, &model_,      &operator_,      &tenants_, &serial_,
-      &iam_,         &views_,  &own_keys_,   &rounds_,        &audit_,   &appends_};
+      &s3_,       &bank_,   &versioning_, &bucket_config_, &expiry_, &user_policy_, &change_feed_,
+      &ledger_,   &model_,  &operator_,   &tenants_,       &serial_, &iam_,         &views_,
+      &own_keys_, &rounds_, &audit_,      &appends_,       &races_};
   Cluster::Nodes present_ = 0;   // in the end phase: the core, or all
   bool survives_alone_ = false;  // the run ends with run_survivor_drill()
   Instant next_look_{};
