@@ -123,6 +123,12 @@ class McAdmin(WithMc):
         self.assert_error("AccessDenied", 403, s3.get_object, Bucket=name, Key="k")
         self.assert_no_default_rights(user)
 
+    def test_a_policy_keeps_its_actions_for_replication(self) -> None:
+        name, user = self.bucket(), self.add_user()
+        self.assert_error("AccessDenied", 403, self.client(user).delete_bucket_replication, Bucket=name)
+        self.admin("policy", "attach", "d", "readwrite", "--user", user.name)
+        self.client(user).delete_bucket_replication(Bucket=name)
+
     def test_removing_the_last_policy_gives_no_default_rights(self) -> None:
         alone = self.new_user(unique("alone"), "readonly")
         self.admin("policy", "detach", "d", "readonly", "--user", alone.name)
