@@ -21,7 +21,7 @@ import urllib.request
 
 from with_api import call_api
 from with_users import WithUsers
-from world import needs_large_bodies
+from world import World, needs_large_bodies
 
 MIB = 1 << 20
 SIZES = (0, 1, 70_000, 3 * MIB + 5)
@@ -362,6 +362,21 @@ class EncryptionWithAKeyFile(WithUsers):
         self.assertEqual(self.alice.head_object(Bucket=self.name, Key="a", PartNumber=1)["ContentLength"], 1)
         self.restart_with("old", "new")
         self.assertEqual(self.read(self.alice, "a"), b"a")
+
+    def test_a_key_may_have_the_name_of_the_clusters_own(self) -> None:
+        file = pathlib.Path(self.file + "-cluster")
+        file.write_bytes(b"cluster " + base64.b64encode(bytes(32)))
+        for earlier in ([], ["by-own-key"]):
+            with self.subTest(earlier=earlier), World(1, {"encryption.by_default": "true"}) as world:
+                world.s3().create_bucket(Bucket="data")
+                for key in earlier:
+                    world.s3().put_object(Bucket="data", Key=key, Body=b"x")
+                world.cluster.stop()
+                world.cluster.settings["encryption.key_file"] = str(file)
+                world.cluster.start()
+                world.s3().put_object(Bucket="data", Key="by-ring", Body=b"x")
+                for key in (*earlier, "by-ring"):
+                    self.assertEqual(world.s3().get_object(Bucket="data", Key=key)["Body"].read(), b"x")
 
 
 if __name__ == "__main__":

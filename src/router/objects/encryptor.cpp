@@ -33,12 +33,29 @@ Status lost(const Status& status) {
   return status.is(Code::kNotFound) ? missing_key(status.message()) : status;
 }
 
+Result<std::string> wrapping_key(const encryption::Ring& ring, const encryption::Seal& seal,
+                                 std::string_view customer_key) {
+  if (seal.kind == encryption::Kind::kCustomer) return std::string(customer_key);
+  auto key = ring.wrapping_key(seal.wrapper, seal.kind, seal.name);
+  return key.ok() ? std::move(key) : Result<std::string>(lost(key.status()));
+}
+
+Result<std::string> unwrap_with(const encryption::Ring& ring, const encryption::Seal& seal,
+                                std::string_view customer_key) {
+  DRUMLIN_ASSIGN(const std::string key, wrapping_key(ring, seal, customer_key));
+  const auto data_key = encryption::unwrap(key, seal.wrapped);
+  if (data_key) return *data_key;
+  return missing_key("the key \"" + seal.wrapper +
+                     "\" of the key ring is not the one that the object "
+                     "was encrypted with");
+}
+
 }  // namespace
 
 // Creates the cluster's key on first use. If its bucket has no key, another node may be about to
 // store one, or to put back the one that the cluster has lost (node/recovery/catalogue_copy.h).
 Status Encryptor::load(Instant deadline) {
-  if (loaded_) return {};
+  if (!own_.empty()) return {};
   const Instant now = runtime_.clock().now();
   const Instant timeout = now + std::min<Duration>(kOwnKeyTimeout, (deadline - now) / 2);
   auto key = read_own_key(store_, deadline);
@@ -51,19 +68,12 @@ Status Encryptor::load(Instant deadline) {
                  key.ok() && *key
                      ? Result<std::string>(std::move(**key))
                      : offer_own_key(store_, runtime_.secure_bytes(kAeadKeyBytes), deadline));
-  if (!std::exchange(loaded_, true)) ring_.add(std::string(kOwnKey), std::move(stored));
+  if (own_.empty()) own_.add(std::string(kOwnKey), std::move(stored));
   return {};
 }
 
 void Encryptor::forget_own_key() {
-  if (std::exchange(loaded_, false)) ring_.remove_last();
-}
-
-Result<std::string> Encryptor::wrapping_key(const encryption::Seal& seal,
-                                            std::string_view customer_key) const {
-  if (seal.kind == encryption::Kind::kCustomer) return std::string(customer_key);
-  auto key = ring_.wrapping_key(seal.wrapper, seal.kind, seal.name);
-  return key.ok() ? std::move(key) : Result<std::string>(lost(key.status()));
+  if (!own_.empty()) own_.remove_last();
 }
 
 Result<Encryptor::Sealing> Encryptor::begin_on_server(encryption::Seal seal, Instant deadline) {
@@ -135,13 +145,14 @@ Result<Encryptor::Sealing> Encryptor::begin(const shard::BucketRecord& bucket,
   if (seal.kind == encryption::Kind::kNamed && server_ != nullptr) {
     return begin_on_server(std::move(seal), deadline);
   }
+  const encryption::Ring& ring = ring_.empty() ? own_ : ring_;
   if (seal.kind == encryption::Kind::kCustomer) {
     seal.wrapper = encryption::key_digest(wanted.customer_key);
   } else {
-    if (ring_.empty()) DRUMLIN_TRY(load(deadline));
-    seal.wrapper = ring_.newest();
+    if (ring.empty()) DRUMLIN_TRY(load(deadline));
+    seal.wrapper = ring.newest();
   }
-  DRUMLIN_ASSIGN(const std::string key, wrapping_key(seal, wanted.customer_key));
+  DRUMLIN_ASSIGN(const std::string key, wrapping_key(ring, seal, wanted.customer_key));
   Sealing out{runtime_.secure_bytes(kAeadKeyBytes), {}};
   seal.wrapped =
       levels_.all_serve(shard::kDerivedWrappingKeys)
@@ -182,8 +193,13 @@ Result<std::string> Encryptor::open(const encryption::Seal& seal, std::string_vi
                       encryption::key_digest(customer_key) != seal.wrapper)) {
     return Status(Code::kPermissionDenied, "the client's key is not the one of the object");
   }
+  // A key of the ring may have the name of the cluster's own, so both are tried.
+  if (seal.wrapper != kOwnKey || !ring_.empty()) {
+    auto data_key = unwrap_with(ring_, seal, customer_key);
+    if (data_key.ok() || seal.wrapper != kOwnKey) return data_key;
+  }
   // A read must not create the key: a new one would keep a backup from bringing the lost one back.
-  if (!by_customer && seal.wrapper == kOwnKey && !loaded_) {
+  if (own_.empty()) {
     auto own = read_own_key(store_, deadline);
     if (!own.ok() && !own.is(Code::kNotFound)) return own.status();
     if (!own.ok() || !*own) {
@@ -191,14 +207,9 @@ Result<std::string> Encryptor::open(const encryption::Seal& seal, std::string_vi
           "the cluster has lost its own key: before any object is encrypted, restore a bucket from "
           "a backup, which brings the key back");
     }
-    if (!std::exchange(loaded_, true)) ring_.add(std::string(kOwnKey), std::move(**own));
+    if (own_.empty()) own_.add(std::string(kOwnKey), std::move(**own));
   }
-  DRUMLIN_ASSIGN(const std::string key, wrapping_key(seal, customer_key));
-  const auto data_key = encryption::unwrap(key, seal.wrapped);
-  if (data_key) return *data_key;
-  return missing_key("the key \"" + seal.wrapper +
-                     "\" of the key ring is not the one that the object "
-                     "was encrypted with");
+  return unwrap_with(own_, seal, {});
 }
 
 Status Encryptor::decrypt(const store::GetObject& request, Instant deadline,

@@ -79,16 +79,14 @@ class Encryptor {
   Status load(Instant deadline);
   Result<Sealing> begin_on_server(encryption::Seal seal, Instant deadline);
   Result<std::string> open_on_server(const encryption::Seal& seal, Instant deadline);
-  Result<std::string> wrapping_key(const encryption::Seal& seal,
-                                   std::string_view customer_key) const;
 
   Runtime& runtime_;
   store::Store& store_;
-  encryption::Ring ring_;  // load() adds the cluster's own key
+  const encryption::Ring ring_;
+  encryption::Ring own_;  // the cluster's own key, once it was read
   encryption::KeyServer* const server_;
   const bool encrypts_;
   const FeatureLevels& levels_;
-  bool loaded_ = false;
 };
 
 }  // namespace drumlin::router
