@@ -488,6 +488,16 @@ class Sessions(unittest.TestCase):
             self.assertEqual([works(each, 0) for each in [lasting, *bound]], [True] + [False] * len(bound))
 
 
+class CommandLine(unittest.TestCase):
+    def test_this_build_lists_the_groups_of_the_release(self) -> None:
+        if not has_features(old_binary):
+            self.skipTest("the release has no groups")
+        with Store(old_binary, 1, SETTINGS) as store:
+            growing.admin(store.nodes[0], "groups", "create", "editors")
+            store.run_by(BINARY)  # the node is not restarted
+            self.assertIn("editors", growing.admin(store.nodes[0], "groups", "list").stdout)
+
+
 class FiveNodes(unittest.TestCase):
     """With one node of the release left, the shards that it does not hold reach the newest level."""
 

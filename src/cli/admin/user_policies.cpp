@@ -14,9 +14,10 @@
 namespace drumlin::cli {
 namespace {
 
+// A node of an earlier release may not send the field.
 std::string text_or_dash(const json::object& object, std::string_view field) {
-  const json::value& value = object.at(field);
-  return value.is_string() ? std::string(value.as_string()) : "-";
+  const json::value* const value = object.if_contains(field);
+  return value != nullptr && value->is_string() ? std::string(value->as_string()) : "-";
 }
 
 std::string names_in(const json::object& object, std::string_view field) {
