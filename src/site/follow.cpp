@@ -184,6 +184,15 @@ class Follower {
 
   Status enrol(bool has_data, bool refills) {
     DRUMLIN_ASSIGN(const Enrolled primary, ask(has_data, refills, /*dry_run=*/false));
+    // A shard that is still frozen would take its horizon for an entry that it has copied.
+    if (!primary.horizons.empty()) {
+      DRUMLIN_TRY(c_.each_shard([&](uint32_t number) -> Status {
+        DRUMLIN_ASSIGN(const auto view,
+                       c_.ask<shard::ShardSiteView>(number, shard::GetShardSite{}));
+        if (view.site.role != SiteRole::kFrozen) return {};
+        return {Code::kUnavailable, "a change of roles is in progress: try again"};
+      }));
+    }
     // The driver takes a new revision whenever it starts, and the primary has already agreed.
     const shard::SiteRecord before = site_.record;
     DRUMLIN_ASSIGN(site_, c_.read_site());
@@ -204,6 +213,8 @@ class Follower {
       record.verify = 0;
       change.moment = shard::SiteMoment{.serial = site_.moment.serial + 2};
       change.cut.emplace();
+      for (const shard::LogMark& horizon : primary.horizons)
+        change.cut->shards.push_back({.at = horizon});
       change.report = shard::SiteReport{
           .feed = {}, .comparing = c_.shards.shards(), .problem = {}, .verification = {}};
     }

@@ -70,6 +70,11 @@ class PeerService {
     change.record = std::move(record);
     DRUMLIN_TRY(c_.change(site, std::move(change)));
     DRUMLIN_TRY(c_.settle(site));
+    if (request.has_data && (request.refills || request.epoch != out.epoch)) {
+      DRUMLIN_ASSIGN(const shard::Cut cut, c_.cuts.take(c_.deadline(), &c_.stopping));
+      for (const shard::Cut::Shard& each : cut.shards)
+        out.horizons.push_back(each.at);
+    }
     c_.observer.log.info("site", "a standby has enrolled",
                          {{"standby", router::addresses_of_peer(site.record)}});
     return out;

@@ -28,7 +28,9 @@ struct Nothing {
 struct Enrolled {
   uint64_t epoch = 0;
   shard::Cut kept;  // at its promotion, unless it has had a standby since
-  void fields(auto& a) { a(epoch, kept); }
+  // For a sender that compares its data anew: where the logs of the shards end.
+  std::vector<shard::LogMark> horizons = {};
+  void fields(auto& a) { a(epoch, kept, horizons); }
 };
 // Makes the receiver the primary of the sender. kFailedPrecondition says why it cannot be.
 struct Enrol {

@@ -477,6 +477,39 @@ class BadDays(WithSites):
         self.follow(self.second, "--discard-lost")
         self.assertEqual(keys_at(self.second), {"other"})
 
+    def test_a_primary_that_goes_back_right_after_an_enrolment_takes_nothing(self) -> None:
+        self.start(settings={"cluster.shards": "2"})
+        self.api(self.first, 201, "PUT", "/v1/kv/keys?partitions=1")
+        self.follow(self.second)
+        data = self.first.nodes[0].data
+        for key in ("kept", "discarded"):
+            self.first.cluster.stop()
+            shutil.copytree(data, f"{data}.{key}")
+            self.first.cluster.start()
+            self.api(self.first, 204, "PUT", f"/v1/kv/keys/{key}", b"v")
+        self.catch_up(self.second)
+
+        def lose(key: str) -> None:
+            self.first.cluster.stop()
+            shutil.rmtree(data)
+            os.rename(f"{data}.{key}", data)
+            self.first.cluster.start()
+
+        def has_noticed() -> bool:
+            return "gone back to an earlier state" in self.status(self.second).get("problem", "")
+
+        lose("discarded")
+        eventually(has_noticed)
+        self.sites.link.one_way_s = 0.5  # so that no page is compared before the cut
+        self.follow(self.second, "--discard-lost", "--no-wait")
+        self.sites.link.cut()
+        lose("kept")
+        self.sites.link.one_way_s = 0
+        self.sites.link.mend()
+        eventually(lambda: has_noticed() or "as_of" in self.status(self.second))
+        self.site(self.second, "detach")
+        self.assertIn("kept", keys_at(self.second))
+
     def test_a_primary_from_an_old_directory_lists_its_later_writes_as_lost(self) -> None:
         self.start()
         self.api(self.first, 201, "PUT", "/v1/kv/keys?partitions=1")

@@ -148,9 +148,10 @@ Result<Reply> apply(Context& c, const SetSite& set) {
   const bool refills = std::exchange(site.copy.fill, set.fill) != set.fill;
   if (refills) site.feed.salvaged = false;
   if (refills && set.role == SiteRole::kStandby) {
+    // Without a horizon, the first page would be accepted from a primary that has gone back.
     site.copy.progress = set.start && site.role == SiteRole::kFrozen
                              ? CopyProgress{std::nullopt, *set.start, *set.start}
-                             : CopyProgress{""};
+                             : CopyProgress{"", {}, set.start.value_or(LogMark())};
     site.copy.shown = site.copy.progress.cursor.index;
   }
   site.revision = set.revision;
