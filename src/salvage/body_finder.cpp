@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <functional>
 #include <utility>
 
 #include "base/hash/digest.h"
@@ -16,30 +17,45 @@ namespace {
 
 using bodies::KvBodyStore;
 
+struct LoggedWrite {
+  uint64_t incarnation;
+  std::string_view key;
+  std::string_view etag;  // values of namespaces have none
+  std::string_view body;
+};
+
 // The owner's body in a logged command. Refused operations take no ordinal, so the ordinal only
-// distinguishes several writes of one key.
+// excludes the first writes. If several bodies fit, the command does not say which one was stored.
 std::optional<Blob> body_in(const FileSpan& stored, const Owner& owner) {
   const Result<std::string> bytes = stored.read();
   const auto command = bytes.ok() ? shard::decode_command(*bytes) : bytes.status();
   if (!command.ok()) return std::nullopt;
-  std::vector<std::pair<std::string_view, std::string_view>> writes;  // key and body
-  if (const shard::Put* put = shard::put_of(command->payload)) {
-    writes.emplace_back(put->key, put->body);
-  }
+  std::vector<LoggedWrite> writes;
+  const auto add = [&](const auto& put) {
+    writes.push_back({put.incarnation, put.key, put.attributes.etag, put.body});
+  };
+  if (const shard::Put* put = shard::put_of(command->payload)) add(*put);
   command->payload.visit([&](const auto& payload) {
     if constexpr (requires { payload.operations; }) {
       for (const shard::Operation& op : payload.operations) {
-        if (op.kind != shard::Operation::Kind::kPut || !op.large.empty()) continue;
-        writes.emplace_back(op.key, op.body);
+        if (op.kind == shard::Operation::Kind::kPut && op.large.empty()) add(op);
       }
     }
   });
+  std::vector<LoggedWrite> fitting;
   for (size_t i = owner.body.ordinal; i < writes.size(); ++i) {
-    const auto& [key, body] = writes[i];
-    const bool same_key = key == owner.key || writes.size() == 1;
-    if (same_key && body.size() == owner.size) return Blob(std::string(body));
+    const bool same_key = writes[i].key == owner.key || writes.size() == 1;
+    if (same_key && writes[i].body.size() == owner.size) fitting.push_back(writes[i]);
   }
-  return std::nullopt;
+  // These need not match, because the owner may be a copy that shares the body.
+  const auto prefer = [&](const auto& matches) {
+    if (std::ranges::any_of(fitting, matches)) std::erase_if(fitting, std::not_fn(matches));
+  };
+  prefer([&](const LoggedWrite& each) { return each.etag == owner.etag; });
+  prefer([&](const LoggedWrite& each) { return each.incarnation == owner.incarnation; });
+  const auto differs = [&](const LoggedWrite& each) { return each.body != fitting.front().body; };
+  if (fitting.empty() || std::ranges::any_of(fitting, differs)) return std::nullopt;
+  return Blob(std::string(fitting.front().body));
 }
 
 // Truncated at the end of the file; empty if the file cannot be read.

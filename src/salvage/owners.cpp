@@ -61,7 +61,7 @@ class OwnerList {
   void add(const std::string& row, uint64_t incarnation, const std::string& key, const char* what,
            const Object& object) {
     owners_.push_back({row, name_of(incarnation, key) + what, key, object.body, object.body_bytes(),
-                       !object.attributes.seal.empty(), object.attributes.etag});
+                       !object.attributes.seal.empty(), object.attributes.etag, incarnation});
   }
   Status add_staged() {
     const std::string name = "an object of the primary that is not published yet";

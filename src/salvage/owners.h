@@ -19,6 +19,7 @@ struct Owner {
   uint64_t size = 0;  // as clients see it
   bool sealed = false;
   std::string etag;
+  uint64_t incarnation = 0;  // of the bucket; 0 if unknown
 };
 
 // The names of the shard's buckets, by incarnation.

@@ -277,6 +277,25 @@ class SingleNode(Drill):
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
         self.assert_recovers()
 
+    def test_a_refused_put_does_not_replace_a_value_of_its_batch(self) -> None:
+        self.fill(1, {"cluster.shards": "1"}, {})
+        node = self.world.nodes[0]
+        refused, stored = (body_of(name, 10_000).hex() for name in ("refused", "stored"))
+        call_api(self.world, "PUT", "/v1/kv/keys")
+        call_api(self.world, "PUT", "/v1/kv/keys/k", b"old")
+        batch = {"namespace": "keys",
+                 "operations": [{"key": "k", "value": refused, "absent": True}, {"key": "k", "value": stored}]}
+        self.assertEqual(call_api(self.world, "POST", "/v1/batch", json.dumps(batch).encode())[0], 200)
+        self.world.s3().put_object(Bucket="drill", Key="later")
+        self.stop()
+        for path in glob.glob(os.path.join(node.data, "kv", "*")):
+            os.remove(path)
+        report = self.salvage(node).stdout
+        self.world.cluster.start()
+        value = call_api(self.world, "GET", "/v1/kv/keys/k")[1].decode()
+        self.assertFalse(value == refused, report)
+        self.assertTrue(value == stored or 'keys/k"' in report, report)
+
     def test_an_object_whose_bytes_are_damaged_too_is_named(self) -> None:
         self.fill(1, {"cluster.shards": "2"}, LARGE)
         self.stop()
