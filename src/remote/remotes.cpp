@@ -1,5 +1,6 @@
 #include "remote/remotes.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/search.h"
@@ -17,6 +18,21 @@ constexpr Duration kRefreshEvery = 2s;
 constexpr Duration kSurveyEvery = 10s;
 // Without any remote, a survey can only find rules that were restored without theirs.
 constexpr Duration kIdleSurveyEvery = 5min;
+
+// The shard that knows of an error may be one of those that have not answered.
+void keep_errors(const store::RemoteListing& known, store::RemoteListing& partial) {
+  for (const store::RemoteState& old : known.each) {
+    if (old.error.empty()) continue;
+    store::RemoteState* const state = find_or_null(partial.each, [&](const auto& each) {
+      return each.remote.name == old.remote.name && each.remote.id == old.remote.id &&
+             each.remote.removed == old.remote.removed;
+    });
+    if (state == nullptr || (!state->error.empty() && state->failed >= old.failed)) continue;
+    state->error = old.error;
+    state->remedy = old.remedy;
+    state->failed = std::max(state->failed, old.failed);
+  }
+}
 
 }  // namespace
 
@@ -67,6 +83,7 @@ void Remotes::watch() {
 }
 
 void Remotes::note_survey(store::RemoteListing listing) {
+  if (!listing.complete) keep_errors(parts_->known, listing);
   publish_gauges(parts_->c.observer.metrics, listing);
   parts_->known = std::move(listing);
 }

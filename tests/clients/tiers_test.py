@@ -4,6 +4,7 @@ https://docs.aws.amazon.com/AmazonS3/latest/API/API_RestoreObject.html
 """
 
 import concurrent.futures
+import glob
 import hashlib
 import io
 import json
@@ -212,6 +213,31 @@ class BadDays(WithTiers):
         self.world.nodes[0].kill()
         self.world.cluster.start()
         wait_for("it is named again", lambda: "tier_body_failed" in self.drumlin("admin", "doctor", code=1))
+
+    def test_a_shard_that_is_away_does_not_clear_an_error(self) -> None:
+        self.start_with_tier(nodes=3)
+        self.drumlin("admin", "replicas", "1")
+
+        def holders() -> list[list[int]]:
+            return [each["holders"] for each in json.loads(call_api(self.world, "GET", "/v1/cluster")[1])["shards"]]
+
+        wait_for("each shard has one copy", lambda: all(len(each) == 1 for each in holders()))
+        away = next(node for node in self.world.nodes[1:] if [node.id] != holders()[0])
+        for number in range(100):
+            key = str(number)
+            self.s3.put_object(Bucket="data", Key=key, Body=content(0))
+            if glob.glob(f"{away.data}/large/*/*"):
+                break
+            self.s3.delete_object(Bucket="data", Key=key)
+        self.move(key)
+        self.theirs.delete_object(Bucket="cold", Key=keys_in(self.theirs, "cold")[0])
+        self.refused("InternalError", self.world.s3(retries=1).get_object, Bucket="data", Key=key)
+        wait_for("the loss is known", lambda: self.remote("COLD").get("failed") == 1)
+        away.kill()
+        state = json.loads(call_api(self.world, "GET", "/v1/remotes/COLD")[1])
+        away.start()
+        self.world.cluster.wait_ready()
+        self.assertEqual([state.get(name) for name in ("complete", "state", "failed")], [False, "failing", 1], state)
 
     def test_a_lost_object_is_an_error_until_it_is_back(self) -> None:
         self.start_with_tier()
