@@ -110,7 +110,9 @@ void add_error(RemoteState& state, const TierReader& reader) {
                          "the buckets";
     return;
   }
-  if (is_tier) state.error = state.usage.error.empty() ? reader.error_of(name) : state.usage.error;
+  // Nothing clears the error of the last move while a tier is paused.
+  const bool is_current = !state.usage.error.empty() && (!remote.paused || state.failed > 0);
+  if (is_tier) state.error = is_current ? state.usage.error : reader.error_of(name);
   for (const RemoteState::Sender& sender : state.senders) {
     if (state.error.empty()) state.error = sender.consumer.error;
   }

@@ -239,6 +239,15 @@ class BadDays(WithTiers):
         self.world.cluster.wait_ready()
         self.assertEqual([state.get(name) for name in ("complete", "state", "failed")], [False, "failing", 1], state)
 
+    def test_failed_reads_of_a_paused_tier_are_a_condition(self) -> None:
+        self.start_with_tier(settings={"limits.request_timeout_ms": "3000"})
+        self.move("k")
+        self.drumlin("admin", "tier", "pause", "COLD")
+        self.minio.stop()
+        self.refused("ServiceUnavailable", self.world.s3(retries=1).get_object, Bucket="data", Key="k")
+        self.assertTrue(self.remote("COLD")["error"])
+        wait_for("status names the tier", lambda: "remote_failing" in self.conditions(), 20)
+
     def test_a_lost_object_is_an_error_until_it_is_back(self) -> None:
         self.start_with_tier()
         self.move("k")

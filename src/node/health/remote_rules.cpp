@@ -36,7 +36,9 @@ void tier_body_failed(const Facts& facts, Findings& out) {
 
 void remote_failing(const Facts& facts, Findings& out) {
   for (const store::RemoteState& state : facts.remotes) {
-    if (state.error.empty() || has_lost_bodies(state) || state.remote.paused) continue;
+    // A paused tier is still read.
+    const bool is_unused = state.remote.paused && state.usage.bodies == 0;
+    if (state.error.empty() || has_lost_bodies(state) || is_unused) continue;
     out.push_back({fmt::format("the remote {} fails ({})", state.remote.name,
                                observe::json_safe(state.error)),
                    std::string(effect_of_waiting(state)) +
