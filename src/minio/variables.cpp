@@ -37,6 +37,8 @@ constexpr std::array kCounterparts = {
 
 std::string counterpart_of(std::string_view variable) {
   variable.remove_prefix(std::string_view("MINIO_").size());
+  if (variable.starts_with("NOTIFY_KAFKA_") || variable.starts_with("NOTIFY_NATS_"))
+    return "use `drumlin admin remote add` (docs/REMOTES.md)";
   for (const Counterpart& each : kCounterparts) {
     if (variable.starts_with(each.prefix))
       return "Drumlin's setting is " + std::string(each.setting) + " (docs/SETTINGS.md)";

@@ -53,6 +53,7 @@ class Started(unittest.TestCase):
         cls.server = cls.enterClassContext(DrumlinAsMinio({
             "MINIO_DEFAULT_BUCKETS": "private,shared:download", "MINIO_REGION_NAME": "eu-west-3",
             "MINIO_DOMAIN": "s3.example.com", "MINIO_SERVER_URL": "https://unused", "MINIO_HEAL_BITROTSCAN": "on",
+            "MINIO_NOTIFY_KAFKA_TOPIC": "events", "MINIO_NOTIFY_NATS_SUBJECT": "events",
             "DRUMLIN_CLUSTER_SHARDS": "32"}))
 
     def test_the_default_buckets_exist_once_it_is_ready(self) -> None:
@@ -66,6 +67,8 @@ class Started(unittest.TestCase):
         log = self.server.log()
         self.assertIn("MINIO_SERVER_URL is ignored: Drumlin's setting is server.s3_url", log)
         self.assertIn("MINIO_HEAL_BITROTSCAN is ignored: Drumlin has no such setting", log)
+        for name in ("KAFKA_TOPIC", "NATS_SUBJECT"):
+            self.assertIn(f"MINIO_NOTIFY_{name} is ignored: use `drumlin admin remote add`", log)
         self.assertNotIn(ROOT_PASSWORD, log)
 
     def test_probes_need_no_keys_and_leave_a_bucket_named_minio_alone(self) -> None:
