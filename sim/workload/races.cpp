@@ -145,7 +145,7 @@ void RaceWorkload::race_with_copy(Client& client, const std::string& path) {
     kept_.push_back({{path}, "new"});
 }
 
-// The renamed object keeps its date, which must not count as the time when the version was replaced.
+// The renamed object keeps its date, which must not count as the time of the replacement.
 void RaceWorkload::rename_onto_marker(Client& client, const std::string& from,
                                       const std::string& to) {
   const S3Answer put = ask_in_race(client, "PUT", to, "deleted");
