@@ -13,9 +13,10 @@ namespace {
 
 // Gauges that describe a state, not an amount of work. All others, including any added later, must
 // be 0 on an idle node.
-constexpr std::array<std::string_view, 28> kStates = {
+constexpr std::array<std::string_view, 29> kStates = {
     "drumlin_ready",
     "drumlin_condition",
+    "drumlin_fibers",  // listeners and timers have theirs for good
     "drumlin_build_info",
     "drumlin_start_time_seconds",
     "drumlin_peer_connected",
