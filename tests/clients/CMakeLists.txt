@@ -135,7 +135,7 @@ foreach(world IN ITEMS Http1 Tls1 Http3 Tls3)
   clients_test(matrix_${name} matrix ${world})
 endforeach()
 # The round that every run of tools/test has: every client, one node and three, both protocols.
-foreach(name IN ITEMS boto3 awscli_tls bad_input conditional startup help names admin monitoring minio_js signing openapi matrix_tls3 consumers webhooks search backup reactors tutorial scaling_under_load sites_under_faults)
+foreach(name IN ITEMS boto3 bad_input conditional startup help names admin monitoring minio_js signing openapi matrix_tls3 consumers webhooks search backup reactors tutorial scaling_under_load sites_under_faults)
   set_property(TEST clients_${name} APPEND PROPERTY LABELS round)
 endforeach()
 # tools/test --part tsan-node

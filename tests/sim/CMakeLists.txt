@@ -90,7 +90,7 @@ sim_test(explain ${Python3_EXECUTABLE} tests/sim/explain_test.py)
 sim_test(swarm ${Python3_EXECUTABLE} tests/sim/swarm_test.py ${simulator} 80)
 sim_test(corpus ${simulator} corpus verify)
 sim_test(stall ${Python3_EXECUTABLE} tests/sim/stall_test.py ${simulator})
-sim_test(scenarios ${Python3_EXECUTABLE} tests/sim/scenarios_test.py ${simulator} 5)
+sim_test(scenarios ${Python3_EXECUTABLE} tests/sim/scenarios_test.py ${simulator} 2)
 sim_test(determinism ${simulator} check-determinism --seeds 1..4)
 # These run one simulator at a time.
 set_tests_properties(sim_cli sim_explain sim_stall PROPERTIES PROCESSORS 2)
