@@ -95,7 +95,8 @@ struct ShardSite {
     if (keeps_feed(role)) feed.since = feed.newest = applied;
     copy.shown = 0;  // after a promotion it is the proof that a fail-back asks for
     if (role != SiteRole::kStandby) return;
-    copy.progress = {""};
+    // The horizon stays: it reveals a primary that has gone back behind the rows that are left.
+    copy.progress = {"", {}, copy.progress.horizon};
     revision = 1;
   }
   // No object has a higher version, and the next entry has. `version`: that of the last entry.

@@ -123,6 +123,15 @@ TEST_F(TwoSites, AShardThatHasGoneBackRefusesItsDriver) {
   EXPECT_EQ(standby_.run(Stage{kRevision, {}, {}, {}, false, /*step=*/2}).code, Code::kAborted);
 }
 
+TEST_F(TwoSites, AStandbyThatLostRowsStillNoticesAPrimaryThatHasGoneBack) {
+  const LogMark lost{end_of_log().index + 1, end_of_log().base};
+  standby_.run(Stage{kRevision, {}, {}, {{}, lost, lost}, false, /*step=*/0});
+  ShardSite site = standby_.shard.site();
+  site.forget_progress(standby_.shard.position().at.index);
+  EXPECT_EQ(read_feed(began_, end_of_log(), {kFirstEpoch, site.copy.progress.horizon}).state,
+            SitePage::State::kOtherHistory);
+}
+
 TEST_F(TwoSites, ShardsRefuseWritesByThemselves) {
   uint64_t revision = kRevision;
   for (const SiteRole role : {SiteRole::kFrozen, SiteRole::kFenced, SiteRole::kStandby}) {
