@@ -50,8 +50,10 @@ def free_mib(directory: str) -> float:
 def leave_free(directory: str, mib: float) -> str:
     """Takes all other space for a file that is not Drumlin's, and returns its path."""
     path = os.path.join(directory, "ballast")
+    # Less may be free already: concurrent writes that began above the reserve end inside it.
+    size = max(1, int((free_mib(directory) - mib) * MIB))
     with open(path, "ab") as file:
-        os.posix_fallocate(file.fileno(), file.tell(), int((free_mib(directory) - mib) * MIB))
+        os.posix_fallocate(file.fileno(), file.tell(), size)
     return path
 
 
