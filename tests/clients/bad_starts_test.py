@@ -329,7 +329,7 @@ class Slow(WithFaults):
 
     def test_without_a_leader_the_check_of_the_cluster_names_the_nodes(self) -> None:
         self.grow(settings={"limits.request_timeout_ms": "3000"})
-        row = next(row for row in self.PAGE.rows() if row[1] == "a shard has no leader")
+        row = next(row for row in self.PAGE.rows() if row[1].startswith("a shard has no leader"))
         self.stop(*self.nodes[1:])
         with self.assertRaises(botocore.exceptions.ClientError) as caught:
             self.world.s3(retries=1).get_object(Bucket=self.BUCKET, Key="object-1")
