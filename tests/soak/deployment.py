@@ -16,7 +16,7 @@ import urllib.error
 import urllib.request
 from collections.abc import Callable
 
-import network
+import namespaces
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "clients"))
 import botocore.config
@@ -25,7 +25,7 @@ from world import BINARY, REGION, cluster, new_client
 KIB, MIB = 1 << 10, 1 << 20
 ROOT_KEY = ("soak-root", "the-secret-of-the-soak")
 HOSTS = 7
-SINK = f"http://{network.HUB}:8000"
+SINK = f"http://{namespaces.HUB}:8000"
 PATIENCE_S = 240
 
 # Small files and short delays, so that minutes show what takes weeks with the defaults.
@@ -57,7 +57,7 @@ def wait_until_none(problem: Callable[[], object]) -> None:
 
 
 class Node(cluster.Process):
-    def __init__(self, directory: pathlib.Path, name: str, host: network.Host) -> None:
+    def __init__(self, directory: pathlib.Path, name: str, host: namespaces.Host) -> None:
         self.directory = directory / name
         self.drives = [self.directory / "drive-1", self.directory / "drive-2"]
         for drive in self.drives:
@@ -139,10 +139,10 @@ class Deployment:
         self.directory = directory
         self.nodes: list[Node] = []
         self.backup = str(directory / "backup")
-        network.start_hub()
-        sink = http.server.ThreadingHTTPServer((network.HUB, 8000), Sink)
+        namespaces.start_hub()
+        sink = http.server.ThreadingHTTPServer((namespaces.HUB, 8000), Sink)
         threading.Thread(target=sink.serve_forever, daemon=True).start()
-        names = ",".join(f"IP:{network.address_of(number + 1)}" for number in range(HOSTS))
+        names = ",".join(f"IP:{namespaces.address_of(number + 1)}" for number in range(HOSTS))
         subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1",
                         "-noenc", "-subj", "/CN=soak", "-addext", f"subjectAltName={names}", "-keyout", "tls.key",
                         "-out", "tls.pem"], cwd=directory, check=True, capture_output=True)
@@ -152,7 +152,7 @@ class Deployment:
         (self.remote,) = self.start_cluster("remote", 1)
 
     def start_cluster(self, name: str, size: int) -> list[Node]:
-        nodes = [Node(self.directory, f"{name}-{n}", network.Host(len(self.nodes) + n)) for n in range(1, size + 1)]
+        nodes = [Node(self.directory, f"{name}-{n}", namespaces.Host(len(self.nodes) + n)) for n in range(1, size + 1)]
         self.nodes += nodes
         founders = ", ".join(f'{{id = {n}, peer = "{node.host.address}:9002"}}' for n, node in enumerate(nodes, 1))
         for number, node in enumerate(nodes, 1):

@@ -23,7 +23,7 @@ import threading
 import time
 from collections.abc import Callable, Iterator, Sequence
 
-import network
+import namespaces
 import resources
 from deployment import BINARY, Deployment, Node, Sink, wait_until_none
 from load import Bank, Objects, ShortLivedBuckets, read, retried
@@ -116,8 +116,8 @@ class Soak:
         seconds = self.rng.choice(FAULT_SECONDS)
         say(f"{kind} {' '.join(node.name for node in victims)} for {seconds} s")
         faults = {"kill": [killed(victims)], "pause": [paused(victims[0])],
-                  "isolate": [network.dropping(inside, outside), network.dropping(outside, inside)],
-                  "cut a link of": [network.dropping(inside, [self.rng.choice(outside)])]}
+                  "isolate": [namespaces.dropping(inside, outside), namespaces.dropping(outside, inside)],
+                  "cut a link of": [namespaces.dropping(inside, [self.rng.choice(outside)])]}
         with contextlib.ExitStack() as stack:
             for fault in faults[kind]:
                 stack.enter_context(fault)
