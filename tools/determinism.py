@@ -210,7 +210,8 @@ def global_findings(masked):
     def examine(start, end):
         text = code[start:end]
         stripped = text.strip()
-        if not stripped or scopes[-1] == "values":
+        # After a default argument in braces, a comma continues the list of parameters.
+        if not stripped or stripped.startswith(",") or scopes[-1] == "values":
             return None
         lasting = re.match(r"(?:inline\s+)?(?:static|thread_local)\b", stripped)
         if lasting:

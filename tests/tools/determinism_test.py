@@ -48,6 +48,7 @@ FORBIDDEN = {
 
 ALLOWED = [
     "#include <chrono>", "#include <cstdio>", "#include <vector>",
+    "int f(std::string_view a = {}, Headers b = {}) {\n  int n = 0;\n  return n;\n}",
     "using Duration = std::chrono::nanoseconds;",
     "void f(Runtime& r) { r.clock().now(); }", "void f(Runtime& r) { r.random(); r.secure_random(b); }",
     "virtual const Rng& random() = 0;", "virtual Clock& clock() = 0;",
