@@ -70,6 +70,7 @@ class Run:
     jobs: int
     outcomes: list[Outcome] = dataclasses.field(default_factory=list)
     notes: list[str] = dataclasses.field(default_factory=list)
+    test_seconds: float = 0.0  # in ctest
 
 
 def say(text: str) -> None:
@@ -167,11 +168,13 @@ def ctest(run: Run, preset: str, tests: Sequence[Test]) -> None:
     report = BUILD / preset / "tests.xml"
     report.unlink(missing_ok=True)
     names = "|".join(re.escape(test.name) for test in tests)
+    began = time.monotonic()
     # Two slots a processor: tests that compute take two of them, those that mostly wait take one.
     subprocess.run(["ctest", "--test-dir", f"build/{preset}", "-j", str(2 * run.jobs), "--output-on-failure",
                     "--no-tests=error", "--output-junit", str(report), "--test-output-size-failed", "1000000",
                     "--test-output-truncation", "head", "-R", f"^({names})$"],
                    cwd=ROOT, check=False, env={**SANITIZERS, **os.environ})
+    run.test_seconds += time.monotonic() - began
     if not report.exists():
         raise Failure("ctest did not run, see above")
     suffix = "" if preset == "release" else f" ({preset})"
@@ -307,6 +310,7 @@ def commits() -> int:
 
 
 USUAL_SECONDS = 600  # packages, build and usual tests, on the machine of Part.seconds
+USUAL_TEST_SECONDS = 220  # of those, the tests
 OVERRUN = 1.25  # of a part's seconds, which grow with each new test
 
 
@@ -324,8 +328,8 @@ def next_part(done: Sequence[str], commit_count: int, slowness: float, seconds_l
 
 def take_turn(run: Run, limit: int) -> None:
     """Runs parts while `limit` seconds since the start allow."""
-    # A machine that was slow up to now goes on being slow.
-    slowness = max(1.0, elapsed() / USUAL_SECONDS)
+    # A machine that was slow up to now goes on being slow. With a full compiler cache, only the tests show that.
+    slowness = max(1.0, elapsed() / USUAL_SECONDS, run.test_seconds / USUAL_TEST_SECONDS)
     done: list[str] = []
     while name := next_part(done, commits(), slowness, limit - elapsed()):
         run_part(run, name)

@@ -30,10 +30,11 @@ class BuildTimes(unittest.TestCase):
 class Turn(unittest.TestCase):
     """With the real parts, and the limit of .ci/run."""
 
-    def turn(self, commits: int, slowness: float, overrun: float = 1.0) -> tuple[list[str], float]:
+    def turn(self, commits: int, slowness: float, overrun: float = 1.0,
+             usual: int = suites.USUAL_SECONDS) -> tuple[list[str], float]:
         """The parts that run, and the seconds of the whole run."""
         ran: list[str] = []
-        clock = [suites.USUAL_SECONDS * slowness]
+        clock = [usual * slowness]
 
         def run_part(_: suites.Run, name: str) -> None:
             ran.append(name)
@@ -41,7 +42,7 @@ class Turn(unittest.TestCase):
 
         limit = int((suites.ROOT / ".ci" / "run").read_text().rpartition("--turn")[2])
         with unittest.mock.patch.multiple(suites, run_part=run_part, commits=lambda: commits, elapsed=lambda: clock[0]):
-            suites.take_turn(suites.Run(2), limit)
+            suites.take_turn(suites.Run(2, test_seconds=suites.USUAL_TEST_SECONDS * slowness), limit)
         return ran, clock[0]
 
     def test_each_part_comes_first_once_also_on_a_slower_machine(self) -> None:
@@ -54,6 +55,11 @@ class Turn(unittest.TestCase):
         for group in range(1, count):
             ran = {name for push in range(count) for name in self.turn(push * group, 1.3)[0]}
             self.assertEqual(ran, set(suites.parts_in_turn()), group)
+
+    def test_a_full_compiler_cache_does_not_hide_a_slow_machine(self) -> None:
+        for commits in range(len(suites.PARTS)):
+            ran, seconds = self.turn(commits, 3.0, usual=suites.USUAL_TEST_SECONDS)
+            self.assertLess(seconds, 55 * 60, ran)
 
     def test_a_run_ends_within_55_minutes_although_parts_take_longer(self) -> None:
         for commits in range(len(suites.PARTS)):
