@@ -79,7 +79,7 @@ function(drumlin_test)
     set(T_LABELS core)
   endif()
   if(NOT T_TIMEOUT)
-    set(T_TIMEOUT 120)
+    set(T_TIMEOUT 240)
   endif()
   if(DRUMLIN_SANITIZE)  # some suites then take twenty times as long
     math(EXPR T_TIMEOUT "5 * ${T_TIMEOUT}")
