@@ -78,8 +78,9 @@ class GrownStore(Store):
     def layout(self) -> Json:
         """What an upgrade must not change."""
         coding = await_coding(self, degraded_bodies=0, unreadable_bodies=0)
+        coding["large_bytes"] = coding["coded_bytes"] + coding["backlog_bytes"]
         drives = [self.api("GET", "/v1/drives", node=at)["drives"] for at in range(len(self.nodes))]
         return {
-            "coding": {name: coding[name] for name in ("scheme", "coded_bodies", "object_bytes")},
+            "coding": {name: coding[name] for name in ("scheme", "coded_bodies", "large_bytes")},
             "drives": [[[each["id"], each["state"]] for each in of_node] for of_node in drives],
         }

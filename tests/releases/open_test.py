@@ -115,6 +115,9 @@ class Opened(unittest.TestCase):
 
     def decodes(self, store: GrownStore, about: Json) -> None:
         """Without a node, its fragments are computed from the release's parity."""
+        coding = about["layout"]["coding"]
+        if "object_bytes" in coding:  # 6805764 counted only the large bodies here, and left out the small objects
+            coding["large_bytes"] = coding.pop("object_bytes")
         self.assertEqual(differences(about["layout"], store.layout()), [])
         store.nodes[2].kill()
         self.assertEqual(differences(about["holds"], read(store, about["secrets"])), [])
