@@ -215,6 +215,7 @@ def main() -> int:
     parser.add_argument("--seconds", type=int, default=3600, help="of load; growth is judged from 45 minutes on")
     parser.add_argument("--seed", type=int, default=1, help="chooses requests and faults, but not their timing")
     parser.add_argument("--pause", type=float, default=0.1, help="seconds between the requests of a client")
+    parser.add_argument("--keep", action="store_true", help="keep the directory also if the run passes")
     parser.add_argument("--inside", action="store_true", help=argparse.SUPPRESS)
     options = parser.parse_args()
     if not options.inside:
@@ -234,7 +235,8 @@ def main() -> int:
         assert not growing, f"still growing: {growing}"
     for node in soak.nodes:
         node.kill()
-    shutil.rmtree(directory)
+    if not options.keep:
+        shutil.rmtree(directory)
     return 0
 
 
