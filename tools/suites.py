@@ -215,6 +215,10 @@ def usual(test: Test) -> bool:
     return bool(test.labels & {"core", "check", "sim", "round"})
 
 
+def quick(test: Test) -> bool:
+    return usual(test) and "slow" not in test.labels
+
+
 def other_clients(test: Test) -> bool:
     return "clients" in test.labels and "round" not in test.labels
 
@@ -379,7 +383,7 @@ def parse(arguments: Sequence[str]) -> argparse.Namespace:
 
 def choose(run: Run, options: argparse.Namespace) -> None:
     preset, what = "release", "usual"
-    wanted: Callable[[Test], bool] = usual
+    wanted: Callable[[Test], bool] = usual if options.all or options.turn is not None else quick
     if options.regex is not None:
         wanted, what = everything, "named so"
     for flag, of_preset, label in (("asan", "asan", "core"), ("clang", "clang", "core"), ("tsan", "tsan", "host")):

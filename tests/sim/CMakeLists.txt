@@ -94,6 +94,8 @@ sim_test(scenarios ${Python3_EXECUTABLE} tests/sim/scenarios_test.py ${simulator
 sim_test(determinism ${simulator} check-determinism --seeds 1..4)
 # These run one simulator at a time.
 set_tests_properties(sim_cli sim_explain sim_stall PROPERTIES PROCESSORS 2)
+# Every run of continuous integration has these, but tools/test without options does not wait for them.
+set_property(TEST sim_cli sim_corpus sim_scenarios APPEND PROPERTY LABELS slow)
 
 # The long forms are parts of tools/test --all, which continuous integration runs in turn.
 function(sim_part part name)
