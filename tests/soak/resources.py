@@ -49,7 +49,8 @@ RESOURCES = {
     "open files": Resource(lambda node: len(os.listdir(f"/proc/{node.pid()}/fd")), 10, 40),
     # Connections for chunks are opened at their first use.
     "fibers": Resource(lambda node: metric(node, "drumlin_fibers"), 10, 30),
-    # The log, the newest segments, and the answers that are kept for retries.
+    # The log, the newest segments, the answers that are kept for retries, and the tombstones of deleted buckets.
+    # Those never level off: the load adds about 4 MiB of them in an hour.
     "system MiB": Resource(lambda node: files_mib([node.data]), 4, 24),
     "drives MiB": Resource(lambda node: files_mib(drive / "large" for drive in node.drives), 8, 0),
 }
