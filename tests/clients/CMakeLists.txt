@@ -134,9 +134,10 @@ foreach(world IN ITEMS Http1 Tls1 Http3 Tls3)
   string(TOLOWER ${world} name)
   clients_test(matrix_${name} matrix ${world})
 endforeach()
-# The round that every run of tools/test has: every client, one node and three, both protocols.
+# The round of tools/test: every client, one node and three, both protocols.
 foreach(name IN ITEMS boto3 bad_input conditional startup help names admin monitoring minio_js signing openapi matrix_tls3 consumers webhooks search backup reactors tutorial scaling_under_load sites_under_faults)
   set_property(TEST clients_${name} APPEND PROPERTY LABELS round)
 endforeach()
+set_property(TEST clients_backup clients_sites_under_faults APPEND PROPERTY LABELS slow)
 # tools/test --part tsan-node
 set_property(TEST clients_reactors APPEND PROPERTY LABELS reactors)
