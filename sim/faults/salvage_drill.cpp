@@ -201,7 +201,8 @@ void SalvageDrill::let_nodes_try() {
   for (uint64_t starts = rng_.below(3); starts > 0; --starts) {
     faults_.start(all);
     for (uint32_t node = 1; node <= cluster_.nodes(); ++node) {
-      if (rng_.chance(1, 3)) cluster_.machine(node).crash_at_io(rng_.log_uniform(1, 400), true);
+      if (!rng_.chance(1, 3)) continue;
+      cluster_.machine(node).crash_at_io(rng_.log_uniform(1, 400), cluster_.may_lose_syncs(node));
     }
     world_.run_for(rng_.duration_between(1s, 10s));
     faults_.keep_down(all);
@@ -230,7 +231,7 @@ bool SalvageDrill::salvage(uint32_t node, bool with_others) {
   Machine& machine = cluster_.machine(node);
   std::optional<Result<node::Salvaged>> reports;
   for (bool dies = rng_.chance(1, 4); !reports; dies = false) {
-    machine.crash_at_io(dies ? rng_.log_uniform(1, 1000) : 0, true);
+    machine.crash_at_io(dies ? rng_.log_uniform(1, 1000) : 0, cluster_.may_lose_syncs(node));
     machine.boot([&](Runtime& runtime) {
       observe::Log log(runtime.clock(), NodeId(node), observe::Level::kInfo, nullptr);
       observe::Metrics metrics;
