@@ -22,6 +22,12 @@ std::vector<uint64_t> values_of(const std::vector<NodeId>& nodes) {
   return out;
 }
 
+bool keeps_a_replica(const placement::ShardTable& table, const std::vector<NodeId>& lost) {
+  return std::ranges::all_of(table.replicas, [&](const auto& voters) {
+    return std::ranges::any_of(voters, [&](NodeId voter) { return !contains(lost, voter); });
+  });
+}
+
 }  // namespace
 
 Replacement::Replacement(const Parts& parts) : parts_(parts) {
@@ -116,7 +122,12 @@ Result<ShardRecovery::Plan> Replacement::weigh(const std::vector<NodeId>& nodes,
                                                bool accept_loss, Replaced& out) {
   const size_t in_doubt = count(nodes, views, out);
   auto plan = parts_.recovery.plan({nodes.begin(), nodes.end()});
-  if (plan.is(Code::kUnsupported) && out.no_copy == 0) plan = ShardRecovery::Plan();
+  // A copy whose log may have lost its end is not whole, but founders elect a leader from such
+  // copies as soon as the new disks vote.
+  const bool needs_no_restart =
+      out.no_copy == 0 ||
+      (parts_.registry.get().version == 0 && keeps_a_replica(parts_.registry.table(), nodes));
+  if (plan.is(Code::kUnsupported) && needs_no_restart) plan = ShardRecovery::Plan();
   if (plan.is(Code::kUnsupported))
     return Status(Code::kFailedPrecondition,
                   "some shards have no copy left, and " + plan.status().message());

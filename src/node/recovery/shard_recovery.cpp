@@ -155,8 +155,9 @@ Result<ShardRecovery::Plan> ShardRecovery::plan(const placement::Nodes& lost) {
     const Status answered = add_views(node, views);
     if (answered.is(Code::kUnsupported)) {
       return Status(Code::kUnsupported,
-                    fmt::format("node {} does not serve feature level {}: upgrade it, or remove "
-                                "its setting cluster.features",
+                    fmt::format("node {} cannot restart shards. That needs a storage.kv other than "
+                                "\"memory\", and feature level {}: upgrade the node, or remove its "
+                                "setting cluster.features",
                                 node.value(), shard::kCatalogueRecovery));
     }
     if (!answered.ok()) {
