@@ -44,12 +44,18 @@ Result<shard::SitePage> ShardCopier::ask_primary(Query query, std::deque<std::st
   other_history_ = page.state == State::kOtherHistory;
   if (other_history_) {
     s_.c.runtime.probe("site.other_history");
+    // A promotion needs a complete copy, and a detachment drops what is only staged.
+    const char* const keep =
+        s_.site.moment.exists()
+            ? "Keep them with `drumlin admin site promote`"
+            : "Its copy is not complete: keep what it had before that began with `drumlin admin "
+              "site detach`";
     return Status(Code::kFailedPrecondition,
                   "shard " + std::to_string(shard_) +
                       " of the primary has gone back to an earlier state, or cannot prove that it "
-                      "has not. This standby may have "
-                      "writes that it has lost. Keep them with `drumlin admin site promote`, or "
-                      "give them up with `drumlin admin site follow URL --discard-lost`");
+                      "has not. This standby may have writes that it has lost. " +
+                      keep +
+                      ", or give them up with `drumlin admin site follow URL --discard-lost`");
   }
   return page;
 }

@@ -39,7 +39,8 @@ Status check_complete(const shard::SiteView& site) {
   if (site.moment.exists()) return {};
   return {Code::kFailedPrecondition,
           "this standby has no complete copy of its primary: see `drumlin admin site status`. If "
-          "the primary is gone for good, `drumlin admin site detach` keeps the incomplete one"};
+          "the primary is gone for good, `drumlin admin site detach` keeps what the standby had "
+          "before this copy began"};
 }
 
 // Changes the record as `edit` says. The standby's driver may take a new revision meanwhile.

@@ -495,18 +495,19 @@ class BadDays(WithSites):
             os.rename(f"{data}.{key}", data)
             self.first.cluster.start()
 
-        def has_noticed() -> bool:
-            return "gone back to an earlier state" in self.status(self.second).get("problem", "")
+        def advises(command: str) -> bool:
+            problem = self.status(self.second).get("problem", "")
+            return "gone back to an earlier state" in problem and f"site {command}`" in problem
 
         lose("discarded")
-        eventually(has_noticed)
+        eventually(lambda: advises("promote"))
         self.sites.link.one_way_s = 0.5  # so that no page is compared before the cut
         self.follow(self.second, "--discard-lost", "--no-wait")
         self.sites.link.cut()
         lose("kept")
         self.sites.link.one_way_s = 0
         self.sites.link.mend()
-        eventually(lambda: has_noticed() or "as_of" in self.status(self.second))
+        eventually(lambda: advises("detach"))
         self.site(self.second, "detach")
         self.assertIn("kept", keys_at(self.second))
 
