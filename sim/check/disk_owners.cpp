@@ -9,6 +9,7 @@
 #include "base/codec.h"
 #include "bodies/keys/piece_key.h"
 #include "node/parts.h"
+#include "router/site_gate.h"
 #include "shard/invariants/row_owners.h"
 
 namespace drumlin::sim {
@@ -100,6 +101,8 @@ std::string unowned_file(const node::Node::Parts& parts, const SimDisk& disk) {
   if (parts.data->kv->durable()) top.insert({"kv", "large", "scrub-rows", "scrub-files"});
   if (parts.data->kv->durable()) top.insert({"drives", "drives.new"});
   top.insert({"catalogue", "catalogue.new", "commits", "rotation", "rotation.new"});
+  // A refill can replace the own key for encryption.
+  if (parts.router->site().known().record.fill != 0) top.insert({"former-key", "former-key.new"});
   if (parts.audit != nullptr) top.insert({parts.config.audit_file, "audit.head"});
   if (parts.data->values != nullptr)
     top.insert(parts.data->segments != nullptr ? "segments" : "bodies");

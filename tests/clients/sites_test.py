@@ -562,6 +562,37 @@ class BadDays(WithSites):
         self.follow(self.second, "--discard-lost")
         self.assert_s3_error("AccessDenied", standby.get_object, Bucket="data", Key="k")
 
+    def test_the_nodes_copy_the_own_key_that_a_refill_brings(self) -> None:
+        def copied_keys() -> set[bytes]:
+            """The key is the last field of the file, after its number and two lengths."""
+            files = [pathlib.Path(node.data, "catalogue") for node in self.second.nodes]
+            ends = [file.read_bytes()[-41:] if file.exists() else b"" for file in files]
+            return {end[9:] if end.startswith(b"\x01\x24\0\0\0\x20\0\0\0") else b"" for end in ends}
+
+        def make_key() -> None:
+            self.first.cluster.start()
+            self.first.s3().put_object(Bucket="data", Key="k", Body=b"secret", ServerSideEncryption="AES256")
+
+        self.start((1, 2), {"cluster.shards": "2"})
+        self.api(self.second, 200, "POST", "/v1/cluster/balance")  # founders that never changed keep no copies
+        self.first.s3().create_bucket(Bucket="data")
+        self.follow(self.second)
+        data = self.first.nodes[0].data
+        self.first.cluster.stop()
+        shutil.copytree(data, data + ".old")
+        make_key()
+        eventually(lambda: b"" not in copied_keys())
+        (former,) = copied_keys()
+        self.first.cluster.stop()
+        shutil.rmtree(data)
+        os.rename(data + ".old", data)
+        make_key()
+        eventually(lambda: "gone back to an earlier state" in self.status(self.second).get("problem", ""))
+        self.follow(self.second, "--discard-lost")
+        eventually(lambda: not copied_keys() & {b"", former})
+        for node in self.second.nodes:
+            self.assertIn(base64.b64encode(former), pathlib.Path(node.data, "former-key").read_bytes())
+
     def test_a_standby_from_an_old_directory_catches_up(self) -> None:
         self.start()
         self.api(self.first, 201, "PUT", "/v1/kv/keys")

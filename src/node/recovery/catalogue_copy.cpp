@@ -7,6 +7,8 @@
 #include "node/recovery/checked_file.h"
 #include "replica/read_state.h"
 #include "router/objects/own_key.h"
+#include "router/router.h"
+#include "router/site_gate.h"
 #include "shard/placement.h"
 #include "shard/recovery/own_key.h"
 
@@ -21,8 +23,9 @@ constexpr Duration kCopyTimeout = 10s;
 constexpr Duration kOwnKeyTimeout = 500ms;      // the catalogue is not stored meanwhile
 constexpr size_t kCopiedBytesPerMs = 16 << 10;  // to all nodes together
 
-// Salvage may have lost the key while this node was stopped. If the cluster has made another one
-// since, the former stays in a file of its own. Returns the cluster's key.
+// Salvage may have lost the key while this node was stopped, and a standby that is filled again
+// gets that of its primary. If the cluster has another one now, the former stays in a file of its
+// own. Returns the cluster's key.
 Result<std::string> put_own_key_back(const CatalogueCopy::Parts& parts, const std::string& kept) {
   const Instant deadline = after(parts.runtime.clock(), kOwnKeyTimeout);
   DRUMLIN_ASSIGN(std::string key, router::offer_own_key(parts.router, kept, deadline));
@@ -31,6 +34,13 @@ Result<std::string> put_own_key_back(const CatalogueCopy::Parts& parts, const st
     return drives::write_small_file(parts.runtime.disk().blocking(), kFormerKeyPath,
                                     "cluster " + base64_encode(kept) + "\n");
   }));
+  if (parts.router.site().known().record.follows()) {
+    parts.observer.log.warn("catalogue",
+                            "the primary's own key for encryption has replaced that of this "
+                            "standby. The former key is kept",
+                            {{"file", kFormerKeyPath}});
+    return key;
+  }
   parts.observer.log.error(
       "catalogue",
       "the cluster has lost its own key for encryption, and has made another: objects "
@@ -114,7 +124,7 @@ Status CatalogueCopy::fetch(NodeId from) {
   return {};
 }
 
-// The key never changes. After a failure the next round tries again.
+// A key that the copy has is checked by run(). After a failure the next round tries again.
 void CatalogueCopy::fetch_own_key() {
   if (!copy_->own_key.empty() ||
       std::ranges::count(copy_->buckets, shard::kOwnKeyBucket, &shard::BucketRecord::name) == 0) {
@@ -139,7 +149,12 @@ Status CatalogueCopy::store() {
 void CatalogueCopy::run(Cancellation& stop) {
   NodeId source;
   bool key_is_checked = !copy_ || copy_->own_key.empty();
+  uint64_t fill = 0;
   while (parts_.runtime.sleep_for(interval(copy_bytes_), &stop).ok()) {
+    // A standby answers no read until it is filled, so the check sees the new contents.
+    const uint64_t present_fill = parts_.router.site().known().record.fill;
+    if (std::exchange(fill, present_fill) != present_fill)
+      key_is_checked = !copy_ || copy_->own_key.empty();
     if (!key_is_checked) {
       const auto key = put_own_key_back(parts_, copy_->own_key);
       key_is_checked = key.ok();

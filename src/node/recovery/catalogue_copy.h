@@ -14,7 +14,10 @@
 #include "node/node.h"
 #include "replica/replica_set.h"
 #include "shard/recovery/catalogue.h"
-#include "store/store.h"
+
+namespace drumlin::router {
+class Router;
+}  // namespace drumlin::router
 
 namespace drumlin::node {
 
@@ -37,7 +40,7 @@ class CatalogueCopy {
     const membership::LocalRegistry& registry;
     replica::Services& services;
     replica::ReplicaSet& replicas;
-    store::Store& router;
+    router::Router& router;
   };
   explicit CatalogueCopy(const Parts& parts);
 
