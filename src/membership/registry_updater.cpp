@@ -56,7 +56,8 @@ Status RegistryUpdater::check_upgraded(uint32_t needed) const {
     };
     if (!level && std::ranges::none_of(parts_.replicas.groups(), proves)) {
       return {Code::kUnavailable,
-              fmt::format("node {} is down, and may run an older release: start it",
+              fmt::format("node {0} is down, and may run an older release: start it. Only if its "
+                          "disk is lost for good, first run `drumlin admin replace {0}`",
                           member.id.value())};
     }
   }

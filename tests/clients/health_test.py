@@ -83,6 +83,23 @@ class Doctor(WithHealth):
         self.assertEqual(metric(self.world, 'drumlin_condition{id="node_unreachable",severity="warning"}'), 0)
         self.done()
 
+    def test_a_drain_that_cannot_end_names_the_remedy(self) -> None:
+        self.start(World(3, FEW_SHARDS))
+        one = self.world.nodes[0]
+        admin(one, "replicas", 1)
+        holders = [each["holders"][0] for each in json.loads(admin(one, "cluster", "--json").stdout)["shards"]]
+        with_catalogue = self.world.nodes[holders[0] - 1]
+        lost, last = (node for node in self.world.nodes if node is not with_catalogue)
+        lost.kill()
+        admin(last, "drain", lost.id, "--no-wait")
+        remedy = re.compile(rf"cannot move: .*`drumlin admin replace {lost.id}`")
+        wait_until("the remedy is named", lambda: bool(remedy.search(admin(last, "cluster").stdout)))
+        with_catalogue.kill()
+        refused = admin(last, "drain", with_catalogue.id, "--no-wait", check=False)
+        both = sorted((lost.id, with_catalogue.id))
+        self.assertIn(f"`drumlin admin replace {both[0]} {both[1]}`", refused.stderr)
+        self.done()
+
     def test_a_bundle_has_all_nodes_and_no_secret(self) -> None:
         secrets = ["hush-metrics-token-1", "hush-in-the-url", "hush-webhook-secret", "hush-audit-token"]
         # Nothing listens on this port, so the nodes log that they cannot post.

@@ -26,6 +26,14 @@ boost::json::array ids_json(const placement::Nodes& nodes) {
   return out;
 }
 
+// Adds the next step of that condition, if this node has it.
+std::string with_remedy(std::string text, const health::Monitor& monitor, std::string_view id) {
+  const health::Conditions conditions = monitor.conditions();
+  if (const health::Condition* const found = health::find(conditions, id))
+    text += ": " + found->next;
+  return text;
+}
+
 // The registry together with the nodes' reports, for operators.
 class ClusterPage {
  public:
@@ -221,8 +229,11 @@ class ClusterPage {
     for (const std::string& warning : coding_warnings(parts_.monitor, survey_))
       out.emplace_back(warning);
     const auto leaderless = std::ranges::count(load_.shards, false, &placement::ShardLoad::led);
-    if (leaderless > 0)
-      out.emplace_back(fmt::format("{} shards have no leader, and cannot move", leaderless));
+    if (leaderless > 0) {
+      out.emplace_back(
+          with_remedy(fmt::format("{} shards have no leader, and cannot move", leaderless),
+                      parts_.monitor, "shards_down"));
+    }
     if (const size_t stuck = stuck_shards()) {
       out.emplace_back(fmt::format(
           "{} shards need another node that is up and below 85 % full: join one", stuck));
@@ -300,9 +311,12 @@ Result<std::string> ClusterAdmin::on(const api::ChangeCluster& request) const {
   const Registry before = registry.get();
   Registry next = before;
   const auto edit = [&](Registry& edited) { return apply_change(edited, request, survey); };
-  DRUMLIN_TRY(request.dry_run
-                  ? edit(next)
-                  : registry.change(edit, after(runtime.clock(), kClusterChangeTimeout)));
+  const Status changed = request.dry_run
+                             ? edit(next)
+                             : registry.change(edit, after(runtime.clock(), kClusterChangeTimeout));
+  if (changed.is(Code::kUnavailable))
+    return Status(Code::kUnavailable, with_remedy(changed.message(), monitor, "catalogue_down"));
+  DRUMLIN_TRY(changed);
   if (!request.dry_run) next = registry.get();
   const std::vector<std::string> cost = costs.of_change(before, next);
   return ClusterPage(*this, std::move(next), std::move(survey)).json(cost);

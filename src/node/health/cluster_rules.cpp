@@ -81,11 +81,11 @@ void copies_missing(const Facts& facts, Findings& out) {
     return each.second.copies != 0 && each.second.copies < wanted;
   });
   if (shards == 0) return;
-  out.push_back({fmt::format("{} of the shards that this node leads have fewer than {} good copies",
-                             shards, wanted),
-                 "none, but the next failure may stop these shards",
-                 facts.away.empty() ? "keep all nodes running while the copies are filled"
-                                    : "start " + nodes_text(facts.away)});
+  out.push_back(
+      {fmt::format("{} of the shards that this node leads have fewer than {} good copies", shards,
+                   wanted),
+       "none, but the next failure may stop these shards",
+       next_for_absent_nodes(facts, "keep all nodes running while the copies are filled")});
 }
 
 void catalogue_copies_missing(const Facts& facts, Findings& out) {
@@ -94,10 +94,10 @@ void catalogue_copies_missing(const Facts& facts, Findings& out) {
   const size_t copies = own->second.copies;
   const size_t wanted = facts.registry->copies_of(0);
   if (copies < facts.registry->copies() || copies >= wanted) return;
-  out.push_back({fmt::format("shard 0, the catalogue, has {} of {} good copies", copies, wanted),
-                 "none, but it survives fewer failures",
-                 facts.away.empty() ? "keep all nodes running while the copies are filled"
-                                    : "start " + nodes_text(facts.away)});
+  out.push_back(
+      {fmt::format("shard 0, the catalogue, has {} of {} good copies", copies, wanted),
+       "none, but it survives fewer failures",
+       next_for_absent_nodes(facts, "keep all nodes running while the copies are filled")});
 }
 
 void copies_not_counted(const Facts& facts, Findings& out) {

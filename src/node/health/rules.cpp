@@ -12,6 +12,17 @@ std::vector<Rule> all_rules() {
   return out;
 }
 
+// A node that is down is drained because it will not return.
+std::string next_for_absent_nodes(const Facts& facts, std::string_view otherwise) {
+  if (facts.away.empty()) return std::string(otherwise);
+  placement::Nodes expected = facts.away;
+  for (const auto& [id, node] : facts.registry->nodes) {
+    if (node.state == placement::NodeRecord::State::kDraining) expected.erase(id);
+  }
+  if (!expected.empty()) return "start " + nodes_text(expected);
+  return "keep the other nodes running until the drain of " + nodes_text(facts.away) + " ends";
+}
+
 Conditions judge(const Facts& facts, std::string_view prefix) {
   Conditions out;
   for (const Rule& rule : all_rules()) {

@@ -215,10 +215,10 @@ void coding_degraded(const Facts& facts, Findings& out) {
                              facts.coding.degraded_bodies - facts.coding.unreadable_bodies,
                              scope_of_counts(facts)),
                  "slower reads; the next failure may make them unreadable",
-                 facts.away.empty()
-                     ? "keep all nodes running. A fragment is rebuilt once its node has a drive "
-                       "with room: mount missing drives, or run `drumlin admin drive add` there"
-                     : "start " + nodes_text(facts.away)});
+                 next_for_absent_nodes(
+                     facts,
+                     "keep all nodes running. A fragment is rebuilt once its node has a drive "
+                     "with room: mount missing drives, or run `drumlin admin drive add` there")});
 }
 
 void coding_blocked(const Facts& facts, Findings& out) {

@@ -318,6 +318,19 @@ TEST(HealthRules, ADrainIsNotAdvisedIfTheFirstChangeWouldWaitForTheLostNode) {
   EXPECT_PRED2(says, near.condition("node_unreachable").next, "`drumlin admin drain 4`");
 }
 
+TEST(HealthRules, ANodeThatIsDownAndDrainedNeedNotStart) {
+  WellNode node(6, 1);
+  node.facts.replicas[0].copies = 2;
+  node.facts.coding.degraded_bodies = 1;
+  node.registry.nodes[NodeId(2)].state = NodeState::kDraining;
+  for (const char* const id : {"copies_missing", "coding_degraded"}) {
+    node.lose({2});
+    EXPECT_PRED2(says, node.condition(id).next, "until the drain of node 2 ends");
+    node.lose({2, 5});
+    EXPECT_EQ(node.condition(id).next, "start node 5");
+  }
+}
+
 TEST(HealthRules, WithoutMajoritiesTheAdviceIsNoDrain) {
   WellNode node(6, 1);
   node.lose({4});
