@@ -76,6 +76,8 @@ class Doctor(WithHealth):
         done = admin(one, "doctor", check=False)
         self.assertEqual(done.returncode, 1)
         self.assertIn("Warning: node 3 cannot be reached [node_unreachable, nodes 1, 2]\n", done.stdout)
+        self.assertRegex(done.stdout, r"\n  meanwhile: .* \[node_not_checked, node 3\]\n")
+        self.assertNotRegex(done.stdout, "Warning: .*(copies_missing|node_not_checked)")
         self.assertIn("The cluster is NOT healthy.", done.stdout)
         self.assertEqual(metric(self.world, 'drumlin_condition{id="node_unreachable",severity="warning"}'), 2)
         self.start_again(three)

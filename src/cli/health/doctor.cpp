@@ -2,11 +2,14 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "cli/admin/cluster.h"
 #include "cli/admin/remotes/remote_commands.h"
 #include "cli/admin/site.h"
 #include "cli/api_call.h"
 #include "host/operator.h"
+#include "node/health/verdicts.h"
 #include "observe/escape.h"
 
 namespace drumlin::cli {
@@ -56,6 +59,21 @@ int ask_can_stop(Runtime& runtime, const Settings& settings, const CanStopFlags&
   return 1;
 }
 
+// Nodes that cannot be reached come before the other warnings, with their consequences.
+std::string report_text(node::health::Conditions conditions) {
+  using node::health::Condition;
+  const node::health::Conditions consequences = node::health::take_consequences(conditions);
+  const auto rest = std::ranges::stable_partition(conditions, [](const Condition& each) {
+    return each.severity == node::health::Severity::kCritical || each.id == "node_unreachable";
+  });
+  std::string out = conditions_text({conditions.begin(), rest.begin()}, /*name_nodes=*/true);
+  for (const Condition& each : consequences) {
+    out += fmt::format("  meanwhile: {} [{}, {}]\n", each.cause, each.id,
+                       node::health::nodes_text(each.nodes));
+  }
+  return out + conditions_text({rest.begin(), rest.end()}, /*name_nodes=*/true);
+}
+
 }  // namespace
 
 std::string conditions_text(const node::health::Conditions& conditions, bool name_nodes) {
@@ -102,7 +120,7 @@ int run_admin_doctor(const Settings& settings, const std::string& bundle, bool j
         fmt::print("{}\n", site_in_words(site->as_object()));
       if (const json::array& remotes = optional_list(health, "remotes"); !remotes.empty())
         fmt::print("{}\n", remotes_in_words(remotes));
-      fmt::print("{}", conditions_text(*conditions, /*name_nodes=*/true));
+      fmt::print("{}", report_text(*conditions));
       fmt::print("{}\n", healthy ? fmt::format("The cluster is healthy: {} checked.",
                                                node::health::counted(nodes.size(), "node", "nodes"))
                                  : "The cluster is NOT healthy.");

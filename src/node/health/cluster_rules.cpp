@@ -66,7 +66,7 @@ void node_unreachable(const Facts& facts, Findings& out) {
   for (const NodeId node : facts.away) {
     if (!facts.registry->nodes.contains(node)) continue;
     const bool dead = facts.registry->nodes.at(node).state == NodeState::kDead;
-    out.push_back({fmt::format("node {} cannot be reached{}{}", node.value(),
+    out.push_back({fmt::format("{}{}{}", unreachable_text(node),
                                dead ? ", and has been silent so long that it is emptied" : "",
                                absent_host_text(facts, node)),
                    "none while its shards have a majority, but its copies do not count",

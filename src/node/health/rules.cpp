@@ -12,6 +12,10 @@ std::vector<Rule> all_rules() {
   return out;
 }
 
+std::string unreachable_text(NodeId node) {
+  return "node " + node.to_string() + " cannot be reached";
+}
+
 // A node that is down is drained because it will not return.
 std::string next_for_absent_nodes(const Facts& facts, std::string_view otherwise) {
   if (facts.away.empty()) return std::string(otherwise);

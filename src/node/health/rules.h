@@ -36,6 +36,8 @@ std::vector<Rule> all_rules();
 // The most severe come first. With `prefix`, only the rules whose ids begin with it are applied.
 Conditions judge(const Facts& facts, std::string_view prefix = {});
 
+// How the cause of node_unreachable begins.
+std::string unreachable_text(NodeId node);
 // The next step for copies or fragments that the nodes which are away may have. `otherwise` if all
 // nodes are there.
 std::string next_for_absent_nodes(const Facts& facts, std::string_view otherwise);

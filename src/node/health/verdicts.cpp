@@ -4,8 +4,34 @@
 
 #include <algorithm>
 
+#include "node/health/rules.h"
+
 namespace drumlin::node::health {
 namespace {
+
+struct Consequence {
+  std::string_view id;
+  const char* cause;
+};
+constexpr Consequence kConsequences[] = {
+    {"copies_missing", "shards lack copies, so the next failure may stop them"},
+    {"catalogue_copies_missing", "shard 0, the catalogue, lacks copies"},
+    {"coding_degraded", "coded bodies lack fragments, so their reads are slower"},
+    {"copies_not_counted", "shards are changing leaders"},
+    {"fragments_not_counted", "new leaders have not counted their fragments"},
+    {"node_not_checked", "what cannot be reached was not checked"},
+};
+
+// A node that hangs is not checked either, and one that misses no node has other reasons.
+bool is_explained(const Condition& condition, const Conditions& all) {
+  return std::ranges::all_of(condition.nodes, [&](NodeId node) {
+    return std::ranges::any_of(all, [&](const Condition& each) {
+      if (each.id != "node_unreachable") return false;
+      return condition.id == "node_not_checked" ? each.cause.starts_with(unreachable_text(node))
+                                                : each.nodes.contains(node);
+    });
+  });
+}
 
 // By shard: what its leader of the highest term says. Null: no node that has answered leads it.
 std::vector<const LedShard*> leaders_in(const NodeViews& views, size_t shards) {
@@ -88,6 +114,21 @@ Conditions cluster_conditions(const placement::Registry& registry, const NodeVie
               Severity::kWarning,
               {node}}});
     }
+  }
+  return out;
+}
+
+Conditions take_consequences(Conditions& conditions) {
+  const Conditions all = conditions;
+  Conditions out;
+  for (const auto& [id, cause] : kConsequences) {
+    Condition summary{{cause, {}, {}}, std::string(id), Severity::kWarning, {}};
+    std::erase_if(conditions, [&](const Condition& each) {
+      if (each.id != summary.id || !is_explained(each, all)) return false;
+      summary.nodes.insert(each.nodes.begin(), each.nodes.end());
+      return true;
+    });
+    if (!summary.nodes.empty()) out.push_back(std::move(summary));
   }
   return out;
 }

@@ -12,6 +12,10 @@ namespace drumlin::node::health {
 // The conditions of all nodes, and one for each node that could not be checked.
 Conditions cluster_conditions(const placement::Registry& registry, const NodeViews& views);
 
+// Removes the warnings that go with nodes that cannot be reached, and have no other remedy. Returns
+// one for each id, with a cause that fits all of its nodes, and no effect or next step.
+Conditions take_consequences(Conditions& conditions);
+
 struct StopVerdict {
   std::vector<std::string> obstacles;  // none: the node can stop
   bool waiting_helps = true;           // false: only more copies would

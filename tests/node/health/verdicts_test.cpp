@@ -7,6 +7,7 @@
 
 #include "node/config/setting_table.h"
 #include "node/health/bundle.h"
+#include "node/health/rules.h"
 #include "tests/node/health/registries.h"
 
 namespace drumlin::node::health {
@@ -32,6 +33,29 @@ struct WellCluster {
   placement::Registry registry;
   NodeViews views;
 };
+
+TEST(ClusterConditions, OnlyWhatAnUnreachableNodeExplainsIsItsConsequence) {
+  WellCluster cluster(6);
+  cluster.views.erase(NodeId(5));  // it hangs
+  cluster.views.erase(NodeId(6));
+  for (uint64_t node = 1; node <= 3; ++node) {
+    Facts facts;
+    facts.self = NodeId(node);
+    facts.registry = &cluster.registry;
+    if (node != 3) facts.away = ids({6});
+    facts.coding.degraded_bodies = node;
+    cluster.view(node).conditions = judge(facts);
+  }
+  const auto listed = [](const Conditions& conditions) {
+    std::string out;
+    for (const Condition& each : conditions)
+      out += each.id + " " + nodes_arguments(each.nodes) + "; ";
+    return out;
+  };
+  Conditions conditions = cluster_conditions(cluster.registry, cluster.views);
+  EXPECT_EQ(listed(take_consequences(conditions)), "coding_degraded 1 2; node_not_checked 6; ");
+  EXPECT_EQ(listed(conditions), "node_unreachable 1 2; coding_degraded 3; node_not_checked 5; ");
+}
 
 TEST(CanStop, OnlyIfEachShardKeepsAMajorityThatHasCaughtUp) {
   using C = WellCluster&;
