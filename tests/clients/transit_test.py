@@ -20,6 +20,7 @@ import unittest
 
 import botocore.exceptions
 from with_api import WithApi, eventually
+from with_health import conditions
 from world import BINARY, World, cluster
 
 
@@ -250,6 +251,28 @@ class KeyServerOverTls(WithApi):
                                   capture_output=True, text=True, timeout=60, check=False)
             self.assertNotEqual(done.returncode, 0)
             self.assertIn(f"encryption.transit_{name}", done.stderr)
+
+
+class Health(unittest.TestCase):
+    def test_a_server_that_is_down_or_sealed_is_a_condition(self) -> None:
+        transit = self.enterContext(Transit())  # it answers nothing yet
+        transit.keys["drumlin"] = {}
+        token = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()), "token")
+        token.write_text(transit.token, encoding="utf-8")
+        world = self.enterContext(World(1, {
+            "cluster.shards": "2", "encryption.transit_token_file": str(token),
+            "encryption.transit_url": f"http://127.0.0.1:{transit.server_port}/v1/transit"}))
+        node, s3 = world.nodes[0], world.s3(retries=1)
+        eventually(lambda: "key_server_down" in conditions(node))
+        self.assertTrue(node.ready())
+        threading.Thread(target=transit.serve_forever, daemon=True).start()
+        self.addCleanup(transit.shutdown)
+        s3.create_bucket(Bucket="sealed")
+        for status, is_down in ((400, False), (503, True), (403, False), (0, True)):
+            transit.forced = (status, {"errors": []})
+            with self.assertRaises(botocore.exceptions.ClientError):
+                s3.put_object(Bucket="sealed", Key="a", ServerSideEncryption="aws:kms")
+            self.assertEqual("key_server_down" in conditions(node), is_down, status)
 
 
 if __name__ == "__main__":

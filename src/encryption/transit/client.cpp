@@ -166,7 +166,14 @@ class HttpClient final : public Client {
     }
   }
 
+  bool is_down() const override { return down_; }
+
  private:
+  // A sealed server answers 503, and a proxy without its server 502 or 504.
+  void note(const Result<http::Client::Response>& answer) {
+    down_ = !answer.ok() || (answer->head.status >= 502 && answer->head.status <= 504);
+  }
+
   // Returns the time until the next lookup.
   Duration look_at_token() {
     reload_token();
@@ -178,6 +185,7 @@ class HttpClient final : public Client {
     http::Client connection(runtime_, address_.endpoint, http::ClientLimits{}, connect_);
     const auto answer =
         connection.request(head, "", after(runtime_.clock(), kLookupTimeout), kMaxAnswerBytes);
+    note(answer);
     const WallTime now = runtime_.clock().wall();
     if (!answer.ok()) {
       warn(head.target, answer.status().to_string());
@@ -200,6 +208,7 @@ class HttpClient final : public Client {
           Code::kInvalidArgument,
           fmt::format("takes only key ids of up to {} {}", kMaxNameBytes, kNameRule));
     }
+    const bool is_hurried = deadline < after(runtime_.clock(), kLookupTimeout);
     deadline = std::min(deadline, after(runtime_.clock(), kTimeout));
     const std::string target = fmt::format("{}/{}/{}", address_.path, operation, key);
     const std::string used = token_;
@@ -208,6 +217,8 @@ class HttpClient final : public Client {
       reload_token();
       if (token_ != used) answer = post(target, body, deadline);
     }
+    // A request that had little time left says nothing about the server by running out of it.
+    if (answer.ok() || !is_hurried || runtime_.clock().now() < deadline) note(answer);
     if (!answer.ok()) {
       warn(target, answer.status().to_string());
       return key_server_error(Code::kUnavailable,
@@ -269,6 +280,7 @@ class HttpClient final : public Client {
   const http::Url address_;
   const http::Client::Connect connect_;  // empty: without TLS
   std::string token_;
+  bool down_ = false;
   std::vector<std::unique_ptr<http::Client>> idle_;
 };
 

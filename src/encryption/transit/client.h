@@ -35,6 +35,8 @@ class Client : public encryption::KeyServer {
  public:
   // Warns before the token expires (token_expiry.h). Runs until `stop`, in a fiber of its own.
   virtual void watch_token(Cancellation& stop) = 0;
+  // Whether the latest request, of watch_token() or for a key, found it unreachable or sealed.
+  virtual bool is_down() const = 0;
 };
 
 // Checks the options and reads the files; errors name the setting. Does not contact the server, so

@@ -97,6 +97,7 @@ struct Facts {
   std::string audit_error;                   // of the last write of the audit file
   bool audit_refuses = false;                // as audit::Log::failing()
   std::optional<Duration> certificate_left;  // negative: it has expired
+  bool key_server_down = false;              // as transit::Client::is_down()
   bool key_server_token_expires = false;
   std::vector<std::string> open_roles;              // as iam::open_roles()
   std::vector<store::NarrowBucket> narrow_buckets;  // as of a minute ago

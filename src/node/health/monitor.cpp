@@ -227,6 +227,7 @@ void Monitor::add_services(Facts& out) const {
   if (parts_.configured.tls != nullptr)
     out.certificate_left = parts_.configured.tls->not_after() - parts_.runtime.clock().wall();
   if (parts_.configured.key_server == nullptr) return;
+  out.key_server_down = parts_.configured.key_server->is_down();
   parts_.observer.metrics.read_gauges(
       [&](const std::string& name, const observe::Labels&, double value) {
         if (name == "drumlin_transit_token_expiring") out.key_server_token_expires = value != 0;

@@ -273,6 +273,15 @@ void certificate_expires(const Facts& facts, Findings& out) {
                  "none until then", kRenewCertificate});
 }
 
+// The node stays ready: it serves all other objects, and the other nodes use the same server.
+void key_server_down(const Facts& facts, Findings& out) {
+  if (!facts.key_server_down) return;
+  out.push_back({"the key server cannot be reached, or is sealed",
+                 "reads and writes of objects with SSE-KMS get 503",
+                 "check the key server, encryption.transit_url and encryption.transit_ca_file; the "
+                 "node's log has the cause. The node asks again within a minute"});
+}
+
 void key_server_token_expires(const Facts& facts, Findings& out) {
   if (!facts.key_server_token_expires) return;
   out.push_back({"the token for the key server is about to expire, or has expired",
@@ -306,6 +315,7 @@ constexpr Rule kServiceRules[] = {
     {"audit_file_failing", Severity::kCritical, audit_file_failing},
     {"setup_pending", Severity::kCritical, setup_pending},
     {"certificate_expired", Severity::kCritical, certificate_expired},
+    {"key_server_down", Severity::kCritical, key_server_down},
     {"audit_entries_at_risk", Severity::kWarning, audit_entries_at_risk},
     {"certificate_expires", Severity::kWarning, certificate_expires},
     {"key_server_token_expires", Severity::kWarning, key_server_token_expires},

@@ -82,6 +82,7 @@ std::vector<RuleCase> cases_of_states() {
       {"certificate_expired", kReady, [=](N n) { n.facts.certificate_left = -kDay; }},
       {"certificate_expires", kReady, [=](N n) { n.facts.certificate_left = 13 * kDay; }},
       {"", kHealthy, [=](N n) { n.facts.certificate_left = 15 * kDay; }},
+      {"key_server_down", kReady, [](N n) { n.facts.key_server_down = true; }},
       {"key_server_token_expires", kReady, [](N n) { n.facts.key_server_token_expires = true; }},
       {"copies_missing", kReady, [](N n) { n.facts.replicas[0].copies = 2; }},
       {"copies_not_counted", kReady, [](N n) { n.facts.replicas[0].copies = 0; }},
