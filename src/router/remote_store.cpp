@@ -12,7 +12,8 @@ RemoteStore::RemoteStore(Runtime& runtime, Router& router)
       router_(router),
       parts_(*router.parts_),
       access_(runtime, policies_, parts_.access),
-      objects_(access_, parts_.shards, parts_.encryptor, parts_.expiry, parts_.remote_requests) {}
+      objects_(access_, parts_.shards, parts_.bodies, parts_.encryptor, parts_.expiry,
+               parts_.remote_requests) {}
 
 template <typename Request>
 Result<store::Answer> RemoteStore::route_here(store::Request& request, const store::Call& call) {

@@ -44,7 +44,7 @@ Router::Parts::Parts(store::Store& store, Runtime& node_runtime, observe::Observ
       indexes(runtime, observer, shards),
       body_bytes(settings.body_bytes, settings.body_bytes_per_user),
       access(runtime, shards, buckets, quotas),
-      object_requests(access, shards, encryptor, expiry, remote_requests),
+      object_requests(access, shards, bodies, encryptor, expiry, remote_requests),
       large_requests(runtime, origin, access, shards, chunks, bodies, local, encryptor, expiry,
                      settings.chunk_bytes, stopping),
       list_requests(runtime, store, access, shards, expiry, levels),

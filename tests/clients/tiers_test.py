@@ -120,6 +120,22 @@ class Objects(WithTiers):
         self.assertTrue((read(self.s3, "data", "sealed"), read(self.s3, "data", "parts")) == (large, large + b"tail"))
         self.drumlin("admin", "tier", "remove", "COLD")
 
+    def test_downloads_outlast_a_delete_and_an_overwrite(self) -> None:
+        self.start_with_tier(settings={"tiers.delete_delay_ms": "3600000", "cluster.shards": "1"})
+        large = content(1, 30 * MIB)
+        self.s3.upload_fileobj(io.BytesIO(large), "data", "parts",
+                               Config=boto3.s3.transfer.TransferConfig(multipart_chunksize=5 * MIB))
+        self.s3.put_object(Bucket="data", Key="whole", Body=large)
+        self.set_rules(move_to("COLD"))
+        self.await_stored(7)
+        wait_for("the local space returns", lambda: used_mib(self.world) <= 2)
+        parts, whole = (self.s3.get_object(Bucket="data", Key=key)["Body"] for key in ("parts", "whole"))
+        self.s3.delete_object(Bucket="data", Key="parts")
+        self.s3.put_object(Bucket="data", Key="whole", Body=b"new")
+        self.assertTrue(parts.read() == large)
+        time.sleep(11)  # longer than a node caches where a body is
+        self.assertTrue(whole.read() == large)
+
     def test_older_and_locked_versions_and_a_second_tier(self) -> None:
         self.start_with_tier()
         self.add("tier", "COLDER", self.minio, "cold/deep")

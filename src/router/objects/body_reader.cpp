@@ -1,5 +1,8 @@
 #include "router/objects/body_reader.h"
 
+#include <algorithm>
+#include <set>
+
 #include "router/ask_shard.h"
 #include "shard/large/codec.h"
 
@@ -8,24 +11,93 @@ namespace {
 
 constexpr Duration kRelocationsKept = 10s;
 constexpr size_t kMaxRelocationsKept = 256;
+constexpr Duration kUnreadKept = 60s;
+constexpr Duration kLookupTime = 2s;  // by which a download may begin later
+constexpr size_t kMaxExpectedBytes = 32U << 20U;
 
 bool is_not_there(const Status& failure) {
   return failure.is(Code::kNotFound) || failure.is(Code::kCorrupt);
 }
 
+bool has_left_its_place(const shard::Relocation& row) {
+  return row.stored || row.local != row.body.number;
+}
+
+bool is_same_place(const shard::Relocation& one, const shard::Relocation& other) {
+  return one.local == other.local && one.stored == other.stored;
+}
+
+size_t memory_of(const shard::Relocation& row) {
+  return sizeof(row) + row.owner.size() + (row.stored ? row.stored->name.size() : 0) +
+         row.body.crcs.size() * sizeof(uint32_t);
+}
+
 }  // namespace
 
-// Null: the body has not left its place.
-Result<BodyReader::Moved> BodyReader::find_moved(const replica::ChunkId& id, Instant deadline) {
-  const auto bytes =
-      ask_shard(shards_, id.shard, shard::ReadRelocations{id.body, id.body}, deadline);
-  if (bytes.is(Code::kUnsupported)) return Moved();  // by a release without tiers
+Result<shard::Relocations> BodyReader::read_rows(uint32_t shard,
+                                                 const shard::ReadRelocations& query,
+                                                 Instant deadline) {
+  const auto bytes = ask_shard(shards_, shard, query, deadline);
+  if (bytes.is(Code::kUnsupported)) return shard::Relocations();  // by a release without tiers
   DRUMLIN_TRY(bytes.status());
-  DRUMLIN_ASSIGN(auto found, decode_value<shard::Relocations>(*bytes, "relocations"));
-  if (found.each.empty()) return Moved();
-  shard::Relocation& row = found.each.front();
-  if (!row.stored && row.local == id.body) return Moved();
-  return std::make_shared<const shard::Relocation>(std::move(row));
+  return decode_value<shard::Relocations>(*bytes, "relocations");
+}
+
+// Null: the body has not left its place, or is deleted.
+Result<BodyReader::Moved> BodyReader::find_moved(const replica::ChunkId& id, Instant deadline) {
+  DRUMLIN_ASSIGN(auto found, read_rows(id.shard, {id.body, id.body}, deadline));
+  if (found.each.empty() || !has_left_its_place(found.each.front())) return Moved();
+  return std::make_shared<const shard::Relocation>(std::move(found.each.front()));
+}
+
+void BodyReader::expect(uint32_t shard, const shard::BodyId& object,
+                        const std::vector<shard::ObjectPart>& parts, Instant deadline) {
+  forget_old();
+  deadline = std::min(deadline, after(runtime_.clock(), kLookupTime));
+  const Name owner(shard, object.index);
+  std::set<uint64_t> unknown;
+  for (const shard::ObjectPart& part : parts) {
+    if (part.body != 0 && !note_read({shard, part.body})) unknown.insert(part.body);
+  }
+  while (!unknown.empty() && expected_bytes_ < kMaxExpectedBytes &&
+         runtime_.clock().now() < deadline) {
+    const shard::ReadRelocations query{*unknown.begin(), *unknown.rbegin(),
+                                       static_cast<uint32_t>(unknown.size())};
+    auto rows = read_rows(shard, query, deadline);
+    if (!rows.ok() || rows->each.empty()) return;
+    const uint64_t last = rows->each.back().body.number;
+    // The rows of other objects lie in between.
+    for (shard::Relocation& row : rows->each) {
+      const Name body(shard, row.body.number);
+      if (!unknown.contains(body.second) || !has_left_its_place(row) || expected_.contains(body))
+        continue;
+      expected_bytes_ += memory_of(row);
+      expected_[body] = {std::make_shared<const shard::Relocation>(std::move(row)), owner};
+      read_at_[owner] = runtime_.clock().now();
+    }
+    unknown.erase(unknown.begin(), unknown.upper_bound(last));
+  }
+}
+
+// Returns the relocation that is kept for the body, if any.
+BodyReader::Moved BodyReader::note_read(const Name& body) {
+  const auto found = expected_.find(body);
+  if (found == expected_.end()) return nullptr;
+  read_at_[found->second.object] = runtime_.clock().now();
+  return found->second.moved;
+}
+
+void BodyReader::forget_old() {
+  const Instant now = runtime_.clock().now();
+  if (now < forget_at_) return;
+  forget_at_ = now + kRelocationsKept;
+  recent_.clear();
+  std::erase_if(read_at_, [&](const auto& each) { return now - each.second > kUnreadKept; });
+  std::erase_if(expected_, [&](const auto& each) {
+    if (read_at_.contains(each.second.object)) return false;
+    expected_bytes_ -= memory_of(*each.second.moved);
+    return true;
+  });
 }
 
 Result<Blob> BodyReader::read_moved(const shard::Relocation& moved, replica::ReadChunk wanted,
@@ -47,8 +119,9 @@ Result<Blob> BodyReader::read_moved(const shard::Relocation& moved, replica::Rea
 }
 
 Result<Blob> BodyReader::read(const replica::ReadChunk& wanted, Instant deadline, uint64_t whole) {
-  const std::pair name(wanted.id.shard, wanted.id.body);
-  if (!recent_.empty() && runtime_.clock().now() >= recent_until_) recent_.clear();
+  const Name name(wanted.id.shard, wanted.id.body);
+  forget_old();
+  const Moved expected = note_read(name);
   const auto known = recent_.find(name);
   Moved tried = known == recent_.end() ? nullptr : known->second;
   // The body may move on between the look at its row and the read.
@@ -58,12 +131,13 @@ Result<Blob> BodyReader::read(const replica::ReadChunk& wanted, Instant deadline
     if (bytes.ok() || (!tried && !is_not_there(bytes.status()))) return bytes;
     recent_.erase(name);
     if (runtime_.clock().now() >= deadline) return bytes;
-    DRUMLIN_ASSIGN(const Moved moved, find_moved(wanted.id, deadline));
+    DRUMLIN_ASSIGN(Moved moved, find_moved(wanted.id, deadline));
+    if (!moved && expected &&
+        (tried ? !is_same_place(*tried, *expected) : bytes.is(Code::kNotFound)))
+      moved = expected;
     if (!moved && tried) return Status(Code::kNotFound, "the object was deleted");
-    if (!moved || (tried && moved->local == tried->local && moved->stored == tried->stored))
-      return bytes;
+    if (!moved || (tried && is_same_place(*moved, *tried))) return bytes;
     if (recent_.size() >= kMaxRelocationsKept) recent_.clear();
-    if (recent_.empty()) recent_until_ = after(runtime_.clock(), kRelocationsKept);
     tried = recent_[name] = moved;
   }
 }

@@ -2,6 +2,7 @@
 
 #include "router/ask_shard.h"
 #include "router/changes/indexes.h"
+#include "router/objects/body_reader.h"
 #include "router/objects/encryptor.h"
 #include "router/objects/expiry.h"
 #include "router/remote_service.h"
@@ -123,7 +124,10 @@ Status ObjectRequests::add_details(const shard::BucketRecord& bucket,
   return access_.on_router([&]() -> Status {
     if (sealed) DRUMLIN_TRY(encryptor_.decrypt(request, deadline, got));
     if (may_expire) got.expiry = expiry_.of(bucket, request.key, got.object);
-    return add_tier_state(deadline, got);
+    DRUMLIN_TRY(add_tier_state(deadline, got));
+    if (!got.object.label.tier.empty() && !request.only_parts)
+      bodies_.expect(got.shard, got.object.body, got.parts, deadline);
+    return {};
   });
 }
 

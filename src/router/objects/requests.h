@@ -8,6 +8,7 @@
 
 namespace drumlin::router {
 
+class BodyReader;
 class Encryptor;
 class Expiry;
 class RemoteRequests;
@@ -15,10 +16,11 @@ class RemoteRequests;
 class ObjectRequests {
  public:
   // All references must outlive it.
-  ObjectRequests(BucketAccess& access, ShardClient& shards, Encryptor& encryptor, Expiry& expiry,
-                 const RemoteRequests& remotes)
+  ObjectRequests(BucketAccess& access, ShardClient& shards, BodyReader& bodies,
+                 Encryptor& encryptor, Expiry& expiry, const RemoteRequests& remotes)
       : access_(access),
         shards_(shards),
+        bodies_(bodies),
         encryptor_(encryptor),
         expiry_(expiry),
         remotes_(remotes) {}
@@ -41,6 +43,7 @@ class ObjectRequests {
 
   BucketAccess& access_;
   ShardClient& shards_;
+  BodyReader& bodies_;
   Encryptor& encryptor_;
   Expiry& expiry_;
   const RemoteRequests& remotes_;
