@@ -196,9 +196,11 @@ Result<std::string> Destination::hide(const std::string& key) {
   return id_in(answer);
 }
 
-Result<std::optional<Destination::Current>> Destination::current(const std::string& key) {
-  const auto head = server_.client().send(server_.request("HEAD", key));
-  if (head.is(Code::kNotFound)) return std::optional<Current>();
+Result<std::optional<Destination::Current>> Destination::find(const std::string& key,
+                                                              const std::string& id) {
+  const auto head = server_.client().send(server_.request("HEAD", key, id));
+  const bool is_marker = !id.empty() && head.is(Code::kUnsupported);
+  if (head.is(Code::kNotFound) || is_marker) return std::optional<Current>();
   DRUMLIN_TRY(head.status());
   const http::Headers& headers = head->head.headers;
   // Only a Drumlin marks our copies as replicas. Other servers may pass them on as their own.

@@ -123,13 +123,41 @@ Result<bool> KeyCopier::copy(const Destination::Version& version, CopyReceipt re
     std::erase(receipt.ids, *id);
     receipt.ids.push_back(*id);
     if (receipt.ids.size() > kMaxCopiesOfVersion) receipt.ids.erase(receipt.ids.begin());
-    shard::note_tags_and_lock(receipt, version.record.object);
+    if (receipt.ids.size() == 1) shard::note_tags_and_lock(receipt, version.record.object);
     ++scan_.copied;
     scan_.copied_bytes += version.record.object.size;
     work_.c.count_sent(remote_, 1, version.record.object.size);
     work_.c.runtime.probe("replication.copied");
   }
-  return note(version, receipt, done);
+  DRUMLIN_ASSIGN(const bool buried, note(version, receipt, done));
+  CopyReceipt wanted = receipt;
+  shard::note_tags_and_lock(wanted, version.record.object);
+  if (!done || wanted == receipt) return buried;
+  // This comes after the receipt, so that a failure cannot leave the new copy unknown.
+  DRUMLIN_ASSIGN(const bool updated, update_earlier(version, receipt, wanted.lock != receipt.lock));
+  receipt.failed = !updated;
+  DRUMLIN_TRY(note(version, updated ? wanted : receipt, false).status());
+  return buried;
+}
+
+// A hold that stayed on an earlier copy would refuse its permanent delete. A copy that is gone
+// needs no replacement, and one without an id was overwritten.
+Result<bool> KeyCopier::update_earlier(const Destination::Version& version,
+                                       const CopyReceipt& receipt, bool lock_changed) {
+  return insist(version.key, [&]() -> Status {
+    for (size_t i = 0; i + 1 < receipt.ids.size() && !version.record.marker; ++i) {
+      const std::string& id = receipt.ids[i];
+      if (id.empty()) continue;
+      // A destination that was lost and set up again may have given the id to another version.
+      DRUMLIN_ASSIGN(const auto copy, destination_.find(version.key, id));
+      if (!copy) continue;
+      DRUMLIN_ASSIGN(const auto newest, destination_.find(version.key, receipt.ids.back()));
+      if (copy->etag == version.record.object.attributes.etag ||
+          (newest && copy->etag == newest->etag))
+        DRUMLIN_TRY(destination_.update(version, id, lock_changed).status());
+    }
+    return {};
+  });
 }
 
 Result<bool> KeyCopier::visit(const Task& task, const shard::VersionRecord& record,
@@ -152,7 +180,7 @@ Result<bool> KeyCopier::visit(const Task& task, const shard::VersionRecord& reco
   const bool lock_changed =
       wanted.lock != receipt.lock || contains(task.relocked, record.object.id);
   bool is_there = true;
-  DRUMLIN_ASSIGN(const bool done, insist(task.key, [&]() -> Status {
+  DRUMLIN_ASSIGN(bool done, insist(task.key, [&]() -> Status {
                    if (is_overwritten) return {};
                    DRUMLIN_ASSIGN(is_there,
                                   destination_.update(version, receipt.ids.back(), lock_changed));
@@ -163,6 +191,9 @@ Result<bool> KeyCopier::visit(const Task& task, const shard::VersionRecord& reco
                    return {};
                  }));
   if (!is_there) return copy(version, std::move(receipt));
+  if (done) {
+    DRUMLIN_ASSIGN(done, update_earlier(version, receipt, lock_changed));
+  }
   if (done && status == CopyStatus::kCompleted) return false;
   receipt.failed = !done;
   if (done) shard::note_tags_and_lock(receipt, record.object);

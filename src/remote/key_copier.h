@@ -50,6 +50,9 @@ class KeyCopier {
   Result<bool> visit(const Task& task, const shard::VersionRecord& version, bool is_covered_over,
                      bool is_latest);
   Result<bool> copy(const Destination::Version& version, shard::CopyReceipt receipt);
+  // Gives all copies but the newest the tags and the lock of the version. Returns as insist().
+  Result<bool> update_earlier(const Destination::Version& version,
+                              const shard::CopyReceipt& receipt, bool lock_changed);
   Result<bool> note(const Destination::Version& version, const shard::CopyReceipt& receipt,
                     bool on_top) const;
   Status repeat_removals(const std::string& key, const std::vector<shard::Removal>& removals);

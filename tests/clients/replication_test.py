@@ -126,6 +126,32 @@ class ToDrumlin(WithReplication):
         self.assertEqual((head["ObjectLockLegalHoldStatus"], head["ObjectLockRetainUntilDate"].year, head["TagCount"]),
                          ("ON", 2098, 1))
 
+    def test_a_lock_change_reaches_all_copies_of_a_version(self) -> None:
+        self.pair({"lifecycle.day_ms": "3600000"}, ObjectLockEnabledForBucket=True)
+        self.theirs.put_bucket_policy(Bucket="copies", Policy=json.dumps({"Version": "2012-10-17", "Statement": [
+            {"Effect": "Deny", "Principal": "*", "Action": "s3:PutObject", "Resource": "arn:aws:s3:::copies/*",
+             "Condition": {"StringEquals": {"s3:RequestObjectTag/late": "yes"}}}]}))
+        self.replicate(rule("far"))
+        first = self.put("k", b"1", Tagging="late=yes")
+        self.put("k", b"2", ObjectLockLegalHoldStatus="ON")
+        self.await_delivery("far")
+
+        def holds() -> list[bool]:
+            self.await_delivery("far")
+            heads = [self.theirs.head_object(Bucket="copies", Key="k", VersionId=each["VersionId"])
+                     for each in self.theirs.list_object_versions(Bucket="copies")["Versions"]]
+            return [each.get("ObjectLockLegalHoldStatus") == "ON" for each in heads]
+
+        # The second version is copied again, above the first, while its hold changes.
+        self.drumlin("admin", "remote", "pause", "far")
+        self.s3.delete_object_tagging(Bucket="source", Key="k", VersionId=first)
+        self.s3.put_object_legal_hold(Bucket="source", Key="k", LegalHold={"Status": "OFF"})
+        self.drumlin("admin", "remote", "resume", "far")
+        wait_for("it is sent again", lambda: history(self.theirs, "copies", "k") == [b"2", b"1", b"2"])
+        self.assertEqual(holds(), [False, False, False])
+        self.s3.put_object_legal_hold(Bucket="source", Key="k", LegalHold={"Status": "ON"})
+        self.assertEqual((holds(), self.status("k")), ([True, False, True], "COMPLETED"))
+
     def test_governance_becomes_compliance_at_the_destination(self) -> None:
         self.pair(ObjectLockEnabledForBucket=True)
         self.replicate(rule("far"))
